@@ -343,8 +343,17 @@ static void transfer_on_volume_removed(void *ctx, const struct jaco_err *err)
 	transfer_finish(transfer);
 }
 
+/* If the engine is still creating the container of a cancelled restore, that would create the
+ * volume again, without labels. */
 static void transfer_remove_volume(struct transfer *transfer)
 {
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &transfer->rt->slots, entry)
+		if (slot->is_once && !slot->once && slot->busy == PLAN_CREATE) {
+			jaco_timer_arm(&transfer->poll, POLL_MS);
+			return;
+		}
 	transfer->call = engine_volume_remove(transfer->rt->engine, transfer->volume,
 					      transfer_on_volume_removed, transfer);
 }
