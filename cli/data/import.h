@@ -8,7 +8,8 @@
 #include "cli/cli.h"
 #include "libjaco/base/buf.h"
 
-/* Run @argv and capture its output.  Errors: UNAVAILABLE - the command failed. */
+/* Run @argv, of three words or more, and capture its output.
+ * Errors: UNAVAILABLE - the command failed. */
 int import_read(const char *const *argv, struct jaco_buf *out, struct jaco_err *err);
 
 /* Inspect the objects that `ENGINE @noun ls` lists with @filter (NULL: all).  Returns an array that

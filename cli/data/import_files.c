@@ -17,7 +17,8 @@
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/read.h"
 
-#define LIST_MAX (16u << 20)
+#define LIST_MAX     (16u << 20)
+#define ATTEMPTS_MAX 3
 
 int import_read(const char *const *argv, struct jaco_buf *out, struct jaco_err *err)
 {
@@ -26,28 +27,23 @@ int import_read(const char *const *argv, struct jaco_buf *out, struct jaco_err *
 	out->max = LIST_MAX;
 	return jaco_proc_run(&options, out, err) == 0
 		       ? 0
-		       : jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", argv[0]);
+		       : jaco_err_set(err, JACO_UNAVAILABLE, "%s %s %s failed", argv[0], argv[1],
+				      argv[2]);
 }
 
-json_t *import_inspect(struct cli *cli, const char *engine, const char *noun, const char *filter,
-		       struct jaco_err *err)
+/* @ids: one on each line. */
+static json_t *import_inspect_ids(struct cli *cli, const char *engine, const char *noun, char *ids,
+				  struct jaco_err *err)
 {
-	bool has_all = !jaco_str_eq(noun, "container");
-	const char *const list[] = {
-		engine, noun, "ls", has_all ? "-q" : "-aq", filter ? "--filter" : NULL,
-		filter, NULL};
-	jaco_auto(jaco_buf) struct jaco_buf ids = JACO_BUF_INIT, text = JACO_BUF_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_strings argv = {.n = 0};
 	char *save = NULL;
 	json_t *found;
 
-	if (import_read(list, &ids, err) < 0)
-		return NULL;
 	jaco_strings_add(&cli->arena, &argv, engine);
 	jaco_strings_add(&cli->arena, &argv, noun);
 	jaco_strings_add(&cli->arena, &argv, "inspect");
-	for (char *id = strtok_r((char *)jaco_buf_str(&ids), "\n", &save); id;
-	     id = strtok_r(NULL, "\n", &save))
+	for (char *id = strtok_r(ids, "\n", &save); id; id = strtok_r(NULL, "\n", &save))
 		jaco_strings_add(&cli->arena, &argv, id);
 	if (argv.n == 3)
 		return json_array();
@@ -60,6 +56,28 @@ json_t *import_inspect(struct cli *cli, const char *engine, const char *noun, co
 	json_decref(found);
 	jaco_err_set(err, JACO_DOCKER_ERROR, "%s %s inspect did not print a list", engine, noun);
 	return NULL;
+}
+
+json_t *import_inspect(struct cli *cli, const char *engine, const char *noun, const char *filter,
+		       struct jaco_err *err)
+{
+	bool has_all = !jaco_str_eq(noun, "container");
+	const char *const list[] = {
+		engine, noun, "ls", has_all ? "-q" : "-aq", filter ? "--filter" : NULL,
+		filter, NULL};
+	json_t *found = NULL;
+
+	/* inspect fails if another program removes one of the listed objects first */
+	for (int i = 1; !found && i <= ATTEMPTS_MAX; i++) {
+		jaco_auto(jaco_buf) struct jaco_buf ids = JACO_BUF_INIT;
+		struct jaco_err ignored = JACO_ERR_INIT;
+
+		if (import_read(list, &ids, err) < 0)
+			return NULL;
+		found = import_inspect_ids(cli, engine, noun, (char *)jaco_buf_str(&ids),
+					   i < ATTEMPTS_MAX ? &ignored : err);
+	}
+	return found;
 }
 
 json_t *import_get(const json_t *object, const char *path)

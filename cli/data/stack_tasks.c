@@ -187,7 +187,7 @@ int stack_tasks_check(struct cli *cli, const char *engine, const json_t *service
 	size_t i;
 
 	if (!program_first_line(argv, here.id, sizeof(here.id)))
-		return jaco_err_set(err, JACO_UNAVAILABLE, "%s info is not responding", engine);
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s info failed", engine);
 	here.name = here.id;
 	(void)strsep(&here.name, "|");
 	if (cli_call(cli, &wire_raftd_kv_range, &req, &here.members, err) < 0)

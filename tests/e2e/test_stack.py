@@ -143,6 +143,22 @@ def test_data_on_a_machine_that_is_no_node(cluster, tmp_path):
     run(n1, "/", "docker", "stack", "rm", "far")
 
 
+def test_a_network_that_disappears_does_not_fail_the_import(cluster, tmp_path):
+    n1 = cluster.n1
+    deploy_slow(cluster, n1, tmp_path, "busy")
+    run(n1, "/", "docker", "network", "create", "brief")
+    wrapper = tmp_path / "docker"       # removes the network between ls and inspect
+    wrapper.write_text('#!/bin/sh\nPATH=${PATH#*:}\n[ "$1 $2" != "network inspect" ] || docker network rm brief >&2\n'
+                       'exec docker "$@"\n')
+    wrapper.chmod(0o755)
+    shown = run(n1, tmp_path, "env", "PATH=%s:%s" % (tmp_path, os.environ["PATH"]),
+                JACO, "--root", n1.root, "import", "busy", "--dry-run")
+    assert "busy/compose.yaml written" in shown
+    assert "brief" not in run(n1, "/", "docker", "network", "ls")
+    run(n1, "/", "docker", "stack", "rm", "busy")
+    wait_for("the task's end", lambda: not run(n1, "/", "docker", "ps", "-aq", "--filter", "name=busy_db"))
+
+
 def test_never_two_on_the_same_data(cluster, tmp_path):
     n1 = cluster.n1
     deploy_slow(cluster, n1, tmp_path, "my_shop")
