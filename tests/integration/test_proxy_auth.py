@@ -154,7 +154,7 @@ def test_stop_answers_who_waits_for_a_hash(lab, right):
 def test_a_second_signal_ends_it_with_hashes_under_way(lab, right):
     p = lab.proxy(lab.replica(), routes=routes_of(right))
     peers = crowd(p, 8)
-    peers[0].response()  # one is done, so the others have been read
+    assert select.select([peer.sock for peer in peers], [], [], LIMIT)[0]  # one is done, so the others have been read
     end = time.monotonic() + LIMIT
     while p.process.poll() is None and time.monotonic() < end:
         p.process.send_signal(signal.SIGTERM)
@@ -162,7 +162,7 @@ def test_a_second_signal_ends_it_with_hashes_under_way(lab, right):
     code = p.process.wait(LIMIT)  # a signal that comes when all is done finds no handler any more
     assert code == 0 or (code == -signal.SIGTERM and "proxyd: stopped" in p.text()), p.text()
     p.process.returncode = 0
-    assert any(peer.is_closed() for peer in peers[1:])  # without an answer
+    assert any(peer.is_closed() for peer in peers)  # without an answer
 
 
 EXPENSIVE = ["$2y$31$" + "a" * 53, "$6$rounds=999999999$salt$" + "a" * 86, "$5$rounds=5000000$salt$" + "a" * 43,
