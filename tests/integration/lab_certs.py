@@ -83,7 +83,7 @@ class Between(http.server.BaseHTTPRequestHandler):
     def relay(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         context = ssl.create_default_context(cafile=self.server.lab.path("ca.crt"))
-        back = http.client.HTTPSConnection("127.0.0.1", 14000)
+        back = http.client.HTTPSConnection("127.0.0.1", 14000, context=context)
         back.sock = context.wrap_socket(self.server.lab.connect("127.0.0.1", 14000), server_hostname="127.0.0.1")
         back.request(self.command, self.path, body, dict(self.headers))
         reply = back.getresponse()
@@ -259,7 +259,7 @@ class Lab:
 
     def tls(self, ip, name, source=""):
         """A connection that names a host, and the certificate it got."""
-        context = ssl.create_default_context()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
         return context.wrap_socket(self.connect(ip, 443, source), server_hostname=name)

@@ -258,7 +258,7 @@ def make_cert(tmp_path, name, kind="DNS", curve="P-256"):
 
 
 def tls_connect(port, name, alpn=None, version=None):
-    ctx = ssl.create_default_context()
+    ctx = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     ctx.check_hostname = False
     ctx.verify_mode = ssl.CERT_NONE
     if alpn:

@@ -150,7 +150,7 @@ def test_a_route_that_goes_ends_the_wait(lab):
     lab.node.kill("certd")
     waiting = lab.connect(lab.node.ip, 443)
     hello = ssl.MemoryBIO()
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     with pytest.raises(ssl.SSLWantReadError):
         context.wrap_bio(ssl.MemoryBIO(), hello, server_hostname=CUSTOMER).do_handshake()
     waiting.sendall(hello.read())

@@ -202,7 +202,7 @@ def test_a_hello_in_pieces_is_passed_on_whole(node, lab, secure):
     store = node.store
     put_replica(store, 0, "127.0.0.1")
     publish(store, node.tls_port, secure)
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     context.set_alpn_protocols(["x%d" % i * 20 for i in range(100)])  # several segments long
     incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()

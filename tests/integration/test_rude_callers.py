@@ -75,7 +75,7 @@ def test_half_handshakes_are_bounded_in_number_and_time(three):
 def client_hello():
     """The first flight of a TLS client."""
     incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
-    context = ssl.create_default_context()
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     stream = context.wrap_bio(incoming, outgoing)
     with pytest.raises(ssl.SSLWantReadError):
