@@ -262,7 +262,9 @@ static void traefik_read_rules(struct traefik *all)
 		    (enabled && jaco_str_eq_nocase(enabled, "false")))
 			continue;
 		if (enabled ? !jaco_str_eq_nocase(enabled, "true") : needs_enable)
-			label_leave_out(reader, label, "the service lacks traefik.enable=true");
+			label_leave_out(reader, label,
+					"the service lacks traefik.enable=true. Add that label if "
+					"Traefik serves it");
 		else if (jaco_str_starts(label->key, LABEL_ROUTER))
 			traefik_add_matches(all, label);
 		else /* TCP, and Traefik 1 */
