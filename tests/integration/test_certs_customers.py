@@ -134,6 +134,7 @@ def test_a_deleted_route_forgets_the_customers(lab):
     names = ["n%d.customers.net" % i for i in range(100)]
     lab.node.call("kv.txn", role="proxyd", puts=[{"key": "/domain/%s/" % name, "value": msgpack.packb(
         {"domain": name, "deployment": "shop", "added": now, "confirmed": now})} for name in names])
+    wait(lambda: lab.serial(lab.node.ip, CUSTOMER))  # proxyd closes its ports while it has no routes
     assert "hello " + CUSTOMER in browse(lab, CUSTOMER)
 
 
