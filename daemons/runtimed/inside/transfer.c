@@ -343,8 +343,8 @@ static void transfer_on_volume_removed(void *ctx, const struct jaco_err *err)
 	transfer_finish(transfer);
 }
 
-/* If the engine is still creating the container of a cancelled restore, that would create the
- * volume again, without labels. */
+/* Waits while the engine creates the container of a cancelled run, such as a restore: creating it
+ * would bring the volume back, without labels. */
 static void transfer_remove_volume(struct transfer *transfer)
 {
 	const struct slot *slot;
