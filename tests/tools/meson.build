@@ -10,3 +10,6 @@ jaco_probe = executable('jaco-probe', 'jaco-probe.c', dependencies: [dep_wire, d
 # Preloaded into a daemon: records what it asks of its disk (see integration/power_cut.py).
 shared_library('power-cut', 'power-cut.c', c_args: ['-U_FILE_OFFSET_BITS', '-U_FORTIFY_SOURCE', '-fno-sanitize=all'],
     dependencies: [dependency('threads'), cc.find_library('dl', required: false)])
+# Preloaded into a daemon: shifts its wall clock.
+shared_library('clock-shift', 'clock-shift.c', c_args: ['-U_FILE_OFFSET_BITS', '-fno-sanitize=all'],
+    dependencies: cc.find_library('dl', required: false))
