@@ -192,6 +192,7 @@ static void forget_memory(struct host *host)
 	host_state_fini(&host->base_state);
 	jaco_buf_fini(&host->sending);
 	jaco_buf_fini(&host->arriving);
+	host->offer_index = 0;
 	host->n_reads = 0;
 }
 
@@ -303,6 +304,7 @@ static void offer(struct host *host)
 	core_status(host->core, &status);
 	jaco_buf_reset(&host->sending);
 	host_state_pack(&host->base_state, &host->sending);
+	host->offer_index = status.base_index;
 	JACO_ASSERT(core_offer(host->core, status.base_index, NULL) == 0);
 }
 
@@ -310,6 +312,8 @@ static void send_one(struct host *host, const struct core_message *msg, host_sen
 {
 	struct core_message filled = *msg;
 
+	if (msg->type == CORE_SNAP_REQ && msg->index != host->offer_index)
+		return; /* as store_send_chunk(): the bytes are gone */
 	if (msg->type == CORE_SNAP_REQ) {
 		size_t offset = JACO_MIN((size_t)msg->offset, host->sending.n);
 
@@ -343,6 +347,8 @@ static bool run_once(struct host *host, host_send *send, void *ctx)
 	store(host, &todo);
 	keep_reads(host, &todo);
 	wanted = todo.snapshot_wanted;
+	if (!core_is_sending(host->core))
+		host->offer_index = 0; /* raftd's store closes the file at this point */
 	if (!todo.n_messages && !todo.write.seq && !todo.n_apply && !todo.n_reads && !wanted)
 		return false;
 	if (todo.n_apply)

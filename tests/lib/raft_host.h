@@ -69,6 +69,7 @@ struct host {
 	struct host_state state;
 	struct host_state base_state; /* at the core's base */
 	struct jaco_buf sending;      /* the offered snapshot */
+	uint64_t offer_index;         /* of that snapshot; 0: dropped */
 	struct jaco_buf arriving;
 	struct core_read_answer *reads; /* answered since the caller emptied it: n_reads = 0 */
 	size_t n_reads, cap_reads;

@@ -398,6 +398,8 @@ void core_collect(struct core *core, struct core_actions *out_actions)
 		collect_leader(core);
 		read_answer(core);
 	}
+	if (!core_is_sending(core))
+		core->offer.index = 0; /* the owner drops its bytes now */
 	*out_actions = (struct core_actions){.snapshot_wanted = core->snapshot_wanted,
 					     .changed = core->changed};
 	collect_write(core, &out_actions->write);

@@ -240,7 +240,8 @@ void core_applied(struct core *core, uint64_t index);
 int core_compact(struct core *core, uint64_t index, struct jaco_err *err);
 
 /* A snapshot at @index (base .. applied) can be sent: the answer to core_actions.snapshot_wanted.
- * The owner keeps it until core_is_sending() is false or it offers another.
+ * The owner keeps it until it offers another, or until core_is_sending() is false after a
+ * core_collect().  The core then forgets it too, and asks for a new one when a peer needs it.
  * Errors: VALIDATION_FAILED. */
 int core_offer(struct core *core, uint64_t index, struct jaco_err *err);
 

@@ -7,6 +7,7 @@
 
 #include <sys/statvfs.h>
 
+#include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 
@@ -35,8 +36,9 @@ static uint64_t choose_base(const struct store *store)
 {
 	uint64_t applied = store->machine.applied;
 	uint64_t index = wal_compactable(&store->wal, applied, keep_bytes(store));
+	uint64_t keep = (uint64_t)CHAOS_NUMBER(keep_entries, STORE_KEEP_ENTRIES);
 
-	return applied > STORE_KEEP_ENTRIES ? JACO_MAX(index, applied - STORE_KEEP_ENTRIES) : index;
+	return applied > keep ? JACO_MAX(index, applied - keep) : index;
 }
 
 /* LMDB never writes over a page in use: what a commit touches goes into free pages first and then
