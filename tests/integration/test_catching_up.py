@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the daemons of a node see while its raftd reads the log: nothing, until it is true."""
+"""Members catch up with the leader, and their daemons see no state until they have."""
+import os
+import shutil
 import threading
 
 import msgpack
 
 from jacorpc import RpcError
-from lab_raftds import cluster, commit, get, put, voters, wait  # noqa: F401
+from lab_raftds import (cluster, commit, get, hold_the_same, put, three_voters,  # noqa: F401
+                        voters, wait)
 
 
 class Watcher:
@@ -66,3 +69,39 @@ def test_a_node_that_was_away_shows_nothing_older_than_it_did(cluster):
     watcher = Watcher(away)
     wait(lambda: ("/counter/d/real", 29) in watcher.seen)
     assert watcher.seen == {("/counter/d/real", 29)}, "every step between is history"
+
+
+def log_of(node):
+    with open(node.root + "/raftd.log") as file:
+        return file.read()
+
+
+def test_members_that_join_after_a_compaction_each_get_a_snapshot(cluster):
+    # the log keeps more than the joins write, so the first offer does not expire
+    one = cluster.add(env={"JACO_FAULT": "set40:keep_entries"})
+    one.rpc().call("cluster.init", name="test")
+    for number in range(100):
+        put(one, "real", number)
+    list(one.rpc().stream("backup.take"))  # saves the state, which compacts the log
+    for _ in range(2):
+        node = cluster.add()
+        node.join(one.token())
+        assert get(node, "real") == 99
+        assert "state replaced by the leader's snapshot" in log_of(node)
+
+
+def test_member_with_a_restored_disk_catches_up(cluster):
+    nodes = three_voters(cluster)
+    leader = cluster.leader()
+    restored = next(n for n in nodes if n is not leader)
+    restored.kill()
+    shutil.copytree(restored.root + "/lib", restored.root + "/image")
+    restored.start()
+    put(leader, "real", 1)
+    wait(lambda: get(restored, "real") == 1)
+    restored.kill()
+    shutil.rmtree(restored.root + "/lib")
+    os.rename(restored.root + "/image", restored.root + "/lib")
+    restored.start()
+    wait(lambda: hold_the_same(nodes))
+    assert get(restored, "real") == 1

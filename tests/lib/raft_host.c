@@ -127,6 +127,23 @@ static void disk_do(struct host_disk *disk, const struct host_write *write, size
 		disk_append(disk, write->entries[i]);
 }
 
+void host_disk_copy(struct host_disk *out, const struct host_disk *from)
+{
+	*out = *from;
+	out->log = NULL;
+	out->n_log = out->cap_log = 0;
+	host_state_copy(&out->state, &from->state);
+	for (size_t i = 0; i < from->n_log; i++)
+		disk_append(out, from->log[i]);
+}
+
+void host_disk_fini(struct host_disk *disk)
+{
+	disk_truncate(disk, 0);
+	jaco_free(disk->log);
+	host_state_fini(&disk->state);
+}
+
 static void write_free(struct host_write *write)
 {
 	for (size_t i = 0; i < write->n_entries; i++)
@@ -199,9 +216,7 @@ static void forget_memory(struct host *host)
 void host_fini(struct host *host)
 {
 	forget_memory(host);
-	disk_truncate(&host->disk, 0);
-	jaco_free(host->disk.log);
-	host_state_fini(&host->disk.state);
+	host_disk_fini(&host->disk);
 	jaco_free(host->reads);
 }
 

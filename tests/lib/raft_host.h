@@ -32,6 +32,10 @@ struct host_disk {
 	size_t n_log, cap_log;
 };
 
+/* An image of a disk, like a provider's snapshot. */
+void host_disk_copy(struct host_disk *out, const struct host_disk *from);
+void host_disk_fini(struct host_disk *disk);
+
 /* One write that the disk has not finished. */
 struct host_write {
 	struct host_write *next;

@@ -277,6 +277,16 @@ void sim_crash(struct sim *sim, struct sim_node *node, uint64_t down_us)
 	tell_connections(sim, node);
 }
 
+void sim_restore(struct sim *sim, struct sim_node *node, struct host_disk *take_image,
+		 uint64_t down_us)
+{
+	sim_crash(sim, node, down_us);
+	host_disk_fini(&node->host.disk);
+	node->host.disk = *take_image;
+	sim->stats.restores++;
+	sim_trace(sim, "the disk of n%llu is restored from an image", (unsigned long long)node->id);
+}
+
 static void flush(struct sim *sim, struct sim_node *node)
 {
 	if (node->disk_fails) {

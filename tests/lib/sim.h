@@ -71,7 +71,7 @@ struct sim_seen {
 struct sim_stats {
 	uint64_t virtual_us, steps, messages, lost, duplicated, cut, late;
 	uint64_t crashes, torn, disk_failures, slow_disks, clock_jumps, pauses, partitions;
-	uint64_t elections, transfers, changes, compactions, installs;
+	uint64_t elections, transfers, changes, compactions, installs, restores;
 	uint64_t writes, acked, reads, reads_answered;
 };
 
@@ -113,6 +113,9 @@ bool sim_chance(struct sim *sim, unsigned permille);
 /* Faults; each does nothing where it makes no sense. */
 void sim_crash(struct sim *sim, struct sim_node *node, uint64_t down_us);
 void sim_restart(struct sim *sim, struct sim_node *node);
+/* Crash @node; it returns with the disk @take_image from host_disk_copy(). */
+void sim_restore(struct sim *sim, struct sim_node *node, struct host_disk *take_image,
+		 uint64_t down_us);
 void sim_clock_jump(struct sim *sim, struct sim_node *node, uint64_t ahead_us);
 void sim_clock_rate(struct sim *sim, struct sim_node *node, uint64_t permille);
 void sim_pause(struct sim *sim, struct sim_node *node, uint64_t us);

@@ -286,6 +286,43 @@ static void prove_progress(struct sim *sim, uint64_t *value)
 	}
 }
 
+static void write_for_a_while(struct sim *sim, uint64_t *value)
+{
+	for (size_t n = 1 + sim_below(sim, 6); n > 0 && sim_leader(sim); n--) {
+		(void)sim_write(sim, sim_leader(sim), ++*value);
+		sim_run(sim, sim->now + 50 * MS);
+	}
+}
+
+/* A follower returns with an old disk and must catch up, even if nobody writes.  This happens in a
+ * healed cluster: together with other faults, such a disk can break any raft. */
+static void restore_follower(struct sim *sim, uint64_t *value)
+{
+	struct sim_node *node = any_node(sim), *leader = sim_leader(sim);
+	struct host_disk image;
+
+	if (node == leader)
+		return;
+	host_disk_copy(&image, &node->host.disk);
+	if (sim_chance(sim, 300)) /* the image is of an older term */
+		sim_transfer(sim, leader, any_node(sim)->id);
+	write_for_a_while(sim, value);
+	sim_run(sim, sim->now + 1000 * MS);
+	leader = sim_leader(sim);
+	if (!leader || node == leader) {
+		host_disk_fini(&image);
+		return;
+	}
+	if (sim_chance(sim, 500)) /* it needs a snapshot */
+		sim_compact(sim, leader, sim_below(sim, 3));
+	sim_restore(sim, node, &image, any_time(sim));
+	if (sim_chance(sim, 500))
+		write_for_a_while(sim, value);
+	sim_run(sim, sim->now + HEALING_MS * MS);
+	if (!sim->failed)
+		sim_check_healed(sim);
+}
+
 static void run_seed(struct sim *sim, uint64_t seed, bool tracing)
 {
 	struct sim_profile profile = draw_profile(seed);
@@ -316,6 +353,8 @@ static void run_seed(struct sim *sim, uint64_t seed, bool tracing)
 	 * ever (thesis 4.2.3): such worlds are only held to safety. */
 	if (!sim->failed && (profile.options.prevote || profile.options.check_quorum))
 		sim_check_healed(sim);
+	if (!sim->failed && profile.options.prevote)
+		restore_follower(sim, &value);
 }
 
 /* ---- many ---- */
@@ -324,7 +363,7 @@ static void run_seed(struct sim *sim, uint64_t seed, bool tracing)
 	X(virtual_us) X(steps) X(messages) X(lost) X(duplicated) X(cut) X(late) X(crashes) X(torn) \
 	X(disk_failures) X(slow_disks) X(clock_jumps) X(pauses) X(partitions) X(elections)         \
 	X(transfers) X(changes) X(compactions) X(installs) X(writes) X(acked) X(reads)             \
-	X(reads_answered)
+	X(reads_answered) X(restores)
 
 static void add_stats(struct sim_stats *total, const struct sim_stats *one)
 {

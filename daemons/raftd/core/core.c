@@ -161,10 +161,12 @@ static void on_leader_message(struct core *core, const struct core_message *msg)
 	core->heard_term = msg->term;
 	core->is_new = false;
 	election_reset_timer(core);
-	if (msg->type == CORE_APP_REQ)
+	if (msg->type == CORE_APP_REQ) {
 		append_on_request(core, msg);
-	else
+		election_note_commit(core, msg);
+	} else {
 		snapshot_on_request(core, msg);
+	}
 }
 
 static void on_term_message(struct core *core, const struct core_message *msg)

@@ -8,6 +8,29 @@
 #include "daemons/raftd/core/rules.h"
 #include "libjaco/base/random.h"
 
+/* Raft relies on a voter to hold what it has acknowledged, which a restored disk does not.  So a
+ * node that is catching up also judges a log by what leaders have told it.  This rejects no log
+ * that could win among intact voters: such a log holds every committed entry. */
+static bool election_lacks_committed(const struct core *core, uint64_t index, uint64_t term)
+{
+	return index < core->known.index || term < core->known.term;
+}
+
+void election_note_commit(struct core *core, const struct core_message *msg)
+{
+	uint64_t term;
+
+	/* With a committed entry of this leader, the log itself is the better measure. */
+	if (core->commit >= msg->commit && core->log.durable >= core->commit &&
+	    log_term(&core->log, core->commit, &term) && term == msg->term) {
+		core->known.index = core->known.term = 0;
+		return;
+	}
+	core->known.index = JACO_MAX(core->known.index, msg->commit);
+	if (msg->index <= msg->commit && msg->log_term <= msg->term)
+		core->known.term = JACO_MAX(core->known.term, msg->log_term);
+}
+
 /* Thesis 4.2.2: also a server outside its newest configuration stands while that may still be
  * undone: its log may be the one that the rest needs to get on. */
 bool election_can_stand(const struct core *core)
@@ -166,6 +189,10 @@ void election_campaign(struct core *core, bool transfer)
 	if (!election_can_stand(core))
 		return;
 	core->is_new = false;
+	if (election_lacks_committed(core, log_last(&core->log), log_last_term(&core->log))) {
+		election_follow(core, core->term, 0);
+		return;
+	}
 	if (!core->opt.prevote || transfer) {
 		stand(core, transfer);
 		return;
@@ -221,6 +248,8 @@ static bool is_up_to_date(const struct core *core, const struct core_message *ms
 {
 	uint64_t last_term = log_last_term(&core->log);
 
+	if (election_lacks_committed(core, msg->index, msg->log_term))
+		return false;
 	return msg->log_term > last_term ||
 	       (msg->log_term == last_term && msg->index >= log_last(&core->log));
 }
@@ -241,7 +270,9 @@ static void on_prevote(struct core *core, const struct core_message *msg)
 
 static void on_vote(struct core *core, const struct core_message *msg)
 {
-	bool ok = msg->term == core->term && rules_may_vote(core->vote, msg->from) &&
+	/* A term that has a leader needs no more votes; a restored disk may have forgotten one. */
+	bool is_open = core->vote || core->heard_term != core->term;
+	bool ok = msg->term == core->term && is_open && rules_may_vote(core->vote, msg->from) &&
 		  is_up_to_date(core, msg);
 	struct core_message answer = {.type = CORE_VOTE_RESP, .to = msg->from, .ok = ok,
 				      .term = core->term};

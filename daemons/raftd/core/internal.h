@@ -47,6 +47,7 @@ struct peer {
 	uint64_t round;       /* newest read round it answered */
 	uint64_t round_sent;
 	uint64_t attempt; /* at agreeing; answers to earlier ones say nothing about this one */
+	uint64_t attempt_match; /* its match when that attempt began */
 	bool probing; /* CORE_PROBE: one is under way, wait for its answer or the next heartbeat */
 	bool heartbeat_due;
 	struct inflight inflight;
@@ -105,6 +106,11 @@ struct core {
 	uint64_t election_at;
 	bool votes_due; /* candidate whose vote requests wait for the disk */
 	bool vote_transfer;
+	/* What leaders have reported as committed while this node is catching up; zero after. */
+	struct {
+		uint64_t index; /* the highest commit index */
+		uint64_t term;  /* the highest term of a committed entry */
+	} known;
 
 	/* Follower: one acknowledgement for everything that arrived. */
 	struct {
@@ -205,6 +211,8 @@ uint64_t core_quorum(const struct core *core, uint64_t own,
 /* ---- election.c ---- */
 
 bool election_can_stand(const struct core *core);
+/* Remember what the leader's append message @msg proves to be committed. */
+void election_note_commit(struct core *core, const struct core_message *msg);
 void election_suspect(struct core *core);
 void election_look_around(struct core *core);
 void election_reset_timer(struct core *core);

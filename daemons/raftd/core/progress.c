@@ -17,6 +17,7 @@ void progress_probe(struct core *core, struct peer *peer, uint64_t next)
 {
 	peer->state = CORE_PROBE;
 	peer->attempt = ++core->attempts;
+	peer->attempt_match = peer->match;
 	peer->next = next;
 	peer->probing = false;
 	inflight_reset(&peer->inflight);

@@ -82,13 +82,30 @@ static void on_stored(struct core *core, struct peer *peer, uint64_t match, bool
 		peer->next = peer->match + 1;
 }
 
+/* @peer refuses an entry that it has acknowledged.  If the request left after the acknowledgement
+ * arrived, its disk went back in time, and nothing is known about its log.  Otherwise the answer
+ * may only be late, and a new attempt decides. */
+static void replication_doubt_match(struct core *core, struct peer *peer, uint64_t refused)
+{
+	uint64_t next = peer->match + 1;
+
+	if (refused <= peer->attempt_match)
+		peer->match = peer->commit_sent = 0;
+	progress_probe(core, peer, next);
+}
+
 static void on_refused(struct core *core, struct peer *peer, const struct core_message *msg)
 {
 	uint64_t refused = msg->index ? msg->index : peer->next - 1;
 	uint64_t hint = msg->hint;
 
-	if (peer->state == CORE_SNAPSHOT || refused <= peer->match)
+	if (peer->state == CORE_SNAPSHOT)
 		return; /* an old answer */
+	if (refused <= peer->match) {
+		if (msg->attempt)
+			replication_doubt_match(core, peer, refused);
+		return;
+	}
 	if (peer->state == CORE_PROBE && refused != peer->next - 1)
 		return;
 	if (msg->hint_term && hint > core->log.base_index)

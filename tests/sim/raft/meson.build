@@ -8,8 +8,8 @@ foreach story : ['check-quorum', 'check-quorum-loyalty', 'commit-own-term', 'cra
                  'membership-rolls-back', 'no-op', 'partition', 'prevote', 'read-index',
                  'read-index-deposed', 'read-index-new-leader', 'read-lease',
                  'replication-commit', 'replication-conflict', 'replication-hint',
-                 'replication-network', 'replication-window', 'restart', 'snapshot',
-                 'snapshot-configuration', 'snapshot-install', 'transfer',
+                 'replication-network', 'replication-window', 'restart', 'restored-disk',
+                 'snapshot', 'snapshot-configuration', 'snapshot-install', 'transfer',
                  'transfer-and-loyalty']
     test('raft story ' + story, raft_stories, args: [raft_driver, files(story + '.story')],
          suite: 'sim')

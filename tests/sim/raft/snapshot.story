@@ -42,3 +42,19 @@ tick 1
 settle
 ? state 3 first=1
 ? applied 3 = a b
+
+## a member needs a snapshot after another transfer has ended
+needs snapshot
+node 1 voters=1
+node 2 voters=1
+node 3 voters=1
+campaign 1
+propose 1 a
+settle
+compact 1
+conf 1 +l2
+run 2
+? applied 2 = a
+conf 1 +l3
+run 2
+? applied 3 = a
