@@ -120,7 +120,7 @@ static int routes_save(struct cli *cli, const struct routes *routes, struct jaco
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	char real[PATH_MAX];
-	struct stat st = {.st_mode = 0644};
+	struct stat st = {.st_mode = jaco_fs_apply_umask(0644)};
 	bool is_new = !realpath(routes->path, real) || stat(real, &st) < 0;
 
 	if (routes_insert(&routes->jaco, routes->found.routes, &cli->arena, &text, err) < 0 ||

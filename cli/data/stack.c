@@ -199,7 +199,7 @@ static int stack_write_compose(struct stack *stack, struct jaco_err *err)
 		out_say(stack->cli, "%s already exists and is used unchanged", path);
 		return 0;
 	}
-	rc = jaco_fs_replace(path, text.data, text.n, 0644, err);
+	rc = jaco_fs_replace(path, text.data, text.n, jaco_fs_apply_umask(0644), err);
 	if (rc >= 0)
 		out_say(stack->cli, "%s written", path);
 	return rc;
@@ -209,7 +209,8 @@ static int stack_write_files(struct stack *stack, struct jaco_err *err)
 {
 	struct cli *cli = stack->cli;
 
-	if (jaco_fs_mkdirs(stack->dir, 0755, err) < 0 || stack_write_compose(stack, err) < 0 ||
+	if (jaco_fs_mkdirs(stack->dir, jaco_fs_apply_umask(0755), err) < 0 ||
+	    stack_write_compose(stack, err) < 0 ||
 	    (json_object_size(stack->file.configs) &&
 	     jaco_fs_mkdirs(jaco_arena_printf(&cli->arena, "%s/configs", stack->dir), 0755, err) <
 		     0) ||

@@ -60,6 +60,8 @@ int jaco_fs_mkdirs(const char *path, mode_t mode, struct jaco_err *err)
 		if (mkdir(copy, mode) < 0) {
 			if (errno != EEXIST)
 				return jaco_err_errno(err, "mkdir %s", copy);
+		} else if (chmod(copy, mode) < 0 && errno != EPERM) {
+			return jaco_err_errno(err, "chmod %s", copy);
 		} else if (sync_parent(copy, err) < 0) {
 			return -(int)err->code;
 		}
@@ -106,6 +108,8 @@ static int write_temporary(const char *temporary, const void *data, size_t n, mo
 
 	if (fd < 0)
 		return jaco_err_errno(err, "create %s", temporary);
+	if (fchmod(fd, mode) < 0 && errno != EPERM) /* EPERM: a file system without modes */
+		return jaco_err_errno(err, "chmod %s", temporary);
 	if (jaco_fd_write(fd, data, n, -1) < 0)
 		return jaco_err_errno(err, "write %s", temporary);
 	if (durable && fsync(fd) < 0)
@@ -144,6 +148,25 @@ int jaco_fs_replace_cache(const char *path, const void *data, size_t n, mode_t m
 			  struct jaco_err *err)
 {
 	return replace(path, data, n, mode, false, err);
+}
+
+int jaco_fs_open_log(const char *path, mode_t mode)
+{
+	const int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
+	int fd = open(path, flags | O_EXCL, mode);
+
+	if (fd < 0)
+		return errno == EEXIST ? open(path, flags, mode) : -1;
+	(void)fchmod(fd, mode); /* a log with a stricter mode is better than none */
+	return fd;
+}
+
+mode_t jaco_fs_apply_umask(mode_t mode)
+{
+	mode_t mask = umask(0077);
+
+	umask(mask);
+	return mode & ~mask;
 }
 
 /* "<name>.<pid>.tmp" of a process that is no more. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fs.h - files that are read bounded and replaced whole. */
+ * fs.h - files that are read bounded and replaced whole.
+ *
+ * What these functions create has exactly the given mode, whatever the umask is: the units set
+ * UMask=0077, and other users and containers must still read some files. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,6 +28,12 @@ int jaco_fs_replace(const char *path, const void *data, size_t n, mode_t mode,
 /* The same without any flush: for caches that may be lost with the machine. */
 int jaco_fs_replace_cache(const char *path, const void *data, size_t n, mode_t mode,
 			  struct jaco_err *err);
+
+/* Open @path for appending; a new file gets @mode.  Returns the descriptor, or -1 with errno. */
+int jaco_fs_open_log(const char *path, mode_t mode);
+
+/* @mode restricted by the umask, for files in the user's own project.  Not thread-safe. */
+mode_t jaco_fs_apply_umask(mode_t mode);
 
 /* Remove from @dir the temporaries that a process left which died inside a replace.  Those of
  * processes that live are left alone; a directory that cannot be read is nobody's loss. */

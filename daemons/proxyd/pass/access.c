@@ -19,6 +19,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 
 #define QUEUE_BYTES (4u * 1024 * 1024)
@@ -47,7 +48,7 @@ struct access_log {
 static int access_open_file(struct access_log *log)
 {
 	jaco_fd_close(&log->fd);
-	log->fd = open(log->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
+	log->fd = jaco_fs_open_log(log->path, 0640);
 	if (log->fd < 0 || fstat(log->fd, &log->file) < 0)
 		return -1;
 	log->size = (uint64_t)log->file.st_size;
