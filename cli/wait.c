@@ -130,6 +130,18 @@ static void note_failure(struct waiter *waiter, const struct wire_replica_row *r
 	jaco_err_detail(&waiter->failure, "replica", "%s", row->id);
 }
 
+/* A rollout cannot succeed on a node that does not receive it; NULL: there is no such node. */
+static const char *wait_explain_behind(const struct jaco_view *view, const char *deployment,
+				       struct jaco_arena *arena)
+{
+	const struct jaco_conditions list = jaco_conditions_list(view, NULL, deployment, arena);
+
+	for (size_t i = 0; i < list.n; i++)
+		if (list.v[i].id == JACO_CONDITIONS_NODE_BEHIND)
+			return jaco_conditions_item_text(&list.v[i], arena);
+	return NULL;
+}
+
 /* Whether the rollout of a service stands in the way; one that was given up since ends the wait. */
 static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 		       const struct wire_deployment *deployment, const char *service,
@@ -144,11 +156,13 @@ static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 	if (rollout->state == JACO_ROLLOUT_IN_PROGRESS)
 		return true;
 	if (rollout->updated >= waiter->started_ms && !waiter->has_failed) {
+		const char *behind = wait_explain_behind(view, waiter->deployment, arena);
+
 		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
 		waiter->has_failed = true;
 		jaco_err_set(&waiter->failure,
 			     jaco_code_find(rollout->code ? rollout->code : "health_gate_failed"),
-			     "%s; %s", text, remedy);
+			     "%s; %s", text, behind ? behind : remedy);
 	}
 	return false;
 }

@@ -27,7 +27,7 @@ libraftd = static_library('raftd',
           'gossip/gossip.c', 'gossip/probe.c',
           'link/accept.c', 'link/conn.c', 'link/face.c', 'link/hello.c', 'link/identity.c', 'link/joining.c', 'link/link.c',
           'link/members.c', 'link/names.c', 'link/peer.c', 'link/port.c', 'link/raftmsg.c', 'link/tls.c',
-          'member/ca.c', 'member/caught_up.c', 'member/handover.c', 'member/integrity.c', 'member/member.c', 'member/member_plan.c',
+          'member/ca.c', 'member/caught_up.c', 'member/handover.c', 'member/integrity.c', 'member/lag.c', 'member/member.c', 'member/member_plan.c',
           'member/removed.c', 'member/renew.c', 'member/selfcheck.c', 'member/suspect.c'),
     dependencies: [dep_jaco, dep_raftd_store])
 dep_raftd = declare_dependency(link_with: libraftd, dependencies: [dep_jaco, dep_raftd_store])

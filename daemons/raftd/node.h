@@ -19,6 +19,8 @@ struct node {
 	char cluster_id[37];
 	uint64_t epoch;              /* cluster epoch; 0: none yet */
 	char removed[JACO_TEXT_MAX]; /* why this node was removed; "" if it was not */
+	char behind[JACO_TEXT_MAX];  /* why it receives no changes, and the remedy (member/lag.h) */
+	char via[JACO_HOST_MAX + 1]; /* with @behind: a voter that reaches it and the leader */
 	uint64_t alive;              /* incremented to refute a suspicion that this node is down */
 	struct store store;      /* open once this node belongs to a raft group */
 	struct records records;

@@ -67,6 +67,7 @@ static void on_peer_up(struct raftd *raftd, struct link_peer *peer)
 		store_peer_found(&raftd->node.store, peer->raft_id);
 	gossip_peer_up(&raftd->gossip, peer);
 	submit_pump(&raftd->submits);
+	lag_poke(raftd);
 	member_poke(raftd); /* it may have moved */
 }
 
@@ -180,6 +181,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	member_init(raftd);
 	gossip_init(&raftd->gossip, &raftd->node, &raftd->link);
 	renew_init(raftd);
+	lag_init(raftd);
 	integrity_init(raftd);
 	removed_open(raftd);
 	selfcheck_init(raftd, remote_listen);
@@ -248,6 +250,7 @@ void raftd_close(struct raftd *raftd)
 	recover_fini(raftd);
 	integrity_fini(raftd);
 	jaco_timer_fini(&raftd->caught_up.timer);
+	jaco_timer_fini(&raftd->lag.timer);
 	jaco_timer_fini(&raftd->cut);
 	jaco_timer_fini(&raftd->renew);
 	link_close(&raftd->link);

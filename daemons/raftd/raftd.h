@@ -14,6 +14,7 @@
 #include "daemons/raftd/link/port.h"
 #include "daemons/raftd/member/caught_up.h"
 #include "daemons/raftd/member/integrity.h"
+#include "daemons/raftd/member/lag.h"
 #include "daemons/raftd/node.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/wire/rpc.h"
@@ -63,6 +64,7 @@ struct raftd {
 	struct node node;
 	int lock_fd; /* owned; two processes on one store would destroy it */
 	struct caught_up caught_up;
+	struct lag lag;
 	struct link link;
 	struct gossip gossip;
 	struct integrity integrity;

@@ -7,8 +7,8 @@ import threading
 import msgpack
 
 from jacorpc import RpcError
-from lab_raftds import (cluster, commit, get, hold_the_same, put, three_voters,  # noqa: F401
-                        voters, wait)
+from lab_raftds import (cluster, commit, fails, get, hold_the_same, jaco, put,  # noqa: F401
+                        three_voters, voters, wait)
 
 
 class Watcher:
@@ -105,3 +105,30 @@ def test_member_with_a_restored_disk_catches_up(cluster):
     restored.start()
     wait(lambda: hold_the_same(nodes))
     assert get(restored, "real") == 1
+
+
+def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
+    one, two = cluster.grow(2).nodes
+    two.stop()
+    three = cluster.add()
+    three.join(one.token())
+    one.stop()
+    one.start({"JACO_FAULT": "set10:keep_entries,fail:snapshot_offer*1000"})
+    for number in range(30):
+        put(one, "real", number)
+        wait(lambda: get(three, "real") == number)
+    list(one.rpc().stream("backup.take"))
+    two.start()
+
+    alarm = "n2 does not receive changes: its state stays behind that of the leader n1; " \
+            "run `systemctl restart jaco-raftd` on n1"
+    wait(lambda: "ALARM: " + alarm in " ".join(jaco(one, "status").split()))
+    assert one.members()["n2"]["lag"] >= 30
+    assert voters(one) == ["n1"]
+    fails("unavailable", "n2 is behind the cluster; the change was made", put, two, "late", 1)
+    assert alarm in " ".join(jaco(two, "status", code=124).split())
+
+    one.stop()
+    one.start()
+    wait(lambda: get(two, "late") == 1 and voters(one) == ["n1", "n2", "n3"])
+    wait(lambda: "does not receive" not in jaco(one, "status") + jaco(two, "status"))

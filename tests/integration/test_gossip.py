@@ -86,6 +86,22 @@ def test_a_member_that_only_one_cannot_hear_is_not_gone(cluster):
     wait("it is back", lambda: seen(one, "n3", "liveness")["state"] == "alive")
 
 
+def test_leader_that_cannot_reach_a_member_hands_over_to_a_voter_that_can(cluster):
+    leader = cluster.leader()
+    between, cut_off = cluster.others(leader)
+    leader.cut_from(cut_off)
+    cut_off.cut_from(leader)
+    try:
+        wait("the member has a leader again", lambda: all(
+            member.status().get("leader") == between.name for member in (between, cut_off)))
+        wait("it receives changes", lambda: between.status()["revision"] ==
+             cut_off.status()["revision"])
+    finally:
+        cluster.heal()
+    wait("the link is back", lambda: seen(leader, cut_off.name, "liveness")["state"] == "alive")
+    cluster.agree()
+
+
 def test_who_stood_still_with_all_others_accuses_nobody(cluster):
     """A machine that was paused for longer than unreachable_after (2 s), with all nodes on it."""
     one = cluster.members[0]

@@ -171,7 +171,8 @@ int api_authorize(void *ctx, struct jaco_call *call, struct jaco_err *err)
 					 call->method == &wire_raftd_leader_watch);
 
 	if (!is_early && caught_up_has_no_state(raftd))
-		return jaco_err_set(err, JACO_NO_LEADER, "this node " CAUGHT_UP_NO_STATE);
+		return jaco_err_set(err, JACO_NO_LEADER, "%s",
+				    caught_up_explain(raftd, call->arena));
 	if (!raftd->node.is_initialised && !is_early)
 		return jaco_err_set(err, JACO_CLUSTER_UNINITIALIZED,
 				    "this node is not in a cluster. Run: jaco cluster init, or "

@@ -16,6 +16,7 @@
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/registry.h"
 #include "daemons/raftd/follow.h"
+#include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/link/identity.h"
 #include "daemons/raftd/member/suspect.h"
 #include "libjaco/base/digest.h"
@@ -311,7 +312,7 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 	TAILQ_FOREACH (at, &raftd->link.peers, next)
 		end = JACO_MAX(end, at->commit);
 	/* not heard yet is not behind, and the leader is behind nobody: its beat is only older */
-	if (!peer || applied > 0)
+	if (!peer || peer->has_beat)
 		JACO_SET(member, member, lag, end > applied && !member->leader ? end - applied : 0);
 	JACO_SET(member, member, skew_ms, peer ? peer->skew_ms : 0);
 	if (peer && llabs(peer->skew_ms) > SKEW_REPORTED_MS)
@@ -329,6 +330,8 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 		member->message = "no heartbeat received yet";
 	} else if (peer && peer->is_indirect) {
 		member->message = "this node reaches it through other nodes only";
+	} else if (daemon_health_is_behind(&raftd->node, host)) {
+		member->message = "it does not receive changes; see jaco status";
 	}
 }
 
@@ -430,7 +433,7 @@ int raftd_on_cluster_status(struct raftd *raftd, struct jaco_call *call,
 		.version = JACO_VERSION,
 		.peer_addr = raftd->node.peer_addr[0] ? raftd->node.peer_addr : NULL,
 		.removed = raftd->node.removed[0] ? raftd->node.removed : NULL};
-	const char *awaited = "this node " CAUGHT_UP_NO_STATE;
+	const char *awaited;
 	char hash[DIGEST_TEXT_BYTES];
 	struct wire_cluster_meta meta;
 
@@ -456,6 +459,7 @@ int raftd_on_cluster_status(struct raftd *raftd, struct jaco_call *call,
 		info.revision = raftd->node.store.machine.applied;
 		info.state_hash = hash;
 	} else if (caught_up_has_no_state(raftd)) {
+		awaited = caught_up_explain(raftd, call->arena);
 		info.alarms = (struct wire_strs){&awaited, 1};
 	}
 	jaco_call_reply(call, raftd_cluster_status, &info);

@@ -48,11 +48,13 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 				.name = daemon_health->checks[i].name,
 				.since = daemon_health->checks[i].since};
 	report.trouble = *daemon_health->trouble ? daemon_health->trouble : NULL;
+	report.behind = *node->behind ? node->behind : NULL;
+	report.via = *node->via ? node->via : NULL;
 	report.dashboard = *node->daemon->config.dashboard_domain
 				   ? node->daemon->config.dashboard_domain
 				   : NULL;
 	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/daemons", node->host);
-	if ((report.silent.n || report.trouble || report.dashboard) &&
+	if ((report.silent.n || report.trouble || report.dashboard || report.behind) &&
 	    jaco_pack(&packed, &wire_obs_daemons_desc, &report, &err) >= 0)
 		value = (struct kv_bytes){packed.data, packed.n};
 	if (records_publish(&node->records, key, value, &record, &err) > 0) {
@@ -74,6 +76,16 @@ bool daemon_health_has_trouble(const struct node *node, const char *host)
 	return read_observed(&node->records, host, "daemons", &wire_obs_daemons_desc, &arena,
 			     &report) &&
 	       report.trouble;
+}
+
+bool daemon_health_is_behind(const struct node *node, const char *host)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_daemons report;
+
+	return read_observed(&node->records, host, "daemons", &wire_obs_daemons_desc, &arena,
+			     &report) &&
+	       report.behind;
 }
 
 static void daemon_health_note_result(struct check *check, bool has_answered)

@@ -18,3 +18,6 @@ void daemon_health_publish(struct daemon_health *daemon_health);
 bool daemon_health_has_trouble(const struct node *node, const char *host);
 /* Call before relay_free(). */
 void daemon_health_free(struct daemon_health *daemon_health);
+
+/* Does @host report that it receives no changes of the cluster's state? */
+bool daemon_health_is_behind(const struct node *node, const char *host);

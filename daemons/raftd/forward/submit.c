@@ -11,6 +11,7 @@
 #define RETRY_MS   50
 #define SILENCE_MS 2500 /* beats come every second */
 #define LOOK_MS    500  /* is who was asked still the leader, and alive? */
+#define APPLY_MS   30000 /* after the time for asking, until a caller stops waiting */
 #define WAITING_MAX 4096
 
 enum phase {
@@ -106,6 +107,9 @@ static int no_leader(struct submits *submits, bool was_asked, struct jaco_err *e
 		return jaco_err_set(err, JACO_QUORUM_LOST,
 				    "this node cannot reach a majority of the voters%s",
 				    fate(was_asked));
+	if (submits->node->behind[0])
+		return jaco_err_set(err, JACO_NO_LEADER, "%s is behind the cluster: %s%s",
+				    submits->node->host, submits->node->behind, fate(was_asked));
 	return jaco_err_set(err, JACO_NO_LEADER, "no leader is known%s", fate(was_asked));
 }
 
@@ -308,22 +312,28 @@ static void look_after(struct submit *submit)
 	}
 }
 
-/* With a full disk this node cannot apply what the leader has answered, however long it waits. */
-static void submit_check_disk(struct submit *submit)
+/* A node that has a full disk or receives no changes cannot apply what the leader has answered. */
+static void submit_check_progress(struct submit *submit)
 {
 	struct node *node = submit->of->node;
+	const char *outcome = submit->result.is_committed ? "the change was made, do not repeat it"
+							  : "nothing was changed";
+	int64_t overdue = jaco_time_diff_ms(jaco_loop_now(&node->daemon->loop), submit->give_up);
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (!is_over(submit) || store_has_room(&node->store, &err) >= 0) {
+	if (is_over(submit) && store_has_room(&node->store, &err) < 0) {
+		jaco_err_set(&err, JACO_UNAVAILABLE,
+			     "%s is behind the cluster because its disk is full; %s. Free space "
+			     "there, and use another node meanwhile",
+			     node->host, outcome);
+	} else if (is_over(submit) && (node->behind[0] || overdue >= APPLY_MS)) {
+		jaco_err_set(&err, JACO_UNAVAILABLE,
+			     "%s is behind the cluster; %s. Run `jaco status` on another node",
+			     node->host, outcome);
+	} else {
 		jaco_timer_arm(&submit->timer, LOOK_MS);
 		return;
 	}
-	jaco_err_set(&err, JACO_UNAVAILABLE,
-		     "%s is behind the cluster because its disk is full; %s. Free space there, and "
-		     "use another node meanwhile",
-		     node->daemon->host,
-		     submit->result.is_committed ? "the change was made, do not repeat it"
-						 : "nothing was changed");
 	finish(submit, &err);
 }
 
@@ -336,7 +346,7 @@ static void on_timer(struct jaco_timer *timer, void *ctx)
 	else if (submit->phase == ASKED && submit->asked)
 		look_after(submit);
 	else if (submit->phase == APPLYING)
-		submit_check_disk(submit);
+		submit_check_progress(submit);
 }
 
 /* --- from callers --- */

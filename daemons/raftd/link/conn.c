@@ -247,6 +247,8 @@ static void take_request(struct link_conn *conn, const struct jaco_frame *frame,
 
 static void take_beat(struct link_conn *conn, const struct wire_raft_beat *beat)
 {
+	conn->peer->has_beat = true;
+	conn->peer->leader = beat->leader;
 	conn->peer->applied = beat->applied;
 	conn->peer->commit = beat->commit;
 	conn->peer->alive = JACO_MAX(conn->peer->alive, beat->alive);

@@ -26,6 +26,7 @@
 
 #define LINK_PROTOCOL    1
 #define LINK_BEAT_MS     1000
+#define LINK_SILENCE_MS  2500 /* a connected member is heard more often */
 #define LINK_STRANGERS_MAX         64
 #define LINK_STRANGERS_PER_ADDRESS 16
 #define LINK_SKEW_MAX_MS 60000
@@ -54,7 +55,9 @@ struct link_peer {
 	bool is_indirect;         /* only others hear it */
 	uint64_t alive;           /* its number, raised when it is doubted */
 	int64_t skew_ms;
+	bool has_beat; /* the next three are from its last heartbeat */
 	uint64_t applied, commit;
+	uint64_t leader;
 	uint64_t incarnation;
 	int64_t knows;   /* as node.knows, by what it said itself; -1: nothing */
 	bool takes_any;  /* observed records of any kind; else those of the first release, */
@@ -67,6 +70,7 @@ struct link_peer {
 	bool is_published;
 	/* how long it has been close to the end of the log (leader) */
 	struct jaco_time close_since;
+	uint64_t close_commit; /* the commit index at that time */
 };
 TAILQ_HEAD(link_peers, link_peer);
 

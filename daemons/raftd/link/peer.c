@@ -123,6 +123,15 @@ int link_ask(struct link_peer *peer, const char *method, const struct jaco_desc 
 	return 0;
 }
 
+/* A learner keeps its leader however long that is silent, so the core's word is not enough. */
+static uint64_t peer_heard_leader(struct link *link)
+{
+	uint64_t id = store_status(&link->node->store).leader;
+	const struct link_peer *leader = link_find_id(link, id);
+
+	return !leader || link_is_heard(leader, LINK_SILENCE_MS) ? id : 0;
+}
+
 void peer_send_heartbeat(struct link_peer *peer)
 {
 	struct store *store = &peer->link->node->store;
@@ -132,6 +141,7 @@ void peer_send_heartbeat(struct link_peer *peer)
 	if (store->is_open) {
 		beat.applied = store->machine.applied;
 		beat.commit = store_status(store).commit;
+		beat.leader = peer_heard_leader(peer->link);
 	}
 	link_send(peer, "raft.beat", &wire_raft_beat_desc, &beat);
 }

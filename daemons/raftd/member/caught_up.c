@@ -10,7 +10,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 
-#define POLL_MS 50
+#define POLL_MS    50
+#define COMMAND_MS 15000 /* until commands stop waiting; lag.c knows the cause by then */
 
 static void caught_up_marker_path(const struct raftd *raftd, char out[static 640])
 {
@@ -34,6 +35,32 @@ bool caught_up_has_no_state(const struct raftd *raftd)
 {
 	return !raftd->node.is_initialised && raftd->node.store.is_open &&
 	       link_has_peers_file(&raftd->link);
+}
+
+const char *caught_up_explain(const struct raftd *raftd, struct jaco_arena *arena)
+{
+	const struct node *node = &raftd->node;
+
+	if (node->behind[0])
+		return jaco_arena_printf(arena, "%s does not receive changes: %s", node->host,
+					 node->behind);
+	if (!node->is_initialised)
+		return "this node " CAUGHT_UP_NO_STATE;
+	return jaco_arena_printf(arena,
+				 "%s has not caught up with the cluster since its start; run `jaco "
+				 "status` on another node",
+				 node->host);
+}
+
+/* Daemons wait for as long as it takes, but a user needs an answer.  A view would retry after
+ * UNAVAILABLE. */
+static void caught_up_fail_commands(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_TIMEOUT, "%s", caught_up_explain(raftd, &arena));
+	watch_fail_role(&raftd->node.hub, ROLE_ADMIN, &err);
 }
 
 static void caught_up_finish(struct raftd *raftd)
@@ -65,6 +92,8 @@ static void caught_up_on_timer(struct jaco_timer *timer, void *ctx)
 	caught_up_check(raftd);
 	if (!caught_up->is_waiting)
 		return;
+	if (waited >= COMMAND_MS)
+		caught_up_fail_commands(raftd);
 	if (waited < CAUGHT_UP_MS || caught_up->has_joined ||
 	    store_status(&raftd->node.store).leader != 0) {
 		jaco_timer_arm(timer, POLL_MS);

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 
+#include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
 
@@ -39,6 +40,9 @@ void caught_up_check(struct raftd *raftd);
 
 /* Has this node applied everything that the leader has committed? */
 bool caught_up_with_leader(struct raftd *raftd);
+
+/* Why this node has no current state, and what to do. */
+const char *caught_up_explain(const struct raftd *raftd, struct jaco_arena *arena);
 
 /* Did this node join, but never receive any state?  Then it must not create a cluster. */
 bool caught_up_has_no_state(const struct raftd *raftd);

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/member/member_plan.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/raftd.h"
@@ -26,13 +27,19 @@ static void member_note_lag(struct raftd *raftd, struct link_peer *peer, struct 
 	struct core_peer_status progress;
 
 	if (!core_peer(raftd->node.store.core, peer->raft_id, &progress) ||
+	    progress.state != CORE_REPLICATE ||
 	    progress.match + CAUGHT_UP_LAG < status.last_index) {
 		peer->close_since.ns = 0;
 		return;
 	}
-	if (peer->close_since.ns == 0)
+	if (peer->close_since.ns == 0) {
 		peer->close_since = now;
-	fact->is_caught_up = jaco_time_diff_ms(now, peer->close_since) >= CAUGHT_UP_FOR_MS;
+		peer->close_commit = status.commit;
+	}
+	/* in a quiet cluster, a member that receives nothing stays close for a long time */
+	fact->is_caught_up = jaco_time_diff_ms(now, peer->close_since) >= CAUGHT_UP_FOR_MS &&
+			     progress.match >= peer->close_commit &&
+			     !daemon_health_is_behind(&raftd->node, peer->host);
 	fact->is_reachable = link_is_up(peer) && link_is_heard(peer, SILENCE_MS);
 }
 

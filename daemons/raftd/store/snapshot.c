@@ -161,6 +161,8 @@ static int offer(struct store *store, struct jaco_err *err)
 		return -(int)err->code;
 	if (store->full[0] != '\0')
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s", store->full);
+	if (CHAOS_FAIL(snapshot_offer))
+		return jaco_err_set(err, JACO_INTERNAL, "%s: injected fault", path);
 	if (snapfile_write(&store->state, path, &store->offer_bytes, err) < 0) {
 		(void)unlink(path); /* a part of it would only take the room */
 		return -(int)err->code;

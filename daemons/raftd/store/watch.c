@@ -348,6 +348,22 @@ void watch_hold(struct watch_hub *hub, bool on)
 		watch_reset(hub);
 }
 
+void watch_fail_role(struct watch_hub *hub, uint32_t role, const struct jaco_err *err)
+{
+	struct watch_reader *reader, *next;
+
+	for (reader = TAILQ_FIRST(&hub->readers); reader; reader = next) {
+		struct jaco_call *call = reader->call;
+
+		next = TAILQ_NEXT(reader, link);
+		if (call->role != role)
+			continue;
+		jaco_call_on_cancel(call, NULL, NULL);
+		reader_free(reader);
+		jaco_call_fail(call, err);
+	}
+}
+
 static void on_lag(struct jaco_timer *timer, void *ctx)
 {
 	watch_pump(ctx);

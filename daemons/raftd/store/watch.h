@@ -84,6 +84,9 @@ void watch_pump(struct watch_hub *hub);
 /* Begin or end a time in which the state is not to be believed; at its end all hear what is. */
 void watch_hold(struct watch_hub *hub, bool on);
 
+/* End the watches of all callers that have @role with @err. */
+void watch_fail_role(struct watch_hub *hub, uint32_t role, const struct jaco_err *err);
+
 /* The history no longer continues what readers hold (a snapshot was installed): all start over. */
 void watch_reset(struct watch_hub *hub);
 

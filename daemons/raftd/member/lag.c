@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * lag.c - compares this node with its peers once a second.  It counts checks instead of time, so a
+ * paused machine does not report itself. */
+#include "daemons/raftd/member/lag.h"
+
+#include "daemons/raftd/forward/daemon_health.h"
+#include "daemons/raftd/member/handover.h"
+#include "daemons/raftd/member/suspect.h"
+#include "daemons/raftd/raftd.h"
+#include "daemons/raftd/store/read.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/str.h"
+
+#define CHECKS_MAX        10 /* failed checks until this node is reported */
+#define HANDOVER_PAUSE_MS (5 * 60 * 1000) /* if no voter reaches all members, the role circles */
+#define NO_ROOM_MS        10000 /* a snapshot that found no room is retried sooner than this */
+
+/* What the connected members report. */
+struct lag_survey {
+	const struct link_peer *ahead;   /* has the highest commit index; NULL: none is connected */
+	const struct link_peer *unheard; /* a leader that they hear and this node does not */
+	const struct link_peer *via;     /* a voter that hears that leader */
+};
+
+static struct lag_survey lag_survey(struct raftd *raftd)
+{
+	const struct core_conf *conf = store_status(&raftd->node.store).conf;
+	struct lag_survey survey = {.ahead = NULL};
+	struct link_peer *peer;
+
+	TAILQ_FOREACH(peer, &raftd->link.peers, next) {
+		const struct link_peer *leader = link_find_id(&raftd->link, peer->leader);
+		const struct core_member *member = core_conf_find(conf, peer->raft_id);
+
+		if (!peer->has_beat || !link_is_heard(peer, LINK_SILENCE_MS))
+			continue;
+		if (!survey.ahead || peer->commit > survey.ahead->commit)
+			survey.ahead = peer;
+		if (!leader || link_is_heard(leader, LINK_SILENCE_MS))
+			continue;
+		survey.unheard = leader;
+		if (!survey.via && member && member->is_voter)
+			survey.via = peer;
+	}
+	return survey;
+}
+
+/* A busy member always trails a little, so each check measures it against an earlier revision. */
+static void lag_count(struct lag *lag, const struct lag_survey *survey, uint64_t applied)
+{
+	uint64_t end = survey->ahead ? survey->ahead->commit : 0;
+
+	lag->n_cut_off = survey->unheard ? lag->n_cut_off + 1 : 0;
+	if (applied < JACO_MIN(lag->target, end)) {
+		lag->n_short++;
+		return;
+	}
+	lag->target = end;
+	lag->n_short = 0;
+}
+
+static void lag_describe_cut(const struct raftd *raftd, const struct lag_survey *survey,
+			     struct jaco_buf *out)
+{
+	jaco_buf_printf(out,
+			"it has no connection to the leader %s; allow TCP from %s to %s in the "
+			"firewalls",
+			survey->unheard->host, raftd->node.host, survey->unheard->addr);
+	if (survey->via)
+		jaco_buf_printf(out, ", or run `jaco cluster leader transfer %s` on %s",
+				survey->via->host, survey->via->host);
+}
+
+static void lag_describe_short(struct raftd *raftd, const struct link_peer *ahead,
+			       struct jaco_buf *out)
+{
+	const struct store *store = &raftd->node.store;
+	const struct link_peer *leader = link_find_id(&raftd->link, store_status(store).leader);
+	struct jaco_time now = jaco_loop_now(store->loop);
+
+	if (store_is_leader(store))
+		jaco_buf_printf(
+			out,
+			"it is the leader, but its disk is older than that of %s; run `jaco "
+			"node remove %s --force` on %s, then `jaco node join TOKEN` on %s",
+			ahead->host, ahead->host, raftd->node.host, ahead->host);
+	else if (store->snapshots_from.ns != 0 &&
+		 jaco_time_diff_ms(now, store->snapshots_from) < NO_ROOM_MS)
+		jaco_buf_printf(out,
+				"its disk has no room for the leader's snapshot; free up space "
+				"there for %s",
+				raftd->node.daemon->config.data_dir);
+	else if (leader)
+		jaco_buf_printf(out,
+				"its state stays behind that of the leader %s; run `systemctl "
+				"restart jaco-raftd` on %s",
+				leader->host, leader->host);
+	else if (ahead->leader)
+		jaco_buf_printf(
+			out,
+			"its state stays behind, and it does not know the leader; run `jaco "
+			"node remove %s --force` on %s, then `jaco node join TOKEN` on %s",
+			raftd->node.host, ahead->host, raftd->node.host);
+}
+
+static void lag_publish(struct raftd *raftd, const char *text, const char *via)
+{
+	struct node *node = &raftd->node;
+
+	if (jaco_str_eq(node->behind, text) && jaco_str_eq(node->via, via))
+		return;
+	if (*text)
+		jaco_log_warning("this node does not receive changes", KV_STR(reason, text));
+	else
+		jaco_log_notice("this node receives changes again");
+	(void)jaco_str_copy(node->behind, sizeof(node->behind), text);
+	(void)jaco_str_copy(node->via, sizeof(node->via), via);
+	daemon_health_publish(raftd->daemon_health);
+	gossip_published(&raftd->gossip);
+}
+
+static void lag_check_self(struct raftd *raftd)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct lag_survey survey = lag_survey(raftd);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct lag *lag = &raftd->lag;
+	const char *via = "";
+
+	lag_count(lag, &survey, raftd->node.store.machine.applied);
+	if (survey.unheard && lag->n_cut_off >= CHECKS_MAX) {
+		lag_describe_cut(raftd, &survey, &text);
+		via = survey.via ? survey.via->host : "";
+	} else if (survey.ahead && !survey.unheard && lag->n_short >= CHECKS_MAX &&
+		   store_has_room(&raftd->node.store, &ignored) >= 0) { /* else see selfcheck.c */
+		lag_describe_short(raftd, survey.ahead, &text);
+	}
+	lag_publish(raftd, jaco_buf_str(&text), via);
+}
+
+/* As the leader, hand over to a healthy voter that reaches a member which is cut off. */
+static void lag_check_peers(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_time now = jaco_loop_now(&raftd->node.daemon->loop);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_obs_daemons report;
+	struct link_peer *peer;
+
+	if (jaco_time_before(now, raftd->lag.handover_at))
+		return;
+	TAILQ_FOREACH(peer, &raftd->link.peers, next) {
+		if (!peer->is_indirect ||
+		    !read_observed(&raftd->node.records, peer->host, "daemons",
+				   &wire_obs_daemons_desc, &arena, &report) ||
+		    !report.via || daemon_health_has_trouble(&raftd->node, report.via) ||
+		    suspect_reason(raftd, &arena, report.via) ||
+		    handover_begin(raftd, report.via, &ignored) < 0)
+			continue;
+		jaco_log_notice("handing over leadership to a voter that reaches this member",
+				KV_STR(peer, peer->host), KV_STR(host, report.via));
+		raftd->lag.handover_at = jaco_time_add_ms(now, HANDOVER_PAUSE_MS);
+		return;
+	}
+}
+
+static void lag_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct raftd *raftd = ctx;
+
+	if (!raftd->node.store.is_open || raftd->node.removed[0] ||
+	    TAILQ_EMPTY(&raftd->link.peers)) {
+		raftd->lag.target = 0;
+		raftd->lag.n_short = raftd->lag.n_cut_off = 0;
+		lag_publish(raftd, "", "");
+		return;
+	}
+	jaco_timer_arm(timer, LINK_BEAT_MS);
+	lag_check_self(raftd);
+	if (store_is_leader(&raftd->node.store))
+		lag_check_peers(raftd);
+}
+
+void lag_poke(struct raftd *raftd)
+{
+	jaco_timer_arm_if_idle(&raftd->lag.timer, LINK_BEAT_MS);
+}
+
+void lag_init(struct raftd *raftd)
+{
+	jaco_timer_init(&raftd->node.daemon->loop, &raftd->lag.timer, lag_on_timer, raftd);
+}
