@@ -184,7 +184,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 			world->deleted[world->n_deleted++] = deployment->name;
 		else if (deployment->expires)
 			world->previews[world->n_previews++] = (struct world_preview){
-				deployment->name, (int64_t)deployment->expires};
+				deployment->name, record_ms(deployment->asked),
+				record_ms(deployment->expires)};
 		for (size_t i = 0; i < deployment->services.n; i++) {
 			struct world_service *service = &world->services[world->n_services++];
 
@@ -299,7 +300,7 @@ static bool is_outdated(const struct jaco_view *view, const struct wire_obs_repl
 	const struct wire_deployment *deployment =
 		jaco_view_getf(view, "/deployment/%s", replica->deployment);
 
-	return deployment && JACO_HAS(gen, obs_gen, asked) && gen->asked < deployment->asked;
+	return deployment && JACO_HAS(gen, obs_gen, asked) && gen->asked != deployment->asked;
 }
 
 static void fill_observed(struct world *world, const struct jaco_view *view,

@@ -10,6 +10,7 @@
 
 #include "daemons/schedd/data.h"
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/model/manifest/service.h"
@@ -89,6 +90,26 @@ static void job_load(struct jobs *jobs)
 	jobs->cron.next_ms = job_next_after(jobs, pass->world->now_ms);
 	jobs->has_changed |= strcmp(before.clock, clock) != 0 ||
 			     strcmp(before.problem, jobs->cron.problem) != 0;
+}
+
+/* A clock that was ahead leaves due times that skip runs.  Allow for skew, so that a new leader
+ * whose clock is slightly behind does not repeat the last run. */
+static void job_correct_due_times(struct jobs *jobs)
+{
+	struct world_cron *cron = &jobs->cron;
+	int64_t now_ms = jobs->pass->world->now_ms, latest_ms;
+	const char *problem = cron->problem;
+
+	if (jaco_skew_is_future(cron->retry_ms - RETRY_MAX_MS, now_ms)) {
+		cron->retry_ms = now_ms;
+		jobs->has_changed = true;
+	}
+	if (!jaco_skew_is_future(cron->next_ms, now_ms))
+		return;
+	latest_ms = job_next_after(jobs, now_ms + JACO_SKEW_MS);
+	cron->problem = problem;
+	if (latest_ms && cron->next_ms > latest_ms)
+		job_set_next(jobs, now_ms);
 }
 
 /* --- runs --- */
@@ -285,6 +306,8 @@ static bool job_is_missed(const struct jobs *jobs)
 	const struct world_cron *cron = &jobs->cron;
 	int64_t ended_ms = cron->n_runs ? cron->runs[cron->n_runs - 1].ended_ms : 0;
 
+	if (jaco_skew_is_future(ended_ms, jobs->pass->world->now_ms))
+		ended_ms = 0;
 	return !jobs->active && ended_ms < cron->next_ms &&
 	       jobs->pass->world->now_ms - cron->next_ms > LATE_MS;
 }
@@ -372,6 +395,7 @@ void job_pass(struct plan_pass *pass)
 
 	pass->has_rollout = false;
 	job_load(&jobs);
+	job_correct_due_times(&jobs);
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (!pass->is_dropped[i])
 			job_update_run(&jobs, i);

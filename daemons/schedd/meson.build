@@ -1,5 +1,5 @@
 libschedd_plan = static_library('schedd-plan',
-    files('constraint.c', 'content.c', 'data.c', 'drain.c', 'hold.c', 'job.c', 'order.c', 'pass.c',
+    files('clock.c', 'constraint.c', 'content.c', 'data.c', 'drain.c', 'hold.c', 'job.c', 'order.c', 'pass.c',
         'placement.c', 'plan.c', 'progress.c', 'rebalance.c', 'replace.c', 'replica.c', 'restart.c', 'rollout.c',
         'scale.c', 'sleep.c', 'without.c', 'world.c'),
     implicit_include_directories: false, dependencies: dep_model)

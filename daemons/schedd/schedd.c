@@ -236,14 +236,25 @@ static void on_committed(void *ctx, const void *out, const struct jaco_err *err)
 
 /* --- one pass --- */
 
-static void make_plan(struct schedd *schedd)
+static void schedd_fill_world(struct schedd *schedd, struct world *world, struct jaco_arena *arena)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
+	int64_t now_ms = jaco_time_wall_ms();
+	int64_t step_ms = clock_observe(&schedd->clock, now_ms, jaco_time_now().ns / JACO_MS);
+
+	if (step_ms)
+		jaco_log_notice("the clock was stepped", KV_INT(ms, step_ms));
+	fill_world(world, &daemon->view, daemon->host, now_ms, daemon->config.reschedule_after,
+		   arena);
+	clock_correct_world(&schedd->clock, world);
+}
+
+static void make_plan(struct schedd *schedd)
+{
 	struct jaco_time before = jaco_time_now();
 
 	jaco_arena_reset(&schedd->arena);
-	fill_world(&schedd->world, &daemon->view, daemon->host, jaco_time_wall_ms(),
-		   daemon->config.reschedule_after, &schedd->arena);
+	schedd_fill_world(schedd, &schedd->world, &schedd->arena);
 	schedd->world.refusal = schedd->rollback_refused;
 	plan_make(&schedd->plan, &schedd->world, &schedd->arena);
 	jaco_histogram_add(&schedd->plan_us,
@@ -280,6 +291,8 @@ static void pass(struct schedd *schedd)
 	struct wire_txn txn;
 
 	say_status(schedd);
+	if (!schedd->is_leader)
+		schedd->clock = (struct clock){.steady_ms = 0};
 	if (!schedd->is_leader || !daemon->view.is_live || schedd->txn ||
 	    jaco_view_is_behind(&daemon->view))
 		return;
@@ -325,8 +338,7 @@ int schedd_on_plan(struct schedd *schedd, struct jaco_call *call, const struct w
 	if (!daemon->view.is_loaded)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "the state has not been received from raftd yet");
-	fill_world(&world, &daemon->view, daemon->host, jaco_time_wall_ms(),
-		   daemon->config.reschedule_after, call->arena);
+	schedd_fill_world(schedd, &world, call->arena);
 	plan_make(&plan, &world, call->arena);
 	plan_render(&plan, &buf);
 	answer.text = jaco_buf_str(&buf);
@@ -346,8 +358,7 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 	if (!daemon->view.is_loaded)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "the state has not been received from raftd yet");
-	fill_world(&world, &daemon->view, daemon->host, jaco_time_wall_ms(),
-		   daemon->config.reschedule_after, call->arena);
+	schedd_fill_world(schedd, &world, call->arena);
 	if (!world_node(&world, req->host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", req->host);
 	rows = without_node(&world, req->host, call->arena, &n);
@@ -406,8 +417,11 @@ static void render_backups(const struct schedd *schedd, struct jaco_buf *out)
 	if (n > 0)
 		jaco_metrics_family(out, name, "gauge", "Time since the last complete backup.");
 	for (size_t i = 0; i < n; i++) {
-		int64_t age_ms = jaco_time_wall_ms() - (int64_t)rows[i].complete;
+		int64_t now_ms = jaco_time_wall_ms(), age_ms = now_ms - (int64_t)rows[i].complete;
 
+		if (age_ms < 0) /* a negative age would silence alerts */
+			age_ms = now_ms -
+				 clock_correct(&schedd->clock, (int64_t)rows[i].complete, now_ms);
 		jaco_metrics_sample(out, name,
 				    jaco_arena_printf(&arena, "backup=\"%s\"", rows[i].part),
 				    rows[i].complete ? (double)age_ms / 1000 : INFINITY);

@@ -5,12 +5,14 @@
  * One transaction at a time; the next plan is made from a view that has seen it. */
 #pragma once
 
+#include "daemons/schedd/clock.h"
 #include "daemons/schedd/plan.h"
 #include "libjaco/daemon/daemon.h"
 
 struct schedd {
 	struct jaco_daemon *daemon;
 	struct jaco_arena arena;     /* of the pass whose plan is being committed */
+	struct clock clock;
 	struct world world;
 	struct plan plan;
 	bool is_leader;

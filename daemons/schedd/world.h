@@ -243,7 +243,7 @@ struct world_refusal {
 
 struct world_preview {
 	const char *deployment;
-	int64_t expires_ms; /* wall */
+	int64_t applied_ms, expires_ms;
 };
 
 struct world {

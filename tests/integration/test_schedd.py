@@ -7,6 +7,7 @@ import msgpack
 import pytest
 
 from fake_raftd import FakeRaftd, Store
+from lab_clock import Clock
 from lab_daemon import Daemon
 
 
@@ -75,10 +76,10 @@ def lab(tmp_path):
             self.store.put("/deployment/shop", {"name": "shop", "revision": revision, "updated": 1,
                                                 "previous": previous, "services": [service]})
 
-        def daemon(self, name="n1", config=""):
+        def daemon(self, name="n1", config="", env=None):
             root = tmp_path / name
             raftd = FakeRaftd(str(root / "run"), name, self.store)
-            daemon = Daemon("schedd", root, "node_name: %s\n%s" % (name, config))
+            daemon = Daemon("schedd", root, "node_name: %s\n%s" % (name, config), env=env)
             daemon.raftd = raftd
             made.append(daemon)
             self.runtimed = self.runtimed or FakeRuntimed(self.store)
@@ -124,6 +125,20 @@ def test_replicas_are_spread_scaled_and_retired(lab):
     lab.store.delete("/deployment/shop")
     lab.store.wait(lambda: not lab.replicas(), why="retired")
     assert d.stop() == 0
+
+
+def test_rollout_that_began_while_the_clock_was_ahead_ends_after_the_correction(lab, tmp_path):
+    lab.node("n1")
+    lab.service(replicas=1)
+    clock = Clock(tmp_path, 86400)
+    lab.daemon(env=clock.env)
+    lab.store.wait(lambda: lab.settled(1))
+    lab.runtimed.sick.add("b")
+    lab.service(2, 1, replicas=1, spec_hash="b")
+    lab.store.wait(lambda: lab.replicas()["0"]["phase"] == "starting")
+    clock.shift(0)
+    lab.service(2, 1, replicas=1, spec_hash="b", rollout=dict(ROLLOUT, timeout_ms=1000, on_failure="pause"))
+    lab.store.wait(lambda: lab.settled(1), why="the new generation timed out")
 
 
 def test_a_changed_spec_is_rolled_out_one_by_one(lab):

@@ -8,6 +8,7 @@
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/deployment.h"
 #include "daemons/raftd/api/storage.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/manifest.h"
 
@@ -41,7 +42,11 @@ static void forget(struct draft *txn, const char *deployment)
 
 static bool is_expired(const struct wire_deployment *deployment)
 {
-	return deployment->expires && deployment->expires <= (uint64_t)jaco_time_wall_ms();
+	int64_t now_ms = jaco_time_wall_ms();
+
+	/* if a clock that was ahead set the expiry, schedd knows when it is due */
+	return deployment->expires && (deployment->expires <= (uint64_t)now_ms ||
+				       jaco_skew_is_future((int64_t)deployment->asked, now_ms));
 }
 
 /* What runs ends first, in the scheduler's order and with its names and networks; who has seen the
