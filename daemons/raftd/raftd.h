@@ -77,6 +77,7 @@ struct raftd {
 	bool is_stepping;       /* a change of the voters waits for its commit */
 	uint64_t cert_not_after; /* of this node's certificate, ms; 0: not known */
 	struct jaco_timer renew;
+	int64_t renew_looked_ms, renew_due_ms; /* wall: its last check, and the next */
 	bool members_changed;   /* a change below /node/ was applied */
 	bool meta_changed;      /* of /cluster/meta */
 	struct joining *joining;

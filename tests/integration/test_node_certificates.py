@@ -2,13 +2,16 @@
 """The certificates by which members know each other, on real raftd."""
 import hashlib
 import os
+import pathlib
 import socket
 import ssl
 import subprocess
 import time
 
 import msgpack
+import pytest
 
+from lab_clock import Clock
 from lab_raftds import audit, cluster, put, voters, wait  # noqa: F401
 
 
@@ -102,6 +105,34 @@ def test_a_certificate_made_while_the_clock_was_ahead_is_made_again(cluster):
     wait(lambda: starts() < time.time())
     wait(lambda: put(two, "back", 1)["succeeded"])
     wait(lambda: one.members()["n2"]["state"] != "unreachable")
+
+
+@pytest.mark.parametrize("years", [-2, 2])
+def test_node_that_started_with_a_wrong_clock_returns_when_the_clock_is_corrected(cluster, tmp_path, years):
+    one, two = cluster.grow(2).nodes
+    wait(lambda: put(two, "before", 1)["succeeded"])
+    two.stop()
+    crt = pathlib.Path(two.root, "lib/raftd/node.crt")
+    right = crt.read_text()
+    clock = Clock(tmp_path, years * 365 * 86400)
+    two.start(env=clock.env)
+    wait(lambda: crt.read_text() != right)
+    clock.shift(0)
+    wait(lambda: put(two, "back", 1)["succeeded"])
+    wait(lambda: one.members()["n2"]["state"] != "unreachable")
+
+
+@pytest.mark.parametrize("years", [-21, 2])
+def test_cluster_created_with_a_wrong_clock_accepts_a_node_after_the_correction(cluster, tmp_path, years):
+    clock = Clock(tmp_path, years * 365 * 86400)
+    one = cluster.add(env=clock.env)
+    one.rpc().call("cluster.init", name="test")
+    wrong = wait(lambda: shown(one))
+    clock.shift(0)
+    wait(lambda: shown(one) != wrong)
+    two = cluster.add()
+    two.join(one.token())
+    wait(lambda: put(two, "joined", 1)["succeeded"])
 
 
 def test_a_node_that_dies_right_after_its_join_goes_on(cluster):

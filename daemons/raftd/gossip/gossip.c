@@ -297,6 +297,12 @@ static int merge_one(struct gossip *gossip, struct link_peer *peer,
 		return 0;
 	}
 	rc = records_merge(&gossip->node->records, &incoming, &merged, err);
+	/* a peer whose clock went back raises its incarnation after its hello */
+	if (rc > 0 && strcmp(incoming.owner, peer->host) == 0 &&
+	    incoming.incarnation > peer->incarnation) {
+		peer->incarnation = incoming.incarnation;
+		peer->incarnation_at = jaco_time_now();
+	}
 	if (rc > 0 && !incoming.is_strange)
 		watch_note_record(&gossip->node->hub, merged);
 	return rc;
@@ -395,7 +401,7 @@ static void look_at(struct gossip *gossip, struct link_peer *peer)
 static bool is_of_old_run(const struct link_peer *owner, const struct record *record)
 {
 	return record->incarnation < owner->incarnation &&
-	       owner->incarnation + WATCH_OLD_RUN_MS <= (uint64_t)jaco_time_wall_ms();
+	       jaco_time_diff_ms(jaco_time_now(), owner->incarnation_at) >= WATCH_OLD_RUN_MS;
 }
 
 /* What earlier runs said and nobody said again.  Records of a node follow each other: its peer is

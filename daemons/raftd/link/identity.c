@@ -116,20 +116,30 @@ static bool key_to_pem(EVP_PKEY *key, char out_key[static IDENTITY_PEM_MAX])
 
 /* --- making --- */
 
+/* The CA is never renewed, so its validity must not depend on the clock at `cluster init`.  The
+ * end date means "no expiry" (RFC 5280 section 4.1.2.5). */
+static bool identity_set_validity(X509 *cert, bool is_ca)
+{
+	time_t now = (time_t)(jaco_time_wall_ms() / 1000);
+
+	if (is_ca)
+		return ASN1_TIME_set_string_X509(X509_getm_notBefore(cert), "20000101000000Z") &&
+		       ASN1_TIME_set_string_X509(X509_getm_notAfter(cert), "99991231235959Z");
+	return X509_time_adj(X509_getm_notBefore(cert), -IDENTITY_BACKDATE_S, &now) &&
+	       X509_time_adj(X509_getm_notAfter(cert), node_seconds(), &now);
+}
+
 /* Fill, extend and sign; issuer and its key are NULL for a self-signed one. */
 static bool build(X509 *cert, EVP_PKEY *key, X509 *issuer, EVP_PKEY *issuer_key, const char *org,
-		  const char *common, long seconds)
+		  const char *common)
 {
 	X509_NAME *name = X509_get_subject_name(cert);
 	char alt[JACO_ERR_TEXT_MAX];
-	time_t now = (time_t)(jaco_time_wall_ms() / 1000);
 	bool is_ca = !issuer;
 
 	if (X509_set_version(cert, 2) != 1 || !set_serial(cert) || !set_name(name, org, common) ||
 	    X509_set_issuer_name(cert, is_ca ? name : X509_get_subject_name(issuer)) != 1 ||
-	    !X509_time_adj(X509_getm_notBefore(cert), -IDENTITY_BACKDATE_S, &now) ||
-	    !X509_time_adj(X509_getm_notAfter(cert), seconds, &now) ||
-	    X509_set_pubkey(cert, key) != 1)
+	    !identity_set_validity(cert, is_ca) || X509_set_pubkey(cert, key) != 1)
 		return false;
 	if (!add_extension(cert, is_ca ? cert : issuer, NID_basic_constraints,
 			   is_ca ? "critical,CA:TRUE,pathlen:0" : "critical,CA:FALSE") ||
@@ -148,13 +158,13 @@ static bool build(X509 *cert, EVP_PKEY *key, X509 *issuer, EVP_PKEY *issuer_key,
 }
 
 static int make(X509 *issuer, EVP_PKEY *issuer_key, const char *org, const char *common,
-		long seconds, struct identity *out, struct jaco_err *err)
+		struct identity *out, struct jaco_err *err)
 {
 	EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
 	X509 *cert = X509_new();
 	int rc = 0;
 
-	if (!key || !cert || !build(cert, key, issuer, issuer_key, org, common, seconds) ||
+	if (!key || !cert || !build(cert, key, issuer, issuer_key, org, common) ||
 	    !cert_to_pem(cert, out->cert) || !key_to_pem(key, out->key))
 		rc = failed(err, "creating a certificate");
 	EVP_PKEY_free(key);
@@ -164,8 +174,7 @@ static int make(X509 *issuer, EVP_PKEY *issuer_key, const char *org, const char 
 
 int identity_make_ca(const char *cluster_id, struct identity *out_ca, struct jaco_err *err)
 {
-	return make(NULL, NULL, cluster_id, "jaco cluster CA", IDENTITY_CA_DAYS * DAY_S,
-		    out_ca, err);
+	return make(NULL, NULL, cluster_id, "jaco cluster CA", out_ca, err);
 }
 
 int identity_make_node(const struct identity *ca, const char *cluster_id, const char *host,
@@ -178,7 +187,7 @@ int identity_make_node(const struct identity *ca, const char *cluster_id, const 
 	if (!issuer || !issuer_key)
 		rc = failed(err, "reading the CA");
 	else
-		rc = make(issuer, issuer_key, cluster_id, host, node_seconds(), out_node, err);
+		rc = make(issuer, issuer_key, cluster_id, host, out_node, err);
 	X509_free(issuer);
 	EVP_PKEY_free(issuer_key);
 	return rc;
@@ -211,7 +220,7 @@ static int issue(const struct identity *ca, EVP_PKEY *key, const char *cluster_i
 	int rc = 0;
 
 	if (!issuer || !issuer_key || !key || !cert ||
-	    !build(cert, key, issuer, issuer_key, cluster_id, host, node_seconds()) ||
+	    !build(cert, key, issuer, issuer_key, cluster_id, host) ||
 	    !cert_to_pem(cert, out_cert))
 		rc = failed(err, what);
 	ERR_clear_error();

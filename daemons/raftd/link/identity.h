@@ -15,7 +15,6 @@ struct jaco_buf;
 #define IDENTITY_PEM_MAX          8192
 #define IDENTITY_FINGERPRINT_TEXT 65
 #define IDENTITY_NODE_DAYS        90
-#define IDENTITY_CA_DAYS          (20 * 365)
 #define IDENTITY_BACKDATE_S       300 /* clocks of peers may be behind */
 
 struct identity {

@@ -59,6 +59,7 @@ struct link_peer {
 	uint64_t applied, commit;
 	uint64_t leader;
 	uint64_t incarnation;
+	struct jaco_time incarnation_at; /* when we learned it */
 	int64_t knows;   /* as node.knows, by what it said itself; -1: nothing */
 	bool takes_any;  /* observed records of any kind; else those of the first release, */
 	bool takes_more; /* and a few that it has shown to know */

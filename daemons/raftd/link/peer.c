@@ -168,6 +168,8 @@ int peer_check_hello(const struct link_peer *peer, const struct wire_raft_hello 
 void peer_learn(struct link_peer *peer, const struct wire_raft_hello *hello)
 {
 	peer->skew_ms = (int64_t)hello->clock - jaco_time_wall_ms();
+	if (peer->incarnation != hello->incarnation)
+		peer->incarnation_at = jaco_time_now();
 	peer->incarnation = hello->incarnation;
 	peer->knows = hello->knows; /* absent, so 0, in the first release */
 	peer->takes_any = hello->any_record;

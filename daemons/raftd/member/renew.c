@@ -13,7 +13,8 @@
 #include "libjaco/io/fs.h"
 
 #define LOOK_MAX_MS (10 * 60 * 1000ll)
-#define LOOKS       20 /* in a life, at least */
+#define LOOKS       20   /* in a life, at least */
+#define CLOCK_MS    INT64_C(5000) /* between checks for a step of the wall clock */
 
 static int renew(struct raftd *raftd, struct jaco_err *err)
 {
@@ -66,13 +67,25 @@ static int64_t look(struct raftd *raftd)
 
 void renew_look(struct raftd *raftd)
 {
-	jaco_timer_arm(&raftd->renew, look(raftd));
+	int64_t wait_ms;
+
+	raftd->renew_looked_ms = jaco_time_wall_ms();
+	wait_ms = look(raftd);
+	raftd->renew_due_ms = raftd->renew_looked_ms + wait_ms;
+	jaco_timer_arm(&raftd->renew, JACO_MIN(wait_ms, CLOCK_MS));
 	member_poke(raftd); /* its end stands in the record of this node */
 }
 
+/* Peers reject a certificate from a wrong clock, so replace it as soon as the clock is right. */
 static void on_look(struct jaco_timer *timer, void *ctx)
 {
-	renew_look(ctx);
+	struct raftd *raftd = ctx;
+	int64_t now_ms = jaco_time_wall_ms();
+
+	if (now_ms < raftd->renew_looked_ms || now_ms >= raftd->renew_due_ms)
+		renew_look(raftd);
+	else
+		jaco_timer_arm(timer, JACO_MIN(raftd->renew_due_ms - now_ms, CLOCK_MS));
 }
 
 void renew_init(struct raftd *raftd)
