@@ -7,6 +7,7 @@
 
 #include "daemons/certd/contact.h"
 #include "daemons/certd/jose.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/wire/accounts.h"
@@ -47,7 +48,10 @@ const struct wire_acme_account *account_find(const struct certd *certd, const ch
 
 bool account_is_stale(const struct wire_acme_account *account)
 {
-	return account->looked + STALE_MS <= (uint64_t)jaco_time_wall_ms();
+	int64_t now_ms = jaco_time_wall_ms();
+
+	return account->looked + STALE_MS <= (uint64_t)now_ms ||
+	       jaco_skew_is_future((int64_t)account->looked, now_ms);
 }
 
 bool account_choose(struct order *order)

@@ -12,6 +12,7 @@
 #include "daemons/certd/txn.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/authority.h"
 #include "libjaco/wire/records.h"
@@ -143,8 +144,12 @@ static struct plan_domain certd_plan_domain(const struct pass *pass, const char 
 	if (record) {
 		plan.is_held = claim_is_held(pass->certd, record);
 		plan.held_until_ms = (int64_t)record->until;
-		plan.next_try_ms = (int64_t)record->next_try;
-		plan.is_asked = record->dns || record->asked > (cert ? cert->issued : 0);
+		plan.next_try_ms = plan_next_try((int64_t)record->next_try,
+						 record->holder ? 0 : (int64_t)record->until,
+						 pass->now_ms);
+		plan.is_asked =
+			record->dns || record->asked > (cert ? cert->issued : 0) ||
+			(record->asked && jaco_skew_is_future(plan.issued_ms, pass->now_ms));
 	}
 	return plan;
 }

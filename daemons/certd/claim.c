@@ -17,10 +17,11 @@ bool claim_is_held(const struct certd *certd, const struct wire_acme_domain *rec
 		record->holder ? jaco_view_getf(&certd->daemon->view, "/obs/node/%s/liveness",
 						record->holder)
 			       : NULL;
+	int64_t now_ms = jaco_time_wall_ms();
 
 	/* an unreachable node cannot write to the store, so its lease is void */
 	return record->holder && strcmp(record->holder, certd->daemon->host) != 0 &&
-	       record->until > (uint64_t)jaco_time_wall_ms() &&
+	       plan_lease_end((int64_t)record->until, now_ms) > now_ms &&
 	       (!liveness || liveness->state != JACO_LIVENESS_UNREACHABLE);
 }
 

@@ -6,6 +6,7 @@
 #include "daemons/certd/rate_limit.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 #define BLOCK_MAX_MS (7 * INT64_C(86400000)) /* anything longer comes from a wrong clock */
@@ -70,8 +71,10 @@ static void ledger_delay(struct verdict *verdict, int64_t next_ms, const char *w
 static void ledger_delay_if_blocked(struct verdict *verdict, const struct rows *rows,
 				    const struct row *row)
 {
+	if (jaco_skew_is_future((int64_t)row->record.rest, rows->now_ms + BLOCK_MAX_MS))
+		return;
 	ledger_delay(
-		verdict, JACO_MIN((int64_t)row->record.rest, rows->now_ms + BLOCK_MAX_MS),
+		verdict, (int64_t)row->record.rest,
 		"%s has reached a rate limit of the authority; the next request is sent after that "
 		"time");
 }

@@ -12,7 +12,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-#define LEASE_MS    INT64_C(300000)
 #define FAILOVER_MS INT64_C(1000)
 #define CONFLICT_MS INT64_C(50) /* for the view to show the other order's write */
 
@@ -151,7 +150,7 @@ void order_put_lease(struct order *order, struct txn *txn)
 	if (order->turn)
 		JACO_SET(&record, acme_domain, turn, order->turn);
 	order_put_request(order, &record);
-	order->lease.until_ms = jaco_time_wall_ms() + LEASE_MS;
+	order->lease.until_ms = jaco_time_wall_ms() + PLAN_LEASE_MS;
 	record.until = (uint64_t)order->lease.until_ms;
 	order_put_progress(order, &record, &sealed, &txn->err);
 	txn_put(txn, order_key(order, key), &wire_acme_domain_desc, &record);
@@ -167,7 +166,9 @@ void order_keep_lease(struct order *order, void (*next)(struct order *order))
 
 bool order_has_lease(const struct order *order)
 {
-	return order->lease.until_ms - jaco_time_wall_ms() > LEASE_MS / 2;
+	int64_t now_ms = jaco_time_wall_ms();
+
+	return plan_lease_end(order->lease.until_ms, now_ms) - now_ms > PLAN_LEASE_MS / 2;
 }
 
 /* --- waiting --- */
@@ -232,7 +233,8 @@ void order_fail(struct order *order, const struct jaco_err *err, bool is_counted
 		record.failures = order->failures;
 		wait_ms = FAILOVER_MS;
 	}
-	record.next_try = (uint64_t)(jaco_time_wall_ms() + wait_ms);
+	record.until = (uint64_t)jaco_time_wall_ms(); /* the lease ends now */
+	record.next_try = record.until + (uint64_t)wait_ms;
 	if (!is_counted || is_failover)
 		order_put_request(order, &record);
 	if (order->run.is_validation_failed)

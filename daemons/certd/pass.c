@@ -33,7 +33,8 @@ bool pass_is_mine(const struct pass *pass, const char *domain)
 		jaco_view_getf(pass->view, "/acme/domain/%s", domain);
 	uint64_t rank = plan_rank(domain, own, pass->now_ms);
 
-	if (record && jaco_str_eq(record->holder, own) && record->until > (uint64_t)pass->now_ms)
+	if (record && jaco_str_eq(record->holder, own) &&
+	    plan_lease_end((int64_t)record->until, pass->now_ms) > pass->now_ms)
 		return true;
 	for (size_t i = 0; i < pass->n_hosts; i++)
 		if (strcmp(pass->hosts[i], own) != 0 &&

@@ -5,11 +5,14 @@
 
 #include "libjaco/base/hash.h"
 #include "libjaco/base/random.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS    (1440 * MINUTE_MS)
 #define SHIFT_MS  (360 * MINUTE_MS)
+
+#define WAIT_MAX_MS (8 * DAY_MS) /* longer than any Retry-After or rate limit */
 
 #define RENEWALS_MAX 200 /* per lifetime: about two a day for 90 days */
 
@@ -63,6 +66,18 @@ int64_t plan_due(const struct plan_domain *domain)
 	else if (domain->not_after_ms && !domain->is_asked)
 		due = JACO_MAX(due, plan_renewal_in_window(domain));
 	return domain->is_held ? JACO_MAX(due, domain->held_until_ms) : due;
+}
+
+int64_t plan_lease_end(int64_t until_ms, int64_t now_ms)
+{
+	return jaco_skew_is_future(until_ms, now_ms + PLAN_LEASE_MS) ? 0 : until_ms;
+}
+
+int64_t plan_next_try(int64_t next_try_ms, int64_t failed_ms, int64_t now_ms)
+{
+	if (jaco_skew_is_future(failed_ms, now_ms) || next_try_ms > now_ms + WAIT_MAX_MS)
+		return 0;
+	return next_try_ms;
 }
 
 int64_t plan_backoff(uint32_t n, bool is_counted)

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define PLAN_LEASE_MS INT64_C(300000)
+
 /* The stored state of one domain. */
 struct plan_domain {
 	const char *name;
@@ -24,6 +26,13 @@ struct plan_domain {
 
 /* When to start an order; a past time means now.  An expired lease does not delay it. */
 int64_t plan_due(const struct plan_domain *domain);
+
+/* The stored end of a lease, or 0 if a clock that was ahead wrote it. */
+int64_t plan_lease_end(int64_t until_ms, int64_t now_ms);
+
+/* The stored time of the next attempt, or 0 if a clock that was ahead wrote it.  @failed_ms: when
+ * the last attempt failed; 0: unknown. */
+int64_t plan_next_try(int64_t next_try_ms, int64_t failed_ms, int64_t now_ms);
 
 /* The default renewal time: when a third of the lifetime is left, minus a per-name jitter so that
  * certificates issued together are not renewed together. */

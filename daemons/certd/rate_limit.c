@@ -6,6 +6,7 @@
 #include <libpsl.h>
 
 #include "libjaco/base/mem.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 #define HOUR_MS INT64_C(3600000)
@@ -25,15 +26,26 @@ static int64_t rate_limit_refill_ms(enum rate_limit what)
 	return limits[what].period_ms / limits[what].n;
 }
 
+/* An exhausted bucket is full after one period.  A later time comes from a clock that was ahead,
+ * and would block every request until then. */
+static int64_t rate_limit_bound(enum rate_limit what, int64_t full_ms, int64_t now_ms)
+{
+	int64_t latest_ms = now_ms + limits[what].period_ms;
+
+	if (jaco_skew_is_future(full_ms - rate_limit_refill_ms(what), latest_ms))
+		return now_ms;
+	return JACO_MIN(full_ms, latest_ms);
+}
+
 int64_t rate_limit_next(enum rate_limit what, int64_t full_ms, int64_t now_ms)
 {
-	return JACO_MIN(full_ms, now_ms + limits[what].period_ms) + rate_limit_refill_ms(what) -
+	return rate_limit_bound(what, full_ms, now_ms) + rate_limit_refill_ms(what) -
 	       limits[what].period_ms;
 }
 
 int64_t rate_limit_take(enum rate_limit what, int64_t full_ms, int64_t now_ms)
 {
-	return JACO_MAX(JACO_MIN(full_ms, now_ms + limits[what].period_ms), now_ms) +
+	return JACO_MAX(rate_limit_bound(what, full_ms, now_ms), now_ms) +
 	       rate_limit_refill_ms(what);
 }
 

@@ -45,7 +45,7 @@ static void removal_on_dns_deleted(void *ctx, const struct update_place *place,
 	removal->updater = NULL;
 	if (err) {
 		wait_ms = plan_backoff(++removal->n_failures, false);
-		removal->next_ms = jaco_time_wall_ms() + wait_ms;
+		removal->next = jaco_time_add_ms(jaco_time_now(), wait_ms);
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot delete a TXT record; trying again", err,
 				 KV_STR(domain, place->name), KV_INT(ms, wait_ms));
 	} else {

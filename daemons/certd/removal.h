@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "libjaco/base/limits.h"
+#include "libjaco/base/time.h"
 
 struct certd;
 struct jaco_pending;
@@ -23,7 +24,7 @@ struct removal {
 	char key[JACO_KEY_MAX]; /* store key of the latest removal; "": none yet */
 	uint64_t revision;
 	uint32_t n_failures; /* consecutive */
-	int64_t next_ms;     /* earliest next attempt */
+	struct jaco_time next; /* earliest next attempt */
 };
 
 /* Delete the TXT record of the challenge @entry, then wake certd.  Not while removal_is_busy(). */

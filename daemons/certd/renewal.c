@@ -28,7 +28,7 @@ struct renewal {
 	struct session session; /* only to read the directory */
 	struct jaco_http_call *call;
 	bool is_fetching, is_answered;
-	int64_t next_ms;
+	struct jaco_time next;
 	struct answer_renewal answer;
 };
 
@@ -58,7 +58,7 @@ static void renewal_finish(struct renewal *renewal, int64_t again_ms)
 	renewal->is_fetching = false;
 	renewal->is_answered = true;
 	renewal->certd->renewals.n_fetching--;
-	renewal->next_ms = jaco_time_wall_ms() + again_ms;
+	renewal->next = jaco_time_add_ms(jaco_time_now(), again_ms);
 	wake_soon(&renewal->certd->wake);
 }
 
@@ -192,7 +192,7 @@ bool renewals_visit(struct certd *certd, const struct wire_cert *cert, struct pl
 	renewal = renewal_get(certd, cert);
 	if (!renewal->id[0] && !jose_cert_id(cert->chain, renewal->id))
 		return true;
-	if (!renewal->is_fetching && renewal->next_ms <= jaco_time_wall_ms() &&
+	if (!renewal->is_fetching && !jaco_time_before(jaco_time_now(), renewal->next) &&
 	    certd->renewals.n_fetching < FETCHES_MAX)
 		renewal_fetch(renewal, cert);
 	out->from_ms = renewal->answer.start_ms;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/certd/pass.h"
+#include "daemons/certd/plan.h"
 #include "daemons/certd/txn.h"
 #include "libjaco/base/str.h"
 
@@ -94,7 +95,7 @@ static int64_t sweep_record_due(const struct pass *pass, const struct wire_acme_
 	const struct wire_acme_domain *domain =
 		jaco_view_getf(pass->view, "/acme/domain/%s", record->domain);
 
-	return domain && domain->holder ? (int64_t)domain->until : 0;
+	return domain && domain->holder ? plan_lease_end((int64_t)domain->until, pass->now_ms) : 0;
 }
 
 /* Take the records round-robin, so that one that cannot be deleted does not block the others. */
@@ -102,6 +103,7 @@ void sweep_record(struct pass *pass)
 {
 	struct certd *certd = pass->certd;
 	const struct jaco_view_entry *entry, *found = NULL;
+	int64_t retry_ms = pass->now_ms + jaco_time_diff_ms(certd->removal.next, jaco_time_now());
 
 	if (!*certd->daemon->config.acme_dns_server || removal_is_busy(certd))
 		return;
@@ -112,7 +114,7 @@ void sweep_record(struct pass *pass)
 		if (!record->zone || !record->name || !record->domain ||
 		    !pass_is_mine(pass, record->domain))
 			continue;
-		due = JACO_MAX(sweep_record_due(pass, record), certd->removal.next_ms);
+		due = JACO_MAX(sweep_record_due(pass, record), retry_ms);
 		if (due > pass->now_ms)
 			pass->next_ms = JACO_MIN(pass->next_ms, due);
 		else if (!found || (strcmp(found->key, certd->removal.key) <= 0 &&

@@ -181,7 +181,20 @@ JT_CASE(within_a_week_each_host_has_had_each_domain)
 	}
 }
 
-JT_MAIN(JT_RUN(a_third_of_the_life_is_left_whatever_its_length),
+JT_CASE(waits_that_a_clock_ahead_stored_are_void_after_the_correction)
+{
+	const int64_t now = INT64_C(1800000000000), hour = 3600000, day = 24 * hour;
+
+	JT_EQ(plan_lease_end(now + PLAN_LEASE_MS + 1000, now), now + PLAN_LEASE_MS + 1000);
+	JT_EQ(plan_lease_end(now + hour, now), 0);
+	JT_EQ(plan_next_try(now + 7 * day, now + 1000, now), now + 7 * day);
+	JT_EQ(plan_next_try(now + day + hour, now + day, now), 0);
+	JT_EQ(plan_next_try(now + day, 0, now), now + day);
+	JT_EQ(plan_next_try(now + 700 * day, 0, now), 0);
+}
+
+JT_MAIN(JT_RUN(waits_that_a_clock_ahead_stored_are_void_after_the_correction),
+	JT_RUN(a_third_of_the_life_is_left_whatever_its_length),
 	JT_RUN(what_is_due_waits_for_a_lease_and_for_the_next_try),
 	JT_RUN(an_imported_certificate_is_kept_until_its_last_day),
 	JT_RUN(an_authority_has_its_certificates_renewed_in_its_window),

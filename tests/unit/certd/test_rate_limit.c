@@ -79,7 +79,7 @@ JT_CASE(a_clock_that_was_wrong_costs_one_period_at_most)
 {
 	int64_t back = rate_limit_take(RATE_LIMIT_SAME, 0, NOW + 9000 * DAY);
 
-	JT_TRUE(rate_limit_next(RATE_LIMIT_SAME, back, NOW) <= NOW + 2 * DAY);
+	JT_TRUE(rate_limit_next(RATE_LIMIT_SAME, back, NOW) <= NOW);
 	JT_TRUE(rate_limit_take(RATE_LIMIT_SAME, back, NOW) <= NOW + 9 * DAY);
 }
 
