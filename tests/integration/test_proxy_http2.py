@@ -276,6 +276,25 @@ def test_what_http1_refuses_is_refused(lab, h2, fields):  # noqa: F811
     assert replica.heads == [] and c.get().status == 200
 
 
+@pytest.mark.parametrize("length", ["0", "00"])
+def test_request_of_length_zero_with_data_never_reaches_the_replica(lab, h2, length):  # noqa: F811
+    replica = lab.replica()
+    c = h2(replica).join()
+    empty = asked("POST", "/empty", more=[("content-length", length)])
+    assert c.get(empty, body=b"x").reset == PROTOCOL_ERROR
+    late = c.ask(empty, more=True)
+    assert c.get().status == 200  # proxyd has read the head before the data is sent
+    c.data(late, b"x")
+    assert c.answer(late).reset == PROTOCOL_ERROR
+    assert c.get().status == 200 and len(replica.heads) == 2
+
+
+def test_request_of_length_zero_with_an_empty_data_frame_is_served(lab, h2):  # noqa: F811
+    c = h2(lab.replica()).join()
+    empty = asked("POST", more=[("content-length", "0")])
+    assert c.get(empty).status == 200 and c.get(empty, body=b"").status == 200
+
+
 def flood(c, data, times=4000):
     """Send @data again and again, until the other side has had enough."""
     try:

@@ -132,6 +132,13 @@ static void h2_session_close_stream(struct h2_stream *hs)
 	h2_stream_free(hs);
 }
 
+/* With a content length of 0, the head is a complete request for the replica.  It must wait for the
+ * end of the stream, since any data would make the request malformed (RFC 9113 section 8.1.1). */
+static bool h2_session_awaits_end(const struct h2_stream *hs)
+{
+	return hs->head.is_empty && !hs->body_eof;
+}
+
 /* Process the streams that the nghttp2 callbacks marked as pending. */
 static void h2_session_run_pending(struct client *c)
 {
@@ -144,7 +151,8 @@ static void h2_session_run_pending(struct client *c)
 			h2_reset_rest(hs);
 		} else if (hs->has_head && !hs->is_dispatched) {
 			hs->login.fn = h2_session_on_login;
-			h2_session_serve(c, hs);
+			if (!h2_session_awaits_end(hs))
+				h2_session_serve(c, hs);
 		} else if (hs->stream) {
 			stream_on_client(hs->stream);
 		} else if (!hs->login.is_waiting) {

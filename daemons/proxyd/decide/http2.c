@@ -80,6 +80,14 @@ static bool http2_is_valid_field(const char *name, size_t name_n, const char *va
 	       (value_n == 0 || (!http2_is_blank(value[0]) && !http2_is_blank(value[value_n - 1])));
 }
 
+static bool http2_is_zero(const char *value, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (value[i] != '0')
+			return false;
+	return n > 0;
+}
+
 static struct http2_part http2_put_record(struct http2_head *h, const struct record *record,
 					  const char *name, const char *value)
 {
@@ -111,6 +119,7 @@ static void http2_put_field(struct http2_head *h, const char *name, size_t name_
 		else
 			http2_put_record(h, &record, name, value);
 	} else {
+		h->is_empty |= record.id == HTTP1_F_CONTENT_LENGTH && http2_is_zero(value, value_n);
 		h->n_fields++;
 		http2_put_record(h, &record, name, value);
 	}

@@ -27,6 +27,7 @@ struct http2_head {
 	uint16_t n_fields; /* all cookie crumbs count as one */
 	uint16_t refusal;  /* HTTP error status; 0: valid so far */
 	bool has_body;     /* set by the caller */
+	bool is_empty;     /* it declares a content length of 0 */
 };
 
 /* The most space that a field of these sizes needs; with 0 and 0, what http2_request() needs. */
