@@ -279,7 +279,7 @@ static bool is_image_open(const struct jaco_view *view, const struct wire_deploy
 	const struct wire_obs_gen *now = gen ? jaco_report_seen(view, replica->id, gen) : NULL;
 
 	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
-	       (now->asked < deployment->asked || now->newer);
+	       (now->asked != deployment->asked || now->newer);
 }
 
 static bool are_images_known(struct waiter *waiter, const struct jaco_view *view,

@@ -71,7 +71,8 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 	for (size_t i = 0; i < decide->n;) {
 		struct decide_alert *one = &decide->v[i];
 
-		if (one->is_active)
+		one->first_ms = JACO_MIN(one->first_ms, now_ms); /* the clock may be set back */
+		if (one->is_active || one->last_ms > now_ms)
 			one->last_ms = now_ms;
 		one->is_active = false;
 		if (decide_is_closed(one) && now_ms - one->last_ms > REMEMBER_MS)

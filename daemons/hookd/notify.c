@@ -108,6 +108,9 @@ static void notify_on_delivered(void *ctx, const struct jaco_err *err)
 	struct notification *item = TAILQ_FIRST(&hook->queue);
 
 	hook->delivery = NULL;
+	/* the clock may be set back */
+	item->begun_ms = JACO_MIN(item->begun_ms, jaco_time_wall_ms());
+	hook->failing_ms = JACO_MIN(hook->failing_ms, jaco_time_wall_ms());
 	if (err)
 		notify_record_failure(hook, err);
 	if (err && jaco_time_wall_ms() - item->begun_ms < GIVE_UP_MS) {

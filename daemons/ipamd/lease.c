@@ -243,6 +243,7 @@ int lease_expire(struct lease_table *table, int64_t now_ms, lease_changed_fn *on
 	for (size_t i = 0; i < table->n;) {
 		int rc;
 
+		table->leases[i].released_ms = JACO_MIN(table->leases[i].released_ms, now_ms);
 		if (!table->leases[i].released_ms || wait_ms(&table->leases[i], now_ms) > 0) {
 			i++;
 			continue;

@@ -3,6 +3,7 @@
  * conditions_backup.c - detects backups that fail, do not start, or shrink sharply. */
 #include <string.h>
 
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/service.h"
@@ -39,6 +40,8 @@ static const char *backup_run_failure(const struct jaco_conditions *list,
 	int64_t age_ms = jaco_time_wall_ms() - (int64_t)run->started;
 	const char *text = run->message ? run->message : "it did not succeed";
 
+	if (age_ms < -JACO_SKEW_MS) /* the clock was ahead: the age is unknown */
+		age_ms = INT64_MAX;
 	switch (run->state) {
 	case JACO_RUN_SUCCEEDED:
 		break;
@@ -61,13 +64,16 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 				      const struct wire_cron *cron)
 {
 	bool is_retried = cron->retry != 0;
+	/* a time in the future would hide every later failure */
+	uint64_t succeeded = jaco_skew_is_future((int64_t)cron->succeeded, jaco_time_wall_ms())
+				     ? 0
+				     : cron->succeeded;
 	const char *reason = NULL;
 
 	for (size_t i = cron->runs.n; !reason && i-- > 0;) {
 		const struct wire_job_run *run = &cron->runs.v[i];
 
-		if (run->state == JACO_RUN_SUCCEEDED ||
-		    (run->ended && run->ended <= cron->succeeded))
+		if (run->state == JACO_RUN_SUCCEEDED || (run->ended && run->ended <= succeeded))
 			break;
 		reason = backup_run_failure(list, cron, run, is_retried);
 		if (run->state != JACO_RUN_SKIPPED)

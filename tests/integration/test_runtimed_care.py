@@ -368,6 +368,25 @@ def test_an_apply_is_answered_by_who_was_away(lab):
     lab.runtimed.start()
 
 
+def test_apply_after_one_with_a_clock_ahead_finds_a_rebuilt_image(lab):
+    def apply_at(when):
+        lab.store.put("/deployment/shop", dict(lab.store.get("/deployment/shop"), asked=when))
+        return lab.wait_told(rid, lambda g: g.get("asked") == when, "answers")
+
+    def tag(version):
+        lab.api.call("POST", "/images/jaco%%2Ftest:%d/tag?repo=built-twice&tag=latest" % version)
+        return lab.api.call("GET", "/images/built-twice:latest/json")["Id"]
+
+    tag(1)
+    lab.apply(WEB.replace("jaco/test:1", "built-twice"))
+    rid = lab.want("web", image="built-twice")
+    lab.wait_healthy(rid)
+    now = 1800000000000
+    assert not apply_at(now + 86400000).get("newer")
+    new = tag(2)
+    assert apply_at(now).get("newer") == new
+
+
 def test_data_that_was_there_before_is_told_of_at_once(lab):
     wait_engine(lab)
     lab.runtimed.stop()

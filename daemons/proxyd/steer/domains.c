@@ -9,6 +9,7 @@
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/txn.h"
 
@@ -20,13 +21,20 @@
 #define NEW_PER_HOUR 100
 #define REVIEWED_MAX 50 /* per hour */
 
+static bool domains_is_recent(uint64_t past_ms, uint64_t period_ms, uint64_t now_ms)
+{
+	return past_ms + period_ms > now_ms &&
+	       !jaco_skew_is_future((int64_t)past_ms, (int64_t)now_ms);
+}
+
 static size_t domains_count_new(const struct jaco_view *view, uint64_t now_ms)
 {
 	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
 	JACO_VIEW_FOREACH(view, DOMAINS, entry)
-		n += ((const struct wire_customer_domain *)entry->msg)->added + HOUR_MS > now_ms;
+		n += domains_is_recent(((const struct wire_customer_domain *)entry->msg)->added,
+				       HOUR_MS, now_ms);
 	return n;
 }
 
@@ -49,7 +57,7 @@ static bool domains_build_txn(const struct domains *domains, const struct ondema
 		return entry != NULL;
 	}
 	if (!route || (known && strcmp(known->deployment, route->deployment) == 0 &&
-		       known->confirmed + CONFIRMED_MS > now_ms))
+		       domains_is_recent(known->confirmed, CONFIRMED_MS, now_ms)))
 		return false;
 	/* A domain that has a certificate is not new: its route was only re-created. */
 	if (!known && !cert && domains_count_new(view, now_ms) >= NEW_PER_HOUR) {
@@ -119,7 +127,8 @@ static void domains_on_review(struct jaco_timer *timer, void *ctx)
 	JACO_VIEW_FOREACH(&domains->daemon->view, DOMAINS, entry) {
 		const struct wire_customer_domain *domain = entry->msg;
 
-		if (domain->confirmed + CONFIRMED_MS < now_ms && n++ < REVIEWED_MAX)
+		if (!domains_is_recent(domain->confirmed, CONFIRMED_MS, now_ms) &&
+		    n++ < REVIEWED_MAX)
 			worker_post(domains->worker, domains_query_task,
 				    jaco_strdup(domain->domain));
 	}

@@ -104,7 +104,8 @@ static void idle_update_rows(struct idle *idle, const struct tables *tables)
 
 		row->is_seen = true;
 		row->is_wanted |= use.is_wanted;
-		if (use.is_used || use.is_wanted)
+		/* a time in the future: the clock was set back */
+		if (use.is_used || use.is_wanted || row->used_ms > jaco_time_wall_ms())
 			row->used_ms = jaco_time_wall_ms();
 		if (idle_is_quiet(row))
 			queue_alert(at);

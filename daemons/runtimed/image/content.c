@@ -3,6 +3,7 @@
 
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 static struct image *content_get_image(const struct slot *slot, const char *name)
@@ -95,8 +96,26 @@ static const char *content_find_newer(const struct slot *slot, const struct imag
 	return content_is_newer(slot, image) || has_failed ? content_exact_name(&image->info) : "";
 }
 
+/* Applies are ordered by their wall times.  One made while the clock was ahead must not count as
+ * later than the new apply @asked, or no image would be checked until that time. */
+static void content_forget_later_applies(struct runtimed *rt, uint64_t asked)
+{
+	struct image *image;
+
+	TAILQ_FOREACH(image, &rt->images, entry) {
+		if (jaco_skew_is_future((int64_t)image->asked, (int64_t)asked))
+			image->asked = 0;
+		if (jaco_skew_is_future((int64_t)image->follow.asked, (int64_t)asked))
+			image->follow.asked = 0;
+		if (jaco_skew_is_future((int64_t)image->compared, (int64_t)asked))
+			image->compared = 0;
+	}
+}
+
 void content_set_apply(struct slot *slot, uint64_t asked)
 {
+	if (slot->asked && slot->asked != asked)
+		content_forget_later_applies(slot->rt, asked);
 	slot->asked = asked;
 	if (slot->answered == MEMORY_UNKNOWN)
 		slot->answered = asked;

@@ -364,9 +364,10 @@ static void prune_select(struct prune_job *job, bool is_now)
 	for (size_t i = 0; i < rt->prune->n; i++) {
 		struct prune_item *item = &rt->prune->items[i];
 
+		item->expected_ms = JACO_MIN(item->expected_ms, now_ms); /* after a clock step */
 		if (prune_is_needed(rt, item, now_ms))
 			item->idle_ms = 0;
-		else if (item->idle_ms == 0)
+		else if (item->idle_ms == 0 || item->idle_ms > now_ms)
 			item->idle_ms = now_ms;
 		if (item->idle_ms && (is_now || prune_is_due(item->idle_ms, now_ms, is_wanted)))
 			jaco_str_copy(job->names[job->n++], sizeof(job->names[0]), item->name);

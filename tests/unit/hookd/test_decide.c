@@ -169,7 +169,19 @@ JT_CASE(what_is_over_makes_room)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(what_lasts_is_told_once_and_so_is_its_end), JT_RUN(what_was_short_is_told_to_nobody),
+JT_CASE(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction)
+{
+	struct story story = begin();
+
+	story.now += 86400000;
+	JT_STR(after(&story, true, 1), "");
+	story.now = START;
+	JT_STR(after(&story, true, SETTLE), "begun");
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
+	JT_RUN(what_lasts_is_told_once_and_so_is_its_end), JT_RUN(what_was_short_is_told_to_nobody),
 	JT_RUN(what_flaps_for_a_day_is_a_few_calls),
 	JT_RUN(what_another_node_told_is_not_told_again),
 	JT_RUN(what_has_happened_is_told_once_and_only_while_it_is_news),

@@ -109,7 +109,7 @@ JT_CASE(a_clock_set_back_does_not_lengthen_quarantine)
 	takes(&table, "shop-web-0", 1, T0, "10.244.3.2");
 	lease_release(&table, "shop-web-0", 1, T0 + 3600 * 1000, tell, &told, &err);
 	JT_EQ(lease_expire(&table, T0, tell, &told, &err), 0);
-	JT_EQ(lease_expire(&table, T0 + 3600 * 1000 + LEASE_QUARANTINE_MS, tell, &told, &err), 1);
+	JT_EQ(lease_expire(&table, T0 + LEASE_QUARANTINE_MS, tell, &told, &err), 1);
 	JT_EQ(told.n_gone, 1);
 	JT_EQ(table.n, 0);
 	lease_fini(&table);
