@@ -129,12 +129,14 @@ class Peer:
 def wait(condition, timeout=WAIT_S):
     """The condition's first true value; asks often, gives up loudly."""
     deadline = time.monotonic() + timeout
-    while time.monotonic() < deadline:
+    while True:
+        is_last = time.monotonic() >= deadline  # so that it looks once more after a pause
         value = condition()
         if value:
             return value
+        if is_last:
+            raise AssertionError("not within %s s" % timeout)
         time.sleep(0.02)
-    raise AssertionError("not within %s s" % timeout)
 
 
 def counter(n):

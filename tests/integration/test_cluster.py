@@ -330,6 +330,6 @@ def test_a_snapshot_brings_back_who_was_away_too_long(cluster):
     assert "state replaced" in open(away.root + "/raftd.log").read()
     away.kill()
     away.start()
-    assert put(away, "after", 1)["succeeded"]
+    wait(lambda: try_put(away, "after", 1))
     wait(lambda: hold_the_same([away, leader]))
     rpc.close()

@@ -11,6 +11,7 @@ import time
 import msgpack
 import pytest
 
+from jacorpc import RpcError
 from lab_clock import Clock
 from lab_raftds import audit, cluster, put, voters, wait  # noqa: F401
 
@@ -40,6 +41,14 @@ def key_of(der):
 def recorded(node, host):
     entry = node.rpc("schedd").call("kv.get", key="/node/" + host)["entry"]
     return msgpack.unpackb(entry["value"])
+
+
+def can_write(node):
+    """False while the node has not found the others yet."""
+    try:
+        return put(node, "written", 1)["succeeded"]
+    except RpcError:
+        return False
 
 
 def grow_short(cluster):
@@ -103,14 +112,14 @@ def test_a_certificate_made_while_the_clock_was_ahead_is_made_again(cluster):
     two.stop()
     two.start()
     wait(lambda: starts() < time.time())
-    wait(lambda: put(two, "back", 1)["succeeded"])
+    wait(lambda: can_write(two))
     wait(lambda: one.members()["n2"]["state"] != "unreachable")
 
 
 @pytest.mark.parametrize("years", [-2, 2])
 def test_node_that_started_with_a_wrong_clock_returns_when_the_clock_is_corrected(cluster, tmp_path, years):
     one, two = cluster.grow(2).nodes
-    wait(lambda: put(two, "before", 1)["succeeded"])
+    wait(lambda: can_write(two))
     two.stop()
     crt = pathlib.Path(two.root, "lib/raftd/node.crt")
     right = crt.read_text()
@@ -118,7 +127,7 @@ def test_node_that_started_with_a_wrong_clock_returns_when_the_clock_is_correcte
     two.start(env=clock.env)
     wait(lambda: crt.read_text() != right)
     clock.shift(0)
-    wait(lambda: put(two, "back", 1)["succeeded"])
+    wait(lambda: can_write(two))
     wait(lambda: one.members()["n2"]["state"] != "unreachable")
 
 
@@ -132,7 +141,7 @@ def test_cluster_created_with_a_wrong_clock_accepts_a_node_after_the_correction(
     wait(lambda: shown(one) != wrong)
     two = cluster.add()
     two.join(one.token())
-    wait(lambda: put(two, "joined", 1)["succeeded"])
+    wait(lambda: can_write(two))
 
 
 def test_a_node_that_dies_right_after_its_join_goes_on(cluster):
@@ -160,5 +169,5 @@ def test_who_was_off_longer_than_its_certificate_lasts_comes_back(cluster):
             wait(lambda: shown(node) != cert)
     assert time.time() > end, "two renewals take longer than one life"
     three_.start(env=SHORT)
-    assert put(three_, "back", 1)["succeeded"]
+    wait(lambda: can_write(three_))
     assert shown(one) not in certs and shown(two) not in certs

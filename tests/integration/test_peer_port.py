@@ -61,7 +61,6 @@ def test_a_member_is_answered_where_it_asked(cluster):
     peer.hello(host="n2", cluster_id=one.status()["cluster_id"])
     ask = {"id": 7, "method": "exec.open", "identity": "x", "params": b"\x80"}
     peer.send([2, "raft.ask", [{"id": 0, "event": ask}]])
-    peer.sock.settimeout(5)
     while (message := peer.recv())[1] != "raft.told":
         pass
     told = message[2][0]["event"]

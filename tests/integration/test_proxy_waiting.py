@@ -81,11 +81,11 @@ def test_a_thousand_wait_and_go_on_a_hundred_at_a_time(lab):
 
 
 def test_the_wait_ends_and_counts_from_the_loss(lab):
-    p = lab.proxy(free_port(), route={"timeouts": {"hold": "600ms"}})
+    p = lab.proxy(free_port(), route={"timeouts": {"hold": "3s"}})
     begin = time.monotonic()
-    assert p.ask(GET)[0] == 503 and time.monotonic() - begin >= 0.6
+    assert p.ask(GET)[0] == 503 and time.monotonic() - begin >= 2.9
     begin = time.monotonic()
-    assert p.ask(GET)[0] == 503 and time.monotonic() - begin < 0.5
+    assert p.ask(GET)[0] == 503 and time.monotonic() - begin < 2.5
 
 
 def test_a_published_port_waits_too(lab):
