@@ -25,9 +25,9 @@ NETWORK = ("ip link set lo up; ip link add eth0 type veth peer name cable; ip li
 # What was true of that moment only.
 VOLATILE = {"state_hash", "revision", "age", "lag", "term", "skew_ms", "rss_bytes", "version", "updated", "state",
             "reason", "message", "applied", "mesh", "engine", "pressure", "heard", "last_heard", "cert_not_after",
-            "next", "since", "moment"}
+            "next", "since", "moment", "waits_for"}
 OF_A_MEMBER = {"audit", "get_subnets", "get_node_n1", "get_replicas"}  # a restored node is a new one
-GROWING = ("audit", "job_history")  # at either end
+GROWING = ("audit", "job_history", "get_replicas")  # anywhere in the list: a job that is due gets a replica
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network namespaces")
 
@@ -57,6 +57,11 @@ def missing(old, new, where=""):
             return [where]
         return [m for i, value in enumerate(old) for m in missing(value, new[i], "%s[%d]" % (where, i))]
     return [] if old == new else ["%s: %r is %r" % (where, old, new)]
+
+
+def absent(old, new):
+    """The entries of the old list that the new one has at no position."""
+    return [entry for entry in old if all(missing(entry, other) for other in new)]
 
 
 def lines(path):
@@ -105,7 +110,7 @@ class Node:
         assert done.returncode == 0, (path.stem, done.stderr)
         old, new = documents(path.read_text()), documents(done.stdout)
         if path.stem.startswith(GROWING):
-            return [entry for entry in old if all(missing(entry, other) for other in new)]
+            return absent(old, new)
         if path.stem == "job_list":  # one that ran since has another last run
             old = [{key: job[key] for key in job if key not in ("last", "result")} for job in old]
         return missing(old, new, path.stem)
@@ -138,7 +143,9 @@ def test_the_state_is_opened_whole(release, tmp_path):
     with Node(root) as node:
         node.check(release)
         leases = jaco("--root", root, "rpc", "ipamd.list", "--daemon", "ipamd")
-        assert missing(json.loads((release / "leases.json").read_text()), json.loads(leases.stdout)) == []
+        # a lease whose quarantine is over may still be among them
+        assert absent(json.loads((release / "leases.json").read_text())["items"],
+                      json.loads(leases.stdout)["items"]) == []
         for line in lines(release / "exits"):
             status, *command = line.split()
             assert jaco("--root", root, *command).returncode == int(status), command
