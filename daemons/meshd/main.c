@@ -9,8 +9,8 @@
  */
 #include "daemons/meshd/meshd.h"
 
-static const char *const meshd_topics[] = {"/cluster/meta", "/node/", "/subnet/",
-					   "/obs/node/*/mesh", NULL};
+static const char *const meshd_topics[] = {
+	"/cluster/meta", "/node/", "/subnet/", "/obs/node/*/mesh", "/obs/node/*/membership", NULL};
 
 static const struct jaco_option meshd_options[] = {
 	{"down", NULL,

@@ -387,14 +387,16 @@ static void succeeded(struct meshd *meshd)
 }
 
 /* Nothing is touched before this node is known to be a member: an adopted device keeps its peers
- * while there is nothing to compare them with. */
+ * while there is nothing to compare them with.  A refused clone has the key of a member, and would
+ * draw that member's traffic to itself. */
 static void pass(struct meshd *meshd)
 {
 	struct jaco_view *view = &meshd->daemon->view;
 	struct jaco_err err = JACO_ERR_INIT;
 	int rc;
 
-	if (!view->is_loaded || !jaco_view_getf(view, "/node/%s", meshd->daemon->host)) {
+	if (!view->is_loaded || !jaco_view_getf(view, "/node/%s", meshd->daemon->host) ||
+	    jaco_view_getf(view, "/obs/node/%s/membership", meshd->daemon->host)) {
 		say_status(meshd);
 		return;
 	}

@@ -142,6 +142,7 @@ static const struct link_events link_events = {.on_message = on_message,
 					       .on_probe = on_probe,
 					       .on_survey = recover_on_survey,
 					       .on_refused = removed_hear,
+					       .on_duplicate = removed_as_duplicate,
 					       .on_peer_up = on_peer_up,
 					       .on_peer_down = on_peer_down};
 

@@ -72,6 +72,9 @@ static void node_check_daemons(struct jaco_conditions *list, const char *host)
 	if (report && report->trouble)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_UNFIT, host, NULL,
 					       report->trouble, 0);
+	if (report && report->duplicate)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_DUPLICATE, host,
+					       report->duplicate, NULL, 0);
 	if (report && report->behind)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_BEHIND, host, NULL,
 					       report->behind, 0);

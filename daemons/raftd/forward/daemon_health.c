@@ -50,11 +50,13 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 	report.trouble = *daemon_health->trouble ? daemon_health->trouble : NULL;
 	report.behind = *node->behind ? node->behind : NULL;
 	report.via = *node->via ? node->via : NULL;
+	report.duplicate = *node->duplicate ? node->duplicate : NULL;
 	report.dashboard = *node->daemon->config.dashboard_domain
 				   ? node->daemon->config.dashboard_domain
 				   : NULL;
 	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/daemons", node->host);
-	if ((report.silent.n || report.trouble || report.dashboard || report.behind) &&
+	if ((report.silent.n || report.trouble || report.dashboard || report.behind ||
+	     report.duplicate) &&
 	    jaco_pack(&packed, &wire_obs_daemons_desc, &report, &err) >= 0)
 		value = (struct kv_bytes){packed.data, packed.n};
 	if (records_publish(&node->records, key, value, &record, &err) > 0) {

@@ -8,10 +8,12 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemons/raftd/link/duplicate.h"
 #include "daemons/raftd/link/hello.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 #include "libjaco/wire/frame.h"
 
 #define FRAME_MAX    (6 * 1024 * 1024) /* a snapshot chunk or a batch of entries, with heads */
@@ -51,14 +53,20 @@ void conn_queue(struct link_conn *conn, const struct jaco_buf *frame)
 		tls_queue(&conn->tls, frame->data, frame->n);
 }
 
-static void send_hello(struct link_conn *conn, const struct wire_raft_hello *hello)
+static void conn_notify(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
+			const void *msg)
 {
 	jaco_auto(jaco_buf) struct jaco_buf frame = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	jaco_frame_event(&frame, 0, "raft.hello");
-	if (jaco_pack(&frame, &wire_raft_hello_desc, hello, &err) >= 0)
+	jaco_frame_event(&frame, 0, method);
+	if (jaco_pack(&frame, desc, msg, &err) >= 0)
 		conn_send(conn, &frame);
+}
+
+static void send_hello(struct link_conn *conn, const struct wire_raft_hello *hello)
+{
+	conn_notify(conn, "raft.hello", &wire_raft_hello_desc, hello);
 }
 
 bool conn_may_ask(const struct link_conn *conn)
@@ -253,6 +261,26 @@ static void take_beat(struct link_conn *conn, const struct wire_raft_beat *beat)
 	conn->peer->commit = beat->commit;
 	conn->peer->alive = JACO_MAX(conn->peer->alive, beat->alive);
 	conn->peer->skew_ms = jaco_time_skew_ms(beat->clock);
+	if (beat->duplicate)
+		duplicate_note(conn->link, &conn->link->duplicate, beat->duplicate);
+}
+
+static void conn_take_duplicate(struct link_conn *conn, const struct wire_raft_duplicate *notice)
+{
+	struct link *link = conn->link;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	link->disputed = jaco_loop_now(link->loop);
+	conn->peer->retry_ms = LINK_BEAT_MS;
+	jaco_err_set(&err, JACO_UNAVAILABLE, "%s is still connected to %s at %s", conn->peer->host,
+		     link->node->host, notice->address);
+	conn_end(conn, &err);
+	if (!notice->confirmed)
+		return;
+	link->events->on_duplicate(link->raftd, notice->address);
+	TAILQ_FOREACH(conn, &link->conns, next)
+		if (conn->peer)
+			conn_end(conn, &err);
 }
 
 static void take_notice(struct link_conn *conn, const struct jaco_frame *frame,
@@ -272,6 +300,10 @@ static void take_notice(struct link_conn *conn, const struct jaco_frame *frame,
 		msg = unpack(conn, &wire_raft_beat_desc, frame, arena);
 		if (msg)
 			take_beat(conn, msg);
+	} else if (strcmp(frame->method, "raft.duplicate") == 0) {
+		msg = unpack(conn, &wire_raft_duplicate_desc, frame, arena);
+		if (msg)
+			conn_take_duplicate(conn, msg);
 	} else if (strcmp(frame->method, "raft.gossip") == 0) {
 		msg = unpack(conn, &wire_raft_gossip_desc, frame, arena);
 		if (msg)
@@ -313,6 +345,37 @@ static void refuse(struct link_conn *conn, const struct wire_raft_hello *theirs)
 	send_hello(conn, &hello);
 }
 
+/* False: @conn is refused, and stays open as in refuse(). */
+static bool conn_admit_machine(struct link_conn *conn, const struct wire_raft_hello *hello)
+{
+	struct wire_raft_duplicate notice;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct link_conn *other;
+	const char *loser;
+
+	if (duplicate_is_refused(conn, hello, &notice, &loser)) {
+		conn->is_duplicate = true;
+		conn->peer = NULL;
+		if (notice.address)
+			conn_notify(conn, "raft.duplicate", &wire_raft_duplicate_desc, &notice);
+		return false;
+	}
+	if (!loser)
+		return true;
+	jaco_err_set(&err, JACO_UNAVAILABLE, "%s is at %s", hello->host, hello->peer_addr);
+	TAILQ_FOREACH(other, &conn->link->conns, next)
+		if (other->peer == conn->peer && jaco_str_eq(other->peer_addr, loser))
+			conn_end(other, &err);
+	return true;
+}
+
+static void conn_note_heard(struct link_conn *conn)
+{
+	conn->heard = jaco_loop_now(conn->link->loop);
+	if (conn->peer)
+		conn->peer->heard = conn->heard;
+}
+
 static void take_hello(struct link_conn *conn, const struct jaco_frame *frame,
 		       struct jaco_arena *arena)
 {
@@ -339,6 +402,16 @@ static void take_hello(struct link_conn *conn, const struct jaco_frame *frame,
 		conn_end(conn, &err);
 		return;
 	}
+	if (conn->peer && conn->kind->is_accepted && !conn_admit_machine(conn, hello))
+		return;
+	if (conn->peer && (hello->duplicate || conn->link->node->is_duplicate)) {
+		jaco_err_set(&err, JACO_UNAVAILABLE, "a duplicate takes no part in the cluster");
+		conn_end(conn, &err);
+		return;
+	}
+	if (hello->peer_addr)
+		(void)jaco_str_copy(conn->peer_addr, sizeof(conn->peer_addr), hello->peer_addr);
+	conn_note_heard(conn);
 	conn->is_ready = true;
 	/* a stranger has that long for its one question and its answer, and waits no longer */
 	if (!conn_is_stranger(conn) && !conn->joining)
@@ -350,8 +423,10 @@ static void take_frame(struct link_conn *conn, const struct jaco_frame *frame)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 
-	if (conn->peer)
-		conn->peer->heard = jaco_loop_now(conn->link->loop);
+	if (conn->is_duplicate)
+		return;
+	if (conn->is_ready)
+		conn_note_heard(conn);
 	if (!conn->is_ready)
 		take_hello(conn, frame, &arena);
 	else if (frame->kind == JACO_FRAME_REPLY)

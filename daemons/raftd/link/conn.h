@@ -40,6 +40,9 @@ struct link_conn {
 	bool is_choked;         /* it reads too little: ends with the next pass */
 	bool is_nobody;         /* a certificate of this cluster's CA that is no member's */
 	bool has_asked;         /* a stranger: its one question came; nobody: it was told why */
+	bool is_duplicate;      /* refused as a member's second machine: its frames are ignored */
+	char peer_addr[JACO_ADDR_MAX + 1]; /* from its hello; "": none */
+	struct jaco_time heard;            /* its last frame */
 	size_t n_pendings, n_calls;
 	char from[JACO_ADDR_TEXT_BYTES]; /* who called: the address without the port */
 	uint32_t next_id;

@@ -24,6 +24,9 @@ void hello_fill(struct link *link, struct wire_raft_hello *hello)
 					  .boot_id = jaco_fs_boot_id(),
 					  .any_record = true};
 	JACO_SET(hello, raft_hello, knows, node->knows);
+	hello->duplicate = node->is_duplicate;
+	if (node->is_duplicate)
+		hello->peer_addr = NULL; /* older versions would follow it there */
 }
 
 void hello_fill_refusal(struct link *link, const struct wire_raft_hello *theirs,

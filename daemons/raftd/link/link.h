@@ -10,7 +10,8 @@
  * are few, in all and from one address: the oldest of them makes room, a member never does.
  *
  * Identity is the key, not the address: a peer that says hello from elsewhere is followed there,
- * and one that is not where it was is looked for by its name (names.h). */
+ * and one that is not where it was is looked for by its name (names.h).  A second machine with the
+ * same key is refused (duplicate.h). */
 #pragma once
 
 #include <stdbool.h>
@@ -34,6 +35,12 @@
 struct raftd;
 struct link_conn;
 
+/* A second machine with the identity of a member. */
+struct link_duplicate {
+	char addr[JACO_ADDR_MAX + 1];
+	struct jaco_time seen; /* .ns 0: never */
+};
+
 struct link_peer {
 	TAILQ_ENTRY(link_peer) next;
 	struct link *link;
@@ -49,6 +56,9 @@ struct link_peer {
 	struct jaco_timer retry;
 	int64_t retry_ms;
 	bool is_marked; /* still a member */
+	struct link_duplicate claim;     /* the last hello from a second address */
+	struct jaco_time claimed_since;  /* the first of these in a row */
+	struct link_duplicate duplicate; /* a machine that has accepted its refusal */
 	/* what is known of it */
 	struct jaco_time heard; /* .ns 0: never */
 	struct jaco_time vouched; /* others heard it then */
@@ -124,6 +134,8 @@ struct link_events {
 	void (*on_survey)(struct raftd *raftd, struct link_call *call);
 	/* A member whose certificate was checked says that this node is none. */
 	void (*on_refused)(struct raftd *raftd, const struct wire_raft_hello *hello);
+	/* A member says that the machine at @addr has this node's identity, and came first. */
+	void (*on_duplicate)(struct raftd *raftd, const char *addr);
 	void (*on_peer_up)(struct raftd *raftd, struct link_peer *peer);
 	void (*on_peer_down)(struct raftd *raftd, struct link_peer *peer);
 };
@@ -142,6 +154,8 @@ struct link {
 	struct jaco_timer beat; /* armed while there are peers */
 	struct jaco_timer rest; /* armed: no descriptor was free, accepting goes on when it fires */
 	struct jaco_buf frame;  /* a notice while it is packed */
+	struct link_duplicate duplicate; /* of this node, as members report it */
+	struct jaco_time disputed;       /* when a member last refused this node as a duplicate */
 	uint64_t n_refused;
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/link/conn.h"
+#include "daemons/raftd/link/duplicate.h"
 #include "daemons/raftd/link/names.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -143,6 +144,7 @@ void peer_send_heartbeat(struct link_peer *peer)
 		beat.commit = store_status(store).commit;
 		beat.leader = peer_heard_leader(peer->link);
 	}
+	beat.duplicate = duplicate_find(peer->link, &peer->duplicate);
 	link_send(peer, "raft.beat", &wire_raft_beat_desc, &beat);
 }
 

@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include "daemons/raftd/link/duplicate.h"
 #include "daemons/raftd/raftd.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
@@ -94,7 +95,11 @@ static void caught_up_on_timer(struct jaco_timer *timer, void *ctx)
 		return;
 	if (waited >= COMMAND_MS)
 		caught_up_fail_commands(raftd);
-	if (waited < CAUGHT_UP_MS || caught_up->has_joined ||
+	if (raftd->node.is_duplicate) { /* its daemons must stop, and no leader will come */
+		caught_up_finish(raftd);
+		return;
+	}
+	if (waited < CAUGHT_UP_MS || caught_up->has_joined || duplicate_is_disputed(&raftd->link) ||
 	    store_status(&raftd->node.store).leader != 0) {
 		jaco_timer_arm(timer, POLL_MS);
 		return;

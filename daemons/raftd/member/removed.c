@@ -20,6 +20,7 @@
 
 #define REFUSED  "refused\n" /* by a member: there is nobody to talk to any more */
 #define BY_STATE "state\n"   /* raft may still need this node to let it go */
+#define DUPLICATE "duplicate\n" /* another machine is this member */
 
 static void path_of(const struct raftd *raftd, const char *name, char out[static 640])
 {
@@ -64,7 +65,11 @@ static void learn(struct raftd *raftd, bool is_refused, const char *text)
 	raftd->is_refused |= is_refused;
 	(void)jaco_str_format(raftd->node.removed, sizeof(raftd->node.removed), "%s", text);
 	path_of(raftd, "removed", path);
-	jaco_buf_printf(&file, "%s%s", raftd->is_refused ? REFUSED : BY_STATE, raftd->node.removed);
+	jaco_buf_printf(&file, "%s%s",
+			raftd->is_refused          ? REFUSED
+			: raftd->node.is_duplicate ? DUPLICATE
+						   : BY_STATE,
+			raftd->node.removed);
 	if (jaco_fs_replace(path, file.data, file.n, 0600, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the removal record", &err);
 	tell(raftd);
@@ -89,6 +94,21 @@ void removed_by_state(struct raftd *raftd)
 
 	(void)jaco_str_format(text, sizeof(text), "%s was removed from cluster %s; " REMOVED_REMEDY,
 			      raftd->node.host, raftd->node.cluster_id);
+	learn(raftd, false, text);
+}
+
+void removed_as_duplicate(struct raftd *raftd, const char *addr)
+{
+	char text[JACO_TEXT_MAX];
+
+	if (raftd->node.removed[0])
+		return;
+	(void)jaco_str_format(text, sizeof(text),
+			      "this machine was refused: two machines claim to be %s, and the "
+			      "cluster uses the one at %s; shut this one down, or see \"Cloned "
+			      "machines\" in `man jaco-raftd`",
+			      raftd->node.host, addr);
+	raftd->node.is_duplicate = true;
 	learn(raftd, false, text);
 }
 
@@ -140,6 +160,7 @@ void removed_open(struct raftd *raftd)
 	}
 	text = strchr(jaco_buf_str(&file), '\n');
 	raftd->is_refused = jaco_str_starts(jaco_buf_str(&file), REFUSED);
+	raftd->node.is_duplicate = jaco_str_starts(jaco_buf_str(&file), DUPLICATE);
 	(void)jaco_str_format(raftd->node.removed, sizeof(raftd->node.removed), "%s",
 			      text && text[1] ? text + 1 : "this node was removed");
 	tell(raftd);
@@ -194,6 +215,7 @@ int removed_set_aside(struct raftd *raftd, struct jaco_err *err)
 	store_close(&raftd->node.store);
 	raftd->node.is_initialised = raftd->was_member = raftd->is_refused = false;
 	raftd->node.cluster_id[0] = raftd->node.removed[0] = '\0';
+	raftd->node.is_duplicate = false;
 	raftd->node.epoch = 0;
 	records_begin_anew(&raftd->node.records, (uint64_t)jaco_time_wall_ms());
 	if (move_files(raftd, err) < 0)

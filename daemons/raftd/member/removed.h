@@ -26,6 +26,9 @@ int removed_membership(struct raftd *raftd, uint64_t *out_revision, struct jaco_
 /* The state of this node has no record of it any more. */
 void removed_by_state(struct raftd *raftd);
 
+/* The machine at @addr is the member, and this one is its clone (link/duplicate.h). */
+void removed_as_duplicate(struct raftd *raftd, const char *addr);
+
 /* A member answered with hello->refused.  Believed when it is of this cluster and knows more than
  * this node: a later epoch, or a revision after the one that made this node a member.  That one is
  * in the answer to its join until the state has it. */

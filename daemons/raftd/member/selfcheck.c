@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "daemons/raftd/forward/daemon_health.h"
+#include "daemons/raftd/link/duplicate.h"
 #include "daemons/raftd/link/face.h"
 #include "daemons/raftd/member/handover.h"
 #include "libjaco/base/log.h"
@@ -215,6 +216,21 @@ static void selfcheck_address(struct raftd *raftd, char out[static JACO_TEXT_MAX
 			  : "set cluster_addr to one of its addresses, and restart jaco-raftd");
 }
 
+/* Publish the second machine with this node's identity that members report, if there is one. */
+static void selfcheck_duplicate(struct raftd *raftd)
+{
+	const char *addr = duplicate_find(&raftd->link, &raftd->link.duplicate);
+
+	if (jaco_str_eq(raftd->node.duplicate, addr ? addr : ""))
+		return;
+	if (addr)
+		jaco_log_warning("a second machine has the identity of this node",
+				 KV_STR(address, addr));
+	(void)jaco_str_copy(raftd->node.duplicate, sizeof(raftd->node.duplicate), addr ? addr : "");
+	daemon_health_publish(raftd->daemon_health);
+	gossip_published(&raftd->gossip);
+}
+
 static void selfcheck_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct raftd *raftd = ctx;
@@ -222,6 +238,7 @@ static void selfcheck_on_timer(struct jaco_timer *timer, void *ctx)
 	char trouble[JACO_TEXT_MAX];
 
 	jaco_timer_arm(timer, CHECK_MS);
+	selfcheck_duplicate(raftd);
 	selfcheck_address(raftd, trouble);
 	if (!trouble[0])
 		selfcheck_ports(raftd, trouble);
