@@ -241,6 +241,7 @@ void traces_update(struct traces *traces)
 
 	if (!traces->is_on || !view->is_live)
 		return;
+	traces->began_ms = JACO_MIN(traces->began_ms, now); /* the clock may be set back */
 	for (change = TAILQ_FIRST(&traces->changes); change; change = next) {
 		next = TAILQ_NEXT(change, link);
 		if (change->is_done && now - (int64_t)change->updated > MAX_AGE_MS)

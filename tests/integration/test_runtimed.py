@@ -349,6 +349,18 @@ def test_a_drain_without_acknowledgement_ends_at_its_deadline(lab):
     lab.wait(lambda: not lab.seen(rid), "removed at the deadline")
 
 
+def test_drain_that_began_while_the_clock_was_ahead_ends_after_the_drain_time(lab):
+    lab.apply(WEB, jaco="services:\n  - name: web\n    rollout: {drain: 1s}\n")
+    rid = lab.want("web")
+    lab.wait_healthy(rid)
+    lab.store.put("/obs/node/n1/ingress", {"generation": 1, "serving": [
+        {"replica": rid, "generation": 1, "in_flight": 1}]})
+    record, tomorrow = lab.store.get("/replica/shop/web/0"), int(time.time() + 86400) * 1000
+    record["generations"][0].update(intent="drain", drain_until=tomorrow + 1000)
+    lab.store.put("/replica/shop/web/0", dict(record, since=tomorrow))
+    lab.wait_state(rid, "stopped")
+
+
 def test_dependencies_are_waited_for(lab):
     lab.apply("""
 services:

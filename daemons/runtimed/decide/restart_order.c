@@ -5,6 +5,7 @@
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/auto.h"
+#include "libjaco/base/skew.h"
 
 #define SHARE 4 /* one in this many replicas may restart at a time */
 
@@ -37,7 +38,8 @@ struct turn restart_order_of(const struct turn_replica *replicas, size_t n, cons
 			continue;
 		n_running += other->state == TURN_HEALTHY || other->state == TURN_UNHEALTHY;
 		n_first += other->state == TURN_UNHEALTHY && turn_is_before(other, self);
-		if (other->state == TURN_RESTARTING && now_ms < back_ms) {
+		if (other->state == TURN_RESTARTING && now_ms < back_ms &&
+		    !jaco_skew_is_future(other->since_ms, now_ms)) {
 			n_away++;
 			next_ms = JACO_MIN(next_ms, back_ms);
 		}
@@ -45,6 +47,8 @@ struct turn restart_order_of(const struct turn_replica *replicas, size_t n, cons
 	if (n_away + n_first >= JACO_MAX(n / SHARE, (size_t)1))
 		return (struct turn){.next_ms = next_ms,
 				     .why = "other replicas of the service are restarted first"};
+	if (jaco_skew_is_future(self->since_ms, now_ms)) /* the clock was set back since */
+		return (struct turn){.is_now = true, .next_ms = INT64_MAX};
 	if (n_running == 0 && now_ms < self->since_ms + TURN_LAST_MS)
 		return (struct turn){.next_ms = self->since_ms + TURN_LAST_MS,
 				     .why = "no other replica of the service runs"};

@@ -33,6 +33,7 @@
 #include "daemons/runtimed/steer/publish.h"
 #include "daemons/runtimed/steer/steps.h"
 #include "libjaco/base/fault.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -75,7 +76,10 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	slot->is_done =
 		replica->done && gen == &replica->generations.v[replica->generations.n - 1];
 	slot->revision = gen->revision;
+	/* a deadline from a clock that was ahead would keep the container for as long */
 	slot->drain_until_wall_ms = gen->drain_until;
+	if (jaco_skew_is_future((int64_t)replica->since, jaco_time_wall_ms()))
+		slot->drain_until_wall_ms = 0;
 	fence_set(slot, (int64_t)JACO_MIN(gen->fence_ms, (uint64_t)FENCE_MAX_MS));
 	slot->has_index = JACO_HAS(replica, replica, index);
 	slot->index = replica->index;
