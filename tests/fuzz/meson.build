@@ -18,6 +18,7 @@ fuzz_deps = {
     'raft_segment': [dep_raftd_disk],
     'uapi': [dep_meshd_plan],
     'config': [dep_jaco],
+    'sshd': [dep_jaco],
     'frame': [dep_wire],
     'wire': [dep_wire],
     'archive': [dep_wire],

@@ -3,9 +3,11 @@
 import contextlib
 import copy
 import os
+import re
 import select
 import socket
 import ssl
+import subprocess
 import threading
 import time
 
@@ -50,6 +52,14 @@ def test_tcp_port_passes_bytes_and_half_closes(lab):
         peer.send(data)
         peer.sock.shutdown(socket.SHUT_WR)
         assert peer.rest() == data[::-1]
+
+
+def test_port_of_sshd_is_not_taken_while_no_sshd_listens(host, lab):
+    said = subprocess.run(["/usr/sbin/sshd", "-G"], capture_output=True, text=True, check=False).stdout
+    ssh = int((re.findall(r"^port (\d+)$", said, re.M) or ["22"])[0])
+    socket.create_server(("0.0.0.0", ssh)).close()  # it is free in this namespace
+    with pytest.raises(AssertionError, match="port %d belongs to sshd" % ssh):
+        lab.proxy(free_port(), more_listeners=[{"kind": "tcp", "address": "0.0.0.0:%d" % ssh, "service": "a/web"}])
 
 
 def test_tcp_port_with_a_dead_replica_and_with_proxy_header(lab):

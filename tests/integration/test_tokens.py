@@ -411,6 +411,23 @@ def test_a_scoped_token_mounts_no_volume_of_another_deployment(three):
                                dry_run=True)["dry_run"]
 
 
+def test_port_of_another_nodes_sshd_is_refused_and_nothing_is_stored(three):
+    node, other = three.nodes[:2]
+    key = "/obs/node/%s/ingress" % other.name
+    other.rpc("proxyd").call("obs.put", key=key, value=msgpack.packb(
+        {"generation": 1, "sshd": ["0.0.0.0:2201", "192.0.2.1:2202"]}))
+    wait(lambda: "entry" in node.rpc().call("kv.get", key=key))
+
+    def apply(port, **more):
+        return node.rpc().call("deploy.apply", jaco=b"deployment: forge\n",
+                               compose=b"services: {git: {image: x, ports: ['%s:22']}}" % port, **more)
+    for port in (b"2201", b"192.0.2.7:2201", b"192.0.2.1:2202"):
+        fails("reserved_port", "belongs to the SSH server of " + other.name, apply, port)
+    for prefix in ("/deployment/forge", "/revision/forge/", "/tcproute/220"):
+        assert not node.rpc().call("kv.range", prefix=prefix).get("entries")
+    assert apply(b"192.0.2.7:2202", dry_run=True)["dry_run"]
+
+
 def test_a_scoped_token_fills_a_volume_that_has_a_name(three, person):
     """Others may use it, of whom this token may not ask; it gets a new one all the same."""
     node = three.nodes[0]

@@ -76,6 +76,19 @@ static const char *port_owner(void *ctx, const struct jaco_port *port)
 	return owner;
 }
 
+static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *out_number)
+{
+	const char *host = NULL;
+	char key[32];
+
+	for (unsigned i = 0; i <= port->more && !host; i++) {
+		*out_number = (uint16_t)(port->published + i);
+		(void)jaco_str_format(key, sizeof(key), "%u", *out_number);
+		host = find(ctx, "sshd", key, "");
+	}
+	return host;
+}
+
 static const char *route_owner(void *ctx, const char *domain, const char *path)
 {
 	return find(ctx, "route", domain, path);
@@ -177,6 +190,7 @@ int mani_admit(const struct jaco_manifest *manifest, const char *text,
 	cluster.facts.engines = cluster.engines;
 	cluster.facts.nodes = cluster.nodes;
 	cluster.facts.port_owner = port_owner;
+	cluster.facts.sshd_host = sshd_host;
 	cluster.facts.route_owner = route_owner;
 	cluster.facts.domain_tls = domain_tls;
 	cluster.facts.domain_owner = domain_owner;

@@ -8,6 +8,7 @@
  *   unprivileged         the caller may not  fenced                 the label is required
  *   scoped               the caller acts on some deployments only
  *   service OWNER NAME   another deployment's, with "global" behind it by hosts
+ *   sshd HOST PORT       its SSH server
  *   pool CIDR            containers' addresses
  *   engine HOST KIND MINOR  its API is 1.MINOR
  *   node HOST ARCH LABEL=VALUE  what constraints ask of it */

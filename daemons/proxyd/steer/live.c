@@ -335,6 +335,19 @@ static size_t live_list_problems(struct live *live, struct wire_port_problem *ou
 	return n;
 }
 
+static struct wire_strs live_list_sshd(struct live *live)
+{
+	const struct jaco_sshd *sshd = &live->proxy.ports.sshd;
+	const char **texts = jaco_arena_alloc_n(&live->arena, JACO_SSHD_MAX, sizeof(*texts));
+	char text[JACO_ADDR_TEXT_BYTES];
+
+	for (size_t i = 0; i < sshd->n; i++) {
+		jaco_addr_render(text, &sshd->v[i]);
+		texts[i] = jaco_arena_strdup(&live->arena, text);
+	}
+	return (struct wire_strs){texts, sshd->n};
+}
+
 static void live_set_status(struct live *live, bool is_live)
 {
 	size_t n_routes = live->proxy.n_routes;
@@ -447,6 +460,7 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 	out.draining.n = n_draining;
 	out.serving.v = serving;
 	out.serving.n = n_healthy;
+	out.sshd = live_list_sshd(live);
 	out.problems.v = problems;
 	out.problems.n = live_list_problems(live, problems);
 	out.refused.v = live->certs.refused;

@@ -128,6 +128,18 @@ static bool is_for_another(const struct ports *ports, const struct pass *pass,
 
 /* --- sockets --- */
 
+/* The address counts as in use, even while sshd is stopped.  Returns false if it is not sshd's. */
+static bool ports_is_of_sshd(const struct ports *ports, const struct ports_entry *entry,
+			     const struct jaco_addr *addr, struct jaco_err *err)
+{
+	if (entry->spec.kind == LISTEN_UDP || !jaco_sshd_conflicts(&ports->sshd, addr))
+		return false;
+	(void)jaco_err_set(err, JACO_PORT_CONFLICT, "port %u belongs to sshd",
+			   jaco_addr_port(addr));
+	err->sys_errno = EADDRINUSE;
+	return true;
+}
+
 static int bind_one(const struct ports_entry *entry, const struct jaco_addr *addr,
 		    struct jaco_err *err)
 {
@@ -283,6 +295,8 @@ static int open_place(struct ports *ports, struct ports_entry *entry, uint32_t i
 	int fds[WORKERS_MAX];
 	unsigned n = 0;
 
+	if (ports_is_of_sshd(ports, entry, &addr, err))
+		return -(int)err->code;
 	jaco_addr_render(place.address, &addr);
 	while (n < ports->n_workers) {
 		fds[n] = open_socket(entry, &addr, n, &place, err);
@@ -351,13 +365,17 @@ static bool is_both_families(const struct ports_entry *entry)
 	return in6.sin6_family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&in6.sin6_addr);
 }
 
-static int open_nth(const struct ports_entry *entry, uint16_t nth, struct jaco_err *err)
+static int open_nth(const struct ports *ports, const struct ports_entry *entry, uint16_t nth,
+		    struct jaco_err *err)
 {
 	uint16_t port = (uint16_t)(jaco_addr_port(&entry->addr) + nth);
-	struct jaco_addr addr = entry->addr;
+	struct jaco_addr addr = entry->addr, any4 = jaco_addr_ipv4(INADDR_ANY, port);
 	int fd;
 
 	jaco_addr_set_port(&addr, port);
+	if (ports_is_of_sshd(ports, entry, &addr, err) ||
+	    (is_both_families(entry) && ports_is_of_sshd(ports, entry, &any4, err)))
+		return -(int)err->code;
 	fd = bind_one(entry, &addr, err);
 	if (fd < 0 && err->sys_errno == EAFNOSUPPORT && is_both_families(entry)) {
 		addr = jaco_addr_ipv4(INADDR_ANY, port);
@@ -381,7 +399,7 @@ static void open_closed(struct ports *ports, struct ports_entry *entry, const st
 	for (size_t i = 0; i < n; i++) {
 		struct listen_spec *task = tasks[entry->closed[i] % ports->n_workers];
 		struct jaco_err why = JACO_ERR_INIT;
-		int fd = open_nth(entry, entry->closed[i], &why);
+		int fd = open_nth(ports, entry, entry->closed[i], &why);
 
 		if (fd >= 0) {
 			task->sockets[task->n++] =
@@ -579,6 +597,7 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 	struct pass pass = {.gateways = gateways, .n_gateways = n_gateways};
 
 	ports->n_problems = 0;
+	jaco_sshd_read("", &ports->sshd);
 	for (size_t i = 0; i < ports->n_entries; i++) {
 		struct ports_entry *entry = &ports->entries[i];
 		struct jaco_err err = JACO_ERR_INIT;

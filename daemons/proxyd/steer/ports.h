@@ -23,6 +23,7 @@
 
 #include "daemons/proxyd/client/listen.h"
 #include "libjaco/base/err.h"
+#include "libjaco/daemon/sshd.h"
 
 #define PORTS_PROBLEM_BYTES 160
 #define PORTS_KEPT_MAX      2048 /* systemd/jaco-proxyd.service: FileDescriptorStoreMax */
@@ -54,6 +55,7 @@ struct ports {
 	size_t n_entries, cap_entries;
 	struct ports_problem *problems; /* of the last ports_follow() */
 	size_t n_problems, cap_problems;
+	struct jaco_sshd sshd; /* as the last ports_follow() read it */
 	uint64_t last_place;
 	size_t n_kept;    /* sockets that the service manager keeps */
 	size_t n_ranged;  /* sockets of ranges */

@@ -7,8 +7,10 @@
 
 #include "daemons/raftd/api/api.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/sshd.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/name.h"
+#include "libjaco/model/netmatch.h"
 #include "libjaco/wire/records.h"
 
 #define RESERVED_MAX 4
@@ -17,6 +19,12 @@
 struct taken {
 	struct jaco_port port;
 	const char *owner;
+};
+
+/* An address of a node's SSH server. */
+struct sshd_fact {
+	const char *host, *ip; /* @ip: "0.0.0.0" for all addresses */
+	uint16_t port;
 };
 
 struct facts {
@@ -28,6 +36,8 @@ struct facts {
 	struct jaco_cidr pool;
 	struct taken *taken;
 	size_t n_taken;
+	struct sshd_fact *sshds;
+	size_t n_sshds;
 };
 
 static const char *other(const struct facts *facts, const char *owner)
@@ -62,6 +72,66 @@ static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_er
 		facts->taken[facts->n_taken++] = (struct taken){port, route.deployment};
 	}
 	return rc;
+}
+
+static bool is_same_ip(const char *a, const char *b)
+{
+	struct jaco_netmatch_ip left, right;
+
+	return a && jaco_netmatch_ip_parse(a, &left) && jaco_netmatch_ip_parse(b, &right) &&
+	       memcmp(&left, &right, sizeof(left)) == 0;
+}
+
+/* If sshd has the port at some addresses only, proxyd serves it at the others. */
+static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *out_number)
+{
+	const struct facts *facts = ctx;
+
+	for (size_t i = 0; i < facts->n_sshds; i++) {
+		const struct sshd_fact *sshd = &facts->sshds[i];
+
+		if (sshd->port < port->published || sshd->port - port->published > port->more)
+			continue;
+		if (jaco_str_eq(sshd->ip, "0.0.0.0") || is_same_ip(port->host_ip, sshd->ip)) {
+			*out_number = sshd->port;
+			return sshd->host;
+		}
+	}
+	return NULL;
+}
+
+static void add_sshd(struct facts *facts, const char *host, const struct jaco_addr *addr)
+{
+	struct jaco_netmatch_ip ip = jaco_netmatch_ip_of(&addr->sa);
+	char *text = jaco_arena_alloc(facts->arena, JACO_NETMATCH_TEXT_BYTES);
+
+	(void)jaco_netmatch_ip_render(text, &ip);
+	facts->sshds = jaco_arena_append(facts->arena, facts->sshds, facts->n_sshds,
+					 sizeof(*facts->sshds));
+	facts->sshds[facts->n_sshds++] = (struct sshd_fact){host, text, jaco_addr_port(addr)};
+}
+
+/* Other nodes report theirs through proxyd. */
+static void gather_sshds(struct facts *facts, const struct jaco_cluster_facts *cluster)
+{
+	struct node *node = &facts->raftd->node;
+	struct jaco_sshd own;
+
+	jaco_sshd_read("", &own);
+	for (size_t i = 0; i < own.n; i++)
+		add_sshd(facts, node->host, &own.v[i]);
+	for (size_t i = 0; i < cluster->n_hosts; i++) {
+		struct wire_obs_ingress ingress;
+		struct jaco_addr addr;
+
+		if (jaco_str_eq(cluster->hosts[i], node->host) ||
+		    !read_observed(&node->records, cluster->hosts[i], "ingress",
+				   &wire_obs_ingress_desc, facts->arena, &ingress))
+			continue;
+		for (size_t k = 0; k < ingress.sshd.n; k++)
+			if (jaco_addr_parse(&addr, ingress.sshd.v[k], 0, NULL) >= 0)
+				add_sshd(facts, cluster->hosts[i], &addr);
+	}
 }
 
 /* The dashboard shares its domain with nobody: another page there would act with its cookie. */
@@ -251,6 +321,7 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	*out_facts = (struct jaco_cluster_facts){
 		.reserved_ports = facts->reserved,
 		.port_owner = port_owner,
+		.sshd_host = sshd_host,
 		.route_owner = route_owner,
 		.domain_tls = domain_tls,
 		.domain_owner = domain_owner,
@@ -269,5 +340,7 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	    gather_others(raftd, facts, out_facts, err) < 0 || gather_ports(raftd, facts, err) < 0)
 		return -(int)err->code;
 	gather_engines(raftd, call->arena, out_facts);
+	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */
+		gather_sshds(facts, out_facts);
 	return 0;
 }

@@ -288,6 +288,25 @@ static const char *avoid_port(struct admit *admit, const struct jaco_port *port,
 		jaco_proto_name(port->proto));
 }
 
+static void check_sshd(struct admit *admit, const struct jaco_published *p)
+{
+	const struct jaco_cluster_facts *facts = admit->facts;
+	uint16_t number = 0;
+	const char *host = facts->sshd_host && p->port.proto == JACO_PROTO_TCP
+				   ? facts->sshd_host(facts->ctx, &p->port, &number)
+				   : NULL;
+
+	if (host)
+		report(admit, JACO_RESERVED_PORT, p->port.pos, path_of(admit, p->service, "ports"),
+		       jaco_arena_printf(admit->findings->arena,
+					 "port %u belongs to the SSH server of %.63s", number,
+					 host),
+		       p->port.more ? avoid_port(admit, &p->port, number)
+				    : "publish another port, or change Port in that node's "
+				      "/etc/ssh/sshd_config",
+		       NULL, NULL);
+}
+
 static void check_ports(struct admit *admit)
 {
 	const struct jaco_cluster_facts *facts = admit->facts;
@@ -308,6 +327,7 @@ static void check_ports(struct admit *admit)
 							 reserved),
 				       avoid_port(admit, &p->port, reserved), NULL, NULL);
 		}
+		check_sshd(admit, p);
 		if (!facts->port_owner)
 			continue;
 		owner = facts->port_owner(facts->ctx, &p->port);
