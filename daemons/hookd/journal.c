@@ -11,6 +11,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/name.h"
 #include "libjaco/tell/report_event.h"
 
 #define FILE_MAX  (8u << 20)
@@ -65,7 +66,9 @@ static void journal_add_field(struct jaco_buf *line, const char *text)
 		jaco_buf_add_char(line, (unsigned char)*text < ' ' || *text == 0x7f ? ' ' : *text);
 }
 
-static void journal_write(struct journal *journal, const char *object, const char *what)
+/* @deployment: "" if the event has none, or it is not known. */
+static void journal_write(struct journal *journal, const char *object, const char *what,
+			  const char *deployment)
 {
 	jaco_auto(jaco_buf) struct jaco_buf line = JACO_BUF_INIT;
 
@@ -73,12 +76,35 @@ static void journal_write(struct journal *journal, const char *object, const cha
 	journal_add_field(&line, object);
 	jaco_buf_add_char(&line, '\t');
 	journal_add_field(&line, what);
+	if (*deployment) {
+		jaco_buf_add_char(&line, '\t');
+		journal_add_field(&line, deployment);
+	}
 	jaco_buf_add_char(&line, '\n');
 	journal_rotate_if_full(journal);
 	(void)jaco_fd_write(journal->fd, line.data, line.n, -1); /* lost if the disk is full */
 }
 
 /* --- watching --- */
+
+/* @msg is NULL for a deleted record, of which only the key is left. */
+static const char *journal_find_deployment(const char *key, const struct jaco_desc *desc,
+					   const void *msg, struct jaco_arena *arena)
+{
+	if (desc == &wire_deployment_desc || desc == &wire_replica_desc ||
+	    desc == &wire_rollout_desc || desc == &wire_subnet_desc) {
+		const char *name = strchr(key + 1, '/') + 1;
+
+		return jaco_arena_strndup(arena, name, strcspn(name, "/"));
+	}
+	if (msg && desc == &wire_obs_replica_desc)
+		return ((const struct wire_obs_replica *)msg)->deployment;
+	if (msg && desc == &wire_route_desc)
+		return ((const struct wire_route *)msg)->deployment;
+	if (msg && desc == &wire_tcproute_desc)
+		return ((const struct wire_tcproute *)msg)->deployment;
+	return "";
+}
 
 static void journal_record_entry(struct journal *journal, const struct wire_entry *entry)
 {
@@ -101,7 +127,8 @@ static void journal_record_entry(struct journal *journal, const struct wire_entr
 	if (!msg)
 		jaco_shown_drop(&journal->shown, entry->key);
 	if (journal->has_state)
-		journal_write(journal, event.object, event.what);
+		journal_write(journal, event.object, event.what,
+			      journal_find_deployment(entry->key, space->desc, msg, &arena));
 }
 
 static void journal_on_event(void *ctx, const void *msg)
@@ -116,7 +143,7 @@ static void journal_on_event(void *ctx, const void *msg)
 		return;
 	journal->has_state = true;
 	(void)jaco_str_format(object, sizeof(object), "node %s", journal->daemon->host);
-	journal_write(journal, object, "recording starts; earlier changes may be missing");
+	journal_write(journal, object, "recording starts; earlier changes may be missing", "");
 }
 
 static void journal_on_watch_end(void *ctx, const void *reply, const struct jaco_err *err)
@@ -162,18 +189,29 @@ struct listing {
 	size_t bytes;
 };
 
+static bool journal_is_visible(const struct wire_strs *scope, const char *object,
+			       const char *deployment)
+{
+	return scope->n == 0 || jaco_str_starts(object, "node ") ||
+	       (deployment && jaco_name_is_in_scope(scope->v, scope->n, deployment));
+}
+
 /* Modifies @line.  Skips lines truncated by a full disk or a power failure. */
 static void journal_parse_line(struct listing *listing, char *line)
 {
 	char *object = strchr(line, '\t'), *what = object ? strchr(object + 1, '\t') : NULL;
 	struct wire_past_events *out = &listing->out;
+	char *deployment = what ? strchr(what + 1, '\t') : NULL;
 	uint64_t time;
 
 	if (!what)
 		return;
 	*object++ = *what++ = '\0';
+	if (deployment)
+		*deployment++ = '\0';
 	if (!jaco_str_to_u64(line, INT64_MAX, &time) || time < listing->query->since ||
 	    (listing->query->until && time >= listing->query->until) ||
+	    !journal_is_visible(&listing->query->deployments, object, deployment) ||
 	    listing->n_skipped++ < listing->query->skip)
 		return;
 	out->more = out->events.n == EVENTS_MAX || listing->bytes > REPLY_BYTES;

@@ -1,6 +1,7 @@
 libjaco_model = static_library('jaco-model',
     files('cidr.c', 'cron.c', 'enums.c', 'ids.c', 'imageref.c', 'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c', 'thin.c', 'txtproof.c'),
     files('constraint.c'),
+    files('manifest/admit_confined.c'),
     files('manifest/admit.c', 'manifest/canon.c', 'manifest/client.c',
           'manifest/client_backend.c', 'manifest/client_env.c', 'manifest/client_explain.c',
           'manifest/client_files.c', 'manifest/client_fold.c', 'manifest/client_load.c', 'manifest/client_mounts.c',

@@ -32,6 +32,18 @@ int jaco_name_check_deployment(const char *name, struct jaco_err *err)
 	return 0;
 }
 
+bool jaco_name_is_in_scope(const char *const *scope, size_t n, const char *deployment)
+{
+	for (size_t i = 0; i < n; i++) {
+		size_t fixed = strcspn(scope[i], "*");
+
+		if (strncmp(scope[i], deployment, fixed) == 0 &&
+		    !scope[i][fixed] == !deployment[fixed])
+			return true;
+	}
+	return false;
+}
+
 static int check_word(const char *name, const char *kind, struct jaco_err *err)
 {
 	size_t n = strlen(name);

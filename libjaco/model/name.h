@@ -14,6 +14,10 @@
 /* [a-z0-9]([a-z0-9-]*[a-z0-9])?, at most JACO_DEPLOYMENT_MAX. */
 int jaco_name_check_deployment(const char *name, struct jaco_err *err);
 
+/* Is @deployment among the @n names of a token's @scope?  "shop-pr-*" stands for every longer name
+ * that begins so. */
+bool jaco_name_is_in_scope(const char *const *scope, size_t n, const char *deployment);
+
 /* [a-zA-Z0-9._-], 1..JACO_NAME_MAX, beginning with a letter, digit or underscore. */
 int jaco_name_check_service(const char *name, struct jaco_err *err);
 int jaco_name_check_network(const char *name, struct jaco_err *err);

@@ -8,7 +8,7 @@ import termios
 
 import pytest
 
-from lab import TOP, Host, begin, sh, wait_for, write_manifest
+from lab import JACO, TOP, Host, begin, sh, wait_for, write_manifest
 from lab_load import Load
 from lab_terminal import Terminal
 
@@ -131,6 +131,14 @@ def test_the_past_is_told_in_order(host, fine):
     assert times == sorted(times)
     assert not host.do("events", "ends", "--until", "2026-01-01")
     assert "not a time" in host.jaco("events", "--since", "tomorrow").stderr
+
+
+def test_a_token_for_one_deployment_reads_its_past_and_no_other(host, fine):
+    explained(host, "ends/web", "restart_exhausted")
+    token = host.get("token", "issue", "--name", "past", "--deployment", "fine", "--context")["context"]
+    told = subprocess.run(host.enter(JACO, "events", "--since", "1h"), capture_output=True, text=True, timeout=120,
+                          env=dict(os.environ, JACO_TOKEN=token), check=True).stdout
+    assert "replica fine-web-0@n1" in told and "deployment fine" in told and "ends" not in told, told
 
 
 def test_a_long_past_is_told_whole_and_torn_lines_are_skipped(host):

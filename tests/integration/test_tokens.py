@@ -319,7 +319,8 @@ def say_last_words(node, name):
     """All records that runtimed and schedd make of a container that failed.  Returns their keys."""
     host, replica = node.name, name + "-web-0"
     said = "exited with status 1: " + WORDS.decode()
-    gen = {"generation": 1, "state": "failed", "since": 1, "code": "restart_exhausted", "message": said}
+    gen = {"generation": 1, "state": "failed", "since": 1, "code": "restart_exhausted", "message": said,
+           "content": "x@sha256:" + WORDS.decode()}
     seen = "/obs/replica/%s@%s" % (replica, host)
     node.rpc("runtimed").call("obs.put", key=seen, value=msgpack.packb(
         {"id": replica, "deployment": name, "service": "web", "host": host,
@@ -381,7 +382,10 @@ def test_last_words_of_a_container_are_for_its_deployments_tokens(three):
                   method="schedd.plan", params=msgpack.packb({}))
             fails("permission_denied", "its deployments", far.call, "schedd.without", host=node.name)
             fails("permission_denied", "its deployments", far.call, "metrics.stream")
-            fails("permission_denied", "its deployments", far.call, "events.list")
+            fails("permission_denied", "its deployments", far.call, "token.list")
+            fails("permission_denied", "its deployments", far.call, "registry.list")
+            fails("permission_denied", "all deployments", far.call, "daemon.call", daemon="hookd",
+                  method="events.list", params=msgpack.packb({}))
             fails("permission_denied", "its deployments", far.call, "daemon.call", daemon="proxyd",
                   method="metrics", params=msgpack.packb({}))
 
@@ -409,6 +413,82 @@ def test_a_scoped_token_mounts_no_volume_of_another_deployment(three):
               jaco=b"deployment: safe\n", compose=compose, dry_run=True)
         assert node.rpc().call("deploy.apply", jaco=b"deployment: safe\n", compose=compose,
                                dry_run=True)["dry_run"]
+
+
+def read_record(rpc, key):
+    return msgpack.unpackb(rpc.call("kv.get", key=key)["entry"]["value"])
+
+
+def test_a_scoped_token_reads_no_message_of_another_deployment(three):
+    node = three.nodes[0]
+    for name in ("diary", "diary-2"):
+        node.rpc().call("deploy.apply", jaco=b"deployment: %s\n" % name.encode(), compose=COMPOSE.encode(),
+                        message="note on %s." % name)
+    far = Remote(node, issue(node, "diarist", deployments=["diary"]))
+    events = [e["event"] for page in far.stream("audit.list") for e in page["events"]]
+    assert [e["payload"]["message"] for e in events] == ["note on diary."]
+    assert read_record(far, "/deployment/diary")["message"] == "note on diary."
+    assert read_record(far, "/deployment/diary-2")["message"] == "(redacted)"
+    for prefix in ("/audit/", "/au", "/audit/0"):
+        fails("permission_denied", "audit log", far.call, "kv.range", prefix=prefix)
+
+
+def test_a_scoped_token_takes_no_domain_from_a_deployment_that_serves_all(three):
+    node = three.nodes[0]
+    far = Remote(node, issue(node, "previews", deployments=["kiosk-*"]))
+
+    def apply(rpc, name, domain, more=""):
+        jaco = "deployment: %s\nroutes: [{domain: '%s', service: web, port: 80%s}]\n" % (name, domain, more)
+        return rpc.call("deploy.apply", jaco=jaco.encode(), compose=COMPOSE.encode())
+
+    def check_refusals():
+        fails("permission_denied", '"saas" serves new.example.org', apply, far, "kiosk-1", "new.example.org")
+        assert apply(far, "kiosk-1", "old.example.org")["revision"] == 1
+        assert apply(far, "kiosk-2", "api-kiosk-2.example.org")["revision"] == 1
+    apply(far, "kiosk-1", "old.example.org")
+    apply(node.rpc(), "saas", "*", ", ask: 'http://web:80/ask'")
+    node.rpc("proxyd").call("kv.txn", puts=[{"key": "/domain/kiosk-3.example.org/", "value": msgpack.packb(
+        {"domain": "kiosk-3.example.org", "deployment": "saas", "added": 1, "confirmed": 1})}])
+    check_refusals()
+    fails("permission_denied", "--allow-privileged", apply, far, "kiosk-3", "kiosk-3.example.org")
+    node.rpc().call("deploy.apply", jaco=b"deployment: saas\ndefault_backend: on\n",
+                    compose=b"services: {web: {image: x, ports: ['80:80']}}")
+    check_refusals()
+    node.rpc().call("deploy.delete", deployment="saas")
+    assert apply(far, "kiosk-1", "new.example.org")["revision"] == 2
+
+
+def test_a_subnet_that_a_token_may_not_choose_stays_unused_after_a_rollback(three):
+    node = three.nodes[0]
+    far = Remote(node, issue(node, "router", deployments=["routed"]))
+    files = {"jaco": b"deployment: routed\n", "compose": b"services: {web: {image: x}}\n"
+             b"networks: {default: {ipam: {config: [{subnet: 192.0.2.0/24}]}}}\n"}
+
+    def has_subnet():
+        return "192.0.2.0" in str(read_record(node.rpc(), "/deployment/routed")["networks"])
+    far.call("deploy.apply", **files)
+    far.call("deploy.apply", jaco=files["jaco"], compose=COMPOSE.encode())
+    node.rpc("schedd").call("deploy.rollback", deployment="routed", to=1, undoes=2)
+    assert not has_subnet()
+    assert node.rpc().call("deploy.apply", **files)["revision"] == 4 and has_subnet()
+
+
+def test_exec_needs_the_right_in_a_job_or_a_sidecar_of_a_privileged_service(three):
+    node = three.nodes[0]
+    node.rpc().call("deploy.apply", compose=b"""services:
+  root: {image: x, privileged: true}
+  sidecar: {image: x, pid: "service:root"}
+  logged: {image: x, logging: {driver: syslog}}
+""", jaco=b"deployment: mixed\njobs: [{name: nightly, service: root, command: id, schedule: '@daily'}]\n")
+    far = Remote(node, issue(node, "visitor", deployments=["mixed"]))
+    for service, code, words in (("nightly", "permission_denied", "--allow-privileged"),
+                                 ("sidecar", "permission_denied", "--allow-privileged"),
+                                 ("logged", "unavailable", "runtimed")):
+        replica = "mixed-%s-0" % service
+        node.rpc("schedd").call("kv.txn", puts=[{"key": "/replica/mixed/%s/0" % service, "value": msgpack.packb(
+            {"id": replica, "deployment": "mixed", "service": service, "generations": [
+                {"generation": 1, "host": node.name, "revision": 1, "spec_hash": "0", "intent": "run"}]})}])
+        fails(code, words, far.call, "exec.open", node=node.name, replica=replica, session="s", command=["id"])
 
 
 def test_port_of_another_nodes_sshd_is_refused_and_nothing_is_stored(three):

@@ -10,6 +10,7 @@ foreach check, title : {
     'banned': 'no banned call, one home for libevent',
     'spdx': 'files say their licence and purpose',
     'compose-keys': 'every compose key has an outcome, a field and a test',
+    'reach': 'every manifest key says what a confined token may write',
     'refusals': 'every sentence of a refusal is expected by some test',
     'unread': 'what can be written is read, or said to do nothing yet',
     'called': 'headers declare nothing that a single file uses',

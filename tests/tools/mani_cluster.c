@@ -8,6 +8,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/read.h"
 #include "libjaco/model/name.h"
 
 #define MEMBERS_MAX 16
@@ -23,6 +24,8 @@ struct cluster {
 	const char *text;
 	const char *hosts[MEMBERS_MAX];
 	uint16_t reserved[MEMBERS_MAX];
+	uint16_t node_port;
+	struct jaco_strings scope;
 	struct jaco_cidr pool;
 	struct jaco_engine_fact engines[MEMBERS_MAX];
 	struct jaco_node_fact nodes[MEMBERS_MAX];
@@ -113,6 +116,17 @@ static const char *domain_owner(void *ctx, const char *domain)
 	return NULL;
 }
 
+static const char *fallback_owner(void *ctx, const char *domain, bool *out_is_customer)
+{
+	*out_is_customer = find(ctx, "customer", domain, "") != NULL;
+	return find(ctx, "route", "*", "/");
+}
+
+static const char *address_owner(void *ctx, const char *address)
+{
+	return find(ctx, "address", address, "");
+}
+
 static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
 {
 	struct cluster *cluster = ctx;
@@ -161,8 +175,14 @@ static void read_line(struct cluster *cluster, const struct line *line, struct j
 	} else if (strcmp(line->verb, "unprivileged") == 0)
 		facts->may_privileged = false;
 	else if (strcmp(line->verb, "scoped") == 0)
-		facts->is_scoped = true;
-	else if (strcmp(line->verb, "service") == 0 && facts->other_services < MEMBERS_MAX)
+		facts->scope = &cluster->scope;
+	else if (strcmp(line->verb, "covers") == 0)
+		jaco_strings_add(arena, &cluster->scope, jaco_arena_strdup(arena, line->a));
+	else if (strcmp(line->verb, "ingress") == 0) {
+		cluster->node_port = (uint16_t)number;
+		facts->node_ports = &cluster->node_port;
+		facts->n_node_ports = 1;
+	} else if (strcmp(line->verb, "service") == 0 && facts->other_services < MEMBERS_MAX)
 		cluster->others[facts->other_services++] = (struct jaco_replica_names){
 			jaco_arena_strdup(arena, line->a), jaco_arena_strdup(arena, line->b),
 			strcmp(line->c, "global") == 0};
@@ -182,6 +202,7 @@ int mani_admit(const struct jaco_manifest *manifest, const char *text,
 	const char *cursor = text;
 	struct line line;
 
+	jaco_strings_add(findings->arena, &cluster.scope, manifest->deployment);
 	while (next_line(&cursor, &line))
 		read_line(&cluster, &line, findings->arena);
 	if (cluster.facts.n_hosts)
@@ -191,6 +212,8 @@ int mani_admit(const struct jaco_manifest *manifest, const char *text,
 	cluster.facts.nodes = cluster.nodes;
 	cluster.facts.port_owner = port_owner;
 	cluster.facts.sshd_host = sshd_host;
+	cluster.facts.fallback_owner = fallback_owner;
+	cluster.facts.address_owner = address_owner;
 	cluster.facts.route_owner = route_owner;
 	cluster.facts.domain_tls = domain_tls;
 	cluster.facts.domain_owner = domain_owner;

@@ -7,6 +7,8 @@
  *   tls DOMAIN MODE      used elsewhere      others SERVICES REPLICAS  of other deployments
  *   unprivileged         the caller may not  fenced                 the label is required
  *   scoped               the caller acts on some deployments only
+ *   covers NAME          one more of them    ingress PORT           another than 80
+ *   customer OWNER DOMAIN  behind route *    address OWNER IP       in its network
  *   service OWNER NAME   another deployment's, with "global" behind it by hosts
  *   sshd HOST PORT       its SSH server
  *   pool CIDR            containers' addresses

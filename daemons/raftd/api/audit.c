@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/audit.h"
+#include "daemons/raftd/api/scope.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -53,9 +54,17 @@ static int read_types(struct audit_reader *reader, const struct wire_strs *types
 	return 0;
 }
 
+/* A token for some deployments sees what was done to them, and what it did itself. */
+static bool is_visible(const struct jaco_call *call, const struct wire_audit *audit)
+{
+	return scope_covers(call, wire_dict_get(&audit->payload, "deployment")) ||
+	       scope_covers(call, wire_dict_get(&audit->payload, "volumes_of")) ||
+	       jaco_str_eq(audit->identity, call->identity);
+}
+
 static bool matches(const struct audit_reader *reader, const struct wire_audit *audit)
 {
-	if (audit->time < reader->since)
+	if (audit->time < reader->since || !is_visible(reader->call, audit))
 		return false;
 	if (reader->has_types && !reader->types[audit->type])
 		return false;

@@ -103,6 +103,7 @@ static int load(struct apply *apply, struct jaco_err *err)
 	    check_volumes(apply, err) < 0 ||
 	    facts_gather(apply->raftd, apply->call, apply->manifest->deployment, &facts, err) < 0)
 		return -(int)err->code;
+	facts.is_pooled = apply->cause->is_pooled;
 	if (jaco_manifest_admit(apply->manifest, &facts, &apply->findings, err) == 0)
 		return 0;
 	add_findings(&apply->findings, err);
@@ -263,13 +264,21 @@ static int seal_secrets(struct apply *apply, struct jaco_err *err)
 			    apply->stored.n + apply->req->jaco.n, JACO_DOCUMENTS_MAX);
 }
 
+static bool is_pooled(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_networks; i++)
+		if (manifest->networks[i].is_pooled)
+			return true;
+	return false;
+}
+
 static bool is_same_text(const struct apply *apply)
 {
 	const struct wire_revision *old = &apply->old_text;
 	const struct wire_apply *req = apply->req;
 
-	return apply->had_old && old->jaco.n == req->jaco.n &&
-	       old->compose.n == apply->stored.n &&
+	return apply->had_old && old->pooled == is_pooled(apply->manifest) &&
+	       old->jaco.n == req->jaco.n && old->compose.n == apply->stored.n &&
 	       memcmp(old->jaco.data, req->jaco.data, req->jaco.n) == 0 &&
 	       memcmp(old->compose.data, apply->stored.data, apply->stored.n) == 0;
 }
@@ -417,6 +426,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .jaco = req->jaco,
 					 .compose = apply->stored,
 					 .specs = apply->next.specs,
+					 .pooled = is_pooled(apply->manifest),
 					 .author = apply->call->identity,
 					 .time = (uint64_t)jaco_time_wall_ms(),
 					 .message = req->message};

@@ -56,6 +56,7 @@ struct deploy_cause {
 	const struct wire_revision *restored; /* rollback: the revision to apply again */
 	uint64_t undoes;                      /* failed revision being rolled back; 0: none */
 	bool sets_secret;                     /* keep the secret values as they are passed */
+	bool is_pooled;                       /* as the stored revision that is applied again */
 	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
 	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
 	const void *req;                      /* request to run again after a conflict */

@@ -2,6 +2,7 @@
 #include "daemons/raftd/api/exec.h"
 
 #include "daemons/raftd/api/deployment.h"
+#include "daemons/raftd/api/scope.h"
 #include "daemons/raftd/forward/submit.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
@@ -21,11 +22,30 @@ static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const 
 
 /* Same rule as in admission: access that only reaches other deployments needs no privilege if the
  * token is unscoped. */
-static bool exec_is_privileged(const struct jaco_call *call, const struct jaco_service *service)
+static bool exec_has_shut_gate(const struct jaco_service *service, const struct jaco_strings *scope)
 {
 	for (size_t i = 0; i < service->n_gates; i++)
-		if (jaco_gate_is_shut(&service->gates[i], call->scope != NULL))
+		if (!service->gates[i].is_of_engine && jaco_gate_is_shut(&service->gates[i], scope))
 			return true;
+	return false;
+}
+
+/* A job has the access of its service, and a container has that of the services whose namespaces it
+ * joins.  Each of those is one chain, since a service shares with only one other. */
+static bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			       const char *name)
+{
+	const struct jaco_strings *scope = scope_names(call);
+
+	for (size_t i = 0; name && i <= manifest->n_services; i++) {
+		const struct jaco_service *service = jaco_manifest_service(manifest, name);
+
+		if (!service || exec_has_shut_gate(service, scope))
+			return true;
+		name = service->copy_of		  ? service->copy_of
+		       : service->network_service ? service->network_service
+						  : service->beside;
+	}
 	return false;
 }
 
@@ -36,7 +56,6 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 				struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
-	const struct jaco_service *service;
 	struct wire_revision text;
 	int rc = store_get(&raftd->node.store,
 			   deploy_revision_key(call->arena, replica->deployment, revision),
@@ -48,8 +67,7 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 	manifest = deploy_manifest(&text, call->arena, err);
 	if (!manifest)
 		return -(int)err->code;
-	service = jaco_manifest_service(manifest, replica->service);
-	*out = !service || exec_is_privileged(call, service);
+	*out = exec_is_privileged(call, manifest, replica->service);
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/api/api.h"
+#include "daemons/raftd/api/scope.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/sshd.h"
 #include "libjaco/model/ids.h"
@@ -30,6 +31,7 @@ struct sshd_fact {
 struct facts {
 	struct raftd *raftd;
 	struct jaco_arena *arena;
+	const struct jaco_call *call;
 	const char *deployment;
 	enum jaco_tls_mode tls; /* last answer of domain_tls() */
 	uint16_t reserved[RESERVED_MAX];
@@ -38,6 +40,8 @@ struct facts {
 	size_t n_taken;
 	struct sshd_fact *sshds;
 	size_t n_sshds;
+	uint16_t *node_ports; /* the first @n_ingress are those of the ingress */
+	size_t n_node_ports, n_ingress;
 };
 
 static const char *other(const struct facts *facts, const char *owner)
@@ -184,6 +188,72 @@ static const char *domain_owner(void *ctx, const char *domain)
 	return NULL;
 }
 
+static const char *find_default_backend(const struct facts *facts)
+{
+	for (size_t i = 0; i < facts->n_taken; i++) {
+		const struct taken *taken = &facts->taken[i];
+
+		if (taken->port.proto != JACO_PROTO_TCP || taken->port.host_ip ||
+		    taken->port.more || scope_covers(facts->call, taken->owner))
+			continue;
+		for (size_t k = 0; k < facts->n_ingress; k++)
+			if (taken->port.published == facts->node_ports[k])
+				return taken->owner;
+	}
+	return NULL;
+}
+
+static const char *fallback_owner(void *ctx, const char *domain, bool *out_is_customer)
+{
+	struct facts *facts = ctx;
+	struct store *store = &facts->raftd->node.store;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_customer_domain customer;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+
+	if (store_next(store, jaco_arena_printf(facts->arena, "/route/%s/", domain), key,
+		       &wire_route_desc, facts->arena, &route, NULL, &ignored) > 0)
+		return NULL;
+	key[0] = '\0';
+	if (store_next(store, "/route/*/", key, &wire_route_desc, facts->arena, &route, NULL,
+		       &ignored) <= 0 ||
+	    scope_covers(facts->call, route.deployment))
+		return find_default_backend(facts);
+	*out_is_customer =
+		store_get(store, jaco_arena_printf(facts->arena, "/domain/%s/", domain),
+			  &wire_customer_domain_desc, facts->arena, &customer, NULL, &ignored) > 0;
+	return route.deployment;
+}
+
+static bool is_in_subnet(const char *cidr, const struct jaco_netmatch_ip *ip)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_netmatch net;
+
+	return cidr && jaco_netmatch_parse(cidr, &net, &ignored) >= 0 &&
+	       jaco_netmatch_contains(&net, ip);
+}
+
+static const char *address_owner(void *ctx, const char *address)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct facts *facts = ctx;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct jaco_netmatch_ip ip;
+	struct wire_subnet subnet;
+
+	if (!jaco_netmatch_ip_parse(address, &ip))
+		return NULL;
+	while (store_next(&facts->raftd->node.store, "/subnet/", key, &wire_subnet_desc, &arena,
+			  &subnet, NULL, &ignored) > 0)
+		if (other(facts, subnet.deployment) &&
+		    (is_in_subnet(subnet.cidr, &ip) || is_in_subnet(subnet.cidr6, &ip)))
+			return jaco_arena_strdup(facts->arena, subnet.deployment);
+	return NULL;
+}
+
 static bool has_ipv6(const struct wire_deployment *deployment, const char *network)
 {
 	for (size_t i = 0; i < deployment->networks.n; i++)
@@ -222,6 +292,30 @@ static void add_port(struct jaco_cluster_facts *out, struct facts *facts, const 
 
 	if (colon && jaco_str_to_u64(colon + 1, UINT16_MAX, &port))
 		facts->reserved[out->n_reserved_ports++] = (uint16_t)port;
+}
+
+static void add_node_port(struct facts *facts, const char *text)
+{
+	struct jaco_addr addr;
+
+	if (jaco_addr_parse(&addr, text, 0, NULL) < 0)
+		return; /* "off" */
+	facts->node_ports = jaco_arena_append(facts->arena, facts->node_ports, facts->n_node_ports,
+					      sizeof(*facts->node_ports));
+	facts->node_ports[facts->n_node_ports++] = jaco_addr_port(&addr);
+}
+
+static void gather_node_ports(struct facts *facts, const struct jaco_config *config,
+			      struct jaco_cluster_facts *out)
+{
+	for (size_t i = 0; i < config->ingress_http_addr.n; i++)
+		add_node_port(facts, config->ingress_http_addr.v[i]);
+	for (size_t i = 0; i < config->ingress_https_addr.n; i++)
+		add_node_port(facts, config->ingress_https_addr.v[i]);
+	facts->n_ingress = facts->n_node_ports;
+	add_node_port(facts, config->metrics_addr);
+	out->node_ports = facts->node_ports;
+	out->n_node_ports = facts->n_node_ports;
 }
 
 static struct jaco_node_fact to_fact(const struct wire_node *node, struct jaco_arena *arena)
@@ -317,7 +411,8 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	const struct jaco_config *config = &raftd->node.daemon->config;
 	struct facts *facts = jaco_arena_alloc(call->arena, sizeof(*facts));
 
-	*facts = (struct facts){.raftd = raftd, .arena = call->arena, .deployment = deployment};
+	*facts = (struct facts){
+		.raftd = raftd, .arena = call->arena, .call = call, .deployment = deployment};
 	*out_facts = (struct jaco_cluster_facts){
 		.reserved_ports = facts->reserved,
 		.port_owner = port_owner,
@@ -325,14 +420,17 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 		.route_owner = route_owner,
 		.domain_tls = domain_tls,
 		.domain_owner = domain_owner,
+		.fallback_owner = fallback_owner,
+		.address_owner = address_owner,
 		.without_ipv6 = without_ipv6,
 		.ctx = facts,
 		.may_privileged = call->allow_privileged,
-		.is_scoped = call->scope != NULL,
+		.scope = scope_names(call),
 		.require_privileged_label = config->require_privileged_label,
 	};
 	if (jaco_cidr_parse(config->ipam_pool, &facts->pool, NULL) == 0)
 		out_facts->pool = &facts->pool;
+	gather_node_ports(facts, config, out_facts);
 	add_port(out_facts, facts, config->listen_addr);
 	add_port(out_facts, facts, config->cluster_addr);
 	facts->reserved[out_facts->n_reserved_ports++] = (uint16_t)config->wg_port;

@@ -121,6 +121,17 @@ static void hide_words(const char **words)
 		*words = REDACTED;
 }
 
+int redact_deployment(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		      struct jaco_err *err)
+{
+	struct wire_deployment deployment;
+
+	if (jaco_unpack(&wire_deployment_desc, packed, n, arena, &deployment, err) < 0)
+		return -(int)err->code;
+	hide_words(&deployment.message);
+	return jaco_pack(out, &wire_deployment_desc, &deployment, err);
+}
+
 int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
 		       struct jaco_buf *out, struct jaco_err *err)
 {
@@ -128,8 +139,15 @@ int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
 
 	if (jaco_unpack(&wire_obs_replica_desc, packed, n, arena, &replica, err) < 0)
 		return -(int)err->code;
-	for (size_t i = 0; i < replica.generations.n; i++)
-		hide_words(&replica.generations.v[i].message);
+	for (size_t i = 0; i < replica.generations.n; i++) {
+		struct wire_obs_gen *gen = &replica.generations.v[i];
+
+		hide_words(&gen->message);
+		hide_words(&gen->not_pulled);
+		/* some engines find an image by its digest under any name */
+		hide_words(&gen->content);
+		hide_words(&gen->newer);
+	}
 	return jaco_pack(out, &wire_obs_replica_desc, &replica, err);
 }
 

@@ -20,6 +20,10 @@ int redact_revision(const void *packed, size_t n, struct jaco_arena *arena, stru
 int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		 struct jaco_err *err);
 
+/* The deployment @packed without the message of its revision. */
+int redact_deployment(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		      struct jaco_err *err);
+
 /* The record @packed without the reason why something failed: it quotes what a container or its
  * health check said last.  States, codes and times stay. */
 int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,

@@ -56,6 +56,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 	if (req->undoes &&
 	    volume_undo_overrides(raftd, call, &restored, req->undoes, &apply.volumes, err) < 0)
 		return -(int)err->code;
+	cause.is_pooled = restored.pooled;
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
@@ -92,6 +93,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	if (secret_replace(raftd->seal_key, now.name, req->name, req->value, &text.compose,
 			   call->arena, err) < 0)
 		return -(int)err->code;
+	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;
 	apply.compose = text.compose;
 	apply.message = jaco_arena_printf(call->arena, "secret %s changed", req->name);
@@ -154,6 +156,7 @@ int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 	if (redeploy_check_no_rollout(raftd, call, now.name, err) < 0 ||
 	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
 		return -(int)err->code;
+	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;
 	apply.compose = text.compose;
 	apply.message = jaco_arena_printf(

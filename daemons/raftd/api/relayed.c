@@ -96,6 +96,23 @@ static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call, stru
 	return api_commit(&txn, call, NULL, relayed_on_audited, NULL, err);
 }
 
+/* hookd filters the events, since the caller pages through them by count. */
+static int relayed_limit_events(struct jaco_call *call, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	struct wire_past_query query;
+
+	if (jaco_unpack(&wire_past_query_desc, call->raw_params, call->raw_params_bytes,
+			call->arena, &query, err) < 0)
+		return -(int)err->code;
+	query.deployments = *call->scope;
+	if (jaco_pack(&packed, &wire_past_query_desc, &query, err) < 0)
+		return -(int)err->code;
+	call->raw_params = jaco_arena_memdup(call->arena, packed.data, packed.n);
+	call->raw_params_bytes = packed.n;
+	return 0;
+}
+
 int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco_err *err)
 {
 	struct raftd *raftd = ctx;
@@ -108,6 +125,8 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 	if (!(method->roles & (call->role | (call->role & ROLE_ADMIN ? ROLE_RAFTD : 0))))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED, "%s may not call %s",
 				    call->identity, call->method_name);
+	if (method == &wire_hookd_events_list && call->scope && relayed_limit_events(call, err) < 0)
+		return -(int)err->code;
 	if (jaco_str_eq(call->method_name, wire_runtimed_exec_open.name))
 		return exec_admit(raftd, call, relayed_on_audited, err);
 	if (jaco_str_eq(call->method_name, wire_runtimed_volume_open.name))

@@ -10,6 +10,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/name.h"
 
 #define REVISIONS "/revision/"
 #define ROUTES    "/route/"
@@ -18,6 +19,8 @@
 #define RESTARTS  "/restart/"
 #define CRONS     "/cron/"
 #define NODES     "/obs/node/"
+#define AUDIT     "/audit/"
+#define RECORDS   "/deployment/"
 
 static int denied(const struct jaco_call *call, struct jaco_err *err, const char *what)
 {
@@ -25,22 +28,33 @@ static int denied(const struct jaco_call *call, struct jaco_err *err, const char
 			    call->identity, what);
 }
 
-static bool is_in_scope(const struct jaco_call *call, const char *deployment, size_t n)
+const struct jaco_strings *scope_names(const struct jaco_call *call)
 {
-	for (size_t i = 0; i < call->scope->n; i++) {
-		const char *allowed = call->scope->v[i];
-		size_t n_allowed = strcspn(allowed, "*"); /* "shop-pr-*" */
+	struct jaco_strings *names;
 
-		if ((allowed[n_allowed] ? n > n_allowed : n == n_allowed) &&
-		    memcmp(allowed, deployment, n_allowed) == 0)
-			return true;
-	}
-	return false;
+	if (!call->scope)
+		return NULL;
+	names = jaco_arena_alloc(call->arena, sizeof(*names));
+	*names = (struct jaco_strings){call->scope->v, call->scope->n};
+	return names;
+}
+
+bool scope_covers(const struct jaco_call *call, const char *deployment)
+{
+	return !call->scope ||
+	       (deployment && jaco_name_is_in_scope(call->scope->v, call->scope->n, deployment));
+}
+
+/* @path begins with the name of a deployment and a slash. */
+static bool covers_path(const struct jaco_call *call, const char *path)
+{
+	return strchr(path, '/') &&
+	       scope_covers(call, jaco_arena_strndup(call->arena, path, strcspn(path, "/")));
 }
 
 int scope_check(const struct jaco_call *call, const char *deployment, struct jaco_err *err)
 {
-	if (!call->scope || is_in_scope(call, deployment, strlen(deployment)))
+	if (scope_covers(call, deployment))
 		return 0;
 	return jaco_err_set(err, JACO_PERMISSION_DENIED,
 			    "the token of %s does not cover deployment %s", call->identity,
@@ -71,12 +85,11 @@ static bool is_foreign(const struct jaco_call *call, const struct wire_entry *en
 	const struct jaco_desc *desc = jaco_keyspace_find(entry->key)->desc;
 	void *record = jaco_arena_alloc(arena, desc->size);
 	struct jaco_err err = JACO_ERR_INIT;
-	const char *deployment;
 
 	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, record, &err) < 0)
 		return true;
-	deployment = text_of(desc, record, "deployment");
-	return !deployment || !is_in_scope(call, deployment, strlen(deployment));
+	return !scope_covers(
+		call, text_of(desc, record, desc == &wire_deployment_desc ? "name" : "deployment"));
 }
 
 static const struct veil {
@@ -88,6 +101,7 @@ static const struct veil {
 } veils[] = {
 	{REVISIONS, "", redact_revision, true, false}, /* check_key() keeps others away */
 	{ROUTES, "", redact_route, true, true},
+	{RECORDS, "", redact_deployment, false, true},
 	{OBSERVED, "", redact_obs_replica, false, true},
 	{ROLLOUTS, "", redact_rollout, false, true},
 	{RESTARTS, "", redact_restart, false, true},
@@ -140,6 +154,8 @@ static int check_key(const struct jaco_call *call, const char *key, struct jaco_
 {
 	const char *deployment = key + sizeof(REVISIONS) - 1;
 
+	if (call->scope && (jaco_str_starts(key, AUDIT) || jaco_str_starts(AUDIT, key)))
+		return denied(call, err, "read the whole audit log");
 	if (!jaco_str_starts(key, REVISIONS))
 		return jaco_str_starts(REVISIONS, key) ? denied(call, err, "read all revisions")
 						       : 0;
@@ -147,7 +163,7 @@ static int check_key(const struct jaco_call *call, const char *key, struct jaco_
 		return 0;
 	if (!strchr(deployment, '/'))
 		return denied(call, err, "read all revisions");
-	return is_in_scope(call, deployment, strcspn(deployment, "/"))
+	return covers_path(call, deployment)
 		       ? 0
 		       : denied(call, err, "read revisions of other deployments");
 }
@@ -203,13 +219,22 @@ static int check_reading(const struct jaco_call *call, const struct jaco_method 
 	return 0;
 }
 
-/* Reading that would show what other deployments do, or what their containers said. */
-static bool tells_of_all(const struct jaco_method *method)
+/* Methods that name no deployment, and show only the shape of the cluster or filter their
+ * answer. */
+static bool is_for_every_token(const struct jaco_method *method)
 {
-	return method == &wire_runtimed_logs_stream || method == &wire_schedd_plan ||
-	       method == &wire_schedd_without || method == &wire_raftd_metrics_stream ||
-	       method == &wire_daemon_metrics || method == &wire_runtimed_image_list ||
-	       method == &wire_hookd_events_list;
+	static const struct jaco_method *const allowed[] = {
+		&wire_daemon_hello,	    &wire_daemon_status,     &wire_fwd_can,
+		&wire_fwd_ruleset,	    &wire_hookd_events_list, &wire_ipamd_list,
+		&wire_ipamd_preflight,	    &wire_meshd_status,	     &wire_raftd_audit_list,
+		&wire_raftd_auth,	    &wire_raftd_cert_list,   &wire_raftd_cluster_status,
+		&wire_raftd_kv_get,	    &wire_raftd_kv_range,    &wire_raftd_kv_watch,
+		&wire_raftd_leader_watch,   &wire_runtimed_volume_list};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
+		if (method == allowed[i])
+			return true;
+	return false;
 }
 
 /* What `jaco apply --build` asks of the nodes for images of its deployments.  Pieces go to the
@@ -218,16 +243,13 @@ static bool is_own_image(const struct jaco_call *call, const struct jaco_method 
 			 const void *req)
 {
 	const char *image = text_of(method->in, req, "image");
-	size_t n;
 
 	if (method == &wire_runtimed_image_send)
 		return true;
 	if ((method != &wire_runtimed_image_put && method != &wire_runtimed_image_list) ||
 	    !image || !jaco_str_starts(image, JACO_BUILT))
 		return false;
-	image += strlen(JACO_BUILT);
-	n = strcspn(image, "/");
-	return image[n] == '/' && is_in_scope(call, image, n);
+	return jaco_imageref_is_valid(image) && covers_path(call, image + strlen(JACO_BUILT));
 }
 
 /* Requests that name what they are about may only name what is in scope. */
@@ -247,7 +269,7 @@ static int check_naming(struct raftd *raftd, const struct jaco_call *call,
 	if (deployment || replica || is_own_image(call, method, req) ||
 	    method == &wire_raftd_deploy_apply) /* it checks by itself */
 		return 0;
-	if (!(method->flags & METHOD_READ) || tells_of_all(method))
+	if (!is_for_every_token(method))
 		return denied(call, err, "do this: it does not concern one of its deployments");
 	return 0;
 }
@@ -278,6 +300,8 @@ static int check_carried(struct raftd *raftd, struct jaco_call *call,
 
 	if (!method)
 		return 0; /* the relay says so */
+	if (call->scope && method == &wire_hookd_events_list) /* only relayed.c filters it */
+		return denied(call, err, "read the events of all deployments");
 	carried = jaco_arena_alloc(call->arena, method->in->size);
 	if (jaco_unpack(method->in, req->params.data, req->params.n, call->arena, carried, err) < 0)
 		return -(int)err->code;

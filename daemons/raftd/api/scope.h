@@ -5,16 +5,21 @@
  * A read-only token calls what only reads, and a dry run; revisions and routes reach it without
  * their values.
  * A scoped token acts on its deployments and reads the shape of the rest - names, states, routes -
- * but neither what is in other revisions nor what other containers print. */
+ * but not the revisions, messages, audit entries or output of other deployments. */
 #pragma once
 
 #include "daemons/raftd/raftd.h"
+#include "libjaco/model/manifest/service.h"
 
 /* jaco_server.admit.  Errors: PERMISSION_DENIED. */
 int scope_admit(void *ctx, struct jaco_call *call, const struct jaco_method *method,
 		const void *req, struct jaco_err *err);
 
-/* May @call act on @deployment? */
+/* The deployments of @call, in its arena; NULL: all. */
+const struct jaco_strings *scope_names(const struct jaco_call *call);
+
+/* May @call act on @deployment?  The second form sets PERMISSION_DENIED. */
+bool scope_covers(const struct jaco_call *call, const char *deployment);
 int scope_check(const struct jaco_call *call, const char *deployment, struct jaco_err *err);
 
 /* Take out of @entry what @call may not see: values of a revision and of a route, for who only

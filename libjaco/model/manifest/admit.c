@@ -7,6 +7,7 @@
 #include "libjaco/base/zone.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/admit_confined.h"
 #include "libjaco/model/manifest/manifest.h"
 
 struct admit {
@@ -228,18 +229,18 @@ static void check_engines(struct admit *admit, const struct jaco_service *s)
 static void refuse_gate(struct admit *admit, const struct jaco_service *s,
 			const struct jaco_gate *gate)
 {
-	bool is_path = gate->is_of_scope && gate->is_of_node && !admit->facts->is_scoped &&
+	bool is_path = gate->is_of_scope && gate->is_of_node && !admit->facts->scope &&
 		       jaco_str_eq(gate->key, "volumes");
 
 	report(admit, JACO_PERMISSION_DENIED, gate->pos, path_of(admit, s->name, gate->key),
 	       jaco_arena_printf(admit->findings->arena, "service \"%.63s\" uses %s, which %s",
 				 s->name, gate->why,
-				 jaco_gate_is_shut(gate, false)
+				 jaco_gate_is_shut(gate, NULL)
 					 ? "needs a privileged token"
 					 : "a token issued with --deployment does not allow"),
 	       is_path ? "use a named volume, a directory directly in /srv, or a token issued "
 			 "with --allow-privileged"
-		       : "use a token issued with --allow-privileged, or run jaco apply on a node",
+		       : JACO_PRIVILEGED_REMEDY,
 	       "key", gate->key);
 }
 
@@ -252,8 +253,7 @@ static void check_gates(struct admit *admit, const struct jaco_service *s)
 
 		if (!gate->is_of_scope && !privileged)
 			privileged = gate;
-		if (!admit->facts->may_privileged &&
-		    jaco_gate_is_shut(gate, admit->facts->is_scoped))
+		if (!admit->facts->may_privileged && jaco_gate_is_shut(gate, admit->facts->scope))
 			refuse_gate(admit, s, gate);
 	}
 	if (privileged && admit->facts->may_privileged && admit->facts->require_privileged_label &&
@@ -348,38 +348,6 @@ static void check_ports(struct admit *admit)
 	}
 }
 
-/* Names of the same site share its cookies: who acts on some deployments only may not come between
- * another one and its visitors. */
-static void check_scoped_route(struct admit *admit, const struct jaco_route *route)
-{
-	const char *owner = admit->facts->domain_owner
-				    ? admit->facts->domain_owner(admit->facts->ctx, route->domain)
-				    : NULL;
-
-	if (owner)
-		report(admit, JACO_PERMISSION_DENIED, route->pos, "routes",
-		       jaco_arena_printf(admit->findings->arena,
-					 "%.120s belongs to deployment \"%.40s\", and a token "
-					 "issued with --deployment cannot share domains",
-					 route->domain, owner),
-		       "choose another domain", "owner",
-		       jaco_arena_strdup(admit->findings->arena, owner));
-	if (strcmp(route->domain, "*") == 0 && !admit->facts->may_privileged)
-		report(admit, JACO_PERMISSION_DENIED, route->pos, "routes",
-		       "a token issued with --deployment cannot route all domains",
-		       "use a token issued with --allow-privileged, or run jaco apply on a node",
-		       NULL, NULL);
-	if (route->tls == JACO_TLS_CERT && !admit->facts->may_privileged && route->tls_cert &&
-	    *route->tls_cert == '/')
-		report(admit, JACO_PERMISSION_DENIED, route->pos, "routes",
-		       jaco_arena_printf(admit->findings->arena,
-					 "%.120s names a file of the nodes, which a token issued "
-					 "with --deployment does not allow",
-					 route->domain),
-		       "use a token issued with --allow-privileged, or run jaco apply on a node",
-		       NULL, NULL);
-}
-
 static void check_routes(struct admit *admit)
 {
 	const struct jaco_cluster_facts *facts = admit->facts;
@@ -390,8 +358,6 @@ static void check_routes(struct admit *admit)
 			facts->domain_tls ? facts->domain_tls(facts->ctx, route->domain) : NULL;
 		const char *owner;
 
-		if (facts->is_scoped)
-			check_scoped_route(admit, route);
 		owner = facts->route_owner
 				? facts->route_owner(facts->ctx, route->domain, route->path)
 				: NULL;
@@ -542,10 +508,11 @@ static void take_subnet(struct admit *admit, struct jaco_network *network)
 	jaco_findings_warn(
 		admit->findings, pos,
 		jaco_arena_printf(admit->findings->arena, "networks.%.63s", network->name),
-		"use a token issued with --allow-privileged, or run jaco apply on a node",
+		JACO_PRIVILEGED_REMEDY,
 		"this token cannot choose addresses: the network gets addresses from JACO's pool");
 	network->subnet = (struct jaco_cidr){.bits = 0};
 	network->subnet6 = NULL;
+	network->is_pooled = true;
 	forget_addresses(admit->manifest, network->name);
 }
 
@@ -572,9 +539,11 @@ static void check_ipv6(struct admit *admit, const struct jaco_network *network)
 
 static void check_subnets(struct admit *admit)
 {
+	bool is_pooled = !admit->facts->may_privileged || admit->facts->is_pooled;
+
 	for (size_t i = 0; i < admit->manifest->n_networks; i++)
 		check_ipv6(admit, &admit->manifest->networks[i]);
-	for (size_t i = 0; !admit->facts->may_privileged && i < admit->manifest->n_networks; i++)
+	for (size_t i = 0; is_pooled && i < admit->manifest->n_networks; i++)
 		take_subnet(admit, &admit->manifest->networks[i]);
 	if (admit->facts->n_hosts > 1)
 		jaco_manifest_tell_addresses(admit->manifest, admit->findings);
@@ -607,6 +576,8 @@ int jaco_manifest_admit(const struct jaco_manifest *manifest,
 	}
 	check_names(&admit);
 	check_ports(&admit);
+	if (facts->scope)
+		jaco_admit_confined(manifest, facts, findings);
 	check_routes(&admit);
 	check_limits(&admit);
 	check_subnets(&admit);

@@ -27,6 +27,8 @@
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
 #define JACO_SEALED           "sealed"          /* a secret as raftd stores it */
 #define JACO_PRIVILEGED_LABEL "jaco.io/allow-privileged"
+#define JACO_PRIVILEGED_REMEDY                                                                     \
+	"use a token issued with --allow-privileged, or run jaco apply on a node"
 
 const char *jaco_tls_mode_name(enum jaco_tls_mode mode); /* "auto", "off", "cert" */
 enum jaco_balance {
@@ -95,6 +97,7 @@ struct jaco_network {
 	bool has_ipv6;    /* enable_ipv6: true; else only on nodes without IPv4 */
 	struct jaco_cidr subnet; /* of ipam:, host bits zero; bits 0: any */
 	const char *subnet6;     /* the same of IPv6, canonical; NULL: any */
+	bool is_pooled;          /* admission removed its written subnets and addresses */
 	struct jaco_pos subnet_pos; /* of one of them, IPv4 first */
 	struct jaco_pairs labels;
 	struct jaco_pos pos;
@@ -278,6 +281,8 @@ struct jaco_cluster_facts {
 	const uint16_t
 		*reserved_ports; /* the nodes' own API, peer, mesh ports; 80 and 443 always are */
 	size_t n_reserved_ports;
+	const uint16_t *node_ports; /* of the ingress and the metrics: not for confined tokens */
+	size_t n_node_ports;
 	const struct jaco_cidr *pool; /* ipam_pool; NULL: do not check */
 	const struct jaco_engine_fact *engines;
 	size_t n_engines;
@@ -289,6 +294,11 @@ struct jaco_cluster_facts {
 	const char *(*route_owner)(void *ctx, const char *domain, const char *path);
 	/* another deployment with a route for @domain, above or below it by a wildcard, or NULL */
 	const char *(*domain_owner)(void *ctx, const char *domain);
+	/* the deployment outside @scope that serves @domain because it has no route, or NULL;
+	 * @out_is_customer: it has confirmed that name */
+	const char *(*fallback_owner)(void *ctx, const char *domain, bool *out_is_customer);
+	/* another deployment in whose network @address lies, or NULL */
+	const char *(*address_owner)(void *ctx, const char *address);
 	/* TLS mode another deployment uses for @domain, or NULL */
 	const enum jaco_tls_mode *(*domain_tls)(void *ctx, const char *domain);
 	/* a node where @network keeps running without the IPv6 that it now asks for, or NULL */
@@ -298,7 +308,8 @@ struct jaco_cluster_facts {
 	size_t other_services;			 /* how many, also for the cluster's limits */
 	size_t other_replicas;
 	bool may_privileged;           /* caller's token allows it, or the caller is local */
-	bool is_scoped;                /* the caller acts on some deployments only */
+	const struct jaco_strings *scope; /* the caller's deployments; NULL: all */
+	bool is_pooled; /* the files came from a caller that may not choose addresses */
 	bool require_privileged_label; /* jacod.yaml */
 };
 

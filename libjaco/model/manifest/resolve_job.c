@@ -140,6 +140,7 @@ static void job_add_service(struct jobs *jobs, size_t index, const struct overla
 	*s = *of;
 	s->name = job->name;
 	s->pos = job->pos;
+	s->copy_of = of->copy_of ? of->copy_of : of->name;
 	s->n_gates = 0; /* permission to run the service covers its jobs */
 	s->is_privileged = false;
 	job_convert(jobs, s, job);

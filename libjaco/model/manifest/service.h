@@ -315,15 +315,14 @@ struct jaco_gate {
 	/* It only leads out of the deployment: whoever acts on the whole cluster needs no right. */
 	bool is_of_scope;
 	bool is_of_node; /* and to files of the nodes: so every token needs it */
+	bool is_of_engine; /* only the engine acts on it: the container itself gains nothing */
+	const char *owner; /* the deployment that it leads to, whose tokens may use it; or NULL */
 };
 
 /* Does a token without the right to run privileged services have to do without it?
  *
- * @is_scoped  it is for some deployments */
-static inline bool jaco_gate_is_shut(const struct jaco_gate *gate, bool is_scoped)
-{
-	return !gate->is_of_scope || gate->is_of_node || is_scoped;
-}
+ * @scope  the deployments of the token; NULL: all */
+bool jaco_gate_is_shut(const struct jaco_gate *gate, const struct jaco_strings *scope);
 
 /* jobs: of jaco.yaml: a service that runs at its times, and not between them. */
 struct jaco_job {
@@ -361,6 +360,7 @@ struct jaco_service {
 	const char *name;
 	struct jaco_pos pos;
 	const struct jaco_job *job; /* NULL: it runs all the time */
+	const char *copy_of; /* of a job: the service whose keys and gates it has; or NULL */
 	const struct jaco_backup *backup; /* of a job that runs restic; or NULL */
 	char spec_hash[JACO_HASH_MAX + 1]; /* SHA-256 in hex */
 

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Every key of both manifests has a row in reach.def, and the rule that a row names exists."""
+import re
+
+import source
+
+DIRECTORY = "libjaco/model/manifest/"
+TABLE = DIRECTORY + "reach.def"
+NAMES = {"address", "deployment", "device", "domain", "driver", "image", "namespace", "network", "node", "option",
+         "path", "port", "right", "volume"}
+
+
+def read_keys():
+    """(file, table, key) of everything that the manifest readers accept or refuse by name."""
+    macros = dict(re.findall(r'#define (JACO_\w+_KEY) +"([^"]+)"', source.text(DIRECTORY + "manifest.h")))
+    for name in source.tracked(".c", under=DIRECTORY):
+        for table, body in re.findall(r"jaco_key_row (\w+)\[\w*\] = \{(.*?)\{NULL\}", source.text(name), re.S):
+            for text, macro in re.findall(r'\{\s*(?:\.key = )?(?:"([^"]+)"|(\w+))', body):
+                yield name[len(DIRECTORY):-2], table, text or macros.get(macro, macro)
+
+
+def main():
+    verdict = source.Verdict()
+    keys, rows, section = set(read_keys()), set(), ()
+    code = "".join(source.text(name) for under in (DIRECTORY, "daemons/raftd/api/")
+                   for name in source.tracked(".c", under=under))
+    functions = set(re.findall(r"^\w[\w *]*?\b(\w+)\(", code, re.M))
+    for number, line in enumerate(source.text(TABLE).split("\n"), 1):
+        where = "%s:%d" % (TABLE, number)
+        if begins := re.match(r'SECTION\(".*", (\w+), (\w+)\)$', line):
+            section = begins.groups()
+        row = re.match(r'\t(?:(?:INSIDE|UNUSED)\("([^"]+)"|(?:GATE|CHECK) *\("([^"]+)", (\w+), (\w+), ".+")\)$', line)
+        if not row:
+            continue
+        verdict.checked += 1
+        key = (*section, row[1] or row[2])
+        if key not in keys or key in rows:
+            verdict.wrong(where, "%s is not a key of this section, or has two rows" % key[-1])
+        if row[2] and row[3] not in NAMES:
+            verdict.wrong(where, "%s is none of: %s" % (row[3], ", ".join(sorted(NAMES))))
+        if row[2] and row[4] not in functions:
+            verdict.wrong(where, "there is no function %s()" % row[4])
+        rows.add(key)
+    for file, table, key in sorted(keys - rows):
+        verdict.wrong(TABLE, "no row says what a confined token may write in %s (%s of %s.c)" % (key, table, file))
+    verdict.end(least=300)
+
+
+main()
