@@ -229,13 +229,14 @@ static int job_wait_until(struct manual *manual, bool (*is_reached)(struct manua
 
 static void job_on_log_line(void *ctx, const void *msg)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_log_line *line = msg;
 	const struct manual *manual = ctx;
 	FILE *out = line->is_stderr ? stderr : stdout;
 
 	fprintf(out, "%s\n",
-		isatty(STDOUT_FILENO) ? out_printable(&manual->cli->arena, line->text)
-				      : line->text);
+		isatty(fileno(out)) ? text_log_line(&arena, line->text, manual->cli->has_color)
+				    : line->text);
 	fflush(out);
 }
 

@@ -65,7 +65,8 @@ static void print_line(struct logs *logs, const struct wire_log_line *line)
 		return;
 	}
 	/* A file or a pipe gets the bytes as they are; a terminal nothing that could command it. */
-	text = isatty(STDOUT_FILENO) ? out_printable(&arena, line->text) : line->text;
+	text = isatty(STDOUT_FILENO) ? text_log_line(&arena, line->text, logs->cli->has_color)
+				     : line->text;
 	print_name(logs, line);
 	printf("%s%s%s\n", shown.time ? shown.time : "", shown.time ? " " : "", text);
 }

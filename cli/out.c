@@ -124,15 +124,22 @@ bool out_message(const struct cli *cli, const struct jaco_desc *desc, const void
 
 void out_say(const struct cli *cli, const char *fmt, ...)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	char *text;
+	size_t size;
 	va_list ap;
 
 	if (cli->is_quiet || cli->format == CLI_JSON || cli->format == CLI_YAML ||
 	    cli->format == CLI_NAME)
 		return;
 	va_start(ap, fmt);
-	vprintf(fmt, ap);
+	size = (size_t)vsnprintf(NULL, 0, fmt, ap) + 1;
 	va_end(ap);
-	putchar('\n');
+	text = jaco_arena_alloc(&arena, size);
+	va_start(ap, fmt);
+	(void)vsnprintf(text, size, fmt, ap);
+	va_end(ap);
+	puts(text_lines(&arena, text));
 	fflush(stdout);
 }
 

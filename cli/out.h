@@ -23,7 +23,7 @@ json_t *out_to_json(const struct jaco_desc *desc, const void *msg);
 /* One JSON value on standard output in the chosen format (compact per line when @stream). */
 void out_json(const struct cli *cli, json_t *take_json, bool stream);
 
-/* A line for people: nothing with -q, json or yaml. */
+/* A line for people, without control characters: nothing with -q, json or yaml. */
 void out_say(const struct cli *cli, const char *fmt, ...) JACO_PRINTF(2, 3);
 
 /* "%zu error%s", n, OUT_S(n) */

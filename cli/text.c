@@ -3,19 +3,72 @@
 
 #include <string.h>
 
+#include "libjaco/base/control.h"
+#include "libjaco/base/str.h"
+
+/* Append the character at @text, or its replacement.  Returns its length. */
+static size_t text_add_printable(struct jaco_buf *out, const char *text)
+{
+	uint32_t code;
+	size_t n = jaco_control_length(text, &code);
+
+	if (n == 0)
+		jaco_buf_add_char(out, *text);
+	else if (code == '\n' || code == '\r' || code == '\t')
+		jaco_buf_add_char(out, ' ');
+	else
+		jaco_buf_add_str(out, code >= 0x80 && code < 0xa0 ? "??" : "?");
+	return n ? n : 1;
+}
+
+/* A terminal may take a byte outside of UTF-8 for a C1 control. */
+static char *text_finish(struct jaco_arena *arena, const struct jaco_buf *text)
+{
+	char *copy = jaco_arena_strdup(arena, jaco_buf_str(text));
+
+	jaco_str_make_utf8(copy);
+	return copy;
+}
+
 char *out_printable(struct jaco_arena *arena, const char *text)
 {
-	char *copy = jaco_arena_strdup(arena, text);
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
-	for (unsigned char *at = (unsigned char *)copy; *at; at++) {
-		if (*at == '\n' || *at == '\r' || *at == '\t')
-			*at = ' ';
-		else if (*at < 0x20 || *at == 0x7f)
-			*at = '?';
-		else if (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0) /* U+0080 to U+009F */
-			*at++ = '?', *at = '?';
+	while (*text)
+		text += text_add_printable(&out, text);
+	return text_finish(arena, &out);
+}
+
+char *text_lines(struct jaco_arena *arena, const char *text)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+
+	while (*text)
+		if (*text == '\n')
+			jaco_buf_add_char(&out, *text++);
+		else
+			text += text_add_printable(&out, text);
+	return text_finish(arena, &out);
+}
+
+char *text_log_line(struct jaco_arena *arena, const char *text, bool has_color)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	bool is_styled = false;
+
+	while (*text) {
+		bool is_color = false;
+		size_t n = jaco_control_style_length(text, &is_color);
+
+		if (is_color && has_color) {
+			jaco_buf_add(&out, text, n);
+			is_styled = true;
+		}
+		text += n ? n : text_add_printable(&out, text);
 	}
-	return copy;
+	if (is_styled)
+		jaco_buf_add_str(&out, "\033[0m");
+	return text_finish(arena, &out);
 }
 
 size_t text_width(const char *text)

@@ -6,10 +6,17 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 
-/* A copy of @text that cannot move the cursor, change colors or break a row: control characters
- * (C0, DEL, and C1 in UTF-8) become '?', newlines and tabs a space.  Container output is
- * untrusted. */
+/* A copy of @text that cannot move the cursor, change colors, reverse or break a row: control
+ * characters (libjaco/base/control.h) and invalid UTF-8 become '?', newlines and tabs a space.
+ * Container output is untrusted. */
 char *out_printable(struct jaco_arena *arena, const char *text);
+
+/* The same, but newlines stay. */
+char *text_lines(struct jaco_arena *arena, const char *text);
+
+/* The same for a line of a container's log.  Its colors end with the line; without @has_color they
+ * are removed. */
+char *text_log_line(struct jaco_arena *arena, const char *text, bool has_color);
 
 /* Counts characters, not bytes, so that columns with non-ASCII names stay aligned. */
 size_t text_width(const char *text);

@@ -436,7 +436,7 @@ static void print_line(void *ctx, const void *msg)
 	const struct wire_log_line *line = msg;
 
 	fprintf(stderr, "  [%s@%s] %s\n", line->replica, line->host,
-		out_printable(&arena, line->text));
+		text_log_line(&arena, line->text, false));
 }
 
 static void show_last_lines(struct waiter *waiter)

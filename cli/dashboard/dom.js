@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // A minimal virtual DOM.  It patches only the differences, so that focus, selection and scroll
-// position survive.  Text is never interpreted as HTML.
+// position survive.  Text is never interpreted as HTML, and its control characters are replaced.
 
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS = new Set(["svg", "path"]);
+
+// as in libjaco/base/control.h, except for tabs and line ends
+const CONTROLS = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+
+// Text from a container cannot reverse or hide the text around it.
+export const printable = (text) => text.replace(CONTROLS, "\ufffd");
 
 const isShown = (node) => node !== null && node !== undefined && node !== false && node !== "";
 
@@ -48,7 +54,7 @@ function patch(parent, nodes) {
   let at = parent.firstChild;
   for (const node of nodes) {
     if (typeof node !== "object") {
-      at = patchText(parent, at, String(node));
+      at = patchText(parent, at, printable(String(node)));
       continue;
     }
     let element = fits(at, node) ? at : keyed.get(node.attributes.key);

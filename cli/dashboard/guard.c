@@ -26,6 +26,7 @@ static const struct {
 	SCRIPT(run),
 	SCRIPT(shell),
 	SCRIPT(sign_in),
+	SCRIPT(style),
 	SCRIPT(terminal),
 	SCRIPT(words),
 };

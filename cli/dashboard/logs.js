@@ -1,9 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows the logs of one or all replicas of a deployment, in chronological order.
-import { h, show } from "./dom.js";
+import { h, printable, show } from "./dom.js";
 import { run } from "./run.js";
+import { restyle, styled } from "./style.js";
 
 const LINES_MAX = 5000;
+const PARTS_MAX = 200; // colour changes that are shown in one line
+const STYLE = /\x1b\[(?:([\d;:]{0,64})m|K)/g;
+
+// The text of a line in its colours, which end with it.  <bdi> keeps right-to-left text away from
+// the time and the name.
+function coloured(text) {
+	const element = document.createElement("bdi");
+	let look = {};
+	let at = 0;
+	for (const found of text.matchAll(STYLE)) {
+		if (element.childElementCount >= PARTS_MAX)
+			break;
+		element.append(styled(printable(text.slice(at, found.index)), look));
+		at = found.index + found[0].length;
+		if (found[1] !== undefined)
+			look = restyle(look, found[1].split(/[;:]/).map(Number));
+	}
+	element.append(styled(printable(text.slice(at).replace(STYLE, "")), look));
+	return element;
+}
 
 export function logs(parent, name, replica) {
 	let stop;
@@ -31,7 +52,8 @@ export function logs(parent, name, replica) {
 		     h("b", null,
 		       one.replica.startsWith(name + "-") ? one.replica.slice(name.length + 1)
 							  : one.replica),
-		     " ", one.text);
+		     " ");
+		line.append(coloured(one.text.replace(/[\r\n]/g, " ")));
 		line.hidden = !matches(line);
 		return line;
 	};

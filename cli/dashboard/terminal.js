@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // A terminal emulator for the shell of this page: a subset of xterm (ECMA-48 and xterm's ctlseqs).
+import { restyle, styled } from "./style.js";
+
 const ESCAPE = /\x1b(?:\[([<-?]?)([\d;:]*)[ -/]*([@-~])|\][^\x07\x1b]*(?:\x07|\x1b\\)|[PX^_][^\x1b]*\x1b\\|([(-+])(.)|[ #%](.)|([0-OQ-WYZ\\`-~]))/y;
 const BEGUN = /\x1b(?:\[[<-?]?[\d;:]*[ -/]*|[\]PX^_][^\x07\x1b]*\x1b?|[-(+ #%])?$/y; // an incomplete sequence
 const PRINTED = /[^\x00-\x1f\x7f\x1b]+/y;
 const WIDE = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/u;
 const MARK = /[\p{M}\u200d]/u;
 const LINES = "▒␉␌␍␊°±␤␋┘┐┌└┼⎺⎻─⎼⎽├┤┴┬│≤≥π≠£·"; // a to ~ in the DEC line drawing character set
-const TEXT = "#e6e9ed", BACK = "#12161c"; // page.css
-const PALETTE = ["#6e7681", "#ff7b72", "#7fd69a", "#e3b341", "#79b8ff", "#d2a8ff", "#76e3ea", "#c9d1d9",
-  "#8b949e", "#ffa198", "#a5e8b8", "#ffd33d", "#a5d6ff", "#e2c5ff", "#b3f0ff", "#ffffff"];
-const BACKS = ["#30363d", "#cf222e", "#1a7f37", "#9a6700", "#0969da", "#8250df", "#1b7c83", "#c9d1d9"]; // backgrounds for both white and black text
 const KEYS = { Enter: "\r", Backspace: "\x7f", Tab: "\t", Escape: "\x1b", Insert: "\x1b[2~", Delete: "\x1b[3~",
   PageUp: "\x1b[5~", PageDown: "\x1b[6~", F1: "\x1bOP", F2: "\x1bOQ", F3: "\x1bOR", F4: "\x1bOS", F5: "\x1b[15~",
   F6: "\x1b[17~", F7: "\x1b[18~", F8: "\x1b[19~", F9: "\x1b[20~", F10: "\x1b[21~", F11: "\x1b[23~", F12: "\x1b[24~" };
@@ -23,14 +21,6 @@ const create = (tag, className, parent) => {
   parent?.append(element);
   return element;
 };
-
-function colour(n, isBack) {
-  if (n < 16) return (isBack && BACKS[n]) || PALETTE[n];
-  const step = (i) => i && 55 + 40 * i;
-  const grey = 8 + 10 * (n - 232);
-  n -= 16;
-  return n > 215 ? `rgb(${grey},${grey},${grey})` : `rgb(${step(Math.floor(n / 36))},${step(Math.floor(n / 6) % 6)},${step(n % 6)})`;
-}
 
 // @type receives keyboard input; @resize receives [rows, columns] whenever they change.
 export function terminal(parent, type, resize) {
@@ -61,15 +51,7 @@ export function terminal(parent, type, resize) {
       if (text && before?.style === style && !before.isWide && !isWide && i !== cursor && i !== cursor + 1) before.text += text;
       else if (text) parts.push({ text, style, isWide, isCursor: i === cursor });
     });
-    row.replaceChildren(...parts.map(({ text, style, isWide, isCursor }) => {
-      const part = create("span", [isCursor && "cursor", isWide && "wide", style.bold && "bold", style.faint && "faint", style.italic && "italic",
-        style.line && "line"].filter(Boolean).join(" "));
-      const [front, back] = style.inverse ? [style.back || BACK, style.front || TEXT] : [style.front, style.back];
-      part.textContent = text;
-      part.style.color = back && front === PALETTE[0] ? "#000" : front || (PALETTE.includes(back) ? BACK : "");
-      part.style.backgroundColor = back || "";
-      return part;
-    }));
+    row.replaceChildren(...parts.map(({ text, style, isWide, isCursor }) => styled(text, style, isCursor && "cursor", isWide && "wide")));
     return row;
   }
   function paint() {
@@ -142,24 +124,6 @@ export function terminal(parent, type, resize) {
 
   // --- sequences ---
 
-  function style(codes) {
-    const next = { ...look };
-    for (let i = 0; i < codes.length; i++) {
-      const code = codes[i];
-      const which = code % 10 === 8 && code < 50 ? (code < 40 ? "front" : "back") : null;
-      if (which && codes[i + 1] === 5) next[which] = colour(codes[i += 2] & 255, which === "back");
-      else if (which && codes[i + 1] === 2) next[which] = `rgb(${codes.slice(i + 2, i += 4).concat(codes[i]).join(",")})`;
-      else if (code === 0) for (const name in next) delete next[name];
-      else if (code < 10) next[[, "bold", "faint", "italic", "line", , , "inverse"][code]] = true;
-      else if (code === 22) next.bold = next.faint = false;
-      else if (code > 22 && code < 28) next[{ 23: "italic", 24: "line", 27: "inverse" }[code]] = false;
-      else if (code === 39) delete next.front;
-      else if (code === 49) delete next.back;
-      else if ((code >= 30 && code < 38) || (code >= 90 && code < 98)) next.front = PALETTE[code < 90 ? code - 30 : code - 82];
-      else if ((code >= 40 && code < 48) || (code >= 100 && code < 108)) next.back = colour(code < 100 ? code - 40 : code - 92, true);
-    }
-    look = next;
-  }
   const save = () => { saved = { x, y, look, isDrawing }; };
   const restore = () => { ({ x = 0, y = 0, look = {}, isDrawing = false } = saved); };
   function alternate(on) {
@@ -232,7 +196,7 @@ export function terminal(parent, type, resize) {
   };
   function obey([, prefix, numbers, command, set0, alphabet, , escape]) {
     const codes = (numbers || "").split(/[;:]/).map(Number);
-    if (command === "m" && !prefix) style(codes);
+    if (command === "m" && !prefix) look = restyle(look, codes);
     else if (command === "h" || command === "l") set(codes, prefix === "?", command === "h");
     else if (command && !prefix) commands[command]?.(codes[0] || 1, codes[1], codes[0]);
     else if (set0 === "(") isDrawing = alphabet === "0";

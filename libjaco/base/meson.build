@@ -1,5 +1,5 @@
 libjaco_base = static_library('jaco-base',
-    files('arena.c', 'assert.c', 'buf.c', 'digest.c', 'digest_run.c', 'err.c', 'fault.c', 'journal.c', 'log.c', 'mem.c',
+    files('arena.c', 'assert.c', 'buf.c', 'control.c', 'digest.c', 'digest_run.c', 'err.c', 'fault.c', 'journal.c', 'log.c', 'mem.c',
           'random.c', 'str.c', 'strmap.c', 'tar.c', 'time.c', 'zone.c'),
     # assert.h, limits.h and time.h here must not shadow the system's
     implicit_include_directories: false,

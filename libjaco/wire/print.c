@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/control.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/wire/wire.h"
@@ -325,15 +326,46 @@ static int to_buf(const char *data, size_t n, void *ctx)
 	return 0;
 }
 
+/* jansson escapes C0 only.  All other control characters are inside strings, where an escape means
+ * the same to a parser and nothing to a terminal. */
+static void dump_escaped(struct jaco_buf *out, const json_t *json, size_t flags)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	const char *plain, *at;
+
+	(void)json_dump_callback(json, to_buf, &text, flags | JSON_ENCODE_ANY);
+	for (plain = at = jaco_buf_str(&text); *at;) {
+		uint32_t code;
+		size_t n = (unsigned char)*at < 0x7f ? 0 : jaco_control_length(at, &code);
+
+		if (n > 0) {
+			jaco_buf_add(out, plain, (size_t)(at - plain));
+			jaco_buf_printf(out, "\\u%04X", code);
+			plain = at + n;
+		}
+		at += n ? n : 1;
+	}
+	jaco_buf_add_str(out, plain);
+}
+
 void jaco_json_print(struct jaco_buf *out, const json_t *json)
 {
-	(void)json_dump_callback(json, to_buf, out, JSON_INDENT(2) | JSON_ENCODE_ANY);
+	dump_escaped(out, json, JSON_INDENT(2));
 	jaco_buf_add_char(out, '\n');
 }
 
 void jaco_json_print_compact(struct jaco_buf *out, const json_t *json)
 {
-	(void)json_dump_callback(json, to_buf, out, JSON_COMPACT | JSON_ENCODE_ANY);
+	dump_escaped(out, json, JSON_COMPACT);
+}
+
+/* Other than a newline; YAML can write those only in double quotes. */
+static bool has_control(const char *text)
+{
+	for (; *text; text++)
+		if (*text != '\n' && jaco_control_length(text, NULL) > 0)
+			return true;
+	return false;
 }
 
 static bool is_plain(const char *text)
@@ -343,7 +375,8 @@ static bool is_plain(const char *text)
 
 	if (!*text || strspn(text, "0123456789+-.") > 0 ||
 	    strpbrk(text, ":#{}[],&*!|>'\"%@`\n\t") || text[strlen(text) - 1] == ' ' ||
-	    *text == ' ' || *text == '?')
+	    *text == ' ' || *text == '?' || has_control(text) || jaco_str_eq(text, "=") ||
+	    jaco_str_eq(text, "<<"))
 		return false;
 	for (const char *const *w = words; *w; w++)
 		if (jaco_str_eq_nocase(text, *w))
@@ -375,10 +408,7 @@ static bool wants_block(const char *text)
 	if (!strchr(text, '\n') || *text == ' ' || *text == '\n' ||
 	    (n > 1 && text[n - 1] == '\n' && text[n - 2] == '\n'))
 		return false;
-	for (; *text; text++)
-		if ((unsigned char)*text < 0x20 && *text != '\n')
-			return false;
-	return true;
+	return !has_control(text);
 }
 
 static void yaml_scalar(struct jaco_buf *out, const json_t *json, unsigned indent)

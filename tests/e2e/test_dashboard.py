@@ -153,6 +153,29 @@ def test_the_overview_names_what_is_wrong_and_leads_on_by_keyboard(page, address
     wait_for("its end, without a reload", lambda: "problem" not in page.text())
 
 
+def test_log_keeps_colours_but_no_control_characters_and_domains_stay_apart(page, address, host):
+    compose = r"""services:
+  web:
+    image: jaco/test:1
+    entrypoint: [/bin/sh, -c]
+    command: ['printf "\033[32mINFO\033[0m \342\200\256ready\007\n\033[31mopen\nplain\n"; exec /bin/kit http']
+"""
+    routes = ", ".join("{domain: %s.localhost, service: web, port: 8080, tls: off}" % name for name in ("api", "app"))
+    host.apply(write_manifest(host, "loud", compose, "deployment: loud\nacme: off\nroutes: [%s]\n" % routes))
+    try:
+        go(page, address, "loud/logs", "plain")
+        wait_for("the domains", lambda: "app.localhost" in page.text())
+        assert "INFO \ufffdready\ufffd" in page.text() and "[32m" not in page.text()
+        colours = page.run("return Object.fromEntries([...document.querySelectorAll('.log span')]"
+                           ".map((part) => [part.textContent, part.style.color]))")
+        assert colours["INFO"] == "rgb(127, 214, 154)" and colours["open"] and not colours["plain"]
+        assert page.run("const [a, b] = [...document.querySelectorAll('p.links a')]"
+                        ".map((link) => link.getBoundingClientRect());"
+                        "return a.top != b.top || b.left - a.right > 4")
+    finally:
+        host.delete("loud")
+
+
 def test_a_suggested_command_runs_from_the_page(page, address, host):
     go(page, address, "", "hello.localhost")
     page.click("Cordon n1")

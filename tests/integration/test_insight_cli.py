@@ -8,6 +8,7 @@ import time
 
 import msgpack
 import pytest
+import yaml
 
 from fake_raftd import FakeRaftd, Store
 from jacorpc import Raftd
@@ -53,12 +54,17 @@ def test_what_had_no_room_counts_as_well(tmp_path):
     assert done.stdout.endswith("and 2999 more\n")
 
 
+HOSTILE = ["a\033[2Jb", "\033[32mINFO", "bell\a", "c1\x9b2J\x85", "del\x7f", "\u202eright", "two\u2028lines\n", "=",
+           "\uffff"]
+
+
 class Talking(FakeRaftd):
     """A node whose only container writes what would clear a terminal."""
 
     def answer(self, send, mid, method, req):
         if method == "logs.stream":
-            send([2, method, [{"id": mid, "event": {"replica": "shop-web-0", "host": "n1", "text": "a\033[2Jb"}}]])
+            for text in HOSTILE:
+                send([2, method, [{"id": mid, "event": {"replica": "shop-web-0", "host": "n1", "text": text}}]])
             send([1, mid, None, {}])
         else:
             super().answer(send, mid, method, req)
@@ -72,8 +78,16 @@ def test_logs_send_a_terminal_no_commands(tmp_path):
     os.link(str(tmp_path / "run" / "raftd" / "any.sock"), str(tmp_path / "run" / "jaco.sock"))
     done = subprocess.run(["script", "-qec", "%s --root %s logs shop" % (JACO, tmp_path), "/dev/null"], check=False,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, env=dict(os.environ, CI="true"))
+    colored = subprocess.run(["script", "-qec", "%s --root %s logs shop" % (JACO, tmp_path), "/dev/null"],
+                             stdin=subprocess.DEVNULL, capture_output=True, text=True, env={"TERM": "xterm"}).stdout
+    as_json, as_yaml = (subprocess.run([JACO, "--root", str(tmp_path), "logs", "shop", "-o", form], check=True,
+                                       capture_output=True, text=True).stdout for form in ("json", "yaml"))
     raftd.close()
-    assert "a?[2Jb" in done.stdout, done
+    assert "a?[2Jb" in done.stdout and " INFO\n" in done.stdout and " ?right\n" in done.stdout, done
+    assert " \033[32mINFO\033[0m\n" in colored, colored
+    assert all(" " <= c <= "~" or c == "\n" for c in as_json + as_yaml)
+    assert [json.loads(line)["text"] for line in as_json.splitlines()] == HOSTILE
+    assert [line["text"] for line in yaml.safe_load_all(as_yaml)] == HOSTILE
 
 
 def test_a_daemon_that_ended_or_hangs_is_told_until_it_answers(tmp_path):

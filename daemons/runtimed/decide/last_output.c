@@ -6,20 +6,33 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "libjaco/base/control.h"
 #include "libjaco/base/str.h"
 
 #define SEPARATOR  " | "
 #define LINE_BYTES ((LAST_OUTPUT_BYTES - sizeof(SEPARATOR)) / 2) /* two lines always fit */
 
+/* The reason is quoted in messages and sent to hooks, where colors would be noise. */
 static void words_sanitize(char *line)
 {
 	bool is_utf8 = jaco_str_is_utf8(line, strlen(line));
+	char *out = line;
 
-	for (char *c = line; *c; c++)
-		if ((unsigned char)*c < ' ' || *c == 0x7f)
-			*c = ' ';
-		else if (!is_utf8 && (unsigned char)*c >= 0x80)
-			*c = '?';
+	while (*line) {
+		size_t style = jaco_control_style_length(line, NULL);
+		size_t control = jaco_control_length(line, NULL);
+
+		if (style) {
+			line += style;
+		} else if (control) {
+			*out++ = ' ';
+			line += control;
+		} else {
+			*out++ = !is_utf8 && (unsigned char)*line >= 0x80 ? '?' : *line;
+			line++;
+		}
+	}
+	*out = '\0';
 }
 
 /* A program that fails repeatedly prints the same line each time. */

@@ -14,6 +14,27 @@ JT_CASE(control_characters_lose_their_power)
 	JT_STR(out_printable(&arena, "two\nlines\tand\r"), "two lines and ");
 }
 
+JT_CASE(direction_characters_and_stray_bytes_are_replaced)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	JT_STR(out_printable(&arena, "\xe2\x80\xae" "a\xe2\x80\xac\xe2\x80\x8f\xd8\x9c"), "?a???");
+	JT_STR(out_printable(&arena, "\x9b" "2J\xe2\x80"), "?2J??");
+	JT_STR(text_lines(&arena, "one\n\033[Atwo\xe2\x80\xa8"), "one\n?[Atwo?");
+}
+
+JT_CASE(colors_of_a_log_line_end_with_it)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	static const char line[] = "\033[1;32mINFO\033[m\033[K \033[38;5;11ma\033[48;2;8;8;8mb";
+
+	JT_STR(text_log_line(&arena, line, true),
+	       "\033[1;32mINFO\033[m \033[38;5;11ma\033[48;2;8;8;8mb\033[0m");
+	JT_STR(text_log_line(&arena, line, false), "INFO ab");
+	JT_STR(text_log_line(&arena, "\033[8ma\033[31;11mb\033[38;5mc\033[2Kd\033[3", true),
+	       "abc?[2Kd?[3");
+}
+
 JT_CASE(letters_of_all_languages_stay)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -168,6 +189,8 @@ JT_CASE(a_long_message_breaks_between_words_on_a_terminal)
 }
 
 JT_MAIN(JT_RUN(control_characters_lose_their_power), JT_RUN(letters_of_all_languages_stay),
+	JT_RUN(direction_characters_and_stray_bytes_are_replaced),
+	JT_RUN(colors_of_a_log_line_end_with_it),
 	JT_RUN(a_message_of_several_lines_stays_in_its_row),
 	JT_RUN(a_state_has_a_color_and_a_title_none),
 	JT_RUN(a_number_is_shown_in_the_unit_its_field_is_named_after),

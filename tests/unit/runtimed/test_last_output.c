@@ -121,6 +121,9 @@ JT_CASE(what_a_terminal_would_obey_is_taken_out)
 	add(words, "\x1b[2Jred\x07");
 	JT_STR(words, " [2Jred ");
 	words[0] = '\0';
+	add(words, "\x1b[1;31mFATAL\x1b[0m\xe2\x80\xae" "x\xe2\x80\xac");
+	JT_STR(words, "FATAL x ");
+	words[0] = '\0';
 	add(words, "caf\xe9");
 	JT_STR(words, "caf?");
 	words[0] = '\0';
