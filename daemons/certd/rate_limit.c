@@ -32,7 +32,7 @@ static int64_t rate_limit_bound(enum rate_limit what, int64_t full_ms, int64_t n
 {
 	int64_t latest_ms = now_ms + limits[what].period_ms;
 
-	if (jaco_skew_is_future(full_ms - rate_limit_refill_ms(what), latest_ms))
+	if (jaco_skew_is_future(full_ms, latest_ms + rate_limit_refill_ms(what)))
 		return now_ms;
 	return JACO_MIN(full_ms, latest_ms);
 }

@@ -12,8 +12,9 @@
 /* Correct clocks of two nodes may differ by this much. */
 #define JACO_SKEW_MS INT64_C(60000)
 
-/* Is @past_ms, the wall time of a past event, later than skew can explain? */
+/* Is @past_ms, the wall time of a past event, later than skew can explain?  Both times may be any
+ * number. */
 static inline bool jaco_skew_is_future(int64_t past_ms, int64_t now_ms)
 {
-	return past_ms > now_ms + JACO_SKEW_MS;
+	return past_ms > now_ms && (uint64_t)past_ms - (uint64_t)now_ms > (uint64_t)JACO_SKEW_MS;
 }
