@@ -2,12 +2,14 @@
 """Members catch up with the leader, and their daemons see no state until they have."""
 import os
 import shutil
+import subprocess
 import threading
+import time
 
 import msgpack
 
 from jacorpc import RpcError
-from lab_raftds import (cluster, commit, fails, get, hold_the_same, jaco, put,  # noqa: F401
+from lab_raftds import (JACO, cluster, commit, fails, get, hold_the_same, jaco, put,  # noqa: F401
                         three_voters, voters, wait)
 
 
@@ -107,6 +109,30 @@ def test_member_with_a_restored_disk_catches_up(cluster):
     assert get(restored, "real") == 1
 
 
+def fail_release_on(node, host):
+    """The error of `jaco apply` when schedd gives up a rollout whose replica is on @host."""
+    for name, text in (("jaco.yaml", "deployment: shop\n"),
+                       ("compose.yaml", "services: {web: {image: 'web:1'}}\n")):
+        with open(node.root + "/" + name, "w") as file:
+            file.write(text)
+    apply = subprocess.Popen([JACO, "--socket", node.path(), "apply", "--wait"], cwd=node.root,
+                             stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+    rpc, service = node.rpc("schedd"), {"deployment": "shop", "service": "web"}
+    generation = {"generation": 1, "host": host, "revision": 1, "spec_hash": "s", "image": "web:1",
+                  "intent": "run"}
+
+    def give_up():
+        records = {"/replica/shop/web/0": dict(service, id="shop-web-0", generations=[generation]),
+                   "/rollout/shop/web": dict(service, state="paused", to_revision=1, done=0, total=1,
+                                             started=1, updated=int(time.time() * 1000))}
+        commit(rpc, puts=[{"key": k, "value": msgpack.packb(v)} for k, v in records.items()])
+        return apply.poll() is not None
+
+    wait(lambda: "entry" in rpc.call("kv.get", key="/deployment/shop"))
+    wait(give_up)
+    return " ".join(apply.stderr.read().split())
+
+
 def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
     one, two = cluster.grow(2).nodes
     two.stop()
@@ -127,6 +153,7 @@ def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
     assert voters(one) == ["n1"]
     fails("unavailable", "n2 is behind the cluster; the change was made", put, two, "late", 1)
     assert alarm in " ".join(jaco(two, "status", code=124).split())
+    assert alarm in fail_release_on(one, "n2")
 
     one.stop()
     one.start()
