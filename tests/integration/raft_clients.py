@@ -30,6 +30,8 @@ DEFINITE = ("no_leader", "quorum_lost", "unavailable", "too_many_requests")
 
 
 def outcome_of(error):
+    if "the change was made" in error.message:  # on a member that is behind; it names no revision
+        return UNKNOWN
     return UNKNOWN if error.code not in DEFINITE or "may or may not" in error.message else NEVER
 
 
