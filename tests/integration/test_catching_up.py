@@ -159,3 +159,23 @@ def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
     one.start()
     wait(lambda: get(two, "late") == 1 and voters(one) == ["n1", "n2", "n3"])
     wait(lambda: "does not receive" not in jaco(one, "status") + jaco(two, "status"))
+
+
+def test_only_voter_with_a_restored_disk_is_reported_with_a_remedy(cluster):
+    one, two = cluster.grow(2).nodes
+    one.stop()
+    shutil.copytree(one.root + "/lib", one.root + "/image")
+    one.start()
+    for number in range(30):
+        put(one, "lost", number)
+    wait(lambda: get(two, "lost") == 29)
+    one.stop()
+    shutil.rmtree(one.root + "/lib")
+    os.rename(one.root + "/image", one.root + "/lib")
+    one.start()
+    wait(lambda: "its disk is older than that of n2; run `jaco node remove n2 --force` on n1"
+         in " ".join(jaco(one, "status").split()))
+    jaco(one, "node", "remove", "n2", "--force")
+    wait(lambda: two.status().get("removed"))
+    two.join(one.token())
+    wait(lambda: hold_the_same([one, two]) and "does not receive" not in jaco(one, "status"))
