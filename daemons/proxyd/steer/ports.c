@@ -19,6 +19,7 @@
 #include <sys/resource.h>
 
 #include "daemons/proxyd/worker/worker.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -94,7 +95,7 @@ static bool know_local(struct pass *pass)
 	return true;
 }
 
-static bool has(const uint32_t *list, size_t n, uint32_t ip)
+static bool has_ip(const uint32_t *list, size_t n, uint32_t ip)
 {
 	for (size_t i = 0; i < n; i++)
 		if (list[i] == ip)
@@ -123,7 +124,7 @@ static bool is_for_another(const struct ports *ports, const struct pass *pass,
 		    ipv4_of(&other->addr.sa) == ip)
 			return true;
 	}
-	return port == DNS_PORT && has(pass->gateways, pass->n_gateways, ip);
+	return port == DNS_PORT && has_ip(pass->gateways, pass->n_gateways, ip);
 }
 
 /* --- sockets --- */
@@ -152,7 +153,7 @@ static int bind_one(const struct ports_entry *entry, const struct jaco_addr *add
 }
 
 /* The socket that systemd holds for that address, duplicated; -1 when it has none. */
-static int adopt(const struct ports_entry *entry, const char *address)
+static int ports_adopt(const struct ports_entry *entry, const char *address)
 {
 	struct jaco_addr have;
 	int fd;
@@ -203,7 +204,7 @@ static int open_socket(const struct ports_entry *entry, const struct jaco_addr *
 		       unsigned worker, struct place *place, struct jaco_err *err)
 {
 	char name[JACO_KEEP_NAME_BYTES];
-	int fd = adopt(entry, place->address);
+	int fd = ports_adopt(entry, place->address);
 
 	if (fd >= 0) {
 		place->is_kept = false;
@@ -295,6 +296,7 @@ static int open_place(struct ports *ports, struct ports_entry *entry, uint32_t i
 	int fds[WORKERS_MAX];
 	unsigned n = 0;
 
+	JACO_ASSERT(ports->n_workers > 0);
 	if (ports_is_of_sshd(ports, entry, &addr, err))
 		return -(int)err->code;
 	jaco_addr_render(place.address, &addr);
@@ -393,6 +395,7 @@ static void open_closed(struct ports *ports, struct ports_entry *entry, const st
 	struct listen_spec *tasks[WORKERS_MAX];
 	size_t n = entry->n_closed;
 
+	JACO_ASSERT(ports->n_workers > 0);
 	for (unsigned i = 0; i < ports->n_workers; i++)
 		tasks[i] = new_task(entry, place, n);
 	entry->n_closed = 0;
@@ -439,7 +442,7 @@ static int serve_range(struct ports *ports, struct ports_entry *entry, struct ja
 
 /* --- following --- */
 
-static struct ports_entry *find(struct ports *ports, uint64_t id)
+static struct ports_entry *ports_find(struct ports *ports, uint64_t id)
 {
 	for (size_t i = 0; i < ports->n_entries; i++)
 		if (ports->entries[i].spec.id == id)
@@ -447,7 +450,7 @@ static struct ports_entry *find(struct ports *ports, uint64_t id)
 	return NULL;
 }
 
-/* What is no address is told by serve(). */
+/* What is no address is told by ports_serve(). */
 static void read_address(struct ports_entry *entry)
 {
 	char text[JACO_ADDR_TEXT_BYTES];
@@ -467,7 +470,7 @@ static void read_address(struct ports_entry *entry)
 		entry->closed[entry->n_closed++] = (uint16_t)i;
 }
 
-static void add(struct ports *ports, const struct ports_spec *spec)
+static void ports_add(struct ports *ports, const struct ports_spec *spec)
 {
 	struct ports_entry *entry;
 
@@ -483,12 +486,12 @@ void ports_want(struct ports *ports, const struct ports_spec *specs, size_t n)
 	for (size_t i = 0; i < ports->n_entries; i++)
 		ports->entries[i].is_wanted = false;
 	for (size_t i = 0; i < n; i++) {
-		struct ports_entry *entry = find(ports, specs[i].id);
+		struct ports_entry *entry = ports_find(ports, specs[i].id);
 
 		if (entry)
 			entry->is_wanted = true;
 		else
-			add(ports, &specs[i]);
+			ports_add(ports, &specs[i]);
 	}
 }
 
@@ -502,8 +505,8 @@ static bool is_served_at(const struct ports_entry *entry, uint32_t ip)
 
 /* At each address where the port is free.  @err keeps the first reason, unless a later one is not
  * that the port is taken. */
-static void spread(struct ports *ports, struct pass *pass, struct ports_entry *entry,
-		   struct jaco_err *err)
+static void ports_spread(struct ports *ports, struct pass *pass, struct ports_entry *entry,
+			 struct jaco_err *err)
 {
 	size_t n_before = entry->n_places;
 
@@ -524,7 +527,8 @@ static void spread(struct ports *ports, struct pass *pass, struct ports_entry *e
 			      KV_STR(address, entry->spec.address), KV_INT(count, entry->n_places));
 }
 
-static void complain(struct ports *ports, struct ports_entry *entry, const struct jaco_err *err)
+static void ports_complain(struct ports *ports, struct ports_entry *entry,
+			   const struct jaco_err *err)
 {
 	struct ports_problem *problem;
 
@@ -548,8 +552,8 @@ static void complain(struct ports *ports, struct ports_entry *entry, const struc
 }
 
 /* Where the listener says, or else at single addresses.  Taken at some of them is no error. */
-static int serve(struct ports *ports, struct pass *pass, struct ports_entry *entry,
-		 struct jaco_err *err)
+static int ports_serve(struct ports *ports, struct pass *pass, struct ports_entry *entry,
+		       struct jaco_err *err)
 {
 	if (entry->addr.n == 0)
 		return jaco_addr_parse(&entry->addr, entry->spec.address, 0, err);
@@ -563,7 +567,7 @@ static int serve(struct ports *ports, struct pass *pass, struct ports_entry *ent
 		if (!is_everywhere(entry) || err->sys_errno != EADDRINUSE)
 			return -(int)err->code;
 	}
-	spread(ports, pass, entry, err);
+	ports_spread(ports, pass, entry, err);
 	entry->is_spread = entry->n_places > 0; /* else the wildcard may be had the next time */
 	return entry->n_places > 0 && err->sys_errno == EADDRINUSE ? 0 : -(int)err->code;
 }
@@ -576,12 +580,13 @@ static void let_go(struct ports *ports, struct pass *pass, struct ports_entry *e
 	for (size_t i = entry->n_places; i > 0; i--) {
 		uint32_t ip = entry->places[i - 1].ip;
 
-		if (!has(pass->local, pass->n_local, ip) || is_for_another(ports, pass, entry, ip))
+		if (!has_ip(pass->local, pass->n_local, ip) ||
+		    is_for_another(ports, pass, entry, ip))
 			close_place(ports, entry, i - 1);
 	}
 }
 
-static void drop(struct ports *ports, struct ports_entry *entry)
+static void ports_drop(struct ports *ports, struct ports_entry *entry)
 {
 	while (entry->n_places)
 		close_place(ports, entry, entry->n_places - 1);
@@ -603,9 +608,9 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 		struct jaco_err err = JACO_ERR_INIT;
 
 		/* A host without IPv6 has nobody to serve there. */
-		if (entry->is_wanted && serve(ports, &pass, entry, &err) < 0 &&
+		if (entry->is_wanted && ports_serve(ports, &pass, entry, &err) < 0 &&
 		    err.sys_errno != EAFNOSUPPORT)
-			complain(ports, entry, &err);
+			ports_complain(ports, entry, &err);
 		else
 			entry->is_told = false;
 	}
@@ -614,7 +619,7 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 		struct ports_entry *entry = &ports->entries[i - 1];
 
 		if (!entry->is_wanted)
-			drop(ports, entry);
+			ports_drop(ports, entry);
 		else if (entry->is_spread)
 			let_go(ports, &pass, entry);
 	}
