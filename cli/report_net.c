@@ -233,7 +233,7 @@ static void expose_ports(struct exposure *e, const char *node)
 		     !has_replica(e->view, route->deployment, route->service, node, e->arena)))
 			continue;
 		expose_port(e, node, route, &port, route->host_ip ? route->host_ip : "0.0.0.0");
-		if (!route->host_ip)
+		if (!route->host_ip && !route->ipv4_only)
 			expose_port(e, node, route, &port, "::");
 	}
 }

@@ -449,6 +449,7 @@ struct wire_tcproute *jaco_records_tcproute(const struct jaco_published *publish
 				      .target_port = published->port.target,
 				      .host_mode = published->port.mode == JACO_PORT_HOST,
 				      .proxy_protocol = published->proxy_protocol,
+				      .ipv4_only = published->port.is_ipv4_only,
 				      .host_ip = published->port.host_ip};
 	if (published->port.more) {
 		out->first = published->port.published;
@@ -471,6 +472,7 @@ bool jaco_records_ports(const struct wire_tcproute *route, struct jaco_port *out
 		.published = (uint16_t)first,
 		.more = (uint16_t)(last - first),
 		.target = (uint16_t)route->target_port,
+		.is_ipv4_only = route->ipv4_only,
 		.host_ip = route->host_ip};
 	return true;
 }

@@ -12,6 +12,11 @@ COMPOSE = """
 services:
   seen: {image: "jaco/test:1", ports: ["18098:8080"]}
   inside: {image: "jaco/test:1", ports: ["18099:8080"], networks: [closed]}
+  mail:
+    image: jaco/test:1
+    ports: ["0.0.0.0:18125:8080", "0.0.0.0:18126:8080", "[::]:18126:8080"]
+    networks: [closed, front, rear]
+    sysctls: {net.ipv4.conf.all.rp_filter: 1}
   names: {image: "jaco/test:1", command: [udp, "53"], ports: ["18053:53/udp"]}
   both:
     image: jaco/test:1
@@ -22,6 +27,8 @@ services:
 networks:
   default: {enable_ipv6: true}
   closed: {internal: true}
+  front: {}
+  rear: {}
 """
 OVERLAY = "deployment: mail\n"
 
@@ -57,6 +64,17 @@ def seen_by(host, port, address=HERE):
 def test_a_container_sees_the_client(host):
     wait_for("the client's own address", lambda: seen_by(host, 18098) == THERE)
     assert all(seen_by(host, 18098) == THERE for _ in range(20))
+
+
+def test_a_container_with_several_networks_sees_the_client(host):
+    wait_for("the client's own address", lambda: seen_by(host, 18125) == THERE)
+    assert all(seen_by(host, 18125) == THERE for _ in range(20))
+
+
+def test_a_port_on_0_0_0_0_refuses_ipv6_unless_it_is_also_published_there(host):
+    wait_for("both ports", lambda: seen_by(host, 18125) and seen_by(host, 18126, "[%s]" % HERE6))
+    listeners = sh(*host.enter("ss", "-Hltn", "sport = 18125"))
+    assert {line.split()[3] for line in listeners.splitlines()} == {"0.0.0.0:18125"}
 
 
 def send_hello(host, family, address):

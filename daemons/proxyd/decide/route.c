@@ -121,6 +121,7 @@ uint32_t route_table_endpoint(struct route_table *table, const struct jaco_netma
 				     table->n_endpoints + 1, sizeof(*table->endpoints));
 	table->endpoints[table->n_endpoints] = (struct route_endpoint){
 		.ip = *ip,
+		.ip4 = *ip,
 		.ip6 = *ip,
 		.port = port,
 		.id = id,

@@ -40,7 +40,9 @@
 /* One replica's address and port; index in table->endpoints. */
 struct route_endpoint {
 	struct jaco_netmatch_ip ip;
-	struct jaco_netmatch_ip ip6; /* for IPv6 clients; equals ip if the replica has none */
+	/* For transparent connections, in the network of its default route.  Without an IPv6
+	 * address, ip6 equals ip4. */
+	struct jaco_netmatch_ip ip4, ip6;
 	uint16_t port;
 	const char *name;  /* replica id */
 	uint64_t id;       /* stable across tables and nodes; used in sticky cookies */

@@ -34,7 +34,7 @@ static int transparent_connect_as_client(int type, const struct transparent_opti
 					 uint16_t port, bool *out_pending)
 {
 	bool is_v4 = jaco_netmatch_ip_is_v4(&opts->client);
-	const struct jaco_netmatch_ip *ip = is_v4 ? &opts->endpoint->ip : &opts->endpoint->ip6;
+	const struct jaco_netmatch_ip *ip = is_v4 ? &opts->endpoint->ip4 : &opts->endpoint->ip6;
 	struct jaco_addr from, to;
 
 	if (!opts->endpoint->sees_clients || jaco_netmatch_ip_is_v4(ip) != is_v4 ||

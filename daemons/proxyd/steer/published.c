@@ -66,9 +66,10 @@ static void published_add(struct reader *reader, const struct wire_tcproute *rou
 		published_add_at(reader, route, port, port->host_ip);
 		return;
 	}
-	if (!port->more) /* a range has one socket for both families (ports.h) */
+	if (!port->more || port->is_ipv4_only) /* a range has one socket for both (ports.h) */
 		published_add_at(reader, route, port, "0.0.0.0");
-	published_add_at(reader, route, port, "::");
+	if (!port->is_ipv4_only)
+		published_add_at(reader, route, port, "::");
 }
 
 /* --- single ports --- */

@@ -62,6 +62,7 @@ static const uint32_t *routing_targets(struct builder *b, const char *deployment
 			continue;
 		to[*out_n] = route_table_endpoint(b->table, &list[i].ip, port, list[i].id);
 		endpoint = &b->table->endpoints[to[(*out_n)++]];
+		endpoint->ip4 = list[i].ip4;
 		endpoint->ip6 = list[i].ip6;
 		endpoint->sees_clients = list[i].sees_clients;
 		endpoint->is_near = is_near;

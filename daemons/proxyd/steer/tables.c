@@ -73,16 +73,14 @@ static struct tables_replica tables_replica_of(const struct tables *tables, cons
 				   .generation = gen->generation,
 				   .is_healthy = gen->healthy && is_reachable};
 
-	r.has_several_ips = gen->addresses.n > 1;
 	for (size_t i = 0; i < gen->addresses.n && !r.has_ip; i++) {
 		const struct wire_replica_address *at = &gen->addresses.v[i];
 
 		r.has_ip = (strcmp(obs->host, host) == 0 ||
 			    !tables_is_shadowed(tables, at->address)) &&
 			   jaco_netmatch_ip_parse(at->address, &r.ip);
-		if (!at->address6 || !jaco_netmatch_ip_parse(at->address6, &r.ip6))
-			r.ip6 = r.ip;
 	}
+	r.ip4 = r.ip6 = r.ip;
 	return r;
 }
 
@@ -135,29 +133,49 @@ static void tables_read_inside(const struct jaco_view *view, const struct jaco_c
 	}
 }
 
+static bool tables_is_internal(const struct jaco_view *view, const struct tables_replica *r,
+			       const char *network)
+{
+	const struct wire_subnet *subnet =
+		jaco_view_getf(view, "/subnet/%s/%s/%s", r->deployment, network, r->host);
+
+	return !subnet || subnet->internal;
+}
+
+/* Docker's order of networks for the default route. */
+static bool tables_is_better_gateway(const struct wire_replica_address *a,
+				     const struct wire_replica_address *b)
+{
+	if (a->gw_priority != b->gw_priority)
+		return a->gw_priority > b->gw_priority;
+	if (!a->address6 != !b->address6)
+		return a->address6 != NULL;
+	return strcmp(a->network, b->network) < 0;
+}
+
 /* A replica sees client addresses if it is on this host, the firewall routes its responses back,
- * and its only network is not internal.  With two networks it could respond through either. */
+ * and it has a network that is not internal.  It responds through its default route, so connect to
+ * that network: a strict reverse path filter drops packets that arrive in another one. */
 static void tables_mark_transparent(const struct jaco_view *view, const char *host,
-				    struct tables *out)
+				    const struct wire_obs_gen *gen, struct tables_replica *r)
 {
 	const struct wire_obs_firewall *firewall =
 		jaco_view_getf(view, "/obs/node/%s/firewall", host);
-	const struct jaco_view_entry *entry;
-	struct jaco_err err = JACO_ERR_INIT;
-	struct jaco_netmatch net;
+	const struct wire_replica_address *best = NULL;
 
-	if (!firewall || !firewall->clients)
+	if (!firewall || !firewall->clients || strcmp(r->host, host) != 0)
 		return;
-	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
+	for (size_t i = 0; i < gen->addresses.n; i++) {
+		const struct wire_replica_address *at = &gen->addresses.v[i];
 
-		if (subnet->internal || strcmp(subnet->host, host) != 0 ||
-		    jaco_netmatch_parse(subnet->cidr, &net, &err) < 0)
-			continue;
-		for (size_t i = 0; i < out->n_serving; i++)
-			if (jaco_netmatch_contains(&net, &out->serving[i].ip))
-				out->serving[i].sees_clients = !out->serving[i].has_several_ips;
+		if (!tables_is_internal(view, r, at->network) &&
+		    (!best || tables_is_better_gateway(at, best)))
+			best = at;
 	}
+	r->sees_clients = best && jaco_netmatch_ip_parse(best->address, &r->ip4);
+	if (r->sees_clients &&
+	    (!best->address6 || !jaco_netmatch_ip_parse(best->address6, &r->ip6)))
+		r->ip6 = r->ip4;
 }
 
 /* Is the container running, whether healthy or not? */
@@ -223,6 +241,7 @@ static void tables_read_replicas(const struct jaco_view *view, const char *host,
 								  out->n_draining, sizeof(r));
 				out->draining[out->n_draining++] = r;
 			} else if (want && r.has_ip && tables_is_running(gen)) {
+				tables_mark_transparent(view, host, gen, &r);
 				out->serving = jaco_arena_append(arena, out->serving,
 								 out->n_serving, sizeof(r));
 				out->serving[out->n_serving++] = r;
@@ -386,13 +405,13 @@ void tables_read(const struct jaco_view *view, const struct jaco_config *config,
 {
 	jaco_auto(jaco_buf) struct jaco_buf buf = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
-	char ip[JACO_NETMATCH_TEXT_BYTES], ip6[JACO_NETMATCH_TEXT_BYTES];
+	char ip[JACO_NETMATCH_TEXT_BYTES], ip4[JACO_NETMATCH_TEXT_BYTES];
+	char ip6[JACO_NETMATCH_TEXT_BYTES];
 
 	*out = (struct tables){.foreign = jaco_nets_of_others(config->wg_interface, arena)};
 	(void)jaco_cidr_parse(config->ipam_pool, &out->range, &err);
 	tables_read_replicas(view, host, arena, out);
 	tables_read_inside(view, config, host, arena, out);
-	tables_mark_transparent(view, host, out);
 	published_read(view, config, host, arena, out);
 	tables_read_certificates(view, arena, out);
 	tables_read_stored(view, config, arena, out);
@@ -411,8 +430,9 @@ void tables_read(const struct jaco_view *view, const struct jaco_config *config,
 	for (size_t i = 0; i < out->n_serving; i++) {
 		(void)jaco_netmatch_ip_render(ip, &out->serving[i].ip);
 		(void)jaco_netmatch_ip_render(ip6, &out->serving[i].ip6);
-		jaco_buf_printf(&buf, "%s %u %s %s %s %d %d\n", out->serving[i].id,
-				out->serving[i].generation, out->serving[i].host, ip, ip6,
+		(void)jaco_netmatch_ip_render(ip4, &out->serving[i].ip4);
+		jaco_buf_printf(&buf, "%s %u %s %s %s %s %d %d\n", out->serving[i].id,
+				out->serving[i].generation, out->serving[i].host, ip, ip4, ip6,
 				out->serving[i].sees_clients, out->serving[i].is_healthy);
 	}
 	jaco_sha256(jaco_buf_str(&buf), buf.n, out->digest);

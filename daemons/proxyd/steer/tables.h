@@ -22,8 +22,8 @@
 struct tables_replica {
 	const char *id, *deployment, *service, *host;
 	uint32_t generation;
-	struct jaco_netmatch_ip ip, ip6; /* as in struct route_endpoint */
-	bool has_ip, has_several_ips;
+	struct jaco_netmatch_ip ip, ip4, ip6; /* as in struct route_endpoint */
+	bool has_ip;
 	bool is_healthy;
 	bool sees_clients;  /* as in struct route_endpoint */
 	bool has_own_drain; /* draining with an explicitly configured drain time */

@@ -611,6 +611,16 @@ static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_
 	/* a later version may read more in the same text */
 	apply->old.networks =
 		jaco_records_deployment(apply->manifest, apply->call->arena)->networks;
+	for (size_t i = 0; i < apply->manifest->n_published; i++) {
+		const struct jaco_published *published = &apply->manifest->published[i];
+
+		if (published->port.is_ipv4_only)
+			draft_put(&txn,
+				  jaco_records_tcproute_key(&published->port, apply->call->arena),
+				  &wire_tcproute_desc,
+				  jaco_records_tcproute(published, apply->old.name,
+							apply->call->arena));
+	}
 	n += apply->old.stopped;
 	apply->old.stopped = false;
 	if (n > 0 || deploy_waits_for_image(apply->raftd, apply->call, apply->old.name)) {

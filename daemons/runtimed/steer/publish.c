@@ -28,6 +28,9 @@ static void add_address(const struct slot *slot, struct addresses *a, struct wir
 	a->v[i] = (struct wire_replica_address){.network = network,
 						.address = a->text[i],
 						.address6 = slot_address6_in(slot, network)};
+	for (size_t k = 0; slot->service && k < slot->service->n_attachments; k++)
+		if (jaco_str_eq(slot->service->attachments[k].network, network))
+			a->v[i].gw_priority = slot->service->attachments[k].gw_priority;
 }
 
 /* Leased addresses; of an adopted container whose leases were not asked for, the engine's. */

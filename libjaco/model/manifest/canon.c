@@ -399,9 +399,9 @@ static void add_ports(struct canon *canon, const struct jaco_service *s)
 				    jaco_proto_name(port->proto), port->host_ip ? "@" : "",
 				    port->host_ip ? port->host_ip : ""),
 			    jaco_arena_printf(
-				    canon->arena, "%s %s",
+				    canon->arena, "%s %s%s",
 				    jaco_port_text(port->target, port->more, canon->arena),
-				    modes[port->mode]));
+				    modes[port->mode], port->is_ipv4_only ? " ipv4" : ""));
 	}
 }
 

@@ -205,7 +205,8 @@ static void read_short(struct jaco_read *read, struct jaco_service *service,
 		}
 		if (*text && !check_host_ip(read, node->pos, text))
 			return;
-		/* "0.0.0.0:8080:80" says what "8080:80" says: every address, here of every node */
+		/* "0.0.0.0:8080:80" means every IPv4 address, here of every node */
+		port.is_ipv4_only = strcmp(text, "0.0.0.0") == 0;
 		if (!*text || is_any_address(text))
 			port.mode = JACO_PORT_CLUSTER;
 		else
@@ -269,6 +270,7 @@ static void read_long(struct jaco_read *read, struct jaco_service *service,
 				"\"%.40s\" is not a port mode", form.mode);
 		return;
 	}
+	port.is_ipv4_only = jaco_str_eq(form.host_ip, "0.0.0.0");
 	port.host_ip = form.host_ip && !is_any_address(form.host_ip) ? form.host_ip : NULL;
 	port.mode = (form.mode && strcmp(form.mode, "host") == 0) || port.host_ip
 			    ? JACO_PORT_HOST

@@ -238,13 +238,14 @@ static struct named *ports_of(struct differ *differ, const struct jaco_manifest 
 			p->port.host_ip ? p->port.host_ip : "");
 		set_one(differ->arena, &list[i].pairs, 2, "service", p->service);
 		set_one(differ->arena, &list[i].pairs, 2, "target",
-			jaco_arena_printf(differ->arena, "%s%s%s",
+			jaco_arena_printf(differ->arena, "%s%s%s%s",
 					  jaco_port_text(p->port.target, p->port.more,
 							 differ->arena),
 					  p->port.mode == JACO_PORT_HOST ? " on " : "",
 					  p->port.mode != JACO_PORT_HOST ? ""
 					  : p->port.host_ip              ? p->port.host_ip
-									 : "its node"));
+									 : "its node",
+					  p->port.is_ipv4_only ? ", IPv4 only" : ""));
 	}
 	return list;
 }

@@ -214,6 +214,8 @@ static void sort_ports(struct resolve *resolve, struct jaco_service *s)
 	for (size_t i = 0; i < s->n_ports; i++)
 		if (kept == 0 || compare_ports(&s->ports[kept - 1], &s->ports[i]) != 0)
 			s->ports[kept++] = s->ports[i];
+		else /* "0.0.0.0:25:25" and "[::]:25:25" */
+			s->ports[kept - 1].is_ipv4_only &= s->ports[i].is_ipv4_only;
 	s->n_ports = kept;
 	s->expose = jaco_arena_alloc_n(resolve->read->arena, kept + 1, sizeof(*s->expose));
 	for (size_t i = 0; i < s->n_ports; i++)

@@ -65,6 +65,7 @@ struct jaco_port {
 	uint16_t more;       /* of a range: so many follow, published and target; else 0 */
 	uint16_t last;       /* "8000-8005:80": until resolved, any up to this one; else 0 */
 	const char *host_ip; /* JACO_PORT_HOST only: address to bind, NULL = all */
+	bool is_ipv4_only;   /* written with 0.0.0.0: all IPv4 addresses, and no IPv6 */
 	bool is_unpublished; /* of ports:, without a host port: compose would choose one */
 	struct jaco_pos pos;
 };
