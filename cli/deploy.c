@@ -13,6 +13,7 @@
 #include "cli/data/adopt.h"
 #include "cli/data/advise.h"
 #include "cli/manifest.h"
+#include "cli/mounted.h"
 #include "cli/out.h"
 #include "cli/revision.h"
 #include "libjaco/tell/changes.h"
@@ -269,7 +270,8 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 		out_say(cli, "%s", resolved.env);
 	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
 	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
-	if (adopt_offer(cli, resolved.manifest, &req, &adoption, err) < 0)
+	if (mounted_check_copy(cli, &resolved, err) < 0 ||
+	    adopt_offer(cli, resolved.manifest, &req, &adoption, err) < 0)
 		return -(int)err->code;
 	rc = cli_opt(cli, "strict") ? check_strict(cli, req, &resolved, &findings, err) : 0;
 	if (rc == 0 && !dry_run)
@@ -284,6 +286,10 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 		manifest_print(cli, &findings);
 	if (rc < 0) {
 		manifest_relocate(&resolved, err);
+		if (resolved.original && err->code == JACO_ROUTE_CONFLICT)
+			jaco_err_detail(err, "hint",
+					"write domain: \"${DOMAIN}\" in jaco.yaml, and set DOMAIN "
+					"in the env file of each deployment");
 		return rc;
 	}
 	relocate(&resolved, out);

@@ -16,6 +16,8 @@
 #include "cli/commands.h"
 #include "cli/mounted.h"
 #include "cli/out.h"
+#include "cli/program.h"
+#include "cli/pushed.h"
 #include "cli/target.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -77,7 +79,7 @@ static int read_file(void *ctx, const char *path, struct jaco_arena *arena,
 			"%.400s cannot be read from the dashboard. Run jaco apply where "
 			"the file is",
 			path);
-	if (!file && jaco_fs_read(path, FILE_BYTES_MAX, &text, err) < 0) {
+	if (!file && jaco_fs_read(pushed_find_file(cli, path), FILE_BYTES_MAX, &text, err) < 0) {
 		if (err->sys_errno == ENOENT)
 			err->code = JACO_UNAVAILABLE;
 		return -(int)err->code;
@@ -266,6 +268,20 @@ static size_t count_nodes(struct cli *cli)
 		       : 0;
 }
 
+/* HEAD of the Git checkout that contains jaco.yaml; NULL if there is none. */
+static const char *manifest_find_commit(struct cli *cli)
+{
+	const char *path = manifest_path(cli), *slash = strrchr(path, '/');
+	const char *dir =
+		slash ? jaco_arena_strndup(&cli->arena, path, (size_t)(slash + 1 - path)) : ".";
+	const char *const argv[] = {"git", "-C", dir, "rev-parse", "-q", "--verify", "HEAD", NULL};
+	char commit[80];
+
+	return !getenv("JACO_NO_FILES") && program_first_line(argv, commit, sizeof(commit))
+		       ? jaco_arena_strdup(&cli->arena, commit)
+		       : NULL;
+}
+
 int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
 		     struct jaco_err *err)
 {
@@ -274,6 +290,8 @@ int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jac
 		.cwd = getcwd(cwd, sizeof(cwd)),
 		.home = getenv("HOME"),
 		.jaco_path = manifest_path(cli),
+		.name = cli_opt(cli, "name"),
+		.commit = manifest_find_commit(cli),
 		.preview = cli_opt(cli, "preview"),
 		.is_strict = cli_opt(cli, "strict") && !cli->is_building,
 		/* then a container that writes a file beside the compose file writes that one, as
@@ -287,6 +305,8 @@ int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jac
 		.mounted = mounted_at,
 		.look = look,
 		.list = list,
+		.checkout = pushed_checkout(cli),
+		.place = cli->is_building ? NULL : pushed_place,
 	};
 
 	if (check_path(cli, options.jaco_path, findings, err) < 0)

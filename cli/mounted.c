@@ -5,6 +5,7 @@
 
 #include "cli/revision.h"
 #include "cli/target.h"
+#include "libjaco/base/str.h"
 
 /* NULL if nothing is deployed or the revision cannot be read. */
 static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const char *deployment)
@@ -52,4 +53,52 @@ enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *serv
 		if (strcmp(cli->deployed->services[i].name, service) == 0)
 			return mounted_in_service(&cli->deployed->services[i], target);
 	return JACO_MOUNTED_NOTHING;
+}
+
+/* The volume or directory that @mount can write to; NULL for none, and for the system's files. */
+static const char *mounted_data(const struct jaco_mount *mount)
+{
+	static const char *const system[] = {"/dev", "/etc", "/proc",   "/run",
+					     "/sys", "/usr", "/var/run", "/var/log"};
+
+	if (mount->read_only)
+		return NULL;
+	if (mount->type != JACO_MOUNT_BIND)
+		return mount->engine_name;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(system); i++)
+		if (path_is_at_or_below(mount->source, system[i]))
+			return NULL;
+	return mount->source;
+}
+
+static bool mounted_writes_to(const struct jaco_manifest *manifest, const char *data)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
+			if (jaco_str_eq(mounted_data(&manifest->services[i].mounts[k]), data))
+				return true;
+	return false;
+}
+
+int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err)
+{
+	const struct jaco_manifest *copy = resolved->manifest, *original = NULL;
+
+	if (resolved->original && !copy->preview_of) /* a preview gets empty volumes */
+		original = mounted_read_deployed(cli, resolved->original);
+	for (size_t i = 0; original && i < copy->n_services; i++)
+		for (size_t k = 0; k < copy->services[i].n_mounts; k++) {
+			const char *data = mounted_data(&copy->services[i].mounts[k]);
+
+			if (!data || !mounted_writes_to(original, data))
+				continue;
+			jaco_err_set(err, JACO_CONFLICT, "%s/%s would write to %.200s, as %s does",
+				     copy->deployment, copy->services[i].name, data,
+				     original->deployment);
+			jaco_err_detail(err, "hint",
+					"use a volume without name:, put ${COMPOSE_PROJECT_NAME} "
+					"in the name or path, or mount it with :ro");
+			return -JACO_CONFLICT;
+		}
+	return 0;
 }

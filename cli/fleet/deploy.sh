@@ -1,37 +1,75 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Pre-receive hook of the repositories that `jaco server git` creates: deploys the pushed commit or rejects the push.
+# The commit is read and built in checkout/, which no container mounts; see mounts.sh for what they do mount.
 set -e
 umask 022 # images keep these file modes
+
+die() { echo "$*"; exit 1; }
+deployment_of() { sed -n "s/^\(.*[{,] *\)\{0,1\}deployment: *[\"']\{0,1\}\([a-z0-9-]*\).*/\2/p" "$1" | head -n 1; }
+
+# Prints the directory of the jaco.yaml that names this deployment, or else "shop" for "shop-staging", or else the one at
+# the top, or else the only one.  Prints several if they fit equally well.
+find_project() {
+	(cd checkout && find . -name jaco.yaml ! -type d) | while IFS= read -r file; do
+		own=$(deployment_of "checkout/$file")
+		case $name- in "$own"-*) rank=$((2 * ${#own})) ;; *) rank=0 ;; esac
+		[ "$file" != ./jaco.yaml ] || rank=$((rank + 1))
+		echo "$rank ${file%/*}"
+	done | sort -rn | awk 'NR == 1 { best = $1 } $1 == best { sub(/^[0-9]* /, ""); print }'
+}
+
+find_lfs_pointers() {
+	(cd checkout && find . -type f -size -1025c -exec grep -lZx 'version https://git-lfs.github.com/spec/v1' {} + |
+		xargs -0r grep -lx 'oid sha256:[0-9a-f]\{64\}' | sed 's/^..//' | head -n 3 | paste -sd ' ')
+}
+
 commit=
 while read -r old new ref; do
 	case $commit$ref:$new in # a second or a deleted branch matches only the last pattern
 	*refs/tags/*) ;;
 	refs/heads/main:*[1-9a-f]* | refs/heads/master:*[1-9a-f]*) commit=$new before=$old branch=$ref ;;
-	*)
-		echo "Only main and master are deployed. To deploy another branch, run: git push jaco BRANCH:main"
-		exit 1
-		;;
+	*) die "Only main and master are deployed. To deploy another branch, run: git push jaco BRANCH:main" ;;
 	esac
 done
 [ -n "$commit" ] || exit 0
 exec 9>lock
-flock -w 5 9 || { echo "Another push is being deployed. Push again when it has finished."; exit 1; }
-if [ "$(git rev-parse -q --verify "$branch" || echo "$before")" != "$before" ]; then
-	echo "Another push was deployed in the meantime. Run: git pull jaco ${branch#refs/heads/}"
-	exit 1
-fi
-if git ls-tree -r "$commit" | grep -q '^160000 '; then
-	echo "git push does not send submodules. Run this in your checkout instead: jaco apply --build"
-	exit 1
-fi
-tree=$PWD/tree
-mkdir -p "$tree"
-rm -f index.lock # git leaves it behind if the server goes down
-git --work-tree="$tree" read-tree --reset -u "$commit"
-[ ! -e env ] || cp -p env "$tree/.env"
+flock -w 5 9 || die "Another push is being deployed. Push again when it has finished."
+[ "$(git rev-parse -q --verify "$branch" || echo "$before")" = "$before" ] ||
+	die "Another push was deployed in the meantime. Run: git pull jaco ${branch#refs/heads/}"
+! git ls-tree -r "$commit" | grep -q '^160000 ' ||
+	die "git push does not send submodules. Run this in your checkout instead: jaco apply --build"
+
+repository=$(pwd -P)
+name=${repository##*/}
 message=$(git rev-parse --short "$commit")
-cd "$tree"
+rm -rf checkout
+mkdir -p checkout files
+version=$(mktemp -d "files/$message-XXXXXX")
+ln -sfn "${version#files/}" files/new
+export GIT_INDEX_FILE="$repository/$version/index"
+git --work-tree=checkout read-tree --reset -u "$commit"
+
+pointers=$(find_lfs_pointers)
+[ -z "$pointers" ] || die "git push does not send files that are stored in Git LFS, such as $pointers." \
+	"Run this in your checkout instead: git lfs pull && jaco apply --build --name $name"
+project=$(find_project)
+[ -n "$project" ] || die "The commit has no jaco.yaml. Create one next to the compose file: echo 'deployment: $name' >jaco.yaml"
+[ -d "checkout/$project" ] || die "Cannot choose between the jaco.yaml files in $(echo "$project" | paste -sd ' ')." \
+	"Write 'deployment: $name' in exactly one of them."
+own=$(deployment_of "checkout/$project/jaco.yaml")
+# Earlier versions of JACO checked out to tree/, and deployed under the name in jaco.yaml.
+case $name- in
+"$own"-*) ;;
+*) [ ! -e index ] || [ -e files/places ] || [ "$(deployment_of tree/jaco.yaml 2>/dev/null)" != "$own" ] ||
+	die "This repository has deployed $own, but a repository now deploys only under its own name, $name." \
+		"To keep $own and its data, run 'jaco server git $own' and push there. For a copy, run: jaco server git $own-$name" ;;
+esac
+echo "$project" >"$version/project"
+[ ! -e env ] || for file in .env "$project/.env"; do
+	git update-index --add --replace --cacheinfo "100644,$(git hash-object env),${file#./}"
+done
+
 # shellcheck disable=SC2046
 unset $(git rev-parse --local-env-vars)
 [ "$(id -u)" = 0 ] || set -- sudo -n
@@ -41,4 +79,6 @@ read -r _ _ _ _ _ session _ <"/proc/$PPID/stat"
 read -r _ _ _ connection _ <"/proc/$session/stat"
 (while [ -e "/proc/$connection" ]; do sleep 1; done; kill 0) >/dev/null 2>&1 9>&- &
 trap 'kill $!' EXIT
-"$@" jaco apply --build --wait -m "$message"
+cd "checkout/$project"
+"$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait --name "$name" --set JACO_COMMIT="$commit" -m "$message"
+"$@" "$repository/hooks/mounts" finish || echo "The commit is deployed, but old files could not be cleaned up."

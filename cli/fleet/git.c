@@ -37,22 +37,78 @@ static const char *git_server(const struct fanout_host *members, int n, const ch
 	return NULL;
 }
 
-/* git(1) runs as the login user, and accepts only repositories that this user owns. */
+#define SUPPORTS_HOOKS "jaco apply --help | grep -q -e --name"
+
+/* A new machine updates its package lists on its own, and apt-get does not wait for that lock. */
+static const char install_script[] =
+	"get() { if command -v apt-get; then DEBIAN_FRONTEND=noninteractive apt-get install -y -q "
+	"--no-install-recommends -o DPkg::Lock::Timeout=120 git; "
+	"elif command -v dnf; then dnf install -y -q git-core; "
+	"elif command -v zypper; then zypper --non-interactive install git-core; "
+	"else pacman -Sy --noconfirm git; fi; }\n"
+	"update() { i=0; while apt-get update -q 2>&1 | grep -q /lists/lock && [ $i -lt 60 ]; do "
+	"i=$((i + 1)); sleep 2; done; }\n"
+	"said=$(get 2>&1) || said=$(update; get 2>&1) || "
+	"{ echo \"$said\" | tail -n 2 >&2; exit 1; }";
+
+static int git_prepare_server(struct cli *cli, const char *host, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+
+	if (ssh_run(host, SUPPORTS_HOOKS " || echo old; command -v git >/dev/null || echo missing",
+		    -1, &output, err) < 0)
+		return -(int)err->code;
+	if (strstr(jaco_buf_str(&output), "old")) {
+		jaco_err_set(err, JACO_VALIDATION_FAILED, "it runs an older version of JACO");
+		jaco_err_detail(err, "hint", "run: jaco server upgrade");
+		return -JACO_VALIDATION_FAILED;
+	}
+	if (!strstr(jaco_buf_str(&output), "missing"))
+		return 0;
+	if (!cli->is_quiet) /* standard output begins with the command to run */
+		fprintf(stderr, "%s: installing git\n", host);
+	return ssh_run(host, install_script, -1, &output, err) < 0
+		       ? jaco_err_wrap(err, "cannot install git")
+		       : 0;
+}
+
+/* A push may be running, so each hook is replaced by a rename. */
+static void git_write_hooks(struct jaco_buf *script)
+{
+	jaco_buf_add_str(script, "hook() { printf %s \"$2\" >hooks/new; chmod 700 hooks/new; "
+				 "chown --reference=. hooks/new; mv hooks/new hooks/$1; }\n"
+				 "hook mounts ");
+	ssh_add_quoted(script, git_mounts_sh);
+	jaco_buf_add_str(script, "\nhook pre-receive ");
+	ssh_add_quoted(script, git_deploy_sh);
+}
+
+/* git(1) runs as the login user, and accepts only repositories that this user owns.  The files of
+ * containers keep their owners. */
 static void git_write_script(struct jaco_buf *script, const char *name, bool has_env)
 {
 	jaco_buf_printf(script,
 			"set -e; umask 077\n"
-			"if ! command -v git >/dev/null; then echo 'git is not installed' >&2\n"
-			"echo 'Hint: run on the server: apt-get install git' >&2; exit 1; fi\n"
 			"install -d -m 755 " REPOSITORIES "; cd " REPOSITORIES "\n"
 			"[ -e %s/HEAD ] || git init -q --bare -b main %s; cd %s\n",
 			name, name, name);
 	if (has_env)
-		jaco_buf_add_str(script, "cat >env\n");
-	jaco_buf_add_str(script, "printf %s ");
-	ssh_add_quoted(script, git_deploy_sh);
-	jaco_buf_add_str(script, " >hooks/pre-receive; chmod 700 hooks/pre-receive\n"
-				 "chown -R \"${SUDO_USER:-root}\" .");
+		jaco_buf_add_str(script, "cat >env.new; mv env.new env\n");
+	jaco_buf_add_str(script, "find . \\( -path './tree/*' -o -path './files/*' \\) -prune -o "
+				 "-exec chown -h \"${SUDO_USER:-root}\" {} +\n");
+	git_write_hooks(script);
+}
+
+int git_upgrade_hooks(const char *host, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
+
+	jaco_buf_add_str(&script, "set -e; for d in " REPOSITORIES "*/; do\n"
+				  "grep -qs 'jaco server git' \"$d/hooks/pre-receive\" && "
+				  SUPPORTS_HOOKS " || continue\ncd \"$d\"\n");
+	git_write_hooks(&script);
+	jaco_buf_add_str(&script, "\ndone");
+	return ssh_run(host, jaco_buf_str(&script), -1, &output, err);
 }
 
 static void git_print_remote(const char *host, const char *name)
@@ -84,7 +140,8 @@ int server_git(struct cli *cli, struct jaco_err *err)
 	if (!host)
 		return -(int)err->code;
 	git_write_script(&script, name, env != NULL);
-	if (ssh_run(host, jaco_buf_str(&script), fd, &output, err) < 0)
+	if (git_prepare_server(cli, host, err) < 0 ||
+	    ssh_run(host, jaco_buf_str(&script), fd, &output, err) < 0)
 		return jaco_err_wrap(err, "%s", host);
 	git_print_remote(host, name);
 	out_say(cli, "Then deploy with: git push jaco main");

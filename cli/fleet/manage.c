@@ -5,6 +5,7 @@
 
 #include "cli/commands.h"
 #include "cli/fleet/fleet.h"
+#include "cli/fleet/git.h"
 #include "cli/fleet/member.h"
 #include "cli/fleet/prepare.h"
 #include "cli/fleet/ssh.h"
@@ -293,11 +294,17 @@ static int manage_wait_healthy(struct cli *cli, const char *host, int seconds, s
 
 static int manage_upgrade_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	if (prepare_host(cli, host, ctx, err) >= 0 &&
+	struct prepare prepare = *(const struct prepare *)ctx;
+
+	if (prepare_host(cli, host, &prepare, err) >= 0 &&
 	    manage_wait_healthy(cli, host, HEALTHY_AFTER_S, err) >= 0) {
 		fanout_print("is healthy");
-		return 0;
+		return git_upgrade_hooks(host, err) < 0
+			       ? jaco_err_wrap(err, "cannot upgrade its Git repositories")
+			       : 0;
 	}
+	if (!prepare.has_installed)
+		return -(int)err->code;
 	jaco_err_detail(err, "hint",
 			"the servers after it are unchanged. To go back, install the previous "
 			"package from /var/cache/jaco-packages on that server: apt-get install "

@@ -15,6 +15,7 @@
 #include "cli/fleet/ssh.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 
 #define CLOCK_SKEW_S 60
@@ -59,6 +60,21 @@ static void package_scan_directory(struct cli *cli, const char *path, struct pre
 		closedir(dir);
 }
 
+/* If this fails, its message stays on the screen, and other packages may still fit. */
+static void package_add_installed(struct cli *cli, struct prepare *prepare)
+{
+	const char *const argv[] = {"sh", "-c", prepare_repack_sh, "repack", NULL};
+	const struct jaco_proc_options options = {.argv = argv, .err_fd = STDERR_FILENO};
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_BOUND(PATH_MAX);
+	const char *path;
+
+	if (jaco_proc_run(&options, &output, NULL) != 0 || !output.n)
+		return;
+	path = jaco_arena_strndup(&cli->arena, output.data, output.n - 1);
+	if (package_name_is_valid(package_basename(path)))
+		prepare->packages[prepare->n_packages++] = path;
+}
+
 int prepare_find_packages(struct cli *cli, const char *path, struct prepare *prepare,
 			  struct jaco_err *err)
 {
@@ -79,10 +95,13 @@ int prepare_find_packages(struct cli *cli, const char *path, struct prepare *pre
 					 "%s is neither a package nor a directory with packages",
 					 path);
 	}
+	n = readlink("/proc/self/exe", self, sizeof(self) - 1);
+	self[JACO_MAX(n, 0)] = '\0';
+	if (jaco_str_eq(self, "/usr/bin/jaco"))
+		package_add_installed(cli, prepare);
 	package_scan_directory(cli, "/var/cache/jaco-packages", prepare);
 	package_scan_directory(cli, "dist", prepare);
 	/* search near the executable, which is build/cli/jaco in a checkout */
-	n = readlink("/proc/self/exe", self, sizeof(self) - 1);
 	for (int up = 0; up < 3 && n > 0; up++) {
 		self[n] = '\0';
 		n = strrchr(self, '/') - self;
@@ -228,9 +247,9 @@ static const char *package_choose(const struct prepare *prepare, const struct fa
 	if (!found) {
 		jaco_err_set(err, JACO_VALIDATION_FAILED, "found no package for %s %s (%s)",
 			     facts->system, facts->release, facts->architecture);
-		jaco_err_detail(
-			err, "hint",
-			"build one with contrib/package, or name its location with --package PATH");
+		jaco_err_detail(err, "hint",
+				"build one with contrib/package, or name its location with %s PATH",
+				prepare->must_upgrade ? "jaco server upgrade" : "--package");
 	}
 	return found;
 }
@@ -425,7 +444,7 @@ static int prepare_run_doctor(const char *host, const struct prepare *prepare, s
 }
 
 /* Never downgrade the cluster to an old build that happens to be on this machine. */
-static int install_if_needed(const char *host, const struct prepare *prepare,
+static int install_if_needed(const char *host, struct prepare *prepare,
 			     const struct facts *facts, struct jaco_err *err)
 {
 	const char *package = package_choose(prepare, facts, err);
@@ -440,12 +459,18 @@ static int install_if_needed(const char *host, const struct prepare *prepare,
 			facts->installed, package_basename(package));
 		return 0;
 	}
-	return newer == 0 && !facts->is_unfinished ? 0 : install_package(host, facts, package, err);
+	if (newer == 0 && !facts->is_unfinished) {
+		if (prepare->must_upgrade)
+			fanout_print("already has %s", facts->installed);
+		return 0;
+	}
+	prepare->has_installed = true;
+	return install_package(host, facts, package, err);
 }
 
 int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	const struct prepare *prepare = ctx;
+	struct prepare *prepare = ctx;
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 	struct member member = {.host = NULL};
 	struct facts facts;

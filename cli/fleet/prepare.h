@@ -15,10 +15,13 @@ struct prepare {
 	bool may_open;     /* the host's firewall may be changed */
 	bool must_upgrade; /* install the package on existing members too */
 	bool is_named;     /* the user named the package, so allow a downgrade */
+	bool has_installed; /* set by prepare_host(): it has begun to install a package */
 };
 
+extern const char prepare_repack_sh[]; /* embedded by contrib/embed */
+
 /* Find the packages at @path (a file or a directory) or, if it is NULL, in the default locations.
- * Errors: VALIDATION_FAILED. */
+ * An installed command then also offers its own version.  Errors: VALIDATION_FAILED. */
 int prepare_find_packages(struct cli *cli, const char *path, struct prepare *prepare,
 			  struct jaco_err *err);
 

@@ -16,6 +16,7 @@ libjaco_model = static_library('jaco-model',
           'manifest/resolve_job.c', 'manifest/resolve_parts.c', 'manifest/resolve_preview.c', 'manifest/resolve_routes.c', 'manifest/resolve_volumes_from.c',
           'manifest/resolve_service.c', 'manifest/spec_hash.c', 'manifest/vars.c', 'manifest/words.c',
           'manifest/textfile.c', 'manifest/yaml.c', 'manifest/yaml_remedy.c', 'manifest/yaml_render.c', 'manifest/yaml_tree.c'),
+    files('manifest/client_copy.c', 'manifest/client_places.c'),
     implicit_include_directories: false,
     include_directories: inc_root,
     dependencies: [dep_base, dep_yaml])

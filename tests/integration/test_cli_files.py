@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Files beside a manifest: which ones jaco sends along as copies, and which stay on their node."""
 import json
+import subprocess
 
 from lab_manifest import jaco, run, work    # noqa: F401
 
@@ -130,3 +131,23 @@ def test_a_file_stays_what_the_last_revision_made_of_it(run):
     apply("{type: bind, source: ./a.conf, target: /b, content: own}")
     assert "apply sends" in apply("./a.conf:/b")
     assert "volumes" not in apply("./a.conf:/c") and "content:" not in run("config").stdout
+
+
+def test_another_name_gets_its_domain_from_a_variable(work):
+    (work / "jaco.yaml").write_text('deployment: shop\nroutes: [{domain: "${DOMAIN:?}", service: web, port: 80}]\n')
+    (work / "compose.yaml").write_text(
+        "services: {web: {image: x, command: '$COMPOSE_PROJECT_NAME at $JACO_DOMAIN'}}\n")
+    assert "DOMAIN is missing" in jaco(work, "config").stderr
+    (work / ".env").write_text("DOMAIN=shop.example.com\n")
+    assert "shop at shop.example.com" in jaco(work, "config").stdout
+    r = jaco(work, "config", "--name", "staging", "--set", "DOMAIN=test.example.com")
+    assert "staging at test.example.com" in r.stdout, r
+    assert jaco(work, "validate", "--name", "No Name").returncode
+
+
+def test_the_commit_of_a_checkout_is_a_variable(work):
+    (work / "compose.yaml").write_text("services: {web: {image: 'x:${JACO_COMMIT:-none}'}}\n")
+    assert "x:none" in jaco(work, "config").stdout
+    commit = subprocess.check_output("git init -q; git -c user.name=a -c user.email=a@example.com commit -q "
+                                     "--allow-empty -m one; git rev-parse HEAD", shell=True, cwd=work, text=True)
+    assert "x:" + commit.strip() in jaco(work, "config").stdout

@@ -3,6 +3,7 @@
 import json
 import os
 import resource
+import shutil
 import subprocess
 import time
 
@@ -263,6 +264,14 @@ def test_an_upgrade_does_not_go_back_unasked(fleet):
     assert fleet.asked("apt-get") == ["a"]
 
 
+def test_an_upgrade_without_a_package_advises_no_downgrade(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": dict(machine(installed="1.8~deb99", release="99", machine="riscv64"), **member("n1"))}
+    done = fleet.jaco("server", "upgrade")
+    said = done.stdout + done.stderr
+    assert done.returncode and "jaco server upgrade PATH" in said and "downgrade" not in said, said
+
+
 def test_an_older_package_replaces_no_member_whose_daemons_are_stopped(fleet):
     fleet.machines = {"a": {"initialised": {}, **machine(installed="1.10~deb12"), **member("n1")}}
     assert "keeps 1.10~deb12" in fleet.jaco("server", "add", "--package", "dist", "a").stdout
@@ -345,6 +354,22 @@ def test_a_repository_stays_on_its_server(fleet):
     assert done.returncode and "whether root@fd00::3 has the repository of shop: ssh: connect" in done.stderr, done
     fleet.machines = {"a": {}, "ssh://root@[fd00::2]:22": {}, "root@fd00::3": {}}
     assert "ssh://a/var/lib/jaco/git/shop\n" in fleet.jaco("server", "git", "shop").stdout
+
+
+def test_a_repository_on_a_server_without_git_installs_it(fleet):
+    there = fleet.path / "there"
+    there.mkdir()
+    for name in "sh", "id", "mount", "grep", "tail":
+        (there / name).symlink_to(shutil.which(name))
+    (there / "apt-get").write_text('#!/bin/sh\necho "$*" >>%s/calls; [ $1 = update ] || grep update %s/calls\n'
+                                   % (there, there))
+    (there / "apt-get").chmod(0o755)
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {"echo missing": {"out": "missing\n"}, "apt-get": {"shell": {"PATH": str(there)}}}}
+    done = fleet.jaco("server", "git", "shop")
+    calls = (there / "calls").read_text().splitlines()
+    assert done.returncode == 0 and [c.split()[0] for c in calls] == ["install", "update", "install"], (done, calls)
+    assert calls[-1].endswith(" git")
 
 
 def test_words_of_a_command_stay_words(fleet):

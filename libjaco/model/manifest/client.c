@@ -52,6 +52,8 @@ static void set_defaults(struct jaco_client *client, struct layers *layers,
 	jaco_vars_set(&layers->defaults, "COMPOSE_PROJECT_NAME", jaco_load_deployment(jaco));
 	if (domain)
 		jaco_vars_set(&layers->defaults, "JACO_DOMAIN", domain);
+	if (client->options->commit && !jaco_vars_get(&client->shell, "JACO_COMMIT"))
+		jaco_vars_set(&layers->defaults, "JACO_COMMIT", client->options->commit);
 	if (cwd)
 		jaco_vars_set(&layers->defaults, "PWD", cwd);
 	if (home)
@@ -91,6 +93,27 @@ static void fill_layers(struct jaco_client *client, struct layers *layers,
 	client->used.vars = client->shell;
 	client->last.beside = &client->used;
 	layers->defaults.last = &client->last;
+}
+
+/* Domains may use the variables, and the variables of the compose file tell name and domain. */
+static void prepare_jaco(struct jaco_client *client, struct layers *layers,
+			 struct jaco_yaml_node *jaco, struct jaco_resolved *out)
+{
+	bool is_map = jaco && jaco->kind == JACO_YAML_MAP;
+	const char *written = jaco_load_deployment(jaco);
+	bool is_preview = is_map && client->options->preview;
+
+	if (is_map && jaco_client_rename(client, jaco))
+		out->original = written;
+	fill_layers(client, layers, jaco);
+	client->vars = &layers->defaults;
+	jaco_client_find_env(client, jaco, &layers->defaults);
+	if (!(is_map && jaco_client_expand_domains(client, jaco)) && !is_preview && !out->original)
+		return;
+	if (is_preview)
+		jaco_client_preview(client, jaco);
+	set_defaults(client, layers, jaco);
+	jaco_client_render_jaco(client, jaco, &out->jaco);
 }
 
 /* -- compose files ------------------------------------------------------------------------ */
@@ -338,18 +361,16 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	jaco_textfile_decode(client.arena, &resolved.jaco.data, &resolved.jaco.n);
 	jaco = jaco_yaml_parse(resolved.jaco.name, resolved.jaco.data, resolved.jaco.n,
 			       findings->arena, findings);
-	if (options->preview && jaco && jaco->kind == JACO_YAML_MAP)
-		jaco_client_preview(&client, jaco, &resolved.jaco);
 	client.jaco = jaco;
+	prepare_jaco(&client, &layers, jaco, &resolved);
 	client.deployment = jaco_load_deployment(jaco);
-	fill_layers(&client, &layers, jaco);
-	client.vars = &layers.defaults;
-	jaco_client_find_env(&client, jaco, &layers.defaults);
 	root = load_documents(&client);
 	if (root && root->kind == JACO_YAML_MAP) {
 		use_built(&client, root);
 		jaco_client_fold(&client, root);
 		jaco_client_fold_pages(&client, root);
+		if (options->checkout && options->place)
+			jaco_client_place_mounts(&client, root);
 	}
 	resolved.env = jaco_client_tell_env(&client);
 	is_assumed = jaco_client_assume_backend(&client, jaco);

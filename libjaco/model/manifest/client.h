@@ -41,9 +41,19 @@ struct jaco_client {
 	size_t n_shipped;               /* bytes of files that containers read, bounded */
 };
 
-/* Make @jaco and @document those of the preview that the options name (client_preview.c). */
-void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco,
-			 struct jaco_document *document);
+/* Make @jaco that of the preview that the options name (client_preview.c). */
+void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco);
+
+/* Apply --name, and replace the variables in domains (client_copy.c).  True if @jaco has changed;
+ * then jaco_client_render_jaco() must write it to the document that is sent. */
+bool jaco_client_rename(struct jaco_client *client, struct jaco_yaml_node *jaco);
+bool jaco_client_expand_domains(struct jaco_client *client, struct jaco_yaml_node *jaco);
+void jaco_client_render_jaco(struct jaco_client *client, const struct jaco_yaml_node *jaco,
+			     struct jaco_document *document);
+
+/* Is @path in the options' checkout?  Mounts of such paths get their places (client_places.c). */
+bool jaco_client_is_placed(const struct jaco_client *client, const char *path);
+void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node *root);
 
 /* The domain of the first route of @jaco that is not a redirect or a wildcard, or NULL. */
 const char *jaco_client_domain(const struct jaco_yaml_node *jaco);

@@ -82,7 +82,9 @@ void jaco_client_write_backend(struct jaco_client *client, const struct jaco_man
 
 	if (!is_used(manifest))
 		return;
-	longer = add_line(client, document, jaco->pos);
+	again = jaco_yaml_parse(document->name, document->data, document->n, client->arena,
+				&ignored); /* it may have been rendered anew */
+	longer = add_line(client, document, again ? again->pos : jaco->pos);
 	again = jaco_yaml_parse(longer.name, longer.data, longer.n, client->arena, &ignored);
 	if (again && again->n == jaco->n && jaco_yaml_get(again, KEY))
 		*document = longer;

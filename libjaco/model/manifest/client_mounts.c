@@ -474,7 +474,7 @@ static void fold_mount(struct jaco_client *client, const struct jaco_yaml_entry 
 		     "apply sends %.200s to the nodes: each new container starts with this copy, "
 		     "and loses its changes to it",
 		     source.path);
-	} else if (!is_as_written(client, &source) &&
+	} else if (!is_as_written(client, &source) && !jaco_client_is_placed(client, source.path) &&
 		   (source.is_read_only || !client->options->preview)) { /* it is left out there */
 		tell(client, item->pos, service->key,
 		     remedy_of(client, &source, is_beside, jaco_vars_get(shared, source.path)),

@@ -82,18 +82,7 @@ static struct jaco_yaml_node *preview_rename_routes(struct jaco_arena *arena,
 	return kept;
 }
 
-static void preview_render(struct jaco_arena *arena, const struct jaco_yaml_node *jaco,
-			   struct jaco_document *document)
-{
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-
-	jaco_yaml_render(&text, jaco);
-	document->data = jaco_arena_memdup(arena, jaco_buf_str(&text), text.n + 1);
-	document->n = text.n;
-}
-
-void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco,
-			 struct jaco_document *document)
+void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco)
 {
 	struct jaco_arena *arena = client->arena;
 	const char *of = jaco_load_deployment(jaco), *name;
@@ -118,5 +107,4 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 	if (routes && routes->kind == JACO_YAML_SEQ)
 		jaco_yaml_set(arena, jaco, "routes", routes->pos,
 			      preview_rename_routes(arena, routes, first, name, domain));
-	preview_render(arena, jaco, document);
 }

@@ -189,6 +189,18 @@ struct jaco_builts {
 	size_t n;
 };
 
+/* What containers mount instead of a path of the checkout. */
+struct jaco_place {
+	const char *path, *source;
+	const char *host; /* the only node that has @source; NULL: any node may create it */
+	bool is_device;   /* of a volume, not of a bind mount */
+};
+
+struct jaco_places {
+	struct jaco_place *items;
+	size_t n;
+};
+
 struct jaco_manifest_options {
 	const char *jaco_path;            /* required */
 	const char *const *compose_paths; /* several -f files; n 0: looked for beside jaco_path */
@@ -207,6 +219,8 @@ struct jaco_manifest_options {
 	const char
 		*cwd; /* absolute: relative bind sources become absolute; NULL: they are refused */
 	const char *home; /* what ~ means in bind sources; NULL: they are refused */
+	const char *name;    /* --name; NULL: the one in jaco.yaml */
+	const char *commit;  /* default of JACO_COMMIT; may be NULL */
 	const char *preview; /* --preview: "pr-42"; NULL: the deployment itself */
 	bool is_strict;   /* warnings are errors */
 	bool is_at_home;  /* the only node has the caller's files */
@@ -222,6 +236,12 @@ struct jaco_manifest_options {
 	 * NULL: directories stay where they are. */
 	int (*list)(void *ctx, const char *path, struct jaco_arena *arena,
 		    struct jaco_strings *out_names);
+	/* A temporary directory that containers must not mount; may be NULL.  @place returns a
+	 * place for each of its paths in @binds and @devices, and may add places below them. */
+	const char *checkout;
+	int (*place)(void *ctx, const char *deployment, const struct jaco_strings *binds,
+		     const struct jaco_strings *devices, struct jaco_places *out,
+		     struct jaco_err *err);
 };
 
 struct jaco_resolved {
@@ -233,6 +253,7 @@ struct jaco_resolved {
 	size_t n_lines;
 	struct jaco_yaml_node *tree; /* the same, as it was rendered from */
 	const char *env; /* which variables are from a .env that nobody names; NULL: none */
+	const char *original; /* the name in jaco.yaml, if --name is another one; else NULL */
 	struct jaco_strings profiles; /* of chosen services: service, profile, service, ... */
 };
 

@@ -1,0 +1,319 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The package as the product: each feature once on two servers with the real units, whose users, umask and sandboxes
+the other tests do not have.  The tests build on each other."""
+import json
+import os
+import subprocess
+
+import pytest
+
+from lab import JACO, wait_for
+from lab_cluster import Wire
+from lab_engine import Engine
+from lab_machine import Laptop, Machine, package
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
+
+FIRST, SECOND = "10.97.0.1", "10.97.0.2"
+REPOSITORIES = "/var/lib/jaco/git/"
+
+
+class Site:
+    def __init__(self):
+        self.wire = Wire()
+        self.laptop = Laptop(self.wire, "10.97.0.100")
+        self.servers = [Machine(self.wire, name, address, self.laptop.key)
+                        for name, address in (("m1", FIRST), ("m2", SECOND))]
+        os.symlink(JACO, self.laptop.dir + "/bin/jaco")
+
+    def attempt(self, script):
+        """Status and output of a script on the laptop."""
+        r = subprocess.run(self.laptop.enter("sh", "-ec", script), cwd=self.laptop.dir, stdin=subprocess.DEVNULL,
+                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=400)
+        return r.returncode, r.stdout
+
+    def run(self, script):
+        status, output = self.attempt(script)
+        assert status == 0, output
+        return output
+
+    def write(self, folder, files):
+        for name, text in files.items():
+            path = os.path.join(self.laptop.dir, folder, name)
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            with open(path, "w") as f:
+                f.write(text)
+
+    def push(self, folder, repository, files):
+        self.write(folder, files)
+        return self.attempt("cd %s; git init -qb main; git add -A; git -c user.name=a -c user.email=a@example.com "
+                            "commit -q --allow-empty -m change; git push ssh://root@%s%s%s main"
+                            % (folder, FIRST, REPOSITORIES, repository))
+
+    def deploy(self, folder, repository, files):
+        status, output = self.push(folder, repository, files)
+        assert status == 0, output
+        return output
+
+    def get(self, domain, path="/", address=FIRST):
+        return self.attempt("curl -s -m 60 -H 'Host: %s' http://%s%s" % (domain, address, path))[1]
+
+    def inside(self, service, script):
+        return self.laptop.must("exec", service, "--", "sh", "-ec", script)
+
+    def close(self):
+        for thing in self.servers + [self.laptop, self.wire]:
+            thing.close()
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    """The first server gets the package from the laptop.  The second gets it from the first, which has no copy."""
+    made = Site()
+    try:
+        dist = str(tmp_path_factory.mktemp("dist"))
+        package(dist, "1.0+1")
+        for server in made.servers:
+            server.boot()
+        made.laptop.must("server", "add", "--package", dist, "root@" + FIRST)
+        first = made.servers[0]
+        first.run("umask 077; cat >/root/.ssh/id_ed25519; echo 'StrictHostKeyChecking no' >/root/.ssh/config; "
+                  "rm -r /var/cache/jaco-packages; echo '# only here' >>/etc/jaco/jacod.yaml", made.laptop.dir + "/key")
+        first.run("cd /; jaco server add root@%s root@%s" % (FIRST, SECOND))
+        made.laptop.must("server", "add", "root@" + SECOND)
+        engine = Engine()
+        try:
+            made.laptop.engine = engine.socket
+            made.laptop.must("server", "push", "jaco/test:1")
+        finally:
+            engine.close()
+        yield made
+    finally:
+        made.close()
+
+
+def test_the_installed_command_installs_its_own_version_without_its_configuration(site):
+    rows = json.loads(site.laptop.must("server", "list", "-o", "json"))
+    assert [(r["node"], r["package"].split("~")[0]) for r in rows] == [("m1", "1.0+1"), ("m2", "1.0+1")]
+    assert "only here" not in site.servers[1].run("cat /etc/jaco/jacod.yaml")
+    assert site.servers[0].run("cd /; jaco server upgrade").count("already has 1.0+1") == 2
+
+
+# --- git push ---
+
+SHOP = {
+    "README": "",
+    "apps/other/jaco.yaml": "deployment: other\n",
+    "apps/shop/jaco.yaml": 'deployment: shop\nroutes: [{domain: "${DOMAIN}", service: web, port: 8080, tls: off}]\n',
+    "apps/shop/compose.yaml": "services:\n  web:\n    build: .\n    init: true\n    env_file: .env\n"
+                              "    environment: {COMMIT: '${JACO_COMMIT}', SELF: '${JACO_DOMAIN}'}\n",
+    "apps/shop/Dockerfile": 'FROM jaco/test:1\nCOPY . /www\n'
+                            'ENTRYPOINT ["/bin/busybox", "httpd", "-fp8080", "-h/www"]\n',
+    "apps/shop/index.html": "released",
+}
+
+
+def test_a_push_to_staging_leaves_production_alone_and_the_env_file_out_of_the_image(site):
+    for name in "shop", "shop-staging":
+        site.run("echo DOMAIN=%s.test >env; jaco server git %s --env-file env" % (name, name))
+    site.deploy("shop", "shop", SHOP)
+    site.deploy("shop", "shop-staging", {"apps/shop/index.html": "untested"})
+    wait_for("both pages", lambda: (site.get("shop.test"), site.get("shop-staging.test")) == ("released", "untested"))
+    assert "404" in site.get("shop.test", "/.env")
+    assert site.inside("shop-staging/web", "echo $COMMIT $SELF $DOMAIN").split() == [
+        site.run("git -C shop rev-parse HEAD").strip(), "shop-staging.test", "shop-staging.test"]
+
+
+def test_a_copy_that_would_write_to_the_data_of_the_original_is_refused(site):
+    site.write("fixed", {"jaco.yaml": "deployment: fixed\nservices: [{name: db, replicas: 0}]\n",
+                         "compose.yaml": "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\n"
+                                         "volumes: {data: {name: rows}}\n"})
+    status, output = site.attempt("jaco apply fixed; jaco apply fixed --name copy")
+    assert status and "copy/db would write to rows, as fixed does" in output, output
+
+
+def test_a_push_with_lfs_pointers_is_refused_with_advice(site):
+    pointer = "version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize 12345\n" % ("a" * 64)
+    status, output = site.push("shop", "shop", {"logo.png": pointer})
+    assert status and "Git LFS, such as logo.png" in output and "jaco apply --build --name shop" in output, output
+
+
+OVERLAY = "deployment: app\nservices: [{name: app, rollout: {monitor: 0s, drain: 0s}%s}]\n"
+APP = {
+    "jaco.yaml": OVERLAY % "",
+    "compose.yaml": "services:\n  app:\n    image: jaco/test:1\n    stop_grace_period: 1s\n"
+                    "    entrypoint: [sh, -c, 'cp /app/code/release /tmp/loaded && exec kit http']\n"
+                    "    volumes: ['./src:/app', './config:/config', './data:/data']\n",
+    "config/settings": "light\n",
+    "src/code/release": "one\n",
+    "src/code/obsolete": "",
+    "src/cache/.gitkeep": "",
+}
+SAVED = "/config/settings /data/rows /app/uploads/photo /app/cache/page /app/code/notes"
+
+
+def save(site, word):
+    site.inside("app/app", "mkdir -p /app/uploads; for file in %s; do echo %s >>$file; done" % (SAVED, word))
+
+
+def check(site, release, *words):
+    """The container has loaded and mounts that release, and has all the saved words."""
+    assert site.inside("app/app", "cat /tmp/loaded /app/code/release " + SAVED).split() == [
+        release, release, "light", *words * 5]
+
+
+def test_a_push_replaces_mounted_code_and_keeps_data(site):
+    site.run("jaco server git app")
+    site.deploy("app", "app", APP)
+    save(site, "a")
+    assert "is up to date" in site.deploy("app", "app", {"README": "notes"})
+    site.run("rm app/src/code/obsolete")
+    site.deploy("app", "app", {"src/code/release": "two\n"})
+    check(site, "two", "a")
+    assert site.inside("app/app", "ls /app/code").split() == ["notes", "release"]
+
+
+def test_a_rollback_returns_to_the_old_code_with_the_current_data(site):
+    save(site, "b")
+    site.inside("app/app", "touch /app/uploads/later /app/cache/later")
+    site.laptop.must("rollback", "app", "--wait")
+    check(site, "one", "a", "b")
+    site.inside("app/app", "ls /app/uploads/later /app/cache/later /app/code/obsolete; touch /app/during-rollback")
+    site.deploy("app", "app", {"src/code/release": "three\n"})
+    check(site, "three", "a", "b")
+    site.inside("app/app", "ls /app/uploads/later /app/during-rollback")
+
+
+def test_a_rejected_push_changes_no_file_of_the_running_containers(site):
+    status, output = site.push("app", "app", {"src/code/release": "four\n", "config/settings": "dark\n",
+                                              "jaco.yaml": OVERLAY % ", placement: hosts, hosts: [unknown]"})
+    assert status and "rejected" in output, output
+    check(site, "three", "a", "b")
+
+
+def test_a_link_that_a_container_leaves_is_not_mounted(site):
+    site.servers[0].run("cd %sapp/files; d=$(echo */root/src/uploads/photo); d=${d%%/*}; mv $d $d.moved; ln -s /etc $d"
+                        % REPOSITORIES)
+    status, output = site.push("app", "app", {"config/settings": "light\n", "jaco.yaml": APP["jaco.yaml"]})
+    assert status and "is behind a symbolic link" in output, output
+    site.laptop.must("delete", "app", "--yes", "--wait")
+
+
+def test_a_repository_of_an_earlier_version_keeps_its_data(site):
+    """Its hook checked out to tree/ and applied there."""
+    site.run("jaco server git old; rm -rf app")
+    site.servers[0].run("cd %sold; rm hooks/mounts; cat >hooks/pre-receive <<'END'\n#!/bin/sh -e\n# jaco server git\n"
+                        "read -r _ commit _; mkdir -p tree; git --work-tree=tree read-tree --reset -u $commit\n"
+                        "cd tree; jaco apply --wait\nEND" % REPOSITORIES)
+    site.deploy("app", "old", dict(APP, **{"jaco.yaml": OVERLAY % ", placement: hosts, hosts: [m1]"}))
+    save(site, "a")
+    site.servers[0].run("rm -r %sapp; cd /; jaco server upgrade" % REPOSITORIES)
+    status, output = site.push("app", "old", {"src/code/release": "two\n"})
+    assert status and "jaco server git app" in output, output
+    site.run("jaco server git app")
+    site.deploy("app", "app", {})
+    check(site, "two", "a")
+    save(site, "b")
+    site.laptop.must("rollback", "app", "--wait")
+    check(site, "one", "a", "b")
+
+
+# --- the other features ---
+
+CERTIFICATE = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 300 -subj /CN=jaco.test "
+               "-addext subjectAltName=DNS:jaco.test,IP:%s -keyout own.key -out own.crt" % FIRST)
+PEBBLE = {"pebble": {"listenAddress": FIRST + ":14000", "certificate": "/etc/jaco/own.crt",
+                     "privateKey": "/etc/jaco/own.key"}}
+CONFIG = """acme_ca: https://%s:14000/dir
+acme_ca_bundle: /etc/jaco/own.crt
+dashboard: {domain: jaco.test, cert: /etc/jaco/own.crt, key: /etc/jaco/own.key}
+hooks: {command: /usr/local/bin/hook}
+ingress: {access_log: /var/log/jaco/proxyd/access.log}
+metrics_addr: 127.0.0.1:9100
+""" % FIRST
+FULL = {
+    "compose.yaml": """services:
+  web: {image: "jaco/test:1", ports: ["18080:8080"], user: "1000", secrets: [key], read_only: true,
+        volumes: ["./motd:/etc/motd:ro"]}
+  db: {image: "jaco/test:1", volumes: ["data:/data"], stop_grace_period: 1s, mem_limit: 64m}
+volumes: {data: {}}
+secrets: {key: {content: hunter2}}
+""",
+    "jaco.yaml": """deployment: full
+routes: [{domain: full.example.com, service: web, port: 8080}]
+services:
+  - {name: web, replicas: 2, rollout: {monitor: 0s}}
+  - {name: db, rollout: {monitor: 0s, drain: 0s}}
+jobs: [{name: report, schedule: "@yearly", service: db, command: [exit, "0"]}]
+""",
+    "motd": "welcome",
+}
+
+
+@pytest.fixture(scope="module")
+def full(site):
+    """The site with every optional part of jacod.yaml that involves a file or a socket, and a deployment."""
+    site.run(CERTIFICATE)
+    site.write("full", dict(FULL, config=CONFIG, pebble=json.dumps(PEBBLE)))
+    for server in site.servers:
+        for name in "own.crt", "own.key":
+            server.run("cd /etc/jaco; cat >%s; chgrp jaco-proxyd own.*; chmod a+r own.crt; chmod o-r own.key || true"
+                       % name, site.laptop.dir + "/" + name)
+        server.run("printf '#!/bin/sh\\necho $JACO_EVENT >/var/lib/jaco/hookd/called' >/usr/local/bin/hook; "
+                   "chmod 755 /usr/local/bin/hook; cat >>/etc/jaco/jacod.yaml", site.laptop.dir + "/full/config")
+    site.servers[0].run("cat >/root/pebble; systemd-run -E PEBBLE_VA_ALWAYS_VALID=1 -E PEBBLE_VA_NOSLEEP=1 "
+                        "-E PEBBLE_WFE_NONCEREJECT=0 pebble -config /root/pebble", site.laptop.dir + "/full/pebble")
+    for server in site.servers:
+        server.run("echo '%s full.example.com' >>/etc/hosts; systemctl restart jaco.target" % FIRST)
+    site.run("jaco apply full --wait")
+    return site
+
+
+def test_a_token_signs_in_to_the_dashboard_on_every_server(full):
+    token = full.run("jaco token issue --name ann -o name").strip()
+    for address in FIRST, SECOND:
+        wait_for("a session", lambda: full.attempt(
+            "curl -sf -m 20 --cacert own.crt --resolve jaco.test:443:%s https://jaco.test/sign-in -H 'Jaco-Token;' "
+            "-H 'Origin: https://jaco.test' --data-binary %s" % (address, token))[0] == 0)
+
+
+def test_a_token_works_on_the_api_port(full):
+    assert "full" in full.run("jaco token issue --name ci --context >ci; "
+                              "HOME=/nowhere jaco --token-file ci get deployments -o name")
+
+
+def test_a_domain_gets_a_certificate_and_its_requests_are_logged(full):
+    wait_for("the certificate", lambda: "Pebble" in full.attempt(
+        "curl -skv -m 20 --resolve full.example.com:443:%s https://full.example.com/logged" % SECOND)[1], 120)
+    wait_for("the log line", lambda: full.servers[1].run("grep /logged /var/log/jaco/proxyd/access.log"))
+    assert full.servers[1].run("stat -c %a /var/log/jaco/proxyd/access.log") == "640\n"
+
+
+def test_containers_read_their_files_see_clients_and_reach_the_other_server(full):
+    assert full.inside("full/web", "cat /run/secrets/key /etc/motd") == "hunter2welcome"
+    wait_for("the client's address", lambda: "10.97.0.100:" in full.attempt("curl -s -m 20 %s:18080" % SECOND)[1])
+    for replica in json.loads(full.run("jaco get replicas full/web -o json")):
+        wait_for("an answer", lambda: full.inside("full/db", "wget -qO- %s:8080" % replica["address"]))
+    assert "peer" in full.inside("full/db", "wget -qO- web:8080")
+
+
+def test_jobs_logs_copies_and_volumes_work(full):
+    assert "exiting with 0" in full.run("jaco run full/report")
+    assert full.run("jaco logs full/web")
+    node = json.loads(full.run("jaco get replicas full/db -o json"))[0]["node"]
+    full.run("jaco cp full/motd full/db:/data/; jaco volume move full/data %s --yes" % ("m1" if node == "m2" else "m2"))
+    assert full.run("jaco volume export full/data -q | tar -xO") == "welcome"
+
+
+def test_hooks_metrics_keys_and_state_backups_work(full):
+    first = full.servers[0]
+    assert first.run("jaco hooks test >/dev/null; ls /var/lib/jaco/hookd/called")
+    wait_for("metrics", lambda: "jaco_" in first.run("curl -sf http://127.0.0.1:9100/metrics"))
+    full.run("jaco node rotate-key m2; jaco backup --output state; jaco backup verify state; jaco audit; jaco top")
+
+
+def test_no_daemon_has_crashed_or_hit_its_sandbox(full):
+    for server in full.servers:
+        assert not server.run("journalctl -u 'jaco-*' -o cat | grep -iE 'permission denied|not permitted|"
+                              "read-only file system|code=(killed|dumped)' || true")
+        assert set(server.run("systemctl show -p NRestarts --value 'jaco-*.service'").split()) == {"0"}
