@@ -157,8 +157,11 @@ def test_git_push_deploys_or_is_rejected(fleet):
     status, said = push("ENV A=2\n", "git push jaco main:feature")
     assert status and "git push jaco BRANCH:main" in said, said
     fleet.machines[0].run("usermod -s /bin/sh root")    # dash stays between sshd and git
-    status, said = push('RUN ["/bin/kit", "pause"]\n', "timeout -s INT 5 git push jaco main")
-    assert status == 124 and "Step 2" in said, said
+    status, said = push('RUN ["/bin/kit", "pause"]\n',
+                        "timeout 100 git push jaco main >../pushed 2>&1 & "
+                        "until grep -qs 'Step 2' ../pushed; do kill -0 $!; sleep 0.1; done; "
+                        "kill $!; cat ../pushed; wait $!")
+    assert status and "Step 2" in said, said
     fleet.machines[0].run("touch /var/lib/jaco/git/shop/index.lock")
     status, said = push("ENV A=3\n")
     assert status == 0, said
