@@ -14,6 +14,8 @@ struct clock {
 	int64_t offset_ms; /* wall time minus monotonic time */
 	int64_t steady_ms; /* wall time of the last step or the first observation; 0: none yet */
 	int64_t skipped_ms; /* length of the last step if it went forward, otherwise 0 */
+	uint64_t future_sum; /* of the world's times in the future, to notice a new one */
+	int64_t future_seen_ms; /* when that sum last changed */
 };
 
 /* Returns by how much the wall clock was stepped since the last call; 0 if it is only skew. */
@@ -23,5 +25,6 @@ int64_t clock_observe(struct clock *clock, int64_t wall_ms, int64_t monotonic_ms
  * of the last step or leader change, since the event happened before that.  0 stays 0. */
 int64_t clock_correct(const struct clock *clock, int64_t past_ms, int64_t now_ms);
 
-/* Correct every time in @world from which a timeout runs. */
-void clock_correct_world(const struct clock *clock, struct world *world);
+/* Correct every time in @world from which a timeout runs.  A node whose clock is still ahead
+ * keeps recording times in the future, so these count from the last change among them. */
+void clock_correct_world(struct clock *clock, struct world *world);

@@ -67,7 +67,27 @@ JT_CASE(no_wait_ends_when_the_clock_steps_forward)
 	JT_EQ(preview.expires_ms - world.now_ms, DAY - 10 * SECOND);
 }
 
+/* The time that is left at @now_ms for a preview that lives for one day. */
+static int64_t preview_left(struct clock *clock, int64_t applied_ms, int64_t now_ms)
+{
+	struct world_preview preview = {.applied_ms = applied_ms, .expires_ms = applied_ms + DAY};
+	struct world world = {.now_ms = now_ms, .previews = &preview, .n_previews = 1};
+
+	clock_correct_world(clock, &world);
+	return preview.expires_ms - now_ms;
+}
+
+JT_CASE(a_preview_from_a_node_that_is_ahead_lives_its_full_time)
+{
+	struct clock clock = stepped(0);
+
+	JT_EQ(preview_left(&clock, NOW + 400 * DAY, NOW + 10 * DAY), DAY);
+	JT_EQ(preview_left(&clock, NOW + 400 * DAY, NOW + 11 * DAY), 0);
+	JT_EQ(preview_left(&clock, NOW + 20 * DAY + 120 * SECOND, NOW + 20 * DAY), DAY);
+}
+
 JT_MAIN(JT_RUN(times_are_kept_when_clocks_differ_only_by_skew),
 	JT_RUN(a_wait_starts_again_once_when_the_clock_steps_back),
 	JT_RUN(a_wait_starts_again_when_the_previous_leader_was_ahead),
-	JT_RUN(no_wait_ends_when_the_clock_steps_forward))
+	JT_RUN(no_wait_ends_when_the_clock_steps_forward),
+	JT_RUN(a_preview_from_a_node_that_is_ahead_lives_its_full_time))
