@@ -92,6 +92,22 @@ def test_members_that_join_after_a_compaction_each_get_a_snapshot(cluster):
         assert "state replaced by the leader's snapshot" in log_of(node)
 
 
+def test_member_that_receives_a_snapshot_slowly_is_not_reported(cluster):
+    one = cluster.add(env={"JACO_FAULT": "set10:keep_entries"})
+    one.rpc().call("cluster.init", name="test")
+    two = cluster.add()
+    two.join(one.token())
+    two.stop()
+    rpc, record = one.rpc("schedd"), msgpack.packb({"count": 1, "since": 1, "reason": "x" * 1000})
+    for batch in range(45):  # 18 chunks
+        commit(rpc, puts=[{"key": "/restart/d-s%d-%d" % (batch, i), "value": record} for i in range(100)])
+    put(one, "real", 1)
+    list(one.rpc().stream("backup.take"))
+    two.start({"JACO_FAULT": "sleep400:snapshot_write"})
+    wait(lambda: "state replaced by the leader's snapshot" in log_of(two), 180)
+    assert "does not receive changes" not in log_of(two)
+
+
 def test_member_with_a_restored_disk_catches_up(cluster):
     nodes = three_voters(cluster)
     leader = cluster.leader()

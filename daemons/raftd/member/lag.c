@@ -46,13 +46,18 @@ static struct lag_survey lag_survey(struct raftd *raftd)
 	return survey;
 }
 
-/* A busy member always trails a little, so each check measures it against an earlier revision. */
-static void lag_count(struct lag *lag, const struct lag_survey *survey, uint64_t applied)
+/* A busy member always trails a little, so each check measures it against an earlier revision.
+ * A follower that is catching up over a slow link needs no remedy. */
+static void lag_count(struct lag *lag, const struct lag_survey *survey, const struct store *store)
 {
-	uint64_t end = survey->ahead ? survey->ahead->commit : 0;
+	uint64_t end = survey->ahead ? survey->ahead->commit : 0, applied = store->machine.applied;
+	bool is_catching_up = !store_is_leader(store) &&
+			      (applied > lag->applied || store->snapshot_received > lag->received);
 
+	lag->applied = applied;
+	lag->received = store->snapshot_received;
 	lag->n_cut_off = survey->unheard ? lag->n_cut_off + 1 : 0;
-	if (applied < JACO_MIN(lag->target, end)) {
+	if (!is_catching_up && applied < JACO_MIN(lag->target, end)) {
 		lag->n_short++;
 		return;
 	}
@@ -128,7 +133,7 @@ static void lag_check_self(struct raftd *raftd)
 	struct lag *lag = &raftd->lag;
 	const char *via = "";
 
-	lag_count(lag, &survey, raftd->node.store.machine.applied);
+	lag_count(lag, &survey, &raftd->node.store);
 	if (survey.unheard && lag->n_cut_off >= CHECKS_MAX) {
 		lag_describe_cut(raftd, &survey, &text);
 		via = survey.via ? survey.via->host : "";

@@ -16,6 +16,7 @@ struct raftd;
 struct lag {
 	struct jaco_timer timer;      /* armed while there are peers */
 	uint64_t target;              /* a revision that another member had */
+	uint64_t applied, received;   /* revision and snapshot bytes at the last check */
 	unsigned n_short;             /* consecutive checks that found this node below it */
 	unsigned n_cut_off;           /* consecutive checks in which only others heard the leader */
 	struct jaco_time handover_at; /* no handover before this time */

@@ -30,6 +30,8 @@ int store_keep_chunk(struct store *store, const struct core_chunk *chunk, struct
 	if (sink_put(fd, chunk->data, chunk->n_data, chunk->offset) < 0)
 		return jaco_err_errno(err, "%s", path);
 	CHAOS(snapshot_write);
+	store->snapshot_received =
+		JACO_MAX(store->snapshot_received, chunk->offset + chunk->n_data);
 	return 0;
 }
 
@@ -66,6 +68,7 @@ int store_install(struct store *store, const struct core_chunk *chunk, struct ja
 				    (unsigned long long)store->machine.applied,
 				    (unsigned long long)chunk->index);
 	store_saved(store, store->machine.applied);
+	store->snapshot_received = 0;
 	jaco_log_notice("state replaced by the leader's snapshot", KV_INT(index, chunk->index));
 	return 0;
 }

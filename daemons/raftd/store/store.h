@@ -97,6 +97,7 @@ struct store {
 	struct jaco_timer pour;    /* the next try to store what is held */
 	struct jaco_time offers_from;    /* none is made before that */
 	struct jaco_time snapshots_from; /* chunks before that find no room and are ignored */
+	uint64_t snapshot_received; /* bytes of the furthest transfer since the last install */
 	char full[256];            /* why writes are refused, "" when they are not */
 	char doubt[256]; /* the owner's: why no snapshot may be made of this state, or "" */
 	bool is_pumping;
