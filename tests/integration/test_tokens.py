@@ -491,6 +491,23 @@ def test_exec_needs_the_right_in_a_job_or_a_sidecar_of_a_privileged_service(thre
         fails(code, words, far.call, "exec.open", node=node.name, replica=replica, session="s", command=["id"])
 
 
+def test_scoped_token_gets_no_backup_job_that_sends_a_password_over_http(three):
+    """Its service with the storage's name would receive the password."""
+    node = three.nodes[0]
+    far = Remote(node, issue(node, "saver", deployments=["safe"]))
+    compose = b"{services: {web: {image: x, hostname: nas.test, volumes: ['d:/d']}}, volumes: {d: {}}}"
+
+    def apply(repository, backup=b"{volumes: [d]}", **env):
+        node.rpc().call("backup.setup", env={"RESTIC_REPOSITORY": repository, "RESTIC_PASSWORD": "x", **env})
+        return far.call("deploy.apply", jaco=b"deployment: safe\nbackup: %s\n" % backup, compose=compose, dry_run=True)
+    fails("permission_denied", "over HTTP", apply, "rest:http://me:secret@nas.test/")
+    fails("permission_denied", "over HTTP", apply, "rest:http://nas.test/", RESTIC_REST_PASSWORD="secret")
+    assert apply("rest:http://me:secret@nas.test/", backup=b"off")["dry_run"]
+    for repository in ("rest:https://me:secret@nas.test/", "rest:http://nas.test/", "s3:http://nas.test/acme"):
+        assert apply(repository)["dry_run"]
+    node.rpc().call("backup.setup")
+
+
 def test_port_of_another_nodes_sshd_is_refused_and_nothing_is_stored(three):
     node, other = three.nodes[:2]
     key = "/obs/node/%s/ingress" % other.name

@@ -7,6 +7,7 @@
 
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/scope.h"
+#include "daemons/raftd/api/storage.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/sshd.h"
 #include "libjaco/model/ids.h"
@@ -426,6 +427,7 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 		.ctx = facts,
 		.may_privileged = call->allow_privileged,
 		.scope = scope_names(call),
+		.exposes_storage_password = call->scope && storage_exposes_password(raftd),
 		.require_privileged_label = config->require_privileged_label,
 	};
 	if (jaco_cidr_parse(config->ipam_pool, &facts->pool, NULL) == 0)

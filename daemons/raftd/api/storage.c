@@ -92,6 +92,21 @@ static int storage_read(struct raftd *raftd, struct jaco_arena *arena,
 	return jaco_unpack(&wire_backup_storage_desc, packed.data, packed.n, arena, out, err);
 }
 
+/* S3 signs its requests, and sends no secret. */
+bool storage_exposes_password(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_backup_storage storage = {.env = {.n = 0}};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *repository;
+
+	if (storage_read(raftd, &arena, &storage, &ignored) < 0)
+		return false;
+	repository = wire_dict_get(&storage.env, "RESTIC_REPOSITORY");
+	return repository && jaco_str_starts(repository, "rest:http://") &&
+	       (strchr(repository, '@') || wire_dict_get(&storage.env, "RESTIC_REST_PASSWORD"));
+}
+
 static void storage_reply(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
 {
 	const struct wire_backup_storage *storage = ctx;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * storage.h - checks that backup storage is configured. */
+ * storage.h - checks how backup storage is configured. */
 #pragma once
 
 #include "daemons/raftd/api/api.h"
@@ -9,3 +9,6 @@
 int storage_require(struct raftd *raftd, struct jaco_arena *arena,
 		    const struct wire_deployment *deployment, const struct wire_service *job,
 		    struct jaco_err *err);
+
+/* Do backup jobs send the password of the storage over plain HTTP? */
+bool storage_exposes_password(struct raftd *raftd);

@@ -168,6 +168,23 @@ static void confined_check_image(const struct confined *confined, const struct j
 	}
 }
 
+/* Backup jobs run in the deployment's network.  A service there can pose as the storage, with a DNS
+ * alias or with forged ARP replies, and only TLS or SSH detects that. */
+static void confined_check_backup(const struct confined *confined)
+{
+	const struct jaco_manifest *manifest = confined->manifest;
+
+	if (!confined->facts->exposes_storage_password)
+		return;
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (manifest->services[i].backup) {
+			confined_refuse(confined, manifest->services[i].backup->pos, "backup",
+					"backups send the storage's password over HTTP instead of "
+					"HTTPS, " NOT_ALLOWED);
+			return;
+		}
+}
+
 static void confined_check_service(const struct confined *confined, const struct jaco_service *s)
 {
 	confined_check_dns(confined, s);
@@ -188,6 +205,7 @@ void jaco_admit_confined(const struct jaco_manifest *manifest,
 		confined_check_sharing(&confined, &manifest->routes[i]);
 	if (facts->may_privileged)
 		return;
+	confined_check_backup(&confined);
 	for (size_t i = 0; i < manifest->n_routes; i++) {
 		confined_check_domain(&confined, &manifest->routes[i]);
 		confined_check_tls(&confined, &manifest->routes[i]);

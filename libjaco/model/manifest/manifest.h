@@ -331,6 +331,7 @@ struct jaco_cluster_facts {
 	bool may_privileged;           /* caller's token allows it, or the caller is local */
 	const struct jaco_strings *scope; /* the caller's deployments; NULL: all */
 	bool is_pooled; /* the files came from a caller that may not choose addresses */
+	bool exposes_storage_password; /* backup jobs send it over plain HTTP; only with @scope */
 	bool require_privileged_label; /* jacod.yaml */
 };
 
