@@ -303,7 +303,7 @@ static void check_sshd(struct admit *admit, const struct jaco_published *p)
 					 host),
 		       p->port.more ? avoid_port(admit, &p->port, number)
 				    : "publish another port, or change Port in that node's "
-				      "/etc/ssh/sshd_config",
+				      "/etc/ssh/sshd_config and let all users read that file",
 		       NULL, NULL);
 }
 
