@@ -293,6 +293,22 @@ def test_a_node_that_alone_has_data_is_not_forgotten(three):
 # --- a member that was away ------------------------------------------------------------------
 
 
+def test_a_completed_replica_does_not_block_the_removal_of_its_node(cluster):
+    """A drain leaves it there, so nothing but --force could remove a node that has run a job or a migration."""
+    cluster.grow(2)
+    one = cluster.nodes[0]
+
+    def place(done):
+        one.rpc("schedd").call("kv.txn", puts=[{"key": "/replica/shop/migrate/0", "value": msgpack.packb(
+            {"id": "shop-migrate-0", "deployment": "shop", "service": "migrate", "done": done, "generations": [
+                {"generation": 1, "host": "n2", "revision": 1, "spec_hash": "x", "intent": "run"}]})}])
+    place(done=False)
+    fails("conflict", "n2 has 1 replicas", one.rpc().call, "node.remove", host="n2")
+    place(done=True)
+    one.rpc().call("node.remove", host="n2")
+    assert list(one.members()) == ["n1"]
+
+
 def test_a_member_is_removed_and_stays_out(cluster):
     cluster.grow(3)
     wait(lambda: voters(cluster.nodes[0]) == ["n1", "n2", "n3"])

@@ -193,7 +193,7 @@ uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const
 
 	while (store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc, arena, &replica,
 			  NULL, &err) > 0)
-		if (replica.generations.n > 0 &&
+		if (!replica.done && replica.generations.n > 0 &&
 		    strcmp(replica.generations.v[replica.generations.n - 1].host, host) == 0)
 			n++;
 	return n;

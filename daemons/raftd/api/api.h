@@ -36,7 +36,7 @@ int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
 void api_reply_changed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx);
 
 /* Replicas that are wanted on @host: every record names its host once per generation; the newest
- * counts. */
+ * counts.  Completed replicas and job runs do not, since a drain leaves them. */
 uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host);
 
 /* Role, term or leader changed. */
