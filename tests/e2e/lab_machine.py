@@ -43,11 +43,15 @@ class Machine(Place):
         self.key = key
         self.process = None
 
+    def launcher(self):
+        """The command that ./machine runs under."""
+        return []
+
     def boot(self):
         with open(self.dir + "/console", "w") as console:
-            self.process = subprocess.Popen([os.path.join(HERE, "machine"), self.ns, self.name, self.dir],
+            self.process = subprocess.Popen(self.launcher() + [HERE + "/machine", self.ns, self.name, self.dir],
                                             stdin=subprocess.DEVNULL, stdout=console, stderr=console)
-        wait_for("systemd on " + self.name, lambda: "running" in self.run("systemctl is-system-running"), 40)
+        wait_for("systemd on " + self.name, lambda: "running" in self.run("systemctl is-system-running"))
         self.run("mkdir -p -m 700 /root/.ssh && echo '%s' >/root/.ssh/authorized_keys" % self.key)
 
     def pid(self):
@@ -109,10 +113,14 @@ class Laptop(Place):
             raise Refused("jaco %s: %s" % (" ".join(args), said))
         return said
 
-    def close(self):
+    def disconnect(self):
+        """Ends the SSH connections that jaco keeps open."""
         for path in os.listdir(self.dir + "/jaco-ssh") if os.path.isdir(self.dir + "/jaco-ssh") else []:
             subprocess.run(["ssh", "-o", "ControlPath=%s/jaco-ssh/%s" % (self.dir, path), "-O", "exit", "x"],
                            capture_output=True)
+
+    def close(self):
+        self.disconnect()
         super().close()
 
 
