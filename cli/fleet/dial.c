@@ -19,14 +19,19 @@
 #include "libjaco/io/sock.h"
 
 /* Members of group jaco do not need sudo. */
-#define REMOTE_COMMAND(before)                                                                     \
-	"exec " before "sh -c 'if [ -w /run/jaco/jaco.sock ] || [ \"$(id -u)\" = 0 ]; then "       \
-	"exec jaco dial-stdio; fi; exec sudo -n jaco dial-stdio'"
+#define FIND_JACO                                                                                  \
+	"j=jaco; [ -w /run/jaco/jaco.sock ] || [ \"$(id -u)\" = 0 ] || j=\"sudo -n jaco\"; "
+#define NO_MEMBER "it is not a member of a cluster"
 
-static const char remote_command[] = REMOTE_COMMAND("");
+static const char remote_command[] = "exec sh -c '" FIND_JACO "exec $j dial-stdio'";
 
-/* Without input, the remote end connects and exits; this fails on a host whose raftd is down. */
-static const char probe_command[] = REMOTE_COMMAND("timeout 10 ");
+/* Without input, the remote end connects and exits; this fails on a host whose raftd is down.  A
+ * host that left the cluster still runs raftd, but would refuse every command. */
+static const char probe_command[] =
+	"exec timeout 10 sh -c '" FIND_JACO "$j dial-stdio || exit; "
+	"$j --context local rpc cluster.status -o json 2>/dev/null | "
+	"grep -Eq \"\\\"(removed\\\":|initialised\\\": *false)\" || exit 0; "
+	"echo " NO_MEMBER " >&2; exit 1'";
 
 /* --- local end --- */
 
@@ -59,17 +64,25 @@ JACO_NORETURN static void dial_accept_loop(int listener, const char *host, pid_t
 static const char *dial_choose_host(const char *const *hosts, size_t n, struct jaco_err *err)
 {
 	bool may_ask = isatty(STDIN_FILENO);
+	const char *outsider = NULL;
 
 	for (size_t i = 0; i < n; i++) {
 		*err = JACO_ERR_INIT;
 		if (ssh_try(hosts[i], probe_command, false, err) >= 0)
 			return hosts[i];
+		if (!outsider && strstr(err->text, NO_MEMBER))
+			outsider = hosts[i];
+	}
+	if (outsider) { /* its own errors say how to join */
+		*err = JACO_ERR_INIT;
+		return outsider;
 	}
 	/* a host may only need a prompt, such as for a passphrase */
 	for (size_t i = 0; may_ask && i < n; i++) {
 		*err = JACO_ERR_INIT;
 		if (ssh_open(hosts[i], true, err) >= 0 &&
-		    ssh_try(hosts[i], probe_command, false, err) >= 0)
+		    (ssh_try(hosts[i], probe_command, false, err) >= 0 ||
+		     strstr(err->text, NO_MEMBER)))
 			return hosts[i];
 	}
 	if (strstr(err->text, "no command \"dial-stdio\"")) {
