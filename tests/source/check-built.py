@@ -26,7 +26,7 @@ def main():
         if path.stem not in source.text(str(path.parent / "meson.build")):
             verdict.wrong(name, "is not named in meson.build")
     homes = collections.defaultdict(list)
-    for directory in ("tests/integration/", "tests/e2e/", "tests/lib/"):
+    for directory in ("tests/integration/", "tests/e2e/", "tests/lib/", "tests/life/"):
         for name in source.tracked(".py", under=directory):
             homes[pathlib.PurePath(name).name].append(name)
     for base, names in homes.items():

@@ -17,6 +17,7 @@ foreach check, title : {
     'units': 'units, specs, users and the target agree',
     'defs': 'released messages stay compatible',
     'documents': 'what a file refers to is there to be opened',
+    'life': 'every command that changes something is a step of the life test',
 }
     test(title, python, suite: 'source', env: source_env, args: files('check-' + check + '.py'),
          timeout: 180)

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Faults of JACO that the life test finds and that are not fixed yet.
+
+Random lives avoid them.  `tests/life/run --expected` checks that each one still fails.  When you fix one, move its
+history to FIXED in test_life.py."""
+import collections
+import re
+
+from life_history import show
+
+# @pattern matches the end of every history that meets the fault; by default, its own steps in order.
+Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
+
+RESTORE_DB = r"(restore_db|restore_previous|replace_server|lose_all_servers|delete_by_mistake)\S*"
+RESTORE_UPLOADS = r"(restore_uploads|replace_server|lose_all_servers|delete_by_mistake)\S*"
+MOVE_UPLOADS = r"(move_uploads|remove_server|leave_and_rejoin)\S*"
+NEW_VOLUME = r"(restore_(db|uploads|previous)|move_\w+|export_and_import|remove_server|leave_and_rejoin)\S*"
+
+EXPECTED = [
+    # Restores and backups
+    Expected("restore_mistyped", 5, "a restore empties the database before it opens the backup"),
+    Expected("restore_db!2", 1, "a killed restore leaves the half-loaded database in use", RESTORE_DB + r"!\S*"),
+    Expected("restore_db& back_up", 1, "only the command line knows of a restore, so other steps disturb it",
+             r"(restore_db|restore_previous)\S*&( \S+)?|\S+& (restore_db|restore_previous)\S*"),
+    Expected("release_self_migrating restore_db", 5, "clients reach the database while its dump is loaded",
+             "release_self_migrating.* " + RESTORE_DB),
+    Expected("release_init_script restore_db", 5, "the suggested load fails after an init script",
+             "release_init_script.* " + RESTORE_DB),
+    Expected("move_uploads restore_uploads", 5, "a volume that was moved cannot be restored",
+             MOVE_UPLOADS + " .*" + RESTORE_UPLOADS),
+    Expected("back_up back_up restore_previous", 5, "a backup removes the earlier one of the same day"),
+    Expected("restore_uploads rollback", 5, "a rollback undoes the change of volume, not the release",
+             NEW_VOLUME + r" .*rollback\S*"),
+    Expected("export_and_import remove_old_volume", 5, "the container of a finished backup keeps an old volume in use",
+             r"(export_and_import|restore_uploads|%s).* remove_old_volume\S*" % MOVE_UPLOADS),
+    Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
+    Expected("lose_all_servers", 5, "the state is saved only at the full hour, not with the first backup"),
+    # Status, rollouts and advice
+    Expected("release_failing", 2, "status does not look at the responses of a route"),
+    Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),
+    Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
+    Expected("sleep release_crashing_docs", 5, "a release is not tried while its service sleeps",
+             r"release_crashing_docs\S*"),
+    Expected("release& release", 5, "an apply that another one replaced exits 0",
+             r"(release|rollback|set_secret|stop\b)\S*& (release|rollback|set_secret|stop\b)\S*"),
+    Expected("open_crashing_preview", 3, "the advice for a preview deploys the pull request to production"),
+    Expected("remove_network", 2, "a removed network is neither repaired nor reported"),
+    Expected("mistype_configuration", 2, "status does not report an invalid jacod.yaml"),
+    # Behaviour of docker compose
+    Expected("release_plain_nginx release", 2, "the address of a replaced replica leads nowhere",
+             r"release_plain_nginx\S*( .*)?"),
+]
+
+
+def pattern_of(expected):
+    return expected.pattern or " .*".join(re.match(r"\w+", word)[0] + r"\b\S*" for word in expected.history.split())
+
+
+def find(history):
+    """The expected failure that the last step of @history would meet, or None."""
+    return next((one for one in EXPECTED if re.search(r"(?:^| )(?:%s)$" % pattern_of(one), show(history))), None)

@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The company's applications: the files of a release of the shop, and the blog that nobody touches."""
+import os
+import subprocess
+import tempfile
+
+from lab import sh
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+IMAGE = "life/app:1"
+RESTIC_IMAGE = "restic/restic:0.18.1"
+SHOP, DOCS, BLOG, PREVIEW = "shop.test", "docs.test", "blog.test", "shop-pr-1.preview.test"
+SCHEMA = "create table if not exists orders(id text primary key); create table if not exists beats(who text, at text)"
+
+COMPOSE = """x-app: &app
+  image: %(image)s
+  init: true
+  environment: {RELEASE: "%(release)s", PGHOST: db, PGUSER: postgres, PGCONNECT_TIMEOUT: "5"}
+services:
+  db:
+    image: %(image)s
+    entrypoint: [start-database]
+    command: [postgres, -c, shared_buffers=8MB, -c, max_wal_size=16MB, -c, min_wal_size=2MB]
+    environment: {PGDATA: /var/lib/postgresql/data, PGUSER: postgres}
+    stop_signal: SIGINT
+    expose: ["5432"]
+    volumes: ["data:/var/lib/postgresql/data"%(init_script)s]
+  files:
+    image: %(image)s
+    command: [nginx, -e, stderr, -c, /etc/nginx/files.conf]
+    expose: ["8080"]
+    volumes: ["uploads:/srv/uploads", "./files.conf:/etc/nginx/files.conf:ro"]
+  web:
+    <<: *app
+    command: [sh, -c, "%(web)s"]
+    secrets: [key]
+    expose: ["8080"]%(web_check)s
+  front:
+    image: %(image)s
+    command: [start-front]
+    stop_signal: SIGQUIT
+    expose: ["8080"]
+    depends_on: [web]
+    volumes: ["./front.conf:/etc/nginx/front.conf:ro"]
+  worker:
+    <<: *app
+    command: [sh, -c, "while :; do psql -qc \\"%(work)s\\"; sleep %(work_pause)s; done"]
+  docs:
+    <<: *app
+    command: [sh, -c, "%(docs)s"]
+    expose: ["8080"]
+volumes: {data: {}, uploads: {}}
+secrets: {key: {file: ./key}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+preview: {domain: preview.test}
+routes:
+  - {domain: shop.test, service: front, port: 8080}
+  - {domain: shop.test, path: /uploads, service: files, port: 8080}
+  - {domain: docs.test, service: docs, port: 8080}
+services:
+  - {name: web, replicas: 3, rollout: {monitor: 1s}}
+  - {name: docs, idle: 1m, rollout: {monitor: 1s}}
+  - {name: worker, rollout: {monitor: 1s}}
+  - {name: front, rollout: {monitor: 1s}}
+  - {name: files, rollout: {monitor: 1s}}
+  - {name: db, rollout: {monitor: 1s}}
+jobs:
+  - name: report
+    schedule: "* * * * *"
+    service: worker
+    command: psql -qc "insert into beats values ('report', now())"
+backup:
+  schedule: "@yearly"
+  retries: 0
+  drill: "@yearly"
+  databases:
+    - service: db
+      dump: pg_dump -Fc -Z0 postgres
+      load: until pg_isready -qh 127.0.0.1; do sleep 1; done; pg_restore -d postgres
+      check: psql -c 'select 1 / count(*) from orders'
+  volumes: [uploads]
+"""
+NGINX = """daemon off; user root; pid /tmp/pid; events {}
+http { access_log off; server { listen 8080; %s } }
+"""
+FILES = "root /srv; dav_methods PUT; autoindex on; autoindex_format json; client_body_temp_path /srv/uploads/.new;"
+FRONT = "resolver RESOLVER valid=1s ipv6=off; set $web web:8080; location / { proxy_pass http://$web; }"
+PLAIN_FRONT = "location / { proxy_pass http://web:8080; }"
+SERVE = "exec httpd -f -p %s8080 -h /www"
+SERVE_PAGE = "echo $$RELEASE >/www/index.html; " + SERVE % ""
+BROKEN_WEB = {"crashing": "exit 1", "failing": "PGHOST=bd " + SERVE % "", "localhost": SERVE % "127.0.0.1:"}
+LOCAL_CHECK = "\n    healthcheck: {test: [CMD, nc, 127.0.0.1, '8080', -e, 'true'], interval: 5s}"
+
+
+def write_files(directory, files):
+    os.makedirs(directory, exist_ok=True)
+    for name, text in files.items():
+        with open("%s/%s" % (directory, name), "w") as f:
+            f.write(text)
+    return directory
+
+
+def write_shop(directory, release, traits=()):
+    """Traits are habits of an application (plain_nginx, self_migrating, init_script), or faults of one release."""
+    beat = "insert into beats values ('worker', now())"
+    migrates = "self_migrating" in traits
+    compose = COMPOSE % {
+        "image": IMAGE, "release": release,
+        "web": next((command for fault, command in BROKEN_WEB.items() if fault in traits), SERVE % ""),
+        "web_check": LOCAL_CHECK if "localhost" in traits else "",
+        "docs": "exit 1" if "crashing_docs" in traits else SERVE_PAGE,
+        "work": SCHEMA + "; " + beat if migrates else beat, "work_pause": "0.2" if migrates else "5",
+        "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
+    return write_files(directory, {
+        "compose.yaml": compose, "jaco.yaml": OVERLAY, "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
+        "front.conf": NGINX % (PLAIN_FRONT if "plain_nginx" in traits else FRONT)})
+
+
+def write_site(directory, name, release, source="image: " + IMAGE):
+    """A deployment of one static page at NAME.test."""
+    return write_files(directory, {
+        "compose.yaml": "services:\n  web: {%s, init: true, environment: {RELEASE: %s}, command: [sh, -c, '%s']}\n"
+                        % (source, release, SERVE_PAGE),
+        "jaco.yaml": "deployment: %s\nacme: off\nroutes: [{domain: %s.test, service: web, port: 8080}]\n"
+                     "services: [{name: web, rollout: {monitor: 1s}}]\n" % (name, name)})
+
+
+def make_image(server, archive):
+    """Builds the image on @server, and saves it for the others."""
+    with tempfile.TemporaryDirectory() as root:
+        sh(HERE + "/app/image", root)
+        sh("tar", "-C", root, "-cf", archive, ".")
+    server.run("docker import -c 'ENV PATH=/bin' - {0} && docker tag {0} {1}".format(IMAGE, RESTIC_IMAGE), archive)
+    with open(archive, "wb") as f:
+        subprocess.run(server.enter("docker", "save", IMAGE, RESTIC_IMAGE), stdout=f, check=True)

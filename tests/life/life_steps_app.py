@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Steps of a developer: releases, good and bad, and everyday changes to the shop."""
+import os
+import shutil
+import time
+
+import life_shop
+from lab import sh
+from life_clients import is_good
+from life_judge import watch
+from life_step import ALONE, Violation, is_running, step
+
+WAIT = " --wait --timeout 120s"
+
+
+def replicas(company, service, state="running"):
+    return [row for row in company.get("get replicas " + service) if row["state"] == state]
+
+
+def containers(company, service):
+    return {row.get("container") for row in replicas(company, service)}
+
+
+def is_asleep(company):
+    return any("shop/docs is stopped until" in note for note in company.get("status shop").get("notes", ()))
+
+
+def deploy(act, habit=None):
+    company, start = act.company, time.monotonic()
+    company.habits |= {habit} - {None}
+    name, company.checkout = company.write_release()
+    if act.attempt("jaco apply" + WAIT, cwd=company.checkout):
+        act.expect("an answer of release " + name, lambda: any(
+            is_good(a) and a.body.split()[0] == name for a in company.clients.since(start, "db")), always=True)
+        act.expect("the end of other releases", lambda: {release for release, _ in company.serving()} == {name})
+
+
+def deploy_broken(act, fault):
+    """It may be refused or rolled back.  If it is not, rules 2 and 3 apply, and the files are fixed meanwhile."""
+    company = act.company
+    _, directory = company.write_release(fault)
+    _, company.checkout = company.write_release()
+    is_applied = act.attempt("jaco apply" + WAIT, cwd=directory, may_fail=True)
+    watch(company, 0)
+    return is_applied
+
+
+@step(weight=2)
+def release(act):
+    deploy(act)
+
+
+@step()
+def release_plain_nginx(act):
+    """From now on nginx resolves the name of web only when it starts."""
+    deploy(act, "plain_nginx")
+
+
+@step()
+def release_self_migrating(act):
+    """From now on the worker creates the tables if they are missing."""
+    deploy(act, "self_migrating")
+
+
+@step()
+def release_init_script(act):
+    """From now on a new database gets its tables from an init script."""
+    deploy(act, "init_script")
+
+
+@step(applies=is_running)
+def release_crashing(act):
+    if deploy_broken(act, "crashing"):
+        raise Violation(5, "apply --wait exited 0 for a release that cannot start")
+
+
+@step(applies=is_running)
+def release_failing(act):
+    """A typo in the name of the database: every request gets 503."""
+    deploy_broken(act, "failing")
+
+
+@step(applies=is_running)
+def release_localhost(act):
+    """It listens on 127.0.0.1 only, where its health check succeeds."""
+    deploy_broken(act, "localhost")
+
+
+@step(applies=is_running)
+def release_crashing_docs(act):
+    if deploy_broken(act, "crashing_docs"):
+        act.expect("an answer of the docs", lambda: act.company.clients.fetch(life_shop.DOCS))
+
+
+@step(applies=is_running)
+def rollback(act):
+    company = act.company
+    before = act.expect("answers of the shop", company.serving)
+    if act.attempt("jaco rollback shop" + WAIT):
+        act.expect("a change from %s" % before, lambda: not company.serving() & before)
+
+
+@step(applies=is_running)
+def set_secret(act):
+    value = "key%d" % next(act.company.release_numbers)
+    life_shop.write_files(act.company.home, {value: value})
+    if act.attempt("jaco secret set shop/key " + value + WAIT):
+        act.expect("the new secret", lambda: {secret for _, secret in act.company.serving()} == {value})
+
+
+@step(applies=is_running, has_choice=True)
+def scale(act):
+    argument, count = act.pick([("--reset", 3), ("1", 1), ("2", 2), ("5", 5)])
+    if act.attempt("jaco scale shop/web " + argument + WAIT):
+        act.expect("%d replicas" % count, lambda: len(replicas(act.company, "shop/web")) == count)
+
+
+@step(applies=is_running, has_choice=True)
+def restart(act):
+    service = act.pick(["shop/web", "shop/db", "shop/files", "shop/front"])
+    before = act.expect("a replica", lambda: containers(act.company, service))
+    if act.attempt("jaco restart " + service + WAIT):
+        act.expect("new containers", lambda: containers(act.company, service) - before and
+                   not containers(act.company, service) & before)
+
+
+@step(applies=is_running, weight=0.5)
+def stop(act):
+    if act.attempt("jaco stop shop" + WAIT):
+        act.expect("the end of all containers", lambda: not any(
+            server.containers("label=jaco.deployment=shop") for server in act.company.connected()))
+
+
+@step(applies=lambda company: company.stopped, weight=10)
+def start(act):
+    if act.attempt("jaco start shop" + WAIT):
+        act.expect("answers of the shop", act.company.serving)
+
+
+@step(applies=is_running, has_command=False)
+def sleep(act):
+    act.expect("the sleep of the docs", lambda: is_asleep(act.company), 150)
+
+
+@step(applies=is_running, has_command=False)
+def wake(act):
+    act.expect("an answer of the docs", lambda: act.company.clients.fetch(life_shop.DOCS) in
+               {release for release, _ in act.company.serving()})
+
+
+def reports(company):
+    return company.clients.fetch(life_shop.SHOP, "/cgi-bin/list?beats").count("report|")
+
+
+@step(applies=is_running)
+def run_job(act):
+    before = act.expect("the reports", lambda: [reports(act.company)])
+    if act.attempt("jaco run shop/report"):
+        act.expect("a new report", lambda: reports(act.company) > before[0])
+
+
+@step(applies=is_running, has_choice=True)
+def run_command(act):
+    name = act.company.clients.new_name()
+    insert = " shop/worker -- psql -qc \"insert into orders values ('%s')\"" % name
+    if act.attempt(act.pick(["jaco run", "jaco exec"]) + insert):
+        act.expect("the row", lambda: name in act.company.read("db"))
+
+
+def preview(act, *faults):
+    """The branch of a pull request is now checked out, and it has been fixed if it was broken."""
+    company = act.company
+    name, directory = company.write_release(*faults)
+    _, company.checkout = company.write_release()
+    return name, act.attempt("jaco apply --preview pr-1" + WAIT, cwd=directory, may_fail=bool(faults))
+
+
+def has_preview(company):
+    return any(row["name"] == "shop-pr-1" for row in company.get("get deployments"))
+
+
+@step(weight=0.5)
+def open_preview(act):
+    name, is_applied = preview(act)
+    if is_applied:
+        act.expect("an answer of the preview", lambda: act.company.clients.fetch("docs-" + life_shop.PREVIEW) == name)
+
+
+@step(weight=0.5)
+def open_crashing_preview(act):
+    preview(act, "crashing")
+
+
+@step(applies=has_preview, weight=4)
+def close_preview(act):
+    act.insist("jaco delete shop-pr-1 --volumes --yes --wait", act.finds_nothing)
+    act.expect("the end of the preview", lambda: not has_preview(act.company) and not any(
+        row["deployment"] == "shop-pr-1" for row in act.company.get("volume list")))
+
+
+@step(ALONE)
+def delete_and_apply(act):
+    """Without --volumes the data stays."""
+    act.insist("jaco delete shop --yes --wait", act.finds_nothing)
+    act.insist("jaco apply" + WAIT, cwd=act.company.checkout)
+    release(act)    # a rollback needs two
+
+
+@step(ALONE, weight=0.5)
+def git_push(act):
+    """A third deployment, which a server builds."""
+    company = act.company
+    name = "g%d" % next(company.release_numbers)
+    directory = life_shop.write_site(company.home + "/site", "site", name, "build: .")
+    life_shop.write_files(directory, {"Dockerfile": "FROM %s\nLABEL release=%s\n" % (life_shop.IMAGE, name)})
+    git = ["git", "-C", directory, "-c", "user.name=dev", "-c", "user.email=dev@example.com"]
+    if not os.path.exists(directory + "/.git"):
+        sh(*git, "init", "-qb", "main")
+    sh(*git, "add", "-A")
+    sh(*git, "commit", "-qm", name)
+    act.insist("jaco server git site")
+    act.insist("git push %s main" % act.output.split("git remote add jaco ")[1].split()[0], cwd=directory)
+    act.expect("the pushed page", lambda: company.clients.fetch("site.test") == name)
+
+
+@step(applies=is_running)
+def copy_file(act):
+    name = act.company.clients.new_name()
+    directory = life_shop.write_files("%s/%s" % (act.company.home, name), {name: name})
+    if act.attempt("jaco cp %s shop/files:/srv/uploads/" % name, cwd=directory):
+        act.expect("the file", lambda: name in act.company.read("uploads"))
+    shutil.rmtree(directory)

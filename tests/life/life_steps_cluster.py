@@ -1,0 +1,247 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Steps of an administrator: servers come and go, and the cluster's settings change."""
+import json
+
+import life_shop
+from lab import sh, wait_for
+from life_company import FIRST_SERVERS, MOST_SERVERS, each
+from life_judge import watch
+from life_server import STATE, Server
+from life_step import ALONE, SERVERS, is_running, step
+from life_steps_app import WAIT
+from life_steps_data import SERVICE, VOLUME, latest_contents, replace_data
+
+
+def node(company, server):
+    return company.nodes().get(server.name, {})
+
+
+def add_servers(act, servers):
+    company = act.company
+    act.insist("jaco server add --package %s %s" % (company.packages, " ".join(s.target for s in servers)))
+    each(Server.configure, servers)
+    for server in servers:
+        act.expect("the state on " + server.name, lambda: server.get("get deployments"), always=True)
+    company.away.difference_update(servers)
+
+
+def join(act, server):
+    act.insist("jaco node issue-join-token -o name")
+    act.insist("jaco node join " + act.output, lambda: node(act.company, server), on=server)
+    act.expect("the state on " + server.name, lambda: server.get("get deployments"), always=True)
+
+
+def move_data_off(act, server):
+    """As `node drain` asks for.  The data of a preview is not worth it."""
+    company = act.company
+    act.execute("jaco delete shop-pr-1 --volumes --yes --wait")
+    others = [other for other in company.uncordoned() if other is not server]
+    for part, service in SERVICE.items():
+        if company.server_of(service) is server:
+            act.insist("jaco volume move %s %s --yes" % (VOLUME[part], act.pick(others).name),
+                       lambda: company.server_of(service) is not server)
+
+
+def has_room(company):
+    return is_running(company) and len(company.uncordoned()) >= FIRST_SERVERS
+
+
+@step(SERVERS, applies=lambda company: len(company.servers) < MOST_SERVERS)
+def add_server(act):
+    add_servers(act, act.company.rent())
+
+
+@step(ALONE, applies=lambda company: has_room(company) and len(company.servers) > FIRST_SERVERS, weight=3,
+      has_choice=True)
+def remove_server(act):
+    company, server = act.company, act.server()
+    move_data_off(act, server)
+    company.away.add(server)
+    act.insist("jaco server remove --purge --yes " + server.target, act.finds_nothing)
+    act.expect("the removal", lambda: not node(company, server) and not server.containers())
+    company.discard(server)
+
+
+@step(ALONE, applies=has_room, has_choice=True)
+def replace_server(act):
+    """It is gone for good, with its data.  The administrator removes it, and rents another one."""
+    company, server = act.company, act.server()
+    act.execute("jaco delete shop-pr-1 --volumes --yes --wait")
+    lost = {part: content for part, content in latest_contents(act).items()
+            if company.server_of(SERVICE[part]) is server}
+    act.hit(server)
+    company.discard(server)
+    watch(company, 0)
+    wait_for("the loss to be noticed", lambda: node(company, server)["state"] == "unreachable")
+    act.insist("jaco server remove --force --yes " + server.target, act.finds_nothing)
+    act.expect("the removal", lambda: not node(company, server))
+    add_servers(act, company.rent())
+    if lost:
+        replace_data(act, lost, "jaco backup restore --missing --yes" + WAIT, until_done=True)
+
+
+@step(ALONE, applies=has_room, has_choice=True)
+def leave_and_rejoin(act):
+    company, server = act.company, act.server()
+    move_data_off(act, server)
+    company.away.add(server)
+    act.insist("jaco node remove " + server.name, act.finds_nothing)
+    act.expect("the removal", lambda: not node(company, server) and not server.containers())
+    with act.outage(server):
+        join(act, server)
+
+
+@step(ALONE, weight=0.5, has_choice=True)
+def lose_majority(act):
+    """The other servers return after the survivor has continued without them."""
+    company = act.company
+    survivor = act.server()
+    others = [server for server in company.servers if server is not survivor]
+    act.hit(survivor)
+    with act.outage(*others):
+        each(Server.power_cut, others)
+        act.is_disturbed = True     # until it notices, it refuses
+        act.insist("jaco cluster recover --yes", lambda: len(company.nodes()) == 1, on=survivor)
+        each(Server.power_on, others)
+        for server in others:
+            server.wait_for_jaco()
+            join(act, server)
+
+
+@step(ALONE, applies=is_running, weight=0.5)
+def lose_all_servers(act):
+    """The steps of jaco-restore(1), with the recovery file."""
+    company = act.company
+    contents = latest_contents(act)
+    act.hit(*company.servers)
+    for server in list(company.servers):
+        company.discard(server)
+    first, *others = servers = company.rent(FIRST_SERVERS)
+    act.hit(*servers)
+    act.insist("jaco --context local server add --package %s %s" % (company.packages, first.target))
+    first.run("systemctl stop jaco.target; rm -rf /%s/raftd/*; cat >/root/recovery" % STATE, company.home + "/recovery")
+    act.insist("jaco restore --recovery /root/recovery --name " + first.name, on=first)
+    first.run("systemctl start jaco.target")
+    first.wait_for_jaco()
+    company.away.discard(first)
+    act.expect("the return of the deployments", lambda: {"shop", "blog"} <= {
+        row["name"] for row in company.get("get deployments")}, 20)
+    add_servers(act, servers)
+    replace_data(act, contents, "jaco backup restore --missing --yes" + WAIT, until_done=True)
+
+
+@step(SERVERS, weight=0.5)
+def upgrade(act):
+    deb, version = act.company.next_package()
+    act.insist("jaco server upgrade " + deb)
+    act.expect("version " + version, lambda: all(
+        server.run("dpkg-query -W -f '${Version}' jaco") == version for server in act.company.connected()))
+
+
+@step(SERVERS, applies=has_room, has_choice=True)
+def drain(act):
+    """Replicas with data stay."""
+    company, server = act.company, act.server()
+    if act.attempt("jaco node drain %s --force --drain-timeout 120s" % server.name):
+        act.expect("an empty node", lambda: not [
+            row["id"] for row in company.get("get replicas")
+            if row["node"] == server.name and row["service"] in ("web", "front", "worker", "docs")])
+
+
+@step(SERVERS, applies=has_room, has_choice=True)
+def cordon(act):
+    server = act.server()
+    if act.attempt("jaco node cordon " + server.name):
+        act.expect("the cordon", lambda: server not in act.company.uncordoned())
+
+
+@step(SERVERS, applies=lambda company: company.uncordoned() != company.connected(), weight=4)
+def uncordon(act):
+    server = next(server for server in act.company.connected() if server not in act.company.uncordoned())
+    if act.attempt("jaco node uncordon " + server.name):
+        act.expect("the end of the cordon", lambda: server in act.company.uncordoned())
+
+
+@step(applies=is_running)
+def rebalance(act):
+    if act.attempt("jaco rebalance"):
+        act.expect("a balance", lambda: "->" not in act.company.do("rebalance --plan"), 120)
+
+
+@step(has_choice=True)
+def transfer_leadership(act):
+    company = act.company
+    voters = [name for name, row in company.nodes().items() if row["voter"] and not row["leader"]]
+    if act.attempt("jaco cluster leader transfer " + act.pick(voters)):
+        act.expect("the new leader", lambda: company.leader().name == act.pick(voters))
+
+
+@step(weight=0.5, has_choice=True)
+def label(act):
+    server, value = act.server(), str(next(act.company.release_numbers))
+    if act.attempt("jaco node label %s rack=%s" % (server.name, value)):
+        act.expect("the label", lambda: node(act.company, server)["labels"]["rack"] == value)
+
+
+@step(has_choice=True)
+def rotate_key(act):
+    server = act.server()
+    before = act.expect("a key", lambda: server.run("wg show wg-jaco public-key"))
+    if act.attempt("jaco node rotate-key " + server.name):
+        act.expect("a new key", lambda: server.run("wg show wg-jaco public-key") != before)
+
+
+@step(weight=0.5)
+def issue_and_revoke_token(act):
+    company = act.company
+    name = "ci%d" % next(company.release_numbers)
+    if not act.attempt("jaco token issue --name %s --deployment shop --context" % name):
+        return
+    line = next(word for word in act.output.split() if len(word) > 100)
+    own = "env HOME=%s/%s " % (company.home, name)
+    act.insist(own + "jaco context import " + line)
+    act.insist(own + "jaco get replicas shop")
+    act.insist("jaco token revoke " + name, act.finds_nothing)
+    act.expect("the refusal of the token", lambda: not act.execute(own + "jaco get replicas shop") and
+               "token_revoked" in act.output, always=True)
+
+
+@step(weight=0.5)
+def log_in_and_out(act):
+    def is_listed():
+        return "registry.test" in act.company.do("registry list")
+    life_shop.write_files(act.company.home, {"password": "secret"})
+    act.insist("jaco registry login registry.test -u ci --password-stdin <password")
+    act.expect("the login", is_listed)
+    act.insist("jaco registry logout registry.test", act.finds_nothing)
+    act.expect("the logout", lambda: not is_listed())
+
+
+@step(weight=0.5)
+def import_certificate(act):
+    home, domain = act.company.home, "c%d.test" % next(act.company.release_numbers)
+    sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "300",
+       "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain,
+       "-keyout", "%s/%s.key" % (home, domain), "-out", "%s/%s.crt" % (home, domain))
+    if act.attempt("jaco cert import {0} --cert {0}.crt --key {0}.key".format(domain)):
+        act.expect("the certificate", lambda: domain in act.company.do("cert list"))
+
+
+@step(ALONE, weight=0.5, has_choice=True)
+def push_image(act):
+    """The laptop has no engine, so it borrows that of a server."""
+    company, server = act.company, act.server()
+    image = "life/extra:%d" % next(company.release_numbers)
+    server.run("tar -C /etc -c hostname | docker import - " + image)
+    engine = "env DOCKER_HOST=unix:///proc/%s/root/run/docker.sock " % server.pid()
+    act.insist(engine + "jaco image push " + image)
+    act.insist(engine + "jaco server push " + image)
+    act.expect("the image everywhere", lambda: all(
+        json.loads(other.run("docker image inspect " + image)) for other in company.connected()))
+
+
+@step(weight=0.5)
+def prune_images(act):
+    if act.attempt("jaco image prune"):
+        wait_for("the image in use", lambda: all(
+            server.run("docker image inspect " + life_shop.IMAGE) for server in act.company.connected()))

@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Steps that move, back up and restore the shop's database and uploads."""
+import json
+import re
+import subprocess
+import tarfile
+import time
+
+from life_company import NAME, STORAGE
+from life_step import ALONE, Violation, is_running, step
+from life_steps_app import WAIT, containers, release
+
+SERVICE = {"db": "shop/db", "uploads": "shop/files"}
+VOLUME = {"db": "shop/data", "uploads": "shop/uploads"}
+
+
+def names_in(path, part):
+    if part == "uploads":
+        with tarfile.open(path) as archive:
+            return {found[0] for member in archive for found in [re.search(NAME + "$", member.name)] if found}
+    with open(path, "rb") as f:
+        dump = f.read()
+    if dump.startswith(b"PGDMP"):
+        dump = subprocess.run(["pg_restore", "-f", "-"], input=dump, capture_output=True).stdout
+    return set(re.findall(NAME, dump.decode(errors="replace")))
+
+
+def unkilled(act, line):
+    """What prepares or checks a step is not killed."""
+    kill_after, act.kill_after = act.kill_after, None
+    act.insist(line)
+    act.kill_after = kill_after
+    return act.output
+
+
+def latest_backup(act, part):
+    return json.loads(unkilled(act, "jaco backup list shop/%s -o json" % part))[0]["id"]
+
+
+def backup_content(act, part, backup_id):
+    known = act.company.backup_contents
+    if backup_id not in known:
+        path = "%s/backup-%d" % (act.company.home, next(act.company.release_numbers))
+        unkilled(act, "jaco backup restore shop/%s --id %s --output %s" % (part, backup_id, path))
+        known[backup_id] = names_in(path, part)
+    return known[backup_id]
+
+
+def check_backup(act, part, content, start):
+    fault = act.company.ledgers[part].fault_of_backup(content, start)
+    if fault:
+        raise Violation(1, "the copy of %s: %s" % (part, fault))
+
+
+def replace_data(act, contents, line, until_done=False):
+    """@contents: what each part has after the command."""
+    ledgers, start = act.company.ledgers, time.monotonic()
+    restores = {part: ledgers[part].begin_restore(content, start) for part, content in contents.items()}
+    if act.insist(line) is None if until_done else act.attempt(line):
+        for part, index in restores.items():
+            ledgers[part].confirm_restore(index, time.monotonic())
+
+
+def restore(act, part, backup_id=None):
+    """If another step runs, the latest backup may change at any moment."""
+    option = " --id " + backup_id if backup_id else ""
+    backup_id = backup_id or latest_backup(act, part)
+    option = option if act.is_alone else " --id " + backup_id
+    replace_data(act, {part: backup_content(act, part, backup_id)},
+                 "jaco backup restore shop/" + part + option + " --yes" + WAIT)
+
+
+def latest_contents(act):
+    return {part: backup_content(act, part, latest_backup(act, part)) for part in SERVICE}
+
+
+def move(act, part):
+    company = act.company
+    source = {row["node"] for row in company.get("get replicas " + SERVICE[part])}
+    target = act.pick([server for server in company.uncordoned() if server.name not in source])
+    if act.attempt("jaco volume move %s %s --yes --timeout 120s" % (VOLUME[part], target.name)):
+        act.expect("the move", lambda: company.server_of(SERVICE[part]) is target)
+
+
+def can_move(company):
+    return is_running(company) and len(company.uncordoned()) > 1
+
+
+@step(applies=can_move, has_choice=True)
+def move_db(act):
+    move(act, "db")
+
+
+@step(applies=can_move, has_choice=True)
+def move_uploads(act):
+    move(act, "uploads")
+
+
+@step(applies=is_running, weight=2)
+def back_up(act):
+    start = time.monotonic()
+    if act.attempt("jaco backup run shop"):
+        for part, ids in act.company.backups.items():
+            ids.append(latest_backup(act, part))
+            check_backup(act, part, backup_content(act, part, ids[-1]), start)
+
+
+@step(applies=is_running, weight=2)
+def restore_db(act):
+    restore(act, "db")
+
+
+@step(applies=is_running, weight=2)
+def restore_uploads(act):
+    restore(act, "uploads")
+
+
+@step(applies=lambda company: is_running(company) and len(company.backups["db"]) > 1, weight=4)
+def restore_previous(act):
+    """The latest backup was made after the damage."""
+    restore(act, "db", act.company.backups["db"][-2])
+
+
+@step(applies=is_running)
+def restore_mistyped(act):
+    before = act.expect("a database", lambda: containers(act.company, "shop/db"))
+    if act.attempt("jaco backup restore shop/db --id 0123abcd --yes", may_fail=True):
+        raise Violation(5, "the restore of a backup that does not exist exited 0")
+    if act.is_alone and containers(act.company, "shop/db") != before:
+        raise Violation(5, "the restore of a backup that does not exist replaced the running database")
+
+
+@step(applies=is_running)
+def restore_aside(act):
+    backup_id = latest_backup(act, "uploads")
+    content = backup_content(act, "uploads", backup_id)
+    if act.attempt("jaco backup restore shop/uploads --id %s --as shop-old --yes" % backup_id + WAIT):
+        act.expect("the files of the backup", lambda: content == set(
+            re.findall(NAME, act.company.do("exec shop-old/files -- ls /srv/uploads"))))
+    act.is_disturbed = True
+    act.insist("jaco delete shop-old --volumes --yes --wait", act.finds_nothing)
+
+
+@step(applies=is_running)
+def export_and_import(act):
+    path, start = "%s/export-%d" % (act.company.home, next(act.company.release_numbers)), time.monotonic()
+    unkilled(act, "jaco volume export shop/uploads >" + path)
+    content = names_in(path, "uploads")
+    check_backup(act, "uploads", content, start)
+    replace_data(act, {"uploads": content}, "jaco volume import shop/uploads" + WAIT + " <" + path)
+
+
+def old_volumes(company):
+    return [row for row in company.get("volume list shop") if not row.get("used_by")]
+
+
+@step(ALONE, applies=lambda company: is_running(company) and old_volumes(company), weight=2, has_choice=True)
+def remove_old_volume(act):
+    row = act.pick(old_volumes(act.company))
+    if act.attempt("jaco volume remove %s --node %s" % (row["volume"], row["node"])):
+        act.expect("the removal", lambda: row not in act.company.get("volume list shop"))
+
+
+@step(applies=is_running)
+def drill(act):
+    act.attempt("jaco backup drill shop")
+
+
+@step(applies=is_running, weight=0.5)
+def prune_backups(act):
+    start = time.monotonic()
+    if act.attempt("jaco backup prune shop/uploads"):
+        check_backup(act, "uploads", backup_content(act, "uploads", latest_backup(act, "uploads")), start)
+
+
+@step(weight=0.5)
+def set_up_storage_again(act):
+    """With a new copy of the recovery file."""
+    path = "recovery-%d" % next(act.company.release_numbers)
+    unkilled(act, "jaco backup key " + path)
+    if act.attempt("jaco backup setup rest:http://%s/ --env-file %s --recovery %s.2 --yes" % (STORAGE, path, path)):
+        act.expect("the earlier backups", lambda: latest_backup(act, "db"))
+
+
+@step(weight=0.5)
+def save_state(act):
+    path = "state-%d" % next(act.company.release_numbers)
+    if act.attempt("jaco backup --output " + path):
+        act.expect("a valid file", lambda: act.server().run(
+            "cat >/tmp/state; jaco backup verify /tmp/state", "%s/%s" % (act.company.home, path)))
+
+
+@step(ALONE, applies=is_running, weight=0.5)
+def delete_by_mistake(act):
+    """With --volumes.  The administrator applies the files again and asks for what is missing."""
+    contents = latest_contents(act)
+    act.insist("jaco delete shop --volumes --yes --wait", act.finds_nothing)
+    act.attempt("jaco apply" + WAIT, cwd=act.company.checkout, may_fail=True)
+    replace_data(act, contents, "jaco backup restore --missing --yes" + WAIT, until_done=True)
+    if "jaco backup restore shop" in act.output:
+        replace_data(act, contents, "jaco backup restore shop --yes" + WAIT, until_done=True)
+    for part, content in contents.items():
+        act.expect("the return of " + part, lambda: content <= act.company.read(part), 30)
+    release(act)    # a rollback needs two

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The short form of the life test: histories that failed once, and one seed.  For a long run, see ./run."""
+import os
+import random
+
+import pytest
+
+import life_expected
+from life import Life
+from life_company import Company
+from life_history import Coverage, parse, show
+from life_step import STEPS, Violation
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
+
+FIXED = {
+    "server_with_an_old_disk_catches_up": "old_disk:1",
+    "server_that_boots_with_a_wrong_clock_rejoins": "boot_with_wrong_clock:8",
+    "laptop_skips_former_members_after_a_recovery": "lose_majority:1",
+}
+SEED, SEED_STEPS = 15, 4
+
+
+@pytest.fixture(scope="module")
+def company():
+    made = Company()
+    yield made
+    made.close()
+
+
+@pytest.fixture(scope="module")
+def lives():
+    """The life that the tests continue, since a new one takes half a minute.  A failure ends it."""
+    return []
+
+
+def continue_life(company, lives, play):
+    is_new = not lives
+    life = Life(company) if is_new else lives.pop()
+    try:
+        if is_new:
+            life.begin()
+        play(life)
+    except Violation as violation:
+        pytest.fail("%s\nlogs: %s\nto repeat and shrink it: tests/life/run '%s'"
+                    % (violation, company.save_logs(), show(life.history)), pytrace=False)
+    lives.append(life)
+
+
+def test_the_history_of_a_fixed_seed_breaks_no_rule(company, lives):
+    def play(life):
+        dice, coverage = random.Random(SEED), Coverage(STEPS)
+        while len(life.history) < SEED_STEPS:
+            life.play_random(dice, coverage, life_expected.find)
+    continue_life(company, lives, play)
+
+
+@pytest.mark.parametrize("history", FIXED.values(), ids=FIXED)
+def test_a_history_that_failed_once_breaks_no_rule(company, lives, history):
+    continue_life(company, lives, lambda life: life.replay(parse(history)))
