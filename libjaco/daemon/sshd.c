@@ -8,6 +8,7 @@
 #include <glob.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -21,6 +22,7 @@
 struct sshd_reader {
 	const char *root;
 	unsigned n_files;
+	bool is_incomplete; /* a file could not be read */
 	uint16_t ports[JACO_SSHD_MAX];
 	size_t n_ports;
 	struct jaco_sshd addresses; /* port 0: every Port */
@@ -70,6 +72,8 @@ static void sshd_read_line(struct sshd_reader *reader, char *line)
 	char *value = key ? strtok_r(NULL, SEPARATORS, &rest) : NULL;
 	uint64_t port = 0;
 
+	if (!value && jaco_str_eq(key, "ListenStream"))
+		reader->out->n = reader->out->n_known = 0;
 	if (!value)
 		return;
 	(void)jaco_str_to_u64(value, UINT16_MAX, &port);
@@ -92,24 +96,59 @@ static void sshd_read_text(struct sshd_reader *reader, char *text)
 		sshd_read_line(reader, strsep(&text, "\n"));
 }
 
-/* Unreadable files are skipped: cloud-init writes one with mode 0600, and it sets no port. */
+static void sshd_read_file(struct sshd_reader *reader, const char *path)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (jaco_fs_read(path, FILE_BYTES, &text, &err) >= 0)
+		sshd_read_text(reader, text.data);
+	else if (err.sys_errno != ENOENT)
+		reader->is_incomplete = true;
+}
+
+static int sshd_is_glob_error(const char *path, int number)
+{
+	(void)path;
+	return number != ENOENT && number != ENOTDIR;
+}
+
+/* Add the files that match @dir/@pattern to @found. */
+static void sshd_glob(struct sshd_reader *reader, const char *dir, const char *pattern,
+		      glob_t *found)
+{
+	int flags = found->gl_pathc ? GLOB_APPEND : 0;
+	char path[PATH_MAX];
+
+	if (!jaco_str_format(path, sizeof(path), "%s%s%s", reader->root, dir, pattern) ||
+	    glob(path, flags, sshd_is_glob_error, found) == GLOB_ABORTED)
+		reader->is_incomplete = true;
+}
+
 static void sshd_read_files(struct sshd_reader *reader, const char *pattern)
 {
 	glob_t found = {.gl_pathc = 0};
-	char path[PATH_MAX];
 
-	if (!jaco_str_format(path, sizeof(path), "%s%s%s", reader->root,
-			     *pattern == '/' ? "" : "/etc/ssh/", pattern))
-		return;
-	(void)glob(path, 0, NULL, &found);
-	for (size_t i = 0; i < found.gl_pathc && reader->n_files++ < FILES_MAX; i++) {
-		jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-		struct jaco_err ignored = JACO_ERR_INIT;
-
-		if (jaco_fs_read(found.gl_pathv[i], FILE_BYTES, &text, &ignored) >= 0)
-			sshd_read_text(reader, text.data);
-	}
+	sshd_glob(reader, *pattern == '/' ? "" : "/etc/ssh/", pattern, &found);
+	for (size_t i = 0; i < found.gl_pathc && reader->n_files++ < FILES_MAX; i++)
+		sshd_read_file(reader, found.gl_pathv[i]);
 	globfree(&found);
+}
+
+/* Combine the ports and the addresses of sshd_config.  @fallback: the port if it has none, or 0. */
+static void sshd_combine(struct sshd_reader *reader, uint16_t fallback)
+{
+	if (reader->n_ports == 0 && fallback)
+		reader->ports[reader->n_ports++] = fallback;
+	if (reader->addresses.n == 0)
+		sshd_add(&reader->addresses, jaco_addr_ipv4(0, 0), 0);
+	for (size_t i = 0; i < reader->addresses.n; i++) {
+		const struct jaco_addr *addr = &reader->addresses.v[i];
+		uint16_t own = jaco_addr_port(addr);
+
+		for (size_t k = 0; k < (own ? 1 : reader->n_ports); k++)
+			sshd_add(reader->out, *addr, own ? own : reader->ports[k]);
+	}
 }
 
 void jaco_sshd_parse(const char *root, char *config, struct jaco_sshd *out)
@@ -117,40 +156,88 @@ void jaco_sshd_parse(const char *root, char *config, struct jaco_sshd *out)
 	struct sshd_reader reader = {.root = root, .out = out};
 
 	sshd_read_text(&reader, config);
-	if (reader.n_ports == 0)
-		reader.ports[reader.n_ports++] = DEFAULT_PORT;
-	if (reader.addresses.n == 0)
-		sshd_add(&reader.addresses, jaco_addr_ipv4(0, 0), 0);
-	for (size_t i = 0; i < reader.addresses.n; i++) {
-		const struct jaco_addr *addr = &reader.addresses.v[i];
-		uint16_t own = jaco_addr_port(addr);
+	sshd_combine(&reader, DEFAULT_PORT);
+	out->n_known = reader.is_incomplete ? 0 : out->n;
+}
 
-		for (size_t k = 0; k < (own ? 1 : reader.n_ports); k++)
-			sshd_add(out, *addr, own ? own : reader.ports[k]);
+static bool sshd_has_file(const char *root, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	return jaco_str_format(path, sizeof(path), "%s%s", root, name) && lstat(path, &st) == 0;
+}
+
+/* As systemd does: in the order of their names, and of equal names only the first. */
+static void sshd_read_units(struct sshd_reader *reader, const char *pattern)
+{
+	static const char *const dirs[] = {"/etc/systemd/system/", "/run/systemd/system/",
+					   "/run/systemd/generator/", "/usr/lib/systemd/system/",
+					   "/lib/systemd/system/"};
+	glob_t found = {.gl_pathc = 0};
+	const char *last = "";
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(dirs); i++)
+		sshd_glob(reader, dirs[i], pattern, &found);
+	while (reader->n_files++ < FILES_MAX) {
+		const char *next = NULL, *next_name = NULL;
+
+		for (size_t i = 0; i < found.gl_pathc; i++) {
+			const char *name = strrchr(found.gl_pathv[i], '/');
+
+			if (!name || strcmp(name, last) <= 0 ||
+			    (next_name && strcmp(name, next_name) >= 0))
+				continue;
+			next = found.gl_pathv[i];
+			next_name = name;
+		}
+		if (!next_name)
+			break;
+		sshd_read_file(reader, next);
+		last = next_name;
 	}
+	globfree(&found);
+}
+
+static void sshd_read_socket(const char *root, struct jaco_sshd *out)
+{
+	struct sshd_reader reader = {.root = root, .out = out};
+
+	if (!sshd_has_file(root, "/etc/systemd/system/sockets.target.wants/ssh.socket"))
+		return;
+	sshd_read_units(&reader, "ssh.socket");
+	sshd_read_units(&reader, "ssh.socket.d/*.conf");
+	out->n_known = reader.is_incomplete ? 0 : out->n;
 }
 
 void jaco_sshd_read(const char *root, struct jaco_sshd *out)
 {
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	struct sshd_reader units = {.root = root, .out = out};
-	struct jaco_err err = JACO_ERR_INIT;
+	struct sshd_reader reader = {.root = root, .out = out};
 	char path[PATH_MAX];
+	bool has_socket;
 
-	out->n = 0;
-	(void)jaco_str_format(path, sizeof(path), "%s/etc/ssh/sshd_config", root);
-	if (jaco_fs_read(path, FILE_BYTES, &text, &err) < 0 && err.sys_errno == ENOENT)
+	out->n = out->n_known = 0;
+	/* The configuration remains when the package is removed. */
+	if (!sshd_has_file(root, "/usr/sbin/sshd") && !sshd_has_file(root, "/usr/bin/sshd") &&
+	    !sshd_has_file(root, "/usr/local/sbin/sshd"))
 		return;
-	jaco_sshd_parse(root, text.data, out);
-	sshd_read_files(&units, "/etc/systemd/system/ssh.socket");
-	sshd_read_files(&units, "/etc/systemd/system/ssh.socket.d/*.conf");
+	sshd_read_socket(root, out);
+	has_socket = out->n > 0;
+	(void)jaco_str_format(path, sizeof(path), "%s/etc/ssh/sshd_config", root);
+	sshd_read_file(&reader, path);
+	if (!reader.is_incomplete && !sshd_has_file(root, "/etc/ssh/sshd_config"))
+		return;
+	/* The socket decides, but Ubuntu copies these ports to it at the next daemon-reload. */
+	sshd_combine(&reader, has_socket ? 0 : DEFAULT_PORT);
+	if (!has_socket && !reader.is_incomplete)
+		out->n_known = out->n;
 }
 
 bool jaco_sshd_conflicts(const struct jaco_sshd *sshd, const struct jaco_addr *addr)
 {
 	struct jaco_netmatch_ip ip = jaco_netmatch_ip_of(&addr->sa);
 
-	for (size_t i = 0; i < sshd->n; i++) {
+	for (size_t i = 0; i < sshd->n_known; i++) {
 		struct jaco_netmatch_ip own = jaco_netmatch_ip_of(&sshd->v[i].sa);
 
 		if (jaco_addr_port(&sshd->v[i]) != jaco_addr_port(addr))

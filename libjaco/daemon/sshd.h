@@ -13,15 +13,17 @@
 struct jaco_sshd {
 	struct jaco_addr v[JACO_SSHD_MAX]; /* 0.0.0.0: all addresses of both families */
 	size_t n;
+	size_t n_known; /* the first ones are certain; the others are only assumed */
 };
 
-/* Read sshd_config(5) and the local settings of ssh.socket below @root ("" for this machine).
- * Without sshd_config the result is empty; if it cannot be read, port 22 is assumed. */
+/* Read sshd_config(5) and an enabled ssh.socket below @root ("" for this machine).
+ * Without sshd the result is empty.  If a file cannot be read, it may move the port, so the
+ * addresses are only assumed. */
 void jaco_sshd_read(const char *root, struct jaco_sshd *out);
 
 /* Add the addresses of the sshd_config text @config, which is modified.  Included files are
  * read below @root. */
 void jaco_sshd_parse(const char *root, char *config, struct jaco_sshd *out);
 
-/* Would a TCP listener on @addr keep sshd from starting? */
+/* Is it certain that a TCP listener on @addr would keep sshd from starting? */
 bool jaco_sshd_conflicts(const struct jaco_sshd *sshd, const struct jaco_addr *addr);

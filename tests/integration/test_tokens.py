@@ -525,6 +525,22 @@ def test_port_of_another_nodes_sshd_is_refused_and_nothing_is_stored(three):
     assert apply(b"192.0.2.7:2202", dry_run=True)["dry_run"]
 
 
+def test_a_deployment_that_already_publishes_a_port_of_sshd_is_still_applied(three):
+    node, other = three.nodes[:2]
+    key = "/obs/node/%s/ingress" % other.name
+
+    def apply(port, image=b"x"):
+        return node.rpc().call("deploy.apply", jaco=b"deployment: gitea\n",
+                               compose=b"services: {git: {image: %s, ports: [%s]}}" % (image, port))
+    apply(b"'2211:22', '192.0.2.7:2212:22', '2213:22/udp'")
+    other.rpc("proxyd").call("obs.put", key=key, value=msgpack.packb(
+        {"generation": 2, "sshd": ["0.0.0.0:2211", "192.0.2.1:2212", "0.0.0.0:2213"]}))
+    wait(lambda: b"2211" in node.rpc().call("kv.get", key=key).get("entry", {}).get("value", b""))
+    for port in (b"'192.0.2.1:2212:22'", b"'2213:22'"):
+        fails("reserved_port", "belongs to the SSH server of " + other.name, apply, port)
+    assert apply(b"'2211:22'", image=b"y")["revision"] == 2
+
+
 def test_a_scoped_token_fills_a_volume_that_has_a_name(three, person):
     """Others may use it, of whom this token may not ask; it gets a new one all the same."""
     node = three.nodes[0]

@@ -39,6 +39,8 @@ struct facts {
 	struct jaco_cidr pool;
 	struct taken *taken;
 	size_t n_taken;
+	struct jaco_port *own; /* what this deployment has published */
+	size_t n_own;
 	struct sshd_fact *sshds;
 	size_t n_sshds;
 	uint16_t *node_ports; /* the first @n_ingress are those of the ingress */
@@ -70,8 +72,14 @@ static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_er
 
 	while ((rc = store_next(&raftd->node.store, "/tcproute/", key, &wire_tcproute_desc,
 				facts->arena, &route, NULL, err)) > 0) {
-		if (!other(facts, route.deployment) || !jaco_records_ports(&route, &port))
+		if (!jaco_records_ports(&route, &port))
 			continue;
+		if (!other(facts, route.deployment)) {
+			facts->own = jaco_arena_append(facts->arena, facts->own, facts->n_own,
+						       sizeof(*facts->own));
+			facts->own[facts->n_own++] = port;
+			continue;
+		}
 		facts->taken = jaco_arena_append(facts->arena, facts->taken, facts->n_taken,
 						 sizeof(*facts->taken));
 		facts->taken[facts->n_taken++] = (struct taken){port, route.deployment};
@@ -87,7 +95,21 @@ static bool is_same_ip(const char *a, const char *b)
 	       memcmp(&left, &right, sizeof(left)) == 0;
 }
 
-/* If sshd has the port at some addresses only, proxyd serves it at the others. */
+static bool facts_is_published(const struct facts *facts, const char *host_ip, uint16_t number)
+{
+	for (size_t i = 0; i < facts->n_own; i++) {
+		const struct jaco_port *own = &facts->own[i];
+
+		if (own->proto == JACO_PROTO_TCP && number >= own->published &&
+		    number - own->published <= own->more &&
+		    (!own->host_ip || is_same_ip(own->host_ip, host_ip)))
+			return true;
+	}
+	return false;
+}
+
+/* If sshd has the port at some addresses only, proxyd serves it at the others.  A deployment keeps
+ * a port that it has: sshd's addresses may be only assumed, and proxyd avoids the certain ones. */
 static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *out_number)
 {
 	const struct facts *facts = ctx;
@@ -95,7 +117,8 @@ static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *
 	for (size_t i = 0; i < facts->n_sshds; i++) {
 		const struct sshd_fact *sshd = &facts->sshds[i];
 
-		if (sshd->port < port->published || sshd->port - port->published > port->more)
+		if (sshd->port < port->published || sshd->port - port->published > port->more ||
+		    facts_is_published(facts, port->host_ip, sshd->port))
 			continue;
 		if (jaco_str_eq(sshd->ip, "0.0.0.0") || is_same_ip(port->host_ip, sshd->ip)) {
 			*out_number = sshd->port;

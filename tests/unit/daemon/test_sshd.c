@@ -3,14 +3,16 @@
  * The addresses of sshd are found in every form that its configuration allows. */
 #include "libjaco/daemon/sshd.h"
 
+#include <ftw.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "libjaco/base/arena.h"
 #include "libjaco/io/fs.h"
 #include "tests/lib/test.h"
 
+/* An assumed address ends with "?". */
 static const char *render(const struct jaco_sshd *sshd, struct jaco_arena *arena)
 {
 	char text[JACO_ADDR_TEXT_BYTES];
@@ -18,7 +20,8 @@ static const char *render(const struct jaco_sshd *sshd, struct jaco_arena *arena
 
 	for (size_t i = 0; i < sshd->n; i++) {
 		jaco_addr_render(text, &sshd->v[i]);
-		all = jaco_arena_printf(arena, "%s%s%s", all, i ? " " : "", text);
+		all = jaco_arena_printf(arena, "%s%s%s%s", all, i ? " " : "", text,
+					i < sshd->n_known ? "" : "?");
 	}
 	return all;
 }
@@ -41,41 +44,6 @@ JT_CASE(ports_and_addresses_combine_as_in_sshd)
 		jaco_sshd_parse("/dev/null", jaco_arena_strdup(&arena, cases[i][0]), &sshd);
 		JT_STR(render(&sshd, &arena), cases[i][1]);
 	}
-}
-
-JT_CASE(included_files_and_the_socket_unit_count)
-{
-	static const char *const dirs[] = {"/etc/ssh/d", "/etc/ssh",
-					   "/etc/systemd/system/ssh.socket.d",
-					   "/etc/systemd/system", "/etc/systemd", "/etc", ""};
-	static const char *const files[][2] = {
-		{"/etc/ssh/sshd_config", "Include missing d/*.conf\n"},
-		{"/etc/ssh/d/a.conf", "Port 2222\nInclude /etc/ssh/d/loop\n"},
-		{"/etc/ssh/d/loop", "Include d/loop d/loop\n"},
-		{"/etc/systemd/system/ssh.socket.d/a.conf",
-		 "[Socket]\nListenStream=\nListenStream=23\nListenStream=10.0.0.1:24\n"},
-	};
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
-	char root[] = "/tmp/jaco-sshd-XXXXXX";
-	struct jaco_sshd sshd;
-
-	JT_NOT_NULL(mkdtemp(root));
-	jaco_sshd_read(root, &sshd);
-	JT_EQ(sshd.n, 0);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(dirs); i++)
-		JT_OK(jaco_fs_mkdirs(jaco_arena_printf(&arena, "%s%s", root, dirs[i]), 0700, &err),
-		      &err);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++)
-		JT_OK(jaco_fs_replace_cache(jaco_arena_printf(&arena, "%s%s", root, files[i][0]),
-					    files[i][1], strlen(files[i][1]), 0600, &err),
-		      &err);
-	jaco_sshd_read(root, &sshd);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++)
-		(void)unlink(jaco_arena_printf(&arena, "%s%s", root, files[i][0]));
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(dirs); i++)
-		(void)rmdir(jaco_arena_printf(&arena, "%s%s", root, dirs[i]));
-	JT_STR(render(&sshd, &arena), "0.0.0.0:2222 0.0.0.0:23 10.0.0.1:24");
 }
 
 static bool conflicts(const struct jaco_sshd *sshd, const char *text)
@@ -101,6 +69,84 @@ JT_CASE(another_address_of_the_same_port_stays_free)
 	JT_FALSE(conflicts(&sshd, "0.0.0.0:24"));
 }
 
+#define PROGRAM "/usr/sbin/sshd", ""
+#define CONFIG  "/etc/ssh/sshd_config"
+#define ENABLED "/etc/systemd/system/sockets.target.wants/ssh.socket", ""
+#define UNIT    "/lib/systemd/system/ssh.socket", "[Socket]\nListenStream=22\n"
+#define LOCAL_A "/etc/systemd/system/ssh.socket.d/a.conf"
+#define LOCAL_B "/etc/systemd/system/ssh.socket.d/b.conf"
+#define MOVED   "[Socket]\nListenStream=\nListenStream=23\nListenStream=10.0.0.1:24\n"
+
+static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st;
+	(void)type;
+	(void)at;
+	return remove(path);
+}
+
+/* @files: pairs of a path and a text.  A NULL text makes a directory, which even root cannot read
+ * as a file. */
+static void check_machine(const char *expected, const char *const *files)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	char root[] = "/tmp/jaco-sshd-XXXXXX";
+	struct jaco_sshd sshd;
+
+	JT_NOT_NULL(mkdtemp(root));
+	for (; *files; files += 2) {
+		const char *path = jaco_arena_printf(&arena, "%s%s", root, files[0]);
+
+		JT_OK(jaco_fs_mkdirs(path, 0700, &err), &err);
+		if (!files[1])
+			continue;
+		JT_EQ(remove(path), 0);
+		JT_OK(jaco_fs_replace_cache(path, files[1], strlen(files[1]), 0600, &err), &err);
+	}
+	jaco_sshd_read(root, &sshd);
+	JT_EQ(nftw(root, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
+	JT_STR(render(&sshd, &arena), expected);
+	JT_EQ(conflicts(&sshd, "0.0.0.0:22"), strcmp(expected, "0.0.0.0:22") == 0);
+}
+
+#define CHECK_MACHINE(expected, ...) check_machine(expected, (const char *[]){__VA_ARGS__, NULL})
+
+JT_CASE(included_files_count)
+{
+	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, "Include d/*.conf\n");
+	CHECK_MACHINE("0.0.0.0:2222", PROGRAM, CONFIG, "Include missing d/*.conf\n",
+		      "/etc/ssh/d/a.conf", "Port 2222\nInclude /etc/ssh/d/loop\n",
+		      "/etc/ssh/d/loop", "Include d/loop d/loop\n");
+}
+
+JT_CASE(a_machine_without_sshd_has_no_addresses)
+{
+	CHECK_MACHINE("", PROGRAM);
+	CHECK_MACHINE("", CONFIG, "Port 22\n", ENABLED, UNIT);
+}
+
+JT_CASE(with_an_unreadable_file_the_port_is_only_assumed)
+{
+	CHECK_MACHINE("0.0.0.0:22?", PROGRAM, CONFIG, NULL);
+	CHECK_MACHINE("0.0.0.0:22?", PROGRAM, CONFIG, "Include d/*\n", "/etc/ssh/d/a", NULL);
+	CHECK_MACHINE("0.0.0.0:22?", PROGRAM, CONFIG, "", ENABLED, UNIT, LOCAL_A, NULL);
+}
+
+JT_CASE(an_enabled_socket_unit_decides)
+{
+	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, "", UNIT, LOCAL_A, MOVED);
+	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, NULL, ENABLED, UNIT);
+	CHECK_MACHINE("0.0.0.0:23 10.0.0.1:24", PROGRAM, CONFIG, "", ENABLED, UNIT,
+		      LOCAL_A, MOVED);
+	CHECK_MACHINE("0.0.0.0:23 10.0.0.1:24 0.0.0.0:22?", PROGRAM, CONFIG, "Port 22\n", ENABLED,
+		      UNIT, LOCAL_B, MOVED, "/run/systemd/generator/ssh.socket.d/a.conf",
+		      "ListenStream=25\n", "/lib/systemd/system/ssh.socket.d/b.conf",
+		      "ListenStream=26\n");
+}
+
 JT_MAIN(JT_RUN(ports_and_addresses_combine_as_in_sshd),
-	JT_RUN(included_files_and_the_socket_unit_count),
+	JT_RUN(included_files_count), JT_RUN(a_machine_without_sshd_has_no_addresses),
+	JT_RUN(with_an_unreadable_file_the_port_is_only_assumed),
+	JT_RUN(an_enabled_socket_unit_decides),
 	JT_RUN(another_address_of_the_same_port_stays_free))
