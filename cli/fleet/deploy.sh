@@ -24,6 +24,20 @@ find_lfs_pointers() {
 		xargs -0r grep -lx 'oid sha256:[0-9a-f]\{64\}' | sed 's/^..//' | head -n 3 | paste -sd ' ')
 }
 
+# Earlier versions of JACO deployed under the name in jaco.yaml; they left index and tree/.  Another name would start a
+# second copy with empty volumes.  tree/ may hold a rejected push, so the branches come first.  $1: the pushed name.
+check_earlier_name() {
+	earlier=$(for file in main:jaco.yaml master:jaco.yaml; do git show "$file" 2>/dev/null | deployment_of -; done |
+		head -n 1)
+	[ -n "$earlier" ] || earlier=$(deployment_of tree/jaco.yaml 2>/dev/null)
+	earlier=${earlier:-$1}
+	[ -n "$earlier" ] || die "Cannot find the deployment's name in jaco.yaml. Write it on one line: deployment: NAME"
+	[ "$earlier" = "$name" ] ||
+		die "This repository has deployed $earlier, but a repository now deploys only under its own name, $name." \
+			"To keep $earlier and its data, run 'jaco server git $earlier' and push there." \
+			"For a copy with empty volumes, run: jaco server git $earlier-copy"
+}
+
 commit=
 while read -r old new ref; do
 	case $commit$ref:$new in # a second or a deleted branch matches only the last pattern
@@ -58,13 +72,7 @@ project=$(find_project)
 [ -d "checkout/$project" ] || die "Cannot choose between the jaco.yaml files in $(echo "$project" | paste -sd ' ')." \
 	"Write 'deployment: $name' in exactly one of them."
 own=$(deployment_of "checkout/$project/jaco.yaml")
-# Earlier versions of JACO checked out to tree/, and deployed under the name in jaco.yaml.
-case $name- in
-"$own"-*) ;;
-*) [ ! -e index ] || [ -e files/places ] || [ "$(deployment_of tree/jaco.yaml 2>/dev/null)" != "$own" ] ||
-	die "This repository has deployed $own, but a repository now deploys only under its own name, $name." \
-		"To keep $own and its data, run 'jaco server git $own' and push there. For a copy, run: jaco server git $own-$name" ;;
-esac
+[ ! -e index ] || [ -e files/named ] || [ "$own" = "$name" ] || check_earlier_name "$own"
 echo "$project" >"$version/project"
 [ ! -e env ] || for file in .env "$project/.env"; do
 	git update-index --add --replace --cacheinfo "100644,$(git hash-object env),${file#./}"
@@ -81,4 +89,5 @@ read -r _ _ _ connection _ <"/proc/$session/stat"
 trap 'kill $!' EXIT
 cd "checkout/$project"
 "$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait --name "$name" --set JACO_COMMIT="$commit" -m "$message"
+: >"$repository/files/named"
 "$@" "$repository/hooks/mounts" finish || echo "The commit is deployed, but old files could not be cleaned up."
