@@ -108,7 +108,16 @@ static const char *stack_rollback_command(const struct stack *stack)
 static int stack_write_if_missing(const char *path, const void *data, size_t n, mode_t mode,
 				  struct jaco_err *err)
 {
-	return jaco_fs_exists(path) ? 0 : jaco_fs_replace(path, data, n, mode, err);
+	if (jaco_fs_exists(path))
+		return 0;
+	return jaco_fs_replace(path, data, n, jaco_fs_apply_umask(mode), err);
+}
+
+static int stack_make_dir(const struct stack *stack, const char *suffix, mode_t mode,
+			  struct jaco_err *err)
+{
+	return jaco_fs_mkdirs(jaco_arena_printf(&stack->cli->arena, "%s%s", stack->dir, suffix),
+			      jaco_fs_apply_umask(mode), err);
 }
 
 static int stack_write_config(const struct stack *stack, const char *key, const char *path,
@@ -209,14 +218,11 @@ static int stack_write_files(struct stack *stack, struct jaco_err *err)
 {
 	struct cli *cli = stack->cli;
 
-	if (jaco_fs_mkdirs(stack->dir, jaco_fs_apply_umask(0755), err) < 0 ||
-	    stack_write_compose(stack, err) < 0 ||
+	if (stack_make_dir(stack, "", 0755, err) < 0 || stack_write_compose(stack, err) < 0 ||
 	    (json_object_size(stack->file.configs) &&
-	     jaco_fs_mkdirs(jaco_arena_printf(&cli->arena, "%s/configs", stack->dir), 0755, err) <
-		     0) ||
+	     stack_make_dir(stack, "/configs", 0755, err) < 0) ||
 	    (json_object_size(stack->file.secrets) &&
-	     jaco_fs_mkdirs(jaco_arena_printf(&cli->arena, "%s/secrets", stack->dir), 0700, err) <
-		     0))
+	     stack_make_dir(stack, "/secrets", 0700, err) < 0))
 		return -(int)err->code;
 	return stack_write_configs(stack, err) < 0 ||
 			       import_write_overlay(cli, stack->dir, stack->deployment, "", err) <
