@@ -15,7 +15,8 @@
 
 #define IS_IN(word, words) jaco_str_is_in(word, words, JACO_ARRAY_SIZE(words))
 
-#define HEX_DIGITS "0123456789abcdef"
+#define HEX_DIGITS      "0123456789abcdef"
+#define SHORT_ID_DIGITS 12 /* as engines print an ID; they accept any shorter prefix too */
 
 bool jaco_gate_is_shut(const struct jaco_gate *gate, const struct jaco_strings *scope)
 {
@@ -282,6 +283,10 @@ static void check_image(struct resolve *resolve, struct jaco_service *service, c
 		if (!jaco_str_eq(gate.owner, resolve->read->deployment))
 			gate.why = jaco_arena_printf(arena, "an image of deployment \"%.40s\"",
 						     gate.owner);
+	} else if (strlen(image) < SHORT_ID_DIGITS && !image[strspn(image, HEX_DIGITS)]) {
+		gate.why = jaco_arena_printf(
+			arena, "%s, a possible ID of an image (if it is a name, write %s:latest)",
+			image, image);
 	} else if (is_image_alias(image, repository) || has_transport(image)) {
 		gate.why = jaco_arena_printf(arena, "%.80s, a possible ID or alias of an image",
 					     image);
@@ -428,6 +433,19 @@ static void gate_privileged(struct resolve *resolve, struct compose_service *com
 		add_key(resolve, compose, "privileged", "privileged: true");
 }
 
+/* If the kernel spares this container, it kills those of other deployments instead. */
+static void gate_oom_score_adj(struct resolve *resolve, struct compose_service *compose)
+{
+	if (compose->s.oom_score_adj.is_set && compose->s.oom_score_adj.value < 0)
+		add_reach(resolve, compose, "oom_score_adj", "a negative oom_score_adj", false);
+}
+
+static void gate_oom_kill_disable(struct resolve *resolve, struct compose_service *compose)
+{
+	if (compose->s.oom_kill_disable)
+		add_reach(resolve, compose, "oom_kill_disable", "oom_kill_disable: true", false);
+}
+
 /* "no-new-privileges" only takes rights away. */
 static void gate_security_opt(struct resolve *resolve, struct compose_service *compose)
 {
@@ -570,9 +588,10 @@ static void gate_sysctls(struct resolve *resolve, struct compose_service *compos
 static void gate_tmpfs(struct resolve *resolve, struct compose_service *compose)
 {
 	static const char *const plain[] = {
-		"",	  "defaults", "exec",	"gid",	     "mode",	 "noatime",  "nodev",
-		"noexec", "nodiratime", "nosuid", "nr_blocks", "nr_inodes", "relatime", "ro",
-		"rw",	  "size",     "suid",	"uid"};
+		"", "async", "atime", "defaults", "diratime", "dirsync", "exec", "gid", "inode32",
+		"inode64", "lazytime", "mode", "noatime", "nodev", "nodiratime", "noexec",
+		"nolazytime", "norelatime", "nostrictatime", "nosuid", "nr_blocks", "nr_inodes",
+		"relatime", "ro", "rw", "size", "strictatime", "suid", "sync", "uid"};
 
 	for (size_t i = 0; i < compose->s.n_tmpfs; i++) {
 		char *rest = jaco_arena_strdup(resolve->read->arena, compose->s.tmpfs[i].options);
