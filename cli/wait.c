@@ -130,14 +130,24 @@ static void note_failure(struct waiter *waiter, const struct wire_replica_row *r
 	jaco_err_detail(&waiter->failure, "replica", "%s", row->id);
 }
 
-/* A rollout cannot succeed on a node that does not receive it; NULL: there is no such node. */
-static const char *wait_explain_behind(const struct jaco_view *view, const char *deployment,
-				       struct jaco_arena *arena)
+/* Only the reason, "REPLICA on NODE: ...", tells where it failed: it may have moved back since. */
+static bool wait_has_failed_on(const struct wire_rollout *rollout, const char *host,
+			       struct jaco_arena *arena)
 {
-	const struct jaco_conditions list = jaco_conditions_list(view, NULL, deployment, arena);
+	const char *rest = rollout->reason ? strchr(rollout->reason, ' ') : NULL;
+
+	return rest && jaco_str_starts(rest, jaco_arena_printf(arena, " on %s: ", host));
+}
+
+/* A replica cannot start on a node that does not receive it; NULL: it failed on another node. */
+static const char *wait_explain_behind(const struct jaco_view *view,
+				       const struct wire_rollout *rollout, struct jaco_arena *arena)
+{
+	const struct jaco_conditions list = jaco_conditions_list(view, NULL, NULL, arena);
 
 	for (size_t i = 0; i < list.n; i++)
-		if (list.v[i].id == JACO_CONDITIONS_NODE_BEHIND)
+		if (list.v[i].id == JACO_CONDITIONS_NODE_BEHIND &&
+		    wait_has_failed_on(rollout, list.v[i].host, arena))
 			return jaco_conditions_item_text(&list.v[i], arena);
 	return NULL;
 }
@@ -156,7 +166,7 @@ static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 	if (rollout->state == JACO_ROLLOUT_IN_PROGRESS)
 		return true;
 	if (rollout->updated >= waiter->started_ms && !waiter->has_failed) {
-		const char *behind = wait_explain_behind(view, waiter->deployment, arena);
+		const char *behind = wait_explain_behind(view, rollout, arena);
 
 		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
 		waiter->has_failed = true;

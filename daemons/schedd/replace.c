@@ -147,6 +147,7 @@ bool replace_has_ended(const struct plan_pass *pass, const struct world_replica 
 	       (!replica->old.generation || has_stopped(pass, replica, &replica->old));
 }
 
+/* cli/wait.c reads the node from this text. */
 static const char *reason_text(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_observed *observed = world_seen(pass->world, replica);

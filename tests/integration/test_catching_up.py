@@ -125,26 +125,28 @@ def test_member_with_a_restored_disk_catches_up(cluster):
     assert get(restored, "real") == 1
 
 
-def fail_release_on(node, host):
-    """The error of `jaco apply` when schedd gives up a rollout whose replica is on @host."""
-    for name, text in (("jaco.yaml", "deployment: shop\n"),
+def fail_release_on(node, host, deployment):
+    """The error of `jaco apply` when schedd gives up a rollout on @host.  A replica is on n2."""
+    for name, text in (("jaco.yaml", "deployment: %s\n" % deployment),
                        ("compose.yaml", "services: {web: {image: 'web:1'}}\n")):
         with open(node.root + "/" + name, "w") as file:
             file.write(text)
     apply = subprocess.Popen([JACO, "--socket", node.path(), "apply", "--wait"], cwd=node.root,
                              stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-    rpc, service = node.rpc("schedd"), {"deployment": "shop", "service": "web"}
-    generation = {"generation": 1, "host": host, "revision": 1, "spec_hash": "s", "image": "web:1",
+    rpc, service = node.rpc("schedd"), {"deployment": deployment, "service": "web"}
+    generation = {"generation": 1, "host": "n2", "revision": 1, "spec_hash": "s", "image": "web:1",
                   "intent": "run"}
 
     def give_up():
-        records = {"/replica/shop/web/0": dict(service, id="shop-web-0", generations=[generation]),
-                   "/rollout/shop/web": dict(service, state="paused", to_revision=1, done=0, total=1,
-                                             started=1, updated=int(time.time() * 1000))}
+        replica = dict(service, id=deployment + "-web-0", generations=[generation])
+        rollout = dict(service, state="paused", to_revision=1, done=0, total=2, started=1,
+                       updated=int(time.time() * 1000),
+                       reason="%s-web-1 on %s: not healthy in time" % (deployment, host))
+        records = {"/replica/%s/web/0" % deployment: replica, "/rollout/%s/web" % deployment: rollout}
         commit(rpc, puts=[{"key": k, "value": msgpack.packb(v)} for k, v in records.items()])
         return apply.poll() is not None
 
-    wait(lambda: "entry" in rpc.call("kv.get", key="/deployment/shop"))
+    wait(lambda: "entry" in rpc.call("kv.get", key="/deployment/" + deployment))
     wait(give_up)
     return " ".join(apply.stderr.read().split())
 
@@ -169,7 +171,9 @@ def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
     assert voters(one) == ["n1"]
     fails("unavailable", "n2 is behind the cluster; the change was made", put, two, "late", 1)
     assert alarm in " ".join(jaco(two, "status", code=124).split())
-    assert alarm in fail_release_on(one, "n2")
+    assert alarm in fail_release_on(one, "n2", "shop")
+    said = fail_release_on(one, "n1", "blog")
+    assert "fix this and run `jaco apply` again" in said and alarm not in said, said
 
     one.stop()
     one.start()
