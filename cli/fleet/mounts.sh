@@ -126,6 +126,20 @@ keep_directory() {
 	return 1
 }
 
+# The database at path $2 of the root $1 cannot be moved by a push: the push that changes its path is refused too.
+refuse_database() {
+	local file=${2##*/} service=${repository##*/}/SERVICE move
+	printf -v move 'cd %q && mkdir -p sqlite-data && chown --reference=./%q sqlite-data && ' "$1/${2%/*}" "$file"
+	# shellcheck disable=SC2016
+	printf -v move '%sfor f in ./%q{,-wal,-shm}; do [ ! -e "$f" ] || mv "$f" sqlite-data; done' "$move" "$file"
+	die "The database $2 is open, and the push changes the directory that contains it.
+Move it to a directory of its own; later pushes then leave it alone:
+1. Stop each service that uses it: jaco scale $service 0 --wait
+2. In a root bash on this server, run: $move
+3. Change the application to use ${2%/*}/sqlite-data/$file, commit, and push.
+4. Start each service again: jaco scale $service --reset"
+}
+
 # Links the file at path $2 of version $1 into version $id, unless the push changes that file.  With $3, only a file
 # that is newer than $3, and it replaces an older one.
 link_file() {
@@ -146,9 +160,7 @@ link_file() {
 		return 0
 	fi
 	# Two names for a write-ahead log would let SQLite replay an outdated one.
-	[[ $2 != *-wal ]] || [ -n "${3:-}" ] ||
-		die "The database ${2%-wal} is open, and the push changes the directory that contains it. Move it to a" \
-			"directory of its own, such as ./data. It is in $from/${2#./}"
+	[[ $2 != *-wal ]] || [ -n "${3:-}" ] || refuse_database "$from" "${2%-wal}"
 	is_real "${to%/*}" && is_real "$from/${2%/*}" && make_directory "$root" "${2%/*}" "$from" && [ ! -d "$to" ] || return 0
 	ln -PfT -- "$from/$2" "$to"
 	linked[$2]=yes

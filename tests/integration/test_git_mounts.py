@@ -102,12 +102,17 @@ def test_a_path_that_is_no_longer_committed_keeps_its_data(repository):
     assert repository["config/settings"].read_text() == "saved"
 
 
-def test_an_open_database_among_changed_files_is_refused(repository):
+def test_an_open_database_among_changed_files_is_refused_with_a_command_that_helps(repository):
     repository.push({"main": "1"}, ".")
     for name in "db", "db-wal":
         write(repository[name], "rows")
     done = repository.prepare({"main": "2"}, ".")
     assert done.returncode and "The database ./db is open" in done.stderr, done
+    subprocess.run(["bash", "-c", done.stderr.split("on this server, run: ")[1].splitlines()[0]], check=True)
+    for release in "234":
+        repository.push({"main": release}, ".")
+        assert [repository[name].read_text() for name in ("sqlite-data/db", "sqlite-data/db-wal", "main")] == [
+            "rows", "rows", release]
 
 
 def test_only_a_link_that_no_container_can_have_made_is_followed(repository):
