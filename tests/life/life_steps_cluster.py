@@ -93,12 +93,15 @@ def leave_and_rejoin(act):
 
 @step(ALONE, weight=0.5, has_choice=True)
 def lose_majority(act):
-    """The other servers return after the survivor has continued without them."""
+    """The other servers return after the survivor has continued without them.  If their engines start only after the
+    join, they still have the containers of the former cluster."""
     company = act.company
     survivor = act.server()
     others = [server for server in company.servers if server is not survivor]
     act.hit(survivor)
+    late = others if act.choice % 2 else []
     with act.outage(*others):
+        each(lambda server: server.run("systemctl mask docker.service docker.socket"), late)
         each(Server.power_cut, others)
         act.is_disturbed = True     # until it notices, it refuses
         act.insist("jaco cluster recover --yes", lambda: len(company.nodes()) == 1, on=survivor)
@@ -106,6 +109,7 @@ def lose_majority(act):
         for server in others:
             server.wait_for_jaco()
             join(act, server)
+        each(lambda server: server.run("systemctl unmask docker.service docker.socket; systemctl start docker"), late)
 
 
 @step(ALONE, applies=is_running, weight=0.5)

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines 
 FIXED = {
     "server_with_an_old_disk_catches_up": "old_disk:1",
     "server_that_boots_with_a_wrong_clock_rejoins": "boot_with_wrong_clock:8",
-    "laptop_skips_former_members_after_a_recovery": "lose_majority:1",
+    "former_members_rejoin_and_restart_their_containers": "lose_majority:1",
 }
 SEED, SEED_STEPS = 15, 4
 

@@ -181,11 +181,15 @@ static void step_send_start(struct slot *slot, const struct jaco_err *why)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 
+	slot->was_exited = slot->c.state == ENGINE_EXITED;
 	if (why || (slot->service && files_write(slot, &err) < 0)) {
-		outcome_bad(slot, why ? why : &err);
+		/* Its subnet may have been released; only a new container claims another one. */
+		if (!why && slot->was_exited)
+			step_start_failed(slot, &err);
+		else
+			outcome_bad(slot, why ? why : &err);
 		return;
 	}
-	slot->was_exited = slot->c.state == ENGINE_EXITED;
 	slot->call = engine_container_start(slot->rt->engine, slot->c.id, step_on_started, slot);
 }
 
