@@ -12,7 +12,7 @@ from life_history import show
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
 RESTORE_DB = r"(restore_db|restore_previous|replace_server|lose_all_servers|delete_by_mistake)\S*"
-RESTORE_UPLOADS = r"(restore_uploads|replace_server|lose_all_servers|delete_by_mistake)\S*"
+RESTORE_UPLOADS = r"(restore_uploads|restore_aside|replace_server|lose_all_servers|delete_by_mistake)\S*"
 MOVE_UPLOADS = r"(move_uploads|remove_server|leave_and_rejoin)\S*"
 NEW_VOLUME = r"(restore_(db|uploads|previous)|move_\w+|export_and_import|remove_server|leave_and_rejoin)\S*"
 
@@ -38,6 +38,7 @@ EXPECTED = [
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
     Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),
+    Expected("restart:13 hang_replica:12", 2, "status does not notice a replica that hangs", r"hang_replica\S*"),
     Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
     Expected("sleep release_crashing_docs", 5, "a release is not tried while its service sleeps",
              r"release_crashing_docs\S*"),

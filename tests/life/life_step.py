@@ -115,6 +115,7 @@ class Act:
             if time.monotonic() > end:
                 raise Violation(5, "`%s` keeps failing: %s" % (line, self.output[-400:]))
             time.sleep(3)
+        return True
 
     def finds_nothing(self):
         return self.status == NOT_FOUND

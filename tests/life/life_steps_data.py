@@ -56,7 +56,7 @@ def replace_data(act, contents, line, until_done=False):
     """@contents: what each part has after the command."""
     ledgers, start = act.company.ledgers, time.monotonic()
     restores = {part: ledgers[part].begin_restore(content, start) for part, content in contents.items()}
-    if act.insist(line) is None if until_done else act.attempt(line):
+    if (act.insist if until_done else act.attempt)(line):
         for part, index in restores.items():
             ledgers[part].confirm_restore(index, time.monotonic())
 

@@ -173,13 +173,14 @@ def full_disk(act, server, part):
     server.make_room(part)
 
 
-@fault()
+def servers_without_data(company):
+    nodes = {row["node"] for row in company.get("volume list shop")}
+    return [server for server in company.connected() if server.name not in nodes]
+
+
+@fault(applies=servers_without_data)
 def full_engine_disk(act):
-    """Of a server without the shop's data, if there is one."""
-    nodes = {row["node"] for row in act.company.get("volume list shop")}
-    servers = [server for server in act.company.connected() if server.name not in nodes]
-    if servers:
-        full_disk(act, act.pick(servers), ENGINE)
+    full_disk(act, act.pick(servers_without_data(act.company) or act.company.connected()), ENGINE)
 
 
 @step(SERVERS, applies=is_running, has_command=False)
