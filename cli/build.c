@@ -428,7 +428,9 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 		struct jaco_built made = {.image = NULL};
 		int rc;
 
-		if (!service->build.is_set || built_has_service(out, service->name))
+		/* A job inherits build:, and gets the image of its service. */
+		if (!service->build.is_set || !build_section(resolved, service) ||
+		    built_has_service(out, service->name))
 			continue;
 		if (!engine) {
 			engine = ship_engine(err);

@@ -274,6 +274,17 @@ def test_what_is_built_here_runs_there(cluster):
     cluster.n1.delete("built")
 
 
+def test_a_job_runs_the_image_that_was_built_for_its_service(cluster):
+    """The name of the job sorts before that of the service."""
+    path = write_manifest(cluster.n1, "nightly", "services: {web: {build: .}}\n", APP % "nightly" +
+                          "jobs: [{name: dump, schedule: '@yearly', service: web, command: 'echo $SAYS'}]\n")
+    with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
+        f.write('FROM jaco/test:1\nENV SAYS=built\nENTRYPOINT []\nCMD ["/bin/kit", "http"]\n')
+    build(cluster.n1, path, cluster.n3)
+    assert "built" in cluster.n1.do("run", "nightly/dump")
+    cluster.n1.delete("nightly")
+
+
 def test_a_token_for_one_deployment_builds_and_deploys_it(cluster):
     """As a pipeline does, whose only secret is JACO_TOKEN."""
     path = write_manifest(cluster.n1, "ci", "services: {web: {build: .}}\n", APP % "ci")
