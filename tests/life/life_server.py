@@ -6,7 +6,7 @@ import os
 import struct
 import subprocess
 
-from lab import BUILD, TOP, Refused, kill, sh, wait_for
+from lab import BUILD, Refused, kill, sh, wait_for
 from lab_machine import Machine, plug_address
 
 STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
@@ -69,7 +69,7 @@ class Server(Machine):
 
     def prepare(self):
         """What the test adds to a new server, before JACO is installed."""
-        self.run("cat >/usr/lib/clock-shift.so", clock_library())
+        self.run("cat >/usr/lib/clock-shift.so", BUILD + "/tests/tools/libclock-shift.so")
         self.run("mkdir /etc/systemd/system/jaco-.service.d /var/log/journal; head -c 8 /dev/zero >/etc/clock-shift; "
                  "printf '%s' >/etc/systemd/system/jaco-.service.d/life.conf; journalctl --flush" % UNIT_SETTINGS)
 
@@ -136,12 +136,3 @@ class Server(Machine):
     def close(self):
         self.power_cut()
         super().close()
-
-
-def clock_library():
-    path = BUILD + "/life-clock-shift.so"
-    source = TOP + "/tests/tools/clock-shift.c"
-    if not os.path.exists(path) or os.path.getmtime(path) < os.path.getmtime(source):
-        sh("cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", "%s.%d" % (path, os.getpid()), source)
-        os.rename("%s.%d" % (path, os.getpid()), path)
-    return path
