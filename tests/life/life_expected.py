@@ -19,7 +19,7 @@ NEW_VOLUME = r"(restore_(db|uploads|previous)|move_\w+|export_and_import|remove_
 EXPECTED = [
     # Restores and backups
     Expected("restore_mistyped", 5, "a restore empties the database before it opens the backup"),
-    Expected("restore_db!2", 1, "a killed restore leaves the half-loaded database in use", RESTORE_DB + r"!\S*"),
+    Expected("restore_db!2", 2, "a killed restore leaves the half-loaded database in use", RESTORE_DB + r"!\S*"),
     Expected("restore_db& back_up", 1, "only the command line knows of a restore, so other steps disturb it",
              r"(restore_db|restore_previous)\S*&( \S+)?|\S+& (restore_db|restore_previous)\S*"),
     Expected("release_self_migrating restore_db", 5, "clients reach the database while its dump is loaded",
@@ -48,7 +48,7 @@ EXPECTED = [
     Expected("remove_network", 2, "a removed network is neither repaired nor reported"),
     Expected("mistype_configuration", 2, "status does not report an invalid jacod.yaml"),
     # Behaviour of docker compose
-    Expected("release_plain_nginx release", 2, "the address of a replaced replica leads nowhere",
+    Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
              r"release_plain_nginx\S*( .*)?"),
 ]
 
