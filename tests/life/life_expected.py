@@ -40,12 +40,10 @@ EXPECTED = [
     Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),
     Expected("restart:13 hang_replica:12", 2, "status does not notice a replica that hangs", r"hang_replica\S*"),
     Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
-    Expected("sleep release_crashing_docs", 5, "a release is not tried while its service sleeps",
-             r"release_crashing_docs\S*"),
     Expected("release& release", 5, "an apply that another one replaced exits 0",
              r"(release|rollback|set_secret|stop\b)\S*& (release|rollback|set_secret|stop\b)\S*"),
     Expected("open_crashing_preview", 3, "the advice for a preview deploys the pull request to production"),
-    Expected("remove_network", 2, "a removed network is neither repaired nor reported"),
+    Expected("remove_network", 5, "a removed network is neither repaired nor reported"),
     Expected("mistype_configuration", 2, "status does not report an invalid jacod.yaml"),
     # Behaviour of docker compose
     Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
