@@ -33,6 +33,8 @@ EXPECTED = [
              NEW_VOLUME + r" .*rollback\S*"),
     Expected("export_and_import remove_old_volume", 5, "the container of a finished backup keeps an old volume in use",
              r"(export_and_import|restore_uploads|%s).* remove_old_volume\S*" % MOVE_UPLOADS),
+    Expected("cordon:1 back_up", 5, "data on a cordoned node is not backed up, and the command does not end",
+             r"(cordon|drain)\S* ((?!uncordon)\S+ )*(back_up|prune_backups|drill)\S*"),
     Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
     Expected("lose_all_servers", 5, "the state is saved only at the full hour, not with the first backup"),
     # Status, rollouts and advice
