@@ -450,7 +450,7 @@ static struct ports_entry *ports_find(struct ports *ports, uint64_t id)
 	return NULL;
 }
 
-/* What is no address is told by ports_serve(). */
+/* ports_serve() reports an invalid address. */
 static void read_address(struct ports_entry *entry)
 {
 	char text[JACO_ADDR_TEXT_BYTES];
