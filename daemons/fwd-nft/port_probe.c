@@ -28,6 +28,7 @@
 #define BASES_MAX   16
 #define WAIT_MS     400
 #define STEP_MS     5
+#define TRIES_MAX   10
 #define IP_SADDR    12 /* RFC 791 section 3.1 */
 #define IP6_SADDR   8  /* RFC 8200 section 3 */
 #define PORT_OFFSET 2
@@ -439,11 +440,28 @@ static int probe_send_and_wait(struct jaco_netlink *nl, int fd, const struct pro
 	}
 }
 
-int port_probe_run(struct probed_port *ports, size_t n, struct jaco_err *err)
+/* Errors: CONFLICT - the rules changed while they were read. */
+static int probe_try(struct probe *probe, struct jaco_err *err)
 {
 	jaco_auto(jaco_netlink) struct jaco_netlink nl = JACO_NETLINK_INIT;
-	struct probe probe = {.ports = ports, .n_ports = JACO_MIN(n, (size_t)PORT_PROBE_MAX)};
 	jaco_auto(jaco_fd) int fd = -1;
+
+	if (jaco_netlink_open(&nl, NETLINK_NETFILTER, err) < 0 ||
+	    readback_bases(&nl, probe_nfproto(probe), NF_INET_LOCAL_IN, probe->bases, BASES_MAX,
+			   &probe->n_bases, err) < 0)
+		return -(int)err->code;
+	fd = tun_open(probe->device, probe->family, probe->source, err);
+	if (fd < 0) {
+		err->code = JACO_UNAVAILABLE;
+		return -JACO_UNAVAILABLE;
+	}
+	return probe_load_counters(&nl, probe, err) < 0 ? -(int)err->code
+							: probe_send_and_wait(&nl, fd, probe, err);
+}
+
+int port_probe_run(struct probed_port *ports, size_t n, struct jaco_err *err)
+{
+	struct probe probe = {.ports = ports, .n_ports = JACO_MIN(n, (size_t)PORT_PROBE_MAX)};
 
 	if (n == 0)
 		return 0;
@@ -452,19 +470,15 @@ int port_probe_run(struct probed_port *ports, size_t n, struct jaco_err *err)
 	    !probe_find_target(&probe, AF_INET6, false) &&
 	    !probe_find_target(&probe, AF_INET, true) && !probe_find_target(&probe, AF_INET6, true))
 		return jaco_err_set(err, JACO_CONFLICT, "this machine has no address to test");
-	if (jaco_netlink_open(&nl, NETLINK_NETFILTER, err) < 0 ||
-	    readback_bases(&nl, probe_nfproto(&probe), NF_INET_LOCAL_IN, probe.bases, BASES_MAX,
-			   &probe.n_bases, err) < 0)
-		return -(int)err->code;
 	probe_choose_source(&probe);
 	(void)jaco_str_format(probe.device, sizeof(probe.device), "jaco-k%ld", (long)getpid());
 	(void)jaco_str_format(probe.table, sizeof(probe.table), "jaco-knock-%ld", (long)getpid());
-	fd = tun_open(probe.device, probe.family, probe.source, err);
-	if (fd < 0) {
-		err->code = JACO_UNAVAILABLE;
-		return -JACO_UNAVAILABLE;
+	/* The daemon, another probe or the host's firewall may change a table at any time. */
+	for (int tries = 1;; tries++) {
+		int rc = probe_try(&probe, err);
+
+		if (rc != -JACO_CONFLICT || tries == TRIES_MAX)
+			return rc;
+		jaco_err_clear(err);
 	}
-	return probe_load_counters(&nl, &probe, err) < 0
-		       ? -(int)err->code
-		       : probe_send_and_wait(&nl, fd, &probe, err);
 }
