@@ -6,8 +6,9 @@
  * half.  When the record as committed names it, the file takes the old one's place, the device gets
  * it and every peer is made anew, which sends a handshake at once; the others do the same when they
  * hear of the record.  Whoever comes second reaches the other, so the gap is one commit apart and
- * one handshake long, whatever the order.  A crash at any point leaves files and record that say
- * how to go on. */
+ * one handshake long, whatever the order.  Handshakes that cross cancel each other, and WireGuard
+ * retries after five seconds.  A crash at any point leaves files and record that say how to go on.
+ */
 #pragma once
 
 #include "libjaco/base/err.h"

@@ -5,6 +5,7 @@ the kernel's, wireguard-go, both or - skipped - neither."""
 import ipaddress
 import json
 import os
+import re
 import shutil
 import signal
 import stat
@@ -373,9 +374,17 @@ def test_another_key_costs_no_more_than_a_handshake(lab):
     sender, sink = stream(b, a)
     record = lab.store.get("/node/n1")
     asked = time.monotonic()
-    lab.store.put("/node/n1", dict(record, wg_rotate=1))    # what `jaco node rotate-key n1` writes
-    lab.store.wait(lambda: lab.store.get("/node/n1")["wg_public_key"] != before["n1"], why="new key")
-    b.daemon.wait(lambda: before["n1"] not in b.wg("show", b.iface, "peers"), why="n2 knows it")
+    b.daemon.process.send_signal(signal.SIGSTOP)  # handshakes that cross cancel each other, see rotate.h
+    try:
+        lab.store.put("/node/n1", dict(record, wg_rotate=1))    # what `jaco node rotate-key n1` writes
+        lab.store.wait(lambda: lab.store.get("/node/n1")["wg_public_key"] != before["n1"], why="new key")
+        new = lab.store.get("/node/n1")["wg_public_key"]
+        a.daemon.wait(lambda: a.wg("show", a.iface, "public-key").strip() == new, why="n1 uses it")
+        a.daemon.call("status")  # the pass has ended
+    finally:
+        b.daemon.process.send_signal(signal.SIGCONT)
+    b.daemon.wait(lambda: re.search(re.escape(new) + r"\s.*10\.203\.", b.wg("show", b.iface, "allowed-ips")),
+                  why="n2 knows it")
     known = time.monotonic()
     sent = [float(line) for line in sender.communicate(timeout=120)[0].split()]
     got = {int(line) for line in sink.communicate(timeout=60)[0].split()}
