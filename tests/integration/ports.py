@@ -5,21 +5,35 @@ import socket
 
 with open("/proc/sys/net/ipv4/ip_local_port_range") as f:
     EPHEMERAL = int(f.read().split()[0])
+RANGES = range(10000, 14000, 400)  # free_port() stays above them
 GIVEN = []      # sockets whose names reserve ports among all tests until this process ends
 
 
-def free_port():
-    """A port that is free for TCP and UDP.  No other test gets it, and it is below the kernel's range for
-    outgoing connections."""
-    while True:
-        port = random.randrange(10000, max(EPHEMERAL, 10100))
-        mark = socket.socket(socket.AF_UNIX)
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as u, socket.socket() as t:
-            try:
-                mark.bind("\0jaco-test-port-%d" % port)
+def reserve(first, n):
+    """True if @n ports from @first are free for TCP and UDP, and no other test has reserved @first."""
+    mark = socket.socket(socket.AF_UNIX)
+    try:
+        mark.bind("\0jaco-test-port-%d" % first)
+        for port in range(first, first + n):
+            with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as u, socket.socket() as t:
                 u.bind(("0.0.0.0", port))
                 t.bind(("0.0.0.0", port))
-                GIVEN.append(mark)
-                return port
-            except OSError:
-                mark.close()
+    except OSError:
+        mark.close()
+        return False
+    GIVEN.append(mark)
+    return True
+
+
+def free_port():
+    """A port that no other test gets.  It is below the kernel's range for outgoing connections."""
+    while True:
+        port = random.randrange(RANGES.stop, max(EPHEMERAL, RANGES.stop + 100))
+        if reserve(port, 1):
+            return port
+
+
+def free_range(n):
+    """The first of @n ports like free_port()."""
+    assert n <= RANGES.step
+    return next(first for first in RANGES if reserve(first, n))

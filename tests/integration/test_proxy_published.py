@@ -4,7 +4,7 @@ the client."""
 import socket
 
 from lab_proxy import GET, LIMIT, Peer, lab, ok  # noqa: F401 - the fixture
-from ports import free_port
+from ports import free_port, free_range
 from test_proxy_daemon import ingress, node, publish, put_replica, route  # noqa: F401 - the fixture
 from test_proxy_ports import LAN, host  # noqa: F401 - the fixture
 
@@ -132,24 +132,6 @@ def is_served(address, port):
         return True
     except ConnectionError:
         return False
-
-
-def free_range(n):
-    """The first of @n ports like free_port()."""
-    while True:
-        first = free_port()
-        socks = []
-        try:
-            for port in range(first, first + n):
-                for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
-                    socks.append(socket.socket(socket.AF_INET, kind))
-                    socks[-1].bind(("0.0.0.0", port))
-            return first
-        except OSError:
-            continue
-        finally:
-            for sock in socks:
-                sock.close()
 
 
 def test_a_range_leads_to_the_same_port_of_the_container(node, lab):
