@@ -24,6 +24,7 @@ import pytest
 SUITE_S = 3000
 TICK_S = 0.1
 PAUSE_S = 2  # a shorter pause explains no timeout
+REASON_CHARS = 600
 SEEDED = re.compile(r"\bJACO_\w*SEED\b")
 SANITIZER = re.compile(r"Sanitizer|runtime error:")
 DEADLINE = re.compile(r"\s*assert [^,]*(time\.(monotonic|time)\(\) <|\.wait_for\()")
@@ -52,9 +53,12 @@ def pytest_runtest_makereport(item, call):
     now = time.monotonic()
     began, ended = vars(call.excinfo.value).setdefault("failed_during", (now - call.duration, now))
     text = "\n".join([report.longreprtext, *(content for _, content in report.sections)])
+    place = next((entry for entry in reversed(call.excinfo.traceback) if entry.path == item.path), None)
     report.facts = {"path": str(item.path), "began": began, "ended": ended, "is_timeout": is_timeout(call.excinfo),
                     "is_seeded": bool(SEEDED.search(item.path.read_text())),
-                    "has_sanitizer_report": bool(SANITIZER.search(text))}
+                    "has_sanitizer_report": bool(SANITIZER.search(text)),
+                    "reason": ("line %d: " % (place.lineno + 1) if place else "") +
+                    " ".join(call.excinfo.exconly().split())[:REASON_CHARS]}
 
 
 def pytest_addoption(parser):
@@ -139,6 +143,8 @@ def main(argv):
     failed = len(failures)
     if failures and not is_once and all(may_rerun(failure, pauses) for failure in failures):
         failed = rerun(temp, options, failures, pauses)
+    for failure in failures if failed else []:
+        print("failed: %s: %s" % (failure["test"], failure.get("reason", "see above")))
     passed = set(first["passed"]) - {failure["test"] for failure in failures}  # a teardown may fail after a pass
     print("%d passed, %d failed, %d skipped" % (len(passed), failed, first["skipped"]))
     return 1 if failed else 0
