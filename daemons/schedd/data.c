@@ -100,6 +100,12 @@ bool data_is_gone_from(const struct placement *p, const struct world_shape *shap
 	       shape->revision < p->service->data_since;
 }
 
+bool data_is_replaced(const struct world_service *service, const struct world_shape *shape)
+{
+	return shape->generation && shape->revision < service->switched_in &&
+	       strcmp(shape->spec_hash, service->spec_hash) != 0;
+}
+
 /* Fall back to the last replica's node.  Volumes that users created are not reported, nor are those
  * of a node that has been down since the other nodes started. */
 static bool data_mark_home(struct placement *p)

@@ -30,5 +30,8 @@ void data_select(struct placement *p);
  * a container placed after the move (because that node was lost): it has its own data. */
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape);
 
+/* Does the container of @shape mount a volume that @service has been switched away from? */
+bool data_is_replaced(const struct world_service *service, const struct world_shape *shape);
+
 /* Does the selected rule allow @node? */
 bool data_allows(const struct placement *p, size_t node);

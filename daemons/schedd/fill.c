@@ -103,7 +103,8 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 	}
 }
 
-/* Where a volume of @service was moved to. */
+/* When the volumes of @service were switched, and where the last move took them.  A record with a
+ * later revision is from an earlier deployment of that name. */
 static void find_data(const struct jaco_view *view, const char *deployment,
 		      struct world_service *service, struct jaco_arena *arena)
 {
@@ -114,13 +115,16 @@ static void find_data(const struct jaco_view *view, const char *deployment,
 		return;
 	JACO_VIEW_FOREACH(view, prefix, entry) {
 		const struct wire_kept_volume *kept = entry->msg;
+		uint64_t since = kept->revision <= service->revision ? kept->revision : 0;
 
-		for (size_t i = 0; kept->node && i < service->n_volumes; i++) {
+		for (size_t i = 0; i < service->n_volumes; i++) {
 			if (!jaco_str_eq(service->volumes[i], kept->engine_name))
 				continue;
+			service->switched_in = JACO_MAX(service->switched_in, since);
+			if (!kept->node || (service->data_on && since <= service->data_since))
+				continue;
 			service->data_on = kept->node;
-			service->data_since = kept->revision;
-			return;
+			service->data_since = since;
 		}
 	}
 }

@@ -245,6 +245,9 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1,
 			    "its data was moved: it runs again there");
 		jobs->cron.retry_ms = pass->world->now_ms;
+	} else if (data_is_replaced(pass->service, &replica->now)) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "its data was replaced: it runs again");
+		jobs->cron.retry_ms = pass->world->now_ms;
 	} else if (job_has_timed_out(jobs, replica)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, "it took longer than its timeout");
 	} else if (replica->now.generation == 0) {
@@ -383,6 +386,9 @@ static void job_prune_containers(struct jobs *jobs)
 		if (!run || (n >= LOGS_KEPT && (has_failed || !is_failure))) {
 			pass->is_dropped[i] = true;
 			pass->why[i] = "later runs have ended";
+		} else if (data_is_replaced(pass->service, &pass->work[i].now)) {
+			pass->is_dropped[i] = true;
+			pass->why[i] = "it keeps a replaced volume in use";
 		}
 		has_failed |= is_failure;
 		n++;

@@ -13,6 +13,8 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/hash.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/service.h"
 
 static uint64_t hash_text(uint64_t h, const char *text)
 {
@@ -134,7 +136,16 @@ void placement_init(struct placement *p, const struct world *world, struct jaco_
 	}
 }
 
-static enum placement_rule judge_state(const struct world_node *node)
+/* A backup or drill that is tied to its data also runs on a node that accepts nothing new. */
+static bool follows_data(const struct world_service *service)
+{
+	return service->job &&
+	       (service->job->is_backup || jaco_str_starts(service->name, JACO_DRILL_JOB)) &&
+	       (service->n_volumes > 0 || (service->network_of && service->network_of[0]));
+}
+
+static enum placement_rule judge_state(const struct world_service *service,
+				       const struct world_node *node)
 {
 	if (!node->is_reachable)
 		return PLACEMENT_UNREACHABLE;
@@ -144,6 +155,8 @@ static enum placement_rule judge_state(const struct world_node *node)
 		return PLACEMENT_ENGINE;
 	if (node->is_full)
 		return PLACEMENT_DISK;
+	if (follows_data(service))
+		return PLACEMENT_N_RULES;
 	if (node->intent == JACO_NODE_INTENT_DRAINING)
 		return PLACEMENT_DRAINING;
 	if (node->intent == JACO_NODE_INTENT_CORDONED)
@@ -227,7 +240,7 @@ static void prepare(struct placement *p)
 		p->loads[i].overload = node->is_overloaded ? UINT64_MAX : 0;
 		p->verdict[i] = constraint_check(p->service, node);
 		if (p->verdict[i] == PLACEMENT_N_RULES)
-			p->verdict[i] = judge_state(node);
+			p->verdict[i] = judge_state(p->service, node);
 	}
 	for (size_t i = 0; i < p->n_replicas; i++) {
 		size_t node = index_of(p, p->replicas[i].now.host);
@@ -458,7 +471,8 @@ static bool is_only_hurdle(struct placement *p, size_t i, enum placement_rule ru
 		return true; /* the last ones judged */
 	}
 	return constraint_check(&service, &node) == PLACEMENT_N_RULES &&
-	       judge_state(&node) == PLACEMENT_N_RULES && judge_load(p, i) == PLACEMENT_N_RULES;
+	       judge_state(&service, &node) == PLACEMENT_N_RULES &&
+	       judge_load(p, i) == PLACEMENT_N_RULES;
 }
 
 const struct world_node *placement_nearest(struct placement *p, enum placement_rule *out_rule)

@@ -17,9 +17,9 @@
  *
  * A failed gate returns the replica to what it was: in STARTING and PREPARING the old container
  * never stopped, in the others its spec is started again as a new generation; that of a single one
- * only when the failed one has ended, in RETURNING.  Where a
- * replica stands is in its record, so a new leader goes on with the same step; nothing here
- * remembers anything.
+ * only when the failed one has ended, in RETURNING.  It never starts again on volumes that were
+ * replaced.  Where a replica stands is in its record, so a new leader goes on with the same step;
+ * nothing here remembers anything.
  *
  * A step never follows from acknowledgements that were counted before its phase was committed:
  * a replica that changed in this pass is looked at again in the next. */
@@ -201,9 +201,9 @@ static void fail(struct plan_pass *pass, size_t i)
 	const char *reason = plan_text(pass->plan, reason_text(pass, replica));
 	bool was_restart = is_restart(pass, replica);
 	bool is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
+	bool goes_on = progress_is_active(pass) && service->on_failure == JACO_ON_FAILURE_CONTINUE;
 
-	if (progress_is_active(pass) && service->on_failure == JACO_ON_FAILURE_CONTINUE &&
-	    !is_old_up) {
+	if (!is_old_up && (goes_on || data_is_replaced(service, &replica->old))) {
 		replica->old = (struct world_shape){.host = ""};
 		pass_enter(pass, i, WORLD_SETTLED, "failed, continuing");
 	} else if (is_old_up) {

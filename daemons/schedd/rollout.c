@@ -118,10 +118,11 @@ static bool has_run(const struct plan_pass *pass)
 }
 
 /* Where a failure leads: to the last revision that came up.  An undo that fails does not go further
- * back, nor does a mere restart. */
+ * back, nor does a mere restart or a switch of volumes. */
 static uint64_t revision_to_return_to(const struct plan_pass *pass)
 {
-	return is_change(pass) && has_run(pass) && !pass->service->is_undo
+	return is_change(pass) && has_run(pass) && !pass->service->is_undo &&
+			       pass->service->switched_in != pass->service->revision
 		       ? pass->service->previous_revision
 		       : 0;
 }

@@ -120,6 +120,7 @@ struct world_service {
 	bool shares_data;     /* another service of the deployment mounts one of them */
 	const char *data_on;  /* the node that they were moved to; NULL: they were not */
 	uint64_t data_since;  /* the revision that moved them */
+	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
 };
 
 /* What identifies one container's shape. */

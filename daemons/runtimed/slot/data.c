@@ -136,18 +136,29 @@ static bool data_is_current_volume(const struct slot *slot, const char *volume)
 	return false;
 }
 
+/* True if @mount is the volume that the slot's revision names, not one that is being filled. */
+static bool data_is_own_volume(const struct slot *slot, const struct jaco_mount *mount)
+{
+	const struct jaco_volume *volume =
+		mount->type == JACO_MOUNT_VOLUME && mount->source
+			? jaco_manifest_volume(slot->spec->manifest, mount->source)
+			: NULL;
+
+	return volume && jaco_str_eq(volume->engine_name, mount->engine_name);
+}
+
 /* True if a copy on any node has replaced its volume: writes to the old one would be lost. */
 static bool data_has_moved(const struct slot *slot)
 {
 	for (size_t i = 0; i < slot->service->n_mounts; i++) {
 		const struct jaco_mount *mount = &slot->service->mounts[i];
 		const struct wire_kept_volume *kept =
-			mount->type == JACO_MOUNT_VOLUME && mount->source && !mount->read_only
+			!mount->read_only && data_is_own_volume(slot, mount)
 				? jaco_view_getf(slot->rt->view, "/volume/%s/%s", slot->deployment,
 						 mount->source)
 				: NULL;
 
-		if (kept && kept->node && !jaco_str_eq(kept->engine_name, mount->engine_name) &&
+		if (kept && !jaco_str_eq(kept->engine_name, mount->engine_name) &&
 		    data_is_current_volume(slot, kept->engine_name))
 			return true;
 	}

@@ -182,6 +182,8 @@ static bool job_option(struct world_service *service, const char *word, const ch
 		job->overlap = (enum jaco_overlap)jaco_enum_find(&jaco_overlap_enum, value);
 	} else if (strcmp(word, "missed") == 0) {
 		job->skips_missed = strcmp(value, "skip") == 0;
+	} else if (strcmp(word, "backup") == 0) {
+		job->is_backup = true;
 	} else if (strcmp(word, "retries") == 0) {
 		job->retries = (unsigned)words_number(value);
 	} else if (strcmp(word, "asked") == 0) {
@@ -254,6 +256,8 @@ static void service_option(struct world_service *service, char *word)
 	} else if (strcmp(word, "data") == 0) {
 		service->data_on = jaco_arena_strdup(&scene.store, value);
 		service->data_since = service->revision;
+	} else if (strcmp(word, "switched") == 0) {
+		service->switched_in = words_number(value);
 	} else if (strcmp(word, "hash") == 0) {
 		service->spec_hash = jaco_arena_strdup(&scene.store, value);
 	} else if (strcmp(word, "revision") == 0) {
