@@ -2,6 +2,7 @@
 #include "cli/revision.h"
 
 #include "libjaco/model/manifest/finding.h"
+#include "libjaco/wire/records.h"
 
 bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 		      struct wire_deployment *out)
@@ -33,8 +34,5 @@ int revision_read(struct cli *cli, const char *deployment, uint64_t number,
 	if (jaco_unpack(&wire_revision_desc, got.entry->value.data, got.entry->value.n, &cli->arena,
 			out, err) < 0)
 		return -(int)err->code;
-	return jaco_manifest_load(
-		&(struct jaco_document){"jaco.yaml", out->jaco.data, out->jaco.n},
-		&(struct jaco_document){"compose.yaml", out->compose.data, out->compose.n},
-		&findings, out_manifest, err);
+	return jaco_records_manifest(out, &findings, out_manifest, err);
 }

@@ -359,6 +359,49 @@ static int volume_fill_from_source(struct cli *cli, const struct data_volume *vo
 	return channel_restore(channel, cli, &backup, err);
 }
 
+/* Did a service that mounts @engine_name fail its health gate? */
+static bool volume_has_failed_user(struct cli *cli, const char *deployment, const char *engine_name)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct wire_deployment *record =
+		cli_view_report(cli, &view, &ignored) < 0
+			? NULL
+			: jaco_view_getf(&view, "/deployment/%s", deployment);
+
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+		const struct wire_rollout *rollout =
+			jaco_view_getf(&view, "/rollout/%s/%s", deployment, service->name);
+
+		if (wire_strs_has(&service->volumes, engine_name) && rollout &&
+		    rollout->state == JACO_ROLLOUT_PAUSED && rollout->done == 0 &&
+		    rollout->to_revision == record->revision)
+			return true;
+	}
+	return false;
+}
+
+/* Wait for the services, and return to the previous volume if they cannot use @engine_name. */
+static int volume_watch(struct cli *cli, const struct data_volume *volume, const char *engine_name,
+			int64_t ms, struct jaco_err *err)
+{
+	struct wire_pair pair = {volume->name, volume->engine_name};
+	struct data_change back = {.pairs = &pair, .n = 1, .why = "back to the previous volume"};
+	struct jaco_err failure = JACO_ERR_INIT;
+	int rc = wait_converged(cli, volume->deployment, NULL, ms, err);
+
+	if (rc >= 0 || !volume->exists ||
+	    !volume_has_failed_user(cli, volume->deployment, engine_name))
+		return rc;
+	if (data_apply_change(cli, volume, &back, &failure) < 0)
+		out_say(cli, "cannot return to volume %s: %s", pair.value, failure.text);
+	else
+		out_say(cli, "%s/%s returns to volume %s", volume->deployment, volume->name,
+			pair.value);
+	return rc;
+}
+
 int data_replace(struct cli *cli, const struct data_volume *volume,
 		 const struct data_source *source, const char *why, int64_t ms,
 		 struct jaco_err *err)
@@ -394,7 +437,7 @@ int data_replace(struct cli *cli, const struct data_volume *volume,
 			"the previous data is kept in volume %s. To delete it, run: jaco volume "
 			"remove %s --node %s",
 			volume->engine_name, volume->engine_name, volume->node);
-	return wait_converged(cli, volume->deployment, NULL, ms, err);
+	return volume_watch(cli, volume, pair.value, ms, err);
 }
 
 int volume_import(struct cli *cli, struct jaco_err *err)

@@ -495,3 +495,18 @@ const char *jaco_records_tcproute_key(const struct jaco_port *port, struct jaco_
 
 	return port->host_ip ? jaco_arena_printf(arena, "%s/%s", prefix, port->host_ip) : prefix;
 }
+
+int jaco_records_manifest(const struct wire_revision *revision, struct jaco_findings *findings,
+			  const struct jaco_manifest **out_manifest, struct jaco_err *err)
+{
+	struct jaco_document jaco = {"jaco.yaml", revision->jaco.data, revision->jaco.n};
+	struct jaco_document compose = {"compose.yaml", revision->compose.data,
+					revision->compose.n};
+	struct jaco_pairs volumes = {.n = revision->volumes.n};
+
+	volumes.items = jaco_arena_alloc_n(findings->arena, volumes.n + 1, sizeof(*volumes.items));
+	for (size_t i = 0; i < volumes.n; i++)
+		volumes.items[i] = (struct jaco_pair){revision->volumes.v[i].key,
+						      revision->volumes.v[i].value};
+	return jaco_manifest_load_volumes(&jaco, &compose, volumes, findings, out_manifest, err);
+}

@@ -7,6 +7,10 @@
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/wire.h"
 
+/* The manifest of a stored revision, with its volumes.  As jaco_manifest_load(). */
+int jaco_records_manifest(const struct wire_revision *revision, struct jaco_findings *findings,
+			  const struct jaco_manifest **out_manifest, struct jaco_err *err);
+
 /* Services in dependency order, networks; revision, times and overrides are the caller's. */
 struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *manifest,
 						struct jaco_arena *arena);

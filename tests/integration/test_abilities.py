@@ -121,3 +121,34 @@ def test_an_upgrade_updates_the_backup_jobs_of_deployments(cluster):  # noqa: F8
     node.kill()
     node.start()
     wait(lambda: {s["name"]: s for s in read()["services"]} == {s["name"]: s for s in record["services"]})
+
+
+def test_older_members_find_the_volumes_in_the_compose_document(cluster):
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    rpc = one.rpc()
+    two = cluster.add(env={"JACO_FAULT": "set0:abilities"})
+    two.join(one.token())
+
+    def apply(release, **more):
+        return rpc.call("deploy.apply", jaco=b"deployment: shop\n", compose=b"services: {db: {image: 'x:%d', volumes: "
+                        b"['data:/data']}}\nvolumes: {data: {}}\n" % release, **more)["revision"]
+
+    def get(key):
+        return msgpack.unpackb(rpc.call("kv.get", key=key)["entry"]["value"])
+
+    apply(1)
+    apply(2)
+    assert apply(2, volumes={"data": "jaco_shop_data.1"}) == 3
+    revision = get("/revision/shop/3")
+    assert b'"data": "jaco_shop_data.1"' in revision["compose"] and not revision.get("volumes")
+
+    two.stop()
+    two.start()
+    wait(lambda: knows(one, "n2") == knows(one, "n1") > 0)
+    assert apply(2) == 3        # the upgrade replaces nothing
+    assert rpc.call("deploy.rollback", deployment="shop")["rolled_back"]["revision"] == 1
+    revision = get("/revision/shop/4")
+    assert revision["volumes"] == {"data": "jaco_shop_data.1"} and b"jaco_shop_data" not in revision["compose"]
+    fails("validation_failed", "would not find the restored or moved volumes",
+          cluster.add(env={"JACO_FAULT": "set0:abilities"}).join, one.token())

@@ -169,32 +169,40 @@ def test_data_takes_the_place_of_a_volume_with_a_name(node):
     assert apply(b"{}", volumes={"data": "jaco_shop_data.2"}) == ["jaco_shop_data.2"]
     assert apply(b"{name: mine}") == ["mine"]
     assert apply(b"{}") == ["jaco_shop_data.2"]
+    assert apply(b"{name: jaco_shop_data}") == ["jaco_shop_data"]       # the way back to the first volume
+    assert apply(b"{}") == ["jaco_shop_data"]
+    assert apply(b"{name: jaco_shop_data}") == ["jaco_shop_data"]
+    assert apply(b"{name: jaco_shop_data}", volumes={"data": "jaco_shop_data.3"}) == ["jaco_shop_data.3"]
+    assert apply(b"{name: jaco_shop_data, labels: {a: b}}") == ["jaco_shop_data.3"]     # it was not written anew
 
 
-def test_data_goes_back_with_the_revision_that_brought_it(node):
-    """An archive that the service cannot use is no reason to be without the data of before."""
+def test_a_rollback_changes_the_release_and_keeps_the_data(node):
     rpc = node.rpc()
 
-    def used():
-        record = msgpack.unpackb(rpc.call("kv.get", key="/deployment/back")["entry"]["value"])
-        return record["services"][0]["volumes"]
+    def get(key):
+        return msgpack.unpackb(rpc.call("kv.get", key=key)["entry"]["value"])
 
-    def apply(**more):
-        return rpc.call("deploy.apply", jaco=b"deployment: back\n", compose=b"services: {db: {image: 'x:1', volumes: "
-                        b"['data:/data']}}\nvolumes: {data: {}}\n", **more)["revision"]
-    apply()
-    rpc.call("deploy.rollback", deployment="back", to=1, undoes=apply(volumes={"data": "jaco_back_data.1"}))
-    assert used() == ["jaco_back_data"]
-    apply(volumes={"data": "jaco_back_data.2"}, message="good")
-    rpc.call("deploy.rollback", deployment="back", to=1)
-    assert used() == ["jaco_back_data.2"]       # a person wants the files of then, not the data
-    moved = apply(volumes={"data": "jaco_back_data.3"}, volumes_at="n1")
-    rpc.call("deploy.rollback", deployment="back", to=1, undoes=moved)
-    assert used() == ["jaco_back_data.3"]       # somebody may have written to it there
-    came_up = apply(volumes={"data": "jaco_back_data.4"})
-    end_rollout(node, "completed", came_up, deployment="back", service="db")
-    rpc.call("deploy.rollback", deployment="back", to=1, undoes=came_up)
-    assert used() == ["jaco_back_data.4"]       # and here: what failed is another service
+    def used():
+        service = get("/deployment/back")["services"][0]
+        return service["image"], service["volumes"]
+
+    def apply(release, **more):
+        return rpc.call("deploy.apply", jaco=b"deployment: back\n", compose=b"services: {db: {image: 'x:%d', volumes: "
+                        b"['data:/data']}}\nvolumes: {data: {}}\n" % release, **more)["revision"]
+    apply(1)
+    apply(1, volumes={"data": "jaco_back_data.1"})
+    fails("no_previous_revision", "with other files", rpc.call, "deploy.rollback", deployment="back")
+    apply(2)
+    for i in range(2, 25):      # more switches than stored revisions
+        last = apply(2, volumes={"data": "jaco_back_data.%d" % i})
+    revision = get("/revision/back/%d" % last)
+    assert revision["volumes"] == {"data": "jaco_back_data.24"} and b"jaco_back_data" not in revision["compose"]
+    assert apply(2) == last
+    rpc.call("deploy.rollback", deployment="back")
+    assert used() == ("x:1", ["jaco_back_data.24"])
+    failed = apply(3, volumes={"data": "jaco_back_data.25"})
+    rpc.call("deploy.rollback", deployment="back", to=failed - 1, undoes=failed)
+    assert used() == ("x:1", ["jaco_back_data.25"])
     rpc.call("deploy.delete", deployment="back")
 
 
@@ -428,8 +436,8 @@ def test_a_deployment_in_force_keeps_its_volumes(node):
         return rpc.call("kv.get", key="/volume/kept/data").get("entry")
     assert remove()
     rpc.call("deploy.apply", jaco=b"deployment: kept\n", compose=compose.replace(b":1", b":2"))
-    text = msgpack.unpackb(rpc.call("kv.get", key="/revision/kept/2")["entry"]["value"])["compose"]
-    assert b"old_data" in text
+    assert msgpack.unpackb(rpc.call("kv.get", key="/revision/kept/2")["entry"]["value"])["volumes"] == {
+        "data": "old_data"}
     rpc.call("deploy.delete", deployment="kept")
     assert not remove("unavailable", "runtimed")
 
@@ -468,9 +476,9 @@ secrets: {key: {content: hunter2}}
     rpc.call("deploy.rollback", deployment="tag", to=2)
     assert image() == "web:1@sha256:" + old
     assert follow(new) == 4 and image() == "web:1@sha256:" + old     # tried before
-    stored = msgpack.unpackb(rpc.call("kv.get", key="/revision/tag/4")["entry"]["value"])["compose"]
-    assert b"jaco_tag_data.1" in stored and b"hunter2" not in stored
-    assert apply(stored) == 4                                       # as exported
+    stored = msgpack.unpackb(rpc.call("kv.get", key="/revision/tag/4")["entry"]["value"])
+    assert stored["volumes"] == {"data": "jaco_tag_data.1"} and b"hunter2" not in stored["compose"]
+    assert apply(stored["compose"]) == 4                            # as exported
     assert apply(compose.replace(b"web:1", b"web:2")) == 5 and image() == "web:2"
     fails("validation_failed", "x-jaco-images is set by the cluster", apply,
           compose + b"x-jaco-images: {web: 'sha256:%s'}\n" % old.encode())

@@ -12,9 +12,6 @@ from life_history import show
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
 RESTORE_DB = r"(restore_db|restore_previous|replace_server|lose_all_servers|delete_by_mistake)\S*"
-RESTORE_UPLOADS = r"(restore_uploads|restore_aside|replace_server|lose_all_servers|delete_by_mistake)\S*"
-MOVE_UPLOADS = r"(move_uploads|remove_server|leave_and_rejoin)\S*"
-NEW_VOLUME = r"(restore_(db|uploads|previous)|move_\w+|export_and_import|remove_server|leave_and_rejoin)\S*"
 
 EXPECTED = [
     # Restores and backups
@@ -26,15 +23,7 @@ EXPECTED = [
              "release_self_migrating.* " + RESTORE_DB),
     Expected("release_init_script restore_db", 5, "the suggested load fails after an init script",
              "release_init_script.* " + RESTORE_DB),
-    Expected("move_uploads restore_uploads", 5, "a volume that was moved cannot be restored",
-             MOVE_UPLOADS + " .*" + RESTORE_UPLOADS),
     Expected("back_up back_up restore_previous", 5, "a backup removes the earlier one of the same day"),
-    Expected("restore_uploads rollback", 5, "a rollback undoes the change of volume, not the release",
-             NEW_VOLUME + r" .*rollback\S*"),
-    Expected("export_and_import remove_old_volume", 5, "the container of a finished backup keeps an old volume in use",
-             r"(export_and_import|restore_uploads|%s).* remove_old_volume\S*" % MOVE_UPLOADS),
-    Expected("cordon:1 back_up", 5, "data on a cordoned node is not backed up, and the command does not end",
-             r"(cordon|drain)\S* ((?!uncordon)\S+ )*(back_up|prune_backups|drill)\S*"),
     Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
     Expected("lose_all_servers", 5, "the state is saved only at the full hour, not with the first backup"),
     # Status, rollouts and advice

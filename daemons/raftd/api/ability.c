@@ -56,6 +56,7 @@ static const struct {
 	{ability_checked_elsewhere, "build.platforms"},
 	{ability_checked_elsewhere, "routes with ask"},
 	{ability_checked_elsewhere, "idle"},
+	{ability_checked_elsewhere, ABILITY_VOLUMES},
 };
 
 uint32_t ability_count(void)

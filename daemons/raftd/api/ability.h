@@ -16,6 +16,7 @@
 #define ABILITY_SECRET_SET    "jaco secret set"
 #define ABILITY_LOGIN_COMMAND "jaco registry login --command"
 #define ABILITY_PREVIEW       "preview"
+#define ABILITY_VOLUMES       "volume records"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

@@ -17,6 +17,7 @@
 #include "daemons/raftd/api/join_token.h"
 #include "daemons/raftd/api/remote.h"
 #include "daemons/raftd/api/secret.h"
+#include "daemons/raftd/api/volume.h"
 #include "daemons/raftd/member/ca.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "libjaco/base/digest.h"
@@ -172,6 +173,17 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			err, JACO_VALIDATION_FAILED,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
+	if (ability_is_supported(ABILITY_VOLUMES, msg->knows))
+		return 0;
+	rc = volume_is_any_recorded(raftd, arena, err);
+	if (rc < 0)
+		return rc;
+	if (rc > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s runs jaco %s, which would not find the restored or moved "
+				    "volumes of this cluster. Install the version of the other "
+				    "nodes",
+				    msg->host, msg->version);
 	if (ability_is_supported(ABILITY_SECRETS, msg->knows))
 		return 0;
 	rc = secret_is_any_sealed(raftd, arena, err);

@@ -47,6 +47,8 @@ struct apply {
 	struct wire_revision old_text, next;      /* next: what others set */
 	const struct jaco_manifest *old_manifest; /* NULL: none, or no longer readable */
 	struct wire_bin stored;                   /* the compose document, with secrets sealed */
+	struct wire_dict volumes;                 /* the engine names chosen for its data */
+	bool may_record;                          /* all members read them from the revision */
 	bool may_seal;                            /* all members can open them */
 	struct wire_strs kept_secrets;
 	struct jaco_diff diff;
@@ -90,12 +92,12 @@ static int check_volumes(const struct apply *apply, struct jaco_err *err)
 static int load(struct apply *apply, struct jaco_err *err)
 {
 	const struct wire_apply *req = apply->req;
-	struct jaco_document jaco = {"jaco.yaml", req->jaco.data, req->jaco.n};
-	struct jaco_document compose = {"compose.yaml", req->compose.data, req->compose.n};
+	struct wire_revision files = {
+		.jaco = req->jaco, .compose = req->compose, .volumes = apply->volumes};
 	struct jaco_cluster_facts facts;
 
 	apply->findings = JACO_FINDINGS_INIT(apply->call->arena);
-	if (jaco_manifest_load(&jaco, &compose, &apply->findings, &apply->manifest, err) < 0) {
+	if (jaco_records_manifest(&files, &apply->findings, &apply->manifest, err) < 0) {
 		add_findings(&apply->findings, err);
 		return -(int)err->code;
 	}
@@ -163,11 +165,10 @@ static int check_size(struct apply *apply, struct jaco_err *err)
 	return -(int)err->code;
 }
 
-/* With the data that was chosen for it: that stands in what is stored, not in what people send. */
-static int load_chosen(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+/* Without what the cluster appended, and with open secrets. */
+static int load_sent(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
 {
 	struct wire_bin sent = req->compose = volume_strip(req->compose);
-	int rc;
 
 	if (load(apply, err) < 0 ||
 	    (req->secrets_of && scope_check(apply->call, req->secrets_of, err) < 0) ||
@@ -176,8 +177,20 @@ static int load_chosen(struct apply *apply, struct wire_apply *req, struct jaco_
 			&req->compose, apply->call->arena, err) < 0 ||
 	    (req->compose.data != sent.data && load(apply, err) < 0))
 		return -(int)err->code;
-	rc = volume_append_overrides(apply->raftd, apply->call, apply->manifest, req, err);
-	return rc > 0 ? load(apply, err) : rc;
+	return 0;
+}
+
+/* The records decide which data is used, whatever revision the files come from. */
+static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+{
+	int rc = ability_is_common(apply->raftd, apply->call->arena, ABILITY_VOLUMES, err);
+
+	apply->may_record = rc > 0;
+	if (rc < 0 || volume_choose(apply->raftd, apply->call, apply->manifest,
+				    apply->cause->restored ? NULL : apply->old_manifest, req,
+				    &apply->volumes, err) < 0)
+		return -(int)err->code;
+	return apply->volumes.n > 0 ? load(apply, err) : 0;
 }
 
 /* The parsed manifest of a stored revision; NULL if this version cannot read it. */
@@ -272,15 +285,26 @@ static bool is_pooled(const struct jaco_manifest *manifest)
 	return false;
 }
 
+static bool has_same_files(const struct apply *apply)
+{
+	struct wire_revision files = {.jaco = apply->req->jaco,
+				      .compose = apply->stored,
+				      .pooled = is_pooled(apply->manifest)};
+
+	return apply->old_manifest &&
+	       volume_has_same_files(&apply->old_text, &files, apply->call->arena);
+}
+
+/* The same files and the same volumes, in a form that every member reads. */
 static bool is_same_text(const struct apply *apply)
 {
-	const struct wire_revision *old = &apply->old_text;
-	const struct wire_apply *req = apply->req;
-
-	return apply->had_old && old->pooled == is_pooled(apply->manifest) &&
-	       old->jaco.n == req->jaco.n && old->compose.n == apply->stored.n &&
-	       memcmp(old->jaco.data, req->jaco.data, req->jaco.n) == 0 &&
-	       memcmp(old->compose.data, apply->stored.data, apply->stored.n) == 0;
+	if (!has_same_files(apply) || (apply->old_text.volumes.n > 0 && !apply->may_record))
+		return false;
+	for (size_t i = 0; i < apply->manifest->n_volumes; i++)
+		if (!jaco_str_eq(apply->manifest->volumes[i].engine_name,
+				 apply->old_manifest->volumes[i].engine_name))
+			return false;
+	return true;
 }
 
 /* --- the transaction --- */
@@ -425,12 +449,15 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .skips = apply->next.skips,
 					 .jaco = req->jaco,
 					 .compose = apply->stored,
+					 .volumes = apply->volumes,
 					 .specs = apply->next.specs,
 					 .pooled = is_pooled(apply->manifest),
 					 .author = apply->call->identity,
 					 .time = (uint64_t)jaco_time_wall_ms(),
 					 .message = req->message};
 
+	if (!apply->may_record)
+		volume_append_list(&revision, txn->arena);
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
 		  &wire_revision_desc, &revision);
 	revision_prune(txn, apply->had_old ? apply->old.previous : 0, now);
@@ -544,6 +571,8 @@ static int inherit(struct apply *apply, struct wire_deployment *deployment, stru
 	if (revision_previous(apply->raftd, apply->call, &apply->old, apply->cause->restored,
 			      &apply->next, err) < 0)
 		return -(int)err->code;
+	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
+		apply->next.previous = apply->old.previous;
 	deployment->previous = apply->next.previous;
 	return 0;
 }
@@ -579,7 +608,9 @@ static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_
 	answer->revision = deployment->revision;
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
 	put_revision(&txn, apply, deployment);
-	volume_put(&txn, deployment, apply->manifest, apply->req);
+	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
+		return -(int)err->code;
+	volume_put(&txn, deployment, apply->manifest, &apply->req->volumes, apply->req->volumes_at);
 	if (put_ingress(&txn, apply, deployment->revision, err) < 0)
 		return -(int)err->code;
 	put_audit(&txn, apply, deployment->revision);
@@ -641,8 +672,9 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 
 	*own = *req;
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
-	if (load_chosen(apply, own, err) < 0 || check_size(apply, err) < 0 ||
-	    load_old(apply, err) < 0 || check_previews(apply, err) < 0 ||
+	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
+	    keep_volumes(apply, own, err) < 0 || check_size(apply, err) < 0 ||
+	    check_previews(apply, err) < 0 ||
 	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
 	    seal_secrets(apply, err) < 0 ||
 	    /* what was in force before may come back, whoever has joined or stayed old since */

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/records.h"
 
 const char *deploy_key(struct jaco_arena *arena, const char *name)
 {
@@ -45,13 +46,10 @@ int deploy_read_revision(struct raftd *raftd, struct jaco_call *call, const char
 const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision,
 					    struct jaco_arena *arena, struct jaco_err *err)
 {
-	struct jaco_document jaco = {"jaco.yaml", revision->jaco.data, revision->jaco.n};
-	struct jaco_document compose = {"compose.yaml", revision->compose.data,
-					revision->compose.n};
 	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
 	const struct jaco_manifest *manifest = NULL;
 
-	return jaco_manifest_load(&jaco, &compose, &findings, &manifest, err) < 0 ? NULL : manifest;
+	return jaco_records_manifest(revision, &findings, &manifest, err) < 0 ? NULL : manifest;
 }
 
 /* --- services, routes and rollouts --- */

@@ -8,6 +8,7 @@
 
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/scope.h"
+#include "daemons/raftd/api/volume.h"
 #include "daemons/raftd/kv/access.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -214,6 +215,24 @@ static bool is_observed(const char *key)
 	return jaco_str_starts(key, "/obs/");
 }
 
+/* A remote command line may have an older version, which would export or move the wrong volume. */
+static void list_volumes(const struct jaco_call *call, struct wire_entry *entry)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision revision;
+
+	if (!call->is_remote || !jaco_str_starts(entry->key, "/revision/") ||
+	    jaco_unpack(&wire_revision_desc, entry->value.data, entry->value.n, call->arena,
+			&revision, &ignored) < 0 ||
+	    revision.volumes.n == 0)
+		return;
+	volume_append_list(&revision, call->arena);
+	if (jaco_pack(&packed, &wire_revision_desc, &revision, &ignored) >= 0)
+		entry->value = (struct wire_bin){
+			jaco_arena_memdup(call->arena, packed.data, packed.n), packed.n};
+}
+
 static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *request,
 		      struct jaco_err *err)
 {
@@ -239,6 +258,7 @@ static int answer_get(struct raftd *raftd, struct jaco_call *call, const void *r
 		return rc;
 	if (rc > 0) {
 		JACO_SET(&entry, entry, value, ((struct wire_bin){value.data, value.n}));
+		list_volumes(call, &entry);
 		scope_veil(call, &entry, call->arena);
 		got.entry = &entry;
 	}

@@ -11,12 +11,46 @@
 #include "daemons/raftd/api/volume.h"
 #include "libjaco/base/str.h"
 
+static int redeploy_read_current(struct raftd *raftd, struct jaco_call *call,
+				 const struct wire_deployment *now, struct wire_revision *out,
+				 struct jaco_err *err)
+{
+	int rc = store_get(&raftd->node.store,
+			   deploy_revision_key(call->arena, now->name, now->revision),
+			   &wire_revision_desc, call->arena, out, NULL, err);
+
+	return rc ? rc
+		  : jaco_err_set(err, JACO_INTERNAL, "revision %llu of %s is missing",
+				 (unsigned long long)now->revision, now->name);
+}
+
+/* The last healthy revision with other files; 0: none.  Older versions made the revision before a
+ * switch of volumes the rollback target. */
+static int redeploy_find_release(struct raftd *raftd, struct jaco_call *call,
+				 const struct wire_deployment *now, uint64_t *out,
+				 struct jaco_err *err)
+{
+	struct wire_revision current, earlier;
+	int rc = 0;
+
+	if (redeploy_read_current(raftd, call, now, &current, err) < 0)
+		return -(int)err->code;
+	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier.previous, *out - 1)) {
+		rc = store_get(&raftd->node.store,
+			       deploy_revision_key(call->arena, now->name, *out),
+			       &wire_revision_desc, call->arena, &earlier, NULL, err);
+		if (rc <= 0 || !volume_has_same_files(&current, &earlier, call->arena))
+			break;
+	}
+	return JACO_MIN(rc, 0);
+}
+
 static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *call,
 					 const struct wire_rollback *req, struct wire_revision *out,
 					 struct wire_rolled_back *answer, struct jaco_err *err)
 {
 	struct wire_deployment now;
-	uint64_t to;
+	uint64_t to = req->to;
 
 	if (deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0)
@@ -25,13 +59,15 @@ static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *
 		return jaco_err_set(err, JACO_CONFLICT, "revision %llu of %s is current, not %llu",
 				    (unsigned long long)now.revision, req->deployment,
 				    (unsigned long long)req->undoes);
-	to = req->to ? req->to : now.previous;
+	if (to == 0 && redeploy_find_release(raftd, call, &now, &to, err) < 0)
+		return -(int)err->code;
 	if (to == 0)
 		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
 				    now.revision == 1
 					    ? "%s has only one revision"
-					    : "no earlier revision of %s was healthy. To list "
-					      "them, run jaco history; to choose one, add --to N",
+					    : "no earlier revision of %s with other files was "
+					      "healthy. To list them, run jaco history; to choose "
+					      "one, add --to N",
 				    req->deployment);
 	answer->revision = to;
 	if (!req->to && revision_skipped(raftd, call, &now, answer, err) < 0)
@@ -53,28 +89,12 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 
 	if (redeploy_read_rollback_target(raftd, call, req, &restored, rolled_back, err) < 0)
 		return -(int)err->code;
-	if (req->undoes &&
-	    volume_undo_overrides(raftd, call, &restored, req->undoes, &apply.volumes, err) < 0)
-		return -(int)err->code;
 	cause.is_pooled = restored.pooled;
 	apply.jaco = restored.jaco;
 	apply.compose = restored.compose;
 	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
 					  (unsigned long long)restored.number);
 	return deploy_run(raftd, call, &apply, &cause, err);
-}
-
-static int redeploy_read_current(struct raftd *raftd, struct jaco_call *call,
-				 const struct wire_deployment *now, struct wire_revision *out,
-				 struct jaco_err *err)
-{
-	int rc = store_get(&raftd->node.store,
-			   deploy_revision_key(call->arena, now->name, now->revision),
-			   &wire_revision_desc, call->arena, out, NULL, err);
-
-	return rc ? rc
-		  : jaco_err_set(err, JACO_INTERNAL, "revision %llu of %s is missing",
-				 (unsigned long long)now->revision, now->name);
 }
 
 int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,

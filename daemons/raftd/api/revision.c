@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/raftd/api/deployment.h"
+#include "daemons/raftd/api/volume.h"
 #include "libjaco/base/str.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
@@ -137,6 +138,19 @@ int revision_previous(struct raftd *raftd, struct jaco_call *call,
 	return JACO_MIN(rc, 0);
 }
 
+/* Does @next have the files of the revision before it? */
+static bool revision_is_same_release(struct raftd *raftd, struct jaco_call *call,
+				     const struct wire_revision *next)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision before;
+
+	return store_get(&raftd->node.store,
+			 deploy_revision_key(call->arena, next->deployment, next->number - 1),
+			 &wire_revision_desc, call->arena, &before, NULL, &ignored) > 0 &&
+	       volume_has_same_files(&before, next, call->arena);
+}
+
 int revision_skipped(struct raftd *raftd, struct jaco_call *call, const struct wire_deployment *now,
 		     struct wire_rolled_back *out, struct jaco_err *err)
 {
@@ -152,7 +166,9 @@ int revision_skipped(struct raftd *raftd, struct jaco_call *call, const struct w
 			break;
 		out->skipped.v[out->skipped.n++] = (struct wire_skipped_revision){
 			.revision = n - 1,
-			.reason = next.skips               ? next.skips
+			.reason = next.skips ? next.skips
+				  : revision_is_same_release(raftd, call, &next)
+					  ? "it is the same release with other volumes"
 				  : next.previous == n - 1 ? "an earlier rollback already returned "
 							     "to it or to an older revision"
 							   : "it did not come up",

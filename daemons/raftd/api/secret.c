@@ -366,7 +366,8 @@ void secret_hide_hashes(const uint8_t key[static JACO_SEAL_KEY_BYTES],
 static void secret_keep_hashes(struct wire_revision *revision, struct wire_bin compose,
 			       struct jaco_arena *arena)
 {
-	struct wire_revision plain = {.jaco = revision->jaco, .compose = compose};
+	struct wire_revision plain = {
+		.jaco = revision->jaco, .compose = compose, .volumes = revision->volumes};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_manifest *manifest = deploy_manifest(&plain, arena, &ignored);
 	struct wire_pair *specs;

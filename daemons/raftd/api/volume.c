@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "daemons/raftd/api/deployment.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
@@ -21,12 +20,76 @@ struct wire_bin volume_strip(struct wire_bin compose)
 		    : compose;
 }
 
+struct wire_bin volume_strip_list(struct wire_bin compose, struct jaco_arena *arena)
+{
+	const char *text = compose.data;
+	const char *list =
+		compose.n ? memmem(text, compose.n, OVERRIDES_MARK, strlen(OVERRIDES_MARK)) : NULL;
+	size_t before, after;
+	char *rest;
+
+	if (!list)
+		return compose;
+	before = (size_t)(list - text);
+	after = before + 1 + volume_strip((struct wire_bin){list + 1, compose.n - before - 1}).n;
+	rest = jaco_arena_alloc(arena, before + compose.n - after + 1);
+	memcpy(rest, text, before);
+	memcpy(rest + before, text + after, compose.n - after);
+	return (struct wire_bin){rest, before + compose.n - after};
+}
+
+void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	if (revision->volumes.n == 0)
+		return;
+	jaco_buf_add(&text, revision->compose.data, revision->compose.n);
+	if (text.n > 0 && text.data[text.n - 1] != '\n')
+		jaco_buf_add_char(&text, '\n');
+	jaco_buf_add_str(&text, OVERRIDES_MARK);
+	for (size_t i = 0; i < revision->volumes.n; i++)
+		jaco_buf_printf(&text, "  \"%s\": \"%s\"\n", revision->volumes.v[i].key,
+				revision->volumes.v[i].value);
+	revision->compose =
+		(struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
+	revision->volumes.n = 0;
+}
+
+static bool volume_is_same_text(struct wire_bin a, struct wire_bin b)
+{
+	return a.n == b.n && (a.n == 0 || memcmp(a.data, b.data, a.n) == 0);
+}
+
+bool volume_has_same_files(const struct wire_revision *a, const struct wire_revision *b,
+			   struct jaco_arena *arena)
+{
+	return a->pooled == b->pooled && volume_is_same_text(a->jaco, b->jaco) &&
+	       volume_is_same_text(volume_strip_list(a->compose, arena),
+				   volume_strip_list(b->compose, arena));
+}
+
 /* Accept only names that engines accept: the name is later written into YAML without escaping. */
 static bool volume_is_valid_name(const char *name)
 {
 	return jaco_ascii_is_alnum(*name) && strlen(name) < 256 &&
 	       !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				  "0123456789_.-")];
+}
+
+int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+		       struct jaco_err *err)
+{
+	for (size_t i = 0; i < volumes->n; i++) {
+		const struct wire_pair *pair = &volumes->v[i];
+
+		if (!jaco_manifest_volume(manifest, pair->key) ||
+		    !volume_is_valid_name(pair->value))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "volumes: %.63s cannot be mapped to %.200s", pair->key,
+					    pair->value);
+	}
+	return 0;
 }
 
 static int volume_check_request(const struct jaco_call *call, const struct jaco_manifest *manifest,
@@ -44,19 +107,13 @@ static int volume_check_request(const struct jaco_call *call, const struct jaco_
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
 					    JACO_FOLLOWED_KEY " is set by the cluster. Write the "
 							      "digest in image:");
-	for (size_t i = 0; i < req->volumes.n; i++) {
-		const struct wire_pair *pair = &req->volumes.v[i];
-
-		if (!jaco_manifest_volume(manifest, pair->key) ||
-		    !volume_is_valid_name(pair->value))
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "volumes: %.63s cannot be mapped to %.200s", pair->key,
-					    pair->value);
-		if (call->scope && !jaco_str_starts(pair->value, own))
+	if (volume_check_names(manifest, &req->volumes, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; call->scope && i < req->volumes.n; i++)
+		if (!jaco_str_starts(req->volumes.v[i].value, own))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "the token of %s does not cover volume %s",
-					    call->identity, pair->value);
-	}
+					    call->identity, req->volumes.v[i].value);
 	return 0;
 }
 
@@ -69,7 +126,7 @@ static bool volume_is_default_name(const char *deployment, const char *volume,
 	return jaco_str_eq(name, engine_name);
 }
 
-/* The explicit name: of @volume in the compose file, or NULL. */
+/* The name: of @volume in the compose file; NULL: none, or the default name. */
 static const char *volume_explicit_name(const char *deployment, const struct jaco_volume *volume)
 {
 	const char *name = volume->said_name ? volume->said_name : volume->engine_name;
@@ -86,147 +143,113 @@ bool volume_is_replaced(const struct jaco_manifest *manifest)
 	return false;
 }
 
-/* Find the override for @volume; *@out is NULL if there is none.  A stored override lapses when
- * name: in the compose file is changed or removed.  Returns < 0 if the store cannot be read. */
-static int volume_find_override(struct raftd *raftd, const struct jaco_call *call,
-				const struct wire_apply *req, const char *deployment,
-				const struct jaco_volume *volume, const char **out,
-				struct jaco_err *err)
+/* Did the default name appear as name: since @old?  One that stays there asks for nothing, or each
+ * apply would undo a restore. */
+static bool volume_is_asked_back(const struct jaco_manifest *old, const struct jaco_volume *volume)
 {
-	const char *key = jaco_arena_printf(call->arena, KEY, deployment, volume->name);
-	struct wire_kept_volume kept;
-	int rc;
+	const struct jaco_volume *before = old ? jaco_manifest_volume(old, volume->name) : NULL;
 
-	*out = wire_dict_get(&req->volumes, volume->name);
-	if (*out)
-		return 0;
-	rc = store_get(&raftd->node.store, key, &wire_kept_volume_desc, call->arena, &kept, NULL,
-		       err);
-	if (rc > 0 && jaco_str_eq(kept.instead, volume_explicit_name(deployment, volume)))
-		*out = kept.engine_name;
+	return before && volume->has_name && !volume_explicit_name(old->deployment, volume) &&
+	       (!before->has_name || volume_explicit_name(old->deployment, before));
+}
+
+/* Find the recorded engine name of @volume; *@out is NULL if there is none.  A record lapses while
+ * the compose file has another name: for the volume.  Returns < 0 if the store cannot be read. */
+static int volume_find_recorded(struct raftd *raftd, struct jaco_arena *arena,
+				const char *deployment, const struct jaco_volume *volume,
+				const char **out, struct jaco_err *err)
+{
+	struct wire_kept_volume kept;
+	int rc = store_get(&raftd->node.store,
+			   jaco_arena_printf(arena, KEY, deployment, volume->name),
+			   &wire_kept_volume_desc, arena, &kept, NULL, err);
+
+	*out = rc > 0 && jaco_str_eq(kept.instead, volume_explicit_name(deployment, volume))
+		       ? kept.engine_name
+		       : NULL;
 	return rc;
 }
 
-int volume_append_overrides(struct raftd *raftd, const struct jaco_call *call,
-			    const struct jaco_manifest *manifest, struct wire_apply *req,
-			    struct jaco_err *err)
+int volume_choose(struct raftd *raftd, const struct jaco_call *call,
+		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	bool is_any = false;
+	size_t n = manifest->n_volumes + 1, n_asked = 0;
+	struct wire_pair *chosen = jaco_arena_alloc_n(call->arena, n, sizeof(*chosen));
+	struct wire_pair *asked = jaco_arena_alloc_n(call->arena, n, sizeof(*asked));
 
 	if (volume_check_request(call, manifest, req, err) < 0)
 		return -(int)err->code;
-	jaco_buf_add(&text, req->compose.data, req->compose.n);
-	if (text.n > 0 && text.data[text.n - 1] != '\n')
-		jaco_buf_add_char(&text, '\n');
-	jaco_buf_add_str(&text, OVERRIDES_MARK);
+	*out = (struct wire_dict){.v = chosen};
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		const struct jaco_volume *volume = &manifest->volumes[i];
-		const char *name;
+		const char *name = wire_dict_get(&req->volumes, volume->name), *recorded;
 
-		if (volume_find_override(raftd, call, req, manifest->deployment, volume, &name,
-					 err) < 0)
+		if (volume_find_recorded(raftd, call->arena, manifest->deployment, volume,
+					 &recorded, err) < 0)
 			return -(int)err->code;
-		if (!name || jaco_str_eq(name, volume->engine_name))
-			continue;
-		jaco_buf_printf(&text, "  \"%s\": \"%s\"\n", volume->name, name);
-		is_any = true;
-	}
-	if (is_any)
-		req->compose = (struct wire_bin){
-			jaco_arena_memdup(call->arena, text.data, text.n + 1), text.n};
-	return is_any;
-}
-
-static bool volume_is_mounted_by(const struct jaco_service *service, const char *volume)
-{
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (service->mounts[i].type == JACO_MOUNT_VOLUME &&
-		    jaco_str_eq(service->mounts[i].source, volume))
-			return true;
-	return false;
-}
-
-/* Returns 1 if a service that mounts @volume came up in @revision, else 0.  That service may have
- * written to the volume already; the failure was in another service. */
-static int volume_is_in_use(struct raftd *raftd, const struct jaco_call *call,
-			    const struct jaco_manifest *manifest, const char *volume,
-			    uint64_t revision, struct jaco_err *err)
-{
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		const char *key =
-			jaco_arena_printf(call->arena, "/rollout/%s/%s", manifest->deployment,
-					  manifest->services[i].name);
-		struct wire_rollout rollout;
-		int rc = 0;
-
-		if (volume_is_mounted_by(&manifest->services[i], volume))
-			rc = store_get(&raftd->node.store, key, &wire_rollout_desc, call->arena,
-				       &rollout, NULL, err);
-		if (rc < 0)
-			return rc;
-		if (rc > 0 && rollout.to_revision == revision &&
-		    rollout.state == JACO_ROLLOUT_COMPLETED)
-			return 1;
-	}
-	return 0;
-}
-
-int volume_undo_overrides(struct raftd *raftd, const struct jaco_call *call,
-			  const struct wire_revision *restored, uint64_t undoes,
-			  struct wire_dict *out, struct jaco_err *err)
-{
-	const struct jaco_manifest *manifest = deploy_manifest(restored, call->arena, err);
-	struct wire_pair *pairs;
-
-	if (!manifest)
-		return -(int)err->code;
-	pairs = jaco_arena_alloc_n(call->arena, manifest->n_volumes + 1, sizeof(*pairs));
-	out->v = pairs;
-	for (size_t i = 0; i < manifest->n_volumes; i++) {
-		const struct jaco_volume *volume = &manifest->volumes[i];
-		const char *key =
-			jaco_arena_printf(call->arena, KEY, manifest->deployment, volume->name);
-		struct wire_kept_volume kept;
-		int rc = store_get(&raftd->node.store, key, &wire_kept_volume_desc, call->arena,
-				   &kept, NULL, err);
-
-		if (rc <= 0 || kept.revision != undoes || kept.node) {
-			if (rc < 0)
-				return rc;
-			continue;
-		}
-		rc = volume_is_in_use(raftd, call, manifest, volume->name, undoes, err);
-		if (rc < 0)
-			return rc;
-		if (rc == 0)
-			pairs[out->n++] = (struct wire_pair){volume->name, volume->engine_name};
-	}
-	return 0;
-}
-
-void volume_put(struct draft *txn, const struct wire_deployment *now,
-		const struct jaco_manifest *manifest, const struct wire_apply *req)
-{
-	for (size_t i = 0; i < req->volumes.n; i++) {
-		const struct wire_pair *pair = &req->volumes.v[i];
-		const char *key = jaco_arena_printf(txn->arena, KEY, now->name, pair->key);
-		const char *own =
-			volume_explicit_name(now->name, jaco_manifest_volume(manifest, pair->key));
-
-		if (!req->volumes_at &&
-		    (own ? jaco_str_eq(own, pair->value)
-			 : volume_is_default_name(now->name, pair->key, pair->value)))
-			draft_delete(txn, key);
+		if (!name && recorded && !jaco_str_eq(recorded, volume->engine_name) &&
+		    volume_is_asked_back(old, volume))
+			name = volume->engine_name;
+		if (name)
+			asked[n_asked++] = (struct wire_pair){volume->name, name};
 		else
-			draft_put(txn, key, &wire_kept_volume_desc,
-				  &(struct wire_kept_volume){.deployment = now->name,
-							     .volume = pair->key,
-							     .engine_name = pair->value,
-							     .node = req->volumes_at,
-							     .revision = now->revision,
-							     .instead = own});
+			name = recorded;
+		if (name && !jaco_str_eq(name, volume->engine_name))
+			chosen[out->n++] = (struct wire_pair){volume->name, name};
 	}
+	req->volumes = (struct wire_dict){.v = asked, .n = n_asked};
+	return 0;
+}
+
+int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_revision revision;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/revision/", key, &wire_revision_desc, arena,
+				&revision, NULL, err)) > 0)
+		if (revision.volumes.n > 0)
+			return 1;
+	return rc;
+}
+
+/* The way back to the default name is recorded too: schedd needs the revision of every switch. */
+void volume_put(struct draft *txn, const struct wire_deployment *now,
+		const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+		const char *node)
+{
+	for (size_t i = 0; i < volumes->n; i++) {
+		const struct wire_pair *pair = &volumes->v[i];
+		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
+
+		draft_put(txn, jaco_arena_printf(txn->arena, KEY, now->name, pair->key),
+			  &wire_kept_volume_desc,
+			  &(struct wire_kept_volume){
+				  .deployment = now->name,
+				  .volume = pair->key,
+				  .engine_name = pair->value,
+				  .node = node,
+				  .revision = now->revision,
+				  .instead = volume_explicit_name(now->name, volume)});
+	}
+}
+
+int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, "");
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	uint64_t stored;
+	int rc;
+
+	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
+				txn->arena, &kept, &stored, err)) > 0) {
+		kept.revision = 0;
+		draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+	}
+	return rc;
 }
 
 int volume_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,

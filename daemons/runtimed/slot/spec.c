@@ -8,6 +8,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/constraint.h"
+#include "libjaco/wire/records.h"
 
 /* Of images built for several platforms, use the one for this node. */
 static void choose_images(const struct jaco_manifest *manifest)
@@ -32,15 +33,14 @@ static void choose_images(const struct jaco_manifest *manifest)
 static void parse(struct spec *spec, const struct wire_revision *record)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&spec->arena);
-	struct jaco_document jaco = {.name = "jaco.yaml"}, compose = {.name = "compose.yaml"};
+	struct wire_revision own = *record;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	/* The texts of a manifest point into its documents, and the view may drop the record. */
-	jaco.n = record->jaco.n;
-	jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);
-	compose.n = record->compose.n;
-	compose.data = jaco_arena_strndup(&spec->arena, record->compose.data, record->compose.n);
-	if (jaco_manifest_load(&jaco, &compose, &findings, &spec->manifest, &err) < 0)
+	own.jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);
+	own.compose.data =
+		jaco_arena_strndup(&spec->arena, record->compose.data, record->compose.n);
+	if (jaco_records_manifest(&own, &findings, &spec->manifest, &err) < 0)
 		jaco_str_format(spec->error, sizeof(spec->error), "%.500s", err.text);
 	else
 		choose_images(spec->manifest);

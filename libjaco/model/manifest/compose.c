@@ -348,6 +348,7 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 		if (!jaco_read_is_unset(entry->value) && jaco_read_is_map(read, entry->value))
 			jaco_read_rows(read, entry->value, volume_rows, &form, "a volume");
 		form.v.engine_name = volume_engine_name(read, &form);
+		form.v.has_name = form.literal_name || form.external_name;
 		doc->volumes[doc->n_volumes++] = form.v;
 		jaco_read_pop(read);
 	}

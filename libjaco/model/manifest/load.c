@@ -62,16 +62,41 @@ int jaco_load_trees(const struct jaco_yaml_node *jaco, const struct jaco_yaml_no
 	return 0;
 }
 
+static void load_set_volumes(struct jaco_yaml_node *compose, struct jaco_pairs volumes,
+			     struct jaco_arena *arena)
+{
+	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, compose->pos);
+
+	for (size_t i = 0; i < volumes.n; i++) {
+		const char *name = jaco_arena_strdup(arena, volumes.items[i].value);
+
+		jaco_yaml_append(arena, map, jaco_arena_strdup(arena, volumes.items[i].key),
+				 map->pos, jaco_yaml_new_text(arena, name, map->pos));
+	}
+	jaco_yaml_set(arena, compose, "x-jaco-volumes", map->pos, map);
+}
+
+int jaco_manifest_load_volumes(const struct jaco_document *jaco,
+			       const struct jaco_document *compose, struct jaco_pairs volumes,
+			       struct jaco_findings *findings,
+			       const struct jaco_manifest **out_manifest, struct jaco_err *err)
+{
+	const struct jaco_yaml_node *overlay_tree =
+		jaco_yaml_parse(jaco->name, jaco->data, jaco->n, findings->arena, findings);
+	struct jaco_yaml_node *compose_tree = jaco_yaml_parse(
+		compose->name, compose->data, compose->n, findings->arena, findings);
+
+	if (volumes.n > 0 && compose_tree && compose_tree->kind == JACO_YAML_MAP)
+		load_set_volumes(compose_tree, volumes, findings->arena);
+	return jaco_load_trees(overlay_tree, compose_tree, findings, false, out_manifest, err);
+}
+
 int jaco_manifest_load(const struct jaco_document *jaco, const struct jaco_document *compose,
 		       struct jaco_findings *findings, const struct jaco_manifest **out_manifest,
 		       struct jaco_err *err)
 {
-	const struct jaco_yaml_node *overlay_tree =
-		jaco_yaml_parse(jaco->name, jaco->data, jaco->n, findings->arena, findings);
-	const struct jaco_yaml_node *compose_tree = jaco_yaml_parse(
-		compose->name, compose->data, compose->n, findings->arena, findings);
-
-	return jaco_load_trees(overlay_tree, compose_tree, findings, false, out_manifest, err);
+	return jaco_manifest_load_volumes(jaco, compose, (struct jaco_pairs){.n = 0}, findings,
+					  out_manifest, err);
 }
 
 static int compare_service(const void *key, const void *item)

@@ -107,6 +107,7 @@ struct jaco_volume {
 	const char *name;        /* compose key */
 	const char *engine_name; /* "jaco_<deployment>_<name>", or name: literally */
 	bool is_external;
+	bool has_name; /* name: is written, even if it is the default */
 	bool is_kept; /* engine_name is another one, of data that was taken over */
 	const char *said_name; /* while it is kept: what engine_name would be without that */
 	struct jaco_pairs driver_opts;
@@ -162,6 +163,12 @@ struct jaco_document {
 int jaco_manifest_load(const struct jaco_document *jaco, const struct jaco_document *compose,
 		       struct jaco_findings *findings, const struct jaco_manifest **out_manifest,
 		       struct jaco_err *err);
+
+/* The same with @volumes, the engine names that the cluster has chosen, by compose name. */
+int jaco_manifest_load_volumes(const struct jaco_document *jaco,
+			       const struct jaco_document *compose, struct jaco_pairs volumes,
+			       struct jaco_findings *findings,
+			       const struct jaco_manifest **out_manifest, struct jaco_err *err);
 
 /* Read the file @path (relative to the current directory or absolute) whole into @out, which the
  * callee allocates from @arena.  Return 0, -JACO_UNAVAILABLE when there is no such file, or another
