@@ -5,50 +5,16 @@
 
 #include "cli/data/storage.h"
 #include "cli/out.h"
-#include "libjaco/model/imageref.h"
+#include "libjaco/base/str.h"
 #include "libjaco/model/manifest/read.h"
+#include "libjaco/model/recipe/recipe.h"
 
-/* Dump commands for the official images, whose variables are set in the container. */
-static const struct {
-	const char *image, *dump, *load;
-} databases[] = {
-	{"postgres",
-	 "pg_dump -U \"${POSTGRES_USER:-postgres}\" -Fc -Z0 "
-	 "\"${POSTGRES_DB:-${POSTGRES_USER:-postgres}}\"",
-	 "until pg_isready -qh 127.0.0.1; do sleep 1; done; pg_restore -U "
-	 "\"${POSTGRES_USER:-postgres}\" -d "
-	 "\"${POSTGRES_DB:-${POSTGRES_USER:-postgres}}\""},
-	{"mariadb",
-	 "MYSQL_PWD=\"$MARIADB_ROOT_PASSWORD\" mariadb-dump -uroot --single-transaction "
-	 "--flush-privileges --routines --events --all-databases",
-	 "until mariadb-admin ping -h 127.0.0.1 --silent; do sleep 1; done; "
-	 "MYSQL_PWD=\"$MARIADB_ROOT_PASSWORD\" mariadb -uroot"},
-	{"mysql",
-	 "MYSQL_PWD=\"$MYSQL_ROOT_PASSWORD\" mysqldump -uroot --single-transaction "
-	 "--flush-privileges --routines --events --all-databases",
-	 "until mysqladmin ping -h 127.0.0.1 --silent; do sleep 1; done; "
-	 "MYSQL_PWD=\"$MYSQL_ROOT_PASSWORD\" mysql -uroot"},
-	{"mongo",
-	 "mongodump --archive -u \"$MONGO_INITDB_ROOT_USERNAME\" "
-	 "-p \"$MONGO_INITDB_ROOT_PASSWORD\"",
-	 "mongorestore --archive -u \"$MONGO_INITDB_ROOT_USERNAME\" "
-	 "-p \"$MONGO_INITDB_ROOT_PASSWORD\""},
+struct advice {
+	struct jaco_arena *arena;
+	struct jaco_strings databases;
+	struct jaco_strings volumes, stopped; /* the second are copied with stopped writers */
+	const char *notes;                    /* why a database gets no dump */
 };
-
-/* -1: not a known database. */
-static int advise_find_database(const struct jaco_service *service)
-{
-	char repository[JACO_REGKEY_BYTES];
-	const char *name;
-
-	if (!jaco_imageref_repository(service->image, repository))
-		return -1;
-	name = strrchr(repository, '/');
-	for (size_t i = 0; name && i < JACO_ARRAY_SIZE(databases); i++)
-		if (strcmp(name + 1, databases[i].image) == 0)
-			return (int)i;
-	return -1;
-}
 
 /* 1 if the cluster has backup storage, 0 if not, -1 if unknown (for example, no permission). */
 static int advise_has_storage(struct cli *cli)
@@ -60,43 +26,85 @@ static int advise_has_storage(struct cli *cli)
 	return cli_call(cli, &wire_raftd_kv_get, &req, &got, &ignored) < 0 ? -1 : got.entry != NULL;
 }
 
-/* Writable volumes that no dump covers: "data, uploads". */
-static const char *advise_list_volumes(struct cli *cli, const struct jaco_manifest *manifest)
+static bool advise_mentions_sqlite(const struct jaco_service *service)
 {
-	struct jaco_strings names = {.n = 0};
+	for (size_t i = 0; i < service->environment.n; i++)
+		if (strstr(service->environment.items[i].key, "SQLITE") ||
+		    strstr(service->environment.items[i].value, "sqlite") ||
+		    jaco_str_ends(service->environment.items[i].value, ".db"))
+			return true;
+	return false;
+}
+
+static void advise_add_service(struct advice *advice, const struct jaco_service *service)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+	bool is_database = recipe || advise_mentions_sqlite(service);
+	const char *obstacle = NULL, *remedy;
+
+	if (!jaco_recipe_find_mount(service, NULL))
+		return;
+	if (recipe && recipe->find_obstacle)
+		obstacle = recipe->find_obstacle(service, &remedy);
+	if (recipe && recipe->script && !obstacle) {
+		if (!service->job)
+			jaco_strings_add(advice->arena, &advice->databases, service->name);
+		return;
+	}
+	if (obstacle && !service->job)
+		advice->notes = jaco_arena_printf(advice->arena,
+						  "%s\n  # %s stops briefly for each backup: %s",
+						  advice->notes, service->name, obstacle);
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].type == JACO_MOUNT_VOLUME && service->mounts[i].source &&
+		    !service->mounts[i].read_only)
+			jaco_strings_add(advice->arena,
+					 is_database ? &advice->stopped : &advice->volumes,
+					 service->mounts[i].source);
+}
+
+/* "\n  volumes: [data, uploads]", or "" if there are no @items. */
+static const char *advise_format_list(struct jaco_arena *arena, const char *key,
+				      struct jaco_strings *items)
+{
 	const char *text = "";
 
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		const struct jaco_service *service = &manifest->services[i];
+	jaco_strings_sort(items, true);
+	for (size_t i = 0; i < items->n; i++)
+		text = jaco_arena_printf(arena, "%s%s%s", text, i ? ", " : "", items->items[i]);
+	return *text ? jaco_arena_printf(arena, "\n  %s: [%s]", key, text) : "";
+}
 
-		for (size_t k = 0; advise_find_database(service) < 0 && k < service->n_mounts; k++)
-			if (service->mounts[k].type == JACO_MOUNT_VOLUME &&
-			    service->mounts[k].source && !service->mounts[k].read_only)
-				jaco_strings_add(&cli->arena, &names, service->mounts[k].source);
-	}
-	jaco_strings_sort(&names, true);
-	for (size_t i = 0; i < names.n; i++)
-		text = jaco_arena_printf(&cli->arena, "%s%s%s", text, *text ? ", " : "",
-					 names.items[i]);
-	return text;
+/* The lines below backup:, or "" if the deployment has no data. */
+static const char *advise_format_parts(struct jaco_arena *arena,
+				       const struct jaco_manifest *manifest)
+{
+	struct advice advice = {.arena = arena, .notes = ""};
+	struct jaco_strings volumes = {.n = 0};
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		advise_add_service(&advice, &manifest->services[i]);
+	for (size_t i = 0; i < advice.volumes.n; i++)
+		if (!jaco_strings_has(&advice.stopped, advice.volumes.items[i]))
+			jaco_strings_add(arena, &volumes, advice.volumes.items[i]);
+	for (size_t i = 0; i < advice.stopped.n; i++)
+		jaco_strings_add(arena, &volumes,
+				 jaco_arena_printf(arena, "{name: %s, stop: true}",
+						   advice.stopped.items[i]));
+	if (advice.databases.n + volumes.n == 0)
+		return "";
+	return jaco_arena_printf(arena, "%s%s%s",
+				 advise_format_list(arena, "databases", &advice.databases),
+				 advise_format_list(arena, "volumes", &volumes), advice.notes);
 }
 
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 {
-	const char *volumes = advise_list_volumes(cli, manifest), *lines = "";
+	const char *parts = advise_format_parts(&cli->arena, manifest);
 	bool has_parts = false;
 
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		const struct jaco_service *service = &manifest->services[i];
-		int known = advise_find_database(service);
-
-		has_parts |= service->backup != NULL;
-		if (service->n_mounts > 0 && !service->job && known >= 0)
-			lines = jaco_arena_printf(
-				&cli->arena,
-				"%s\n    - service: %s\n      dump: %s\n      load: %s", lines,
-				service->name, databases[known].dump, databases[known].load);
-	}
+	for (size_t i = 0; i < manifest->n_services; i++)
+		has_parts |= manifest->services[i].backup != NULL;
 	if (has_parts) {
 		if (advise_has_storage(cli) == 0)
 			out_say(cli,
@@ -105,11 +113,10 @@ void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 				manifest->deployment);
 		return;
 	}
-	if (manifest->has_backup || (!*lines && !*volumes) || advise_has_storage(cli) <= 0)
+	if (manifest->has_backup || !*parts || advise_has_storage(cli) <= 0)
 		return;
 	out_say(cli,
 		"the data of %s is not backed up. Add this to jaco.yaml, or backup: off to hide "
-		"this message:\nbackup:%s%s%s%s%s",
-		manifest->deployment, *lines ? "\n  databases:" : "", lines,
-		*volumes ? "\n  volumes: [" : "", volumes, *volumes ? "]" : "");
+		"this message:\nbackup:%s",
+		manifest->deployment, parts);
 }

@@ -1,4 +1,8 @@
+recipe_scripts = custom_target('recipe_scripts.c', output: 'recipe_scripts.c', capture: true,
+    input: files('recipe/common.sh', 'recipe/mongo.sh', 'recipe/mysql.sh', 'recipe/postgres.sh', 'recipe/redis.sh'),
+    command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/recipe.h', '@INPUT@'])
 libjaco_model = static_library('jaco-model',
+    recipe_scripts, files('recipe/recipe.c', 'manifest/resolve_recipe.c'),
     files('cidr.c', 'cron.c', 'enums.c', 'ids.c', 'imageref.c', 'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c', 'thin.c', 'txtproof.c'),
     files('constraint.c'),
     files('manifest/admit_confined.c'),

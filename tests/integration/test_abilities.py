@@ -69,6 +69,17 @@ def test_what_an_older_member_would_misread_waits_for_its_upgrade(cluster):  # n
     apply(b"new", NAMED, volumes={"data": "jaco_new_data.1"})
 
 
+def test_a_recipe_waits_for_members_that_know_backups_but_no_recipes(cluster):  # noqa: F811
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    cluster.add(env={"JACO_FAULT": "set15:abilities"}).join(one.token())
+    compose = b"{services: {db: {image: postgres, volumes: ['data:/data']}}, volumes: {data: {}}}"
+    fails("unavailable", "databases without dump: the version of JACO on n2 does not", one.rpc().call, "deploy.apply",
+          jaco=b"{deployment: new, backup: {databases: [db]}}", compose=compose)
+    one.rpc().call("deploy.apply", jaco=b"{deployment: new, backup: {databases: [{service: db, dump: x}]}}",
+                   compose=compose)
+
+
 def test_secrets_are_sealed_once_all_members_can_open_them(cluster):  # noqa: F811
     """With the next apply, which replaces no container."""
     one = cluster.add()

@@ -57,6 +57,7 @@ static const struct {
 	{ability_checked_elsewhere, "routes with ask"},
 	{ability_checked_elsewhere, "idle"},
 	{ability_checked_elsewhere, ABILITY_VOLUMES},
+	{ability_checked_elsewhere, "databases without dump"},
 };
 
 uint32_t ability_count(void)

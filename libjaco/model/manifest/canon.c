@@ -323,6 +323,19 @@ static void add_network(struct canon *canon, const struct jaco_service *s)
 	add_list(canon, "dns_opt", s->dns_opt.items, s->dns_opt.n);
 }
 
+/* A recipe counts by its name, so that another version's commands give the same hash. */
+static void add_backup(struct canon *canon, const struct jaco_backup *backup)
+{
+	add(canon, "backup.type", backup->recipe);
+	add(canon, "backup.dump", backup->recipe ? NULL : backup->dump);
+	if (backup->is_still && !backup->is_drill)
+		add_flag(canon, "backup.stop", true);
+	if (backup->is_drill) {
+		add(canon, "backup.load", backup->recipe ? NULL : backup->load);
+		add(canon, "backup.check", backup->recipe ? backup->own_check : backup->check);
+	}
+}
+
 struct jaco_pairs jaco_service_canon(const struct jaco_service *s, struct jaco_arena *arena)
 {
 	struct canon canon = {.arena = arena};
@@ -357,13 +370,8 @@ struct jaco_pairs jaco_service_canon(const struct jaco_service *s, struct jaco_a
 	add_healthcheck(&canon, &s->healthcheck);
 	add_rights(&canon, s);
 	add_network(&canon, s);
-	add(&canon, "backup.dump", s->backup ? s->backup->dump : NULL);
-	if (s->backup && s->backup->is_still && !s->backup->is_drill)
-		add_flag(&canon, "backup.stop", true);
-	if (s->backup && s->backup->is_drill) {
-		add(&canon, "backup.load", s->backup->load);
-		add(&canon, "backup.check", s->backup->check);
-	}
+	if (s->backup)
+		add_backup(&canon, s->backup);
 	jaco_pairs_sort(&canon.pairs);
 	return canon.pairs;
 }

@@ -6,9 +6,11 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compose.h"
 #include "libjaco/model/manifest/overlay.h"
+#include "libjaco/model/recipe/recipe.h"
 
-#define KEEP_MAX   1000
-#define TIMEOUT_MS 86400000 /* a hanging dump would block all later ones */
+#define KEEP_MAX      1000
+#define TIMEOUT_MS    86400000 /* a hanging dump would block all later ones */
+#define RECIPES_SINCE 16       /* as jaco_key_row.since */
 
 static const char *const keep_default[] = {"--keep-daily",   "7", "--keep-weekly", "4",
 					   "--keep-monthly", "6"};
@@ -130,8 +132,51 @@ static const struct jaco_key_row database_rows[] = {
 	{"dump", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, dump)},
 	{"load", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, load)},
 	{"service", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, service)},
+	{"sqlite", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, sqlite)},
+	{"type", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, recipe)},
 	{NULL},
 };
+
+static bool backup_check_database(struct jaco_read *read, const struct jaco_backup *part)
+{
+	if (!part->service)
+		return jaco_read_error(read, part->pos, "write the name of its service",
+				       "a database needs a service");
+	if (!!part->dump + !!part->recipe + !!part->sqlite > 1)
+		return jaco_read_error(read, part->pos, "keep one of them",
+				       "dump, type and sqlite exclude each other");
+	if (part->load && !part->dump)
+		return jaco_read_error(read, part->pos,
+				       "add dump:, or remove load:", "load needs a dump command");
+	if (part->recipe && !jaco_recipe_find_type(part->recipe))
+		return jaco_read_error(read, part->pos, "write " JACO_RECIPE_TYPES,
+				       "there is no type \"%.63s\"", part->recipe);
+	if (part->sqlite && *part->sqlite != '/')
+		return jaco_read_error(
+			read, part->pos, "write it as in sqlite: /data/app.db",
+			"sqlite needs the absolute path of the file in the container");
+	return true;
+}
+
+/* @item is the name of a service, or a map with service:. */
+static void backup_add_database(struct jaco_read *read, const struct jaco_yaml_node *item,
+				struct overlay_backup *backup)
+{
+	struct jaco_backup part = {.kind = JACO_BACKUP_DUMP, .pos = item->pos};
+
+	if (item->kind == JACO_YAML_MAP)
+		jaco_fill_rows(read, item, database_rows, &part, "a database");
+	else if (!jaco_read_text(read, item, &part.service))
+		return;
+	if (!backup_check_database(read, &part))
+		return;
+	if (!part.dump)
+		jaco_read_since(read, RECIPES_SINCE, "databases without dump");
+	if (part.sqlite)
+		part.sqlite = jaco_compose_clean_path(read->arena, part.sqlite);
+	part.part = part.service;
+	backup_add_part(read, backup, &part);
+}
 
 static void backup_fill_databases(struct jaco_read *read, const struct jaco_yaml_node *node,
 				  void *out)
@@ -139,18 +184,8 @@ static void backup_fill_databases(struct jaco_read *read, const struct jaco_yaml
 	if (jaco_read_is_unset(node) || !jaco_read_is_seq(read, node))
 		return;
 	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_node *item = node->entries[i].value;
-		struct jaco_backup part = {.kind = JACO_BACKUP_DUMP, .pos = item->pos};
-
 		jaco_read_push_item(read, node, i);
-		jaco_fill_rows(read, item, database_rows, &part, "a database");
-		part.part = part.service;
-		if (!part.service || !part.dump)
-			jaco_read_error(read, item->pos,
-					"write {service: db, dump: pg_dump -U shop shop}",
-					"a database needs service and dump");
-		else
-			backup_add_part(read, out, &part);
+		backup_add_database(read, node->entries[i].value, out);
 		jaco_read_pop(read);
 	}
 }
@@ -179,27 +214,6 @@ static const struct jaco_key_row jaco_overlay_backup_rows[] = {
 	{"volumes", JACO_HONOURED, backup_fill_volumes},
 	{NULL},
 };
-
-/* Add a restore drill for each part, except for dumps without a load: command. */
-static void backup_add_drills(struct jaco_read *read, struct overlay_backup *backup)
-{
-	const char *schedule = backup->drill.job.schedule;
-	size_t n = schedule ? backup->n_parts : 0;
-
-	backup->drill = backup->job;
-	backup->drill.job.schedule = schedule;
-	for (size_t i = 0; i < n; i++) {
-		struct jaco_backup part = backup->parts[i];
-
-		if (part.kind == JACO_BACKUP_DUMP && !part.load)
-			continue;
-		part.is_drill = true;
-		part.dump = NULL;
-		backup->parts = jaco_arena_append(read->arena, backup->parts, backup->n_parts,
-						  sizeof(*backup->parts));
-		backup->parts[backup->n_parts++] = part;
-	}
-}
 
 void jaco_overlay_fill_backup(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
@@ -232,5 +246,4 @@ void jaco_overlay_fill_backup(struct jaco_read *read, const struct jaco_yaml_nod
 	if (backup->keep.n == 0)
 		for (size_t i = 0; i < JACO_ARRAY_SIZE(keep_default); i++)
 			jaco_strings_add(read->arena, &backup->keep, keep_default[i]);
-	backup_add_drills(read, backup);
 }

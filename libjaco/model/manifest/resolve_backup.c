@@ -89,16 +89,39 @@ static bool backup_check_part(const struct backups *backups, const struct jaco_b
 	return false;
 }
 
+/* Add a restore drill for each part, except for dumps without a load: command. */
+static void backup_add_drills(struct jaco_read *read, struct overlay_backup *backup)
+{
+	const char *schedule = backup->drill.job.schedule;
+	size_t n = schedule ? backup->n_parts : 0;
+
+	backup->drill = backup->job;
+	backup->drill.job.schedule = schedule;
+	for (size_t i = 0; i < n; i++) {
+		struct jaco_backup part = backup->parts[i];
+
+		if (part.kind == JACO_BACKUP_DUMP && !part.load)
+			continue;
+		part.is_drill = true;
+		part.dump = NULL;
+		backup->parts = jaco_arena_append(read->arena, backup->parts, backup->n_parts,
+						  sizeof(*backup->parts));
+		backup->parts[backup->n_parts++] = part;
+	}
+}
+
 const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct overlay *overlay,
 						  const struct jaco_yaml_node *compose)
 {
-	const struct overlay_backup *backup = &overlay->backup;
+	struct overlay_backup *backup = &overlay->backup;
 	struct backups backups = {.read = read, .backup = backup};
 	struct jaco_yaml_node *services;
 	struct overlay_job *jobs;
 
 	if (backup->n_parts == 0 || compose->kind != JACO_YAML_MAP)
 		return compose;
+	jaco_resolve_recipes(read, backup, compose);
+	backup_add_drills(read, backup);
 	backups.compose = jaco_yaml_copy(read->arena, compose);
 	services = jaco_yaml_get(backups.compose, "services");
 	jobs = jaco_arena_alloc_n(read->arena, overlay->n_jobs + backup->n_parts + 1,

@@ -348,6 +348,9 @@ struct jaco_backup {
 	const char *dump;    /* shell command that writes the data to standard output */
 	struct jaco_pos pos;
 	const char *load, *check; /* read a dump, and judge the result; or NULL */
+	const char *recipe;       /* type of the recipe that made the three commands; or NULL */
+	const char *own_check;    /* with @recipe: check: as written, a part of @check; or NULL */
+	const char *sqlite;       /* path of an SQLite file in the container; or NULL */
 };
 #define JACO_BACKUP_DATA "/data"
 #define JACO_BACKUP_DIR  "/jaco" /* files from runtimed */

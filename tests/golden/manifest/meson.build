@@ -143,6 +143,7 @@ foreach t : [
     '202-backup-drill', '203-preview', '204-preview-without-domain', '205-preview-of-another',
     '206-backup-of-a-directory',
     '207-backup-of-wrong-directories',
+    '233-backup-recipes', '234-backup-recipe-mistakes', '235-backup-recipe-drill',
     '208-follow-tag', '209-follow-tag-too-often', '210-images-by-platform', '211-wrong-images-by-platform',
     '220-customers-domains', '221-customers-domains-mistakes', '222-customers-domains-scoped',
     '161-route-weight', '223-idle', '224-idle-too-short',

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/model/recipe/recipe.h"
+
+#include <string.h>
+
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+
+static const char *recipe_find_root_obstacle(const struct jaco_service *service,
+					     const char **remedy)
+{
+	static const char *const names[] = {
+		"MARIADB_RANDOM_ROOT_PASSWORD", "MYSQL_RANDOM_ROOT_PASSWORD",
+		"MARIADB_ROOT_PASSWORD_HASH", "MARIADB_ROOT_PASSWORD_HASH_FILE"};
+
+	*remedy = "set MYSQL_ROOT_PASSWORD to root's password, instead of a random one or a hash";
+	for (size_t i = 0; i < service->environment.n; i++)
+		if (*service->environment.items[i].value &&
+		    jaco_str_is_in(service->environment.items[i].key, names,
+				   JACO_ARRAY_SIZE(names)))
+			return "its root password is not available";
+	return NULL;
+}
+
+/* A member's configuration names its address, which the isolated container does not have. */
+static const char *recipe_find_replica_set(const struct jaco_service *service, const char **remedy)
+{
+	const struct jaco_argv *lines[] = {&service->entrypoint, &service->command};
+
+	*remedy = "list its volume under volumes:, as {name: VOLUME, stop: true}";
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(lines); i++)
+		for (size_t k = 0; k < lines[i]->n; k++)
+			if (strstr(lines[i]->items[k], "--replSet"))
+				return "a replica set cannot be restored from a dump";
+	return NULL;
+}
+
+/* The first match counts.  If a new row has a type or is_sqlite, older members cannot read a
+ * manifest that uses it, so it needs an ability (raftd's ability.c). */
+static const struct jaco_recipe recipes[] = {
+	{"postgres",
+	 "postgres pgvector pgvecto-rs postgis timescaledb timescaledb-ha pgautoupgrade",
+	 "/var/lib/postgresql /home/postgres/pgdata", recipe_postgres_sh},
+	{"mysql", "mysql mysql-server percona percona-server", "/var/lib/mysql", recipe_mysql_sh,
+	 .find_obstacle = recipe_find_root_obstacle},
+	{"mariadb", "mariadb", NULL, recipe_mysql_sh, .find_obstacle = recipe_find_root_obstacle},
+	{"mongo", "mongo mongodb-community-server percona-server-mongodb", "/data/db",
+	 recipe_mongo_sh, .find_obstacle = recipe_find_replica_set},
+	{"redis", "redis redis-stack redis-stack-server", "/var/lib/redis", recipe_redis_sh,
+	 .is_offline = true},
+	{"valkey", "valkey valkey-bundle", "/var/lib/valkey", recipe_redis_sh, .is_offline = true},
+
+	{.images = "vaultwarden/server", .paths = "/data", .is_sqlite = true},
+	{.images = "uptime-kuma gotify/server", .paths = "/app/data", .is_sqlite = true},
+	{.images = "grafana grafana-oss", .paths = "/var/lib/grafana", .is_sqlite = true},
+	{.images = "n8n", .paths = "/home/node/.n8n", .is_sqlite = true},
+
+	{.images =
+		 "clickhouse clickhouse-server cassandra couchdb elasticsearch opensearch influxdb "
+		 "neo4j mssql/server cockroach meilisearch",
+	 .paths = "/var/lib/clickhouse /var/lib/cassandra /opt/couchdb/data /var/lib/influxdb2 "
+		  "/usr/share/elasticsearch/data /var/opt/mssql"},
+};
+
+/* --- recognition --- */
+
+static bool recipe_is_below(const char *path, const char *directory, size_t n)
+{
+	return strncmp(path, directory, n) == 0 && (!path[n] || path[n] == '/');
+}
+
+static bool recipe_is_last_part(const char *repository, const char *name, size_t n)
+{
+	size_t length = strlen(repository);
+
+	return length > n && repository[length - n - 1] == '/' &&
+	       memcmp(repository + length - n, name, n) == 0;
+}
+
+static bool recipe_matches_any(const char *text, const char *words,
+			       bool (*matches)(const char *text, const char *word, size_t n))
+{
+	while (words && *words) {
+		size_t n = strcspn(words, " ");
+
+		if (matches(text, words, n))
+			return true;
+		words += n + (words[n] == ' ');
+	}
+	return false;
+}
+
+static bool recipe_is_storage(const struct jaco_mount *mount)
+{
+	return (mount->type == JACO_MOUNT_VOLUME || mount->type == JACO_MOUNT_BIND) &&
+	       mount->source && mount->target && !mount->read_only;
+}
+
+const struct jaco_recipe *jaco_recipe_find_type(const char *type)
+{
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
+		if (jaco_str_eq(recipes[i].type, type))
+			return &recipes[i];
+	return NULL;
+}
+
+const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
+{
+	char repository[JACO_REGKEY_BYTES];
+
+	if (service->image && jaco_imageref_repository(service->image, repository))
+		for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
+			if (recipe_matches_any(repository, recipes[i].images, recipe_is_last_part))
+				return &recipes[i];
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
+		for (size_t k = 0; !recipes[i].is_sqlite && k < service->n_mounts; k++)
+			if (recipe_is_storage(&service->mounts[k]) &&
+			    recipe_matches_any(service->mounts[k].target, recipes[i].paths,
+					       recipe_is_below))
+				return &recipes[i];
+	return NULL;
+}
+
+const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *service,
+						const char *path)
+{
+	const struct jaco_mount *found = NULL;
+
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (!path && recipe_is_storage(mount))
+			return mount;
+		if (path && mount->target &&
+		    recipe_is_below(path, mount->target, strlen(mount->target)) &&
+		    (!found || strlen(mount->target) > strlen(found->target)))
+			found = mount;
+	}
+	return found && recipe_is_storage(found) ? found : NULL;
+}
+
+/* --- commands --- */
+
+/* Append a line to a string in single quotes. */
+static void recipe_add_line(struct jaco_buf *out, const char *text)
+{
+	for (; *text; text++)
+		if (*text == '\'')
+			jaco_buf_add_str(out, "'\\''");
+		else
+			jaco_buf_add_char(out, *text);
+	jaco_buf_add_char(out, '\n');
+}
+
+static void recipe_add_variables(struct jaco_buf *out, const struct jaco_service *service,
+				 const char *own_check)
+{
+	jaco_buf_add_str(out, "volumes='");
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (recipe_is_storage(&service->mounts[i]))
+			recipe_add_line(out, service->mounts[i].target);
+	jaco_buf_add_str(out, "' command_line='");
+	for (size_t i = 0; i < service->entrypoint.n; i++)
+		recipe_add_line(out, service->entrypoint.items[i]);
+	for (size_t i = 0; i < service->command.n; i++)
+		recipe_add_line(out, service->command.items[i]);
+	jaco_buf_add_str(out, "' own_check='");
+	if (own_check)
+		recipe_add_line(out, own_check);
+	jaco_buf_add_str(out, "'\n");
+}
+
+void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,
+			struct jaco_arena *arena, struct jaco_backup *backup)
+{
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+
+	recipe_add_variables(&body, service, backup->own_check);
+	jaco_buf_printf(&body, "%s%srun", recipe_common_sh, recipe->script);
+	backup->recipe = recipe->type;
+	backup->dump = jaco_arena_printf(arena, "action=dump %s", jaco_buf_str(&body));
+	backup->load = jaco_arena_printf(arena, "action=load %s", jaco_buf_str(&body));
+	backup->check = jaco_arena_printf(arena, "action=check %s", jaco_buf_str(&body));
+}

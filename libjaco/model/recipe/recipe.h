@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * recipe.h - recognizes the database of a service, and makes the shell commands that back it up.
+ *
+ * The commands are in the scripts next to this file.  They may change in any version: only a
+ * recipe's type is part of a job's hash.  But load must accept every dump that a released version
+ * has written or suggested, and a service that was recognized must keep its recipe. */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/model/manifest/service.h"
+
+struct jaco_recipe {
+	const char *type; /* type: of jaco.yaml; NULL: only a stopped copy of the volume is safe */
+	const char *images; /* ends of repository names, separated by spaces */
+	const char *paths;  /* where such an image has its data, likewise; or NULL */
+	const char *script; /* defines connect, dump, load and check; NULL: no commands */
+	bool is_sqlite;     /* an application that keeps an SQLite file under @paths */
+	bool is_offline;    /* the server does not serve the data after load */
+	/* Why the recipe cannot work for this service, or NULL.  Sets @remedy. */
+	const char *(*find_obstacle)(const struct jaco_service *service, const char **remedy);
+};
+
+#define JACO_RECIPE_TYPES "postgres, mariadb, mysql, mongo, redis or valkey"
+
+/* NULL if there is no such type. */
+const struct jaco_recipe *jaco_recipe_find_type(const char *type);
+
+/* By the image's name, or else by where a volume is mounted; NULL if neither is known.  The
+ * environment and the command do not count, because they are hidden from read-only tokens. */
+const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service);
+
+/* The writable volume or directory that contains @path, or any of them if @path is NULL.  NULL if
+ * there is none. */
+const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *service,
+						const char *path);
+
+/* Set dump, load and check of @backup.  Its own_check runs before the recipe's. */
+void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,
+			struct jaco_arena *arena, struct jaco_backup *backup);
+
+/* The scripts, embedded by the build. */
+extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
+	recipe_redis_sh[];
