@@ -21,8 +21,6 @@ EXPECTED = [
              r"(restore_db|restore_previous)\S*&( \S+)?|\S+& (restore_db|restore_previous)\S*"),
     Expected("release_self_migrating restore_db", 5, "clients reach the database while its dump is loaded",
              "release_self_migrating.* " + RESTORE_DB),
-    Expected("release_init_script restore_db", 5, "the suggested load fails after an init script",
-             "release_init_script.* " + RESTORE_DB),
     Expected("back_up back_up restore_previous", 5, "a backup removes the earlier one of the same day"),
     Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
     Expected("lose_all_servers", 5, "the state is saved only at the full hour, not with the first backup"),

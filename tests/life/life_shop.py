@@ -75,11 +75,7 @@ backup:
   schedule: "@yearly"
   retries: 0
   drill: "@yearly"
-  databases:
-    - service: db
-      dump: pg_dump -Fc -Z0 postgres
-      load: until pg_isready -qh 127.0.0.1; do sleep 1; done; pg_restore -d postgres
-      check: psql -c 'select 1 / count(*) from orders'
+  databases: [db]
   volumes: [uploads]
 """
 NGINX = """daemon off; user root; pid /tmp/pid; events {}

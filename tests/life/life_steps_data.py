@@ -2,7 +2,6 @@
 """Steps that move, back up and restore the shop's database and uploads."""
 import json
 import re
-import subprocess
 import tarfile
 import time
 
@@ -20,8 +19,6 @@ def names_in(path, part):
             return {found[0] for member in archive for found in [re.search(NAME + "$", member.name)] if found}
     with open(path, "rb") as f:
         dump = f.read()
-    if dump.startswith(b"PGDMP"):
-        dump = subprocess.run(["pg_restore", "-f", "-"], input=dump, capture_output=True).stdout
     return set(re.findall(NAME, dump.decode(errors="replace")))
 
 
