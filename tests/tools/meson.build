@@ -5,6 +5,7 @@ raft_driver = executable('raft-driver', 'raft-driver.c', 'driver.c', 'driver_net
     'driver_words.c', raft_host_sources, dependencies: dep_raftd_core)
 # The manifest layer, one question a line.
 mani_check = executable('mani-check', 'mani-check.c', 'mani_cluster.c', 'mani_files.c', dependencies: dep_wire)
+executable('recipe-command', 'recipe-command.c', dependencies: dep_model)
 colliding = executable('colliding', 'colliding.c')
 jaco_probe = executable('jaco-probe', 'jaco-probe.c', dependencies: [dep_wire, dep_jansson])
 # Preloaded into a daemon: records what it asks of its disk (see integration/power_cut.py).

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Images of real database servers, with entry points (databases/) that behave like those of the official images."""
+import collections
+import glob
+import os
+import subprocess
+import tempfile
+
+import pytest
+
+import lab
+
+ENTRY_POINTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "databases")
+MY_CNF = """[client]
+socket = /tmp/mysql.sock
+[mysqld]
+socket = /tmp/mysql.sock
+datadir = /var/lib/mysql
+innodb_buffer_pool_size = 16M
+innodb_flush_method = nosync
+performance_schema = off
+loose_innodb_log_file_size = 8M
+loose_mysqlx = off
+"""
+# shell: the same /bin/sh as in the official image.  volumes: those that it declares; the first has the data.
+Image = collections.namedtuple("Image", "entry_point command shell volumes stop_signal")
+IMAGES = {
+    "postgres": Image("postgres", "postgres", "dash", ["/var/lib/postgresql/data"], "SIGINT"),
+    "mariadb": Image("mysql", "mariadbd", "dash", ["/var/lib/mysql"], "SIGTERM"),
+    "mysql": Image("mysql", "mysqld", "bash", ["/var/lib/mysql"], "SIGTERM"),
+    "mongo": Image("mongo", "mongod", "dash", ["/data/db", "/data/configdb"], "SIGTERM"),
+    "redis": Image("redis", "redis-server", "busybox", ["/data"], "SIGTERM"),
+    "valkey": Image("redis", "valkey-server", "dash", ["/data"], "SIGTERM"),
+    "sqlite": Image("common", "sqlite3", "busybox", ["/srv"], "SIGTERM"),
+}
+
+
+def find_conda_server(name):
+    done = subprocess.run([lab.TOP + "/tests/tools/conda-servers"], capture_output=True, text=True)
+    if "micromamba is missing" in done.stderr:
+        pytest.skip(done.stderr)
+    assert done.returncode == 0, done.stderr
+    return done.stdout.strip() + "/" + name
+
+
+def find_files(name):
+    """The programs of an image by their names, and its other files."""
+    def programs(directory, names):
+        return {program: directory + "/" + program for program in names.split()}
+
+    if name == "postgres":
+        home = sorted(glob.glob("/usr/lib/postgresql/*"))[-1]
+        share = "/usr/share/postgresql/" + os.path.basename(home)
+        return (programs(home + "/bin", "postgres initdb pg_ctl psql pg_dump pg_dumpall pg_restore pg_isready"),
+                [home + "/lib/%s.so" % module for module in ("plpgsql", "dict_snowball", "citext")]
+                + [path for path in glob.glob(share + "/*") if not path.endswith("/man")])
+    if name == "mariadb":
+        return (dict(programs("/usr/bin", "mariadb mariadb-dump mariadb-install-db my_print_defaults resolveip"),
+                     mariadbd="/usr/sbin/mariadbd"), ["/usr/share/mysql"])
+    if name == "redis":  # the server is the same program, and its own package would start a service
+        return dict(programs("/usr/bin", "redis-cli"), **{"redis-server": "/usr/bin/redis-check-rdb"}), []
+    if name == "sqlite":
+        return programs("/usr/bin", "sqlite3"), []
+    home = find_conda_server(name)
+    names = {"mysql": "mysqld mysql mysqldump", "mongo": "mongod mongo mongodump mongorestore",
+             "valkey": "valkey-server valkey-cli"}
+    return (programs(home + "/bin", names[name]),
+            glob.glob(home + "/share/mysql") + glob.glob(home + "/lib/plugin/component_reference_cache.so"))
+
+
+def fill_root(root, name):
+    image = IMAGES[name]
+    programs, files = find_files(name)
+    programs["sh"] = "/bin/" + image.shell
+    for path in ["bin", "etc", "docker-entrypoint-initdb.d"] + [volume[1:] for volume in image.volumes]:
+        os.makedirs(root + "/" + path)
+    lab.sh("install", "-d", "-m", "1777", root + "/tmp", root + "/var/run/postgresql")
+    lab.sh("install", "/bin/busybox", ENTRY_POINTS + "/common", root + "/bin")
+    lab.sh("install", ENTRY_POINTS + "/" + image.entry_point, root + "/bin/entrypoint")
+    needed = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
+    libraries = {os.path.normpath(word) for word in needed.split() if word[0] == "/" and word[-1] != ":"}
+    lab.sh("cp", "-rL", "--parents", "-t", root, *files, *libraries, *set(programs.values()) - {"/bin/busybox"})
+    for program, path in {**dict.fromkeys(lab.sh("busybox", "--list").split(), "/bin/busybox"), **programs}.items():
+        if program != "busybox":
+            os.symlink(path, root + "/bin/" + program)
+    for path, text in (("passwd", "root:x:0:0::/:/bin/sh\nserver:x:999:999::/tmp:/bin/sh\n"),
+                       ("group", "root:x:0:\nserver:x:999:\n"), ("my.cnf", MY_CNF)):
+        with open(root + "/etc/" + path, "w") as f:
+            f.write(text)
+    lab.sh("chmod", "-R", "a+rX", root)
+
+
+def make_image(socket, name):
+    """Imports NAME:test into the engine at @socket."""
+    image = IMAGES[name]
+    changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (image.volumes[0], image.volumes[0]), 'ENTRYPOINT ["entrypoint"]',
+               'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes), "STOPSIGNAL " + image.stop_signal]
+    with tempfile.TemporaryDirectory() as root:
+        fill_root(root, name)
+        lab.sh("sh", "-c", 'tar -C "$0" -c . | docker "$@"', root, "-H", "unix://" + socket, "import",
+               *("--change=" + change for change in changes), "-", name + ":test")

@@ -1,0 +1,340 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`databases: [db]` with the real servers.  Most tests run a recipe's commands as a restore does, without a cluster."""
+import itertools
+import json
+import os
+import subprocess
+
+import pytest
+
+import lab
+import lab_backup
+import lab_databases
+
+pytestmark = pytest.mark.newer_engine
+
+OVERLAY = "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
+# They succeed once the final server is ready.
+PROBES = {"postgres": "pg_isready -h 127.0.0.1", "mongo": "netstat -ltn | grep 0.0.0.0:27017",
+          "mariadb": "netstat -ltn | grep :3306", "mysql": "netstat -ltn | grep :3306",
+          "redis": "redis-cli ping | grep NOAUTH", "valkey": "valkey-cli ping | grep NOAUTH"}
+numbers = itertools.count()
+
+
+@pytest.fixture(scope="module")
+def host():
+    with lab_backup.running_host() as h:
+        h.database_images = set()
+        yield h
+
+
+def add_image(host, name):
+    if name not in host.database_images:
+        lab_databases.make_image(host.socket, name)
+        host.database_images.add(name)
+
+
+class Server:
+    """A container of a database, without a network and with a new volume."""
+
+    def __init__(self, host, image, env=None, command=(), files=None, options=(), mount=None, part="db"):
+        add_image(host, image)
+        self.host, self.name, self.probe = host, "server%d" % next(numbers), PROBES[image]
+        volume = "%s:%s" % (self.name, mount or lab_databases.IMAGES[image].volumes[0])
+        self.overlay = OVERLAY + "backup: {databases: [%s]}" % part
+        self.compose = json.dumps({"volumes": {self.name: {}}, "services": {"db": {
+            "image": image + ":test", "environment": env or {}, "command": list(command), "volumes": [volume]}}})
+        self.arguments = ["--network=none", "--volume=" + volume, *options]
+        self.arguments += ["--env=%s=%s" % pair for pair in (env or {}).items()]
+        for path, text in (files or {}).items():
+            source = "%s/%s-%s" % (host.dir, self.name, os.path.basename(path))
+            with open(source, "w") as f:
+                f.write(text)
+            os.chmod(source, 0o644)
+            self.arguments.append("--volume=%s:%s:ro" % (source, path))
+        self.arguments += [image + ":test", *command]
+        lab.at_end_of_test.append(self.remove)
+        self.start()
+
+    def docker(self, *argv, stdin=b""):
+        return subprocess.run(["docker", "-H", "unix://" + self.host.socket, *argv], input=stdin, capture_output=True,
+                              timeout=600)
+
+    def start(self):
+        done = self.docker("run", "--detach", "--name", self.name, *self.arguments)
+        assert done.returncode == 0, done
+
+    def remove(self):
+        self.docker("rm", "--force", "--volumes", self.name)
+
+    def attempt(self, action, stdin=b""):
+        command = lab.sh(lab.BUILD + "/tests/tools/recipe-command", action, self.overlay, self.compose)
+        return self.docker("exec", "-i", self.name, "/bin/sh", "-c", command, stdin=stdin)
+
+    def output(self, done):
+        assert done.returncode == 0, (done.stderr, self.docker("logs", "--tail=10", self.name))
+        return done.stdout
+
+    def run(self, action, stdin=b""):
+        return self.output(self.attempt(action, stdin))
+
+    def refuses(self, action, stdin=b""):
+        done = self.attempt(action, stdin)
+        assert done.returncode != 0, done.stderr
+        return done.stderr.decode()
+
+    def sh(self, script, stdin=""):
+        return self.output(self.docker("exec", "-i", self.name, "sh", "-c", script, stdin=stdin.encode()))
+
+    def wait(self):
+        lab.wait_for("the server", lambda: self.docker("exec", self.name, "sh", "-c", self.probe).returncode == 0)
+        return self
+
+    def restore(self, dump):
+        """Load, check, and replace the container.  Returns what check found."""
+        self.run("load", dump)
+        found = self.run("check").decode().splitlines()[-1]
+        self.docker("stop", "--time=120", self.name)
+        self.remove()
+        self.start()
+        self.wait()
+        return found
+
+
+# --- PostgreSQL ---
+
+PG_INIT = {"/docker-entrypoint-initdb.d/init.sql": """
+    select pg_sleep(1);
+    create role reader; create table orders(id serial primary key, t text); insert into orders(t) values ('seed');
+    grant select on orders to reader; create database dropped_later owner reader;
+    create role gone; grant all on database postgres to gone;
+    \\c template1
+    create extension citext;
+"""}
+PG_DATA = """
+    delete from orders; insert into orders(t) select 'ä' from generate_series(1, 1000);
+    create table lines(t text); insert into lines values ('CREATE ROLE "Shop";'), ('-- JACO: end of roles');
+    drop database dropped_later; drop owned by gone; drop role gone;
+    create role app login password 'app'; grant reader to app; grant insert on orders to app;
+    create database "app's db=1" owner app; alter database postgres set work_mem = '7MB';
+    alter database "Shop" set default_transaction_read_only = on;
+    \\c -reuse-previous=on "dbname='app\\'s db=1'"
+    set role app; create table own(t citext); insert into own values ('Mine');
+"""
+
+
+def psql(server, script, user="Shop", password="old", database="Shop"):
+    return server.sh('PGPASSWORD=%s PGDATABASE="%s" PGHOST=127.0.0.1 psql -U %s -qAt -v ON_ERROR_STOP=1'
+                     % (password, database, user), script).decode().split("\n")[:-1]
+
+
+def postgres(host, password="old", **more):
+    """The application's variables name another server and user, and the socket needs a password."""
+    env = {"POSTGRES_USER_FILE": "/run/user", "POSTGRES_PASSWORD_FILE": "/run/password", "PGHOST": "elsewhere",
+           "PGUSER": "app", "POSTGRES_INITDB_ARGS": "--auth=scram-sha-256"}
+    return Server(host, "postgres", env, files={"/run/user": "Shop\n", "/run/password": password, **PG_INIT}, **more)
+
+
+def test_postgres_keeps_all_databases_and_roles(host):
+    old = postgres(host).wait()
+    psql(old, PG_DATA)
+    dump = old.run("dump")
+    new = postgres(host, "new", options=["--init"])
+    assert new.restore(dump).startswith("2 databases, 3 tables, ")
+    assert psql(new, "select count(*), min(t) from orders; table lines", password="new") \
+        == ["1000|ä", 'CREATE ROLE "Shop";', "-- JACO: end of roles"]
+    assert psql(new, """show work_mem; select datname from pg_database order by 1;
+                        select rolname from pg_roles where oid >= 16384 order by 1;
+                        select count(*) from pg_db_role_setting""", password="new", database="postgres") \
+        == ["7MB", "Shop", "app's db=1", "postgres", "template0", "template1", "app", "reader", "2"]
+    assert psql(new, "select t from own where t = 'mine'", "app", "app", "app's db=1") == ["Mine"]
+    assert psql(new, "select count(*) from orders", "app", "app") == ["1000"]
+
+    assert "is not a dump of PostgreSQL" in new.refuses("load")
+    assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
+    assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
+
+
+def test_postgres_loads_the_archive_of_one_database(host):
+    old = postgres(host).wait()
+    psql(old, PG_DATA.replace("alter database \"Shop\"", "--"))
+    dump = old.sh("PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -Fc -Z0 Shop")
+    new = postgres(host, part="""{service: db, check: "test ! -e /tmp/wrong"}""")
+    new.restore(dump)
+    assert psql(new, "select count(*) from orders") == ["1000"]
+    new.sh("touch /tmp/wrong")
+    new.refuses("check")
+    assert "invalid input syntax" in new.refuses("load", dump.replace(b"500\t", b"x00\t"))
+    new.refuses("load", dump[:-2000])
+
+
+def test_data_outside_the_volumes_is_refused(host):
+    """The image's own volume hides the one that the service mounts above it."""
+    server = postgres(host, mount="/var/lib/postgresql")
+    assert "Mount one at /var/lib/postgresql/data" in server.refuses("load", server.run("dump"))
+
+
+# --- MariaDB and MySQL ---
+
+MY_INIT = {"/docker-entrypoint-initdb.d/init.sql": """
+    create table orders(id int primary key, t varchar(9) character set utf8mb4, b blob);
+    insert into orders(id) values (0);
+    create table dropped_later(id int); create database `dropped``later`; do sleep(1);
+"""}
+MY_DATA = """
+    use shop; drop table dropped_later; drop database `dropped``later`;
+    delete from orders; insert into orders values (1, '🐘', x'00ff0d0a27'), (2, 'two', null);
+    create database other; create table other.t(n int); insert into other.t values (7);
+    create user app identified by 'app'; grant select, execute on other.* to app; drop user root@'%';
+    create function other.f() returns int deterministic return 8; create view other.v as select n from other.t;
+"""
+
+
+def mysql(server, script, password, user="root"):
+    return server.sh("MYSQL_PWD=%s $(command -v mariadb || echo mysql) -u%s -NB --default-character-set=utf8mb4"
+                     % (password, user), script).decode().split()
+
+
+@pytest.mark.parametrize("image, variable", [("mariadb", "MARIADB_ROOT_PASSWORD_FILE"),
+                                             ("mysql", "MYSQL_ROOT_PASSWORD_FILE")])
+def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
+    old = Server(host, image, {"MYSQL_ROOT_PASSWORD": "old", "MYSQL_DATABASE": "shop"}, files=MY_INIT).wait()
+    mysql(old, MY_DATA, "old")
+    dump = old.run("dump")
+    new = Server(host, image, {variable: "/run/password", "MYSQL_DATABASE": "shop"},
+                 files={"/run/password": "new\n", **MY_INIT})
+    assert new.restore(dump).startswith("2 databases, 2 tables, ")
+    assert mysql(new, "select t, hex(b) from shop.orders; show tables from shop; show databases like 'drop%'; "
+                 "select count(*) from mysql.user where user = 'root' and host = '%'", "new") \
+        == ["🐘", "00FF0D0A27", "two", "NULL", "orders", "0"]
+    assert mysql(new, "select n, other.f() from other.v", "app", "app") == ["7", "8"]
+
+    # the command that jaco apply used to suggest
+    new.run("load", old.sh("MYSQL_PWD=old $(command -v mariadb-dump || echo mysqldump) -uroot --single-transaction "
+                           "--flush-privileges --routines --events --all-databases"))
+    assert mysql(new, "select count(*) from shop.orders", "new") == ["2"]
+    if image == "mariadb":
+        new.sh("mariadb --defaults-extra-file=/var/lib/mysql/.my-healthcheck.cnf -h 127.0.0.1 -e 'do 0'")
+    assert "is not a dump of MariaDB" in new.refuses("load")
+    assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
+    assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))
+    mysql(old, "alter user root@localhost identified by 'changed'", "old")
+    assert "cannot log in as root" in old.refuses("dump")
+
+
+# --- MongoDB ---
+
+def mongo(host, password):
+    env = {"MONGO_INITDB_ROOT_USERNAME": "root", "MONGO_INITDB_ROOT_PASSWORD_FILE": "/run/password",
+           "MONGO_INITDB_DATABASE": "shop"}
+    init = """db.orders.insertOne({_id: 1, t: 'seed'}); db.dropped_later.insertOne({}); sleep(1000);
+              db.createUser({user: 'app', pwd: 'first', roles: ['read']})"""
+    return Server(host, "mongo", env, files={"/run/password": password, "/docker-entrypoint-initdb.d/init.js": init})
+
+
+def mongo_shell(server, login, script):
+    return server.sh('mongo --quiet %s shop --eval "$(cat)"' % login, script).decode().split()
+
+
+def test_mongo_replaces_documents_and_users(host):
+    old = mongo(host, "old").wait()
+    mongo_shell(old, "-u root -p old --authenticationDatabase admin", """
+        db.dropped_later.drop(); db.orders.updateOne({_id: 1}, {$set: {t: 'changed'}});
+        db.changeUserPassword('app', 'app'); db.orders.createIndex({t: 1});
+        db.getSiblingDB('other').t.insertMany([{_id: 'first-id'}, {_id: 'other-id'}])""")
+    dump = old.run("dump")
+    new = mongo(host, "new")
+    assert new.restore(dump).startswith("2 databases, 2 collections, ")
+    assert mongo_shell(new, "-u app -p app",
+                       "print(db.orders.findOne().t, db.getCollectionNames().join(), db.orders.getIndexes().length)") \
+        == ["changed", "orders", "2"]
+    assert "duplicate key" in new.refuses("load", dump.replace(b"other-id", b"first-id"))
+    new.refuses("load")
+    mongo_shell(old, "-u root -p old --authenticationDatabase admin",
+                "db.getSiblingDB('admin').changeUserPassword('root', 'x')")
+    assert "cannot log in" in old.refuses("dump")
+
+
+# --- Redis and Valkey ---
+
+PASSWORD = "it's a $ecret"
+
+
+@pytest.mark.parametrize("image, command, files", [
+    ("redis", ["redis-server", "--appendonly", "yes", "--requirepass", PASSWORD], {}),
+    ("redis", ["sh", "-c", 'exec redis-server --requirepass "$(cat /run/password)" --dbfilename own.rdb'],
+     {"/run/password": PASSWORD}),
+    ("valkey", ["valkey-server", "/etc/valkey.conf"],
+     {"/etc/valkey.conf": 'appendonly yes\nrequirepass "%s"\n' % PASSWORD}),
+], ids=["aof", "rdb", "valkey"])
+def test_redis_keeps_its_keys_after_a_stop(host, image, command, files):
+    def ask(server, commands):
+        return server.sh('read -r REDISCLI_AUTH; export REDISCLI_AUTH; %s-cli' % image,
+                         PASSWORD + "\n" + commands.replace("; ", "\n") + "\n").decode().split()
+
+    old, new = (Server(host, image, command=command, files=files) for _ in range(2))
+    ask(old.wait(), "config set repl-diskless-sync-delay 0; set a 1; hset h k v; select 3; set b 2 ex 100000")
+    dump = old.run("dump")
+    assert new.restore(dump).startswith("2 databases, 3 keys, ")
+    lab.wait_for("the keys", lambda: ask(new, "ping") == ["PONG"])
+    assert ask(new, "get a; hget h k; select 3; get b; persist b; save") == ["1", "v", "OK", "2", "1", "OK"]
+    assert "is not a dump of Redis" in new.refuses("load")
+    assert "cannot load the dump" in new.refuses("load", dump[:len(dump) // 2])
+    ask(old, "config set requirepass changed")
+    assert "needs a password" in old.refuses("dump")
+
+
+# --- through a cluster ---
+
+SHOP = """services:
+  db:
+    image: postgres:test
+    environment: {POSTGRES_PASSWORD: secret, POSTGRES_DB: shop}
+    volumes: ["data:/var/lib/postgresql/data", "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"]
+    healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 1s, retries: 300}
+  notes:
+    image: sqlite:test
+    entrypoint: [sh, -c]
+    command:
+      - (echo 'pragma journal_mode = wal; create table if not exists t(n);';
+         while sleep 0.01; do echo 'insert into t values (randomblob(5000));'; done) | sqlite3 /srv/notes.db
+    stop_grace_period: 0s
+    environment: {DATABASE_URL: "sqlite:////srv/notes.db"}
+    volumes: ["notes:/srv"]
+volumes: {data: {}, notes: {}}
+"""
+
+
+def test_backup_drill_and_restore(host, tmp_path):
+    def sql(script):
+        return host.do("exec", "shop/db", "--", "psql", "-U", "postgres", "-d", "shop", "-Atc", script).strip()
+
+    add_image(host, "postgres")
+    add_image(host, "sqlite")
+    os.makedirs(host.dir + "/storage")
+    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+    path = lab.write_manifest(host, "shop", SHOP, OVERLAY)
+    with open(os.path.dirname(path) + "/init.sql", "w") as f:
+        f.write("create table orders(id serial primary key);\n")
+    done = host.jaco("apply", path, "--wait")
+    advice = "backup:\n  databases: [db]\n  volumes: [{name: notes, stop: true}]\n"
+    assert done.returncode == 0 and advice in done.stdout + done.stderr, done
+    parts = "backup: {databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
+    host.apply(lab.write_manifest(host, "shop", SHOP, OVERLAY + parts))
+    sql("insert into orders select generate_series(1, 1000)")
+    host.do("backup", "run", "shop/db")
+    sql("delete from orders")
+    host.do("backup", "drill", "shop/db")
+    assert sql("select count(*) from orders") == "0"
+    host.do("backup", "restore", "shop/db", "--yes")
+    assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
+
+    # The application is killed in the middle of its writes, and the latest ones are only in the WAL.
+    written = int(lab.wait_for("the notes", lambda: host.do("exec", "shop/notes", "--", "sqlite3", "/srv/notes.db",
+                                                            "select max(rowid) from t").strip()))
+    host.do("backup", "run", "shop/notes")
+    host.do("backup", "restore", "shop/notes", "--output", str(tmp_path / "notes.tar"))
+    lab.sh("tar", "-C", str(tmp_path), "-xf", str(tmp_path / "notes.tar"))
+    verdict, count = lab.sh("sqlite3", str(tmp_path / "data/notes.db"),
+                            "pragma integrity_check; select count(*) from t").split()
+    assert verdict == "ok" and int(count) >= written > 0
