@@ -118,6 +118,7 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena)
 {
+	static const char *unlabelled[] = {"label=disable"};
 	const char *repository = slot->rt->backup_repository;
 	struct jaco_service *own = jaco_arena_memdup(arena, slot->service, sizeof(*slot->service));
 	char dir[FILES_DIR_BYTES];
@@ -129,7 +130,11 @@ const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_a
 	own->mounts[own->n_mounts++] = (struct jaco_mount){.type = JACO_MOUNT_BIND,
 							   .source = jaco_arena_strdup(arena, dir),
 							   .target = JACO_BACKUP_DIR,
-							   .read_only = true};
+							   .read_only = true,
+							   .selinux = "z"};
+	/* SELinux keeps containers from the user's directories, whose labels must not change. */
+	if (repository[0] == '/' || own->backup->path)
+		own->security_opt = (struct jaco_strings){.items = unlabelled, .n = 1};
 	if (repository[0] == '/')
 		own->mounts[own->n_mounts++] = (struct jaco_mount){
 			.type = JACO_MOUNT_BIND, .source = repository, .target = repository};

@@ -23,10 +23,14 @@ set -a
 set +a
 export RESTIC_CACHE_DIR=/tmp/restic RESTIC_PROGRESS_FPS=0.01
 wait=--retry-lock=30m
-limit= # "timeout 10m" while writers are stopped
+limit= # a timeout command for restic
 if [ "${CA_CERT:-}" ]; then # of a private CA
 	echo "$CA_CERT" >/tmp/ca
 	export RESTIC_CACERT=/tmp/ca
+fi
+if [ "${GOOGLE_CREDENTIALS:-}" ]; then
+	(umask 077 && printf %s "$GOOGLE_CREDENTIALS" >/tmp/google)
+	export GOOGLE_APPLICATION_CREDENTIALS=/tmp/google
 fi
 if [ "${SSH_KEY:-}" ]; then # of storage over SFTP
 	mkdir -p ~/.ssh
@@ -35,6 +39,8 @@ if [ "${SSH_KEY:-}" ]; then # of storage over SFTP
 	echo "ServerAliveInterval 30" >~/.ssh/config # detect a lost connection
 fi
 sample=1000000000 # bytes of a volume that a drill reads
+recent=3          # backups that are kept whatever `keep` says
+patience=90       # seconds for which the storage may fail
 
 # The first 120 bytes of the last line become the failure reason.  So strip the repository address, restic's advice,
 # and the JSON that it writes with --json.
@@ -46,21 +52,50 @@ explain() {
 		s/.*repository at [^ ]*\( failed\)\{0,1\}: //
 		s/^client[^ ]*: //
 		s/[A-Z][a-z]* "[^"]*": //
+		s/: write \/[^ ]*: /: /
+		/^subprocess .*: Terminated$/d
 		/^$/d' "$1" >&2
 }
 
 restic() {
-	command restic "$@" 2>/tmp/said && status=0 || status=$?
-	explain /tmp/said
+	status=1
+	if [ ! -e /tmp/given-up ]; then
+		${limit:-command} restic "$@" 2>/tmp/said && status=0 || status=$?
+		explain /tmp/said
+		: >/tmp/said
+	fi
+	[ ! -e /tmp/given-up ] || explain /tmp/given-up
 	return "$status"
+}
+
+# restic retries a request for 15 minutes.  When an upload has failed for good, it still waits for the command that
+# feeds it.  Both would keep a database's transaction open, or writers stopped.
+watch_storage() {
+	failing=0
+	while sleep 2; do
+		line=$(tail -n 1 /tmp/said)
+		case $line in
+		*' returned error, retrying after '*) failing=$((failing + 2)) ;;
+		'Save('*') failed: '*) killall cat || true ;;
+		*) failing=0 ;;
+		esac
+		[ $failing -ge $patience ] || continue
+		echo "the storage failed for ${patience}s: ${line#* retrying after *: }" >/tmp/given-up
+		killall -KILL restic cat || true
+		return
+	done
 }
 
 snapshots() {
 	restic snapshots "$wait" --json --tag "$part" "$@"
 }
 
+ids() {
+	tr ',{}' '\n' | sed -n 's/^"short_id":"\(.*\)"$/\1/p'
+}
+
 newest() {
-	snapshots --latest 1 | tr ',{}' '\n' | sed -n 's/^"short_id":"\(.*\)"$/\1/p' | tail -1
+	snapshots --latest 1 | ids | tail -1
 }
 
 # Wait for a running prune.  A lock that has not been refreshed for half an hour was left by a killed restic, and is
@@ -80,7 +115,7 @@ remove_incomplete() {
 
 # Remove a snapshot that lacks files, unless they were deleted during the backup.
 save_volume() {
-	$limit restic backup "$wait" --quiet --host jaco --group-by tags --tag "$part" "$@" /data 2>/tmp/errors && return
+	restic backup "$wait" --quiet --host jaco --group-by tags --tag "$part" "$@" /data 2>/tmp/errors && return
 	status=$?
 	cat /tmp/errors >&2
 	[ -z "$limit" ] || ! grep -q 'signal terminated' /tmp/errors ||
@@ -124,8 +159,8 @@ save_pipe() {
 	pipe=$1 end=$2
 	shift 2
 	restic backup "$wait" --quiet --host jaco --group-by tags "$@" --stdin-filename dump \
-		--stdin-from-command -- /bin/sh -c "cat /jaco/$pipe; [ -e /jaco/$end ] && [ ! -s /jaco/$end ]" && return
-	[ ! -s "/jaco/$end" ] || cat "/jaco/$end" >&2
+		--stdin-from-command -- /bin/sh -c "cat /jaco/$pipe && [ -e /jaco/$end ] && [ ! -s /jaco/$end ]" && return
+	[ ! -s "/jaco/$end" ] || grep -vx 'restic stopped reading' "/jaco/$end" >&2 || true # restic has said why
 	return 1
 }
 
@@ -164,18 +199,36 @@ find_shrink() {
 		END { if (before) printf "%d%%\n", 100 - 100 * last / before }'
 }
 
-# A guessed id could belong to another deployment.
-check_id() {
-	snapshots | tr ',{}' '\n' | grep -qxF "\"short_id\":\"$1\"" && return
-	echo "$part has no backup $1" >&2
+# Set $id to backup $1 of the part, for reading; a guessed id could belong to another deployment.  A lock keeps prunes
+# away from the reader.  But storage that is full, read-only or locked by a dead server is read without one.
+open_backup() {
+	limit="timeout -s KILL 10"
+	restic snapshots --json --tag "$part" >/tmp/list 2>/dev/null || wait=--no-lock
+	limit=
+	[ "$wait" != --no-lock ] || snapshots >/tmp/list
+	id=$(ids </tmp/list | if [ "$1" = latest ]; then tail -1; else grep -xF "$1" || true; fi)
+	[ -z "$id" ] || return 0
+	if [ "$1" = latest ]; then echo "$part has no backup"; else echo "$part has no backup $1"; fi >&2
 	return 1
+}
+
+# Remove the backups that the options do not keep, except for the most recent ones.
+remove_old() {
+	before=
+	for word; do
+		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
+		before=$word
+	done
+	# 11: the repository is locked; the next run prunes it
+	restic forget --retry-lock=5m --quiet --host jaco --tag "$part" --group-by tags --prune "$@" \
+		--keep-last "$recent" || [ $? = 11 ]
 }
 
 # runtimed loads the dump from the pipe, and checks the result if $2 is set.  Opening the pipe blocks if the drill
 # has failed already.
 drill_dump() {
 	began=$(date +%s)
-	command restic dump "$wait" "$1" /dump >/jaco/dump 2>/tmp/said & # not the function, which would be killed alone
+	command restic dump "$wait" --quiet "$1" /dump >/jaco/dump 2>/tmp/said & # not the function, which would be killed alone
 	until [ -e /jaco/end ]; do sleep 1; done
 	if [ -s /jaco/end ]; then
 		kill $! 2>/dev/null || true
@@ -192,7 +245,7 @@ drill_dump() {
 # restic verifies everything it reads.  Its exit status is ignored once the sample is complete.
 drill_files() {
 	{
-		restic dump "$wait" "$1" / 2>/tmp/errors && rm /tmp/errors
+		restic dump "$wait" --quiet "$1" / 2>/tmp/errors && rm /tmp/errors
 	} | head -c "$sample" | wc -c >/tmp/bytes
 	read -r bytes </tmp/bytes
 	if [ "$bytes" -lt "$sample" ] && [ -e /tmp/errors ]; then
@@ -209,6 +262,7 @@ restore() {
 	trap 'kill $!' TERM
 	wait $! && return
 	sed -n 's/.*"message":"\([^"]*\)".*/\1/p' /tmp/said | head -1 >&2
+	[ ! -e /tmp/given-up ] || explain /tmp/given-up
 	return 1
 }
 
@@ -248,6 +302,9 @@ restore_directory() {
 	echo "$path" >&2
 }
 
+: >/tmp/said
+watch_storage >/dev/null 2>&1 &
+
 case $action in
 save)
 	unlock
@@ -258,39 +315,28 @@ save)
 		echo "the data shrank by $shrink" >&2
 		exit 80 # JACO_BACKUP_SHRANK
 	fi
-	[ -z "${APPEND_ONLY:-}" ] || exit 0
-	# 11: the repository is locked; the next run prunes it
-	restic forget --retry-lock=5m --quiet --host jaco --tag "$part" --group-by tags --prune "$@" || [ $? = 11 ]
+	[ "${APPEND_ONLY:-}" ] || remove_old "$@"
 	;;
-list) snapshots ;;
+list)
+	wait=--no-lock
+	snapshots
+	;;
 read)
-	id=$1
-	[ "$id" != latest ] || id=$(newest)
-	check_id "$id"
+	open_backup "$1"
 	if [ -p /jaco/dump ] || [ "${part#*:}" = images ]; then
-		restic dump "$wait" "$id" /dump
+		restic dump "$wait" --quiet "$id" /dump
 	elif [ "${2:-}" = inside ]; then
-		restic dump "$wait" "$id:/data" /
+		restic dump "$wait" --quiet "$id:/data" /
 	else
-		restic dump "$wait" "$id" /
+		restic dump "$wait" --quiet "$id" /
 	fi
 	;;
 restore)
-	id=$1 path=${2:-}
-	if [ "$id" = latest ]; then
-		set -- latest --tag "$part"
-	else
-		check_id "$id"
-		set -- "$id"
-	fi
-	if [ "$path" ]; then restore_directory "$path" "$@"; else restore / "$@"; fi
+	open_backup "$1"
+	if [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
 	;;
 drill)
-	id=$(newest)
-	if [ -z "$id" ]; then
-		echo "$part has no backup" >&2
-		exit 1
-	fi
+	open_backup latest
 	if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
 	;;
 confirm)
@@ -298,13 +344,17 @@ confirm)
 	;;
 create)
 	# This comes first: if the server or the bucket is missing, other commands retry for minutes.
-	timeout 60 restic init --quiet 2>/tmp/errors && exit
-	[ $? != 124 ] || echo "the storage did not respond within a minute" >>/tmp/errors
+	if [ "${RESTIC_REPOSITORY%%:*}" = rclone ] && ! command -v rclone >/dev/null; then
+		echo "restic's image has no rclone. Run rclone serve restic on another machine, and use its rest: address" >&2
+		exit 1
+	fi
+	timeout -s KILL 60 restic init --quiet 2>/tmp/errors && exit # restic may go on waiting after other signals
+	[ $? != 137 ] || echo "the storage did not respond within a minute" >>/tmp/errors
 	if ! grep -q 'already \(exists\|initialized\)' /tmp/errors; then
 		sed -n 's/^subprocess ssh: //p' /tmp/errors | grep . >&2 || explain /tmp/errors
 		exit 1
 	fi
-	restic cat config >/dev/null || {
+	restic cat config --no-lock >/dev/null || {
 		[ $? != 12 ] ||
 			echo "the repository already exists and has another password. Pass its recovery file with --env-file" >&2
 		exit 1

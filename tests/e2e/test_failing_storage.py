@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Storage for backups that fills up or goes away: a backup fails soon, and what is stored stays readable."""
+import subprocess
+
+import pytest
+
+import lab
+import lab_backup
+
+pytestmark = pytest.mark.newer_engine
+
+APP = """services:
+  db: {image: "restic/restic:0.18.1", command: [sleep, "1000000"], stop_grace_period: 1s, volumes: ["data:/data"]}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+services: [{name: db, rollout: {monitor: 0s}}]
+backup: {schedule: "@yearly", retries: 0, drill: off, databases: [{service: db, dump: cat /data/rows}]}
+"""
+
+
+@pytest.fixture(scope="module")
+def place(tmp_path_factory):
+    """A small disk.  An engine sees only what is mounted before it starts."""
+    path = str(tmp_path_factory.mktemp("storage"))
+    lab.sh("mount", "-t", "tmpfs", "-o", "size=20m", "jaco", path)
+    yield path
+    lab.sh("umount", "-l", path)
+
+
+@pytest.fixture(scope="module")
+def host(place):
+    with lab_backup.running_host() as h:
+        h.apply(lab.write_manifest(h, "shop", APP, OVERLAY))
+        yield h
+
+
+def inside(host, script):
+    return host.do("exec", "shop/db", "--", "sh", "-c", script)
+
+
+def failed_backup(host):
+    r = subprocess.run(host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop"), capture_output=True,
+                       text=True, timeout=400)    # restic alone retries for 15 minutes
+    assert r.returncode != 0, r
+    return host.get("job", "history", "shop/backup-db")[0]["message"]
+
+
+def test_full_storage_fails_an_endless_dump_and_stays_readable(host, place):
+    """The password comes from a file, too."""
+    with open(host.dir + "/password", "w") as password, open(host.dir + "/env", "w") as env:
+        password.write("secret\n")
+        env.write("RESTIC_PASSWORD_FILE=%s\n" % password.name)
+    host.do("backup", "setup", place, "--env-file", env.name, "--recovery", host.dir + "/recovery")
+    lab.sh(lab_backup.RESTIC, "--no-cache", "-r", place, "-p", password.name, "cat", "config")
+    inside(host, "echo good >/data/rows")
+    host.do("backup", "run", "shop")
+    inside(host, "ln -sf /dev/urandom /data/rows")
+    assert "no space left" in failed_backup(host)
+    subprocess.run(["cp", "/dev/zero", place + "/filler"], capture_output=True)
+    assert host.do("backup", "restore", "shop/db", "--output", "-") == "good\n"
+
+
+def test_storage_that_went_away_fails_a_backup_with_its_error(host):
+    address = "%s:8081" % host.address
+    server = lab.begin(*host.enter("rclone", "serve", "restic", "--addr", address, host.dir + "/rest"),
+                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    lab.wait_for("the server", lambda: host.jaco(
+        "backup", "setup", "rest:http://%s/" % address, "--recovery", host.dir + "/rest.recovery").returncode == 0)
+    server.kill()
+    server.wait()
+    reason = failed_backup(host)
+    assert "the storage failed for 90s" in reason and "connection refused" in reason
