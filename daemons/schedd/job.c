@@ -11,6 +11,7 @@
 #include "daemons/schedd/data.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/skew.h"
+#include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/model/manifest/service.h"
@@ -24,6 +25,9 @@
 
 /* Number of runs whose containers are kept for their logs, plus the last failed run. */
 #define LOGS_KEPT 5
+
+/* The state is saved this long after the data, so that one run covers all parts. */
+#define STATE_DELAY_MS 10000
 
 struct jobs {
 	struct plan_pass *pass;
@@ -351,6 +355,43 @@ static void job_start_retry(struct jobs *jobs)
 	job_start_run(jobs, 0, retry);
 }
 
+static bool job_has_succeeded_once(const struct world_cron *cron)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < cron->n_runs; i++)
+		n += cron->runs[i].state == JACO_RUN_SUCCEEDED;
+	return n == 1;
+}
+
+/* Data is useless without the state that it belongs to.  So the job that saves the state also runs
+ * after the first backup of any data, and after a backup of a deployment that has changed. */
+static bool job_is_state_due(struct jobs *jobs)
+{
+	const struct plan_pass *pass = jobs->pass;
+	const struct world *world = pass->world;
+	const struct world_cron *own = &jobs->cron;
+	int64_t saved_ms = own->n_runs ? own->runs[own->n_runs - 1].started_ms : 0;
+
+	if (!jobs->job->is_backup || !jaco_str_eq(pass->deployment, JACO_BACKUP_DEPLOYMENT))
+		return false;
+	for (size_t i = 0; i < world->n_crons; i++) {
+		const struct world_cron *cron = &world->crons[i];
+		const struct world_service *data;
+
+		/* a restored cluster has no runs, and nothing new to save */
+		if (cron->n_runs == 0 || cron->succeeded_ms <= saved_ms ||
+		    jaco_str_eq(cron->deployment, pass->deployment))
+			continue;
+		data = world_service(world, cron->deployment, cron->service);
+		if (data && data->job && data->job->is_backup &&
+		    (data->job->applied_ms > saved_ms || job_has_succeeded_once(cron)) &&
+		    plan_is_due(pass->plan, world, cron->succeeded_ms + STATE_DELAY_MS))
+			return true;
+	}
+	return false;
+}
+
 static void job_start_due_runs(struct jobs *jobs)
 {
 	struct world_cron *cron = &jobs->cron;
@@ -364,6 +405,8 @@ static void job_start_due_runs(struct jobs *jobs)
 	}
 	if (!jobs->active && cron->retry_ms && now_ms >= cron->retry_ms)
 		job_start_retry(jobs);
+	if (!jobs->active && job_is_state_due(jobs))
+		job_start_run(jobs, 0, 0);
 	if (cron->next_ms > now_ms)
 		plan_wake(jobs->pass->plan, cron->next_ms);
 	if (cron->retry_ms > now_ms)

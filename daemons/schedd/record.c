@@ -85,7 +85,8 @@ static void take_depends(struct world_service *out, const struct wire_service *s
 	out->n_depends = service->depends_on.n;
 }
 
-static const struct world_job *job_of(const struct wire_job *job, struct jaco_arena *arena)
+static const struct world_job *job_of(const struct wire_job *job, uint64_t applied,
+				      struct jaco_arena *arena)
 {
 	struct world_job *out;
 
@@ -101,6 +102,7 @@ static const struct world_job *job_of(const struct wire_job *job, struct jaco_ar
 		.retries = job->retries,
 		.asked = job->asked,
 		.is_backup = job->backup,
+		.applied_ms = record_ms(applied),
 	};
 	return out;
 }
@@ -155,7 +157,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.volumes = service->volumes.v,
 		.n_volumes = service->volumes.n,
 		.shares_data = shares_data(deployment, service),
-		.job = job_of(service->job, arena),
+		.job = job_of(service->job, deployment->asked, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};
 

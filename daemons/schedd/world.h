@@ -69,6 +69,7 @@ struct world_job {
 	unsigned retries;
 	uint64_t asked; /* moves with `jaco run` */
 	bool is_backup;
+	int64_t applied_ms; /* last apply of its deployment */
 };
 
 struct world_service {

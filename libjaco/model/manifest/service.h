@@ -359,6 +359,7 @@ struct jaco_backup {
 #define JACO_DRILL_JOB    "drill-"  /* the same, of the job that tests its backups */
 #define JACO_BACKUP_SHRANK 80 /* exit status: complete, but old backups were not removed */
 #define JACO_BACKUP_IMAGE "restic/restic:0.18.1"
+#define JACO_BACKUP_DEPLOYMENT "jaco-backup" /* saves the cluster's state */
 
 struct jaco_service {
 	const char *name;
