@@ -10,6 +10,7 @@
 
 #include "cli/commands.h"
 #include "cli/data/storage.h"
+#include "cli/fleet/rebuild.h"
 #include "cli/out.h"
 #include "libjaco/io/archive.h"
 #include "libjaco/io/proc.h"
@@ -181,9 +182,15 @@ int backup_restore(struct cli *cli, struct jaco_err *err)
 	const char *input = cli_opt(cli, "input"), *name = cli_opt(cli, "name");
 	const char *recovery = cli_opt(cli, "recovery");
 
+	if (cli->n_args > 0 && recovery && !input && !name)
+		return rebuild_run(cli, recovery, err);
+	if (cli->n_args > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "servers need --recovery FILE, without --input and --name");
 	if (!name || !input == !recovery)
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
-			"--name HOST and either --recovery FILE or --input FILE are required");
+			"name new servers and --recovery FILE. On a node itself, --name HOST and "
+			"either --recovery FILE or --input FILE are required");
 	return input ? restore(cli, input, name, err) : restore_saved(cli, recovery, name, err);
 }

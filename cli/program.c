@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "libjaco/base/auto.h"
@@ -16,6 +17,17 @@ pid_t program_start(const char *const *argv, int *out_fd, struct jaco_err *err)
 {
 	return jaco_proc_spawn(&(struct jaco_proc_options){.argv = argv, .err_fd = STDERR_FILENO},
 			       out_fd, err);
+}
+
+int program_make_input(const struct jaco_buf *text, struct jaco_err *err)
+{
+	int fd = memfd_create("input", MFD_CLOEXEC);
+
+	if (fd >= 0 && pwrite(fd, text->data, text->n, 0) == (ssize_t)text->n)
+		return fd;
+	jaco_err_errno(err, "cannot prepare the input of a program");
+	jaco_fd_close(&fd);
+	return -(int)err->code;
 }
 
 bool program_wait_ok(pid_t pid)

@@ -7,10 +7,14 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 
 /* Start @argv (searched in PATH) and return its pid; @out_fd reads its standard output. */
 pid_t program_start(const char *const *argv, int *out_fd, struct jaco_err *err);
+
+/* A descriptor that yields @text, as the standard input of a program.  The caller closes it. */
+int program_make_input(const struct jaco_buf *text, struct jaco_err *err);
 
 /* Wait for the process; true if it exited with status 0. */
 bool program_wait_ok(pid_t pid);

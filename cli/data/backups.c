@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/data/storage.h"
 #include "cli/job.h"
 #include "cli/out.h"
 #include "libjaco/base/str.h"
@@ -116,22 +117,63 @@ static int backups_run_part(struct cli *cli, const struct backup_part *part, boo
 	return rc;
 }
 
+/* When the last successful run of @cron started; 0: never. */
+static uint64_t backups_last_start(const struct wire_cron *cron)
+{
+	for (size_t i = cron ? cron->runs.n : 0; i-- > 0;)
+		if (cron->runs.v[i].state == JACO_RUN_SUCCEEDED)
+			return cron->runs.v[i].started;
+	return 0;
+}
+
+/* Would the saved state lack the current release of @part, or its first backup?  schedd then saves
+ * the state too, but later.  That is enough for a confined token, which cannot see the job. */
+static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
+{
+	static const char *const keys[] = {"/deployment/", "/cron/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT; /* the backup reports it */
+	const struct wire_deployment *record;
+	const struct wire_cron *state, *own;
+
+	if (jaco_str_eq(part->deployment, STORAGE_DEPLOYMENT) ||
+	    cli_view(cli, &view, keys, NULL, NULL, &ignored) < 0)
+		return false;
+	record = jaco_view_getf(&view, "/deployment/%s", part->deployment);
+	state = jaco_view_getf(&view, "/cron/" STORAGE_STATE_JOB);
+	own = jaco_view_getf(&view, "/cron/%s/" JACO_BACKUP_JOB "%s", part->deployment, part->name);
+	return record && state && state->next &&
+	       (!own || !own->succeeded || backups_last_start(state) < record->asked);
+}
+
+/* Move @why to @err, and print the error that it replaces. */
+static void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err)
+{
+	if (err->code != JACO_OK)
+		out_say(cli, "%s", err->text);
+	*err = *why;
+	jaco_err_clear(why);
+}
+
 /* Run all parts, even after one has failed. */
 static int backups_run_parts(struct cli *cli, bool is_drill, struct jaco_err *err)
 {
+	struct jaco_err why = JACO_ERR_INIT;
 	struct backup_parts parts;
+	bool needs_state = false;
 
 	if (backups_find_parts(cli, cli_arg(cli, 0), &parts, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < parts.n; i++) {
-		struct jaco_err why = JACO_ERR_INIT;
+		bool is_unsaved = !is_drill && backups_needs_state(cli, &parts.items[i]);
 
 		if (backups_run_part(cli, &parts.items[i], is_drill, &why) >= 0)
-			continue;
-		if (err->code != JACO_OK)
-			out_say(cli, "%s", err->text);
-		*err = why;
+			needs_state |= is_unsaved;
+		else
+			backups_keep_error(cli, &why, err);
 	}
+	if (needs_state && storage_save_state(cli, &why) < 0)
+		backups_keep_error(cli, &why, err);
 	if (parts.n == 0)
 		out_say(cli, "no deployment has backups. Add backup: to jaco.yaml");
 	return -(int)err->code;

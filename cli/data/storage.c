@@ -4,7 +4,6 @@
  *
  * An ordinary deployment backs up the cluster's own state. */
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,13 +14,16 @@
 #include "cli/data/channel.h"
 #include "cli/data/sftp.h"
 #include "cli/data/storage.h"
+#include "cli/job.h"
 #include "cli/out.h"
+#include "cli/program.h"
 #include "cli/ship.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
+#include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/dotenv.h"
 #include "libjaco/tell/conditions.h"
 
@@ -31,6 +33,8 @@
 #define APPEND_ONLY "APPEND_ONLY"
 #define CA_FILE     "RESTIC_CACERT"
 #define CA          "CA_CERT" /* the contents of that file */
+#define GOOGLE_FILE "GOOGLE_APPLICATION_CREDENTIALS"
+#define GOOGLE      "GOOGLE_CREDENTIALS"
 #define ENV_MAX     65536
 #define PROBE_MS    15000
 
@@ -56,6 +60,41 @@ static void storage_env_add(struct cli *cli, struct wire_dict *env, const char *
 					      jaco_arena_strdup(&cli->arena, value)};
 }
 
+/* Variables that name a local file, and those that take its contents to the nodes. */
+static const struct wire_pair files[] = {
+	{CA_FILE, CA}, {GOOGLE_FILE, GOOGLE}, {PASSWORD "_FILE", PASSWORD}};
+
+/* Replace a file's name by its contents.  restic's container has no other files or programs. */
+static int storage_inline_file(struct cli *cli, struct wire_pair *pair, struct jaco_err *err)
+{
+	const char *key = pair->key;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++) {
+		const char *text;
+		size_t n;
+
+		if (!jaco_str_eq(key, files[i].key))
+			continue;
+		text = cli_read_file(cli, pair->value, ENV_MAX, err);
+		if (!text)
+			return jaco_err_wrap(err, "%s", key);
+		while (jaco_ascii_is_space(*text)) /* as restic reads a password */
+			text++;
+		for (n = strlen(text); n > 0 && jaco_ascii_is_space(text[n - 1]);)
+			n--;
+		*pair = (struct wire_pair){files[i].value,
+					   jaco_arena_printf(&cli->arena, "%.*s", (int)n, text)};
+		return 0;
+	}
+	if (jaco_str_ends(key, "_FILE") || jaco_str_ends(key, "_PATH") ||
+	    jaco_str_ends(key, "_COMMAND") || jaco_str_eq(key, "RESTIC_TLS_CLIENT_CERT"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s names a file or program that restic's container does not "
+				    "have. Use a variable that contains the value itself",
+				    key);
+	return 0;
+}
+
 static int storage_read_env(struct cli *cli, const char *path, struct wire_dict *env,
 			    struct jaco_err *err)
 {
@@ -71,19 +110,19 @@ static int storage_read_env(struct cli *cli, const char *path, struct wire_dict 
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s has more than %d variables",
 				    path, VARIABLES_MAX - VARIABLES_OWN);
 	for (size_t i = 0; i < pairs.n; i++) {
-		const char *key = pairs.items[i].key, *value = pairs.items[i].value;
+		struct wire_pair pair = {pairs.items[i].key, pairs.items[i].value};
 
-		if (jaco_str_eq(key, CA_FILE)) {
-			key = CA;
-			value = cli_read_file(cli, value, ENV_MAX, err); /* a local file */
-			if (!value)
-				return jaco_err_wrap(err, CA_FILE);
-		}
-		if (strchr(value, '\''))
+		if (storage_inline_file(cli, &pair, err) < 0)
+			return -(int)err->code;
+		if (strchr(pair.value, '\''))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "%s: a value may not contain '", key);
-		if (!jaco_str_eq(key, REPOSITORY))
-			storage_env_add(cli, env, key, value);
+					    "%s: a value may not contain '", pair.key);
+		if (wire_dict_get(env, pair.key))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s sets %s both directly and through a file", path,
+					    pair.key);
+		if (!jaco_str_eq(pair.key, REPOSITORY))
+			storage_env_add(cli, env, pair.key, pair.value);
 	}
 	return 0;
 }
@@ -138,11 +177,14 @@ static int storage_write_recovery(const char *path, const struct wire_dict *env,
 		return jaco_err_errno(err, "%s", path);
 	out = fdopen(fd, "w");
 	fprintf(out, "# The keys to all backups of a JACO cluster. Keep it outside the cluster.\n"
-		     "# To start a new cluster: jaco restore --recovery FILE --name HOST\n"
+		     "# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"
 		     "# To use restic directly:\n"
 		     "#   set -a; . FILE\n");
 	if (wire_dict_get(env, CA))
 		fprintf(out, "#   echo \"$" CA "\" >ca; " CA_FILE "=ca\n");
+	if (wire_dict_get(env, GOOGLE))
+		fprintf(out, "#   umask 077; printf %%s \"$" GOOGLE "\" >google; " GOOGLE_FILE
+			     "=google\n");
 	if (wire_dict_get(env, SFTP_KEY))
 		fprintf(out, "#   umask 077; echo \"$" SFTP_KEY "\" >key; echo \"$" SFTP_HOSTS
 			     "\" >hosts\n"
@@ -167,60 +209,75 @@ int storage_key(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
-/* The repository if it is a directory, else NULL. */
-static const char *storage_local_repository(struct cli *cli, const char *path, struct jaco_err *err)
+int storage_read_recovery(struct cli *cli, const char *path, struct jaco_buf *out,
+			  const char **out_repository, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
 	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
-	const char *repository;
 
-	if (jaco_fs_read(path, ENV_MAX, &text, err) < 0 ||
-	    jaco_dotenv_parse(path, jaco_buf_str(&text), text.n, &vars, err) < 0)
-		return NULL;
-	repository = jaco_vars_get(&vars, REPOSITORY);
-	if (!repository)
-		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not a recovery file", path);
-	return repository && repository[0] == '/' ? repository : NULL;
+	if (jaco_fs_read(path, ENV_MAX, out, err) < 0 ||
+	    jaco_dotenv_parse(path, jaco_buf_str(out), out->n, &vars, err) < 0)
+		return -(int)err->code;
+	*out_repository = jaco_vars_get(&vars, REPOSITORY);
+	if (!*out_repository || !jaco_vars_get(&vars, PASSWORD))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not a recovery file", path);
+	return 0;
+}
+
+/* Podman pulls only names with a registry, but an image on this machine may have none. */
+static const char *storage_find_image(const char *engine)
+{
+	const char *const argv[] = {engine, "image", "inspect", "--format={{.Id}}",
+				    JACO_BACKUP_IMAGE, NULL};
+	char id[128];
+
+	return program_first_line(argv, id, sizeof(id)) ? JACO_BACKUP_IMAGE
+							: "docker.io/" JACO_BACKUP_IMAGE;
+}
+
+/* Run the script of backup jobs, with the recovery file on @in_fd.  Returns restic's status. */
+static int storage_run_script(struct cli *cli, const char *engine, const char *repository,
+			      int in_fd, int out_fd, struct jaco_err *err)
+{
+	static const char start[] = "mkdir /jaco && cat >/jaco/storage && mkfifo /jaco/dump && "
+				    "exec /bin/sh -c \"$0\" sh read " DEPLOYMENT "/state latest";
+	const char *argv[16] = {engine, "run", "--rm", "-i", "--network=host",
+				"--entrypoint=/bin/sh"};
+	const struct jaco_proc_options options = {
+		.argv = argv, .in_fd = in_fd, .out_fd = out_fd, .err_fd = STDERR_FILENO};
+	size_t n = 6;
+	pid_t pid;
+
+	if (repository[0] == '/') { /* its SELinux labels stay */
+		argv[n++] = jaco_arena_printf(&cli->arena, "--volume=%s:%s", repository,
+					      repository);
+		argv[n++] = "--security-opt=label=disable";
+	}
+	argv[n++] = storage_find_image(engine);
+	argv[n++] = "-c";
+	argv[n++] = start;
+	argv[n] = storage_script_sh;
+	pid = jaco_proc_spawn(&options, NULL, err);
+	return pid < 0 ? (int)pid : jaco_proc_wait(pid);
 }
 
 int storage_fetch_state(struct cli *cli, const char *recovery, int fd, struct jaco_err *err)
 {
-	static const char script[] = "set -a; . /recovery; umask 077; mkdir -p ~/.ssh; "
-				     "echo \"$" SFTP_KEY "\" >~/.ssh/id_ed25519; "
-				     "echo \"$" SFTP_HOSTS "\" >~/.ssh/known_hosts; "
-				     "[ -z \"$" CA "\" ] || echo \"$" CA "\" >/tmp/ca; "
-				     "[ -z \"$" CA "\" ] || " CA_FILE "=/tmp/ca; "
-				     "restic dump --tag " DEPLOYMENT "/state latest /dump";
-	const char *repository = storage_local_repository(cli, recovery, err),
-		   *engine = ship_engine(err);
-	char path[PATH_MAX];
-	const char *argv[] = {engine,
-			      "run",
-			      "--rm",
-			      "--network=host",
-			      jaco_arena_printf(&cli->arena, "--volume=%s:/recovery:ro",
-						realpath(recovery, path) ? path : recovery),
-			      jaco_arena_printf(&cli->arena, "--volume=%s:%s",
-						repository ? repository : recovery,
-						repository ? repository : "/none"),
-			      "--entrypoint=/bin/sh",
-			      JACO_BACKUP_IMAGE,
-			      "-c",
-			      script,
-			      NULL};
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_fd) int in_fd = -1;
+	const char *repository = "", *engine;
+	int rc;
 
-	if (err->code != JACO_OK)
+	if (storage_read_recovery(cli, recovery, &text, &repository, err) < 0)
 		return -(int)err->code;
-	if (jaco_proc_wait(jaco_proc_spawn(&(struct jaco_proc_options){.argv = argv,
-								       .out_fd = fd,
-								       .err_fd = STDERR_FILENO},
-					   NULL, err)) == 0)
-		return 0;
-	return err->code != JACO_OK
-		       ? -(int)err->code
-		       : jaco_err_set(
-				 err, JACO_UNAVAILABLE,
-				 "the state of the cluster could not be read from its backups");
+	engine = ship_engine(err);
+	if (!engine)
+		return -(int)err->code;
+	in_fd = program_make_input(&text, err);
+	rc = in_fd < 0 ? in_fd : storage_run_script(cli, engine, repository, in_fd, fd, err);
+	if (rc <= 0)
+		return rc;
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "the state of the cluster could not be read from its backups");
 }
 
 /* --- setup --- */
@@ -301,6 +358,18 @@ static void storage_revert(struct cli *cli, const struct wire_backup_storage *be
 		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, &changed, &ignored);
 }
 
+int storage_save_state(struct cli *cli, struct jaco_err *err)
+{
+	int rc = job_run(cli, STORAGE_STATE_JOB, err);
+
+	if (rc == 0 || rc == JACO_BACKUP_SHRANK)
+		return 0;
+	if (rc > 0)
+		jaco_err_set(err, JACO_CONTAINER_EXITED,
+			     "for the reason, run: jaco job history " STORAGE_STATE_JOB);
+	return jaco_err_wrap(err, "the state of the cluster was not backed up");
+}
+
 int storage_setup(struct cli *cli, struct jaco_err *err)
 {
 	const char *path = cli_opt(cli, "recovery") ? cli_opt(cli, "recovery") : "jaco.recovery";
@@ -332,7 +401,9 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		"%s has the keys to all backups. Keep it outside the cluster: without it, a lost "
 		"cluster cannot be restored",
 		path);
-	out_say(cli, "the state of the cluster is backed up every hour. To back up databases and "
-		     "volumes, add backup: to jaco.yaml");
+	if (storage_save_state(cli, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "the state of the cluster is backed up, now and every hour. To back up "
+		     "databases and volumes, add backup: to jaco.yaml");
 	return 0;
 }

@@ -2,10 +2,10 @@
  *
  * server.c - jaco server add: decides which server creates the cluster and which ones join it.
  * prepare.c sets up each server. */
+#include "cli/fleet/server.h"
+
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "cli/commands.h"
 #include "cli/fleet/fleet.h"
@@ -13,6 +13,7 @@
 #include "cli/fleet/prepare.h"
 #include "cli/fleet/ssh.h"
 #include "cli/out.h"
+#include "cli/program.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
@@ -96,7 +97,7 @@ static int server_check_one_cluster(const struct fanout_host *members, size_t n,
 	return 0;
 }
 
-static int server_create_cluster(struct cli *cli, const char *host, struct jaco_err *err)
+static int server_create_cluster(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
 	const char *name = cli_opt(cli, "name");
@@ -116,7 +117,7 @@ static int server_create_cluster(struct cli *cli, const char *host, struct jaco_
 static int server_join(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf token = JACO_BUF_SECRET(0), output = JACO_BUF_INIT;
-	jaco_auto(jaco_fd) int fd = memfd_create("token", MFD_CLOEXEC);
+	jaco_auto(jaco_fd) int fd = -1;
 	struct member member = {.host = NULL};
 
 	/* it may have just joined under another host name */
@@ -126,10 +127,8 @@ static int server_join(struct cli *cli, const char *host, void *ctx, struct jaco
 		return 0;
 	if (ssh_run(ctx, "jaco node issue-join-token -o name", -1, &token, err) < 0)
 		return jaco_err_wrap(err, "%s did not issue a join token", (const char *)ctx);
-	if (fd < 0 || write(fd, token.data, token.n) != (ssize_t)token.n ||
-	    lseek(fd, 0, SEEK_SET) < 0)
-		return jaco_err_errno(err, "the join token");
-	if (ssh_run(host, "jaco node join -", fd, &output, err) < 0)
+	fd = program_make_input(&token, err);
+	if (fd < 0 || ssh_run(host, "jaco node join -", fd, &output, err) < 0)
 		return -(int)err->code;
 	fanout_print("has joined");
 	return 0;
@@ -270,7 +269,8 @@ static int server_unify_family(struct cli *cli, struct fanout_host *members, siz
 
 /* @members: the @n hosts on the command line, then the context's other servers. */
 static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fanout_host *members,
-			       size_t n, size_t n_all, size_t *out_n_own, struct jaco_err *err)
+			       size_t n, size_t n_all, const struct server_origin *origin,
+			       size_t *out_n_own, struct jaco_err *err)
 {
 	const char *seed = server_find_member(members, n_all);
 	int rc, n_unfit;
@@ -278,6 +278,8 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 	if (server_check_one_cluster(members, n_all, err) < 0 ||
 	    (!seed && server_check_reachable(fleet, members + n, n_all - n, err) < 0))
 		return -(int)err->code;
+	if (seed && origin->check && origin->check(seed, origin->ctx, err) < 0)
+		return jaco_err_wrap(err, "%s", seed);
 	n_unfit = server_unify_family(cli, members, n, n_all, err);
 	if (n_unfit < 0)
 		return n_unfit;
@@ -285,7 +287,7 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 		if (members[i].has_failed)
 			continue;
 		seed = members[i].host;
-		if (server_create_cluster(cli, seed, err) < 0)
+		if (origin->create(cli, seed, origin->ctx, err) < 0)
 			return jaco_err_wrap(err, "%s", seed);
 	}
 	rc = server_join_all(cli, seed, members, n, err);
@@ -329,26 +331,25 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 		     "lines that use a token.");
 }
 
-int server_add(struct cli *cli, struct jaco_err *err)
+int server_gather(struct cli *cli, struct fleet *fleet, const struct server_origin *origin,
+		  struct jaco_err *err)
 {
 	struct fanout_host members[CLI_ARGS_MAX + CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	struct prepare prepare = {.is_public = cli_opt(cli, "public") != NULL,
 				  .may_open = cli_opt(cli, "open-firewall") != NULL};
 	size_t n = cli->n_args, n_all, n_own = n;
-	struct fleet fleet;
-	int n_failed, rc;
+	int n_failed, rc = 0;
 
-	if (server_parse_hosts(cli, members, err) < 0 || fleet_load(cli, &fleet, err) < 0 ||
-	    server_check_name(cli, &fleet, err) < 0 ||
+	if (server_parse_hosts(cli, members, err) < 0 ||
 	    prepare_find_packages(cli, cli_opt(cli, "package"), &prepare, err) < 0)
 		return -(int)err->code;
-	n_all = server_append_known(&fleet, members, n);
+	n_all = server_append_known(fleet, members, n);
 	fleet_open(members, n_all);
 	n_failed = fanout_run(cli, members, n, prepare_host, &prepare, err);
 	if (n_failed < 0 || fanout_run(cli, members + n, n_all - n, member_inspect, NULL, err) < 0)
 		return -(int)err->code;
-	rc = (size_t)n_failed < n ? server_form_cluster(cli, &fleet, members, n, n_all, &n_own, err)
-				  : 0;
+	if ((size_t)n_failed < n)
+		rc = server_form_cluster(cli, fleet, members, n, n_all, origin, &n_own, err);
 	if (rc < 0)
 		return rc;
 	n_failed += rc;
@@ -361,6 +362,16 @@ int server_add(struct cli *cli, struct jaco_err *err)
 				    "%d of %zu servers failed: fix the errors above and run the "
 				    "same command again",
 				    n_failed, n_own);
-	server_print_ready(cli, &fleet, n_own);
+	server_print_ready(cli, fleet, n_own);
 	return 0;
+}
+
+int server_add(struct cli *cli, struct jaco_err *err)
+{
+	struct fleet fleet;
+
+	if (fleet_load(cli, &fleet, err) < 0 || server_check_name(cli, &fleet, err) < 0)
+		return -(int)err->code;
+	return server_gather(cli, &fleet, &(struct server_origin){.create = server_create_cluster},
+			     err);
 }

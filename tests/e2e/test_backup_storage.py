@@ -8,6 +8,7 @@ import os
 import pty
 import shutil
 import subprocess
+import tarfile
 
 import pytest
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
@@ -104,6 +105,17 @@ def test_setup_says_why_the_storage_does_not_answer(host):
         assert r.returncode != 0 and r.stderr.endswith("n1: dial tcp 10.99.0.1:1: connect: connection refused\n"), r
 
 
+@pytest.mark.parametrize("address, env, reason", [
+    ("rclone:remote:acme", "", "restic's image has no rclone"),
+    ("/none", "RESTIC_PASSWORD_COMMAND=pass", "RESTIC_PASSWORD_COMMAND names a file or program"),
+    ("/none", "RESTIC_PASSWORD_FILE=/no/such/file", "RESTIC_PASSWORD_FILE: ")])
+def test_setup_refuses_what_restics_container_lacks(host, address, env, reason):
+    with open(host.dir + "/keys", "w", encoding="ascii") as f:
+        f.write(env)
+    r = host.jaco("backup", "setup", address, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
+    assert r.returncode != 0 and reason in r.stderr, r
+
+
 def test_setup_over_sftp_shows_keys_and_asks(host, sshd):
     """The administrator adds the key to authorized_keys before the answer."""
     place, address = sshd
@@ -133,12 +145,11 @@ def test_restic_alone_reads_the_storage_with_the_recovery_file(host, sshd):
 
 
 def test_a_lost_cluster_comes_back_over_sftp(host, sshd):
-    """Its state, for a node below another root."""
-    host.do("backup", "run", "jaco-backup")
+    """Its state, for a node below another root.  The recovery file has a relative path."""
     os.makedirs(host.dir + "/other")
     shutil.copy(host.root + "/jacod.yaml", host.dir + "/other")
     r = subprocess.run(host.enter(lab.JACO, "--root", host.dir + "/other", "restore", "--recovery",
-                                  host.dir + "/sftp.recovery", "--name", "n1"), capture_output=True, text=True,
+                                  "./sftp.recovery", "--name", "n1"), capture_output=True, text=True, cwd=host.dir,
                        env=dict(os.environ, DOCKER_HOST="unix://" + host.socket), timeout=60)
     assert r.returncode == 0, r
 
@@ -175,11 +186,11 @@ def test_append_only_storage_keeps_all_backups(host):
     lab.wait_for("the server", lambda: host.jaco(
         "backup", "setup", "rest:https://%s/" % address, "--append-only", "--env-file", host.dir + "/env",
         "--recovery", host.dir + "/append.recovery").returncode == 0)
-    for _ in range(3):
+    for _ in range(4):
         host.do("backup", "run", "shop/uploads")
     keys = host.dir + "/append.recovery"
     assert "unable to remove" in restic(host, keys, "forget", "latest").stderr
-    assert len(backups(host, "shop/uploads")) == 3
+    assert len(backups(host, "shop/uploads")) == 4
     metrics = lab.sh(*host.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics"))
     assert 'jaco_schedd_backup_age_seconds{backup="shop/uploads"} ' in metrics
     r = restic(host, keys, "-r", place, "forget", "--group-by", "tags", "--keep-last", "1", "--prune")
@@ -201,25 +212,35 @@ def test_existing_storage_needs_its_recovery_file(host, recovery):
     host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", host.dir + "/copy")
 
 
-def test_nothing_is_removed_after_the_data_shrank(host, recovery):
+def test_the_last_three_backups_stay_and_all_do_after_the_data_shrank(host, recovery):
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
-    for _ in range(2):
+    for _ in range(4):
         host.do("backup", "run", "shop/uploads")
-    assert len(backups(host, "shop/uploads")) == 1
+    assert len(backups(host, "shop/uploads")) == 3
     inside(host, "rm /srv/big")
-    for n in (2, 3):
+    for n in (4, 5):
         r = host.jaco("backup", "run", "shop/uploads")
         assert r.returncode != 0 and "run: jaco backup prune shop/uploads" in r.stderr, r
         assert len(backups(host, "shop/uploads")) == n
         assert "old backups of shop/uploads are not removed: the data shrank by " in host.do("status", "shop")
     host.do("backup", "prune", "shop/uploads")
-    assert len(backups(host, "shop/uploads")) == 1
+    assert len(backups(host, "shop/uploads")) == 3
     assert "not removed" not in host.do("status", "shop")
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
     host.do("backup", "run", "shop/uploads")
     inside(host, "rm /srv/big")
     host.do("backup", "prune", "shop/uploads")      # before any backup has reported it
-    assert len(backups(host, "shop/uploads")) == 1
+    assert len(backups(host, "shop/uploads")) == 3
+
+
+def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
+    def state_runs():
+        return [run for run in host.get("job", "history", "jaco-backup/backup-state") if run["state"] == "succeeded"]
+    host.apply(lab.write_manifest(host, "blog", APP, OVERLAY.replace(": shop", ": blog")))
+    before = state_runs()[0]
+    host.do("run", "blog/backup-uploads")           # the job alone, as its schedule starts it
+    lab.wait_for("a backup of the state", lambda: state_runs()[0] != before)
+    host.delete("blog")
 
 
 def leave_lock(host, recovery, seconds):
@@ -234,6 +255,18 @@ def leave_lock(host, recovery, seconds):
     data = nonce + sealed + Poly1305.generate_tag(once, sealed)
     with open("%s/storage/locks/%s" % (host.dir, hashlib.sha256(data).hexdigest()), "wb") as f:
         f.write(data)
+
+
+def test_a_lock_of_a_dead_server_does_not_prevent_reading(host, recovery):
+    leave_lock(host, recovery, 0)
+    try:
+        assert backups(host, "shop/uploads")
+        host.do("backup", "restore", "shop/uploads", "--output", host.dir + "/locked.tar")
+        with tarfile.open(host.dir + "/locked.tar") as archive:
+            assert any(name.endswith("/a") for name in archive.getnames())
+    finally:
+        for name in os.listdir(host.dir + "/storage/locks"):
+            os.unlink(host.dir + "/storage/locks/" + name)
 
 
 def test_a_killed_prune_blocks_backups_for_half_an_hour_at_most(host, recovery):

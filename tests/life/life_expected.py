@@ -21,9 +21,7 @@ EXPECTED = [
              r"(restore_db|restore_previous)\S*&( \S+)?|\S+& (restore_db|restore_previous)\S*"),
     Expected("release_self_migrating restore_db", 5, "clients reach the database while its dump is loaded",
              "release_self_migrating.* " + RESTORE_DB),
-    Expected("back_up back_up restore_previous", 5, "a backup removes the earlier one of the same day"),
     Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
-    Expected("lose_all_servers", 5, "the state is saved only at the full hour, not with the first backup"),
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
     Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Steps of an administrator: servers come and go, and the cluster's settings change."""
 import json
+import re
 
 import life_shop
 from lab import sh, wait_for
 from life_company import FIRST_SERVERS, MOST_SERVERS, each
 from life_judge import watch
-from life_server import STATE, Server
+from life_server import Server
 from life_step import ALONE, SERVERS, is_running, step
 from life_steps_app import WAIT
 from life_steps_data import SERVICE, VOLUME, latest_contents, replace_data
@@ -114,24 +115,20 @@ def lose_majority(act):
 
 @step(ALONE, applies=is_running, weight=0.5)
 def lose_all_servers(act):
-    """The steps of jaco-restore(1), with the recovery file."""
+    """One command from the laptop, with the recovery file."""
     company = act.company
     contents = latest_contents(act)
     act.hit(*company.servers)
     for server in list(company.servers):
         company.discard(server)
-    first, *others = servers = company.rent(FIRST_SERVERS)
+    servers = company.rent(FIRST_SERVERS)
     act.hit(*servers)
-    act.insist("jaco --context local server add --package %s %s" % (company.packages, first.target))
-    first.run("systemctl stop jaco.target; rm -rf /%s/raftd/*; cat >/root/recovery" % STATE, company.home + "/recovery")
-    act.insist("jaco restore --recovery /root/recovery --name " + first.name, on=first)
-    first.run("systemctl start jaco.target")
-    first.wait_for_jaco()
-    company.away.discard(first)
-    act.expect("the return of the deployments", lambda: {"shop", "blog"} <= {
-        row["name"] for row in company.get("get deployments")}, 20)
-    add_servers(act, servers)
-    replace_data(act, contents, "jaco backup restore --missing --yes" + WAIT, until_done=True)
+    replace_data(act, contents, "jaco restore --recovery %s/recovery --package %s %s" % (
+        company.home, company.packages, " ".join(server.target for server in servers)), until_done=True)
+    act.kill_after = None
+    act.insist("jaco context use " + re.search(r"jaco --context (\S+) status", act.output)[1])
+    each(Server.configure, servers)
+    company.away.difference_update(servers)
 
 
 @step(SERVERS, weight=0.5)

@@ -20,7 +20,6 @@ NO_STEP = {
     "routes": "--write changes only a file of the laptop",
     "context add": "changes only a file of the laptop",
     "context remove": "changes only a file of the laptop",
-    "context use": "changes only a file of the laptop",
     "doctor": "--fix changes the firewall of the host, which these servers do not have",
     "dashboard": "its buttons call the methods of commands that are steps",
     "rpc": "calls the methods of commands that are steps",
