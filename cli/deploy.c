@@ -15,6 +15,7 @@
 #include "cli/manifest.h"
 #include "cli/mounted.h"
 #include "cli/out.h"
+#include "cli/pushed.h"
 #include "cli/revision.h"
 #include "libjaco/tell/changes.h"
 #include "libjaco/tell/report.h"
@@ -271,6 +272,7 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
 	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
 	if (mounted_check_copy(cli, &resolved, err) < 0 ||
+	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, &adoption, err) < 0)
 		return -(int)err->code;
 	rc = cli_opt(cli, "strict") ? check_strict(cli, req, &resolved, &findings, err) : 0;

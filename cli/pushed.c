@@ -13,6 +13,8 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/model/manifest/compose.h"
+#include "libjaco/tell/report.h"
+#include "libjaco/wire/records.h"
 #include "libjaco/model/manifest/read.h"
 
 #define OUTPUT_MAX (1u << 20)
@@ -161,5 +163,61 @@ int pushed_place(void *ctx, const char *deployment, const struct jaco_strings *b
 						 "cannot prepare the mounted files");
 	pushed_read_places(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&output)),
 			   info.members.n > 1 ? info.host : NULL, out);
+	return 0;
+}
+
+static bool pushed_mounts_files(struct cli *cli, const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].type == JACO_MOUNT_BIND &&
+		    jaco_str_starts(service->mounts[i].source, pushed_path(cli, "files/")))
+			return true;
+	return false;
+}
+
+static int pushed_refuse_node(const struct jaco_service *service, const char *deployment,
+			      const char *node, const char *host, struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_CONFLICT,
+		     "%s mounts committed files, which only %s has, but its data is on %s",
+		     service->name, host, node);
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (mount->type != JACO_MOUNT_VOLUME || !mount->source || mount->read_only)
+			continue;
+		jaco_err_detail(err, "hint", "first run: jaco volume move %s/%s %s",
+				deployment, mount->source, host);
+		return -JACO_CONFLICT;
+	}
+	jaco_err_detail(err, "hint", "copy the files into the image instead of mounting them");
+	return -JACO_CONFLICT;
+}
+
+int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_deployment *record;
+	const struct wire_replica_row *rows;
+	struct wire_cluster_info info;
+	size_t n;
+
+	if (!pushed_checkout(cli))
+		return 0;
+	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
+	    cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	record = jaco_view_getf(&view, "/deployment/%s", manifest->deployment);
+	rows = jaco_report_replicas(&view, manifest->deployment, NULL, &cli->arena, &n);
+	for (size_t i = 0; record && i < n; i++) {
+		const struct wire_service *stored = jaco_records_service(record, rows[i].service);
+		const struct jaco_service *own = jaco_manifest_service(manifest, rows[i].service);
+		const char *node = rows[i].node;
+
+		if (stored && stored->stateful && !stored->job && own && own->failover_stay &&
+		    pushed_mounts_files(cli, own) && !jaco_str_eq(node, "-") &&
+		    !jaco_str_eq(node, info.host))
+			return pushed_refuse_node(own, manifest->deployment, node, info.host, err);
+	}
 	return 0;
 }

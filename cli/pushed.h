@@ -17,3 +17,7 @@ const char *pushed_find_file(struct cli *cli, const char *path);
 /* Callback for struct jaco_manifest_options; @cli is a struct cli.  Runs cli/fleet/mounts.sh. */
 int pushed_place(void *cli, const char *deployment, const struct jaco_strings *binds,
 		 const struct jaco_strings *devices, struct jaco_places *out, struct jaco_err *err);
+
+/* Check that no service which mounts committed files is tied to another node by its data: it would
+ * stay there, and find the directory empty.  Errors: CONFLICT. */
+int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, struct jaco_err *err);

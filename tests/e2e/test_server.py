@@ -168,6 +168,22 @@ def test_git_push_deploys_or_is_rejected(fleet):
     fleet.laptop.must("delete", "shop", "--yes", "--wait")
 
 
+def test_a_push_that_mounts_code_beside_data_on_another_node_is_refused(fleet):
+    folder = os.path.dirname(fleet.write(
+        "notes", "services: {web: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n",
+        "deployment: notes\nservices: [{name: web, hosts: [m2]}]\n"))
+    fleet.laptop.must("apply", folder + "/jaco.yaml", "--wait")
+    r = subprocess.run(fleet.laptop.enter("sh", "-ec", """
+        echo 'deployment: notes' >jaco.yaml; mkdir src; echo code >src/a
+        sed -i "s|'data:/data'|&, './src:/src:ro'|" compose.yaml
+        git init -qb main; %s
+        git add -A; git -c user.name=a -c user.email=a@b.c commit -qm change; git push jaco main
+        """ % fleet.laptop.must("server", "git", "notes", "-q")),
+        cwd=folder, text=True, capture_output=True, timeout=120)
+    assert r.returncode and "its data is on m2" in r.stderr and "jaco volume move notes/data m1" in r.stderr, r
+    fleet.laptop.must("delete", "notes", "--volumes", "--yes", "--wait")
+
+
 def test_an_upgrade_fails_no_request(fleet):
     going = fleet.laptop.dir + "/going"
     open(going, "w").close()
