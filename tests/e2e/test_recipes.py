@@ -150,6 +150,8 @@ def test_postgres_keeps_all_databases_and_roles(host):
     assert psql(new, "select t from own where t = 'mine'", "app", "app", "app's db=1") == ["Mine"]
     assert psql(new, "select count(*) from orders", "app", "app") == ["1000"]
 
+    old.sh("rm /bin/pg_dumpall")
+    assert "the roles cannot be saved" in old.refuses("dump")
     assert "is not a dump of PostgreSQL" in new.refuses("load")
     assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
     assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))

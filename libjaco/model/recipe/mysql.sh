@@ -15,19 +15,19 @@ is_ready() {
 
 connect() {
 	client=$(find_program mariadb mysql)
+	password=$(setting MARIADB_ROOT_PASSWORD)
+	[ "$password" ] || password=$(setting MYSQL_ROOT_PASSWORD)
+	export MYSQL_PWD="${password:-${MYSQL_PWD:-}}"
 	await is_ready
-	reason=
-	for MYSQL_PWD in "$(setting MARIADB_ROOT_PASSWORD)" "$(setting MYSQL_ROOT_PASSWORD)" "${MYSQL_PWD:-}" ''; do
-		export MYSQL_PWD
-		answer=$(sql -e 'select 1 from mysql.user limit 0' 2>&1) && return
-		[ "$reason" ] && [ -z "$MYSQL_PWD" ] || reason=$answer
-	done
-	fail "cannot log in as root with MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD: ${reason#ERROR*: }"
+	answer=$(sql -e 'select 1 from mysql.user limit 0' 2>&1) ||
+		fail "cannot log in as root with MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD: ${answer#ERROR*: }"
 }
 
 dump() {
 	dumper=$(find_program mariadb-dump mysqldump)
-	! "$dumper" --help | grep -q set-gtid-purged || set -- --set-gtid-purged=OFF
+	for option in set-gtid-purged=OFF dump-history; do # of MySQL, and of newer MariaDB
+		! "$dumper" --help | grep -q -e "--${option%=*}" || set -- "$@" "--$option"
+	done
 	echo "$header"
 	"$dumper" -uroot -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
 		--all-databases --single-transaction --routines --events --hex-blob --flush-privileges "$@"

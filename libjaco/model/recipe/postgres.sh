@@ -48,9 +48,19 @@ for_each_database() {
 	done
 }
 
+# A minimal image may lack pg_dumpall, which is only needed for roles and tablespaces.
+dump_roles() {
+	if command -v pg_dumpall >/dev/null; then
+		pg_dumpall -w --globals-only -l template1
+	elif [ "$(sql -c 'select count(*) from (select oid from pg_roles union all select oid from pg_tablespace) own
+		where oid >= 16384')" != 0 ]; then
+		fail "the image has no pg_dumpall, so the roles cannot be saved"
+	fi
+}
+
 dump() {
 	echo "$header"
-	pg_dumpall -w --globals-only -l template1
+	dump_roles
 	echo "$end_of_roles"
 	for_each_database pg_dump -w --create
 	printf '%s\n' '\echo end of dump'
@@ -111,9 +121,11 @@ load() {
 	sql -c checkpoint
 }
 
+# Tables of extensions do not count, nor do the default databases while they are empty.
 check() {
 	sizes=$(for_each_database sql -F ' ' -c "select count(*), coalesce(sum(pg_total_relation_size(oid)), 0)
 		from pg_class where relkind = 'r' and oid >= 16384
+		and oid not in (select objid from pg_depend where classid = 'pg_class'::regclass and deptype = 'e')
 		having count(*) > 0 or current_database() not in ('postgres', 'template1')")
 	databases=0 tables=0 bytes=0
 	# shellcheck disable=SC2086

@@ -75,6 +75,7 @@ find_files() {
 	rdb=$(config dbfilename) aof=$(config appendfilename) aof_dir=$(config appenddirname)
 	aof=${aof:-appendonly.aof} socket=$data/.jaco.sock log=$data/.jaco.log
 	cd "$data" || exit
+	umask 077
 }
 
 is_second_ready() {
