@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/wire/operation.h"
 #include "libjaco/wire/txn.h"
 
 struct builder {
@@ -117,6 +119,21 @@ static void put_node(struct builder *b, const struct world_node *node)
 	put(b, key, entry->revision, &wire_node_desc, &record);
 }
 
+static void write_operation(struct builder *b, const struct plan_op *op)
+{
+	const struct world_operation *operation = &op->operation;
+	const char *key = jaco_operation_key(operation->deployment, operation->id, b->arena);
+	const struct wire_operation *stored = jaco_view_get(b->view, key);
+	struct wire_operation record;
+
+	if (op->what == PLAN_DROP_OPERATION) {
+		drop(b, key, operation->mod);
+	} else if (stored) {
+		record = operation_record_update(stored, operation);
+		put(b, key, operation->mod, &wire_operation_desc, &record);
+	}
+}
+
 static void put_counter(struct builder *b, const struct world_counter *counter)
 {
 	struct wire_counter record = {.next = counter->next,
@@ -196,6 +213,11 @@ static void add_op(struct builder *b, const struct plan_op *op)
 	case PLAN_PUT_NODE:
 		put_node(b, &op->node);
 		break;
+	case PLAN_PUT_OPERATION:
+	case PLAN_DROP_OPERATION:
+		write_operation(b, op);
+		break;
+	case PLAN_SWITCH:
 	case PLAN_ROLLBACK:
 	case PLAN_FORGET:
 		break;
@@ -247,6 +269,8 @@ void commit_keep(struct plan *plan, struct jaco_arena *arena)
 			keep(&op->audit.host, arena);
 		} else if (op->what == PLAN_FORGET) {
 			keep(&op->forgotten, arena);
+		} else if (op->what == PLAN_SWITCH) {
+			keep(&op->operation.deployment, arena);
 		} else if (op->what == PLAN_ROLLBACK) {
 			keep(&op->rollout.deployment, arena);
 			keep(&op->rollout.service, arena);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
 #include "libjaco/base/str.h"
 #include "libjaco/tell/shortage.h"
@@ -15,6 +16,7 @@ const char *const fill_prefixes[] = {
 	"/counter/",
 	"/restart/",
 	"/cron/",
+	"/operation/",
 	"/sleep/",
 	"/route/",
 	"/tcproute/",
@@ -27,6 +29,8 @@ const char *const fill_prefixes[] = {
 	"/obs/node/*/pressure",
 	"/obs/node/*/ingress",
 	"/obs/node/*/dns",
+	"/obs/node/*/daemons",
+	"/obs/node/*/operations",
 	NULL,
 };
 
@@ -405,5 +409,6 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 	fill_replicas(world, view, arena);
 	fill_observed(world, view, arena);
 	fill_books(world, view, arena);
+	operation_record_fill(world, view, arena);
 	world_sort(world, arena);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/schedd/data.h"
+#include "daemons/schedd/operation.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -449,7 +450,8 @@ void job_pass(struct plan_pass *pass)
 		if (!pass->is_dropped[i])
 			job_update_run(&jobs, i);
 	job_fail_lost_runs(&jobs);
-	job_start_due_runs(&jobs);
+	if (!operation_delays_job(pass->world, pass->service))
+		job_start_due_runs(&jobs);
 	job_prune_containers(&jobs);
 	if (jobs.has_changed)
 		plan_op(pass->plan, PLAN_PUT_CRON, "its runs")->cron = jobs.cron;

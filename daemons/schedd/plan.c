@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemons/schedd/operation.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/str.h"
 
@@ -257,6 +258,7 @@ void plan_make(struct plan *plan, const struct world *world, struct jaco_arena *
 	drop_orphans(plan, world);
 	job_drop_orphans(plan, world);
 	sleep_pass(plan, world);
+	operation_pass(plan, world);
 	forget_deployments(plan, world);
 	restart_pass(plan, world);
 }
@@ -360,6 +362,16 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 		break;
 	case PLAN_DROP_SLEEP:
 		jaco_buf_printf(out, "drop sleep %s/%s", op->sleep.deployment, op->sleep.service);
+		break;
+	case PLAN_PUT_OPERATION:
+	case PLAN_DROP_OPERATION:
+	case PLAN_SWITCH:
+		jaco_buf_printf(out, "%s operation %s/%" PRIu64 " %s",
+				op->what == PLAN_SWITCH          ? "switch"
+				: op->what == PLAN_PUT_OPERATION ? "put"
+								 : "drop",
+				op->operation.deployment, op->operation.id,
+				jaco_enum_word(&jaco_operation_phase_enum, op->operation.phase));
 		break;
 	case PLAN_PUT_NODE:
 		render_node(out, &op->node);

@@ -200,10 +200,38 @@ static void ask_deletion(struct schedd *schedd)
 	}
 }
 
+static void on_switched(void *ctx, const void *out, const struct jaco_err *err)
+{
+	const struct wire_changed *changed = out;
+	struct schedd *schedd = ctx;
+
+	schedd->switching = NULL;
+	if (changed)
+		jaco_view_await(&schedd->daemon->view, changed->revision);
+	else
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot switch to new volumes", err);
+	jaco_timer_arm(&schedd->retry, changed ? 0 : FAILED_RETRY_MS);
+}
+
+static void ask_switch(struct schedd *schedd)
+{
+	for (size_t i = 0; i < schedd->plan.n && !schedd->switching; i++) {
+		const struct plan_op *op = &schedd->plan.ops[i];
+
+		if (op->what == PLAN_SWITCH)
+			schedd->switching = jaco_client_call(
+				&schedd->daemon->raftd, &wire_raftd_operation_switch,
+				&(struct wire_operation_ref){.deployment = op->operation.deployment,
+							     .id = op->operation.id},
+				TXN_DEADLINE_MS, on_switched, schedd);
+	}
+}
+
 static void ask_raftd(struct schedd *schedd)
 {
 	ask_rollback(schedd);
 	ask_deletion(schedd);
+	ask_switch(schedd);
 }
 
 static void on_committed(void *ctx, const void *out, const struct jaco_err *err)
@@ -398,6 +426,7 @@ void schedd_cleanup(struct schedd *schedd)
 	jaco_client_cancel(schedd->txn);
 	jaco_client_cancel(schedd->rollback);
 	jaco_client_cancel(schedd->deletion);
+	jaco_client_cancel(schedd->switching);
 	jaco_timer_fini(&schedd->wake);
 	jaco_timer_fini(&schedd->retry);
 	jaco_timer_fini(&schedd->resubscribe);

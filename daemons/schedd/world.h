@@ -248,6 +248,40 @@ struct world_preview {
 	int64_t applied_ms, expires_ms;
 };
 
+/* What the node of an operation reports about it. */
+struct world_work {
+	const char *worker; /* NULL: it reports nothing */
+	unsigned attempt;
+	enum jaco_operation_phase phase;
+	bool is_finished;
+	uint64_t bytes;
+	const char *snapshot, *result, *error; /* NULL: none */
+};
+
+/* A restore or a move; operation.h.  Texts are NULL where the record has none. */
+struct world_operation {
+	const char *deployment;
+	uint64_t id;
+	enum jaco_operation_source source;
+	enum jaco_operation_phase phase;
+	const char **names, **volumes; /* of the data in use: in the compose file, in the engine */
+	size_t n_volumes;
+	bool is_directory, is_clone;
+	bool is_orphan; /* its deployment was deleted */
+	const char *const *services;
+	size_t n_services;
+	const char *node, *from_node;
+	int64_t since_ms;
+	int64_t silent_ms; /* since when the runtimed of @node does not respond; 0: it does */
+	const char *worker;
+	unsigned attempt;
+	uint64_t bytes, switched;
+	const char *snapshot, *result, *message;
+	bool is_cleaned, is_dismissed;
+	struct world_work work;
+	uint64_t mod;
+};
+
 struct world {
 	int64_t now_ms;
 	int64_t reschedule_after_ms; /* < 0: off */
@@ -272,6 +306,8 @@ struct world {
 	size_t n_crons;
 	struct world_sleep *sleeps; /* by (deployment, service) */
 	size_t n_sleeps;
+	struct world_operation *operations; /* in any order */
+	size_t n_operations;
 	struct world_preview *previews;
 	size_t n_previews;
 	const char **deleted; /* deployments that are being deleted */

@@ -38,6 +38,9 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(severity, SEVERITY)                                                                      \
 	X(overlap, OVERLAP)                                                                        \
 	X(run_state, RUN)                                                                          \
+	X(operation_kind, OPERATION)                                                               \
+	X(operation_source, SOURCE)                                                                \
+	X(operation_phase, PHASE)                                                                  \
 	X(audit_type, AUDIT)
 
 /* W(SET, CONSTANT, word) */
@@ -92,6 +95,13 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 #define JACO_WORDS_run_state(W)                                                                    \
 	W(RUN, RUNNING, "running") W(RUN, SUCCEEDED, "succeeded") W(RUN, FAILED, "failed")         \
 	W(RUN, STOPPED, "stopped") W(RUN, SKIPPED, "skipped")
+#define JACO_WORDS_operation_kind(W) W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")
+#define JACO_WORDS_operation_source(W)                                                             \
+	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")
+#define JACO_WORDS_operation_phase(W)                                                              \
+	W(PHASE, FILL, "fill") W(PHASE, HOLD, "hold") W(PHASE, CHECK, "check")                     \
+	W(PHASE, SWITCH, "switch") W(PHASE, WATCH, "watch") W(PHASE, DONE, "done")                 \
+	W(PHASE, FAILED, "failed")
 #define JACO_WORDS_audit_type(W)                                                                   \
 	W(AUDIT, CLUSTER_INIT, "cluster_init") W(AUDIT, APPLY, "apply")                            \
 	W(AUDIT, DELETE, "delete") W(AUDIT, ROLLBACK, "rollback") W(AUDIT, SCALE, "scale")         \
@@ -118,7 +128,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(AUDIT, REPLICA_RESCHEDULED, "replica_rescheduled")                                       \
 	W(AUDIT, LOCK_ACQUIRE, "lock_acquire") W(AUDIT, LOCK_RELEASE, "lock_release")              \
 	W(AUDIT, KEY_ROTATED, "key_rotated") W(AUDIT, EXEC, "exec") W(AUDIT, JOB_RUN, "job_run")  \
-	W(AUDIT, BACKUP_STORAGE, "backup_storage")
+	W(AUDIT, BACKUP_STORAGE, "backup_storage") W(AUDIT, OPERATION, "operation")
 
 #define W(set, constant, word) JACO_##set##_##constant,
 #define X(id, prefix)                                                                              \

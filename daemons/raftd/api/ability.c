@@ -58,6 +58,7 @@ static const struct {
 	{ability_checked_elsewhere, "idle"},
 	{ability_checked_elsewhere, ABILITY_VOLUMES},
 	{ability_checked_elsewhere, "databases without dump"},
+	{ability_checked_elsewhere, ABILITY_OPERATIONS},
 };
 
 uint32_t ability_count(void)

@@ -17,6 +17,7 @@
 #define ABILITY_LOGIN_COMMAND "jaco registry login --command"
 #define ABILITY_PREVIEW       "preview"
 #define ABILITY_VOLUMES       "volume records"
+#define ABILITY_OPERATIONS    "restoring and moving data"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

@@ -32,8 +32,8 @@ static bool exec_has_shut_gate(const struct jaco_service *service, const struct 
 
 /* A job has the access of its service, and a container has that of the services whose namespaces it
  * joins.  Each of those is one chain, since a service shares with only one other. */
-static bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
-			       const char *name)
+bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			const char *name)
 {
 	const struct jaco_strings *scope = scope_names(call);
 

@@ -4,6 +4,11 @@
 #pragma once
 
 #include "daemons/raftd/api/api.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* Does service @name have access that @call may use only with --allow-privileged? */
+bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			const char *name);
 
 /* Authorize the exec request, write it to the audit log, then call @then.
  *

@@ -185,6 +185,18 @@ int redact_cron(const void *packed, size_t n, struct jaco_arena *arena, struct j
 	return jaco_pack(out, &wire_cron_desc, &cron, err);
 }
 
+int redact_operation(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		     struct jaco_err *err)
+{
+	struct wire_operation operation;
+
+	if (jaco_unpack(&wire_operation_desc, packed, n, arena, &operation, err) < 0)
+		return -(int)err->code;
+	hide_words(&operation.message);
+	hide_words(&operation.result);
+	return jaco_pack(out, &wire_operation_desc, &operation, err);
+}
+
 int redact_obs_hooks(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		     struct jaco_err *err)
 {

@@ -32,6 +32,8 @@ int redact_rollout(const void *packed, size_t n, struct jaco_arena *arena, struc
 		   struct jaco_err *err);
 int redact_restart(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		   struct jaco_err *err);
+int redact_operation(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		     struct jaco_err *err);
 int redact_cron(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		struct jaco_err *err);
 

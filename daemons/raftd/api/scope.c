@@ -107,6 +107,7 @@ static const struct veil {
 	{RESTARTS, "", redact_restart, false, true},
 	{CRONS, "", redact_cron, false, true},
 	{NODES, "/hooks", redact_obs_hooks, false, true},
+	{"/operation/", "", redact_operation, false, true},
 };
 
 /* What stands between @call and the value, or NULL. */
@@ -127,6 +128,27 @@ static const struct veil *find_veil(const struct jaco_call *call, const struct w
 	return NULL;
 }
 
+/* The report of a node lists the operations of all deployments. */
+static void scope_veil_operations(const struct jaco_call *call, struct wire_entry *entry,
+				  struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_obs_operations seen;
+	size_t n = 0;
+
+	if (jaco_unpack(&wire_obs_operations_desc, entry->value.data, entry->value.n, arena, &seen,
+			&ignored) >= 0) {
+		for (size_t i = 0; i < seen.operations.n; i++)
+			if (scope_covers(call, seen.operations.v[i].deployment))
+				seen.operations.v[n++] = seen.operations.v[i];
+		seen.operations.n = n;
+		(void)jaco_pack(&out, &wire_obs_operations_desc, &seen, &ignored);
+	}
+	entry->value =
+		(struct wire_bin){jaco_arena_memdup(arena, jaco_buf_str(&out), out.n), out.n};
+}
+
 void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_BOUND(JACO_VALUE_MAX);
@@ -136,6 +158,8 @@ void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct j
 
 	if ((!call->read_only && !call->scope) || !entry->value.data)
 		return;
+	if (jaco_str_starts(entry->key, NODES) && jaco_str_ends(entry->key, "/operations"))
+		scope_veil_operations(call, entry, arena);
 	veil = find_veil(call, entry, arena);
 	if (!veil)
 		return;

@@ -438,6 +438,24 @@ int secret_is_any_sealed(struct raftd *raftd, struct jaco_arena *arena, struct j
 
 /* --- for containers --- */
 
+/* Does a restore load a dump into a copy of the service on this node? */
+static bool secret_is_restored_here(struct raftd *raftd, struct jaco_arena *arena,
+				    const struct wire_secrets_query *req)
+{
+	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", req->deployment);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_operation one;
+
+	while (store_next(&raftd->node.store, prefix, key, &wire_operation_desc, arena, &one, NULL,
+			  &ignored) > 0)
+		if (one.phase == JACO_PHASE_FILL && one.source == JACO_SOURCE_DUMP &&
+		    jaco_str_eq(one.node, raftd->node.host) &&
+		    wire_strs_has(&one.services, req->service))
+			return true;
+	return false;
+}
+
 static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 			     const struct wire_secrets_query *req, struct jaco_err *err)
 {
@@ -447,6 +465,8 @@ static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 	struct wire_replica replica;
 	int rc;
 
+	if (secret_is_restored_here(raftd, call->arena, req))
+		return 0;
 	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
 				&replica, NULL, err)) > 0)
 		for (size_t i = 0; i < replica.generations.n; i++)

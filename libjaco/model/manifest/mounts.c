@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/model/manifest/mounts.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+
+/* Is @path one of the NULL-terminated @trees, or below one? */
+static bool mounts_is_below(const char *path, const char *const *trees)
+{
+	for (; *trees; trees++)
+		if (jaco_str_starts(path, *trees) && strchr("/", path[strlen(*trees)]))
+			return true;
+	return false;
+}
+
+static bool mounts_is_named(const struct jaco_mount *mount)
+{
+	return mount->type == JACO_MOUNT_VOLUME && mount->source && !mount->read_only;
+}
+
+/* What the target alone says of a writable mount; DATA: it may hold the database. */
+static enum jaco_mounts_role mounts_target_role(const char *target)
+{
+	static const char *const inputs[] = {"/etc", "/usr/local/etc",
+					     "/docker-entrypoint-initdb.d", NULL};
+	static const char *const scratch[] = {"/var/log", "/var/run", "/run", "/tmp", "/dev", NULL};
+
+	return mounts_is_below(target, inputs)    ? JACO_MOUNTS_INPUT
+	       : mounts_is_below(target, scratch) ? JACO_MOUNTS_SCRATCH
+						  : JACO_MOUNTS_DATA;
+}
+
+/* Directories of the host itself, such as /tmp or /run/x, are never renamed. */
+static bool mounts_is_replaceable(const struct jaco_service *service, const char *path)
+{
+	static const char *const system[] = {"/dev", "/etc",     "/proc", "/run",
+					     "/sys", "/var/run", NULL};
+
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (mounts_is_named(&service->mounts[i]) &&
+		    mounts_target_role(service->mounts[i].target) == JACO_MOUNTS_DATA)
+			return false;
+	return !mounts_is_below(path, system) && !jaco_str_eq(path, "/tmp") &&
+	       !jaco_str_eq(path, "/") && !strchr(path, ':');
+}
+
+enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
+				       const struct jaco_mount *mount)
+{
+	enum jaco_mounts_role role = mounts_target_role(mount->target);
+
+	if (mount->read_only || mount->type == JACO_MOUNT_TMPFS || mount->type == JACO_MOUNT_IMAGE)
+		return JACO_MOUNTS_INPUT;
+	if (mount->type == JACO_MOUNT_VOLUME) /* the service may have to write to its own /etc */
+		return role != JACO_MOUNTS_DATA ? JACO_MOUNTS_SCRATCH
+		       : mount->source          ? JACO_MOUNTS_DATA
+						: JACO_MOUNTS_ANONYMOUS;
+	if (role != JACO_MOUNTS_DATA)
+		return role;
+	return mounts_is_replaceable(service, mount->source) ? JACO_MOUNTS_DATA
+							     : JACO_MOUNTS_FOREIGN;
+}
+
+int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
+		      struct jaco_err *err)
+{
+	bool has_data = false;
+
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+		const struct jaco_volume *volume;
+
+		if (jaco_mounts_role(service, mount) != JACO_MOUNTS_DATA)
+			continue;
+		has_data = true;
+		volume = mounts_is_named(mount) ? jaco_manifest_volume(manifest, mount->source)
+						: NULL;
+		if (volume && (mount->subpath || (volume->driver_opts.n > 0 && !volume->is_kept)))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s writes to %s, which cannot be replaced because it "
+					    "has %s. Use a plain volume or a host directory",
+					    service->name, mount->target,
+					    mount->subpath ? "a subpath" : "driver_opts");
+	}
+	return has_data ? 0
+			: jaco_err_set(err, JACO_VALIDATION_FAILED,
+				       "%s has no named volume or host directory, so its data "
+				       "cannot be replaced. Add one to the compose file",
+				       service->name);
+}

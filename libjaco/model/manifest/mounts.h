@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * mounts.h - decides which mounts of a database a restore replaces.  Restores and drills share
+ * these rules, so that a drill passes only if the restore would work. */
+#pragma once
+
+#include "libjaco/model/manifest/manifest.h"
+
+enum jaco_mounts_role {
+	JACO_MOUNTS_INPUT,     /* configuration: the load gets the real one, read-only */
+	JACO_MOUNTS_DATA,      /* replaced: named volumes or, if there are none, host directories */
+	JACO_MOUNTS_SCRATCH,   /* logs and sockets: what the load writes there is dropped */
+	JACO_MOUNTS_ANONYMOUS, /* dropped too, so it must not be the only place with files */
+	JACO_MOUNTS_FOREIGN,   /* a directory that stays: the load must write nothing there */
+};
+
+enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
+				       const struct jaco_mount *mount);
+
+/* Check that a dump can be restored into @service.  Errors: VALIDATION_FAILED, with a remedy. */
+int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
+		      struct jaco_err *err);

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation.h - interprets the record of a restore or a move.  Pure.
+ *
+ * raftd writes the record (api/operation.c), schedd advances its phase (operation.h), and the
+ * runtimed of its node fills the volumes (inside/operation.h). */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/wire/wire.h"
+
+const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
+
+/* Has it neither switched nor failed?  Other operations on its data wait for that. */
+bool jaco_operation_is_pending(const struct wire_operation *operation);
+
+/* Does it replace host directories instead of volumes? */
+bool jaco_operation_is_directory(const struct wire_operation *operation);
+
+/* Must the containers on @host that write to its old data be stopped?  That is so for the last
+ * copy of a move, and while the directories of a database are exchanged. */
+bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
+
+/* The name under which the previous data of @volume is kept after the switch. */
+const char *jaco_operation_previous(const struct wire_operation *operation,
+				    const struct wire_operation_volume *volume,
+				    struct jaco_arena *arena);
+
+/* The entry for @operation in the report of its node, which may be NULL; NULL if it has none. */
+const struct wire_obs_operation *jaco_operation_find_work(const struct wire_operation *operation,
+							  const struct wire_obs_operations *seen);
