@@ -235,6 +235,19 @@ struct engine_call *engine_volume_remote(struct engine *engine, const char *name
 					 void (*each)(void *ctx, const char *remote),
 					 engine_done_fn *done, void *ctx);
 
+/* A local volume, and the labels that tell whose it is. */
+struct engine_volume_spec {
+	const char *name, *cluster_id, *deployment;
+	const char *volume; /* its name in the compose file */
+	int64_t created_ms;
+	bool is_preview;
+};
+
+/* Succeeds if the volume exists. */
+struct engine_call *engine_volume_create(struct engine *engine,
+					 const struct engine_volume_spec *spec,
+					 engine_done_fn *done, void *ctx);
+
 /* Fails if the volume is in use; succeeds if it is missing. */
 struct engine_call *engine_volume_remove(struct engine *engine, const char *name,
 					 engine_done_fn *done, void *ctx);

@@ -147,6 +147,7 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 		return -(int)err->code;
 	parse_image_details(root, &image);
 	image.is_named = json_array_size(json_object_get(root, "RepoTags")) > 0;
+	image.has_ports = json_object_size(json_object_get(config.object, "ExposedPorts")) > 0;
 	path = parse_repo_digest(root);
 	if (path)
 		(void)jaco_str_copy(image.digest, sizeof(image.digest), path);

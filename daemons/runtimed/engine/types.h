@@ -96,6 +96,7 @@ struct engine_image {
 	size_t n_layers; /* lowest first, by the digest of what they unpack to */
 	char layers[ENGINE_LAYERS_MAX][ENGINE_ID_BYTES];
 	bool is_named; /* it has a tag */
+	bool has_ports; /* it exposes some */
 	size_t n_volumes;
 	char volumes[ENGINE_VOLUMES_MAX][ENGINE_NAME_BYTES]; /* paths that it declares */
 };

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
@@ -113,6 +114,29 @@ struct engine_call *engine_volume_remote(struct engine *engine, const char *name
 	struct engine_call *call = inspect(engine, name, finish_keeper, done, ctx);
 
 	call->each.remote = each;
+	return call;
+}
+
+struct engine_call *engine_volume_create(struct engine *engine,
+					 const struct engine_volume_spec *spec,
+					 engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	json_t *labels =
+		json_pack("{s:s, s:s, s:s, s:o}", "jaco.cluster_id", spec->cluster_id,
+			  "jaco.deployment", spec->deployment, "jaco.volume", spec->volume,
+			  "jaco.created", json_sprintf("%lld", (long long)spec->created_ms));
+	jaco_auto(json_ref) json_t *root =
+		json_pack("{s:s, s:o}", "Name", spec->name, "Labels", labels);
+
+	if (spec->is_preview)
+		json_out_str(labels, "jaco.preview", "true");
+	json_out_dump(root, false, &body);
+	engine_call_request(call, "POST", "/volumes/", "create", "",
+			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
+						       .body = body.data,
+						       .body_bytes = body.n});
 	return call;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * drill.h - tests the backup of a database: loads its dump into a temporary copy of the service,
- * with empty volumes and without network, and runs the check of jaco.yaml there. */
+ * drill.h - tests the backup of a database: loads its dump as a restore does (load.h), but into
+ * volumes that are dropped. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

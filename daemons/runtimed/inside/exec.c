@@ -429,34 +429,6 @@ int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
 
 /* --- backups --- */
 
-/* A slot for once_begin(): the job need not be running, or ever have run on this node. */
-static const struct slot *backup_find_job(struct runtimed *rt, const struct wire_backup_open *req,
-					  struct jaco_arena *arena)
-{
-	const struct wire_deployment *record =
-		jaco_view_getf(rt->view, "/deployment/%s", req->deployment);
-	const char *name = jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", req->part);
-	struct slot *slot;
-
-	for (size_t i = 0; record && i < record->services.n; i++) {
-		const struct wire_service *service = &record->services.v[i];
-
-		if (!jaco_str_eq(service->name, name))
-			continue;
-		slot = jaco_arena_alloc(arena, sizeof(*slot));
-		slot->rt = rt;
-		slot->revision = record->revision;
-		(void)jaco_str_format(slot->id, sizeof(slot->id), "%s-%s", record->name, name);
-		(void)jaco_str_copy(slot->deployment, sizeof(slot->deployment), record->name);
-		(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), name);
-		(void)jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), service->spec_hash);
-		(void)jaco_str_copy(slot->image, sizeof(slot->image),
-				    service->image ? service->image : "");
-		return slot;
-	}
-	return NULL;
-}
-
 /* Run restic in a one-off container. */
 static void backup_run(struct exec_session *session)
 {
@@ -516,7 +488,9 @@ static int backup_check(struct runtimed *rt, const struct wire_backup_open *req,
 int runtimed_on_backup_open(struct runtimed *rt, struct jaco_call *call,
 			    const struct wire_backup_open *req, struct jaco_err *err)
 {
-	const struct slot *job = backup_find_job(rt, req, call->arena);
+	const struct slot *job = once_find_service(
+		rt, req->deployment,
+		jaco_arena_printf(call->arena, JACO_BACKUP_JOB "%s", req->part), call->arena);
 	struct exec_session *session;
 
 	if (!job)

@@ -8,8 +8,11 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/read.h"
+#include "libjaco/wire/records.h"
 
 #define SETTLE_MS 10
+#define STUCK_MS  60000
 
 struct once {
 	struct jaco_life life;
@@ -21,6 +24,8 @@ struct once {
 	const char *user, *workdir;
 	bool has_terminal;
 	bool is_copy;                    /* an isolated copy of the service */
+	struct jaco_pairs places;        /* of its data; empty: that is dropped */
+	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
 	struct jaco_mount filled;        /* restic restores into it; no target: none */
 	const struct jaco_service *from; /* NULL: not read yet */
 	struct jaco_service service;     /* @from with our overrides */
@@ -166,6 +171,33 @@ static void once_copy_spec(struct once *once, const struct engine_attach_spec *s
 	once->has_terminal = spec->has_terminal;
 }
 
+const struct slot *once_find_service(struct runtimed *rt, const char *deployment, const char *name,
+				     struct jaco_arena *arena)
+{
+	const struct wire_deployment *record =
+		jaco_view_getf(rt->view, "/deployment/%s", deployment);
+	const struct wire_service *service = jaco_records_service(record, name);
+	const struct slot *replica;
+	struct slot *slot;
+
+	if (!record || !service)
+		return NULL;
+	slot = jaco_arena_alloc(arena, sizeof(*slot));
+	slot->rt = rt;
+	slot->revision = record->revision;
+	(void)jaco_str_format(slot->id, sizeof(slot->id), "%s-%s", record->name, name);
+	(void)jaco_str_copy(slot->deployment, sizeof(slot->deployment), record->name);
+	(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), name);
+	(void)jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), service->spec_hash);
+	(void)jaco_str_copy(slot->image, sizeof(slot->image), service->image ? service->image : "");
+	TAILQ_FOREACH(replica, &rt->slots, entry) /* its tag may have moved to another version */
+		if (!service->job && jaco_str_eq(replica->deployment, deployment) &&
+		    jaco_str_eq(replica->service_name, name) &&
+		    jaco_str_eq(replica->spec_hash, slot->spec_hash) && replica->content[0])
+			(void)jaco_str_copy(slot->content, sizeof(slot->content), replica->content);
+	return slot;
+}
+
 static struct slot *once_new_slot(const struct slot *of)
 {
 	char id[JACO_REPLICA_ID_BYTES], hex[9];
@@ -198,6 +230,7 @@ struct once *once_begin(const struct slot *of, const struct engine_attach_spec *
 	jaco_life_timer(&once->life, &once->settled, once_on_settled, once);
 	once->slot = once_new_slot(of);
 	once->slot->once = once;
+	once->slot->is_filling = once->is_copy;
 	jaco_life_hold(&once->slot->life);
 	runtimed_poke(of->rt);
 	return once;
@@ -208,6 +241,7 @@ void once_mount_target(struct once *once, const char *name, const char *place)
 	struct jaco_arena *arena = &once->arena;
 	const char *slash = strrchr(place, '/');
 
+	once->slot->is_filling = true;
 	if (slash)
 		once->filled = (struct jaco_mount){
 			.type = JACO_MOUNT_BIND,
@@ -222,6 +256,42 @@ void once_mount_target(struct once *once, const char *name, const char *place)
 						   .target = JACO_BACKUP_DATA,
 						   .is_external = true,
 						   .no_copy = true};
+}
+
+void once_replace_mounts(struct once *once, const struct jaco_pairs *places)
+{
+	struct jaco_arena *arena = &once->arena;
+
+	once->places.items = jaco_arena_alloc_n(arena, places->n + 1, sizeof(*places->items));
+	for (size_t i = 0; i < places->n; i++)
+		once->places.items[once->places.n++] =
+			(struct jaco_pair){jaco_arena_strdup(arena, places->items[i].key),
+					   jaco_arena_strdup(arena, places->items[i].value)};
+}
+
+const struct slot *once_slot(const struct once *once)
+{
+	return once->slot;
+}
+
+const char *once_waits_for(const struct once *once)
+{
+	return once->slot->has_container ? "" : once->slot->r.reason.message;
+}
+
+bool once_is_stuck(struct once *once, struct jaco_err *err)
+{
+	const struct slot *slot = once->slot;
+	const char *code = slot->r.reason.code;
+	int64_t now = runtimed_now(slot->rt);
+
+	if (slot->has_container || (!jaco_str_eq(code, jaco_code_name(JACO_IMAGE_NOT_FOUND)) &&
+				    !jaco_str_eq(code, jaco_code_name(JACO_IMAGE_PULL_FAILED))))
+		return false;
+	if (!once->stuck_ms)
+		once->stuck_ms = now;
+	jaco_err_set(err, JACO_IMAGE_PULL_FAILED, "%s", slot->r.reason.message);
+	return now - once->stuck_ms >= STUCK_MS;
 }
 
 struct engine_attach *once_attached(struct once *once)
@@ -266,20 +336,49 @@ static void once_merge_env(struct once *once, const struct jaco_pairs *of)
 	env->n = n;
 }
 
-/* The isolated form of @mount.  A single file is configuration and is kept, read-only.  Writable
- * mounts are replaced by empty volumes, and so are sockets, which lead to other programs. */
-static struct jaco_mount once_isolate_mount(const struct jaco_mount *mount)
+static const char *once_find_place(const struct once *once, const struct jaco_mount *mount)
 {
-	struct jaco_mount out = *mount;
+	for (size_t i = 0; i < once->places.n; i++)
+		if (jaco_str_eq(once->places.items[i].key, mount->source))
+			return once->places.items[i].value;
+	return NULL;
+}
+
+/* A single file is configuration.  A socket leads to another program, so it is replaced. */
+enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
+				      const struct jaco_mount *mount)
+{
+	enum jaco_mounts_role role = jaco_mounts_role(service, mount);
+	const char *place = once_find_place(once, mount);
 	struct stat st = {.st_mode = S_IFDIR};
 
-	if (mount->type == JACO_MOUNT_TMPFS || mount->type == JACO_MOUNT_IMAGE)
-		return out;
 	if (mount->type == JACO_MOUNT_BIND)
 		(void)stat(mount->source, &st);
-	out.read_only |= S_ISREG(st.st_mode);
-	if (!out.read_only || S_ISSOCK(st.st_mode))
+	if (S_ISSOCK(st.st_mode))
+		return JACO_MOUNTS_SCRATCH;
+	if (S_ISREG(st.st_mode) || (place && !*place))
+		return JACO_MOUNTS_INPUT;
+	return role == JACO_MOUNTS_DATA && once->places.items && !place ? JACO_MOUNTS_FOREIGN
+									: role;
+}
+
+/* Inputs stay, read-only.  Other mounts become empty volumes, unless they have a new place. */
+static struct jaco_mount once_isolate_mount(const struct once *once, const struct jaco_mount *mount)
+{
+	enum jaco_mounts_role role = once_mount_role(once, once->from, mount);
+	const char *place = role == JACO_MOUNTS_DATA ? once_find_place(once, mount) : NULL;
+	struct jaco_mount out = *mount;
+
+	if (role == JACO_MOUNTS_INPUT) {
+		out.read_only |= mount->type == JACO_MOUNT_BIND;
+	} else if (!place) {
 		out = (struct jaco_mount){.type = JACO_MOUNT_VOLUME, .target = mount->target};
+	} else if (mount->type == JACO_MOUNT_BIND) {
+		out.source = place;
+	} else {
+		out.engine_name = place;
+		out.is_external = true;
+	}
 	return out;
 }
 
@@ -291,7 +390,7 @@ static void once_isolate(struct once *once)
 		jaco_arena_alloc_n(&once->arena, own->n_mounts + 1, sizeof(*mounts));
 
 	for (size_t i = 0; i < own->n_mounts; i++)
-		mounts[i] = once_isolate_mount(&own->mounts[i]);
+		mounts[i] = once_isolate_mount(once, &own->mounts[i]);
 	own->mounts = mounts;
 	own->network_mode = JACO_NETMODE_NONE;
 	own->network_service = own->ipc = own->pid = own->mac_address = NULL;

@@ -8,10 +8,16 @@
 #pragma once
 
 #include "daemons/runtimed/engine/attach.h"
-#include "libjaco/model/manifest/service.h"
+#include "libjaco/model/manifest/mounts.h"
 
+struct runtimed;
 struct slot;
 struct once;
+
+/* A slot for once_begin(), from @arena, with the service as it is in the current revision.  It need
+ * not be running, or ever have run on this node.  NULL if there is no such service. */
+const struct slot *once_find_service(struct runtimed *rt, const char *deployment, const char *name,
+				     struct jaco_arena *arena);
 
 /* @spec is copied.  on_end is called once, from the loop, even if the start fails.
  * Without a command, this runs an isolated copy of the service: it has no network, and its volumes
@@ -24,6 +30,22 @@ struct once *once_begin(const struct slot *of, const struct engine_attach_spec *
  * volumes, and only right after once_begin(). */
 #define ONCE_PARENT "/host"
 void once_mount_target(struct once *once, const char *name, const char *place);
+
+/* Give a copy volumes or directories that outlive it.  @places maps the sources of its data mounts
+ * to engine names or paths, or to "" for a file.  Only right after once_begin(). */
+void once_replace_mounts(struct once *once, const struct jaco_pairs *places);
+
+/* What a copy does with @mount of @service, given its places and what is on this host. */
+enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
+				      const struct jaco_mount *mount);
+
+const struct slot *once_slot(const struct once *once);
+
+/* Why the container has not started yet; "" if it has, or no reason is known. */
+const char *once_waits_for(const struct once *once);
+
+/* True, with the reason in @err, if its image has not been available for a minute. */
+bool once_is_stuck(struct once *once, struct jaco_err *err);
 
 /* Have the container removed; no callback follows.  Accepts NULL. */
 void once_end(struct once *once);

@@ -7,6 +7,10 @@
 #   restore ID|latest [PATH]  write the files to the new volume at /data, or to the host directory PATH, whose parent
 #                    is at /host; prints restic's progress as JSON
 #   drill [check]    test the newest backup: load the dump into a temporary database, or read files back
+#   fetch ID|latest [PATH]  restore for an operation, after a line with the backup's id and size; a dump goes to
+#                    /jaco/dump
+#   directory prepare|exchange|discard PATH NEW KEPT  create NEW for a database in PATH; move PATH to KEPT and NEW to
+#                    PATH; remove NEW.  Their parent is at /host
 #   create           create the repository, unless it exists
 #   confirm          remove old backups again, although the data shrank
 #
@@ -239,7 +243,8 @@ drill_dump() {
 		explain /tmp/said
 		return 1
 	fi
-	echo "$part: restored in $(($(date +%s) - began))s${2:+, check passed}"
+	found=$(cat /jaco/found 2>/dev/null || true)
+	echo "$part: restored in $(($(date +%s) - began))s${2:+, check passed}${found:+: $found}"
 }
 
 # restic verifies everything it reads.  Its exit status is ignored once the sample is complete.
@@ -264,6 +269,58 @@ restore() {
 	sed -n 's/.*"message":"\([^"]*\)".*/\1/p' /tmp/said | head -1 >&2
 	[ ! -e /tmp/given-up ] || explain /tmp/given-up
 	return 1
+}
+
+# Print the id and the size of the backup $id.
+announce() {
+	tr ',{}' '\n' </tmp/list | awk -F: -v id="$id" '
+		$1 == "\"total_bytes_processed\"" { bytes = $2 }
+		$1 != "\"short_id\"" { next }
+		$2 == "\"" id "\"" { printf "{\"backup\":\"%s\",\"total_bytes\":%s}\n", id, bytes ? bytes : 0 }
+		{ bytes = 0 }'
+}
+
+pipe_dump() {
+	command restic dump "$wait" --quiet "$id" /dump >/jaco/dump 2>/tmp/said &
+	trap 'kill $!' TERM
+	wait $! && return
+	explain /tmp/said
+	[ ! -e /tmp/given-up ] || explain /tmp/given-up
+	return 1
+}
+
+# Each action may be repeated after a crash.  Exit status 3: PATH cannot be renamed, and nothing was changed; 4: it is
+# a file, or NEW is empty.
+database_directory() {
+	old=/host/${2##*/} new=/host/${3##*/} kept=/host/${4##*/}
+	case $1 in
+	prepare)
+		[ ! -e "$old" ] || [ -d "$old" ] || exit 4
+		if [ -L "$old" ] || { [ -d "$old" ] && [ "$(stat -c %d "$old")" != "$(stat -c %d /host)" ]; }; then
+			echo "$2 is a link or a mount point, so it cannot be replaced. Mount a directory below it instead" >&2
+			exit 3
+		fi
+		rm -rf "$new"
+		mkdir "$new"
+		[ -d "$old" ] || return 0
+		chown "$(stat -c %u:%g "$old")" "$new"
+		chmod "$(stat -c %a "$old")" "$new"
+		;;
+	exchange)
+		if [ ! -e "$new" ]; then
+			[ -e "$kept" ] || exit 4
+			return
+		fi
+		! rmdir "$new" 2>/dev/null || exit 4
+		if [ ! -e "$kept" ]; then
+			mkdir -p "$old" && mv "$old" "$kept" || exit 3
+		fi
+		[ ! -e "$old" ] || rmdir "$old"
+		mv "$new" "$old"
+		sync -f "$old"
+		;;
+	discard) rm -rf "$new" ;;
+	esac
 }
 
 # If the directory contains more than lost+found, keep it and restore next to it under another name.
@@ -360,4 +417,10 @@ create)
 		exit 1
 	}
 	;;
+fetch)
+	open_backup "$1"
+	announce
+	if [ -p /jaco/dump ]; then pipe_dump; elif [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
+	;;
+directory) database_directory "$@" ;;
 esac

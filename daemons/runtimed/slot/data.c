@@ -169,6 +169,8 @@ bool data_is_in_use(const struct slot *slot)
 {
 	const struct slot *other;
 
+	if (slot->is_filling)
+		return false;
 	if (data_has_moved(slot))
 		return true;
 	/* this runs for every pair of slots: test rare conditions first, and view lookups last */

@@ -79,6 +79,7 @@ struct slot {
 	bool is_done;      /* the cluster has recorded its completion */
 	bool is_once;      /* one-off container, inside/once.h; never published */
 	struct once *once; /* its command; NULL once the client has gone */
+	bool is_filling;   /* one-off container that mounts only new volumes, or none */
 	uint64_t revision;
 	uint64_t secrets_of; /* revision of its secrets, prepare/files.h; 0: unknown */
 	uint64_t asked_at;   /* store revision of the last change to the deployment */

@@ -72,6 +72,7 @@ struct runtimed {
 	TAILQ_HEAD(, image_upload) uploads;
 
 	struct volumes *volumes;
+	struct operations *operations; /* NULL until the view is current */
 	struct usage_sampler *usage;
 	TAILQ_HEAD(, log_stream) streams;
 	struct log_export *log_export; /* NULL: log lines are not sent */

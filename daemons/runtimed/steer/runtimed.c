@@ -14,6 +14,7 @@
 #include "daemons/runtimed/inside/transfer.h"
 #include "daemons/runtimed/inside/log_export.h"
 #include "daemons/runtimed/inside/logs.h"
+#include "daemons/runtimed/inside/operation.h"
 #include "daemons/runtimed/inside/volume_users.h"
 #include "daemons/runtimed/inside/usage.h"
 #include "daemons/runtimed/inside/volumes.h"
@@ -40,7 +41,8 @@ const struct jaco_service_row runtimed_methods[] = {
 
 const char *const runtimed_topics[] = {
 	"/cluster/meta", "/node/",   "/deployment/", "/revision/",    "/replica/",
-	"/volume/",      "/subnet/", "/obs/node/",   "/obs/replica/", NULL,
+	"/volume/",      "/subnet/", "/obs/node/",   "/obs/replica/", "/operation/",
+	NULL,
 };
 
 static void on_pass(struct jaco_timer *timer, void *ctx)
@@ -52,6 +54,7 @@ static void on_pass(struct jaco_timer *timer, void *ctx)
 static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
+	operation_fini(rt);
 	logs_stop_all(rt, why);
 	log_export_stop(rt);
 	exec_stop_all(rt, why);

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation.h - does this node's share of restores and moves, and publishes the progress.
+ *
+ * For each record that names this node, it creates the new volumes, has a source (fill.h) fill
+ * them, and removes them if the operation fails.  schedd/operation.h describes the phases. */
+#pragma once
+
+#include "daemons/runtimed/slot/slot.h"
+
+/* Call this in every pass. */
+void operation_sweep(struct runtimed *rt);
+
+/* True if @slot must be stopped because it writes to data that an operation holds.  This follows
+ * from the record alone, so it survives a restart of any daemon. */
+bool operation_blocks(const struct slot *slot);
+
+/* True while a container on this node may still write to the old data of @record. */
+bool operation_has_writers(const struct runtimed *rt, const struct wire_operation *record);
+
+/* Stop all work; the volumes stay. */
+void operation_fini(struct runtimed *rt);
