@@ -11,8 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <jansson.h>
-
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 
@@ -20,7 +18,6 @@
 #define CHUNKS_MAX  8
 #define PAUSE_BYTES (2u << 20) /* unread bytes that pause the connection */
 #define PROGRESS_MS 500
-#define LINE_MAX    4096 /* for a line of restic's progress */
 
 /* --- receiving --- */
 
@@ -248,52 +245,6 @@ int channel_read(struct channel *channel, void *out, size_t n, struct jaco_err *
 		n -= (size_t)some;
 	}
 	return 0;
-}
-
-/* Returns 1 for the final summary line. */
-static int channel_parse_restic(struct channel *channel, const struct jaco_buf *line,
-				struct jaco_err *err)
-{
-	json_t *json = json_loadb(line->data, line->n, 0, NULL);
-	const char *type = json_string_value(json_object_get(json, "message_type"));
-	int rc = jaco_str_eq(type, "summary");
-
-	if (!type)
-		rc = jaco_err_set(err, JACO_UNAVAILABLE,
-				  "%s runs an older version of JACO. Upgrade it, then try again",
-				  channel->open.node);
-	else
-		channel->n_moved =
-			(uint64_t)json_integer_value(json_object_get(json, "bytes_restored"));
-	json_decref(json);
-	return rc;
-}
-
-int channel_restore(struct channel *channel, struct cli *cli, const struct wire_backup_open *open,
-		    struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf line = JACO_BUF_BOUND(LINE_MAX);
-	uint64_t moved = 0;
-	int64_t n = 0;
-	int rc = 0;
-	char c = 0;
-
-	channel_init(channel, cli);
-	if (channel_request_backup(channel, open, err) < 0)
-		return -(int)err->code;
-	while (rc >= 0 && (n = channel_read_some(channel, &c, 1, err)) > 0) {
-		channel->n_moved = moved;
-		if (c != '\n' && !line.overflow) {
-			jaco_buf_add_char(&line, c);
-			continue;
-		}
-		rc = channel_parse_restic(channel, &line, err);
-		moved = channel->n_moved;
-		jaco_buf_reset(&line);
-	}
-	if (n < 0 || rc < 0)
-		return n < 0 ? (int)n : rc;
-	return rc > 0 ? 0 : jaco_err_set(err, JACO_UNAVAILABLE, "the restore was interrupted");
 }
 
 static void channel_on_sent(void *ctx, const void *reply, const struct jaco_err *err)

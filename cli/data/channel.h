@@ -42,10 +42,6 @@ int channel_open_volume(struct channel *channel, struct cli *cli,
 int channel_open_backup(struct channel *channel, struct cli *cli,
 			const struct wire_backup_open *open, struct jaco_err *err);
 
-/* Have restic restore a backup into the new volume @open->volume, and wait for it to finish. */
-int channel_restore(struct channel *channel, struct cli *cli, const struct wire_backup_open *open,
-		    struct jaco_err *err);
-
 /* Open a volume on a separate connection, so that two can be open at once.  With open->hold, its
  * writers stay stopped after the last read, until channel_release() or channel_close(). */
 int channel_open_separate(struct channel *channel, struct cli *cli,

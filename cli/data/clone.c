@@ -5,7 +5,6 @@
 
 #include "cli/commands.h"
 #include "cli/out.h"
-#include "cli/wait.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compose.h"
 #include "libjaco/model/manifest/yaml.h"
@@ -141,8 +140,7 @@ int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
 }
 
 int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name,
-		 const struct data_change *change, struct jaco_err *err)
+		 const struct wire_revision *revision, const char *name, struct jaco_err *err)
 {
 	const char *jaco = jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n", name);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -151,23 +149,10 @@ int clone_create(struct cli *cli, const struct jaco_service *service,
 				 .secrets_of = revision->deployment};
 	struct wire_applied got;
 
-	if (change) {
-		req.volumes = (struct wire_dict){.v = change->pairs, .n = change->n};
-		req.volumes_at = change->node;
-	}
 	if (clone_write_compose(cli, service, &revision->compose, &text, err) < 0)
 		return -(int)err->code;
 	req.compose = (struct wire_bin){text.data, text.n};
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err);
-}
-
-int clone_wait(struct cli *cli, const struct jaco_service *service, const char *name,
-	       struct jaco_err *err)
-{
-	const char *only = service->name;
-	struct wire_strs services = {.v = &only, .n = 1};
-
-	return wait_services(cli, name, services, CLI_WAIT_MS, err);
 }
 
 void clone_delete(struct cli *cli, const char *name)

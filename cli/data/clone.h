@@ -11,15 +11,9 @@
  * exists, or its volumes still do. */
 int clone_check(struct cli *cli, const char *name, struct jaco_err *err);
 
-/* Call after clone_check().  @service belongs to @revision.  @change names a volume to use and the
- * node to run on; if it is NULL, all volumes are empty. */
+/* Call after clone_check().  @service belongs to @revision. */
 int clone_create(struct cli *cli, const struct jaco_service *service,
-		 const struct wire_revision *revision, const char *name,
-		 const struct data_change *change, struct jaco_err *err);
-
-/* Wait until the clone is running. */
-int clone_wait(struct cli *cli, const struct jaco_service *service, const char *name,
-	       struct jaco_err *err);
+		 const struct wire_revision *revision, const char *name, struct jaco_err *err);
 
 /* Delete the deployment and its volumes; best effort. */
 void clone_delete(struct cli *cli, const char *name);

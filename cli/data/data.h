@@ -23,17 +23,12 @@ struct data_volume {
  * no node has or needs it; CONFLICT - several nodes have it, and --node does not select one. */
 int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err);
 
-/* Like data_find(), but a volume that no node has any more is placed on @node, or on --node. */
-int data_find_lost(struct cli *cli, const char *ref, const char *node, struct data_volume *out,
-		   struct jaco_err *err);
-
 /* A new, timestamped engine name for a volume that replaces @volume. */
 const char *data_next_name(struct cli *cli, const struct data_volume *volume);
 
 struct data_source {
 	tar_read_fn *read; /* reads an archive */
 	void *ctx;
-	const struct wire_backup_open *backup; /* alternatively; node and volume are set later */
 };
 
 /* Create volume @name on @volume->node and fill it from an archive.  The volume is kept only if
@@ -41,11 +36,9 @@ struct data_source {
 int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
 	      const struct data_source *source, struct channel *channel, struct jaco_err *err);
 
-/* Replace @volume, the command's first argument, with a new one filled from @source; the previous
- * volume is kept.  Then wait up to @ms, as set by wait_asked(). */
-int data_replace(struct cli *cli, const struct data_volume *volume,
-		 const struct data_source *source, const char *why, int64_t ms,
-		 struct jaco_err *err);
+/* Check that a new volume on one node can take the place of @volume.  Errors: CONFLICT - it is on a
+ * file server, or on several nodes of which --node selects none. */
+int data_check_replace(struct cli *cli, const struct data_volume *volume, struct jaco_err *err);
 
 struct data_change {
 	struct wire_pair *pairs; /* compose name -> new engine name */

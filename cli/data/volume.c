@@ -10,7 +10,6 @@
 
 #include "cli/commands.h"
 #include "cli/data/data.h"
-#include "cli/data/import.h"
 #include "cli/data/inventory.h"
 #include "cli/data/shared.h"
 #include "cli/data/stream.h"
@@ -145,30 +144,6 @@ int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct 
 	    volume_find_engine_name(cli, &view, out, err) < 0)
 		return -(int)err->code;
 	return volume_find_node(cli, &view, out, err);
-}
-
-static bool volume_node_is_member(struct cli *cli, const char *node)
-{
-	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/node/%s", node)};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_got got;
-
-	return cli_call(cli, &wire_raftd_kv_get, &req, &got, &ignored) < 0 || got.entry;
-}
-
-int data_find_lost(struct cli *cli, const char *ref, const char *node, struct data_volume *out,
-		   struct jaco_err *err)
-{
-	int rc = data_find(cli, ref, out, err);
-
-	if (cli_opt(cli, "node") || (rc < 0 && err->code != JACO_UNAVAILABLE) ||
-	    (rc >= 0 && (out->exists || volume_node_is_member(cli, out->node))))
-		return rc;
-	jaco_err_clear(err);
-	import_option(cli, "node", node);
-	rc = data_find(cli, ref, out, err);
-	cli->n_options--;
-	return rc;
 }
 
 /* --- export and import --- */
@@ -342,23 +317,6 @@ int data_fill(struct cli *cli, const struct data_volume *volume, const char *nam
 	return rc;
 }
 
-/* Create volume @name and fill it completely. */
-static int volume_fill_from_source(struct cli *cli, const struct data_volume *volume,
-				   const char *name, const struct data_source *source,
-				   struct channel *channel, struct jaco_err *err)
-{
-	struct wire_backup_open backup;
-
-	if (!source->backup)
-		return data_fill(cli, volume, name, source, channel, err) < 0
-			       ? -(int)err->code
-			       : channel_finish(channel, err);
-	backup = *source->backup;
-	backup.node = volume->node;
-	backup.volume = name;
-	return channel_restore(channel, cli, &backup, err);
-}
-
 /* Did a service that mounts @engine_name fail its health gate? */
 static bool volume_has_failed_user(struct cli *cli, const char *deployment, const char *engine_name)
 {
@@ -402,26 +360,35 @@ static int volume_watch(struct cli *cli, const struct data_volume *volume, const
 	return rc;
 }
 
-int data_replace(struct cli *cli, const struct data_volume *volume,
-		 const struct data_source *source, const char *why, int64_t ms,
-		 struct jaco_err *err)
+int data_check_replace(struct cli *cli, const struct data_volume *volume, struct jaco_err *err)
+{
+	if (shared_check_import(cli, volume, err) < 0)
+		return -(int)err->code;
+	if (volume->n_nodes <= 1 || cli_opt(cli, "node"))
+		return 0;
+	return jaco_err_set(err, JACO_CONFLICT,
+			    "%zu nodes have a volume %s/%s, and all but one would continue with an "
+			    "empty volume. Choose one with --node HOST",
+			    volume->n_nodes, volume->deployment, volume->name);
+}
+
+/* Replace @volume with a new one that is filled from @source, then wait up to @ms. */
+static int volume_replace(struct cli *cli, const struct data_volume *volume,
+			  const struct data_source *source, int64_t ms, struct jaco_err *err)
 {
 	const char *ref = cli_arg(cli, 0);
 	struct wire_pair pair = {volume->name, data_next_name(cli, volume)};
-	struct data_change change = {.pairs = &pair, .n = 1, .why = why};
+	struct data_change change = {.pairs = &pair, .n = 1, .why = "volume import"};
 	struct channel channel = {.cli = NULL};
 	const char *amount = "";
 	int rc = data_check_change(cli, &volume->revision, &change, err);
 
 	if (rc >= 0)
-		rc = shared_check_import(cli, volume, err);
-	if (rc >= 0 && volume->n_nodes > 1 && !cli_opt(cli, "node"))
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "%zu nodes have a volume %s/%s, and all but one would continue "
-				    "with an empty volume. Choose one with --node HOST",
-				    volume->n_nodes, volume->deployment, volume->name);
+		rc = data_check_replace(cli, volume, err);
 	if (rc >= 0)
-		rc = volume_fill_from_source(cli, volume, pair.value, source, &channel, err);
+		rc = data_fill(cli, volume, pair.value, source, &channel, err);
+	if (rc >= 0)
+		rc = channel_finish(&channel, err);
 	if (rc >= 0)
 		amount = channel_amount(&channel);
 	channel_close(&channel);
@@ -430,8 +397,7 @@ int data_replace(struct cli *cli, const struct data_volume *volume,
 	if (data_apply_change(cli, volume, &change, err) < 0)
 		return jaco_err_wrap(err, "the data is in volume %s of %s, unused", pair.value,
 				     volume->node);
-	out_say(cli, "%s: %s%s on %s", ref, amount,
-		jaco_str_eq(why, "volume import") ? "imported" : "restored", volume->node);
+	out_say(cli, "%s: %simported on %s", ref, amount, volume->node);
 	if (volume->exists)
 		out_say(cli,
 			"the previous data is kept in volume %s. To delete it, run: jaco volume "
@@ -451,5 +417,5 @@ int volume_import(struct cli *cli, struct jaco_err *err)
 				    "the archive is read from standard input. Add < FILE.tar");
 	if (wait_asked(cli, &ms, err) < 0 || data_find(cli, cli_arg(cli, 0), &volume, err) < 0)
 		return -(int)err->code;
-	return data_replace(cli, &volume, &source, "volume import", ms, err);
+	return volume_replace(cli, &volume, &source, ms, err);
 }

@@ -115,5 +115,7 @@ void jaco_conditions_job_add(struct jaco_conditions *list, const char *deploymen
 void jaco_conditions_backup_add(struct jaco_conditions *list, const struct wire_cron *cron);
 void jaco_conditions_deployment_add(struct jaco_conditions *list,
 				    const struct wire_deployment *record);
+void jaco_conditions_operation_add(struct jaco_conditions *list,
+				   const struct wire_deployment *record);
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_dashboard_add(struct jaco_conditions *list);

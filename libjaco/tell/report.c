@@ -46,7 +46,8 @@ void jaco_report_until(char out[static 16], uint64_t wall_ms)
 
 const char *const jaco_report_prefixes[] = {
 	"/cluster/meta", "/deployment/", "/replica/", "/rollout/", "/route/", "/tcproute/",
-	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", NULL};
+	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", "/operation/",
+	NULL};
 
 const struct wire_obs_gen *jaco_report_seen(const struct jaco_view *view, const char *id,
 					    const struct wire_replica_gen *gen)

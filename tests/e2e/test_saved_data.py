@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import signal
 import subprocess
 import time
 
@@ -185,21 +184,6 @@ def test_two_restores_of_a_host_directory_do_not_mix(host):
     host.do("delete", "twice", "--yes", "--wait")
 
 
-def test_an_interrupted_restore_leaves_no_volume(host):
-    inside(host, "web", "head -c 300000000 /dev/urandom > /srv/large")
-    host.do("backup", "run", "shop/uploads")
-    before = leftovers(host)[0]
-    restore = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "restore", "shop/uploads"),
-                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    lab.wait_for("the new volume", lambda: leftovers(host)[0] != before, is_brief=True)
-    restore.send_signal(signal.SIGINT)
-    assert restore.wait(60) != 0
-    lab.wait_for("the end of the new volume", lambda: leftovers(host)[0] == before)
-    inside(host, "web", "rm /srv/large")
-    assert "run: jaco backup prune" in host.jaco("backup", "run", "shop/uploads").stderr
-    host.do("backup", "prune", "shop/uploads")
-
-
 def test_a_failed_restore_leaves_no_deployment(host):
     inside(host, "db", "echo bad > /data/dump")
     host.do("backup", "run", "shop/db")
@@ -217,7 +201,7 @@ def test_a_drill_loads_the_latest_dump_elsewhere(host):
     host.do("backup", "run", "shop/db")
     inside(host, "db", "echo bad > /data/dump")
     before = leftovers(host)
-    assert "restored in" in host.do("backup", "drill", "shop/db")
+    assert "check passed: good" in host.do("backup", "drill", "shop/db")
     assert inside(host, "db", "cat /data/dump") == "bad\n"
     host.do("backup", "run", "shop/db")
     r = host.jaco("backup", "drill", "shop/db")
@@ -234,15 +218,24 @@ def test_a_drill_reads_files_back(host):
     assert "shop/uploads: read 1 MB back" in host.do("backup", "drill", "shop/uploads")
 
 
-@pytest.mark.parametrize("app", [
-    APP.replace("data: {}", "data: {driver_opts: {type: none, o: bind, device: /tmp}}"),
-    APP.replace('"data:/data/"', '"data:/data", "/tmp:/more"'),
-])
-def test_a_dump_is_not_loaded_beside_data_that_stays(host, app):
-    host.do("apply", lab.write_manifest(host, "shop", app, OVERLAY), "--no-wait")
+def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
+    app = APP.replace("data: {}", "data: {}, more: {driver_opts: {type: none, o: bind, device: /tmp}}")
+    host.do("apply", lab.write_manifest(host, "shop", app.replace('"data:/data/"', '"data:/data/", "more:/more"'), OVERLAY),
+            "--no-wait")
     r = host.jaco("backup", "restore", "shop/db", "--yes")
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
     assert r.returncode != 0 and "cannot be replaced" in r.stderr, r
+
+
+@pytest.mark.parametrize("mounts,why", [
+    ('"data:/other", "/data"', "the data went to /data"),
+    ('"data:/other", "%s/stays:/data"', "writes to /data, which cannot be replaced"),
+])
+def test_a_dump_that_misses_the_volume_fails_its_restore_and_its_drill(host, mounts, why):
+    host.apply(lab.write_manifest(host, "shop", APP.replace('"data:/data/"', mounts.replace("%s", host.dir)), OVERLAY))
+    results = [host.jaco("backup", "restore", "shop/db", "--yes"), host.jaco("backup", "drill", "shop/db")]
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
+    assert all(r.returncode != 0 and why in r.stderr for r in results), results
 
 
 @pytest.mark.parametrize("dump,why", [

@@ -11,16 +11,8 @@ from life_history import show
 # @pattern matches the end of every history that meets the fault; by default, its own steps in order.
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
-RESTORE_DB = r"(restore_db|restore_previous|replace_server|lose_all_servers|delete_by_mistake)\S*"
-
 EXPECTED = [
     # Restores and backups
-    Expected("restore_mistyped", 5, "a restore empties the database before it opens the backup"),
-    Expected("restore_db!2", 2, "a killed restore leaves the half-loaded database in use", RESTORE_DB + r"!\S*"),
-    Expected("restore_db& back_up", 1, "only the command line knows of a restore, so other steps disturb it",
-             r"(restore_db|restore_previous)\S*&( \S+)?|\S+& (restore_db|restore_previous)\S*"),
-    Expected("release_self_migrating restore_db", 5, "clients reach the database while its dump is loaded",
-             "release_self_migrating.* " + RESTORE_DB),
     Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
