@@ -269,6 +269,7 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 	*out_manifest = resolved.manifest;
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
+	req.renamed = resolved.original != NULL;
 	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
 	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
 	if (mounted_check_copy(cli, &resolved, err) < 0 ||

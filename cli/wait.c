@@ -9,6 +9,7 @@
 #include "cli/out.h"
 #include "cli/progress.h"
 #include "libjaco/tell/conditions.h"
+#include "libjaco/tell/remedy.h"
 #include "libjaco/tell/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
@@ -172,7 +173,8 @@ static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 		waiter->has_failed = true;
 		jaco_err_set(&waiter->failure,
 			     jaco_code_find(rollout->code ? rollout->code : "health_gate_failed"),
-			     "%s; %s", text, behind ? behind : remedy);
+			     "%s; %s", text,
+			     behind ? behind : jaco_remedy_for(deployment, remedy, arena));
 	}
 	return false;
 }

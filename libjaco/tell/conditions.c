@@ -7,6 +7,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/tell/remedy.h"
 
 /* Versions differ during a rolling upgrade. */
 static void conditions_check_versions(struct jaco_conditions *list)
@@ -66,5 +67,10 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 	JACO_VIEW_FOREACH(view, "/deployment/", entry)
 		if (!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment))
 			jaco_conditions_deployment_add(&list, entry->msg);
+	for (size_t i = 0; i < list.n; i++)
+		if (list.v[i].deployment)
+			list.v[i].remedy = jaco_remedy_for(
+				jaco_view_getf(view, "/deployment/%s", list.v[i].deployment),
+				list.v[i].remedy, arena);
 	return list;
 }

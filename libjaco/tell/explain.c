@@ -95,6 +95,7 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 
 	if (!record || (service && jaco_report_find(q->view, name, service, err) < 0))
 		return false;
+	chain.deployment = name;
 	if (!record->deleting && explain_is_job(q, name, service)) {
 		if (!chain_job(&chain, name, service))
 			explain_current_run(&chain, name, service);
@@ -140,6 +141,7 @@ static bool explain_as_replica(const struct query *q, struct jaco_err *err)
 			found = &rows[i];
 	if (!found)
 		return false;
+	chain.deployment = found->deployment;
 	next = explain_is_ready(found) ? NULL : chain_replica(&chain, found);
 	if (next)
 		(void)chain_service(&chain, found->deployment, next);

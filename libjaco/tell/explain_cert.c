@@ -34,6 +34,7 @@ struct wire_explanation explain_cert(struct chain *chain, const char *domain,
 {
 	const char *well = jaco_arena_printf(chain->arena, "%s has its certificate", domain);
 
+	chain->deployment = route->deployment;
 	if (route->tls == JACO_TLS_OFF) {
 		chain_add(chain, 0, "%s is served over HTTP only: its routes have tls: off",
 			  domain);

@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/tell/remedy.h"
 #include "libjaco/wire/records.h"
 
 struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *facts,
@@ -163,6 +164,10 @@ struct wire_explanation chain_finish(struct chain *chain, const char *subject, c
 	out.chain.v = chain->v;
 	out.chain.n = chain->n;
 	out.remedy = chain->remedy;
+	if (chain->deployment)
+		out.remedy = jaco_remedy_for(
+			jaco_view_getf(chain->view, "/deployment/%s", chain->deployment),
+			chain->remedy, chain->arena);
 	return out;
 }
 

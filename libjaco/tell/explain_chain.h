@@ -19,6 +19,7 @@ struct chain {
 	struct jaco_arena *arena;
 	struct wire_explain_link *v;
 	size_t n;
+	const char *deployment; /* that the remedy is for; NULL: none */
 	unsigned depth;     /* services followed so far */
 	const char *code;   /* of the root cause; NULL: not found yet, or no problem */
 	const char *remedy; /* NULL: it resolves automatically */

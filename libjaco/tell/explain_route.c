@@ -66,6 +66,7 @@ struct wire_explanation explain_route(struct chain *chain, const struct wire_rou
 			: jaco_arena_printf(chain->arena, "%s redirects to %s", name,
 					    route->redirect_to);
 
+	chain->deployment = route->deployment;
 	if (route->maintenance) {
 		chain_add(chain, 0, "%s serves its maintenance page", name);
 		chain_remedy(

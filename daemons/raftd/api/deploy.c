@@ -583,6 +583,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 	const struct jaco_manifest *manifest = apply->manifest;
 
 	deployment->asked = (uint64_t)jaco_time_wall_ms();
+	deployment->renamed = apply->req->renamed || apply->old.renamed;
 	deployment->expires =
 		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
 }

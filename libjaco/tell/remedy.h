@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * remedy.h - makes the commands of a remedy name their deployment. */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/wire/wire.h"
+
+/* Add --preview or --name to each `jaco apply` in @remedy, if @deployment is a copy.  The files of
+ * a copy name the original, which the bare command would replace.  Both may be NULL. */
+const char *jaco_remedy_for(const struct wire_deployment *deployment, const char *remedy,
+			    struct jaco_arena *arena);
