@@ -37,8 +37,10 @@ json_t *otlp_attribute(const char *key, const char *value)
 
 json_t *otlp_resource(const char *host, const char *cluster)
 {
-	return json_pack("{s:[o, o, o, o]}", "attributes", otlp_attribute("host.name", host),
+	/* Prometheus tells senders apart only by the instance */
+	return json_pack("{s:[o, o, o, o, o]}", "attributes", otlp_attribute("host.name", host),
 			 otlp_attribute("service.name", "jaco"),
+			 otlp_attribute("service.instance.id", host),
 			 otlp_attribute("service.version", JACO_VERSION),
 			 otlp_attribute("jaco.cluster", cluster));
 }

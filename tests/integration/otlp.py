@@ -69,16 +69,20 @@ def metrics(request):
     for resource in request["resourceMetrics"]:
         check_attributes(resource["resource"]["attributes"])
         of = {a["key"]: a["value"]["stringValue"] for a in resource["resource"]["attributes"]}
+        assert of["service.instance.id"] == of["host.name"]
         for scope in resource["scopeMetrics"]:
             for metric in scope["metrics"]:
                 (kind, data), = ((k, v) for k, v in metric.items() if k != "name")
-                assert kind == "gauge" or kind == "sum" and data["aggregationTemporality"] == 2 and data["isMonotonic"]
+                assert kind == "gauge" or data["aggregationTemporality"] == 2
+                assert kind in ("gauge", "histogram") or kind == "sum" and data["isMonotonic"]
                 values = found.setdefault((of["host.name"], metric["name"]), [])
                 for point in data["dataPoints"]:
                     check_attributes(point["attributes"])
-                    assert re.fullmatch(r"\d{19}", point["timeUnixNano"]) and isinstance(point["asDouble"], float)
-                    values.append(({a["key"]: a["value"]["stringValue"] for a in point["attributes"]},
-                                   point["asDouble"]))
+                    value = point["sum" if kind == "histogram" else "asDouble"]
+                    assert re.fullmatch(r"\d{19}", point["timeUnixNano"]) and isinstance(value, float)
+                    assert kind != "histogram" or (len(point["bucketCounts"]) == len(point["explicitBounds"]) + 1 and
+                                                   sum(point["bucketCounts"]) == point["count"])
+                    values.append(({a["key"]: a["value"]["stringValue"] for a in point["attributes"]}, value))
     return found
 
 

@@ -64,4 +64,22 @@ JT_CASE(what_is_no_value_is_left_out)
 	json_decref(metrics);
 }
 
-JT_MAIN(JT_RUN(counters_become_sums_and_the_rest_gauges), JT_RUN(what_is_no_value_is_left_out))
+JT_CASE(buckets_sum_and_count_become_one_histogram)
+{
+	json_t *metrics = metrics_of("t_bucket{a=\"x\",le=\"0.5\"} 2\n"
+				     "t_bucket{a=\"x\",le=\"1\"} 5\n"
+				     "t_bucket{a=\"x\",le=\"+Inf\"} 6\n"
+				     "t_sum{a=\"x\"} 4.5\nt_count{a=\"x\"} 6\n",
+				     5);
+
+	JT_EQ(json_array_size(metrics), 1);
+	expect(json_array_get(metrics, 0),
+	       "{\"histogram\":{\"aggregationTemporality\":2,\"dataPoints\":[{\"attributes\":["
+	       "{\"key\":\"a\",\"value\":{\"stringValue\":\"x\"}}],"
+	       "\"bucketCounts\":[2,3,1],\"count\":6,\"explicitBounds\":[0.5,1.0],\"sum\":4.5,"
+	       "\"timeUnixNano\":\"1700000000123000000\"}]},\"name\":\"t\"}");
+	json_decref(metrics);
+}
+
+JT_MAIN(JT_RUN(counters_become_sums_and_the_rest_gauges), JT_RUN(what_is_no_value_is_left_out),
+	JT_RUN(buckets_sum_and_count_become_one_histogram))
