@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(header, data, size);
 	if (challenge_read(header, &challenge) && !challenge.is_basic)
 		JACO_ASSERT(challenge.realm[0] && !strpbrk(challenge.realm, " \t\r\n") &&
-			    !strpbrk(challenge.service, " \t\r\n"));
+			    !strpbrk(challenge.service, "\t\r\n"));
 	jaco_free(header);
 	return 0;
 }

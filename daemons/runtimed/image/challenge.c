@@ -17,7 +17,7 @@ static const char *challenge_value(const char *text, char *out, size_t bytes)
 	     text++) {
 		if (is_quoted && *text == '\\' && !*++text)
 			return NULL;
-		if (out && (n + 1 >= bytes || (unsigned char)*text <= ' ' || *text == 0x7f))
+		if (out && (n + 1 >= bytes || (unsigned char)*text < ' ' || *text == 0x7f))
 			return NULL;
 		if (out)
 			out[n++] = *text;
@@ -49,5 +49,5 @@ bool challenge_read(const char *header, struct challenge *out)
 		else
 			header = challenge_value(value, NULL, 0);
 	}
-	return header && out->realm[0];
+	return header && out->realm[0] && !strchr(out->realm, ' '); /* it is a URL */
 }

@@ -115,10 +115,10 @@ static bool tag_is_hub(const struct tag_query *query)
 	return jaco_str_starts(query->repository, TAG_HUB "/");
 }
 
-/* Not for Docker Hub, which counts the engine's request as a pull. */
+/* Not for Docker Hub, which counts the engine's request as a pull.  Podman has no such request. */
 static void tag_ask_engine(struct tag_query *query, const struct jaco_err *why)
 {
-	if (tag_is_hub(query))
+	if (tag_is_hub(query) || engine_info(query->rt->engine)->is_podman)
 		tag_end(query, "", why);
 	else
 		query->call = engine_image_digest(
@@ -227,6 +227,13 @@ static void tag_authorize(struct tag_query *query, const char *header)
 		     jaco_str_starts(challenge.realm, "http://") &&
 		     tag_is_local(challenge.realm + strlen("http://"))))) {
 		tag_get_token(query, &challenge);
+	} else if (!is_known && !query->authorization.n) {
+		struct jaco_err err = JACO_ERR_INIT;
+
+		jaco_err_set(&err, JACO_PERMISSION_DENIED,
+			     "the registry of %.200s asks for an unknown kind of login",
+			     query->image);
+		tag_ask_engine(query, &err);
 	} else {
 		tag_on_bad_status(query, 401);
 	}

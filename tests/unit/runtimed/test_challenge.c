@@ -16,6 +16,8 @@ JT_CASE(registries_say_where_a_token_is_given)
 	JT_TRUE(challenge_read("bearer error=\"a \\\"b\\\"\", Realm=https://x.example/t", &c));
 	JT_STR(c.realm, "https://x.example/t");
 	JT_STR(c.service, "");
+	JT_TRUE(challenge_read("Bearer realm=\"https://x.example/t\",service=\"My Registry\"", &c));
+	JT_STR(c.service, "My Registry");
 	JT_TRUE(challenge_read("Basic realm=\"Registry\"", &c) && c.is_basic);
 }
 
