@@ -501,6 +501,20 @@ int manifest_refuse(struct cli *cli, struct jaco_findings *findings, const char 
 	return -(int)err->code;
 }
 
+static void manifest_print_valid(struct cli *cli, const struct jaco_manifest *manifest,
+				 size_t n_warnings)
+{
+	size_t n_jobs = 0, n;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		n_jobs += manifest->services[i].job != NULL;
+	n = manifest->n_services - n_jobs;
+	out_say(cli, "valid: %s, %zu service%s, %s%zu route%s, %zu warning%s", manifest->deployment,
+		n, OUT_S(n),
+		n_jobs ? jaco_arena_printf(&cli->arena, "%zu job%s, ", n_jobs, OUT_S(n_jobs)) : "",
+		manifest->n_routes, OUT_S(manifest->n_routes), n_warnings, OUT_S(n_warnings));
+}
+
 int deploy_validate(struct cli *cli, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
@@ -521,11 +535,7 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 	manifest_print(cli, &findings);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
-	out_say(cli, "valid: %s, %zu service%s, %zu route%s, %zu warning%s",
-		resolved.manifest->deployment, resolved.manifest->n_services,
-		OUT_S(resolved.manifest->n_services), resolved.manifest->n_routes,
-		OUT_S(resolved.manifest->n_routes), findings.n_warnings,
-		OUT_S(findings.n_warnings));
+	manifest_print_valid(cli, resolved.manifest, findings.n_warnings);
 	return 0;
 }
 

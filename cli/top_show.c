@@ -14,9 +14,9 @@
 static const struct out_column node_columns[] = {
 	{"NODE", "node"},
 	{"CPU", "cpu_permille"},
-	{"OF", "cpus"},
+	{"CORES", "cpus"},
 	{"MEMORY", "memory_used_bytes"},
-	{"OF", "memory_bytes"},
+	{"TOTAL", "memory_bytes"},
 	{"REPLICAS", "replicas"},
 	{"FINISHING", "finishing"},
 	{"SILENT DAEMONS", "silent"},

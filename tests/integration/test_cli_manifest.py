@@ -232,6 +232,12 @@ def test_an_error_is_printed_once_and_then_counted(work):
     assert "unknown key" in found["message"] and found["findings"][0]["line"] == 2 and not found["valid"]
 
 
+def test_validate_counts_jobs_apart_from_services(work):
+    (work / "compose.yaml").write_text("services: {web: {image: a}, report: {image: a}}\n")
+    (work / "jaco.yaml").write_text("deployment: shop\njobs: [{name: report, schedule: '@daily'}]\n")
+    assert jaco(work, "validate").stdout.startswith("valid: shop, 1 service, 1 job, 0 routes, ")
+
+
 def test_a_directory_is_its_jaco_yaml_and_a_compose_file_is_none(work):
     assert jaco(work.parent, "validate", work.name).stdout.startswith("valid: shop, 1 service, 0 routes, ")
     r = jaco(work, "apply", "compose.yaml")
