@@ -1,6 +1,8 @@
+# These need only the C library.
+base_plain_sources = files('arena.c', 'assert.c', 'buf.c', 'err.c', 'mem.c', 'random.c', 'str.c', 'strmap.c')
 libjaco_base = static_library('jaco-base',
-    files('arena.c', 'assert.c', 'buf.c', 'control.c', 'digest.c', 'digest_run.c', 'err.c', 'fault.c', 'journal.c', 'log.c', 'mem.c',
-          'random.c', 'str.c', 'strmap.c', 'tar.c', 'time.c', 'zone.c'),
+    base_plain_sources,
+    files('control.c', 'digest.c', 'digest_run.c', 'fault.c', 'journal.c', 'log.c', 'tar.c', 'time.c', 'zone.c'),
     # assert.h, limits.h and time.h here must not shadow the system's
     implicit_include_directories: false,
     include_directories: inc_root,

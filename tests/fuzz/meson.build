@@ -25,6 +25,7 @@ fuzz_deps = {
     'tar': [dep_cli],
     'thin': [dep_model],
     'h2c': [dep_proxyd],
+    'copy_record': [dep_copy_record],
     'owners': [dep_runtimed],
     'proxy_config': [dep_proxyd],
     'standalone': [dep_dnsd],

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * blocks.h - finds the parts of a file that changed since it was last read.
+ *
+ * The sender remembers a hash of each block that it sent, so the receiver never has to read its
+ * copy, and nothing flows back. */
+#pragma once
+
+#include <stdint.h>
+
+#include "daemons/runtimed/copy/record.h"
+
+#define BLOCKS_BYTES (64U << 10)
+
+/* Random, and never sent: whoever writes the files cannot make two blocks collide. */
+struct blocks_key {
+	uint64_t words[BLOCKS_BYTES / sizeof(uint64_t)];
+};
+
+/* The contents of a file as the receiver has them; zeroed: an empty file. */
+struct blocks {
+	struct block *items; /* sorted by offset; holes have none */
+	size_t n, cap;
+};
+
+/* Gets a RECORD_DATA or a RECORD_HOLE without a path. */
+typedef int blocks_emit_fn(void *ctx, const struct record *record, struct jaco_err *err);
+
+/* Read the first @size bytes of @fd, emit what differs from @blocks, and update @blocks.  The file
+ * may change meanwhile: @blocks always describes what was emitted. */
+int blocks_update(struct blocks *blocks, const struct blocks_key *key, int fd, uint64_t size,
+		  blocks_emit_fn *emit, void *ctx, struct jaco_err *err);
+
+void blocks_fini(struct blocks *blocks);

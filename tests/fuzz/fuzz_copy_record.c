@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * fuzz_copy_record.c - any bytes as the stream of a copy: no accepted path leaves its directory. */
+#include <string.h>
+
+#include "daemons/runtimed/copy/record.h"
+#include "libjaco/base/assert.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check_path(const char *path)
+{
+	jaco_auto(jaco_buf) struct jaco_buf framed = JACO_BUF_INIT;
+
+	jaco_buf_printf(&framed, "/%s/", path);
+	JACO_ASSERT(!strstr(framed.data, "/../") && !strstr(framed.data, "//"));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct record record;
+
+	for (int n; (n = record_parse(data, size, &record, &err)) > 0; data += n, size -= n) {
+		jaco_auto(jaco_buf) struct jaco_buf again = JACO_BUF_INIT;
+
+		if (record.type != RECORD_TOTAL && record.type != RECORD_END)
+			check_path(record.path);
+		if (record.type == RECORD_LINK)
+			check_path(record.data);
+		record_write(&again, &record);
+		JACO_ASSERT(again.n == (size_t)n && memcmp(again.data, data, again.n) == 0);
+	}
+	return 0;
+}

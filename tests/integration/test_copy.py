@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""jaco-copy, with a pipe from its sender to its receiver: what a copy keeps, and what later passes send."""
+import contextlib
+import ctypes
+import mmap
+import os
+import random
+import shutil
+import stat
+import struct
+import subprocess
+import threading
+import time
+
+import pytest
+
+import trees
+from trees import describe, write
+
+PROGRAM = os.path.join(os.environ.get("JACO_BUILD", "build"), "daemons/runtimed/jaco-copy")
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, for owners and devices")
+
+
+class Copy:
+    def __init__(self, top):
+        self.source, self.target, self.bytes = str(top / "from/data"), str(top / "to/data"), 0
+        for path in (self.source, self.target):
+            os.makedirs(path, exist_ok=True)
+        self.sender = subprocess.Popen([PROGRAM, "send", top / "from"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.receiver = subprocess.Popen([PROGRAM, "receive", top / "to"], stdin=self.sender.stdout,
+                                         stdout=subprocess.PIPE, text=True)
+        self.sender.stdout.close()
+
+    def at(self, name):
+        return os.path.join(self.source, name)
+
+    def run(self, command=b"l"):
+        """Returns the bytes of data that were sent."""
+        os.write(self.sender.stdin.fileno(), command)
+        for line in self.receiver.stdout:
+            state, done, _ = line.split()
+            if state != "copying":
+                sent, self.bytes = int(done) - self.bytes, int(done)
+                return sent
+        raise AssertionError("the copy failed")
+
+    def check(self):
+        sent = self.run()
+        assert describe(self.target) == describe(self.source)
+        return sent
+
+    def bytes_read(self):
+        with open("/proc/%d/io" % self.sender.pid) as file:
+            return int(file.readline().split()[1])
+
+    def close(self):
+        self.sender.stdin.close()
+        assert (self.sender.wait(60), self.receiver.wait(60)) == (0, 0)
+        self.receiver.stdout.close()
+
+
+@pytest.fixture
+def copy(tmp_path):
+    with contextlib.closing(Copy(tmp_path)) as made:
+        yield made
+
+
+def test_every_kind_of_file_and_attribute_survives_and_replaces_an_earlier_attempt(copy):
+    trees.plant(copy.source)
+    os.makedirs(copy.target + "/left/over")
+    assert copy.check() < 1 << 20
+    write(copy.at("dir/later"), b"it must not inherit the ACL on the target")
+    os.removexattr(copy.at("dir/later"), "system.posix_acl_access")
+    os.removexattr(copy.at("tagged"), "user.checksum")
+    copy.check()
+
+
+def test_a_later_pass_sends_only_the_changed_blocks(copy):
+    write(copy.at("db"), os.urandom(8 << 20))
+    assert copy.run(b"w") == 8 << 20
+    before = os.stat(copy.at("db"))
+    write(copy.at("db"), b"changed", 5 << 20)
+    os.utime(copy.at("db"), ns=(before.st_atime_ns, before.st_mtime_ns))
+    with open(copy.at("db"), "r+b") as file:    # FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE
+        assert ctypes.CDLL(None).fallocate(file.fileno(), 3, ctypes.c_long(1 << 20), ctypes.c_long(1 << 20)) == 0
+    assert copy.check() == 64 << 10
+    assert copy.check() == 0
+
+
+def test_old_files_are_not_read_again_but_a_write_to_a_dirty_mapped_page_is_noticed(copy):
+    write(copy.at("old"), os.urandom(4 << 20))
+    write(copy.at("mapped"), bytes(8192))
+    with open(copy.at("mapped"), "r+b") as file, mmap.mmap(file.fileno(), 0) as memory:
+        memory[0] = 1
+        while time.time() < os.stat(copy.at("mapped")).st_ctime + 2.1:     # until its timestamp is trusted
+            time.sleep(0.1)
+        copy.check()
+        memory[0] = 2
+        before = copy.bytes_read()
+        assert copy.check() == 8192
+    kind = subprocess.check_output(["stat", "-f", "-c", "%T", copy.source], text=True).strip()
+    assert (copy.bytes_read() - before < 1 << 20) == (kind in ("ext2/ext3", "xfs", "btrfs"))
+
+
+def change(top, rng, outside):
+    """One random change, which may be impossible.  Like a container, it cannot follow a link out of the volume."""
+    def pick():
+        path = top
+        for _ in range(rng.randint(1, 3)):
+            if os.path.islink(path):
+                break
+            path = os.path.join(path, rng.choice("abc"))
+        return path
+
+    a, b = pick(), pick()
+    changes = [lambda: os.mkdir(a), lambda: os.mkdir(a), lambda: os.rename(a, b), lambda: os.unlink(a),
+               lambda: os.link(a, b, follow_symlinks=False), lambda: os.symlink(outside, a)]
+    if not os.path.islink(a):
+        changes += [lambda: write(a, rng.randbytes(rng.randrange(100_000)), rng.randrange(300_000))] * 3
+        changes += [lambda: os.truncate(a, rng.randrange(300_000)), lambda: shutil.rmtree(a),
+                    lambda: os.setxattr(a, "user.x", rng.randbytes(4))]
+    with contextlib.suppress(OSError):
+        rng.choice(changes)()
+
+
+def test_the_last_pass_is_exact_whatever_happened_during_the_others(copy, tmp_path):
+    outside = str(tmp_path / "outside")
+    os.mkdir(outside)
+    for name in "abc":
+        write(os.path.join(outside, name), b"private")
+    untouched, rng = describe(outside), random.Random(1)
+
+    def churn():
+        for _ in range(300):
+            change(copy.source, rng, outside)
+
+    for _ in range(10):
+        writer = threading.Thread(target=churn)
+        writer.start()
+        while writer.is_alive():
+            copy.run(b"w")
+        copy.check()
+    assert describe(outside) == untouched
+
+
+def record(kind, path, data=b"", a=0, b=0):
+    return struct.pack("<BHIQQ", kind, len(path), len(data), a, b) + path + b"\0" + data
+
+
+@pytest.mark.parametrize("stream, error", [
+    (record(3, b"data/../outside/file"), "invalid path"),
+    (record(3, b"data/dir/file"), "cannot open its directory"),
+    (record(6, b"data/file", b"new"), "not a file"),
+    (record(5, b"data/link", b"data/dir/file\0"), "cannot open its directory"),
+    (record(4, b"data/new", a=stat.S_IFREG) + record(2, b"", b=1), "lost in transit"),
+], ids=["parent", "remove", "write", "link", "gap"])
+def test_the_receiver_rejects_a_damaged_stream_and_follows_no_link(tmp_path, stream, error):
+    for name in ("data", "outside"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "outside/file").write_text("private")
+    (tmp_path / "data/dir").symlink_to(tmp_path / "outside")
+    (tmp_path / "data/file").symlink_to(tmp_path / "outside/file")
+    done = subprocess.run([PROGRAM, "receive", tmp_path], input=stream, capture_output=True)
+    assert done.returncode != 0 and error in done.stderr.decode()
+    assert (tmp_path / "outside/file").read_text() == "private"
+
+
+def test_the_program_needs_only_the_c_library():
+    needed = subprocess.check_output(["ldd", PROGRAM], text=True)
+    assert [line.split()[0] for line in needed.splitlines() if "=>" in line] == ["libc.so.6"]
