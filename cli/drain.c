@@ -139,7 +139,7 @@ static int ask_nameless(struct cli *cli, const struct wire_node_ref *req, struct
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
-	names = inventory_anonymous_users(cli, &view, req->host, NULL, NULL);
+	names = inventory_anonymous_users(cli, &view, req->host);
 	jaco_view_close(&view);
 	if (!*names)
 		return 1;

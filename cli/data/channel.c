@@ -59,7 +59,6 @@ static void channel_on_output(void *ctx, const void *event)
 	if (!channel->is_started)
 		channel->is_dir = output->is_dir;
 	channel->is_started = true;
-	channel->is_complete |= channel->is_holding && JACO_HAS(output, exec_said, status);
 	jaco_buf_add(&channel->in, output->data.data, output->data.n);
 	if (channel->in.n - channel->n_read > PAUSE_BYTES)
 		channel_set_paused(channel, true);
@@ -156,7 +155,6 @@ static int channel_request_volume(struct channel *channel, const struct wire_vol
 
 	own.session = channel->session;
 	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
-	channel->is_holding = open->hold;
 	(void)jaco_client_stream(channel->client, &wire_runtimed_volume_open, &own,
 				 channel_on_output, channel_on_end, channel);
 	return channel_wait_open(channel, err);
@@ -179,14 +177,6 @@ static int channel_init_separate(struct channel *channel, struct cli *cli, struc
 		return 0;
 	channel->err = *err;
 	return -(int)err->code;
-}
-
-int channel_open_separate(struct channel *channel, struct cli *cli,
-			  const struct wire_volume_open *open, struct jaco_err *err)
-{
-	return channel_init_separate(channel, cli, err) < 0
-		       ? -(int)err->code
-		       : channel_request_volume(channel, open, err);
 }
 
 static int channel_request_backup(struct channel *channel, const struct wire_backup_open *open,
@@ -213,7 +203,7 @@ int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct j
 {
 	size_t available;
 
-	while (channel->in.n == channel->n_read && !channel->is_done && !channel->is_complete) {
+	while (channel->in.n == channel->n_read && !channel->is_done) {
 		jaco_buf_reset(&channel->in);
 		channel->n_read = 0;
 		channel_set_paused(channel, false);
@@ -304,39 +294,6 @@ int channel_finish(struct channel *channel, struct jaco_err *err)
 	return channel->err.code == JACO_OK ? 0 : channel_end_error(channel, err);
 }
 
-int channel_release(struct channel *channel, struct jaco_err *err)
-{
-	if (!channel->is_complete) /* it would block on unread data; closing releases it */
-		return 0;
-	if (!channel->is_done)
-		channel_send_chunk(channel, &(struct wire_exec_send){.gone = true});
-	while (!channel->is_done || channel->n_in_flight > 0)
-		channel_run_loop(channel);
-	return channel->err.code == JACO_OK ? 0 : channel_end_error(channel, err);
-}
-
-/* A dead connection takes a while to detect, so probe it.  The error for an unknown session also
- * proves that the node responds. */
-bool channel_is_alive(const struct channel *channel)
-{
-	struct wire_exec_send probe = {
-		.node = channel->open.node, .replica = channel->open.replica, .session = "-"};
-	struct jaco_err err = JACO_ERR_INIT;
-	struct wire_nothing answer;
-
-	if (channel->is_done ||
-	    (cli_call(channel->cli, &wire_runtimed_exec_send, &probe, &answer, &err) < 0 &&
-	     err.code != JACO_CONTAINER_EXITED))
-		return false;
-	return !channel->is_done; /* it may have ended during the call */
-}
-
-void channel_release_signals(struct channel *channel)
-{
-	jaco_signal_stop(&channel->ended[0]);
-	jaco_signal_stop(&channel->ended[1]);
-}
-
 void channel_close(struct channel *channel)
 {
 	if (!channel->cli)
@@ -344,7 +301,8 @@ void channel_close(struct channel *channel)
 	if (channel->progress.is_armed)
 		fputs("\r\033[K", stderr);
 	jaco_timer_fini(&channel->progress);
-	channel_release_signals(channel);
+	jaco_signal_stop(&channel->ended[0]);
+	jaco_signal_stop(&channel->ended[1]);
 	if (channel->client == &channel->own) {
 		jaco_client_close(&channel->own);
 	} else if (channel->n_in_flight > 0 || !channel->is_done || channel->err.code != JACO_OK) {

@@ -9,7 +9,7 @@
 struct channel {
 	struct cli *cli;
 	struct jaco_client *client; /* the command's connection, or &own */
-	struct jaco_client own;     /* used by channel_open_separate() */
+	struct jaco_client own;     /* used by channel_open_backup() */
 	struct wire_exec_open open;
 	char session[33];
 	bool is_dir;      /* open.path is a directory; valid once open */
@@ -18,8 +18,7 @@ struct channel {
 	uint64_t number; /* sequence number of the next chunk */
 	unsigned n_in_flight;
 	bool is_started, is_done, is_paused;
-	bool is_holding, is_complete; /* the volume is held; all of it has arrived */
-	struct jaco_buf in;           /* received, not yet read */
+	struct jaco_buf in; /* received, not yet read */
 	size_t n_read;
 	struct jaco_signal ended[2];
 	struct jaco_timer progress;
@@ -41,18 +40,6 @@ int channel_open_volume(struct channel *channel, struct cli *cli,
  * Errors: CONTAINER_EXITED - restic failed, with its reason. */
 int channel_open_backup(struct channel *channel, struct cli *cli,
 			const struct wire_backup_open *open, struct jaco_err *err);
-
-/* Open a volume on a separate connection, so that two can be open at once.  With open->hold, its
- * writers stay stopped after the last read, until channel_release() or channel_close(). */
-int channel_open_separate(struct channel *channel, struct cli *cli,
-			  const struct wire_volume_open *open, struct jaco_err *err);
-int channel_release(struct channel *channel, struct jaco_err *err);
-
-/* True if the node responds right now and still holds the volume. */
-bool channel_is_alive(const struct channel *channel);
-
-/* Stop catching SIGINT and SIGTERM, so that they terminate the process again. */
-void channel_release_signals(struct channel *channel);
 
 /* Read exactly @n bytes.  Errors: UNAVAILABLE - the stream ends early or fails. */
 int channel_read(struct channel *channel, void *out, size_t n, struct jaco_err *err);

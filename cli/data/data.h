@@ -31,11 +31,6 @@ struct data_source {
 	void *ctx;
 };
 
-/* Create volume @name on @volume->node and fill it from an archive.  The volume is kept only if
- * channel_finish() succeeds.  Always close @channel. */
-int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
-	      const struct data_source *source, struct channel *channel, struct jaco_err *err);
-
 /* Check that a new volume on one node can take the place of @volume.  Errors: CONFLICT - it is on a
  * file server, or on several nodes of which --node selects none. */
 int data_check_replace(struct cli *cli, const struct data_volume *volume, struct jaco_err *err);
@@ -49,8 +44,4 @@ struct data_change {
 
 /* Apply @change to the latest revision.  Errors: CONFLICT - the deployment keeps changing. */
 int data_apply_change(struct cli *cli, const struct data_volume *volume,
-		      const struct data_change *change, struct jaco_err *err);
-
-/* Dry-run @change.  Call this before stopping containers or copying data. */
-int data_check_change(struct cli *cli, const struct wire_revision *revision,
 		      const struct data_change *change, struct jaco_err *err);

@@ -131,7 +131,7 @@ static bool inventory_moves_on_drain(const struct jaco_view *view,
 }
 
 const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *view,
-				      const char *node, const char *deployment, const char *service)
+				      const char *node)
 {
 	const struct jaco_view_entry *entry;
 	const char *names = "";
@@ -141,10 +141,7 @@ const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *v
 		size_t n = seen->generations.n;
 
 		if (n > 0 && seen->generations.v[n - 1].keeps_data &&
-		    jaco_str_eq(seen->host, node) &&
-		    (service ? jaco_str_eq(seen->service, service) &&
-				       jaco_str_eq(seen->deployment, deployment)
-			     : inventory_moves_on_drain(view, seen)))
+		    jaco_str_eq(seen->host, node) && inventory_moves_on_drain(view, seen))
 			names = jaco_arena_printf(&cli->arena, "%s%s%s", names, *names ? ", " : "",
 						  seen->id);
 	}

@@ -45,9 +45,8 @@ struct inventory_users {
 int inventory_users(struct cli *cli, const char *node, const char *volume, bool is_stopping,
 		    struct inventory_users *out, struct jaco_err *err);
 
-/* The replicas on @node that write to anonymous volumes: "shop-db-0, shop-kv-0", or "".  Covers one
- * service or, if @service is NULL, all that a drain would move.  The compose file may not list
- * these volumes, since images declare some. */
+/* The replicas on @node that write to anonymous volumes: "shop-db-0, shop-kv-0", or "".  Covers
+ * those that a drain would move.  The compose file may not list these volumes, since images declare
+ * some. */
 const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *view,
-				      const char *node, const char *deployment,
-				      const char *service);
+				      const char *node);

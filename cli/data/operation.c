@@ -318,13 +318,33 @@ static int operation_request(struct cli *cli, const struct wire_operation_submit
 			    "the cluster runs an older version of JACO. Run: jaco server upgrade");
 }
 
+/* Request the operation, and let the user answer the questions that raftd has. */
+static int operation_request_confirmed(struct cli *cli, const struct wire_operation_submit *req,
+				       struct wire_operation_submitted *out, struct jaco_err *err)
+{
+	struct wire_operation_submit confirmed = *req;
+
+	if (operation_request(cli, req, out, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < out->questions.n; i++) {
+		int rc = cli_confirm(
+			cli, jaco_arena_printf(&cli->arena, "%s Continue?", out->questions.v[i]),
+			"yes", err);
+
+		if (rc <= 0)
+			return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was changed");
+	}
+	confirmed.confirmed = true;
+	return out->questions.n ? operation_request(cli, &confirmed, out, err) : 0;
+}
+
 int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
 		     struct wire_operation *out, struct jaco_err *err)
 {
 	struct wire_operation_submitted got;
 
 	do {
-		if (operation_request(cli, req, &got, err) < 0)
+		if (operation_request_confirmed(cli, req, &got, err) < 0)
 			return -(int)err->code;
 		*out = (struct wire_operation){.deployment = req->deployment,
 					       .id = got.id,

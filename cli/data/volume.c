@@ -201,8 +201,9 @@ static int volume_apply(struct cli *cli, const struct wire_revision *revision,
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
 }
 
-int data_check_change(struct cli *cli, const struct wire_revision *revision,
-		      const struct data_change *change, struct jaco_err *err)
+/* Dry-run @change, before any data is copied. */
+static int data_check_change(struct cli *cli, const struct wire_revision *revision,
+			     const struct data_change *change, struct jaco_err *err)
 {
 	struct wire_applied ignored;
 
@@ -290,8 +291,11 @@ static bool volume_is_export_format(const struct tar_entry *first)
 	       (jaco_str_eq(first->path, "data") || jaco_str_eq(first->path, "data/"));
 }
 
-int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
-	      const struct data_source *source, struct channel *channel, struct jaco_err *err)
+/* Create volume @name on @volume->node and fill it from an archive.  The volume is kept only if
+ * channel_finish() succeeds.  Always close @channel. */
+static int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
+		     const struct data_source *source, struct channel *channel,
+		     struct jaco_err *err)
 {
 	struct intake intake = {.early = JACO_BUF_INIT};
 	struct tar_pass pass = {

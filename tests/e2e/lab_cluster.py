@@ -233,6 +233,12 @@ class Cluster:
                     return host, c["Id"]
         raise AssertionError("no container of " + replica)
 
+    def mounted(self, replica, target):
+        """(host, directory on this machine) of what a running replica has at @target."""
+        host, container = self.container(replica)
+        mounts = host.api.call("GET", "/containers/%s/json" % container)["Mounts"]
+        return host, next(mount["Source"] for mount in mounts if mount["Destination"] == target)
+
     def close(self):
         try:
             self.each(lambda h: h.close())

@@ -1,13 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco volume move: a service goes to another node with its data, or stays where it is."""
+import contextlib
+import fcntl
 import os
+import shutil
 import signal
 import subprocess
 
+import msgpack
 import pytest
 
 from lab import JACO, begin, wait_for, write_manifest
 from lab_cluster import Cluster
+from jacorpc import Rpc
+from trees import describe, plant
 
 # Where the address is not the one of its first start, it fails when there is a file `picky`.
 APP = """services:
@@ -26,6 +32,22 @@ APP = """services:
     image: jaco/test:1
     volumes: ["data:/data:ro"]
 volumes: {data: {}, more: {}}
+"""
+
+# It adds rows all the time.  When it is told to stop, it waits for the file `go` and adds a last one.
+ROWS = """services:
+  db:
+    image: jaco/test:1
+    entrypoint:
+      - sh
+      - -c
+      - |
+        add() { cat /proc/sys/kernel/random/uuid >> /data/rows; }
+        trap 'until [ -e /data/go ]; do sleep 0.1; done; add; exit' TERM
+        while add; do sleep 0.2; done
+    stop_grace_period: 10m
+    volumes: ["data:/data"]
+volumes: {data: {}}
 """
 
 BOOKS = """services:
@@ -92,8 +114,11 @@ def volumes(host):
 def test_data_takes_its_services_along(cluster):
     n1, target = cluster.n1, elsewhere(cluster)
     inside(n1, "echo one > /data/f; chown 33:34 /data /data/f; echo two > /more/f")
+    old = cluster.mounted("app-db-0", "/data")[1]
+    plant(old + "/tree")
     r = move(n1, "app/data", target.name)
-    assert r.returncode == 0 and "is kept in volume jaco_app_data of" in r.stdout, r.stdout + r.stderr
+    assert r.returncode == 0 and "is kept in volume jaco_app_data. " in r.stdout, r.stdout + r.stderr
+    assert describe(cluster.mounted("app-db-0", "/data")[1]) == describe(old)
     assert places(n1) == {"app-db-0": target.name, "app-reader-0": target.name}
     assert inside(n1, "cat /data/f /more/f; stat -c %u:%g /data /data/f") == "one\ntwo\n33:34\n33:34\n"
     assert inside(n1, "cat /data/f", "reader") == "one\n"
@@ -107,41 +132,168 @@ def test_data_takes_its_services_along(cluster):
     assert refused.returncode != 0 and "contains the data of app/" in refused.stderr, refused.stderr
 
 
-def test_a_node_that_is_lost_on_the_way_changes_nothing(cluster):
-    n1, target = cluster.n1, elsewhere(cluster)
-    inside(n1, "head -c 150000000 /dev/urandom > /data/big; echo three > /data/f")
-    home, before = places(n1), volumes(target)
-    child = begin(*n1.enter(JACO, "--root", n1.root, "volume", "move", "app/data", target.name),
-                  stderr=subprocess.PIPE, text=True)
-    wait_for("a copy on its way", lambda: volumes(target) != before)
-    cluster.wire.cut(target.name)
-    said = child.communicate(timeout=120)[1]
-    assert child.returncode == 69 and "app/data stays on" in said, said
-    wait_for("the service where it was", lambda: inside(n1, "cat /data/f") == "three\n")
-    assert places(n1) == home
+def records(host, prefix):
+    with contextlib.closing(Rpc(host.root + "/run/jaco.sock")) as rpc:
+        return [msgpack.unpackb(entry["value"]) for entry in rpc.call("kv.range", prefix=prefix).get("entries", [])]
+
+
+def write_rows(host, compose):
+    return write_manifest(host, "rows", compose,
+                          "deployment: rows\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
+
+
+class Move:
+    """A move of rows/data, which can be stopped in each phase."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        if not any(row["name"] == "rows" for row in cluster.n1.get("get", "deployments")):
+            cluster.n1.apply(write_rows(cluster.n1, ROWS))
+        wait_for("all nodes", lambda: all(row["state"] == "ready" for row in cluster.members().values()))
+        self.source, self.old = wait_for("the service", self.running)
+        self.target, self.third = [host for host in cluster if host is not self.source]
+        self.before = volumes(self.target)
+        self.earlier = max((record["id"] for record in records(self.third, "/operation/")), default=0)
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.old + "/go")
+
+    def running(self):
+        with contextlib.suppress(AssertionError):   # it has no container at the moment
+            return self.cluster.where("rows") and self.cluster.mounted("rows-db-0", "/data")
+
+    def await_phase(self, *phases):
+        return wait_for("phase " + " or ".join(phases), lambda: [
+            record for record in records(self.third, "/operation/rows/")
+            if record["id"] > self.earlier and record["phase"] in phases])[0]
+
+    def go(self):
+        open(self.old + "/go", "w").close()
+
+    @contextlib.contextmanager
+    def stopped_in(self, phase):
+        """The command is killed by then.  A lease on the last file blocks the sender in the middle of its pass."""
+        with open(self.old + "/zz", "w") as last:
+            if phase == "fill":
+                fcntl.fcntl(last, fcntl.F_SETSIG, signal.SIGURG)
+                fcntl.fcntl(last, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            if phase == "watch":
+                self.go()
+            command = begin(*self.third.enter(JACO, "--root", self.third.root, "volume", "move", "rows/data",
+                                              self.target.name), stdout=subprocess.DEVNULL)
+            if phase == "fill":
+                wait_for("the sender", lambda: fcntl.fcntl(last, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
+            else:
+                self.await_phase(*(["hold"] if phase == "hold" else ["watch", "done"]))
+            command.kill()
+            yield
+        self.go()
+
+    def rows(self, path):
+        with open(path + "/rows") as file:
+            return file.read()
+
+    def outcome(self):
+        """Whether it has moved.  Either way, the service has every row that was ever written."""
+        has_moved = self.await_phase("done", "failed")["phase"] == "done"
+        home = self.target if has_moved else self.source
+        path = wait_for("the service", lambda: [found[1] for found in [self.running()] if found and found[0] is home])[0]
+        written = self.rows(self.old)
+        assert self.rows(path).startswith(written) and (path != self.old) == has_moved
+        wait_for("a new row", lambda: len(self.rows(path)) > len(written))
+        assert not has_moved or self.rows(self.old) == written
+        wait_for("the volumes", lambda: len(volumes(self.target) - self.before) == has_moved)
+        wait_for("the end of the helpers", lambda: not any(
+            c["Names"][0].startswith("/jaco-copy.") for host in self.cluster
+            for c in host.api.call("GET", "/containers/json?all=1")))
+        return has_moved
+
+
+def kill(cluster, one, victim):
+    if victim == "leader":
+        leader = cluster.leader()
+        leader.end("schedd")
+        leader.kill("raftd")
+    else:
+        getattr(one, victim).kill("runtimed")
+
+
+@pytest.mark.parametrize("phase,victims", [(phase, victim) for phase in ("fill", "hold")
+                                           for victim in ("source", "leader", "target")] +
+                         [("watch", "source leader target")])
+def test_no_row_is_lost_whoever_is_killed(cluster, phase, victims):
+    one = Move(cluster)
+    with one.stopped_in(phase):
+        for victim in victims.split():
+            kill(cluster, one, victim)
+    # A stream that breaks in the hold fails the move; the leader may or may not be one of its ends.
+    assert one.outcome() or (phase == "hold" and victims != "target")
+
+
+def test_a_move_that_is_cancelled_or_loses_its_target_changes_nothing(cluster):
+    one = Move(cluster)
+    with one.stopped_in("fill"):
+        assert "already in progress" in one.third.do("volume", "move", "rows/data", one.target.name, "--detach")
+        cluster.wire.cut(one.target.name)
+        cluster.wait_state(one.target.name, "unreachable", by=one.third)
+        one.third.do("volume", "move", "rows/data", "--cancel")
     cluster.wire.mend()
-    wait_for("half a copy to go", lambda: volumes(target) == before)
-    wait_for("the node", lambda: move(n1, "app/data", target.name).returncode == 0)
-    assert places(n1)["app-db-0"] == target.name and inside(n1, "cat /data/f; rm /data/big") == "three\n"
+    assert not one.outcome()
 
 
-def test_who_is_cut_off_before_the_last_step_keeps_the_data(cluster):
-    """It starts its writers again as soon as it misses the others: of two databases one would be lost."""
-    n1 = cluster.n1
-    source = next(h for h in cluster.hosts if h.name == places(n1)["app-db-0"])
-    by, target = [h for h in cluster.hosts if h is not source]
-    child = begin(*by.enter("stdbuf", "-oL", JACO, "--root", by.root, "volume", "move", "app/data", target.name),
-                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    while "app/more: copied" not in (line := child.stdout.readline()):
-        assert line, child.stderr.read()
-    child.send_signal(signal.SIGSTOP)
+def test_the_new_node_has_the_image_before_the_service_stops(cluster):
+    one = Move(cluster)
+    made = one.source.api.call("POST", "/containers/create", {"Image": "jaco/test:1"})["Id"]
+    one.source.api.call("POST", "/commit?repo=rare&tag=1&container=" + made)
+    one.source.api.call("DELETE", "/containers/" + made)
+    one.go()
+    one.third.apply(write_rows(one.third, ROWS.replace("jaco/test:1", "rare:1")))
+    one = Move(cluster)
+    with one.stopped_in("hold"):
+        assert one.target.api.call("GET", "/images/rare:1/json")
+    assert one.outcome()
+
+
+def test_a_volume_that_is_added_during_the_copy_is_not_left_behind(cluster):
+    one = Move(cluster)
+    with one.stopped_in("hold"):
+        more = ROWS.replace('"data:/data"', '"data:/data", "more:/more"').replace("data: {}", "data: {}, more: {}")
+        one.third.do("apply", write_rows(one.third, more), "--no-wait")
+    assert "volume more came into use" in one.await_phase("done", "failed")["message"]
+    assert not one.outcome()
+    one.third.apply(write_rows(one.third, ROWS))
+
+
+def test_the_old_node_does_not_write_after_a_power_cut_that_made_it_forget_the_move(cluster):
+    """Its saved view and raftd's state are from before the move, and it cannot reach the others."""
+    one = Move(cluster)
+    source, kept = one.source, one.source.dir + "/kept"
+    wait_for("a saved view", lambda: os.path.basename(os.path.dirname(one.old)).encode() in open(
+        source.root + "/cache/runtimed/view", "rb").read())
+    source.stop()
+    for path in ("/cache", "/lib/raftd"):
+        shutil.copytree(source.root + path, kept + path)
+    source.start()
+    one = Move(cluster)
+    with one.stopped_in("watch"):
+        pass
+    assert one.outcome()
+    written = one.rows(one.old)
+    source.power_cut()
     cluster.wire.cut(source.name)
-    child.send_signal(signal.SIGCONT)
-    said = child.communicate(timeout=120)[1]
-    assert child.returncode == 69 and "stays on " + source.name in said, said
+    shutil.move(source.root + "/lib/raftd", kept + "/newer")
+    for path in ("/cache", "/lib/raftd"):
+        shutil.rmtree(source.root + path, ignore_errors=True)
+        shutil.copytree(kept + path, source.root + path)
+    source.power_on()
+    wait_for("the replica to wait", lambda: "its data" in str(records(source, "/obs/replica/rows-db-0@" + source.name))
+             or one.rows(one.old) != written)
+    assert one.rows(one.old) == written
+    source.stop()
+    shutil.rmtree(source.root + "/lib/raftd")
+    shutil.move(kept + "/newer", source.root + "/lib/raftd")
     cluster.wire.mend()
-    wait_for("the service where it was", lambda: places(n1)["app-db-0"] == source.name and
-             inside(n1, "cat /data/f") == "three\n")
+    source.start()
+    cluster.wait_state(source.name, "ready")
 
 
 def test_what_the_image_keeps_without_a_name_is_asked_for(cluster):
@@ -165,7 +317,7 @@ def test_what_does_not_run_there_goes_back(cluster):
     r = move(n1, "app/data", target.name)
     assert r.returncode and "does not run on " + target.name in r.stderr, r.stdout + r.stderr
     wait_for("it to run where it was", lambda: n1.running("app/db", 1) and places(n1) == home)
-    assert inside(n1, "cat /data/f; rm /data/picky") == "three\n"
+    assert inside(n1, "cat /data/f; rm /data/picky") == "one\n"
 
 
 @pytest.mark.parametrize("argv,text", [
@@ -198,7 +350,8 @@ def test_data_on_a_server_stays_in_use(cluster):
                               input=made.stdout, capture_output=True)
         assert done.returncode == 1 and b"is on a server (nfs)" in done.stderr, done
         assert ("jaco cp DIR/. " + way_in).encode() in done.stderr
-    assert [volumes(h) for h in cluster.hosts] == before and n1.get("get", "deployment", "far")["revision"] == 1
+    wait_for("the volumes as they were", lambda: [volumes(h) for h in cluster.hosts] == before)
+    assert n1.get("get", "deployment", "far")["revision"] == 1
     n1.delete("far")
 
 

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/api/ability.h"
 #include "daemons/raftd/api/deployment.h"
+#include "daemons/raftd/api/move.h"
 #include "daemons/raftd/api/operation_draft.h"
 #include "daemons/raftd/api/volume.h"
 #include "libjaco/base/str.h"
@@ -103,6 +104,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	struct wire_operation_submitted *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
 	struct draft txn = api_begin(raftd, call);
 	struct wire_counter serial = {.next = 1};
+	struct wire_strs questions = {.n = 0};
 	uint64_t serial_revision = 0, revision;
 	struct wire_deployment deployment;
 	struct wire_operation operation;
@@ -112,9 +114,14 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
 	    store_get(&raftd->node.store, SERIAL, &wire_counter_desc, call->arena, &serial,
 		      &serial_revision, err) < 0 ||
-	    operation_draft(raftd, call, req, &deployment, serial.next, &operation, err) < 0)
+	    operation_draft(raftd, call, req, &deployment, serial.next, &operation, &questions,
+			    err) < 0)
 		return -(int)err->code;
 	rc = operation_find_running(raftd, call->arena, &operation, answer, err);
+	if (rc == 0 && questions.n > 0 && !req->confirmed) {
+		answer->questions = questions;
+		rc = 1;
+	}
 	if (rc > 0)
 		operation_on_submitted(raftd, call, 0, answer);
 	if (rc != 0)
@@ -269,6 +276,9 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 					    one->name);
 		pairs[i] = (struct wire_pair){one->name, one->to};
 	}
+	if (operation->kind == JACO_OPERATION_MOVE &&
+	    move_recheck(txn->raftd, call->arena, operation, deployment, manifest, err) < 0)
+		return -(int)err->code;
 	return volume_switch(txn, &change, &operation->switched, err);
 }
 

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/api/deployment.h"
 #include "daemons/raftd/api/exec.h"
+#include "daemons/raftd/api/move.h"
 #include "daemons/raftd/api/scope.h"
 #include "daemons/raftd/api/storage.h"
 #include "libjaco/base/str.h"
@@ -19,7 +20,9 @@ struct operation_draft {
 	struct jaco_call *call;
 	const struct wire_operation_submit *req;
 	const struct jaco_manifest *manifest;
+	const struct wire_deployment *deployment;
 	struct wire_operation *out;
+	struct wire_strs *questions;
 };
 
 const struct jaco_manifest *operation_draft_manifest(struct raftd *raftd, struct jaco_call *call,
@@ -191,15 +194,19 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 	const struct wire_operation_submit *req = draft->req;
 	const char *own = jaco_arena_printf(draft->call->arena, "jaco_%s_", req->deployment);
 	struct wire_operation *out = draft->out;
+	struct move_plan plan;
 
-	if (!req->node || !req->from_node || jaco_str_eq(req->node, req->from_node) ||
-	    req->volumes.n == 0)
+	if (!req->node || !req->from_node || jaco_str_eq(req->node, req->from_node))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "a move needs volumes and two different nodes");
+				    "a move needs two different nodes");
 	out->source = JACO_SOURCE_NODE;
 	out->from_node = req->from_node;
-	for (size_t i = 0; i < req->volumes.n; i++)
-		if (draft_add_volume(draft, req->volumes.v[i], err) < 0)
+	if (move_plan(draft->raftd, draft->call->arena, out, draft->deployment, draft->manifest,
+		      &plan, err) < 0)
+		return -(int)err->code;
+	*draft->questions = plan.questions;
+	for (size_t i = 0; i < plan.volumes.n; i++)
+		if (draft_add_volume(draft, plan.volumes.v[i], err) < 0)
 			return -(int)err->code;
 	for (size_t i = 0; draft->call->scope && i < out->volumes.n; i++)
 		if (!jaco_str_starts(out->volumes.v[i].from, own))
@@ -261,9 +268,15 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 int operation_draft(struct raftd *raftd, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
-		    struct wire_operation *out, struct jaco_err *err)
+		    struct wire_operation *out, struct wire_strs *out_questions,
+		    struct jaco_err *err)
 {
-	struct operation_draft draft = {.raftd = raftd, .call = call, .req = req, .out = out};
+	struct operation_draft draft = {.raftd = raftd,
+					.call = call,
+					.req = req,
+					.deployment = deployment,
+					.out = out,
+					.questions = out_questions};
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 
 	*out = (struct wire_operation){.deployment = deployment->name,

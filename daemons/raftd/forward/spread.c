@@ -70,6 +70,7 @@ static const struct {
 	       {"exec.open", "runtimed", SPREAD_ONE, 0},
 	       {"exec.send", "runtimed", SPREAD_ONE, 0},
 	       {"volume.open", "runtimed", SPREAD_ONE, 0},
+	       {"volume.send", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW},
 	       {"backup.open", "runtimed", SPREAD_ONE, 0},
 	       {"volume.users", "runtimed", SPREAD_ONE, 0},
 	       {"volume.remove", "runtimed", SPREAD_ONE, 0},

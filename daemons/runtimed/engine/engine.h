@@ -252,6 +252,8 @@ struct engine_call *engine_volume_create(struct engine *engine,
 struct engine_call *engine_volume_remove(struct engine *engine, const char *name,
 					 engine_done_fn *done, void *ctx);
 
+#define ENGINE_EMPTY_IMAGE "jaco/nothing:1" /* of helper containers */
+
 /* Create an empty image.  @name includes the tag. */
 struct engine_call *engine_image_make_empty(struct engine *engine, const char *name,
 					    engine_done_fn *done, void *ctx);

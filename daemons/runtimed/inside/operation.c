@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/inside/fill.h"
+#include "daemons/runtimed/inside/fill_node.h"
 #include "daemons/runtimed/inside/restore.h"
 #include "daemons/runtimed/inside/volumes.h"
 #include "libjaco/base/mem.h"
@@ -20,6 +21,7 @@
 static const struct fill_source *const sources[JACO_SOURCE_END] = {
 	[JACO_SOURCE_FILES] = &restore_files_source,
 	[JACO_SOURCE_DUMP] = &restore_dump_source,
+	[JACO_SOURCE_NODE] = &fill_node_source,
 };
 
 /* The progress of the current phase. */
@@ -87,9 +89,13 @@ bool operation_has_writers(const struct runtimed *rt, const struct wire_operatio
 {
 	const struct slot *slot;
 
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (slot->is_listed || (slot_may_run(slot) && operation_is_used_by(record, slot)))
+	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		bool is_user = slot->service ? operation_is_used_by(record, slot)
+					     : jaco_str_eq(slot->deployment, record->deployment);
+
+		if (slot->is_listed || (slot_may_run(slot) && is_user))
 			return true;
+	}
 	return !rt->is_engine_up;
 }
 

@@ -12,7 +12,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-#define IMAGE       "jaco/nothing:1"
+#define IMAGE       ENGINE_EMPTY_IMAGE
 #define POLL_MS     50 /* while waiting for writers to stop */
 #define READING     "jaco-reads."
 #define FILLING     "jaco-fills."
@@ -51,7 +51,7 @@ static void transfer_on_over(struct jaco_life *life)
 
 /* --- writers --- */
 
-static bool transfer_is_writer(const struct slot *slot, const char *volume)
+bool transfer_is_writer(const struct slot *slot, const char *volume)
 {
 	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++)
 		if (slot->service->mounts[i].type == JACO_MOUNT_VOLUME &&

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/engine/engine.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/spec.h"
+#include "daemons/runtimed/slot/stale.h"
 #include "libjaco/daemon/daemon.h"
 
 struct slot;
@@ -80,6 +81,9 @@ struct runtimed {
 	struct transfer_list transfers;
 	struct transfer_list filled; /* completed transfers, whose volumes must be kept */
 	struct volume_users_list volume_users;
+	TAILQ_HEAD(, copier) copiers;
+	TAILQ_HEAD(, move_send) move_sends;
+	struct stale stale;
 
 	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped;
 };

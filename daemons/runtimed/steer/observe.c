@@ -12,6 +12,7 @@
 #include "daemons/runtimed/inside/transfer.h"
 #include "daemons/runtimed/inside/volumes.h"
 #include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/prepare/copier.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/steer/publish.h"
@@ -76,6 +77,7 @@ static void take_container(void *ctx, const struct engine_container *c)
 
 	if (!c->labels.replica_id[0] || c->labels.generation == 0 ||
 	    c->labels.generation > UINT32_MAX) {
+		copier_on_listed(rt, c);
 		transfer_on_listed(rt, c); /* else damaged: not ours to judge */
 		return;
 	}

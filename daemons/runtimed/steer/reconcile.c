@@ -13,6 +13,7 @@
 #include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/inside/transfer.h"
+#include "daemons/runtimed/inside/move_send.h"
 #include "daemons/runtimed/inside/once.h"
 #include "daemons/runtimed/inside/operation.h"
 #include "daemons/runtimed/inside/volume_users.h"
@@ -374,7 +375,8 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 		world_gate_revision(rt->view, slot->deployment, service, rt->daemon->host);
 	for (size_t i = 0; i < slot->n_leases; i++)
 		f->gate_revision = JACO_MAX(f->gate_revision, slot->leases[i].revision);
-	f->is_data_in_use = slot->intent == PLAN_RUN && data_is_in_use(slot);
+	f->is_data_in_use = slot->intent == PLAN_RUN &&
+			    (data_is_in_use(slot) || stale_blocks(slot) || operation_blocks(slot));
 	f->is_data_copied = transfer_blocks(slot) || operation_blocks(slot);
 	f->is_data_taken = volume_users_block(slot);
 	add_image_facts(slot, now, f);
@@ -522,6 +524,7 @@ void reconcile(struct runtimed *rt)
 	files_sweep(rt);
 	feed_sweep(rt, false);
 	operation_sweep(rt);
+	move_send_sweep(rt);
 	log_export_update(rt);
 	spec_sweep(&rt->specs);
 	if (wake != INT64_MAX)

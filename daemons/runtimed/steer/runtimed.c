@@ -14,10 +14,12 @@
 #include "daemons/runtimed/inside/transfer.h"
 #include "daemons/runtimed/inside/log_export.h"
 #include "daemons/runtimed/inside/logs.h"
+#include "daemons/runtimed/inside/move_send.h"
 #include "daemons/runtimed/inside/operation.h"
 #include "daemons/runtimed/inside/volume_users.h"
 #include "daemons/runtimed/inside/usage.h"
 #include "daemons/runtimed/inside/volumes.h"
+#include "daemons/runtimed/prepare/copier.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/slot/memory.h"
@@ -55,6 +57,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
 	operation_fini(rt);
+	move_send_stop_all(rt, why);
 	logs_stop_all(rt, why);
 	log_export_stop(rt);
 	exec_stop_all(rt, why);
@@ -113,6 +116,8 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->transfers);
 	TAILQ_INIT(&rt->filled);
 	TAILQ_INIT(&rt->volume_users);
+	TAILQ_INIT(&rt->copiers);
+	TAILQ_INIT(&rt->move_sends);
 	TAILQ_INIT(&rt->exports);
 	TAILQ_INIT(&rt->uploads);
 	volumes_open(rt);
@@ -124,6 +129,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	jaco_client_open(&rt->ipamd, rt->loop, path, NULL, NULL);
 	rt->has_ipamd = true;
 	memory_open(rt);
+	stale_open(rt);
 	prune_open(rt);
 	jaco_str_copy(rt->engine_error, sizeof(rt->engine_error),
 		      "JACO is still connecting to it. Try again in a few seconds");
@@ -142,6 +148,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	prune_close(rt);
 	end_sessions(rt, &why);
 	transfer_fini(rt);
+	copier_fini(rt);
 	volumes_close(rt, &why);
 	disk_fini(rt);
 	usage_fini(rt);

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/image/prefetch.h"
+
+#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/str.h"
+
+/* Returns 1 if the image is present. */
+static int prefetch_image(struct runtimed *rt, const struct jaco_service *service,
+			  struct jaco_err *err)
+{
+	struct image *image =
+		image_get(rt, service->image, service->platform ? service->platform : "");
+
+	if (image_is_busy(image))
+		return 0;
+	if (image->presence == PLAN_IMAGE_PRESENT)
+		return image->foreign[0]
+			       ? jaco_err_set(err, JACO_IMAGE_NOT_FOUND, "%s", image->foreign)
+			       : 1;
+	if (image->presence == PLAN_IMAGE_UNKNOWN)
+		image_inspect(image);
+	else if (image->error[0])
+		return jaco_err_set(err, image->error_code, "%s", image->error);
+	else
+		image_pull(image, service->pull_policy);
+	return 0;
+}
+
+/* The service of @seen if it runs on the old node of @move and uses its volumes, else NULL. */
+static const struct jaco_service *prefetch_find_service(struct runtimed *rt,
+							const struct wire_operation *move,
+							const struct wire_obs_replica *seen)
+{
+	const struct wire_deployment *deployment;
+	const struct jaco_service *service;
+	const struct spec *spec;
+
+	if (!jaco_str_eq(seen->deployment, move->deployment) ||
+	    !jaco_str_eq(seen->host, move->from_node) ||
+	    !wire_strs_has(&move->services, seen->service) || seen->generations.n == 0 ||
+	    seen->generations.v[seen->generations.n - 1].state != JACO_REPLICA_RUNNING)
+		return NULL;
+	deployment = jaco_view_getf(rt->view, "/deployment/%s", move->deployment);
+	spec = deployment ? spec_get(&rt->specs, rt->view, deployment->name, deployment->revision)
+			  : NULL;
+	service = spec && spec->manifest ? jaco_manifest_service(spec->manifest, seen->service)
+					 : NULL;
+	return service && !service->job && service->image ? service : NULL;
+}
+
+int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
+		      const char **out_image, struct jaco_err *err)
+{
+	const struct jaco_view_entry *entry;
+	int is_complete = 1;
+
+	JACO_VIEW_FOREACH(rt->view, "/obs/replica/", entry) {
+		const struct jaco_service *service = prefetch_find_service(rt, move, entry->msg);
+		int rc = service ? prefetch_image(rt, service, err) : 1;
+
+		if (rc < 0)
+			return jaco_err_wrap(err, "%s could not start on %s", service->name,
+					     move->node);
+		if (rc == 0) {
+			*out_image = service->image;
+			is_complete = 0;
+		}
+	}
+	return is_complete;
+}

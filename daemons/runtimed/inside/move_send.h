@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * move_send.h - serves volume.send: the old node's side of a move.
+ *
+ * The stream first brings the copy close to the original while the writers run.  It continues with
+ * the last pass once the record holds the writers and all of them have stopped. */
+#pragma once
+
+struct jaco_err;
+struct runtimed;
+
+/* Call this in every pass. */
+void move_send_sweep(struct runtimed *rt);
+
+void move_send_stop_all(struct runtimed *rt, const struct jaco_err *why);

@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copier.c - creates the container, uploads the program, attaches to it, and starts it. */
+#include "daemons/runtimed/prepare/copier.h"
+
+#include <limits.h>
+#include <link.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/create/tar.h"
+#include "daemons/runtimed/engine/attach.h"
+#include "daemons/runtimed/engine/json_out.h"
+#include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/random.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/io/life.h"
+
+#define PREFIX   "jaco-copy."
+#define FILE_MAX (32U << 20)
+#define POLL_MS  20
+
+struct copier {
+	struct jaco_life life;
+	TAILQ_ENTRY(copier) entry;
+	struct runtimed *rt;
+	char container[ENGINE_NAME_BYTES];
+	struct jaco_arena arena;
+	struct jaco_service service; /* only its mounts */
+	struct jaco_buf body;        /* of the request that creates the container */
+	struct jaco_timer poll;      /* until earlier helpers are gone */
+	struct engine_call *call;
+	struct engine_attach *attach;
+	bool has_image;   /* the empty image was just created */
+	bool is_creating; /* @call creates the container */
+	struct jaco_buf errors;
+	const struct copier_ops *ops; /* NULL: ended; only the removal is pending */
+	void *ctx;
+};
+
+/* --- removal --- */
+
+static void copier_on_over(struct jaco_life *life)
+{
+	struct copier *copier = JACO_CONTAINER_OF(life, struct copier, life);
+
+	jaco_arena_fini(&copier->arena);
+	jaco_buf_fini(&copier->body);
+	jaco_buf_fini(&copier->errors);
+	jaco_free(copier);
+}
+
+static void copier_forget(struct copier *copier)
+{
+	TAILQ_REMOVE(&copier->rt->copiers, copier, entry);
+	engine_attach_cancel(copier->attach);
+	engine_cancel(copier->call);
+	jaco_life_end(&copier->life);
+}
+
+static void copier_on_removed(void *ctx, const struct jaco_err *err)
+{
+	struct copier *copier = ctx;
+
+	copier->call = NULL;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove container, trying again later",
+				 err);
+	copier_forget(copier);
+}
+
+void copier_end(struct copier *copier)
+{
+	if (!copier)
+		return;
+	copier->ops = NULL;
+	jaco_timer_disarm(&copier->poll);
+	if (copier->is_creating) /* the engine would complete it after our removal */
+		return;
+	engine_attach_cancel(copier->attach);
+	copier->attach = NULL;
+	engine_cancel(copier->call);
+	copier->call = engine_container_remove(copier->rt->engine, copier->container,
+					       copier_on_removed, copier);
+}
+
+/* --- the running program --- */
+
+static void copier_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+{
+	struct copier *copier = ctx;
+
+	if (is_stderr)
+		jaco_buf_add(&copier->errors, data, n);
+	else
+		copier->ops->on_output(copier->ctx, data, n);
+}
+
+static void copier_on_exit(void *ctx, int status, const struct jaco_err *err)
+{
+	struct copier *copier = ctx;
+	struct jaco_err why = JACO_ERR_INIT;
+	const char *text = jaco_buf_str(&copier->errors);
+
+	copier->attach = NULL;
+	if (copier->call && !err && !*text)
+		return; /* the start has failed, and its reply has the reason */
+	if (*text)
+		jaco_err_set(&why, JACO_CONTAINER_EXITED, "%.*s", (int)strcspn(text, "\n"), text);
+	else
+		jaco_err_set(&why, JACO_UNAVAILABLE, "the copying program exited with status %d",
+			     status);
+	jaco_str_make_utf8(why.text); /* it may name any file */
+	copier->ops->on_failure(copier->ctx, err && !*text ? err : &why);
+}
+
+static void copier_on_started(void *ctx, const struct jaco_err *err)
+{
+	struct copier *copier = ctx;
+
+	copier->call = NULL;
+	if (err || !copier->attach)
+		copier_on_exit(copier, 0, err);
+	else
+		copier->ops->on_start(copier->ctx);
+}
+
+static void copier_on_attached(void *ctx)
+{
+	struct copier *copier = ctx;
+
+	copier->call = engine_container_start(copier->rt->engine, copier->container,
+					      copier_on_started, copier);
+}
+
+void copier_write(struct copier *copier, const void *data, size_t n)
+{
+	if (copier->attach)
+		engine_attach_write(copier->attach, data, n);
+}
+
+bool copier_has_room(const struct copier *copier)
+{
+	return copier->attach && engine_attach_has_room(copier->attach);
+}
+
+void copier_pause(struct copier *copier, bool on)
+{
+	if (copier->attach)
+		engine_attach_pause(copier->attach, on);
+}
+
+/* --- the files of the program --- */
+
+struct copier_files {
+	const char *loader, *libc;
+};
+
+static int copier_on_library(struct dl_phdr_info *info, size_t size, void *ctx)
+{
+	struct copier_files *files = ctx;
+
+	if (info->dlpi_addr == getauxval(AT_BASE))
+		files->loader = info->dlpi_name;
+	if (jaco_str_ends(info->dlpi_name, "/libc.so.6"))
+		files->libc = info->dlpi_name;
+	return 0;
+}
+
+static int copier_pack_file(struct jaco_buf *tar, const char *name, const char *path,
+			    struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf content = JACO_BUF_INIT;
+
+	if (jaco_fs_read(path, FILE_MAX, &content, err) < 0)
+		return -(int)err->code;
+	(void)tar_add(tar, name, 0755, 0, 0, content.data, content.n);
+	return 0;
+}
+
+/* jaco-copy is installed beside runtimed, and uses the same C library. */
+static int copier_pack(struct jaco_buf *tar, struct jaco_err *err)
+{
+	struct copier_files files = {.loader = NULL};
+	char self[PATH_MAX] = "", program[PATH_MAX];
+	const char *slash =
+		readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
+
+	(void)dl_iterate_phdr(copier_on_library, &files);
+	if (!slash || !files.loader || !files.libc)
+		return jaco_err_set(err, JACO_INTERNAL,
+				    "cannot locate jaco-copy and its libraries");
+	(void)jaco_str_format(program, sizeof(program), "%.*s/jaco-copy", (int)(slash - self),
+			      self);
+	if (copier_pack_file(tar, "ld.so", files.loader, err) < 0 ||
+	    copier_pack_file(tar, "libc.so.6", files.libc, err) < 0 ||
+	    copier_pack_file(tar, "jaco-copy", program, err) < 0)
+		return -(int)err->code;
+	tar_end(tar);
+	return 0;
+}
+
+/* --- setup --- */
+
+static void copier_on_uploaded(void *ctx, const struct jaco_err *err)
+{
+	static const struct engine_attach_ops ops = {.on_output = copier_on_output,
+						     .on_start = copier_on_attached,
+						     .on_end = copier_on_exit};
+	struct copier *copier = ctx;
+
+	copier->call = NULL;
+	if (err)
+		copier->ops->on_failure(copier->ctx, err);
+	else
+		copier->attach = engine_attach_container(copier->rt->engine, copier->container,
+							 false, &ops, copier);
+}
+
+static void copier_upload(struct copier *copier)
+{
+	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (copier_pack(&tar, &err) < 0)
+		copier->ops->on_failure(copier->ctx, &err);
+	else
+		copier->call = engine_container_put(copier->rt->engine, copier->container, &tar,
+						    copier_on_uploaded, copier);
+}
+
+static void copier_create(struct copier *copier);
+
+static void copier_on_image(void *ctx, const struct jaco_err *err)
+{
+	struct copier *copier = ctx;
+
+	copier->call = NULL;
+	copier->has_image = true;
+	if (err)
+		copier->ops->on_failure(copier->ctx, err);
+	else
+		copier_create(copier);
+}
+
+static void copier_on_created(void *ctx, const char *id, const struct jaco_err *err)
+{
+	struct copier *copier = ctx;
+
+	copier->call = NULL;
+	copier->is_creating = false;
+	if (!copier->ops)
+		copier_end(copier);
+	else if (err && err->code == JACO_IMAGE_NOT_FOUND && !copier->has_image)
+		copier->call = engine_image_make_empty(copier->rt->engine, ENGINE_EMPTY_IMAGE,
+						       copier_on_image, copier);
+	else if (err)
+		copier->ops->on_failure(copier->ctx, err);
+	else
+		copier_upload(copier);
+}
+
+static void copier_create(struct copier *copier)
+{
+	copier->is_creating = true;
+	copier->call =
+		engine_container_create(copier->rt->engine, copier->container, &copier->service,
+					&copier->body, copier_on_created, copier);
+}
+
+/* A helper that is being removed may still write to the same volumes. */
+static void copier_on_poll(struct jaco_timer *timer, void *ctx)
+{
+	struct copier *copier = ctx;
+	const struct copier *other;
+
+	TAILQ_FOREACH(other, &copier->rt->copiers, entry) {
+		if (!other->ops) {
+			jaco_timer_arm(timer, POLL_MS);
+			return;
+		}
+	}
+	copier_create(copier);
+}
+
+/* Without SYS_ADMIN, the kernel hides the attributes named trusted.*. */
+static json_t *copier_list_capabilities(bool is_sender)
+{
+	return is_sender ? json_pack("[ss]", "DAC_OVERRIDE", "SYS_ADMIN")
+			 : json_pack("[sssssss]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN", "FOWNER",
+				     "FSETID", "MKNOD", "SETFCAP");
+}
+
+/* The volumes are marked as external: otherwise the engine would create a missing one. */
+static void copier_write_request(struct copier *copier, const struct copier_spec *spec)
+{
+	struct jaco_mount *mounts =
+		jaco_arena_alloc_n(&copier->arena, spec->n_volumes + 1, sizeof(*mounts));
+	json_t *list = json_array(), *host, *root;
+
+	for (size_t i = 0; i < spec->n_volumes; i++) {
+		mounts[i] = (struct jaco_mount){
+			.type = JACO_MOUNT_VOLUME,
+			.engine_name = jaco_arena_strdup(&copier->arena, spec->volumes[i]),
+			.is_external = true};
+		json_array_append_new(
+			list,
+			json_pack("{s:s, s:s, s:s, s:b, s:{s:b}}", "Type", "volume", "Source",
+				  spec->volumes[i], "Target",
+				  jaco_arena_printf(&copier->arena, "/volumes/%zu", i), "ReadOnly",
+				  spec->is_sender, "VolumeOptions", "NoCopy", true));
+	}
+	copier->service = (struct jaco_service){.mounts = mounts, .n_mounts = spec->n_volumes};
+	host = json_pack("{s:s, s:o, s:[s], s:o, s:{s:s}}", "NetworkMode", "none", "Mounts", list,
+			 "CapDrop", "ALL", "CapAdd", copier_list_capabilities(spec->is_sender),
+			 "LogConfig", "Type", "none");
+	root = json_pack("{s:s, s:[ssssss], s:{s:s}, s:b, s:b, s:b, s:b, s:o}", "Image",
+			 ENGINE_EMPTY_IMAGE, "Cmd", "/ld.so", "--library-path", "/", "/jaco-copy",
+			 spec->is_sender ? "send" : "receive", "/volumes", "Labels",
+			 "jaco.cluster_id", copier->rt->cluster_id, "NetworkDisabled", true,
+			 "OpenStdin", true, "StdinOnce", true, "AttachStdin", true, "HostConfig",
+			 host);
+	json_out_dump(root, false, &copier->body);
+	json_decref(root);
+}
+
+static struct copier *copier_new(struct runtimed *rt)
+{
+	struct copier *copier = jaco_alloc(sizeof(*copier));
+
+	copier->rt = rt;
+	copier->errors = JACO_BUF_BOUND(4096);
+	TAILQ_INSERT_TAIL(&rt->copiers, copier, entry);
+	jaco_life_begin(&copier->life, rt->loop, copier_on_over);
+	jaco_life_timer(&copier->life, &copier->poll, copier_on_poll, copier);
+	return copier;
+}
+
+struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
+			    const struct copier_ops *ops, void *ctx)
+{
+	struct copier *copier = copier_new(rt);
+	char hex[13];
+
+	jaco_random_hex(hex, 6);
+	(void)jaco_str_format(copier->container, sizeof(copier->container), PREFIX "%s", hex);
+	copier->ops = ops;
+	copier->ctx = ctx;
+	copier_write_request(copier, spec);
+	jaco_timer_arm(&copier->poll, 0);
+	return copier;
+}
+
+void copier_on_listed(struct runtimed *rt, const struct engine_container *c)
+{
+	struct copier *copier;
+
+	if (!jaco_str_starts(c->name, PREFIX))
+		return;
+	TAILQ_FOREACH(copier, &rt->copiers, entry)
+		if (jaco_str_eq(copier->container, c->name))
+			return;
+	copier = copier_new(rt);
+	(void)jaco_str_copy(copier->container, sizeof(copier->container), c->name);
+	copier_end(copier);
+}
+
+void copier_fini(struct runtimed *rt)
+{
+	while (!TAILQ_EMPTY(&rt->copiers))
+		copier_forget(TAILQ_FIRST(&rt->copiers));
+}

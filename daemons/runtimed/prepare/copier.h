@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copier.h - runs jaco-copy in a helper container that has some volumes and no network.
+ *
+ * runtimed may not read volumes itself, and the engine's archives lose ACLs, extended attributes
+ * and holes.  The container needs no registry: its image is empty, and the program and the C
+ * library of this node are uploaded into it. */
+#pragma once
+
+#include "daemons/runtimed/engine/engine.h"
+
+struct copier;
+struct runtimed;
+
+struct copier_spec {
+	bool is_sender;             /* the volumes are read-only then */
+	const char *const *volumes; /* engine names; they must exist */
+	size_t n_volumes;           /* in the same order on both nodes */
+};
+
+struct copier_ops {
+	/* copier_write() may be called from now on. */
+	void (*on_start)(void *ctx);
+	void (*on_output)(void *ctx, const void *data, size_t n);
+	/* The program never ends by itself, except by an error.  Call copier_end() then. */
+	void (*on_failure)(void *ctx, const struct jaco_err *err);
+};
+
+/* @spec is borrowed for this call, @ops until copier_end().  Callbacks come from the loop. */
+struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
+			    const struct copier_ops *ops, void *ctx);
+
+/* Write to the program's stdin.  Wait for copier_has_room() to bound the queue. */
+void copier_write(struct copier *copier, const void *data, size_t n);
+bool copier_has_room(const struct copier *copier);
+
+/* Pause the output while the reader is slow. */
+void copier_pause(struct copier *copier, bool on);
+
+/* Remove the container; no callback follows.  Accepts NULL. */
+void copier_end(struct copier *copier);
+
+/* Remove a listed container if it is a helper that a previous runtimed left. */
+void copier_on_listed(struct runtimed *rt, const struct engine_container *c);
+
+void copier_fini(struct runtimed *rt);

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A volume moves between a node with Docker and a node with Podman, and back."""
+import fcntl
+import os
+import subprocess
+
+import pytest
+
+import lab_cluster
+from lab import Host, wait_for, write_manifest
+from trees import describe, plant, write
+
+COMPOSE = """services:
+  db: {image: "jaco/test:1", stop_signal: KILL, volumes: ["data:/data"]}
+volumes: {data: {}}
+"""
+
+
+class SecondHasPodman(Host):
+    def start_engine(self):
+        """With the options of lab_podman.py."""
+        if self.name == "n1":
+            return super().start_engine()
+        d = self.dir
+        with open(d + "/containers.conf", "w") as file:
+            file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
+        with open(d + "/podman.log", "a") as log:
+            self.engine = subprocess.Popen(
+                self.enter("podman", "--root", d + "/data", "--runroot", d + "/run", "--tmpdir", d + "/tmp",
+                           "--network-config-dir", d + "/networks", "--cgroup-manager", "cgroupfs", "--runtime", "runc",
+                           "--events-backend", "file", "system", "service", "--time=0", "unix://" + self.socket),
+                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d), stdout=log, stderr=log)
+        wait_for("Podman's answer", lambda: self.api.call("GET", "/version"))
+
+
+@pytest.fixture
+def cluster(monkeypatch):
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    monkeypatch.setattr(lab_cluster, "Host", SecondHasPodman)
+    with open("/run/jaco-test-podman.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with lab_cluster.Cluster(2, config="") as c:
+            yield c
+
+
+def test_every_attribute_survives_both_ways(cluster):
+    cluster.n1.apply(write_manifest(cluster.n1, "shop", COMPOSE,
+                                    "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"))
+    home, path = cluster.mounted("shop-db-0", "/data")
+    plant(path)
+    write(path + "/big", os.urandom(20 << 20))
+    original = describe(path)
+    for target in (next(host for host in cluster if host is not home), home):
+        cluster.n1.do("volume", "move", "shop/data", target.name)
+        host, path = cluster.mounted("shop-db-0", "/data")
+        assert host is target and describe(path) == original
+    cluster.n1.delete("shop")
