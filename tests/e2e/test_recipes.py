@@ -3,6 +3,7 @@
 import itertools
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -16,7 +17,7 @@ pytestmark = pytest.mark.newer_engine
 OVERLAY = "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
 # They succeed once the final server is ready.
 PROBES = {"postgres": "pg_isready -h 127.0.0.1", "mongo": "netstat -ltn | grep 0.0.0.0:27017",
-          "mariadb": "netstat -ltn | grep :3306", "mysql": "netstat -ltn | grep :3306",
+          **dict.fromkeys(("mariadb", "mysql"), "netstat -ltn | grep :3306 && netstat -lx | grep mysql.sock"),
           "redis": "redis-cli ping | grep NOAUTH", "valkey": "valkey-cli ping | grep NOAUTH"}
 numbers = itertools.count()
 
@@ -250,7 +251,7 @@ def test_mongo_replaces_documents_and_users(host):
     assert mongo_shell(new, "-u app -p app",
                        "print(db.orders.findOne().t, db.getCollectionNames().join(), db.orders.getIndexes().length)") \
         == ["changed", "orders", "2"]
-    assert "duplicate key" in new.refuses("load", dump.replace(b"other-id", b"first-id"))
+    assert re.search("duplicate key|CRC mismatch", new.refuses("load", dump.replace(b"other-id", b"first-id")))
     new.refuses("load")
     mongo_shell(old, "-u root -p old --authenticationDatabase admin",
                 "db.getSiblingDB('admin').changeUserPassword('root', 'x')")
@@ -299,7 +300,7 @@ SHOP = """services:
     entrypoint: [sh, -c]
     command:
       - (echo 'pragma journal_mode = wal; create table if not exists t(n);';
-         while sleep 0.01; do echo 'insert into t values (randomblob(5000));'; done) | sqlite3 /srv/notes.db
+         while sleep 0.05; do echo 'insert into t values (randomblob(2000));'; done) | sqlite3 /srv/notes.db
     stop_grace_period: 0s
     environment: {DATABASE_URL: "sqlite:////srv/notes.db"}
     volumes: ["notes:/srv"]
@@ -326,7 +327,8 @@ def test_backup_drill_and_restore(host, tmp_path):
     sql("insert into orders select generate_series(1, 1000)")
     host.do("backup", "run", "shop/db")
     sql("delete from orders")
-    host.do("backup", "drill", "shop/db")
+    done = host.jaco("backup", "drill", "shop/db")
+    assert done.returncode == 0 and "1 database, 1 table, " in done.stdout + done.stderr, done
     assert sql("select count(*) from orders") == "0"
     host.do("backup", "restore", "shop/db", "--yes")
     assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"

@@ -78,8 +78,9 @@ find_files() {
 	umask 077
 }
 
+# Also true if it has exited.
 is_second_ready() {
-	[ ! -e "/proc/$second/fd/0" ] || ask_second ping | grep -qx PONG
+	! grep -q '^State:[[:space:]]*[^Z[:space:]]' "/proc/$second/status" || ask_second ping | grep -qx PONG
 }
 
 start_second() {
