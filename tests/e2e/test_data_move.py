@@ -196,7 +196,7 @@ class Move:
         """Whether it has moved.  Either way, the service has every row that was ever written."""
         has_moved = self.await_phase("done", "failed")["phase"] == "done"
         home = self.target if has_moved else self.source
-        path = wait_for("the service", lambda: [found[1] for found in [self.running()] if found and found[0] is home])[0]
+        path, = wait_for("the service", lambda: [at[1] for at in [self.running()] if at and at[0] is home])
         written = self.rows(self.old)
         assert self.rows(path).startswith(written) and (path != self.old) == has_moved
         wait_for("a new row", lambda: len(self.rows(path)) > len(written))

@@ -127,7 +127,8 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 				    call->identity, call->method_name);
 	if (method == &wire_runtimed_volume_send && !(call->role & ROLE_RUNTIMED))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
-				    "only nodes may call %s; use volume.open", call->method_name);
+				    "%s may not call %s: it is for nodes. Use volume.open",
+				    call->identity, call->method_name);
 	if (method == &wire_hookd_events_list && call->scope && relayed_limit_events(call, err) < 0)
 		return -(int)err->code;
 	if (jaco_str_eq(call->method_name, wire_runtimed_exec_open.name))
