@@ -36,9 +36,10 @@ static const char await_script[] =
 	"done 2>/dev/null\n"
 	"[ $all = 0 ] || sleep 1";
 
-/* Fail unless the data went to places that are kept.  Each argument is a letter and a path: k is
- * kept, a is an anonymous volume, and f a foreign directory.  A lone a: k must have files. */
+/* Flush the data, and fail unless it went to places that are kept.  Each argument is a letter and a
+ * path: k is kept, a is an anonymous volume, f a foreign directory.  A lone a: k needs files. */
 static const char place_script[] =
+	"for p; do case $p in k*) sync -f \"${p#?}\" 2>/dev/null ;; esac; done\n"
 	"command -v find >/dev/null || exit 0\n"
 	"has() { [ -d \"$1\" ] &&\n"
 	"  [ \"$(find \"$@\" -type f -print 2>/dev/null | head -n 1)\" ]; }\n"
@@ -261,7 +262,7 @@ static void load_advance(struct load *load)
 		load_run(load, LOAD_LOAD, load->load, NULL);
 	else if (load->step < LOAD_CHECK && load->check)
 		load_run(load, LOAD_CHECK, load->check, NULL);
-	else if (load->step < LOAD_PLACES && load->has_risks)
+	else if (load->step < LOAD_PLACES && (load->has_risks || load->is_kept))
 		load_run(load, LOAD_PLACES, place_script, &load->places);
 	else
 		load_shut_down(load);

@@ -8,6 +8,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
+#include "libjaco/wire/operation.h"
 
 #define REPORTED_MAX 1000  /* limit in state.def */
 #define SWEEP_MS     10000 /* before a failed removal is retried */
@@ -411,6 +412,19 @@ static int removal_begin(struct runtimed *rt, struct jaco_call *call, const char
 int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
 			      const struct wire_volume_remove *req, struct jaco_err *err)
 {
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(rt->view, "/operation/", entry) {
+		const struct wire_operation *operation = entry->msg;
+
+		for (size_t i = 0; i < operation->volumes.n; i++)
+			if (jaco_operation_is_pending(operation) &&
+			    jaco_str_eq(operation->volumes.v[i].to, req->volume))
+				return jaco_err_set(err, JACO_CONFLICT,
+						    "volume %.200s is being filled for %s/%s",
+						    req->volume, operation->deployment,
+						    operation->part);
+	}
 	return removal_begin(rt, call, req->deployment, req->volume, err);
 }
 

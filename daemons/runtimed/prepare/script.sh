@@ -289,6 +289,16 @@ pipe_dump() {
 	return 1
 }
 
+# restic does not flush, and a power cut after the switch must not damage the files.  Flushing all along leaves little
+# for the end.
+fetch_files() {
+	disk=/data
+	[ -z "$1" ] || disk=/host
+	while sleep 1; do sync -f $disk; done >/dev/null 2>&1 &
+	if [ "$1" ]; then restore_directory "$1" "$id"; else restore / "$id"; fi
+	sync -f $disk
+}
+
 # Each action may be repeated after a crash.  Exit status 3: PATH cannot be renamed, and nothing was changed; 4: it is
 # a file, or NEW is empty.
 database_directory() {
@@ -420,7 +430,7 @@ create)
 fetch)
 	open_backup "$1"
 	announce
-	if [ -p /jaco/dump ]; then pipe_dump; elif [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
+	if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}"; fi
 	;;
 directory) database_directory "$@" ;;
 esac
