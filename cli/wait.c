@@ -11,6 +11,7 @@
 #include "libjaco/tell/conditions.h"
 #include "libjaco/tell/remedy.h"
 #include "libjaco/tell/report.h"
+#include "libjaco/tell/report_operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
@@ -586,6 +587,12 @@ static void on_gone_change(struct jaco_view *view, void *ctx)
 		const struct wire_obs_replica *seen = entry->msg;
 
 		found = found || jaco_str_eq(seen->deployment, gone->deployment);
+	}
+	JACO_VIEW_FOREACH(view, "/operation/", entry) { /* it has containers, too */
+		const struct wire_operation *operation = entry->msg;
+
+		found = found || (jaco_str_eq(operation->deployment, gone->deployment) &&
+				  jaco_report_operation_work(view, operation));
 	}
 	gone->is_done = !found;
 }

@@ -96,7 +96,7 @@ static bool leftover_has_name(const struct wire_obs_volume *seen, const char *na
 
 	return strncmp(own, name, length) == 0 &&
 	       (!own[length] ||
-		(own[length] == '.' && !own[length + 1 + strspn(own + length + 1, "0123456789")]));
+		(own[length] == '.' && !own[length + strspn(own + length, ".0123456789")]));
 }
 
 static bool leftover_is_in_use(const struct jaco_view *view, const char *engine_name)

@@ -27,6 +27,7 @@ struct followed {
 	int64_t since_ms;  /* when its phase was first seen */
 	int64_t first_ms;  /* when first_bytes was seen; 0: none have been */
 	uint64_t first_bytes;
+	int said; /* the phase of the last line without a terminal, plus 1 */
 	bool is_over;
 };
 
@@ -98,7 +99,7 @@ static const char *operation_describe(struct followed *one, const struct jaco_vi
 		operation_describe_rate(one, jaco_report_operation_work(view, record), arena));
 }
 
-/* A terminal gets one line that is updated; a log gets a line per operation now and then. */
+/* A terminal gets one line that is updated; a log gets one for each phase, and now and then. */
 static void operation_draw(struct follower *follower, const struct jaco_view *view)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -109,15 +110,21 @@ static void operation_draw(struct follower *follower, const struct jaco_view *vi
 
 	for (size_t i = 0; i < follower->n; i++) {
 		struct followed *one = &follower->all[i];
+		const struct wire_obs_operation *work;
 		const char *text;
+		int phase;
 
 		if (one->is_over || !one->revision)
 			continue;
+		work = jaco_report_operation_work(view, one->record);
+		phase = 1 + (int)JACO_MAX(one->record->phase, work ? work->phase : 0);
 		text = operation_describe(one, view, &arena);
 		first = first ? first : text;
 		n++;
-		if (is_due && !follower->is_tty)
-			out_say(follower->cli, "%s", text);
+		if (follower->is_tty || (!is_due && (phase <= one->said || !one->record->attempt)))
+			continue;
+		out_say(follower->cli, "%s", text);
+		one->said = phase;
 	}
 	if (!is_due || !first)
 		return;
@@ -257,14 +264,16 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 
 int operation_check(const struct wire_operation *operation, struct jaco_err *err)
 {
+	const char *state = operation->switched    ? " and keeps the new data"
+			    : operation->from_node ? " and still has its previous data"
+						   : "";
+
 	if (operation->phase != JACO_PHASE_FAILED)
 		return 0;
 	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
 			    operation->deployment, operation->part,
 			    operation->switched ? "" : "not ",
-			    operation->kind == JACO_OPERATION_MOVE ? "moved" : "restored",
-			    operation->switched ? ", but that did not end well"
-						: " and still has its previous data",
+			    operation->kind == JACO_OPERATION_MOVE ? "moved" : "restored", state,
 			    operation->message ? operation->message : "no reason is known");
 }
 

@@ -90,7 +90,7 @@ class Shop:
 def three():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster() as cluster:
+    with Cluster(images=("test", "store")) as cluster:
         cluster.each(make_image)
         os.makedirs(cluster.n1.dir + "/storage")
         cluster.n1.do("backup", "setup", cluster.n1.dir + "/storage", "--recovery", cluster.n1.dir + "/recovery")
@@ -150,6 +150,9 @@ def test_a_failed_or_cancelled_restore_changes_nothing(three, shop):
     shop.host.do("backup", "restore", shop.ref, "--yes", "--detach")
     shop.await_status("loading the dump")
     assert "failed" not in shop.host.do("status", "shop")
+    new, = set(shop.volumes()) - set(before[0])
+    r = shop.host.jaco("volume", "remove", new, "--node", shop.node().name, "--yes")
+    assert r.returncode != 0 and "is being filled" in r.stderr, r
     shop.host.do("backup", "restore", shop.ref, "--cancel")
     shop.await_record(phase="failed", cleaned=True)
     assert (shop.volumes(), three.container("shop-db-0")) == before and shop.rows() == "old\n"
@@ -180,9 +183,30 @@ def test_a_stopped_deployment_is_restored_and_a_deletion_ends_a_restore(shop):
     shop.allow()
     command = shop.begin("restore", shop.ref, "--yes")
     shop.await_status("loading the dump")
-    shop.host.do("delete", "shop", "--yes", "--wait")
+    shop.host.do("delete", "shop", "--yes", "--volumes")
     assert "the deployment was deleted" in command.communicate(timeout=lab.COMMAND_S)[0]
     shop.await_record(cleaned=True)
+
+
+def test_a_load_waits_for_the_final_server_and_ignores_a_volume_of_the_image(three):
+    """Like the official images, this one first runs a server on a loopback address."""
+    host = three.n1
+    app = """services:
+  db:
+    image: jaco/store:1
+    entrypoint: [sh, -c, "timeout 3 httpd -f -p 127.0.0.1:80; touch /tmp/final; exec httpd -f -p 80"]
+    expose: ["80"]
+    init: true
+    volumes: ["data:/srv"]
+volumes: {data: {}}
+"""
+    host.apply(lab.write_manifest(host, "slow", app, """deployment: slow
+acme: off
+backup: {schedule: "@yearly", databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
+"""))
+    host.do("backup", "run", "slow")
+    host.do("backup", "restore", "slow", "--yes")
+    assert host.do("exec", "slow/db", "--", "cat", "/srv/rows") == "saved\n"
 
 
 def test_a_database_in_a_directory_is_restored_also_after_its_server_is_lost(three):

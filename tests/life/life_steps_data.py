@@ -56,6 +56,9 @@ def replace_data(act, contents, line, until_done=False):
     if (act.insist if until_done else act.attempt)(line):
         for part, index in restores.items():
             ledgers[part].confirm_restore(index, time.monotonic())
+    else:   # the cluster continues a restore whose command was killed
+        act.expect("the end of the restore", lambda: not re.search(r"restore\s+of\s+\S+\s+is\s+in\s+progress",
+                                                                   act.company.do("status shop")), 180, always=True)
 
 
 def restore(act, part, backup_id=None):
