@@ -198,17 +198,26 @@ static void step_switch(struct step *step)
 		plan_op(step->plan, PLAN_SWITCH, "its node has the data")->operation = *one;
 }
 
-/* The choice is checked again until the node takes the operation. */
+/* The choice is checked again until the node takes the operation: it may have just died. */
 static void step_choose_node(struct step *step)
 {
 	struct world_operation chosen = *step->one;
-	const char *why = operation_node_choose(&chosen, step->world, step->all, step->plan->arena);
+	const struct world_node *node = chosen.node ? world_node(step->world, chosen.node) : NULL;
+	const char *why;
 
-	if (!step->one->node)
-		step->why = "its node is chosen";
+	if (!chosen.node || (chosen.is_chosen && (!node || !node->is_reachable))) {
+		chosen.node = NULL;
+		chosen.is_chosen = true;
+		step->one->node = NULL;
+	}
+	why = operation_node_choose(&chosen, step->world, step->all, step->plan->arena);
 	*step->one = chosen;
-	if (why)
+	if (why) {
 		step_fail(step, why);
+	} else if (!jaco_str_eq(chosen.node, node ? node->name : NULL) && chosen.is_chosen) {
+		step->one->work = (struct world_work){.worker = NULL};
+		step_enter(step, JACO_PHASE_FILL, "its node is chosen");
+	}
 }
 
 static void step_pending(struct step *step)

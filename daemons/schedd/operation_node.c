@@ -21,11 +21,14 @@ static const struct world_service *choice_service(const struct choice *choice, s
 	return service && !service->job && !service->is_retired ? service : NULL;
 }
 
+/* A node that has just become unreachable may be restarting, or unknown to a new leader. */
 static bool choice_is_up(const struct choice *choice, const char *host)
 {
 	const struct world_node *node = host ? world_node(choice->world, host) : NULL;
 
-	return node && node->is_reachable;
+	return node && (node->is_reachable ||
+			(!node->lost_ms &&
+			 choice->world->now_ms - node->unreachable_since_ms < OPERATION_REBOOT_MS));
 }
 
 static bool choice_has_volume(const struct choice *choice, const struct world_node *node)
@@ -71,7 +74,8 @@ static const char *choice_find_home(const struct choice *choice)
 			return host;
 	}
 	for (size_t i = 0; i < world->n_nodes; i++)
-		if (world->nodes[i].is_reachable && choice_has_volume(choice, &world->nodes[i]))
+		if (choice_is_up(choice, world->nodes[i].name) &&
+		    choice_has_volume(choice, &world->nodes[i]))
 			return world->nodes[i].name;
 	return NULL;
 }

@@ -46,6 +46,7 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.n_services = record->services.n,
 		.node = record->node,
 		.from_node = record->from_node,
+		.is_chosen = record->chosen,
 		.since_ms = record_ms(record->since),
 		.worker = record->worker,
 		.attempt = record->attempt,
@@ -87,6 +88,7 @@ struct wire_operation operation_record_update(const struct wire_operation *store
 
 	out.phase = operation->phase;
 	out.node = operation->node;
+	out.chosen = operation->is_chosen;
 	out.from_node = operation->from_node;
 	out.since = (uint64_t)operation->since_ms;
 	out.worker = operation->worker;

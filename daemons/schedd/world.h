@@ -271,6 +271,7 @@ struct world_operation {
 	const char *const *services;
 	size_t n_services;
 	const char *node, *from_node;
+	bool is_chosen; /* @node is not the user's choice */
 	int64_t since_ms;
 	int64_t silent_ms; /* since when the runtimed of @node does not respond; 0: it does */
 	const char *worker;

@@ -3,6 +3,7 @@
  * The phases of restores and moves, and the choice of their node. */
 #include "daemons/schedd/operation.h"
 
+#include "daemons/schedd/operation_node.h"
 #include "tests/lib/test.h"
 
 #define NOW INT64_C(1800000000000)
@@ -116,6 +117,7 @@ static void report(const char *worker, unsigned attempt, enum jaco_operation_pha
 static void begin_filling(enum jaco_operation_source source)
 {
 	begin(source);
+	(void)next_phase();
 	report("a", 0, JACO_PHASE_FILL, false);
 	JT_EQ(next_phase(), JACO_PHASE_FILL);
 	JT_EQ(the.one->attempt, 1);
@@ -132,7 +134,7 @@ static void begin_watching(void)
 static void lose(size_t node)
 {
 	the.nodes[node].is_reachable = false;
-	the.nodes[node].unreachable_since_ms = the.world.now_ms;
+	the.nodes[node].unreachable_since_ms = the.nodes[node].lost_ms = the.world.now_ms;
 }
 
 JT_CASE(a_restore_switches_only_after_the_fill)
@@ -308,6 +310,23 @@ JT_CASE(lost_data_is_spread_but_one_service_stays_together)
 	JT_NULL(the.one->from_node);
 }
 
+JT_CASE(a_node_that_dies_before_it_begins_is_replaced_after_a_while)
+{
+	begin(JACO_SOURCE_DUMP);
+	(void)next_phase();
+	lose(0);
+	the.nodes[0].lost_ms = 0;
+	JT_EQ(pass(PLAN_PUT_OPERATION), 0);
+	the.world.now_ms += OPERATION_REBOOT_MS;
+	JT_EQ(next_phase(), JACO_PHASE_FILL);
+	JT_STR(the.one->node, "n2");
+	begin(JACO_SOURCE_DUMP);
+	the.one->node = "n1";
+	lose(0);
+	(void)next_phase();
+	JT_STR(the.one->node, "n1");
+}
+
 JT_CASE(a_service_that_is_pinned_to_a_lost_node_names_its_placement)
 {
 	static const char *const hosts[] = {"n1"};
@@ -345,5 +364,6 @@ JT_MAIN(JT_RUN(a_restore_switches_only_after_the_fill),
 	JT_RUN(a_service_that_fails_keeps_the_new_data),
 	JT_RUN(later_operations_supersede_a_failure_and_push_out_old_records),
 	JT_RUN(lost_data_is_spread_but_one_service_stays_together),
+	JT_RUN(a_node_that_dies_before_it_begins_is_replaced_after_a_while),
 	JT_RUN(a_service_that_is_pinned_to_a_lost_node_names_its_placement),
 	JT_RUN(a_restore_to_another_node_leaves_no_data_behind))
