@@ -16,6 +16,7 @@
 #include "cli/out.h"
 #include "cli/revision.h"
 #include "cli/wait.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
@@ -182,6 +183,7 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 
 	if (rc < 0 || cli_opt(cli, "as"))
 		return rc;
+	JACO_ASSERT(restore->backup);
 	if (restore_check_volumes(cli, restore, err) < 0)
 		return -(int)err->code;
 	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))

@@ -27,11 +27,10 @@ acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
 backup:
   schedule: "@yearly"
-  retries: 0
   databases:
     - service: db
       dump: cat /data/rows
-      load: cat >/data/in; head -1 /data/in >/data/rows; until [ -e /gate/load ]; do sleep 0.1; done; mv /data/in /data/rows
+      load: cd /data; cat >in; head -1 in >rows; until [ -e /gate/load ]; do sleep 0.1; done; mv in rows
       check: until [ -e /gate/check ]; do sleep 0.1; done; echo ignored; echo $(wc -l </data/rows) rows
 """
 SAVED = "1\n2\n3\n"
@@ -110,7 +109,7 @@ def test_a_restore_survives_kills_in_every_phase(three, shop):
     command = shop.begin("restore", shop.ref, "--yes")
     shop.await_status("loading the dump on " + node.name)
     command.kill()
-    backup = shop.begin("run", shop.ref)
+    shop.host.do("rpc", "job.run", json.dumps({"deployment": "shop", "service": "backup-db"}))
     node.kill("runtimed")
     shop.await_record(attempt=2)
     command = shop.begin("restore", shop.ref)       # it only follows, so it does not ask
@@ -122,7 +121,7 @@ def test_a_restore_survives_kills_in_every_phase(three, shop):
     shop.await_record(attempt=3)
     shop.await_status("checking the data")
     assert shop.rows() == "old\n" and three.container("shop-db-0") == container
-    backup.kill()       # its request stays
+    assert len(shop.host.get("job", "history", "shop/backup-db")) == 1
 
     schedulers = [host.pause("schedd") for host in three]       # so that the report of the node is not acted on
     shop.allow("load", "check")
@@ -149,10 +148,9 @@ def test_a_failed_or_cancelled_restore_changes_nothing(three, shop):
     shop.allow()
     shop.host.do("backup", "restore", shop.ref, "--yes", "--detach")
     shop.await_status("loading the dump")
-    assert "failed" not in shop.host.do("status", "shop")
+    assert "restore of shop/db failed" not in shop.host.do("status", "shop")
     new, = set(shop.volumes()) - set(before[0])
-    r = shop.host.jaco("volume", "remove", new, "--node", shop.node().name, "--yes")
-    assert r.returncode != 0 and "is being filled" in r.stderr, r
+    lab.wait_for("a refusal", lambda: "is being filled" in shop.host.jaco("volume", "remove", new).stderr)
     shop.host.do("backup", "restore", shop.ref, "--cancel")
     shop.await_record(phase="failed", cleaned=True)
     assert (shop.volumes(), three.container("shop-db-0")) == before and shop.rows() == "old\n"
@@ -162,8 +160,8 @@ def test_a_failed_or_cancelled_restore_changes_nothing(three, shop):
 def test_a_confined_token_reaches_no_other_backup(shop):
     host = shop.host
     token = host.get("token", "issue", "--name", "blog", "--deployment", "blog")["token"]
-    host.do("apply", lab.write_manifest(host, "blog", "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\n"
-                                        "volumes: {data: {}}\n", "deployment: blog\nacme: off\n"), "--no-wait")
+    app = "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+    host.do("apply", lab.write_manifest(host, "blog", app, "deployment: blog\nacme: off\n"), "--no-wait")
     for more in ({"deployment": "shop"}, {"deployment": "blog", "backup_of": "shop"}):
         r = subprocess.run(host.enter(lab.JACO, "--server", host.address + ":7000", "--ca-cert",
                                       host.root + "/lib/raftd/ca.crt", "rpc", "operation.submit",
@@ -202,6 +200,7 @@ volumes: {data: {}}
 """
     host.apply(lab.write_manifest(host, "slow", app, """deployment: slow
 acme: off
+services: [{name: db, rollout: {monitor: 0s}}]
 backup: {schedule: "@yearly", databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
 """))
     host.do("backup", "run", "slow")

@@ -220,8 +220,8 @@ def test_a_drill_reads_files_back(host):
 
 def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
     app = APP.replace("data: {}", "data: {}, more: {driver_opts: {type: none, o: bind, device: /tmp}}")
-    host.do("apply", lab.write_manifest(host, "shop", app.replace('"data:/data/"', '"data:/data/", "more:/more"'), OVERLAY),
-            "--no-wait")
+    app = app.replace('"data:/data/"', '"data:/data/", "more:/more"')
+    host.do("apply", lab.write_manifest(host, "shop", app, OVERLAY), "--no-wait")
     r = host.jaco("backup", "restore", "shop/db", "--yes")
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
     assert r.returncode != 0 and "cannot be replaced" in r.stderr, r

@@ -461,7 +461,9 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	jaco_life_timer(&load->life, &load->room, load_on_room, load);
 	load->once = once_begin(spec->of, &(struct engine_attach_spec){.command = NULL},
 				&database_ops, load);
-	if (spec->places)
+	if (spec->places) {
 		once_replace_mounts(load->once, spec->places);
+		once_be_patient(load->once);
+	}
 	return load;
 }

@@ -22,7 +22,7 @@ struct once {
 	struct jaco_argv command;
 	struct jaco_pairs env;
 	const char *user, *workdir;
-	bool has_terminal;
+	bool has_terminal, is_patient;
 	bool is_copy;                    /* an isolated copy of the service */
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
@@ -134,6 +134,10 @@ static const struct engine_attach_ops attach_ops = {
 
 void once_fail(struct once *once, const struct jaco_err *err)
 {
+	if (once->is_patient && !once->slot->has_container &&
+	    (err->code == JACO_UNAVAILABLE || err->code == JACO_NO_LEADER ||
+	     err->code == JACO_TIMEOUT))
+		return;
 	once->why = *err;
 	if (!once->has_ended)
 		jaco_timer_arm_if_idle(&once->refused, 0);
@@ -267,6 +271,11 @@ void once_replace_mounts(struct once *once, const struct jaco_pairs *places)
 		once->places.items[once->places.n++] =
 			(struct jaco_pair){jaco_arena_strdup(arena, places->items[i].key),
 					   jaco_arena_strdup(arena, places->items[i].value)};
+}
+
+void once_be_patient(struct once *once)
+{
+	once->is_patient = true;
 }
 
 const struct slot *once_slot(const struct once *once)

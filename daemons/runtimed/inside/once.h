@@ -39,6 +39,9 @@ void once_replace_mounts(struct once *once, const struct jaco_pairs *places);
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
 				      const struct jaco_mount *mount);
 
+/* Keep trying to create the container while raftd or the engine is away, instead of failing. */
+void once_be_patient(struct once *once);
+
 const struct slot *once_slot(const struct once *once);
 
 /* Why the container has not started yet; "" if it has, or no reason is known. */
@@ -61,7 +64,7 @@ const struct jaco_service *once_service(struct once *once, const struct jaco_ser
 /* True once input and output are attached; the container must not start earlier. */
 bool once_is_ready(struct once *once);
 
-/* A step failed: end the command with @err instead of retrying. */
+/* A step failed: end the command with @err instead of retrying, unless it is patient. */
 void once_fail(struct once *once, const struct jaco_err *err);
 
 /* The container id, or NULL if it is not running. */

@@ -105,7 +105,8 @@ static bool operation_has_leftovers(const struct runtimed *rt, const struct wire
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (!slot->once && slot->intent == PLAN_REMOVE && strstr(slot->id, "-run-") &&
+		if (!slot->once &&
+		    (slot->is_once || (slot->intent == PLAN_REMOVE && strstr(slot->id, "-run-"))) &&
 		    (jaco_str_eq(slot->deployment, record->deployment) ||
 		     jaco_str_eq(slot->deployment, record->backup_of)))
 			return true;

@@ -119,6 +119,7 @@ void restic_run(struct restic *restic, const char *action, const char *const *ar
 		jaco_strings_add(&arena, &argv, *args);
 	restic->once = once_begin(job, &(struct engine_attach_spec){.command = &argv, .env = &env},
 				  &restic_ops, restic);
+	once_be_patient(restic->once);
 	if (place)
 		once_mount_target(restic->once, fill->record->part, place);
 }
