@@ -221,6 +221,24 @@ static void view_ignore_change(struct jaco_view *view, void *ctx)
 {
 }
 
+/* Returns @prefixes without the one that @refusal names; NULL if it names none.  A cluster with an
+ * older version has no such records. */
+static const char *const *view_drop_unknown(struct cli *cli, const char *const *prefixes,
+					    const struct jaco_err *refusal)
+{
+	size_t n = 0, n_kept = 0;
+	const char **kept;
+
+	while (prefixes[n])
+		n++;
+	kept = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*kept));
+	for (size_t i = 0; i < n; i++)
+		if (!jaco_str_ends(refusal->text,
+				   jaco_arena_printf(&cli->arena, "no keys below %s", prefixes[i])))
+			kept[n_kept++] = prefixes[i];
+	return n_kept > 0 && n_kept < n ? kept : NULL;
+}
+
 int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
 	     jaco_view_fn *on_change, void *ctx, struct jaco_err *err)
 {
@@ -230,14 +248,18 @@ int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixe
 	/* A view would wait for a cluster to exist; this call fails at once if there is none. */
 	if (cli_call(cli, &wire_raftd_kv_get, &probe, &got, err) < 0)
 		return -(int)err->code;
-	jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
-		       on_change ? on_change : view_ignore_change, ctx);
-	while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK)
-		jaco_loop_once(&cli->loop, 1000);
-	if (view->is_current)
-		return 0;
-	*err = view->refused;
-	jaco_view_close(view);
+	while (prefixes) {
+		jaco_err_clear(err);
+		jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
+			       on_change ? on_change : view_ignore_change, ctx);
+		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK)
+			jaco_loop_once(&cli->loop, 1000);
+		if (view->is_current)
+			return 0;
+		*err = view->refused;
+		jaco_view_close(view);
+		prefixes = view_drop_unknown(cli, prefixes, err);
+	}
 	return err->code != JACO_OK ? -(int)err->code : cli_lost(cli, err);
 }
 

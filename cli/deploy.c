@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/data/adopt.h"
 #include "cli/data/advise.h"
+#include "cli/data/missing.h"
 #include "cli/manifest.h"
 #include "cli/mounted.h"
 #include "cli/out.h"
@@ -368,6 +369,8 @@ int deploy_apply(struct cli *cli, struct jaco_err *err)
 	say_overrides(cli, &got, manifest);
 	if (got.changed)
 		advise_backup(cli, manifest);
+	if (got.changed && manifest->has_backup)
+		missing_offer(cli, got.deployment);
 	return end(cli, &got, ms, &traffic, err);
 }
 

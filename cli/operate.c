@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "cli/data/missing.h"
 #include "cli/out.h"
 #include "cli/restart.h"
 #include "cli/wait.h"
@@ -121,8 +122,14 @@ int operate_start(struct cli *cli, struct jaco_err *err)
 	int64_t ms;
 
 	if (wait_asked(cli, &ms, err) < 0 ||
-	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
-	    cli_call(cli, &wire_raftd_deploy_start, &req, &got, err) < 0)
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0)
+		return -(int)err->code;
+	if (cli_opt(cli, "empty")) {
+		if (missing_start_empty(cli, req.deployment, req.service, err) < 0)
+			return -(int)err->code;
+		req.service = NULL;
+	}
+	if (cli_call(cli, &wire_raftd_deploy_start, &req, &got, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s starting", req.deployment);
 	if (wait_converged(cli, req.deployment, NULL, ms, err) < 0)

@@ -296,13 +296,45 @@ int backups_read_rows(struct cli *cli, const char *node, const struct backup_par
 	return 0;
 }
 
+/* Add the parts of deleted deployments that @ref names. */
+static void backups_add_deleted(struct cli *cli, const char *ref, struct backup_parts *parts)
+{
+	static const char *const records[] = {"/deployment/", "/expected/", NULL};
+	const char *deployment = NULL, *only = NULL;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+
+	if ((ref && cli_split_ref(cli, ref, &deployment, &only, &ignored) < 0) ||
+	    cli_view(cli, &view, records, NULL, NULL, &ignored) < 0)
+		return;
+	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
+		const struct wire_expected *record = entry->msg;
+
+		if (jaco_view_getf(&view, "/deployment/%s", record->deployment) ||
+		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
+		    (only && !jaco_str_eq(record->part, only)))
+			continue;
+		parts->items = jaco_arena_append(&cli->arena, parts->items, parts->n,
+						 sizeof(*parts->items));
+		parts->items[parts->n++] = (struct backup_part){
+			.deployment = jaco_arena_strdup(&cli->arena, record->deployment),
+			.name = jaco_arena_strdup(&cli->arena, record->part)};
+	}
+}
+
 int backups_list(struct cli *cli, struct jaco_err *err)
 {
 	struct backup_rows rows = {.n = 0};
 	struct backup_parts parts;
+	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
 
-	if (backups_find_parts(cli, cli_arg(cli, 0), &parts, err) < 0)
-		return -(int)err->code;
+	if (rc < 0 && err->code != JACO_PATH_NOT_FOUND)
+		return rc;
+	backups_add_deleted(cli, cli_arg(cli, 0), &parts);
+	if (rc < 0 && parts.n == 0)
+		return rc;
+	jaco_err_clear(err);
 	for (size_t i = 0; i < parts.n; i++)
 		if (backups_read_rows(cli, parts.node, &parts.items[i], &rows, err) < 0)
 			return -(int)err->code;

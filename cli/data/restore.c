@@ -360,6 +360,8 @@ static const char *restore_choose_backup(struct cli *cli, const char *node,
 	struct backup_rows rows = {.n = 0};
 	uint64_t end_ms = 0;
 
+	if (!day && !id && !cli_opt(cli, "missing") && !cli_opt_of(cli, "output", true))
+		missing_warn(cli, node, part);
 	if (!day)
 		return id ? id : "latest";
 	if (restore_parse_day(day, &end_ms, err) < 0 ||

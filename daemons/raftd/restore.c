@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "daemons/raftd/api/ability.h"
+#include "daemons/raftd/api/deployment.h"
 #include "daemons/raftd/kv/machine.h"
 #include "daemons/raftd/link/identity.h"
 #include "daemons/raftd/store/store.h"
@@ -30,6 +31,7 @@
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/name.h"
 #include "libjaco/wire/print.h"
+#include "libjaco/wire/records.h"
 #include "libjaco/wire/seal.h"
 
 #define META_MAX 65536
@@ -247,6 +249,75 @@ static int put_off_backups(struct restore *restore, struct machine *machine, str
 	return rc;
 }
 
+/* The data of the backup jobs of @deployment; NULL if this version cannot parse its files. */
+static const struct wire_deployment *resolve_again(struct restore *restore, struct machine *machine,
+						   const struct wire_deployment *deployment)
+{
+	struct jaco_arena *arena = &restore->arena;
+	const struct jaco_manifest *manifest = NULL;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision revision;
+
+	if (get(machine, arena, deploy_revision_key(arena, deployment->name, deployment->revision),
+		&wire_revision_desc, &revision, NULL, &ignored) >= 0)
+		manifest = deploy_manifest(&revision, arena, &ignored);
+	return manifest ? jaco_records_deployment(manifest, arena) : NULL;
+}
+
+/* The storage may have backups that the state does not know, so all data of @job is expected. */
+static void expect_part(struct restore *restore, struct machine *machine, const char *deployment,
+			const struct wire_service *job)
+{
+	struct jaco_arena *arena = &restore->arena;
+	const char *part = job->name + strlen(JACO_BACKUP_JOB);
+	const char *key = jaco_arena_printf(arena, "/expected/%s/%s", deployment, part);
+	const struct wire_strs *names = &job->job->data;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_expected record;
+
+	if (get(machine, arena, key, &wire_expected_desc, &record, NULL, &ignored) < 0)
+		record = (struct wire_expected){.deployment = deployment, .part = part};
+	record.data.v = jaco_arena_alloc_n(arena, names->n, sizeof(*record.data.v));
+	for (record.data.n = 0; record.data.n < names->n; record.data.n++)
+		record.data.v[record.data.n] = (struct wire_expected_data){
+			.name = names->v[record.data.n], .created = (uint64_t)jaco_time_wall_ms()};
+	add_op(restore, TXN_PUT, key, pack(restore, &wire_expected_desc, &record));
+}
+
+/* No service starts on a new server before its data is restored.  The state of an older version
+ * does not list the data of its backup jobs. */
+static int expect_data(struct restore *restore, struct machine *machine, struct jaco_err *err)
+{
+	struct machine_change pair = {.key = {.n = 0}};
+	int rc;
+
+	while ((rc = machine_next(machine, KV_TEXT("/deployment/"), pair.key, &pair, err)) > 0) {
+		const struct wire_deployment *fresh;
+		struct wire_deployment record;
+		bool is_changed = false;
+
+		if (jaco_unpack(&wire_deployment_desc, pair.value.data, pair.value.n,
+				&restore->arena, &record, err) < 0)
+			return -(int)err->code;
+		fresh = record.deleting ? NULL : resolve_again(restore, machine, &record);
+		for (size_t i = 0; fresh && i < fresh->services.n; i++) {
+			const struct wire_service *job = &fresh->services.v[i];
+			struct wire_service *stored = deploy_service(&record, job->name);
+
+			if (!job->job || job->job->data.n == 0 || !stored || !stored->job)
+				continue;
+			is_changed |= stored->job->data.n == 0;
+			stored->job->backup = true;
+			stored->job->data = job->job->data;
+			expect_part(restore, machine, record.name, job);
+		}
+		if (is_changed)
+			add_op(restore, TXN_PUT, deploy_key(&restore->arena, record.name),
+			       pack(restore, &wire_deployment_desc, &record));
+	}
+	return rc;
+}
+
 /* The transaction that the first start makes, with the group of one it is made in. */
 static int plan(struct restore *restore, const char *host, struct wire_cluster_meta *cluster,
 		uint64_t cluster_revision, const char *fingerprint, struct jaco_err *err)
@@ -330,6 +401,8 @@ static int become(struct restore *restore, const char *host, struct jaco_err *er
 			 err);
 	if (rc >= 0)
 		rc = put_off_backups(restore, &machine, err);
+	if (rc >= 0)
+		rc = expect_data(restore, &machine, err);
 	if (rc >= 0)
 		take_labels(restore, &machine, host);
 	machine_fini(&machine);

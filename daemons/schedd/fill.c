@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/schedd/expected.h"
 #include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
 #include "libjaco/base/str.h"
@@ -21,6 +22,7 @@ const char *const fill_prefixes[] = {
 	"/route/",
 	"/tcproute/",
 	"/volume/",
+	"/expected/",
 	"/obs/replica/",
 	"/obs/node/*/liveness",
 	"/obs/node/*/volumes",
@@ -199,6 +201,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 
 			*service = record_service(deployment, &deployment->services.v[i], arena);
 			find_data(view, deployment->name, service, arena);
+			service->lacks_data =
+				expected_is_missing(view, deployment->name, service->name);
 			take_sleep(world, view, service, entry->revision);
 		}
 		for (size_t i = 0; i < deployment->retired.n; i++) {

@@ -15,6 +15,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/model/cron.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 
 /* A run later than this counts as missed.  The margin allows for a leader change. */
@@ -250,6 +251,10 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1,
 			    "its data was moved: it runs again there");
 		jobs->cron.retry_ms = pass->world->now_ms;
+	} else if (jobs->job->is_backup &&
+		   (pass->service->lacks_data ||
+		    (seen && strcmp(seen->code, JACO_REPLICA_DATA_MISSING) == 0))) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, JACO_RUN_DATA_MISSING);
 	} else if (data_is_replaced(pass->service, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "its data was replaced: it runs again");
 		jobs->cron.retry_ms = pass->world->now_ms;
@@ -267,7 +272,8 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 	size_t i = scale_add(jobs->pass);
 	struct world_run *run = job_add_run(jobs, JACO_RUN_RUNNING);
 
-	scale_place(jobs->pass, i);
+	if (!jobs->pass->service->lacks_data) /* the next pass ends the run */
+		scale_place(jobs->pass, i);
 	run->replica = jobs->active = jobs->pass->work[i].id;
 	run->host = jobs->pass->work[i].now.host;
 	run->due_ms = due_ms;

@@ -64,8 +64,9 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	case JACO_REPLICA_PULLING:
 		return GATE_WAITING;
 	case JACO_REPLICA_PENDING:
-		/* it may not start before an older one, however long that takes to stop */
-		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0)
+		/* it may not start before an older one has stopped, or without its data */
+		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0 ||
+		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0)
 			return GATE_WAITING;
 		if (replica->phase == WORLD_PREPARING &&
 		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)

@@ -7,6 +7,7 @@
 #include <sysexits.h>
 
 #include "daemons/schedd/commit.h"
+#include "daemons/schedd/expected.h"
 #include "daemons/schedd/fill.h"
 #include "daemons/schedd/without.h"
 #include "libjaco/base/fault.h"
@@ -313,6 +314,21 @@ static void set_wake(struct schedd *schedd)
 			       JACO_MAX(schedd->plan.next_ms - jaco_time_wall_ms(), 1));
 }
 
+/* Write the records of expected data in place of the plan, which the next pass makes again. */
+static bool schedd_record_data(struct schedd *schedd)
+{
+	struct jaco_daemon *daemon = schedd->daemon;
+	struct wire_txn txn;
+
+	if (!expected_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena))
+		return false;
+	schedd->plan.n = schedd->n_done = 0;
+	schedd->world.refusal.revision = 0; /* not written by this transaction */
+	schedd->txn = jaco_client_call(&daemon->raftd, &wire_raftd_kv_txn, &txn, TXN_DEADLINE_MS,
+				       on_committed, schedd);
+	return true;
+}
+
 static void pass(struct schedd *schedd)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
@@ -327,7 +343,7 @@ static void pass(struct schedd *schedd)
 	make_plan(schedd);
 	set_wake(schedd);
 	say_status(schedd);
-	if (schedd->plan.n == 0)
+	if (schedd_record_data(schedd) || schedd->plan.n == 0)
 		return;
 	log_plan(schedd);
 	if (!commit_build(&txn, &schedd->n_done, &schedd->plan, &schedd->world, &daemon->view,

@@ -122,6 +122,7 @@ struct world_service {
 	const char *data_on;  /* the node that they were moved to; NULL: they were not */
 	uint64_t data_since;  /* the revision that moved them */
 	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
+	bool lacks_data;      /* a backup job whose data is missing */
 };
 
 /* What identifies one container's shape. */

@@ -60,6 +60,11 @@ bool jaco_engine_name_render(char out[static JACO_ENGINE_NAME_BYTES], const char
 /* Code of a replica whose volumes an earlier container is still about to leave. */
 #define JACO_REPLICA_DATA_IN_USE "data_in_use"
 
+/* The code of a replica whose data has a backup and is missing; waits_for names that data. */
+#define JACO_REPLICA_DATA_MISSING "data_missing"
+/* Why a backup was not made. */
+#define JACO_RUN_DATA_MISSING "its data is missing, so it is not backed up"
+
 /* Code of a replica that has all but its turn: image, network and container are there. */
 #define JACO_REPLICA_PREPARED "prepared"
 

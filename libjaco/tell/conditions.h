@@ -113,6 +113,11 @@ void jaco_conditions_job_add(struct jaco_conditions *list, const char *deploymen
 			     const struct wire_service *job);
 /* @cron must belong to a backup job. */
 void jaco_conditions_backup_add(struct jaco_conditions *list, const struct wire_cron *cron);
+/* Add the missing data of @deployment, or only that of @service if it is not NULL. */
+void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deployment,
+				 const char *service);
+/* Add the notes about data on unreachable nodes. */
+void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_deployment *record);
 void jaco_conditions_deployment_add(struct jaco_conditions *list,
 				    const struct wire_deployment *record);
 void jaco_conditions_operation_add(struct jaco_conditions *list,

@@ -6,6 +6,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/tell/explain_chain.h"
 
@@ -75,6 +76,8 @@ static const char *backup_find_reason(const struct jaco_conditions *list,
 
 		if (run->state == JACO_RUN_SUCCEEDED || (run->ended && run->ended <= succeeded))
 			break;
+		if (jaco_str_eq(run->message, JACO_RUN_DATA_MISSING)) /* conditions_data.c */
+			continue;
 		reason = backup_run_failure(list, cron, run, is_retried);
 		if (run->state != JACO_RUN_SKIPPED)
 			is_retried = run->retry > 0;

@@ -140,11 +140,25 @@ static bool chain_pending_move(struct chain *chain, const struct wire_replica_ro
 	return true;
 }
 
+/* End the chain if @row has no container because its data is missing. */
+static bool chain_missing_data(struct chain *chain, const struct wire_replica_row *row)
+{
+	struct jaco_conditions list = {
+		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+
+	jaco_conditions_missing_add(&list, row->deployment, row->service);
+	if (list.n > 0)
+		chain_condition(chain, &list.v[0]);
+	return list.n > 0;
+}
+
 /* Find the cause and return it as chain_replica() does, which ends a chain that stays open. */
 static const char *chain_replica_cause(struct chain *chain, const struct wire_replica_row *row)
 {
 	const struct wire_replica *replica = chain_find_replica(chain, row);
 
+	if (chain_missing_data(chain, row))
+		return NULL;
 	if (jaco_str_eq(row->code, "no_eligible_node") ||
 	    jaco_str_eq(row->code, "cannot_satisfy_host_placement")) {
 		return replica ? chain_placement(chain, replica,

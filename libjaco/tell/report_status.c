@@ -130,7 +130,8 @@ static const char *status_summary(const struct wire_status_report *report, struc
 				 active, n, JACO_PLURAL(n), ready, wanted, JACO_PLURAL(wanted));
 }
 
-/* Fill the alarms and notes.  A deployment's faults appear in its own row instead. */
+/* Fill the alarms and notes.  A deployment's faults appear in its own row instead, except for
+ * missing data: its remedy comes before all others. */
 static void status_add_conditions(const struct jaco_conditions *list,
 				  struct wire_status_report *report)
 {
@@ -144,7 +145,8 @@ static void status_add_conditions(const struct jaco_conditions *list,
 		if (one->is_note)
 			report->notes.v[report->notes.n++] =
 				jaco_conditions_item_text(one, list->arena);
-		else if (needs_action && !one->deployment)
+		else if (needs_action &&
+			 (!one->deployment || one->id == JACO_CONDITIONS_DATA_MISSING))
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}

@@ -3,10 +3,14 @@
  * records.c - field by field from the manifest to the store's records. */
 #include "libjaco/wire/records.h"
 
+#include <string.h>
+
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/mounts.h"
 
 #define NANO_PER_MILLI 1000000
 #define VOLUMES_MAX    64 /* of one service's record */
+#define DATA_NAME_MAX  255 /* of expected_data.name */
 
 static struct wire_strs to_strs(const struct jaco_strings *strings, struct jaco_arena *arena)
 {
@@ -201,7 +205,61 @@ static void set_volumes(struct wire_service *out, const struct jaco_service *ser
 	}
 }
 
-static struct wire_job *to_job(const struct jaco_service *service, struct jaco_arena *arena)
+static const char *data_name(const struct jaco_mount *mount)
+{
+	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
+}
+
+/* Is the data of @mount lost with its node, and has the user not agreed to that?  A volume with
+ * driver_opts is a view of data that is somewhere else. */
+static bool is_precious(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
+{
+	const struct jaco_volume *volume = mount->type == JACO_MOUNT_VOLUME && mount->source
+						   ? jaco_manifest_volume(manifest, mount->source)
+						   : NULL;
+
+	if (!data_name(mount) || strlen(data_name(mount)) > DATA_NAME_MAX ||
+	    (volume && volume->driver_opts.n > 0))
+		return false;
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+
+		for (size_t k = 0; !service->job && k < service->n_mounts; k++)
+			if (!service->failover_stay && !service->mounts[k].read_only &&
+			    jaco_str_eq(data_name(&service->mounts[k]), data_name(mount)))
+				return false;
+	}
+	return true;
+}
+
+/* What the backup job @job saves: its own mount, or the data of its database. */
+static struct wire_strs to_data(const struct jaco_manifest *manifest,
+				const struct jaco_service *job, struct jaco_arena *arena)
+{
+	const struct jaco_service *owner =
+		job->backup->service ? jaco_manifest_service(manifest, job->backup->service) : job;
+	struct wire_strs out = {.n = 0};
+
+	out.v = jaco_arena_alloc_n(arena, VOLUMES_MAX, sizeof(*out.v));
+	for (size_t i = 0; owner && i < owner->n_mounts && out.n < VOLUMES_MAX; i++) {
+		const struct jaco_mount *mount = &owner->mounts[i];
+
+		if ((owner == job || jaco_mounts_role(owner, mount) == JACO_MOUNTS_DATA) &&
+		    is_precious(manifest, mount) && !wire_strs_has(&out, data_name(mount)))
+			out.v[out.n++] = data_name(mount);
+	}
+	return out;
+}
+
+bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
+			    const char *name)
+{
+	return !service->job && (name[0] == '/' ? jaco_str_eq(job->beside, service->name)
+						: wire_strs_has(&service->volumes, name));
+}
+
+static struct wire_job *to_job(const struct jaco_manifest *manifest,
+			       const struct jaco_service *service, struct jaco_arena *arena)
 {
 	const struct jaco_job *job = service->job;
 	struct wire_job *out;
@@ -216,6 +274,8 @@ static struct wire_job *to_job(const struct jaco_service *service, struct jaco_a
 				 .timeout_ms = (uint64_t)job->timeout_ms,
 				 .retries = job->retries,
 				 .backup = service->backup && !service->backup->is_drill};
+	if (out->backup)
+		out->data = to_data(manifest, service, arena);
 	return out;
 }
 
@@ -242,7 +302,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .rollout = to_rollout(service, arena),
 				     .built = service->build.is_set,
 				     .sleep_ms = (uint64_t)service->sleep_ms,
-				     .job = to_job(service, arena)};
+				     .job = to_job(manifest, service, arena)};
 	JACO_SET(out, service, max_restarts, to_max_restarts(service));
 	set_volumes(out, service, arena);
 	out->constraints.v =

@@ -19,6 +19,13 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 const struct wire_service *jaco_records_service(const struct wire_deployment *deployment,
 						const char *name);
 
+/* A member with this many abilities (node.knows) maintains job.data and /expected/. */
+#define JACO_RECORDS_DATA_SINCE 15
+
+/* Does @service, if it is no job, use @name from the data of the backup job @job? */
+bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
+			    const char *name);
+
 /* Iterate over the distinct images of a deployment, for all platforms.  @at starts at 0.  NULL
  * after the last one. */
 const char *jaco_records_next_image(const struct wire_deployment *deployment, size_t *at);

@@ -32,7 +32,11 @@ def test_data_of_a_lost_server_comes_back_on_another():
         first.do("backup", "run", "shop")
         lost = first.replicas("shop/db")[0]["node"]
         getattr(cluster, lost).stop()
+        lab.wait_for("the note", lambda: "the data of shop/db is on %s, which is unreachable: its last backup is" % lost
+                     in first.jaco("status").stdout)
+        assert "jaco node remove" in first.jaco("start", "shop/db", "--empty").stderr
         first.do("node", "remove", lost, "--force")
+        lab.wait_for("the alarm", lambda: "the data of shop/db is missing" in first.jaco("status").stdout)
         first.do("backup", "restore", "shop", "--yes", "--wait")
         assert inside(first, "db", "cat /data/dump") + inside(first, "web", "cat /srv/a") == "good\none\n"
 

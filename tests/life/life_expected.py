@@ -12,8 +12,6 @@ from life_history import show
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
 EXPECTED = [
-    # Restores and backups
-    Expected("delete_by_mistake", 5, "after delete --volumes, the backups are not offered"),
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
     Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),

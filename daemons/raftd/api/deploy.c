@@ -611,8 +611,9 @@ static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_
 	put_revision(&txn, apply, deployment);
 	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
 		return -(int)err->code;
-	volume_put(&txn, deployment, apply->manifest, &apply->req->volumes, apply->req->volumes_at);
-	if (put_ingress(&txn, apply, deployment->revision, err) < 0)
+	if (volume_put(&txn, deployment, apply->manifest, &apply->req->volumes,
+		       apply->req->volumes_at, err) < 0 ||
+	    put_ingress(&txn, apply, deployment->revision, err) < 0)
 		return -(int)err->code;
 	put_audit(&txn, apply, deployment->revision);
 	api_request_id(&txn, call, apply->req->request_id);

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/api/ability.h"
 #include "daemons/raftd/api/deployment.h"
+#include "daemons/raftd/api/expected.h"
 #include "daemons/raftd/api/move.h"
 #include "daemons/raftd/api/operation_draft.h"
 #include "daemons/raftd/api/volume.h"
@@ -228,6 +229,14 @@ static int operation_rehome(struct draft *txn, const struct wire_deployment *dep
 static int operation_switch_directories(struct draft *txn, const struct wire_deployment *deployment,
 					struct wire_operation *operation, struct jaco_err *err)
 {
+	const char **paths =
+		jaco_arena_alloc_n(txn->arena, operation->volumes.n + 1, sizeof(*paths));
+
+	for (size_t i = 0; i < operation->volumes.n; i++)
+		paths[i] = operation->volumes.v[i].from;
+	if (expected_accept(txn, deployment,
+			    &(struct wire_strs){.v = paths, .n = operation->volumes.n}, err) < 0)
+		return -(int)err->code;
 	operation->switched = deployment->revision;
 	for (size_t i = 0; !operation->from_node && i < operation->services.n; i++)
 		if (operation_rehome(txn, deployment, operation, operation->services.v[i], err) < 0)

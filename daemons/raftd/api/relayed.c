@@ -7,6 +7,7 @@
 
 #include "daemons/raftd/api/api.h"
 #include "daemons/raftd/api/exec.h"
+#include "daemons/raftd/api/expected.h"
 #include "daemons/raftd/api/scope.h"
 #include "daemons/raftd/api/volume.h"
 #include "daemons/raftd/forward/relay.h"
@@ -47,6 +48,8 @@ static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, st
 	draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
 		    (const char *const[]){"volumes_of", query.deployment, NULL});
 	draft_delete_prefix(&txn, jaco_arena_printf(call->arena, "/volume/%s/", query.deployment));
+	if (expected_delete_volumes(&txn, query.deployment, err) < 0)
+		return -(int)err->code;
 	return api_commit(&txn, call, call->raw_params, relayed_on_audited, NULL, err);
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/api/expected.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
@@ -216,10 +217,12 @@ int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct
 }
 
 /* The way back to the default name is recorded too: schedd needs the revision of every switch. */
-void volume_put(struct draft *txn, const struct wire_deployment *now,
-		const struct jaco_manifest *manifest, const struct wire_dict *volumes,
-		const char *node)
+int volume_put(struct draft *txn, const struct wire_deployment *now,
+	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+	       const char *node, struct jaco_err *err)
 {
+	const char **names = jaco_arena_alloc_n(txn->arena, volumes->n + 1, sizeof(*names));
+
 	for (size_t i = 0; i < volumes->n; i++) {
 		const struct wire_pair *pair = &volumes->v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
@@ -233,7 +236,9 @@ void volume_put(struct draft *txn, const struct wire_deployment *now,
 				  .node = node,
 				  .revision = now->revision,
 				  .instead = volume_explicit_name(now->name, volume)});
+		names[i] = pair->value;
 	}
+	return expected_accept(txn, now, &(struct wire_strs){.v = names, .n = volumes->n}, err);
 }
 
 int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err)

@@ -72,10 +72,11 @@ int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct
 /* Does a record replace a volume that has an explicit name: in the compose file? */
 bool volume_is_replaced(const struct jaco_manifest *manifest);
 
-/* Record that the revision @now switches to @volumes, which are on @node if that is not NULL. */
-void volume_put(struct draft *txn, const struct wire_deployment *now,
-		const struct jaco_manifest *manifest, const struct wire_dict *volumes,
-		const char *node);
+/* Record that the revision @now switches to @volumes, which are on @node if that is not NULL.
+ * Its services no longer wait for missing data there.  Errors: INTERNAL. */
+int volume_put(struct draft *txn, const struct wire_deployment *now,
+	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+	       const char *node, struct jaco_err *err);
 
 /* For a new deployment, which may count its revisions from 1 again: clear the revisions in the
  * records that an earlier one left.  Call this before volume_put().  Errors: INTERNAL. */

@@ -97,6 +97,8 @@ static void switch_update_services(struct switching *sw)
 		struct wire_service *service = &sw->deployment.services.v[i];
 		const struct wire_service *now = deploy_service(fresh, service->name);
 
+		if (now && now->job && service->job)
+			service->job->data = now->job->data;
 		if (!now || switch_is_same_list(&service->volumes, &now->volumes))
 			continue;
 		service->volumes = now->volumes;
@@ -136,7 +138,6 @@ static void switch_write(struct switching *sw, bool is_common)
 	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
 		  &next);
 	revision_prune(txn, kept, now);
-	volume_put(txn, now, sw->manifest, &change->volumes, change->node);
 }
 
 static void switch_audit(const struct switching *sw)
@@ -168,6 +169,8 @@ int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_
 		switch_write(&sw, is_common);
 		switch_audit(&sw);
 	}
+	if (volume_put(txn, &sw.deployment, sw.manifest, &change->volumes, change->node, err) < 0)
+		return -(int)err->code;
 	if (out_revision)
 		*out_revision = sw.deployment.revision;
 	return 0;

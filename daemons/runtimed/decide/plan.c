@@ -20,7 +20,7 @@ const char *plan_step_name(enum plan_step step)
 		[PLAN_LOOK] = "look",       [PLAN_PULL] = "pull",     [PLAN_CREATE] = "create",
 		[PLAN_START] = "start",     [PLAN_JOIN] = "join",     [PLAN_RESTART] = "restart",
 		[PLAN_STOP] = "stop",       [PLAN_DELETE] = "delete", [PLAN_FORGET] = "forget",
-		[PLAN_RELOAD] = "reload",
+		[PLAN_RELOAD] = "reload",   [PLAN_FIND_DATA] = "find data",
 	};
 
 	JACO_ASSERT(step < PLAN_STEP_END);
@@ -381,6 +381,25 @@ static bool plan_is_backing_off(const struct replica *r, const struct plan_facts
 	return true;
 }
 
+/* Data that has a backup must not be replaced by an empty volume. */
+static void plan_find_data(const struct plan_facts *f, int64_t now_ms, struct plan_decision *d,
+			   enum jaco_replica_state waiting)
+{
+	if (!f->view_is_current) {
+		plan_wait(d, waiting, 0, "the cluster's state");
+		return;
+	}
+	if (f->missing_data) {
+		plan_wait(d, waiting, f->data_retry_ms, f->missing_data);
+		replica_reason_set(&d->reason, JACO_REPLICA_DATA_MISSING,
+				   "its data is missing, and has a backup");
+	}
+	if (!f->missing_data || now_ms >= f->data_retry_ms) {
+		plan_set(d, PLAN_FIND_DATA, waiting);
+		d->reason.retry_ms = 0;
+	}
+}
+
 static void plan_absent(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
 			struct plan_decision *d)
 {
@@ -395,6 +414,9 @@ static void plan_absent(const struct replica *r, const struct plan_facts *f, int
 		if (f->spec_error)
 			replica_reason_set(&d->reason, jaco_code_name(JACO_PARSE_FAILED), "%s",
 					   f->spec_error);
+	} else if (f->needs_data) {
+		if (!plan_is_backing_off(r, f, now_ms, d, waiting))
+			plan_find_data(f, now_ms, d, waiting);
 	} else if (f->unmet || f->owner) {
 		plan_start(f, d, JACO_REPLICA_PENDING);
 	} else if (!plan_may_retry_start(r, f, now_ms, d, waiting) ||

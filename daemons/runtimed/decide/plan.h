@@ -44,6 +44,9 @@ struct plan_facts {
 	bool is_data_in_use;     /* by one that is about to end, slot/data.h */
 	bool is_data_taken;      /* over, and a container that is not ours runs on it */
 	bool is_data_copied;     /* somebody copies it, and nobody may write meanwhile */
+	bool needs_data;         /* it has a backup, and has not been found yet */
+	const char *missing_data; /* what the last look did not find */
+	int64_t data_retry_ms;   /* monotonic: when to look again */
 	const char *unmet;       /* depends_on that does not hold yet: "db (service_healthy)" */
 
 	bool needs_addresses;
@@ -95,6 +98,7 @@ struct plan_facts {
 
 enum plan_step {
 	PLAN_NOTHING,  /* wait */
+	PLAN_FIND_DATA, /* that is expected */
 	PLAN_LEASE,    /* addresses from ipamd */
 	PLAN_NETWORKS, /* engine networks */
 	PLAN_LOOK,     /* is the image here? */

@@ -262,6 +262,11 @@ struct engine_call *engine_image_make_empty(struct engine *engine, const char *n
 typedef void engine_volume_fn(void *ctx, const char *name, const char *deployment,
 			      int64_t created_ms, bool is_preview);
 
+/* Call @each if a deployment of the cluster created the volume @name.  Errors: PATH_NOT_FOUND. */
+struct engine_call *engine_volume_inspect(struct engine *engine, const char *cluster_id,
+					  const char *name, engine_volume_fn *each,
+					  engine_done_fn *done, void *ctx);
+
 /* List the volumes that the cluster's deployments created. */
 struct engine_call *engine_volumes_list(struct engine *engine, const char *cluster_id,
 					engine_volume_fn *each, engine_done_fn *done, void *ctx);

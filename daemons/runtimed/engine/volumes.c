@@ -11,30 +11,31 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-/* Those of the cluster, each with the deployment that made it. */
-static void each_volume(const struct engine_call *call, const struct jaco_http_reply *reply,
-			engine_volume_fn *each, void *ctx)
+/* If it is of the cluster: with the deployment that made it. */
+static void report_volume(const struct engine_call *call, const json_t *entry)
+{
+	const char *name = json_string_value(json_object_get(entry, "Name"));
+	const json_t *labels = json_object_get(entry, "Labels");
+	const char *deployment = json_string_value(json_object_get(labels, "jaco.deployment"));
+	/* Docker before 23 changes CreatedAt with the files of the volume */
+	const char *created = json_string_value(json_object_get(labels, "jaco.created"));
+	uint64_t created_ms = 0;
+
+	(void)jaco_str_to_u64(created ? created : "", INT64_MAX, &created_ms);
+	if (name && deployment &&
+	    jaco_str_eq(json_string_value(json_object_get(labels, "jaco.cluster_id")),
+			call->filter))
+		call->each.volume(call->ctx, name, deployment, (int64_t)created_ms,
+				  json_object_get(labels, "jaco.preview") != NULL);
+}
+
+static void each_volume(const struct engine_call *call, const struct jaco_http_reply *reply)
 {
 	json_t *root = json_loadb(reply->body, reply->body_bytes, 0, NULL), *entry;
 	size_t i;
 
 	json_array_foreach(json_object_get(root, "Volumes"), i, entry)
-	{
-		const char *name = json_string_value(json_object_get(entry, "Name"));
-		const json_t *labels = json_object_get(entry, "Labels");
-		const char *deployment =
-			json_string_value(json_object_get(labels, "jaco.deployment"));
-		/* Docker before 23 changes CreatedAt with the files of the volume */
-		const char *created = json_string_value(json_object_get(labels, "jaco.created"));
-		uint64_t created_ms = 0;
-
-		(void)jaco_str_to_u64(created ? created : "", INT64_MAX, &created_ms);
-		if (name && deployment &&
-		    jaco_str_eq(json_string_value(json_object_get(labels, "jaco.cluster_id")),
-				call->filter))
-			each(ctx, name, deployment, (int64_t)created_ms,
-			     json_object_get(labels, "jaco.preview") != NULL);
-	}
+		report_volume(call, entry);
 	json_decref(root);
 }
 
@@ -42,7 +43,7 @@ static void finish_list(struct engine_call *call, const struct jaco_http_reply *
 			struct jaco_err *err)
 {
 	if (err->code == JACO_OK)
-		each_volume(call, reply, call->each.volume, call->ctx);
+		each_volume(call, reply);
 	engine_call_complete(call, err);
 }
 
@@ -98,6 +99,27 @@ static struct engine_call *inspect(struct engine *engine, const char *name,
 	struct engine_call *call = engine_call_begin(engine, finish, done, ctx);
 
 	engine_call_get(call, "/volumes/", name, "", ENGINE_SLOW_MS);
+	return call;
+}
+
+static void finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
+			   struct jaco_err *err)
+{
+	jaco_auto(json_ref) json_t *root =
+		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
+
+	report_volume(call, root);
+	finish_find(call, reply, err);
+}
+
+struct engine_call *engine_volume_inspect(struct engine *engine, const char *cluster_id,
+					  const char *name, engine_volume_fn *each,
+					  engine_done_fn *done, void *ctx)
+{
+	struct engine_call *call = inspect(engine, name, finish_inspect, done, ctx);
+
+	call->each.volume = each;
+	(void)jaco_str_copy(call->filter, sizeof(call->filter), cluster_id);
 	return call;
 }
 

@@ -485,6 +485,18 @@ static int backup_check(struct runtimed *rt, const struct wire_backup_open *req,
 	return runtimed_need_engine(rt, err);
 }
 
+/* A deleted deployment has no job.  That of the cluster's state can list its backups, which were
+ * made with the same storage; to read them, the deployment must be applied again. */
+static const struct slot *backup_find_lister(struct runtimed *rt,
+					     const struct wire_backup_open *req,
+					     struct jaco_arena *arena)
+{
+	if (req->snapshot || req->volume || req->create || req->confirm || req->images ||
+	    !jaco_view_getf(rt->view, "/expected/%s/%s", req->deployment, req->part))
+		return NULL;
+	return once_find_service(rt, JACO_BACKUP_DEPLOYMENT, JACO_BACKUP_JOB "state", arena);
+}
+
 int runtimed_on_backup_open(struct runtimed *rt, struct jaco_call *call,
 			    const struct wire_backup_open *req, struct jaco_err *err)
 {
@@ -493,6 +505,8 @@ int runtimed_on_backup_open(struct runtimed *rt, struct jaco_call *call,
 		jaco_arena_printf(call->arena, JACO_BACKUP_JOB "%s", req->part), call->arena);
 	struct exec_session *session;
 
+	if (!job)
+		job = backup_find_lister(rt, req, call->arena);
 	if (!job)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 				    "jaco.yaml of %s does not list %s under backup:",

@@ -43,6 +43,15 @@ struct slot_hooks {
 	char words[LAST_OUTPUT_BYTES];
 };
 
+/* steer/expected.h */
+struct slot_expected {
+	bool is_found;      /* all of its data, since it last had a container */
+	char missing[256];  /* what the last look did not find; "": nothing */
+	int64_t retry_ms;   /* monotonic: when to look again */
+	size_t at;          /* index of the mount that is looked for */
+	int64_t created_ms; /* label of that volume */
+};
+
 /* Resource usage of the container. */
 struct slot_usage {
 	uint64_t round; /* last round in which it was sampled; 0: none yet */
@@ -137,6 +146,7 @@ struct slot {
 	struct probe *probe;
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
+	struct slot_expected expected;
 
 	/* work in progress */
 	enum plan_step busy;

@@ -31,6 +31,7 @@
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/steer/expected.h"
 #include "daemons/runtimed/steer/observe.h"
 #include "daemons/runtimed/steer/publish.h"
 #include "daemons/runtimed/steer/steps.h"
@@ -380,6 +381,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	f->is_data_copied = transfer_blocks(slot) || operation_blocks(slot);
 	f->is_data_taken = volume_users_block(slot);
 	add_image_facts(slot, now, f);
+	expected_add_facts(slot, f);
 	if (slot->intent == PLAN_RUN)
 		add_namespace_facts(slot, f);
 	/* A hook that failed is no check: only the next start runs it again. */

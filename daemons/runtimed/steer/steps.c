@@ -15,6 +15,7 @@
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/steer/container.h"
+#include "daemons/runtimed/steer/expected.h"
 #include "daemons/runtimed/steer/outcome.h"
 #include "daemons/runtimed/steer/publish.h"
 #include "libjaco/base/fault.h"
@@ -314,6 +315,9 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 		return false;
 	jaco_log_debug("step", KV_STR(replica, slot->id), KV_STR(reason, plan_step_name(step)));
 	switch (step) {
+	case PLAN_FIND_DATA:
+		expected_find(slot);
+		break;
 	case PLAN_LEASE:
 		step_lease(slot);
 		break;

@@ -81,6 +81,25 @@ JT_CASE(a_start_goes_address_network_image_container_start)
 	JT_EQ(d.state, JACO_REPLICA_STARTING);
 }
 
+JT_CASE(expected_data_is_found_before_anything_is_created)
+{
+	struct plan_facts f = ready_to_run();
+
+	f.needs_data = true;
+	f.view_is_current = false;
+	JT_EQ(next(&fresh, &f).step, PLAN_NOTHING);
+	f.view_is_current = true;
+	JT_EQ(next(&fresh, &f).step, PLAN_FIND_DATA);
+	f.missing_data = "jaco_shop_data";
+	f.data_retry_ms = NOW + 1;
+	JT_EQ(next(&fresh, &f).step, PLAN_NOTHING);
+	f.data_retry_ms = NOW;
+	JT_EQ(next(&fresh, &f).step, PLAN_FIND_DATA);
+	JT_TRUE(strcmp(next(&fresh, &f).reason.code, "data_missing") == 0); /* while it looks */
+	f.needs_data = false;
+	JT_EQ(next(&fresh, &f).step, PLAN_CREATE);
+}
+
 JT_CASE(a_container_is_made_beside_its_network_and_started_after_it)
 {
 	struct plan_facts f = ready_to_run();
@@ -577,4 +596,5 @@ JT_MAIN(JT_RUN(a_start_goes_address_network_image_container_start),
 	JT_RUN(a_drained_generation_is_stopped_and_kept), JT_RUN(another_spec_is_never_started),
 	JT_RUN(without_the_engine_what_runs_is_left_as_it_was),
 	JT_RUN(what_has_ended_without_the_engine_is_told),
+	JT_RUN(expected_data_is_found_before_anything_is_created),
 	JT_RUN(budgets_follow_the_restart_policy))

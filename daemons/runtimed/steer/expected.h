@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * expected.h - looks for the expected data of a replica before its container is created, since the
+ * engine would create an empty volume or directory in its place. */
+#pragma once
+
+#include "daemons/runtimed/slot/slot.h"
+
+/* Tell the plan whether @slot, which must have a service, still has to find its data. */
+void expected_add_facts(struct slot *slot, struct plan_facts *facts);
+
+/* The step PLAN_FIND_DATA. */
+void expected_find(struct slot *slot);

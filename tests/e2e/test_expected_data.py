@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Data that has a backup is not replaced by an empty volume unnoticed."""
+import base64
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+import lab
+from lab_backup import backups, running_host
+
+pytestmark = pytest.mark.newer_engine
+
+COMPOSE = """services:
+  db: {image: "restic/restic:0.18.1", command: [sleep, "1000000"], stop_grace_period: 0s, volumes: ["%s:/data"]}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: %s
+acme: off
+services: [{name: db, rollout: {monitor: 0s}}]
+backup: {schedule: "@yearly", retries: 0, drill: off, volumes: [%s]}
+"""
+
+
+@pytest.fixture(scope="module")
+def host():
+    with running_host() as made:
+        os.makedirs(made.dir + "/storage")
+        made.do("backup", "setup", made.dir + "/storage", "--recovery", made.dir + "/recovery")
+        yield made
+
+
+def apply(host, name, data="data"):
+    return host.apply(lab.write_manifest(host, name, COMPOSE % data, OVERLAY % (name, data)))
+
+
+def inside(host, name, script):
+    return lab.wait_for("a command in " + name, lambda: [host.do("exec", name + "/db", "--", "sh", "-c", script)])[0]
+
+
+def wait_until_expected(host, name, volume):
+    def look():
+        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/data" % name})).get("entry")
+        return entry and volume.encode() in base64.b64decode(entry["value"]["base64"])
+    lab.wait_for("the record of " + volume, look)
+
+
+def back_up(host, name):
+    host.do("backup", "run", name)
+    wait_until_expected(host, name, "jaco_%s_data" % name)
+
+
+def remove_volume(host, name):
+    volume = next(row["volume"] for row in host.get("get", "volumes", name) if row.get("used_by"))
+    host.do("stop", name, "--wait")
+    lab.wait_for("its containers to go", lambda: not host.containers(jaco__deployment=name))
+    host.api.call("DELETE", "/volumes/" + volume)
+    return volume
+
+
+def wait_until_it_waits(host, name):
+    lab.wait_for("the replica to wait", lambda: [row.get("code") for row in host.replicas(name + "/db")]
+                 == ["data_missing"])
+    assert not host.containers(jaco__deployment=name)
+
+
+def test_a_removed_volume_is_restored_or_given_up(host):
+    apply(host, "shop")
+    inside(host, "shop", "echo good > /data/rows")
+    back_up(host, "shop")
+    remove_volume(host, "shop")
+    host.do("start", "shop")
+    wait_until_it_waits(host, "shop")
+    status = host.jaco("status", "--exit-code")
+    assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
+    refused = host.jaco("backup", "run", "shop")
+    assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
+    host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
+    assert inside(host, "shop", "cat /data/rows") == "good\n"
+    lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
+    assert "no data of shop is missing" in host.jaco("start", "shop", "--empty").stderr
+
+    # The restored volume is expected before its first backup, and a new one of its name is not the data.
+    wait_until_expected(host, "shop", "jaco_shop_data.")
+    host.api.call("POST", "/volumes/create", {"Name": remove_volume(host, "shop")})
+    host.do("start", "shop")
+    wait_until_it_waits(host, "shop")
+    host.do("start", "shop/data", "--empty", "--wait")
+    assert inside(host, "shop", "ls /data") == ""
+    assert "nothing is missing" in host.do("backup", "restore", "--missing", "shop")
+
+
+def test_the_backups_of_deleted_volumes_are_offered(host):
+    apply(host, "blog")
+    inside(host, "blog", "echo good > /data/rows")
+    back_up(host, "blog")
+    good = backups(host, "blog")[0]["id"]
+    host.do("delete", "blog", "--volumes", "--yes")
+    assert [row["id"] for row in backups(host, "blog")] == [good]
+    assert "jaco backup restore --missing blog" in apply(host, "blog")
+    assert inside(host, "blog", "ls /data; echo new > /data/rows") == ""
+    host.do("backup", "run", "blog")
+    offer = "jaco backup restore blog/data --id " + good
+    assert offer in host.do("backup", "restore", "--missing", "blog", "--yes")
+    assert inside(host, "blog", "cat /data/rows") == "new\n"
+    assert offer in host.do("backup", "restore", "blog/data", "--yes", "--wait")
+    host.do(*offer.split()[1:], "--yes", "--wait")
+    assert inside(host, "blog", "cat /data/rows") == "good\n"
+    assert offer not in host.do("backup", "restore", "--missing", "blog", "--yes")
+
+
+def test_a_directory_is_expected_by_a_state_that_knows_of_no_backup(host):
+    """The last test of the file: the host becomes another cluster."""
+    directory = host.dir + "/uploads"
+    apply(host, "files", directory)
+    inside(host, "files", "echo good > /data/rows")
+    host.do("backup", "--output", host.dir + "/state")
+    host.do("backup", "run", "files")
+    host.stop()
+    for container in host.containers():
+        host.api.call("DELETE", "/containers/%s?force=1" % container["Id"])
+    shutil.rmtree(host.root + "/lib")
+    shutil.rmtree(directory)
+    subprocess.run(host.enter(lab.JACO, "--root", host.root, "restore", "--input", host.dir + "/state", "--name", "n1"),
+                   check=True, capture_output=True, timeout=lab.COMMAND_S)
+    host.start()
+    wait_until_it_waits(host, "files")
+    assert inside(host, "blog", "cat /data/rows") == "good\n"      # its volume is still there
+    said = host.do("backup", "restore", "--missing", "--yes", "--wait")
+    assert "files/" in said and "blog/" not in said
+    assert inside(host, "files", "cat /data/rows") == "good\n"
