@@ -15,6 +15,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from lab import write_manifest  # noqa: E402
 from lab_backup import RESTIC, running_host  # noqa: E402
+from peaks import Peaks  # noqa: E402
 
 ROUNDS = int(sys.argv[1]) if len(sys.argv) > 1 else 5
 FILES = int(sys.argv[2]) if len(sys.argv) > 2 else 1000
@@ -49,11 +50,13 @@ with running_host() as n1:
           "for i in $(seq %d); do head -c 1000000 /dev/urandom > /srv/$i; done" % FILES)
     n1.do("backup", "run", "shop/files")
     ours, theirs = [], []
-    for i in range(ROUNDS):
-        theirs.append(seconds(alone, n1))
-        shutil.rmtree(n1.dir + "/alone")
-        shutil.rmtree(n1.dir + "/cache")
-        ours.append(seconds(n1.do, "backup", "restore", "shop/files"))
-        print("R round=%d jaco=%.1f restic=%.1f" % (i, ours[-1], theirs[-1]), flush=True)
+    with Peaks(n1) as peaks:
+        for i in range(ROUNDS):
+            theirs.append(seconds(alone, n1))
+            shutil.rmtree(n1.dir + "/alone")
+            shutil.rmtree(n1.dir + "/cache")
+            ours.append(seconds(n1.do, "backup", "restore", "shop/files"))
+            print("R round=%d jaco=%.1f restic=%.1f" % (i, ours[-1], theirs[-1]), flush=True)
     print("RESULT bench=restore mb=%d jaco=%.1f restic=%.1f load=%.1f" % (
         FILES, statistics.median(ours), statistics.median(theirs), os.getloadavg()[0]))
+    print(peaks)
