@@ -113,6 +113,8 @@ class Node:
             return absent(old, new)
         if path.stem == "job_list":  # one that ran since has another last run
             old = [{key: job[key] for key in job if key not in ("last", "result")} for job in old]
+        if path.stem == "get_node_n1":  # it counts finished runs, which go if their volume was replaced
+            del old["replicas"]
         return missing(old, new, path.stem)
 
     def check(self, release, without=()):
