@@ -257,6 +257,17 @@ def leave_lock(host, recovery, seconds):
         f.write(data)
 
 
+def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
+    """As when a part of one name changes from a database to a volume."""
+    assert restic(host, recovery, "backup", "--host", "jaco", "--tag", "shop/uploads", "--stdin-filename", "dump",
+                  "--stdin-from-command", "--", "echo", "rows").returncode == 0
+    dump = backups(host, "shop/uploads")[0]["id"]
+    r = host.jaco("backup", "restore", "shop/uploads", "--yes")
+    assert r.returncode != 0 and "is a dump, not files" in r.stderr, r
+    assert inside(host, "ls /srv") == "a\n"
+    assert restic(host, recovery, "forget", dump).returncode == 0
+
+
 def test_a_lock_of_a_dead_server_does_not_prevent_reading(host, recovery):
     leave_lock(host, recovery, 0)
     try:

@@ -71,4 +71,4 @@ def test_storage_that_went_away_fails_a_backup_with_its_error(host):
     server.kill()
     server.wait()
     reason = failed_backup(host)
-    assert "the storage failed for 90s" in reason and "connection refused" in reason
+    assert "the storage failed for " in reason and "connection refused" in reason

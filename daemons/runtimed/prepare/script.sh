@@ -44,7 +44,7 @@ if [ "${SSH_KEY:-}" ]; then # of storage over SFTP
 fi
 sample=1000000000 # bytes of a volume that a drill reads
 recent=3          # backups that are kept whatever `keep` says
-patience=90       # seconds for which the storage may fail
+patience=60       # seconds for which the storage may fail
 
 # The first 120 bytes of the last line become the failure reason.  So strip the repository address, restic's advice,
 # and the JSON that it writes with --json.
@@ -73,18 +73,19 @@ restic() {
 }
 
 # restic retries a request for 15 minutes.  When an upload has failed for good, it still waits for the command that
-# feeds it.  Both would keep a database's transaction open, or writers stopped.
+# feeds it.  Both would keep a database's transaction open, or writers stopped.  Only a new error ends the wait: on a
+# slow link, a retry that succeeds takes minutes.
 watch_storage() {
-	failing=0
+	failing=0 line=
 	while sleep 2; do
-		line=$(tail -n 1 /tmp/said)
+		before=$line line=$(tail -n 1 /tmp/said)
 		case $line in
 		*' returned error, retrying after '*) failing=$((failing + 2)) ;;
 		'Save('*') failed: '*) killall cat || true ;;
 		*) failing=0 ;;
 		esac
-		[ $failing -ge $patience ] || continue
-		echo "the storage failed for ${patience}s: ${line#* retrying after *: }" >/tmp/given-up
+		if [ $failing -lt $patience ] || [ "$line" = "$before" ]; then continue; fi
+		echo "the storage failed for ${failing}s: ${line#* retrying after *: }" >/tmp/given-up
 		killall -KILL restic cat || true
 		return
 	done
@@ -249,6 +250,7 @@ drill_dump() {
 
 # restic verifies everything it reads.  Its exit status is ignored once the sample is complete.
 drill_files() {
+	[ "${part#*/}" = state ] || require_files
 	{
 		restic dump "$wait" --quiet "$1" / 2>/tmp/errors && rm /tmp/errors
 	} | head -c "$sample" | wc -c >/tmp/bytes
@@ -289,9 +291,19 @@ pipe_dump() {
 	return 1
 }
 
+# The part may have been a dump before, from which restic would restore no file, and succeed.
+require_files() {
+	tr ',{}' '\n' </tmp/list | awk -v id="\"short_id\":\"$id\"" '
+		/^"paths":/ { is_files = $0 == "\"paths\":[\"/data\"]" }
+		$0 == id { exit !is_files }' && return
+	echo "backup $id of $part is a dump, not files. Choose another one, or write it to a file with --output" >&2
+	return 1
+}
+
 # restic does not flush, and a power cut after the switch must not damage the files.  Flushing all along leaves little
 # for the end.
 fetch_files() {
+	require_files
 	disk=/data
 	[ -z "$1" ] || disk=/host
 	while sleep 1; do sync -f $disk; done >/dev/null 2>&1 &
@@ -346,11 +358,14 @@ restore_directory() {
 	fi
 	rm -rf "$new/data" # left by a killed restore
 	if ! restore "$new" "$@"; then
-		rm -rf "$new"
+		rm -rf "$new/data"
+		rmdir "$new" 2>/dev/null || true
 		return 1
 	fi
 	if [ ! -e "$old" ] && [ ! -L "$old" ]; then
 		mv "$new/data" "$old"
+	elif [ ! -L "$old" ] && [ -e "$new/moving" ]; then # complete what an interrupted restore has begun
+		cp -a "$new/data/." "$old/"
 	elif [ -L "$old" ] || ls -A "$old" | grep -qvx lost+found; then
 		now=$(date +%Y%m%d-%H%M%S)
 		mv "$new/data" "$old.$now"
@@ -358,9 +373,10 @@ restore_directory() {
 	else # containers may have it mounted
 		chown "$(stat -c %u:%g "$new/data")" "$old"
 		chmod "$(stat -c %a "$new/data")" "$old"
+		: >"$new/moving"
 		error=$(find "$new/data" -mindepth 1 -maxdepth 1 ! -name lost+found -exec mv {} "$old/" \; 2>&1)
 		if [ "$error" ]; then # it may be another disk, which is full
-			rm -r "$new"
+			rm -r "$new/data"
 			echo "$path is incomplete: $error" | head -1 >&2
 			return 1
 		fi
@@ -400,6 +416,7 @@ read)
 	;;
 restore)
 	open_backup "$1"
+	require_files
 	if [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
 	;;
 drill)
