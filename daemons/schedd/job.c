@@ -372,7 +372,8 @@ static bool job_has_succeeded_once(const struct world_cron *cron)
 }
 
 /* Data is useless without the state that it belongs to.  So the job that saves the state also runs
- * after the first backup of any data, and after a backup of a deployment that has changed. */
+ * after the first backup of any data, after a backup of a deployment that has changed, and after a
+ * switch to other volumes. */
 static bool job_is_state_due(struct jobs *jobs)
 {
 	const struct plan_pass *pass = jobs->pass;
@@ -382,6 +383,13 @@ static bool job_is_state_due(struct jobs *jobs)
 
 	if (!jobs->job->is_backup || !jaco_str_eq(pass->deployment, JACO_BACKUP_DEPLOYMENT))
 		return false;
+	for (size_t i = 0; i < world->n_operations; i++) {
+		const struct world_operation *one = &world->operations[i];
+
+		if (one->switched && one->phase != JACO_PHASE_WATCH && one->since_ms > saved_ms &&
+		    plan_is_due(pass->plan, world, one->since_ms + STATE_DELAY_MS))
+			return true;
+	}
 	for (size_t i = 0; i < world->n_crons; i++) {
 		const struct world_cron *cron = &world->crons[i];
 		const struct world_service *data;
