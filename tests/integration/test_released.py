@@ -114,7 +114,7 @@ class Node:
         if path.stem == "job_list":  # one that ran since has another last run
             old = [{key: job[key] for key in job if key not in ("last", "result")} for job in old]
         if path.stem == "get_node_n1":  # it counts finished runs, which go if their volume was replaced
-            del old["replicas"]
+            old.pop("replicas", None)
         return missing(old, new, path.stem)
 
     def check(self, release, without=()):
