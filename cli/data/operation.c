@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/data/inventory.h"
 #include "cli/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -277,6 +278,20 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 			    operation->message ? operation->message : "no reason is known");
 }
 
+/* The service may have been waiting for @volume, because it was missing. */
+static bool operation_lacks_volume(struct cli *cli, const char *node, const char *volume)
+{
+	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/obs/node/%s/volumes", node)};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_obs_volumes seen;
+	struct wire_got got;
+
+	return cli_call(cli, &wire_raftd_kv_get, &req, &got, &ignored) >= 0 && got.entry &&
+	       jaco_unpack(&wire_obs_volumes_desc, got.entry->value.data, got.entry->value.n,
+			   &cli->arena, &seen, &ignored) >= 0 &&
+	       !inventory_node_has(&seen, volume);
+}
+
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation)
 {
 	bool is_directory = jaco_operation_is_directory(operation);
@@ -285,6 +300,8 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
 		const char *kept = jaco_operation_previous(operation, one, &cli->arena);
 
+		if (!is_directory && operation_lacks_volume(cli, operation->from_node, kept))
+			continue;
 		if (!is_directory)
 			out_say(cli,
 				"the previous data is kept in volume %s. To delete it, run: jaco "

@@ -78,7 +78,7 @@ def test_a_removed_volume_is_restored_or_given_up(host):
     assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
     refused = host.jaco("backup", "run", "shop")
     assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
-    host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
+    assert "previous data" not in host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
     assert inside(host, "shop", "cat /data/rows") == "good\n"
     lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
     assert "no data of shop is missing" in host.jaco("start", "shop", "--empty").stderr

@@ -337,7 +337,8 @@ def test_the_cluster_comes_back_from_its_recovery_file(host):
     assert r.returncode == 0, r.stderr
     host.start()
     assert [d["name"] for d in host.get("get", "deployments")] == [d["name"] for d in before]
-    lab.wait_for("both to wait", lambda: [row.get("code") for row in host.replicas("shop")] == ["data_missing"] * 2)
+    lab.wait_for("both to wait", lambda: all([row.get("code") for row in host.replicas(ref)] == ["data_missing"]
+                                             for ref in ("shop/db", "shop/web")))
     said = host.do("backup", "restore", "--missing", "--yes", "--wait")
     assert "restored on n1" in said and "shop/db: restored" in said
     assert inside(host, "web", "cat /srv/a") == "one\n"
