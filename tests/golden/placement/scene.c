@@ -179,6 +179,9 @@ void scene_write(const struct plan_op *op)
 	case PLAN_FORGET:
 		forget(op->forgotten);
 		break;
+	case PLAN_PUT_OPERATION:
+	case PLAN_DROP_OPERATION:
+	case PLAN_SWITCH:
 	case PLAN_ROLLBACK:
 	case PLAN_AUDIT:
 		break;
