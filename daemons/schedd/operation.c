@@ -146,11 +146,27 @@ static bool step_has_running_backup(const struct step *step)
 	return false;
 }
 
+/* Directories are exchanged in a container of the backup job, after the services have stopped. */
+static bool step_can_exchange(const struct step *step)
+{
+	for (size_t i = 0; i < step->one->n_services; i++) {
+		const struct world_service *job = step_service(step, i);
+
+		if (job && job->job && job->job->is_backup && !job->is_retired)
+			return true;
+	}
+	return step->one->is_clone;
+}
+
 static void step_on_finished(struct step *step)
 {
 	struct world_operation *one = step->one;
 	bool is_filled = one->phase == JACO_PHASE_FILL;
 
+	if (one->is_directory && one->source == JACO_SOURCE_DUMP && !step_can_exchange(step)) {
+		step_fail(step, "the database was removed from backup: in jaco.yaml");
+		return;
+	}
 	if (is_filled && step_has_running_backup(step) &&
 	    !step_is_due(step, one->since_ms, OPERATION_BACKUP_MS))
 		return;
@@ -231,6 +247,8 @@ static void step_pending(struct step *step)
 	if (!operation_has_ended(one) && one->source == JACO_SOURCE_NODE &&
 	    one->phase != JACO_PHASE_SWITCH)
 		step_check_node(step, one->from_node);
+	if (one->phase == JACO_PHASE_HOLD && step_is_due(step, one->since_ms, OPERATION_HOLD_MS))
+		step_fail(step, "copying the last changes took longer than 15 minutes");
 	if (one->phase == JACO_PHASE_SWITCH)
 		step_switch(step);
 	else if (!operation_has_ended(one))

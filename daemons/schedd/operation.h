@@ -21,6 +21,7 @@
 #define OPERATION_KEPT         10              /* ended records of a deployment */
 #define OPERATION_AWAY_MS      INT64_C(300000) /* until a missing node fails it */
 #define OPERATION_HOLD_AWAY_MS INT64_C(30000)  /* the same while writers are stopped */
+#define OPERATION_HOLD_MS      INT64_C(900000) /* how long writers stay stopped */
 #define OPERATION_BACKUP_MS    INT64_C(600000) /* how long the switch waits for a backup */
 #define OPERATION_WATCH_MS     INT64_C(300000)
 

@@ -5,6 +5,7 @@
  * replace.c.  A revision is never changed from here: raftd is asked for one that goes back. */
 #include <string.h>
 
+#include "daemons/schedd/data.h"
 #include "daemons/schedd/pass.h"
 
 /* After a failed move, before the next try. */
@@ -181,6 +182,16 @@ static struct progress count(struct plan_pass *pass)
 	return progress;
 }
 
+/* Such a container must not keep running while its dependencies start: its writes would be lost. */
+static bool rollout_has_replaced_data(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (!pass->is_dropped[i] && pass->work[i].phase != WORLD_LEAVING &&
+		    data_is_replaced(pass->service, &pass->work[i].now))
+			return true;
+	return false;
+}
+
 static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 {
 	bool *is_tried = jaco_arena_alloc_n(pass->plan->arena, pass->n_work + 1, sizeof(bool));
@@ -191,7 +202,7 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	if (!plan_is_due(pass->plan, pass->world, due))
 		return;
 	if (is_change(pass)) {
-		const char *what = order_waits_for(pass);
+		const char *what = rollout_has_replaced_data(pass) ? NULL : order_waits_for(pass);
 
 		(void)progress_wait(
 			pass, "depends_on_unmet",

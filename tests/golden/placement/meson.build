@@ -35,7 +35,8 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '85-data-of-another-replica', '86-stopped-and-started',
              '87-stopped-with-data', '88-asleep', '89-asleep-and-needed',
              '90-asleep-and-stopped', '91-overloaded', '92-a-job-after-a-wrong-clock',
-             '93-switched-data-stays', '94-a-backup-follows-its-data']
+             '93-switched-data-stays', '94-a-backup-follows-its-data',
+             '95-switched-data-waits-for-nothing']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

@@ -353,7 +353,29 @@ JT_CASE(a_restore_to_another_node_leaves_no_data_behind)
 	JT_NOT_NULL(strstr(the.one->message, "db has other data on n1"));
 }
 
-JT_MAIN(JT_RUN(a_restore_switches_only_after_the_fill),
+JT_CASE(a_hold_that_stalls_fails_the_move)
+{
+	begin_filling(JACO_SOURCE_NODE);
+	report("a", 1, JACO_PHASE_FILL, true);
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	the.world.now_ms += OPERATION_HOLD_MS - 1;
+	JT_EQ(next_phase(), JACO_PHASE_HOLD);
+	the.world.now_ms++;
+	JT_EQ(next_phase(), JACO_PHASE_FAILED);
+}
+
+JT_CASE(a_database_is_not_stopped_for_an_exchange_without_its_backup_job)
+{
+	begin_filling(JACO_SOURCE_DUMP);
+	the.one->is_directory = true;
+	the.services[0].is_retired = true;
+	report("a", 1, JACO_PHASE_FILL, true);
+	JT_EQ(next_phase(), JACO_PHASE_FAILED);
+}
+
+JT_MAIN(JT_RUN(a_hold_that_stalls_fails_the_move),
+	JT_RUN(a_database_is_not_stopped_for_an_exchange_without_its_backup_job),
+	JT_RUN(a_restore_switches_only_after_the_fill),
 	JT_RUN(a_move_holds_the_writers_between_fill_and_switch),
 	JT_RUN(a_restarted_runtimed_begins_again_and_old_reports_count_for_nothing),
 	JT_RUN(directories_are_exchanged_before_the_switch_however_long_that_takes),
