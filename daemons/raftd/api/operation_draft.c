@@ -97,6 +97,44 @@ static int draft_add_directory(const struct operation_draft *draft, const char *
 		err);
 }
 
+/* Another service that has its own data in @volume: it mounts it, or backs it up.  NULL: none. */
+static const struct jaco_service *draft_find_sharer(const struct operation_draft *draft,
+						    const struct jaco_service *database,
+						    const char *volume)
+{
+	for (size_t i = 0; i < draft->manifest->n_services; i++) {
+		const struct jaco_service *other = &draft->manifest->services[i];
+
+		for (size_t k = 0; other != database && k < other->n_mounts; k++)
+			if (other->mounts[k].type == JACO_MOUNT_VOLUME &&
+			    jaco_str_eq(other->mounts[k].source, volume))
+				return other;
+	}
+	return NULL;
+}
+
+/* A dump fills only one of several volumes, and JACO cannot tell which. */
+static void draft_ask_about_shared(const struct operation_draft *draft,
+				   const struct jaco_service *database)
+{
+	const struct wire_operation *out = draft->out;
+	struct wire_strs *questions = draft->questions;
+	struct jaco_arena *arena = draft->call->arena;
+
+	questions->v = jaco_arena_alloc_n(arena, out->volumes.n + 1, sizeof(*questions->v));
+	for (size_t i = 0; out->volumes.n > 1 && i < out->volumes.n && !questions->n; i++) {
+		const char *volume = out->volumes.v[i].name;
+		const struct jaco_service *other = draft_find_sharer(draft, database, volume);
+
+		if (other)
+			questions->v[questions->n++] = jaco_arena_printf(
+				arena,
+				"The restore of %s replaces all its volumes. That includes %s, "
+				"which %s uses too and which will have only what the load writes.",
+				database->name, volume, other->name);
+	}
+}
+
 static int draft_add_database(const struct operation_draft *draft, const struct jaco_backup *backup,
 			      struct jaco_err *err)
 {
@@ -121,6 +159,7 @@ static int draft_add_database(const struct operation_draft *draft, const struct 
 				     ? draft_add_directory(draft, mount->source, err)
 				     : draft_add_volume(draft, mount->source, err);
 	}
+	draft_ask_about_shared(draft, service);
 	return rc;
 }
 
