@@ -67,7 +67,7 @@ static void fill_node_fail(struct fill_node *node, const struct jaco_err *err)
 {
 	node->failure = *err;
 	fill_node_stop(node);
-	if (node->stage != NODE_WARM && node->stage != NODE_COPIED)
+	if (node->stage != NODE_COPIED)
 		node->fill->done(node->fill, &node->failure);
 }
 

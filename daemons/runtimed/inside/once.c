@@ -353,7 +353,15 @@ static const char *once_find_place(const struct once *once, const struct jaco_mo
 	return NULL;
 }
 
-/* A single file is configuration.  A socket leads to another program, so it is replaced. */
+static bool once_has_extension(const char *path)
+{
+	const char *dot = strrchr(path, '.');
+
+	return dot && dot > path && dot[-1] != '/' && !strchr(dot, '/');
+}
+
+/* A single file is configuration.  A socket leads to another program, so it is replaced.  Where the
+ * unit's sandbox hides the source, as in /home, a name with an extension means a file. */
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
 				      const struct jaco_mount *mount)
 {
@@ -361,8 +369,9 @@ enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco
 	const char *place = once_find_place(once, mount);
 	struct stat st = {.st_mode = S_IFDIR};
 
-	if (mount->type == JACO_MOUNT_BIND)
-		(void)stat(mount->source, &st);
+	if (mount->type == JACO_MOUNT_BIND && stat(mount->source, &st) < 0 && !place &&
+	    once_has_extension(mount->target))
+		st.st_mode = jaco_str_ends(mount->target, ".sock") ? S_IFSOCK : S_IFREG;
 	if (S_ISSOCK(st.st_mode))
 		return JACO_MOUNTS_SCRATCH;
 	if (S_ISREG(st.st_mode) || (place && !*place))
