@@ -45,7 +45,8 @@ static bool move_has_writer_on_target(const struct move *move)
 	for (size_t i = 0; i < n; i++)
 		if (move_is_writer(move, rows[i].service) &&
 		    jaco_str_eq(rows[i].node, move->record.node) &&
-		    rows[i].state == JACO_REPLICA_RUNNING)
+		    (rows[i].state == JACO_REPLICA_RUNNING ||
+		     rows[i].state == JACO_REPLICA_DEGRADED))
 			return true;
 	return false;
 }

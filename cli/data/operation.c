@@ -326,18 +326,26 @@ void operation_say_detached(struct cli *cli, const struct wire_operation *operat
 /* --- requests --- */
 
 /* Repeating the request is safe: raftd answers with the operation that it has started. */
-static int operation_request(struct cli *cli, const struct wire_operation_submit *req,
-			     struct wire_operation_submitted *out, struct jaco_err *err)
+/* Wait for an election: the loss of a node is a common reason to submit or cancel. */
+static int operation_call(struct cli *cli, const struct jaco_method *method, const void *req,
+			  void *out, struct jaco_err *err)
 {
 	int64_t began_ms = operation_now_ms();
 	int rc;
 
-	while ((rc = cli_call(cli, &wire_raftd_operation_submit, req, out, err)) ==
-		       -JACO_NO_LEADER &&
+	while ((rc = cli_call(cli, method, req, out, err)) == -JACO_NO_LEADER &&
 	       operation_now_ms() - began_ms < CLI_CALL_MS) {
 		jaco_err_clear(err);
 		jaco_loop_once(&cli->loop, PAUSE_MS);
 	}
+	return rc;
+}
+
+static int operation_request(struct cli *cli, const struct wire_operation_submit *req,
+			     struct wire_operation_submitted *out, struct jaco_err *err)
+{
+	int rc = operation_call(cli, &wire_raftd_operation_submit, req, out, err);
+
 	if (rc != -JACO_UNKNOWN_METHOD)
 		return rc;
 	return jaco_err_set(err, JACO_UNAVAILABLE,
@@ -436,7 +444,7 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 		struct wire_operation_ref req = {.deployment = found[i].deployment,
 						 .id = found[i].id};
 
-		if (cli_call(cli, &wire_raftd_operation_cancel, &req, &got, err) < 0)
+		if (operation_call(cli, &wire_raftd_operation_cancel, &req, &got, err) < 0)
 			return -(int)err->code;
 		out_say(cli, "%s/%s: the %s %s", found[i].deployment, found[i].part,
 			operation_kind(kind),
