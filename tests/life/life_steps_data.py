@@ -202,3 +202,20 @@ def delete_by_mistake(act):
     for part, content in contents.items():
         act.expect("the return of " + part, lambda: content <= act.company.read(part), 30)
     release(act)    # a rollback needs two
+
+
+@step(ALONE, applies=is_running, weight=0.5)
+def lose_uploads(act):
+    """Somebody removes the volume by hand.  The administrator starts without the files, then restores them."""
+    company, server = act.company, act.company.server_of(SERVICE["uploads"])
+    contents = {"uploads": latest_contents(act)["uploads"]}
+    volume, = (row["volume"] for row in company.get("volume list shop") if "files" in str(row.get("used_by")))
+    act.hit(server)
+    unkilled(act, "jaco stop shop" + WAIT)
+    act.expect("the removal", lambda: server.run(
+        "docker ps -aq -f volume={0} | xargs -r docker rm; docker volume rm {0}".format(volume)), always=True)
+    unkilled(act, "jaco start shop")
+    act.expect("the alarm", lambda: "restore --missing" in server.run("jaco status; true"), always=True)
+    act.kill_after = None
+    replace_data(act, {"uploads": set()}, "jaco start shop/uploads --empty" + WAIT, until_done=True)
+    replace_data(act, contents, "jaco backup restore shop/uploads --yes" + WAIT, until_done=True)
