@@ -7,6 +7,7 @@
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 
 #define ORPHAN_MS 60000 /* for a command that follows it to learn why it ended */
@@ -273,6 +274,9 @@ static enum outcome step_judge_replica(const struct step *step, const struct wor
 	if (replica->phase == WORLD_LEAVING || replica->is_done ||
 	    (seen && operation_is_waiting(seen->code)))
 		return OUTCOME_UP;
+	if (seen && !step->one->is_directory && replica->now.revision >= step->one->switched &&
+	    jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
+		return OUTCOME_UP; /* another volume of it is missing */
 	if (!seen || !jaco_str_eq(replica->now.spec_hash, service->spec_hash) ||
 	    (pass_is_under_way(replica->phase) && replica->phase != WORLD_MONITORING))
 		return OUTCOME_STARTING;

@@ -262,6 +262,11 @@ JT_CASE(it_is_done_when_the_service_runs_on_the_new_data_or_is_stopped)
 	begin_watching();
 	the.services[1].is_stopped = true;
 	JT_EQ(next_phase(), JACO_PHASE_DONE);
+	begin_watching();
+	the.observed[0].code = "data_missing";
+	JT_EQ(next_phase(), JACO_PHASE_WATCH);
+	the.replicas[0].now.revision = 2;
+	JT_EQ(next_phase(), JACO_PHASE_DONE);
 }
 
 JT_CASE(a_service_that_fails_keeps_the_new_data)
