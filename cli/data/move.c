@@ -31,17 +31,12 @@ static bool move_is_writer(const struct move *move, const char *name)
 	return false;
 }
 
-/* If that is unknown, assume that one runs. */
-static bool move_has_writer_on_target(const struct move *move)
+static bool move_has_writer_on_target(const struct move *move, const struct jaco_view *view)
 {
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct wire_replica_row *rows;
 	size_t n;
+	const struct wire_replica_row *rows =
+		jaco_report_replicas(view, move->record.deployment, NULL, &move->cli->arena, &n);
 
-	if (cli_view_report(move->cli, &view, &ignored) < 0)
-		return true;
-	rows = jaco_report_replicas(&view, move->record.deployment, NULL, &move->cli->arena, &n);
 	for (size_t i = 0; i < n; i++)
 		if (move_is_writer(move, rows[i].service) &&
 		    jaco_str_eq(rows[i].node, move->record.node) &&
@@ -62,9 +57,10 @@ static int move_revert(const struct move *move, struct jaco_err *why)
 				     .n = record->volumes.n,
 				     .node = record->from_node,
 				     .why = "volume move, reverted"};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (move_has_writer_on_target(move))
+	if (cli_view_report(move->cli, &view, &err) < 0 || move_has_writer_on_target(move, &view))
 		return jaco_err_wrap(why, "the data is on %s and stays there", record->node);
 	for (size_t i = 0; i < change.n; i++)
 		change.pairs[i] =

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * When data has arrived at another node, and when it is there to stay. */
+ * When a move whose service does not start may be reverted. */
 #include "cli/data/move.c"
 
 #include "tests/unit/cli/world.h"
@@ -13,17 +13,7 @@ static struct jaco_service services[] = {{.name = "db", .mounts = &mounts[0], .n
 					 {.name = "reader", .mounts = &mounts[1], .n_mounts = 1},
 					 {.name = "web"}};
 static const struct jaco_manifest manifest = {.services = services, .n_services = 3};
-static struct moved data = {.name = "data", .copy = "jaco_shop_data.1"};
-
-static struct move begin_move(struct cli *cli)
-{
-	data.source.is_done = false;
-	return (struct move){.cli = cli,
-			     .asked = {.deployment = "shop", .node = "n1", .manifest = &manifest},
-			     .to = "n2",
-			     .volumes = &data,
-			     .n = 1};
-}
+static const char *users[] = {"db", "reader"};
 
 static void put_replica(struct world *world, const char *service, const char *host,
 			enum jaco_replica_state state)
@@ -48,60 +38,26 @@ static void put_replica(struct world *world, const char *service, const char *ho
 	    &wire_obs_replica_desc, &seen);
 }
 
-JT_CASE(only_who_uses_the_data_decides_whether_it_has_moved)
+JT_CASE(only_a_writer_that_serves_on_the_target_prevents_the_revert)
 {
 	struct cli cli = {.arena = JACO_ARENA_INIT};
-	struct move move = begin_move(&cli);
-	struct wire_strs users = move_list_users(&move);
-
-	JT_EQ(users.n, 2);
-	JT_STR(users.v[0], "db");
-	JT_STR(users.v[1], "reader");
-	jaco_arena_fini(&cli.arena);
-}
-
-JT_CASE(what_is_written_at_the_other_end_is_not_left_behind)
-{
-	struct cli cli = {.arena = JACO_ARENA_INIT};
-	struct move move = begin_move(&cli);
+	struct move move = {.cli = &cli,
+			    .asked = {.manifest = &manifest},
+			    .record = {.deployment = "shop", .node = "n2", .services = {users, 2}}};
 	struct world world;
 
 	begin(&world);
 	put_replica(&world, "reader", "n2", JACO_REPLICA_RUNNING);
-	put_replica(&world, "db", "n2", JACO_REPLICA_FAILED);
-	JT_FALSE(move_has_running_writer(&move, &world.view, true));
-	put_replica(&world, "db", "n2", JACO_REPLICA_RUNNING);
-	JT_TRUE(move_has_running_writer(&move, &world.view, true));
-	JT_FALSE(move_has_running_writer(&move, &world.view, false));
-	end(&world);
-	jaco_arena_fini(&cli.arena);
-}
-
-JT_CASE(a_service_that_stayed_behind_is_noticed)
-{
-	struct cli cli = {.arena = JACO_ARENA_INIT};
-	struct move move = begin_move(&cli);
-	struct world world;
-
-	begin(&world);
 	put_replica(&world, "db", "n1", JACO_REPLICA_RUNNING);
-	JT_FALSE(move_has_running_writer(&move, &world.view, true));
-	JT_TRUE(move_has_running_writer(&move, &world.view, false));
+	JT_FALSE(move_has_writer_on_target(&move, &world.view));
+	put_replica(&world, "db", "n2", JACO_REPLICA_FAILED);
+	JT_FALSE(move_has_writer_on_target(&move, &world.view));
+	put_replica(&world, "db", "n2", JACO_REPLICA_DEGRADED);
+	JT_TRUE(move_has_writer_on_target(&move, &world.view));
+	put_replica(&world, "db", "n2", JACO_REPLICA_RUNNING);
+	JT_TRUE(move_has_writer_on_target(&move, &world.view));
 	end(&world);
 	jaco_arena_fini(&cli.arena);
 }
 
-JT_CASE(a_copy_is_not_used_when_its_source_was_let_go)
-{
-	struct cli cli = {.arena = JACO_ARENA_INIT};
-	struct move move = begin_move(&cli);
-	struct jaco_err err = JACO_ERR_INIT;
-
-	data.source.is_done = true;
-	JT_FAILS_WITH(move_check_held(&move, &err), UNAVAILABLE, "data stays on n1", &err);
-}
-
-JT_MAIN(JT_RUN(only_who_uses_the_data_decides_whether_it_has_moved),
-	JT_RUN(what_is_written_at_the_other_end_is_not_left_behind),
-	JT_RUN(a_service_that_stayed_behind_is_noticed),
-	JT_RUN(a_copy_is_not_used_when_its_source_was_let_go))
+JT_MAIN(JT_RUN(only_a_writer_that_serves_on_the_target_prevents_the_revert))
