@@ -3,6 +3,7 @@
 """How long `jaco backup restore` takes for a volume, beside `restic restore` alone.  Records, asserts nothing.
 
 One node and a repository in a local directory.  Both write to the same disk and begin without restic's cache.
+JACO also flushes the files and restarts the service; restic alone does neither.  So the last line has their times too.
 
 usage: JACO_BUILD=build tests/tools/with-engines trixie tests/bench/restore.py [ROUNDS [FILES]], of 1 MB each"""
 import os
@@ -49,14 +50,18 @@ with running_host() as n1:
     n1.do("exec", "shop/web", "--", "sh", "-c",
           "for i in $(seq %d); do head -c 1000000 /dev/urandom > /srv/$i; done" % FILES)
     n1.do("backup", "run", "shop/files")
-    ours, theirs = [], []
+    ours, theirs, flush, restart = [], [], [], []
     with Peaks(n1) as peaks:
         for i in range(ROUNDS):
             theirs.append(seconds(alone, n1))
+            begin = time.perf_counter()
+            os.sync()
+            flush.append(time.perf_counter() - begin)
+            restart.append(seconds(n1.do, "restart", "shop/web", "--wait"))
             shutil.rmtree(n1.dir + "/alone")
             shutil.rmtree(n1.dir + "/cache")
             ours.append(seconds(n1.do, "backup", "restore", "shop/files"))
             print("R round=%d jaco=%.1f restic=%.1f" % (i, ours[-1], theirs[-1]), flush=True)
-    print("RESULT bench=restore mb=%d jaco=%.1f restic=%.1f load=%.1f" % (
-        FILES, statistics.median(ours), statistics.median(theirs), os.getloadavg()[0]))
+    print("RESULT bench=restore mb=%d jaco=%.1f restic=%.1f flush=%.1f restart=%.1f load=%.1f" % (
+        FILES, *map(statistics.median, (ours, theirs, flush, restart)), os.getloadavg()[0]))
     print(peaks)
