@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A volume moves between a node with Docker and a node with Podman, and back."""
+"""A volume moves between a node with Docker and a node with Podman, and data is restored on Podman."""
 import fcntl
+import json
 import os
 import subprocess
 
 import pytest
 
+import lab_backup
 import lab_cluster
 from lab import Host, wait_for, write_manifest
 from trees import describe, plant, write
@@ -56,3 +58,28 @@ def test_every_attribute_survives_both_ways(cluster):
         host, path = cluster.mounted("shop-db-0", "/data")
         assert host is target and describe(path) == original
     cluster.n1.delete("shop")
+
+
+@pytest.mark.newer_engine
+def test_a_volume_and_databases_in_a_volume_and_a_directory_are_restored(cluster):
+    host, names = cluster.n2, ("files", "db", "dir")
+    cluster.each(lab_backup.make_image)
+    os.mkdir(host.dir + "/storage")
+    cluster.n1.do("node", "cordon", "n1")
+    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+    mounts = {"files": "uploads", "db": "data", "dir": host.dir + "/dir"}
+    compose = {"volumes": {"uploads": {}, "data": {}}, "services": {
+        name: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": [mounts[name] + ":/data"]} for name in names}}
+    overlay = {"deployment": "shop", "acme": "off", "backup": {
+        "schedule": "@yearly", "volumes": ["uploads"],
+        "databases": [{"service": name, "dump": "cat /data/rows", "load": "cat >/data/rows"} for name in names[1:]]}}
+    host.apply(write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay)))
+
+    def in_each(script):
+        return [host.do("exec", "shop/" + name, "--", "sh", "-c", script) for name in names]
+    in_each("echo good >/data/rows")
+    host.do("backup", "run", "shop")
+    in_each("echo bad >/data/rows")
+    host.do("backup", "restore", "shop", "--yes", "--wait")
+    assert in_each("cat /data/rows") == ["good\n"] * 3
+    host.delete("shop")
