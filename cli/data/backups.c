@@ -60,6 +60,33 @@ static void backups_add_parts(struct cli *cli, const struct wire_deployment *rec
 	}
 }
 
+/* @ref names no part.  Most often it is mistyped, or the volume of a database that is dumped. */
+static int backups_refuse(struct cli *cli, const struct jaco_view *view, const char *ref,
+			  const char *deployment, struct jaco_err *err)
+{
+	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	struct backup_parts all = {.n = 0};
+	const char *names = "";
+
+	if (!record)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "there is no deployment %s. To restore a deleted one, first "
+				    "apply its files",
+				    deployment);
+	backups_add_parts(cli, record, NULL, &all);
+	for (size_t i = 0; i < all.n; i++)
+		names = jaco_arena_printf(&cli->arena, "%s%s%s/%s", names, i ? ", " : "",
+					  deployment, all.items[i].name);
+	if (all.n > 0)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "%s is not backed up under that name. These are: %s", ref,
+				    names);
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "%s is not backed up. List its databases and volumes under backup: in "
+			    "jaco.yaml, then run: jaco apply",
+			    ref);
+}
+
 int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *out,
 		       struct jaco_err *err)
 {
@@ -79,12 +106,7 @@ int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *ou
 		if (!deployment || jaco_str_eq(record->name, deployment))
 			backups_add_parts(cli, record, only, out);
 	}
-	if (out->n > 0 || !ref)
-		return 0;
-	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-			    "%s is not backed up. List its databases and volumes under backup: in "
-			    "jaco.yaml, then run: jaco apply",
-			    ref);
+	return out->n > 0 || !ref ? 0 : backups_refuse(cli, &view, ref, deployment, err);
 }
 
 static int backups_run_part(struct cli *cli, const struct backup_part *part, bool is_drill,
@@ -127,7 +149,7 @@ static uint64_t backups_last_start(const struct wire_cron *cron)
 }
 
 /* Would the saved state lack the current release of @part, or its first backup?  schedd then saves
- * the state too, but later.  That is enough for a confined token, which cannot see the job. */
+ * the state too, but later.  That is enough for a confined token, which cannot run the job. */
 static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
 {
 	static const char *const keys[] = {"/deployment/", "/cron/", NULL};
@@ -172,7 +194,7 @@ static int backups_run_parts(struct cli *cli, bool is_drill, struct jaco_err *er
 		else
 			backups_keep_error(cli, &why, err);
 	}
-	if (needs_state && storage_save_state(cli, &why) < 0)
+	if (needs_state && storage_save_state(cli, &why) < 0 && why.code != JACO_PERMISSION_DENIED)
 		backups_keep_error(cli, &why, err);
 	if (parts.n == 0)
 		out_say(cli, "no deployment has backups. Add backup: to jaco.yaml");
@@ -335,9 +357,12 @@ int backups_list(struct cli *cli, struct jaco_err *err)
 	if (rc < 0 && parts.n == 0)
 		return rc;
 	jaco_err_clear(err);
-	for (size_t i = 0; i < parts.n; i++)
-		if (backups_read_rows(cli, parts.node, &parts.items[i], &rows, err) < 0)
-			return -(int)err->code;
+	for (size_t i = 0; i < parts.n; i++) {
+		rc = backups_read_rows(cli, parts.node, &parts.items[i], &rows, err);
+		if (rc < 0 && (rc != -JACO_PERMISSION_DENIED || cli_arg(cli, 0)))
+			return rc;
+		jaco_err_clear(err); /* a confined token lists what it covers */
+	}
 	out_rows(cli, &wire_saved_row_desc, rows.items, rows.n, backup_columns);
 	return 0;
 }

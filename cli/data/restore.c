@@ -285,6 +285,21 @@ static int restore_wait(struct cli *cli, const struct wire_operation *all, size_
 	return 0;
 }
 
+/* With -o json or yaml, the records of the operations are the result, unless one has failed. */
+static int restore_print_records(struct cli *cli, const struct wire_operation *all, size_t n,
+				 struct jaco_err *err)
+{
+	json_t *list;
+
+	if (err->code != JACO_OK || (cli->format != CLI_JSON && cli->format != CLI_YAML))
+		return -(int)err->code;
+	list = json_array();
+	for (size_t i = 0; i < n; i++)
+		(void)json_array_append_new(list, out_to_json(&wire_operation_desc, &all[i]));
+	out_json(cli, list, false);
+	return 0;
+}
+
 /* Submit all, then follow all.  A part that fails does not stop the others. */
 static int restore_all(struct cli *cli, struct restore *restores, size_t n, int64_t ms,
 		       struct jaco_err *err)
@@ -306,7 +321,7 @@ static int restore_all(struct cli *cli, struct restore *restores, size_t n, int6
 		restores[n_running++] = restores[i];
 	}
 	if (cli_opt(cli, "detach"))
-		return -(int)err->code;
+		return restore_print_records(cli, all, n_running, err);
 	if (operation_follow(cli, all, n_running,
 			     ms < 0 && is_watched && !cli_opt(cli, "no-wait") ? CLI_WAIT_MS : ms,
 			     &why) < 0) {
@@ -315,7 +330,9 @@ static int restore_all(struct cli *cli, struct restore *restores, size_t n, int6
 	}
 	for (size_t i = 0; i < n_running; i++)
 		restore_conclude(cli, &restores[i], &all[i], err);
-	return err->code != JACO_OK ? -(int)err->code : restore_wait(cli, all, n_running, ms, err);
+	if (err->code == JACO_OK)
+		(void)restore_wait(cli, all, n_running, ms, err);
+	return restore_print_records(cli, all, n_running, err);
 }
 
 static int restore_part_to_file(struct cli *cli, const struct backup_part *part, const char *node,

@@ -360,8 +360,10 @@ static void storage_revert(struct cli *cli, const struct wire_backup_storage *be
 
 int storage_save_state(struct cli *cli, struct jaco_err *err)
 {
-	int rc = job_run(cli, STORAGE_STATE_JOB, err);
+	int rc;
 
+	out_say(cli, "backing up the state of the cluster (job " STORAGE_STATE_JOB ")");
+	rc = job_run(cli, STORAGE_STATE_JOB, err);
 	if (rc == 0 || rc == JACO_BACKUP_SHRANK)
 		return 0;
 	if (rc > 0)

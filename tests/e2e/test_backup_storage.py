@@ -135,7 +135,9 @@ def test_setup_over_sftp_shows_keys_and_asks(host, sshd):
     inside(host, "echo one > /srv/a")
     host.do("backup", "run", "shop/uploads")
     inside(host, "echo two > /srv/a")
-    host.do("backup", "restore", "shop/uploads", "--wait")
+    assert "These are: shop/uploads" in host.jaco("backup", "restore", "shop/upload").stderr
+    done, = host.get("backup", "restore", "shop/uploads", "--wait")
+    assert (done["part"], done["snapshot"]) == ("uploads", backups(host, "shop/uploads")[0]["id"])
     assert inside(host, "cat /srv/a") == "one\n"
 
 
