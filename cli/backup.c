@@ -151,6 +151,7 @@ static int restore(struct cli *cli, const char *input, const char *name, struct 
 	(void)pass_common(cli, argv, n);
 	if (run_raftd(cli, argv, &result, err) < 0)
 		return -(int)err->code;
+	cluster_set_up_host(cli);
 	if (!out_message(cli, &wire_backup_result_desc, &result))
 		out_say(cli,
 			"%s becomes cluster %s at revision %llu, epoch %llu, when JACO starts. On "

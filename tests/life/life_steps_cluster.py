@@ -127,6 +127,7 @@ def lose_all_servers(act):
         company.home, company.packages, " ".join(server.target for server in servers)), until_done=True)
     act.kill_after = None
     act.insist("jaco context use " + re.search(r"jaco --context (\S+) status", act.output)[1])
+    act.expect("the start at boot", lambda: all(server.run("systemctl is-enabled jaco.target") for server in servers))
     each(Server.configure, servers)
     company.away.difference_update(servers)
 
