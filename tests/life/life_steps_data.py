@@ -49,6 +49,12 @@ def check_backup(act, part, content, start):
         raise Violation(1, "the copy of %s: %s" % (part, fault))
 
 
+def await_operations(act):
+    """The cluster continues a restore or move whose command was killed."""
+    act.expect("the end of the operation", lambda: not re.search(
+        r"(restore|move)\s+of\s+\S+\s+is\s+in\s+progress", act.company.do("status shop")), 180, always=True)
+
+
 def replace_data(act, contents, line, until_done=False):
     """@contents: what each part has after the command."""
     ledgers, start = act.company.ledgers, time.monotonic()
@@ -56,9 +62,8 @@ def replace_data(act, contents, line, until_done=False):
     if (act.insist if until_done else act.attempt)(line):
         for part, index in restores.items():
             ledgers[part].confirm_restore(index, time.monotonic())
-    else:   # the cluster continues a restore whose command was killed
-        act.expect("the end of the restore", lambda: not re.search(r"restore\s+of\s+\S+\s+is\s+in\s+progress",
-                                                                   act.company.do("status shop")), 180, always=True)
+    else:
+        await_operations(act)
 
 
 def restore(act, part, backup_id=None):
@@ -80,6 +85,8 @@ def move(act, part):
     target = act.pick([server for server in company.uncordoned() if server.name not in source])
     if act.attempt("jaco volume move %s %s --yes --timeout 120s" % (VOLUME[part], target.name)):
         act.expect("the move", lambda: company.server_of(SERVICE[part]) is target)
+    else:
+        await_operations(act)
 
 
 def can_move(company):

@@ -17,6 +17,8 @@ FIXED = {
     "server_with_an_old_disk_catches_up": "old_disk:1",
     "server_that_boots_with_a_wrong_clock_rejoins": "boot_with_wrong_clock:8",
     "former_members_rejoin_and_restart_their_containers": "lose_majority:1",
+    "killed_restore_completes_despite_an_init_script": "release_init_script restore_db!2",
+    "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
 }
 SEED, SEED_STEPS = 15, 4
 
