@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/read.h"
 #include "libjaco/model/recipe/recipe.h"
+#include "libjaco/wire/records.h"
 
 struct advice {
 	struct jaco_arena *arena;
@@ -98,6 +99,37 @@ static const char *advise_format_parts(struct jaco_arena *arena,
 				 advise_format_list(arena, "volumes", &volumes), advice.notes);
 }
 
+/* The sandbox of jaco-runtimed hides these from it. */
+static bool advise_is_hidden(const char *path)
+{
+	static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/",
+					     "/var/tmp/"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(hidden); i++)
+		if (jaco_str_starts(path, hidden[i]))
+			return true;
+	return false;
+}
+
+static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
+
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_job *job = record->services.v[i].job;
+
+		for (size_t k = 0; job && k < job->data.n; k++)
+			if (advise_is_hidden(job->data.v[k]))
+				out_say(cli,
+					"warning: JACO cannot see whether %s exists. If it is "
+					"deleted, its service starts with an empty directory, "
+					"which "
+					"is then backed up. Keep the data in a named volume, or in "
+					"a directory such as /srv/%s",
+					job->data.v[k], manifest->deployment);
+	}
+}
+
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 {
 	const char *parts = advise_format_parts(&cli->arena, manifest);
@@ -106,6 +138,7 @@ void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 	for (size_t i = 0; i < manifest->n_services; i++)
 		has_parts |= manifest->services[i].backup != NULL;
 	if (has_parts) {
+		advise_about_hidden(cli, manifest);
 		if (advise_has_storage(cli) == 0)
 			out_say(cli,
 				"the data of %s is not backed up, because the cluster has no "

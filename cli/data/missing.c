@@ -188,7 +188,8 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	return known.saved > 0;
 }
 
-int missing_filter(struct cli *cli, struct backup_parts *parts, struct jaco_err *err)
+int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
+		   struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_time give_up;
@@ -197,17 +198,25 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct jaco_err 
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
+	*out_left = (struct missing_left){.n_away = 0};
 	seen = inventory_query(cli, &view);
 	give_up = jaco_time_add_ms(jaco_time_now(), REPORT_MS);
 	for (size_t i = 0; i < parts->n; i++) {
 		const struct backup_part *part = &parts->items[i];
-		int rc = missing_check_part(cli, &view, &seen, parts->node, part,
-					    missing_await(cli, &view, part, give_up), err);
+		struct missing known = missing_await(cli, &view, part, give_up);
+		int rc = missing_check_part(cli, &view, &seen, parts->node, part, known, err);
 
 		if (rc < 0)
 			return rc;
 		if (rc > 0)
 			parts->items[n++] = *part;
+		else if (known.state == JACO_EXPECTED_AWAY)
+			out_left->n_away++;
+		else if (known.state != JACO_EXPECTED_PRESENT)
+			out_left->n_other++;
+		if (rc == 0 && known.state == JACO_EXPECTED_UNSURE)
+			out_say(cli, "%s/%s: no node has reported its data yet. Try again later",
+				part->deployment, part->name);
 	}
 	parts->n = n;
 	return 0;
@@ -223,6 +232,16 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 		return;
 	known = missing_read(cli, &view, part->deployment, part->name);
 	missing_offer_earlier(cli, node, part, &known);
+}
+
+bool missing_is_lost(struct cli *cli, const struct backup_part *part)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return cli_view_report(cli, &view, &ignored) >= 0 &&
+	       missing_read(cli, &view, part->deployment, part->name).state ==
+		       JACO_EXPECTED_MISSING;
 }
 
 /* The records are read, not the deployment, which this node may not have yet. */

@@ -5,8 +5,18 @@
 
 #include "cli/data/backups.h"
 
+/* The numbers of parts that are not known to be present, and cannot be restored now. */
+struct missing_left {
+	size_t n_away;  /* on an unreachable member */
+	size_t n_other; /* without a backup, or a node has not reported */
+};
+
 /* Reduce @parts to those that are missing and have a backup, and print them. */
-int missing_filter(struct cli *cli, struct backup_parts *parts, struct jaco_err *err);
+int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
+		   struct jaco_err *err);
+
+/* Does the cluster know that data of @part is missing? */
+bool missing_is_lost(struct cli *cli, const struct backup_part *part);
 
 /* After an apply: name the command that restores the missing or deleted data of @deployment. */
 void missing_offer(struct cli *cli, const char *deployment);

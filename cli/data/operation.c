@@ -19,7 +19,7 @@
 #define PATIENT_MS 60000 /* to wait for an election, a connection, or the record */
 #define PAUSE_MS   200
 
-static const char *const prefixes[] = {"/operation/", "/obs/node/", NULL};
+static const char *const prefixes[] = {"/operation/", "/deployment/", "/obs/node/", NULL};
 
 /* What the command knows about one operation. */
 struct followed {
@@ -278,18 +278,37 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 			    operation->message ? operation->message : "no reason is known");
 }
 
-/* The service may have been waiting for @volume, because it was missing. */
+/* The service may have been waiting for @volume, because it was missing.  The node is asked, since
+ * its published listing may be older than a removal. */
 static bool operation_lacks_volume(struct cli *cli, const char *node, const char *volume)
 {
-	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/obs/node/%s/volumes", node)};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_obs_volumes seen;
-	struct wire_got got;
+	struct inventory seen;
 
-	return cli_call(cli, &wire_raftd_kv_get, &req, &got, &ignored) >= 0 && got.entry &&
-	       jaco_unpack(&wire_obs_volumes_desc, got.entry->value.data, got.entry->value.n,
-			   &cli->arena, &seen, &ignored) >= 0 &&
-	       !inventory_node_has(&seen, volume);
+	if (cli_view_report(cli, &view, &ignored) < 0)
+		return false;
+	seen = inventory_query(cli, &view);
+	for (size_t i = 0; i < seen.n; i++)
+		if (jaco_str_eq(seen.v[i].node, node))
+			return !inventory_node_has(seen.v[i].volumes, volume);
+	return false;
+}
+
+void operation_say_unused(struct cli *cli, const struct wire_operation *operation)
+{
+	const char *path = operation->volumes.v[0].from, *name = operation->deployment;
+
+	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
+		out_say(cli, "%s still uses %s on %s", name, path, operation->from_node);
+	else if (operation->result && !jaco_str_eq(operation->result, path))
+		out_say(cli,
+			"%s still uses %s, which is unchanged. To use the restored files instead:\n"
+			"  jaco stop %s --wait\n"
+			"  on %s: mv -T %s %s.old && mv -T %s %s\n"
+			"  jaco start %s",
+			name, path, name, operation->node, path, operation->result,
+			operation->result, path, name);
 }
 
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation)

@@ -26,6 +26,9 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 /* Say where the data that @operation has replaced is kept. */
 void operation_say_previous(struct cli *cli, const struct wire_operation *operation);
 
+/* After the restore of a directory's files: if its services do not use them, say so. */
+void operation_say_unused(struct cli *cli, const struct wire_operation *operation);
+
 /* For --detach: say that @operation runs, and how to follow it. */
 void operation_say_detached(struct cli *cli, const struct wire_operation *operation);
 

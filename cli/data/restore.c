@@ -21,6 +21,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/wire/operation.h"
 
 /* One part that is restored. */
 struct restore {
@@ -31,6 +32,7 @@ struct restore {
 	const struct jaco_backup *backup;
 	const struct jaco_service *service; /* the database, or a user of the volume; or NULL */
 	const char *target;                 /* where that user mounts the volume */
+	bool was_lost;                      /* its database had no data before the restore */
 };
 
 static int restore_copy_to_fd(struct channel *channel, int fd, struct jaco_err *err)
@@ -186,6 +188,7 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 	JACO_ASSERT(restore->backup);
 	if (restore_check_volumes(cli, restore, err) < 0)
 		return -(int)err->code;
+	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP && missing_is_lost(cli, part);
 	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))
 		return 0;
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,
@@ -244,7 +247,9 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 			restore->target ? "" : "-t ", done->deployment, restore->service->name,
 			restore->target ? "ls " : "sh", restore->target ? restore->target : "",
 			done->deployment);
-	else if (!restore->backup->path)
+	else if (restore->backup->path)
+		operation_say_unused(cli, done);
+	else if (!restore->was_lost || !jaco_operation_is_directory(done) || done->volumes.n > 1)
 		operation_say_previous(cli, done);
 }
 
@@ -417,13 +422,16 @@ static int restore_check_options(struct cli *cli, const struct backup_parts *par
 
 /* Reduce @parts to those that no node has any more, ask once, and restore the images: the
  * databases need them. */
-static int restore_find_missing(struct cli *cli, struct backup_parts *parts, struct jaco_err *err)
+static int restore_find_missing(struct cli *cli, struct backup_parts *parts,
+				struct missing_left *left, struct jaco_err *err)
 {
 	struct backup_images images = {.n = 0};
 
 	if (images_find_missing(cli, parts, &images, err) < 0 ||
-	    missing_filter(cli, parts, err) < 0)
+	    missing_filter(cli, parts, left, err) < 0)
 		return -(int)err->code;
+	if (parts->n + images.n == 0 && left->n_away + left->n_other > 0)
+		return jaco_err_set(err, JACO_CONFLICT, "nothing was restored");
 	if (parts->n + images.n == 0) {
 		out_say(cli, "nothing is missing");
 		return 0;
@@ -466,6 +474,7 @@ static int restore_parts(struct cli *cli, const struct backup_parts *parts, int6
 int restore_run(struct cli *cli, struct jaco_err *err)
 {
 	const char *ref = cli_arg(cli, 0);
+	struct missing_left left = {.n_away = 0};
 	struct backup_parts parts;
 	int64_t ms;
 
@@ -476,7 +485,10 @@ int restore_run(struct cli *cli, struct jaco_err *err)
 				    "name a deployment, or restore all lost data with --missing");
 	if (wait_asked(cli, &ms, err) < 0 || backups_find_parts(cli, ref, &parts, err) < 0 ||
 	    restore_check_options(cli, &parts, err) < 0 ||
-	    (cli_opt(cli, "missing") && restore_find_missing(cli, &parts, err) < 0))
+	    (cli_opt(cli, "missing") && restore_find_missing(cli, &parts, &left, err) < 0) ||
+	    restore_parts(cli, &parts, ms, err) < 0)
 		return -(int)err->code;
-	return restore_parts(cli, &parts, ms, err);
+	return left.n_away ? jaco_err_set(err, JACO_CONFLICT,
+					  "the data on unreachable nodes was not restored")
+			   : 0;
 }

@@ -39,6 +39,29 @@ static const char *volume_list_names(struct cli *cli, const struct data_volume *
 	return text;
 }
 
+/* A hint if the name is that of a host directory, as "data" is for ./data; else "". */
+static const char *volume_hint_directory(struct cli *cli, const struct data_volume *asked)
+{
+	const char *ending = jaco_arena_printf(&cli->arena, "/%s", asked->name);
+
+	for (size_t i = 0; i < asked->manifest->n_services; i++) {
+		const struct jaco_service *service = &asked->manifest->services[i];
+
+		for (size_t k = 0; k < service->n_mounts; k++)
+			if (service->mounts[k].type == JACO_MOUNT_BIND &&
+			    jaco_str_ends(service->mounts[k].source, ending))
+				return jaco_arena_printf(
+					&cli->arena,
+					". %.200s is a host directory. To move it, stop %s, copy "
+					"it "
+					"to the same path on the other node, set hosts: for %s in "
+					"jaco.yaml, apply, and start",
+					service->mounts[k].source, asked->deployment,
+					service->name);
+	}
+	return "";
+}
+
 /* Look up the engine's name for the volume in the current manifest. */
 static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view,
 				   struct data_volume *out, struct jaco_err *err)
@@ -55,8 +78,9 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 		return -(int)err->code;
 	volume = jaco_manifest_volume(out->manifest, out->name);
 	if (!volume)
-		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s%s",
-				    out->deployment, out->name, volume_list_names(cli, out));
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s%s%s",
+				    out->deployment, out->name, volume_list_names(cli, out),
+				    volume_hint_directory(cli, out));
 	out->engine_name = volume->engine_name;
 	return 0;
 }

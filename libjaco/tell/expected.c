@@ -125,6 +125,7 @@ static const char *expected_sole_writer(const struct jaco_expected *one, const c
 /* The replicas of the services that use some data. */
 struct users {
 	const char *running; /* a reachable node where one has a container with the current spec */
+	const char *placed;  /* a node that one is assigned to */
 	bool has_container;  /* on a reachable node, whatever its spec */
 	bool is_refused;     /* a node has found the data missing */
 	bool is_coming;      /* a reachable node has yet to look for it */
@@ -184,6 +185,7 @@ static struct users expected_find_users(const struct jaco_expected *one,
 				expected_add_user(&users, service, gen,
 						  expected_find_seen(one->view, replica->id, gen),
 						  data);
+			users.placed = gen->host;
 			users.is_stranded |= !jaco_view_getf(one->view, "/node/%s", gen->host);
 		}
 	}
@@ -306,8 +308,53 @@ static const char *expected_find_only_copy(const struct jaco_view *view, const c
 	return found;
 }
 
+/* The node that a restore, import or move has put the volume @name on, or NULL. */
+static const char *expected_find_filled(const struct jaco_expected *one, const char *name)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/volume/%s/", one->deployment->name);
+	JACO_VIEW_FOREACH(one->view, prefix, entry) {
+		const struct wire_kept_volume *kept = entry->msg;
+
+		if (jaco_str_eq(kept->engine_name, name))
+			return kept->node;
+	}
+	return NULL;
+}
+
+/* The node where the sleeping writer of the directory @name last ran, or NULL.  Only a backup of
+ * the current release proves that the directory is there. */
+static const char *expected_find_saved(const struct jaco_expected *one, const char *name)
+{
+	const char *writer = expected_sole_writer(one, name);
+	const struct wire_counter *counter =
+		writer ? jaco_view_getf(one->view, "/counter/%s/%s", one->deployment->name, writer)
+		       : NULL;
+	uint64_t accepted = one->record ? one->record->accepted : 0;
+
+	return counter && jaco_expected_saved(one) > JACO_MAX(accepted, one->deployment->updated)
+		       ? counter->home
+		       : NULL;
+}
+
+/* Where @name is, if it has no entry and no container shows that; NULL: not known. */
+static const char *expected_find_unused(const struct jaco_expected *one, const char *name,
+					const struct users *users)
+{
+	const char *host;
+
+	if (name[0] == '/')
+		return users->is_any ? NULL : expected_find_saved(one, name);
+	host = expected_find_filled(one, name);
+	if (users->is_any)
+		return jaco_str_eq(host, users->placed) ? host : NULL;
+	return host ? host : expected_find_only_copy(one->view, name);
+}
+
 /* Data is expected once it has been seen, so a volume that a release adds raises no alarm.  A
- * container proves which copy counts; without replicas, a single copy does.  False: no entry. */
+ * container proves which copy counts.  False: no entry. */
 static bool expected_update_entry(const struct jaco_expected *one, const char *name,
 				  uint64_t now_ms, struct wire_expected_data *out)
 {
@@ -319,7 +366,7 @@ static bool expected_update_entry(const struct jaco_expected *one, const char *n
 
 	*out = old ? *old : (struct wire_expected_data){.name = name, .created = now_ms};
 	users = expected_find_users(one, out);
-	host = old || users.is_any ? users.running : expected_find_only_copy(one->view, name);
+	host = old || users.running ? users.running : expected_find_unused(one, name, &users);
 	node = host ? jaco_view_getf(one->view, "/node/%s", host) : NULL;
 	if (node && name[0] != '/')
 		found = expected_look_up(one->view, host, name);

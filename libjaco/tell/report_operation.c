@@ -2,7 +2,9 @@
 #include "libjaco/tell/report_operation.h"
 
 #include "libjaco/tell/conditions.h"
+#include "libjaco/tell/report.h"
 #include "libjaco/wire/operation.h"
+#include "libjaco/wire/records.h"
 
 const struct wire_obs_operation *jaco_report_operation_work(const struct jaco_view *view,
 							    const struct wire_operation *operation)
@@ -32,14 +34,39 @@ static const char *report_operation_filling(const struct wire_operation *operati
 			    : "");
 }
 
+/* Are all services that use the data stopped or asleep? */
+static bool report_operation_is_idle(const struct jaco_view *view,
+				     const struct wire_operation *operation)
+{
+	const struct wire_deployment *record =
+		jaco_view_getf(view, "/deployment/%s", operation->deployment);
+
+	for (size_t i = 0; record && !record->stopped && i < operation->services.n; i++) {
+		const struct wire_service *service =
+			jaco_records_service(record, operation->services.v[i]);
+
+		if (service && !service->job &&
+		    !jaco_report_asleep(view, record->name, service->name))
+			return false;
+	}
+	return record != NULL;
+}
+
 const char *jaco_report_operation_step(const struct jaco_view *view,
 				       const struct wire_operation *operation,
 				       struct jaco_arena *arena)
 {
 	const struct wire_obs_operation *work = jaco_report_operation_work(view, operation);
+	/* Nothing is switched for those: they are restored in place, or next to the original. */
+	bool is_files =
+		operation->source == JACO_SOURCE_FILES && jaco_operation_is_directory(operation);
 
+	if (is_files && (operation->switched || operation->phase == JACO_PHASE_SWITCH))
+		return jaco_arena_printf(arena, "%s has the files", operation->node);
 	if (operation->switched)
-		return "its services are starting on the new data";
+		return report_operation_is_idle(view, operation)
+			       ? "its services will use the new data when they start"
+			       : "its services are starting on the new data";
 	if (operation->phase == JACO_PHASE_FAILED)
 		return "removing the incomplete data";
 	if (!work)

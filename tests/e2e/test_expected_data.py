@@ -71,14 +71,18 @@ def test_a_removed_volume_is_restored_or_given_up(host):
     apply(host, "shop")
     inside(host, "shop", "echo good > /data/rows")
     back_up(host, "shop")
-    remove_volume(host, "shop")
+    volume = remove_volume(host, "shop")
+    host.do("get", "volumes")       # the node lists them now, and not in half a minute
+    lab.wait_for("the alarm", lambda: "the data of shop/data is missing" in host.jaco("status").stdout)
     host.do("start", "shop")
     wait_until_it_waits(host, "shop")
+    assert "its data is missing" in host.jaco("run", "shop/db", "--", "true").stderr
     status = host.jaco("status", "--exit-code")
     assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
     refused = host.jaco("backup", "run", "shop")
     assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
     assert "previous data" not in host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
+    assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
     assert inside(host, "shop", "cat /data/rows") == "good\n"
     lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
     assert "no data of shop is missing" in host.jaco("start", "shop", "--empty").stderr
@@ -110,6 +114,21 @@ def test_the_backups_of_deleted_volumes_are_offered(host):
     host.do(*offer.split()[1:], "--yes", "--wait")
     assert inside(host, "blog", "cat /data/rows") == "good\n"
     assert offer not in host.do("backup", "restore", "--missing", "blog", "--yes")
+
+
+def test_a_directory_that_is_restored_while_stopped_stays_expected(host):
+    directory = host.dir + "/pictures"
+    assert "cannot see whether " + directory in apply(host, "album", directory)
+    assert directory + " is a host directory" in host.jaco("volume", "move", "album/pictures", "n1").stderr
+    inside(host, "album", "echo good > /data/rows")
+    host.do("backup", "run", "album")
+    host.do("stop", "album", "--wait")
+    said = host.do("backup", "restore", "album", "--yes", "--wait")
+    assert "album still uses " + directory in said and "new data" not in said
+    key = "/expected/album/" + backups(host, "album")[0]["part"].split("/")[1]
+    entry = host.get("rpc", "kv.get", json.dumps({"key": key}))["entry"]
+    assert directory.encode() in base64.b64decode(entry["value"]["base64"])
+    host.do("delete", "album", "--yes", "--wait")
 
 
 def test_a_directory_is_expected_by_a_state_that_knows_of_no_backup(host):

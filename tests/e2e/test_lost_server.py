@@ -35,6 +35,8 @@ def test_data_of_a_lost_server_comes_back_on_another():
         lab.wait_for("the note", lambda: "the data of shop/db is on %s, which is unreachable: its last backup is" % lost
                      in first.jaco("status").stdout)
         assert "jaco node remove" in first.jaco("start", "shop/db", "--empty").stderr
+        away = first.jaco("backup", "restore", "--missing", "--yes", "--detach")
+        assert away.returncode and "nothing is missing" not in away.stdout + away.stderr, away
         first.do("node", "remove", lost, "--force")
         lab.wait_for("the alarm", lambda: "the data of shop/db is missing" in first.jaco("status").stdout)
         first.do("backup", "restore", "shop", "--yes", "--wait")

@@ -19,14 +19,40 @@ static const struct wire_service *expected_find_job(const struct wire_deployment
 
 static bool expected_has_any(const struct wire_service *job, const struct wire_strs *names)
 {
-	for (size_t i = 0; job && i < names->n; i++)
+	for (size_t i = 0; i < names->n; i++)
 		if (wire_strs_has(&job->job->data, names->v[i]))
 			return true;
 	return false;
 }
 
-int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
-		    const struct wire_strs *names, struct jaco_err *err)
+/* Replace the entries for @names with ones on @node; if that is NULL, with none. */
+static void expected_replace(struct wire_expected *record, const struct wire_service *job,
+			     const struct wire_strs *names, const struct wire_node *node,
+			     struct jaco_arena *arena)
+{
+	const struct wire_strs *all = &job->job->data;
+	struct wire_expected_data *next = jaco_arena_alloc_n(arena, all->n + 1, sizeof(*next));
+	size_t n = 0;
+
+	for (size_t i = 0; i < all->n; i++) {
+		bool is_named = wire_strs_has(names, all->v[i]);
+		size_t k = 0;
+
+		while (k < record->data.n && !jaco_str_eq(record->data.v[k].name, all->v[i]))
+			k++;
+		if (is_named && node)
+			next[n++] = (struct wire_expected_data){
+				.name = all->v[i], .node = node->host, .node_id = node->raft_id};
+		else if (!is_named && k < record->data.n)
+			next[n++] = record->data.v[k];
+	}
+	record->data.v = next;
+	record->data.n = n;
+}
+
+static int expected_change(struct draft *txn, const struct wire_deployment *deployment,
+			   const struct wire_strs *names, const struct wire_node *node,
+			   struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, "/expected/%s/", deployment->name);
 	char key[JACO_KEY_MAX + 1] = "";
@@ -36,20 +62,35 @@ int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
 
 	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_expected_desc,
 				txn->arena, &record, &revision, err)) > 0) {
-		size_t n = 0;
+		const struct wire_service *job =
+			expected_find_job(deployment, record.part, txn->arena);
 
-		if (!expected_has_any(expected_find_job(deployment, record.part, txn->arena),
-				      names))
+		if (!job || !expected_has_any(job, names))
 			continue;
-		for (size_t i = 0; i < record.data.n; i++)
-			if (!wire_strs_has(names, record.data.v[i].name))
-				record.data.v[n++] = record.data.v[i];
-		record.data.n = n;
+		expected_replace(&record, job, names, node, txn->arena);
 		record.deleted = 0;
 		record.accepted = (uint64_t)jaco_time_wall_ms();
 		draft_replace(txn, key, revision, &wire_expected_desc, &record);
 	}
 	return rc;
+}
+
+int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
+		    const struct wire_strs *names, struct jaco_err *err)
+{
+	return expected_change(txn, deployment, names, NULL, err);
+}
+
+int expected_accept_on(struct draft *txn, const struct wire_deployment *deployment,
+		       const struct wire_strs *paths, const char *host, struct jaco_err *err)
+{
+	struct wire_node node;
+	int rc = store_get(&txn->raftd->node.store, jaco_arena_printf(txn->arena, "/node/%s", host),
+			   &wire_node_desc, txn->arena, &node, NULL, err);
+
+	if (rc == 0)
+		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "%s is no longer a member", host);
+	return rc < 0 ? rc : expected_change(txn, deployment, paths, &node, err);
 }
 
 /* Host directories are not deleted, so they stay expected. */

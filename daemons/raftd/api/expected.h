@@ -12,6 +12,12 @@
 int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
 		    const struct wire_strs *names, struct jaco_err *err);
 
+/* As expected_accept(), for directories that are now on @host.  They are expected there at once:
+ * no node lists directories, and the service may not run for a long time.
+ * Errors: NODE_NOT_FOUND, INTERNAL. */
+int expected_accept_on(struct draft *txn, const struct wire_deployment *deployment,
+		       const struct wire_strs *paths, const char *host, struct jaco_err *err);
+
 /* The volumes of @deployment are deleted: it may start empty, and their backups are offered.
  * Errors: INTERNAL. */
 int expected_delete_volumes(struct draft *txn, const char *deployment, struct jaco_err *err);

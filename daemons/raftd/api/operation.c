@@ -234,10 +234,13 @@ static int operation_switch_directories(struct draft *txn, const struct wire_dep
 
 	for (size_t i = 0; i < operation->volumes.n; i++)
 		paths[i] = operation->volumes.v[i].from;
-	if (expected_accept(txn, deployment,
-			    &(struct wire_strs){.v = paths, .n = operation->volumes.n}, err) < 0)
-		return -(int)err->code;
 	operation->switched = deployment->revision;
+	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
+		return 0; /* a copy on another node; the services stay with the original */
+	if (expected_accept_on(txn, deployment,
+			       &(struct wire_strs){.v = paths, .n = operation->volumes.n},
+			       operation->node, err) < 0)
+		return -(int)err->code;
 	for (size_t i = 0; !operation->from_node && i < operation->services.n; i++)
 		if (operation_rehome(txn, deployment, operation, operation->services.v[i], err) < 0)
 			return -(int)err->code;

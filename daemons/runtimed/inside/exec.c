@@ -411,6 +411,11 @@ int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "cannot run a command in %s: it has the keys to all backups",
 				    slot->id);
+	if (req->once && slot->expected.missing[0]) /* the engine would create it, empty */
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "cannot run a command in %s: its data is missing. See jaco "
+				    "status %s",
+				    slot->id, slot->deployment);
 	if (req->port && !slot_address(slot))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s has no address of its own",
 				    slot->id);

@@ -333,7 +333,10 @@ database_directory() {
 			[ -e "$kept" ] || exit 4
 			return
 		fi
-		! rmdir "$new" 2>/dev/null || exit 4
+		if rmdir "$new" 2>/dev/null; then
+			mkdir -p "$old" # the service waits for all of its directories
+			exit 4
+		fi
 		if [ ! -e "$kept" ]; then
 			mkdir -p "$old" && mv "$old" "$kept" || exit 3
 		fi

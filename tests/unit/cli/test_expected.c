@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/tell/report_operation.h"
 #include "libjaco/wire/records.h"
 #include "tests/unit/cli/world.h"
 
@@ -238,6 +239,76 @@ JT_CASE(a_directory_must_be_seen_on_another_server)
 	end(&world);
 }
 
+/* db has a backup and no entry, as after a restore, and last ran on n1. */
+static void set_up_unused(struct world *world, const char *mount, uint64_t accepted)
+{
+	begin(world);
+	add_node(world, "n1", 1);
+	add_node(world, "n2", 2);
+	deploy(world, "replicas: 1", mount, "");
+	back_up(world);
+	put(world, "/counter/shop/db", &wire_counter_desc, &(struct wire_counter){.home = "n1"});
+	put(world, "/expected/shop/db", &wire_expected_desc,
+	    &(struct wire_expected){.deployment = "shop", .part = "db", .accepted = accepted});
+}
+
+JT_CASE(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected)
+{
+	struct world world;
+
+	set_up_unused(&world, "/srv/db", 0);
+	JT_EQ(record(&world), 1);
+	JT_TRUE(!admits(&world, "db", "n1", nothing));
+	end(&world);
+	set_up_unused(&world, "/srv/db", (uint64_t)jaco_time_wall_ms()); /* given up since */
+	JT_EQ(record(&world), 0);
+	end(&world);
+}
+
+JT_CASE(a_filled_volume_is_expected_before_it_has_a_container)
+{
+	struct world world;
+
+	set_up_unused(&world, "data", 0);
+	place(&world, "n2", NULL);
+	list_volume(&world, "n1", CREATED);
+	list_volume(&world, "n2", CREATED + 1);
+	JT_EQ(record(&world), 0);
+	put(&world, "/volume/shop/data", &wire_kept_volume_desc,
+	    &(struct wire_kept_volume){
+		    .deployment = "shop", .volume = "data", .engine_name = VOLUME, .node = "n2"});
+	JT_EQ(record(&world), 1);
+	JT_TRUE(admits(&world, "db", "n2", newer) && !admits(&world, "db", "n1", original));
+	end(&world);
+}
+
+JT_CASE(a_restore_says_that_services_start_only_if_they_do)
+{
+	struct wire_operation_volume volume = {.from = VOLUME};
+	const char *services[] = {"db", "backup-db"};
+	struct wire_operation restore = {.deployment = "shop",
+					 .source = JACO_SOURCE_FILES,
+					 .node = "n1",
+					 .switched = 1,
+					 .volumes = {&volume, 1},
+					 .services = {services, 2}};
+	struct wire_deployment stopped;
+	struct world world;
+
+	set_up(&world, "replicas: 1", "data");
+	JT_TRUE(strstr(jaco_report_operation_step(&world.view, &restore, &world.arena),
+		       "are starting"));
+	stopped = *part(&world).deployment;
+	stopped.stopped = true;
+	put(&world, "/deployment/shop", &wire_deployment_desc, &stopped);
+	JT_TRUE(strstr(jaco_report_operation_step(&world.view, &restore, &world.arena),
+		       "when they start"));
+	volume.from = "/srv/db";
+	JT_TRUE(strstr(jaco_report_operation_step(&world.view, &restore, &world.arena),
+		       "n1 has the files"));
+	end(&world);
+}
+
 static bool has_text(const struct wire_strs *lines, const char *text)
 {
 	for (size_t i = 0; i < lines->n; i++)
@@ -286,5 +357,8 @@ JT_MAIN(JT_RUN(a_single_writer_needs_the_very_volume),
 	JT_RUN(data_is_expected_only_with_a_backup_and_once_it_was_seen),
 	JT_RUN(data_that_may_be_lost_or_is_elsewhere_is_not_expected),
 	JT_RUN(a_directory_must_be_seen_on_another_server),
+	JT_RUN(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected),
+	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
+	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
 	JT_RUN(status_names_the_data_of_a_lost_node_and_then_the_restore),
 	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup))
