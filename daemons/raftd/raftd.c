@@ -25,6 +25,7 @@
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/forward/spread.h"
 #include "daemons/raftd/gossip/probe.h"
+#include "daemons/raftd/link/introduction.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
@@ -141,6 +142,7 @@ static const struct link_events link_events = {.on_message = on_message,
 					       .on_transfer = leave_on_transfer,
 					       .on_probe = on_probe,
 					       .on_survey = recover_on_survey,
+					       .on_leader = introduction_answer,
 					       .on_refused = removed_hear,
 					       .on_duplicate = removed_as_duplicate,
 					       .on_peer_up = on_peer_up,

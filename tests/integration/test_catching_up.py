@@ -7,6 +7,7 @@ import threading
 import time
 
 import msgpack
+import pytest
 
 from jacorpc import RpcError
 from lab_raftds import (JACO, cluster, commit, fails, get, hold_the_same, jaco, put,  # noqa: F401
@@ -123,6 +124,39 @@ def test_member_with_a_restored_disk_catches_up(cluster):
     restored.start()
     wait(lambda: hold_the_same(nodes))
     assert get(restored, "real") == 1
+
+
+@pytest.mark.parametrize("name", ["n1", "n4"])
+def test_member_that_was_away_while_the_leader_joined_catches_up(cluster, name):
+    one, two, away = three_voters(cluster)
+    wait(lambda: hold_the_same(cluster.nodes))
+    away.kill()
+    shutil.copytree(away.root + "/lib", away.root + "/image")
+    away.start()
+    lead(two)
+    two.rpc().call("node.remove", host="n1", force=True)
+    wait(lambda: one.status().get("removed"))
+    new = one if name == "n1" else cluster.add()
+    new.join(two.token())
+    wait(lambda: voters(two) == sorted(["n2", "n3", name]))
+    away.kill()
+    lead(new)
+    put(new, "real", 1)
+    shutil.rmtree(away.root + "/lib")
+    os.rename(away.root + "/image", away.root + "/lib")
+    away.start()
+    wait(lambda: hold_the_same([new, two, away]))
+    assert get(away, "real") == 1
+
+
+def lead(node):
+    def ask():
+        try:
+            node.rpc().call("cluster.leader_transfer", to=node.name)
+        except RpcError:
+            return False
+        return node.status().get("is_leader")
+    wait(ask)
 
 
 def fail_release_on(node, host, deployment):

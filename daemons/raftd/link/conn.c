@@ -246,6 +246,8 @@ static void take_request(struct link_conn *conn, const struct jaco_frame *frame,
 		events->on_read(raftd, call);
 	} else if (strcmp(frame->method, "raft.survey") == 0) {
 		events->on_survey(raftd, call);
+	} else if (strcmp(frame->method, "raft.leader") == 0) {
+		events->on_leader(conn->link, call);
 	} else {
 		jaco_err_set(&err, JACO_UNKNOWN_METHOD, "no method %s between members",
 			     frame->method);

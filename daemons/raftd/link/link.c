@@ -5,6 +5,7 @@
 #include "daemons/raftd/link/link.h"
 
 #include "daemons/raftd/link/conn.h"
+#include "daemons/raftd/link/introduction.h"
 #include "daemons/raftd/link/peer.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
@@ -16,8 +17,10 @@ static void on_beat(struct jaco_timer *timer, void *ctx)
 	struct link *link = ctx;
 	struct link_peer *peer;
 
-	TAILQ_FOREACH (peer, &link->peers, next)
+	TAILQ_FOREACH (peer, &link->peers, next) {
 		peer_send_heartbeat(peer);
+		introduction_ask(peer);
+	}
 	if (!TAILQ_EMPTY(&link->peers))
 		jaco_timer_arm(timer, LINK_BEAT_MS);
 }
@@ -81,6 +84,7 @@ void link_stop(struct link *link)
 			conn_end(conn, &err);
 	tls_context_free(link->context);
 	link->context = NULL;
+	link->introduction.by = 0;
 	jaco_timer_disarm(&link->beat);
 }
 

@@ -132,12 +132,23 @@ struct link_events {
 	void (*on_probe)(struct raftd *raftd, struct link_call *call,
 			 const struct wire_raft_probe *msg);
 	void (*on_survey)(struct raftd *raftd, struct link_call *call);
+	void (*on_leader)(struct link *link, struct link_call *call);
 	/* A member whose certificate was checked says that this node is none. */
 	void (*on_refused)(struct raftd *raftd, const struct wire_raft_hello *hello);
 	/* A member says that the machine at @addr has this node's identity, and came first. */
 	void (*on_duplicate)(struct raftd *raftd, const char *addr);
 	void (*on_peer_up)(struct raftd *raftd, struct link_peer *peer);
 	void (*on_peer_down)(struct raftd *raftd, struct link_peer *peer);
+};
+
+/* A leader that joined after this node's state was current, as another member describes it. */
+struct link_introduction {
+	uint64_t by;       /* raft id of that member; 0: there is no introduction */
+	uint64_t revision; /* of that member's state */
+	uint64_t raft_id;
+	char host[JACO_HOST_MAX + 1];
+	char addr[JACO_ADDR_MAX + 1];
+	char fingerprint[IDENTITY_FINGERPRINT_TEXT];
 };
 
 struct link {
@@ -156,6 +167,7 @@ struct link {
 	struct jaco_buf frame;  /* a notice while it is packed */
 	struct link_duplicate duplicate; /* of this node, as members report it */
 	struct jaco_time disputed;       /* when a member last refused this node as a duplicate */
+	struct link_introduction introduction;
 	uint64_t n_refused;
 };
 
@@ -184,7 +196,8 @@ int link_renew(struct link *link, struct jaco_err *err);
 /* Talk to nobody any more, until link_start().  Not from inside a callback of link_events. */
 void link_stop(struct link *link);
 
-/* Follow the members: /node/ when this node has it, else the list that the join left. */
+/* Follow the members: /node/ when this node has it, else the list that the join left; and an
+ * introduced leader. */
 void link_sync(struct link *link);
 
 struct link_peer *link_find(struct link *link, const char *host);

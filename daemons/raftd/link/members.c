@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * members.c - the list of peers follows /node/, or what the join left before there is one. */
+#include "daemons/raftd/link/members.h"
+
 #include <string.h>
 
 #include "daemons/raftd/link/peer.h"
@@ -10,6 +12,14 @@
 #include "libjaco/io/fs.h"
 
 #define PEERS_BYTES_MAX (256 * 1024)
+
+bool members_is_introduced(const struct link *link, const char *host)
+{
+	const struct link_introduction *leader = &link->introduction;
+
+	return leader->by != 0 && link->node->store.machine.applied < leader->revision &&
+	       jaco_str_eq(leader->host, host);
+}
 
 static void keep_peer(struct link *link, const char *host, uint64_t raft_id, const char *addr,
 		      const char *fingerprint)
@@ -45,7 +55,9 @@ static void sync_from_store(struct link *link)
 
 	while ((rc = store_next(&link->node->store, "/node/", key, &wire_node_desc, &arena, &node,
 				NULL, &err)) > 0)
-		keep_peer(link, node.host, node.raft_id, node.peer_addr, node.key_fingerprint);
+		if (!members_is_introduced(link, node.host))
+			keep_peer(link, node.host, node.raft_id, node.peer_addr,
+				  node.key_fingerprint);
 	/* a member that is leaving must still hear how raft lets it go */
 	TAILQ_FOREACH (peer, &link->peers, next)
 		if (rc < 0 || core_conf_find(status.conf, peer->raft_id))
@@ -94,8 +106,34 @@ static void sync_from_file(struct link *link)
 	if (!read_file(link, &arena, &list))
 		return;
 	for (size_t i = 0; i < list.peers.n; i++)
-		keep_peer(link, list.peers.v[i].host, list.peers.v[i].raft_id,
-			  list.peers.v[i].peer_addr, list.peers.v[i].fingerprint);
+		if (!members_is_introduced(link, list.peers.v[i].host))
+			keep_peer(link, list.peers.v[i].host, list.peers.v[i].raft_id,
+				  list.peers.v[i].peer_addr, list.peers.v[i].fingerprint);
+}
+
+static void members_mark(struct link *link)
+{
+	struct link_peer *peer;
+
+	TAILQ_FOREACH (peer, &link->peers, next)
+		peer->is_marked = false;
+	if (link->node->is_initialised)
+		sync_from_store(link);
+	else
+		sync_from_file(link);
+}
+
+static void members_mark_introduced(struct link *link)
+{
+	struct link_introduction *leader = &link->introduction;
+	const struct link_peer *by = link_find_id(link, leader->by);
+
+	if (by && by->is_marked && members_is_introduced(link, leader->host)) {
+		keep_peer(link, leader->host, leader->raft_id, leader->addr, leader->fingerprint);
+		return;
+	}
+	leader->by = 0;
+	members_mark(link); /* this node's own record of that host counts again */
 }
 
 void link_sync(struct link *link)
@@ -104,12 +142,9 @@ void link_sync(struct link *link)
 
 	if (!link->context)
 		return;
-	TAILQ_FOREACH (peer, &link->peers, next)
-		peer->is_marked = false;
-	if (link->node->is_initialised)
-		sync_from_store(link);
-	else
-		sync_from_file(link);
+	members_mark(link);
+	if (link->introduction.by != 0)
+		members_mark_introduced(link);
 	for (peer = TAILQ_FIRST(&link->peers); peer; peer = following) {
 		following = TAILQ_NEXT(peer, next);
 		if (!peer->is_marked)
