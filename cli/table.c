@@ -179,6 +179,14 @@ static const char *grid_short_id(struct jaco_arena *arena, const char *cell)
 	return jaco_arena_strndup(arena, cell + strlen(prefix), IMAGE_ID_BYTES);
 }
 
+/* Most absent numbers mean 0.  These are absent until a member has been heard. */
+static bool cell_is_unknown(const struct jaco_desc *desc, const struct jaco_field *field,
+			    const void *row)
+{
+	return (jaco_str_eq(field->name, "skew_ms") || jaco_str_eq(field->name, "lag")) &&
+	       !jaco_field_is_set(desc, (size_t)(field - desc->fields), row);
+}
+
 static void grid_fill(struct grid *grid, struct jaco_arena *arena, const struct jaco_desc *desc,
 		      const void *rows, size_t n, const struct out_column *columns, bool is_short)
 {
@@ -192,13 +200,13 @@ static void grid_fill(struct grid *grid, struct jaco_arena *arena, const struct 
 		for (size_t c = 0; c < grid->n_columns; c++) {
 			jaco_auto(jaco_buf) struct jaco_buf cell = JACO_BUF_INIT;
 			const struct jaco_field *field = table_find_field(desc, columns[c].field);
-			const char *text;
+			const char *row = (const char *)rows + r * desc->size, *text;
 
-			if (field)
-				table_add_cell(&cell, field, (const char *)rows + r * desc->size);
+			if (field && !cell_is_unknown(desc, field, row))
+				table_add_cell(&cell, field, row);
 			if (columns[c].last)
 				cell_add_range_end(&cell, table_find_field(desc, columns[c].last),
-						   (const char *)rows + r * desc->size);
+						   row);
 			text = out_printable(arena, cell.n ? jaco_buf_str(&cell) : "-");
 			text = is_short ? grid_short_id(arena, text) : text;
 			grid->cells[r * grid->n_columns + c] = text;

@@ -196,6 +196,9 @@ def test_member_that_stays_behind_is_reported_and_gets_no_vote(cluster):
         put(one, "real", number)
         wait(lambda: get(three, "real") == number)
     list(one.rpc().stream("backup.take"))
+    row = next(line.split() for line in jaco(one, "cluster", "status").splitlines() if line.startswith("n2 "))
+    assert row[4:6] == ["-", "-"], "its lag and its clock are unknown"
+    fails("node_not_found", "n2 is not a voter", one.rpc().call, "cluster.leader_transfer", to="n2")
     two.start()
 
     alarm = "n2 does not receive changes: its state stays behind that of the leader n1; " \

@@ -314,7 +314,8 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 	/* not heard yet is not behind, and the leader is behind nobody: its beat is only older */
 	if (!peer || peer->has_beat)
 		JACO_SET(member, member, lag, end > applied && !member->leader ? end - applied : 0);
-	JACO_SET(member, member, skew_ms, peer ? peer->skew_ms : 0);
+	if (!peer || peer->version[0]) /* its hello brings both the version and the clock */
+		JACO_SET(member, member, skew_ms, peer ? peer->skew_ms : 0);
 	if (peer && llabs(peer->skew_ms) > SKEW_REPORTED_MS)
 		member->message = jaco_arena_printf(arena, "%s%sits clock is %lld s %s this node's",
 						    member->message ? member->message : "",

@@ -24,9 +24,16 @@ int handover_begin(struct raftd *raftd, const char *to, struct jaco_err *err)
 {
 	struct link_peer *peer = to ? link_find(&raftd->link, to) : NULL;
 	uint64_t id = peer ? peer->raft_id : to ? 0 : handover_choose_voter(raftd);
+	struct core_peer_status at;
 
 	if (to && !peer)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "%s is not another member", to);
+	if (peer && store_is_leader(&raftd->node.store) &&
+	    !(core_peer(raftd->node.store.core, id, &at) && at.is_voter))
+		return jaco_err_set(err, JACO_NODE_NOT_FOUND,
+				    "%s is not a voter, so it cannot become the leader; `jaco "
+				    "cluster status` shows the voters",
+				    to);
 	if (id == 0)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no other voter");
 	return store_transfer(&raftd->node.store, id, err);
