@@ -93,6 +93,7 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 		struct world_node *node = &world->nodes[world->n_nodes++];
 		const struct wire_obs_firewall *firewall;
 		const struct wire_obs_engine *engine;
+		const struct wire_obs_daemons *daemons;
 
 		*node = record_node(entry->msg, arena);
 		take_liveness(node, view, self, world->now_ms);
@@ -104,7 +105,10 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 			node->is_full || (engine && strcmp(engine->state, "ready") == 0);
 		node->no_engine_since_ms =
 			engine && !node->has_engine ? record_ms(engine->since) : 0;
-		node->is_overloaded = jaco_shortage_find(view, node->name) != NULL;
+		daemons = jaco_view_getf(view, "/obs/node/%s/daemons", node->name);
+		/* a node that is behind would not hear of a new replica */
+		node->is_overloaded =
+			jaco_shortage_find(view, node->name) || (daemons && daemons->behind);
 		take_volumes(node, view, arena);
 	}
 }
