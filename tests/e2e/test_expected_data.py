@@ -41,9 +41,9 @@ def inside(host, name, script):
     return lab.wait_for("a command in " + name, lambda: [host.do("exec", name + "/db", "--", "sh", "-c", script)])[0]
 
 
-def wait_until_expected(host, name, volume):
+def wait_until_expected(host, name, volume, part="data"):
     def look():
-        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/data" % name})).get("entry")
+        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/%s" % (name, part)})).get("entry")
         return entry and volume.encode() in base64.b64decode(entry["value"]["base64"])
     lab.wait_for("the record of " + volume, look)
 
@@ -95,6 +95,23 @@ def test_a_removed_volume_is_restored_or_given_up(host):
     host.do("start", "shop/data", "--empty", "--wait")
     assert inside(host, "shop", "ls /data") == ""
     assert "nothing is missing" in host.do("backup", "restore", "--missing", "shop")
+
+
+def test_a_database_does_not_start_on_its_missing_volume_when_it_is_restored(host):
+    overlay = (OVERLAY % ("books", "")).replace(
+        "volumes: []", "databases: [{service: db, dump: cat /data/dump, load: cat > /data/dump}]")
+    compose = "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+    host.apply(lab.write_manifest(host, "books", compose, overlay))
+    inside(host, "books", "echo good > /data/dump")
+    host.do("backup", "run", "books")
+    wait_until_expected(host, "books", "jaco_books_data", "db")
+    volume = remove_volume(host, "books")
+    host.do("start", "books")
+    wait_until_it_waits(host, "books")
+    assert "previous data" not in host.do("backup", "restore", "books", "--yes", "--wait")
+    assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
+    assert inside(host, "books", "cat /data/dump") == "good\n"
+    host.do("delete", "books", "--yes", "--wait")
 
 
 def test_the_backups_of_deleted_volumes_are_offered(host):

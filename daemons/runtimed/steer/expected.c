@@ -8,6 +8,7 @@
 #include "daemons/runtimed/steer/outcome.h"
 #include "libjaco/base/str.h"
 #include "libjaco/tell/expected.h"
+#include "libjaco/wire/records.h"
 
 #define RETRY_MS 5000 /* somebody may copy the data back by hand */
 
@@ -39,6 +40,18 @@ static bool expected_is_unknown(const struct slot *slot)
 				  &at, &one);
 }
 
+/* Has the service switched away from the volume that @slot waits for?  That is no longer expected,
+ * but the slot must wait until it is replaced, or it would run on an empty volume meanwhile. */
+static bool expected_is_superseded(const struct slot *slot)
+{
+	const char *name = slot->expected.missing;
+	const struct wire_service *service = jaco_records_service(
+		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment),
+		slot->service_name);
+
+	return name[0] && name[0] != '/' && service && !wire_strs_has(&service->volumes, name);
+}
+
 /* One-off containers are exempt: a restore fills the data in one. */
 void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 {
@@ -52,7 +65,7 @@ void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 	}
 	for (size_t i = 0; !state->is_found && !is_any && i < slot->service->n_mounts; i++)
 		is_any = expected_of_mount(slot, i, &one) != NULL;
-	facts->needs_data = is_any || expected_is_unknown(slot);
+	facts->needs_data = is_any || expected_is_unknown(slot) || expected_is_superseded(slot);
 	facts->missing_data = state->missing[0] ? state->missing : NULL;
 	facts->data_retry_ms = state->retry_ms;
 }
@@ -129,7 +142,10 @@ static void expected_continue(struct slot *slot, engine_done_fn *on_inspected)
 			return;
 		}
 	}
-	*state = (struct slot_expected){.is_found = slot->service != NULL};
+	if (expected_is_superseded(slot))
+		state->retry_ms = runtimed_now(slot->rt) + RETRY_MS;
+	else
+		*state = (struct slot_expected){.is_found = slot->service != NULL};
 	outcome_good(slot);
 }
 
