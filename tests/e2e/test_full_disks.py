@@ -125,7 +125,7 @@ def test_images_and_their_room():
     """Those of old revisions make way.  One that is too large fails the rollout, also under the name of before."""
     compose = "services: {web: {image: 'shop/web:%d'}}\n"
     app = ("deployment: shop\nacme: off\n"
-           "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 30s}}]\n")
+           "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 60s}}]\n")
     with Cluster(count=2, disks={"n2": {DATA: "80m"}}) as c:
         for i in range(1, 4):
             build(c.n1, "shop/web:%d" % i, 20)

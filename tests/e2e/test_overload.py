@@ -72,6 +72,10 @@ def test_new_replicas_avoid_an_overloaded_node(cluster):
     boot(n2, "one")
     wait_for("both reports", lambda: report(n1) == {"kernel": "one"} and report(n2).get("short_of") == "memory")
     wait_for("n2", lambda: "n2 is ready" in says("explain", "node", "n2"))
+    # Reports from before the restart also say "ready".  A running container proves that all daemons are back.
+    n1.apply(write_manifest(n1, "probe", COMPOSE, "deployment: probe\nacme: off\n"
+                            "services: [{name: web, placement: global, rollout: {monitor: 0s}}]\n"))
+    wait_for("a replica on each node", lambda: n1.running("probe", 2))
     assert scale(2) == ["n1", "n2"], "nodes on one kernel are equal"
     boot(n2, "two")
     wait_for("the reason", lambda: WHY in says("explain", "node", "n2"))

@@ -171,7 +171,7 @@ def test_git_push_deploys_or_is_rejected(fleet):
 def test_a_push_that_mounts_code_beside_data_on_another_node_is_refused(fleet):
     folder = os.path.dirname(fleet.write(
         "notes", "services: {web: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n",
-        "deployment: notes\nservices: [{name: web, hosts: [m2]}]\n"))
+        "deployment: notes\nservices: [{name: web, placement: hosts, hosts: [m2]}]\n"))
     fleet.laptop.must("apply", folder + "/jaco.yaml", "--wait")
     r = subprocess.run(fleet.laptop.enter("sh", "-ec", """
         echo 'deployment: notes' >jaco.yaml; mkdir src; echo code >src/a
