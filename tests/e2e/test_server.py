@@ -175,7 +175,7 @@ def test_a_push_that_mounts_code_beside_data_on_another_node_is_refused(fleet):
     fleet.laptop.must("apply", folder + "/jaco.yaml", "--wait")
     r = subprocess.run(fleet.laptop.enter("sh", "-ec", """
         echo 'deployment: notes' >jaco.yaml; mkdir src; echo code >src/a
-        sed -i "s|'data:/data'|&, './src:/src:ro'|" compose.yaml
+        sed -i "s|'data:/data'|&, './src:/src'|" compose.yaml
         git init -qb main; %s
         git add -A; git -c user.name=a -c user.email=a@b.c commit -qm change; git push jaco main
         """ % fleet.laptop.must("server", "git", "notes", "-q")),
