@@ -93,8 +93,8 @@ static void finish_keeper(struct engine_call *call, const struct jaco_http_reply
 	finish_find(call, reply, err);
 }
 
-static struct engine_call *inspect(struct engine *engine, const char *name,
-				   engine_finish_fn *finish, engine_done_fn *done, void *ctx)
+static struct engine_call *volume_query(struct engine *engine, const char *name,
+					engine_finish_fn *finish, engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, finish, done, ctx);
 
@@ -116,7 +116,7 @@ struct engine_call *engine_volume_inspect(struct engine *engine, const char *clu
 					  const char *name, engine_volume_fn *each,
 					  engine_done_fn *done, void *ctx)
 {
-	struct engine_call *call = inspect(engine, name, finish_inspect, done, ctx);
+	struct engine_call *call = volume_query(engine, name, finish_inspect, done, ctx);
 
 	call->each.volume = each;
 	(void)jaco_str_copy(call->filter, sizeof(call->filter), cluster_id);
@@ -126,14 +126,14 @@ struct engine_call *engine_volume_inspect(struct engine *engine, const char *clu
 struct engine_call *engine_volume_find(struct engine *engine, const char *name,
 				       engine_done_fn *done, void *ctx)
 {
-	return inspect(engine, name, finish_find, done, ctx);
+	return volume_query(engine, name, finish_find, done, ctx);
 }
 
 struct engine_call *engine_volume_remote(struct engine *engine, const char *name,
 					 void (*each)(void *ctx, const char *remote),
 					 engine_done_fn *done, void *ctx)
 {
-	struct engine_call *call = inspect(engine, name, finish_keeper, done, ctx);
+	struct engine_call *call = volume_query(engine, name, finish_keeper, done, ctx);
 
 	call->each.remote = each;
 	return call;
