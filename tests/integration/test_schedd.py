@@ -95,6 +95,10 @@ def lab(tmp_path):
                 r["phase"] == "settled" and len(r["generations"]) == 1 and
                 r["generations"][0]["spec_hash"] == spec_hash for r in all_)
 
+        def reported(self, n):
+            """A replica that no node has reported yet is replaced without a start-first rollout."""
+            return self.settled(n) and len(self.store.keys("/obs/replica/")) == n
+
     lab_ = Lab()
     yield lab_
     for daemon in made:
@@ -132,7 +136,7 @@ def test_rollout_that_began_while_the_clock_was_ahead_ends_after_the_correction(
     lab.service(replicas=1)
     clock = Clock(tmp_path, 86400)
     lab.daemon(env=clock.env)
-    lab.store.wait(lambda: lab.settled(1))
+    lab.store.wait(lambda: lab.reported(1))
     lab.runtimed.sick.add("b")
     lab.service(2, 1, replicas=1, spec_hash="b")
     lab.store.wait(lambda: lab.replicas()["0"]["phase"] == "starting")
@@ -146,7 +150,7 @@ def test_a_changed_spec_is_rolled_out_one_by_one(lab):
         lab.node("n%d" % i, i)
     lab.service()
     lab.daemon()
-    lab.store.wait(lambda: lab.settled(3))
+    lab.store.wait(lambda: lab.reported(3))
 
     def done():
         rollout = lab.store.get("/rollout/shop/web")
@@ -222,7 +226,7 @@ def test_kill_9_in_the_middle_of_a_rollout_changes_nothing(lab):
         lab.node("n%d" % i, i)
     lab.service()
     d = lab.daemon()
-    lab.store.wait(lambda: lab.settled(3))
+    lab.store.wait(lambda: lab.reported(3))
     lab.service(2, 1, spec_hash="b")
     for phase in ("starting", "yielding", "monitoring"):
         lab.store.wait(lambda: any(r["phase"] in (phase, "settled") and r["generations"][-1]
