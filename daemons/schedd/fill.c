@@ -106,7 +106,7 @@ static void fill_nodes(struct world *world, const struct jaco_view *view, const 
 		node->no_engine_since_ms =
 			engine && !node->has_engine ? record_ms(engine->since) : 0;
 		daemons = jaco_view_getf(view, "/obs/node/%s/daemons", node->name);
-		/* a node that is behind would not hear of a new replica */
+		/* a node that is behind would not receive a new replica */
 		node->is_overloaded =
 			jaco_shortage_find(view, node->name) || (daemons && daemons->behind);
 		take_volumes(node, view, arena);
