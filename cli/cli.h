@@ -9,7 +9,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "cli/fleet/dial.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
 #include "libjaco/daemon/view.h"
@@ -58,7 +57,7 @@ struct cli {
 	struct jaco_remote remote; /* by TLS; or: */
 	const char *const *ssh_hosts; /* NULL: not by ssh(1) */
 	size_t n_ssh_hosts;
-	struct dial dial;
+	struct dial *dial; /* the tunnel, once cli_connect() has opened it */
 	char socket[108];
 	enum cli_format format;
 	bool is_quiet;

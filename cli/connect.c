@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/fleet/dial.h"
 #include "cli/out.h"
 #include "cli/target.h"
 #include "libjaco/base/str.h"
@@ -83,7 +84,7 @@ static int connect_open_client(struct cli *cli, struct jaco_client *client, stru
 		jaco_client_open_remote(client, &cli->loop, &cli->remote, connect_on_state, cli);
 		rc = connect_wait_up(cli, client, err);
 	} else {
-		rc = connect_local(cli, client, cli->ssh_hosts ? cli->dial.path : cli->socket, err);
+		rc = connect_local(cli, client, cli->dial ? cli->dial->path : cli->socket, err);
 	}
 	jaco_client_keepalive(client, CLI_KEEPALIVE_MS);
 	return rc;
@@ -116,7 +117,9 @@ int cli_connect(struct cli *cli, struct jaco_err *err)
 	if (target_choose(cli, err) < 0 || (!cli->has_loop && jaco_loop_open(&cli->loop, err) < 0))
 		return -(int)err->code;
 	cli->has_loop = true;
-	if (cli->ssh_hosts && dial_open(&cli->dial, cli->ssh_hosts, cli->n_ssh_hosts, err) < 0) {
+	if (cli->ssh_hosts && !cli->dial)
+		cli->dial = jaco_arena_alloc(&cli->arena, sizeof(*cli->dial));
+	if (cli->ssh_hosts && dial_open(cli->dial, cli->ssh_hosts, cli->n_ssh_hosts, err) < 0) {
 		cli->refused = *err;
 		return -(int)err->code;
 	}
@@ -274,7 +277,8 @@ void cli_fini(struct cli *cli)
 		jaco_client_close(&cli->client);
 	if (cli->has_loop)
 		jaco_loop_close(&cli->loop);
-	dial_close(&cli->dial);
+	if (cli->dial)
+		dial_close(cli->dial);
 	target_fini(cli);
 	jaco_arena_fini(&cli->arena);
 }

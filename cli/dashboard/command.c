@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/fleet/dial.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
@@ -106,7 +107,7 @@ static const char *const *command_make_argv(struct cli *cli, const json_t *words
 	argv[n++] = "/proc/self/exe";
 	if (cli->ssh_hosts) {
 		argv[n++] = "--socket";
-		argv[n++] = cli->dial.path;
+		argv[n++] = cli->dial->path;
 	}
 	if (cli->context && !cli->ssh_hosts) {
 		argv[n++] = "--context";
