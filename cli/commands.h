@@ -3,7 +3,7 @@
  * commands.h - what main.c's table points to, by the file that holds it. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 
 #define CLI_RUN(name) int name(struct cli *cli, struct jaco_err *err)
 

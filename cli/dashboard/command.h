@@ -4,7 +4,7 @@
  * same cluster. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "libjaco/wire/httpd.h"
 
 #define COMMAND_BODY_MAX (2u << 20) /* a manifest's two files, plus the command */

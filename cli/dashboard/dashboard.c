@@ -17,7 +17,7 @@
 #include "cli/dashboard/domain.h"
 #include "cli/dashboard/guard.h"
 #include "cli/dashboard/news.h"
-#include "cli/out.h"
+#include "cli/terminal/out.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"

@@ -3,7 +3,7 @@
  * documents.h - serves the files of a revision as they were applied. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "libjaco/wire/httpd.h"
 
 /* Reply to @http, whose query is "DEPLOYMENT/REVISION", with the record as JSON, or 404. */

@@ -3,7 +3,7 @@
  * domain.h - serves dashboard.domain: signs users in and starts a process for each session. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 
 #define DOMAIN_LISTENER "dashboard" /* name of the socket that the service manager passes */
 #define DOMAIN_HANDOFF  "visits"    /* name of the socket that passes connections to a session */

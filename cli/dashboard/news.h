@@ -3,8 +3,8 @@
  * news.h - serves /news, which streams changes in cluster state and load to open pages. */
 #pragma once
 
-#include "cli/cli.h"
-#include "cli/top.h"
+#include "cli/command/cli.h"
+#include "cli/inspect/top.h"
 #include "libjaco/tell/doubts.h"
 #include "libjaco/wire/httpd.h"
 

@@ -4,7 +4,7 @@
  * as it arrives, with each line prefixed by its host. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 
 #define FANOUT_MAX 64
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/fleet/ssh.h"
+#include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
 
 /* A context that does not use SSH is an error, so that it is not mistaken for having no cluster. */

@@ -3,7 +3,7 @@
  * fleet.h - the servers of one cluster, as stored in the user's context (jaco-context(1)). */
 #pragma once
 
-#include "cli/contexts.h"
+#include "cli/connect/contexts.h"
 #include "cli/fleet/fanout.h"
 
 struct fleet {

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
-#include "cli/fleet/ssh.h"
-#include "cli/out.h"
+#include "cli/terminal/out.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/name.h"
 

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
 #include "cli/fleet/git.h"
 #include "cli/fleet/member.h"
 #include "cli/fleet/prepare.h"
-#include "cli/fleet/ssh.h"
-#include "cli/out.h"
+#include "cli/terminal/out.h"
 
 static const struct out_column server_columns[] = {
 	{"SERVER", "server"},   {"NODE", "node"},       {"SYSTEM", "system"},

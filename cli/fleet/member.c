@@ -4,8 +4,8 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "cli/connect/ssh.h"
 #include "cli/fleet/fanout.h"
-#include "cli/fleet/ssh.h"
 #include "libjaco/model/name.h"
 
 static const char start_script[] =

@@ -5,7 +5,7 @@
  * The values end up in commands for other servers and in local files, so they are validated. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 
 struct member {
 	const char *host;    /* node name; NULL: JACO is not installed */

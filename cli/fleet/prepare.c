@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/connect/ssh.h"
 #include "cli/fleet/member.h"
-#include "cli/fleet/ssh.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"

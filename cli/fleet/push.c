@@ -3,7 +3,7 @@
  * push.c - jaco server push: runs jaco image push for each server. */
 #include "cli/commands.h"
 #include "cli/fleet/fleet.h"
-#include "cli/ship.h"
+#include "cli/image/ship.h"
 
 /* A fanout_fn; @ctx is a struct ship_image. */
 static int push_to_server(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/fleet/rebuild.h"
 
-#include "cli/data/storage.h"
+#include "cli/backup/storage.h"
+#include "cli/command/program.h"
+#include "cli/connect/ssh.h"
 #include "cli/fleet/member.h"
 #include "cli/fleet/server.h"
-#include "cli/fleet/ssh.h"
-#include "cli/out.h"
-#include "cli/program.h"
+#include "cli/terminal/out.h"
 #include "libjaco/io/sock.h"
 
 /* Put the recovery file, which is the standard input, where only root can read it. */

@@ -7,13 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/command/program.h"
 #include "cli/commands.h"
+#include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
 #include "cli/fleet/member.h"
 #include "cli/fleet/prepare.h"
-#include "cli/fleet/ssh.h"
-#include "cli/out.h"
-#include "cli/program.h"
+#include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 

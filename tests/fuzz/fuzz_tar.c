@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/data/tar.h"
+#include "cli/stream/tar.h"
 
 struct input {
 	const uint8_t *data;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cli/fleet/member.h"
-#include "cli/top.h"
+#include "cli/inspect/top.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 

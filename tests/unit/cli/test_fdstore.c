@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What children give us to keep: by name, apart by process, bounded. */
-#include "cli/fdstore.h"
+#include "cli/host/fdstore.h"
 
 #include <fcntl.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which differences between containers of docker compose and files are errors. */
-#include "cli/data/import_compare.h"
+#include "cli/import/import_compare.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/logs.c"
+#include "cli/inspect/logs.c"
 #include "tests/lib/test.h"
 
 JT_CASE(times_are_compared_by_their_digits)

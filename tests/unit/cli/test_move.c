@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * When a move whose service does not start may be reverted. */
-#include "cli/data/move.c"
+#include "cli/volume/move.c"
 
 #include "tests/unit/cli/world.h"
 

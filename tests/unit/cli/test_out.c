@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What people see: nothing a container wrote may command their terminal. */
-#include "cli/out.h"
+#include "cli/terminal/out.h"
 
 #include "tests/lib/test.h"
 

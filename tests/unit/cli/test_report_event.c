@@ -3,7 +3,7 @@
  * Changes of the state as sentences: what they say, and what they leave out. */
 #include "libjaco/tell/report_event.h"
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "tests/lib/test.h"
 
 #define SAYS(key_, type, object_, what_, ...)                                                      \

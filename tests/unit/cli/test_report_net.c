@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The network as a person is told it: whose word counts for which direction, who is exposed. */
-#include "cli/report_net.h"
+#include "cli/inspect/report_net.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "libjaco/tell/report.h"
 #include "libjaco/base/time.h"
 #include "tests/lib/test.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * When a restart is over: its containers have the spec that the old ones had. */
-#include "cli/restart.h"
+#include "cli/follow/restart.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Labels of other proxies as routes, and where these go in a jaco.yaml. */
-#include "cli/routes_insert.h"
+#include "cli/deploy/routes_insert.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * Only news is told. */
 #include "libjaco/tell/shown.h"
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "tests/lib/test.h"
 
 JT_CASE(the_same_of_the_same_thing_is_no_news)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The files that jaco import writes for a stack, with a program in the engine's place. */
-#include "cli/data/stack.c"
+#include "cli/import/stack.c"
 
 #include <stdio.h>
 #include <stdlib.h>

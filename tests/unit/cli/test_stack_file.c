@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What docker service inspect says of a stack, as a compose file. */
-#include "cli/data/stack_file.h"
+#include "cli/import/stack_file.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * What docker service ps says of the tasks of a stack, and which machines the cluster knows. */
-#include "cli/data/stack_tasks.h"
+#include "cli/import/stack_tasks.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/data/pack.h"
-#include "cli/data/unpack.h"
+#include "cli/stream/pack.h"
+#include "cli/stream/unpack.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * From two texts of numbers to what happened between them. */
-#include "cli/top.h"
+#include "cli/inspect/top.h"
 
 #include "tests/lib/test.h"
 

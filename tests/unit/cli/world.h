@@ -4,7 +4,7 @@
  * client is never connected. */
 #pragma once
 
-#include "cli/cli.h"
+#include "cli/command/cli.h"
 #include "libjaco/tell/report.h"
 #include "tests/lib/test.h"
 

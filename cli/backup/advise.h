@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * advise.h - prints advice in jaco apply for deployments without backups. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* Warn if jaco.yaml has backup: but the cluster has no backup storage.  If there is storage but no
+ * backup:, print the lines to add. */
+void advise_backup(struct cli *cli, const struct jaco_manifest *manifest);

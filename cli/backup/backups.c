@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * backups.c - implements jaco backup run, drill, prune and list for the backups of deployments.
+ *
+ * A node fetches the backups from the storage; this command only relays them. */
+#include "cli/backup/backups.h"
+
+#include <string.h>
+
+#include "cli/backup/storage.h"
+#include "cli/commands.h"
+#include "cli/follow/job.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/model/manifest/service.h"
+#include "libjaco/tell/conditions.h"
+#include "libjaco/wire/records.h"
+
+#define LIST_MAX (16u << 20)
+
+static const char *const prefixes[] = {"/deployment/", "/node/", "/obs/node/", NULL};
+
+static const struct out_column backup_columns[] = {
+	{"PART", "part"}, {"ID", "id"}, {"AGE", "time"}, {"SIZE", "bytes"}, {NULL, NULL}};
+
+/* The first reachable node. */
+static const char *backups_pick_node(const struct jaco_view *view)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (!jaco_conditions_item_is_lost(view, node->host))
+			return node->host;
+	}
+	return NULL;
+}
+
+static void backups_add_parts(struct cli *cli, const struct wire_deployment *record,
+			      const char *only, struct backup_parts *out)
+{
+	for (size_t i = 0; i < record->services.n; i++) {
+		const char *name = record->services.v[i].name;
+		const struct wire_service *drill;
+
+		if (!record->services.v[i].job || !jaco_str_starts(name, JACO_BACKUP_JOB) ||
+		    (only && !jaco_str_eq(name + strlen(JACO_BACKUP_JOB), only)))
+			continue;
+		drill = jaco_records_service(record,
+					     jaco_arena_printf(&cli->arena, JACO_DRILL_JOB "%s",
+							       name + strlen(JACO_BACKUP_JOB)));
+		out->items =
+			jaco_arena_append(&cli->arena, out->items, out->n, sizeof(*out->items));
+		out->items[out->n++] = (struct backup_part){
+			jaco_arena_strdup(&cli->arena, record->name),
+			jaco_arena_strdup(&cli->arena, name + strlen(JACO_BACKUP_JOB)),
+			record->services.v[i].volumes.n > 0, drill && drill->job};
+	}
+}
+
+/* @ref names no part.  Most often it is mistyped, or the volume of a database that is dumped. */
+static int backups_refuse(struct cli *cli, const struct jaco_view *view, const char *ref,
+			  const char *deployment, struct jaco_err *err)
+{
+	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	struct backup_parts all = {.n = 0};
+	const char *names = "";
+
+	if (!record)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "there is no deployment %s. To restore a deleted one, first "
+				    "apply its files",
+				    deployment);
+	backups_add_parts(cli, record, NULL, &all);
+	for (size_t i = 0; i < all.n; i++)
+		names = jaco_arena_printf(&cli->arena, "%s%s%s/%s", names, i ? ", " : "",
+					  deployment, all.items[i].name);
+	if (all.n > 0)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "%s is not backed up under that name. These are: %s", ref,
+				    names);
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "%s is not backed up. List its databases and volumes under backup: in "
+			    "jaco.yaml, then run: jaco apply",
+			    ref);
+}
+
+int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *out,
+		       struct jaco_err *err)
+{
+	const char *deployment = NULL, *only = NULL, *node;
+	const struct jaco_view_entry *entry;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	*out = (struct backup_parts){.n = 0};
+	if ((ref && cli_split_ref(cli, ref, &deployment, &only, err) < 0) ||
+	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	node = backups_pick_node(&view);
+	out->node = node ? jaco_arena_strdup(&cli->arena, node) : "";
+	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+
+		if (!deployment || jaco_str_eq(record->name, deployment))
+			backups_add_parts(cli, record, only, out);
+	}
+	return out->n > 0 || !ref ? 0 : backups_refuse(cli, &view, ref, deployment, err);
+}
+
+static int backups_run_part(struct cli *cli, const struct backup_part *part, bool is_drill,
+			    struct jaco_err *err)
+{
+	const char *what = is_drill ? "drill" : "backup";
+	const char *ref = jaco_arena_printf(&cli->arena, "%s/%s", part->deployment, part->name);
+	const char *job =
+		jaco_arena_printf(&cli->arena, "%s/%s%s", part->deployment,
+				  is_drill ? JACO_DRILL_JOB : JACO_BACKUP_JOB, part->name);
+	int rc;
+
+	if (is_drill && !part->has_drill)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s has no drill. In jaco.yaml, add load: to the database and "
+				    "remove drill: off, then run: jaco apply",
+				    ref);
+	rc = job_run(cli, job, err);
+	if (rc == JACO_BACKUP_SHRANK && !is_drill)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s: backup complete, but the data is less than half as large "
+				    "as before. Check it, then run: jaco backup prune %s",
+				    ref, ref);
+	if (rc == 0 && !is_drill)
+		out_say(cli, "%s: backup complete", ref);
+	if (rc > 0) /* the job's output has the reason */
+		rc = jaco_err_set(err, JACO_CONTAINER_EXITED,
+				  "the %s of %s failed. For the reason, run: jaco job history %s",
+				  what, ref, job);
+	return rc;
+}
+
+/* When the last successful run of @cron started; 0: never. */
+static uint64_t backups_last_start(const struct wire_cron *cron)
+{
+	for (size_t i = cron ? cron->runs.n : 0; i-- > 0;)
+		if (cron->runs.v[i].state == JACO_RUN_SUCCEEDED)
+			return cron->runs.v[i].started;
+	return 0;
+}
+
+/* Would the saved state lack the current release of @part, or its first backup?  schedd then saves
+ * the state too, but later.  That is enough for a confined token, which cannot run the job. */
+static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
+{
+	static const char *const keys[] = {"/deployment/", "/cron/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT; /* the backup reports it */
+	const struct wire_deployment *record;
+	const struct wire_cron *state, *own;
+
+	if (jaco_str_eq(part->deployment, STORAGE_DEPLOYMENT) ||
+	    cli_view(cli, &view, keys, NULL, NULL, &ignored) < 0)
+		return false;
+	record = jaco_view_getf(&view, "/deployment/%s", part->deployment);
+	state = jaco_view_getf(&view, "/cron/" STORAGE_STATE_JOB);
+	own = jaco_view_getf(&view, "/cron/%s/" JACO_BACKUP_JOB "%s", part->deployment, part->name);
+	return record && state && state->next &&
+	       (!own || !own->succeeded || backups_last_start(state) < record->asked);
+}
+
+/* Move @why to @err, and print the error that it replaces. */
+static void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err)
+{
+	if (err->code != JACO_OK)
+		out_say(cli, "%s", err->text);
+	*err = *why;
+	jaco_err_clear(why);
+}
+
+/* Run all parts, even after one has failed. */
+static int backups_run_parts(struct cli *cli, bool is_drill, struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+	struct backup_parts parts;
+	bool needs_state = false;
+
+	if (backups_find_parts(cli, cli_arg(cli, 0), &parts, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < parts.n; i++) {
+		bool is_unsaved = !is_drill && backups_needs_state(cli, &parts.items[i]);
+
+		if (backups_run_part(cli, &parts.items[i], is_drill, &why) >= 0)
+			needs_state |= is_unsaved;
+		else
+			backups_keep_error(cli, &why, err);
+	}
+	if (needs_state && storage_save_state(cli, &why) < 0 && why.code != JACO_PERMISSION_DENIED)
+		backups_keep_error(cli, &why, err);
+	if (parts.n == 0)
+		out_say(cli, "no deployment has backups. Add backup: to jaco.yaml");
+	return -(int)err->code;
+}
+
+int backups_run(struct cli *cli, struct jaco_err *err)
+{
+	return backups_run_parts(cli, false, err);
+}
+
+int backups_drill(struct cli *cli, struct jaco_err *err)
+{
+	return backups_run_parts(cli, true, err);
+}
+
+static int backups_read_all(struct channel *channel, struct jaco_buf *out, struct jaco_err *err)
+{
+	char data[32768];
+	int64_t n;
+
+	while ((n = channel_read_some(channel, data, sizeof(data), err)) > 0)
+		jaco_buf_add(out, data, (size_t)n);
+	return (int)n;
+}
+
+/* Confirm the smaller data, so that later runs delete old backups again. */
+int backups_prune(struct cli *cli, struct jaco_err *err)
+{
+	struct backup_parts parts;
+
+	if (backups_find_parts(cli, cli_arg(cli, 0), &parts, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < parts.n; i++) {
+		jaco_auto(jaco_buf) struct jaco_buf ignored = JACO_BUF_BOUND(LIST_MAX);
+		struct channel channel;
+		int rc = channel_open_backup(
+			&channel, cli,
+			&(struct wire_backup_open){.node = parts.node,
+						   .deployment = parts.items[i].deployment,
+						   .part = parts.items[i].name,
+						   .confirm = true},
+			err);
+
+		if (rc >= 0)
+			rc = backups_read_all(&channel, &ignored, err);
+		channel_close(&channel);
+		if (rc < 0)
+			return rc;
+	}
+	return backups_run_parts(cli, false, err);
+}
+
+/* --- list --- */
+
+int backups_open_part(struct cli *cli, struct channel *channel, const char *node,
+		      const struct backup_part *part, const char *id, struct jaco_err *err)
+{
+	return channel_open_backup(channel, cli,
+				   &(struct wire_backup_open){.node = node,
+							      .deployment = part->deployment,
+							      .part = part->name,
+							      .snapshot = id},
+				   err);
+}
+
+static void backups_fill_row(struct cli *cli, const struct backup_part *part, const json_t *item,
+			     struct wire_saved_row *row)
+{
+	const char *id = json_string_value(json_object_get(item, "short_id"));
+	const char *time = json_string_value(json_object_get(item, "time"));
+	int64_t ms = 0;
+
+	(void)jaco_rfc3339_parse(time ? time : "", &ms);
+	*row = (struct wire_saved_row){
+		.part = jaco_arena_printf(&cli->arena, "%s/%s", part->deployment, part->name),
+		.id = jaco_arena_strdup(&cli->arena, id ? id : "-"),
+		.time = (uint64_t)ms};
+	JACO_SET(row, saved_row, bytes,
+		 (uint64_t)json_integer_value(json_object_get(json_object_get(item, "summary"),
+							      "total_bytes_processed")));
+}
+
+json_t *backups_read_list(struct cli *cli, const struct wire_backup_open *open,
+			  struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_BOUND(LIST_MAX);
+	struct channel channel;
+	int rc = channel_open_backup(&channel, cli, open, err);
+	json_t *list;
+
+	if (rc >= 0)
+		rc = backups_read_all(&channel, &text, err);
+	channel_close(&channel);
+	if (rc < 0)
+		return NULL;
+	list = json_loadb(text.data, text.n, 0, NULL);
+	if (!list)
+		jaco_err_set(err, JACO_UNAVAILABLE, "restic on %s did not print a list",
+			     open->node);
+	return list;
+}
+
+int backups_read_rows(struct cli *cli, const char *node, const struct backup_part *part,
+		      struct backup_rows *rows, struct jaco_err *err)
+{
+	json_t *list = backups_read_list(cli,
+					 &(struct wire_backup_open){.node = node,
+								    .deployment = part->deployment,
+								    .part = part->name},
+					 err);
+
+	if (!list)
+		return -(int)err->code;
+	for (size_t k = json_array_size(list); k-- > 0;) {
+		rows->items =
+			jaco_arena_append(&cli->arena, rows->items, rows->n, sizeof(*rows->items));
+		backups_fill_row(cli, part, json_array_get(list, k), &rows->items[rows->n++]);
+	}
+	json_decref(list);
+	return 0;
+}
+
+/* Add the parts of deleted deployments that @ref names. */
+static void backups_add_deleted(struct cli *cli, const char *ref, struct backup_parts *parts)
+{
+	static const char *const records[] = {"/deployment/", "/expected/", NULL};
+	const char *deployment = NULL, *only = NULL;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+
+	if ((ref && cli_split_ref(cli, ref, &deployment, &only, &ignored) < 0) ||
+	    cli_view(cli, &view, records, NULL, NULL, &ignored) < 0)
+		return;
+	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
+		const struct wire_expected *record = entry->msg;
+
+		if (jaco_view_getf(&view, "/deployment/%s", record->deployment) ||
+		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
+		    (only && !jaco_str_eq(record->part, only)))
+			continue;
+		parts->items = jaco_arena_append(&cli->arena, parts->items, parts->n,
+						 sizeof(*parts->items));
+		parts->items[parts->n++] = (struct backup_part){
+			.deployment = jaco_arena_strdup(&cli->arena, record->deployment),
+			.name = jaco_arena_strdup(&cli->arena, record->part)};
+	}
+}
+
+int backups_list(struct cli *cli, struct jaco_err *err)
+{
+	struct backup_rows rows = {.n = 0};
+	struct backup_parts parts;
+	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
+
+	if (rc < 0 && err->code != JACO_PATH_NOT_FOUND)
+		return rc;
+	backups_add_deleted(cli, cli_arg(cli, 0), &parts);
+	if (rc < 0 && parts.n == 0)
+		return rc;
+	jaco_err_clear(err);
+	for (size_t i = 0; i < parts.n; i++) {
+		rc = backups_read_rows(cli, parts.node, &parts.items[i], &rows, err);
+		if (rc < 0 && (rc != -JACO_PERMISSION_DENIED || cli_arg(cli, 0)))
+			return rc;
+		jaco_err_clear(err); /* a confined token lists what it covers */
+	}
+	out_rows(cli, &wire_saved_row_desc, rows.items, rows.n, backup_columns);
+	return 0;
+}

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/backup/clone.h"
+
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/compose.h"
+#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/name.h"
+#include "libjaco/tell/report.h"
+
+/* Service keys that refer to other services or could conflict with them. */
+static const char *const dropped[] = {
+	"build",  "container_name", "depends_on",   "expose",       "external_links", "ipc",
+	"labels", "links",          "mac_address",  "network_mode", "networks",       "pid",
+	"ports",  "profiles",       "volumes_from",
+};
+
+/* Returns "/var/lib/data" for "data:/var/lib/data:z". */
+static const char *clone_mount_target(struct cli *cli, const struct jaco_yaml_node *item)
+{
+	const char *target = jaco_yaml_text(item, "target");
+	const char *colon = item->kind == JACO_YAML_SCALAR ? strchr(item->text, ':') : NULL;
+
+	if (item->kind != JACO_YAML_SCALAR)
+		return target ? target : "";
+	return colon ? jaco_arena_strndup(&cli->arena, colon + 1, strcspn(colon + 1, ":"))
+		     : item->text;
+}
+
+/* The service's data mount at @target, or NULL.  Files such as /etc/localtime are not data. */
+static const struct jaco_mount *clone_find_data_mount(const struct jaco_service *service,
+						      const char *target)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (jaco_str_eq(mount->target, target) &&
+		    (mount->type == JACO_MOUNT_VOLUME ||
+		     (mount->type == JACO_MOUNT_BIND && !mount->read_only &&
+		      !jaco_str_starts(mount->source, "/etc/"))))
+			return mount;
+	}
+	return NULL;
+}
+
+/* Replace each data mount with a new volume, and declare it in @volumes. */
+static void clone_replace_volumes(struct cli *cli, const struct jaco_service *service,
+				  struct jaco_yaml_node *own, struct jaco_yaml_node *volumes)
+{
+	struct jaco_yaml_node *list = jaco_yaml_get(own, "volumes");
+
+	for (size_t i = 0; list && i < list->n; i++) {
+		const char *target = jaco_compose_clean_path(
+			&cli->arena, clone_mount_target(cli, list->entries[i].value));
+		const struct jaco_mount *mount = clone_find_data_mount(service, target);
+		const char *name, *text;
+
+		if (!mount)
+			continue;
+		name = mount->type == JACO_MOUNT_VOLUME && mount->source
+			       ? mount->source
+			       : jaco_arena_printf(&cli->arena, "data%zu", i);
+		text = jaco_arena_printf(&cli->arena, "%s:%s", name, target);
+		list->entries[i].value = jaco_yaml_new_text(&cli->arena, text, list->pos);
+		jaco_yaml_set(&cli->arena, volumes, name, list->pos,
+			      jaco_yaml_new(&cli->arena, JACO_YAML_MAP, list->pos));
+	}
+}
+
+/* Reduce the service to a single standalone replica. */
+static void clone_drop_keys(struct jaco_yaml_node *own)
+{
+	struct jaco_yaml_node *deploy = jaco_yaml_get(own, "deploy");
+
+	(void)jaco_yaml_remove(own, "scale");
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(dropped); i++)
+		(void)jaco_yaml_remove(own, dropped[i]);
+	if (!deploy || deploy->kind != JACO_YAML_MAP)
+		return;
+	(void)jaco_yaml_remove(deploy, "labels");
+	(void)jaco_yaml_remove(deploy, "mode");
+	(void)jaco_yaml_remove(deploy, "replicas");
+}
+
+static int clone_write_compose(struct cli *cli, const struct jaco_service *service,
+			       const struct wire_bin *compose, struct jaco_buf *out,
+			       struct jaco_err *err)
+{
+	static const char *const files[] = {"configs", "secrets"};
+	struct jaco_arena *arena = &cli->arena;
+	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
+	struct jaco_yaml_node *old =
+		jaco_yaml_parse("compose.yaml", compose->data, compose->n, arena, &findings);
+	struct jaco_yaml_node *own = jaco_yaml_get(jaco_yaml_get(old, "services"), service->name);
+	struct jaco_yaml_node *root, *services, *volumes;
+	struct jaco_pos pos = service->pos;
+
+	if (!own || own->kind != JACO_YAML_MAP)
+		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "there is no service %s",
+				    service->name);
+	root = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	services = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	volumes = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+	clone_drop_keys(own);
+	clone_replace_volumes(cli, service, own, volumes);
+	jaco_yaml_set(arena, own, "image", pos, jaco_yaml_new_text(arena, service->image, pos));
+	jaco_yaml_append(arena, services, service->name, pos, own);
+	jaco_yaml_append(arena, root, "services", pos, services);
+	jaco_yaml_append(arena, root, "volumes", pos, volumes);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++)
+		if (jaco_yaml_get(old, files[i]))
+			jaco_yaml_append(arena, root, files[i], pos, jaco_yaml_get(old, files[i]));
+	jaco_yaml_render(out, root);
+	return 0;
+}
+
+/* Leftover volumes of a deployment with this name would be reused, so reject them too. */
+int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	size_t n;
+
+	if (jaco_name_check_deployment(name, err) < 0)
+		return jaco_err_wrap(err, "--as");
+	if (deploy_find(cli, name) != DEPLOY_ABSENT)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "deployment %s already exists. Choose another name", name);
+	if (cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	(void)jaco_report_volumes(&view, name, &cli->arena, &n);
+	return n ? jaco_err_set(
+			   err, JACO_CONFLICT,
+			   "volumes of an earlier deployment %s exist. Choose another name, or "
+			   "delete them with: jaco delete %s --volumes",
+			   name, name)
+		 : 0;
+}
+
+int clone_create(struct cli *cli, const struct jaco_service *service,
+		 const struct wire_revision *revision, const char *name, struct jaco_err *err)
+{
+	const char *jaco = jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n", name);
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
+				 .message = "backup restore",
+				 .secrets_of = revision->deployment};
+	struct wire_applied got;
+
+	if (clone_write_compose(cli, service, &revision->compose, &text, err) < 0)
+		return -(int)err->code;
+	req.compose = (struct wire_bin){text.data, text.n};
+	return cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err);
+}
+
+void clone_delete(struct cli *cli, const char *name)
+{
+	struct wire_delete req = {.deployment = name, .volumes = true};
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_changed got;
+
+	if (cli_call(cli, &wire_raftd_deploy_delete, &req, &got, &err) < 0 ||
+	    operate_remove_data(cli, name, true, &err) < 0)
+		out_say(cli, "could not delete %s: %s", name, err.text);
+}

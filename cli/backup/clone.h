@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * clone.h - clones one service into a separate deployment, with empty volumes and without routes,
+ * ports, jobs or backups. */
+#pragma once
+
+#include "cli/volume/data.h"
+#include "libjaco/model/manifest/service.h"
+
+/* Errors: VALIDATION_FAILED - @name is not a valid deployment name; CONFLICT - the deployment
+ * exists, or its volumes still do. */
+int clone_check(struct cli *cli, const char *name, struct jaco_err *err);
+
+/* Call after clone_check().  @service belongs to @revision. */
+int clone_create(struct cli *cli, const struct jaco_service *service,
+		 const struct wire_revision *revision, const char *name, struct jaco_err *err);
+
+/* Delete the deployment and its volumes; best effort. */
+void clone_delete(struct cli *cli, const char *name);

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * missing.c - detects lost data.  The cluster knows which data it expects (tell/expected.h).  Where
+ * a service has started without it, after a deletion or under an older version, its volumes are
+ * newer than the last backup. */
+#include "cli/backup/missing.h"
+
+#include <string.h>
+
+#include "cli/terminal/out.h"
+#include "cli/volume/inventory.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/model/manifest/service.h"
+#include "libjaco/tell/expected.h"
+#include "libjaco/wire/records.h"
+
+#define FILL_MS   (60 * 60 * 1000)
+#define REPORT_MS 30000 /* for nodes that have just started */
+
+/* True if a restore, import or move has filled the volume since the backup.  Such a volume has the
+ * timestamp of data_next_name() in its name, and was created soon after that time. */
+static bool missing_was_refilled(const char *volume, uint64_t created_ms, uint64_t saved_ms)
+{
+	const char *dot = strrchr(volume, '.');
+	uint64_t seconds;
+
+	return dot && jaco_str_to_u64(dot + 1, UINT32_MAX, &seconds) &&
+	       seconds * 1000 >= saved_ms && created_ms < seconds * 1000 + FILL_MS;
+}
+
+/* True if the volume was created empty after the backup. */
+static bool missing_is_new_volume(const struct wire_obs_volumes *seen, const char *volume,
+				  uint64_t saved_ms)
+{
+	for (size_t i = 0; i < seen->volumes.n; i++)
+		if (jaco_str_eq(seen->volumes.v[i].name, volume))
+			return seen->volumes.v[i].created > saved_ms &&
+			       !missing_was_refilled(volume, seen->volumes.v[i].created, saved_ms);
+	return false;
+}
+
+enum found { FOUND_NONE, FOUND_NEW, FOUND_DATA };
+
+static enum found missing_find_volume(const struct jaco_view *view, const struct inventory *seen,
+				      const char *volume, uint64_t saved_ms)
+{
+	enum found found = FOUND_NONE;
+
+	for (size_t i = 0; i < seen->n; i++) {
+		if (!jaco_view_getf(view, "/node/%s", seen->v[i].node) ||
+		    !inventory_node_has(seen->v[i].volumes, volume))
+			continue;
+		if (!missing_is_new_volume(seen->v[i].volumes, volume, saved_ms))
+			return FOUND_DATA;
+		found = FOUND_NEW;
+	}
+	return found;
+}
+
+/* A database may have gained a volume since the backup, so one new volume does not prove a loss. */
+static bool missing_is_part_lost(struct cli *cli, const struct jaco_view *view,
+				 const struct inventory *seen, const struct backup_part *part,
+				 uint64_t saved_ms)
+{
+	const char *name =
+		part->is_volume ? jaco_arena_printf(&cli->arena, JACO_BACKUP_JOB "%s", part->name)
+				: part->name;
+	const struct wire_service *service = jaco_records_service(
+		jaco_view_getf(view, "/deployment/%s", part->deployment), name);
+	size_t n_new = 0;
+
+	for (size_t i = 0; service && i < service->volumes.n; i++)
+		switch (missing_find_volume(view, seen, service->volumes.v[i], saved_ms)) {
+		case FOUND_NONE:
+			return true;
+		case FOUND_NEW:
+			n_new++;
+			break;
+		case FOUND_DATA:
+			break;
+		}
+	return service && n_new > 0 && n_new == service->volumes.n;
+}
+
+static const char *missing_format_time(struct cli *cli, uint64_t ms)
+{
+	char time[JACO_RFC3339_BYTES];
+
+	jaco_rfc3339_render(time, (int64_t)ms);
+	return jaco_arena_printf(&cli->arena, "%.10s %.5s UTC", time, time + 11);
+}
+
+/* A copy of what the cluster knows of a part: the view changes during calls. */
+struct missing {
+	enum jaco_expected_state state;
+	const char *node;
+	uint64_t saved, deleted, accepted;
+};
+
+static struct missing missing_read(struct cli *cli, const struct jaco_view *view,
+				   const char *deployment, const char *part)
+{
+	struct missing out = {.state = JACO_EXPECTED_PRESENT};
+	struct jaco_expected one;
+
+	if (!jaco_expected_find(view, deployment, part, &one))
+		return out;
+	out.state = jaco_expected_check(&one, &out.node);
+	out.node = out.node ? jaco_arena_strdup(&cli->arena, out.node) : NULL;
+	out.saved = jaco_expected_saved(&one);
+	out.deleted = one.record ? one.record->deleted : 0;
+	out.accepted = one.record ? one.record->accepted : 0;
+	return out;
+}
+
+/* As missing_read(), but wait until @give_up for the nodes to report. */
+static struct missing missing_await(struct cli *cli, const struct jaco_view *view,
+				    const struct backup_part *part, struct jaco_time give_up)
+{
+	struct missing known = missing_read(cli, view, part->deployment, part->name);
+
+	while (known.state == JACO_EXPECTED_UNSURE && cli->client.is_up &&
+	       jaco_time_before(jaco_time_now(), give_up)) {
+		jaco_loop_once(&cli->loop, 500);
+		known = missing_read(cli, view, part->deployment, part->name);
+	}
+	return known;
+}
+
+/* Only a person can tell whether the backups since the deletion have the right data. */
+static void missing_offer_earlier(struct cli *cli, const char *node, const struct backup_part *part,
+				  const struct missing *known)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct backup_rows rows = {.n = 0};
+	size_t i = 0;
+
+	if (!known->deleted || known->saved <= known->deleted)
+		return;
+	(void)backups_read_rows(cli, node, part, &rows, &ignored); /* newest first */
+	while (i < rows.n && rows.items[i].time > known->deleted)
+		i++;
+	if (i < rows.n)
+		out_say(cli,
+			"%s/%s: its volumes were deleted on %s, so later backups may be empty. To "
+			"restore the last one before that, run: jaco backup restore %s/%s --id %s",
+			part->deployment, part->name, missing_format_time(cli, known->deleted),
+			part->deployment, part->name, rows.items[i].id);
+}
+
+/* Returns 1 if @part is to be restored.  A restored state may predate its first backup, and a new
+ * deployment may have those of an earlier one, so the storage is asked if the state knows none. */
+static int missing_check_part(struct cli *cli, const struct jaco_view *view,
+			      const struct inventory *seen, const char *node,
+			      const struct backup_part *part, struct missing known,
+			      struct jaco_err *err)
+{
+	bool is_missing = known.state == JACO_EXPECTED_MISSING;
+	struct backup_rows rows = {.n = 0};
+
+	missing_offer_earlier(cli, node, part, &known);
+	if (known.state == JACO_EXPECTED_AWAY) {
+		out_say(cli,
+			"%s/%s is on %s, which is unreachable. If it is gone for good, first run: "
+			"jaco node remove %s --force",
+			part->deployment, part->name, known.node, known.node);
+		return 0;
+	}
+	if (!known.saved && backups_read_rows(cli, node, part, &rows, err) < 0 && is_missing)
+		return -(int)err->code;
+	jaco_err_clear(err);
+	if (rows.n > 0)
+		known.saved = rows.items[0].time;
+	if (!is_missing && (known.accepted > known.saved ||
+			    !missing_is_part_lost(cli, view, seen, part, known.saved)))
+		return 0;
+	if (known.saved)
+		out_say(cli, "%s/%s: last backup %s", part->deployment, part->name,
+			missing_format_time(cli, known.saved));
+	else if (is_missing)
+		out_say(cli,
+			"%s/%s: no backup. To start without the data, run: jaco start %s/%s "
+			"--empty",
+			part->deployment, part->name, part->deployment, part->name);
+	else
+		out_say(cli, "%s/%s: no backup", part->deployment, part->name);
+	return known.saved > 0;
+}
+
+int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
+		   struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_time give_up;
+	struct inventory seen;
+	size_t n = 0;
+
+	if (cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	*out_left = (struct missing_left){.n_away = 0};
+	seen = inventory_query(cli, &view);
+	give_up = jaco_time_add_ms(jaco_time_now(), REPORT_MS);
+	for (size_t i = 0; i < parts->n; i++) {
+		const struct backup_part *part = &parts->items[i];
+		struct missing known = missing_await(cli, &view, part, give_up);
+		int rc = missing_check_part(cli, &view, &seen, parts->node, part, known, err);
+
+		if (rc < 0)
+			return rc;
+		if (rc > 0)
+			parts->items[n++] = *part;
+		else if (known.state == JACO_EXPECTED_AWAY)
+			out_left->n_away++;
+		else if (known.state != JACO_EXPECTED_PRESENT)
+			out_left->n_other++;
+		if (rc == 0 && known.state == JACO_EXPECTED_UNSURE)
+			out_say(cli, "%s/%s: no node has reported its data yet. Try again later",
+				part->deployment, part->name);
+	}
+	parts->n = n;
+	return 0;
+}
+
+void missing_warn(struct cli *cli, const char *node, const struct backup_part *part)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct missing known;
+
+	if (cli_view_report(cli, &view, &ignored) < 0)
+		return;
+	known = missing_read(cli, &view, part->deployment, part->name);
+	missing_offer_earlier(cli, node, part, &known);
+}
+
+bool missing_is_lost(struct cli *cli, const struct backup_part *part)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return cli_view_report(cli, &view, &ignored) >= 0 &&
+	       missing_read(cli, &view, part->deployment, part->name).state ==
+		       JACO_EXPECTED_MISSING;
+}
+
+/* The records are read, not the deployment, which this node may not have yet. */
+void missing_offer(struct cli *cli, const char *deployment)
+{
+	const char *const prefixes[] = {jaco_arena_printf(&cli->arena, "/expected/%s/", deployment),
+					NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+
+	if (cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
+		return;
+	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
+		const struct wire_expected *record = entry->msg;
+
+		if (record->saved && record->saved <= record->deleted)
+			out_say(cli,
+				"%s/%s starts empty, because its volumes were deleted. To restore "
+				"its backup of %s, run: jaco backup restore --missing %s",
+				deployment, record->part, missing_format_time(cli, record->saved),
+				deployment);
+	}
+}
+
+/* --- jaco start --empty --- */
+
+static int missing_give_up(struct cli *cli, const struct backup_part *part,
+			   const struct missing *known, struct jaco_err *err)
+{
+	struct wire_part_ref req = {.deployment = part->deployment, .part = part->name};
+	struct wire_changed got;
+
+	if (cli_call(cli, &wire_raftd_deploy_start_empty, &req, &got, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "%s/%s: %s. To see its backups, run: jaco backup list %s/%s", part->deployment,
+		part->name,
+		known->state == JACO_EXPECTED_MISSING ? "starts without its data"
+						      : "its deleted data is no longer offered",
+		part->deployment, part->name);
+	return 0;
+}
+
+int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
+			struct jaco_err *err)
+{
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), REPORT_MS);
+	const char *ref =
+		part ? jaco_arena_printf(&cli->arena, "%s/%s", deployment, part) : deployment;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct backup_parts parts;
+	struct missing *known;
+	size_t n = 0;
+
+	if (backups_find_parts(cli, ref, &parts, err) < 0 || cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	known = jaco_arena_alloc_n(&cli->arena, parts.n + 1, sizeof(*known));
+	for (size_t i = 0; i < parts.n; i++) {
+		known[i] = missing_await(cli, &view, &parts.items[i], give_up);
+		if (known[i].state == JACO_EXPECTED_AWAY)
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"%s/%s is on %s, which is unreachable. If it is gone for "
+				"good, first run: jaco node remove %s --force",
+				deployment, parts.items[i].name, known[i].node, known[i].node);
+	}
+	for (size_t i = 0; i < parts.n; i++) {
+		if (known[i].state != JACO_EXPECTED_MISSING && !known[i].deleted)
+			continue;
+		if (missing_give_up(cli, &parts.items[i], &known[i], err) < 0)
+			return -(int)err->code;
+		n++;
+	}
+	return n ? 0 : jaco_err_set(err, JACO_CONFLICT, "no data of %s is missing", ref);
+}

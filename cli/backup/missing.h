@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * missing.h - finds data that has a backup and is missing or was deleted, and offers the backup. */
+#pragma once
+
+#include "cli/backup/backups.h"
+
+/* The numbers of parts that are not known to be present, and cannot be restored now. */
+struct missing_left {
+	size_t n_away;  /* on an unreachable member */
+	size_t n_other; /* without a backup, or a node has not reported */
+};
+
+/* Reduce @parts to those that are missing and have a backup, and print them. */
+int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
+		   struct jaco_err *err);
+
+/* Does the cluster know that data of @part is missing? */
+bool missing_is_lost(struct cli *cli, const struct backup_part *part);
+
+/* After an apply: name the command that restores the missing or deleted data of @deployment. */
+void missing_offer(struct cli *cli, const char *deployment);
+
+/* Before the latest backup of @part is restored: warn if it was made after its volumes were
+ * deleted, and name the last one before that. */
+void missing_warn(struct cli *cli, const char *node, const struct backup_part *part);
+
+/* jaco start --empty: give up the missing data of @deployment, or of @part if that is not NULL.
+ * Errors: CONFLICT - nothing is missing, or the data is on an unreachable member. */
+int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
+			struct jaco_err *err);

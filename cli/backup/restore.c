@@ -1,0 +1,494 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * restore.c - jaco backup restore: has the cluster restore a backup over the current data or next
+ * to it, or writes the backup to a file. */
+#include <fcntl.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/backup/clone.h"
+#include "cli/backup/images.h"
+#include "cli/backup/missing.h"
+#include "cli/commands.h"
+#include "cli/follow/revision.h"
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+#include "cli/volume/data.h"
+#include "cli/volume/operation.h"
+#include "libjaco/base/assert.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/wire/operation.h"
+
+/* One part that is restored. */
+struct restore {
+	const struct backup_part *part;
+	const char *id; /* of its backup; NULL: the latest */
+	struct wire_revision revision;
+	const struct jaco_manifest *manifest;
+	const struct jaco_backup *backup;
+	const struct jaco_service *service; /* the database, or a user of the volume; or NULL */
+	const char *target;                 /* where that user mounts the volume */
+	bool was_lost;                      /* its database had no data before the restore */
+};
+
+static int restore_copy_to_fd(struct channel *channel, int fd, struct jaco_err *err)
+{
+	char data[32768];
+	int64_t n;
+
+	while ((n = channel_read_some(channel, data, sizeof(data), err)) > 0)
+		if (jaco_fd_write(fd, data, (size_t)n, -1) < 0)
+			return jaco_err_errno(err, "cannot write the backup");
+	return (int)n;
+}
+
+/* The file is private.  Delete it on failure, or a partial backup would look complete. */
+static int restore_write_file(struct channel *channel, const char *path, struct jaco_err *err)
+{
+	int fd, rc;
+
+	if (jaco_str_eq(path, "-"))
+		return restore_copy_to_fd(channel, STDOUT_FILENO, err);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return jaco_err_errno(err, "%s", path);
+	rc = restore_copy_to_fd(channel, fd, err);
+	if (close(fd) < 0 && rc >= 0)
+		rc = jaco_err_errno(err, "%s", path);
+	if (rc < 0)
+		(void)unlink(path);
+	return rc;
+}
+
+/* Find a service that writes to the volume, or else one that reads it. */
+static void restore_find_user(struct restore *restore)
+{
+	bool is_writer = false;
+
+	for (size_t i = 0; i < restore->manifest->n_services; i++) {
+		const struct jaco_service *service = &restore->manifest->services[i];
+
+		for (size_t k = 0; !service->job && !is_writer && k < service->n_mounts; k++) {
+			const struct jaco_mount *mount = &service->mounts[k];
+
+			if (mount->type != JACO_MOUNT_VOLUME ||
+			    !jaco_str_eq(mount->source, restore->part->name))
+				continue;
+			restore->service = service;
+			restore->target = mount->target;
+			is_writer = !mount->read_only;
+		}
+	}
+}
+
+/* Read the settings of the part from the current revision. */
+static int restore_read(struct cli *cli, struct restore *restore, struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	const struct jaco_service *job;
+	struct wire_deployment record;
+
+	if (!revision_current(cli, part->deployment, true, &record))
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    part->deployment);
+	if (revision_read(cli, part->deployment, record.revision, &restore->revision,
+			  &restore->manifest, err) < 0)
+		return -(int)err->code;
+	job = jaco_manifest_service(
+		restore->manifest,
+		jaco_arena_printf(&cli->arena, JACO_BACKUP_JOB "%s", part->name));
+	if (!job || !job->backup)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s/%s is not backed up",
+				    part->deployment, part->name);
+	restore->backup = job->backup;
+	if (job->backup->kind == JACO_BACKUP_DUMP)
+		restore->service = jaco_manifest_service(restore->manifest, job->backup->service);
+	else
+		restore_find_user(restore);
+	return 0;
+}
+
+/* A volume that no reachable node has needs no check. */
+static int restore_check_volume(struct cli *cli, const char *deployment, const char *name,
+				struct jaco_err *err)
+{
+	struct data_volume volume;
+	int rc = data_find(cli, jaco_arena_printf(&cli->arena, "%s/%s", deployment, name), &volume,
+			   err);
+
+	if (rc >= 0 && volume.exists)
+		rc = data_check_replace(cli, &volume, err);
+	if (rc != -JACO_UNAVAILABLE)
+		return rc;
+	jaco_err_clear(err);
+	return 0;
+}
+
+static int restore_check_volumes(struct cli *cli, const struct restore *restore,
+				 struct jaco_err *err)
+{
+	const struct jaco_service *service = restore->service;
+	const char *deployment = restore->part->deployment;
+
+	if (restore->backup->kind == JACO_BACKUP_VOLUME && !restore->backup->path)
+		return restore_check_volume(cli, deployment, restore->part->name, err);
+	for (size_t i = 0; service && i < service->n_mounts; i++)
+		if (service->mounts[i].type == JACO_MOUNT_VOLUME &&
+		    jaco_mounts_role(service, &service->mounts[i]) == JACO_MOUNTS_DATA &&
+		    restore_check_volume(cli, deployment, service->mounts[i].source, err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
+static int restore_confirm(struct cli *cli, const char *question, struct jaco_err *err)
+{
+	int rc = cli_confirm(cli, question, "yes", err);
+
+	return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was restored");
+}
+
+/* Create the deployment of --as, unless an earlier run of this command has. */
+static int restore_prepare_clone(struct cli *cli, const struct restore *restore, const char *name,
+				 struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	struct wire_operation running;
+	int rc;
+
+	if (restore->backup->path)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--as is for databases and volumes. Without it, %s is restored "
+				    "next to the current directory",
+				    restore->backup->path);
+	if (!restore->service)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "no service uses %s/%s",
+				    part->deployment, part->name);
+	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, name, part->name, &running, err);
+	if (rc < 0 || (rc > 0 && jaco_str_eq(running.backup_of, part->deployment)))
+		return JACO_MIN(rc, 0);
+	if (clone_check(cli, name, err) < 0 ||
+	    clone_create(cli, restore->service, &restore->revision, name, err) < 0)
+		return -(int)err->code;
+	return 1;
+}
+
+/* Everything that may refuse or ask comes before the first part is submitted. */
+static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	struct wire_operation running;
+	int rc = restore_read(cli, restore, err);
+
+	if (rc < 0 || cli_opt(cli, "as"))
+		return rc;
+	JACO_ASSERT(restore->backup);
+	if (restore_check_volumes(cli, restore, err) < 0)
+		return -(int)err->code;
+	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP && missing_is_lost(cli, part);
+	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))
+		return 0;
+	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,
+				    &running, err);
+	if (rc < 0 || (rc > 0 && (!restore->id || jaco_str_eq(restore->id, running.snapshot))))
+		return rc;
+	return restore_confirm(cli,
+			       jaco_arena_printf(&cli->arena,
+						 "The backup replaces the data of %s/%s; the "
+						 "current data is kept aside. Continue?",
+						 part->deployment, part->name),
+			       err);
+}
+
+static int restore_submit(struct cli *cli, const struct restore *restore,
+			  struct wire_operation *out, struct jaco_err *err)
+{
+	const char *name = cli_opt(cli, "as"), *deployment = restore->part->deployment;
+	struct wire_operation_submit req = {.deployment = name ? name : deployment,
+					    .kind = JACO_OPERATION_RESTORE,
+					    .part = restore->part->name,
+					    .node = cli_opt(cli, "node"),
+					    .snapshot = restore->id,
+					    .backup_of = name ? deployment : NULL};
+	int is_created = name ? restore_prepare_clone(cli, restore, name, err) : 0;
+
+	if (is_created < 0)
+		return is_created;
+	if (operation_submit(cli, &req, out, err) >= 0)
+		return 0;
+	if (is_created)
+		clone_delete(cli, name);
+	return -(int)err->code;
+}
+
+static void restore_say_result(struct cli *cli, const struct restore *restore,
+			       const struct wire_operation *done)
+{
+	const char *amount = done->bytes < 100000 ? ""
+						  : jaco_arena_printf(&cli->arena, "%.1f MB ",
+								      (double)done->bytes / 1e6);
+	const char *result = done->result ? done->result : "";
+	const char *backup = done->snapshot ? done->snapshot : "-";
+
+	if (done->source == JACO_SOURCE_DUMP)
+		out_say(cli, "%s/%s: restored%s%s%s (backup %s, on %s)", done->deployment,
+			done->part, restore->backup->check ? ", check passed" : "",
+			*result ? ": " : "", result, backup, done->node);
+	else
+		out_say(cli, "%s/%s: %srestored%s%s on %s (backup %s)", done->deployment,
+			done->part, amount, *result ? " to " : "", result, done->node, backup);
+	if (done->backup_of && restore->service)
+		out_say(cli,
+			"To open it, run: jaco exec %s%s/%s -- %s%s\n"
+			"To delete it, run: jaco delete %s --volumes",
+			restore->target ? "" : "-t ", done->deployment, restore->service->name,
+			restore->target ? "ls " : "sh", restore->target ? restore->target : "",
+			done->deployment);
+	else if (restore->backup->path)
+		operation_say_unused(cli, done);
+	else if (!restore->was_lost || !jaco_operation_is_directory(done) || done->volumes.n > 1)
+		operation_say_previous(cli, done);
+}
+
+/* Keep @why for the exit status, after printing the error that it replaces. */
+static void restore_note_failure(struct cli *cli, const struct jaco_err *why, struct jaco_err *err)
+{
+	if (err->code != JACO_OK)
+		out_say(cli, "%s", err->text);
+	*err = *why;
+}
+
+static void restore_conclude(struct cli *cli, const struct restore *restore,
+			     const struct wire_operation *done, struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+
+	if (done->switched)
+		restore_say_result(cli, restore, done);
+	if (operation_check(done, &why) >= 0)
+		return;
+	if (done->backup_of && !done->switched)
+		clone_delete(cli, done->deployment);
+	restore_note_failure(cli, &why, err);
+}
+
+/* Wait for the deployments of @all, which are in order.  A stopped one stays stopped. */
+static int restore_wait(struct cli *cli, const struct wire_operation *all, size_t n, int64_t ms,
+			struct jaco_err *err)
+{
+	for (size_t i = 0; ms >= 0 && i < n; i++) {
+		struct wire_deployment record;
+
+		if ((i == 0 || !jaco_str_eq(all[i - 1].deployment, all[i].deployment)) &&
+		    revision_current(cli, all[i].deployment, true, &record) && !record.stopped &&
+		    wait_converged(cli, all[i].deployment, NULL, ms, err) < 0)
+			return -(int)err->code;
+	}
+	return 0;
+}
+
+/* With -o json or yaml, the records of the operations are the result, unless one has failed. */
+static int restore_print_records(struct cli *cli, const struct wire_operation *all, size_t n,
+				 struct jaco_err *err)
+{
+	json_t *list;
+
+	if (err->code != JACO_OK || (cli->format != CLI_JSON && cli->format != CLI_YAML))
+		return -(int)err->code;
+	list = json_array();
+	for (size_t i = 0; i < n; i++)
+		(void)json_array_append_new(list, out_to_json(&wire_operation_desc, &all[i]));
+	out_json(cli, list, false);
+	return 0;
+}
+
+/* Submit all, then follow all.  A part that fails does not stop the others. */
+static int restore_all(struct cli *cli, struct restore *restores, size_t n, int64_t ms,
+		       struct jaco_err *err)
+{
+	struct wire_operation *all = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*all));
+	bool is_watched = cli_opt(cli, "as") != NULL;
+	struct jaco_err why = JACO_ERR_INIT;
+	size_t n_running = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		jaco_err_clear(&why);
+		if (restore_submit(cli, &restores[i], &all[n_running], &why) < 0) {
+			restore_note_failure(cli, &why, err);
+			continue;
+		}
+		is_watched |= !restores[i].part->is_volume;
+		if (cli_opt(cli, "detach"))
+			operation_say_detached(cli, &all[n_running]);
+		restores[n_running++] = restores[i];
+	}
+	if (cli_opt(cli, "detach"))
+		return restore_print_records(cli, all, n_running, err);
+	if (operation_follow(cli, all, n_running,
+			     ms < 0 && is_watched && !cli_opt(cli, "no-wait") ? CLI_WAIT_MS : ms,
+			     &why) < 0) {
+		restore_note_failure(cli, &why, err);
+		return -(int)err->code;
+	}
+	for (size_t i = 0; i < n_running; i++)
+		restore_conclude(cli, &restores[i], &all[i], err);
+	if (err->code == JACO_OK)
+		(void)restore_wait(cli, all, n_running, ms, err);
+	return restore_print_records(cli, all, n_running, err);
+}
+
+static int restore_part_to_file(struct cli *cli, const struct backup_part *part, const char *node,
+				const char *id, const char *path, struct jaco_err *err)
+{
+	struct channel channel;
+	int rc = backups_open_part(cli, &channel, node, part, id, err);
+
+	if (rc >= 0)
+		rc = restore_write_file(&channel, path, err);
+	channel_close(&channel);
+	return rc;
+}
+
+/* The end of the day that @text names: "yesterday", or "2026-12-20". */
+static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err *err)
+{
+	time_t now = (time_t)(jaco_time_wall_ms() / 1000);
+	const char *end = "";
+	struct tm day;
+
+	(void)localtime_r(&now, &day);
+	if (!jaco_str_eq(text, "yesterday"))
+		end = strptime(text, "%Y-%m-%d", &day);
+	if (!end || *end)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--at %s is not a day. Write yesterday, or a date such as "
+				    "2026-12-20",
+				    text);
+	day.tm_mday += !jaco_str_eq(text, "yesterday");
+	day.tm_hour = day.tm_min = day.tm_sec = 0;
+	day.tm_isdst = -1;
+	*out_ms = (uint64_t)mktime(&day) * 1000;
+	return 0;
+}
+
+/* The id of the latest backup of @part, or the one that --id or --at selects; NULL on error. */
+static const char *restore_choose_backup(struct cli *cli, const char *node,
+					 const struct backup_part *part, struct jaco_err *err)
+{
+	const char *id = cli_opt(cli, "id"), *day = cli_opt(cli, "at");
+	struct backup_rows rows = {.n = 0};
+	uint64_t end_ms = 0;
+
+	if (!day && !id && !cli_opt(cli, "missing") && !cli_opt_of(cli, "output", true))
+		missing_warn(cli, node, part);
+	if (!day)
+		return id ? id : "latest";
+	if (restore_parse_day(day, &end_ms, err) < 0 ||
+	    backups_read_rows(cli, node, part, &rows, err) < 0)
+		return NULL;
+	for (size_t i = 0; i < rows.n; i++)
+		if (rows.items[i].time < end_ms)
+			return rows.items[i].id;
+	jaco_err_set(err, JACO_PATH_NOT_FOUND,
+		     "%s/%s has no backup that old. To see all, run: jaco backup list %s/%s",
+		     part->deployment, part->name, part->deployment, part->name);
+	return NULL;
+}
+
+/* Reject options that conflict, or that require a single part. */
+static int restore_check_options(struct cli *cli, const struct backup_parts *parts,
+				 struct jaco_err *err)
+{
+	static const char *const single[] = {"id", "output", "as"};
+	bool is_one = parts->n == 1 && !cli_opt(cli, "missing");
+
+	for (size_t i = 0; parts->n > 0 && !is_one && i < JACO_ARRAY_SIZE(single); i++)
+		if (cli_opt_of(cli, single[i], true))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "--%s needs one part, such as %s/%s", single[i],
+					    parts->items[0].deployment, parts->items[0].name);
+	if (cli_opt(cli, "detach") &&
+	    (cli_opt_of(cli, "output", true) || cli_opt(cli, "wait") || cli_opt(cli, "timeout")))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--detach cannot be used with --output, --wait or --timeout");
+	if (cli_opt(cli, "id") && cli_opt(cli, "at"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--id and --at cannot be used together");
+	return 0;
+}
+
+/* Reduce @parts to those that no node has any more, ask once, and restore the images: the
+ * databases need them. */
+static int restore_find_missing(struct cli *cli, struct backup_parts *parts,
+				struct missing_left *left, struct jaco_err *err)
+{
+	struct backup_images images = {.n = 0};
+
+	if (images_find_missing(cli, parts, &images, err) < 0 ||
+	    missing_filter(cli, parts, left, err) < 0)
+		return -(int)err->code;
+	if (parts->n + images.n == 0 && left->n_away + left->n_other > 0)
+		return jaco_err_set(err, JACO_CONFLICT, "nothing was restored");
+	if (parts->n + images.n == 0) {
+		out_say(cli, "nothing is missing");
+		return 0;
+	}
+	if (restore_confirm(cli, "Restore this?", err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < images.n; i++)
+		if (images_restore(cli, &images.items[i], err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
+static int restore_parts(struct cli *cli, const struct backup_parts *parts, int64_t ms,
+			 struct jaco_err *err)
+{
+	struct restore *restores = jaco_arena_alloc_n(&cli->arena, parts->n + 1, sizeof(*restores));
+	const char *path = cli_opt_of(cli, "output", true);
+	size_t n = 0;
+
+	for (size_t i = 0; i < parts->n; i++) {
+		const struct backup_part *part = &parts->items[i];
+		struct jaco_err why = JACO_ERR_INIT;
+		const char *id = restore_choose_backup(cli, parts->node, part, &why);
+
+		if (id && path)
+			return restore_part_to_file(cli, part, parts->node, id, path, err);
+		restores[n] =
+			(struct restore){.part = part, .id = jaco_str_eq(id, "latest") ? NULL : id};
+		if (id && restore_prepare(cli, &restores[n], &why) >= 0) {
+			n++;
+			continue;
+		}
+		restore_note_failure(cli, &why, err);
+		if (!cli_opt(cli, "missing"))
+			return -(int)err->code;
+	}
+	return restore_all(cli, restores, n, ms, err);
+}
+
+int restore_run(struct cli *cli, struct jaco_err *err)
+{
+	const char *ref = cli_arg(cli, 0);
+	struct missing_left left = {.n_away = 0};
+	struct backup_parts parts;
+	int64_t ms;
+
+	if (cli_opt(cli, "cancel"))
+		return operation_cancel(cli, JACO_OPERATION_RESTORE, ref, err);
+	if (!ref && !cli_opt(cli, "missing"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "name a deployment, or restore all lost data with --missing");
+	if (wait_asked(cli, &ms, err) < 0 || backups_find_parts(cli, ref, &parts, err) < 0 ||
+	    restore_check_options(cli, &parts, err) < 0 ||
+	    (cli_opt(cli, "missing") && restore_find_missing(cli, &parts, &left, err) < 0) ||
+	    restore_parts(cli, &parts, ms, err) < 0)
+		return -(int)err->code;
+	return left.n_away ? jaco_err_set(err, JACO_CONFLICT,
+					  "the data on unreachable nodes was not restored")
+			   : 0;
+}

@@ -1,0 +1,411 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * storage.c - jaco backup setup and key: configures backup storage and writes the recovery file.
+ *
+ * An ordinary deployment backs up the cluster's own state. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/backup/sftp.h"
+#include "cli/backup/storage.h"
+#include "cli/command/ask.h"
+#include "cli/command/program.h"
+#include "cli/commands.h"
+#include "cli/follow/job.h"
+#include "cli/image/ship.h"
+#include "cli/stream/channel.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/random.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/io/proc.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/dotenv.h"
+#include "libjaco/tell/conditions.h"
+
+#define DEPLOYMENT  STORAGE_DEPLOYMENT
+#define REPOSITORY  "RESTIC_REPOSITORY"
+#define PASSWORD    "RESTIC_PASSWORD"
+#define APPEND_ONLY "APPEND_ONLY"
+#define CA_FILE     "RESTIC_CACERT"
+#define CA          "CA_CERT" /* the contents of that file */
+#define GOOGLE_FILE "GOOGLE_APPLICATION_CREDENTIALS"
+#define GOOGLE      "GOOGLE_CREDENTIALS"
+#define ENV_MAX     65536
+#define PROBE_MS    15000
+
+#define VARIABLES_MAX 64 /* as in backup_storage */
+#define VARIABLES_OWN 5  /* added by storage_build_env() */
+
+static const char manifest[] = "# Backs up the cluster's state. Created by jaco backup setup.\n"
+			       "deployment: " DEPLOYMENT "\n"
+			       "backup:\n"
+			       "  state: true\n"
+			       "  schedule: \"@hourly\"\n"
+			       "  keep: {hourly: 24, daily: 30}\n";
+static const char compose[] = "services: {}\n";
+
+static const char *const prefixes[] = {"/node/", "/obs/node/", "/deployment/", NULL};
+
+/* --- address, keys and password --- */
+
+static void storage_env_add(struct cli *cli, struct wire_dict *env, const char *name,
+			    const char *value)
+{
+	env->v[env->n++] = (struct wire_pair){jaco_arena_strdup(&cli->arena, name),
+					      jaco_arena_strdup(&cli->arena, value)};
+}
+
+/* Variables that name a local file, and those that take its contents to the nodes. */
+static const struct wire_pair files[] = {
+	{CA_FILE, CA}, {GOOGLE_FILE, GOOGLE}, {PASSWORD "_FILE", PASSWORD}};
+
+/* Replace a file's name by its contents.  restic's container has no other files or programs. */
+static int storage_inline_file(struct cli *cli, struct wire_pair *pair, struct jaco_err *err)
+{
+	const char *key = pair->key;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(files); i++) {
+		const char *text;
+		size_t n;
+
+		if (!jaco_str_eq(key, files[i].key))
+			continue;
+		text = cli_read_file(cli, pair->value, ENV_MAX, err);
+		if (!text)
+			return jaco_err_wrap(err, "%s", key);
+		while (jaco_ascii_is_space(*text)) /* as restic reads a password */
+			text++;
+		for (n = strlen(text); n > 0 && jaco_ascii_is_space(text[n - 1]);)
+			n--;
+		*pair = (struct wire_pair){files[i].value,
+					   jaco_arena_printf(&cli->arena, "%.*s", (int)n, text)};
+		return 0;
+	}
+	if (jaco_str_ends(key, "_FILE") || jaco_str_ends(key, "_PATH") ||
+	    jaco_str_ends(key, "_COMMAND") || jaco_str_eq(key, "RESTIC_TLS_CLIENT_CERT"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s names a file or program that restic's container does not "
+				    "have. Use a variable that contains the value itself",
+				    key);
+	return 0;
+}
+
+static int storage_read_env(struct cli *cli, const char *path, struct wire_dict *env,
+			    struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
+	struct jaco_pairs pairs;
+
+	if (jaco_fs_read(path, ENV_MAX, &text, err) < 0 ||
+	    jaco_dotenv_parse(path, jaco_buf_str(&text), text.n, &vars, err) < 0)
+		return -(int)err->code;
+	pairs = jaco_vars_list(&vars, &cli->arena);
+	if (pairs.n > VARIABLES_MAX - VARIABLES_OWN)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s has more than %d variables",
+				    path, VARIABLES_MAX - VARIABLES_OWN);
+	for (size_t i = 0; i < pairs.n; i++) {
+		struct wire_pair pair = {pairs.items[i].key, pairs.items[i].value};
+
+		if (storage_inline_file(cli, &pair, err) < 0)
+			return -(int)err->code;
+		if (strchr(pair.value, '\''))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s: a value may not contain '", pair.key);
+		if (wire_dict_get(env, pair.key))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s sets %s both directly and through a file", path,
+					    pair.key);
+		if (!jaco_str_eq(pair.key, REPOSITORY))
+			storage_env_add(cli, env, pair.key, pair.value);
+	}
+	return 0;
+}
+
+/* S3 needs only two keys, so prompt for them instead of requiring --env-file. */
+static int storage_prompt_keys(struct cli *cli, struct wire_dict *env, struct jaco_err *err)
+{
+	char id[256], secret[1024];
+
+	if (!jaco_str_starts(cli_arg(cli, 0), "s3:"))
+		return 0;
+	if (ask_line("access key ID", id, sizeof(id), err) < 0 ||
+	    ask_secret("secret access key", secret, sizeof(secret), err) < 0)
+		return -(int)err->code;
+	storage_env_add(cli, env, "AWS_ACCESS_KEY_ID", id);
+	storage_env_add(cli, env, "AWS_SECRET_ACCESS_KEY", secret);
+	return 0;
+}
+
+static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco_err *err)
+{
+	const char *path = cli_opt(cli, "env-file");
+	uint8_t entropy[24];
+	char password[2 * sizeof(entropy) + 1];
+
+	env->v = jaco_arena_alloc_n(&cli->arena, VARIABLES_MAX, sizeof(*env->v));
+	if ((path ? storage_read_env(cli, path, env, err) : storage_prompt_keys(cli, env, err)) < 0)
+		return -(int)err->code;
+	if (jaco_str_starts(cli_arg(cli, 0), "sftp:") &&
+	    sftp_add_keys(cli, cli_arg(cli, 0), env, err) < 0)
+		return -(int)err->code;
+	if (!wire_dict_get(env, PASSWORD)) {
+		jaco_random_bytes(entropy, sizeof(entropy));
+		jaco_hex_encode(password, entropy, sizeof(entropy));
+		storage_env_add(cli, env, PASSWORD, password);
+	}
+	if (cli_opt(cli, "append-only") && !wire_dict_get(env, APPEND_ONLY))
+		storage_env_add(cli, env, APPEND_ONLY, "1");
+	storage_env_add(cli, env, REPOSITORY, cli_arg(cli, 0));
+	return 0;
+}
+
+/* --- the recovery file --- */
+
+static int storage_write_recovery(const char *path, const struct wire_dict *env,
+				  struct jaco_err *err)
+{
+	FILE *out;
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		return jaco_err_errno(err, "%s", path);
+	out = fdopen(fd, "w");
+	fprintf(out, "# The keys to all backups of a JACO cluster. Keep it outside the cluster.\n"
+		     "# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"
+		     "# To use restic directly:\n"
+		     "#   set -a; . FILE\n");
+	if (wire_dict_get(env, CA))
+		fprintf(out, "#   echo \"$" CA "\" >ca; " CA_FILE "=ca\n");
+	if (wire_dict_get(env, GOOGLE))
+		fprintf(out, "#   umask 077; printf %%s \"$" GOOGLE "\" >google; " GOOGLE_FILE
+			     "=google\n");
+	if (wire_dict_get(env, SFTP_KEY))
+		fprintf(out, "#   umask 077; echo \"$" SFTP_KEY "\" >key; echo \"$" SFTP_HOSTS
+			     "\" >hosts\n"
+			     "#   restic -o sftp.args='-i key -o UserKnownHostsFile=hosts' "
+			     "snapshots\n");
+	else
+		fprintf(out, "#   restic snapshots\n");
+	for (size_t i = 0; i < env->n; i++)
+		fprintf(out, "%s='%s'\n", env->v[i].key, env->v[i].value);
+	return fclose(out) == 0 ? 0 : jaco_err_errno(err, "%s", path);
+}
+
+int storage_key(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_backup_storage storage;
+
+	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &storage, err) < 0 ||
+	    storage_write_recovery(cli_arg(cli, 0), &storage.env, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "%s has the keys to all backups. Keep it outside the cluster",
+		cli_arg(cli, 0));
+	return 0;
+}
+
+int storage_read_recovery(struct cli *cli, const char *path, struct jaco_buf *out,
+			  const char **out_repository, struct jaco_err *err)
+{
+	jaco_auto(jaco_vars) struct jaco_vars vars = JACO_VARS_INIT(&cli->arena);
+
+	if (jaco_fs_read(path, ENV_MAX, out, err) < 0 ||
+	    jaco_dotenv_parse(path, jaco_buf_str(out), out->n, &vars, err) < 0)
+		return -(int)err->code;
+	*out_repository = jaco_vars_get(&vars, REPOSITORY);
+	if (!*out_repository || !jaco_vars_get(&vars, PASSWORD))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not a recovery file", path);
+	return 0;
+}
+
+/* Podman pulls only names with a registry, but an image on this machine may have none. */
+static const char *storage_find_image(const char *engine)
+{
+	const char *const argv[] = {engine, "image", "inspect", "--format={{.Id}}",
+				    JACO_BACKUP_IMAGE, NULL};
+	char id[128];
+
+	return program_first_line(argv, id, sizeof(id)) ? JACO_BACKUP_IMAGE
+							: "docker.io/" JACO_BACKUP_IMAGE;
+}
+
+/* Run the script of backup jobs, with the recovery file on @in_fd.  Returns restic's status. */
+static int storage_run_script(struct cli *cli, const char *engine, const char *repository,
+			      int in_fd, int out_fd, struct jaco_err *err)
+{
+	static const char start[] = "mkdir /jaco && cat >/jaco/storage && mkfifo /jaco/dump && "
+				    "exec /bin/sh -c \"$0\" sh read " DEPLOYMENT "/state latest";
+	const char *argv[16] = {engine, "run", "--rm", "-i", "--network=host",
+				"--entrypoint=/bin/sh"};
+	const struct jaco_proc_options options = {
+		.argv = argv, .in_fd = in_fd, .out_fd = out_fd, .err_fd = STDERR_FILENO};
+	size_t n = 6;
+	pid_t pid;
+
+	if (repository[0] == '/') { /* its SELinux labels stay */
+		argv[n++] = jaco_arena_printf(&cli->arena, "--volume=%s:%s", repository,
+					      repository);
+		argv[n++] = "--security-opt=label=disable";
+	}
+	argv[n++] = storage_find_image(engine);
+	argv[n++] = "-c";
+	argv[n++] = start;
+	argv[n] = storage_script_sh;
+	pid = jaco_proc_spawn(&options, NULL, err);
+	return pid < 0 ? (int)pid : jaco_proc_wait(pid);
+}
+
+int storage_fetch_state(struct cli *cli, const char *recovery, int fd, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	jaco_auto(jaco_fd) int in_fd = -1;
+	const char *repository = "", *engine;
+	int rc;
+
+	if (storage_read_recovery(cli, recovery, &text, &repository, err) < 0)
+		return -(int)err->code;
+	engine = ship_engine(err);
+	if (!engine)
+		return -(int)err->code;
+	in_fd = program_make_input(&text, err);
+	rc = in_fd < 0 ? in_fd : storage_run_script(cli, engine, repository, in_fd, fd, err);
+	if (rc <= 0)
+		return rc;
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "the state of the cluster could not be read from its backups");
+}
+
+/* --- setup --- */
+
+static int storage_probe_once(struct cli *cli, const char *node, bool create, struct jaco_err *err)
+{
+	struct channel channel;
+	char ignored[4096];
+	int64_t n = channel_open_backup(
+		&channel, cli,
+		&(struct wire_backup_open){
+			.node = node, .deployment = DEPLOYMENT, .part = "state", .create = create},
+		err);
+
+	while (n >= 0 && (n = channel_read_some(&channel, ignored, sizeof(ignored), err)) > 0)
+		;
+	channel_close(&channel);
+	return (int)n;
+}
+
+/* Retry, since a new node needs a moment to see the deployment and to connect to its engine. */
+static int storage_probe_node(struct cli *cli, const char *node, bool create, struct jaco_err *err)
+{
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), PROBE_MS);
+
+	while (storage_probe_once(cli, node, create, err) < 0) {
+		if ((err->code != JACO_PATH_NOT_FOUND && err->code != JACO_UNAVAILABLE) ||
+		    jaco_time_before(give_up, jaco_time_now()))
+			return jaco_err_wrap(err, "%s", node);
+		jaco_err_clear(err);
+		jaco_loop_once(&cli->loop, 200);
+	}
+	return 0;
+}
+
+/* The first node creates the repository; every node must reach it. */
+static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
+{
+	const struct jaco_view_entry *entry;
+	const char *nodes[JACO_NODES_MAX];
+	struct jaco_view view;
+	size_t n = 0;
+
+	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	JACO_VIEW_FOREACH(&view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (n < JACO_NODES_MAX && !jaco_conditions_item_is_lost(&view, node->host))
+			nodes[n++] = jaco_arena_strdup(&cli->arena, node->host);
+	}
+	jaco_view_close(&view);
+	for (size_t i = 0; i < n; i++)
+		if (storage_probe_node(cli, nodes[i], i == 0, err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
+static int storage_apply_state_backup(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_apply req = {.jaco = {manifest, sizeof(manifest) - 1},
+				 .compose = {compose, sizeof(compose) - 1},
+				 .message = "backup setup"};
+	struct wire_applied applied;
+
+	return cli_call(cli, &wire_raftd_deploy_apply, &req, &applied, err);
+}
+
+/* Revert to the previous storage @before, which may be empty. */
+static void storage_revert(struct cli *cli, const struct wire_backup_storage *before)
+{
+	struct wire_delete delete = {.deployment = DEPLOYMENT};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_changed changed;
+
+	(void)cli_call(cli, &wire_raftd_backup_setup, before, &changed, &ignored);
+	if (before->env.n == 0)
+		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, &changed, &ignored);
+}
+
+int storage_save_state(struct cli *cli, struct jaco_err *err)
+{
+	int rc;
+
+	out_say(cli, "backing up the state of the cluster (job " STORAGE_STATE_JOB ")");
+	rc = job_run(cli, STORAGE_STATE_JOB, err);
+	if (rc == 0 || rc == JACO_BACKUP_SHRANK)
+		return 0;
+	if (rc > 0)
+		jaco_err_set(err, JACO_CONTAINER_EXITED,
+			     "for the reason, run: jaco job history " STORAGE_STATE_JOB);
+	return jaco_err_wrap(err, "the state of the cluster was not backed up");
+}
+
+int storage_setup(struct cli *cli, struct jaco_err *err)
+{
+	const char *path = cli_opt(cli, "recovery") ? cli_opt(cli, "recovery") : "jaco.recovery";
+	struct wire_backup_storage storage = {.has = 0}, before = {.has = 0};
+	struct jaco_err none = JACO_ERR_INIT;
+	struct wire_changed changed;
+	int rc;
+
+	if (storage_build_env(cli, &storage.env, err) < 0)
+		return -(int)err->code;
+	if (cli_call(cli, &wire_raftd_backup_storage, NULL, &before, &none) < 0 &&
+	    none.code != JACO_PATH_NOT_FOUND) {
+		*err = none;
+		return -(int)err->code;
+	}
+	if (storage_write_recovery(path, &storage.env, err) < 0)
+		return -(int)err->code;
+	rc = cli_call(cli, &wire_raftd_backup_setup, &storage, &changed, err);
+	if (rc >= 0)
+		rc = storage_apply_state_backup(cli, err);
+	if (rc >= 0)
+		rc = storage_probe_nodes(cli, err);
+	if (rc < 0) {
+		storage_revert(cli, &before);
+		(void)unlink(path);
+		return jaco_err_wrap(err, "backups are not set up");
+	}
+	out_say(cli,
+		"%s has the keys to all backups. Keep it outside the cluster: without it, a lost "
+		"cluster cannot be restored",
+		path);
+	if (storage_save_state(cli, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "the state of the cluster is backed up, now and every hour. To back up "
+		     "databases and volumes, add backup: to jaco.yaml");
+	return 0;
+}

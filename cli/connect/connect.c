@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * connect.c - connects to the cluster that target.c chose, for calls, streams and views. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/command/cli.h"
+#include "cli/connect/dial.h"
+#include "cli/connect/target.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/tell/report.h"
+
+#define CLI_ELECTION_MS 10000
+#define CLI_RETRY_MS    200
+#define CLI_KEEPALIVE_MS 5000
+
+/* Wait until a server accepts the connection, or all servers have failed.  A rejected token ends
+ * the wait early, since every server would reject it. */
+static int connect_wait_up(struct cli *cli, struct jaco_client *client, struct jaco_err *err)
+{
+	size_t seen = 0;
+
+	while (!client->is_up && client->n_failures < client->remote->n_servers) {
+		jaco_loop_once(&cli->loop, 1000);
+		if (client->n_failures > seen && client->last_err.code >= JACO_TOKEN_INVALID &&
+		    client->last_err.code <= JACO_TOKEN_EXPIRED)
+			break;
+		seen = client->n_failures;
+	}
+	if (client->is_up)
+		return 0;
+	*err = client->last_err;
+	if (client->remote->n_servers > 1 && err->code == JACO_UNAVAILABLE)
+		jaco_err_wrap(err, "none of the %zu servers is responding",
+			      client->remote->n_servers);
+	if (err->code == JACO_UNAVAILABLE)
+		jaco_err_detail(
+			err, "hint",
+			"check that this machine can reach the address; for another one, run: "
+			"jaco token issue --context --at HOST:PORT");
+	return -(int)err->code;
+}
+
+static void connect_on_state(struct jaco_client *client, bool is_up, void *ctx)
+{
+	struct cli *cli = ctx;
+
+	if (!is_up)
+		cli->lost = client->last_err;
+}
+
+static int connect_local(struct cli *cli, struct jaco_client *client, const char *path,
+			 struct jaco_err *err)
+{
+	jaco_client_open(client, &cli->loop, path, connect_on_state, cli);
+	if (client->is_up)
+		return 0;
+	*err = client->last_err;
+	if (err->sys_errno == EACCES || err->sys_errno == EPERM) {
+		err->code = JACO_PERMISSION_DENIED;
+		jaco_err_detail(err, "hint", "run as root, or as a member of group jaco");
+		return -JACO_PERMISSION_DENIED;
+	}
+	err->code = JACO_UNAVAILABLE;
+	jaco_err_wrap(err, "raftd is not responding");
+	jaco_err_detail(
+		err, "hint", "%s",
+		access(JACO_LIBEXECDIR "/jaco-raftd", F_OK) == 0
+			? "to see whether JACO runs on this machine: systemctl status "
+			  "jaco.target"
+			: "this machine is not a node. To connect to one, set JACO_TOKEN or run: "
+			  "jaco context import");
+	return -JACO_UNAVAILABLE;
+}
+
+static int connect_open_client(struct cli *cli, struct jaco_client *client, struct jaco_err *err)
+{
+	int rc;
+
+	if (cli->is_remote && !cli->ssh_hosts) {
+		jaco_client_open_remote(client, &cli->loop, &cli->remote, connect_on_state, cli);
+		rc = connect_wait_up(cli, client, err);
+	} else {
+		rc = connect_local(cli, client, cli->dial ? cli->dial->path : cli->socket, err);
+	}
+	jaco_client_keepalive(client, CLI_KEEPALIVE_MS);
+	return rc;
+}
+
+int cli_lost(const struct cli *cli, struct jaco_err *err)
+{
+	*err = cli->lost;
+	err->code = JACO_UNAVAILABLE;
+	return -(int)err->code;
+}
+
+void cli_explain_lost(const struct cli *cli, struct jaco_err *err)
+{
+	if (!cli->lost.code || !strstr(err->text, cli->lost.text) ||
+	    jaco_err_get_detail(err, "hint"))
+		return;
+	(void)jaco_err_wrap(err, "lost the connection to the cluster");
+	if (cli->is_remote)
+		jaco_err_detail(err, "hint", "check the network to %s, then run the command again",
+				cli->ssh_hosts ? cli->ssh_hosts[0] : cli->client.path);
+	else
+		jaco_err_detail(err, "hint", "run: systemctl status jaco-raftd");
+}
+
+int cli_connect(struct cli *cli, struct jaco_err *err)
+{
+	if (cli->is_connected)
+		return 0;
+	if (target_choose(cli, err) < 0 || (!cli->has_loop && jaco_loop_open(&cli->loop, err) < 0))
+		return -(int)err->code;
+	cli->has_loop = true;
+	if (cli->ssh_hosts && !cli->dial)
+		cli->dial = jaco_arena_alloc(&cli->arena, sizeof(*cli->dial));
+	if (cli->ssh_hosts && dial_open(cli->dial, cli->ssh_hosts, cli->n_ssh_hosts, err) < 0) {
+		cli->refused = *err;
+		return -(int)err->code;
+	}
+	cli->is_connected = true;
+	if (connect_open_client(cli, &cli->client, err) == 0)
+		return 0;
+	/* cache a remote error for later callers; retrying a local socket is cheap */
+	jaco_client_close(&cli->client);
+	cli->is_connected = false;
+	if (cli->is_remote)
+		cli->refused = *err;
+	return -(int)err->code;
+}
+
+int cli_connect_separate(struct cli *cli, struct jaco_client *client, struct jaco_err *err)
+{
+	return cli_connect(cli, err) < 0 ? -(int)err->code : connect_open_client(cli, client, err);
+}
+
+/* True if the call can safely be retried, possibly on another server. */
+static bool call_is_retryable(struct cli *cli, const struct jaco_method *method, int rc,
+			      const struct jaco_err *err)
+{
+	bool is_read = method->flags & METHOD_READ;
+
+	if (rc == -JACO_NO_LEADER)
+		return is_read || !strstr(err->text, JACO_MAYBE);
+	return rc == -JACO_UNAVAILABLE && is_read && cli->is_remote && !cli->client.is_up;
+}
+
+int cli_call(struct cli *cli, const struct jaco_method *method, const void *req, void *out_msg,
+	     struct jaco_err *err)
+{
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), CLI_ELECTION_MS);
+	int rc;
+
+	if (cli_connect(cli, err) < 0)
+		return -(int)err->code;
+	/* an election takes less than a second; a write that was proposed is never retried */
+	do {
+		rc = jaco_client_sync(&cli->client, method, req, CLI_CALL_MS, &cli->arena, out_msg,
+				      err);
+		if (!call_is_retryable(cli, method, rc, err))
+			return rc;
+		jaco_loop_once(&cli->loop, CLI_RETRY_MS);
+		if (cli->remote.n_servers && connect_wait_up(cli, &cli->client, err) < 0)
+			return -(int)err->code;
+	} while (jaco_time_before(jaco_time_now(), give_up));
+	return rc;
+}
+
+int cli_call_print(struct cli *cli, const struct jaco_method *method, const void *req,
+		   void *out_msg, struct jaco_err *err)
+{
+	if (cli_call(cli, method, req, out_msg, err) < 0)
+		return -(int)err->code;
+	(void)out_message(cli, method->out, out_msg);
+	return 0;
+}
+
+struct stream {
+	jaco_event_fn *on_event;
+	void *ctx; /* passed to on_event */
+	bool is_done;
+	int rc;
+	struct jaco_err *err;
+};
+
+static void call_on_stream_event(void *ctx, const void *event)
+{
+	struct stream *stream = ctx;
+
+	stream->on_event(stream->ctx, event);
+}
+
+static void call_on_stream_end(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct stream *stream = ctx;
+
+	stream->is_done = true;
+	if (err) {
+		*stream->err = *err;
+		stream->rc = -(int)err->code;
+	}
+}
+
+int cli_stream(struct cli *cli, const struct jaco_method *method, const void *req,
+	       jaco_event_fn *on_event, void *ctx, struct jaco_err *err)
+{
+	struct stream stream = {.on_event = on_event, .ctx = ctx, .err = err};
+
+	if (cli_connect(cli, err) < 0)
+		return -(int)err->code;
+	(void)jaco_client_stream(&cli->client, method, req, call_on_stream_event,
+				 call_on_stream_end, &stream);
+	while (!stream.is_done)
+		jaco_loop_once(&cli->loop, 1000);
+	return stream.rc;
+}
+
+static void view_ignore_change(struct jaco_view *view, void *ctx)
+{
+}
+
+/* Returns @prefixes without the one that @refusal names; NULL if it names none.  A cluster with an
+ * older version has no such records. */
+static const char *const *view_drop_unknown(struct cli *cli, const char *const *prefixes,
+					    const struct jaco_err *refusal)
+{
+	size_t n = 0, n_kept = 0;
+	const char **kept;
+
+	while (prefixes[n])
+		n++;
+	kept = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*kept));
+	for (size_t i = 0; i < n; i++)
+		if (!jaco_str_ends(refusal->text,
+				   jaco_arena_printf(&cli->arena, "no keys below %s", prefixes[i])))
+			kept[n_kept++] = prefixes[i];
+	return n_kept > 0 && n_kept < n ? kept : NULL;
+}
+
+int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+	     jaco_view_fn *on_change, void *ctx, struct jaco_err *err)
+{
+	struct wire_get probe = {.key = "/cluster/meta"};
+	struct wire_got got;
+
+	/* A view would wait for a cluster to exist; this call fails at once if there is none. */
+	if (cli_call(cli, &wire_raftd_kv_get, &probe, &got, err) < 0)
+		return -(int)err->code;
+	while (prefixes) {
+		jaco_err_clear(err);
+		jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
+			       on_change ? on_change : view_ignore_change, ctx);
+		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK)
+			jaco_loop_once(&cli->loop, 1000);
+		if (view->is_current)
+			return 0;
+		*err = view->refused;
+		jaco_view_close(view);
+		prefixes = view_drop_unknown(cli, prefixes, err);
+	}
+	return err->code != JACO_OK ? -(int)err->code : cli_lost(cli, err);
+}
+
+int cli_view_report(struct cli *cli, struct jaco_view *view, struct jaco_err *err)
+{
+	return cli_view(cli, view, jaco_report_prefixes, NULL, NULL, err);
+}
+
+void cli_fini(struct cli *cli)
+{
+	if (cli->is_connected)
+		jaco_client_close(&cli->client);
+	if (cli->has_loop)
+		jaco_loop_close(&cli->loop);
+	if (cli->dial)
+		dial_close(cli->dial);
+	target_fini(cli);
+	jaco_arena_fini(&cli->arena);
+}

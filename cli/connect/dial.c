@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * dial.c - implements both ends of the ssh(1) tunnel to the control socket. */
+#include "cli/connect/dial.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/connect/ssh.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/proc.h"
+#include "libjaco/io/sock.h"
+
+/* Members of group jaco do not need sudo. */
+#define FIND_JACO                                                                                  \
+	"j=jaco; [ -w /run/jaco/jaco.sock ] || [ \"$(id -u)\" = 0 ] || j=\"sudo -n jaco\"; "
+#define NO_MEMBER "it is not a member of a cluster"
+
+static const char remote_command[] = "exec sh -c '" FIND_JACO "exec $j dial-stdio'";
+
+/* Without input, the remote end connects and exits; this fails on a host whose raftd is down.  A
+ * host that left the cluster still runs raftd, but would refuse every command. */
+static const char probe_command[] =
+	"exec timeout 10 sh -c '" FIND_JACO "$j dial-stdio || exit; "
+	"$j --context local rpc cluster.status -o json 2>/dev/null | "
+	"grep -Eq \"\\\"(removed\\\":|initialised\\\": *false)\" || exit 0; "
+	"echo " NO_MEMBER " >&2; exit 1'";
+
+/* --- local end --- */
+
+/* Start one ssh(1) per connection, with the connection as its standard input and output. */
+JACO_NORETURN static void dial_accept_loop(int listener, const char *host, pid_t parent)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct ssh_args args;
+	int fd;
+
+	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	/* reap children automatically */
+	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
+	if (ssh_build_args(&args, host, remote_command, false, &err) < 0)
+		_exit(1);
+	while (getppid() == parent) {
+		fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+		if (fd < 0)
+			continue;
+		(void)jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,
+								  .in_fd = fd,
+								  .out_fd = fd,
+								  .err_fd = STDERR_FILENO},
+				      NULL, &err);
+		close(fd);
+	}
+	_exit(0);
+}
+
+static const char *dial_choose_host(const char *const *hosts, size_t n, struct jaco_err *err)
+{
+	bool may_ask = isatty(STDIN_FILENO);
+	const char *outsider = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		*err = JACO_ERR_INIT;
+		if (ssh_try(hosts[i], probe_command, false, err) >= 0)
+			return hosts[i];
+		if (!outsider && strstr(err->text, NO_MEMBER))
+			outsider = hosts[i];
+	}
+	if (outsider) { /* its own errors say how to join */
+		*err = JACO_ERR_INIT;
+		return outsider;
+	}
+	/* a host may only need a prompt, such as for a passphrase */
+	for (size_t i = 0; may_ask && i < n; i++) {
+		*err = JACO_ERR_INIT;
+		if (ssh_open(hosts[i], true, err) >= 0 &&
+		    (ssh_try(hosts[i], probe_command, false, err) >= 0 ||
+		     strstr(err->text, NO_MEMBER)))
+			return hosts[i];
+	}
+	if (strstr(err->text, "no command \"dial-stdio\"")) {
+		jaco_err_set(err, JACO_UNAVAILABLE,
+			     "the servers run an older version of JACO, which does not work over "
+			     "SSH");
+		jaco_err_detail(err, "hint", "run: jaco server upgrade");
+		return NULL;
+	}
+	if (err->code == JACO_INTERNAL)
+		err->code = JACO_UNAVAILABLE;
+	if (n > 1)
+		jaco_err_wrap(err, "none of the %zu servers is responding", n);
+	return NULL;
+}
+
+int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err)
+{
+	const char *host = dial_choose_host(hosts, n_hosts, err);
+	const char *tmp = getenv("TMPDIR");
+	pid_t parent = getpid();
+	jaco_auto(jaco_fd) int listener = -1;
+
+	if (!host)
+		return -(int)err->code;
+	(void)jaco_str_format(dial->dir, sizeof(dial->dir), "%s/jaco-dial-XXXXXX",
+			      tmp && *tmp && strlen(tmp) < 64 ? tmp : "/tmp");
+	if (!mkdtemp(dial->dir)) {
+		*dial->dir = '\0';
+		return jaco_err_errno(err, "a directory for the connection");
+	}
+	(void)jaco_str_format(dial->path, sizeof(dial->path), "%s/s", dial->dir);
+	listener = jaco_sock_listen_unix(dial->path, 0600, NULL, err);
+	if (listener < 0 || jaco_fd_set_nonblock(listener, false, err) < 0)
+		return -(int)err->code;
+	dial->acceptor = fork();
+	if (dial->acceptor == 0)
+		dial_accept_loop(listener, host, parent);
+	return dial->acceptor < 0 ? jaco_err_errno(err, "fork") : 0;
+}
+
+void dial_close(struct dial *dial)
+{
+	if (dial->acceptor > 0) {
+		kill(dial->acceptor, SIGTERM);
+		(void)waitpid(dial->acceptor, NULL, 0);
+	}
+	if (*dial->dir) {
+		(void)unlink(dial->path);
+		(void)rmdir(dial->dir);
+	}
+	*dial = (struct dial){.acceptor = 0};
+}
+
+/* --- remote end --- */
+
+static void dial_relay(int from, int to)
+{
+	char chunk[65536];
+	ssize_t n;
+
+	while ((n = read(from, chunk, sizeof(chunk))) != 0)
+		if ((n < 0 && errno != EINTR) ||
+		    (n > 0 && jaco_fd_write(to, chunk, (size_t)n, -1) < 0))
+			return;
+}
+
+/* Use one process per direction so that neither blocks the other; EOF from raftd ends both. */
+int dial_stdio(struct cli *cli, struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int fd = -1;
+	struct jaco_addr addr;
+	bool is_pending;
+	pid_t pid;
+
+	if (jaco_addr_unix(&addr, cli->socket, err) < 0)
+		return -(int)err->code;
+	fd = jaco_sock_connect(&addr, &is_pending, err);
+	if (fd < 0 || jaco_fd_set_nonblock(fd, false, err) < 0)
+		return jaco_err_wrap(err, "raftd is not responding on this server");
+	pid = fork();
+	if (pid < 0)
+		return jaco_err_errno(err, "fork");
+	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
+		dial_relay(STDIN_FILENO, fd);
+		(void)shutdown(fd, SHUT_WR);
+		_exit(0);
+	}
+	dial_relay(fd, STDOUT_FILENO);
+	(void)kill(pid, SIGTERM);
+	(void)waitpid(pid, NULL, 0);
+	return 0;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * pick.h - resolves DEPLOYMENT/SERVICE, DEPLOYMENT/SERVICE/REPLICA or REPLICA to one container.
+ * REPLICA is a full name or, after its service, a number. */
+#pragma once
+
+#include "cli/command/cli.h"
+
+/* Prefer a healthy replica, then a running one; with @may_be_down, fall back to any replica.
+ *
+ * Errors: REPLICA_NOT_FOUND, DEPLOYMENT_NOT_FOUND, UNKNOWN_SERVICE; UNAVAILABLE - no replica is
+ * running, with the reason; and any error of a call to the cluster. */
+int pick_container(struct cli *cli, const char *ref, bool may_be_down, struct wire_replica_row *out,
+		   struct jaco_err *err);

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * ssh.c - builds the ssh(1) command line, runs it, and translates its exit status into an error. */
+#include "cli/connect/ssh.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/io/proc.h"
+#include "libjaco/io/sock.h"
+
+#define SSH_FAILED   255 /* ssh's own status; others are the command's */
+#define NOT_STARTED  127 /* from jaco_proc_run(); a shell would also print an error */
+#define SUDO_REFUSED 77  /* from ssh_wrap_as_root() */
+#define OUTPUT_MAX   (4 * 1024 * 1024)
+#define STDERR_MAX   600
+
+bool ssh_is_host(const char *text)
+{
+	static const char allowed[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_@:[]%";
+	const char *at = strrchr(text, '@');
+	const char *host = at ? at + 1 : text;
+
+	return *host && *host != '-' && *text != '-' && *text != '@' &&
+	       strlen(text) <= SSH_HOST_MAX && strspn(text, allowed) == strlen(text);
+}
+
+/* The directory for control sockets, which no other user may write to. */
+static int ssh_find_control_dir(char out[static 64], struct jaco_err *err)
+{
+	const char *runtime = getenv("XDG_RUNTIME_DIR");
+	struct stat st;
+
+	if (runtime && *runtime == '/' && strlen(runtime) < 40)
+		(void)jaco_str_format(out, 64, "%s/jaco-ssh", runtime);
+	else
+		(void)jaco_str_format(out, 64, "/tmp/jaco-ssh-%u", (unsigned)geteuid());
+	if (mkdir(out, 0700) < 0 && errno != EEXIST)
+		return jaco_err_errno(err, "%s", out);
+	if (lstat(out, &st) < 0 || !S_ISDIR(st.st_mode) || st.st_uid != geteuid() ||
+	    (st.st_mode & 077))
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "%s is writable by other users. Remove it", out);
+	return 0;
+}
+
+static const char *ssh_strip_user(const char *host)
+{
+	const char *at = strrchr(host, '@');
+
+	return at ? at + 1 : host;
+}
+
+/* Remove the brackets of an IPv6 address without a port. */
+static void ssh_strip_brackets(char out[static SSH_HOST_MAX + 1], const char *host)
+{
+	const char *name = ssh_strip_user(host);
+	size_t n = strlen(name);
+	bool is_bracketed = n > 2 && *name == '[' && strchr(name, ']') == name + n - 1;
+
+	(void)jaco_str_format(out, SSH_HOST_MAX + 1, "%.*s%.*s", (int)(name - host), host,
+			      (int)(n - 2 * is_bracketed), name + is_bracketed);
+}
+
+bool ssh_is_same(const char *a, const char *b)
+{
+	char plain_a[SSH_HOST_MAX + 1], plain_b[SSH_HOST_MAX + 1];
+
+	ssh_strip_brackets(plain_a, a);
+	ssh_strip_brackets(plain_b, b);
+	return strcmp(plain_a, plain_b) == 0;
+}
+
+/* ssh accepts HOST:PORT only as a URI; a bare name may be an alias from ~/.ssh/config. */
+static void ssh_set_destination(struct ssh_args *args, const char *host)
+{
+	const char *name = ssh_strip_user(host), *colon = strchr(name, ':');
+	bool has_port =
+		*name == '[' ? strstr(name, "]:") != NULL : colon && !strchr(colon + 1, ':');
+
+	if (has_port)
+		(void)jaco_str_format(args->destination, sizeof(args->destination), SSH_SCHEME "%s",
+				      host);
+	else
+		ssh_strip_brackets(args->destination, host);
+}
+
+int ssh_build_args(struct ssh_args *args, const char *host, const char *command, bool may_ask,
+		   struct jaco_err *err)
+{
+	size_t n = 0;
+	char dir[64];
+
+	if (!ssh_is_host(host))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "\"%.64s\" is not [USER@]HOST[:PORT]", host);
+	if (ssh_find_control_dir(dir, err) < 0)
+		return -(int)err->code;
+	(void)jaco_str_format(args->control, sizeof(args->control), "ControlPath=%s/%%C", dir);
+	ssh_set_destination(args, host);
+	args->argv[n++] = "ssh";
+	args->argv[n++] = "-T";
+	/* override settings that are meant for interactive logins */
+	args->argv[n++] = "-oRemoteCommand=none";
+	args->argv[n++] = "-oClearAllForwardings=yes";
+	for (const char *const *option =
+		     (const char *const[]){"ControlMaster=auto", args->control,
+					   "ControlPersist=10m", "ConnectTimeout=10",
+					   "ServerAliveInterval=15", "LogLevel=ERROR", NULL};
+	     *option; option++) {
+		args->argv[n++] = "-o";
+		args->argv[n++] = *option;
+	}
+	if (!may_ask)
+		args->argv[n++] = "-oBatchMode=yes";
+	args->argv[n++] = "--";
+	args->argv[n++] = args->destination;
+	args->argv[n++] = command;
+	args->argv[n] = NULL;
+	return 0;
+}
+
+/* For example, it's becomes 'it'\''s'. */
+void ssh_add_quoted(struct jaco_buf *buf, const char *text)
+{
+	jaco_buf_add_char(buf, '\'');
+	for (; *text; text++) {
+		if (*text == '\'')
+			jaco_buf_add_str(buf, "'\\''");
+		else
+			jaco_buf_add_char(buf, *text);
+	}
+	jaco_buf_add_char(buf, '\'');
+}
+
+/* sudo(8) drops SSH_CONNECTION, which tells the script the address that ssh(1) connected to. */
+static void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
+{
+	jaco_auto(jaco_buf) struct jaco_buf inner = JACO_BUF_INIT;
+
+	jaco_buf_printf(&inner,
+			"if [ \"$(id -u)\" = 0 ]; then exec sh -c \"$0\"; fi; "
+			"sudo -n true 2>/dev/null || exit %d; "
+			"exec sudo -n env \"SSH_CONNECTION=$SSH_CONNECTION\" sh -c \"$0\"",
+			SUDO_REFUSED);
+	jaco_buf_add_str(command, "exec sh -c ");
+	ssh_add_quoted(command, jaco_buf_str(&inner));
+	jaco_buf_add_char(command, ' ');
+	ssh_add_quoted(command, script);
+}
+
+struct failure {
+	char text[400]; /* what failed and why, in one line */
+	char hint[160]; /* the hint that a remote jaco(1) printed */
+};
+
+static void ssh_stderr_add_line(struct failure *failure, const char *line)
+{
+	size_t n = strlen(failure->text);
+
+	if (jaco_str_starts(line, "Hint: "))
+		(void)jaco_str_copy(failure->hint, sizeof(failure->hint), line + 6);
+	else
+		(void)jaco_str_format(failure->text + n, sizeof(failure->text) - n, "%s%s",
+				      n ? "; " : "",
+				      line + (jaco_str_starts(line, "Error: ") ? 7 : 0));
+}
+
+/* Read the last lines written to @fd, as many as fit in an error message. */
+static void ssh_stderr_read(struct failure *failure, int fd)
+{
+	char text[STDERR_MAX], *at = text, *save = NULL;
+	off_t size = fd >= 0 ? lseek(fd, 0, SEEK_END) : 0;
+	off_t from = JACO_MAX(size - (STDERR_MAX - 1), 0);
+	ssize_t n = size > 0 ? pread(fd, text, STDERR_MAX - 1, from) : 0;
+
+	*failure = (struct failure){.text = ""};
+	text[JACO_MAX(n, 0)] = '\0';
+	if (from > 0 && strchr(text, '\n') && strchr(text, '\n')[1])
+		at = strchr(text, '\n');
+	for (char *line = strtok_r(at, "\r\n", &save); line; line = strtok_r(NULL, "\r\n", &save))
+		if (line[strspn(line, " \t")])
+			ssh_stderr_add_line(failure, line + strspn(line, " \t"));
+}
+
+static int ssh_status_to_err(int status, const struct failure *failure, struct jaco_err *err)
+{
+	int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	const char *message = failure->text;
+
+	if (code == 0)
+		return 0;
+	if (code == NOT_STARTED && !*message)
+		jaco_err_set(err, JACO_UNAVAILABLE, "ssh: not installed");
+	else if (code == SSH_FAILED)
+		jaco_err_set(err, JACO_UNAVAILABLE, "%s",
+			     *message ? message
+				      : "the SSH connection failed; `ssh -v HOST` shows why");
+	else if (code == SUDO_REFUSED && !*message)
+		jaco_err_set(err, JACO_PERMISSION_DENIED,
+			     "this user is not root, and sudo asks for a password. Connect as "
+			     "root@HOST, or set NOPASSWD in sudoers(5)");
+	else if (*message)
+		jaco_err_set(err, JACO_INTERNAL, "%s", message);
+	else
+		jaco_err_set(err, JACO_INTERNAL, "a command on the server exited with status %d",
+			     code);
+	if (*failure->hint)
+		jaco_err_detail(err, "hint", "%s", failure->hint);
+	return -(int)err->code;
+}
+
+/* Capture stderr in a memfd, not a pipe: ssh's persistent master process keeps it open. */
+static int ssh_execute(const struct ssh_args *args, int in_fd, struct jaco_buf *out,
+		       bool keeps_terminal, struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	jaco_auto(jaco_fd) int stderr_fd = keeps_terminal ? -1 : memfd_create("ssh", MFD_CLOEXEC);
+	const struct jaco_proc_options options = {.argv = args->argv,
+						  .in_fd = in_fd >= 0 ? in_fd : nothing,
+						  .out_fd = -1,
+						  .err_fd = keeps_terminal ? STDERR_FILENO
+									   : stderr_fd};
+	struct failure failure;
+	int status;
+
+	if (out)
+		out->max = OUTPUT_MAX;
+	status = jaco_proc_run(&options, out, err);
+	ssh_stderr_read(&failure, stderr_fd);
+	return status < 0 ? status : ssh_status_to_err(status, &failure, err);
+}
+
+int ssh_try(const char *host, const char *command, bool may_ask, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf nothing = JACO_BUF_INIT;
+	struct ssh_args args;
+
+	if (ssh_build_args(&args, host, command, may_ask, err) < 0)
+		return -(int)err->code;
+	return ssh_execute(&args, may_ask ? STDIN_FILENO : -1, &nothing, may_ask, err);
+}
+
+int ssh_open(const char *host, bool may_ask, struct jaco_err *err)
+{
+	return ssh_try(host, "exit 0", may_ask, err);
+}
+
+int ssh_run(const char *host, const char *script, int in_fd, struct jaco_buf *out,
+	    struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
+	struct ssh_args args;
+
+	ssh_wrap_as_root(&command, script);
+	if (ssh_build_args(&args, host, jaco_buf_str(&command), false, err) < 0)
+		return -(int)err->code;
+	return ssh_execute(&args, in_fd, out, false, err);
+}

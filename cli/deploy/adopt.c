@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * adopt.c - finds volumes that docker compose left on a node when a deployment would start with an
+ * empty volume of that name. */
+#include "cli/deploy/adopt.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/terminal/out.h"
+#include "cli/volume/inventory.h"
+#include "cli/volume/leftover.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
+
+struct offer {
+	const struct jaco_volume *volume;
+	const char *node, *engine_name;
+	const char *others; /* other nodes with such a volume, or "" */
+	const char *owner;  /* "docker compose" */
+};
+
+/* --- existing volumes --- */
+
+static bool adopt_is_mounted(const struct jaco_manifest *manifest, const struct jaco_volume *volume)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t m = 0; m < manifest->services[i].n_mounts; m++) {
+			const struct jaco_mount *mount = &manifest->services[i].mounts[m];
+
+			if (mount->type == JACO_MOUNT_VOLUME &&
+			    jaco_str_eq(mount->source, volume->name))
+				return true;
+		}
+	return false;
+}
+
+/* True if the apply would create @volume empty. */
+static bool adopt_is_new_volume(struct cli *cli, const struct inventory *seen,
+				const struct jaco_manifest *manifest,
+				const struct jaco_volume *volume)
+{
+	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/volume/%s/%s",
+							manifest->deployment, volume->name)};
+	char name[JACO_ENGINE_NAME_BYTES];
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_got kept;
+
+	(void)jaco_engine_name_render(name, manifest->deployment, volume->name);
+	if (volume->is_external || !jaco_str_eq(volume->engine_name, name) ||
+	    !adopt_is_mounted(manifest, volume) || inventory_has_managed(seen, name))
+		return false;
+	return cli_call(cli, &wire_raftd_kv_get, &req, &kept, &ignored) >= 0 && !kept.entry;
+}
+
+static bool adopt_find_offer(struct cli *cli, const struct inventory *seen, const char *project,
+			     struct offer *offer)
+{
+	offer->node = NULL;
+	offer->others = "";
+	for (size_t n = 0; n < seen->n; n++) {
+		const struct wire_obs_volumes *volumes = seen->v[n].volumes;
+
+		for (size_t i = 0; i < volumes->others.n; i++) {
+			if (!jaco_str_eq(
+				    inventory_deployment_name(cli, volumes->others.v[i].project),
+				    project) ||
+			    !jaco_str_eq(volumes->others.v[i].volume, offer->volume->name))
+				continue;
+			if (offer->node)
+				offer->others = jaco_arena_printf(&cli->arena, "%s, %s",
+								  offer->others, seen->v[n].node);
+			else
+				offer->node = seen->v[n].node;
+			offer->engine_name = volumes->others.v[i].name;
+			offer->owner =
+				volumes->others.v[i].stack ? "Docker Swarm" : "docker compose";
+		}
+	}
+	return offer->node;
+}
+
+/* Query the nodes only if the apply creates a volume, since an engine may be slow. */
+static struct inventory adopt_list_volumes(struct cli *cli, const struct jaco_view *view,
+					   const struct jaco_manifest *manifest)
+{
+	struct inventory known = inventory_cached(cli, view);
+
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (adopt_is_new_volume(cli, &known, manifest, &manifest->volumes[i]))
+			return inventory_query(cli, view);
+	return known;
+}
+
+/* Returns the number of offers.  A failed lookup is an error, not a reason to start empty. */
+static int adopt_find_offers(struct cli *cli, const struct jaco_manifest *manifest,
+			     struct offer *offers, struct jaco_err *err)
+{
+	struct inventory seen;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	int n = 0;
+
+	if (manifest->n_volumes == 0)
+		return 0;
+	if (cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	seen = adopt_list_volumes(cli, &view, manifest);
+	for (size_t i = 0; i < manifest->n_volumes; i++) {
+		offers[n].volume = &manifest->volumes[i];
+		if (!adopt_is_new_volume(cli, &seen, manifest, &manifest->volumes[i]))
+			continue;
+		if (adopt_find_offer(cli, &seen, manifest->deployment, &offers[n]))
+			n++;
+		else
+			leftover_print(cli, &view, &seen, &manifest->volumes[i]);
+	}
+	return n;
+}
+
+/* --- confirmation --- */
+
+/* Returns 1 for yes, 0 for no. */
+static int adopt_confirm(struct cli *cli, const struct offer *offer, const char *question,
+			 const char *yes, const char *no, struct jaco_err *err)
+{
+	if (cli_opt(cli, no))
+		return 0;
+	if (!cli_opt(cli, yes) && (!isatty(STDIN_FILENO) || !cli->is_tty))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s has data from %s (%s) for volume %s: add --%s or --%s",
+				    offer->node, offer->owner, offer->engine_name,
+				    offer->volume->name, yes, no);
+	return cli_confirm(cli, question, yes, err);
+}
+
+/* The containers that use the volume, if they may be stopped; "" if none, NULL on error. */
+static const char *adopt_find_stoppable(struct cli *cli, const struct offer *offer,
+					struct jaco_err *err)
+{
+	bool can_ask = cli_opt(cli, "stop-compose") || (isatty(STDIN_FILENO) && cli->is_tty);
+	struct inventory_users users;
+	const char *question;
+	int rc = 0;
+
+	if (inventory_users(cli, offer->node, offer->engine_name, false, &users, err) < 0)
+		return NULL;
+	if (!*users.names)
+		return users.names;
+	question = jaco_arena_printf(&cli->arena, "%s on %s: stop?", users.names, offer->node);
+	if (can_ask)
+		rc = cli_confirm(cli, question, "stop-compose", err);
+	if (rc == 0)
+		(void)jaco_err_set(err, JACO_CONFLICT,
+				   "%s on %s is using %s: stop it, or add --stop-compose",
+				   users.names, offer->node, offer->engine_name);
+	return rc > 0 ? users.names : NULL;
+}
+
+/* Run all checks before stopping the first container, so that a failed check causes no outage. */
+int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const struct wire_apply *req,
+		     struct jaco_err *err)
+{
+	const char **names = jaco_arena_alloc_n(&cli->arena, adoption->n + 1, sizeof(*names));
+	struct wire_apply trial = *req;
+	struct wire_applied ignored;
+	bool is_any = false;
+
+	for (size_t i = 0; i < adoption->n; i++) {
+		names[i] = adopt_find_stoppable(cli, &adoption->offers[i], err);
+		if (!names[i])
+			return -(int)err->code;
+		is_any |= *names[i] != '\0';
+	}
+	trial.dry_run = true;
+	if (is_any && cli_call(cli, &wire_raftd_deploy_apply, &trial, &ignored, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < adoption->n; i++) {
+		struct inventory_users stopped;
+
+		if (!*names[i])
+			continue;
+		out_say(cli, "stopping %s", names[i]);
+		if (inventory_users(cli, adoption->offers[i].node, adoption->offers[i].engine_name,
+				    true, &stopped, err) < 0)
+			return -(int)err->code;
+	}
+	return 0;
+}
+
+/* Returns 1 if the volume is adopted. */
+static int adopt_decide(struct cli *cli, const struct offer *offer, bool dry_run,
+			struct jaco_err *err)
+{
+	const char *what = jaco_arena_printf(
+		&cli->arena, "volume %s: existing data from %s (%s on %s)", offer->volume->name,
+		offer->owner, offer->engine_name, offer->node);
+	int rc;
+
+	if (dry_run && !cli_opt(cli, "adopt")) {
+		out_say(cli, "%s; to use it, run jaco apply --adopt", what);
+		return 0;
+	}
+	rc = adopt_confirm(cli, offer, jaco_arena_printf(&cli->arena, "%s: use it?", what), "adopt",
+			   "no-adopt", err);
+	if (rc > 0 && *offer->others)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s, but there is also data on%s: choose the volume with name:",
+				    what, offer->others + 1);
+	return rc;
+}
+
+int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req,
+		struct adoption *out, struct jaco_err *err)
+{
+	struct offer *offers =
+		jaco_arena_alloc_n(&cli->arena, manifest->n_volumes + 1, sizeof(*offers));
+	int n = cli_opt(cli, "no-adopt") ? 0 : adopt_find_offers(cli, manifest, offers, err);
+
+	*out = (struct adoption){.offers = offers};
+	if (n < 0)
+		return n;
+	req->volumes.v = jaco_arena_alloc_n(&cli->arena, (size_t)n + 1, sizeof(*req->volumes.v));
+	for (int i = 0; i < n; i++) {
+		int rc = adopt_decide(cli, &offers[i], req->dry_run, err);
+
+		if (rc < 0)
+			return rc;
+		if (rc == 0)
+			continue;
+		req->volumes.v[req->volumes.n++] =
+			(struct wire_pair){offers[i].volume->name, offers[i].engine_name};
+		offers[out->n++] = offers[i];
+	}
+	return 0;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * adopt.h - lets jaco apply adopt existing data instead of creating an empty volume. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "libjaco/model/manifest/manifest.h"
+
+struct offer;
+
+struct adoption {
+	const struct offer *offers; /* the accepted offers */
+	size_t n;
+};
+
+/* Offer each existing volume of the same-named compose project that @manifest would create empty.
+ * Prompts unless @req is a dry run or --adopt or --no-adopt is given.  Adopted volumes are added to
+ * @req->volumes, and to @out for adopt_stop_users().
+ *
+ * Errors: VALIDATION_FAILED - no terminal to prompt on; CONFLICT - several nodes have the
+ * volume. */
+int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req,
+		struct adoption *out, struct jaco_err *err);
+
+/* Stop the containers that use the adopted volumes.  Call this immediately before applying @req.
+ *
+ * Errors: CONFLICT - a container uses a volume and may not be stopped; any error of a dry run of
+ * @req.  In these cases nothing was stopped. */
+int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const struct wire_apply *req,
+		     struct jaco_err *err);

@@ -1,0 +1,496 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * deploy.c - jaco apply, diff, rollback, secret set, history.
+ *
+ * The client reads the files, interpolates and folds; the server gets bytes. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/command/ask.h"
+#include "cli/image/build.h"
+#include "cli/commands.h"
+#include "cli/deploy/adopt.h"
+#include "cli/backup/advise.h"
+#include "cli/backup/missing.h"
+#include "cli/deploy/manifest.h"
+#include "cli/deploy/mounted.h"
+#include "cli/terminal/out.h"
+#include "cli/deploy/pushed.h"
+#include "cli/follow/revision.h"
+#include "libjaco/tell/changes.h"
+#include "libjaco/tell/report.h"
+#include "cli/follow/traffic.h"
+#include "cli/follow/wait.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/wire/finding.h"
+
+#define EXIT_CHANGES 10
+
+static const struct out_column change_columns[] = {
+	{"CHANGE", "kind"},   {"OBJECT", "object"}, {"EFFECT", "effect"},
+	{"FIELDS", "fields"}, {NULL, NULL}, /* last: there may be many */
+};
+static const struct out_column history_columns[] = {
+	{"REVISION", "number"}, {"AGE", "time"},      {"AUTHOR", "author"},
+	{"MESSAGE", "message"}, {"ROLLOUT", "skips"}, {NULL, NULL},
+};
+
+/* Most of the server's warnings are those of the same library the client has already printed; all
+ * of them are for -o json. */
+static void print_plan(struct cli *cli, const struct wire_applied *got)
+{
+	size_t n = got->changes.n;
+	struct wire_change *rows = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*rows));
+	jaco_auto(jaco_buf) struct jaco_buf table = JACO_BUF_INIT;
+
+	if (n && !cli->is_quiet && cli->format == CLI_TABLE) {
+		memcpy(rows, got->changes.v, n * sizeof(*rows)); /* as they came for -o json */
+		n = jaco_changes_join(rows, n, &cli->arena);
+		out_table(&table, cli, &wire_change_desc, rows, n, change_columns);
+		fputs(jaco_buf_str(&table), stdout);
+	}
+	if (got->omitted)
+		out_say(cli, "... and %u more", got->omitted);
+}
+
+/* Whether a plan changes the number of replicas, which ends an override. */
+static bool does_rescale(const struct wire_applied *got, const char *service)
+{
+	char object[JACO_NAME_MAX + sizeof("service ")];
+
+	(void)jaco_str_format(object, sizeof(object), "service %s", service);
+	for (size_t i = 0; i < got->changes.n; i++) {
+		const struct wire_change *change = &got->changes.v[i];
+
+		if (jaco_str_eq(change->object, object) &&
+		    wire_strs_has(&change->fields, "replicas"))
+			return true;
+	}
+	return false;
+}
+
+bool deploy_read(struct cli *cli, const char *deployment, struct wire_deployment *out)
+{
+	return !cli->is_quiet && revision_current(cli, deployment, false, out);
+}
+
+enum deploy_presence deploy_find(struct cli *cli, const char *deployment)
+{
+	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/deployment/%s", deployment),
+			       .linearizable = true};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_got stored;
+
+	if (cli_call(cli, &wire_raftd_kv_get, &req, &stored, &ignored) < 0)
+		return DEPLOY_UNKNOWN;
+	return stored.entry && stored.entry->value.n ? DEPLOY_THERE : DEPLOY_ABSENT;
+}
+
+/* So does a secret of jaco secret set an apply that does not change its file.
+ * A number that jaco scale set outlives an apply that does not change replicas;
+ * who applies should hear that the manifest is not what runs.  Only told, so an error is none. */
+static void say_overrides(struct cli *cli, const struct wire_applied *got,
+			  const struct jaco_manifest *manifest)
+{
+	struct wire_deployment record;
+
+	for (size_t i = 0; i < got->kept_secrets.n; i++)
+		out_say(cli,
+			"secret %s keeps the value from jaco secret set, because your files have "
+			"not changed it. To use the value in your files, run: "
+			"jaco secret set %s/%s FILE",
+			got->kept_secrets.v[i], got->deployment, got->kept_secrets.v[i]);
+	if (!deploy_read(cli, got->deployment, &record))
+		return;
+	for (size_t i = 0; i < record.services.n; i++) {
+		const struct wire_service *service = &record.services.v[i];
+		const struct jaco_service *written = jaco_manifest_service(manifest, service->name);
+
+		if (service->scaled && written && written->replicas != service->replicas &&
+		    !(got->dry_run && does_rescale(got, service->name)))
+			out_say(cli, "%s",
+				jaco_report_override(record.name, service, written->replicas,
+						     &cli->arena));
+	}
+}
+
+static bool is_told(const struct jaco_findings *told, const struct wire_finding *finding)
+{
+	for (size_t i = 0; i < told->n; i++)
+		if (jaco_str_eq(told->items[i].message, finding->message) &&
+		    jaco_str_eq(told->items[i].path, finding->field))
+			return true;
+	return false;
+}
+
+/* Findings of the document that was sent, at the places where people wrote what it says. */
+static void relocate(const struct jaco_resolved *resolved, struct wire_applied *got)
+{
+	for (size_t i = 0; i < got->findings.n; i++) {
+		struct wire_finding *finding = &got->findings.v[i];
+		struct jaco_pos pos;
+
+		if (!jaco_str_eq(finding->file, resolved->compose.name))
+			continue;
+		pos = jaco_resolved_place(resolved, finding->line, finding->column);
+		if (!pos.file)
+			continue;
+		finding->file = pos.file;
+		JACO_SET(finding, finding, line, pos.line);
+		JACO_SET(finding, finding, column, pos.column);
+	}
+}
+
+/* What only the cluster knows of the files, told as the library told the rest. */
+static size_t tell_cluster(const struct cli *cli, const struct wire_applied *got,
+			   struct jaco_findings *told)
+{
+	struct jaco_findings fresh = JACO_FINDINGS_INIT(told->arena);
+
+	for (size_t i = 0; i < got->findings.n; i++) {
+		const struct wire_finding *finding = &got->findings.v[i];
+
+		if (!is_told(told, finding))
+			jaco_findings_warn(
+				&fresh,
+				(struct jaco_pos){finding->file, finding->line, finding->column},
+				finding->field, finding->remedy, "%s", finding->message);
+	}
+	manifest_print(cli, &fresh);
+	return fresh.n;
+}
+
+/* Programs get in one list what the library and what the cluster found. */
+static void add_findings(struct wire_applied *out, const struct jaco_findings *findings)
+{
+	struct wire_finding *all = jaco_arena_alloc_n(
+		findings->arena, findings->n + out->findings.n + 1, sizeof(*all));
+	size_t n = 0;
+
+	for (size_t i = 0; i < findings->n; i++)
+		all[n++] = jaco_finding_to_wire(&findings->items[i], findings->arena);
+	for (size_t i = 0; i < out->findings.n; i++)
+		if (!is_told(findings, &out->findings.v[i]))
+			all[n++] = out->findings.v[i];
+	out->findings.v = all;
+	out->findings.n = n;
+}
+
+/* With --strict a plan comes first: a warning of the cluster must not come too late. */
+static int check_strict(struct cli *cli, struct wire_apply req,
+			const struct jaco_resolved *resolved, struct jaco_findings *told,
+			struct jaco_err *err)
+{
+	struct wire_applied got;
+	size_t n;
+
+	req.dry_run = true;
+	if (cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err) < 0)
+		return -(int)err->code;
+	relocate(resolved, &got);
+	n = tell_cluster(cli, &got, told);
+	return n ? jaco_err_set(err, JACO_VALIDATION_FAILED,
+				"not applied: --strict and %zu warning%s of the cluster", n,
+				OUT_S(n))
+		 : 0;
+}
+
+/* The files are read twice: first for what they build, then with what that has become. */
+static int build(struct cli *cli, struct jaco_err *err)
+{
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
+	struct jaco_resolved resolved;
+	int rc;
+
+	if (jaco_str_eq(cli_opt(cli, "compose"), "-"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--build needs a file, not standard input");
+	cli->is_building = true;
+	rc = manifest_resolve(cli, &findings, &resolved, err);
+	cli->is_building = false;
+	if (rc < 0)
+		return manifest_refuse(cli, &findings, "not applied", err);
+	rc = build_images(cli, &resolved, built, err);
+	cli->built = built;
+	return rc;
+}
+
+/* As docker compose up goes on with what it has built before. */
+static bool recall(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
+	struct wire_deployment record;
+
+	if (cli->built || !revision_current(cli, manifest->deployment, true, &record) ||
+	    !build_reuse_last(cli, manifest, &record, built))
+		return false;
+	cli->built = built;
+	return true;
+}
+
+/* That a service is not built here is a warning, and no longer one once it was before: so --strict
+ * waits for the second reading. */
+static int resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
+		   struct jaco_err *err)
+{
+	bool is_strict = cli_opt(cli, "strict") && !cli->built;
+	struct jaco_err later = JACO_ERR_INIT;
+	int rc;
+
+	(void)cli_connect(cli, &later); /* what is deployed matters; whoever needs it says so */
+
+	cli->is_building = is_strict;
+	rc = manifest_resolve_fitting(cli, findings, out, err);
+	cli->is_building = false;
+	if ((rc < 0 || !recall(cli, out->manifest)) && !is_strict)
+		return rc;
+	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
+	return manifest_resolve_fitting(cli, findings, out, err);
+}
+
+/* @traffic is measured from when the files are sent; NULL: only plan. */
+static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *out,
+		 const struct jaco_manifest **out_manifest, struct jaco_err *err)
+{
+	bool dry_run = !traffic;
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_resolved resolved;
+	struct adoption adoption;
+	struct wire_apply req = {.message = cli_opt(cli, "message"),
+				 .dry_run = dry_run,
+				 .plan = cli_opt(cli, "plan")};
+	int rc = resolve(cli, &findings, &resolved, err);
+
+	if (rc < 0)
+		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
+	*out_manifest = resolved.manifest;
+	if (resolved.env)
+		out_say(cli, "%s", resolved.env);
+	req.renamed = resolved.original != NULL;
+	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
+	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
+	if (mounted_check_copy(cli, &resolved, err) < 0 ||
+	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
+	    adopt_offer(cli, resolved.manifest, &req, &adoption, err) < 0)
+		return -(int)err->code;
+	rc = cli_opt(cli, "strict") ? check_strict(cli, req, &resolved, &findings, err) : 0;
+	if (rc == 0 && !dry_run)
+		rc = adopt_stop_users(cli, &adoption, &req, err);
+	if (rc == 0 && traffic && traffic->is_wanted)
+		traffic_begin(cli, traffic);
+	if (rc == 0)
+		rc = cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
+	if (rc >= 0 && out->same)
+		manifest_remind(cli, &findings);
+	else
+		manifest_print(cli, &findings);
+	if (rc < 0) {
+		manifest_relocate(&resolved, err);
+		if (resolved.original && err->code == JACO_ROUTE_CONFLICT)
+			jaco_err_detail(err, "hint",
+					"write domain: \"${DOMAIN}\" in jaco.yaml, and set DOMAIN "
+					"in the env file of each deployment");
+		return rc;
+	}
+	relocate(&resolved, out);
+	(void)tell_cluster(cli, out, &findings);
+	add_findings(out, &findings);
+	return rc;
+}
+
+int deploy_diff(struct cli *cli, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest;
+	struct wire_applied got;
+
+	int rc = apply(cli, NULL, &got, &manifest, err);
+
+	if (rc != 0)
+		return rc;
+	print_plan(cli, &got);
+	(void)out_message(cli, &wire_applied_desc, &got);
+	out_say(cli, "%s: %s; plan %.12s", got.deployment, got.changed ? "changes" : "no change",
+		got.plan ? got.plan : "-");
+	say_overrides(cli, &got, manifest);
+	return got.changed && cli_opt(cli, "exit-code") ? EXIT_CHANGES : 0;
+}
+
+/* Programs get one document: the answer, or the error of the wait. */
+static int end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
+	       struct traffic *traffic, struct jaco_err *err)
+{
+	int rc = wait_converged(cli, got->deployment, NULL, wait_ms, err);
+
+	if (rc >= 0) {
+		traffic_report(cli, traffic, got);
+		(void)out_message(cli, &wire_applied_desc, got);
+	}
+	traffic_fini(traffic);
+	return rc;
+}
+
+int deploy_apply(struct cli *cli, struct jaco_err *err)
+{
+	struct traffic traffic = {.is_wanted = false};
+	const struct jaco_manifest *manifest;
+	struct wire_applied got;
+	int64_t ms;
+	int rc;
+
+	/* a bad option is refused before anything has happened */
+	if (wait_asked(cli, &ms, err) < 0)
+		return -(int)err->code;
+	if (cli_opt(cli, "dry-run") && cli_opt(cli, "build"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--dry-run and --build cannot be used together");
+	if (cli_opt(cli, "push") && !cli_opt(cli, "build"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--push needs --build");
+	if (cli_opt(cli, "dry-run"))
+		return deploy_diff(cli, err);
+	if (cli_opt(cli, "exit-code"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--exit-code needs --dry-run");
+	rc = cli_opt(cli, "build") ? build(cli, err) : 0;
+	traffic.is_wanted = ms >= 0;
+	if (rc == 0)
+		rc = apply(cli, &traffic, &got, &manifest, err);
+	if (rc != 0) {
+		traffic_fini(&traffic);
+		return rc;
+	}
+	print_plan(cli, &got);
+	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
+		got.changed   ? "applied"
+		: got.resumed ? "is up to date; its stopped rollout continues"
+			      : "is up to date; rebuilt images are used");
+	say_overrides(cli, &got, manifest);
+	if (got.changed)
+		advise_backup(cli, manifest);
+	if (got.changed && manifest->has_backup)
+		missing_offer(cli, got.deployment);
+	return end(cli, &got, ms, &traffic, err);
+}
+
+/* The cluster chose the revision; one of an older version does not tell which. */
+static const char *say_choice(struct cli *cli, const struct wire_applied *got)
+{
+	const struct wire_rolled_back *to = got->rolled_back;
+
+	for (size_t i = 0; to && i < to->skipped.n; i++)
+		out_say(cli, "skipped revision %llu: %s",
+			(unsigned long long)to->skipped.v[i].revision, to->skipped.v[i].reason);
+	return to && got->changed ? jaco_arena_printf(&cli->arena, ": rollback to revision %llu",
+						      (unsigned long long)to->revision)
+				  : "";
+}
+
+/* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
+static int change(struct cli *cli, const struct jaco_method *method, const void *req,
+		  struct wire_applied *got, struct traffic *traffic, struct jaco_err *err)
+{
+	if (traffic)
+		traffic_begin(cli, traffic);
+	if (cli_call(cli, method, req, got, err) < 0) {
+		if (traffic)
+			traffic_fini(traffic);
+		return -(int)err->code;
+	}
+	print_plan(cli, got);
+	return 0;
+}
+
+int deploy_rollback(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_rollback req = {.deployment = cli_arg(cli, 0)};
+	const char *to = cli_opt(cli, "to"), *choice;
+	struct traffic traffic = {.is_wanted = true};
+	struct wire_applied got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0)
+		return -(int)err->code;
+	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
+	if (change(cli, &wire_raftd_deploy_rollback, &req, &got, ms >= 0 ? &traffic : NULL, err) <
+	    0)
+		return -(int)err->code;
+	choice = say_choice(cli, &got);
+	out_say(cli, "%s: revision %llu applied%s", got.deployment,
+		(unsigned long long)got.revision, choice);
+	return end(cli, &got, ms, &traffic, err);
+}
+
+/* As it is, with the end of its last line. */
+static int read_value(const char *path, struct jaco_buf *out, struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+	char chunk[8192];
+	size_t n;
+	int rc = 0;
+
+	if (path && !jaco_str_eq(path, "-")) {
+		if (jaco_fs_read(path, JACO_DOCUMENT_MAX, out, &why) < 0)
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "cannot read the new value: %s", why.text);
+	} else if (isatty(STDIN_FILENO)) {
+		rc = ask_secret("new value", chunk, sizeof(chunk), err);
+		if (rc == 0)
+			jaco_buf_add_str(out, chunk);
+	} else {
+		while (!out->overflow && (n = fread(chunk, 1, sizeof(chunk), stdin)) > 0)
+			jaco_buf_add(out, chunk, n);
+	}
+	jaco_wipe(chunk, sizeof(chunk));
+	if (rc == 0 && out->n == 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "the new value is empty");
+	return rc;
+}
+
+int deploy_secret(struct cli *cli, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf value = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
+	struct traffic traffic = {.is_wanted = true};
+	struct wire_secret_set req = {.has = 0};
+	struct wire_applied got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.name, err) < 0)
+		return -(int)err->code;
+	if (!req.name)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "name the secret as well: %s/SECRET", req.deployment);
+	if (read_value(cli_arg(cli, 1), &value, err) < 0)
+		return -(int)err->code;
+	if (value.overflow)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "the value is larger than %d bytes",
+				    JACO_DOCUMENT_MAX);
+	req.value = (struct wire_bin){value.data, value.n};
+	if (change(cli, &wire_raftd_secret_set, &req, &got, ms >= 0 ? &traffic : NULL, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
+		got.changed ? "applied" : "already has this value");
+	return end(cli, &got, ms, &traffic, err);
+}
+
+int deploy_history(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_deployment_ref req = {.deployment = cli_arg(cli, 0)};
+	struct wire_history got;
+
+	if (cli_call(cli, &wire_raftd_deploy_history, &req, &got, err) < 0)
+		return -(int)err->code;
+	for (size_t i = got.revisions.n; i-- > 0 && cli->format == CLI_TABLE;) {
+		struct wire_revision *revision = &got.revisions.v[i];
+
+		/* the next revision has the reason why this one failed */
+		revision->skips = i ? got.revisions.v[i - 1].skips : NULL;
+		if (!revision->skips && revision->traffic)
+			revision->skips = traffic_text(revision->traffic, &cli->arena);
+	}
+	out_rows(cli, &wire_revision_desc, got.revisions.v, got.revisions.n, history_columns);
+	return 0;
+}

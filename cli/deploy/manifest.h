@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * manifest.h - a deployment's files, as the options of a command name them. */
+#pragma once
+
+#include <jansson.h>
+
+#include "cli/command/cli.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* The jaco.yaml that the arguments name. */
+const char *manifest_path(struct cli *cli);
+
+int manifest_read(struct cli *cli, const char *path, struct jaco_document *out,
+		  struct jaco_err *err);
+
+/* Later readings of this command find @text at @path, whatever is there. */
+const struct cli_file *manifest_keep(struct cli *cli, const char *path,
+				     const struct jaco_buf *text);
+
+/* When there is no file at @path: read it as one that only names the deployment, after its
+ * directory. */
+void manifest_assume(struct cli *cli, const char *path);
+
+/* Read what the arguments and --jaco, --compose, --env-file, --set, --host-env, --profile and
+ * --strict say.  Memory is the command's.  Errors: as jaco_manifest_resolve(). */
+int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
+		     struct jaco_err *err);
+
+/* The same for who applies it, now or later: what has no room in the store is an error too
+ * (libjaco/wire/fits.h). */
+int manifest_resolve_fitting(struct cli *cli, struct jaco_findings *findings,
+			     struct jaco_resolved *out, struct jaco_err *err);
+
+/* Findings on standard error, warnings unless -q or a format for programs. */
+void manifest_print(const struct cli *cli, struct jaco_findings *findings);
+
+/* Instead, where they were told when the same files were applied: how many they are. */
+void manifest_remind(const struct cli *cli, const struct jaco_findings *findings);
+
+/* Findings of files that are refused, on standard error and, for programs, as one document.  What
+ * is left of @err is "@what, 2 errors".  Returns what the command returns. */
+int manifest_refuse(struct cli *cli, struct jaco_findings *findings, const char *what,
+		    struct jaco_err *err);
+
+/* A document as JSON; release it. */
+json_t *manifest_tree_json(const struct jaco_yaml_node *node);
+
+/* The server reads the resolved document and says where in it: make that the place in the files
+ * that people wrote, in the text and in the details of @err. */
+void manifest_relocate(const struct jaco_resolved *resolved, struct jaco_err *err);

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operate.c - jaco scale, restart, delete: what needs no manifest. */
+#include "cli/commands.h"
+
+#include <string.h>
+
+#include "cli/backup/missing.h"
+#include "cli/follow/restart.h"
+#include "cli/follow/wait.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+
+static int need_service(struct cli *cli, const char **out_deployment, const char **out_service,
+			struct jaco_err *err)
+{
+	if (cli_split_ref(cli, cli_arg(cli, 0), out_deployment, out_service, err) < 0)
+		return -(int)err->code;
+	if (!*out_service && strchr(*out_deployment, '='))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "write it as DEPLOYMENT/SERVICE N, not %s", *out_deployment);
+	if (!*out_service)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "name the service as well: %s/SERVICE", *out_deployment);
+	return 0;
+}
+
+/* Two databases on one directory are the end of it; two web servers are fine.  Only people know. */
+static void say_shared_data(struct cli *cli, const char *deployment, const char *name)
+{
+	struct wire_deployment record;
+
+	if (!deploy_read(cli, deployment, &record))
+		return;
+	for (size_t i = 0; i < record.services.n; i++) {
+		const struct wire_service *service = &record.services.v[i];
+
+		if (service->stateful && service->replicas > 1 && jaco_str_eq(service->name, name))
+			out_say(cli,
+				"warning: %u replicas of %s share volumes on the same node and "
+				"have separate ones on other nodes. For a database, run: jaco "
+				"scale %s/%s 1",
+				service->replicas, name, deployment, name);
+	}
+}
+
+int operate_scale(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_scale req = {.reset = cli_opt(cli, "reset") != NULL};
+	struct wire_changed got;
+	uint64_t n = 0;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    need_service(cli, &req.deployment, &req.service, err) < 0)
+		return -(int)err->code;
+	if (!req.reset) {
+		if (!cli_arg(cli, 1))
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"give the number of replicas, or --reset to use the manifest's");
+		if (!jaco_str_to_u64(cli_arg(cli, 1), JACO_REPLICAS_MAX, &n))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "%s is not a valid number of replicas; use 0 to %d",
+					    cli_arg(cli, 1), JACO_REPLICAS_MAX);
+		JACO_SET(&req, scale, replicas, (uint32_t)n);
+	}
+	if (cli_call(cli, &wire_raftd_deploy_scale, &req, &got, err) < 0)
+		return -(int)err->code;
+	if (req.reset)
+		out_say(cli, "%s/%s returns to the number in its manifest", req.deployment,
+			req.service);
+	else
+		out_say(cli, "%s/%s scaled to %llu", req.deployment, req.service,
+			(unsigned long long)n);
+	say_shared_data(cli, req.deployment, req.service);
+	if (wait_converged(cli, req.deployment, req.service, ms, err) < 0)
+		return -(int)err->code;
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}
+
+int operate_restart(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_deployment_ref req = {0};
+	struct wire_changed got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
+	    cli_call(cli, &wire_raftd_deploy_restart, &req, &got, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "%s restarting", cli_arg(cli, 0));
+	if (ms >= 0 && restart_wait(cli, &req, got.revision, ms, err) < 0)
+		return -(int)err->code;
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}
+
+int operate_stop(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_deployment_ref req = {0};
+	struct wire_changed got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
+	    cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
+	    (ms >= 0 && wait_gone(cli, req.deployment, ms, err) < 0))
+		return -(int)err->code;
+	out_say(cli, "%s %s; to start it again, run: jaco start %s", req.deployment,
+		ms >= 0 ? "stopped" : "is stopping", req.deployment);
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}
+
+int operate_start(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_deployment_ref req = {0};
+	struct wire_changed got;
+	int64_t ms;
+
+	if (wait_asked(cli, &ms, err) < 0 ||
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0)
+		return -(int)err->code;
+	if (cli_opt(cli, "empty")) {
+		if (missing_start_empty(cli, req.deployment, req.service, err) < 0)
+			return -(int)err->code;
+		req.service = NULL;
+	}
+	if (cli_call(cli, &wire_raftd_deploy_start, &req, &got, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "%s starting", req.deployment);
+	if (wait_converged(cli, req.deployment, NULL, ms, err) < 0)
+		return -(int)err->code;
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}
+
+/* Much data takes an engine longer than one call lasts; to ask again does no harm. */
+static int remove_volumes(struct cli *cli, const char *deployment, struct jaco_err *err)
+{
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), CLI_WAIT_MS);
+	struct wire_volume_query req = {.deployment = deployment};
+	struct wire_nothing got;
+	int rc;
+
+	do {
+		*err = JACO_ERR_INIT;
+		rc = cli_call(cli, &wire_runtimed_volumes_remove, &req, &got, err);
+	} while (rc < 0 && err->code == JACO_TIMEOUT && jaco_time_before(jaco_time_now(), give_up));
+	return rc;
+}
+
+int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
+			struct jaco_err *err)
+{
+	if (wait_gone(cli, deployment, CLI_WAIT_MS, err) < 0 ||
+	    remove_volumes(cli, deployment, err) < 0)
+		return jaco_err_wrap(err,
+				     "some volumes may remain; run jaco delete %s --volumes again",
+				     deployment);
+	out_say(cli,
+		is_known ? "%s: volumes removed"
+			 : "there is no deployment %s; its leftover volumes are removed",
+		deployment);
+	return 0;
+}
+
+/* With --volumes a deployment that is gone already still has its data to give. */
+int operate_delete(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_delete req = {.deployment = cli_arg(cli, 0),
+				  .volumes = cli_opt(cli, "volumes") != NULL};
+	const char *question = jaco_arena_printf(&cli->arena, "delete %s%s?", req.deployment,
+						 req.volumes ? " and the data in its volumes" : "");
+	struct wire_changed got;
+	int rc;
+
+	rc = cli_confirm(cli, question, "yes", err);
+	if (rc <= 0)
+		return rc < 0 ? rc : 1;
+	rc = cli_call(cli, &wire_raftd_deploy_delete, &req, &got, err);
+	if (rc < 0 && (!req.volumes || err->code != JACO_DEPLOYMENT_NOT_FOUND))
+		return rc;
+	if (rc < 0)
+		got = (struct wire_changed){.revision = 0};
+	else
+		out_say(cli, "%s deleted", req.deployment);
+	if (req.volumes)
+		rc = operate_remove_data(cli, req.deployment, rc >= 0, err);
+	else if (cli_opt(cli, "wait"))
+		rc = wait_gone(cli, req.deployment, CLI_WAIT_MS, err);
+	if (rc < 0)
+		return rc;
+	(void)out_message(cli, &wire_changed_desc, &got);
+	return 0;
+}

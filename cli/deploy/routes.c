@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * routes.c - jaco routes: translates a compose file's settings for Traefik, nginx-proxy or Caddy
+ * into routes for jaco.yaml. */
+#include "cli/deploy/routes.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/deploy/manifest.h"
+#include "cli/deploy/routes_insert.h"
+#include "cli/terminal/out.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/model/manifest/label_routes.h"
+
+static json_t *routes_strings_json(const struct jaco_strings *texts)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < texts->n; i++)
+		json_array_append_new(list, json_string(texts->items[i]));
+	return list;
+}
+
+/* Print the routes in jaco.yaml syntax; untranslatable settings become comments. */
+static void routes_print(struct cli *cli, const struct jaco_label_routes *found)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
+		out_json(cli,
+			 json_pack("{s:o, s:o, s:o}", "routes", manifest_tree_json(found->routes),
+				   "left_out", routes_strings_json(&found->left_out), "proxies",
+				   routes_strings_json(&found->proxies)),
+			 false);
+		return;
+	}
+	if (found->routes->n)
+		jaco_buf_add_str(&text, "routes:\n");
+	for (size_t i = 0; i < found->routes->n; i++) {
+		jaco_buf_add_str(&text, "  - ");
+		routes_add_flow(&text, found->routes->entries[i].value);
+		jaco_buf_add_char(&text, '\n');
+	}
+	for (size_t i = 0; i < found->left_out.n; i++)
+		jaco_buf_printf(&text, "# left out: %s\n",
+				out_printable(&cli->arena, found->left_out.items[i]));
+	fwrite(jaco_buf_str(&text), 1, text.n, stdout);
+}
+
+static void routes_print_notes(struct cli *cli, const struct jaco_label_routes *found)
+{
+	for (size_t i = 0; i < found->proxies.n; i++)
+		out_say(cli,
+			"%s is no longer needed: JACO's ingress does its work. Remove it from the "
+			"compose file",
+			found->proxies.items[i]);
+	if (!found->routes->n && !found->left_out.n)
+		out_say(cli, "no labels or variables of Traefik, nginx-proxy or Caddy that are not "
+			     "in jaco.yaml yet");
+}
+
+struct routes {
+	const char *path;
+	struct jaco_document jaco; /* the unmodified file */
+	struct jaco_label_routes found;
+};
+
+/* Another proxy in the compose file publishes the ports of JACO's ingress, which is an error if
+ * jaco.yaml has routes.  So reduce jaco.yaml to its name and variables before resolving. */
+static int routes_read_jaco(struct cli *cli, struct routes *out,
+			    const struct jaco_yaml_node **out_old, struct jaco_err *err)
+{
+	static const char *const keys[] = {"deployment", "environment", NULL};
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_yaml_node *brief =
+		jaco_yaml_new(&cli->arena, JACO_YAML_MAP, (struct jaco_pos){0});
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	const struct jaco_yaml_node *root;
+
+	manifest_assume(cli, out->path);
+	if (manifest_read(cli, out->path, &out->jaco, err) < 0)
+		return -(int)err->code;
+	root = jaco_yaml_parse(out->path, out->jaco.data, out->jaco.n, &cli->arena, &findings);
+	if (!root)
+		return jaco_findings_to_err(&findings, err);
+	for (const char *const *key = keys; *key; key++) {
+		struct jaco_yaml_entry *entry = jaco_yaml_entry(root, *key);
+
+		if (entry)
+			jaco_yaml_append(&cli->arena, brief, *key, entry->pos, entry->value);
+	}
+	jaco_yaml_render(&text, brief);
+	(void)manifest_keep(cli, out->path, &text);
+	*out_old = jaco_yaml_get(root, "routes");
+	return 0;
+}
+
+static int routes_read(struct cli *cli, struct routes *out, struct jaco_err *err)
+{
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	const struct jaco_yaml_node *old = NULL;
+	struct jaco_resolved resolved;
+
+	out->path = manifest_path(cli);
+	if (routes_read_jaco(cli, out, &old, err) < 0)
+		return -(int)err->code;
+	if (manifest_resolve(cli, &findings, &resolved, err) < 0)
+		return manifest_refuse(cli, &findings, "not valid", err);
+	out->found = jaco_label_routes(resolved.manifest, resolved.tree, old, &cli->arena);
+	return 0;
+}
+
+/* Preserves the file's owner and mode, and follows a symbolic link. */
+static int routes_save(struct cli *cli, const struct routes *routes, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	char real[PATH_MAX];
+	struct stat st = {.st_mode = jaco_fs_apply_umask(0644)};
+	bool is_new = !realpath(routes->path, real) || stat(real, &st) < 0;
+
+	if (routes_insert(&routes->jaco, routes->found.routes, &cli->arena, &text, err) < 0 ||
+	    jaco_fs_replace(is_new ? routes->path : real, jaco_buf_str(&text), text.n,
+			    st.st_mode & 0777, err) < 0)
+		return -(int)err->code;
+	if (!is_new && chown(real, st.st_uid, st.st_gid) < 0)
+		return jaco_err_errno(err, "%s", routes->path);
+	(void)manifest_keep(cli, routes->path, &text);
+	return 0;
+}
+
+static void routes_print_added(struct cli *cli, const struct routes *routes)
+{
+	const struct jaco_yaml_node *list = routes->found.routes;
+
+	for (size_t i = 0; i < list->n; i++) {
+		const struct jaco_yaml_node *route = list->entries[i].value;
+		const struct jaco_yaml_node *path = jaco_yaml_get(route, "path");
+
+		out_say(cli, "%s: added %s%s to %s, port %s", routes->path,
+			jaco_yaml_get(route, "domain")->text, path ? path->text : "",
+			jaco_yaml_get(route, "service")->text, jaco_yaml_get(route, "port")->text);
+	}
+	for (size_t i = 0; i < routes->found.left_out.n; i++)
+		fprintf(stderr, "left out: %s\n",
+			out_printable(&cli->arena, routes->found.left_out.items[i]));
+}
+
+static int routes_write(struct cli *cli, const struct routes *routes, struct jaco_err *err)
+{
+	if (routes->found.routes->n && routes_save(cli, routes, err) < 0)
+		return -(int)err->code;
+	routes_print_added(cli, routes);
+	return 0;
+}
+
+int routes_import(struct cli *cli, struct jaco_err *err)
+{
+	struct routes routes;
+	int rc = routes_read(cli, &routes, err);
+
+	return rc != 0 || routes.found.proxies.n ? rc : routes_write(cli, &routes, err);
+}
+
+int routes_run(struct cli *cli, struct jaco_err *err)
+{
+	struct routes routes;
+	int rc = routes_read(cli, &routes, err);
+
+	if (rc != 0)
+		return rc;
+	if (!cli_opt(cli, "write"))
+		routes_print(cli, &routes.found);
+	else if (routes_write(cli, &routes, err) < 0)
+		return -(int)err->code;
+	if (cli->format == CLI_TABLE)
+		routes_print_notes(cli, &routes.found);
+	return routes.found.left_out.n > 0;
+}

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * job.c - jaco job, and jaco run without a command: lists and runs scheduled jobs. */
+#include "cli/follow/job.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
+
+static const char *const prefixes[] = {"/deployment/", "/cron/", "/obs/replica/", NULL};
+
+static const struct out_column job_columns[] = {
+	{"JOB", "job"},	  {"SCHEDULE", "schedule"}, {"TIMEZONE", "timezone"}, {"NEXT IN", "next"},
+	{"LAST", "last"}, {"RESULT", "result"},	    {"REASON", "message"},    {NULL, NULL},
+};
+static const struct out_column run_columns[] = {
+	{"RUN", "replica"}, {"RESULT", "state"}, {"AGE", "started"},    {"TOOK", "took"},
+	{"EXIT", "exit"},   {"NODE", "host"},	 {"REASON", "message"}, {NULL, NULL},
+};
+
+/* --- jaco job list --- */
+
+static struct wire_job_row job_make_row(const struct jaco_view *view, const char *deployment,
+					const struct wire_service *service,
+					struct jaco_arena *arena)
+{
+	const struct wire_cron *cron =
+		jaco_view_getf(view, "/cron/%s/%s", deployment, service->name);
+	const struct wire_job_run *last = cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1]
+							       : NULL;
+	struct wire_job_row row = {
+		.job = jaco_arena_printf(arena, "%s/%s", deployment, service->name),
+		.schedule = service->job->schedule,
+		.timezone = service->job->timezone,
+		.next = cron ? cron->next : 0,
+		.message = cron ? cron->problem : NULL,
+	};
+
+	if (last) {
+		row.last = last->started;
+		row.result = jaco_enum_word(&jaco_run_state_enum, (int)last->state);
+		row.message = row.message ? row.message : last->message;
+	}
+	return row;
+}
+
+int job_list(struct cli *cli, struct jaco_err *err)
+{
+	const char *only = cli_arg(cli, 0);
+	struct wire_job_row *rows = NULL;
+	const struct jaco_view_entry *entry;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	size_t n = 0;
+
+	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	if (only && !jaco_view_getf(&view, "/deployment/%s", only))
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    only);
+	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+
+		for (size_t i = 0; i < record->services.n; i++) {
+			if (!record->services.v[i].job ||
+			    (only && !jaco_str_eq(only, record->name)))
+				continue;
+			rows = jaco_arena_append(&cli->arena, rows, n, sizeof(*rows));
+			rows[n++] = job_make_row(&view, record->name, &record->services.v[i],
+						 &cli->arena);
+		}
+	}
+	out_rows(cli, &wire_job_row_desc, rows, n, job_columns);
+	return 0;
+}
+
+/* --- jaco job history --- */
+
+/* Returns NULL and sets @err on failure. */
+static const struct wire_job *job_find(const struct jaco_view *view, const char *deployment,
+				       const char *name, struct jaco_err *err)
+{
+	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_service *service;
+
+	if (!record) {
+		jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+			     deployment);
+		return NULL;
+	}
+	service = jaco_records_service(record, name);
+	if (!service)
+		jaco_err_set(err, JACO_UNKNOWN_SERVICE, "deployment %s has no job %s", deployment,
+			     name ? name : "of that name: write it as DEPLOYMENT/JOB");
+	else if (!service->job)
+		jaco_err_set(err, JACO_VALIDATION_FAILED,
+			     "%s/%s is a service, not a job. To run a command in it: jaco "
+			     "run %s/%s -- COMMAND",
+			     deployment, name, deployment, name);
+	return service ? service->job : NULL;
+}
+
+static struct wire_run_row job_make_run_row(const struct wire_job_run *run,
+					    struct jaco_arena *arena)
+{
+	struct wire_run_row row = {
+		.replica = run->replica ? run->replica : "-",
+		.state = run->state,
+		.due = run->due,
+		.started = run->started,
+		.ended = run->ended,
+		.host = run->host,
+		.message = run->message,
+		.retry = run->retry,
+	};
+	char took[JACO_DURATION_TEXT_BYTES];
+
+	if (run->ended && run->replica) {
+		jaco_duration_render(took, (int64_t)(run->ended - run->started) / 1000 * 1000);
+		row.took = jaco_arena_strdup(arena, took);
+	}
+	if (JACO_HAS(run, job_run, exit_code))
+		row.exit = jaco_arena_printf(arena, "%lld", (long long)run->exit_code);
+	return row;
+}
+
+int job_history(struct cli *cli, struct jaco_err *err)
+{
+	const char *deployment, *name;
+	const struct wire_cron *cron;
+	struct wire_run_row *rows;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	size_t n;
+
+	if (cli_split_ref(cli, cli_arg(cli, 0), &deployment, &name, err) < 0 ||
+	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0 ||
+	    !job_find(&view, deployment, name, err))
+		return -(int)err->code;
+	cron = jaco_view_getf(&view, "/cron/%s/%s", deployment, name);
+	n = cron ? cron->runs.n : 0;
+	rows = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*rows));
+	for (size_t i = 0; i < n; i++)
+		rows[i] = job_make_run_row(&cron->runs.v[n - 1 - i], &cli->arena);
+	out_rows(cli, &wire_run_row_desc, rows, n, run_columns);
+	return 0;
+}
+
+/* --- jaco run DEPLOYMENT/JOB --- */
+
+struct manual {
+	struct cli *cli;
+	struct jaco_view view;
+	const char *deployment, *name;
+	uint64_t asked; /* sequence number of our run request */
+	const char *replica;
+	uint64_t logs_start; /* start time of the container whose logs were last read */
+};
+
+static const struct wire_cron *job_cron(const struct manual *manual)
+{
+	return jaco_view_getf(&manual->view, "/cron/%s/%s", manual->deployment, manual->name);
+}
+
+/* Run requests are served in order, and each gets its own run. */
+static const struct wire_job_run *job_find_run(const struct manual *manual)
+{
+	const struct wire_cron *cron = job_cron(manual);
+
+	for (size_t i = cron ? cron->runs.n : 0; manual->replica && i-- > 0;)
+		if (jaco_str_eq(cron->runs.v[i].replica, manual->replica))
+			return &cron->runs.v[i];
+	return NULL;
+}
+
+static bool job_has_started(struct manual *manual)
+{
+	const struct wire_cron *cron = job_cron(manual);
+
+	if (!cron || cron->asked < manual->asked || cron->runs.n == 0)
+		return false;
+	manual->replica = jaco_arena_strdup(&manual->cli->arena,
+					    cron->runs.v[cron->runs.n - 1].replica
+						    ? cron->runs.v[cron->runs.n - 1].replica
+						    : "");
+	return true;
+}
+
+static bool job_has_ended(struct manual *manual)
+{
+	const struct wire_job_run *run = job_find_run(manual);
+
+	return !run || run->state != JACO_RUN_RUNNING;
+}
+
+/* The start time of the run's container; 0 if it is not running. */
+static uint64_t job_running_since(const struct manual *manual)
+{
+	const struct wire_job_run *run = job_find_run(manual);
+	const struct wire_obs_replica *seen =
+		run && run->host ? jaco_view_getf(&manual->view, "/obs/replica/%s@%s",
+						  manual->replica, run->host)
+				 : NULL;
+
+	for (size_t i = 0; seen && i < seen->generations.n; i++)
+		if (seen->generations.v[i].started)
+			return seen->generations.v[i].started;
+	return 0;
+}
+
+/* True if the container has started or restarted since its logs were read, or the run has ended. */
+static bool job_has_new_output(struct manual *manual)
+{
+	return job_running_since(manual) > manual->logs_start || job_has_ended(manual);
+}
+
+static int job_wait_until(struct manual *manual, bool (*is_reached)(struct manual *manual),
+			  struct jaco_err *err)
+{
+	while (!is_reached(manual)) {
+		if (!manual->cli->client.is_up)
+			return cli_lost(manual->cli, err);
+		jaco_loop_once(&manual->cli->loop, 500);
+	}
+	return 0;
+}
+
+static void job_on_log_line(void *ctx, const void *msg)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_log_line *line = msg;
+	const struct manual *manual = ctx;
+	FILE *out = line->is_stderr ? stderr : stdout;
+
+	fprintf(out, "%s\n",
+		isatty(fileno(out)) ? text_log_line(&arena, line->text, manual->cli->has_color)
+				    : line->text);
+	fflush(out);
+}
+
+static int job_exit_status(struct manual *manual, struct jaco_err *err)
+{
+	const struct wire_job_run *run = job_find_run(manual);
+
+	if (!run)
+		return jaco_err_set(err, JACO_REPLICA_NOT_FOUND, "%s is gone", manual->replica);
+	if (run->state == JACO_RUN_SUCCEEDED) /* a backup may return JACO_BACKUP_SHRANK */
+		return (int)run->exit_code;
+	if (JACO_HAS(run, job_run, exit_code) && run->exit_code > 0 && run->exit_code < 256)
+		return (int)run->exit_code;
+	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s: %s", manual->replica,
+			    run->message ? run->message
+					 : jaco_enum_word(&jaco_run_state_enum, (int)run->state));
+}
+
+/* Print to stderr, since stdout carries the job's output.  Backups print their own messages. */
+static void job_print_notice(const struct manual *manual, const char *what, const char *replica)
+{
+	if (!manual->cli->is_quiet && jaco_str_starts(manual->cli->command->words, "run"))
+		fprintf(stderr, "%s%s\n", replica, what);
+}
+
+static int job_follow(struct manual *manual, struct jaco_err *err)
+{
+	struct wire_logs_query query = {.follow = true};
+	const struct wire_cron *cron = job_cron(manual);
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (cron && cron->runs.n && cron->asked < manual->asked &&
+	    cron->runs.v[cron->runs.n - 1].state == JACO_RUN_RUNNING)
+		job_print_notice(manual, " is running; this run starts after it",
+				 cron->runs.v[cron->runs.n - 1].replica);
+	if (job_wait_until(manual, job_has_started, err) < 0)
+		return -(int)err->code;
+	job_print_notice(manual, "", manual->replica);
+	query.replica = manual->replica;
+	do { /* a container that is stopped for a copy of its data restarts afterwards */
+		if (job_wait_until(manual, job_has_new_output, err) < 0)
+			return -(int)err->code;
+		if (manual->logs_start && job_has_ended(manual))
+			break;
+		query.since = manual->logs_start ? job_running_since(manual) : 0;
+		manual->logs_start = job_running_since(manual);
+		(void)cli_stream(manual->cli, &wire_runtimed_logs_stream, &query, job_on_log_line,
+				 manual, &ignored);
+	} while (!job_has_ended(manual));
+	return job_exit_status(manual, err);
+}
+
+int job_run(struct cli *cli, const char *ref, struct jaco_err *err)
+{
+	struct manual manual = {.cli = cli};
+	struct wire_deployment_ref req;
+	const struct wire_job *job;
+	struct wire_changed got;
+	int rc = -1;
+
+	if (cli_split_ref(cli, ref, &manual.deployment, &manual.name, err) < 0 ||
+	    cli_view(cli, &manual.view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	job = job_find(&manual.view, manual.deployment, manual.name, err);
+	req = (struct wire_deployment_ref){.deployment = manual.deployment, .service = manual.name};
+	if (job) {
+		manual.asked = job->asked + 1;
+		rc = cli_call(cli, &wire_raftd_job_run, &req, &got, err);
+	}
+	if (rc >= 0)
+		rc = job_follow(&manual, err);
+	jaco_view_close(&manual.view);
+	return rc;
+}

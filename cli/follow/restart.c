@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * restart.c - follows a restart until the last replica is new.
+ *
+ * It changes no spec, so wait.c, which compares specs, would take the old containers for the new
+ * ones.  Here counts which restart the scheduler has written into each replica's record, and that
+ * it has settled since. */
+#include "cli/follow/restart.h"
+
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+
+/* One that has no node is not: it does not run. */
+static bool is_new(const struct wire_replica *replica, const struct wire_service *service)
+{
+	bool is_settled = !replica->phase || jaco_str_eq(replica->phase, "settled");
+
+	return replica->generations.n > 0 && is_settled &&
+	       replica->restart_nonce == service->restart_nonce;
+}
+
+/* A rollout of @revision or later that was given up, or is over with failures (on_failure:
+ * continue). */
+static bool is_stopped(const struct jaco_view_entry *entry, uint64_t revision, bool is_over)
+{
+	const struct wire_rollout *rollout = entry ? entry->msg : NULL;
+
+	if (!rollout || entry->revision <= revision)
+		return false;
+	switch (rollout->state) {
+	case JACO_ROLLOUT_PAUSED:
+	case JACO_ROLLOUT_ABORTED:
+	case JACO_ROLLOUT_ROLLED_BACK:
+		return true;
+	case JACO_ROLLOUT_COMPLETED:
+	case JACO_ROLLOUT_IN_PROGRESS:
+	case JACO_ROLLOUT_END:
+		break;
+	}
+	return is_over && rollout->failed > 0;
+}
+
+static void look_at(const struct jaco_view *view, const char *deployment,
+		    const struct wire_service *service, uint64_t revision,
+		    struct restart_progress *progress)
+{
+	const struct jaco_view_entry *entry;
+	char key[JACO_KEY_MAX];
+	size_t n = 0, n_new = 0, n_wanted;
+
+	(void)jaco_str_format(key, sizeof(key), "/replica/%s/%s/", deployment, service->name);
+	JACO_VIEW_FOREACH(view, key, entry) {
+		n++;
+		if (is_new(entry->msg, service))
+			n_new++;
+		else
+			progress->next = entry->msg;
+	}
+	n_wanted = service->placement == JACO_PLACE_GLOBAL ? n : service->replicas;
+	progress->n_left += n_wanted > n_new ? n_wanted - n_new : 0;
+	(void)jaco_str_format(key, sizeof(key), "/rollout/%s/%s", deployment, service->name);
+	entry = jaco_view_entry(view, key);
+	if (is_stopped(entry, revision, n_new >= n_wanted))
+		progress->stopped = entry->msg;
+}
+
+struct restart_progress restart_look(const struct jaco_view *view,
+				     const struct wire_deployment_ref *what, uint64_t revision)
+{
+	struct restart_progress progress = {0};
+	const struct jaco_view_entry *entry;
+	const struct wire_deployment *deployment;
+	char key[JACO_KEY_MAX];
+
+	(void)jaco_str_format(key, sizeof(key), "/deployment/%s", what->deployment);
+	entry = jaco_view_entry(view, key);
+	progress.is_gone = !entry;
+	if (!entry || entry->revision < revision)
+		return progress;
+	progress.is_known = true;
+	deployment = entry->msg;
+	for (size_t i = 0; i < deployment->services.n; i++)
+		if (!what->service || jaco_str_eq(deployment->services.v[i].name, what->service))
+			look_at(view, deployment->name, &deployment->services.v[i], revision,
+				&progress);
+	return progress;
+}
+
+static bool is_done(const struct restart_progress *progress)
+{
+	return progress->is_known && progress->n_left == 0;
+}
+
+static int timed_out(const char *deployment, const struct restart_progress *progress,
+		     struct jaco_err *err)
+{
+	const struct wire_replica *next = progress->next;
+
+	if (!progress->is_known)
+		return jaco_err_set(err, JACO_TIMEOUT, "this node has not seen the restart yet");
+	(void)jaco_err_set(err, JACO_TIMEOUT, "%zu replica%s left", progress->n_left,
+			   OUT_S(progress->n_left));
+	if (next)
+		(void)jaco_err_wrap(err, "%s%s%s", next->id, next->message ? ": " : "",
+				    next->message ? next->message : "");
+	return jaco_err_wrap(err, "%s has not restarted yet", deployment);
+}
+
+static int end(const struct cli *cli, const char *deployment,
+	       const struct restart_progress *progress, struct jaco_err *err)
+{
+	const struct wire_rollout *stopped = progress->stopped;
+
+	if (stopped)
+		return jaco_err_set(
+			err, jaco_code_find(stopped->code ? stopped->code : "health_gate_failed"),
+			"%s/%s: %s", deployment, stopped->service,
+			stopped->reason ? stopped->reason : "a replica did not become healthy");
+	if (is_done(progress)) {
+		out_say(cli, "%s: all replicas replaced", deployment);
+		return 0;
+	}
+	if (!cli->client.is_up)
+		return cli_lost(cli, err);
+	if (progress->is_gone)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND,
+				    "%s was deleted during the restart", deployment);
+	return timed_out(deployment, progress, err);
+}
+
+int restart_wait(struct cli *cli, const struct wire_deployment_ref *what, uint64_t revision,
+		 int64_t timeout_ms, struct jaco_err *err)
+{
+	struct restart_progress progress;
+	struct jaco_time deadline;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	size_t n_told = 0;
+	int rc;
+
+	if (cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
+	for (;;) {
+		progress = restart_look(&view, what, revision);
+		if (progress.n_left && progress.n_left != n_told)
+			out_say(cli, "%s: %zu replica%s to replace", what->deployment,
+				progress.n_left, OUT_S(progress.n_left));
+		n_told = progress.n_left;
+		if (progress.stopped || progress.is_gone || is_done(&progress) ||
+		    !cli->client.is_up ||
+		    !jaco_time_before(jaco_loop_now(&cli->loop), deadline))
+			break;
+		jaco_loop_once(&cli->loop, 500);
+	}
+	rc = end(cli, what->deployment, &progress, err);
+	return rc;
+}

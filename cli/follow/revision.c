@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/follow/revision.h"
+
+#include "libjaco/model/manifest/finding.h"
+#include "libjaco/wire/records.h"
+
+bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
+		      struct wire_deployment *out)
+{
+	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/deployment/%s", deployment),
+			       .linearizable = is_latest};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_got stored;
+
+	return cli_call(cli, &wire_raftd_kv_get, &req, &stored, &ignored) >= 0 && stored.entry &&
+	       jaco_unpack(&wire_deployment_desc, stored.entry->value.data, stored.entry->value.n,
+			   &cli->arena, out, &ignored) >= 0;
+}
+
+int revision_read(struct cli *cli, const char *deployment, uint64_t number,
+		  struct wire_revision *out, const struct jaco_manifest **out_manifest,
+		  struct jaco_err *err)
+{
+	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/revision/%s/%llu",
+							deployment, (unsigned long long)number)};
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct wire_got got;
+
+	if (cli_call(cli, &wire_raftd_kv_get, &req, &got, err) < 0)
+		return -(int)err->code;
+	if (!got.entry)
+		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
+				    deployment, (unsigned long long)number);
+	if (jaco_unpack(&wire_revision_desc, got.entry->value.data, got.entry->value.n, &cli->arena,
+			out, err) < 0)
+		return -(int)err->code;
+	return jaco_records_manifest(out, &findings, out_manifest, err);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * revision.h - reads stored revisions of a deployment and parses their manifests. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* Read the deployment's record; false if it is missing or unreadable.  @is_latest: linearizable. */
+bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
+		      struct wire_deployment *out);
+
+/* Allocates from the command's arena.  Errors: REVISION_NOT_FOUND; as jaco_manifest_load(). */
+int revision_read(struct cli *cli, const char *deployment, uint64_t number,
+		  struct wire_revision *out, const struct jaco_manifest **out_manifest,
+		  struct jaco_err *err);

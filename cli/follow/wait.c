@@ -1,0 +1,638 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * wait.c - follows a view and says what changed. */
+#include "cli/follow/wait.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/terminal/out.h"
+#include "cli/terminal/progress.h"
+#include "libjaco/tell/conditions.h"
+#include "libjaco/tell/remedy.h"
+#include "libjaco/tell/report.h"
+#include "libjaco/tell/report_operation.h"
+#include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
+
+#define SHOWN_LINES      20
+#define PORT_PATIENCE_MS 10000
+#define RETRY_PATIENCE_MS 5000
+#define PULL_GAP_S        5 /* between two lines about one image on its way */
+
+struct waiter {
+	struct cli *cli;
+	const char *deployment;
+	const char *service; /* NULL: all of them, or: */
+	struct wire_strs some;
+	uint64_t started_ms; /* wall time: rollouts that ended before are history */
+	struct jaco_shown *shown; /* by replica generation */
+	bool is_done;
+	bool has_looked;
+	struct jaco_time began;
+	size_t n_wanted; /* replicas of all services */
+	bool has_failed;
+	struct jaco_err failure;
+	char replica[JACO_REPLICA_ID_MAX + 1]; /* that failed */
+	char stuck[JACO_ERR_TEXT_MAX];         /* why it is not done */
+	bool is_port_taken;                    /* by another program; nothing else is missing */
+	struct jaco_time taken_since;
+	bool must_last;            /* what has no check is watched for its rollout's monitor */
+	struct jaco_time lasts_at; /* when that is over */
+	bool is_lasting_told;
+	struct progress progress;
+};
+
+static bool is_awaited(const struct waiter *waiter, const char *service)
+{
+	if (waiter->service)
+		return jaco_str_eq(service, waiter->service);
+	return waiter->some.n == 0 || wire_strs_has(&waiter->some, service);
+}
+
+/* Which of two that go by the same name: " (old)" has another spec than its service has now, "
+ * (new)" replaces one. */
+static const char *age_of(const struct jaco_view *view, const struct wire_replica_row *row)
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_view_getf(view, "/deployment/%s", row->deployment), row->service);
+
+	if (service && !jaco_str_eq(service->spec_hash, row->spec_hash))
+		return row->spec_hash ? " (old)" : "";
+	return row->generation > 1 ? " (new)" : "";
+}
+
+/* How far an image is changes many times a second. */
+static bool is_told_enough(const struct cli *cli, struct jaco_shown **shown,
+			   const struct wire_replica_row *row, struct jaco_arena *arena)
+{
+	int64_t now_s = jaco_loop_now(&cli->loop).ns / 1000000000;
+
+	return row->state == JACO_REPLICA_PULLING &&
+	       !jaco_shown_is_news(
+		       shown, jaco_arena_printf(arena, "%s.%u pull", row->id, row->generation),
+		       jaco_arena_printf(arena, "%lld", (long long)(now_s / PULL_GAP_S)));
+}
+
+/* What fails again and again goes from one state to another and back, with the same words. */
+static bool was_said_before(struct jaco_shown **shown, const struct wire_replica_row *row,
+			    struct jaco_arena *arena)
+{
+	const char *reason = row->message;
+
+	return reason && !jaco_shown_is_news(shown,
+					     jaco_arena_printf(arena, "%s.%u %s", row->id,
+							       row->generation, reason),
+					     "said");
+}
+
+void wait_tell_replica(const struct cli *cli, struct jaco_shown **shown,
+		       const struct jaco_view *view, const struct wire_replica_row *row,
+		       struct jaco_arena *arena)
+{
+	const char *key = jaco_arena_printf(arena, "%s.%u", row->id, row->generation);
+	const char *text = jaco_arena_printf(arena, "%s@%s%s %s", row->id, row->node,
+					     age_of(view, row), jaco_report_state(row, arena));
+
+	if (!is_told_enough(cli, shown, row, arena) && jaco_shown_is_news(shown, key, text) &&
+	    !was_said_before(shown, row, arena))
+		out_say(cli, "%s", text);
+}
+
+static bool is_old_news(const struct waiter *waiter)
+{
+	return jaco_time_before(jaco_time_add_ms(waiter->began, RETRY_PATIENCE_MS),
+				jaco_loop_now(&waiter->cli->loop));
+}
+
+/* An image that was missing when the wait began is asked for once more, which shows within
+ * seconds: that verdict counts. */
+static bool is_of_before(struct waiter *waiter, const struct wire_replica_row *row)
+{
+	char key[JACO_REPLICA_ID_MAX + 32], since[24];
+
+	if (row->state != JACO_REPLICA_PENDING || is_old_news(waiter))
+		return false;
+	(void)jaco_str_format(key, sizeof(key), "%s.%u before", row->id, row->generation);
+	(void)jaco_str_format(since, sizeof(since), "%llu", (unsigned long long)row->since);
+	if (!waiter->has_looked)
+		return jaco_shown_is_news(&waiter->shown, key, since);
+	if (jaco_shown_has(waiter->shown, key) && !jaco_shown_is_news(&waiter->shown, key, since))
+		return true;
+	jaco_shown_drop(&waiter->shown, key);
+	return false;
+}
+
+static void note_failure(struct waiter *waiter, const struct wire_replica_row *row)
+{
+	waiter->has_failed = true;
+	(void)jaco_str_copy(waiter->replica, sizeof(waiter->replica), row->id);
+	jaco_err_set(&waiter->failure, jaco_code_find(row->code ? row->code : "container_exited"),
+		     "%s: %s", row->id, row->message ? row->message : "failed");
+	jaco_err_detail(&waiter->failure, "replica", "%s", row->id);
+}
+
+/* Only the reason, "REPLICA on NODE: ...", tells where it failed: it may have moved back since. */
+static bool wait_has_failed_on(const struct wire_rollout *rollout, const char *host,
+			       struct jaco_arena *arena)
+{
+	const char *rest = rollout->reason ? strchr(rollout->reason, ' ') : NULL;
+
+	return rest && jaco_str_starts(rest, jaco_arena_printf(arena, " on %s: ", host));
+}
+
+/* A replica cannot start on a node that does not receive it; NULL: it failed on another node. */
+static const char *wait_explain_behind(const struct jaco_view *view,
+				       const struct wire_rollout *rollout, struct jaco_arena *arena)
+{
+	const struct jaco_conditions list = jaco_conditions_list(view, NULL, NULL, arena);
+
+	for (size_t i = 0; i < list.n; i++)
+		if (list.v[i].id == JACO_CONDITIONS_NODE_BEHIND &&
+		    wait_has_failed_on(rollout, list.v[i].host, arena))
+			return jaco_conditions_item_text(&list.v[i], arena);
+	return NULL;
+}
+
+/* Whether the rollout of a service stands in the way; one that was given up since ends the wait. */
+static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
+		       const struct wire_deployment *deployment, const char *service,
+		       struct jaco_arena *arena)
+{
+	const struct wire_rollout *rollout =
+		jaco_view_getf(view, "/rollout/%s/%s", waiter->deployment, service);
+	const char *text, *remedy;
+
+	if (!rollout || rollout->state == JACO_ROLLOUT_COMPLETED)
+		return false;
+	if (rollout->state == JACO_ROLLOUT_IN_PROGRESS)
+		return true;
+	if (rollout->updated >= waiter->started_ms && !waiter->has_failed) {
+		const char *behind = wait_explain_behind(view, rollout, arena);
+
+		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
+		waiter->has_failed = true;
+		jaco_err_set(&waiter->failure,
+			     jaco_code_find(rollout->code ? rollout->code : "health_gate_failed"),
+			     "%s; %s", text,
+			     behind ? behind : jaco_remedy_for(deployment, remedy, arena));
+	}
+	return false;
+}
+
+/* What a service waits for that is not in its desired state. */
+static const char *describe_stuck(const char *service, const struct jaco_report_progress *p,
+				  struct jaco_arena *arena)
+{
+	if (p->ready < p->wanted && p->worst)
+		return jaco_arena_printf(arena, "%s@%s is %s", p->worst->id, p->worst->node,
+					 jaco_report_state(p->worst, arena));
+	if (p->ready < p->wanted)
+		return jaco_arena_printf(arena, "%s: %zu of %zu replicas ready", service, p->ready,
+					 p->wanted);
+	if (p->old)
+		return jaco_arena_printf(arena, "%s: waiting for %zu old replica%s to stop",
+					 service, p->old, OUT_S(p->old));
+	return jaco_arena_printf(arena, "the rollout of %s is in progress", service);
+}
+
+/* On a terminal. */
+static void show_service(struct waiter *waiter, const struct wire_service *service,
+			 const struct jaco_report_progress *p, bool is_done,
+			 struct jaco_arena *arena)
+{
+	const char *name = jaco_arena_printf(arena, "%s/%s", waiter->deployment, service->name);
+	const char *text = "no replicas";
+
+	if (service->job)
+		return;
+	if (!is_done)
+		text = jaco_arena_printf(arena, "%zu of %zu ready  %s", p->ready, p->wanted,
+					 describe_stuck(service->name, p, arena));
+	else if (p->wanted)
+		text = jaco_arena_printf(arena, "%zu ready", p->ready);
+	progress_set(&waiter->progress, name, is_done, text);
+}
+
+/* A node that is heard and whose ingress has not yet seen @revision of the store; NULL: none. */
+static const char *find_late_ingress(const struct jaco_view *view, uint64_t revision,
+				     struct jaco_arena *arena)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
+		const struct wire_obs_ingress *ingress = entry->msg;
+		const char *node = entry->key + strlen("/obs/node/");
+
+		if (entry->desc != &wire_obs_ingress_desc || ingress->generation >= revision)
+			continue;
+		node = jaco_arena_strndup(arena, node, strcspn(node, "/"));
+		if (!jaco_conditions_item_is_lost(view, node))
+			return node;
+	}
+	return NULL;
+}
+
+/* Ports that some nodes do not serve are told; one that nobody serves is in the way. */
+static bool are_ports_served(struct waiter *waiter, const struct jaco_view *view,
+			     struct jaco_arena *arena)
+{
+	size_t n;
+	struct wire_port_row *ports = jaco_report_ports(view, waiter->deployment, arena, &n);
+	const char *text;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!ports[i].problem || !is_awaited(waiter, ports[i].service))
+			continue;
+		text = jaco_report_port(&ports[i], arena);
+		if (!ports[i].nodes) {
+			(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck), text);
+			return false;
+		}
+		if (jaco_shown_is_news(&waiter->shown,
+				       jaco_arena_printf(arena, "port %u", ports[i].port), text))
+			out_say(waiter->cli, "%s", text);
+	}
+	return true;
+}
+
+/* The last step: every ingress that is heard has taken the ports of the deployment. */
+static bool are_ports_open(struct waiter *waiter, const struct jaco_view *view,
+			   struct jaco_arena *arena)
+{
+	const struct jaco_view_entry *entry;
+	uint64_t revision = 0;
+	const char *late;
+
+	JACO_VIEW_FOREACH(view, "/tcproute/", entry)
+		if (jaco_str_eq(((const struct wire_tcproute *)entry->msg)->deployment,
+				waiter->deployment))
+			revision = JACO_MAX(revision, entry->revision);
+	late = find_late_ingress(view, revision, arena);
+	if (late)
+		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
+				      "the ingress of %s has not opened its ports yet", late);
+	if (late || are_ports_served(waiter, view, arena)) {
+		waiter->is_port_taken = false;
+		return !late;
+	}
+	if (!waiter->is_port_taken)
+		waiter->taken_since = jaco_loop_now(&waiter->cli->loop);
+	waiter->is_port_taken = true;
+	return false;
+}
+
+/* Does a node have yet to say whether the image was built anew under its name, or has it, and its
+ * replica is yet to be replaced? */
+static bool is_image_open(const struct jaco_view *view, const struct wire_deployment *deployment,
+			  const struct wire_replica *replica)
+{
+	const struct wire_replica_gen *gen =
+		replica->generations.n ? &replica->generations.v[replica->generations.n - 1] : NULL;
+	const struct wire_obs_gen *now = gen ? jaco_report_seen(view, replica->id, gen) : NULL;
+
+	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
+	       (now->asked != deployment->asked || now->newer);
+}
+
+static bool are_images_known(struct waiter *waiter, const struct jaco_view *view,
+			     const struct wire_deployment *deployment, struct jaco_arena *arena)
+{
+	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s%s", waiter->deployment,
+					       waiter->service ? waiter->service : "",
+					       waiter->service ? "/" : "");
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+
+		if (!is_awaited(waiter, replica->service) ||
+		    !is_image_open(view, deployment, replica))
+			continue;
+		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
+				      "checking the image of %s", replica->id);
+		return false;
+	}
+	return true;
+}
+
+/* What nobody can ask how it is may run for a moment and end: it has to last, as in an update.
+ * Each start is looked at once, so that a node's clock cannot prolong the wait. */
+static void watch_unchecked(struct waiter *waiter, const struct jaco_view *view,
+			    const struct wire_service *service, struct jaco_arena *arena)
+{
+	int64_t monitor_ms = service->rollout ? service->rollout->monitor_ms : 0;
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+
+		if (!jaco_str_eq(seen->deployment, waiter->deployment) ||
+		    !jaco_str_eq(seen->service, service->name))
+			continue;
+		for (size_t i = 0; i < seen->generations.n; i++) {
+			const struct wire_obs_gen *gen = &seen->generations.v[i];
+			int64_t left_ms = (int64_t)gen->started + monitor_ms - jaco_time_wall_ms();
+			struct jaco_time at;
+
+			if (!gen->unchecked || gen->state != JACO_REPLICA_RUNNING ||
+			    !jaco_shown_is_news(
+				    &waiter->shown,
+				    jaco_arena_printf(arena, "%s.%u lasts", seen->id,
+						      gen->generation),
+				    jaco_arena_printf(arena, "%llu",
+						      (unsigned long long)gen->started)))
+				continue;
+			at = jaco_time_add_ms(jaco_loop_now(&waiter->cli->loop),
+					      JACO_MIN(left_ms, monitor_ms));
+			if (jaco_time_before(waiter->lasts_at, at))
+				waiter->lasts_at = at;
+		}
+	}
+}
+
+/* The domain is served without HTTPS meanwhile: nothing to wait for, but worth a line. */
+static void tell_certificates(struct waiter *waiter, const struct jaco_view *view,
+			      struct jaco_arena *arena)
+{
+	struct jaco_conditions certs = {.view = view, .arena = arena};
+
+	jaco_conditions_certificate_add(&certs, waiter->deployment);
+	for (size_t i = 0; i < certs.n; i++) {
+		const char *text = jaco_conditions_item_text(&certs.v[i], arena);
+
+		if (jaco_shown_is_news(&waiter->shown, certs.v[i].key, text))
+			out_say(waiter->cli, "%s", text);
+	}
+}
+
+/* As with docker compose, the image of a tag is not pulled again: a surprise for a pipeline. */
+static void tell_tags(struct waiter *waiter, const struct jaco_view *view, struct jaco_arena *arena)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+		size_t n = seen->generations.n;
+		const struct wire_obs_gen *gen = n ? &seen->generations.v[n - 1] : NULL;
+
+		if (!gen || !gen->tag_moved || !gen->image ||
+		    !jaco_str_eq(seen->deployment, waiter->deployment) ||
+		    !is_awaited(waiter, seen->service) ||
+		    !jaco_shown_is_news(&waiter->shown,
+					jaco_arena_printf(arena, "tag %s", seen->service), "moved"))
+			continue;
+		out_say(waiter->cli,
+			"%s: %s has changed in the registry, but the image on the node is used. "
+			"To pull it again, set pull_policy: always and run jaco apply",
+			seen->service, gen->image);
+	}
+}
+
+static void on_change(struct jaco_view *view, void *ctx)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct waiter *waiter = ctx;
+	const struct wire_deployment *deployment =
+		jaco_view_getf(view, "/deployment/%s", waiter->deployment);
+	struct wire_replica_row *rows;
+	bool is_done = true;
+	bool is_ready;
+	size_t n;
+
+	if (waiter->has_failed) /* the last lines of the container stand below */
+		return;
+	progress_clear(&waiter->progress);
+	rows = jaco_report_replicas(view, waiter->deployment, waiter->service, &arena, &n);
+	for (size_t i = 0; i < n && !waiter->progress.cli; i++)
+		wait_tell_replica(waiter->cli, &waiter->shown, view, &rows[i], &arena);
+	if (!deployment || deployment->deleting) {
+		waiter->is_done = true;
+		return;
+	}
+	tell_certificates(waiter, view, &arena);
+	waiter->n_wanted = 0;
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		struct jaco_report_progress p;
+
+		if (!is_awaited(waiter, service->name))
+			continue;
+		if (waiter->must_last)
+			watch_unchecked(waiter, view, service, &arena);
+		p = jaco_report_service(view, waiter->deployment, service, &arena);
+		waiter->n_wanted += p.wanted;
+		if (p.failed && p.worst && !waiter->has_failed && !is_of_before(waiter, p.worst))
+			note_failure(waiter, p.worst);
+		is_ready = !is_rolling(waiter, view, deployment, service->name, &arena) &&
+			   p.ready >= p.wanted && p.old == 0;
+		show_service(waiter, service, &p, is_ready, &arena);
+		if (!is_ready && is_done)
+			(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),
+					    describe_stuck(service->name, &p, &arena));
+		is_done = is_done && is_ready;
+	}
+	is_done = is_done && are_images_known(waiter, view, deployment, &arena);
+	if (is_done)
+		tell_tags(waiter, view, &arena);
+	if (is_done)
+		waiter->is_done = are_ports_open(waiter, view, &arena);
+	else
+		waiter->is_done = waiter->is_port_taken = false;
+	waiter->has_looked = true;
+	progress_draw(&waiter->progress);
+}
+
+static void print_line(void *ctx, const void *msg)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_log_line *line = msg;
+
+	fprintf(stderr, "  [%s@%s] %s\n", line->replica, line->host,
+		text_log_line(&arena, line->text, false));
+}
+
+static void show_last_lines(struct waiter *waiter)
+{
+	struct wire_logs_query req = {.replica = waiter->replica, .tail = SHOWN_LINES};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	(void)cli_stream(waiter->cli, &wire_runtimed_logs_stream, &req, print_line, waiter,
+			 &ignored);
+}
+
+/* Whoever had the port may be about to end, and the ingress goes on trying. */
+static bool is_port_lost(const struct waiter *waiter)
+{
+	return waiter->is_port_taken &&
+	       jaco_time_before(jaco_time_add_ms(waiter->taken_since, PORT_PATIENCE_MS),
+				jaco_loop_now(&waiter->cli->loop));
+}
+
+static bool is_over(const struct waiter *waiter)
+{
+	return waiter->is_done &&
+	       !jaco_time_before(jaco_loop_now(&waiter->cli->loop), waiter->lasts_at);
+}
+
+static void tell_lasting(struct waiter *waiter)
+{
+	int64_t left = jaco_time_diff_ms(waiter->lasts_at, jaco_loop_now(&waiter->cli->loop));
+
+	if (!waiter->is_done || waiter->is_lasting_told || left <= 0)
+		return;
+	waiter->is_lasting_told = true;
+	progress_clear(&waiter->progress);
+	out_say(waiter->cli,
+		"%s: without a health check, the replicas must keep running for another %lld s",
+		waiter->deployment, (long long)(left + 999) / 1000);
+}
+
+static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms,
+	       struct jaco_err *err)
+{
+	struct cli *cli = waiter->cli;
+	struct jaco_time deadline;
+	bool is_patient = true;
+
+	waiter->began = jaco_loop_now(&cli->loop);
+	deadline = jaco_time_add_ms(waiter->began, timeout_ms);
+	on_change(view, waiter);
+	while (!is_over(waiter) && !waiter->has_failed && !is_port_lost(waiter) &&
+	       cli->client.is_up && jaco_time_before(jaco_loop_now(&cli->loop), deadline)) {
+		tell_lasting(waiter);
+		progress_draw(&waiter->progress);
+		jaco_loop_once(&cli->loop, 500);
+		if (is_patient && is_old_news(waiter)) {
+			is_patient = false;
+			on_change(view, waiter);
+		}
+	}
+	if (waiter->has_failed) {
+		if (*waiter->replica)
+			show_last_lines(waiter);
+		*err = waiter->failure;
+		return -(int)err->code;
+	}
+	if (!cli->client.is_up)
+		return cli_lost(cli, err);
+	if (waiter->is_port_taken)
+		return jaco_err_set(err, JACO_PORT_CONFLICT, "%s", waiter->stuck);
+	if (!waiter->is_done)
+		return jaco_err_set(err, JACO_TIMEOUT, "%s is not ready yet: %s",
+				    waiter->deployment, waiter->stuck);
+	if (!is_over(waiter))
+		return jaco_err_set(err, JACO_TIMEOUT,
+				    "%s is running, but its monitor period has not ended yet",
+				    waiter->deployment);
+	return 0;
+}
+
+static int follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
+{
+	struct jaco_view view;
+	int rc;
+
+	waiter->started_ms = (uint64_t)jaco_time_wall_ms();
+	progress_begin(&waiter->progress, waiter->cli);
+	if (cli_view(waiter->cli, &view, jaco_report_prefixes, on_change, waiter, err) < 0)
+		return -(int)err->code;
+	rc = run(waiter, &view, timeout_ms, err);
+	jaco_view_close(&view);
+	jaco_shown_fini(&waiter->shown);
+	progress_end(&waiter->progress);
+	return rc;
+}
+
+int wait_services(struct cli *cli, const char *deployment, struct wire_strs services,
+		  int64_t timeout_ms, struct jaco_err *err)
+{
+	struct waiter waiter = {.cli = cli, .deployment = deployment, .some = services};
+
+	return services.n == 0 || timeout_ms < 0 ? 0 : follow(&waiter, timeout_ms, err);
+}
+
+int wait_converged(struct cli *cli, const char *deployment, const char *service, int64_t timeout_ms,
+		   struct jaco_err *err)
+{
+	struct waiter waiter = {
+		.cli = cli, .deployment = deployment, .service = service, .must_last = true};
+	int rc;
+
+	if (timeout_ms < 0)
+		return 0;
+	rc = follow(&waiter, timeout_ms, err);
+	if (rc >= 0)
+		out_say(cli, "%s%s%s: %s", deployment, service ? "/" : "", service ? service : "",
+			waiter.n_wanted ? "all replicas are running" : "scaled to 0");
+	return rc;
+}
+
+struct gone {
+	const char *deployment;
+	const char *prefix; /* of its desired replicas */
+	bool is_done;
+};
+
+static void on_gone_change(struct jaco_view *view, void *ctx)
+{
+	const struct jaco_view_entry *entry;
+	struct gone *gone = ctx;
+	const struct wire_deployment *deployment =
+		jaco_view_getf(view, "/deployment/%s", gone->deployment);
+	bool found = (deployment && deployment->deleting) ||
+		     jaco_view_below(view, jaco_view_lower(view, gone->prefix), gone->prefix);
+
+	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+
+		found = found || jaco_str_eq(seen->deployment, gone->deployment);
+	}
+	JACO_VIEW_FOREACH(view, "/operation/", entry) { /* it has containers, too */
+		const struct wire_operation *operation = entry->msg;
+
+		found = found || (jaco_str_eq(operation->deployment, gone->deployment) &&
+				  jaco_report_operation_work(view, operation));
+	}
+	gone->is_done = !found;
+}
+
+int wait_gone(struct cli *cli, const char *deployment, int64_t timeout_ms, struct jaco_err *err)
+{
+	struct gone gone = {.deployment = deployment,
+			    .prefix = jaco_arena_printf(&cli->arena, "/replica/%s/", deployment)};
+	struct jaco_time deadline;
+	struct jaco_view view;
+
+	if (cli_view(cli, &view, jaco_report_prefixes, on_gone_change, &gone, err) < 0)
+		return -(int)err->code;
+	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
+	on_gone_change(&view, &gone);
+	while (!gone.is_done && cli->client.is_up &&
+	       jaco_time_before(jaco_loop_now(&cli->loop), deadline))
+		jaco_loop_once(&cli->loop, 500);
+	jaco_view_close(&view);
+	if (gone.is_done)
+		return 0;
+	return !cli->client.is_up
+		       ? cli_lost(cli, err)
+		       : jaco_err_set(err, JACO_TIMEOUT, "some replicas of %s have not stopped yet",
+				      deployment);
+}
+
+int wait_asked(const struct cli *cli, int64_t *out_ms, struct jaco_err *err)
+{
+	const char *timeout = cli_opt(cli, "timeout");
+	bool is_wanted =
+		cli_opt(cli, "wait") || timeout || (cli->is_tty && !cli_opt(cli, "no-wait"));
+
+	if (cli_opt(cli, "no-wait") && (cli_opt(cli, "wait") || timeout))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--no-wait and --%s cannot be used together",
+				    timeout ? "timeout" : "wait");
+	*out_ms = is_wanted ? CLI_WAIT_MS : -1;
+	if (timeout && !jaco_duration_parse(timeout, out_ms))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--timeout %s is not a duration",
+				    timeout);
+	return 0;
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * image.c - jaco image push, list and prune: manages the images on the nodes. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/image/ship.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+
+int image_push(struct cli *cli, struct jaco_err *err)
+{
+	for (size_t i = 0; i < cli->n_args; i++) {
+		struct ship_image image = {.name = cli->args[i], .what = cli->args[i]};
+
+		if (ship_find(&image, err) < 0 || ship_send(cli, &image, err) < 0)
+			return -(int)err->code;
+	}
+	return 0;
+}
+
+/* --- image list --- */
+
+static const struct out_column columns[] = {
+	{"IMAGE", "image"},	{"ID", "id"},		{"SIZE", "size_bytes"}, {"NODES", "nodes"},
+	{"USED BY", "used_by"}, {"BROUGHT", "brought"}, {NULL, NULL},
+};
+
+struct places {
+	struct cli *cli;
+	struct wire_image_place *v;
+	size_t n, cap;
+};
+
+/* Insert @text in sorted order, unless it is already in @list. */
+static void strs_insert_sorted(struct jaco_arena *arena, struct wire_strs *list, const char *text)
+{
+	const char **v;
+	size_t at = 0;
+
+	if (wire_strs_has(list, text))
+		return;
+	v = jaco_arena_alloc_n(arena, list->n + 1, sizeof(*v));
+	while (at < list->n && strcmp(list->v[at], text) < 0)
+		at++;
+	for (size_t i = 0; i < list->n; i++)
+		v[i + (i >= at)] = list->v[i];
+	v[at] = jaco_arena_strdup(arena, text);
+	list->v = v;
+	list->n++;
+}
+
+/* A name may refer to different images on different nodes; each image gets its own row. */
+static void image_list_add(struct places *places, const struct wire_image_row *row,
+			   const char *name)
+{
+	struct jaco_arena *arena = &places->cli->arena;
+	struct wire_image_place *place = NULL;
+
+	for (size_t i = 0; i < places->n && !place; i++)
+		if (jaco_str_eq(places->v[i].image, name) && jaco_str_eq(places->v[i].id, row->id))
+			place = &places->v[i];
+	if (!place) {
+		places->v = jaco_grow(places->v, &places->cap, places->n + 1, sizeof(*places->v));
+		place = &places->v[places->n++];
+		*place = (struct wire_image_place){.image = jaco_arena_strdup(arena, name),
+						   .id = jaco_arena_strdup(arena, row->id),
+						   .size_bytes = row->bytes};
+	}
+	place->brought |= row->brought;
+	strs_insert_sorted(arena, &place->nodes, row->node);
+}
+
+static void image_list_on_row(void *ctx, const void *event)
+{
+	const struct wire_image_row *row = event;
+	struct places *places = ctx;
+
+	if (!row->id) {
+		fprintf(stderr, "%s: %s\n", row->node,
+			out_printable(&places->cli->arena, row->problem ? row->problem : "silent"));
+		return;
+	}
+	for (size_t i = 0; i < row->names.n; i++)
+		image_list_add(places, row, row->names.v[i]);
+	if (row->names.n == 0)
+		image_list_add(places, row, row->id);
+}
+
+static void image_list_add_users(struct places *places, const struct wire_replica *replica)
+{
+	for (size_t i = 0; i < replica->generations.n; i++) {
+		const struct wire_replica_gen *gen = &replica->generations.v[i];
+
+		for (size_t k = 0; k < places->n; k++)
+			if (jaco_str_eq(places->v[k].image, gen->image) ||
+			    jaco_str_eq(places->v[k].id, gen->content))
+				strs_insert_sorted(&places->cli->arena, &places->v[k].used_by,
+						   replica->deployment);
+	}
+}
+
+static int image_list_find_users(struct cli *cli, struct places *places, struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/replica/", NULL};
+	const struct jaco_view_entry *entry;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	int rc = cli_view(cli, &view, prefixes, NULL, NULL, err);
+
+	if (rc < 0)
+		return rc;
+	JACO_VIEW_FOREACH(&view, "/replica/", entry)
+		image_list_add_users(places, entry->msg);
+	return 0;
+}
+
+int image_list(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_image_query all = {.image = NULL};
+	struct places places = {.cli = cli};
+	int rc = cli_stream(cli, &wire_runtimed_image_list, &all, image_list_on_row, &places, err);
+
+	if (rc >= 0)
+		rc = image_list_find_users(cli, &places, err);
+	if (rc >= 0) {
+		jaco_sort_by_text(places.v, places.n, sizeof(*places.v),
+				  offsetof(struct wire_image_place, image));
+		out_rows(cli, &wire_image_place_desc, places.v, places.n, columns);
+	}
+	jaco_free(places.v);
+	return rc < 0 ? rc : 0;
+}
+
+/* --- image prune --- */
+
+struct pruned {
+	struct cli *cli;
+	size_t n, n_failed;
+};
+
+static void image_prune_on_row(void *ctx, const void *event)
+{
+	const struct wire_image_row *row = event;
+	struct pruned *pruned = ctx;
+
+	if (row->problem) {
+		fprintf(stderr, "%s: %s\n", row->node,
+			out_printable(&pruned->cli->arena, row->problem));
+		pruned->n_failed++;
+		return;
+	}
+	pruned->n++;
+	if (!out_message(pruned->cli, &wire_image_row_desc, row))
+		out_say(pruned->cli, "%s: removed %s", row->node,
+			row->names.n ? row->names.v[0] : "-");
+}
+
+int image_prune(struct cli *cli, struct jaco_err *err)
+{
+	struct pruned pruned = {.cli = cli};
+
+	if (cli_stream(cli, &wire_runtimed_image_prune, NULL, image_prune_on_row, &pruned, err) < 0)
+		return -(int)err->code;
+	if (pruned.n == 0 && pruned.n_failed == 0)
+		out_say(cli, "no unused images");
+	return pruned.n_failed ? 1 : 0;
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * ship.h - sends an image from the local engine to the cluster over the control connection.
+ *
+ * One node receives it; the other nodes copy it from that node when they need it. */
+#pragma once
+
+#include "cli/command/cli.h"
+
+#define SHIP_ID_BYTES 128
+
+struct ship_image {
+	const char *engine;   /* the local engine: docker or podman */
+	struct channel *from; /* if not NULL, read the archive from this session instead */
+	char id[SHIP_ID_BYTES];
+	const char *name; /* the image's name in the cluster */
+	const char *what; /* the name to show in messages */
+};
+
+/* The first local engine that responds: "docker" or "podman".  Errors: UNAVAILABLE. */
+const char *ship_engine(struct jaco_err *err);
+
+/* Set engine and id from the first engine that has image->name.  Errors: VALIDATION_FAILED. */
+int ship_find(struct ship_image *image, struct jaco_err *err);
+
+/* True if any node has an image called @name. */
+bool ship_exists(struct cli *cli, const char *name);
+/* True if an image called @name is newer than all images called @than. */
+bool ship_is_newer(struct cli *cli, const char *name, const char *than);
+
+/* Send and tag the image.  Returns 1 if it was sent, 0 if the node already had its content. */
+int ship_send(struct cli *cli, const struct ship_image *image, struct jaco_err *err);

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * import.c - jaco import: turns a local docker compose project into a deployment; stack.c handles
+ * Docker Swarm stacks.
+ *
+ * The containers' labels name the project's directory and files.  jaco apply does the rest,
+ * including the data; this file only stops the running containers, which hold the ports. */
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/command/program.h"
+#include "cli/commands.h"
+#include "cli/deploy/manifest.h"
+#include "cli/deploy/routes.h"
+#include "cli/image/ship.h"
+#include "cli/import/import.h"
+#include "cli/import/import_compare.h"
+#include "cli/import/stack.h"
+#include "cli/terminal/out.h"
+#include "cli/volume/inventory.h"
+#include "libjaco/base/auto.h"
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/read.h"
+
+#define LABEL "label=com.docker.compose.project"
+
+struct project {
+	struct import_project of; /* includes its containers */
+	const char *deployment;
+	const char *dir, *files, *env_files; /* "a.yaml,b.yaml" */
+	const char *options;                 /* options that later commands also need, or "" */
+};
+
+/* --- running projects --- */
+
+static int import_list_projects(struct cli *cli, const char *engine, struct jaco_err *err)
+{
+	json_t *containers = import_inspect(cli, engine, "container", LABEL, err);
+	const char *listed = "|";
+	const json_t *item;
+	size_t i;
+
+	if (!containers)
+		return -(int)err->code;
+	json_array_foreach(containers, i, item)
+	{
+		const char *name = import_label(item, "project");
+		const char *mark = jaco_arena_printf(&cli->arena, "|%s|", name);
+
+		if (strstr(listed, mark))
+			continue;
+		listed = jaco_arena_printf(&cli->arena, "%s%s|", listed, name);
+		out_say(cli, "%s in %s: jaco import %s", name,
+			import_label(item, "project.working_dir"), name);
+	}
+	json_decref(containers);
+	if (stack_list(cli, engine) == 0 && !listed[1])
+		out_say(cli, "there is no docker compose project or Swarm stack on this machine");
+	return 0;
+}
+
+/* @out->of must already have its containers. */
+static int project_read(struct cli *cli, struct project *out, struct jaco_err *err)
+{
+	const json_t *first = json_array_get(out->of.containers, 0);
+
+	out->deployment = inventory_deployment_name(cli, out->of.name);
+	out->dir = import_label(first, "project.working_dir");
+	out->files = import_label(first, "project.config_files");
+	out->env_files = import_label(first, "project.environment_file");
+	out->options = "";
+	if (*out->dir == '/' && access(out->dir, R_OK | X_OK) == 0)
+		return 0;
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "%s was started in \"%.400s\", which does not exist on this machine",
+			    out->of.name, out->dir);
+}
+
+/* --- project data --- */
+
+static int project_check_data(struct cli *cli, const struct project *project, struct jaco_err *err)
+{
+	const char *filter = jaco_arena_printf(&cli->arena, LABEL "=%s", project->of.name);
+	const char *const argv[] = {project->of.engine, "volume", "ls", "-q",
+				    "--filter",         filter,   NULL};
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	if (import_read(argv, &text, err) < 0)
+		return -(int)err->code;
+	return import_check_data(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&text)), err);
+}
+
+/* An anonymous volume belongs to its container, so the new container starts without that data. */
+static void project_warn_anonymous(struct cli *cli, const struct project *project)
+{
+	const json_t *container, *mount;
+	size_t i, k;
+
+	json_array_foreach(project->of.containers, i, container)
+		json_array_foreach(json_object_get(container, "Mounts"), k, mount)
+	{
+		const char *path = import_text(mount, "Destination");
+		const char *name = import_container_name(container);
+
+		if (import_is_anonymous(import_text(mount, "Name")))
+			out_say(cli,
+				"%s of %s is in an anonymous volume, which is not imported. To "
+				"copy its data here, run: %s cp %s:%s .",
+				path, name, project->of.engine, name, path);
+	}
+}
+
+/* --- project files --- */
+
+/* The compose file that jaco apply finds by default in the project directory, or NULL. */
+static const char *project_default_file(struct cli *cli, const struct project *project)
+{
+	static const char *const names[] = {"compose.yaml", "compose.yml", "docker-compose.yaml",
+					    "docker-compose.yml"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++) {
+		const char *path =
+			jaco_arena_printf(&cli->arena, "%s/%s", project->dir, names[i]);
+
+		if (access(path, F_OK) == 0)
+			return path;
+	}
+	return NULL;
+}
+
+static void project_add_option(struct cli *cli, struct project *project, const char *name,
+			       const char *value)
+{
+	import_option(cli, name, value);
+	project->options =
+		jaco_arena_printf(&cli->arena, "%s --%s %s", project->options, name, value);
+}
+
+static const char *project_path(struct cli *cli, const struct project *project, const char *file)
+{
+	return *file == '/' ? file : jaco_arena_printf(&cli->arena, "%s/%s", project->dir, file);
+}
+
+static void project_add_file_options(struct cli *cli, struct project *project)
+{
+	char *files = jaco_arena_strdup(&cli->arena, project->files), *save = NULL;
+	char *env_files = jaco_arena_strdup(&cli->arena, project->env_files);
+	bool is_one = !strchr(files, ',');
+
+	for (char *file = strtok_r(files, ",", &save); file; file = strtok_r(NULL, ",", &save)) {
+		const char *path = project_path(cli, project, file);
+
+		if (!is_one || !jaco_str_eq(path, project_default_file(cli, project)))
+			project_add_option(cli, project, "compose", path);
+	}
+	for (char *file = strtok_r(env_files, ",", &save); file; file = strtok_r(NULL, ",", &save))
+		project_add_option(cli, project, "env-file", project_path(cli, project, file));
+}
+
+static bool project_has_service(const struct project *project, const char *service)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(project->of.containers, i, item)
+	{
+		if (jaco_str_eq(import_label(item, "service"), service))
+			return true;
+	}
+	return false;
+}
+
+static bool project_runs_profile(const struct project *project, struct jaco_strings of,
+				 const char *profile)
+{
+	for (size_t i = 0; i < of.n; i += 2)
+		if (strcmp(of.items[i + 1], profile) == 0 &&
+		    !project_has_service(project, of.items[i]))
+			return false;
+	return *profile;
+}
+
+static bool profile_is_first_use(struct jaco_strings of, size_t at)
+{
+	for (size_t i = 0; i < at; i += 2)
+		if (strcmp(of.items[i + 1], of.items[at + 1]) == 0)
+			return false;
+	return true;
+}
+
+/* Compose does not record the enabled profiles; infer those whose services all have containers. */
+static void project_infer_profiles(struct cli *cli, struct project *project)
+{
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_err ignored = JACO_ERR_INIT; /* the next read reports it */
+	struct jaco_strings of = {.n = 0};
+	struct jaco_resolved all;
+
+	import_option(cli, "profile", "*");
+	if (manifest_resolve(cli, &findings, &all, &ignored) == 0)
+		of = all.profiles;
+	cli->n_options--;
+	for (size_t i = 0; i < of.n; i += 2)
+		if (profile_is_first_use(of, i) &&
+		    project_runs_profile(project, of, of.items[i + 1]))
+			project_add_option(cli, project, "profile", of.items[i + 1]);
+}
+
+/* Volumes are adopted by name, so files that name another volume would start an empty database. */
+static int project_check_files(struct cli *cli, const struct project *project, struct jaco_err *err)
+{
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_resolved resolved;
+	int rc = manifest_resolve(cli, &findings, &resolved, err);
+
+	if (rc < 0)
+		return manifest_refuse(cli, &findings, "not imported", err);
+	findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
+	if (!jaco_str_eq(resolved.manifest->deployment, project->deployment))
+		jaco_findings_error(&findings, JACO_CONFLICT,
+				    (struct jaco_pos){.file = resolved.jaco.name}, "deployment",
+				    jaco_arena_printf(&cli->arena, "write \"deployment: %s\"",
+						      project->deployment),
+				    "it differs from the name of the project, so the volumes of "
+				    "the project would not be used");
+	import_compare(&project->of, resolved.manifest, &findings);
+	rc = jaco_findings_to_err(&findings, err);
+	return rc < 0 ? manifest_refuse(
+				cli, &findings,
+				"not imported: the files differ from the running containers", err)
+		      : 0;
+}
+
+/* --- switchover --- */
+
+/* Returns e.g. "shop_db_1 shop_web_1". */
+static const char *project_running_names(struct cli *cli, const struct project *project)
+{
+	const char *names = "";
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(project->of.containers, i, item)
+	{
+		if (import_is_up(item))
+			names = jaco_arena_printf(&cli->arena, "%s%s%s", names, *names ? " " : "",
+						  import_container_name(item));
+	}
+	return names;
+}
+
+/* Run `ENGINE @word` on all containers that were running. */
+static int project_run_on_containers(struct cli *cli, const struct project *project,
+				     const char *word, struct jaco_err *err)
+{
+	struct jaco_strings argv = {.n = 0};
+	const json_t *item;
+	size_t i;
+
+	jaco_strings_add(&cli->arena, &argv, project->of.engine);
+	jaco_strings_add(&cli->arena, &argv, word);
+	json_array_foreach(project->of.containers, i, item)
+	{
+		if (import_is_up(item))
+			jaco_strings_add(&cli->arena, &argv, import_container_name(item));
+	}
+	jaco_strings_add(&cli->arena, &argv, NULL);
+	return argv.n == 3 ? 0 : program_run(argv.items, err);
+}
+
+/* Returns e.g. "always" or "on-failure:3"; "no" if the container does not restart automatically. */
+static const char *import_restart_policy(struct cli *cli, const json_t *container)
+{
+	const json_t *policy = import_get(container, "HostConfig/RestartPolicy");
+	json_int_t times = json_integer_value(json_object_get(policy, "MaximumRetryCount"));
+	const char *name = import_text(policy, "Name");
+
+	if (!*name || jaco_str_eq(name, "no"))
+		return "no";
+	return times ? jaco_arena_printf(&cli->arena, "%s:%lld", name, (long long)times) : name;
+}
+
+/* Disable the restart policies or, with @is_rollback, restore them: after a reboot, two containers
+ * would otherwise share the data.  Podman before version 5 cannot do this, and reports an error. */
+static void project_set_restart_policy(struct cli *cli, const struct project *project,
+				       bool is_rollback)
+{
+	const char *engine = project->of.engine;
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(project->of.containers, i, item)
+	{
+		const char *policy = import_restart_policy(cli, item),
+			   *name = import_container_name(item);
+		const char *option =
+			jaco_arena_printf(&cli->arena, "--restart=%s", is_rollback ? policy : "no");
+		const char *const argv[] = {engine, "update", option, name, NULL};
+		char output[256];
+
+		if (!import_is_up(item) || jaco_str_eq(policy, "no") ||
+		    program_first_line(argv, output, sizeof(output)) || is_rollback)
+			continue;
+		out_say(cli,
+			"%s may start %s again when this machine boots. Once the deployment works, "
+			"run: %s rm %s",
+			engine, name, engine, name);
+	}
+}
+
+static int project_roll_back(struct cli *cli, const struct project *project, struct jaco_err *err)
+{
+	project_set_restart_policy(cli, project, true);
+	return project_run_on_containers(cli, project, "start", err);
+}
+
+/* Returns 1 if the import should continue. */
+static int project_stop(struct cli *cli, const struct project *project, struct jaco_err *err)
+{
+	const char *names = project_running_names(cli, project);
+	struct jaco_err rollback_err = JACO_ERR_INIT;
+	int rc = cli_confirm(
+		cli,
+		*names ? jaco_arena_printf(&cli->arena,
+					   "stop %s of docker compose and run %s with jaco?", names,
+					   project->deployment)
+		       : jaco_arena_printf(&cli->arena, "run %s with jaco?", project->deployment),
+		"yes", err);
+
+	if (rc <= 0)
+		return rc;
+	if (project_run_on_containers(cli, project, "stop", err) >= 0) {
+		project_set_restart_policy(cli, project, false);
+		return 1;
+	}
+	return project_run_on_containers(cli, project, "start", &rollback_err) < 0
+		       ? jaco_err_wrap(err, "not imported; run: %s start %s", project->of.engine,
+				       names)
+		       : jaco_err_wrap(err, "not imported; docker compose still runs %s",
+				       project->of.name);
+}
+
+static int project_deploy(struct cli *cli, const struct project *project, struct jaco_err *err)
+{
+	struct jaco_err rollback_err = JACO_ERR_INIT;
+	const char *names = project_running_names(cli, project);
+	int rc = deploy_apply(cli, err);
+
+	if (rc >= 0 && *project->options)
+		out_say(cli, "from now on, deploy it with: jaco apply%s %s", project->options,
+			project->dir);
+	if (rc >= 0 || !*names)
+		return rc;
+	if (!import_can_roll_back(
+		    cli, project->deployment,
+		    jaco_arena_printf(&cli->arena, "%s start %s", project->of.engine, names), err))
+		return rc;
+	if (project_roll_back(cli, project, &rollback_err) < 0)
+		return jaco_err_wrap(err, "%s is stopped; to start it again, run: %s start %s",
+				     project->of.name, project->of.engine, names);
+	return jaco_err_wrap(err, "docker compose runs %s again", project->of.name);
+}
+
+static int import_project(struct cli *cli, struct project *project, struct jaco_err *err)
+{
+	int rc;
+
+	if (project_read(cli, project, err) < 0 || project_check_data(cli, project, err) < 0 ||
+	    import_write_overlay(cli, project->dir, project->deployment,
+				 strchr(project->env_files, ',') ? "" : project->env_files,
+				 err) < 0)
+		return -(int)err->code;
+	cli->args[0] = project->dir;
+	project_add_file_options(cli, project);
+	project_infer_profiles(cli, project);
+	rc = project_check_files(cli, project, err);
+	if (rc != 0)
+		return rc;
+	rc = routes_import(cli, err);
+	if (rc != 0)
+		return rc;
+	project_warn_anonymous(cli, project);
+	import_option(cli, "adopt", "");
+	import_option(cli, "stop-compose", "");
+	rc = deploy_diff(cli, err);
+	if (rc != 0 || cli_opt(cli, "dry-run"))
+		return rc;
+	rc = project_stop(cli, project, err);
+	return rc > 0 ? project_deploy(cli, project, err) : rc;
+}
+
+int data_import(struct cli *cli, struct jaco_err *err)
+{
+	const char *name = cli_arg(cli, 0), *engine = ship_engine(err);
+	struct project project = {.of = {.engine = engine, .name = name}};
+	json_t *containers;
+	int rc;
+
+	if (!engine)
+		return -(int)err->code;
+	if (!name)
+		return import_list_projects(cli, engine, err);
+	containers = import_inspect(cli, engine, "container",
+				    jaco_arena_printf(&cli->arena, LABEL "=%s", name), err);
+	project.of.containers = containers;
+	if (!containers)
+		return -(int)err->code;
+	if (json_array_size(containers) > 0)
+		rc = import_project(cli, &project, err);
+	else if (stack_exists(cli, engine, name))
+		rc = stack_import(cli, engine, name, err);
+	else
+		rc = jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				  "docker compose and docker stack have no project %.200s on this "
+				  "machine. To list them, run: jaco import",
+				  name);
+	json_decref(containers);
+	return rc;
+}

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/inspect/report_net.h"
+
+#include <string.h>
+
+#include "libjaco/tell/report.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/model/netmatch.h"
+#include "libjaco/wire/records.h"
+
+/* --- paths --- */
+
+static const struct wire_obs_peer *find_peer(const struct wire_obs_mesh *mesh, const char *host)
+{
+	for (size_t i = 0; mesh && i < mesh->peers.n; i++)
+		if (jaco_str_eq(mesh->peers.v[i].host, host))
+			return &mesh->peers.v[i];
+	return NULL;
+}
+
+/* Why @host cannot say what it hears, or NULL. */
+static const char *why_silent(const struct jaco_view *view, const char *host,
+			      const struct wire_obs_mesh *mesh, struct jaco_arena *arena)
+{
+	if (jaco_conditions_item_is_lost(view, host))
+		return jaco_arena_printf(arena, "%s is unreachable", host);
+	if (!mesh)
+		return jaco_arena_printf(arena, "%s has not reported yet", host);
+	if (!jaco_str_eq(mesh->state, "ready"))
+		return jaco_arena_printf(arena, "no mesh on %s: %s", host,
+					 mesh->message ? mesh->message : mesh->state);
+	return NULL;
+}
+
+static void judge(struct wire_mesh_row *row, const struct wire_obs_peer *heard, const char *silent,
+		  struct jaco_arena *arena)
+{
+	if (silent || !heard) {
+		row->verdict = "unknown";
+		row->message = silent ? silent
+				      : jaco_arena_printf(arena, "%s has no record of %s yet",
+							  row->to, row->from);
+	} else if (!heard->hears) {
+		row->verdict = "lost";
+		row->since = heard->heard;
+		row->message = jaco_arena_printf(
+			arena,
+			heard->heard ? "%s no longer receives packets from %s%s%s"
+				     : "%s has never received packets from %s%s%s",
+			row->to, row->from, heard->relay ? "; packets are relayed by " : "",
+			heard->relay ? heard->relay : "");
+	} else if (row->loss_permille >= REPORT_LOSSY_PERMILLE && row->loss_permille < 1000) {
+		row->verdict = "lossy";
+		row->message = jaco_arena_printf(arena, "%u.%u %% packet loss, round trip",
+						 row->loss_permille / 10, row->loss_permille % 10);
+	} else {
+		row->verdict =
+			"ok"; /* all probes lost, yet heard: the way back is the broken one */
+	}
+}
+
+static struct wire_mesh_row make_path(const struct jaco_view *view, const char *from,
+				      const char *to, struct jaco_arena *arena)
+{
+	const struct wire_obs_mesh *sender = jaco_view_getf(view, "/obs/node/%s/mesh", from);
+	const struct wire_obs_mesh *receiver = jaco_view_getf(view, "/obs/node/%s/mesh", to);
+	const struct wire_obs_peer *sent = find_peer(sender, to);
+	const char *silent = why_silent(view, to, receiver, arena);
+	struct wire_mesh_row row = {.from = from, .to = to};
+
+	if (receiver)
+		row.address6 = receiver->address6;
+	if (!silent && !why_silent(view, from, sender, arena) && sent) {
+		row.rtt_us = sent->rtt_us;
+		row.loss_permille = sent->loss_permille;
+		row.mtu = sent->mtu;
+		row.endpoint = sent->endpoint;
+		if (sent->handshake_age_ms >= 0)
+			row.handshake = (uint64_t)(jaco_time_wall_ms() - sent->handshake_age_ms);
+	}
+	judge(&row, find_peer(receiver, from), silent, arena);
+	return row;
+}
+
+struct wire_mesh_row *report_mesh(const struct jaco_view *view, struct jaco_arena *arena,
+				  size_t *out_n)
+{
+	const struct jaco_view_entry *from, *to;
+	struct wire_mesh_row *rows = NULL;
+
+	*out_n = 0;
+	JACO_VIEW_FOREACH(view, "/node/", from) {
+		for (size_t i = jaco_view_lower(view, "/node/"); jaco_view_below(view, i, "/node/");
+		     i++) {
+			to = view->v[i];
+			if (to == from)
+				continue;
+			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
+			rows[(*out_n)++] =
+				make_path(view, ((const struct wire_node *)from->msg)->host,
+					  ((const struct wire_node *)to->msg)->host, arena);
+		}
+	}
+	return rows;
+}
+
+/* --- scopes --- */
+
+static void add_subnet(struct jaco_arena *arena, struct wire_dict *subnets, const char *host,
+		       const char *cidr)
+{
+	if (!cidr)
+		return;
+	subnets->v = jaco_arena_append(arena, subnets->v, subnets->n, sizeof(*subnets->v));
+	subnets->v[subnets->n++] = (struct wire_pair){host, cidr};
+}
+
+struct wire_scope_row *report_scopes(const struct jaco_view *view, struct jaco_arena *arena,
+				     size_t *out_n)
+{
+	struct wire_scope_row *rows = NULL, *row;
+	const struct jaco_view_entry *entry;
+
+	*out_n = 0;
+	JACO_VIEW_FOREACH(view, "/subnet/", entry) { /* /subnet/<deployment>/<network>/<host> */
+		const struct wire_subnet *subnet = entry->msg;
+
+		row = *out_n ? &rows[*out_n - 1] : NULL;
+		if (!row || !jaco_str_eq(row->deployment, subnet->deployment) ||
+		    !jaco_str_eq(row->network, subnet->network)) {
+			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
+			row = &rows[(*out_n)++];
+			*row = (struct wire_scope_row){.scope = subnet->scope,
+						       .deployment = subnet->deployment,
+						       .network = subnet->network};
+		}
+		row->internal = row->internal || subnet->internal;
+		add_subnet(arena, &row->subnets, subnet->host, subnet->cidr);
+		add_subnet(arena, &row->subnets6, subnet->host, subnet->cidr6);
+	}
+	return rows;
+}
+
+/* --- exposure --- */
+
+struct exposure {
+	const struct jaco_view *view;
+	struct jaco_arena *arena;
+	struct wire_exposure_row *rows;
+	size_t n;
+};
+
+static void expose(struct exposure *e, const char *node, const char *kind, const char *what,
+		   const char *to, const char *from)
+{
+	e->rows = jaco_arena_append(e->arena, e->rows, e->n, sizeof(*e->rows));
+	e->rows[e->n++] = (struct wire_exposure_row){
+		.node = node, .kind = kind, .what = what, .to = to, .from = from};
+}
+
+static const char *allowed_clients(const struct wire_route *route, struct jaco_arena *arena)
+{
+	const char *text = "everybody";
+
+	for (size_t i = 0; i < route->allow.n; i++)
+		text = i ? jaco_arena_printf(arena, "%s, %s", text, route->allow.v[i])
+			 : route->allow.v[0];
+	if (route->basic_auth.n)
+		text = jaco_arena_printf(arena, "%s with a password", text);
+	return text;
+}
+
+static void expose_routes(struct exposure *e, const char *node)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(e->view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+		const char *what = jaco_arena_printf(e->arena, "%s://%s%s",
+						     route->tls == JACO_TLS_OFF ? "http" : "https",
+						     route->domain, route->path);
+		const char *to =
+			route->service ? jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
+							   route->service, route->port)
+			: route->redirect_to
+				? jaco_arena_printf(e->arena, "redirect by %s", route->deployment)
+				: "the dashboard, with a token";
+
+		expose(e, node, "route", what, to, allowed_clients(route, e->arena));
+		if (route->canary_service)
+			expose(e, node, "route", what,
+			       jaco_arena_printf(e->arena, "%s/%s:%u", route->deployment,
+						 route->canary_service, route->canary_port),
+			       allowed_clients(route, e->arena));
+	}
+}
+
+static bool has_replica(const struct jaco_view *view, const char *deployment, const char *service,
+			const char *node, struct jaco_arena *arena)
+{
+	size_t n;
+	struct wire_replica_row *rows = jaco_report_replicas(view, deployment, service, arena, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (jaco_str_eq(rows[i].node, node))
+			return true;
+	return false;
+}
+
+static void expose_port(struct exposure *e, const char *node, const struct wire_tcproute *route,
+			const struct jaco_port *port, const char *at)
+{
+	expose(e, node, "port",
+	       jaco_arena_printf(e->arena, strchr(at, ':') ? "[%s]:%s/%s" : "%s:%s/%s", at,
+				 jaco_port_text(port->published, port->more, e->arena),
+				 jaco_proto_name(port->proto)),
+	       jaco_arena_printf(e->arena, "%s/%s:%s", route->deployment, route->service,
+				 jaco_port_text(port->target, port->more, e->arena)),
+	       jaco_str_starts(at, "127.") || jaco_str_eq(at, "::1") ? "this node" : "everybody");
+}
+
+static void expose_ports(struct exposure *e, const char *node)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(e->view, "/tcproute/", entry) {
+		const struct wire_tcproute *route = entry->msg;
+		struct jaco_port port;
+
+		if (!jaco_records_ports(route, &port) ||
+		    (route->host_mode &&
+		     !has_replica(e->view, route->deployment, route->service, node, e->arena)))
+			continue;
+		expose_port(e, node, route, &port, route->host_ip ? route->host_ip : "0.0.0.0");
+		if (!route->host_ip && !route->ipv4_only)
+			expose_port(e, node, route, &port, "::");
+	}
+}
+
+/* What a route or the lack of one answers at; published ports have rows of their own. */
+static void expose_ingress(struct exposure *e, const char *node)
+{
+	const struct wire_obs_ingress *ingress =
+		jaco_view_getf(e->view, "/obs/node/%s/ingress", node);
+
+	for (size_t i = 0; ingress && i < ingress->listeners.n; i++) {
+		const char *text = ingress->listeners.v[i];
+		const char *colon = strrchr(text, ':');
+		size_t at = colon ? jaco_view_lower(
+					    e->view,
+					    jaco_arena_printf(e->arena, "/tcproute/%s/", colon + 1))
+				  : 0;
+
+		if (colon && !strchr(colon, '-') &&
+		    !jaco_view_below(e->view, at,
+				     jaco_arena_printf(e->arena, "/tcproute/%s/", colon + 1)))
+			expose(e, node, "ingress", jaco_arena_printf(e->arena, "%s/tcp", text),
+			       "proxyd", "everyone: routes; 404 for other names");
+	}
+}
+
+static void expose_subnet(struct exposure *e, const struct wire_subnet *subnet, const char *cidr)
+{
+	expose(e, subnet->host, "bridge",
+	       jaco_arena_printf(e->arena, "%s %s", cidr, subnet->bridge),
+	       jaco_arena_printf(e->arena, "%s/%s", subnet->deployment, subnet->network),
+	       subnet->internal ? "its scope and the nodes"
+				: "its scope, the nodes, and any host with a route to it");
+}
+
+static void expose_bridges(struct exposure *e, const char *node)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(e->view, "/subnet/", entry) {
+		const struct wire_subnet *subnet = entry->msg;
+
+		if (!jaco_str_eq(subnet->host, node))
+			continue;
+		expose_subnet(e, subnet, subnet->cidr);
+		if (subnet->cidr6)
+			expose_subnet(e, subnet, subnet->cidr6);
+	}
+}
+
+struct wire_exposure_row *report_exposure(const struct jaco_view *view, struct jaco_arena *arena,
+					  size_t *out_n)
+{
+	struct exposure e = {.view = view, .arena = arena};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		expose_ingress(&e, node->host);
+		expose_routes(&e, node->host);
+		expose_ports(&e, node->host);
+		expose_bridges(&e, node->host);
+		for (size_t i = 0; i < node->wg_endpoints.n; i++)
+			expose(&e, node->host, "peer",
+			       jaco_arena_printf(arena, "%s/udp", node->wg_endpoints.v[i]),
+			       "the mesh", "members' keys");
+		if (node->peer_addr)
+			expose(&e, node->host, "peer",
+			       jaco_arena_printf(arena, "%s/tcp", node->peer_addr), "raftd",
+			       "members' certificates, join tokens");
+		if (node->api_addr)
+			expose(&e, node->host, "api",
+			       jaco_arena_printf(arena, "%s/tcp", node->api_addr), "raftd",
+			       "operators' tokens");
+	}
+	*out_n = e.n;
+	return e.rows;
+}
+
+/* --- names --- */
+
+static void add_replica(const struct wire_replica_row *row, struct jaco_arena *arena,
+			struct report_end **ends, size_t *n)
+{
+	for (size_t i = 0; i < row->addresses.n; i++) {
+		const struct wire_replica_address *at = &row->addresses.v[i];
+
+		*ends = jaco_arena_append(arena, *ends, *n, sizeof(**ends));
+		(*ends)[(*n)++] = (struct report_end){
+			.replica = row->id,
+			.address = at->address,
+			.address6 = at->address6,
+			.deployment = row->deployment,
+			.network = at->network,
+		};
+	}
+}
+
+int report_ends(const struct jaco_view *view, const char *text, struct jaco_arena *arena,
+		struct report_end **out, size_t *out_n, struct jaco_err *err)
+{
+	const char *slash = strchr(text, '/');
+	struct wire_replica_row *rows;
+	size_t n_rows;
+	struct jaco_netmatch_ip ip;
+
+	*out = NULL;
+	*out_n = 0;
+	if (jaco_netmatch_ip_parse(text, &ip)) {
+		*out = jaco_arena_alloc(arena, sizeof(**out));
+		(*out)[(*out_n)++] = (struct report_end){.address = text};
+		return 0;
+	}
+	rows = jaco_report_replicas(view, NULL, NULL, arena, &n_rows);
+	for (size_t i = 0; i < n_rows; i++) {
+		bool is_service = slash && strlen(rows[i].deployment) == (size_t)(slash - text) &&
+				  jaco_str_starts(text, rows[i].deployment) &&
+				  jaco_str_eq(slash + 1, rows[i].service);
+
+		if (is_service || jaco_str_eq(rows[i].id, text))
+			add_replica(&rows[i], arena, out, out_n);
+	}
+	if (*out_n)
+		return 0;
+	return jaco_err_set(
+		err, JACO_REPLICA_NOT_FOUND,
+		"%s is not an address, a replica or a DEPLOYMENT/SERVICE with an address", text);
+}

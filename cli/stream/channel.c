@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * channel.c - runs an exec.open session with flow control in both directions.
+ *
+ * Unread output is bounded by pausing the connection.  Input is sent in numbered chunks, a few in
+ * flight, and the node acknowledges each when it has room for more. */
+#include "cli/stream/channel.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "libjaco/base/random.h"
+#include "libjaco/base/str.h"
+
+#define CHUNK_BYTES 32768
+#define CHUNKS_MAX  8
+#define PAUSE_BYTES (2u << 20) /* unread bytes that pause the connection */
+#define PROGRESS_MS 500
+
+/* --- receiving --- */
+
+static void channel_set_paused(struct channel *channel, bool on)
+{
+	if (channel->is_paused != on && channel->client->is_up)
+		jaco_client_listen(channel->client, !on);
+	channel->is_paused = on;
+}
+
+/* Keep the last line that is not empty. */
+static void channel_save_stderr(struct channel *channel, const char *text, size_t n)
+{
+	const char *line;
+
+	while (n > 0 && text[n - 1] == '\n')
+		n--;
+	line = memrchr(text, '\n', n);
+	line = line ? line + 1 : text;
+	if (n > 0)
+		(void)jaco_str_format(
+			channel->last_stderr, sizeof(channel->last_stderr), "%.*s",
+			(int)JACO_MIN(n - (size_t)(line - text), sizeof(channel->last_stderr) - 1),
+			line);
+}
+
+static void channel_on_output(void *ctx, const void *event)
+{
+	const struct wire_exec_said *output = event;
+	struct channel *channel = ctx;
+
+	if (output->is_stderr) {
+		channel_save_stderr(channel, output->data.data, output->data.n);
+		return;
+	}
+	if (output->status > 0)
+		jaco_err_set(&channel->err, JACO_CONTAINER_EXITED, "%s",
+			     *channel->last_stderr ? channel->last_stderr : "the command failed");
+	if (!channel->is_started)
+		channel->is_dir = output->is_dir;
+	channel->is_started = true;
+	jaco_buf_add(&channel->in, output->data.data, output->data.n);
+	if (channel->in.n - channel->n_read > PAUSE_BYTES)
+		channel_set_paused(channel, true);
+}
+
+static void channel_on_end(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct channel *channel = ctx;
+
+	if (err && channel->err.code == JACO_OK)
+		channel->err = *err;
+	channel->is_done = true;
+}
+
+static void channel_on_signal(struct jaco_signal *sig, int signo, void *ctx)
+{
+	struct channel *channel = ctx;
+
+	jaco_err_set(&channel->err, JACO_UNAVAILABLE, "interrupted");
+	channel->is_done = true;
+}
+
+static void channel_run_loop(struct channel *channel)
+{
+	jaco_loop_once(&channel->cli->loop, 1000);
+}
+
+/* --- progress --- */
+
+static void channel_on_progress(struct jaco_timer *timer, void *ctx)
+{
+	struct channel *channel = ctx;
+	double seconds =
+		(double)jaco_time_diff_ms(jaco_loop_now(&channel->cli->loop), channel->since) /
+		1000;
+
+	fprintf(stderr, "\r%.1f MB, %.1f MB/s \033[K", (double)channel->n_moved / 1e6,
+		(double)channel->n_moved / 1e6 / seconds);
+	jaco_timer_arm(timer, PROGRESS_MS);
+}
+
+const char *channel_amount(const struct channel *channel)
+{
+	if (channel->n_moved < 100000)
+		return "";
+	return jaco_arena_printf(&channel->cli->arena, "%.1f MB ", (double)channel->n_moved / 1e6);
+}
+
+static void channel_start_progress(struct channel *channel)
+{
+	jaco_timer_init(&channel->cli->loop, &channel->progress, channel_on_progress, channel);
+	channel->since = jaco_loop_now(&channel->cli->loop);
+	if (isatty(STDERR_FILENO) && !channel->cli->is_quiet)
+		jaco_timer_arm(&channel->progress, PROGRESS_MS);
+}
+
+/* --- the stream --- */
+
+static void channel_init(struct channel *channel, struct cli *cli)
+{
+
+	*channel = (struct channel){.cli = cli, .client = &cli->client, .in = JACO_BUF_INIT};
+	jaco_random_hex(channel->session, sizeof(channel->session) / 2);
+	jaco_signal_start(&cli->loop, &channel->ended[0], SIGINT, channel_on_signal, channel);
+	jaco_signal_start(&cli->loop, &channel->ended[1], SIGTERM, channel_on_signal, channel);
+	channel_start_progress(channel);
+}
+
+static int channel_wait_open(struct channel *channel, struct jaco_err *err)
+{
+	while (!channel->is_started && !channel->is_done)
+		channel_run_loop(channel);
+	if (channel->err.code == JACO_OK)
+		return 0;
+	*err = channel->err;
+	return -(int)err->code;
+}
+
+int channel_open(struct channel *channel, struct cli *cli, const struct wire_exec_open *open,
+		 struct jaco_err *err)
+{
+	channel_init(channel, cli);
+	channel->open = *open;
+	channel->open.session = channel->session;
+	(void)jaco_client_stream(channel->client, &wire_runtimed_exec_open, &channel->open,
+				 channel_on_output, channel_on_end, channel);
+	return channel_wait_open(channel, err);
+}
+
+static int channel_request_volume(struct channel *channel, const struct wire_volume_open *open,
+				  struct jaco_err *err)
+{
+	struct wire_volume_open own = *open;
+
+	own.session = channel->session;
+	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
+	(void)jaco_client_stream(channel->client, &wire_runtimed_volume_open, &own,
+				 channel_on_output, channel_on_end, channel);
+	return channel_wait_open(channel, err);
+}
+
+int channel_open_volume(struct channel *channel, struct cli *cli,
+			const struct wire_volume_open *open, struct jaco_err *err)
+{
+	channel_init(channel, cli);
+	return channel_request_volume(channel, open, err);
+}
+
+/* Use a separate connection; only the channel on the command's connection shows progress. */
+static int channel_init_separate(struct channel *channel, struct cli *cli, struct jaco_err *err)
+{
+	channel_init(channel, cli);
+	jaco_timer_disarm(&channel->progress);
+	channel->client = &channel->own;
+	if (cli_connect_separate(cli, channel->client, err) >= 0)
+		return 0;
+	channel->err = *err;
+	return -(int)err->code;
+}
+
+static int channel_request_backup(struct channel *channel, const struct wire_backup_open *open,
+				  struct jaco_err *err)
+{
+	struct wire_backup_open own = *open;
+
+	own.session = channel->session;
+	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
+	(void)jaco_client_stream(channel->client, &wire_runtimed_backup_open, &own,
+				 channel_on_output, channel_on_end, channel);
+	return channel_wait_open(channel, err);
+}
+
+int channel_open_backup(struct channel *channel, struct cli *cli,
+			const struct wire_backup_open *open, struct jaco_err *err)
+{
+	return channel_init_separate(channel, cli, err) < 0
+		       ? -(int)err->code
+		       : channel_request_backup(channel, open, err);
+}
+
+int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct jaco_err *err)
+{
+	size_t available;
+
+	while (channel->in.n == channel->n_read && !channel->is_done) {
+		jaco_buf_reset(&channel->in);
+		channel->n_read = 0;
+		channel_set_paused(channel, false);
+		channel_run_loop(channel);
+	}
+	available = channel->in.n - channel->n_read;
+	if (available == 0 && channel->err.code != JACO_OK) {
+		*err = channel->err;
+		return -(int)err->code;
+	}
+	n = JACO_MIN(n, available);
+	if (n > 0)
+		memcpy(out, channel->in.data + channel->n_read, n);
+	channel->n_read += n;
+	channel->n_moved += n;
+	return (int64_t)n;
+}
+
+int channel_read(struct channel *channel, void *out, size_t n, struct jaco_err *err)
+{
+	for (char *at = out; n > 0;) {
+		int64_t some = channel_read_some(channel, at, n, err);
+
+		if (some < 0)
+			return (int)some;
+		if (some == 0)
+			return jaco_err_set(err, JACO_UNAVAILABLE, "the archive is incomplete");
+		at += some;
+		n -= (size_t)some;
+	}
+	return 0;
+}
+
+static void channel_on_sent(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	struct channel *channel = ctx;
+
+	channel->n_in_flight--;
+	if (!err || channel->is_done || err->code == JACO_CONTAINER_EXITED)
+		return; /* the end of the stream reports the reason */
+	channel->err = *err;
+	channel->is_done = true;
+}
+
+static void channel_send_chunk(struct channel *channel, struct wire_exec_send *chunk)
+{
+	chunk->node = channel->open.node;
+	chunk->replica = channel->open.replica;
+	chunk->session = channel->session;
+	chunk->number = channel->number++;
+	channel->n_in_flight++;
+	(void)jaco_client_call(channel->client, &wire_runtimed_exec_send, chunk, 0, channel_on_sent,
+			       channel);
+}
+
+static int channel_end_error(const struct channel *channel, struct jaco_err *err)
+{
+	if (channel->err.code == JACO_OK)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "the other end has stopped reading");
+	*err = channel->err;
+	return -(int)err->code;
+}
+
+int channel_write(struct channel *channel, const void *data, size_t n, struct jaco_err *err)
+{
+	for (const char *at = data; n > 0;) {
+		size_t part = JACO_MIN(n, (size_t)CHUNK_BYTES);
+
+		while (channel->n_in_flight >= CHUNKS_MAX && !channel->is_done)
+			channel_run_loop(channel);
+		if (channel->is_done)
+			return channel_end_error(channel, err);
+		channel_send_chunk(channel,
+				   &(struct wire_exec_send){.data = {.data = at, .n = part}});
+		channel->n_moved += part;
+		at += part;
+		n -= part;
+	}
+	return 0;
+}
+
+int channel_finish(struct channel *channel, struct jaco_err *err)
+{
+	if (!channel->is_done)
+		channel_send_chunk(channel, &(struct wire_exec_send){.end = true});
+	while (!channel->is_done)
+		channel_run_loop(channel);
+	return channel->err.code == JACO_OK ? 0 : channel_end_error(channel, err);
+}
+
+void channel_close(struct channel *channel)
+{
+	if (!channel->cli)
+		return;
+	if (channel->progress.is_armed)
+		fputs("\r\033[K", stderr);
+	jaco_timer_fini(&channel->progress);
+	jaco_signal_stop(&channel->ended[0]);
+	jaco_signal_stop(&channel->ended[1]);
+	if (channel->client == &channel->own) {
+		jaco_client_close(&channel->own);
+	} else if (channel->n_in_flight > 0 || !channel->is_done || channel->err.code != JACO_OK) {
+		jaco_client_close(&channel->cli->client); /* pending calls point to this channel */
+		channel->cli->is_connected = false;
+	}
+	jaco_buf_fini(&channel->in);
+	channel->cli = NULL;
+}

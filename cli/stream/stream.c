@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/stream/stream.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "libjaco/io/sock.h"
+
+#define CHUNK_BYTES 32768
+
+int stream_read_stdin(void *ctx, void *out, size_t n, struct jaco_err *err)
+{
+	for (char *at = out; n > 0;) {
+		ssize_t got = read(STDIN_FILENO, at, n);
+
+		if (got == 0)
+			return jaco_err_set(err, JACO_PARSE_FAILED,
+					    "the archive on standard input is incomplete");
+		if (got < 0 && errno != EINTR)
+			return jaco_err_errno(err, "standard input");
+		at += got > 0 ? got : 0;
+		n -= got > 0 ? (size_t)got : 0;
+	}
+	return 0;
+}
+
+static int stream_write_stdout(void *ctx, const void *data, size_t n, struct jaco_err *err)
+{
+	return jaco_fd_write(STDOUT_FILENO, data, n, -1) < 0
+		       ? jaco_err_errno(err, "standard output")
+		       : 0;
+}
+
+int stream_read_channel(void *ctx, void *out, size_t n, struct jaco_err *err)
+{
+	return channel_read(ctx, out, n, err);
+}
+
+int stream_write_channel(void *ctx, const void *data, size_t n, struct jaco_err *err)
+{
+	return channel_write(ctx, data, n, err);
+}
+
+int stream_drain(struct channel *channel, struct jaco_err *err)
+{
+	char data[CHUNK_BYTES];
+	int64_t n;
+
+	do
+		n = channel_read_some(channel, data, sizeof(data), err);
+	while (n > 0);
+	return (int)n;
+}
+
+int stream_copy_out(struct channel *channel, struct jaco_err *err)
+{
+	struct tar_pass pass = {
+		.read = stream_read_channel, .from = channel, .write = stream_write_stdout};
+	struct tar_reader *reader = jaco_arena_alloc(&channel->cli->arena, sizeof(*reader));
+
+	*reader = (struct tar_reader){.read = tar_pass, .ctx = &pass};
+	return tar_skip_all(reader, err) < 0 ? -(int)err->code : stream_drain(channel, err);
+}
+
+int stream_copy_in(struct channel *channel, struct jaco_err *err)
+{
+	struct tar_pass pass = {
+		.read = stream_read_stdin, .write = stream_write_channel, .to = channel};
+	struct tar_reader *reader = jaco_arena_alloc(&channel->cli->arena, sizeof(*reader));
+
+	*reader = (struct tar_reader){.read = tar_pass, .ctx = &pass};
+	return tar_skip_all(reader, err) < 0 ? -(int)err->code : channel_finish(channel, err);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * stream.h - adapts stdin, stdout and container channels to the callbacks of tar.h. */
+#pragma once
+
+#include "cli/stream/channel.h"
+#include "cli/stream/tar.h"
+
+/* @ctx is unused for stdin, and is the channel otherwise. */
+int stream_read_stdin(void *ctx, void *out, size_t n, struct jaco_err *err);
+int stream_read_channel(void *ctx, void *out, size_t n, struct jaco_err *err);
+int stream_write_channel(void *ctx, const void *data, size_t n, struct jaco_err *err);
+
+/* Discard the padding after an archive; only the end of the stream confirms success. */
+int stream_drain(struct channel *channel, struct jaco_err *err);
+
+/* Copy a whole archive from @channel to stdout, or from stdin to @channel.  The channel gets EOF
+ * only if the archive was complete. */
+int stream_copy_out(struct channel *channel, struct jaco_err *err);
+int stream_copy_in(struct channel *channel, struct jaco_err *err);

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/stream/tar.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/base/tar.h"
+
+#define BLOCK     JACO_TAR_BLOCK
+#define SKIPPED   32768 /* bytes skipped per read; at least one block */
+#define EXTRA_MAX 65536 /* a pax header or a long name */
+
+static int tar_err_invalid(struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_PARSE_FAILED, "this is not a tar archive");
+}
+
+/* --- reading --- */
+
+static bool tar_is_zero_block(const struct jaco_tar_head *head)
+{
+	static const char zeros[BLOCK];
+
+	return memcmp(head, zeros, BLOCK) == 0;
+}
+
+static bool tar_parse_kind(char type, enum tar_kind *out)
+{
+	switch (type) {
+	case '\0':
+	case '0':
+	case '7':
+		*out = TAR_FILE;
+		return true;
+	case '1':
+		*out = TAR_LINK;
+		return true;
+	case '2':
+		*out = TAR_SYMLINK;
+		return true;
+	case '5':
+		*out = TAR_DIR;
+		return true;
+	case '3':
+	case '4':
+	case '6':
+		*out = TAR_OTHER;
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* Fill @entry from @head, except for fields that an extended header has already set. */
+static int tar_parse_header(const struct jaco_tar_head *head, struct tar_entry *entry,
+			    bool has_size, struct jaco_err *err)
+{
+	uint64_t mode, uid, gid, size, mtime;
+	bool has_prefix = memcmp(head->magic, "ustar", 6) == 0 && head->prefix[0];
+
+	if (!jaco_tar_number(head->mode, sizeof(head->mode), &mode) ||
+	    !jaco_tar_number(head->uid, sizeof(head->uid), &uid) ||
+	    !jaco_tar_number(head->gid, sizeof(head->gid), &gid) ||
+	    !jaco_tar_number(head->size, sizeof(head->size), &size) ||
+	    !jaco_tar_number(head->mtime, sizeof(head->mtime), &mtime))
+		return tar_err_invalid(err);
+	if (!tar_parse_kind(head->type, &entry->kind))
+		return jaco_err_set(err, JACO_PARSE_FAILED, "an entry has an unsupported type (%d)",
+				    head->type);
+	if (!entry->path[0])
+		(void)jaco_str_format(entry->path, sizeof(entry->path), "%.*s%s%.*s",
+				      has_prefix ? (int)sizeof(head->prefix) : 0, head->prefix,
+				      has_prefix ? "/" : "", (int)sizeof(head->name), head->name);
+	if (!entry->link[0])
+		(void)jaco_str_format(entry->link, sizeof(entry->link), "%.*s",
+				      (int)sizeof(head->link), head->link);
+	entry->mode = (uint32_t)(mode & 07777);
+	entry->uid = entry->uid ? entry->uid : (uint32_t)uid;
+	entry->gid = entry->gid ? entry->gid : (uint32_t)gid;
+	entry->mtime_s = (int64_t)JACO_MIN(mtime, (uint64_t)INT64_MAX);
+	if (!has_size)
+		entry->size = size;
+	return 0;
+}
+
+/* Apply one pax record, "LENGTH KEY=VALUE\n". */
+static int tar_parse_pax_record(struct tar_entry *entry, const char *key, const char *value,
+				size_t n, bool *has_size, struct jaco_err *err)
+{
+	bool is_path = jaco_str_eq(key, "path");
+	uint64_t number;
+
+	if (is_path || jaco_str_eq(key, "linkpath")) {
+		if (n >= TAR_PATH_MAX || memchr(value, '\0', n))
+			return jaco_err_set(err, JACO_PARSE_FAILED, "a name in it is too long");
+		memcpy(is_path ? entry->path : entry->link, value, n);
+		(is_path ? entry->path : entry->link)[n] = '\0';
+	} else if (jaco_str_eq(key, "size")) {
+		*has_size = true;
+		if (!jaco_str_to_u64(value, INT64_MAX, &entry->size))
+			return tar_err_invalid(err);
+	} else if (jaco_str_eq(key, "uid") && jaco_str_to_u64(value, UINT32_MAX, &number)) {
+		entry->uid = (uint32_t)number;
+	} else if (jaco_str_eq(key, "gid") && jaco_str_to_u64(value, UINT32_MAX, &number)) {
+		entry->gid = (uint32_t)number;
+	} else if (jaco_str_starts(key, "GNU.sparse.")) {
+		return jaco_err_set(err, JACO_PARSE_FAILED, "sparse files are not supported");
+	}
+	return 0;
+}
+
+/* @text must be NUL-terminated, and is modified. */
+static int tar_parse_pax_records(struct tar_entry *entry, char *text, size_t n, bool *has_size,
+				 struct jaco_err *err)
+{
+	while (n > 0) {
+		char *key = memchr(text, ' ', n), *value;
+		uint64_t length;
+
+		if (!key)
+			return tar_err_invalid(err);
+		*key++ = '\0';
+		if (!jaco_str_to_u64(text, n, &length) || length <= (size_t)(key - text) ||
+		    text[length - 1] != '\n')
+			return tar_err_invalid(err);
+		text[length - 1] = '\0';
+		value = memchr(key, '=', length - (size_t)(key - text));
+		if (!value)
+			return tar_err_invalid(err);
+		*value++ = '\0';
+		if (tar_parse_pax_record(entry, key, value, (size_t)(text + length - 1 - value),
+					 has_size, err) < 0)
+			return -(int)err->code;
+		text += length;
+		n -= length;
+	}
+	return 0;
+}
+
+/* Read an extended header, which describes the next entry. */
+static int tar_read_extended(struct tar_reader *reader, const struct jaco_tar_head *head,
+			     bool *has_size, struct jaco_err *err)
+{
+	struct tar_entry *entry = &reader->entry;
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	uint64_t size;
+	size_t whole;
+
+	if (!jaco_tar_number(head->size, sizeof(head->size), &size) || size > EXTRA_MAX)
+		return jaco_err_set(err, JACO_PARSE_FAILED, "a header in it is too long");
+	whole = ((size_t)size + BLOCK - 1) / BLOCK * BLOCK;
+	(void)jaco_buf_reserve(&text, whole + 1);
+	if (reader->read(reader->ctx, text.data, whole, err) < 0)
+		return -(int)err->code;
+	text.data[size] = '\0';
+	if (head->type == 'x')
+		return tar_parse_pax_records(entry, text.data, (size_t)size, has_size, err);
+	if (head->type != 'g' &&
+	    !jaco_str_copy(head->type == 'L' ? entry->path : entry->link, TAR_PATH_MAX, text.data))
+		return jaco_err_set(err, JACO_PARSE_FAILED, "a name in it is too long");
+	return 0;
+}
+
+static int tar_skip_entry(struct tar_reader *reader, struct jaco_err *err)
+{
+	char data[SKIPPED];
+	int64_t n;
+
+	do
+		n = tar_content(reader, data, sizeof(data), err);
+	while (n > 0);
+	if (n < 0)
+		return (int)n;
+	if (reader->padding && reader->read(reader->ctx, data, reader->padding, err) < 0)
+		return -(int)err->code;
+	reader->padding = 0;
+	return 0;
+}
+
+int tar_next(struct tar_reader *reader, struct jaco_err *err)
+{
+	struct tar_entry *entry = &reader->entry;
+	bool has_size = false;
+	struct jaco_tar_head head;
+
+	if (tar_skip_entry(reader, err) < 0)
+		return -(int)err->code;
+	*entry = (struct tar_entry){.kind = TAR_FILE};
+	for (;;) {
+		if (reader->read(reader->ctx, &head, BLOCK, err) < 0)
+			return -(int)err->code;
+		if (tar_is_zero_block(&head)) /* two zero blocks end the archive */
+			return reader->read(reader->ctx, &head, BLOCK, err) < 0 ? -(int)err->code
+			       : tar_is_zero_block(&head)                       ? 0
+							  : tar_err_invalid(err);
+		if (!jaco_tar_is_sealed(&head))
+			return tar_err_invalid(err);
+		if (!head.type || !strchr("xgLK", head.type))
+			break;
+		if (tar_read_extended(reader, &head, &has_size, err) < 0)
+			return -(int)err->code;
+	}
+	if (tar_parse_header(&head, entry, has_size, err) < 0)
+		return -(int)err->code;
+	if (entry->kind != TAR_FILE) /* a link may carry the size of its target */
+		entry->size = 0;
+	reader->left = entry->size;
+	reader->padding = (uint32_t)(-entry->size % BLOCK);
+	return 1;
+}
+
+int64_t tar_content(struct tar_reader *reader, void *out, size_t n, struct jaco_err *err)
+{
+	n = reader->left < n ? (size_t)reader->left : n;
+	if (n > 0 && reader->read(reader->ctx, out, n, err) < 0)
+		return -(int)err->code;
+	reader->left -= n;
+	return (int64_t)n;
+}
+
+int tar_skip_all(struct tar_reader *reader, struct jaco_err *err)
+{
+	int rc;
+
+	do
+		rc = tar_next(reader, err);
+	while (rc > 0);
+	return rc;
+}
+
+int tar_pass(void *ctx, void *out, size_t n, struct jaco_err *err)
+{
+	const struct tar_pass *pass = ctx;
+
+	return pass->read(pass->from, out, n, err) < 0 ? -(int)err->code
+						       : pass->write(pass->to, out, n, err);
+}
+
+/* --- writing --- */
+
+/* A record's length includes the length field itself. */
+static void tar_add_pax_record(struct jaco_buf *out, const char *key, const char *value)
+{
+	size_t rest = strlen(key) + strlen(value) + strlen(" =\n"), n = 0, digits;
+
+	do {
+		digits = 1;
+		for (size_t left = n; left >= 10; left /= 10)
+			digits++;
+	} while (n != rest + digits && (n = rest + digits));
+	jaco_buf_printf(out, "%zu %s=%s\n", n, key, value);
+}
+
+static int tar_write_pax_header(tar_write_fn *write, void *ctx, const struct jaco_buf *records,
+				struct jaco_err *err)
+{
+	struct jaco_tar_head head = jaco_tar_head('x', 0600, 0, 0, records->n, 0);
+
+	memcpy(head.name, "pax", 3);
+	jaco_tar_seal(&head);
+	if (write(ctx, &head, BLOCK, err) < 0 || write(ctx, records->data, records->n, err) < 0)
+		return -(int)err->code;
+	return tar_pad(write, ctx, records->n, err);
+}
+
+static void tar_set_text_field(char *field, size_t bytes, const char *key, const char *text,
+			       struct jaco_buf *records)
+{
+	size_t n = strlen(text);
+
+	memcpy(field, text, JACO_MIN(n, bytes));
+	if (n > bytes)
+		tar_add_pax_record(records, key, text);
+}
+
+static void tar_add_pax_number(struct jaco_buf *records, const char *key, uint64_t value)
+{
+	char text[24];
+
+	(void)jaco_str_format(text, sizeof(text), "%llu", (unsigned long long)value);
+	tar_add_pax_record(records, key, text);
+}
+
+int tar_put(tar_write_fn *write, void *ctx, const struct tar_entry *entry, struct jaco_err *err)
+{
+	static const char types[] = {[TAR_FILE] = '0',
+				     [TAR_DIR] = '5',
+				     [TAR_LINK] = '1',
+				     [TAR_SYMLINK] = '2',
+				     [TAR_OTHER] = '6'};
+	struct jaco_tar_head head =
+		jaco_tar_head(types[entry->kind], entry->mode, entry->uid, entry->gid, entry->size,
+			      entry->mtime_s > 0 ? (uint64_t)entry->mtime_s : 0);
+	jaco_auto(jaco_buf) struct jaco_buf records = JACO_BUF_INIT;
+
+	tar_set_text_field(head.name, sizeof(head.name), "path", entry->path, &records);
+	tar_set_text_field(head.link, sizeof(head.link), "linkpath", entry->link, &records);
+	if (!jaco_tar_fits(head.uid, entry->uid))
+		tar_add_pax_number(&records, "uid", entry->uid);
+	if (!jaco_tar_fits(head.gid, entry->gid))
+		tar_add_pax_number(&records, "gid", entry->gid);
+	if (!jaco_tar_fits(head.size, entry->size))
+		tar_add_pax_number(&records, "size", entry->size);
+	jaco_tar_seal(&head);
+	if (records.n > 0 && tar_write_pax_header(write, ctx, &records, err) < 0)
+		return -(int)err->code;
+	return write(ctx, &head, BLOCK, err);
+}
+
+int tar_pad(tar_write_fn *write, void *ctx, uint64_t size, struct jaco_err *err)
+{
+	static const char zeros[BLOCK];
+
+	return size % BLOCK ? write(ctx, zeros, (size_t)(BLOCK - size % BLOCK), err) : 0;
+}
+
+int tar_finish(tar_write_fn *write, void *ctx, struct jaco_err *err)
+{
+	static const char zeros[2 * BLOCK];
+
+	return write(ctx, zeros, sizeof(zeros), err);
+}

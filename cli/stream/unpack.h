@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * unpack.h - extracts an untrusted archive into one local directory, and never outside it.
+ *
+ * Paths are resolved from that directory one component at a time.  No component may be a symlink,
+ * whether extracted or pre-existing, and ".." is rejected.  Symlinks themselves are extracted
+ * unchanged, whatever their target; devices and pipes are skipped. */
+#pragma once
+
+#include "cli/stream/tar.h"
+
+struct unpack_options {
+	const char *as;  /* local name of the first entry; "": extract only its contents */
+	bool has_owners; /* also restore owners and set-id bits */
+};
+
+struct unpacked {
+	uint64_t n_files, n_bytes;
+	uint64_t n_left_out; /* devices and pipes */
+};
+
+/* Every entry must be the first entry or lie below it.  Files appear atomically: each is renamed
+ * into place after its last byte is written.
+ *
+ * Errors: PARSE_FAILED, PERMISSION_DENIED - an entry would escape @dir; CONFLICT - a file exists
+ * where a directory belongs, or the reverse; INTERNAL with errno; read errors. */
+int unpack(struct tar_reader *reader, int dir, const struct unpack_options *options,
+	   struct unpacked *out, struct jaco_err *err);

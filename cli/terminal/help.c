@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * help.c - jaco --help: lists all commands, the commands of one noun, or one command's options. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/command/cli.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+
+/* Nouns that have their own manual page. */
+static const char *const pages[] = {"backup", "cluster", "context", "mesh",
+				    "net",    "node",    "restore", "token"};
+
+/* The suffix of the command's manual page, such as "-token", or "". */
+static const char *help_man_suffix(const char *words)
+{
+	static char suffix[32];
+	size_t n = strcspn(words, " ");
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(pages); i++)
+		if (strlen(pages[i]) == n && memcmp(pages[i], words, n) == 0) {
+			(void)jaco_str_format(suffix, sizeof(suffix), "-%s", pages[i]);
+			return suffix;
+		}
+	return "";
+}
+
+/* Print @left padded to @column characters, then @doc, wrapped to the terminal. */
+static void help_print_row(const struct cli *cli, int column, const char *left, const char *doc)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	char begin[80];
+
+	(void)jaco_str_format(begin, sizeof(begin), "  %-*s ", column, left);
+	out_add_message(&out, cli->width, begin, doc);
+	fwrite(out.data, 1, out.n, stdout);
+}
+
+static void help_print_options(const struct cli *cli, const struct cli_option *options)
+{
+	for (; options && options->name; options++) {
+		char letter[8] = "    ";
+		char left[64];
+
+		if (options->letter)
+			(void)jaco_str_format(letter, sizeof(letter), "-%c, ", options->letter);
+		(void)jaco_str_format(left, sizeof(left), "%s--%s%s%s", letter, options->name,
+				      options->value ? " " : "",
+				      options->value ? options->value : "");
+		help_print_row(cli, 28, left, options->doc);
+	}
+}
+
+static void help_print_summary(const struct cli *cli, const struct cli_command *c)
+{
+	char left[64];
+
+	/* lower-case arguments such as "bash|zsh|fish" are literals, not placeholders */
+	(void)jaco_str_format(left, sizeof(left), "%s %s", c->words,
+			      cli->noun || (c->args[0] >= 'a' && c->args[0] <= 'z') ? c->args : "");
+	help_print_row(cli, cli->noun ? 34 : 24, left, c->doc);
+}
+
+/* Sections of the command list, by the first word of each command. */
+static const struct {
+	const char *title;
+	const char *const nouns[16];
+} groups[] = {
+	{"Deploy",
+	 {"apply", "diff", "secret", "rollback", "history", "validate", "config", "import",
+	  "routes"}},
+	{"Inspect", {"status", "explain", "logs", "events", "top", "dashboard", "get"}},
+	{"Run",
+	 {"exec", "run", "cp", "port-forward", "scale", "restart", "stop", "start", "delete",
+	  "job"}},
+	{"Data", {"volume", "backup", "restore"}},
+	{"Images and certificates", {"image", "registry", "cert"}},
+	{"Servers", {"server", "node", "cluster", "rebalance", "mesh", "net"}},
+	{"Access", {"context", "token", "audit"}},
+	{"This machine", {NULL}}, /* all others */
+};
+
+static bool help_is_in_group(const struct cli_command *command, size_t group)
+{
+	if (!groups[group].nouns[0]) {
+		for (size_t i = 0; i < group; i++)
+			if (help_is_in_group(command, i))
+				return false;
+		return true;
+	}
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(groups[group].nouns) && groups[group].nouns[i]; i++)
+		if (cli_is_of_noun(command, groups[group].nouns[i]))
+			return true;
+	return false;
+}
+
+static void help_print_groups(const struct cli *cli)
+{
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(groups); i++) {
+		printf("%s%s:\n", i ? "\n" : "", groups[i].title);
+		for (const struct cli_command *c = cli->commands; c->words; c++)
+			if (help_is_in_group(c, i))
+				help_print_summary(cli, c);
+	}
+}
+
+/* On a terminal, only `jaco --help` lists the global options; piped output always includes them. */
+static void help_print_usage(const struct cli *cli)
+{
+	printf("usage: jaco %s%s%s\n%s\n\n", cli->command->words, *cli->command->args ? " " : "",
+	       cli->command->args, cli->command->doc);
+	help_print_options(cli, cli->command->options);
+	if (cli->is_tty)
+		printf("%sFor global options such as -o json and --context, run: jaco --help\n",
+		       cli->command->options ? "\n" : "");
+	else
+		help_print_options(cli, cli->global_options);
+	printf("\nExample: jaco %s\nManual: man jaco%s\n", cli->command->example,
+	       help_man_suffix(cli->command->words));
+}
+
+void cli_print_help(const struct cli *cli)
+{
+	if (cli->command) {
+		help_print_usage(cli);
+		return;
+	}
+	if (cli->noun) {
+		printf("usage: jaco %s COMMAND [arguments]\n\n", cli->noun);
+		for (const struct cli_command *c = cli->commands; c->words; c++)
+			if (cli_is_of_noun(c, cli->noun))
+				help_print_summary(cli, c);
+		printf("\nFor the arguments and options of a command, run: jaco %s COMMAND --help\n"
+		       "Manual: man jaco%s\n",
+		       cli->noun, help_man_suffix(cli->noun));
+		return;
+	}
+	puts("jaco - run Docker Compose applications on a cluster of servers\n\n"
+	     "usage: jaco COMMAND [arguments]\n       jaco COMMAND --help\n");
+	help_print_groups(cli);
+	puts("\nGlobal options:");
+	help_print_options(cli, cli->global_options);
+	puts("\nExample: jaco apply contrib/examples/hello/jaco.yaml\n"
+	     "Manual: man jaco, and man 7 jaco for common tasks");
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * data.h - finds, fills and replaces the volumes of deployments. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "cli/stream/channel.h"
+#include "cli/stream/tar.h"
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/wire.h"
+
+struct data_volume {
+	const char *deployment, *name; /* as in the compose file */
+	const char *engine_name;
+	const char *node; /* the node that has it, or the node of a replica that uses it */
+	bool exists;
+	size_t n_nodes;                       /* nodes with a separate volume of this name */
+	struct wire_revision revision;        /* the current revision */
+	const struct jaco_manifest *manifest; /* of that revision */
+};
+
+/* Look up @ref, such as "shop/data".  Errors: DEPLOYMENT_NOT_FOUND, PATH_NOT_FOUND; UNAVAILABLE -
+ * no node has or needs it; CONFLICT - several nodes have it, and --node does not select one. */
+int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err);
+
+/* A new, timestamped engine name for a volume that replaces @volume. */
+const char *data_next_name(struct cli *cli, const struct data_volume *volume);
+
+struct data_source {
+	tar_read_fn *read; /* reads an archive */
+	void *ctx;
+};
+
+/* Check that a new volume on one node can take the place of @volume.  Errors: CONFLICT - it is on a
+ * file server, or on several nodes of which --node selects none. */
+int data_check_replace(struct cli *cli, const struct data_volume *volume, struct jaco_err *err);
+
+struct data_change {
+	struct wire_pair *pairs; /* compose name -> new engine name */
+	size_t n;
+	const char *node; /* move the services that use them to this node; NULL: do not move */
+	const char *why;
+};
+
+/* Apply @change to the latest revision.  Errors: CONFLICT - the deployment keeps changing. */
+int data_apply_change(struct cli *cli, const struct data_volume *volume,
+		      const struct data_change *change, struct jaco_err *err);

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/volume/inventory.h"
+
+#include <string.h>
+
+#include "libjaco/base/auto.h"
+#include "libjaco/base/limits.h"
+#include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
+
+struct scan {
+	struct cli *cli;
+	struct inventory list;
+};
+
+static bool inventory_has_node(const struct inventory *list, const char *node)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (jaco_str_eq(list->v[i].node, node))
+			return true;
+	return false;
+}
+
+/* Deep-copy @volumes, which is valid only during the callback. */
+static void inventory_add(struct scan *scan, const char *node,
+			  const struct wire_obs_volumes *volumes)
+{
+	struct wire_obs_volumes *copy = jaco_arena_alloc(&scan->cli->arena, sizeof(*copy));
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (scan->list.n == JACO_NODES_MAX || inventory_has_node(&scan->list, node) ||
+	    jaco_pack(&packed, &wire_obs_volumes_desc, volumes, &ignored) < 0 ||
+	    jaco_unpack(&wire_obs_volumes_desc, packed.data, packed.n, &scan->cli->arena, copy,
+			&ignored) < 0)
+		return;
+	scan->list.v[scan->list.n++] =
+		(struct inventory_node){jaco_arena_strdup(&scan->cli->arena, node), copy};
+}
+
+static void inventory_on_row(void *ctx, const void *event)
+{
+	const struct wire_volume_seen *row = event;
+
+	if (row->seen)
+		inventory_add(ctx, row->node, row->seen);
+}
+
+static struct scan inventory_begin(struct cli *cli)
+{
+	return (struct scan){.cli = cli,
+			     .list.v = jaco_arena_alloc_n(&cli->arena, JACO_NODES_MAX,
+							  sizeof(struct inventory_node))};
+}
+
+static void inventory_add_published(struct scan *scan, const struct jaco_view *view)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
+		const char *at = entry->key + strlen("/obs/node/");
+
+		if (entry->desc == &wire_obs_volumes_desc)
+			inventory_add(scan,
+				      jaco_arena_strndup(&scan->cli->arena, at, strcspn(at, "/")),
+				      entry->msg);
+	}
+}
+
+struct inventory inventory_cached(struct cli *cli, const struct jaco_view *view)
+{
+	struct scan scan = inventory_begin(cli);
+
+	inventory_add_published(&scan, view);
+	return scan.list;
+}
+
+struct inventory inventory_query(struct cli *cli, const struct jaco_view *view)
+{
+	struct scan scan = inventory_begin(cli);
+	struct jaco_err ignored = JACO_ERR_INIT; /* fall back to the published listings */
+
+	(void)cli_stream(cli, &wire_runtimed_volume_list, NULL, inventory_on_row, &scan, &ignored);
+	inventory_add_published(&scan, view);
+	jaco_sort_by_text(scan.list.v, scan.list.n, sizeof(*scan.list.v),
+			  offsetof(struct inventory_node, node)); /* replies arrive in any order */
+	return scan.list;
+}
+
+static bool inventory_is_labelled(const struct wire_obs_volumes *seen, const char *engine_name)
+{
+	for (size_t i = 0; i < seen->volumes.n; i++)
+		if (jaco_str_eq(seen->volumes.v[i].name, engine_name))
+			return true;
+	for (size_t i = 0; i < seen->others.n; i++)
+		if (jaco_str_eq(seen->others.v[i].name, engine_name))
+			return true;
+	return false;
+}
+
+bool inventory_node_has(const struct wire_obs_volumes *seen, const char *engine_name)
+{
+	return inventory_is_labelled(seen, engine_name) || wire_strs_has(&seen->named, engine_name);
+}
+
+bool inventory_has_managed(const struct inventory *seen, const char *volume)
+{
+	for (size_t i = 0; i < seen->n; i++)
+		if (inventory_is_labelled(seen->v[i].volumes, volume))
+			return true;
+	return false;
+}
+
+const char *inventory_deployment_name(struct cli *cli, const char *name)
+{
+	char *own = jaco_arena_strdup(&cli->arena, name);
+
+	for (char *at = own; *at; at++)
+		*at = jaco_ascii_is_alnum(*at) ? jaco_ascii_lower(*at) : '-';
+	return own;
+}
+
+static bool inventory_moves_on_drain(const struct jaco_view *view,
+				     const struct wire_obs_replica *seen)
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_view_getf(view, "/deployment/%s", seen->deployment), seen->service);
+
+	return service && service->placement != JACO_PLACE_GLOBAL &&
+	       (!service->stateful || service->reschedule);
+}
+
+const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *view,
+				      const char *node)
+{
+	const struct jaco_view_entry *entry;
+	const char *names = "";
+
+	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+		size_t n = seen->generations.n;
+
+		if (n > 0 && seen->generations.v[n - 1].keeps_data &&
+		    jaco_str_eq(seen->host, node) && inventory_moves_on_drain(view, seen))
+			names = jaco_arena_printf(&cli->arena, "%s%s%s", names, *names ? ", " : "",
+						  seen->id);
+	}
+	return names;
+}
+
+/* --- containers that use a volume --- */
+
+struct users_query {
+	struct cli *cli;
+	struct inventory_users *users;
+};
+
+static void inventory_on_users(void *ctx, const void *event)
+{
+	const struct wire_containers *found = event;
+	const struct users_query *users_query = ctx;
+	struct inventory_users *users = users_query->users;
+
+	for (size_t i = 0; i < found->names.n; i++)
+		users->names = jaco_arena_printf(&users_query->cli->arena, "%s%s%s", users->names,
+						 *users->names ? ", " : "", found->names.v[i]);
+	if (found->server)
+		users->server = jaco_arena_strdup(&users_query->cli->arena, found->server);
+}
+
+int inventory_users(struct cli *cli, const char *node, const char *volume, bool is_stopping,
+		    struct inventory_users *out, struct jaco_err *err)
+{
+	struct wire_volume_users req = {.node = node, .volume = volume, .stop = is_stopping};
+	struct users_query users_query = {.cli = cli, .users = out};
+
+	*out = (struct inventory_users){.names = ""};
+	return cli_stream(cli, &wire_runtimed_volume_users, &req, inventory_on_users, &users_query,
+			  err);
+}

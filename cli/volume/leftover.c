@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/volume/leftover.h"
+
+#include <string.h>
+
+#include "cli/follow/revision.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/tell/report.h"
+
+/* --- volumes that can move --- */
+
+/* jaco volume move refuses a service whose replicas each have their own data. */
+static bool leftover_can_move(const struct wire_deployment *record, const char *engine_name)
+{
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+
+		if (wire_strs_has(&service->volumes, engine_name) &&
+		    (service->placement == JACO_PLACE_GLOBAL || service->replicas > 1 ||
+		     service->per_host > 1 || (service->per_host && service->hosts.n > 1)))
+			return false;
+	}
+	return true;
+}
+
+/* Another node that accepts replicas; "HOST" when there is none. */
+static const char *leftover_find_target(struct cli *cli, const struct jaco_view *view,
+					const char *node)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *other = entry->msg;
+
+		if (other->intent == JACO_NODE_INTENT_ACTIVE && !jaco_str_eq(other->host, node))
+			return jaco_arena_strdup(&cli->arena, other->host);
+	}
+	return "HOST";
+}
+
+/* The name of the volume in the compose file; NULL: unknown. */
+static const char *leftover_compose_name(struct cli *cli, const char *deployment, uint64_t revision,
+					 const char *engine_name)
+{
+	const struct jaco_manifest *manifest;
+	struct wire_revision ignored;
+	struct jaco_err unknown = JACO_ERR_INIT;
+
+	if (revision_read(cli, deployment, revision, &ignored, &manifest, &unknown) < 0)
+		return NULL;
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (jaco_str_eq(manifest->volumes[i].engine_name, engine_name))
+			return manifest->volumes[i].name;
+	return NULL;
+}
+
+const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view, const char *node)
+{
+	const char *target = leftover_find_target(cli, view, node), *text = "";
+	size_t n, kept = 0;
+	struct wire_volume_row *rows = jaco_report_volumes(view, NULL, &cli->arena, &n);
+	uint64_t *revisions = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*revisions));
+
+	/* reading a revision invalidates the view's records, so copy them first */
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_deployment *record =
+			jaco_view_getf(view, "/deployment/%s", rows[i].deployment);
+
+		if (!rows[i].used_by || !jaco_str_eq(rows[i].node, node) || !record ||
+		    !leftover_can_move(record, rows[i].volume))
+			continue;
+		revisions[kept] = record->revision;
+		rows[kept].volume = jaco_arena_strdup(&cli->arena, rows[i].volume);
+		rows[kept++].deployment = jaco_arena_strdup(&cli->arena, rows[i].deployment);
+	}
+	for (size_t i = 0; i < kept; i++) {
+		const char *name = leftover_compose_name(cli, rows[i].deployment, revisions[i],
+							 rows[i].volume);
+
+		if (name)
+			text = jaco_arena_printf(&cli->arena, "%s  jaco volume move %s/%s %s\n",
+						 text, rows[i].deployment, name, target);
+	}
+	return text;
+}
+
+/* --- unused data --- */
+
+/* True if @seen is its deployment's volume @name: "jaco_shop_data", "jaco_shop_data.1766370000". */
+static bool leftover_has_name(const struct wire_obs_volume *seen, const char *name)
+{
+	size_t n = strlen("jaco_") + strlen(seen->deployment) + strlen("_");
+	const char *own = strlen(seen->name) > n ? seen->name + n : "";
+	size_t length = strlen(name);
+
+	return strncmp(own, name, length) == 0 &&
+	       (!own[length] ||
+		(own[length] == '.' && !own[length + strspn(own + length, ".0123456789")]));
+}
+
+static bool leftover_is_in_use(const struct jaco_view *view, const char *engine_name)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+
+		for (size_t i = 0; i < record->services.n; i++)
+			if (wire_strs_has(&record->services.v[i].volumes, engine_name))
+				return true;
+	}
+	return false;
+}
+
+static void leftover_print_hint(struct cli *cli, const char *volume, const char *node,
+				const char *owner, const char *engine_name)
+{
+	out_say(cli,
+		"volume %s is new and empty, but %s has unused data with that name from %s. To use "
+		"it, add this to the compose file: volumes: {%s: {name: %s}}",
+		volume, node, owner, volume, engine_name);
+}
+
+/* Only suggest volumes of a stopped project; a volume in use belongs to another application. */
+static void leftover_print_project(struct cli *cli, const char *node,
+				   const struct wire_compose_volume *other)
+{
+	struct jaco_err unknown = JACO_ERR_INIT;
+	struct inventory_users users;
+
+	if (inventory_users(cli, node, other->name, false, &users, &unknown) >= 0 && !*users.names)
+		leftover_print_hint(
+			cli, other->volume, node,
+			jaco_arena_printf(&cli->arena, "%s project %s",
+					  other->stack ? "Docker Swarm" : "docker compose",
+					  other->project),
+			other->name);
+}
+
+void leftover_print(struct cli *cli, const struct jaco_view *view, const struct inventory *seen,
+		    const struct jaco_volume *volume)
+{
+	for (size_t n = 0; n < seen->n; n++) {
+		const struct wire_obs_volumes *on_node = seen->v[n].volumes;
+
+		for (size_t i = 0; i < on_node->volumes.n; i++)
+			if (leftover_has_name(&on_node->volumes.v[i], volume->name) &&
+			    !leftover_is_in_use(view, on_node->volumes.v[i].name))
+				leftover_print_hint(
+					cli, volume->name, seen->v[n].node,
+					jaco_arena_printf(&cli->arena, "deployment %s",
+							  on_node->volumes.v[i].deployment),
+					on_node->volumes.v[i].name);
+		for (size_t i = 0; i < on_node->others.n; i++)
+			if (jaco_str_eq(on_node->others.v[i].volume, volume->name) &&
+			    !leftover_is_in_use(view, on_node->others.v[i].name))
+				leftover_print_project(cli, seen->v[n].node, &on_node->others.v[i]);
+	}
+}

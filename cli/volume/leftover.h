@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * leftover.h - finds data that is left on a node when its service moves, and suggests how to move
+ * it. */
+#pragma once
+
+#include "cli/volume/inventory.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* A `jaco volume move` command for each movable volume on @node that a replica uses, each indented
+ * and ending in a newline; "" if there is none. */
+const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view, const char *node);
+
+/* @volume starts empty: print where unused data of the same name exists. */
+void leftover_print(struct cli *cli, const struct jaco_view *view, const struct inventory *seen,
+		    const struct jaco_volume *volume);

@@ -1,0 +1,477 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/volume/operation.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/terminal/out.h"
+#include "cli/volume/inventory.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/tell/report_operation.h"
+#include "libjaco/wire/operation.h"
+
+#define DRAW_MS    500
+#define LINE_MS    10000 /* between progress lines without a terminal */
+#define CLEANUP_MS 30000 /* to wait for the volumes of a failed operation to be removed */
+#define PATIENT_MS 60000 /* to wait for an election, a connection, or the record */
+#define PAUSE_MS   200
+
+static const char *const prefixes[] = {"/operation/", "/deployment/", "/obs/node/", NULL};
+
+/* What the command knows about one operation. */
+struct followed {
+	struct wire_operation *record;
+	uint64_t revision; /* of the record that was copied; 0: it has not been seen */
+	int64_t since_ms;  /* when its phase was first seen */
+	int64_t first_ms;  /* when first_bytes was seen; 0: none have been */
+	uint64_t first_bytes;
+	int said; /* the phase of the last line without a terminal, plus 1 */
+	bool is_over;
+};
+
+struct follower {
+	struct cli *cli;
+	struct followed *all;
+	size_t n;
+	int64_t watch_ms;
+	int64_t drawn_ms;
+	bool is_tty, is_drawn, is_interrupted;
+};
+
+static int64_t operation_now_ms(void)
+{
+	return jaco_time_now().ns / JACO_MS;
+}
+
+static const char *operation_kind(enum jaco_operation_kind kind)
+{
+	return jaco_enum_word(&jaco_operation_kind_enum, (int)kind);
+}
+
+static void operation_copy(struct cli *cli, const struct jaco_view_entry *entry,
+			   struct wire_operation *out)
+{
+	struct jaco_err ignored = JACO_ERR_INIT; /* the view has decoded the same bytes */
+
+	(void)jaco_unpack(&wire_operation_desc,
+			  jaco_arena_memdup(&cli->arena, entry->raw, entry->raw_bytes),
+			  entry->raw_bytes, &cli->arena, out, &ignored);
+}
+
+/* --- progress --- */
+
+/* ", 12.0 MB/s, 1m5s left", or "". */
+static const char *operation_describe_rate(struct followed *one,
+					   const struct wire_obs_operation *work,
+					   struct jaco_arena *arena)
+{
+	int64_t now_ms = operation_now_ms();
+	char left[JACO_DURATION_TEXT_BYTES];
+	double rate;
+
+	if (!work || work->finished || work->phase > JACO_PHASE_HOLD || work->bytes == 0)
+		return "";
+	if (!one->first_ms || work->bytes < one->first_bytes) {
+		one->first_ms = now_ms;
+		one->first_bytes = work->bytes;
+	}
+	if (now_ms - one->first_ms < 1000 || work->bytes == one->first_bytes)
+		return "";
+	rate = (double)(work->bytes - one->first_bytes) * 1000 / (double)(now_ms - one->first_ms);
+	if (work->total <= work->bytes)
+		return jaco_arena_printf(arena, ", %.1f MB/s", rate / 1e6);
+	jaco_duration_render(
+		left,
+		(int64_t)JACO_MIN((double)(work->total - work->bytes) / rate + 1, 1e7) * 1000);
+	return jaco_arena_printf(arena, ", %.1f MB/s, %s left", rate / 1e6, left);
+}
+
+static const char *operation_describe(struct followed *one, const struct jaco_view *view,
+				      struct jaco_arena *arena)
+{
+	const struct wire_operation *record = one->record;
+
+	return jaco_arena_printf(
+		arena, "%s/%s: %s%s", record->deployment, record->part,
+		jaco_report_operation_step(view, record, arena),
+		operation_describe_rate(one, jaco_report_operation_work(view, record), arena));
+}
+
+/* A terminal gets one line that is updated; a log gets one for each phase, and now and then. */
+static void operation_draw(struct follower *follower, const struct jaco_view *view)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	bool is_due =
+		operation_now_ms() - follower->drawn_ms >= (follower->is_tty ? DRAW_MS : LINE_MS);
+	size_t width = out_error_width(follower->cli), n = 0;
+	const char *first = NULL;
+
+	for (size_t i = 0; i < follower->n; i++) {
+		struct followed *one = &follower->all[i];
+		const struct wire_obs_operation *work;
+		const char *text;
+		int phase;
+
+		if (one->is_over || !one->revision)
+			continue;
+		work = jaco_report_operation_work(view, one->record);
+		phase = 1 + (int)JACO_MAX(one->record->phase, work ? work->phase : 0);
+		text = operation_describe(one, view, &arena);
+		first = first ? first : text;
+		n++;
+		if (follower->is_tty || (!is_due && (phase <= one->said || !one->record->attempt)))
+			continue;
+		out_say(follower->cli, "%s", text);
+		one->said = phase;
+	}
+	if (!is_due || !first)
+		return;
+	follower->drawn_ms = operation_now_ms();
+	if (!follower->is_tty)
+		return;
+	if (n > 1)
+		first = jaco_arena_printf(&arena, "%zu left; %s", n, first);
+	fprintf(stderr, "\r%.*s\033[K", width > 1 ? (int)width - 1 : 200,
+		text_log_line(&arena, first, false));
+	follower->is_drawn = true;
+}
+
+/* --- following --- */
+
+static bool operation_is_over(const struct follower *follower, const struct followed *one,
+			      const struct jaco_view *view)
+{
+	const struct wire_operation *record = one->record;
+	int64_t waited_ms = operation_now_ms() - one->since_ms;
+
+	if (record->phase == JACO_PHASE_WATCH)
+		return waited_ms >= follower->watch_ms;
+	if (record->phase == JACO_PHASE_FAILED)
+		return record->switched || record->cleaned || waited_ms >= CLEANUP_MS ||
+		       !jaco_report_operation_work(view, record);
+	return record->phase == JACO_PHASE_DONE;
+}
+
+static int operation_update(struct follower *follower, struct followed *one,
+			    const struct jaco_view *view, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_operation *record = one->record;
+	const struct jaco_view_entry *entry =
+		jaco_view_entry(view, jaco_operation_key(record->deployment, record->id, &arena));
+
+	if (!entry)
+		return operation_now_ms() - one->since_ms < PATIENT_MS
+			       ? 0
+			       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
+					      "the %s of %s/%s is no longer known. See jaco audit",
+					      operation_kind(record->kind), record->deployment,
+					      record->part);
+	if (entry->revision != one->revision) {
+		if (((const struct wire_operation *)entry->msg)->phase != record->phase)
+			one->since_ms = operation_now_ms();
+		one->revision = entry->revision;
+		operation_copy(follower->cli, entry, record);
+	}
+	one->is_over = operation_is_over(follower, one, view);
+	return 0;
+}
+
+/* Returns 1 when all are over, 0 if the connection was lost. */
+static int operation_watch(struct follower *follower, const struct jaco_view *view,
+			   struct jaco_err *err)
+{
+	while (follower->cli->client.is_up && !follower->is_interrupted) {
+		size_t n_over = 0;
+
+		for (size_t i = 0; i < follower->n; i++) {
+			struct followed *one = &follower->all[i];
+
+			if (!one->is_over && operation_update(follower, one, view, err) < 0)
+				return -(int)err->code;
+			n_over += one->is_over;
+		}
+		if (n_over == follower->n)
+			return 1;
+		operation_draw(follower, view);
+		jaco_loop_once(&follower->cli->loop, DRAW_MS);
+	}
+	return 0;
+}
+
+/* The node that the command talks to may be the one that restarts. */
+static int operation_watch_patiently(struct follower *follower, struct jaco_err *err)
+{
+	struct cli *cli = follower->cli;
+	int64_t lost_ms = operation_now_ms();
+
+	while (!follower->is_interrupted) {
+		jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+		jaco_err_clear(err);
+		if (cli->client.is_up && cli_view(cli, &view, prefixes, NULL, NULL, err) >= 0) {
+			int rc = operation_watch(follower, &view, err);
+
+			if (rc != 0)
+				return JACO_MIN(rc, 0);
+			lost_ms = operation_now_ms();
+		} else if (operation_now_ms() - lost_ms >= PATIENT_MS) {
+			if (err->code == JACO_OK)
+				(void)cli_lost(cli, err);
+			return jaco_err_wrap(err, "cannot follow the operation, which continues");
+		}
+		jaco_loop_once(&cli->loop, PAUSE_MS);
+	}
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "the %s continues. To follow it, run the same command again; to "
+			    "cancel it, run: %s",
+			    operation_kind(follower->all[0].record->kind),
+			    jaco_report_operation_cancel(follower->all[0].record, &cli->arena));
+}
+
+static void operation_on_signal(struct jaco_signal *sig, JACO_UNUSED int signo, void *ctx)
+{
+	((struct follower *)ctx)->is_interrupted = true;
+}
+
+int operation_follow(struct cli *cli, struct wire_operation *operations, size_t n, int64_t watch_ms,
+		     struct jaco_err *err)
+{
+	struct follower follower = {
+		.cli = cli,
+		.all = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*follower.all)),
+		.n = n,
+		.watch_ms = watch_ms,
+		.drawn_ms = operation_now_ms(),
+		.is_tty = isatty(STDERR_FILENO) && !cli->is_quiet};
+	struct jaco_signal interrupt = {.event = NULL};
+	int rc;
+
+	if (n == 0)
+		return 0;
+	for (size_t i = 0; i < n; i++)
+		follower.all[i] =
+			(struct followed){.record = &operations[i], .since_ms = follower.drawn_ms};
+	jaco_signal_start(&cli->loop, &interrupt, SIGINT, operation_on_signal, &follower);
+	rc = operation_watch_patiently(&follower, err);
+	jaco_signal_stop(&interrupt);
+	if (follower.is_drawn)
+		fputs("\r\033[K", stderr);
+	return rc;
+}
+
+int operation_check(const struct wire_operation *operation, struct jaco_err *err)
+{
+	const char *state = operation->switched    ? " and keeps the new data"
+			    : operation->from_node ? " and still has its previous data"
+						   : "";
+
+	if (operation->phase != JACO_PHASE_FAILED)
+		return 0;
+	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
+			    operation->deployment, operation->part,
+			    operation->switched ? "" : "not ",
+			    operation->kind == JACO_OPERATION_MOVE ? "moved" : "restored", state,
+			    operation->message ? operation->message : "no reason is known");
+}
+
+/* The service may have been waiting for @volume, because it was missing.  The node is asked, since
+ * its published listing may be older than a removal. */
+static bool operation_lacks_volume(struct cli *cli, const char *node, const char *volume)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct inventory seen;
+
+	if (cli_view_report(cli, &view, &ignored) < 0)
+		return false;
+	seen = inventory_query(cli, &view);
+	for (size_t i = 0; i < seen.n; i++)
+		if (jaco_str_eq(seen.v[i].node, node))
+			return !inventory_node_has(seen.v[i].volumes, volume);
+	return false;
+}
+
+void operation_say_unused(struct cli *cli, const struct wire_operation *operation)
+{
+	const char *path = operation->volumes.v[0].from, *name = operation->deployment;
+
+	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
+		out_say(cli, "%s still uses %s on %s", name, path, operation->from_node);
+	else if (operation->result && !jaco_str_eq(operation->result, path))
+		out_say(cli,
+			"%s still uses %s, which is unchanged. To use the restored files instead:\n"
+			"  jaco stop %s --wait\n"
+			"  on %s: mv -T %s %s.old && mv -T %s %s\n"
+			"  jaco start %s",
+			name, path, name, operation->node, path, operation->result,
+			operation->result, path, name);
+}
+
+void operation_say_previous(struct cli *cli, const struct wire_operation *operation)
+{
+	bool is_directory = jaco_operation_is_directory(operation);
+
+	for (size_t i = 0; operation->from_node && i < operation->volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+		const char *kept = jaco_operation_previous(operation, one, &cli->arena);
+
+		if (!is_directory && operation_lacks_volume(cli, operation->from_node, kept))
+			continue;
+		if (!is_directory)
+			out_say(cli,
+				"the previous data is kept in volume %s. To delete it, run: jaco "
+				"volume remove %s --node %s",
+				kept, kept, operation->from_node);
+		else if (operation->volumes.n == 1)
+			out_say(cli, "the previous data is kept in %s on %s", kept,
+				operation->node);
+		else
+			out_say(cli, "if %s was replaced, its previous data is kept in %s on %s",
+				one->from, kept, operation->node);
+	}
+}
+
+void operation_say_detached(struct cli *cli, const struct wire_operation *operation)
+{
+	out_say(cli, "%s/%s: the %s has started. To see its progress, run: jaco status %s",
+		operation->deployment, operation->part, operation_kind(operation->kind),
+		operation->deployment);
+}
+
+/* --- requests --- */
+
+/* Repeating the request is safe: raftd answers with the operation that it has started. */
+/* Wait for an election: the loss of a node is a common reason to submit or cancel. */
+static int operation_call(struct cli *cli, const struct jaco_method *method, const void *req,
+			  void *out, struct jaco_err *err)
+{
+	int64_t began_ms = operation_now_ms();
+	int rc;
+
+	while ((rc = cli_call(cli, method, req, out, err)) == -JACO_NO_LEADER &&
+	       operation_now_ms() - began_ms < CLI_CALL_MS) {
+		jaco_err_clear(err);
+		jaco_loop_once(&cli->loop, PAUSE_MS);
+	}
+	return rc;
+}
+
+static int operation_request(struct cli *cli, const struct wire_operation_submit *req,
+			     struct wire_operation_submitted *out, struct jaco_err *err)
+{
+	int rc = operation_call(cli, &wire_raftd_operation_submit, req, out, err);
+
+	if (rc != -JACO_UNKNOWN_METHOD)
+		return rc;
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "the cluster runs an older version of JACO. Run: jaco server upgrade");
+}
+
+/* Request the operation, and let the user answer the questions that raftd has. */
+static int operation_request_confirmed(struct cli *cli, const struct wire_operation_submit *req,
+				       struct wire_operation_submitted *out, struct jaco_err *err)
+{
+	struct wire_operation_submit confirmed = *req;
+
+	if (operation_request(cli, req, out, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < out->questions.n; i++) {
+		int rc = cli_confirm(
+			cli, jaco_arena_printf(&cli->arena, "%s Continue?", out->questions.v[i]),
+			"yes", err);
+
+		if (rc <= 0)
+			return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was changed");
+	}
+	confirmed.confirmed = true;
+	return out->questions.n ? operation_request(cli, &confirmed, out, err) : 0;
+}
+
+int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
+		     struct wire_operation *out, struct jaco_err *err)
+{
+	struct wire_operation_submitted got;
+
+	do {
+		if (operation_request_confirmed(cli, req, &got, err) < 0)
+			return -(int)err->code;
+		*out = (struct wire_operation){.deployment = req->deployment,
+					       .id = got.id,
+					       .kind = req->kind,
+					       .part = req->part};
+		if (got.busy || got.existing)
+			out_say(cli, "%s/%s: %s", req->deployment, req->part,
+				got.busy ? "waiting for another operation on this data"
+					 : "this is already in progress");
+	} while (got.busy && operation_follow(cli, out, 1, -1, err) >= 0);
+	return got.busy ? -(int)err->code : 0;
+}
+
+static bool operation_matches(const struct wire_operation *record, enum jaco_operation_kind kind,
+			      const char *deployment, const char *part)
+{
+	return record->kind == kind &&
+	       (!deployment || jaco_str_eq(record->deployment, deployment)) &&
+	       (!part || jaco_str_eq(record->part, part));
+}
+
+int operation_find_pending(struct cli *cli, enum jaco_operation_kind kind, const char *deployment,
+			   const char *part, struct wire_operation *out, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct jaco_view_entry *entry;
+
+	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	JACO_VIEW_FOREACH(&view, "/operation/", entry) {
+		if (!operation_matches(entry->msg, kind, deployment, part) ||
+		    !jaco_operation_is_pending(entry->msg))
+			continue;
+		operation_copy(cli, entry, out);
+		return 1;
+	}
+	return 0;
+}
+
+int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char *ref,
+		     struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *deployment = NULL, *part = NULL;
+	const struct jaco_view_entry *entry;
+	struct wire_operation *found = NULL;
+	struct wire_changed got;
+	size_t n = 0;
+
+	if ((ref && cli_split_ref(cli, ref, &deployment, &part, err) < 0) ||
+	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return -(int)err->code;
+	JACO_VIEW_FOREACH(&view, "/operation/", entry) {
+		const struct wire_operation *record = entry->msg;
+
+		if (!operation_matches(record, kind, deployment, part) || record->dismissed ||
+		    (record->switched && record->phase != JACO_PHASE_FAILED))
+			continue;
+		found = jaco_arena_append(&cli->arena, found, n, sizeof(*found));
+		operation_copy(cli, entry, &found[n++]);
+	}
+	for (size_t i = 0; i < n; i++) {
+		struct wire_operation_ref req = {.deployment = found[i].deployment,
+						 .id = found[i].id};
+
+		if (operation_call(cli, &wire_raftd_operation_cancel, &req, &got, err) < 0)
+			return -(int)err->code;
+		out_say(cli, "%s/%s: the %s %s", found[i].deployment, found[i].part,
+			operation_kind(kind),
+			found[i].phase == JACO_PHASE_FAILED
+				? "had failed, and is no longer reported"
+				: "is cancelled, and the data is unchanged");
+	}
+	return n ? 0
+		 : jaco_err_set(err, JACO_PATH_NOT_FOUND, "no %s of %s is running or has failed",
+				operation_kind(kind), ref ? ref : "any data");
+}

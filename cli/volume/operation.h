@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation.h - submits restores and moves, and follows them.  The cluster runs them, so the
+ * command may be killed at any moment. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "libjaco/wire/wire.h"
+
+/* Submit @req, and set the deployment, id, kind and part of @out.  If the same request is running,
+ * that one is returned; if another operation has the data, this waits for it.  If raftd has
+ * questions, this asks them unless --yes is given. */
+int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
+		     struct wire_operation *out, struct jaco_err *err);
+
+/* Show the progress of @n operations until each has switched or failed, and update their records.
+ * Then wait up to @watch_ms (< 0: not at all) for their services to start.
+ *
+ * Errors: only those of following; see operation_check() for the outcome. */
+int operation_follow(struct cli *cli, struct wire_operation *operations, size_t n, int64_t watch_ms,
+		     struct jaco_err *err);
+
+/* The outcome after operation_follow().  Errors: CONTAINER_EXITED - it failed. */
+int operation_check(const struct wire_operation *operation, struct jaco_err *err);
+
+/* Say where the data that @operation has replaced is kept. */
+void operation_say_previous(struct cli *cli, const struct wire_operation *operation);
+
+/* After the restore of a directory's files: if its services do not use them, say so. */
+void operation_say_unused(struct cli *cli, const struct wire_operation *operation);
+
+/* For --detach: say that @operation runs, and how to follow it. */
+void operation_say_detached(struct cli *cli, const struct wire_operation *operation);
+
+/* Returns 1 with the operation of @kind on @part that has not switched or failed yet, else 0. */
+int operation_find_pending(struct cli *cli, enum jaco_operation_kind kind, const char *deployment,
+			   const char *part, struct wire_operation *out, struct jaco_err *err);
+
+/* For --cancel: cancel the running operations of @kind on @ref, DEPLOYMENT[/PART] or NULL for all,
+ * and dismiss the failed ones.  Errors: PATH_NOT_FOUND - there are none; CONFLICT - too late. */
+int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char *ref,
+		     struct jaco_err *err);
