@@ -3,15 +3,15 @@
 
 #include <string.h>
 
-#include "daemons/raftd/api/api.h"
-#include "daemons/raftd/api/audit.h"
+#include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/api/dashboard.h"
-#include "daemons/raftd/api/leave.h"
-#include "daemons/raftd/api/remote.h"
+#include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
 #include "daemons/raftd/member/renew.h"
+#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/remote.h"
 #include "daemons/raftd/store/takeover.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"

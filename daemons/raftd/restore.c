@@ -15,10 +15,10 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "daemons/raftd/api/ability.h"
-#include "daemons/raftd/api/deployment.h"
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/kv/machine.h"
 #include "daemons/raftd/link/identity.h"
+#include "daemons/raftd/request/deployment.h"
 #include "daemons/raftd/store/store.h"
 #include "daemons/raftd/store/takeover.h"
 #include "libjaco/base/digest_run.h"

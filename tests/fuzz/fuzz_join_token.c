@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/raftd/api/join_token.h"
+#include "daemons/raftd/cluster/join_token.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

@@ -7,8 +7,8 @@
  * replace. */
 #include <string.h>
 
-#include "daemons/raftd/api/api.h"
 #include "daemons/raftd/disk/snapfile.h"
+#include "daemons/raftd/request/api.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/time.h"

@@ -6,10 +6,10 @@
  * before it can reach the log. */
 #include <string.h>
 
-#include "daemons/raftd/api/api.h"
-#include "daemons/raftd/api/scope.h"
-#include "daemons/raftd/api/volume.h"
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/kv/access.h"
+#include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"

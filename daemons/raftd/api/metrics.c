@@ -3,8 +3,8 @@
  * metrics.c - streams the metrics of all members to `jaco top`. */
 #include <string.h>
 
-#include "daemons/raftd/api/api.h"
 #include "daemons/raftd/forward/spread.h"
+#include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics_server.h"
 

@@ -5,12 +5,12 @@
 
 #include <string.h>
 
-#include "daemons/raftd/api/api.h"
-#include "daemons/raftd/api/exec.h"
-#include "daemons/raftd/api/expected.h"
-#include "daemons/raftd/api/scope.h"
-#include "daemons/raftd/api/volume.h"
+#include "daemons/raftd/access/exec.h"
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/deploy/expected.h"
+#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/forward/relay.h"
+#include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 
 static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint64_t revision,

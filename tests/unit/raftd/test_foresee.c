@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Addresses that cannot be had are missed at once, and only those. */
-#include "daemons/raftd/api/foresee.h"
+#include "daemons/raftd/deploy/foresee.h"
 
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The voter table, one step at a time, growing and shrinking; join tokens that are not whole. */
-#include "daemons/raftd/api/join_token.h"
+#include "daemons/raftd/cluster/join_token.h"
 #include "daemons/raftd/link/names.h"
 #include "daemons/raftd/member/member_plan.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * No secret of a manifest survives, wherever people write one. */
-#include "daemons/raftd/api/redact.h"
+#include "daemons/raftd/access/redact.h"
 
 #include <string.h>
 

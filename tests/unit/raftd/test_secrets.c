@@ -3,7 +3,7 @@
  * Sealing and certificates. */
 #include "libjaco/wire/seal.h"
 
-#include "daemons/raftd/api/secret.h"
+#include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/link/identity.h"
 #include "tests/lib/test.h"
 

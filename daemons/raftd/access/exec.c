@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/access/exec.h"
+
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/forward/submit.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/manifest.h"
+
+static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const char *id,
+			     struct wire_replica *out, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc,
+				call->arena, out, NULL, err)) > 0)
+		if (jaco_str_eq(out->id, id))
+			return 0;
+	return rc < 0 ? rc : jaco_err_set(err, JACO_REPLICA_NOT_FOUND, "no replica %s", id);
+}
+
+/* Same rule as in admission: access that only reaches other deployments needs no privilege if the
+ * token is unscoped. */
+static bool exec_has_shut_gate(const struct jaco_service *service, const struct jaco_strings *scope)
+{
+	for (size_t i = 0; i < service->n_gates; i++)
+		if (!service->gates[i].is_of_engine && jaco_gate_is_shut(&service->gates[i], scope))
+			return true;
+	return false;
+}
+
+/* A job has the access of its service, and a container has that of the services whose namespaces it
+ * joins.  Each of those is one chain, since a service shares with only one other. */
+bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			const char *name)
+{
+	const struct jaco_strings *scope = scope_names(call);
+
+	for (size_t i = 0; name && i <= manifest->n_services; i++) {
+		const struct jaco_service *service = jaco_manifest_service(manifest, name);
+
+		if (!service || exec_has_shut_gate(service, scope))
+			return true;
+		name = service->copy_of		  ? service->copy_of
+		       : service->network_service ? service->network_service
+						  : service->beside;
+	}
+	return false;
+}
+
+/* Would the caller need privileges to deploy the service as it was in @revision?  Assumes so if the
+ * revision is no longer stored. */
+static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
+				const struct wire_replica *replica, uint64_t revision, bool *out,
+				struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest;
+	struct wire_revision text;
+	int rc = store_get(&raftd->node.store,
+			   deploy_revision_key(call->arena, replica->deployment, revision),
+			   &wire_revision_desc, call->arena, &text, NULL, err);
+
+	*out = true;
+	if (rc <= 0)
+		return rc;
+	manifest = deploy_manifest(&text, call->arena, err);
+	if (!manifest)
+		return -(int)err->code;
+	*out = exec_is_privileged(call, manifest, replica->service);
+	return 0;
+}
+
+static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,
+				const struct wire_replica *replica, struct jaco_err *err)
+{
+	for (size_t i = 0; !call->allow_privileged && i < replica->generations.n; i++) {
+		bool is_needed;
+
+		if (exec_needs_privilege(raftd, call, replica, replica->generations.v[i].revision,
+					 &is_needed, err) < 0)
+			return -(int)err->code;
+		if (is_needed)
+			return jaco_err_set(err, JACO_PERMISSION_DENIED,
+					    "%s/%s has access outside of its deployment, and the "
+					    "token of %s was issued without --allow-privileged",
+					    replica->deployment, replica->service, call->identity);
+	}
+	return 0;
+}
+
+int exec_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
+	       struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_replica replica;
+	struct wire_exec_open open;
+	const char *what;
+
+	if (jaco_unpack(&wire_exec_open_desc, call->raw_params, call->raw_params_bytes, call->arena,
+			&open, err) < 0 ||
+	    exec_find_replica(raftd, call, open.replica, &replica, err) < 0 ||
+	    exec_check_privilege(raftd, call, &replica, err) < 0)
+		return -(int)err->code;
+	/* Without quorum the audit log cannot be written, but that is when operators most need to
+	 * inspect containers.  runtimed still logs the caller. */
+	if (!call->is_remote && jaco_str_eq(open.node, raftd->node.host) &&
+	    !submit_has_quorum(&raftd->submits)) {
+		then(raftd, call, 0, NULL);
+		return 0;
+	}
+	what = open.port    ? "port"
+	       : open.once  ? "run"
+	       : !open.path ? "command"
+	       : open.into  ? "write"
+			    : "read";
+	draft_audit(&txn, JACO_AUDIT_EXEC, call->identity,
+		    (const char *const[]){"replica", open.replica, "node", open.node, what,
+					  open.port
+						  ? jaco_arena_printf(call->arena, "%u", open.port)
+					  : open.path      ? open.path
+					  : open.command.n ? open.command.v[0]
+							   : "",
+					  NULL});
+	return api_commit(&txn, call, NULL, then, NULL, err);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * exec.h - authorizes and audits commands that run in a container. */
+#pragma once
+
+#include "daemons/raftd/request/api.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* Does service @name have access that @call may use only with --allow-privileged? */
+bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			const char *name);
+
+/* Authorize the exec request, write it to the audit log, then call @then.
+ *
+ * A command has all the rights of its container, so a container with access outside its deployment
+ * requires the right to deploy such a service.  Arguments are not logged: they may hold a password.
+ *
+ * Without quorum, the request proceeds unaudited if both caller and container are on this node.
+ *
+ * Errors: PERMISSION_DENIED, REPLICA_NOT_FOUND, and those of a write. */
+int exec_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
+	       struct jaco_err *err);

@@ -1,0 +1,469 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * facts.c - reads the store on behalf of admission. */
+#include "daemons/raftd/deploy/facts.h"
+
+#include <string.h>
+
+#include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/deploy/storage.h"
+#include "daemons/raftd/request/api.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/sshd.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/model/name.h"
+#include "libjaco/model/netmatch.h"
+#include "libjaco/wire/records.h"
+
+#define RESERVED_MAX 4
+
+/* What other deployments have published. */
+struct taken {
+	struct jaco_port port;
+	const char *owner;
+};
+
+/* An address of a node's SSH server. */
+struct sshd_fact {
+	const char *host, *ip; /* @ip: "0.0.0.0" for all addresses */
+	uint16_t port;
+};
+
+struct facts {
+	struct raftd *raftd;
+	struct jaco_arena *arena;
+	const struct jaco_call *call;
+	const char *deployment;
+	enum jaco_tls_mode tls; /* last answer of domain_tls() */
+	uint16_t reserved[RESERVED_MAX];
+	struct jaco_cidr pool;
+	struct taken *taken;
+	size_t n_taken;
+	struct jaco_port *own; /* what this deployment has published */
+	size_t n_own;
+	struct sshd_fact *sshds;
+	size_t n_sshds;
+	uint16_t *node_ports; /* the first @n_ingress are those of the ingress */
+	size_t n_node_ports, n_ingress;
+};
+
+static const char *other(const struct facts *facts, const char *owner)
+{
+	return strcmp(owner, facts->deployment) == 0 ? NULL : owner;
+}
+
+/* Whoever has the port at any address has it: deployments do not share one. */
+static const char *port_owner(void *ctx, const struct jaco_port *port)
+{
+	const struct facts *facts = ctx;
+
+	for (size_t i = 0; i < facts->n_taken; i++)
+		if (jaco_port_shared(&facts->taken[i].port, port))
+			return facts->taken[i].owner;
+	return NULL;
+}
+
+static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_tcproute route;
+	struct jaco_port port;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/tcproute/", key, &wire_tcproute_desc,
+				facts->arena, &route, NULL, err)) > 0) {
+		if (!jaco_records_ports(&route, &port))
+			continue;
+		if (!other(facts, route.deployment)) {
+			facts->own = jaco_arena_append(facts->arena, facts->own, facts->n_own,
+						       sizeof(*facts->own));
+			facts->own[facts->n_own++] = port;
+			continue;
+		}
+		facts->taken = jaco_arena_append(facts->arena, facts->taken, facts->n_taken,
+						 sizeof(*facts->taken));
+		facts->taken[facts->n_taken++] = (struct taken){port, route.deployment};
+	}
+	return rc;
+}
+
+static bool is_same_ip(const char *a, const char *b)
+{
+	struct jaco_netmatch_ip left, right;
+
+	return a && jaco_netmatch_ip_parse(a, &left) && jaco_netmatch_ip_parse(b, &right) &&
+	       memcmp(&left, &right, sizeof(left)) == 0;
+}
+
+static bool facts_is_published(const struct facts *facts, const char *host_ip, uint16_t number)
+{
+	for (size_t i = 0; i < facts->n_own; i++) {
+		const struct jaco_port *own = &facts->own[i];
+
+		if (own->proto == JACO_PROTO_TCP && number >= own->published &&
+		    number - own->published <= own->more &&
+		    (!own->host_ip || is_same_ip(own->host_ip, host_ip)))
+			return true;
+	}
+	return false;
+}
+
+/* If sshd has the port at some addresses only, proxyd serves it at the others.  A deployment keeps
+ * a port that it has: sshd's addresses may be only assumed, and proxyd avoids the certain ones. */
+static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *out_number)
+{
+	const struct facts *facts = ctx;
+
+	for (size_t i = 0; i < facts->n_sshds; i++) {
+		const struct sshd_fact *sshd = &facts->sshds[i];
+
+		if (sshd->port < port->published || sshd->port - port->published > port->more ||
+		    facts_is_published(facts, port->host_ip, sshd->port))
+			continue;
+		if (jaco_str_eq(sshd->ip, "0.0.0.0") || is_same_ip(port->host_ip, sshd->ip)) {
+			*out_number = sshd->port;
+			return sshd->host;
+		}
+	}
+	return NULL;
+}
+
+static void add_sshd(struct facts *facts, const char *host, const struct jaco_addr *addr)
+{
+	struct jaco_netmatch_ip ip = jaco_netmatch_ip_of(&addr->sa);
+	char *text = jaco_arena_alloc(facts->arena, JACO_NETMATCH_TEXT_BYTES);
+
+	(void)jaco_netmatch_ip_render(text, &ip);
+	facts->sshds = jaco_arena_append(facts->arena, facts->sshds, facts->n_sshds,
+					 sizeof(*facts->sshds));
+	facts->sshds[facts->n_sshds++] = (struct sshd_fact){host, text, jaco_addr_port(addr)};
+}
+
+/* Other nodes report theirs through proxyd. */
+static void gather_sshds(struct facts *facts, const struct jaco_cluster_facts *cluster)
+{
+	struct node *node = &facts->raftd->node;
+	struct jaco_sshd own;
+
+	jaco_sshd_read("", &own);
+	for (size_t i = 0; i < own.n; i++)
+		add_sshd(facts, node->host, &own.v[i]);
+	for (size_t i = 0; i < cluster->n_hosts; i++) {
+		struct wire_obs_ingress ingress;
+		struct jaco_addr addr;
+
+		if (jaco_str_eq(cluster->hosts[i], node->host) ||
+		    !read_observed(&node->records, cluster->hosts[i], "ingress",
+				   &wire_obs_ingress_desc, facts->arena, &ingress))
+			continue;
+		for (size_t k = 0; k < ingress.sshd.n; k++)
+			if (jaco_addr_parse(&addr, ingress.sshd.v[k], 0, NULL) >= 0)
+				add_sshd(facts, cluster->hosts[i], &addr);
+	}
+}
+
+/* The dashboard shares its domain with nobody: another page there would act with its cookie. */
+static const char *route_owner(void *ctx, const char *domain, const char *path)
+{
+	struct facts *facts = ctx;
+	const char *const paths[] = {"/", path};
+	struct wire_route route;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(paths); i++)
+		if (store_get(&facts->raftd->node.store,
+			      jaco_records_route_key(domain, paths[i], facts->arena),
+			      &wire_route_desc, facts->arena, &route, NULL, &err) > 0 &&
+		    (i > 0 || jaco_str_eq(route.deployment, JACO_RECORDS_DASHBOARD)))
+			return other(facts, route.deployment);
+	return NULL;
+}
+
+static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
+{
+	struct facts *facts = ctx;
+	const char *prefix = jaco_arena_printf(facts->arena, "/route/%s/", domain);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	while (store_next(&facts->raftd->node.store, prefix, key, &wire_route_desc, facts->arena,
+			  &route, NULL, &err) > 0) {
+		if (!other(facts, route.deployment))
+			continue;
+		facts->tls = route.tls;
+		return &facts->tls;
+	}
+	return NULL;
+}
+
+static const char *domain_owner(void *ctx, const char *domain)
+{
+	struct facts *facts = ctx;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	while (store_next(&facts->raftd->node.store, "/route/", key, &wire_route_desc, facts->arena,
+			  &route, NULL, &err) > 0)
+		if (other(facts, route.deployment) &&
+		    jaco_name_domains_overlap(route.domain, domain))
+			return route.deployment;
+	return NULL;
+}
+
+static const char *find_default_backend(const struct facts *facts)
+{
+	for (size_t i = 0; i < facts->n_taken; i++) {
+		const struct taken *taken = &facts->taken[i];
+
+		if (taken->port.proto != JACO_PROTO_TCP || taken->port.host_ip ||
+		    taken->port.more || scope_covers(facts->call, taken->owner))
+			continue;
+		for (size_t k = 0; k < facts->n_ingress; k++)
+			if (taken->port.published == facts->node_ports[k])
+				return taken->owner;
+	}
+	return NULL;
+}
+
+static const char *fallback_owner(void *ctx, const char *domain, bool *out_is_customer)
+{
+	struct facts *facts = ctx;
+	struct store *store = &facts->raftd->node.store;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_customer_domain customer;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+
+	if (store_next(store, jaco_arena_printf(facts->arena, "/route/%s/", domain), key,
+		       &wire_route_desc, facts->arena, &route, NULL, &ignored) > 0)
+		return NULL;
+	key[0] = '\0';
+	if (store_next(store, "/route/*/", key, &wire_route_desc, facts->arena, &route, NULL,
+		       &ignored) <= 0 ||
+	    scope_covers(facts->call, route.deployment))
+		return find_default_backend(facts);
+	*out_is_customer =
+		store_get(store, jaco_arena_printf(facts->arena, "/domain/%s/", domain),
+			  &wire_customer_domain_desc, facts->arena, &customer, NULL, &ignored) > 0;
+	return route.deployment;
+}
+
+static bool is_in_subnet(const char *cidr, const struct jaco_netmatch_ip *ip)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_netmatch net;
+
+	return cidr && jaco_netmatch_parse(cidr, &net, &ignored) >= 0 &&
+	       jaco_netmatch_contains(&net, ip);
+}
+
+static const char *address_owner(void *ctx, const char *address)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct facts *facts = ctx;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct jaco_netmatch_ip ip;
+	struct wire_subnet subnet;
+
+	if (!jaco_netmatch_ip_parse(address, &ip))
+		return NULL;
+	while (store_next(&facts->raftd->node.store, "/subnet/", key, &wire_subnet_desc, &arena,
+			  &subnet, NULL, &ignored) > 0)
+		if (other(facts, subnet.deployment) &&
+		    (is_in_subnet(subnet.cidr, &ip) || is_in_subnet(subnet.cidr6, &ip)))
+			return jaco_arena_strdup(facts->arena, subnet.deployment);
+	return NULL;
+}
+
+static bool has_ipv6(const struct wire_deployment *deployment, const char *network)
+{
+	for (size_t i = 0; i < deployment->networks.n; i++)
+		if (strcmp(deployment->networks.v[i].name, network) == 0)
+			return deployment->networks.v[i].ipv6;
+	return false;
+}
+
+static const char *without_ipv6(void *ctx, const char *network)
+{
+	struct facts *facts = ctx;
+	struct store *store = &facts->raftd->node.store;
+	const char *own = jaco_arena_printf(facts->arena, "/deployment/%s", facts->deployment);
+	const char *prefix =
+		jaco_arena_printf(facts->arena, "/subnet/%s/%s/", facts->deployment, network);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment deployment;
+	struct wire_subnet subnet;
+
+	if (store_get(store, own, &wire_deployment_desc, facts->arena, &deployment, NULL,
+		      &ignored) <= 0 ||
+	    has_ipv6(&deployment, network))
+		return NULL;
+	while (store_next(store, prefix, key, &wire_subnet_desc, facts->arena, &subnet, NULL,
+			  &ignored) > 0)
+		if (!subnet.cidr6)
+			return subnet.host;
+	return NULL;
+}
+
+static void add_port(struct jaco_cluster_facts *out, struct facts *facts, const char *addr)
+{
+	const char *colon = strrchr(addr, ':');
+	uint64_t port;
+
+	if (colon && jaco_str_to_u64(colon + 1, UINT16_MAX, &port))
+		facts->reserved[out->n_reserved_ports++] = (uint16_t)port;
+}
+
+static void add_node_port(struct facts *facts, const char *text)
+{
+	struct jaco_addr addr;
+
+	if (jaco_addr_parse(&addr, text, 0, NULL) < 0)
+		return; /* "off" */
+	facts->node_ports = jaco_arena_append(facts->arena, facts->node_ports, facts->n_node_ports,
+					      sizeof(*facts->node_ports));
+	facts->node_ports[facts->n_node_ports++] = jaco_addr_port(&addr);
+}
+
+static void gather_node_ports(struct facts *facts, const struct jaco_config *config,
+			      struct jaco_cluster_facts *out)
+{
+	for (size_t i = 0; i < config->ingress_http_addr.n; i++)
+		add_node_port(facts, config->ingress_http_addr.v[i]);
+	for (size_t i = 0; i < config->ingress_https_addr.n; i++)
+		add_node_port(facts, config->ingress_https_addr.v[i]);
+	facts->n_ingress = facts->n_node_ports;
+	add_node_port(facts, config->metrics_addr);
+	out->node_ports = facts->node_ports;
+	out->n_node_ports = facts->n_node_ports;
+}
+
+static struct jaco_node_fact to_fact(const struct wire_node *node, struct jaco_arena *arena)
+{
+	struct jaco_node_fact fact = {.host = node->host, .arch = node->arch};
+
+	fact.labels.items =
+		jaco_arena_alloc_n(arena, node->labels.n + 1, sizeof(*fact.labels.items));
+	for (; fact.labels.n < node->labels.n; fact.labels.n++)
+		fact.labels.items[fact.labels.n] = (struct jaco_pair){
+			node->labels.v[fact.labels.n].key, node->labels.v[fact.labels.n].value};
+	return fact;
+}
+
+static int gather_hosts(struct raftd *raftd, struct jaco_arena *arena,
+			struct jaco_cluster_facts *out, struct jaco_err *err)
+{
+	const char **hosts = jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*hosts));
+	struct jaco_node_fact *nodes = jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*nodes));
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_node node;
+	int rc = 0;
+
+	while (out->n_hosts < JACO_NODES_MAX &&
+	       (rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, arena, &node,
+				NULL, err)) > 0) {
+		hosts[out->n_hosts++] = node.host;
+		nodes[out->n_nodes++] = to_fact(&node, arena);
+	}
+	out->hosts = hosts;
+	out->nodes = nodes;
+	return rc;
+}
+
+static void add_engine(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+		       struct jaco_engine_fact *engines, size_t *n)
+{
+	struct wire_obs_engine engine;
+	uint64_t minor;
+
+	if (!read_observed(&raftd->node.records, host, "engine", &wire_obs_engine_desc, arena,
+			   &engine) ||
+	    !engine.api_version || !jaco_str_starts(engine.api_version, "1.") ||
+	    !jaco_str_to_u64(engine.api_version + 2, UINT16_MAX, &minor))
+		return;
+	engines[(*n)++] = (struct jaco_engine_fact){host, jaco_str_eq(engine.kind, "podman"),
+						    (unsigned)minor};
+}
+
+static void gather_engines(struct raftd *raftd, struct jaco_arena *arena,
+			   struct jaco_cluster_facts *out)
+{
+	struct jaco_engine_fact *engines =
+		jaco_arena_alloc_n(arena, JACO_NODES_MAX, sizeof(*engines));
+
+	for (size_t i = 0; i < out->n_hosts; i++)
+		add_engine(raftd, arena, out->hosts[i], engines, &out->n_engines);
+	out->engines = engines;
+}
+
+static int gather_others(struct raftd *raftd, struct facts *facts, struct jaco_cluster_facts *out,
+			 struct jaco_err *err)
+{
+	struct jaco_replica_names *others = NULL;
+	size_t cap = 0;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment deployment;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
+				facts->arena, &deployment, NULL, err)) > 0) {
+		if (!other(facts, deployment.name))
+			continue;
+		others = jaco_arena_grow(facts->arena, others, &cap,
+					 out->other_services + deployment.services.n,
+					 sizeof(*others));
+		for (size_t i = 0; i < deployment.services.n; i++) {
+			const struct wire_service *service = &deployment.services.v[i];
+			bool is_global = service->placement == JACO_PLACE_GLOBAL;
+
+			others[out->other_services++] = (struct jaco_replica_names){
+				deployment.name, service->name, is_global};
+			out->other_replicas += is_global ? out->n_hosts : service->replicas;
+		}
+	}
+	out->others = others;
+	return rc;
+}
+
+int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deployment,
+		 struct jaco_cluster_facts *out_facts, struct jaco_err *err)
+{
+	const struct jaco_config *config = &raftd->node.daemon->config;
+	struct facts *facts = jaco_arena_alloc(call->arena, sizeof(*facts));
+
+	*facts = (struct facts){
+		.raftd = raftd, .arena = call->arena, .call = call, .deployment = deployment};
+	*out_facts = (struct jaco_cluster_facts){
+		.reserved_ports = facts->reserved,
+		.port_owner = port_owner,
+		.sshd_host = sshd_host,
+		.route_owner = route_owner,
+		.domain_tls = domain_tls,
+		.domain_owner = domain_owner,
+		.fallback_owner = fallback_owner,
+		.address_owner = address_owner,
+		.without_ipv6 = without_ipv6,
+		.ctx = facts,
+		.may_privileged = call->allow_privileged,
+		.scope = scope_names(call),
+		.exposes_storage_password = call->scope && storage_exposes_password(raftd),
+		.require_privileged_label = config->require_privileged_label,
+	};
+	if (jaco_cidr_parse(config->ipam_pool, &facts->pool, NULL) == 0)
+		out_facts->pool = &facts->pool;
+	gather_node_ports(facts, config, out_facts);
+	add_port(out_facts, facts, config->listen_addr);
+	add_port(out_facts, facts, config->cluster_addr);
+	facts->reserved[out_facts->n_reserved_ports++] = (uint16_t)config->wg_port;
+	if (gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
+	    gather_others(raftd, facts, out_facts, err) < 0 || gather_ports(raftd, facts, err) < 0)
+		return -(int)err->code;
+	gather_engines(raftd, call->arena, out_facts);
+	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */
+		gather_sshds(facts, out_facts);
+	return 0;
+}

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operate.c - changes to a running deployment: delete, scale, restart, stop, start; its history. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/storage.h"
+#include "daemons/raftd/request/api.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/skew.h"
+#include "libjaco/base/time.h"
+#include "libjaco/model/manifest/manifest.h"
+
+#define HISTORY_MAX 100
+
+/* 1 while a replica is on the books: its container runs, or may. */
+static int has_replicas(struct raftd *raftd, struct jaco_call *call, const char *deployment,
+			struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(call->arena, "/replica/%s/", deployment);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+
+	return store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
+			  &replica, NULL, err);
+}
+
+/* Subnets stay until ipamd sees that no container uses them: a firewall scope must outlive the last
+ * packet of its containers. */
+static void forget(struct draft *txn, const char *deployment)
+{
+	static const char *const below[] = {"/revision/", "/rollout/", "/counter/", "/cron/",
+					    "/sleep/"};
+
+	draft_compare_empty(txn, jaco_arena_printf(txn->arena, "/replica/%s/", deployment));
+	draft_delete(txn, deploy_key(txn->arena, deployment));
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(below); i++)
+		draft_delete_prefix(txn,
+				    jaco_arena_printf(txn->arena, "%s%s/", below[i], deployment));
+}
+
+static bool is_expired(const struct wire_deployment *deployment)
+{
+	int64_t now_ms = jaco_time_wall_ms();
+
+	/* if a clock that was ahead set the expiry, schedd knows when it is due */
+	return deployment->expires && (deployment->expires <= (uint64_t)now_ms ||
+				       jaco_skew_is_future((int64_t)deployment->asked, now_ms));
+}
+
+/* What runs ends first, in the scheduler's order and with its names and networks; who has seen the
+ * last of it asks again, and then the deployment goes. */
+int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
+			   const struct wire_delete *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	const char *key = deploy_key(call->arena, req->deployment);
+	struct wire_deployment deployment;
+	uint64_t revision;
+	int rc = store_get(&raftd->node.store, key, &wire_deployment_desc, call->arena, &deployment,
+			   &revision, err);
+	int runs = rc > 0 ? has_replicas(raftd, call, req->deployment, err) : 0;
+
+	if (rc < 0 || runs < 0)
+		return -(int)err->code;
+	if (rc == 0)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    req->deployment);
+	/* it only finishes a deletion, and begins that of a preview whose time is over */
+	if (call->role == ROLE_SCHEDD && !deployment.deleting && !is_expired(&deployment))
+		return jaco_err_set(err, JACO_CONFLICT, "%s was applied again", req->deployment);
+	if (runs && deployment.deleting) {
+		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
+		return 0;
+	}
+	draft_compare(&txn, key, revision);
+	if (!deployment.deleting)
+		draft_audit(&txn, JACO_AUDIT_DELETE, call->identity,
+			    (const char *const[]){
+				    "deployment", req->deployment, "volumes",
+				    req->volumes || deployment.expires ? "true" : "false", NULL});
+	deployment.deleting = true;
+	deployment.updated = (uint64_t)jaco_time_wall_ms();
+	if (runs)
+		draft_put(&txn, key, &wire_deployment_desc, &deployment);
+	else
+		forget(&txn, req->deployment);
+	if (deploy_drop_ingress(&txn, raftd, req->deployment, NULL, 0, err) < 0)
+		return -(int)err->code;
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+static struct wire_service *need_service(const struct wire_deployment *deployment, const char *name,
+					 struct jaco_err *err)
+{
+	struct wire_service *service = deploy_service(deployment, name);
+
+	if (!service)
+		jaco_err_set(err, JACO_UNKNOWN_SERVICE, "deployment %s has no service %s",
+			     deployment->name, name);
+	return service;
+}
+
+/* What the manifest in force says. */
+static int manifest_replicas(struct raftd *raftd, struct jaco_call *call,
+			     const struct wire_deployment *deployment, const char *service,
+			     uint32_t *out_replicas, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest;
+	const struct jaco_service *found;
+	struct wire_revision text;
+
+	if (deploy_read_revision(raftd, call, deployment->name, deployment->revision, &text, err) <
+	    0)
+		return -(int)err->code;
+	manifest = deploy_manifest(&text, call->arena, err);
+	if (!manifest)
+		return -(int)err->code;
+	found = jaco_manifest_service(manifest, service);
+	*out_replicas = found ? found->replicas : 0;
+	return 0;
+}
+
+int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const struct wire_scale *req,
+			  struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	struct wire_service *service;
+	uint32_t replicas = req->replicas;
+	uint64_t revision;
+
+	if (!req->reset && !JACO_HAS(req, scale, replicas))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "replicas or reset is required");
+	if (replicas > JACO_REPLICAS_MAX)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "a cluster runs at most %d replicas",
+				    JACO_REPLICAS_MAX);
+	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+		return -(int)err->code;
+	service = need_service(&deployment, req->service, err);
+	if (!service || deploy_refuse_stopped(&deployment, err) < 0)
+		return -(int)err->code;
+	if (deploy_may_scale(&deployment, service, req->reset ? 0 : replicas, err) < 0)
+		return -(int)err->code;
+	if (req->reset &&
+	    manifest_replicas(raftd, call, &deployment, req->service, &replicas, err) < 0)
+		return -(int)err->code;
+	JACO_SET(service, service, replicas, replicas);
+	JACO_SET(service, service, scaled, !req->reset);
+	deployment.updated = (uint64_t)jaco_time_wall_ms();
+	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
+		      &wire_deployment_desc, &deployment);
+	draft_audit(&txn, JACO_AUDIT_SCALE, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "service", req->service,
+					  "replicas",
+					  jaco_arena_printf(call->arena, "%u", replicas), NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	uint64_t revision;
+
+	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
+	    deploy_refuse_stopped(&deployment, err) < 0 ||
+	    (req->service && !need_service(&deployment, req->service, err)))
+		return -(int)err->code;
+	for (size_t i = 0; i < deployment.services.n; i++) {
+		struct wire_service *service = &deployment.services.v[i];
+
+		if (req->service && strcmp(service->name, req->service) != 0)
+			continue;
+		if (req->service && service->job)
+			return deploy_refuse_job(req->deployment, req->service, err);
+		service->restart_nonce++;
+		if (deploy_resume(&txn, call, &deployment, service->name, err) < 0)
+			return -(int)err->code;
+	}
+	deployment.updated = (uint64_t)jaco_time_wall_ms();
+	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
+		      &wire_deployment_desc, &deployment);
+	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "service",
+					  req->service ? req->service : "*", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+static int set_stopped(struct raftd *raftd, struct jaco_call *call,
+		       const struct wire_deployment_ref *req, bool is_stopped, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	uint64_t revision;
+
+	if (req->service)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "only a whole deployment can be stopped and started. For one "
+				    "service, run: jaco scale %s/%s 0",
+				    req->deployment, req->service);
+	if ((is_stopped && ability_check_request(raftd, call->arena, ABILITY_STOP, err) < 0) ||
+	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+		return -(int)err->code;
+	if (deployment.stopped == is_stopped) {
+		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
+		return 0;
+	}
+	deployment.stopped = is_stopped;
+	deployment.updated = (uint64_t)jaco_time_wall_ms();
+	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
+		      &wire_deployment_desc, &deployment);
+	draft_audit(&txn, JACO_AUDIT_SCALE, call->identity,
+		    (const char *const[]){"deployment", req->deployment, "stopped",
+					  is_stopped ? "true" : "false", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+int raftd_on_deploy_stop(struct raftd *raftd, struct jaco_call *call,
+			 const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	return set_stopped(raftd, call, req, true, err);
+}
+
+int raftd_on_deploy_start(struct raftd *raftd, struct jaco_call *call,
+			  const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	return set_stopped(raftd, call, req, false, err);
+}
+
+int raftd_on_job_run(struct raftd *raftd, struct jaco_call *call,
+		     const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_deployment deployment;
+	struct wire_service *service;
+	uint64_t revision;
+
+	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
+		return -(int)err->code;
+	service = need_service(&deployment, req->service ? req->service : "", err);
+	if (!service)
+		return -(int)err->code;
+	if (!service->job)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is a service, not a job",
+				    req->service);
+	if (deploy_refuse_stopped(&deployment, err) < 0 ||
+	    storage_require(raftd, call->arena, &deployment, service, err) < 0)
+		return -(int)err->code;
+	((struct wire_job *)service->job)->asked++;
+	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
+		      &wire_deployment_desc, &deployment);
+	draft_audit(
+		&txn, JACO_AUDIT_JOB_RUN, call->identity,
+		(const char *const[]){"deployment", req->deployment, "job", req->service, NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+static int newest_first(const void *a, const void *b)
+{
+	const struct wire_revision *x = a, *y = b;
+
+	return (x->number < y->number) - (x->number > y->number);
+}
+
+int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_deployment_ref *req, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(call->arena, "/revision/%s/", req->deployment);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment deployment;
+	struct wire_history history = {.has = 0};
+	int rc = 0;
+
+	if (deploy_read(raftd, call, req->deployment, &deployment, NULL, err) < 0)
+		return -(int)err->code;
+	history.revisions.v =
+		jaco_arena_alloc_n(call->arena, HISTORY_MAX, sizeof(*history.revisions.v));
+	while (history.revisions.n < HISTORY_MAX &&
+	       (rc = store_next(&raftd->node.store, prefix, key, &wire_revision_desc, call->arena,
+				&history.revisions.v[history.revisions.n], NULL, err)) > 0) {
+		struct wire_revision *revision = &history.revisions.v[history.revisions.n++];
+
+		revision->jaco = revision->compose = (struct wire_bin){.data = "", .n = 0};
+	}
+	if (rc < 0)
+		return rc;
+	qsort(history.revisions.v, history.revisions.n, sizeof(*history.revisions.v), newest_first);
+	jaco_call_reply(call, raftd_deploy_history, &history);
+	return 0;
+}
+
+/* Nothing changes, so the audit log has no entry. */
+int raftd_on_deploy_report(struct raftd *raftd, struct jaco_call *call,
+			   const struct wire_deploy_report *req, struct jaco_err *err)
+{
+	const char *key = deploy_revision_key(call->arena, req->deployment, req->revision);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_revision record;
+	uint64_t revision;
+	int rc = store_get(&raftd->node.store, key, &wire_revision_desc, call->arena, &record,
+			   &revision, err);
+
+	if (rc < 0)
+		return rc;
+	if (rc == 0)
+		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
+				    req->deployment, (unsigned long long)req->revision);
+	record.traffic = req->traffic;
+	draft_replace(&txn, key, revision, &wire_revision_desc, &record);
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation_draft.h - checks the request for a restore or a move, and builds its record. */
+#pragma once
+
+#include "daemons/raftd/request/api.h"
+
+/* Fill @out for operation @id on @deployment.  Its texts live in the arena of @call.
+ * @out_questions gets the consequences that the user must accept, if there are any.
+ * Errors: VALIDATION_FAILED, PATH_NOT_FOUND, NODE_NOT_FOUND, PERMISSION_DENIED, CONFLICT. */
+int operation_draft(struct raftd *raftd, struct jaco_call *call,
+		    const struct wire_operation_submit *req,
+		    const struct wire_deployment *deployment, uint64_t id,
+		    struct wire_operation *out, struct wire_strs *out_questions,
+		    struct jaco_err *err);
+
+/* The manifest of the current revision; NULL on error. */
+const struct jaco_manifest *operation_draft_manifest(struct raftd *raftd, struct jaco_call *call,
+						     const struct wire_deployment *deployment,
+						     struct jaco_err *err);

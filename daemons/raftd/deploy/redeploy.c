@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * redeploy.c - jaco rollback, jaco secret set and follow_tag: apply the files of a stored revision
+ * again, unchanged, with another secret or with the new image of a tag. */
+#include <string.h>
+
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/revision.h"
+#include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+
+static int redeploy_read_current(struct raftd *raftd, struct jaco_call *call,
+				 const struct wire_deployment *now, struct wire_revision *out,
+				 struct jaco_err *err)
+{
+	int rc = store_get(&raftd->node.store,
+			   deploy_revision_key(call->arena, now->name, now->revision),
+			   &wire_revision_desc, call->arena, out, NULL, err);
+
+	return rc ? rc
+		  : jaco_err_set(err, JACO_INTERNAL, "revision %llu of %s is missing",
+				 (unsigned long long)now->revision, now->name);
+}
+
+/* The last healthy revision with other files; 0: none.  Older versions made the revision before a
+ * switch of volumes the rollback target. */
+static int redeploy_find_release(struct raftd *raftd, struct jaco_call *call,
+				 const struct wire_deployment *now, uint64_t *out,
+				 struct jaco_err *err)
+{
+	struct wire_revision current, earlier;
+	int rc = 0;
+
+	if (redeploy_read_current(raftd, call, now, &current, err) < 0)
+		return -(int)err->code;
+	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier.previous, *out - 1)) {
+		rc = store_get(&raftd->node.store,
+			       deploy_revision_key(call->arena, now->name, *out),
+			       &wire_revision_desc, call->arena, &earlier, NULL, err);
+		if (rc <= 0 || !volume_has_same_files(&current, &earlier, call->arena))
+			break;
+	}
+	return JACO_MIN(rc, 0);
+}
+
+static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *call,
+					 const struct wire_rollback *req, struct wire_revision *out,
+					 struct wire_rolled_back *answer, struct jaco_err *err)
+{
+	struct wire_deployment now;
+	uint64_t to = req->to;
+
+	if (deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	    deploy_refuse_stopped(&now, err) < 0)
+		return -(int)err->code;
+	if (req->undoes && req->undoes != now.revision)
+		return jaco_err_set(err, JACO_CONFLICT, "revision %llu of %s is current, not %llu",
+				    (unsigned long long)now.revision, req->deployment,
+				    (unsigned long long)req->undoes);
+	if (to == 0 && redeploy_find_release(raftd, call, &now, &to, err) < 0)
+		return -(int)err->code;
+	if (to == 0)
+		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
+				    now.revision == 1
+					    ? "%s has only one revision"
+					    : "no earlier revision of %s with other files was "
+					      "healthy. To list them, run jaco history; to choose "
+					      "one, add --to N",
+				    req->deployment);
+	answer->revision = to;
+	if (!req->to && revision_skipped(raftd, call, &now, answer, err) < 0)
+		return -(int)err->code;
+	return deploy_read_revision(raftd, call, req->deployment, to, out, err);
+}
+
+int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
+			     const struct wire_rollback *req, struct jaco_err *err)
+{
+	struct wire_rolled_back *rolled_back = jaco_arena_alloc(call->arena, sizeof(*rolled_back));
+	struct wire_revision restored = {.number = 0};
+	struct deploy_cause cause = {.audit = JACO_AUDIT_ROLLBACK,
+				     .restored = &restored,
+				     .rolled_back = rolled_back,
+				     .undoes = req->undoes,
+				     .req = req};
+	struct wire_apply apply = {.has = 0};
+
+	if (redeploy_read_rollback_target(raftd, call, req, &restored, rolled_back, err) < 0)
+		return -(int)err->code;
+	cause.is_pooled = restored.pooled;
+	apply.jaco = restored.jaco;
+	apply.compose = restored.compose;
+	apply.message = jaco_arena_printf(call->arena, "rollback to revision %llu",
+					  (unsigned long long)restored.number);
+	return deploy_run(raftd, call, &apply, &cause, err);
+}
+
+int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
+			const struct wire_secret_set *req, struct jaco_err *err)
+{
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .sets_secret = true, .req = req};
+	struct wire_apply apply = {.has = 0};
+	struct wire_deployment now;
+	struct wire_revision text;
+
+	if (ability_check_request(raftd, call->arena, ABILITY_SECRET_SET, err) < 0 ||
+	    deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	    deploy_refuse_stopped(&now, err) < 0 ||
+	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
+		return -(int)err->code;
+	if (secret_replace(raftd->seal_key, now.name, req->name, req->value, &text.compose,
+			   call->arena, err) < 0)
+		return -(int)err->code;
+	cause.is_pooled = text.pooled;
+	apply.jaco = text.jaco;
+	apply.compose = text.compose;
+	apply.message = jaco_arena_printf(call->arena, "secret %s changed", req->name);
+	return deploy_run(raftd, call, &apply, &cause, err);
+}
+
+/* A new image waits until the deployment's rollouts have finished, so that there is a working
+ * revision to return to. */
+static int redeploy_check_no_rollout(struct raftd *raftd, struct jaco_call *call,
+				     const char *deployment, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(call->arena, "/rollout/%s/", deployment);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_rollout rollout;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_rollout_desc, call->arena,
+				&rollout, NULL, err)) > 0)
+		if (rollout.state == JACO_ROLLOUT_IN_PROGRESS)
+			return jaco_err_set(err, JACO_CONFLICT, "%s/%s is being rolled out",
+					    deployment, rollout.service);
+	return rc;
+}
+
+static int redeploy_check_follow(const struct wire_deployment *now, const struct wire_follow *req,
+				 struct jaco_err *err)
+{
+	const struct wire_service *service = deploy_service(now, req->service);
+
+	if (strlen(req->digest) != JACO_HASH_MAX ||
+	    strspn(req->digest, "0123456789abcdef") != JACO_HASH_MAX)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%.64s is not a SHA-256",
+				    req->digest);
+	if (!service || !service->image || !jaco_str_starts(service->image, req->image) ||
+	    !strchr("@", service->image[strlen(req->image)]))
+		return jaco_err_set(err, JACO_CONFLICT, "%s/%s does not run %s", now->name,
+				    req->service, req->image);
+	return 0;
+}
+
+/* Each image is tried only once, even if it was rolled back. */
+int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
+			   const struct wire_follow *req, struct jaco_err *err)
+{
+	struct deploy_cause cause = {
+		.audit = JACO_AUDIT_APPLY, .sets_secret = true, .moved = req, .req = req};
+	struct wire_apply apply = {.has = 0};
+	struct wire_deployment now;
+	struct wire_applied answer;
+	struct wire_revision text;
+
+	if (deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
+	    deploy_refuse_stopped(&now, err) < 0 || redeploy_check_follow(&now, req, err) < 0)
+		return -(int)err->code;
+	if (jaco_str_eq(deploy_service(&now, req->service)->followed, req->digest)) {
+		answer = (struct wire_applied){.deployment = now.name, .revision = now.revision};
+		jaco_call_reply(call, raftd_deploy_follow, &answer);
+		return 0;
+	}
+	if (redeploy_check_no_rollout(raftd, call, now.name, err) < 0 ||
+	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
+		return -(int)err->code;
+	cause.is_pooled = text.pooled;
+	apply.jaco = text.jaco;
+	apply.compose = text.compose;
+	apply.message = jaco_arena_printf(
+		call->arena, "%s: %s moved%s%.12s to sha256:%.12s", req->service, req->image,
+		req->from ? " from sha256:" : "", req->from ? req->from : "", req->digest);
+	return deploy_run(raftd, call, &apply, &cause, err);
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/refresh.h"
+
+#include <string.h>
+
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
+
+#define POLL_MS 10000 /* poll until all members have this version */
+
+static void refresh_on_committed(void *ctx, const struct machine_result *result,
+				 const struct jaco_err *err)
+{
+	if (!result)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update backup jobs", err);
+}
+
+static bool refresh_is_backup(const char *service)
+{
+	return jaco_str_starts(service, JACO_BACKUP_JOB) ||
+	       jaco_str_starts(service, JACO_DRILL_JOB);
+}
+
+/* Build the deployment record from the current manifest with this version; NULL if unreadable. */
+static const struct wire_deployment *refresh_resolve(struct raftd *raftd, struct jaco_arena *arena,
+						     const struct wire_deployment *old)
+{
+	const struct jaco_manifest *manifest;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_revision revision;
+
+	if (store_get(&raftd->node.store, deploy_revision_key(arena, old->name, old->revision),
+		      &wire_revision_desc, arena, &revision, NULL, &err) <= 0)
+		return NULL;
+	manifest = deploy_manifest(&revision, arena, &err);
+	return manifest ? jaco_records_deployment(manifest, arena) : NULL;
+}
+
+static bool refresh_is_equal(const struct wire_deployment *a, const struct wire_deployment *b)
+{
+	jaco_auto(jaco_buf) struct jaco_buf one = JACO_BUF_INIT, other = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return jaco_pack(&one, &wire_deployment_desc, a, &ignored) >= 0 &&
+	       jaco_pack(&other, &wire_deployment_desc, b, &ignored) >= 0 && one.n == other.n &&
+	       memcmp(one.data, other.data, one.n) == 0;
+}
+
+/* Returns @old with the backup jobs of @fresh. */
+static struct wire_deployment refresh_merge(const struct wire_deployment *old,
+					    const struct wire_deployment *fresh,
+					    struct jaco_arena *arena)
+{
+	struct wire_deployment now = *old;
+
+	now.services.v = jaco_arena_alloc_n(arena, old->services.n + fresh->services.n + 1,
+					    sizeof(*now.services.v));
+	for (size_t i = 0; i < old->services.n; i++)
+		now.services.v[i] = old->services.v[i];
+	for (size_t i = 0; i < fresh->services.n; i++) {
+		const struct wire_service *job = &fresh->services.v[i];
+		struct wire_service *before = deploy_service(&now, job->name);
+
+		if (!job->job || !refresh_is_backup(job->name))
+			continue;
+		if (before && before->job)
+			job->job->asked = before->job->asked;
+		if (before)
+			*before = *job;
+		else if (now.services.n < JACO_SERVICES_MAX)
+			now.services.v[now.services.n++] = *job;
+	}
+	return now;
+}
+
+static void refresh_deployment(struct raftd *raftd, const char *key,
+			       const struct wire_deployment *old, uint64_t revision,
+			       struct jaco_arena *arena)
+{
+	struct draft txn = {.raftd = raftd, .arena = arena};
+	const struct wire_deployment *fresh;
+	struct wire_deployment now;
+	bool has_backup = false;
+
+	for (size_t i = 0; i < old->services.n; i++)
+		has_backup |= refresh_is_backup(old->services.v[i].name);
+	fresh = has_backup && !old->deleting ? refresh_resolve(raftd, arena, old) : NULL;
+	if (!fresh)
+		return;
+	now = refresh_merge(old, fresh, arena);
+	if (refresh_is_equal(old, &now))
+		return;
+	jaco_log_notice("backup jobs updated", KV_STR(deployment, old->name));
+	draft_replace(&txn, key, revision, &wire_deployment_desc, &now);
+	if (txn.err.code == JACO_OK)
+		(void)store_propose(&raftd->node.store, &txn.txn, refresh_on_committed, raftd,
+				    &txn.err);
+	if (txn.err.code != JACO_OK)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update backup jobs", &txn.err);
+}
+
+static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct raftd *raftd = ctx;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_deployment deployment;
+	char key[JACO_KEY_MAX + 1] = "";
+	uint64_t revision;
+
+	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store) ||
+	    ability_is_common(raftd, &arena, ABILITY_VOLUMES, &err) <= 0) {
+		jaco_timer_arm(timer, POLL_MS);
+		return;
+	}
+	while (store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc, &arena,
+			  &deployment, &revision, &err) > 0)
+		refresh_deployment(raftd, key, &deployment, revision, &arena);
+}
+
+void refresh_init(struct raftd *raftd)
+{
+	jaco_timer_init(&raftd->node.daemon->loop, &raftd->refresh, refresh_on_timer, raftd);
+	jaco_timer_arm(&raftd->refresh, POLL_MS);
+}

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/revision.h"
+
+#include <string.h>
+
+#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+
+#define REVISIONS_MAX 100 /* of the list in rolled_back */
+
+/* What a replica had before the change that is on its way, if one is. */
+static const struct wire_replica_gen *settled_gen(const struct wire_replica *replica)
+{
+	if (replica->previous)
+		return replica->previous;
+	return replica->generations.n ? &replica->generations.v[0] : NULL;
+}
+
+/* A container that on average did not stay well for so long has been in trouble from its first
+ * moment; what failed after a longer run did come up once. */
+#define STEADY_MS (UINT64_C(10) * 60 * 1000)
+
+/* What its node says of @gen; false: nothing. */
+static bool find_seen(struct raftd *raftd, struct jaco_call *call,
+		      const struct wire_replica *replica, const struct wire_replica_gen *gen,
+		      struct wire_obs_gen *out)
+{
+	const struct record *record = records_find(
+		&raftd->node.records,
+		jaco_arena_printf(call->arena, "/obs/replica/%s@%s", replica->id, gen->host));
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_obs_replica seen;
+
+	if (!record || jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n,
+				   call->arena, &seen, &ignored) < 0)
+		return false;
+	for (size_t i = 0; i < seen.generations.n; i++)
+		if (seen.generations.v[i].generation == gen->generation) {
+			*out = seen.generations.v[i];
+			return true;
+		}
+	return false;
+}
+
+/* Is @replica known never to have been well?  Its first container tells; a later one replaced what
+ * may have been. */
+static bool never_ran(struct raftd *raftd, struct jaco_call *call,
+		      const struct wire_replica *replica)
+{
+	const struct wire_replica_gen *gen =
+		replica->generations.n ? &replica->generations.v[0] : NULL;
+	struct wire_obs_gen seen;
+
+	if (replica->last_generation > 1 || (gen && gen->generation > 1))
+		return false;
+	if (!gen || !find_seen(raftd, call, replica, gen, &seen))
+		return !gen;
+	if (seen.healthy || seen.state == JACO_REPLICA_COMPLETED ||
+	    seen.state == JACO_REPLICA_STOPPED)
+		return false;
+	return !seen.container_id || seen.since < gen->placed ||
+	       (seen.since - gen->placed) / (UINT64_C(1) + seen.restarts) < STEADY_MS;
+}
+
+/* Does @replica show whether its revision came up?  The runs of a job, what is being removed and
+ * what is on a node that was given up or removed may never get the revision's spec. */
+static bool is_evidence(struct raftd *raftd, struct jaco_call *call,
+			const struct wire_service *service, const struct wire_replica *replica)
+{
+	const struct wire_replica_gen *gen = settled_gen(replica);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_node node;
+
+	if (!service || service->job || jaco_str_eq(replica->phase, "leaving"))
+		return false;
+	return !gen ||
+	       (store_get(&raftd->node.store, jaco_arena_printf(call->arena, "/node/%s", gen->host),
+			  &wire_node_desc, call->arena, &node, NULL, &ignored) > 0 &&
+		!node.lost);
+}
+
+/* Why the revision in force has not come up; NULL: it has.  It has not while a replica still has,
+ * or has again, another spec, nor when no replica of a service ever ran. */
+static int find_flaw(struct raftd *raftd, struct jaco_call *call, const struct wire_deployment *old,
+		     const char **out, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(call->arena, "/replica/%s/", old->name);
+	const struct wire_service *last = NULL; /* replicas come service by service */
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+	bool has_run = true;
+	int rc;
+
+	*out = NULL;
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
+				&replica, NULL, err)) > 0) {
+		const struct wire_service *service = deploy_service(old, replica.service);
+		const struct wire_replica_gen *gen = settled_gen(&replica);
+
+		if (!is_evidence(raftd, call, service, &replica))
+			continue;
+		if (service != last && !has_run)
+			break;
+		has_run = (service == last && has_run) || !never_ran(raftd, call, &replica);
+		last = service;
+		if (gen && strcmp(gen->spec_hash, service->spec_hash) != 0)
+			*out = jaco_arena_printf(call->arena, "the rollout of %s did not finish",
+						 service->name);
+	}
+	if (!has_run)
+		*out = jaco_arena_printf(call->arena, "no replica of %s came up", last->name);
+	return JACO_MIN(rc, 0);
+}
+
+int revision_previous(struct raftd *raftd, struct jaco_call *call,
+		      const struct wire_deployment *old, const struct wire_revision *restored,
+		      struct wire_revision *out, struct jaco_err *err)
+{
+	struct wire_revision kept;
+	int rc;
+
+	if (find_flaw(raftd, call, old, &out->skips, err) < 0)
+		return -(int)err->code;
+	if (old->undoes) /* what took another back came up once before */
+		out->skips = NULL;
+	if (!out->skips)
+		out->previous = old->revision;
+	else
+		out->previous = restored ? restored->previous : old->previous;
+	if (out->previous == 0)
+		return 0;
+	rc = store_get(&raftd->node.store,
+		       deploy_revision_key(call->arena, old->name, out->previous),
+		       &wire_revision_desc, call->arena, &kept, NULL, err);
+	if (rc == 0)
+		out->previous = 0;
+	return JACO_MIN(rc, 0);
+}
+
+/* Does @next have the files of the revision before it? */
+static bool revision_is_same_release(struct raftd *raftd, struct jaco_call *call,
+				     const struct wire_revision *next)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision before;
+
+	return store_get(&raftd->node.store,
+			 deploy_revision_key(call->arena, next->deployment, next->number - 1),
+			 &wire_revision_desc, call->arena, &before, NULL, &ignored) > 0 &&
+	       volume_has_same_files(&before, next, call->arena);
+}
+
+int revision_skipped(struct raftd *raftd, struct jaco_call *call, const struct wire_deployment *now,
+		     struct wire_rolled_back *out, struct jaco_err *err)
+{
+	struct wire_revision next;
+	int rc = 1;
+
+	out->skipped.v = jaco_arena_alloc_n(call->arena, REVISIONS_MAX, sizeof(*out->skipped.v));
+	for (uint64_t n = now->revision; n > out->revision + 1 && out->skipped.n < REVISIONS_MAX;
+	     n--) {
+		rc = store_get(&raftd->node.store, deploy_revision_key(call->arena, now->name, n),
+			       &wire_revision_desc, call->arena, &next, NULL, err);
+		if (rc <= 0) /* those before it are not kept either */
+			break;
+		out->skipped.v[out->skipped.n++] = (struct wire_skipped_revision){
+			.revision = n - 1,
+			.reason = next.skips ? next.skips
+				  : revision_is_same_release(raftd, call, &next)
+					  ? "it is the same release with other volumes"
+				  : next.previous == n - 1 ? "an earlier rollback already returned "
+							     "to it or to an older revision"
+							   : "it did not come up",
+		};
+	}
+	return JACO_MIN(rc, 0);
+}
+
+void revision_prune(struct draft *txn, uint64_t kept, const struct wire_deployment *now)
+{
+	uint64_t keep = (uint64_t)txn->raftd->node.daemon->config.revision_history;
+	uint64_t last = now->revision > keep ? now->revision - keep : 0; /* that goes */
+
+	if (last && last != now->previous)
+		draft_delete(txn, deploy_revision_key(txn->arena, now->name, last));
+	if (kept && kept < last && kept != now->previous)
+		draft_delete(txn, deploy_revision_key(txn->arena, now->name, kept));
+}

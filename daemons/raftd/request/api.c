@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * api.c - transactions on behalf of callers. */
+#include "daemons/raftd/request/api.h"
+
+#include <string.h>
+
+#include "daemons/raftd/request/remote.h"
+
+#include "libjaco/base/digest.h"
+#include "libjaco/base/log.h"
+
+/* A write of a remote person depends on the token first of all: see remote.h. */
+struct draft api_begin(struct raftd *raftd, struct jaco_call *call)
+{
+	struct draft txn = {.raftd = raftd, .arena = call->arena};
+
+	if (call->is_remote)
+		draft_compare(&txn, jaco_arena_printf(call->arena, "/token/%s", call->identity),
+			      remote_token_revision(raftd, call));
+	return txn;
+}
+
+void api_request_id(struct draft *txn, const struct jaco_call *call, const char *request_id)
+{
+	uint8_t hash[JACO_SHA256_BYTES];
+	const char *whole;
+
+	if (!request_id || !*request_id)
+		return;
+	/* neither a host nor an identity has a newline in it */
+	whole = jaco_arena_printf(txn->arena, "%s\n%s\n%s", call->identity,
+				  call->role == ROLE_ADMIN ? "" : txn->raftd->node.host,
+				  request_id);
+	jaco_sha256(whole, strlen(whole), hash);
+	memcpy(txn->txn.request, hash, sizeof(txn->txn.request));
+	txn->txn.has_request = true;
+}
+
+/* --- committing --- */
+
+struct commit {
+	struct raftd *raftd;
+	struct jaco_call *call;
+	const void *req;
+	api_committed_fn *on_committed;
+	void *ctx;
+	const struct txn *txn;
+	unsigned tries;
+};
+
+static void on_cancel(struct jaco_call *call, void *ctx)
+{
+	struct commit *commit = ctx;
+
+	submit_forget(&commit->raftd->submits, commit);
+}
+
+/* A call that is passed on to another daemon has no row. */
+static jaco_handler *handler_of(const struct jaco_call *call)
+{
+	const struct jaco_server *server = call->server;
+
+	for (size_t t = 0; t < server->n_tables; t++)
+		for (const struct jaco_service_row *row = server->tables[t].rows; row->method;
+		     row++)
+			if (row->method == call->method)
+				return row->handler;
+	return server->fallback;
+}
+
+static int commit_rerun(struct commit *commit, struct jaco_err *err)
+{
+	struct raftd *raftd = commit->raftd;
+	int rc;
+
+	raftd->tries = commit->tries + 1;
+	rc = handler_of(commit->call)(raftd, commit->call, commit->req, err);
+	raftd->tries = 0;
+	return rc;
+}
+
+static store_done_fn on_done;
+
+/* Repeat a commit that failed only because a dashboard session (session.c) changed the record of
+ * the caller's token. */
+static int commit_resubmit(struct commit *commit, struct jaco_err *err)
+{
+	commit->tries++;
+	commit->txn->compares[0].revision = remote_token_revision(commit->raftd, commit->call);
+	if (submit_txn(&commit->raftd->submits, commit->txn, on_done, commit, err) < 0)
+		return -(int)err->code;
+	jaco_call_on_cancel(commit->call, on_cancel, commit);
+	return 0;
+}
+
+static void on_done(void *ctx, const struct machine_result *result, const struct jaco_err *err)
+{
+	struct commit *commit = ctx;
+	struct jaco_call *call = commit->call;
+	struct jaco_err failed = JACO_ERR_INIT;
+
+	jaco_call_on_cancel(call, NULL, NULL);
+	if (!result) {
+		commit->raftd->n_refused++;
+		jaco_call_fail(call, err);
+		return;
+	}
+	if (result->is_committed) {
+		commit->raftd->n_writes++;
+		commit->on_committed(commit->raftd, call, result->revision, commit->ctx);
+		return;
+	}
+	if (call->is_remote && result->failed_compare == 0 &&
+	    remote_authorize(commit->raftd, call, &failed) < 0) {
+		jaco_call_fail(call, &failed);
+		return;
+	}
+	if (!result->is_repeat && commit->tries + 1 < API_TRIES &&
+	    (commit->req || (call->is_remote && result->failed_compare == 0))) {
+		if ((commit->req ? commit_rerun(commit, &failed)
+				 : commit_resubmit(commit, &failed)) < 0)
+			jaco_call_fail(call, &failed);
+		return;
+	}
+	jaco_err_set(&failed, JACO_CONFLICT, "%.*s changed in the meantime",
+		     (int)commit->txn->compares[result->failed_compare].key.n,
+		     (const char *)commit->txn->compares[result->failed_compare].key.data);
+	jaco_call_fail(call, &failed);
+}
+
+int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
+	       api_committed_fn *on_committed, void *ctx, struct jaco_err *err)
+{
+	struct commit *commit = jaco_arena_alloc(call->arena, sizeof(*commit));
+
+	if (txn->err.code != JACO_OK) {
+		*err = txn->err;
+		return -(int)err->code;
+	}
+	*commit = (struct commit){
+		.raftd = txn->raftd,
+		.call = call,
+		.req = req,
+		.on_committed = on_committed,
+		.ctx = ctx,
+		.txn = jaco_arena_memdup(call->arena, &txn->txn, sizeof(txn->txn)),
+		.tries = txn->raftd->tries,
+	};
+	if (submit_txn(&txn->raftd->submits, &txn->txn, on_done, commit, err) < 0)
+		return -(int)err->code;
+	jaco_call_on_cancel(call, on_cancel, commit);
+	return 0;
+}
+
+void api_reply_changed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
+{
+	struct wire_changed changed = {.revision = revision};
+
+	jaco_call_reply(call, raftd_deploy_delete, &changed);
+}
+
+/* --- who may --- */
+
+int api_authorize(void *ctx, struct jaco_call *call, struct jaco_err *err)
+{
+	struct raftd *raftd = ctx;
+	/* daemons publish what they see and ask who leads from their first second on */
+	bool is_early = call->method && ((call->method->flags & METHOD_UNINIT) ||
+					 call->method == &wire_raftd_obs_put ||
+					 call->method == &wire_raftd_leader_watch);
+
+	if (!is_early && caught_up_has_no_state(raftd))
+		return jaco_err_set(err, JACO_NO_LEADER, "%s",
+				    caught_up_explain(raftd, call->arena));
+	if (!raftd->node.is_initialised && !is_early)
+		return jaco_err_set(err, JACO_CLUSTER_UNINITIALIZED,
+				    "this node is not in a cluster. Run: jaco cluster init, or "
+				    "jaco node join TOKEN");
+	if (raftd->node.removed[0] && !is_early &&
+	    !(call->method && (call->method->flags & METHOD_READ)))
+		return jaco_err_set(err, JACO_CLUSTER_UNINITIALIZED, "%s", raftd->node.removed);
+	return call->is_remote ? remote_authorize(raftd, call, err) : 0;
+}
+
+/* Every replica's record names its host once per generation; count the newest. */
+uint32_t api_count_replicas(struct raftd *raftd, struct jaco_arena *arena, const char *host)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+	struct jaco_err err = JACO_ERR_INIT;
+	uint32_t n = 0;
+
+	while (store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc, arena, &replica,
+			  NULL, &err) > 0)
+		if (!replica.done && replica.generations.n > 0 &&
+		    strcmp(replica.generations.v[replica.generations.n - 1].host, host) == 0)
+			n++;
+	return n;
+}
