@@ -6,7 +6,7 @@
 #include "cli/backup/storage.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/records.h"
 

@@ -6,8 +6,8 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/compose.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
 #include "libjaco/tell/report.h"
 

@@ -24,7 +24,7 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/dotenv.h"
+#include "libjaco/model/manifest/client/dotenv.h"
 #include "libjaco/tell/conditions.h"
 
 #define DEPLOYMENT  STORAGE_DEPLOYMENT

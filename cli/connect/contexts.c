@@ -14,7 +14,7 @@
 #include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/wire/tls.h"
 
 #define PREFIX     "jacoctx1."

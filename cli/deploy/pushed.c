@@ -12,10 +12,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
-#include "libjaco/model/manifest/compose.h"
+#include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/tell/report.h"
 #include "libjaco/wire/records.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define OUTPUT_MAX (1u << 20)
 

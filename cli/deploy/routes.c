@@ -15,7 +15,7 @@
 #include "cli/deploy/routes_insert.h"
 #include "cli/terminal/out.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/manifest/label_routes.h"
+#include "libjaco/model/manifest/labels/label_routes.h"
 
 static json_t *routes_strings_json(const struct jaco_strings *texts)
 {

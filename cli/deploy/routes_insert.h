@@ -4,7 +4,7 @@
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 /* Append @node in flow style: "{domain: shop.example.com, service: web, port: 80}". */
 void routes_add_flow(struct jaco_buf *out, const struct jaco_yaml_node *node);

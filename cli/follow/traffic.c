@@ -5,7 +5,7 @@
 
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 void traffic_begin(struct cli *cli, struct traffic *traffic)
 {

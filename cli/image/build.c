@@ -17,7 +17,7 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 #define ARGS_MAX 512
 

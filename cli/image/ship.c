@@ -16,7 +16,7 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/thin.h"
+#include "libjaco/model/image_filter.h"
 
 #define CHUNK_BYTES   (128u << 10)
 #define CHUNKS_MAX    8 /* in flight */

@@ -21,7 +21,7 @@
 #include "libjaco/base/auto.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define LABEL "label=com.docker.compose.project"
 

@@ -15,7 +15,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define LIST_MAX     (16u << 20)
 #define ATTEMPTS_MAX 3

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define NAME_MAX_BYTES 1100
 #define BUCKETS_MAX    40

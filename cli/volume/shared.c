@@ -3,7 +3,7 @@
 
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 /* The type of network storage, such as "nfs"; NULL for a local volume.  The compose file is
  * authoritative unless the volume was created elsewhere or has been replaced. */

@@ -12,7 +12,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/config_value.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
 
 #define CONFIG_BYTES_MAX 65536

@@ -3,7 +3,7 @@
  * fuzz_thin.c - the archive of an image: what comes out is no longer than what went in. */
 #include <stdlib.h>
 
-#include "libjaco/model/thin.h"
+#include "libjaco/model/image_filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "libjaco/base/limits.h"
-#include "libjaco/model/manifest/merge.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/client/merge.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

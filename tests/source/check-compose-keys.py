@@ -15,7 +15,7 @@ ELSEWHERE = {"Platform": "platform", "Mounts": "Mounts"}
 
 verdict = source.Verdict()
 keys = dict(re.findall(r'\t\{"(\w+)", JACO_(\w+),',
-                       source.text("libjaco/model/manifest/compose_service.c").split("service_rows[]")[1]))
+                       source.text("libjaco/model/manifest/compose/compose_service.c").split("service_rows[]")[1]))
 requests = "".join(source.text(n) for n in source.tracked(".c", under="daemons/runtimed/")
                    if re.search("/(create/|engine/docker)", n))
 parity = source.text("tests/e2e/test_compose_parity.py")

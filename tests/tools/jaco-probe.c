@@ -10,10 +10,10 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/model/manifest/client.h"
-#include "libjaco/model/manifest/dotenv.h"
-#include "libjaco/model/manifest/interpolate.h"
-#include "libjaco/model/manifest/merge.h"
+#include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/client/interpolate.h"
+#include "libjaco/model/manifest/client/merge.h"
 #include "libjaco/wire/fits.h"
 
 /* One question being answered. */

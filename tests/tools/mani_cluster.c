@@ -8,7 +8,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/name.h"
 
 #define MEMBERS_MAX 16

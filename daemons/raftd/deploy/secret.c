@@ -7,7 +7,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 #define SECRET_REPLACES "x-jaco-replaces"
 

@@ -10,7 +10,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/io/life.h"
-#include "libjaco/model/thin.h"
+#include "libjaco/model/image_filter.h"
 
 #define EXPORTS_MAX     4 /* concurrent exports; other nodes soon have the image too */
 #define LISTS_MAX       64

@@ -17,7 +17,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
-#include "libjaco/model/manifest/compose.h"
+#include "libjaco/model/manifest/compose/compose.h"
 
 #define SESSIONS_MAX 64 /* concurrent, per node */
 #define SENDS_MAX    16 /* queued per session */

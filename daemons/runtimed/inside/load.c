@@ -11,7 +11,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define POLL_MS     1
 #define READ_BYTES  65536

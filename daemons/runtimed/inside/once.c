@@ -8,7 +8,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 
 #define SETTLE_MS 10

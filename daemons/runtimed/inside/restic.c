@@ -7,7 +7,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/read.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 static const char *restic_deployment(const struct fill *fill)
 {

@@ -14,8 +14,8 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/read.h"
 #include "libjaco/model/manifest/spec_hash.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 struct canon {
 	struct jaco_arena *arena;

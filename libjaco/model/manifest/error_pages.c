@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/client.h"
-#include "libjaco/model/manifest/resolve.h"
-#include "libjaco/model/manifest/textfile.h"
+#include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/manifest/yaml/textfile.h"
 
 #define KEY   "error_pages"
 #define NAMES "404.html, 502.html, 503.html, 5xx.html or maintenance.html"

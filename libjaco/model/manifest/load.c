@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "libjaco/model/manifest/resolve.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/manifest/spec_hash.h"
 #include "libjaco/model/name.h"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 /* @is_client: a person waits for the findings, and what cannot work is refused.
  * @jaco, @compose: NULL when the document did not parse (the finding is there already). */

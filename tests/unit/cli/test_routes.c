@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "libjaco/model/manifest/label_routes.h"
+#include "libjaco/model/manifest/labels/label_routes.h"
 #include "tests/lib/test.h"
 
 #define WEB          "services:\n  web:\n    image: x\n    expose: [9000]\n    labels:\n"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/merge.h"
+#include "libjaco/model/manifest/client/merge.h"
 
 #include "tests/lib/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/compose.h"
+#include "libjaco/model/manifest/compose/compose.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/textfile.h"
+#include "libjaco/model/manifest/yaml/textfile.h"
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/dotenv.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 #include "tests/lib/test.h"
 
 #define CLEAN "A: b\nN: \xc3\xbc \xe2\x82\xac \xf0\x9f\x90\x8b\n"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/thin.h"
+#include "libjaco/model/image_filter.h"
 
 #include <string.h>
 

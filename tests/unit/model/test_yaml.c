@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/model/manifest/merge.h"
-#include "libjaco/model/manifest/yaml.h"
+#include "libjaco/model/manifest/client/merge.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
 
 #include "tests/lib/test.h"
 

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/model/image_filter.h"
+
+#include <string.h>
+
+#include "libjaco/base/buf.h"
+#include "libjaco/base/digest.h"
+#include "libjaco/base/str.h"
+
+/* Layers up to this size are always sent.  A nearly empty layer can occur twice in an image but
+ * once in the archive, and the receiver may have only the lower occurrence. */
+#define SMALL_BYTES 16384
+
+#define DIGEST    "sha256:"
+#define HEX_CHARS 64
+
+/* --- layer names in archives --- */
+
+/* Docker before 25 names a layer's directory by the digest of a JSON document that varies only in
+ * the chain ID and the parent's name.  The top layer's document has more fields, so its name is
+ * unpredictable; that layer is dropped only with has_all. */
+static void thin_legacy_name(const char *chain, const char *below, char out[static 65])
+{
+	static const char empty_config[] =
+		"{\"container_config\":{\"Hostname\":\"\",\"Domainname\":\"\",\"User\":\"\","
+		"\"AttachStdin\":false,\"AttachStdout\":false,\"AttachStderr\":false,"
+		"\"Tty\":false,\"OpenStdin\":false,\"StdinOnce\":false,\"Env\":null,"
+		"\"Cmd\":null,\"Image\":\"\",\"Volumes\":null,\"WorkingDir\":\"\","
+		"\"Entrypoint\":null,\"OnBuild\":null,\"Labels\":null},"
+		"\"created\":\"1970-01-01T00:00:00Z\",\"layer_id\":\"";
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	jaco_buf_printf(&text, "%s" DIGEST "%s\"", empty_config, chain);
+	if (*below)
+		jaco_buf_printf(&text, ",\"parent\":\"" DIGEST "%s\"", below);
+	jaco_buf_add_char(&text, '}');
+	jaco_sha256_text(text.data, text.n, out);
+}
+
+/* Extend the chain ID @chain with @layer (OCI image configuration, "Layer ChainID"). */
+static void thin_extend_chain(char chain[static 65], const char *layer)
+{
+	char text[2 * (sizeof(DIGEST) + HEX_CHARS) + 1];
+
+	if (!*chain) {
+		(void)jaco_str_copy(chain, 65, layer);
+		return;
+	}
+	(void)jaco_str_format(text, sizeof(text), DIGEST "%s " DIGEST "%s", chain, layer);
+	jaco_sha256_text(text, strlen(text), chain);
+}
+
+void jaco_thin_begin(struct jaco_thin *thin, const char *const *layers, size_t n, bool has_all,
+		     void (*out)(void *ctx, const void *data, size_t n), void *ctx)
+{
+	char chain[65] = "";
+	const char *below = "";
+
+	*thin = (struct jaco_thin){.out = out, .ctx = ctx};
+	for (size_t i = 0; i < n && i < JACO_THIN_MAX; i++) {
+		const char *hex = layers[i] + strlen(DIGEST);
+
+		if (!jaco_str_starts(layers[i], DIGEST) || strlen(hex) != HEX_CHARS)
+			return;
+		thin_extend_chain(chain, hex);
+		thin_legacy_name(chain, below, thin->names[thin->n_names]);
+		below = thin->names[thin->n_names++];
+		(void)jaco_str_copy(thin->names[thin->n_names++], 65, hex);
+	}
+	thin->has_all = has_all && n > 0 && n <= JACO_THIN_MAX;
+}
+
+/* Layer paths: "HEX/layer.tar"; Docker 25 and later "blobs/sha256/HEX"; Podman "HEX.tar". */
+static bool thin_is_known_layer(const struct jaco_thin *thin, const char *path)
+{
+	static const char blobs[] = "blobs/sha256/";
+	bool is_blob = jaco_str_starts(path, blobs);
+	const char *hex = is_blob ? path + strlen(blobs) : path;
+	const char *rest = hex + HEX_CHARS;
+
+	if (strlen(hex) < HEX_CHARS)
+		return false;
+	if (is_blob ? *rest != '\0'
+		    : !jaco_str_eq(rest, "/layer.tar") && !jaco_str_eq(rest, ".tar"))
+		return false;
+	if (thin->has_all && jaco_str_eq(rest, "/layer.tar"))
+		return true;
+	for (size_t i = 0; i < thin->n_names; i++)
+		if (memcmp(thin->names[i], hex, HEX_CHARS) == 0)
+			return true;
+	return false;
+}
+
+/* --- the archive --- */
+
+/* Docker stamps directories and symlinks to duplicate layers with the export time.  Nothing reads
+ * it, and clearing it makes two exports of one image identical. */
+static void thin_clear_mtime(struct jaco_tar_head *head)
+{
+	if (head->mtime[0] == '\0')
+		return;
+	jaco_tar_set(head->mtime, sizeof(head->mtime), 0);
+	jaco_tar_seal(head);
+}
+
+/* Process a complete header.  An entry that follows an extended header is never dropped. */
+static void thin_process_header(struct jaco_thin *thin)
+{
+	struct jaco_tar_head *head = &thin->head;
+	char type = head->type, path[sizeof(head->name) + 1];
+	bool is_file = type == '0' || type == '\0';
+	uint64_t size;
+
+	(void)jaco_str_format(path, sizeof(path), "%.*s", (int)sizeof(head->name), head->name);
+	thin->n_head = 0;
+	if (!jaco_tar_number(head->size, sizeof(head->size), &size))
+		thin->is_malformed = true;
+	thin->left = (size + JACO_TAR_BLOCK - 1) / JACO_TAR_BLOCK * JACO_TAR_BLOCK;
+	thin->is_left_out = !thin->is_malformed && !thin->is_described && is_file &&
+			    size > SMALL_BYTES && thin_is_known_layer(thin, path);
+	if (type == '2' || type == '5')
+		thin_clear_mtime(head);
+	thin->is_described = type == 'x' || type == 'g' || type == 'L' || type == 'K';
+	if (thin->is_left_out)
+		thin->n_saved += thin->left;
+	else
+		thin->out(thin->ctx, head, sizeof(*head));
+}
+
+void jaco_thin_feed(struct jaco_thin *thin, const void *data, size_t n)
+{
+	const uint8_t *at = data;
+
+	while (n > 0) {
+		bool is_head = !thin->is_malformed && thin->left == 0;
+		size_t part = is_head ? JACO_MIN(n, sizeof(thin->head) - thin->n_head)
+				      : (size_t)JACO_MIN((uint64_t)n, thin->left);
+
+		if (thin->is_malformed)
+			part = n;
+		if (is_head) {
+			memcpy((char *)&thin->head + thin->n_head, at, part);
+			thin->n_head += part;
+			if (thin->n_head == sizeof(thin->head))
+				thin_process_header(thin);
+		} else {
+			if (!thin->is_left_out)
+				thin->out(thin->ctx, at, part);
+			thin->left -= thin->is_malformed ? 0 : part;
+		}
+		at += part;
+		n -= part;
+	}
+}

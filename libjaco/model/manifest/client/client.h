@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * client.h - the client's side of a manifest: files, variables, folding.
+ *
+ * Internal to the manifest readers. */
+#pragma once
+
+#include "libjaco/model/manifest/client/vars.h"
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/model/manifest/yaml/yaml.h"
+
+struct jaco_client_file {
+	const char *path;
+	struct jaco_yaml_node *tree; /* interpolated, paths made local; NULL: it failed */
+	struct jaco_client_file *next;
+};
+
+struct jaco_client {
+	const struct jaco_manifest_options *options;
+	struct jaco_arena *arena;
+	struct jaco_findings *findings;
+	const struct jaco_vars *vars;
+	const struct jaco_yaml_node *jaco; /* jaco.yaml; NULL: not readable */
+	const char *deployment;       /* "" while unknown */
+	struct jaco_strings profiles; /* chosen: --profile, else COMPOSE_PROFILES */
+	struct jaco_strings inactive; /* services left out for want of a profile */
+	struct jaco_strings profiles_of; /* jaco_resolved.profiles */
+	struct jaco_vars warned;
+	struct jaco_vars shell;           /* the caller's environment */
+	struct jaco_vars_beside used;     /* what the compose file takes from it, */
+	struct jaco_vars last;            /* when no file sets it */
+	struct jaco_vars_beside beside;   /* the .env that nobody names */
+	const char *beside_path;          /* where it is, or would be; NULL: another one is named */
+	struct jaco_document beside_file; /* empty when there is none */
+	const char *beside_fault;         /* why it was not read to its end; NULL: it was */
+	struct jaco_client_file *files; /* read for extends */
+	size_t n_includes;              /* files included so far, bounded */
+	size_t n_copied;                /* nodes copied by extends, bounded */
+	size_t n_bytes;                 /* read from files so far, bounded */
+	size_t n_nodes;                 /* of the documents read so far, bounded */
+	size_t n_shipped;               /* bytes of files that containers read, bounded */
+};
+
+/* Make @jaco that of the preview that the options name (client_preview.c). */
+void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco);
+
+/* Apply --name, and replace the variables in domains (client_copy.c).  True if @jaco has changed;
+ * then jaco_client_render_jaco() must write it to the document that is sent. */
+bool jaco_client_rename(struct jaco_client *client, struct jaco_yaml_node *jaco);
+bool jaco_client_expand_domains(struct jaco_client *client, struct jaco_yaml_node *jaco);
+void jaco_client_render_jaco(struct jaco_client *client, const struct jaco_yaml_node *jaco,
+			     struct jaco_document *document);
+
+/* Is @path in the options' checkout?  Mounts of such paths get their places (client_places.c). */
+bool jaco_client_is_placed(const struct jaco_client *client, const char *path);
+void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* The domain of the first route of @jaco that is not a redirect or a wildcard, or NULL. */
+const char *jaco_client_domain(const struct jaco_yaml_node *jaco);
+
+/* "dir/path", or @path when absolute or @dir is empty. */
+const char *jaco_client_join(struct jaco_arena *arena, const char *dir, const char *path);
+const char *jaco_client_dir(struct jaco_arena *arena, const char *path);
+
+/* Read a file through the caller's callback, all files together up to a bound.  Errors: UNAVAILABLE
+ * - there is none; LIMIT_EXCEEDED. */
+int jaco_client_fetch(struct jaco_client *client, const char *path, struct jaco_document *out,
+		     struct jaco_err *err);
+
+/* The same, or report at @pos and return false. */
+bool jaco_client_read(struct jaco_client *client, const char *path, struct jaco_pos pos,
+		      const char *key_path, struct jaco_document *out);
+
+/* An env file into @vars, its format raw when @is_raw; unset names in its values are warned about.
+ * Errors: UNAVAILABLE - there is none; VALIDATION_FAILED, both with the path. */
+int jaco_client_read_env(struct jaco_client *client, const char *path, bool is_raw,
+			 struct jaco_vars *vars, struct jaco_err *err);
+
+/* Make the paths in the compose document @root, which lies in @dir, those that its reader can use:
+ * bind mounts absolute, files of the client as @dir is written. */
+void jaco_client_anchor(struct jaco_client *client, struct jaco_yaml_node *root, const char *dir);
+
+/* A compose document with its includes and extends resolved; NULL after a report.  @dir is what its
+ * paths are relative to. */
+struct jaco_yaml_node *jaco_client_load(struct jaco_client *client,
+					const struct jaco_document *document, const char *dir,
+					const struct jaco_vars *vars, unsigned depth);
+
+/* A jaco.yaml without routes, and silent about it, is read with `default_backend: on`; true when
+ * that was added to @jaco. */
+bool jaco_client_assume_backend(struct jaco_client *client, struct jaco_yaml_node *jaco);
+
+/* Write what was assumed into @document, whose tree is @jaco, when @manifest makes use of it. */
+void jaco_client_write_backend(struct jaco_client *client, const struct jaco_manifest *manifest,
+			       const struct jaco_yaml_node *jaco, struct jaco_document *document);
+
+/* The merged document: profiles, external networks, env_file, configs and secrets. */
+void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* The files that error_pages: names (error_pages.c). */
+void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* pre_start: of the services as services of their own (client_hooks.c). */
+void jaco_client_fold_hooks(struct jaco_client *client, struct jaco_yaml_node *services);
+
+/* Bind mounts of what lies on the client: shipped, or told to be a path of the nodes. */
+void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services);
+
+/* content: of a config, secret or mount; in base64, which is said, when YAML cannot carry it. */
+void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *blob,
+			     const struct jaco_document *document);
+
+/* Warn of services that have routes for another proxy and none in jaco.yaml. */
+void jaco_client_tell_labels(struct jaco_client *client, const struct jaco_manifest *manifest,
+			     const struct jaco_yaml_node *compose);
+
+/* Say of services that are missed but only inactive which profile they wait for. */
+void jaco_client_explain_profiles(struct jaco_client *client);
+
+/* Where no env file is named, the .env beside the compose file answers before the entries of @vars
+ * (client->beside). */
+void jaco_client_find_env(struct jaco_client *client, const struct jaco_yaml_node *jaco,
+			  struct jaco_vars *vars);
+
+/* Once everything is read: what that file has set, for people; NULL: nothing.  Reports what is
+ * wrong with it, if that matters. */
+const char *jaco_client_tell_env(struct jaco_client *client);
+
+/* Say of errors at values of @root that a variable left empty which one it was. */
+void jaco_client_blame_variables(struct jaco_client *client, const struct jaco_yaml_node *root);
+
+/* Say of variables whose lack is an error where to set them. */
+void jaco_client_explain_variables(struct jaco_client *client, const struct jaco_yaml_node *jaco);

@@ -1,0 +1,513 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * client_mounts.c - bind mounts of what lies beside the compose file.  A replica may run on a node
+ * that has no such file: what it only reads travels with the manifest, and so does a text that it
+ * might write, of which each container has a copy, unless the file itself is on every node that may
+ * run it, or the containers of the last revision wrote to it.  The rest stays a path of the node.
+ * Both are said. */
+#include <stdio.h>
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/yaml/read.h"
+
+#define SHIPPED_BYTES_MAX (128 * 1024)
+#define SHIPPED_TOTAL_MAX (384 * 1024)
+#define SHIPPED_FILES_MAX 100 /* of one directory */
+#define SHIPPED_DEPTH_MAX 8
+
+static bool is_text(const struct jaco_document *document)
+{
+	return jaco_str_is_utf8(document->data, document->n) &&
+	       !memchr(document->data, '\0', document->n);
+}
+
+void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *blob,
+			     const struct jaco_document *document)
+{
+	char *text;
+
+	if (is_text(document)) {
+		text = jaco_arena_strndup(client->arena, document->data, document->n);
+	} else {
+		text = jaco_arena_alloc(client->arena, JACO_BASE64_BYTES(document->n));
+		jaco_base64_encode(text, (const uint8_t *)document->data, document->n);
+		jaco_yaml_set(client->arena, blob, JACO_ENCODING_KEY, blob->pos,
+			      jaco_yaml_new_text(client->arena, "base64", blob->pos));
+	}
+	jaco_yaml_set(client->arena, blob, "content", blob->pos,
+		      jaco_yaml_new_text(client->arena, text, blob->pos));
+}
+
+/* -- files that travel -------------------------------------------------------------------- */
+
+struct source {
+	const char *path, *target;
+	bool is_read_only; /* as written */
+	bool is_script;    /* for an empty database, whose image runs it and writes nothing there */
+};
+
+/* "/srv/app/nginx.conf:/etc/nginx/nginx.conf:ro,z" */
+static struct source read_short(struct jaco_client *client, const char *text)
+{
+	size_t n = strcspn(text, ":");
+	const char *rest = text[n] ? text + n + 1 : "";
+	size_t m = strcspn(rest, ":");
+	const char *options = rest[m] ? rest + m + 1 : "";
+	struct source out = {.path = jaco_arena_strndup(client->arena, text, n),
+			     .target = jaco_arena_strndup(client->arena, rest, m)};
+
+	while (*options) {
+		size_t length = strcspn(options, ",");
+
+		out.is_read_only |= length == 2 && strncmp(options, "ro", 2) == 0;
+		options += length + (options[length] == ',');
+	}
+	return out;
+}
+
+static bool is_true(const char *text)
+{
+	return text && jaco_str_eq_nocase(text, "true");
+}
+
+static struct source read_long(const struct jaco_yaml_node *item)
+{
+	const char *target = jaco_yaml_text(item, "target");
+
+	return (struct source){.path = jaco_yaml_text(item, "source"),
+			       .target = target ? target : "",
+			       .is_read_only = is_true(jaco_yaml_text(item, "read_only"))};
+}
+
+static bool is_below(const char *path, const char *dir)
+{
+	size_t n = strlen(dir);
+
+	return strncmp(path, dir, n) == 0 && (path[n] == '\0' || path[n] == '/');
+}
+
+static struct source read_source(struct jaco_client *client, const struct jaco_yaml_node *item)
+{
+	struct source out =
+		item->kind == JACO_YAML_MAP ? read_long(item) : read_short(client, item->text);
+
+	out.is_script = is_below(out.target, "/docker-entrypoint-initdb.d");
+	return out;
+}
+
+static void set_text(struct jaco_client *client, struct jaco_yaml_node *map, const char *key,
+		     const char *text)
+{
+	jaco_yaml_set(client->arena, map, key, map->pos,
+		      jaco_yaml_new_text(client->arena, text, map->pos));
+}
+
+/* What a container would see of one source. */
+struct parcel {
+	size_t n, bytes, n_directories;
+	struct {
+		const char *path, *target;
+		uint32_t mode;
+	} * files;
+};
+
+/* False when it cannot be sent: too much, or not only files and directories. */
+static bool pack(struct jaco_client *client, const char *path, const char *target, unsigned depth,
+		 struct parcel *parcel)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_strings names = {0};
+	struct jaco_file_info info;
+	int found = options->look(options->read_ctx, path, &info);
+
+	if (found > 0 && !(info.mode & 0004))
+		return false; /* its owner would not come along */
+	if (found > 0) {
+		parcel->files = jaco_arena_append(client->arena, parcel->files, parcel->n,
+						  sizeof(*parcel->files));
+		parcel->files[parcel->n].path = path;
+		parcel->files[parcel->n].target = target;
+		parcel->files[parcel->n++].mode = info.mode;
+		parcel->bytes += JACO_MIN(info.bytes, (uint64_t)SHIPPED_BYTES_MAX + 1);
+		return parcel->n <= SHIPPED_FILES_MAX && parcel->bytes <= SHIPPED_BYTES_MAX;
+	}
+	if (found < 0 || depth == SHIPPED_DEPTH_MAX || !options->list ||
+	    ++parcel->n_directories > SHIPPED_FILES_MAX ||
+	    options->list(options->read_ctx, path, client->arena, &names) < 0)
+		return false;
+	for (size_t i = 0; i < names.n; i++)
+		if (!pack(client, jaco_client_join(client->arena, path, names.items[i]),
+			  jaco_client_join(client->arena, target, names.items[i]), depth + 1,
+			  parcel))
+			return false;
+	return true;
+}
+
+/* Nobody asked for files without :ro.  They may not make a document too large, so they share their
+ * bound with whatever was read for it. */
+static bool collect(struct jaco_client *client, const struct source *source, struct parcel *parcel)
+{
+	size_t n_before = source->is_read_only ? client->n_shipped : client->n_bytes;
+
+	return *source->target && client->options->look &&
+	       pack(client, source->path, source->target, 0, parcel) && parcel->n > 0 &&
+	       n_before + parcel->bytes <= SHIPPED_TOTAL_MAX;
+}
+
+static struct jaco_yaml_node *mount(struct jaco_client *client, struct jaco_pos pos,
+				    const char *type, const char *target)
+{
+	struct jaco_yaml_node *map = jaco_yaml_new(client->arena, JACO_YAML_MAP, pos);
+
+	set_text(client, map, "type", type);
+	set_text(client, map, "target", target);
+	return map;
+}
+
+static const char *target_of(struct jaco_client *client, const struct jaco_yaml_node *item)
+{
+	const char *target = item->kind == JACO_YAML_SCALAR ? read_short(client, item->text).target
+							    : jaco_yaml_text(item, "target");
+
+	return target ? target : "";
+}
+
+/* Does another mount, below the directory that is sent, hide @path of it? */
+static bool is_hidden(struct jaco_client *client, const struct jaco_yaml_node *volumes,
+		      const char *dir, const char *path)
+{
+	for (size_t i = 0; i < volumes->n; i++) {
+		const char *other = target_of(client, volumes->entries[i].value);
+
+		if (strcmp(other, dir) != 0 && is_below(other, dir) && is_below(path, other))
+			return true;
+	}
+	return false;
+}
+
+static bool is_below_tmpfs(const struct jaco_yaml_node *tmpfs, const char *target)
+{
+	size_t n = !tmpfs ? 0 : tmpfs->kind == JACO_YAML_SEQ ? tmpfs->n : 1;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct jaco_yaml_node *item =
+			tmpfs->kind == JACO_YAML_SEQ ? tmpfs->entries[i].value : tmpfs;
+		size_t length = item->kind == JACO_YAML_SCALAR ? strcspn(item->text, ":") : 0;
+
+		if (length > 0 && strncmp(target, item->text, length) == 0 &&
+		    (target[length] == '/' || item->text[length - 1] == '/'))
+			return true;
+	}
+	return false;
+}
+
+/* Can the container write the file that is sent to @target?  Where its root is locked, or another
+ * mount lies over the place, runtimed mounts the file to be read. */
+static bool is_writable(struct jaco_client *client, const struct jaco_yaml_node *service,
+			const char *target)
+{
+	const struct jaco_yaml_node *volumes = jaco_yaml_get(service, "volumes");
+
+	if (is_true(jaco_yaml_text(service, "read_only")) ||
+	    is_below_tmpfs(jaco_yaml_get(service, "tmpfs"), target))
+		return false;
+	for (size_t i = 0; i < volumes->n; i++) {
+		const char *other = target_of(client, volumes->entries[i].value);
+
+		if (strcmp(other, target) != 0 && is_below(target, other))
+			return false;
+	}
+	return true;
+}
+
+/* Put what is sent in the place of its mount, if that is @is_read_only.  A directory hides what the
+ * image has there: an empty one is mounted below its files. */
+static bool ship(struct jaco_client *client, const struct jaco_yaml_node *service, size_t at,
+		 bool is_read_only)
+{
+	struct jaco_yaml_node *volumes = jaco_yaml_get(service, "volumes");
+	struct jaco_yaml_node *item = volumes->entries[at].value;
+	struct source source = read_source(client, item);
+	struct parcel parcel = {0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_document *documents;
+	bool is_file, is_copy = !is_read_only && !source.is_script;
+
+	if (source.is_read_only != is_read_only || !collect(client, &source, &parcel))
+		return false;
+	is_file = parcel.files[0].path == source.path;
+	if (is_copy && (!is_file || !is_writable(client, service, source.target)))
+		return false;
+	documents = jaco_arena_alloc_n(client->arena, parcel.n, sizeof(*documents));
+	for (size_t i = 0; i < parcel.n; i++)
+		if (jaco_client_fetch(client, parcel.files[i].path, &documents[i], &ignored) < 0)
+			return false;
+	/* a database, or a file that waits for its first line */
+	if (is_copy && (documents[0].n == 0 || !is_text(&documents[0])))
+		return false;
+	client->n_shipped += parcel.bytes;
+	if (!is_file)
+		*item = *mount(client, item->pos, "tmpfs", source.target);
+	for (size_t i = 0; i < parcel.n; i++) {
+		struct jaco_yaml_node *file;
+
+		if (!is_file && is_hidden(client, volumes, source.target, parcel.files[i].target))
+			continue;
+		file = mount(client, item->pos, "bind", parcel.files[i].target);
+		set_text(client, file, "source", parcel.files[i].path);
+		jaco_client_set_content(client, file, &documents[i]);
+		set_text(client, file, "x-jaco-mode",
+			 jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
+		if (is_file)
+			*item = *file;
+		else
+			jaco_yaml_append(client->arena, volumes, NULL, item->pos, file);
+	}
+	return true;
+}
+
+/* -- what is said ------------------------------------------------------------------------- */
+
+/* "nginx.conf", but neither "data", ".cache" nor "conf.d". */
+static bool is_named_like_file(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash ? slash + 1 : path;
+	const char *dot = strrchr(name, '.');
+
+	return dot && dot > name && dot[1] && strcmp(dot, ".d") != 0 && strlen(dot) <= 9 &&
+	       !jaco_ascii_is_digit(dot[1]);
+}
+
+/* Directories of databases and the like, which stop when they cannot write there. */
+static bool is_state(const struct source *source)
+{
+	return is_below(source->target, "/var/lib") || is_below(source->target, "/data");
+}
+
+/* @sharers: "web and worker" have it together; or NULL. */
+static const char *remedy_of(struct jaco_client *client, const struct source *source,
+			     bool is_beside, const char *sharers)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_file_info info;
+	struct parcel parcel = {0};
+	int found = options->look ? options->look(options->read_ctx, source->path, &info) : -1;
+	bool is_file = found < 0 ? is_named_like_file(source->path) : found;
+
+	if (sharers && !is_file)
+		return jaco_arena_printf(
+			client->arena,
+			"%s share it; a named volume or placement: hosts keeps them on one node",
+			sharers);
+	if (is_beside && !source->is_read_only && (is_file || !is_state(source)) &&
+	    collect(client, source, &parcel))
+		return is_file ? "if the container only reads the file, add :ro, and apply sends "
+				 "it to the nodes"
+			       : "use a named volume for data; if the container only reads the "
+				 "files, add :ro, and apply sends them to the nodes";
+	return is_file ? "copy the file to that node, or use configs:"
+		       : "a named volume or placement: hosts keeps the data with the service";
+}
+
+/* On the only node, which is this one, the path is what docker compose would mount; but a file that
+ * is not there becomes a directory. */
+static bool is_as_written(const struct jaco_client *client, const struct source *source)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_file_info info;
+
+	return options->is_at_home &&
+	       (!is_named_like_file(source->path) ||
+		(options->look && options->look(options->read_ctx, source->path, &info) >= 0));
+}
+
+/* Once for each source, whoever mounts it: anchors and shared directories repeat it. */
+JACO_PRINTF(6, 7)
+static void tell(struct jaco_client *client, struct jaco_pos pos, const char *service,
+		 const char *remedy, struct jaco_vars *told, const char *fmt, ...)
+{
+	char text[480];
+	va_list args;
+
+	va_start(args, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	if (jaco_vars_get(told, text))
+		return;
+	jaco_vars_set(told, text, "");
+	va_start(args, fmt);
+	jaco_findings_addv(client->findings, JACO_OK, pos,
+			   jaco_arena_printf(client->arena, "services.%.63s.volumes", service),
+			   remedy, fmt, args);
+	va_end(args);
+}
+
+/* -- all mounts --------------------------------------------------------------------------- */
+
+/* What is a path of the client.  NULL: it is one of the nodes, a volume, or has its content. */
+static struct jaco_yaml_node *source_of(struct jaco_yaml_node *item)
+{
+	struct jaco_yaml_node *source =
+		item->kind == JACO_YAML_MAP ? jaco_yaml_get(item, "source") : item;
+
+	return source && source->kind == JACO_YAML_SCALAR &&
+			       source->path != JACO_YAML_PATH_WRITTEN &&
+			       !jaco_yaml_get(item, "content")
+		       ? source
+		       : NULL;
+}
+
+/* `placement: hosts` in jaco.yaml: whoever names the nodes knows what lies there. */
+static bool is_pinned(const struct jaco_client *client, const char *service)
+{
+	const struct jaco_yaml_node *services = jaco_yaml_get(client->jaco, "services");
+
+	for (size_t i = 0; services && services->kind == JACO_YAML_SEQ && i < services->n; i++) {
+		const struct jaco_yaml_node *item = services->entries[i].value;
+
+		if (jaco_str_eq(jaco_yaml_text(item, "name"), service))
+			return jaco_str_eq(jaco_yaml_text(item, "placement"), "hosts");
+	}
+	return false;
+}
+
+/* Is what a container may write the node's own file? */
+static bool is_of_node(const struct jaco_client *client, const char *service,
+		       const struct source *source)
+{
+	const struct jaco_manifest_options *options = client->options;
+	enum jaco_mounted before = options->mounted && !options->preview
+					   ? options->mounted(options->read_ctx, client->deployment,
+							      service, source->target)
+					   : JACO_MOUNTED_NOTHING;
+
+	if (before != JACO_MOUNTED_NOTHING)
+		return before == JACO_MOUNTED_PATH;
+	return !source->is_script && !options->preview &&
+	       (options->is_at_home || is_pinned(client, service));
+}
+
+/* Directories beside the compose file that some service writes to: who only reads there wants what
+ * it writes, such as certificates. */
+static struct jaco_strings list_written(struct jaco_client *client,
+					const struct jaco_yaml_node *services)
+{
+	struct jaco_strings out = {0};
+
+	for (size_t i = 0; client->options->look && i < services->n; i++) {
+		const struct jaco_yaml_node *volumes =
+			jaco_yaml_get(services->entries[i].value, "volumes");
+
+		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n;
+		     j++) {
+			struct jaco_yaml_node *item = volumes->entries[j].value;
+			struct jaco_file_info info;
+			struct source source;
+
+			if (!source_of(item))
+				continue;
+			source = read_source(client, item);
+			if (source.is_read_only || source.is_script ||
+			    client->options->look(client->options->read_ctx, source.path, &info) >
+				    0)
+				continue;
+			jaco_strings_add(client->arena, &out, source.path);
+		}
+	}
+	return out;
+}
+
+static bool is_written(const struct jaco_strings *written, const char *path)
+{
+	for (size_t i = 0; i < written->n; i++)
+		if (is_below(path, written->items[i]))
+			return true;
+	return false;
+}
+
+/* Sources that two services mount, and who: on different nodes each would have files of its own. */
+static void find_shared(struct jaco_client *client, const struct jaco_yaml_node *services,
+			struct jaco_vars *out_shared)
+{
+	jaco_auto(jaco_vars) struct jaco_vars first = JACO_VARS_INIT(client->arena);
+
+	for (size_t i = 0; i < services->n; i++) {
+		const struct jaco_yaml_entry *service = &services->entries[i];
+		const struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
+
+		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n;
+		     j++) {
+			struct jaco_yaml_node *item = volumes->entries[j].value;
+			const char *path = source_of(item) ? read_source(client, item).path : NULL;
+			const char *other = path ? jaco_vars_get(&first, path) : NULL;
+
+			if (path && !other)
+				jaco_vars_set(&first, path, service->key);
+			else if (path && strcmp(other, service->key) != 0 &&
+				 !jaco_vars_get(out_shared, path))
+				jaco_vars_set(out_shared, path,
+					      jaco_arena_printf(client->arena, "%.63s and %.63s",
+								other, service->key));
+		}
+	}
+}
+
+static void fold_mount(struct jaco_client *client, const struct jaco_yaml_entry *service, size_t at,
+		       const struct jaco_vars *shared, struct jaco_vars *told)
+{
+	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
+	const struct jaco_yaml_node *node = source_of(item);
+	bool is_beside = node->path == JACO_YAML_PATH_BESIDE;
+	struct source source = read_source(client, item);
+
+	if (is_beside && !source.is_read_only && !is_of_node(client, service->key, &source) &&
+	    ship(client, service->value, at, false)) {
+		if (source.is_script)
+			return;
+		tell(client, item->pos, service->key,
+		     "add :ro if the container only reads it, or write an absolute path of the "
+		     "node",
+		     told,
+		     "apply sends %.200s to the nodes: each new container starts with this copy, "
+		     "and loses its changes to it",
+		     source.path);
+	} else if (!is_as_written(client, &source) && !jaco_client_is_placed(client, source.path) &&
+		   (source.is_read_only || !client->options->preview)) { /* it is left out there */
+		tell(client, item->pos, service->key,
+		     remedy_of(client, &source, is_beside, jaco_vars_get(shared, source.path)),
+		     told, "the %ssource is %.200s on the node where the replica runs",
+		     is_beside ? "relative " : "", source.path);
+	}
+}
+
+/* What is only read comes first: there is a bound for all. */
+void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services)
+{
+	jaco_auto(jaco_vars) struct jaco_vars told = JACO_VARS_INIT(client->arena);
+	jaco_auto(jaco_vars) struct jaco_vars shared = JACO_VARS_INIT(client->arena);
+	struct jaco_strings written = list_written(client, services);
+
+	find_shared(client, services, &shared);
+	for (int is_rest = 0; is_rest < 2; is_rest++)
+		for (size_t i = 0; i < services->n; i++) {
+			const struct jaco_yaml_entry *service = &services->entries[i];
+			struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
+
+			for (size_t j = 0;
+			     volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n; j++) {
+				const struct jaco_yaml_node *source =
+					source_of(volumes->entries[j].value);
+
+				if (source && is_rest)
+					fold_mount(client, service, j, &shared, &told);
+				else if (source && source->path == JACO_YAML_PATH_BESIDE &&
+					 !is_written(&written,
+						     read_source(client, volumes->entries[j].value)
+							     .path))
+					(void)ship(client, service->value, j, true);
+			}
+		}
+}

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * label_router.c - reads the entry points, priority and service of a Traefik router. */
+#include "libjaco/model/manifest/labels/label_router.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+
+#define ENTRY_POINT "--entrypoints."
+
+static const char *router_get(struct label_reader *reader, const struct label_router *router,
+			      const char *option)
+{
+	return label_get(
+		reader, router->rule.service,
+		jaco_arena_printf(reader->arena, LABEL_ROUTER "%s.%s", router->name, option));
+}
+
+/* The text between @prefix and the next dot. */
+static const char *router_name(struct label_reader *reader, const char *key, const char *prefix)
+{
+	return jaco_arena_strndup(reader->arena, key + strlen(prefix),
+				  strcspn(key + strlen(prefix), "."));
+}
+
+/* Other entry points are often ports on an internal network.  The usual names count as public with
+ * any port, since ports: may map it. */
+static void router_add_entry_point(struct label_reader *reader, struct label_router *router,
+				   const char *name)
+{
+	static const char *const usual[] = {"web", "websecure", "web-secure", "http", "https"};
+	const char *address = label_get(
+		reader, NULL, jaco_arena_printf(reader->arena, ENTRY_POINT "%s.address", name));
+	const char *port = address && jaco_str_starts(address, "0.0.0.0:") ? address + 7 : address;
+	bool is_usual = jaco_str_is_in(name, usual, JACO_ARRAY_SIZE(usual));
+
+	router->is_public |= (is_usual && (!port || *port == ':')) || jaco_str_eq(port, ":80") ||
+			     jaco_str_eq(port, ":443");
+	router->has_tls |=
+		jaco_str_eq(port, ":443") || strstr(name, "secure") || strstr(name, "https");
+}
+
+static void router_read_entry_points(struct label_reader *reader, struct label_router *router)
+{
+	const char *list = router_get(reader, router, "entrypoints"), *name;
+	struct jaco_strings names = {0};
+
+	while (list && (name = label_next(reader->arena, &list, ","))) {
+		name = label_reference(reader, name);
+		jaco_strings_add(reader->arena, &names, name);
+		router_add_entry_point(reader, router, name);
+	}
+	router->is_public |= names.n == 0;
+	router->is_plain = names.n > 0 && !router->has_tls;
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+
+		if (!jaco_str_starts(label->key, ENTRY_POINT) ||
+		    (names.n &&
+		     !jaco_strings_has(&names, router_name(reader, label->key, ENTRY_POINT))))
+			continue;
+		if (jaco_str_ends(label->key, ".http.middlewares"))
+			label_middleware_add(reader, &router->middlewares, label->value);
+		if (router->is_plain && strstr(label->key, ".http.redirections."))
+			router->middlewares.redirects_to_https = true;
+	}
+}
+
+/* Traefik ignores a router with a misspelled label, or with different rules on two containers. */
+static void router_check_labels(struct label_reader *reader, struct label_router *router)
+{
+	static const char *const known[] = {"rule",           "entrypoints", "service",
+					    "middlewares",    "priority",    "tls",
+					    "observability.", NULL};
+
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+		const char *option = label_option(label->key, LABEL_ROUTER, router->name);
+		bool is_own = strcmp(label->service, router->rule.service) == 0;
+
+		if (jaco_str_eq(option, "rule") && strcmp(label->value, router->rule.value) != 0)
+			router->problem = "the router has two different rules";
+		if (!option || !is_own)
+			continue;
+		if (!label_starts_any(option, known))
+			router->problem = jaco_arena_printf(reader->arena,
+							    "routers have no option %s", option);
+		router->has_tls |= jaco_str_starts(option, "tls") &&
+				   !jaco_str_eq_nocase(label->value, "false");
+	}
+}
+
+/* A router that names no service uses the one that its container defines. */
+static void router_find_own_service(struct label_reader *reader, struct label_router *router)
+{
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+
+		if (strcmp(label->service, router->target) != 0 ||
+		    !jaco_str_starts(label->key, LABEL_SERVICE) ||
+		    label_option(label->key, LABEL_SERVICE, router->service))
+			continue;
+		if (*router->service) {
+			router->problem = "the router names none of the container's services";
+			return;
+		}
+		router->service = router_name(reader, label->key, LABEL_SERVICE);
+	}
+}
+
+/* Any container may define the service; the router's own is preferred. */
+static void router_find_service(struct label_reader *reader, struct label_router *router)
+{
+	const char *target = NULL;
+
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+
+		if (label_option(label->key, LABEL_SERVICE, router->service) &&
+		    (!target || strcmp(label->service, router->rule.service) == 0))
+			target = label->service;
+	}
+	if (target)
+		router->target = target;
+	else
+		router->problem = jaco_arena_printf(reader->arena, "the file has no service %s",
+						    router->service);
+}
+
+struct label_router label_router_read(struct label_reader *reader, const struct label *rule)
+{
+	struct label_router router = {.rule = *rule,
+				      .name = router_name(reader, rule->key, LABEL_ROUTER),
+				      .target = rule->service};
+	const char *service = router_get(reader, &router, "service");
+	const char *priority = router_get(reader, &router, "priority");
+	const char *tls_options = router_get(reader, &router, "tls.options");
+
+	if (!priority || strcmp(priority, "0") == 0)
+		router.priority = strlen(rule->value);
+	else if (!jaco_str_to_u64(priority, INT64_MAX, &router.priority))
+		router.priority = 0; /* negative */
+	router_check_labels(reader, &router);
+	router_read_entry_points(reader, &router);
+	label_middleware_add(reader, &router.middlewares,
+			     router_get(reader, &router, "middlewares"));
+	router.service = label_reference(reader, service ? service : "");
+	router.is_dashboard = jaco_str_ends(router.service, "@internal") &&
+			      !jaco_str_starts(router.service, "noop@");
+	if (*router.service)
+		router_find_service(reader, &router);
+	else
+		router_find_own_service(reader, &router);
+	router.port = label_get(reader, router.target,
+				jaco_arena_printf(reader->arena,
+						  LABEL_SERVICE "%s.loadbalancer.server.port",
+						  router.service));
+	if (tls_options && strcmp(tls_options, "default") != 0) {
+		router.problem = "its tls.options may require client certificates";
+		jaco_strings_add(reader->arena, &router.middlewares.guards, tls_options);
+	}
+	if (!router.is_public)
+		router.problem =
+			"its entry points may be internal. Write the route, with allow: if so";
+	return router;
+}
+
+/* Apply one option of a Traefik service.  False: it cannot be translated. */
+static bool router_apply_option(struct label_reader *reader, struct jaco_yaml_node *route,
+				const char *option, const char *value)
+{
+	bool is_scheme = strcmp(option, "loadbalancer.server.scheme") == 0;
+
+	if (strcmp(option, "loadbalancer.server.port") == 0 ||
+	    (is_scheme && strcmp(value, "http") == 0))
+		return true;
+	if (strcmp(option, "loadbalancer.passhostheader") == 0)
+		return !jaco_str_eq_nocase(value, "false");
+	if (is_scheme && strcmp(value, "h2c") == 0) {
+		label_set(reader, route, "h2c", "true");
+		return true;
+	}
+	if (jaco_str_starts(option, "loadbalancer.sticky")) {
+		bool is_name = strcmp(option, "loadbalancer.sticky.cookie.name") == 0;
+
+		if (is_name || !jaco_yaml_get(route, "sticky"))
+			label_set(reader, label_child(reader, route, "sticky", JACO_YAML_MAP),
+				  "cookie", is_name ? value : "JACOID");
+		return true;
+	}
+	if (jaco_str_starts(option, "loadbalancer.server.") ||
+	    !jaco_str_starts(option, "loadbalancer."))
+		label_drop(reader, route); /* HTTPS, or another server */
+	return false;
+}
+
+void label_router_apply(struct label_reader *reader, const struct label_router *router,
+			const char *prefix, struct jaco_yaml_node *route)
+{
+	label_set_port(reader, route, router->port);
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+		const char *option = label_option(label->key, LABEL_SERVICE, router->service);
+
+		if (option && strcmp(label->service, router->target) != 0)
+			label_leave_out(reader, label, "a route leads to one compose service only");
+		else if (option && !router_apply_option(reader, route, option, label->value))
+			label_leave_out(reader, label, LABEL_UNKNOWN);
+	}
+	label_middleware_apply(reader, &router->middlewares, &router->rule, prefix, route);
+}

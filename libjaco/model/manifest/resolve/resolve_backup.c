@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * resolve_backup.c - turns backup: into jobs: one for each database and volume, which runs restic
+ * on the node that has the data, and one that tests its backups.
+ *
+ * Each job is added to the compose file as a service, so all other code treats it like one.
+ * runtimed provides the script, JACO_BACKUP_RUN, and the keys of the storage. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
+
+struct backups {
+	struct jaco_read *read;
+	const struct overlay_backup *backup;
+	struct jaco_yaml_node *compose;
+};
+
+static const char *backup_job_name(struct jaco_arena *arena, const struct jaco_backup *part)
+{
+	return jaco_arena_printf(arena, "%s%s", part->is_drill ? JACO_DRILL_JOB : JACO_BACKUP_JOB,
+				 part->part);
+}
+
+static void backup_set_text(const struct backups *backups, struct jaco_yaml_node *map,
+			    const char *key, const char *text, struct jaco_pos pos)
+{
+	struct jaco_arena *arena = backups->read->arena;
+
+	jaco_yaml_append(arena, map, key, pos, jaco_yaml_new_text(arena, text, pos));
+}
+
+static void backup_set_list(const struct backups *backups, struct jaco_yaml_node *map,
+			    const char *key, const struct jaco_strings *texts, struct jaco_pos pos)
+{
+	struct jaco_arena *arena = backups->read->arena;
+	struct jaco_yaml_node *list = jaco_yaml_new(arena, JACO_YAML_SEQ, pos);
+
+	for (size_t i = 0; i < texts->n; i++)
+		backup_set_text(backups, list, NULL, texts->items[i], pos);
+	jaco_yaml_append(arena, map, key, pos, list);
+}
+
+static struct jaco_yaml_node *backup_make_service(const struct backups *backups,
+						  const struct jaco_backup *part)
+{
+	struct jaco_arena *arena = backups->read->arena;
+	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, part->pos);
+	struct jaco_strings argv = {.n = 0}, mounts = {.n = 0};
+
+	jaco_strings_add(arena, &argv, part->is_drill ? "drill" : "save");
+	jaco_strings_add(arena, &argv,
+			 jaco_arena_printf(arena, "%s/%s", backups->read->deployment, part->part));
+	for (size_t i = 0; !part->is_drill && i < backups->backup->keep.n; i++)
+		jaco_strings_add(arena, &argv, backups->backup->keep.items[i]);
+	if (part->is_drill && part->check)
+		jaco_strings_add(arena, &argv, "check");
+	backup_set_text(backups, map, "image", JACO_BACKUP_IMAGE, part->pos);
+	backup_set_text(backups, map, "entrypoint", "/bin/sh " JACO_BACKUP_RUN, part->pos);
+	backup_set_list(backups, map, "command", &argv, part->pos);
+	if (part->kind == JACO_BACKUP_VOLUME && !part->is_drill) {
+		jaco_strings_add(arena, &mounts,
+				 jaco_arena_printf(arena, "%s:" JACO_BACKUP_DATA ":ro",
+						   part->path ? part->path : part->part));
+		backup_set_list(backups, map, "volumes", &mounts, part->pos);
+	}
+	return map;
+}
+
+/* Check that the compose file has the volume or service. */
+static bool backup_check_part(const struct backups *backups, const struct jaco_backup *part)
+{
+	bool is_volume = part->kind == JACO_BACKUP_VOLUME;
+	const struct jaco_yaml_node *all =
+		jaco_yaml_get(backups->compose, is_volume ? "volumes" : "services");
+
+	if (part->kind == JACO_BACKUP_STATE || part->path ||
+	    (all && jaco_yaml_get(all, part->part)))
+		return true;
+	if (part->is_drill) /* reported with the backup */
+		return false;
+	jaco_findings_error(backups->read->findings,
+			    is_volume ? JACO_VALIDATION_FAILED : JACO_UNKNOWN_SERVICE, part->pos,
+			    is_volume ? "backup.volumes" : "backup.databases",
+			    is_volume ? "name a volume that the compose file has under volumes:"
+				      : "name a service of the compose file",
+			    "%s \"%.63s\" is not in the compose file",
+			    is_volume ? "volume" : "service", part->part);
+	return false;
+}
+
+/* Add a restore drill for each part, except for dumps without a load: command. */
+static void backup_add_drills(struct jaco_read *read, struct overlay_backup *backup)
+{
+	const char *schedule = backup->drill.job.schedule;
+	size_t n = schedule ? backup->n_parts : 0;
+
+	backup->drill = backup->job;
+	backup->drill.job.schedule = schedule;
+	for (size_t i = 0; i < n; i++) {
+		struct jaco_backup part = backup->parts[i];
+
+		if (part.kind == JACO_BACKUP_DUMP && !part.load)
+			continue;
+		part.is_drill = true;
+		part.dump = NULL;
+		backup->parts = jaco_arena_append(read->arena, backup->parts, backup->n_parts,
+						  sizeof(*backup->parts));
+		backup->parts[backup->n_parts++] = part;
+	}
+}
+
+const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct overlay *overlay,
+						  const struct jaco_yaml_node *compose)
+{
+	struct overlay_backup *backup = &overlay->backup;
+	struct backups backups = {.read = read, .backup = backup};
+	struct jaco_yaml_node *services;
+	struct overlay_job *jobs;
+
+	if (backup->n_parts == 0 || compose->kind != JACO_YAML_MAP)
+		return compose;
+	jaco_resolve_recipes(read, backup, compose);
+	backup_add_drills(read, backup);
+	backups.compose = jaco_yaml_copy(read->arena, compose);
+	services = jaco_yaml_get(backups.compose, "services");
+	jobs = jaco_arena_alloc_n(read->arena, overlay->n_jobs + backup->n_parts + 1,
+				  sizeof(*jobs));
+	if (overlay->n_jobs)
+		memcpy(jobs, overlay->jobs, overlay->n_jobs * sizeof(*jobs));
+	overlay->jobs = jobs;
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		const struct jaco_backup *part = &backup->parts[i];
+		struct overlay_job *job = &jobs[overlay->n_jobs];
+
+		if (!backup_check_part(&backups, part) || !services ||
+		    services->kind != JACO_YAML_MAP)
+			continue;
+		*job = part->is_drill ? backup->drill : backup->job;
+		job->name = backup_job_name(read->arena, part);
+		if (jaco_yaml_get(services, job->name)) {
+			jaco_findings_error(
+				read->findings, JACO_VALIDATION_FAILED, part->pos, "backup",
+				"rename the service",
+				"the compose file has a service \"%.63s\", which is the "
+				"name of the backup job",
+				job->name);
+			continue;
+		}
+		job->pos = job->job.pos = part->pos;
+		jaco_yaml_set(read->arena, services, job->name, part->pos,
+			      backup_make_service(&backups, part));
+		overlay->n_jobs++;
+	}
+	return backups.compose;
+}
+
+/* A service that shares the job's PID, IPC or network namespace could read the storage keys. */
+static void backup_reject_sharing(struct resolve *resolve, const char *job)
+{
+	const char *mode = jaco_arena_printf(resolve->read->arena, "service:%s", job);
+
+	for (size_t i = 0; i < resolve->manifest->n_services; i++) {
+		const struct jaco_service *s = &resolve->manifest->services[i];
+
+		if (jaco_str_eq(s->network_service, job) || jaco_str_eq(s->pid, mode) ||
+		    jaco_str_eq(s->ipc, mode))
+			jaco_resolve_error(resolve, JACO_VALIDATION_FAILED, s->pos, s->name, NULL,
+					   "share with another service",
+					   "nothing can be shared with backup job \"%.63s\"", job);
+	}
+}
+
+/* Returns the first service that mounts the host directory.  The job runs on its node. */
+static const char *backup_find_user(struct resolve *resolve, const struct jaco_backup *backup)
+{
+	const struct jaco_manifest *manifest = resolve->manifest;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; !manifest->services[i].job && k < manifest->services[i].n_mounts;
+		     k++)
+			if (manifest->services[i].mounts[k].type == JACO_MOUNT_BIND &&
+			    jaco_str_eq(manifest->services[i].mounts[k].source, backup->path))
+				return manifest->services[i].name;
+	jaco_findings_error(resolve->read->findings, JACO_VALIDATION_FAILED, backup->pos,
+			    "backup.volumes", "write the path as in the compose file",
+			    "no service mounts host directory %s", backup->path);
+	return NULL;
+}
+
+static void backup_mark_job(struct resolve *resolve, struct jaco_service *s,
+			    const struct jaco_backup *backup)
+{
+	s->backup = backup;
+	s->beside = backup->path && !backup->is_drill ? backup_find_user(resolve, backup)
+						      : backup->service;
+	if (backup->kind != JACO_BACKUP_STATE || backup->is_drill)
+		return;
+	s->gates = jaco_arena_alloc(resolve->read->arena, sizeof(*s->gates));
+	*s->gates = (struct jaco_gate){.key = "backup",
+				       .why = "the state of the cluster",
+				       .pos = backup->pos,
+				       .is_of_scope = true};
+	s->n_gates = 1;
+}
+
+void jaco_resolve_backups(struct resolve *resolve)
+{
+	const struct overlay_backup *backup = &resolve->overlay->backup;
+	struct jaco_manifest *manifest = resolve->manifest;
+
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		const char *name = backup_job_name(resolve->read->arena, &backup->parts[i]);
+
+		backup_reject_sharing(resolve, name);
+		for (size_t k = 0; k < manifest->n_services; k++)
+			if (strcmp(manifest->services[k].name, name) == 0)
+				backup_mark_job(resolve, &manifest->services[k], &backup->parts[i]);
+	}
+}

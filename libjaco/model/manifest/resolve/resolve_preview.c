@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * resolve_preview.c - removes everything from a preview that could use the data or the ports of
+ * other deployments. */
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
+
+void jaco_preview_reduce(struct overlay *overlay)
+{
+	overlay->backup = (struct overlay_backup){.is_written = true}; /* deliberately none */
+	overlay->default_backend = false;
+	for (size_t i = 0; i < overlay->n_services; i++) {
+		struct overlay_service *service = &overlay->services[i];
+
+		service->replicas = service->per_host = (struct jaco_opt_i64){.is_set = false};
+		service->placement_is_set = false;
+		service->hosts = (struct jaco_strings){.n = 0};
+	}
+}
+
+static void preview_unpublish(struct jaco_port *ports, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		ports[i].mode = JACO_PORT_EXPOSED;
+		ports[i].published = ports[i].more = ports[i].last = 0;
+		ports[i].host_ip = NULL;
+	}
+}
+
+/* Addresses and host networking would collide with the deployment on the same node. */
+static void preview_clear_addresses(struct jaco_service *service)
+{
+	if (service->network_mode == JACO_NETMODE_HOST)
+		service->network_mode = JACO_NETMODE_NETWORKS;
+	service->mac_address = NULL;
+	for (size_t i = 0; i < service->n_attachments; i++) {
+		service->attachments[i].mac_address = NULL;
+		service->attachments[i].address = 0;
+		service->attachments[i].address6 = NULL;
+	}
+}
+
+/* These are often mounted without :ro, and a volume cannot replace a file of the image. */
+static bool preview_is_zone_file(const char *path)
+{
+	return jaco_str_eq(path, "/etc/localtime") || jaco_str_eq(path, "/etc/timezone");
+}
+
+/* Replace writable bind mounts with anonymous volumes.  Read-only ones stay. */
+static void preview_replace_binds(struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		struct jaco_mount *mount = &service->mounts[i];
+
+		if (mount->type == JACO_MOUNT_BIND && preview_is_zone_file(mount->source))
+			mount->read_only = true;
+		if (mount->type == JACO_MOUNT_BIND && !mount->read_only)
+			*mount = (struct jaco_mount){.type = JACO_MOUNT_VOLUME,
+						     .target = mount->target,
+						     .order = mount->order,
+						     .pos = mount->pos};
+	}
+}
+
+const char *jaco_preview_volume(struct jaco_read *read, const char *volume)
+{
+	return jaco_arena_printf(read->arena, "jaco_%s_.%s", read->deployment, volume);
+}
+
+void jaco_preview_empty(struct jaco_read *read, struct compose_doc *doc)
+{
+	for (size_t i = 0; i < doc->n_services; i++) {
+		struct compose_service *service = doc->services[i];
+
+		service->scale = service->deploy_replicas = (struct jaco_opt_i64){.is_set = false};
+		service->is_global = false;
+		preview_unpublish(service->s.ports, service->s.n_ports);
+		preview_unpublish(service->written, service->n_written);
+		preview_clear_addresses(&service->s);
+		preview_replace_binds(&service->s);
+	}
+	for (size_t i = 0; i < doc->n_networks; i++) {
+		doc->networks[i].n.subnet = (struct jaco_cidr){.bits = 0};
+		doc->networks[i].n.subnet6 = NULL;
+	}
+	for (size_t i = 0; i < doc->n_volumes; i++) {
+		struct jaco_volume *volume = &doc->volumes[i];
+
+		*volume =
+			(struct jaco_volume){.name = volume->name,
+					     .engine_name = jaco_preview_volume(read, volume->name),
+					     .pos = volume->pos};
+	}
+}
+
+void jaco_preview_drop_jobs(struct jaco_manifest *manifest)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (!manifest->services[i].job)
+			manifest->services[n++] = manifest->services[i];
+	manifest->n_services = n;
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * resolve_recipe.c - gives each database without a dump: command the recipe of its service.
+ *
+ * An SQLite file has no server to dump it, and shares its volume with other files of the
+ * application, which a load into an empty volume would lose.  So its part becomes a copy of that
+ * volume with stopped writers. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/recipe/recipe.h"
+
+static bool recipe_is_needed(const struct jaco_backup *part)
+{
+	return part->kind == JACO_BACKUP_DUMP && !part->dump;
+}
+
+static bool recipe_use_sqlite(struct jaco_read *read, const struct jaco_service *service,
+			      const char *path, struct jaco_backup *part)
+{
+	const struct jaco_mount *mount = jaco_recipe_find_mount(service, path);
+
+	if (!mount || mount->type != JACO_MOUNT_VOLUME)
+		return jaco_read_error(
+			read, part->pos,
+			"mount a named volume there, or set sqlite: to the file's path",
+			"the SQLite database of %.63s, at %.255s, is in no named volume",
+			service->name, path);
+	if (part->check)
+		return jaco_read_error(read, part->pos, "remove check:",
+				       "check: cannot run for SQLite, whose volume is copied");
+	*part = (struct jaco_backup){.kind = JACO_BACKUP_VOLUME,
+				     .is_still = true,
+				     .part = mount->source,
+				     .sqlite = path,
+				     .pos = part->pos};
+	return true;
+}
+
+static bool recipe_use(struct jaco_read *read, const struct jaco_service *service,
+		       struct jaco_backup *part)
+{
+	const struct jaco_recipe *recipe =
+		part->recipe ? jaco_recipe_find_type(part->recipe) : jaco_recipe_find(service);
+	const char *obstacle, *remedy;
+
+	if (part->sqlite || (recipe && recipe->is_sqlite))
+		return recipe_use_sqlite(read, service, part->sqlite ? part->sqlite : recipe->paths,
+					 part);
+	if (!recipe || !recipe->script)
+		return jaco_read_error(
+			read, part->pos,
+			jaco_arena_printf(
+				read->arena,
+				"write {service: %.63s, type: TYPE} for " JACO_RECIPE_TYPES
+				"; sqlite: PATH instead of type for SQLite; else your own "
+				"dump: and load:",
+				service->name),
+			"JACO does not recognize the database of %.63s by its image or volumes",
+			service->name);
+	if (!jaco_recipe_find_mount(service, NULL))
+		return jaco_read_error(read, part->pos, "mount a volume at its data directory",
+				       "%.63s has no volume, so its data could not be restored",
+				       service->name);
+	if (part->check && recipe->is_offline)
+		return jaco_read_error(read, part->pos, "remove check:, or add dump: and load:",
+				       "check: cannot run for %s, which reads a restored dump only "
+				       "when it starts",
+				       recipe->type);
+	obstacle = recipe->find_obstacle ? recipe->find_obstacle(service, &remedy) : NULL;
+	if (obstacle)
+		(void)jaco_read_mistake(read, part->pos, remedy, "cannot back up %.63s: %s",
+					service->name, obstacle);
+	part->own_check = part->check;
+	jaco_recipe_expand(recipe, service, read->arena, part);
+	return true;
+}
+
+/* False if @part is wrong.  A service that is missing is reported with the job. */
+static bool recipe_resolve_part(struct jaco_read *read, const struct compose_doc *doc,
+				struct jaco_backup *part)
+{
+	for (size_t i = 0; recipe_is_needed(part) && i < doc->n_services; i++)
+		if (jaco_str_eq(doc->services[i]->s.name, part->service))
+			return recipe_use(read, &doc->services[i]->s, part);
+	return true;
+}
+
+/* The volume of an SQLite file may be listed already, or have the name of a database. */
+static void recipe_keep_part(struct jaco_read *read, struct overlay_backup *backup,
+			     const struct jaco_backup *part)
+{
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		struct jaco_backup *other = &backup->parts[i];
+
+		if (strcmp(other->part, part->part) != 0)
+			continue;
+		if (other->kind == JACO_BACKUP_VOLUME && !other->path &&
+		    part->kind == JACO_BACKUP_VOLUME && !part->path)
+			other->is_still = true;
+		else
+			jaco_read_error(read, part->pos, "rename the volume or the service",
+					"\"%.63s\" appears twice in backup", part->part);
+		return;
+	}
+	backup->parts[backup->n_parts++] = *part;
+}
+
+void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
+			  const struct jaco_yaml_node *compose)
+{
+	struct jaco_findings ignored = JACO_FINDINGS_INIT(read->arena);
+	struct jaco_read quiet = {
+		.arena = read->arena, .findings = &ignored, .deployment = read->deployment};
+	size_t n = backup->n_parts, i = 0;
+	struct compose_doc doc;
+
+	while (i < n && !recipe_is_needed(&backup->parts[i]))
+		i++;
+	if (i == n)
+		return;
+	/* The parts become services of the compose file, so it is read again later. */
+	jaco_compose_read(&quiet, compose, &doc);
+	jaco_read_push(read, "backup");
+	jaco_read_push(read, "databases");
+	backup->n_parts = 0;
+	for (i = 0; i < n; i++) {
+		struct jaco_backup part = backup->parts[i];
+
+		if (recipe_resolve_part(read, &doc, &part))
+			recipe_keep_part(read, backup, &part);
+	}
+	jaco_read_pop(read);
+	jaco_read_pop(read);
+}
