@@ -2,6 +2,7 @@
 subdir('base')
 subdir('model')
 subdir('io')
+subdir('crypto')
 subdir('wire')
 subdir('daemon')
-subdir('tell')
+subdir('status')

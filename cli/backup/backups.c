@@ -14,7 +14,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/service.h"
-#include "libjaco/tell/conditions.h"
+#include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
 #define LIST_MAX (16u << 20)

@@ -9,7 +9,7 @@
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 /* Service keys that refer to other services or could conflict with them. */
 static const char *const dropped[] = {

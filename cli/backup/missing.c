@@ -12,7 +12,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/service.h"
-#include "libjaco/tell/expected.h"
+#include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
 
 #define FILL_MS   (60 * 60 * 1000)

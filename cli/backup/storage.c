@@ -25,7 +25,7 @@
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/client/dotenv.h"
-#include "libjaco/tell/conditions.h"
+#include "libjaco/status/conditions.h"
 
 #define DEPLOYMENT  STORAGE_DEPLOYMENT
 #define REPOSITORY  "RESTIC_REPOSITORY"

@@ -12,7 +12,7 @@
 #include "cli/volume/leftover.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 static int take_limit(struct cli *cli, struct wire_node_ref *req, struct jaco_err *err)
 {

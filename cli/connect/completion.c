@@ -8,7 +8,7 @@
 #include "cli/commands.h"
 #include "cli/connect/contexts.h"
 #include "cli/terminal/out.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
 

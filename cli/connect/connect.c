@@ -11,7 +11,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 #define CLI_ELECTION_MS 10000
 #define CLI_RETRY_MS    200

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 

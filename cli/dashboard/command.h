@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cli/command/cli.h"
-#include "libjaco/wire/httpd.h"
+#include "libjaco/daemon/httpd.h"
 
 #define COMMAND_BODY_MAX (2u << 20) /* a manifest's two files, plus the command */
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cli/command/cli.h"
-#include "libjaco/wire/httpd.h"
+#include "libjaco/daemon/httpd.h"
 
 /* Reply to @http, whose query is "DEPLOYMENT/REVISION", with the record as JSON, or 404. */
 void documents_send(struct cli *cli, struct jaco_httpd_call *http, const char *fields);

@@ -22,12 +22,12 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/httpd.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 #include "libjaco/io/notify.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
-#include "libjaco/wire/httpd.h"
 
 #define COOKIE_S          (12 * 3600) /* the cluster's session lifetime */
 #define SESSIONS_MAX      64

@@ -4,7 +4,7 @@
  * the page's static files. */
 #pragma once
 
-#include "libjaco/wire/httpd.h"
+#include "libjaco/daemon/httpd.h"
 
 #define GUARD_FIELDS                                                                               \
 	"Cache-Control: no-store\r\nReferrer-Policy: no-referrer\r\n"                              \

@@ -5,7 +5,7 @@
 
 #include "cli/dashboard/state.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 #include "libjaco/wire/print.h"
 
 #define QUEUE_MAX (4 * 1024 * 1024) /* bytes queued for one slow browser */

@@ -5,8 +5,8 @@
 
 #include "cli/command/cli.h"
 #include "cli/inspect/top.h"
-#include "libjaco/tell/doubts.h"
-#include "libjaco/wire/httpd.h"
+#include "libjaco/daemon/httpd.h"
+#include "libjaco/status/integrity_alarms.h"
 
 struct news_stream;
 

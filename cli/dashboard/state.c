@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 #include "libjaco/wire/print.h"
 
 /* The field is omitted if @text is NULL or empty. */

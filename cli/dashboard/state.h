@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "libjaco/daemon/view.h"
-#include "libjaco/tell/conditions.h"
+#include "libjaco/status/conditions.h"
 
 /* Returns a new reference to {status, conditions, nodes, rollouts, services}.  @view must have the
  * prefixes of report.h. */

@@ -8,10 +8,10 @@
 
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
-#include "libjaco/tell/conditions.h"
-#include "libjaco/tell/remedy.h"
-#include "libjaco/tell/report.h"
-#include "libjaco/tell/report_operation.h"
+#include "libjaco/status/conditions.h"
+#include "libjaco/status/remedy.h"
+#include "libjaco/status/report.h"
+#include "libjaco/status/report_operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 

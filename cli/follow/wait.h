@@ -4,7 +4,7 @@
 #pragma once
 
 #include "cli/command/cli.h"
-#include "libjaco/tell/shown.h"
+#include "libjaco/status/shown.h"
 #include "libjaco/daemon/view.h"
 
 #define CLI_WAIT_MS 300000 /* unless --timeout says another */

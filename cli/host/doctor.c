@@ -31,8 +31,8 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/cidr.h"
-#include "libjaco/tell/conditions.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/conditions.h"
+#include "libjaco/status/report.h"
 
 #define RUNTIMED_USER "jaco-runtimed"
 

@@ -11,8 +11,8 @@
 #include "cli/terminal/out.h"
 #include "cli/command/when.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report_event.h"
-#include "libjaco/tell/shown.h"
+#include "libjaco/status/report_event.h"
+#include "libjaco/status/shown.h"
 #include "libjaco/base/time.h"
 #include "libjaco/wire/print.h"
 

@@ -6,8 +6,8 @@
 
 #include "cli/commands.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
-#include "libjaco/tell/explain.h"
+#include "libjaco/status/report.h"
+#include "libjaco/status/explain.h"
 #include "cli/terminal/out.h"
 #include "cli/inspect/top.h"
 

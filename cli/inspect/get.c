@@ -7,8 +7,8 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/screen.h"
-#include "libjaco/tell/doubts.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/integrity_alarms.h"
+#include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/print.h"
 

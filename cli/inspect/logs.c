@@ -10,7 +10,7 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "cli/command/when.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 

@@ -6,7 +6,7 @@
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 /* --- volumes that can move --- */
 

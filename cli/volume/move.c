@@ -10,7 +10,7 @@
 #include "cli/volume/data.h"
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 struct move {
 	struct cli *cli;

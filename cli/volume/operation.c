@@ -10,7 +10,7 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/tell/report_operation.h"
+#include "libjaco/status/report_operation.h"
 #include "libjaco/wire/operation.h"
 
 #define DRAW_MS    500

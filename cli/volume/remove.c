@@ -5,7 +5,7 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 static int remove_find_volume(struct cli *cli, struct wire_volume_remove *out, struct jaco_err *err)
 {

@@ -19,7 +19,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 #define SETTLE_MS 30000 /* time to confirm that the new volume is in use */
 #define PAUSE_MS  100

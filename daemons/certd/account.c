@@ -9,9 +9,9 @@
 #include "daemons/certd/jose.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/crypto/ssl.h"
+#include "libjaco/daemon/accounts.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/wire/accounts.h"
-#include "libjaco/wire/ssl.h"
 
 #define EAB_BYTES_MAX 16384
 #define STALE_MS      UINT64_C(3600000)

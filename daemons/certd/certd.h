@@ -12,9 +12,9 @@
 #include "daemons/certd/removal.h"
 #include "daemons/certd/renewal.h"
 #include "daemons/certd/wake.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/io/http.h"
-#include "libjaco/wire/seal.h"
 
 /* Token and store key of the self-check, which tests whether a name resolves to this cluster. */
 #define CERTD_PROBE     "jaco"

@@ -7,7 +7,7 @@
 #include "daemons/certd/issue.h"
 #include "daemons/certd/plan.h"
 #include "libjaco/base/str.h"
-#include "libjaco/wire/ssl.h"
+#include "libjaco/crypto/ssl.h"
 
 #define ORDER_TIMEOUT_MS INT64_C(600000) /* after this, assume the authority lost the order */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "daemons/certd/account.h"
-#include "libjaco/wire/chain.h"
+#include "libjaco/crypto/chain.h"
 #include "daemons/certd/jose.h"
 #include "daemons/certd/ledger.h"
 #include "daemons/certd/record.h"

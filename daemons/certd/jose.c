@@ -17,7 +17,7 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/wire/ssl.h"
+#include "libjaco/crypto/ssl.h"
 
 #define COORDINATE_BYTES 32
 #define SECRET_BYTES_MAX 512

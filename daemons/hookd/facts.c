@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/tell/conditions.h"
+#include "libjaco/status/conditions.h"
 
 struct facts {
 	const struct jaco_view *view;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "daemons/hookd/decide.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 /* @alarms: from cluster status.  @raftd_down: this node's name if its raftd is down, which makes
  * @view stale; otherwise NULL. */

@@ -15,7 +15,7 @@
 #include "daemons/hookd/meter.h"
 #include "daemons/hookd/traces.h"
 #include "libjaco/daemon/daemon.h"
-#include "libjaco/tell/doubts.h"
+#include "libjaco/status/integrity_alarms.h"
 
 #define HOOKD_HOOKS_MAX (JACO_CONFIG_LIST + 1)
 #define HOOK_ID_BYTES   9

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "libjaco/daemon/daemon.h"
-#include "libjaco/tell/shown.h"
+#include "libjaco/status/shown.h"
 
 struct journal {
 	struct jaco_daemon *daemon; /* NULL: not open */

@@ -8,7 +8,7 @@
  *   decides  in decide.c                                              start reading there
  */
 #include "daemons/hookd/hookd.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 static const struct jaco_daemon_spec hookd_spec = {
 	.name = "hookd",

@@ -5,7 +5,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 /* Allowed clock skew between nodes.  Replicas placed even earlier are not part of the change. */
 #define SKEW_MS 1000

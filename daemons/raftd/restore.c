@@ -25,6 +25,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/io/archive.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
@@ -32,7 +33,6 @@
 #include "libjaco/model/name.h"
 #include "libjaco/wire/print.h"
 #include "libjaco/wire/records.h"
-#include "libjaco/wire/seal.h"
 
 #define META_MAX 65536
 

@@ -5,7 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
-#include "libjaco/tell/expected.h"
+#include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/txn.h"
 

@@ -7,7 +7,7 @@
 #include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/shortage.h"
+#include "libjaco/status/shortage.h"
 
 const char *const fill_prefixes[] = {
 	"/node/",

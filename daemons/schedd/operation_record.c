@@ -2,7 +2,7 @@
 #include "daemons/schedd/operation_record.h"
 
 #include "daemons/schedd/record.h"
-#include "libjaco/tell/conditions.h"
+#include "libjaco/status/conditions.h"
 #include "libjaco/wire/operation.h"
 
 static void operation_record_add_work(struct world_operation *out, const struct jaco_view *view,

@@ -13,7 +13,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/tell/report.h"
+#include "libjaco/status/report.h"
 
 #define TXN_DEADLINE_MS      5000
 #define RETRY_MS             50

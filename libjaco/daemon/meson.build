@@ -1,6 +1,6 @@
 libjaco_daemon = static_library('jaco-daemon',
-    files('authority.c', 'common.c', 'config.c', 'config_value.c', 'confine.c', 'daemon.c', 'metrics.c', 'metrics_server.c',
-          'nets.c', 'pace.c', 'sshd.c', 'tidy.c', 'uplink.c', 'view.c'),
+    files('accounts.c', 'authority.c', 'common.c', 'config.c', 'config_value.c', 'confine.c', 'daemon.c', 'httpd.c',
+          'metrics.c', 'metrics_server.c', 'nets.c', 'pace.c', 'sshd.c', 'tidy.c', 'uplink.c', 'view.c'),
     dependencies: [dep_wire, dep_capng, dep_seccomp])
 dep_jaco = declare_dependency(link_with: libjaco_daemon, dependencies: [dep_wire])
 # Only daemons need libcurl.

@@ -6,8 +6,8 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/common.h"
+#include "libjaco/daemon/httpd.h"
 #include "libjaco/io/life.h"
-#include "libjaco/wire/httpd.h"
 
 #define ANSWER_MS 2000
 #define RETRY_MS  10000

@@ -5,7 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "libjaco/wire/ssl.h"
+#include "libjaco/crypto/ssl.h"
 
 #define PIECE 16384 /* plaintext of a record, RFC 8446 section 5.1 */
 

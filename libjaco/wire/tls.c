@@ -7,8 +7,8 @@
 #include <openssl/x509v3.h>
 
 #include "libjaco/base/mem.h"
+#include "libjaco/crypto/ssl.h"
 #include "libjaco/wire/pump.h"
-#include "libjaco/wire/ssl.h"
 
 #define WAITING_MAX (2 * 1024 * 1024)
 

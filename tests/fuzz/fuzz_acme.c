@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 
 #include "daemons/certd/answer.h"
-#include "libjaco/wire/chain.h"
+#include "libjaco/crypto/chain.h"
 #include "daemons/certd/jose.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/time.h"

@@ -5,7 +5,7 @@ import re
 
 import source
 
-LAYERS = ["base", "model", "io", "wire", "daemon", "tell"]
+LAYERS = ["base", "model", "io", "crypto", "wire", "daemon", "status"]
 
 
 def layer_of(path):

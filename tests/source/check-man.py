@@ -76,7 +76,7 @@ def check_codes(verdict):
     for code, status in re.findall(r'X\(\w+, "(\w+)", (\d+),', header):
         need(verdict, page, f"{code} with status {status}",
              f".It Cm {code}\n.Pq {status}\n" in text, "error")
-    for code in re.findall(r'CONDITION\(\w+, \w+, "(\w+)"', source.text("libjaco/tell/conditions.def")):
+    for code in re.findall(r'CONDITION\(\w+, \w+, "(\w+)"', source.text("libjaco/status/conditions.def")):
         need(verdict, page, code, f".It Cm {code}\n" in text, "problem")
     for states in ("replica_state", "node_state"):
         block = re.search(rf"JACO_WORDS_{states}\(W\)(.*?)\n#define",

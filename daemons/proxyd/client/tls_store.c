@@ -17,8 +17,8 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/crypto/ssl.h"
 #include "libjaco/model/name.h"
-#include "libjaco/wire/ssl.h"
 
 #define NAME_BYTES 256
 

@@ -6,7 +6,7 @@
 
 #include "daemons/proxyd/client/tls_store.h"
 #include "daemons/proxyd/steer/tables.h"
-#include "libjaco/wire/seal.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/wire/wire.h"
 
 /* A zeroed struct is empty and valid. */

@@ -10,8 +10,8 @@
 #include "daemons/proxyd/steer/pages.h"
 #include "daemons/proxyd/steer/proxy.h"
 #include "daemons/proxyd/steer/tables.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/daemon.h"
-#include "libjaco/wire/seal.h"
 
 struct live {
 	struct jaco_daemon *daemon;

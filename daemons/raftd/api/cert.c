@@ -14,13 +14,13 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/chain.h"
+#include "libjaco/crypto/seal.h"
+#include "libjaco/crypto/ssl.h"
+#include "libjaco/daemon/accounts.h"
 #include "libjaco/daemon/authority.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/txtproof.h"
-#include "libjaco/wire/accounts.h"
-#include "libjaco/wire/chain.h"
-#include "libjaco/wire/seal.h"
-#include "libjaco/wire/ssl.h"
 
 #define CERT_KEYS "jaco certificates" /* label for jaco_seal_derive() */
 #define PREFIX    "/cert/"

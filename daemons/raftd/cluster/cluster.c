@@ -25,10 +25,10 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/name.h"
-#include "libjaco/tell/report.h"
-#include "libjaco/wire/seal.h"
+#include "libjaco/status/report.h"
 
 #define TOKEN_BYTES     32
 #define FIRST_RAFT_ID   1

@@ -10,9 +10,9 @@
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/tell/conditions.h"
-#include "libjaco/wire/seal.h"
+#include "libjaco/status/conditions.h"
 
 #define PREFIX       "/secret/registry/"
 #define ITEMS_MAX    256

@@ -11,8 +11,8 @@
 #pragma once
 
 #include "daemons/raftd/store/draft.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/wire/seal.h"
 
 /* Seal all secrets of @compose that are not sealed yet.  Errors: PARSE_FAILED. */
 int secret_seal(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deployment,

@@ -7,8 +7,8 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
 #include "libjaco/model/manifest/service.h"
-#include "libjaco/wire/seal.h"
 
 #define KEY "/secret/backup"
 

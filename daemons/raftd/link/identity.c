@@ -23,8 +23,8 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/ssl.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/wire/ssl.h"
 
 #define SERIAL_BYTES 16
 #define DAY_S        86400L

@@ -7,7 +7,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
-#include "libjaco/wire/ssl.h"
+#include "libjaco/crypto/ssl.h"
 
 #define NET_IN_MAX   (256 * 1024)
 #define PLAIN_IN_MAX (8 * 1024 * 1024) /* more than the largest message of raft.def */

@@ -5,7 +5,7 @@
 
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
-#include "libjaco/wire/seal.h"
+#include "libjaco/crypto/seal.h"
 
 int ca_open(struct raftd *raftd, struct jaco_arena *arena, struct identity *out_ca,
 	    struct wire_cluster_meta *out_meta, struct jaco_err *err)

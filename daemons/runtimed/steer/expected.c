@@ -7,7 +7,7 @@
 
 #include "daemons/runtimed/steer/outcome.h"
 #include "libjaco/base/str.h"
-#include "libjaco/tell/expected.h"
+#include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_MS 5000 /* somebody may copy the data back by hand */

@@ -10,7 +10,7 @@
 #include <openssl/x509v3.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/wire/ssl.h"
+#include "libjaco/crypto/ssl.h"
 #include "tests/lib/test.h"
 
 /* The example key of RFC 7515, appendix A.3, as PKCS #8. */

@@ -20,11 +20,11 @@ struct advice {
 
 #define CONDITION(id, stops, code, key, effect, cause, remedy) {#id, effect, cause, remedy},
 static const struct advice conditions[] = {
-#include "libjaco/tell/conditions.def"
+#include "libjaco/status/conditions.def"
 };
 #define CURE(code, said, remedy) {code, "", said, remedy},
 static const struct advice cures[] = {
-#include "libjaco/tell/cures.def"
+#include "libjaco/status/remedies.def"
 };
 
 /* A command of the host, or a jaco command that parses; "{node}" is a valid name. */

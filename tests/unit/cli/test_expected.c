@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_expected.c - which data is missing, who may start without it, and what is recorded. */
-#include "libjaco/tell/expected.h"
+#include "libjaco/status/expected.h"
 
 #include <string.h>
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/tell/report_operation.h"
+#include "libjaco/status/report_operation.h"
 #include "libjaco/wire/records.h"
 #include "tests/unit/cli/world.h"
 

@@ -3,13 +3,13 @@
  * What jaco explain says of a cluster in which one thing is wrong: each fault is a row, whose
  * records are laid over a cluster where all is well, and each has exactly one root and one change
  * that clears it.  Status says the same of the deployment. */
-#include "libjaco/tell/explain.h"
+#include "libjaco/status/explain.h"
 
 #include <stdio.h>
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/tell/shortage.h"
+#include "libjaco/status/shortage.h"
 #include "libjaco/wire/print.h"
 #include "tests/unit/cli/explain_faults.h"
 #include "tests/unit/cli/world.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The commands of a remedy, run as printed, change only the deployment that they are for. */
-#include "libjaco/tell/remedy.h"
+#include "libjaco/status/remedy.h"
 #include "tests/lib/test.h"
 
 static void check(struct wire_deployment deployment, const char *remedy, const char *expected)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Sealing and certificates. */
-#include "libjaco/wire/seal.h"
+#include "libjaco/crypto/seal.h"
 
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/link/identity.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/wire/accounts.h"
+#include "libjaco/daemon/accounts.h"
 
 #include "libjaco/base/str.h"
 #include "tests/lib/test.h"

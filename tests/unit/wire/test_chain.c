@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/wire/chain.h"
+#include "libjaco/crypto/chain.h"
 
 #include <openssl/bio.h>
 #include <openssl/evp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "libjaco/wire/httpd.h"
+#include "libjaco/daemon/httpd.h"
 
 #include <stdio.h>
 #include <sys/resource.h>

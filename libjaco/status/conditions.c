@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * conditions.c - collects the conditions of the cluster, nodes, certificates and deployments. */
+#include "libjaco/status/conditions.h"
+
+#include <string.h>
+
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+#include "libjaco/status/remedy.h"
+
+/* Versions differ during a rolling upgrade. */
+static void conditions_check_versions(struct jaco_conditions *list)
+{
+	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_INIT;
+	const struct jaco_view_entry *entry;
+	uint32_t newest = 0;
+
+	JACO_VIEW_FOREACH(list->view, "/node/", entry)
+		newest = JACO_MAX(newest, ((const struct wire_node *)entry->msg)->knows);
+	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (node->knows < newest)
+			jaco_buf_printf(&old, "%s%s", old.n ? ", " : "", node->host);
+	}
+	if (old.n)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_OLD_VERSION, NULL,
+					       jaco_arena_strdup(list->arena, jaco_buf_str(&old)),
+					       NULL, 0);
+}
+
+/* Add the cluster status alarms ("effect: cause; remedy") that are not about a single node. */
+static void conditions_check_cluster(struct jaco_conditions *list)
+{
+	for (size_t i = 0; list->facts && i < list->facts->alarms.n; i++) {
+		const char *alarm = list->facts->alarms.v[i];
+		enum jaco_conditions_id id =
+			jaco_str_starts(alarm, JACO_ALARM_NO_MAJORITY) ? JACO_CONDITIONS_NO_MAJORITY
+			: jaco_str_starts(alarm, JACO_ALARM_LOGIN) ? JACO_CONDITIONS_REGISTRY_LOGIN
+								   : JACO_CONDITIONS_CLUSTER;
+		int n = (int)strcspn(alarm, ": ");
+
+		if (id != JACO_CONDITIONS_CLUSTER || alarm[n] != ':' ||
+		    !jaco_view_getf(list->view, "/node/%.*s", n, alarm))
+			(void)jaco_conditions_item_add(list, id, NULL, NULL, alarm, 0);
+	}
+}
+
+struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
+					    const struct jaco_facts *facts, const char *deployment,
+					    struct jaco_arena *arena)
+{
+	struct jaco_conditions list = {.view = view, .facts = facts, .arena = arena};
+	const struct jaco_view_entry *entry;
+
+	conditions_check_cluster(&list);
+	if (!deployment)
+		conditions_check_versions(&list);
+	JACO_VIEW_FOREACH(view, "/node/", entry)
+		if (!deployment || jaco_conditions_item_has_replicas(
+					   view, entry->key + strlen("/node/"), deployment))
+			jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
+	jaco_conditions_certificate_add(&list, deployment);
+	if (!deployment)
+		jaco_conditions_dashboard_add(&list);
+	JACO_VIEW_FOREACH(view, "/deployment/", entry)
+		if (!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment))
+			jaco_conditions_deployment_add(&list, entry->msg);
+	for (size_t i = 0; i < list.n; i++)
+		if (list.v[i].deployment)
+			list.v[i].remedy = jaco_remedy_for(
+				jaco_view_getf(view, "/deployment/%s", list.v[i].deployment),
+				list.v[i].remedy, arena);
+	return list;
+}

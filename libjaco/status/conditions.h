@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * conditions.h - lists all problems of a cluster.  Pure over a view.
+ *
+ * conditions.def has the messages, and conditions_<subject>.c detects the conditions.  Status,
+ * explain, doctor, the dashboard, hooks and exit statuses all rely on this list alone. */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/daemon/view.h"
+#include "libjaco/wire/wire.h"
+
+/* Prefix of the cluster status alarm for a lost majority. */
+#define JACO_ALARM_NO_MAJORITY "no majority"
+/* Prefix of the alarms for expiring registry logins. */
+#define JACO_ALARM_LOGIN "the login at "
+
+enum jaco_conditions_id {
+#define CONDITION(id, ...) JACO_CONDITIONS_##id,
+#include "libjaco/status/conditions.def"
+	JACO_CONDITIONS_END
+};
+
+enum jaco_conditions_stops {
+	JACO_STOPS_CONTAINERS, /* containers on the node do not start or are not managed */
+	JACO_STOPS_REQUESTS,   /* external requests to the node fail */
+	JACO_STOPS_OTHER,
+	JACO_STOPS_NOTHING, /* only a note, usually about a deliberate setting */
+};
+
+struct jaco_conditions_item {
+	enum jaco_conditions_id id;
+	enum jaco_conditions_stops stops;
+	const char *key;        /* stable while the condition lasts: "node n2" */
+	const char *code;       /* as shown by jaco explain */
+	const char *host;       /* the affected node, or NULL */
+	const char *deployment; /* the affected deployment, or NULL */
+	const char *domain;     /* for certificate conditions, else NULL */
+	const char *effect;     /* what users notice */
+	const char *cause;
+	const char *remedy; /* NULL: it resolves automatically */
+	uint64_t since;     /* 0: unknown */
+	uint32_t port;      /* the affected port, or 0 */
+	bool is_note;       /* not a fault */
+	bool is_result;     /* caused by another condition in the list */
+};
+
+/* Facts that come from RPC calls instead of the view. */
+struct jaco_facts {
+	struct wire_strs alarms;            /* from cluster status */
+	const struct wire_cert_list *certs; /* NULL: unknown */
+	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
+};
+
+struct jaco_conditions {
+	const struct jaco_view *view;
+	const struct jaco_facts *facts; /* NULL: none */
+	struct jaco_arena *arena;
+	struct jaco_conditions_item *v; /* most noticeable to users first */
+	size_t n;
+};
+
+/* conditions.c: list all conditions.  With @deployment, list only those that affect it or the nodes
+ * of its replicas. */
+struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
+					    const struct jaco_facts *facts, const char *deployment,
+					    struct jaco_arena *arena);
+
+/* Format as "effect: cause" and as "effect: cause; remedy". */
+const char *jaco_conditions_item_what(const struct jaco_conditions_item *one,
+				      struct jaco_arena *arena);
+const char *jaco_conditions_item_text(const struct jaco_conditions_item *one,
+				      struct jaco_arena *arena);
+/* Returns the length of such a text without its remedy. */
+size_t jaco_conditions_item_cut(const char *text);
+
+/* Returns @template with each {key} replaced by its value in @words. */
+const char *jaco_conditions_item_fill(const char *template, const struct wire_pair *words, size_t n,
+				      struct jaco_arena *arena);
+
+/* --- for conditions_<subject>.c --- */
+
+/* Add the condition @id.  @name and the reported message @said fill its templates and may be NULL.
+ * The returned pointer is valid until the next condition is added. */
+struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *list,
+						      enum jaco_conditions_id id, const char *host,
+						      const char *name, const char *said,
+						      uint64_t since);
+
+/* Returns the cluster status alarm for a lost majority, or NULL. */
+const char *jaco_conditions_item_no_majority(const struct jaco_facts *facts);
+
+/* Has @host stopped sending heartbeats?  If so, its last reports are stale. */
+bool jaco_conditions_item_is_lost(const struct jaco_view *view, const char *host);
+/* Returns the report that @host publishes as @topic; NULL if there is none or @host is lost. */
+const void *jaco_conditions_item_topic(const struct jaco_view *view, const char *host,
+				       const char *topic);
+
+/* Is a replica of @deployment ("": any deployment) placed on @host? */
+bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char *host,
+				       const char *deployment);
+
+/* Add all conditions of @host, even if it is no longer a member. */
+void jaco_conditions_node_add(struct jaco_conditions *list, const char *host);
+/* Add only the note that @host is overloaded, if new replicas avoid it. */
+void jaco_conditions_overload_add(struct jaco_conditions *list, const char *host);
+void jaco_conditions_network_add(struct jaco_conditions *list, const char *host);
+/* Returns when @daemon on @host stopped responding; 0 if it responds or @host is lost. */
+uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *host,
+				     const char *daemon);
+void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment);
+void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,
+			     const struct wire_service *job);
+/* @cron must belong to a backup job. */
+void jaco_conditions_backup_add(struct jaco_conditions *list, const struct wire_cron *cron);
+/* Add the missing data of @deployment, or only that of @service if it is not NULL. */
+void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deployment,
+				 const char *service);
+/* Add the notes about data on unreachable nodes. */
+void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_deployment *record);
+void jaco_conditions_deployment_add(struct jaco_conditions *list,
+				    const struct wire_deployment *record);
+void jaco_conditions_operation_add(struct jaco_conditions *list,
+				   const struct wire_deployment *record);
+void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment);
+void jaco_conditions_dashboard_add(struct jaco_conditions *list);

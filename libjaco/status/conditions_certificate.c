@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * conditions_certificate.c - detects certificates that are missing, expire soon, or cannot be
+ * served by a node. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/status/conditions.h"
+
+static const struct wire_route *certificate_find_route(const struct jaco_conditions *list,
+						       const char *domain, const char *deployment)
+{
+	const char *prefix = jaco_arena_printf(list->arena, "/route/%s/", domain);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(list->view, prefix, entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (!deployment || jaco_str_eq(route->deployment, deployment))
+			return route;
+	}
+	return NULL;
+}
+
+/* If the domain has a certificate, clients notice when it expires, not that renewal failed. */
+static const char *certificate_format_expiry(const struct jaco_conditions *list,
+					     const struct wire_cert_wait *wait)
+{
+	char end[JACO_RFC3339_BYTES];
+
+	jaco_rfc3339_render(end, (int64_t)wait->ends);
+	if ((int64_t)wait->ends <= jaco_time_wall_ms())
+		return jaco_arena_printf(list->arena, "the certificate of %s expired on %.10s",
+					 wait->domain, end);
+	return jaco_arena_printf(list->arena, "the certificate of %s expires on %.10s",
+				 wait->domain, end);
+}
+
+/* Orders that are waiting or in progress need no action. */
+static void certificate_check_order(struct jaco_conditions *list, const struct wire_cert_wait *wait)
+{
+	const char *text = wait->message;
+	struct jaco_conditions_item *one;
+	char next[JACO_RFC3339_BYTES];
+	bool has_failed = jaco_str_eq(wait->state, "failed");
+	bool is_expiring = jaco_str_eq(wait->state, "expiring");
+
+	if (!text || !(has_failed || is_expiring || jaco_str_eq(wait->state, "waiting")))
+		return;
+	jaco_rfc3339_render(next, (int64_t)wait->next);
+	if (has_failed)
+		text = jaco_arena_printf(list->arena, "%s (next attempt: %s)", text, next);
+	one = jaco_conditions_item_add(list,
+				       has_failed    ? JACO_CONDITIONS_CERT_FAILED
+				       : is_expiring ? JACO_CONDITIONS_CERT_EXPIRING
+						     : JACO_CONDITIONS_CERT_WAITING,
+				       NULL, wait->domain, text, wait->since);
+	one->domain = wait->domain;
+	if (wait->ends)
+		one->effect = certificate_format_expiry(list, wait);
+}
+
+static void certificate_add_refused(struct jaco_conditions *list, const char *host,
+				    const struct wire_cert_wait *wait,
+				    const struct wire_route *route)
+{
+	bool is_served = jaco_str_eq(wait->state, "outdated");
+	struct jaco_conditions_item *one = jaco_conditions_item_add(
+		list, is_served ? JACO_CONDITIONS_CERT_OUTDATED : JACO_CONDITIONS_CERT_REFUSED,
+		host, wait->domain, wait->message, wait->since);
+
+	one->domain = wait->domain;
+	if (route->tls == JACO_TLS_CERT) /* it comes from files, not from an authority */
+		one->remedy = jaco_arena_printf(
+			list->arena, "put the certificate and its key on %s: %s and %s", host,
+			route->cert ? route->cert : "?", route->key ? route->key : "?");
+}
+
+void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
+		const char *host = entry->key + strlen("/node/");
+		const struct wire_obs_certs *certs =
+			jaco_conditions_item_topic(list->view, host, "certs");
+		const struct wire_obs_ingress *ingress =
+			jaco_conditions_item_topic(list->view, host, "ingress");
+
+		for (size_t i = 0; certs && i < certs->waiting.n; i++)
+			if (certificate_find_route(list, certs->waiting.v[i].domain, deployment))
+				certificate_check_order(list, &certs->waiting.v[i]);
+		for (size_t i = 0; ingress && i < ingress->refused.n; i++) {
+			const struct wire_cert_wait *wait = &ingress->refused.v[i];
+			const struct wire_route *route =
+				certificate_find_route(list, wait->domain, deployment);
+
+			if (route)
+				certificate_add_refused(list, host, wait, route);
+		}
+	}
+}

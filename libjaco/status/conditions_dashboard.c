@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * conditions_dashboard.c - detects a dashboard.domain that is not served.  The route follows the
+ * leader's jacod.yaml, so all nodes need the same setting. */
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+#include "libjaco/status/conditions.h"
+#include "libjaco/wire/records.h"
+
+static const char *dashboard_setting(const struct jaco_view *view, const char *host)
+{
+	const struct wire_obs_daemons *report = jaco_conditions_item_topic(view, host, "daemons");
+
+	return report ? report->dashboard : NULL;
+}
+
+/* Returns the dashboard domain being served, else one that a node has configured, else NULL. */
+static const char *dashboard_find_domain(const struct jaco_view *view, bool *out_is_served)
+{
+	const struct jaco_view_entry *entry;
+	const char *domain = NULL;
+
+	*out_is_served = true;
+	JACO_VIEW_FOREACH(view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
+			return route->domain;
+	}
+	*out_is_served = false;
+	JACO_VIEW_FOREACH(view, "/node/", entry)
+		domain = domain ? domain
+				: dashboard_setting(view,
+						    ((const struct wire_node *)entry->msg)->host);
+	return domain;
+}
+
+/* Returns the deployment that has a route for @domain, or NULL. */
+static const char *dashboard_find_owner(const struct jaco_view *view, const char *domain)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (jaco_str_eq(route->domain, domain))
+			return route->deployment;
+	}
+	return NULL;
+}
+
+void jaco_conditions_dashboard_add(struct jaco_conditions *list)
+{
+	jaco_auto(jaco_buf) struct jaco_buf others = JACO_BUF_INIT;
+	const struct jaco_view_entry *entry;
+	bool is_served;
+	const char *domain = dashboard_find_domain(list->view, &is_served);
+	const char *owner = domain && !is_served ? dashboard_find_owner(list->view, domain) : NULL;
+
+	if (!domain)
+		return;
+	if (owner) {
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DASHBOARD_TAKEN, NULL, domain,
+					       owner, 0);
+		return;
+	}
+	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
+		const char *host = ((const struct wire_node *)entry->msg)->host;
+
+		if (!jaco_conditions_item_is_lost(list->view, host) &&
+		    !jaco_str_eq(dashboard_setting(list->view, host), domain))
+			jaco_buf_printf(&others, "%s%s", others.n ? ", " : "", host);
+	}
+	if (others.n)
+		(void)jaco_conditions_item_add(list,
+					       is_served ? JACO_CONDITIONS_DASHBOARD_UNSURE
+							 : JACO_CONDITIONS_DASHBOARD_OFF,
+					       NULL, domain, jaco_buf_str(&others), 0);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * explain_cert.c - explains why a domain has no certificate, or why a node cannot serve it. */
+#include "libjaco/base/str.h"
+#include "libjaco/status/explain_chain.h"
+
+bool chain_cert(struct chain *chain, const char *domain)
+{
+	struct jaco_conditions list = {
+		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+
+	jaco_conditions_certificate_add(&list, NULL);
+	for (size_t i = 0; i < list.n; i++)
+		if (jaco_str_eq(list.v[i].domain, domain)) {
+			chain_condition(chain, &list.v[i]);
+			return true;
+		}
+	return false;
+}
+
+/* Also true if the list of certificates is unknown. */
+static bool cert_is_issued(const struct chain *chain, const char *domain)
+{
+	const struct wire_cert_list *certs = chain->facts ? chain->facts->certs : NULL;
+
+	for (size_t i = 0; certs && i < certs->items.n; i++)
+		if (jaco_str_eq(certs->items.v[i].domain, domain) && certs->items.v[i].not_after)
+			return true;
+	return !certs;
+}
+
+struct wire_explanation explain_cert(struct chain *chain, const char *domain,
+				     const struct wire_route *route)
+{
+	const char *well = jaco_arena_printf(chain->arena, "%s has its certificate", domain);
+
+	chain->deployment = route->deployment;
+	if (route->tls == JACO_TLS_OFF) {
+		chain_add(chain, 0, "%s is served over HTTP only: its routes have tls: off",
+			  domain);
+		chain_remedy(chain, "tls_off",
+			     "remove tls: off from them in jaco.yaml, then run `jaco apply`");
+	} else if (!chain_cert(chain, domain) && route->tls == JACO_TLS_AUTO &&
+		   !cert_is_issued(chain, domain)) {
+		chain_add(chain, 0, "the certificate of %s is being ordered", domain);
+		chain_pass(chain, "cert_ordering");
+	}
+	return chain_finish(chain, jaco_arena_printf(chain->arena, "certificate %s", domain), well);
+}

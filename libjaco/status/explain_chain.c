@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/status/explain_chain.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/status/remedy.h"
+#include "libjaco/wire/records.h"
+
+struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *facts,
+			 struct jaco_arena *arena)
+{
+	return (struct chain){
+		.view = view,
+		.facts = facts,
+		.arena = arena,
+		.v = jaco_arena_alloc_n(arena, CHAIN_LINKS_MAX, sizeof(struct wire_explain_link))};
+}
+
+static void chain_append(struct chain *chain, uint64_t since, const char *text)
+{
+	struct wire_explain_link *link = &chain->v[chain->n];
+
+	if (chain->n == CHAIN_LINKS_MAX || chain->code)
+		return;
+	*link = (struct wire_explain_link){.what = text};
+	if (since)
+		JACO_SET(link, explain_link, since, since);
+	chain->n++;
+}
+
+static const char *chain_format(struct chain *chain, const char *fmt, va_list ap)
+{
+	char text[JACO_TEXT_MAX];
+
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	jaco_str_make_utf8(text); /* truncation may have split a character */
+	return jaco_arena_strdup(chain->arena, text);
+}
+
+void chain_add(struct chain *chain, uint64_t since, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	chain_append(chain, since, chain_format(chain, fmt, ap));
+	va_end(ap);
+}
+
+void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (chain->code)
+		return;
+	va_start(ap, fmt);
+	chain->remedy = chain_format(chain, fmt, ap);
+	va_end(ap);
+	chain->code = code;
+}
+
+void chain_pass(struct chain *chain, const char *code)
+{
+	if (!chain->code)
+		chain->code = code;
+}
+
+void chain_condition(struct chain *chain, const struct jaco_conditions_item *one)
+{
+	chain_add(chain, one->since, "%s", jaco_conditions_item_what(one, chain->arena));
+	if (chain->code)
+		return;
+	chain->code = one->code;
+	chain->remedy = one->remedy;
+	chain->is_result = !one->is_note; /* hooks do not report notes */
+}
+
+static const struct cure {
+	const char *code, *pattern, *remedy;
+} cures[] = {
+#define CURE(code, pattern, remedy) {code, pattern, remedy},
+#include "libjaco/status/remedies.def"
+};
+
+/* Such a message quotes the container's own output, which may look like an engine error. */
+static bool cure_is_exit_message(const char *message)
+{
+	return jaco_str_starts(message, "exited with status ") ||
+	       jaco_str_starts(message, "ended by signal ");
+}
+
+static bool cure_matches(const struct cure *cure, const struct wire_replica_row *row,
+			 const char *code)
+{
+	const char *message = row->message ? row->message : "";
+
+	if (cure->code ? !jaco_str_eq(cure->code, code) : cure_is_exit_message(message))
+		return false;
+	return !cure->pattern || strstr(message, cure->pattern) ||
+	       (row->image && jaco_str_starts(row->image, cure->pattern));
+}
+
+static const char *cure_registry(const char *image, struct jaco_arena *arena)
+{
+	char registry[JACO_REGKEY_BYTES];
+
+	return jaco_imageref_repository(image, registry)
+		       ? jaco_arena_strndup(arena, registry, strcspn(registry, "/"))
+		       : "the registry";
+}
+
+void chain_cure_replica(struct chain *chain, const struct wire_replica_row *row, const char *code)
+{
+	const char *image = row->image ? row->image : "its image";
+	const struct wire_pair words[] = {{"image", image},
+					  {"node", row->node},
+					  {"service", row->service},
+					  {"deployment", row->deployment},
+					  {"replica", row->id},
+					  {"container", row->container ? row->container : row->id},
+					  {"registry", cure_registry(image, chain->arena)}};
+	const struct cure *cure = cures;
+
+	while (cure < cures + JACO_ARRAY_SIZE(cures) && !cure_matches(cure, row, code))
+		cure++;
+	if (chain->code || cure == cures + JACO_ARRAY_SIZE(cures))
+		return;
+	chain->code = cure->code ? cure->code : code;
+	if (cure->remedy)
+		chain->remedy = jaco_conditions_item_fill(cure->remedy, words,
+							  JACO_ARRAY_SIZE(words), chain->arena);
+}
+
+bool chain_node(struct chain *chain, const char *host)
+{
+	struct jaco_conditions list = {
+		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+
+	jaco_conditions_node_add(&list, host);
+	for (size_t i = 0; i < list.n; i++)
+		if (list.v[i].stops == JACO_STOPS_CONTAINERS) {
+			chain_condition(chain, &list.v[i]);
+			return true;
+		}
+	return false;
+}
+
+struct wire_explanation chain_finish(struct chain *chain, const char *subject, const char *well)
+{
+	struct wire_explanation out = {
+		.subject = subject, .well = chain->n == 0, .code = chain->code};
+
+	if (out.well)
+		chain_append(chain, 0, well);
+	for (size_t i = 0, j = chain->n - 1; i < j; i++, j--) {
+		struct wire_explain_link link = chain->v[i];
+
+		chain->v[i] = chain->v[j];
+		chain->v[j] = link;
+	}
+	out.chain.v = chain->v;
+	out.chain.n = chain->n;
+	out.remedy = chain->remedy;
+	if (chain->deployment)
+		out.remedy = jaco_remedy_for(
+			jaco_view_getf(chain->view, "/deployment/%s", chain->deployment),
+			chain->remedy, chain->arena);
+	return out;
+}
+
+const struct wire_service *chain_find_service(const struct jaco_view *view, const char *deployment,
+					      const char *service)
+{
+	return jaco_records_service(jaco_view_getf(view, "/deployment/%s", deployment), service);
+}
+
+const struct wire_rollout *chain_find_failed(const struct jaco_view *view,
+					     const struct wire_deployment *deployment,
+					     const char *service)
+{
+	const struct wire_rollout *rollout =
+		jaco_view_getf(view, "/rollout/%s/%s", deployment->name, service);
+
+	if (!rollout || rollout->state == JACO_ROLLOUT_IN_PROGRESS ||
+	    rollout->state == JACO_ROLLOUT_COMPLETED)
+		return NULL;
+	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK && !rollout->from_revision &&
+	    !deployment->undoes)
+		return NULL; /* older versions did not record which revision was rolled back */
+	if (rollout->to_revision == deployment->revision)
+		return rollout;
+	return rollout->state == JACO_ROLLOUT_ROLLED_BACK &&
+			       rollout->to_revision == deployment->undoes
+		       ? rollout
+		       : NULL;
+}
+
+bool chain_is_short(const struct chain *chain, const char *deployment, const char *service)
+{
+	const struct wire_service *wanted = chain_find_service(chain->view, deployment, service);
+	struct jaco_report_progress p;
+
+	if (!wanted || chain->depth == CHAIN_DEPTH_MAX)
+		return false;
+	p = jaco_report_service(chain->view, deployment, wanted, chain->arena);
+	return p.ready < p.wanted;
+}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * explain_chain.h - builds a chain of causes, from the visible effect down to the root cause.
+ *
+ * Each explain_*.c handles one kind of object.  It adds a link for the problem, then either follows
+ * the cause or ends the chain.  Only the first end counts, so a chain has one root cause.
+ * explain_deployment.c follows causes from one service to the next. */
+#pragma once
+
+#include "libjaco/status/conditions.h"
+#include "libjaco/status/explain.h"
+
+#define CHAIN_LINKS_MAX 32
+#define CHAIN_DEPTH_MAX 8 /* dependent services to follow */
+
+struct chain {
+	const struct jaco_view *view;
+	const struct jaco_facts *facts; /* NULL: none */
+	struct jaco_arena *arena;
+	struct wire_explain_link *v;
+	size_t n;
+	const char *deployment; /* that the remedy is for; NULL: none */
+	unsigned depth;     /* services followed so far */
+	const char *code;   /* of the root cause; NULL: not found yet, or no problem */
+	const char *remedy; /* NULL: it resolves automatically */
+	bool is_result;     /* the root cause is itself in the list of conditions */
+};
+
+struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *facts,
+			 struct jaco_arena *arena);
+
+/* Append the next cause.  @since is 0 if unknown. */
+void chain_add(struct chain *chain, uint64_t since, const char *fmt, ...) JACO_PRINTF(3, 4);
+
+/* End the chain: the last link is the root cause, and @fmt is its remedy. */
+void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...) JACO_PRINTF(3, 4);
+
+/* End the chain: the last link is the root cause, and it resolves automatically. */
+void chain_pass(struct chain *chain, const char *code);
+
+/* Returns the explanation, root cause first.  @well is the text to use if the chain is empty. */
+struct wire_explanation chain_finish(struct chain *chain, const char *subject, const char *well);
+
+/* End the chain with the remedy for @row, which does not run because of @code.  Does nothing if no
+ * row of cures.def matches. */
+void chain_cure_replica(struct chain *chain, const struct wire_replica_row *row, const char *code);
+
+/* End the chain with the condition @one as its root cause. */
+void chain_condition(struct chain *chain, const struct jaco_conditions_item *one);
+/* End the chain with the condition that stops containers on @host.  False: there is none. */
+bool chain_node(struct chain *chain, const char *host);
+/* explain_replica.c.  Returns the service of the same deployment that causes the problem, for the
+ * caller to follow next, or NULL if the chain has ended. */
+const char *chain_replica(struct chain *chain, const struct wire_replica_row *row);
+/* explain_placement.c: @replica has no node.  As above, but NULL may leave the chain open. */
+const char *chain_placement(struct chain *chain, const struct wire_replica *replica,
+			    const struct wire_service *service);
+/* explain_deployment.c.  False: nothing is wrong. */
+bool chain_service(struct chain *chain, const char *deployment, const char *service);
+bool chain_deployment(struct chain *chain, const struct wire_deployment *deployment);
+/* explain_job.c.  True if the last run failed or the schedule is invalid. */
+bool chain_job(struct chain *chain, const char *deployment, const char *job);
+/* If the job's last run was skipped, end the chain with the reason. */
+void chain_skipped(struct chain *chain, const char *deployment, const char *job);
+/* explain_cert.c */
+bool chain_cert(struct chain *chain, const char *domain);
+
+/* Explain one route or certificate.  @chain must be empty. */
+struct wire_explanation explain_route(struct chain *chain, const struct wire_route *route);
+struct wire_explanation explain_cert(struct chain *chain, const char *domain,
+				     const struct wire_route *route);
+/* explain_job.c: the status line of a healthy job; the replica of its current run, or NULL. */
+const char *explain_job_well(const struct chain *chain, const char *deployment, const char *job);
+const char *explain_job_run(const struct chain *chain, const char *deployment, const char *job);
+
+const struct wire_service *chain_find_service(const struct jaco_view *view, const char *deployment,
+					      const char *service);
+
+/* Returns the failed rollout of @service to the current revision, or to the revision that the
+ * current one rolled back; NULL if there is none. */
+const struct wire_rollout *chain_find_failed(const struct jaco_view *view,
+					     const struct wire_deployment *deployment,
+					     const char *service);
+
+/* Does @service have fewer ready replicas than desired?  Always false once the chain has followed
+ * CHAIN_DEPTH_MAX services. */
+bool chain_is_short(const struct chain *chain, const char *deployment, const char *service);

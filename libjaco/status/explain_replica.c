@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * explain_replica.c - explains a replica that is down or unhealthy.  The code from its node or the
+ * scheduler selects the next step: the node, another service, or cures.def. */
+#include <string.h>
+
+#include "libjaco/status/explain_chain.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/model/imageref.h"
+
+#define MOVES_WITHIN_MS (5 * 60 * 1000)
+
+static bool chain_is_running(const struct chain *chain, const char *deployment, const char *service)
+{
+	size_t n;
+	const struct wire_replica_row *rows =
+		jaco_report_replicas(chain->view, deployment, service, chain->arena, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].state == JACO_REPLICA_RUNNING)
+			return true;
+	return false;
+}
+
+/* The dependency @name completed, but for another revision, because a rollout stopped midway.
+ * Returns the service of that rollout, or NULL. */
+static const char *chain_follow_rollout(struct chain *chain, const struct wire_replica_row *row,
+					const char *name)
+{
+	const struct wire_deployment *deployment =
+		jaco_view_getf(chain->view, "/deployment/%s", row->deployment);
+	const struct wire_rollout *rollout =
+		deployment ? chain_find_failed(chain->view, deployment, row->service) : NULL;
+
+	chain_add(chain, 0, "%s/%s has completed, but for a different revision", row->deployment,
+		  name);
+	if (rollout && rollout->state != JACO_ROLLOUT_ROLLED_BACK)
+		return row->service;
+	chain_pass(chain, "depends_on_unmet");
+	return NULL;
+}
+
+/* Returns the dependency that @row waits for, if that service has a problem of its own. */
+static const char *chain_follow_dependency(struct chain *chain, const struct wire_replica_row *row)
+{
+	const char *wait = row->waits_for ? row->waits_for : "";
+	size_t n = strcspn(wait, " ");
+	const char *name = jaco_arena_strndup(chain->arena, wait, n);
+
+	if (!chain_find_service(chain->view, row->deployment, name))
+		return NULL;
+	if (chain_is_short(chain, row->deployment, name))
+		return name;
+	if (strstr(wait, "service_completed_successfully")) {
+		if (!chain_is_running(chain, row->deployment, name))
+			return chain_follow_rollout(chain, row, name);
+		chain_add(chain, 0, "%s/%s is still running and has not exited", row->deployment,
+			  name);
+		chain_remedy(chain, "depends_on_unmet",
+			     "set condition: service_healthy where %s depends on %s, then run "
+			     "`jaco apply`",
+			     row->service, name);
+	}
+	return NULL;
+}
+
+/* A replica may exit or fail its health check because a dependency is completely down.  Returns
+ * that dependency, or NULL. */
+static const char *chain_find_down_dependency(struct chain *chain,
+					      const struct wire_replica_row *row)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, row->deployment, row->service);
+
+	if (!jaco_str_eq(row->code, "container_exited") &&
+	    !jaco_str_eq(row->code, "restart_exhausted") &&
+	    !jaco_str_eq(row->code, "health_gate_failed"))
+		return NULL;
+	for (size_t i = 0; service && i < service->depends_on.n; i++) {
+		const char *name = service->depends_on.v[i].service;
+		const struct wire_service *wanted =
+			chain_find_service(chain->view, row->deployment, name);
+		struct jaco_report_progress p = {.ready = 0};
+
+		if (wanted)
+			p = jaco_report_service(chain->view, row->deployment, wanted, chain->arena);
+		if (!p.ready && !p.old_ready && chain_is_short(chain, row->deployment, name))
+			return name;
+	}
+	return NULL;
+}
+
+static bool chain_is_node_problem(const struct wire_replica_row *row)
+{
+	return (!row->code && !jaco_str_eq(row->node, "-")) ||
+	       jaco_str_eq(row->code, "node_unreachable") ||
+	       jaco_str_eq(row->code, "isolation_pending") ||
+	       jaco_str_eq(row->waits_for, "engine") || jaco_str_eq(row->waits_for, "disk space");
+}
+
+/* Returns the node that has the data of a replica that cannot be placed. */
+static const char *chain_find_data_node(const struct wire_replica *replica)
+{
+	return replica && replica->generations.n
+		       ? replica->generations.v[replica->generations.n - 1].host
+		       : NULL;
+}
+
+static const struct wire_replica *chain_find_replica(struct chain *chain,
+						     const struct wire_replica_row *row)
+{
+	const char *prefix =
+		jaco_arena_printf(chain->arena, "/replica/%s/%s/", row->deployment, row->service);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(chain->view, prefix, entry)
+		if (jaco_str_eq(((const struct wire_replica *)entry->msg)->id, row->id))
+			return entry->msg;
+	return NULL;
+}
+
+/* The replica's node was lost recently, so another node will take over.  A replica that has not
+ * moved within MOVES_WITHIN_MS is assumed to stay. */
+static bool chain_pending_move(struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, row->deployment, row->service);
+	const struct wire_obs_liveness *live =
+		jaco_view_getf(chain->view, "/obs/node/%s/liveness", row->node);
+
+	if (!jaco_str_eq(row->code, "node_unreachable") || !service || !service->reschedule ||
+	    !live || jaco_time_wall_ms() - (int64_t)live->since > MOVES_WITHIN_MS)
+		return false;
+	chain_add(chain, live->since,
+		  "%s is unreachable: another node takes over after reschedule_after (default: "
+		  "60s)",
+		  row->node);
+	chain_pass(chain, "node_unreachable");
+	return true;
+}
+
+/* End the chain if @row has no container because its data is missing. */
+static bool chain_missing_data(struct chain *chain, const struct wire_replica_row *row)
+{
+	struct jaco_conditions list = {
+		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+
+	jaco_conditions_missing_add(&list, row->deployment, row->service);
+	if (list.n > 0)
+		chain_condition(chain, &list.v[0]);
+	return list.n > 0;
+}
+
+/* Find the cause and return it as chain_replica() does, which ends a chain that stays open. */
+static const char *chain_replica_cause(struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_replica *replica = chain_find_replica(chain, row);
+
+	if (chain_missing_data(chain, row))
+		return NULL;
+	if (jaco_str_eq(row->code, "no_eligible_node") ||
+	    jaco_str_eq(row->code, "cannot_satisfy_host_placement")) {
+		return replica ? chain_placement(chain, replica,
+						 chain_find_service(chain->view, row->deployment,
+								    row->service))
+			       : NULL;
+	}
+	if (jaco_str_eq(row->code, "home_unreachable") && chain_find_data_node(replica) &&
+	    chain_node(chain, chain_find_data_node(replica)))
+		return NULL;
+	if (chain_pending_move(chain, row) ||
+	    (chain_is_node_problem(row) && chain_node(chain, row->node)))
+		return NULL;
+	if (jaco_str_eq(row->code, "depends_on_unmet"))
+		return chain_follow_dependency(chain, row);
+	return chain_find_down_dependency(chain, row);
+}
+
+/* The service has build: in its compose file, and no registry has the image. */
+static bool chain_needs_build(const struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, row->deployment, row->service);
+	char registry[JACO_REGKEY_BYTES];
+
+	if (!service || !service->built)
+		return false;
+	return jaco_str_eq(row->code, "image_not_found") ||
+	       (jaco_str_eq(row->code, "image_pull_failed") && row->image &&
+		jaco_imageref_repository(row->image, registry) &&
+		jaco_str_starts(registry, "docker.io/") &&
+		!jaco_str_starts(row->image, "docker.io/"));
+}
+
+/* The container has not listened for twice the rollout timeout.  Its node fails a healthcheck
+ * before then, but leaves a container without one running. */
+static bool chain_never_listens(const struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, row->deployment, row->service);
+	int64_t limit_ms = service && service->rollout ? service->rollout->timeout_ms : 60000;
+
+	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
+	       jaco_time_wall_ms() - (int64_t)row->since > 2 * limit_ms;
+}
+
+const char *chain_replica(struct chain *chain, const struct wire_replica_row *row)
+{
+	const char *word = jaco_enum_word(&jaco_replica_state_enum, (int)row->state), *next;
+	const char *times = row->failures > 1
+				    ? jaco_arena_printf(chain->arena, " (failed %u times in a row)",
+							row->failures)
+				    : "";
+
+	chain_add(chain, row->since, "%s %s %s%s", row->id,
+		  row->state == JACO_REPLICA_FAILED ? "has" : "is",
+		  jaco_report_state(row, chain->arena), times);
+	next = chain_replica_cause(chain, row);
+	if (next)
+		return next;
+	if (chain_needs_build(chain, row))
+		chain_remedy(chain, row->code, "run `jaco apply --build`");
+	if (chain_never_listens(chain, row))
+		chain_cure_replica(chain, row, "health_gate_failed");
+	if (row->code)
+		chain_cure_replica(chain, row, row->code);
+	if (row->state == JACO_REPLICA_FAILED || row->state == JACO_REPLICA_DEGRADED)
+		chain_cure_replica(chain, row, "container_exited");
+	chain_pass(chain, row->code && *row->code ? row->code : word);
+	return NULL;
+}

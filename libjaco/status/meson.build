@@ -1,0 +1,10 @@
+libjaco_status = static_library('jaco-status',
+    files('changes.c', 'conditions.c', 'conditions_backup.c', 'conditions_certificate.c', 'conditions_dashboard.c',
+          'conditions_data.c', 'conditions_deployment.c', 'conditions_item.c', 'conditions_job.c',
+          'conditions_network.c', 'conditions_node.c', 'conditions_operation.c', 'conditions_replica.c',
+          'expected.c', 'explain.c', 'explain_cert.c', 'explain_chain.c', 'explain_deployment.c', 'explain_job.c',
+          'explain_placement.c', 'explain_replica.c', 'explain_route.c', 'integrity_alarms.c', 'remedy.c',
+          'report.c', 'report_backups.c', 'report_event.c', 'report_ingress.c', 'report_operation.c',
+          'report_status.c', 'report_volumes.c', 'shortage.c', 'shown.c'),
+    dependencies: dep_jaco)
+dep_status = declare_dependency(link_with: libjaco_status, dependencies: dep_jaco)

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/status/remedy.h"
+
+#include <string.h>
+
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+
+#define APPLY "`jaco apply"
+
+/* The options that make jaco apply deploy @deployment; NULL: it needs none. */
+static const char *remedy_options(const struct wire_deployment *deployment,
+				  struct jaco_arena *arena)
+{
+	const char *of = deployment->preview_of;
+
+	if (of && jaco_str_starts(deployment->name, of) && deployment->name[strlen(of)] == '-')
+		return jaco_arena_printf(arena, "%s%s --preview %s",
+					 deployment->renamed ? " --name " : "",
+					 deployment->renamed ? of : "",
+					 deployment->name + strlen(of) + 1);
+	return of || deployment->renamed ? jaco_arena_printf(arena, " --name %s", deployment->name)
+					 : NULL;
+}
+
+const char *jaco_remedy_for(const struct wire_deployment *deployment, const char *remedy,
+			    struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	const char *options = deployment ? remedy_options(deployment, arena) : NULL, *at;
+
+	if (!options || !remedy)
+		return remedy;
+	while ((at = strstr(remedy, APPLY))) {
+		size_t n = (size_t)(at - remedy) + strlen(APPLY);
+
+		jaco_buf_add(&text, remedy, n);
+		remedy += n;
+		if (!jaco_str_starts(remedy, options))
+			jaco_buf_add_str(&text, options);
+	}
+	jaco_buf_add_str(&text, remedy);
+	return jaco_arena_strdup(arena, jaco_buf_str(&text));
+}

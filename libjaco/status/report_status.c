@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * report_status.c - builds the status report: deployment states, alarms, notes and the summary. */
+#include "libjaco/base/str.h"
+#include "libjaco/status/report.h"
+
+/* Returns the first condition of @deployment that is not a note, or NULL. */
+static const struct jaco_conditions_item *status_find_reason(const struct jaco_conditions *list,
+							     const char *deployment)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (!list->v[i].is_note && jaco_str_eq(list->v[i].deployment, deployment))
+			return &list->v[i];
+	return NULL;
+}
+
+static void status_fill_deployment(const struct jaco_conditions *list,
+				   const struct wire_deployment *deployment,
+				   struct wire_deployment_row *row)
+{
+	const struct jaco_conditions_item *reason = status_find_reason(list, deployment->name);
+	bool is_updating = deployment->deleting, is_pending = false, has_failed = false;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		const struct wire_rollout *rollout = jaco_view_getf(
+			list->view, "/rollout/%s/%s", deployment->name, service->name);
+		struct jaco_report_progress p =
+			jaco_report_service(list->view, deployment->name, service, list->arena);
+
+		row->services += service->job == NULL;
+		row->wanted += (uint32_t)p.wanted;
+		row->ready += (uint32_t)JACO_MIN(p.ready, p.wanted);
+		row->old_ready += (uint32_t)p.old_ready;
+		is_updating |= p.old > 0;
+		is_pending |= p.ready < p.wanted;
+		has_failed |= (p.ready < p.wanted && p.failed) ||
+			      (rollout && rollout->to_revision == deployment->revision &&
+			       (rollout->state == JACO_ROLLOUT_PAUSED ||
+				rollout->state == JACO_ROLLOUT_ABORTED));
+	}
+	row->status = has_failed    ? JACO_DEPLOYMENT_FAILED
+		      : is_updating ? JACO_DEPLOYMENT_UPDATING
+		      : is_pending  ? JACO_DEPLOYMENT_PENDING
+				    : JACO_DEPLOYMENT_ACTIVE;
+	if (!reason)
+		return;
+	row->reason = *reason->cause ? jaco_arena_printf(list->arena, "%s (%s)", reason->effect,
+							 reason->cause)
+				     : reason->effect;
+	row->needs_look = reason->remedy && row->ready == row->wanted;
+}
+
+static struct wire_deployment_row *status_list_deployments(const struct jaco_conditions *list,
+							   const char *deployment, size_t *out_n)
+{
+	struct wire_deployment_row *rows = NULL;
+	const struct jaco_view_entry *entry;
+
+	*out_n = 0;
+	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+
+		if (deployment && !jaco_str_eq(record->name, deployment))
+			continue;
+		rows = jaco_arena_append(list->arena, rows, *out_n, sizeof(*rows));
+		rows[*out_n] = (struct wire_deployment_row){.name = record->name,
+							    .revision = record->revision,
+							    .updated = record->updated,
+							    .expires = record->expires};
+		status_fill_deployment(list, record, &rows[(*out_n)++]);
+	}
+	return rows;
+}
+
+struct wire_deployment_row *jaco_report_deployments(const struct jaco_view *view,
+						    const char *deployment,
+						    struct jaco_arena *arena, size_t *out_n)
+{
+	const struct jaco_conditions list = jaco_conditions_list(view, NULL, deployment, arena);
+
+	return status_list_deployments(&list, deployment, out_n);
+}
+
+static const char *status_summary_active(const struct wire_status_report *report, uint32_t ready,
+					 struct jaco_arena *arena)
+{
+	size_t n = report->deployments.n;
+
+	if (report->alarms.n) /* show the first alarm without its remedy */
+		return jaco_arena_printf(arena, "%zu deployment%s active, %u replica%s, but %.*s",
+					 n, JACO_PLURAL(n), ready, JACO_PLURAL(ready),
+					 (int)jaco_conditions_item_cut(report->alarms.v[0]),
+					 report->alarms.v[0]);
+	for (size_t i = 0; i < n; i++)
+		if (report->deployments.v[i].needs_look)
+			return jaco_arena_printf(
+				arena,
+				"%zu deployment%s active, %u replica%s, but %s needs attention", n,
+				JACO_PLURAL(n), ready, JACO_PLURAL(ready),
+				report->deployments.v[i].name);
+	return jaco_arena_printf(arena, "all is well: %zu deployment%s, %u replica%s", n,
+				 JACO_PLURAL(n), ready, JACO_PLURAL(ready));
+}
+
+static const char *status_summary(const struct wire_status_report *report, struct jaco_arena *arena)
+{
+	size_t n = report->deployments.n;
+	size_t active = 0;
+	uint32_t ready = 0;
+	uint32_t wanted = 0;
+	uint32_t old = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		active += report->deployments.v[i].status == JACO_DEPLOYMENT_ACTIVE;
+		ready += report->deployments.v[i].ready;
+		wanted += report->deployments.v[i].wanted;
+		old += report->deployments.v[i].old_ready;
+	}
+	if (n == 0)
+		return "nothing is deployed";
+	if (active == n)
+		return status_summary_active(report, ready, arena);
+	if (old)
+		return jaco_arena_printf(
+			arena, "%zu of %zu deployment%s active, %u of %u updated, %u old one%s",
+			active, n, JACO_PLURAL(n), ready, wanted, old,
+			old == 1 ? " serves" : "s serve");
+	return jaco_arena_printf(arena, "%zu of %zu deployment%s active, %u of %u replica%s ready",
+				 active, n, JACO_PLURAL(n), ready, wanted, JACO_PLURAL(wanted));
+}
+
+/* Fill the alarms and notes.  A deployment's faults appear in its own row instead, except for
+ * missing data: its remedy comes before all others. */
+static void status_add_conditions(const struct jaco_conditions *list,
+				  struct wire_status_report *report)
+{
+	report->alarms.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
+	report->notes.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
+	for (size_t i = 0; i < list->n; i++) {
+		const struct jaco_conditions_item *one = &list->v[i];
+		bool needs_action = !one->is_note && one->remedy;
+
+		report->needs_action |= needs_action;
+		if (one->is_note)
+			report->notes.v[report->notes.n++] =
+				jaco_conditions_item_text(one, list->arena);
+		else if (needs_action &&
+			 (!one->deployment || one->id == JACO_CONDITIONS_DATA_MISSING))
+			report->alarms.v[report->alarms.n++] =
+				jaco_conditions_item_text(one, list->arena);
+	}
+}
+
+struct wire_status_report jaco_report_status(const struct jaco_view *view, const char *deployment,
+					     const char *service, const struct jaco_facts *facts,
+					     struct jaco_arena *arena)
+{
+	const struct jaco_conditions list = jaco_conditions_list(view, facts, deployment, arena);
+	struct wire_status_report report = {.summary = NULL};
+
+	status_add_conditions(&list, &report);
+	report.deployments.v = status_list_deployments(&list, deployment, &report.deployments.n);
+	report.replicas.v =
+		jaco_report_replicas(view, deployment, service, arena, &report.replicas.n);
+	report.routes.v = jaco_report_routes(view, deployment, arena, &report.routes.n);
+	report.ports.v = jaco_report_ports(view, deployment, arena, &report.ports.n);
+	if (deployment)
+		report.backups.v =
+			jaco_report_backups(view, deployment, arena, &report.backups.n);
+	report.summary = status_summary(&report, arena);
+	return report;
+}
