@@ -18,9 +18,9 @@
 #include <malloc.h>
 #include <string.h>
 
-#include "daemons/proxyd/steer/alone.h"
-#include "daemons/proxyd/steer/live.h"
-#include "daemons/proxyd/steer/parent.h"
+#include "daemons/proxyd/control/alone.h"
+#include "daemons/proxyd/control/live.h"
+#include "daemons/proxyd/control/parent.h"
 #include "libjaco/daemon/daemon.h"
 
 #define KEPT_BYTES (4 * 1024 * 1024)

@@ -1,21 +1,30 @@
-# One folder for each part of a request's way: client, decide, pass, replica.  Below them is worker, above them steer.
+# One folder for each part of a request's way: client, decide, pass, replica.  Below them is worker, above them control.
 # The pure half links without libevent, so nothing in it can reach a descriptor by accident.
 dep_crypt = cc.find_library('crypt')
 # gcc clears structures with "rep stos", which takes longer to begin than to clear them.
 proxyd_args = cc.get_supported_arguments('-mmemset-strategy=unrolled_loop:64:noalign,libcall:-1:noalign')
 libproxyd_pure = static_library('proxyd-pure',
-    files('decide/accept.c', 'decide/admit.c', 'decide/answer.c', 'decide/balance.c', 'decide/bucket.c', 'decide/chunked.c', 'decide/cors.c', 'decide/encoding.c',
-          'decide/forward.c', 'decide/forwarded.c', 'decide/grammar.c', 'decide/http1.c', 'decide/http2.c', 'decide/page.c', 'decide/proxyproto.c',
-          'decide/route.c', 'decide/slots.c', 'pass/encoder.c', 'pass/relay.c', 'worker/iobuf.c', 'worker/wheel.c'),
+    files('decide/accept.c', 'decide/admit.c', 'decide/answer.c', 'decide/balance.c', 'decide/bucket.c',
+          'decide/chunked.c', 'decide/cors.c', 'decide/encoding.c', 'decide/forward.c', 'decide/forwarded.c',
+          'decide/grammar.c', 'decide/http1.c', 'decide/http2.c', 'decide/page.c', 'decide/proxyproto.c',
+          'decide/route.c', 'decide/slots.c'),
+    files('pass/encoder.c', 'pass/relay.c'),
+    files('worker/iobuf.c', 'worker/wheel.c'),
     dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_zlib, dep_zstd], c_args: proxyd_args, implicit_include_directories: false)
 dep_proxyd_pure = declare_dependency(link_with: libproxyd_pure,
     dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_zlib, dep_zstd])
 libproxyd = static_library('proxyd',
     files('client/auth.c', 'client/client.c', 'client/dispatch.c', 'client/h2.c', 'client/h2_reply.c',
           'client/h2_session.c', 'client/hasher.c', 'client/listen.c', 'client/reply.c', 'client/session.c',
-          'client/ticket.c', 'client/tls.c', 'client/tls_store.c', 'pass/access.c', 'pass/choice.c', 'pass/compress.c', 'pass/l4.c', 'pass/ondemand.c', 'pass/proxy_header.c', 'pass/stats.c', 'pass/stream.c', 'pass/throttle.c', 'pass/udp.c', 'pass/upload.c', 'replica/check.c', 'replica/transparent.c', 'replica/h2c.c',
-          'replica/hold.c', 'replica/probe.c', 'replica/queue.c', 'replica/upstream.c', 'steer/alone.c', 'steer/certs.c', 'steer/config.c', 'steer/domains.c', 'steer/handover.c', 'steer/idle.c', 'steer/live.c', 'steer/pages.c',
-          'steer/parent.c', 'steer/ports.c', 'steer/proxy.c', 'steer/published.c', 'steer/routing.c', 'steer/tables.c', 'worker/part.c', 'worker/pipes.c', 'worker/worker.c'),
+          'client/ticket.c', 'client/tls.c', 'client/tls_store.c'),
+    files('control/alone.c', 'control/certs.c', 'control/config.c', 'control/domains.c', 'control/handover.c',
+          'control/idle.c', 'control/live.c', 'control/pages.c', 'control/parent.c', 'control/ports.c',
+          'control/proxy.c', 'control/published.c', 'control/routing.c', 'control/tables.c'),
+    files('pass/access.c', 'pass/choice.c', 'pass/compress.c', 'pass/l4.c', 'pass/ondemand.c',
+          'pass/proxy_header.c', 'pass/stats.c', 'pass/stream.c', 'pass/throttle.c', 'pass/udp.c', 'pass/upload.c'),
+    files('replica/check.c', 'replica/h2c.c', 'replica/hold.c', 'replica/probe.c', 'replica/queue.c',
+          'replica/transparent.c', 'replica/upstream.c'),
+    files('worker/part.c', 'worker/pipes.c', 'worker/worker.c'),
     dependencies: [dep_jaco, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread],
     c_args: proxyd_args, implicit_include_directories: false)
 dep_proxyd = declare_dependency(link_with: libproxyd,

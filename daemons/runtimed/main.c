@@ -10,7 +10,7 @@
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
-#include "daemons/runtimed/steer/runtimed.h"
+#include "daemons/runtimed/reconcile/runtimed.h"
 
 #define DEBOUNCE_MS 20
 

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 #include "daemons/runtimed/engine/demux.h"
-#include "daemons/runtimed/inside/log_record.h"
+#include "daemons/runtimed/telemetry/log_record.h"
 #include "libjaco/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_proxy_config.c - any bytes as the file of jaco-proxyd --standalone. */
-#include "daemons/proxyd/steer/config.h"
+#include "daemons/proxyd/control/config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

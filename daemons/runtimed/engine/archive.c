@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 

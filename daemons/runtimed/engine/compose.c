@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 
 #define PROJECT "com.docker.compose.project"

@@ -4,7 +4,7 @@
  * this too: neither Docker nor Podman can run a check on request without counting the result. */
 #include "daemons/runtimed/engine/call.h"
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
 

@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 
 /* "linux/arm/v7", as registries write it. */

@@ -5,8 +5,8 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
 #include "daemons/runtimed/engine/json.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * usage.c - reads one sample of a container's CPU and memory usage, without waiting for rates. */
-#include "daemons/runtimed/engine/at.h"
 #include "daemons/runtimed/engine/call.h"
 #include "daemons/runtimed/engine/engine.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 
 #define USAGE_MAX (256 * 1024)
 

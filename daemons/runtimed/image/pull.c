@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/credential.h"
 #include "daemons/runtimed/image/disk.h"

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/at.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/proxyd/steer/config.h"
+#include "daemons/proxyd/control/config.h"
 
 #include "tests/lib/test.h"
 

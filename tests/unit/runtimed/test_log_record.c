@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/inside/log_record.h"
+#include "daemons/runtimed/telemetry/log_record.h"
 
 #include <string.h>
 

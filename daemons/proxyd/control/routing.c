@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * routing.c - see routing.h. */
+#include "daemons/proxyd/control/routing.h"
+
+#include <string.h>
+
+#include "daemons/proxyd/control/config.h"
+#include "daemons/proxyd/control/pages.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/ingress.h"
+#include "libjaco/wire/records.h"
+
+static enum route_sleep routing_sleep_state(const struct jaco_view *view, const char *deployment,
+					    const char *service)
+{
+	const struct wire_sleep *sleep = jaco_view_getf(view, "/sleep/%s/%s", deployment, service);
+
+	return !sleep ? ROUTE_STAYS_UP : sleep->since ? ROUTE_ASLEEP : ROUTE_AWAKE;
+}
+
+/* How long requests wait for a replica: @hold_ms, or 0 if the service is meant to have none. */
+static uint32_t routing_hold_ms(const struct jaco_view *view, const char *deployment,
+				const char *service, uint32_t hold_ms)
+{
+	char prefix[JACO_KEY_MAX + 1];
+	const struct jaco_view_entry *entry;
+
+	if (routing_sleep_state(view, deployment, service) != ROUTE_STAYS_UP)
+		return hold_ms;
+	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", deployment, service);
+	JACO_VIEW_FOREACH(view, prefix, entry)
+		if (tables_is_staying(entry->msg))
+			return hold_ms;
+	return 0;
+}
+
+struct builder {
+	const struct jaco_view *view;
+	const struct tables *tables;
+	const char *host;
+	struct route_table *table;
+	struct jaco_arena arena;
+	size_t n_rejected;
+	struct jaco_err *err; /* reason for the last rejection */
+};
+
+static const uint32_t *routing_targets(struct builder *b, const char *deployment,
+				       const char *service, uint16_t port, bool local_only,
+				       uint32_t *out_n)
+{
+	size_t n;
+	const struct tables_replica *list = tables_replicas(b->tables, deployment, service, &n);
+	uint32_t *to = jaco_arena_alloc_n(&b->arena, n + 1, sizeof(*to));
+
+	*out_n = 0;
+	for (size_t i = 0; i < n; i++) {
+		bool is_near = strcmp(list[i].host, b->host) == 0;
+		struct route_endpoint *endpoint;
+
+		if (local_only && !is_near)
+			continue;
+		to[*out_n] = route_table_endpoint(b->table, &list[i].ip, port, list[i].id);
+		endpoint = &b->table->endpoints[to[(*out_n)++]];
+		endpoint->ip4 = list[i].ip4;
+		endpoint->ip6 = list[i].ip6;
+		endpoint->sees_clients = list[i].sees_clients;
+		endpoint->is_near = is_near;
+	}
+	return to;
+}
+
+/* Record that part of a route is skipped; the rest of the route still serves. */
+static void routing_reject_part(struct builder *b, const struct wire_route *r)
+{
+	b->n_rejected++;
+	(void)jaco_err_wrap(b->err, "route %s%s", r->domain, r->path);
+}
+
+static bool routing_is_valid_header(const char *name, const char *value, struct jaco_err *err)
+{
+	if (!grammar_is_token(name, strlen(name)) || !grammar_is_value(value, strlen(value)))
+		(void)jaco_err_set(err, JACO_VALIDATION_FAILED, "a header is malformed");
+	else if (jaco_ingress_is_framing(name))
+		(void)jaco_err_set(err, JACO_VALIDATION_FAILED,
+				   "header %s is set by the proxy only", name);
+	else
+		return true;
+	return false;
+}
+
+static void routing_copy_header_ops(struct builder *b, const struct wire_route *r,
+				    const struct wire_dict *set, const struct wire_strs *removed,
+				    struct route_header_ops *out)
+{
+	struct route_header *list =
+		jaco_arena_alloc_n(&b->arena, set->n + removed->n + 1, sizeof(*list));
+	size_t n = 0;
+
+	out->set = list;
+	for (size_t i = 0; i < set->n; i++)
+		if (routing_is_valid_header(set->v[i].key, set->v[i].value, b->err))
+			list[n++] = (struct route_header){.name = set->v[i].key,
+							  .value = set->v[i].value};
+		else
+			routing_reject_part(b, r);
+	out->n_set = (uint16_t)n;
+	out->remove = list + n;
+	for (size_t i = 0; i < removed->n; i++)
+		list[n++] = (struct route_header){.name = removed->v[i]};
+	out->n_remove = (uint16_t)removed->n;
+}
+
+/* A user with an unsupported hash cannot log in; the route still requires a password. */
+static void routing_copy_users(struct builder *b, const struct wire_route *r, struct route *out)
+{
+	struct route_user *users =
+		jaco_arena_alloc_n(&b->arena, r->basic_auth.n + 1, sizeof(*users));
+
+	for (size_t i = 0; i < r->basic_auth.n; i++) {
+		const struct wire_basic_user *user = &r->basic_auth.v[i];
+		bool is_taken = jaco_ingress_check_hash(user->password_hash, b->err) == 0;
+
+		users[i] = (struct route_user){user->user, is_taken ? user->password_hash : NULL};
+		if (!is_taken) {
+			(void)jaco_err_wrap(b->err, "basic_auth: user %s", user->user);
+			routing_reject_part(b, r);
+		}
+	}
+	out->users = users;
+	out->n_users = (uint16_t)r->basic_auth.n;
+}
+
+static int routing_copy_rules(struct builder *b, const struct wire_route *r, struct route *out,
+			      struct jaco_err *err)
+{
+	struct jaco_netmatch *allow = jaco_arena_alloc_n(&b->arena, r->allow.n + 1, sizeof(*allow));
+
+	routing_copy_users(b, r, out);
+	for (size_t i = 0; i < r->allow.n; i++)
+		if (jaco_netmatch_parse(r->allow.v[i], &allow[i], err) < 0)
+			return -(int)err->code;
+	out->allow = allow;
+	out->n_allow = (uint16_t)r->allow.n;
+	for (size_t i = 0; i < r->cors.n; i++)
+		if (!jaco_ingress_is_origin(r->cors.v[i]))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED, "cors: not an origin");
+	out->cors = r->cors.v;
+	out->n_cors = (uint16_t)r->cors.n;
+	routing_copy_header_ops(b, r, &r->request_set, &r->request_remove, &out->request);
+	routing_copy_header_ops(b, r, &r->response_set, &r->response_remove, &out->response);
+	return r->balance ? config_balance(r->balance, &b->arena, out, err) : 0;
+}
+
+static enum route_tls routing_tls_mode(const struct wire_route *r)
+{
+	return r->tls == JACO_TLS_OFF    ? ROUTE_TLS_OFF
+	       : r->tls == JACO_TLS_CERT ? ROUTE_TLS_CERT
+					 : ROUTE_TLS_AUTO;
+}
+
+static struct route_health routing_health_check(const struct wire_route *r)
+{
+	struct route_health health = {
+		.path = r->health_path,
+		.interval_ms =
+			r->health_interval_ms ? r->health_interval_ms : ROUTE_HEALTH_INTERVAL_MS,
+		.timeout_ms = r->health_timeout_ms ? r->health_timeout_ms : ROUTE_HEALTH_TIMEOUT_MS,
+	};
+
+	if (r->health_path && !route_health_path(r->health_path))
+		health.path = NULL;
+	if (!route_health_expect(&health, r->health_expect)) /* validated by `jaco apply` */
+		(void)route_health_expect(&health, NULL);
+	return health;
+}
+
+/* A service's listed replicas are either all healthy or all unhealthy. */
+static bool routing_has_healthy(const struct tables *tables, const char *deployment,
+				const char *service)
+{
+	size_t n;
+	const struct tables_replica *list = tables_replicas(tables, deployment, service, &n);
+
+	return n > 0 && list[0].is_healthy;
+}
+
+/* If only one group, main or canary, has a healthy replica, that group gets all clients. */
+static void routing_add_canaries(struct builder *b, const struct wire_route *r, struct route *route)
+{
+	const uint32_t *canaries;
+	uint32_t n, *all;
+	bool is_main_healthy;
+
+	if (!r->canary_service)
+		return;
+	is_main_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+	if (is_main_healthy != routing_has_healthy(b->tables, r->deployment, r->canary_service)) {
+		if (is_main_healthy)
+			return;
+		route->n_targets = 0;
+	}
+	canaries = routing_targets(b, r->deployment, r->canary_service, (uint16_t)r->canary_port,
+				   false, &n);
+	all = jaco_arena_alloc_n(&b->arena, route->n_targets + n + 1, sizeof(*all));
+	memcpy(all, route->targets, route->n_targets * sizeof(*all));
+	memcpy(all + route->n_targets, canaries, n * sizeof(*all));
+	route->targets = all;
+	route->n_targets += n;
+	route->n_canaries = n;
+	route->canary_weight = r->canary_weight;
+}
+
+/* Does the container port that @r targets expect a PROXY header? */
+static bool routing_expects_proxy(const struct tables *tables, const struct wire_route *r)
+{
+	const struct wire_tcproute *http = tables->default_http;
+
+	if (http && http->proxy_protocol && http->target_port == r->port &&
+	    strcmp(http->deployment, r->deployment) == 0 && strcmp(http->service, r->service) == 0)
+		return true;
+	for (size_t i = 0; i < tables->n_ports; i++) {
+		const struct tables_port *p = &tables->ports[i];
+
+		if (p->send_proxy && p->protocol != TABLES_UDP && r->port >= p->target_port &&
+		    r->port - p->target_port <= p->more &&
+		    strcmp(p->deployment, r->deployment) == 0 &&
+		    strcmp(p->service, r->service) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void routing_target_dashboard(struct builder *b, struct route *route)
+{
+	static const struct jaco_netmatch_ip none;
+	uint32_t *to = jaco_arena_alloc(&b->arena, sizeof(*to));
+
+	*to = route_table_endpoint(b->table, &none, ROUTE_PORT_UNIX, b->tables->dashboard);
+	route->service = JACO_RECORDS_DASHBOARD;
+	route->targets = to;
+	route->n_targets = 1;
+	route->has_healthy = true;
+	route->response_ms = route->idle_ms = ROUTE_STREAM_MS; /* logs and shells may be silent */
+}
+
+static void routing_add_ask(struct builder *b, const struct wire_route *r, struct route *route)
+{
+	struct wire_route asked = {
+		.deployment = r->deployment, .service = r->ask_service, .port = r->ask_port};
+
+	route->ask_path = r->ask_path;
+	route->ask_service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->ask_service);
+	route->ask_targets = routing_targets(b, r->deployment, r->ask_service,
+					     (uint16_t)r->ask_port, false, &route->n_ask_targets);
+	route->ask_h2c =
+		r->h2c && r->port == r->ask_port && strcmp(r->service, r->ask_service) == 0;
+	route->ask_send_proxy = routing_expects_proxy(b->tables, &asked);
+}
+
+static int routing_add_route(struct builder *b, const struct wire_route *r, struct jaco_err *err)
+{
+	struct route route = {
+		.domain = r->domain,
+		.path = r->path,
+		.port = (uint16_t)r->port,
+		.strip_path = r->strip_path,
+		.h2c = r->h2c,
+		.compress = r->compress,
+		.tls = routing_tls_mode(r),
+		.health = routing_health_check(r),
+		.redirect_to = r->redirect_to,
+		.redirect_code = (uint16_t)(r->redirect_code ? r->redirect_code : 308),
+		.max_body = r->max_body,
+		.connect_ms = r->connect_ms ? r->connect_ms : ROUTE_CONNECT_MS,
+		.response_ms = r->response_ms,
+		.idle_ms = r->idle_ms,
+		.sticky_cookie = r->sticky_cookie,
+		.sticky_ttl_s = r->sticky_ttl_s ? r->sticky_ttl_s : ROUTE_STICKY_TTL_S,
+		.maintenance = !r->maintenance       ? NULL
+			       : r->maintenance_text ? r->maintenance_text
+						     : "",
+		.pages = b->tables->pages ? pages_find(b->tables->pages, r->deployment) : NULL,
+	};
+
+	if (jaco_str_eq(r->deployment, JACO_RECORDS_DASHBOARD))
+		routing_target_dashboard(b, &route);
+	if (r->service && !r->redirect_to) {
+		route.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service);
+		route.targets = routing_targets(b, r->deployment, r->service, route.port, false,
+						&route.n_targets);
+		route.has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+		route.sleep = routing_sleep_state(b->view, r->deployment, r->service);
+		route.hold_ms =
+			routing_hold_ms(b->view, r->deployment, r->service,
+					JACO_HAS(r, route, hold_ms) ? r->hold_ms : ROUTE_HOLD_MS);
+		route.send_proxy = routing_expects_proxy(b->tables, r);
+		if (r->ask_service && b->tables->has_ask)
+			routing_add_ask(b, r, &route);
+		routing_add_canaries(b, r, &route);
+	}
+	(void)route_rate(&route.rate, r->rate); /* validated by `jaco apply` */
+	if (routing_copy_rules(b, r, &route, err) < 0 || route_table_add(b->table, &route, err) < 0)
+		return jaco_err_wrap(err, "route %s%s", r->domain, r->path);
+	return 0;
+}
+
+/* Uses the timeouts of a published port, since there is no route in which to configure others. */
+static void routing_add_default(struct builder *b, const struct wire_tcproute *r)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct route route = {
+		.domain = "*",
+		.port = (uint16_t)r->target_port,
+		.send_proxy = r->proxy_protocol,
+		.connect_ms = ROUTE_CONNECT_MS,
+		.sleep = routing_sleep_state(b->view, r->deployment, r->service),
+		.hold_ms = routing_hold_ms(b->view, r->deployment, r->service, ROUTE_HOLD_MS),
+		.response_ms = ROUTE_L4_IDLE_MS,
+		.idle_ms = ROUTE_L4_IDLE_MS,
+		.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service),
+		.has_healthy = routing_has_healthy(b->tables, r->deployment, r->service),
+	};
+
+	route.targets = routing_targets(b, r->deployment, r->service, route.port, r->host_mode,
+					&route.n_targets);
+	(void)route_table_add(b->table, &route, &err); /* an existing "*" route takes precedence */
+}
+
+static void routing_add_ports(struct builder *b, routing_id_fn *id)
+{
+	for (size_t i = 0; i < b->tables->n_ports; i++) {
+		const struct tables_port *p = &b->tables->ports[i];
+		struct route_l4 l4 = {
+			.id = id(p->protocol, p->address),
+			.port = p->target_port,
+			.connect_ms = ROUTE_CONNECT_MS,
+			.idle_ms = ROUTE_L4_IDLE_MS,
+			.has_healthy = routing_has_healthy(b->tables, p->deployment, p->service),
+			.is_range = p->more > 0,
+			.send_proxy = p->send_proxy};
+
+		if (!l4.is_range) /* a replica need not listen on every port of a range */
+			l4.hold_ms =
+				routing_hold_ms(b->view, p->deployment, p->service, ROUTE_HOLD_MS);
+		l4.sleep = routing_sleep_state(b->view, p->deployment, p->service);
+		l4.service = jaco_arena_printf(&b->arena, "%s/%s", p->deployment, p->service);
+		l4.targets = routing_targets(b, p->deployment, p->service, p->target_port,
+					     p->local_only, &l4.n_targets);
+		route_table_add_l4(b->table, &l4);
+	}
+}
+
+struct route_table *routing_build(const struct jaco_view *view, const struct tables *tables,
+				  const char *host, const struct jaco_netmatch *trusted,
+				  size_t n_trusted, uint64_t generation, routing_id_fn *id,
+				  size_t *out_rejected, struct jaco_err *err)
+{
+	struct builder b = {.view = view,
+			    .tables = tables,
+			    .host = host,
+			    .arena = JACO_ARENA_INIT,
+			    .table = route_table_new(generation),
+			    .err = err};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/route/", entry)
+		if (routing_add_route(&b, entry->msg, err) < 0)
+			b.n_rejected++;
+	JACO_VIEW_FOREACH(view, TABLES_CHALLENGES, entry)
+		route_table_challenge(b.table, entry->key + sizeof(TABLES_CHALLENGES) - 1,
+				      ((const struct wire_acme_challenge *)entry->msg)->answer);
+	if (tables->default_http)
+		routing_add_default(&b, tables->default_http);
+	routing_add_ports(&b, id);
+	b.table->inside = jaco_arena_memdup(&b.table->arena, tables->inside,
+					    tables->n_inside * sizeof(*tables->inside));
+	b.table->n_inside = (uint32_t)tables->n_inside;
+	route_table_trust(b.table, trusted, n_trusted);
+	route_table_seal(b.table);
+	jaco_arena_fini(&b.arena);
+	*out_rejected = b.n_rejected;
+	return b.table;
+}

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * container.c - creates a container, resolves name conflicts, then adds its networks and files. */
+#include "daemons/runtimed/reconcile/container.h"
+
+#include "daemons/runtimed/create/create.h"
+#include "daemons/runtimed/create/tar.h"
+#include "daemons/runtimed/image/content.h"
+#include "daemons/runtimed/image/image.h"
+#include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/reconcile/outcome.h"
+#include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/volume/volumes.h"
+#include "libjaco/base/str.h"
+
+static const char *container_id_of_service(void *ctx, const char *service)
+{
+	const struct slot *owner = namespace_owner(ctx, service);
+
+	return owner && owner->has_container && engine_container_is_up(&owner->c) ? owner->c.id
+										  : NULL;
+}
+
+static void container_fill_input(struct slot *slot, struct create_network *networks,
+				 struct create_input *in)
+{
+	const char *suffix = "";
+
+	(void)jaco_replica_id_suffix(slot->id, slot->deployment, slot->service_name, &suffix);
+	for (size_t i = 0; i < slot->n_leases; i++)
+		networks[i] = (struct create_network){
+			.engine_name = net_engine_name(slot->rt, slot->deployment,
+						       slot->leases[i].network),
+			.address = slot->leases[i].address,
+			.address6 = net_has_ipv6(slot->rt, slot->deployment, &slot->leases[i])
+					    ? slot->leases[i].address6
+					    : NULL,
+			.gateway = slot->leases[i].gateway};
+	*in = (struct create_input){.cluster_id = slot->rt->cluster_id,
+				    .deployment = slot->deployment,
+				    .replica_id = slot->id,
+				    .replica_index = suffix,
+				    .now_ms = jaco_time_wall_ms(),
+				    .volumes_of =
+					    slot->once ? once_volume_owner(slot->once) : slot->id,
+				    .is_once = slot->is_once,
+				    .revision = slot->revision,
+				    .generation = slot->generation,
+				    .spec_hash = slot->spec_hash,
+				    .service = slot->service,
+				    .manifest = slot->spec->manifest,
+				    .networks = networks,
+				    .n_networks = slot_needs_addresses(slot) ? slot->n_leases : 0,
+				    .engine = engine_info(slot->rt->engine),
+				    .image = &content_choose(slot)->info,
+				    .image_name = image_reference(content_choose(slot)),
+				    .named = content_named_id(slot),
+				    .container_of = container_id_of_service,
+				    .ctx = slot};
+}
+
+static void container_on_setup_step(void *ctx, const struct jaco_err *err);
+
+/* Connect the remaining networks, then copy the files.  @slot->at tracks the progress. */
+static void container_continue_setup(struct slot *slot)
+{
+	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
+	struct create_input in;
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+
+	if (!slot->service) { /* the manifest vanished meanwhile: recreate or remove it */
+		slot->is_made_here = false;
+		outcome_none(slot);
+		return;
+	}
+	container_fill_input(slot, networks, &in);
+	if (slot->at < in.n_networks) {
+		create_connect_json(&in, slot->at, slot->c.id, &body);
+		slot->call =
+			engine_network_connect(slot->rt->engine, networks[slot->at].engine_name,
+					       &body, container_on_setup_step, slot);
+		slot->at++;
+		return;
+	}
+	if (slot->at == in.n_networks && tar_files(slot->service, &body)) {
+		slot->call = engine_container_put(slot->rt->engine, slot->c.id, &body,
+						  container_on_setup_step, slot);
+		slot->at++;
+		return;
+	}
+	/* a container created in parallel with its only network must wait for it */
+	slot->at = in.n_networks == 1 && !net_is_ready(slot->rt, slot->deployment, &slot->leases[0])
+			   ? 0
+			   : slot->n_leases;
+	slot->r.engine = BACKOFF_INIT;
+	outcome_good(slot);
+}
+
+/* The engine has created container @id for this slot. */
+static void container_adopt(struct slot *slot, const char *id)
+{
+	slot->is_name_taken = slot->is_create_late = false;
+	slot->c = (struct engine_container){.state = ENGINE_CREATED};
+	jaco_str_copy(slot->c.id, sizeof(slot->c.id), id);
+	jaco_str_copy(slot->c.labels.spec_hash, sizeof(slot->c.labels.spec_hash), slot->spec_hash);
+	slot->has_container = slot->is_made_here = slot->is_seen = true;
+	slot->created_wall_ms = jaco_time_wall_ms();
+	if (slot->service && slot->service->is_stateful)
+		volumes_refresh(slot->rt);
+	slot->is_listed = false;
+	slot->at = slot_needs_addresses(slot) ? 1 : 0;
+	container_continue_setup(slot);
+}
+
+static void container_on_discarded(void *ctx, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	(void)err; /* the next listing finds any leftover */
+	slot_lost(slot);
+	outcome_none(slot);
+}
+
+static void container_on_setup_step(void *ctx, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	slot->call = NULL;
+	if (!err) {
+		container_continue_setup(slot);
+		return;
+	}
+	/* Remove the incomplete container, and retry from the network step. */
+	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot finish creating the container", err,
+			 KV_STR(replica, slot->id));
+	jaco_str_copy(slot->step_error, sizeof(slot->step_error), err->text);
+	slot->step_code = jaco_code_name(err->code);
+	backoff_fail(&slot->r.engine, runtimed_now(slot->rt), OUTCOME_PAUSE_MAX_MS);
+	net_forget_ready(slot->rt);
+	slot->at = 0;
+	slot->call =
+		engine_container_remove(slot->rt->engine, slot->c.id, container_on_discarded, slot);
+}
+
+static void container_send_create(struct slot *slot, bool with_generation);
+
+static bool container_matches_slot(const struct slot *slot, const struct engine_container *c)
+{
+	return c->state == ENGINE_CREATED && c->labels.generation == slot->generation &&
+	       jaco_str_eq(c->labels.cluster_id, slot->rt->cluster_id) &&
+	       jaco_str_eq(c->labels.replica_id, slot->id) &&
+	       jaco_str_eq(c->labels.spec_hash, slot->spec_hash);
+}
+
+/* The name is in use.  If an earlier create request timed out, the container may be this slot's. If
+ * it belongs to another generation or another owner, retry with a longer name. */
+static void container_on_name_conflict(void *ctx, const struct engine_container *c,
+				       const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+	struct jaco_err why = JACO_ERR_INIT;
+	bool was_taken = slot->is_name_taken;
+
+	slot->call = NULL;
+	slot->is_name_taken = false; /* the next attempt starts with the plain name */
+	if (err) {
+		outcome_bad(slot, err);
+	} else if (c && container_matches_slot(slot, c)) {
+		container_adopt(slot, c->id);
+	} else if (was_taken || (!c && slot->is_create_late)) {
+		jaco_err_set(&why, JACO_DOCKER_ERROR,
+			     c ? "the engine has another container named %s"
+			       : "the engine is still making container %s",
+			     slot->made_name);
+		outcome_bad(slot, &why);
+	} else {
+		slot->is_name_taken = true;
+		container_send_create(slot, true);
+	}
+}
+
+static void container_on_created(void *ctx, const char *id, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	slot->call = NULL;
+	if (!err) {
+		container_adopt(slot, id);
+		return;
+	}
+	if (err->code == JACO_CONFLICT) {
+		slot->call = engine_container_inspect(slot->rt->engine, slot->made_name,
+						      container_on_name_conflict, slot);
+		return;
+	}
+	slot->is_create_late = err->code == JACO_TIMEOUT;
+	slot->is_name_taken = false;
+	if (err->code == JACO_IMAGE_NOT_FOUND)
+		image_is_gone(slot->rt, slot->service ? image_reference(content_choose(slot)) : "");
+	slot->at = 0; /* the cause may be a missing network */
+	net_forget_ready(slot->rt);
+	outcome_bad(slot, err);
+}
+
+static bool container_has_sibling(struct slot *slot)
+{
+	struct slot *other;
+
+	TAILQ_FOREACH(other, &slot->rt->slots, entry)
+		if (other != slot && other->has_container && jaco_str_eq(other->id, slot->id))
+			return true;
+	return false;
+}
+
+static void container_send_create(struct slot *slot, bool with_generation)
+{
+	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
+	char files[FILES_DIR_BYTES], resolv[FILES_PATH_BYTES];
+	struct create_input in;
+	struct jaco_err err = JACO_ERR_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	if (!slot->service) { /* the manifest vanished during the name lookup */
+		slot->is_name_taken = false;
+		outcome_none(slot);
+		return;
+	}
+	container_fill_input(slot, networks, &in);
+	if (files_write(slot, &err) < 0) {
+		outcome_bad(slot, &err);
+		return;
+	}
+	if (slot->service->backup)
+		in.service = backup_mounted(slot, &arena);
+	files_dir(slot, files);
+	in.files_dir = files;
+	in.resolv_conf = files_resolv(slot, resolv) ? resolv : NULL;
+	if (create_container_json(&in, false, &body, &err) < 0) {
+		outcome_bad(slot, &err);
+		return;
+	}
+	(void)jaco_container_name_render(slot->made_name, slot->id, slot->generation,
+					 with_generation || container_has_sibling(slot));
+	slot->call = engine_container_create(slot->rt->engine, slot->made_name, slot->service,
+					     &body, container_on_created, slot);
+}
+
+static void container_on_prepared(struct slot *slot, const struct jaco_err *err)
+{
+	if (err)
+		outcome_bad(slot, err);
+	else
+		container_send_create(slot, false);
+}
+
+void container_create(struct slot *slot)
+{
+	if (slot->service && slot->service->backup)
+		backup_prepare(slot, container_on_prepared);
+	else if (files_need_secrets(slot, true))
+		files_fetch_secrets(slot, container_on_prepared);
+	else
+		container_send_create(slot, false);
+}
+
+/* --- reconnecting networks --- */
+
+static void container_on_reconnected(void *ctx, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+
+	slot->call = NULL;
+	slot_inspect(slot); /* shows whether another network is missing */
+	if (err)
+		outcome_bad(slot, err);
+	else
+		outcome_good(slot);
+}
+
+void container_reconnect(struct slot *slot)
+{
+	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
+	const char *lost = slot_lost_network(slot);
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	struct create_input in;
+	size_t i = 0;
+
+	while (lost && i < slot->n_leases && !jaco_str_eq(slot->leases[i].network, lost))
+		i++;
+	if (!lost || i == slot->n_leases) {
+		outcome_none(slot);
+		return;
+	}
+	container_fill_input(slot, networks, &in);
+	create_connect_json(&in, i, slot->c.id, &body);
+	jaco_log_notice("reconnecting container to its network", KV_STR(replica, slot->id),
+			KV_STR(network, networks[i].engine_name));
+	slot->call = engine_network_connect(slot->rt->engine, networks[i].engine_name, &body,
+					    container_on_reconnected, slot);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/reconcile/outcome.h"
+
+#include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/run.h"
+#include "libjaco/base/str.h"
+
+void outcome_none(struct slot *slot)
+{
+	slot_step_over(slot);
+	slot->call = NULL;
+	slot->rpc = NULL;
+	runtimed_poke(slot->rt);
+}
+
+void outcome_good(struct slot *slot)
+{
+	slot->step_error[0] = '\0';
+	slot->step_code = NULL;
+	outcome_none(slot);
+}
+
+void outcome_bad(struct slot *slot, const struct jaco_err *err)
+{
+	const char *step = plan_step_name(slot->busy);
+
+	JACO_LOG_FAILURE(JACO_LOG_WARNING, "step failed, trying again", err,
+			 KV_STR(replica, slot->id), KV_STR(reason, step));
+	jaco_str_copy(slot->step_error, sizeof(slot->step_error), err->text);
+	slot->step_code = jaco_code_name(err->code);
+	backoff_fail(&slot->r.engine, runtimed_now(slot->rt), OUTCOME_PAUSE_MAX_MS);
+	if (slot->once)
+		once_fail(slot->once, err);
+	outcome_none(slot);
+}

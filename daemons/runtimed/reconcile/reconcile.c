@@ -1,0 +1,536 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * reconcile.c - one pass: what the cluster wants of this node becomes intents, what is seen becomes
+ * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
+#include "daemons/runtimed/reconcile/reconcile.h"
+#include "daemons/runtimed/session/feed.h"
+#include "daemons/runtimed/telemetry/log_export.h"
+
+#include "daemons/runtimed/decide/world.h"
+#include "daemons/runtimed/image/prune.h"
+#include "daemons/runtimed/image/content.h"
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/follow.h"
+#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/volume/transfer.h"
+#include "daemons/runtimed/volume/move_send.h"
+#include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/volume/volume_users.h"
+#include "daemons/runtimed/volume/volumes.h"
+#include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/prepare/gate.h"
+#include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/slot/budget.h"
+#include "daemons/runtimed/slot/data.h"
+#include "daemons/runtimed/slot/fence.h"
+#include "daemons/runtimed/slot/hooks.h"
+#include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/oom.h"
+#include "daemons/runtimed/slot/cgroup.h"
+#include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/reconcile/expected.h"
+#include "daemons/runtimed/reconcile/observe.h"
+#include "daemons/runtimed/reconcile/publish.h"
+#include "daemons/runtimed/reconcile/steps.h"
+#include "libjaco/base/fault.h"
+#include "libjaco/base/skew.h"
+#include "libjaco/base/str.h"
+
+#define DRAIN_DEFAULT_MS 10000
+#define SILENCE_MS       30000 /* an engine away for that long after our start is told */
+
+static bool is_behind(const struct wire_deployment *deployment, const struct wire_replica *replica,
+		      const struct wire_replica_gen *gen)
+{
+	for (size_t i = 0; deployment && i < deployment->services.n; i++)
+		if (jaco_str_eq(deployment->services.v[i].name, replica->service))
+			return gen->revision != deployment->revision &&
+			       jaco_str_eq(deployment->services.v[i].spec_hash, gen->spec_hash);
+	return false;
+}
+
+static void want(struct runtimed *rt, const struct wire_replica *replica,
+		 const struct wire_replica_gen *gen)
+{
+	struct slot *slot = slot_find(rt, replica->id, gen->generation);
+	const struct jaco_view_entry *deployment;
+	const struct wire_deployment *record;
+	char key[JACO_KEY_MAX];
+	uint64_t asked_at, applied;
+
+	(void)jaco_str_format(key, sizeof(key), "/deployment/%s", replica->deployment);
+	deployment = jaco_view_entry(rt->view, key);
+	asked_at = deployment ? deployment->revision : 0;
+	record = deployment ? deployment->msg : NULL;
+	applied = record ? record->asked : 0;
+	rt->applied = JACO_MAX(rt->applied, applied);
+	if (gen->image && (!slot || asked_at > slot->asked_at))
+		image_retry_now(rt, gen->image);
+	if (!slot)
+		slot = slot_new(rt, replica->id, gen->generation);
+	content_set_apply(slot, applied);
+	slot->is_behind = is_behind(record, replica, gen);
+	slot->asked_at = asked_at;
+	slot->intent = gen->intent == JACO_INTENT_DRAIN ? PLAN_DRAIN : PLAN_RUN;
+	slot->is_held = gen->intent == JACO_INTENT_PREPARE;
+	slot->is_done =
+		replica->done && gen == &replica->generations.v[replica->generations.n - 1];
+	slot->revision = gen->revision;
+	/* a deadline from a clock that was ahead would keep the container for as long */
+	slot->drain_until_wall_ms = gen->drain_until;
+	if (jaco_skew_is_future((int64_t)replica->since, jaco_time_wall_ms()))
+		slot->drain_until_wall_ms = 0;
+	fence_set(slot, (int64_t)JACO_MIN(gen->fence_ms, (uint64_t)FENCE_MAX_MS));
+	slot->has_index = JACO_HAS(replica, replica, index);
+	slot->index = replica->index;
+	jaco_str_copy(slot->deployment, sizeof(slot->deployment), replica->deployment);
+	jaco_str_copy(slot->service_name, sizeof(slot->service_name), replica->service);
+	jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), gen->spec_hash);
+	jaco_str_copy(slot->image, sizeof(slot->image), gen->image ? gen->image : "");
+	jaco_str_copy(slot->content, sizeof(slot->content), gen->content ? gen->content : "");
+}
+
+/* A node that was put out of the cluster wants nothing: what
+ * it knows of the desired state is history, and others have its replicas. */
+static bool is_evicted(const struct runtimed *rt)
+{
+	return rt->view->is_current &&
+	       jaco_view_getf(rt->view, "/obs/node/%s/membership", rt->daemon->host);
+}
+
+static void read_wanted(struct runtimed *rt)
+{
+	const struct jaco_view_entry *entry;
+	struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		slot->intent = slot->once ? PLAN_RUN : PLAN_REMOVE;
+		if (slot->once)
+			slot->is_held = !once_is_ready(slot->once);
+	}
+	rt->is_evicted = is_evicted(rt);
+	if (rt->is_evicted)
+		return;
+	JACO_VIEW_FOREACH(rt->view, "/replica/", entry) {
+		const struct wire_replica *replica = entry->msg;
+
+		for (size_t i = 0; i < replica->generations.n; i++)
+			if (jaco_str_eq(replica->generations.v[i].host, rt->daemon->host))
+				want(rt, replica, &replica->generations.v[i]);
+	}
+}
+
+static void read_spec(struct slot *slot)
+{
+	slot->spec = spec_get(&slot->rt->specs, slot->rt->view, slot->deployment, slot->revision);
+	slot->service = slot->spec && slot->spec->manifest
+				? jaco_manifest_service(slot->spec->manifest, slot->service_name)
+				: NULL;
+	if (slot->once)
+		slot->service = once_service(slot->once, slot->service);
+}
+
+/* Has another container of the same service, made the same way, run here for as long as a rollout
+ * watches a new one, and does it still?  One that was started again is vouched for by nobody. */
+static bool is_vouched_for(const struct slot *slot, int64_t now)
+{
+	int64_t proven_ms = JACO_MAX(HEALTH_SETTLE_MS, slot->service->rollout.monitor_ms);
+	const struct slot *other;
+
+	if (slot->r.restart.count > 0)
+		return false;
+	TAILQ_FOREACH(other, &slot->rt->slots, entry)
+		if (other != slot && other->has_health_begun &&
+		    other->r.health.verdict == HEALTH_GOOD && engine_container_is_up(&other->c) &&
+		    now - other->up_since_ms >= proven_ms &&
+		    jaco_str_eq(other->deployment, slot->deployment) &&
+		    jaco_str_eq(other->service_name, slot->service_name) &&
+		    jaco_str_eq(other->spec_hash, slot->spec_hash) &&
+		    jaco_str_eq(other->c.image_id, slot->c.image_id))
+			return true;
+	return false;
+}
+
+/* A run that has no health rule yet gets one as soon as the service is known. */
+static void begin_health(struct slot *slot, int64_t now)
+{
+	bool was_good = slot->r.health.verdict == HEALTH_GOOD;
+
+	if (slot->has_health_begun || !slot->service || !slot->has_container ||
+	    !slot->c.is_inspected || !engine_container_is_up(&slot->c))
+		return;
+	health_rule_of(slot->service, !slot_needs_addresses(slot), &slot->rule);
+	health_rule_route(slot->spec->manifest, slot->service, &slot->rule);
+	/* A check that came with the image counts like one of compose. */
+	if (slot->c.health != ENGINE_HEALTH_NONE && slot->service->probe.kind == JACO_PROBE_NONE &&
+	    slot->rule.kind != HEALTH_ENGINE)
+		health_rule_engine(slot->service, &slot->rule);
+	/* What keeps failing has to last as long as it was left alone before: in a loop of crashes
+	 * it would be well for a moment each time. */
+	if (slot->r.restart.count > 0)
+		slot->rule.settle_ms = JACO_MAX(HEALTH_SETTLE_MS, slot->r.restart.wait_ms);
+	health_begin(&slot->r.health, &slot->rule, was_good, now);
+	if (is_vouched_for(slot, now))
+		health_skip_settle(&slot->r.health, &slot->rule, now);
+	slot->has_health_begun = true;
+	slot_on_engine_health(slot, slot->c.health, slot->c.health_output);
+}
+
+static void watch_health(struct slot *slot, int64_t now)
+{
+	struct health *health = &slot->r.health;
+	bool is_up = slot->has_container && engine_container_is_up(&slot->c);
+
+	if (hooks_block_health(slot) || slot->is_once)
+		return;
+	begin_health(slot, now);
+	if (!slot->has_health_begun || !is_up)
+		return;
+	health_on_tick(health, &slot->rule, now);
+	if (health_is_probe_due(health, &slot->rule, now) && slot->intent == PLAN_RUN)
+		probe_send(slot);
+	if (slot->needs_inspect || health_is_inspect_due(health, &slot->rule, now)) {
+		slot->needs_inspect = false;
+		health->inspect_ms = now + HEALTH_INSPECT_MS; /* should this one fail */
+		slot_inspect(slot);
+	}
+	if (health->verdict != HEALTH_BAD) {
+		slot->is_bad_counted = false;
+		if (health->verdict == HEALTH_GOOD &&
+		    backoff_forgive(&slot->r.restart, slot->up_since_ms, now)) {
+			slot->r.is_exhausted = false;
+			memory_poke(slot->rt);
+		}
+		return;
+	}
+	if (slot->is_bad_counted)
+		return;
+	slot->is_bad_counted = true;
+	if (!slot->service || !slot->service->probe.is_left_running)
+		budget_spend(slot);
+}
+
+static void note_drain(struct slot *slot, int64_t now)
+{
+	bool drains = slot->intent != PLAN_RUN && slot->has_container &&
+		      engine_container_is_up(&slot->c);
+
+	if (!drains)
+		slot->drain_since_ms = 0;
+	else if (slot->drain_since_ms == 0)
+		slot->drain_since_ms = now;
+}
+
+static int64_t drain_deadline(const struct slot *slot, int64_t now)
+{
+	int64_t drain = slot->service ? slot->service->rollout.drain_ms : DRAIN_DEFAULT_MS;
+
+	if (slot->drain_until_wall_ms > 0)
+		return now + ((int64_t)slot->drain_until_wall_ms - jaco_time_wall_ms());
+	return slot->drain_since_ms + drain;
+}
+
+/* An image is wanted from the moment its replica is; it is looked for while addresses are
+ * leased. */
+static void add_image_facts(struct slot *slot, int64_t now, struct plan_facts *f)
+{
+	struct image *image = content_next_needed(slot);
+
+	if (slot->image_wanted_ms == 0)
+		slot->image_wanted_ms = now;
+	f->image = image->presence;
+	f->image_foreign = image->foreign[0] ? image->foreign : NULL;
+	f->pull_policy = slot->service->pull_policy;
+	f->is_pulled = image->pulled_ms > 0 && image->pulled_ms >= slot->image_wanted_ms;
+	f->pull_error = image->error[0] ? image->error : NULL;
+	f->pull_code = image->error[0] ? image->error_code : JACO_OK;
+	f->disk_full = disk_full(slot->rt) && image->lacks_room ? image->error
+								: disk_full(slot->rt);
+	f->is_room_made = image->lacks_room && prune_is_running(slot->rt);
+	f->pull_progress = image->progress[0] ? image->progress : NULL;
+	slot->r.pull = image->backoff;
+	if (!slot->fetched_wall_ms && f->image == PLAN_IMAGE_PRESENT &&
+	    (f->pull_policy != JACO_PULL_ALWAYS || f->is_pulled))
+		slot->fetched_wall_ms = jaco_time_wall_ms();
+}
+
+static bool is_half_made(const struct slot *slot)
+{
+	return slot->c.state == ENGINE_CREATED && !slot->is_made_here;
+}
+
+/* Others are being stopped, and not by us: the engine may be about to end.  What it starts now it
+ * leaves behind, with nobody to look after it. */
+static bool may_engine_end(const struct runtimed *rt, int64_t now)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (slot->killed_ms && now - slot->killed_ms < ENGINE_END_MS &&
+		    !slot->is_exit_expected && slot->has_container &&
+		    engine_container_is_up(&slot->c))
+			return true;
+	return false;
+}
+
+static void add_container_facts(const struct slot *slot, struct plan_facts *f)
+{
+	f->has_container = slot->has_container;
+	if (!slot->has_container)
+		return;
+	/* What another life of ours created and never started may lack networks or files. */
+	f->is_spec_different = !jaco_str_eq(slot->c.labels.spec_hash, slot->spec_hash) ||
+			       is_half_made(slot) || slot->is_misplaced;
+	f->container = slot->c.state;
+	f->is_inspected = slot->c.is_inspected;
+	f->exit_code = slot->c.exit_code;
+	f->oom_killed = slot->c.oom_killed;
+	f->container_error = slot->c.error;
+	f->last_words = slot->words;
+	if (slot->output_call)
+		f->words_ms = slot->ended_ms + LAST_OUTPUT_MS;
+}
+
+/* Others that fail as well may come first. */
+static void add_turn(const struct slot *slot, int64_t now, struct plan_facts *f)
+{
+	int64_t wall = jaco_time_wall_ms();
+	bool is_told = slot->r.state == JACO_REPLICA_DEGRADED;
+	struct turn turn = world_turn(slot->rt->view, slot->deployment, slot->service, slot->id,
+				      is_told ? slot->r.since_wall_ms : wall, wall);
+
+	f->no_turn = turn.why;
+	f->turn_ms = turn.next_ms == INT64_MAX ? 0 : now + turn.next_ms - wall;
+}
+
+static void add_namespace_facts(const struct slot *slot, struct plan_facts *f)
+{
+	const char *owner = NULL;
+
+	switch (namespace_check(slot, &owner)) {
+	case NAMESPACE_OK:
+		break;
+	case NAMESPACE_NO_OWNER:
+		f->owner = owner;
+		break;
+	case NAMESPACE_STALE:
+		f->is_left = true;
+		break;
+	case NAMESPACE_WRONG_OWNER:
+		f->is_spec_different = true;
+		break;
+	}
+}
+
+static void gather(struct slot *slot, const struct gate_state *gate, int64_t now, char *unmet,
+		   size_t unmet_bytes, struct plan_facts *f)
+{
+	struct runtimed *rt = slot->rt;
+	const struct jaco_service *service = slot->service;
+
+	*f = (struct plan_facts){.intent = slot->intent,
+				 .is_held = slot->is_held,
+				 .is_once = slot->is_once,
+				 .is_done = slot->is_done,
+				 .is_cut_off = !slot->is_held && fence_is_expired(slot, now),
+				 .may_engine_end = rt->may_engine_end,
+				 .view_is_current = rt->view->is_current,
+				 .engine_is_up = rt->is_engine_up,
+				 .is_gone = cgroup_proves_stopped(slot),
+				 .engine_error = rt->engine_error[0] ? rt->engine_error : NULL,
+				 .has_spec = service != NULL,
+				 .firewall_revision = gate->firewall_revision,
+				 .firewall_is_ready = gate->firewall_is_ready,
+				 .dns_revision = gate->dns_revision,
+				 .step_error = slot->step_error[0] ? slot->step_error : NULL,
+				 .step_code = slot->step_code,
+				 .start_error = slot->start_error[0] ? slot->start_error : NULL,
+				 .restart_budget = JACO_RESTART_FOREVER};
+	if (slot->spec && !slot->service)
+		f->spec_error = slot->spec->manifest ? "the revision has no such service"
+						     : slot->spec->error;
+	add_container_facts(slot, f);
+	if (slot->intent != PLAN_RUN) {
+		f->is_drained = rt->is_evicted || /* nobody sends it anything any more */
+				(slot->drain_since_ms > 0 &&
+				 world_is_drained(rt->view, slot->id, slot->generation));
+		f->drain_deadline_ms = drain_deadline(slot, now);
+	}
+	if (!service)
+		return;
+	f->needs_addresses = slot_needs_addresses(slot);
+	f->has_addresses = slot->has_leases;
+	f->has_networks = slot->has_leases && slot->at >= slot->n_leases;
+	/* Docker looks for the network when it starts the container; Podman wants it before. */
+	f->is_network_coming = slot->has_leases && slot->n_leases == 1 &&
+			       !engine_info(rt->engine)->is_podman &&
+			       net_is_coming(rt, slot->deployment, &slot->leases[0]);
+	f->lost_network = slot_lost_network(slot);
+	f->has_new_secrets = slot->intent == PLAN_RUN && files_have_new_secrets(slot);
+	f->is_zero_final = slot_is_zero_final(slot);
+	f->restart_budget = jaco_service_restart_budget(service);
+	f->gate_revision =
+		world_gate_revision(rt->view, slot->deployment, service, rt->daemon->host);
+	for (size_t i = 0; i < slot->n_leases; i++)
+		f->gate_revision = JACO_MAX(f->gate_revision, slot->leases[i].revision);
+	f->is_data_in_use = slot->intent == PLAN_RUN &&
+			    (data_is_in_use(slot) || stale_blocks(slot) || operation_blocks(slot));
+	f->is_data_copied = transfer_blocks(slot) || operation_blocks(slot);
+	f->is_data_taken = volume_users_block(slot);
+	add_image_facts(slot, now, f);
+	expected_add_facts(slot, f);
+	if (slot->intent == PLAN_RUN)
+		add_namespace_facts(slot, f);
+	/* A hook that failed is no check: only the next start runs it again. */
+	f->is_left_running = service->probe.is_left_running && !slot->hooks.is_failed;
+	if (slot->r.health.verdict == HEALTH_BAD && !f->is_left_running)
+		add_turn(slot, now, f);
+	/* Dependencies hold back a first start, never the restart of what has run. */
+	if (slot->intent == PLAN_RUN && (!f->has_container || f->container == ENGINE_CREATED) &&
+	    world_unmet(rt->view, slot->spec->manifest, slot->revision, service, unmet,
+			unmet_bytes))
+		f->unmet = unmet;
+}
+
+static void use_networks(struct slot *slot)
+{
+	struct runtimed *rt = slot->rt;
+
+	for (size_t i = 0; i < slot->n_leases; i++)
+		net_use(rt, slot->deployment, slot->leases[i].network);
+	for (size_t i = 0; slot->service && i < slot->service->n_attachments; i++)
+		if (slot->has_container || slot->intent == PLAN_RUN)
+			net_use(rt, slot->deployment, slot->service->attachments[i].network);
+}
+
+static void enter(struct slot *slot, const struct plan_decision *d)
+{
+	struct runtimed *rt = slot->rt;
+	enum jaco_replica_state before = slot->r.state;
+	const char *code_before = slot->r.reason.code;
+
+	if (!replica_may_enter(before, d->state)) {
+		jaco_log_err("impossible transition", KV_STR(replica, slot->id),
+			     KV_STR(state, jaco_enum_word(&jaco_replica_state_enum, d->state)));
+		return;
+	}
+	(void)replica_enter(&slot->r, d->state, &d->reason, jaco_time_wall_ms());
+	if (before == d->state && jaco_str_eq(code_before, d->reason.code))
+		return;
+	jaco_log_info("replica", KV_STR(replica, slot->id), KV_INT(generation, slot->generation),
+		      KV_STR(state, jaco_enum_word(&jaco_replica_state_enum, d->state)),
+		      KV_STR(code, d->reason.code), KV_STR(reason, d->reason.message));
+	memory_poke(rt);
+}
+
+/* Until the engine was heard once, what we told in an earlier life still stands: an adopted
+ * container must not leave service because we were restarted.  An engine that stays away is told,
+ * though: one that refused us, not one that has yet to answer, nor did time alone tell us anything
+ * if this process was what stood still. */
+static bool may_publish(const struct runtimed *rt, int64_t now)
+{
+	return rt->was_engine_up ||
+	       (rt->was_engine_down && now - rt->opened_ms > CHAOS_NUMBER(silence_ms, SILENCE_MS));
+}
+
+/* A container that a saved view does not know may be of a newer record: what was told of it stands
+ * until the store is heard. */
+static bool is_judged(const struct slot *slot)
+{
+	return slot->intent != PLAN_REMOVE || slot->rt->view->is_current;
+}
+
+/* The step of one slot; true when it may have changed the list of slots. */
+static bool advance(struct slot *slot, const struct gate_state *gate, int64_t now, int64_t *wake)
+{
+	struct plan_decision d;
+	struct plan_facts facts;
+	char unmet[REPLICA_WAITS_BYTES] = "";
+
+	read_spec(slot);
+	if (is_judged(slot))
+		slot_on_desired_known(slot);
+	note_drain(slot, now);
+	watch_health(slot, now);
+	use_networks(slot);
+	if (slot->service)
+		(void)content_choose(slot); /* in use, whatever step is under way */
+	content_check(slot);
+	cgroup_locate(slot);
+	oom_check(slot, now);
+	feed_check(slot);
+	if (slot->busy != PLAN_NOTHING)
+		return false;
+	if (slot->is_listed)
+		return false; /* about to be known */
+	if (slot_has_lost_lease(slot))
+		slot->has_leases = false;
+	slot->is_misplaced |= slot_has_old_address(slot);
+	slot->is_planned |= may_publish(slot->rt, now) && is_judged(slot);
+	gather(slot, gate, now, unmet, sizeof(unmet), &facts);
+	plan_next(&slot->r, &facts, now, &d);
+	enter(slot, &d);
+	if (d.reason.retry_ms > 0)
+		*wake = JACO_MIN(*wake, d.reason.retry_ms);
+	return d.step != PLAN_NOTHING && steps_begin(slot, d.step);
+}
+
+static void publish_all(struct runtimed *rt, int64_t now)
+{
+	struct slot *slot;
+
+	if (!may_publish(rt, now))
+		return;
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		publish_replica(rt, slot->id);
+}
+
+void reconcile(struct runtimed *rt)
+{
+	int64_t now = runtimed_now(rt), wake = INT64_MAX, due;
+	struct slot *slot, *next;
+	struct gate_state gate;
+
+	if (!rt->view->is_loaded || !rt->cluster_id[0])
+		return;
+	if (rt->is_engine_dirty) {
+		publish_engine(rt);
+		if (disk_full(rt))
+			prune_make_room(rt);
+	}
+	rt->is_engine_dirty = false;
+	if (rt->needs_relisting)
+		observe_soon(rt);
+	rt->needs_relisting = false;
+	read_wanted(rt);
+	image_check_uploads(rt);
+	gate = gate_read(rt);
+	rt->may_engine_end = may_engine_end(rt, now);
+	for (slot = TAILQ_FIRST(&rt->slots); slot; slot = next) {
+		next = TAILQ_NEXT(slot, entry);
+		if (advance(slot, &gate, now, &wake))
+			continue; /* @slot may be gone */
+		wake = JACO_MIN(wake, fence_check(slot, now));
+		wake = JACO_MIN(wake, follow_check(slot, now));
+		due = health_wake_ms(&slot->r.health, slot->probe != NULL);
+		if (slot->has_health_begun && due > now)
+			wake = JACO_MIN(wake, due);
+	}
+	publish_all(rt, now);
+	wake = JACO_MIN(wake, net_sweep(rt, rt->view->is_current, now));
+	wake = JACO_MIN(wake, volumes_sweep(rt, now));
+	image_sweep(rt);
+	files_sweep(rt);
+	feed_sweep(rt, false);
+	operation_sweep(rt);
+	move_send_sweep(rt);
+	log_export_update(rt);
+	spec_sweep(&rt->specs);
+	if (wake != INT64_MAX)
+		jaco_timer_arm(&rt->wake, JACO_MAX(wake - now, 1));
+	else
+		jaco_timer_disarm(&rt->wake);
+}

@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
+#include "daemons/runtimed/reconcile/runtimed.h"
+#include "daemons/runtimed/session/feed.h"
+
+#include "daemons/runtimed/image/prune.h"
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/export.h"
+#include "daemons/runtimed/image/layers.h"
+#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/image/put.h"
+#include "daemons/runtimed/session/exec.h"
+#include "daemons/runtimed/volume/transfer.h"
+#include "daemons/runtimed/telemetry/log_export.h"
+#include "daemons/runtimed/telemetry/logs.h"
+#include "daemons/runtimed/volume/move_send.h"
+#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/volume/volume_users.h"
+#include "daemons/runtimed/telemetry/usage.h"
+#include "daemons/runtimed/volume/volumes.h"
+#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/prepare/gate.h"
+#include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/reconcile/observe.h"
+#include "daemons/runtimed/reconcile/reconcile.h"
+#include "daemons/runtimed/reconcile/sockets.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/http.h"
+#include "libjaco/io/life.h"
+
+#include "libjaco/wire/pass_methods.h"
+#define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct runtimed, d, m, in)
+#include "libjaco/wire/def/runtimed.def"
+#undef METHOD
+#define METHOD(d, m, n, in, out, r, f) JACO_ROW(d, m)
+const struct jaco_service_row runtimed_methods[] = {
+#include "libjaco/wire/def/runtimed.def"
+	{NULL, NULL}};
+#include "libjaco/wire/pass_end.h"
+
+const char *const runtimed_topics[] = {
+	"/cluster/meta", "/node/",   "/deployment/", "/revision/",    "/replica/",
+	"/volume/",      "/subnet/", "/obs/node/",   "/obs/replica/", "/operation/",
+	"/expected/",    NULL,
+};
+
+static void on_pass(struct jaco_timer *timer, void *ctx)
+{
+	reconcile(ctx);
+}
+
+/* Before what they work on goes. */
+static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
+{
+	feed_sweep(rt, true);
+	operation_fini(rt);
+	move_send_stop_all(rt, why);
+	logs_stop_all(rt, why);
+	log_export_stop(rt);
+	exec_stop_all(rt, why);
+	volume_users_fini(rt, why);
+	image_export_stop_all(rt, why);
+	image_put_stop_all(rt, why);
+}
+
+/* What another cluster had here is not ours any more: forgotten, and not touched. */
+static void forget_cluster(struct runtimed *rt)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+
+	jaco_err_set(&why, JACO_UNAVAILABLE, "node %s has joined another cluster",
+		     rt->daemon->host);
+	end_sessions(rt, &why);
+	observe_stop(rt);
+	disk_fini(rt);
+	volumes_forget(rt, &why);
+	while (!TAILQ_EMPTY(&rt->slots))
+		slot_end(TAILQ_FIRST(&rt->slots));
+	net_fini(rt);
+	spec_fini(&rt->specs);
+	if (rt->cluster_id[0])
+		memory_clear(rt);
+}
+
+void runtimed_on_view(struct jaco_view *view, void *ctx)
+{
+	struct runtimed *rt = ctx;
+	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
+
+	if (meta && !jaco_str_eq(meta->id, rt->cluster_id)) {
+		forget_cluster(rt);
+		jaco_str_copy(rt->cluster_id, sizeof(rt->cluster_id), meta->id);
+		observe_start(rt);
+	}
+	reconcile(rt);
+}
+
+int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_err *err)
+{
+	char path[108];
+
+	rt->daemon = daemon;
+	rt->loop = &daemon->loop;
+	rt->view = &daemon->view;
+	rt->opened_ms = runtimed_now(rt);
+	TAILQ_INIT(&rt->slots);
+	TAILQ_INIT(&rt->nets);
+	TAILQ_INIT(&rt->feeds);
+	TAILQ_INIT(&rt->images);
+	TAILQ_INIT(&rt->specs);
+	TAILQ_INIT(&rt->streams);
+	TAILQ_INIT(&rt->sessions);
+	TAILQ_INIT(&rt->transfers);
+	TAILQ_INIT(&rt->filled);
+	TAILQ_INIT(&rt->volume_users);
+	TAILQ_INIT(&rt->copiers);
+	TAILQ_INIT(&rt->move_sends);
+	TAILQ_INIT(&rt->exports);
+	TAILQ_INIT(&rt->uploads);
+	volumes_open(rt);
+	jaco_timer_init(rt->loop, &rt->pass, on_pass, rt);
+	jaco_timer_init(rt->loop, &rt->wake, on_pass, rt);
+	rt->engine = engine_new(rt->loop, sockets_path(&daemon->config));
+	rt->http = jaco_http_new(rt->loop);
+	jaco_daemon_peer_path(daemon, "ipamd", path);
+	jaco_client_open(&rt->ipamd, rt->loop, path, NULL, NULL);
+	rt->has_ipamd = true;
+	memory_open(rt);
+	stale_open(rt);
+	prune_open(rt);
+	jaco_str_copy(rt->engine_error, sizeof(rt->engine_error),
+		      "JACO is still connecting to it. Try again in a few seconds");
+	jaco_daemon_set_status(daemon, "waiting", "waiting for the cluster's state");
+	return 0;
+}
+
+void runtimed_cleanup(struct runtimed *rt)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+
+	if (!rt->daemon)
+		return;
+	(void)runtimed_shutdown_error(rt, &why);
+	memory_close(rt);
+	prune_close(rt);
+	end_sessions(rt, &why);
+	transfer_fini(rt);
+	copier_fini(rt);
+	volumes_close(rt, &why);
+	disk_fini(rt);
+	usage_fini(rt);
+	observe_stop(rt);
+	while (!TAILQ_EMPTY(&rt->slots))
+		slot_end(TAILQ_FIRST(&rt->slots));
+	net_fini(rt);
+	image_fini(rt);
+	layers_fini(rt);
+	gate_close(rt);
+	jaco_life_settle(rt->loop); /* before what they use goes */
+	spec_fini(&rt->specs);
+	if (rt->has_ipamd)
+		jaco_client_close(&rt->ipamd);
+	jaco_http_free(rt->http);
+	engine_free(rt->engine);
+	jaco_timer_fini(&rt->pass);
+	jaco_timer_fini(&rt->wake);
+	rt->daemon = NULL;
+}
+
+void runtimed_reloaded(void *self)
+{
+	log_export_stop(self);
+	runtimed_poke(self);
+}
+
+void runtimed_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)
+{
+	struct runtimed *rt = self;
+	const struct engine_info *info = engine_info(rt->engine);
+	struct wire_pair *facts = jaco_arena_alloc_n(arena, 4, sizeof(*facts));
+
+	facts[0] = (struct wire_pair){
+		"engine",
+		rt->is_engine_up
+			? jaco_arena_printf(arena, "%s %s, API %u.%u",
+					    info->is_podman ? "podman" : "docker",
+					    info->server_version, info->api_major, info->api_minor)
+			: "unavailable"};
+	facts[1] = (struct wire_pair){"replicas", jaco_arena_printf(arena, "%zu", rt->n_slots)};
+	facts[2] = (struct wire_pair){
+		"starts", jaco_arena_printf(arena, "%llu", (unsigned long long)rt->n_starts)};
+	facts[3] = (struct wire_pair){"socket", engine_socket(rt->engine)};
+	status->facts.v = facts;
+	status->facts.n = 4;
+}
+
+void runtimed_metrics(void *self, struct jaco_buf *out)
+{
+	struct runtimed *rt = self;
+	double counts[JACO_REPLICA_END] = {0};
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		counts[slot->r.state]++;
+	jaco_metrics_family(out, "jaco_runtimed_replicas", "gauge",
+			    "Replicas of this node by state.");
+	for (int i = 0; i < JACO_REPLICA_END; i++) {
+		char label[64];
+
+		jaco_str_format(label, sizeof(label), "state=\"%s\"",
+				jaco_enum_word(&jaco_replica_state_enum, i));
+		jaco_metrics_sample(out, "jaco_runtimed_replicas", label, counts[i]);
+	}
+	jaco_metrics_value(out, "jaco_runtimed_engine_up", "gauge",
+			   "1 if the container engine responds.", rt->is_engine_up);
+	jaco_metrics_value(out, "jaco_runtimed_starts_total", "counter", "Containers started.",
+			   (double)rt->n_starts);
+	jaco_metrics_value(out, "jaco_runtimed_restarts_total", "counter",
+			   "Containers restarted after they had exited.", (double)rt->n_restarts);
+	jaco_metrics_value(out, "jaco_runtimed_pulls_total", "counter",
+			   "Image pulls, including failed ones.", (double)rt->n_pulls);
+	log_export_metrics(rt, out);
+	usage_render(rt, out);
+}

@@ -1,0 +1,610 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * exec.c - serves exec.open and exec.send, which connect a caller, possibly through another node,
+ * to a command, a port or the files of a local container.
+ *
+ * Both directions have flow control.  A slow caller pauses the command's output.  Unread input
+ * delays the replies to exec.send, and a caller has only a few of those in flight.  They may arrive
+ * in any order and are processed by sequence number. */
+#include "daemons/runtimed/session/exec.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/volume/transfer.h"
+#include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/life.h"
+#include "libjaco/model/manifest/compose/compose.h"
+
+#define SESSIONS_MAX 64 /* concurrent, per node */
+#define SENDS_MAX    16 /* queued per session */
+#define WATER_HIGH   (256u << 10)
+#define WATER_LOW    (64u << 10)
+#define POLL_MS      10
+
+struct exec_send { /* in the arena of its call */
+	TAILQ_ENTRY(exec_send) entry;
+	struct exec_session *session;
+	struct jaco_call *call;
+	const struct wire_exec_send *req;
+};
+
+struct exec_session {
+	struct jaco_life life;
+	TAILQ_ENTRY(exec_session) entry;
+	struct runtimed *rt;
+	struct jaco_call *call; /* exec.open */
+	char name[65];
+	char identity[JACO_IDENTITY_MAX];
+	uint32_t rows, columns;
+	struct engine_attach *attach;
+	struct once *once;         /* its one-off container; NULL: none */
+	struct transfer *transfer; /* the volume being copied; NULL: none */
+	bool is_filling, is_inside, is_holding;
+	struct jaco_err why;                   /* final error, kept while the volume is released */
+	int status;                            /* exit status of a restore, kept likewise */
+	const struct wire_backup_open *backup; /* owned by the call */
+	const struct slot *job;                /* the backup job; in the call's arena */
+	bool is_started, is_paused;
+	bool is_dir; /* the requested path is a directory */
+	struct jaco_timer poll;
+	uint64_t next; /* sequence number of the next exec.send */
+	size_t n_sends;
+	TAILQ_HEAD(, exec_send) sends;
+};
+
+static void on_session_over(struct jaco_life *life)
+{
+	jaco_free(JACO_CONTAINER_OF(life, struct exec_session, life));
+}
+
+static void session_drop_send(struct exec_send *send)
+{
+	TAILQ_REMOVE(&send->session->sends, send, entry);
+	send->session->n_sends--;
+	jaco_call_on_cancel(send->call, NULL, NULL);
+}
+
+/* The caller has been answered or has disconnected, so session->call is not used. */
+static void session_end(struct exec_session *session)
+{
+	struct jaco_err over = JACO_ERR_INIT;
+	struct exec_send *send;
+
+	jaco_err_set(&over, JACO_CONTAINER_EXITED, "the command has ended");
+	while ((send = TAILQ_FIRST(&session->sends))) {
+		session_drop_send(send);
+		jaco_call_fail(send->call, &over);
+	}
+	if (!session->once) /* else @once owns the attachment */
+		engine_attach_cancel(session->attach);
+	once_end(session->once);
+	transfer_end(session->transfer, false, NULL, NULL);
+	TAILQ_REMOVE(&session->rt->sessions, session, entry);
+	jaco_life_end(&session->life);
+}
+
+static void session_on_cancel(struct jaco_call *call, void *ctx)
+{
+	session_end(ctx);
+}
+
+/* --- input --- */
+
+static void session_apply_send(struct exec_session *session, const struct wire_exec_send *req)
+{
+	if (req->rows && req->columns)
+		engine_attach_resize(session->attach, req->rows, req->columns);
+	if (req->data.n)
+		engine_attach_write(session->attach, req->data.data, req->data.n);
+	if (req->end)
+		engine_attach_finish(session->attach);
+	session->next++;
+}
+
+static struct exec_send *session_next_send(struct exec_session *session)
+{
+	struct exec_send *send;
+
+	TAILQ_FOREACH(send, &session->sends, entry)
+		if (send->req->number == session->next)
+			return send;
+	return NULL;
+}
+
+static void session_drain_sends(struct exec_session *session)
+{
+	struct exec_send *send;
+
+	while (session->is_started && (send = session_next_send(session))) {
+		if (!engine_attach_has_room(session->attach)) {
+			jaco_timer_arm_if_idle(&session->poll, POLL_MS);
+			return;
+		}
+		session_apply_send(session, send->req);
+		session_drop_send(send);
+		jaco_call_end(send->call);
+	}
+}
+
+static void session_on_send_cancel(struct jaco_call *call, void *ctx)
+{
+	session_drop_send(ctx);
+}
+
+/* End the session and its exec.open call. */
+static void session_close(struct exec_session *session)
+{
+	jaco_call_on_cancel(session->call, NULL, NULL);
+	jaco_call_end(session->call);
+	session_end(session);
+}
+
+static struct exec_session *session_find(struct runtimed *rt, const struct jaco_call *call,
+					 const char *name)
+{
+	struct exec_session *session;
+
+	TAILQ_FOREACH(session, &rt->sessions, entry)
+		if (jaco_str_eq(session->name, name) &&
+		    jaco_str_eq(session->identity, call->identity))
+			return session;
+	return NULL;
+}
+
+int runtimed_on_exec_send(struct runtimed *rt, struct jaco_call *call,
+			  const struct wire_exec_send *req, struct jaco_err *err)
+{
+	struct exec_session *session = session_find(rt, call, req->session);
+	struct exec_send *send;
+
+	if (!session)
+		return jaco_err_set(err, JACO_CONTAINER_EXITED, "the command has ended");
+	if (req->gone) {
+		jaco_call_end(call);
+		session_close(session);
+		return 0;
+	}
+	if (session->n_sends >= SENDS_MAX || req->number < session->next)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "exec.send %llu is out of order",
+				    (unsigned long long)req->number);
+	send = jaco_arena_alloc(call->arena, sizeof(*send));
+	*send = (struct exec_send){.session = session, .call = call, .req = req};
+	TAILQ_INSERT_TAIL(&session->sends, send, entry);
+	session->n_sends++;
+	jaco_call_on_cancel(call, session_on_send_cancel, send);
+	session_drain_sends(session);
+	return 0;
+}
+
+/* --- output --- */
+
+static void session_emit(struct exec_session *session, const struct wire_exec_said *event)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	/* The call's queue limit is far above ours. */
+	(void)jaco_call_event(session->call, runtimed_exec_open, event, &err);
+	if (session->is_paused || jaco_call_queued(session->call) <= WATER_HIGH)
+		return;
+	session->is_paused = true;
+	engine_attach_pause(session->attach, true);
+	jaco_timer_arm_if_idle(&session->poll, POLL_MS);
+}
+
+static void session_on_poll(struct jaco_timer *timer, void *ctx)
+{
+	struct exec_session *session = ctx;
+
+	if (session->is_paused && jaco_call_queued(session->call) <= WATER_LOW) {
+		session->is_paused = false;
+		engine_attach_pause(session->attach, false);
+	}
+	if (session->is_paused)
+		jaco_timer_arm(timer, POLL_MS);
+	session_drain_sends(session);
+}
+
+static void session_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+{
+	session_emit(ctx, &(struct wire_exec_said){.data = {.data = data, .n = n},
+						   .is_stderr = is_stderr});
+}
+
+static void session_on_kind(void *ctx, bool is_dir)
+{
+	((struct exec_session *)ctx)->is_dir = is_dir;
+}
+
+static void session_on_start(void *ctx)
+{
+	struct exec_session *session = ctx;
+
+	session->is_started = true;
+	if (session->once)
+		session->attach = once_attached(session->once);
+	engine_attach_resize(session->attach, session->rows, session->columns);
+	session_emit(session, &(struct wire_exec_said){.is_dir = session->is_dir});
+	session_drain_sends(session);
+}
+
+/* End the call.  @status: the exit status of a command, else NULL. */
+static void session_reply(struct exec_session *session, const int *status,
+			  const struct jaco_err *err)
+{
+	struct wire_exec_said event = {.is_stderr = false};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	jaco_call_on_cancel(session->call, NULL, NULL);
+	if (!err && status) {
+		JACO_SET(&event, exec_said, status, (uint32_t)*status);
+		(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
+	}
+	if (err)
+		jaco_call_fail(session->call, err);
+	else
+		jaco_call_end(session->call);
+	session_end(session);
+}
+
+static void session_on_released(void *ctx)
+{
+	struct exec_session *session = ctx;
+
+	session->transfer = NULL;
+	session_reply(session, session->backup ? &session->status : NULL,
+		      session->why.code ? &session->why : NULL);
+}
+
+/* Release the volume, and reply only after the cleanup has finished. */
+static void session_release_volume(struct exec_session *session, const struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_exec_said event = {.is_stderr = false};
+
+	if (session->is_holding && !err) {
+		JACO_SET(&event, exec_said, status, 0);
+		(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
+		return; /* keep the volume until the caller disconnects */
+	}
+	if (err)
+		session->why = *err;
+	transfer_end(session->transfer, !err && !session->status, session_on_released, session);
+}
+
+static void session_on_end(void *ctx, int status, const struct jaco_err *err)
+{
+	struct exec_session *session = ctx;
+
+	session->attach = NULL;
+	session->once = NULL;
+	session->status = session->backup ? status : 0;
+	/* input that arrives while the volume is released stays queued until the end */
+	session->is_started = session->is_paused = false;
+	if (session->transfer)
+		session_release_volume(session, err);
+	else
+		session_reply(session, &status, err);
+}
+
+static const struct engine_attach_ops ops = {
+	.on_output = session_on_output, .on_start = session_on_start, .on_end = session_on_end};
+
+/* --- opening a session --- */
+
+/* The newest running generation.  Skip those without a record: they may have more privileges than
+ * raftd checked the caller for. */
+static const struct slot *exec_find_slot(struct runtimed *rt, const char *replica, bool may_be_down)
+{
+	const struct slot *slot, *found = NULL;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (jaco_str_eq(slot->id, replica) && slot->intent != PLAN_REMOVE &&
+		    (may_be_down || (slot->has_container && engine_container_is_up(&slot->c))) &&
+		    (!found || slot->generation > found->generation))
+			found = slot;
+	return found;
+}
+
+static size_t session_count(const struct runtimed *rt)
+{
+	const struct exec_session *session;
+	size_t n = 0;
+
+	TAILQ_FOREACH(session, &rt->sessions, entry)
+		n++;
+	return n;
+}
+
+static int session_check_limit(struct runtimed *rt, const struct jaco_call *call, const char *name,
+			       struct jaco_err *err)
+{
+	return session_count(rt) < SESSIONS_MAX && !session_find(rt, call, name)
+		       ? 0
+		       : jaco_err_set(err, JACO_TOO_MANY_REQUESTS,
+				      "%d commands are already attached on this node",
+				      SESSIONS_MAX);
+}
+
+static struct exec_session *session_new(struct runtimed *rt, struct jaco_call *call,
+					const char *name)
+{
+	struct exec_session *session = jaco_alloc(sizeof(*session));
+
+	session->rt = rt;
+	session->call = call;
+	jaco_str_copy(session->name, sizeof(session->name), name);
+	jaco_str_copy(session->identity, sizeof(session->identity), call->identity);
+	TAILQ_INIT(&session->sends);
+	TAILQ_INSERT_TAIL(&rt->sessions, session, entry);
+	jaco_life_begin(&session->life, rt->loop, on_session_over);
+	jaco_life_timer(&session->life, &session->poll, session_on_poll, session);
+	jaco_call_on_cancel(call, session_on_cancel, session);
+	return session;
+}
+
+static struct engine_attach *session_attach_command(struct runtimed *rt, const struct slot *slot,
+						    const struct wire_exec_open *req,
+						    struct exec_session *session)
+{
+	struct jaco_strings command = {.items = (const char **)req->command.v, .n = req->command.n};
+	struct jaco_strings env = {.items = (const char **)req->env.v, .n = req->env.n};
+
+	struct engine_attach_spec spec = {.command = &command,
+					  .env = &env,
+					  .user = req->user,
+					  .workdir = req->workdir,
+					  .has_terminal = req->terminal};
+
+	if (!req->once)
+		return engine_attach(rt->engine, slot->c.id, &spec, &ops, session);
+	session->once = once_begin(slot, &spec, &ops, session);
+	return NULL; /* attached later */
+}
+
+static struct engine_attach *session_attach(struct runtimed *rt, const struct slot *slot,
+					    const struct wire_exec_open *req,
+					    struct exec_session *session)
+{
+	if (req->port)
+		return engine_attach_port(rt->engine, slot_address(slot), (uint16_t)req->port, &ops,
+					  session);
+	if (req->path)
+		return engine_archive(rt->engine, slot->c.id,
+				      &(struct engine_archive_spec){.path = req->path,
+								    .is_written = req->into,
+								    .is_followed = req->follow,
+								    .on_kind = session_on_kind},
+				      &ops, session);
+	return session_attach_command(rt, slot, req, session);
+}
+
+static int exec_check_request(const struct wire_exec_open *req, struct jaco_err *err)
+{
+	if ((req->command.n > 0) + (req->port > 0) + (req->path != NULL) != 1 ||
+	    req->port > UINT16_MAX)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "name a command, a port or a path");
+	if (req->once && req->command.n == 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "once: name a command");
+	if (req->path && req->path[0] != '/')
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%.400s does not begin with /",
+				    req->path);
+	return 0;
+}
+
+int runtimed_on_exec_open(struct runtimed *rt, struct jaco_call *call,
+			  const struct wire_exec_open *req, struct jaco_err *err)
+{
+	const struct slot *slot = exec_find_slot(rt, req->replica, req->once);
+	struct exec_session *session;
+
+	if (!slot)
+		return jaco_err_set(err, JACO_REPLICA_NOT_FOUND,
+				    "no container of %s runs on this node", req->replica);
+	if (exec_check_request(req, err) < 0)
+		return -(int)err->code;
+	if (slot->service && slot->service->backup)
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "cannot run a command in %s: it has the keys to all backups",
+				    slot->id);
+	if (req->once && slot->expected.missing[0]) /* the engine would create it, empty */
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "cannot run a command in %s: its data is missing. See jaco "
+				    "status %s",
+				    slot->id, slot->deployment);
+	if (req->port && !slot_address(slot))
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s has no address of its own",
+				    slot->id);
+	if (session_check_limit(rt, call, req->session, err) < 0)
+		return -(int)err->code;
+	session = session_new(rt, call, req->session);
+	session->rows = req->rows;
+	session->columns = req->columns;
+	if (!req->port)
+		jaco_log_notice(req->path ? "copying files" : "running a command in a container",
+				KV_STR(replica, slot->id), KV_STR(identity, call->identity),
+				KV_STR(reason, req->path ? req->path : req->command.v[0]));
+	session->attach = session_attach(rt, slot, req, session);
+	return 0;
+}
+
+/* --- backups --- */
+
+/* Run restic in a one-off container. */
+static void backup_run(struct exec_session *session)
+{
+	const struct wire_backup_open *req = session->backup;
+	struct jaco_arena *arena = session->call->arena;
+	/* needs the "inside" layout */
+	bool is_podman = engine_info(session->rt->engine)->is_podman;
+	bool has_more = req->volume ? req->volume[0] == '/' : is_podman;
+	const char *argv[] = {
+		req->create     ? "create"
+		: req->confirm  ? "confirm"
+		: req->volume   ? "restore"
+		: req->snapshot ? "read"
+				: "list",
+		req->images ? jaco_arena_printf(arena, "%s:images", req->deployment)
+			    : jaco_arena_printf(arena, "%s/%s", req->deployment, req->part),
+		req->snapshot, req->volume ? req->volume : "inside"};
+	struct jaco_strings command = {.items = argv,
+				       .n = !req->snapshot ? 2
+					    : has_more     ? 4
+							   : 3},
+			    env = {.n = 0};
+
+	session->once = once_begin(session->job,
+				   &(struct engine_attach_spec){.command = &command, .env = &env},
+				   &ops, session);
+	if (req->volume)
+		once_mount_target(session->once, req->part, req->volume);
+}
+
+static void backup_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
+{
+	if (err)
+		session_release_volume(ctx, err);
+	else
+		backup_run(ctx);
+}
+
+static int backup_check(struct runtimed *rt, const struct wire_backup_open *req,
+			struct jaco_arena *arena, struct jaco_err *err)
+{
+	if (req->snapshot && !jaco_str_eq(req->snapshot, "latest") &&
+	    req->snapshot[strspn(req->snapshot, "0123456789abcdef")])
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the id of a backup has only the digits 0-9 and a-f");
+	if (req->volume && !req->snapshot)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "volume: name a snapshot");
+	if (req->volume && req->volume[0] == '/' &&
+	    (!req->volume[1] || strchr(req->volume, ':') ||
+	     !jaco_str_eq(req->volume, jaco_compose_clean_path(arena, req->volume))))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "volume: %s is not the path of a directory below /",
+				    req->volume);
+	return runtimed_need_engine(rt, err);
+}
+
+/* A deleted deployment has no job.  That of the cluster's state can list its backups, which were
+ * made with the same storage; to read them, the deployment must be applied again. */
+static const struct slot *backup_find_lister(struct runtimed *rt,
+					     const struct wire_backup_open *req,
+					     struct jaco_arena *arena)
+{
+	if (req->snapshot || req->volume || req->create || req->confirm || req->images ||
+	    !jaco_view_getf(rt->view, "/expected/%s/%s", req->deployment, req->part))
+		return NULL;
+	return once_find_service(rt, JACO_BACKUP_DEPLOYMENT, JACO_BACKUP_JOB "state", arena);
+}
+
+int runtimed_on_backup_open(struct runtimed *rt, struct jaco_call *call,
+			    const struct wire_backup_open *req, struct jaco_err *err)
+{
+	const struct slot *job = once_find_service(
+		rt, req->deployment,
+		jaco_arena_printf(call->arena, JACO_BACKUP_JOB "%s", req->part), call->arena);
+	struct exec_session *session;
+
+	if (!job)
+		job = backup_find_lister(rt, req, call->arena);
+	if (!job)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "jaco.yaml of %s does not list %s under backup:",
+				    req->deployment, req->part);
+	if (backup_check(rt, req, call->arena, err) < 0 ||
+	    session_check_limit(rt, call, req->session, err) < 0)
+		return -(int)err->code;
+	session = session_new(rt, call, req->session);
+	session->backup = req;
+	session->job = job;
+	if (req->volume && req->volume[0] != '/')
+		session->transfer = transfer_begin(
+			rt,
+			&(struct transfer_spec){.volume = req->volume,
+						.deployment =
+							req->owner ? req->owner : req->deployment,
+						.name = req->part,
+						.is_new = true},
+			backup_on_volume_ready, session);
+	else
+		backup_run(session);
+	return 0;
+}
+
+/* --- volumes --- */
+
+static void session_on_volume_ready(void *ctx, const char *container, const struct jaco_err *err)
+{
+	struct exec_session *session = ctx;
+
+	if (err) {
+		session_release_volume(session, err);
+		return;
+	}
+	session->attach = engine_archive(
+		session->rt->engine, container,
+		&(struct engine_archive_spec){.path = session->is_filling && !session->is_inside
+							      ? TRANSFER_PARENT
+							      : TRANSFER_PATH,
+					      .is_written = session->is_filling,
+					      .on_kind = session_on_kind},
+		&ops, session);
+}
+
+int runtimed_on_volume_open(struct runtimed *rt, struct jaco_call *call,
+			    const struct wire_volume_open *req, struct jaco_err *err)
+{
+	struct exec_session *session;
+
+	if (runtimed_need_engine(rt, err) < 0)
+		return -(int)err->code;
+	if (req->into && !req->inside && engine_info(rt->engine)->is_podman)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "Podman cannot unpack an archive whose files are below data/. "
+				    "Pack them without it: tar -C data -c .");
+	if (transfer_is_active(rt, req->volume))
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"volume %.200s is being copied. Try again when the copy is complete",
+			req->volume);
+	if (!req->live && !req->into && transfer_would_end_command(rt, req->volume))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "a command started by jaco run uses volume %.200s. Wait until "
+				    "it exits, or add --live",
+				    req->volume);
+	if (session_check_limit(rt, call, req->session, err) < 0)
+		return -(int)err->code;
+	session = session_new(rt, call, req->session);
+	session->is_filling = req->into;
+	session->is_inside = req->inside;
+	session->is_holding = req->hold && !req->into; /* a new volume has no writers */
+	jaco_log_notice(req->into ? "writing to a volume" : "reading a volume",
+			KV_STR(deployment, req->deployment), KV_STR(identity, call->identity),
+			KV_STR(reason, req->volume));
+	session->transfer =
+		transfer_begin(rt,
+			       &(struct transfer_spec){.volume = req->volume,
+						       .deployment = req->deployment,
+						       .name = req->name,
+						       .is_new = req->into,
+						       .is_live = req->live,
+						       .is_leaving = session->is_holding},
+			       session_on_volume_ready, session);
+	return 0;
+}
+
+void exec_stop_all(struct runtimed *rt, const struct jaco_err *why)
+{
+	struct exec_session *session;
+
+	while ((session = TAILQ_FIRST(&rt->sessions))) {
+		jaco_call_on_cancel(session->call, NULL, NULL);
+		jaco_call_fail(session->call, why);
+		session_end(session);
+	}
+}

@@ -1,0 +1,538 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/session/feed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/engine/attach.h"
+#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/prepare/namespace.h"
+#include "daemons/runtimed/volume/drill.h"
+#include "daemons/runtimed/volume/transfer.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/wire/records.h"
+#include "libjaco/wire/state_file.h"
+
+#define STATE_MAX (1u << 30)
+#define POLL_MS   50
+#define RESTARTED "jaco-runtimed was restarted in the meantime"
+
+struct feed {
+	struct jaco_life life;
+	TAILQ_ENTRY(feed) entry;
+	struct slot *slot; /* holds a reference */
+	char dir[FILES_DIR_BYTES];
+	char pipe[BACKUP_PIPE_BYTES], end[BACKUP_PIPE_BYTES + 4];
+	void (*run)(struct feed *feed);
+	int fd;       /* of the pipe; -1: not open yet, or everything is written */
+	bool is_read; /* a drill reads from the pipe */
+	struct jaco_timer poll;
+	struct jaco_io io;
+	struct jaco_buf waiting; /* output buffer; the first @n_sent bytes are written */
+	size_t n_sent;
+	struct engine_attach *attach;
+	uint64_t n_bytes;
+	char words[LAST_OUTPUT_BYTES]; /* last stderr lines of the command */
+	struct jaco_pending *rpc;
+	struct jaco_arena arena;
+	struct jaco_state_file state; /* the cluster state received from raftd */
+	struct drill *drill;
+	struct transfer *transfer; /* the volume, while its writers are stopped */
+	struct feed_image {
+		char name[JACO_IMAGE_MAX + 1], id[ENGINE_ID_BYTES], node[JACO_HOST_MAX + 1];
+		uint64_t created;
+		bool is_from_registry;
+	} image;
+	size_t n_listed; /* images of the deployment checked so far */
+	unsigned n_images;
+	bool has_client;
+	struct jaco_client client; /* dedicated: it is paused while restic is slow */
+};
+
+static void on_feed_over(struct jaco_life *life)
+{
+	struct feed *feed = JACO_CONTAINER_OF(life, struct feed, life);
+
+	jaco_fd_close(&feed->fd);
+	jaco_buf_fini(&feed->waiting);
+	jaco_state_file_fini(&feed->state);
+	jaco_arena_fini(&feed->arena);
+	if (feed->has_client)
+		jaco_client_close(&feed->client);
+	jaco_free(feed);
+}
+
+static void feed_cancel(struct feed *feed)
+{
+	engine_attach_cancel(feed->attach);
+	feed->attach = NULL;
+	jaco_client_cancel(feed->rpc);
+	feed->rpc = NULL;
+}
+
+static void feed_end(struct feed *feed)
+{
+	feed_cancel(feed);
+	drill_end(feed->drill);
+	transfer_end(feed->transfer, false, NULL, NULL);
+	TAILQ_REMOVE(&feed->slot->rt->feeds, feed, entry);
+	jaco_life_release(&feed->slot->life);
+	jaco_life_end(&feed->life);
+}
+
+/* Write the end file and close the pipe.  @problem is "" if the data is complete. */
+static void feed_close(struct feed *feed, const char *problem)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	char path[FILES_PATH_BYTES], line[JACO_ERR_TEXT_MAX + 1];
+
+	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->end);
+	(void)jaco_str_format(line, sizeof(line), "%s%s", problem, *problem ? "\n" : "");
+	if (jaco_fs_replace(path, line, strlen(line), 0644, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "backup failed", &err,
+				 KV_STR(replica, feed->slot->id));
+	jaco_io_stop(&feed->io);
+	jaco_fd_close(&feed->fd);
+}
+
+static void feed_flush(struct feed *feed)
+{
+	while (feed->n_sent < feed->waiting.n) {
+		ssize_t rc = write(feed->fd, feed->waiting.data + feed->n_sent,
+				   feed->waiting.n - feed->n_sent);
+
+		if (rc < 0 && errno == EAGAIN)
+			break;
+		if (rc < 0 && errno != EINTR) { /* restic has exited and printed the reason */
+			feed_cancel(feed);
+			feed_close(feed, "restic stopped reading");
+			return;
+		}
+		feed->n_sent += rc > 0 ? (size_t)rc : 0;
+	}
+	if (feed->n_sent == feed->waiting.n) {
+		jaco_buf_reset(&feed->waiting);
+		feed->n_sent = 0;
+	}
+	jaco_io_set(&feed->io, feed->waiting.n ? JACO_IO_WRITE : 0);
+	if (feed->attach)
+		engine_attach_pause(feed->attach, feed->waiting.n > 0);
+	else if (feed->rpc)
+		jaco_client_listen(&feed->client, feed->waiting.n == 0);
+	else if (feed->waiting.n == 0)
+		feed_close(feed, "");
+}
+
+static void feed_on_writable(struct jaco_io *io, unsigned events, void *ctx)
+{
+	feed_flush(ctx);
+}
+
+static void feed_on_dump_output(void *ctx, bool is_stderr, const void *data, size_t n)
+{
+	struct feed *feed = ctx;
+
+	if (is_stderr) {
+		(void)last_output_add(feed->words, "", data, n);
+		return;
+	}
+	feed->n_bytes += n;
+	jaco_buf_add(&feed->waiting, data, n);
+	feed_flush(feed);
+}
+
+/* The command gets no input. */
+static void feed_on_dump_start(void *ctx)
+{
+	engine_attach_finish(((struct feed *)ctx)->attach);
+}
+
+static void feed_on_dump_end(void *ctx, int status, const struct jaco_err *err)
+{
+	struct feed *feed = ctx;
+	char problem[JACO_ERR_TEXT_MAX] = "";
+
+	feed->attach = NULL;
+	if (err)
+		(void)jaco_str_copy(problem, sizeof(problem), err->text);
+	else if (status)
+		(void)jaco_str_format(problem, sizeof(problem),
+				      "the dump command exited with status %d%s%s", status,
+				      *feed->words ? ": " : "", feed->words);
+	else if (feed->n_bytes == 0)
+		(void)jaco_str_copy(problem, sizeof(problem), "the dump is empty");
+	if (*problem)
+		feed_close(feed, problem);
+	else
+		feed_flush(feed);
+}
+
+static const struct engine_attach_ops ops = {.on_output = feed_on_dump_output,
+					     .on_start = feed_on_dump_start,
+					     .on_end = feed_on_dump_end};
+
+static void feed_run_dump(struct feed *feed)
+{
+	const struct jaco_backup *backup = feed->slot->service->backup;
+	const struct slot *of = namespace_owner(feed->slot, backup->service);
+	const char *argv[] = {"/bin/sh", "-c", backup->dump};
+	struct jaco_strings command = {.items = argv, .n = JACO_ARRAY_SIZE(argv)}, env = {.n = 0};
+	char problem[128];
+
+	if (of && of->has_container && engine_container_is_up(&of->c)) {
+		feed->attach = engine_attach(
+			feed->slot->rt->engine, of->c.id,
+			&(struct engine_attach_spec){.command = &command, .env = &env}, &ops, feed);
+		return;
+	}
+	(void)jaco_str_format(problem, sizeof(problem), "%s is not running on this node",
+			      backup->service);
+	feed_close(feed, problem);
+}
+
+/* --- the state of the cluster --- */
+
+static void feed_on_state_chunk(void *ctx, const void *event)
+{
+	jaco_state_file_add(&((struct feed *)ctx)->state, event);
+}
+
+static void feed_state_path(const struct feed *feed, char out[static FILES_PATH_BYTES])
+{
+	(void)jaco_str_format(out, FILES_PATH_BYTES, "%s/state", feed->dir);
+}
+
+/* The file is on tmpfs anyway, so read all of it into memory. */
+static void feed_on_state_end(void *ctx, const void *reply, const struct jaco_err *why)
+{
+	struct feed *feed = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+	char path[FILES_PATH_BYTES];
+
+	feed->rpc = NULL;
+	feed_state_path(feed, path);
+	if (why)
+		err = *why;
+	else if (jaco_state_file_save(&feed->state, path, NULL, &err) >= 0)
+		(void)jaco_fs_read(path, STATE_MAX, &feed->waiting, &err);
+	(void)unlink(path);
+	if (err.code != JACO_OK)
+		feed_close(feed, err.text);
+	else
+		feed_flush(feed);
+}
+
+static void feed_run_state(struct feed *feed)
+{
+	static const struct wire_nothing nothing;
+	struct jaco_err err = JACO_ERR_INIT;
+	char path[FILES_PATH_BYTES];
+
+	feed_state_path(feed, path);
+	if (jaco_state_file_begin(&feed->state, &feed->arena, path, &err) < 0) {
+		feed_close(feed, err.text);
+		return;
+	}
+	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_raftd_backup_take,
+				       &nothing, feed_on_state_chunk, feed_on_state_end, feed);
+}
+
+/* --- drills --- */
+
+static void feed_on_drill_done(void *ctx, const char *problem)
+{
+	struct feed *feed = ctx;
+
+	feed->drill = NULL;
+	feed_close(feed, problem);
+}
+
+static void feed_run_drill(struct feed *feed)
+{
+	const char *service = feed->slot->service->backup->service;
+	char problem[128];
+	int fd = feed->fd;
+
+	if (namespace_owner(feed->slot, service)) {
+		feed->fd = -1;
+		feed->drill = drill_begin(feed->slot, fd, feed_on_drill_done, feed);
+		return;
+	}
+	(void)jaco_str_format(problem, sizeof(problem), "%s has no replica on this node", service);
+	feed_close(feed, problem);
+}
+
+/* --- volumes whose writers are stopped --- */
+
+static void feed_start_writers(struct feed *feed)
+{
+	transfer_end(feed->transfer, false, NULL, NULL);
+	feed->transfer = NULL;
+}
+
+/* The job closes the pipe when it has copied the changes, or when it exits. */
+static void feed_on_copied(struct jaco_io *io, unsigned events, void *ctx)
+{
+	feed_start_writers(ctx);
+	feed_close(ctx, "");
+}
+
+static void feed_on_stopped(void *ctx, const char *container, const struct jaco_err *err)
+{
+	struct feed *feed = ctx;
+
+	if (!err && write(feed->fd, "\n", 1) == 1) {
+		jaco_life_watch(&feed->life, &feed->io, feed->fd, JACO_IO_READ, feed_on_copied,
+				feed);
+		return;
+	}
+	feed_start_writers(feed);
+	feed_close(feed, err ? err->text : "restic stopped");
+}
+
+static void feed_stop_writers(struct feed *feed)
+{
+	const struct slot *slot = feed->slot;
+	const char *volume = slot->service->n_mounts ? slot->service->mounts[0].engine_name : "";
+
+	if (transfer_is_active(slot->rt, volume))
+		feed_close(feed, "the volume is being copied");
+	else if (transfer_would_end_command(slot->rt, volume))
+		feed_close(feed, "a command started by jaco run uses the volume");
+	else
+		feed->transfer =
+			transfer_begin(slot->rt,
+				       &(struct transfer_spec){.volume = volume,
+							       .deployment = slot->deployment,
+							       .name = slot->service->backup->part},
+				       feed_on_stopped, feed);
+}
+
+/* --- start and end --- */
+
+static struct feed *feed_find(const struct slot *slot, const char *pipe)
+{
+	struct feed *feed;
+
+	TAILQ_FOREACH(feed, &slot->rt->feeds, entry)
+		if (feed->slot == slot && jaco_str_eq(feed->pipe, pipe))
+			return feed;
+	return NULL;
+}
+
+static void feed_run_part(struct feed *feed)
+{
+	const struct jaco_backup *backup = feed->slot->service->backup;
+
+	if (backup->is_drill)
+		feed_run_drill(feed);
+	else if (backup->kind == JACO_BACKUP_VOLUME)
+		feed_stop_writers(feed);
+	else if (backup->kind == JACO_BACKUP_STATE)
+		feed_run_state(feed);
+	else
+		feed_run_dump(feed);
+}
+
+/* The pipe cannot be opened before restic reads from it, so no data is lost. */
+static void feed_on_poll(struct jaco_timer *timer, void *ctx)
+{
+	struct feed *feed = ctx;
+	char path[FILES_PATH_BYTES];
+
+	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->pipe);
+	feed->fd = open(path, (feed->is_read ? O_RDONLY : O_WRONLY) | O_NONBLOCK | O_CLOEXEC);
+	if (feed->fd < 0) {
+		jaco_timer_arm(timer, POLL_MS);
+		return;
+	}
+	if (!feed->is_read)
+		jaco_life_watch(&feed->life, &feed->io, feed->fd, 0, feed_on_writable, feed);
+	if (!feed->slot->is_begun)
+		feed_close(feed, RESTARTED);
+	else if (!feed->slot->service || !feed->slot->service->backup)
+		feed_close(feed, "the deployment was deleted");
+	else
+		feed->run(feed);
+}
+
+static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(struct feed *feed))
+{
+	struct feed *feed = jaco_alloc(sizeof(*feed));
+	bool is_part = run == feed_run_part;
+	char path[FILES_PATH_BYTES];
+
+	feed->run = run;
+	feed->is_read = is_part && slot->service->backup->is_drill;
+	(void)jaco_str_copy(feed->pipe, sizeof(feed->pipe), pipe);
+	(void)jaco_str_format(feed->end, sizeof(feed->end), "%s%s", is_part ? "" : pipe,
+			      is_part ? BACKUP_END : "." BACKUP_END);
+	feed->fd = feed->state.fd = -1;
+	feed->slot = slot;
+	files_dir(slot, feed->dir);
+	jaco_life_begin(&feed->life, slot->rt->loop, on_feed_over);
+	jaco_life_hold(&slot->life);
+	TAILQ_INSERT_TAIL(&slot->rt->feeds, feed, entry);
+	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->end);
+	(void)unlink(path);  /* left by an earlier run of the same container */
+	if (!slot->is_begun) /* the job may already wait for the end file, or open the pipe later */
+		feed_close(feed, RESTARTED);
+	jaco_life_timer(&feed->life, &feed->poll, feed_on_poll, feed);
+	jaco_timer_arm(&feed->poll, 0);
+	return feed;
+}
+
+/* --- images that no registry has --- */
+
+static void feed_on_image_piece(void *ctx, const void *event)
+{
+	const struct wire_image_piece *piece = event;
+	struct feed *feed = ctx;
+
+	jaco_buf_add(&feed->waiting, piece->data.data, piece->data.n);
+	feed_flush(feed);
+}
+
+static void feed_on_image_end(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	struct feed *feed = ctx;
+
+	feed->rpc = NULL;
+	if (err)
+		feed_close(feed, err->text);
+	else
+		feed_flush(feed);
+}
+
+/* Stream the image from the node that has it, which may be this one. */
+static void feed_run_image(struct feed *feed)
+{
+	jaco_client_open(&feed->client, feed->slot->rt->loop, feed->slot->rt->daemon->raftd.path,
+			 NULL, NULL);
+	feed->client.once = feed->has_client = true;
+	jaco_timer_disarm(&feed->client.retry);
+	feed->rpc = jaco_client_stream(
+		&feed->client, &wire_runtimed_image_get,
+		&(struct wire_image_get){.node = feed->image.node, .image = feed->image.id},
+		feed_on_image_piece, feed_on_image_end, feed);
+}
+
+static void feed_name_image(char out[static BACKUP_PIPE_BYTES], unsigned number)
+{
+	(void)jaco_str_format(out, BACKUP_PIPE_BYTES, "image%u", number);
+}
+
+/* Create a pipe for the image, and add it to the list. */
+static int feed_offer_image(struct feed *feed, struct jaco_err *err)
+{
+	char pipe[BACKUP_PIPE_BYTES];
+
+	feed_name_image(pipe, feed->n_images++);
+	if (backup_make_pipe(feed->dir, pipe, err) < 0)
+		return -(int)err->code;
+	feed_begin(feed->slot, pipe, feed_run_image)->image = feed->image;
+	jaco_buf_printf(&feed->waiting, "%s=%s %s\n", feed->image.name, feed->image.id, pipe);
+	return 0;
+}
+
+/* Combine all replies: a node that copied the image does not know that a registry has it. */
+static void feed_on_holder(void *ctx, const void *event)
+{
+	struct feed_image *image = &((struct feed *)ctx)->image;
+	const struct wire_image_row *row = event;
+
+	image->is_from_registry |= row->digest != NULL;
+	if (!row->id || (image->id[0] && row->created <= image->created))
+		return;
+	image->created = row->created;
+	(void)jaco_str_copy(image->id, sizeof(image->id), row->id);
+	(void)jaco_str_copy(image->node, sizeof(image->node), row->node);
+}
+
+static void feed_list_images(struct feed *feed);
+
+static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_err *why)
+{
+	struct jaco_err err = why ? *why : (struct jaco_err)JACO_ERR_INIT;
+	struct feed *feed = ctx;
+
+	feed->rpc = NULL;
+	if (!why && feed->image.id[0] && !feed->image.is_from_registry)
+		(void)feed_offer_image(feed, &err);
+	if (err.code != JACO_OK)
+		feed_close(feed, err.text);
+	else
+		feed_list_images(feed);
+}
+
+static void feed_list_images(struct feed *feed)
+{
+	const struct wire_deployment *record =
+		jaco_view_getf(feed->slot->rt->view, "/deployment/%s", feed->slot->deployment);
+	struct wire_image_query query = {
+		.image = record ? jaco_records_next_image(record, &feed->n_listed) : NULL};
+
+	if (!query.image) {
+		feed_flush(feed);
+		return;
+	}
+	feed->image = (struct feed_image){.created = 0};
+	(void)jaco_str_copy(feed->image.name, sizeof(feed->image.name), query.image);
+	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_runtimed_image_list,
+				       &query, feed_on_holder, feed_on_holders_end, feed);
+}
+
+/* After runtimed has restarted, tell the job that its image feeds have failed. */
+static void feed_resume_images(struct slot *slot)
+{
+	char dir[FILES_DIR_BYTES], path[FILES_PATH_BYTES], pipe[BACKUP_PIPE_BYTES];
+
+	files_dir(slot, dir);
+	for (unsigned i = 0;; i++) {
+		feed_name_image(pipe, i);
+		(void)jaco_str_format(path, sizeof(path), "%s/%s", dir, pipe);
+		if (access(path, F_OK) < 0)
+			return;
+		(void)feed_begin(slot, pipe, feed_run_image);
+	}
+}
+
+/* --- for the slot --- */
+
+void feed_check(struct slot *slot)
+{
+	const struct jaco_backup *backup = slot->service ? slot->service->backup : NULL;
+	const char *pipe = backup ? backup_pipe(backup) : NULL;
+	struct feed *feed;
+
+	if (!backup || slot->is_once || !slot->has_container || !engine_container_is_up(&slot->c))
+		return;
+	feed = pipe ? feed_find(slot, pipe) : NULL;
+	if (feed)
+		drill_check(feed->drill);
+	else if (pipe)
+		(void)feed_begin(slot, pipe, feed_run_part);
+	if (!backup_has_images(backup) || feed_find(slot, BACKUP_IMAGES))
+		return;
+	(void)feed_begin(slot, BACKUP_IMAGES, feed_list_images);
+	if (!slot->is_begun)
+		feed_resume_images(slot);
+}
+
+void feed_sweep(struct runtimed *rt, bool all)
+{
+	struct feed *feed, *next;
+
+	for (feed = TAILQ_FIRST(&rt->feeds); feed; feed = next) {
+		next = TAILQ_NEXT(feed, entry);
+		if (all || jaco_life_is_over(&feed->slot->life) || !feed->slot->has_container ||
+		    !engine_container_is_up(&feed->slot->c))
+			feed_end(feed);
+	}
+}

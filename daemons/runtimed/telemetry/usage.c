@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/telemetry/usage.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/slot/pressure.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+
+#define PAUSE_MS 900 /* minimum time between two rounds */
+
+/* --- containers --- */
+
+struct usage_sampler {
+	struct engine_call *call; /* NULL: idle */
+	char id[ENGINE_ID_BYTES]; /* the container being sampled */
+	uint64_t round;
+	int64_t begun_ms;
+};
+
+static struct slot *usage_next_slot(struct runtimed *rt)
+{
+	struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (slot->usage.round != rt->usage->round && slot->has_container &&
+		    slot->c.state == ENGINE_RUNNING)
+			return slot;
+	return NULL;
+}
+
+static void usage_sample_next(struct runtimed *rt);
+
+static void usage_on_sample(void *ctx, const struct engine_usage *seen, const struct jaco_err *err)
+{
+	struct runtimed *rt = ctx;
+	struct slot *slot;
+
+	rt->usage->call = NULL;
+	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		if (!slot->has_container || !jaco_str_eq(slot->c.id, rt->usage->id))
+			continue;
+		slot->usage.is_known = !err;
+		if (seen) {
+			slot->usage.cpu_ns = seen->cpu_ns;
+			slot->usage.memory_bytes = seen->memory_bytes;
+			slot->usage.seen_ms = runtimed_now(rt);
+		}
+	}
+	usage_sample_next(rt);
+}
+
+static void usage_sample_next(struct runtimed *rt)
+{
+	struct slot *slot = usage_next_slot(rt);
+
+	if (!slot)
+		return;
+	slot->usage.round = rt->usage->round;
+	jaco_str_copy(rt->usage->id, sizeof(rt->usage->id), slot->c.id);
+	rt->usage->call = engine_container_usage(rt->engine, slot->c.id, usage_on_sample, rt);
+}
+
+static void usage_begin_round(struct runtimed *rt)
+{
+	int64_t now = runtimed_now(rt);
+
+	if (!rt->usage)
+		rt->usage = jaco_alloc(sizeof(*rt->usage));
+	if (rt->usage->call || !rt->is_engine_up || now - rt->usage->begun_ms < PAUSE_MS)
+		return;
+	rt->usage->begun_ms = now;
+	rt->usage->round++;
+	usage_sample_next(rt);
+}
+
+void usage_fini(struct runtimed *rt)
+{
+	if (rt->usage)
+		engine_cancel(rt->usage->call);
+	jaco_free(rt->usage);
+	rt->usage = NULL;
+}
+
+/* --- the node --- */
+
+/* Busy CPU seconds since boot, from proc_stat(5). */
+static double usage_read_busy(void)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	unsigned long long user, nice, system, idle, iowait, irq, softirq;
+
+	if (jaco_fs_read("/proc/stat", 1 << 20, &text, NULL) < 0 ||
+	    sscanf(jaco_buf_str(&text), "cpu %llu %llu %llu %llu %llu %llu %llu", &user, &nice,
+		   &system, &idle, &iowait, &irq, &softirq) != 7)
+		return 0;
+	return (double)(user + nice + system + irq + softirq) / (double)sysconf(_SC_CLK_TCK);
+}
+
+static void usage_render_node(struct jaco_buf *out)
+{
+	double total, used;
+
+	jaco_metrics_value(out, "jaco_runtimed_node_cpus", "gauge", "Processors of the node.",
+			   (double)sysconf(_SC_NPROCESSORS_ONLN));
+	jaco_metrics_value(out, "jaco_runtimed_node_cpu_seconds_total", "counter",
+			   "Busy time of all processors.", usage_read_busy());
+	if (!pressure_memory(&total, &used))
+		return;
+	jaco_metrics_value(out, "jaco_runtimed_node_memory_bytes", "gauge", "Memory of the node.",
+			   total);
+	jaco_metrics_value(out, "jaco_runtimed_node_memory_used_bytes", "gauge",
+			   "Used memory of the node, without caches.", used);
+}
+
+static double usage_cpu_seconds(const struct slot_usage *usage)
+{
+	return (double)usage->cpu_ns / 1e9;
+}
+
+static double usage_seen_seconds(const struct slot_usage *usage)
+{
+	return (double)usage->seen_ms / 1e3;
+}
+
+static double usage_memory_bytes(const struct slot_usage *usage)
+{
+	return (double)usage->memory_bytes;
+}
+
+static void usage_render_family(const struct runtimed *rt, struct jaco_buf *out, const char *name,
+				const char *type, const char *help,
+				double (*value_of)(const struct slot_usage *))
+{
+	const struct slot *slot;
+
+	jaco_metrics_family(out, name, type, help);
+	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		char label[JACO_REPLICA_ID_MAX + 64];
+
+		if (!slot->usage.is_known || !slot->has_container)
+			continue;
+		jaco_str_format(label, sizeof(label), "replica=\"%s\",generation=\"%u\"", slot->id,
+				(unsigned)slot->generation);
+		jaco_metrics_sample(out, name, label, value_of(&slot->usage));
+	}
+}
+
+void usage_render(struct runtimed *rt, struct jaco_buf *out)
+{
+	usage_render_node(out);
+	usage_render_family(rt, out, "jaco_runtimed_replica_cpu_seconds_total", "counter",
+			    "CPU time used by the container.", usage_cpu_seconds);
+	/* Must precede the memory: older versions of jaco top read the last metric as memory. */
+	usage_render_family(rt, out, "jaco_runtimed_replica_seen_seconds", "gauge",
+			    "Time of the last measurement, by the clock of the node.",
+			    usage_seen_seconds);
+	usage_render_family(
+		rt, out, "jaco_runtimed_replica_memory_bytes", "gauge",
+		"Memory used by the container, without the page cache that can be freed.",
+		usage_memory_bytes);
+	usage_begin_round(rt);
+}

@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/volume/restore.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+
+#include "daemons/runtimed/oneoff/load.h"
+#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/volume/restic.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/wire/operation.h"
+
+#define RETRY_MS 5000 /* of an exchange whose outcome is unknown */
+
+/* Exit statuses of the script's action "directory". */
+#define DIRECTORY_FIXED 3 /* it cannot be renamed, and nothing was changed */
+#define DIRECTORY_SKIP  4 /* prepare: it is a file; exchange: the load wrote nothing there */
+
+struct restore {
+	struct jaco_life life;
+	struct jaco_arena arena;
+	struct restic restic;
+	size_t at; /* the directory that is being worked on */
+	struct jaco_pairs places;
+	struct load *load;
+	bool is_read, is_loaded; /* restic, and the load, have ended well or with @problem */
+	const char *problem;
+	bool has_exchanged;
+	struct jaco_timer retry;
+};
+
+static void restore_on_over(struct jaco_life *life)
+{
+	struct restore *restore = JACO_CONTAINER_OF(life, struct restore, life);
+
+	jaco_arena_fini(&restore->arena);
+	jaco_free(restore);
+}
+
+static struct restore *restore_new(struct fill *fill)
+{
+	struct restore *restore = jaco_alloc(sizeof(*restore));
+
+	restore->restic.fill = fill;
+	jaco_life_begin(&restore->life, fill->rt->loop, restore_on_over);
+	fill->state = restore;
+	return restore;
+}
+
+static void restore_stop(struct restore *restore)
+{
+	restic_stop(&restore->restic);
+	load_end(restore->load);
+	restore->load = NULL;
+}
+
+static void restore_end(struct fill *fill)
+{
+	struct restore *restore = fill->state;
+
+	if (!restore)
+		return;
+	restore_stop(restore);
+	jaco_life_end(&restore->life);
+}
+
+static void restore_fail(struct fill *fill, const char *problem)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_CONTAINER_EXITED, "%s", problem);
+	restore_stop(fill->state);
+	fill->done(fill, &err);
+}
+
+static void restore_check(struct fill *fill)
+{
+	struct restore *restore = fill->state;
+	struct load_progress progress;
+
+	restic_check(&restore->restic);
+	if (restore->load)
+		load_check(restore->load);
+	if (!restore->load)
+		return;
+	progress = load_progress(restore->load);
+	fill->bytes = progress.bytes;
+	fill->is_checking = progress.is_checking;
+	(void)jaco_str_copy(fill->waits_for, sizeof(fill->waits_for), progress.waits_for);
+}
+
+static const char *restore_snapshot(const struct fill *fill)
+{
+	return fill->record->snapshot ? fill->record->snapshot : "latest";
+}
+
+/* --- files --- */
+
+static void restore_on_files(struct fill *fill, int status, const char *words)
+{
+	if (status != 0) {
+		restore_fail(fill, words);
+		return;
+	}
+	if (jaco_operation_is_directory(fill->record))
+		(void)jaco_str_copy(fill->result, sizeof(fill->result), words);
+	fill->done(fill, NULL);
+}
+
+static void restore_files(struct fill *fill)
+{
+	const struct wire_operation_volume *volume = &fill->record->volumes.v[0];
+	const char *path = jaco_operation_is_directory(fill->record) ? volume->from : NULL;
+	struct restic *restic = &restore_new(fill)->restic;
+
+	restic->on_end = restore_on_files;
+	restic_run(restic, "fetch", (const char *const[]){restore_snapshot(fill), path, NULL},
+		   path ? path : volume->to);
+}
+
+const struct fill_source restore_files_source = {
+	.fill = restore_files, .check = restore_check, .end = restore_end};
+
+/* --- a dump --- */
+
+/* Only restic's exit status tells a complete dump from one that was cut off. */
+static void restore_conclude(struct fill *fill)
+{
+	struct restore *restore = fill->state;
+
+	if (!restore->is_read || !restore->is_loaded)
+		return;
+	if (restore->problem)
+		restore_fail(fill, restore->problem);
+	else
+		fill->done(fill, NULL);
+}
+
+static void restore_on_loaded(void *ctx, const char *problem, const char *found)
+{
+	struct fill *fill = ctx;
+	struct restore *restore = fill->state;
+	struct load_progress progress = load_progress(restore->load);
+
+	if (*problem && !progress.is_read) {
+		restore_fail(fill, problem);
+		return;
+	}
+	fill->bytes = progress.bytes;
+	(void)jaco_str_copy(fill->result, sizeof(fill->result), found);
+	restore->problem = *problem ? jaco_arena_strdup(&restore->arena, problem) : NULL;
+	restore->is_loaded = true;
+	load_end(restore->load);
+	restore->load = NULL;
+	restore_conclude(fill);
+}
+
+static void restore_on_read(struct fill *fill, int status, const char *words)
+{
+	struct restore *restore = fill->state;
+
+	restore->is_read = true;
+	if (status != 0)
+		restore_fail(fill, words);
+	else if (!restore->load && !restore->is_loaded)
+		restore_fail(fill, "restic did not report which backup it read");
+	else
+		restore_conclude(fill);
+}
+
+/* The database starts only now, so a mistyped id or failing storage costs nothing. */
+static void restore_on_found(struct fill *fill)
+{
+	struct restore *restore = fill->state;
+	const struct jaco_backup *backup = restic_find_backup(fill);
+	struct load_spec spec = {.places = &restore->places};
+	char dir[FILES_DIR_BYTES];
+	int fd;
+
+	if (backup && backup->load)
+		spec.of = once_find_service(fill->rt, fill->record->deployment, backup->service,
+					    &restore->arena);
+	if (!spec.of || !backup) {
+		restore_fail(fill, "the database or its load command was removed");
+		return;
+	}
+	files_dir(once_slot(restore->restic.once), dir);
+	fd = open(jaco_arena_printf(&restore->arena, "%s/" BACKUP_DUMP, dir),
+		  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0) {
+		restore_fail(fill, jaco_arena_printf(&restore->arena, "cannot read the dump: %s",
+						     strerror(errno)));
+		return;
+	}
+	spec.load = backup->load;
+	spec.check = backup->check;
+	restore->load = load_begin(&spec, fd, restore_on_loaded, fill);
+}
+
+static void restore_read_dump(struct fill *fill)
+{
+	struct restic *restic = &((struct restore *)fill->state)->restic;
+
+	restic->on_found = restore_on_found;
+	restic->on_end = restore_on_read;
+	restic_run(restic, "fetch", (const char *const[]){restore_snapshot(fill), NULL}, NULL);
+}
+
+/* --- directories of a database --- */
+
+/* Run @what for the current directory.  Returns false if all are done. */
+static bool restore_run_directory(struct fill *fill, const char *what,
+				  void (*then)(struct fill *fill, int status, const char *words))
+{
+	struct restore *restore = fill->state;
+	const struct wire_operation_volume *one;
+
+	if (restore->at == fill->record->volumes.n)
+		return false;
+	one = &fill->record->volumes.v[restore->at];
+	restore->restic.on_end = then;
+	restic_run(&restore->restic, "directory",
+		   (const char *const[]){
+			   what, one->from, one->to,
+			   jaco_operation_previous(fill->record, one, &restore->arena), NULL},
+		   one->from);
+	return true;
+}
+
+static void restore_add_place(struct restore *restore, const char *name, const char *place)
+{
+	struct jaco_pairs *places = &restore->places;
+
+	places->items = jaco_arena_append(&restore->arena, places->items, places->n,
+					  sizeof(*places->items));
+	places->items[places->n++] = (struct jaco_pair){name, place};
+}
+
+/* One of several directories may stay, as long as the load does not write to it. */
+static void restore_on_prepared(struct fill *fill, int status, const char *words)
+{
+	struct restore *restore = fill->state;
+	const struct wire_operation_volume *one = &fill->record->volumes.v[restore->at++];
+
+	if (status == 0 || status == DIRECTORY_SKIP) {
+		restore_add_place(restore, one->name, status == 0 ? one->to : "");
+	} else if (status != DIRECTORY_FIXED || fill->record->volumes.n == 1) {
+		restore_fail(fill, words);
+		return;
+	}
+	if (!restore_run_directory(fill, "prepare", restore_on_prepared))
+		restore_read_dump(fill);
+}
+
+static void restore_dump(struct fill *fill)
+{
+	const struct wire_operation *record = fill->record;
+	struct restore *restore = restore_new(fill);
+
+	if (jaco_operation_is_directory(record)) {
+		(void)restore_run_directory(fill, "prepare", restore_on_prepared);
+		return;
+	}
+	for (size_t i = 0; i < record->volumes.n; i++)
+		restore_add_place(restore, record->volumes.v[i].name, record->volumes.v[i].to);
+	restore_read_dump(fill);
+}
+
+/* Giving up starts the database again, so that needs proof that its directories are unchanged. */
+static void restore_on_exchanged(struct fill *fill, int status, const char *words)
+{
+	struct restore *restore = fill->state;
+
+	if (status == DIRECTORY_FIXED && !restore->has_exchanged) {
+		restore_fail(fill, words);
+		return;
+	}
+	if (status != 0 && status != DIRECTORY_SKIP) {
+		(void)jaco_str_copy(fill->waits_for, sizeof(fill->waits_for), words);
+		jaco_timer_arm(&restore->retry, RETRY_MS);
+		return;
+	}
+	restore->has_exchanged |= status == 0;
+	restore->at++;
+	if (restore_run_directory(fill, "exchange", restore_on_exchanged))
+		return;
+	if (restore->has_exchanged)
+		fill->done(fill, NULL);
+	else
+		restore_fail(fill, "the load wrote to no directory of the service");
+}
+
+static void restore_on_retry(struct jaco_timer *timer, void *ctx)
+{
+	(void)restore_run_directory(ctx, "exchange", restore_on_exchanged);
+}
+
+static void restore_exchange(struct fill *fill)
+{
+	struct restore *restore = restore_new(fill);
+
+	jaco_life_timer(&restore->life, &restore->retry, restore_on_retry, fill);
+	(void)restore_run_directory(fill, "exchange", restore_on_exchanged);
+}
+
+static void restore_on_discarded(struct fill *fill, int status, const char *words)
+{
+	struct restore *restore = fill->state;
+
+	if (status != 0)
+		jaco_log_warning("cannot remove an incomplete directory",
+				 KV_STR(path, fill->record->volumes.v[restore->at].to),
+				 KV_STR(reason, words));
+	restore->at++;
+	if (!restore_run_directory(fill, "discard", restore_on_discarded))
+		fill->done(fill, NULL);
+}
+
+static void restore_discard(struct fill *fill)
+{
+	(void)restore_new(fill);
+	(void)restore_run_directory(fill, "discard", restore_on_discarded);
+}
+
+const struct fill_source restore_dump_source = {.fill = restore_dump,
+						.exchange = restore_exchange,
+						.discard = restore_discard,
+						.check = restore_check,
+						.end = restore_end};

@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * transfer.c - stops the writers, then creates the helper container; undoes both in reverse order.
+ * The container's name encodes its purpose, so that an unfinished transfer is recognized. */
+#include "daemons/runtimed/volume/transfer.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/engine/json_out.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/volume/volumes.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+
+#define IMAGE       ENGINE_EMPTY_IMAGE
+#define POLL_MS     50 /* while waiting for writers to stop */
+#define READING     "jaco-reads."
+#define FILLING     "jaco-fills."
+#define FILLED_MAX  64   /* completed volumes to remember */
+#define RETRY_MS    1000 /* while waiting for a current view, or to remove the volume */
+#define RETRIES_MAX 30   /* attempts */
+
+struct transfer {
+	struct jaco_life life;
+	TAILQ_ENTRY(transfer) entry;
+	struct runtimed *rt;
+	char volume[ENGINE_NAME_BYTES];
+	char deployment[JACO_DEPLOYMENT_MAX + 1];
+	char name[JACO_NAME_MAX + 1];
+	bool is_new, is_live;
+	bool is_leaving; /* the check for remote storage is pending; writers keep running */
+	bool is_moving;  /* the volume may have moved before this node's view shows it */
+	unsigned n_retries;
+	bool is_over; /* released; only the cleanup is pending */
+	bool is_whole;
+	bool has_image;   /* the empty image was just created */
+	bool is_creating; /* @call creates the helper container */
+	struct jaco_timer poll;
+	struct engine_call *call;
+	struct jaco_err move_error; /* why the volume cannot move; JACO_OK: no known reason */
+	char container[ENGINE_NAME_BYTES];
+	transfer_ready_fn *ready;
+	void (*gone)(void *ctx);
+	void *ctx;
+};
+
+static void transfer_on_over(struct jaco_life *life)
+{
+	jaco_free(JACO_CONTAINER_OF(life, struct transfer, life));
+}
+
+/* --- writers --- */
+
+bool transfer_is_writer(const struct slot *slot, const char *volume)
+{
+	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++)
+		if (slot->service->mounts[i].type == JACO_MOUNT_VOLUME &&
+		    !slot->service->mounts[i].read_only &&
+		    jaco_str_eq(slot->service->mounts[i].engine_name, volume))
+			return true;
+	return false;
+}
+
+bool transfer_blocks(const struct slot *slot)
+{
+	const struct transfer *transfer;
+
+	TAILQ_FOREACH(transfer, &slot->rt->transfers, entry)
+		if (!transfer->is_live && !transfer->is_new && !transfer->is_leaving &&
+		    transfer_is_writer(slot, transfer->volume))
+			return true;
+	return false;
+}
+
+bool transfer_would_end_command(const struct runtimed *rt, const char *volume)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (slot->once && transfer_is_writer(slot, volume) && slot_may_run(slot))
+			return true;
+	return false;
+}
+
+static bool transfer_has_writers(const struct transfer *transfer)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &transfer->rt->slots, entry)
+		if (slot_may_run(slot) && transfer_is_writer(slot, transfer->volume))
+			return true;
+	return false;
+}
+
+/* --- the helper container --- */
+
+static void transfer_write_request(const struct transfer *transfer, struct jaco_buf *out)
+{
+	const struct wire_deployment *owner =
+		jaco_view_getf(transfer->rt->view, "/deployment/%s", transfer->deployment);
+	char now[24];
+
+	(void)jaco_str_format(now, sizeof(now), "%lld", (long long)jaco_time_wall_ms());
+	json_t *labels =
+		json_pack("{s:s, s:s, s:s, s:s}", "jaco.cluster_id", transfer->rt->cluster_id,
+			  "jaco.deployment", transfer->deployment, "jaco.volume", transfer->name,
+			  "jaco.created", now);
+	json_t *mount =
+		json_pack("{s:s, s:s, s:s, s:{s:b}}", "Type", "volume", "Source", transfer->volume,
+			  "Target", TRANSFER_PATH, "VolumeOptions", "NoCopy", true);
+	json_t *root =
+		json_pack("{s:s, s:[s], s:{s:s}, s:b, s:{s:s, s:[O]}}", "Image", IMAGE, "Cmd", "-",
+			  "Labels", "jaco.cluster_id", transfer->rt->cluster_id, "NetworkDisabled",
+			  true, "HostConfig", "NetworkMode", "none", "Mounts", mount);
+
+	if (owner && owner->preview_of)
+		json_out_str(labels, "jaco.preview", "true");
+	if (transfer->is_new)
+		json_object_set(json_object_get(mount, "VolumeOptions"), "Labels", labels);
+	json_out_dump(root, false, out);
+	json_decref(labels);
+	json_decref(mount);
+	json_decref(root);
+}
+
+static void transfer_create_helper(struct transfer *transfer);
+static void transfer_remove_helper(struct transfer *transfer);
+
+static void transfer_on_image(void *ctx, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	transfer->has_image = true;
+	if (err)
+		transfer->ready(transfer->ctx, NULL, err);
+	else
+		transfer_create_helper(transfer);
+}
+
+static void transfer_on_created(void *ctx, const char *id, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	transfer->is_creating = false;
+	if (transfer->is_over)
+		transfer_remove_helper(transfer);
+	else if (err && err->code == JACO_IMAGE_NOT_FOUND && !transfer->has_image)
+		transfer->call = engine_image_make_empty(transfer->rt->engine, IMAGE,
+							 transfer_on_image, transfer);
+	else
+		transfer->ready(transfer->ctx, transfer->container, err);
+}
+
+/* Mark an existing volume as external: otherwise the engine would create it if it is missing. */
+static void transfer_create_helper(struct transfer *transfer)
+{
+	struct jaco_mount mount = {.type = JACO_MOUNT_VOLUME,
+				   .engine_name = transfer->volume,
+				   .is_external = !transfer->is_new};
+	struct jaco_service service = {.mounts = &mount, .n_mounts = 1};
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+
+	transfer_write_request(transfer, &body);
+	transfer->is_creating = true;
+	transfer->call = engine_container_create(transfer->rt->engine, transfer->container,
+						 &service, &body, transfer_on_created, transfer);
+}
+
+/* An existing volume may contain data, so it is neither overwritten nor removed afterwards. */
+static void transfer_on_volume_found(void *ctx, const struct jaco_err *err)
+{
+	struct jaco_err taken = JACO_ERR_INIT;
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	if (err && err->code == JACO_PATH_NOT_FOUND) {
+		transfer_create_helper(transfer);
+		return;
+	}
+	transfer->is_new = false;
+	transfer->is_live = true;
+	if (!err)
+		jaco_err_set(&taken, JACO_CONFLICT, "volume %s already exists", transfer->volume);
+	transfer->ready(transfer->ctx, NULL, err ? err : &taken);
+}
+
+static void transfer_on_remote(void *ctx, const char *server)
+{
+	struct transfer *transfer = ctx;
+
+	jaco_err_set(&transfer->move_error, JACO_CONFLICT,
+		     "its data is on a server (%.63s): the other node needs no copy, only the same "
+		     "volume definition",
+		     server);
+}
+
+static void transfer_on_remote_checked(void *ctx, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	if (!err && transfer->move_error.code != JACO_OK)
+		err = &transfer->move_error;
+	if (err) {
+		transfer->ready(transfer->ctx, NULL, err);
+		return;
+	}
+	transfer->is_leaving = false;
+	jaco_timer_arm(&transfer->poll, 0);
+	runtimed_poke(transfer->rt);
+}
+
+static void transfer_finish(struct transfer *transfer);
+static void transfer_remove_volume(struct transfer *transfer);
+
+/* The client of a move, or the local raftd, may have exited right after the last step.  Keep the
+ * writers stopped, for a limited time, until a current view shows whether the data has moved. */
+static void transfer_await_view(struct transfer *transfer)
+{
+	if (transfer->rt->view->is_current || ++transfer->n_retries == RETRIES_MAX)
+		transfer_finish(transfer);
+	else
+		jaco_timer_arm(&transfer->poll, RETRY_MS);
+}
+
+static void transfer_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct transfer *transfer = ctx;
+
+	if (transfer->is_over && transfer->is_new)
+		transfer_remove_volume(transfer);
+	else if (transfer->is_over)
+		transfer_await_view(transfer);
+	else if (transfer->is_leaving)
+		transfer->call = engine_volume_remote(transfer->rt->engine, transfer->volume,
+						      transfer_on_remote,
+						      transfer_on_remote_checked, transfer);
+	else if (transfer->is_new)
+		transfer->call = engine_volume_find(transfer->rt->engine, transfer->volume,
+						    transfer_on_volume_found, transfer);
+	else if (!transfer->is_live && transfer_has_writers(transfer))
+		jaco_timer_arm(timer, POLL_MS);
+	else
+		transfer_create_helper(transfer);
+}
+
+static struct transfer *transfer_new(struct runtimed *rt, const char *volume, bool is_new)
+{
+	struct transfer *transfer = jaco_alloc(sizeof(*transfer));
+
+	transfer->rt = rt;
+	transfer->is_new = is_new;
+	(void)jaco_str_copy(transfer->volume, sizeof(transfer->volume), volume);
+	(void)jaco_str_format(transfer->container, sizeof(transfer->container), "%s%s",
+			      is_new ? FILLING : READING, volume);
+	TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
+	jaco_life_begin(&transfer->life, rt->loop, transfer_on_over);
+	jaco_life_timer(&transfer->life, &transfer->poll, transfer_on_timer, transfer);
+	return transfer;
+}
+
+struct transfer *transfer_begin(struct runtimed *rt, const struct transfer_spec *spec,
+				transfer_ready_fn *ready, void *ctx)
+{
+	struct transfer *transfer = transfer_new(rt, spec->volume, spec->is_new);
+
+	transfer->is_live = spec->is_live;
+	transfer->is_leaving = transfer->is_moving = spec->is_leaving;
+	transfer->ready = ready;
+	transfer->ctx = ctx;
+	(void)jaco_str_copy(transfer->deployment, sizeof(transfer->deployment), spec->deployment);
+	(void)jaco_str_copy(transfer->name, sizeof(transfer->name), spec->name ? spec->name : "");
+	jaco_timer_arm(&transfer->poll, 0);
+	runtimed_poke(rt);
+	return transfer;
+}
+
+bool transfer_is_active(const struct runtimed *rt, const char *volume)
+{
+	const struct transfer *transfer;
+
+	TAILQ_FOREACH(transfer, &rt->transfers, entry)
+		if (jaco_str_eq(transfer->volume, volume))
+			return true;
+	return false;
+}
+
+/* --- release --- */
+
+static void transfer_forget(struct transfer_list *list, struct transfer *transfer)
+{
+	TAILQ_REMOVE(list, transfer, entry);
+	engine_cancel(transfer->call);
+	jaco_life_end(&transfer->life);
+}
+
+/* The engine may list the helper container again, after a slow removal or in a stale reply.  Its
+ * name would then make the completed volume look unfinished. */
+static void transfer_remember(struct transfer *transfer)
+{
+	struct transfer_list *filled = &transfer->rt->filled;
+	size_t n = 0;
+
+	TAILQ_INSERT_TAIL(filled, transfer, entry);
+	TAILQ_FOREACH(transfer, filled, entry)
+		n++;
+	if (n > FILLED_MAX)
+		transfer_forget(filled, TAILQ_FIRST(filled));
+}
+
+static void transfer_finish(struct transfer *transfer)
+{
+	struct runtimed *rt = transfer->rt;
+	void (*gone)(void *ctx) = transfer->gone;
+
+	TAILQ_REMOVE(&rt->transfers, transfer, entry);
+	transfer->gone = NULL;
+	if (gone)
+		gone(transfer->ctx);
+	if (transfer->is_new && transfer->is_whole)
+		transfer_remember(transfer);
+	else
+		jaco_life_end(&transfer->life);
+	volumes_refresh(rt);
+	runtimed_poke(rt);
+}
+
+/* The container that was filling it may still be stopping. */
+static void transfer_on_volume_removed(void *ctx, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	if (err && err->code == JACO_CONFLICT && ++transfer->n_retries < RETRIES_MAX) {
+		jaco_timer_arm(&transfer->poll, RETRY_MS);
+		return;
+	}
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove an incomplete volume", err,
+				 KV_STR(reason, transfer->volume));
+	transfer_finish(transfer);
+}
+
+/* Waits while the engine creates the container of a cancelled run, such as a restore: creating it
+ * would bring the volume back, without labels. */
+static void transfer_remove_volume(struct transfer *transfer)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &transfer->rt->slots, entry)
+		if (slot->is_once && !slot->once && slot->busy == PLAN_CREATE) {
+			jaco_timer_arm(&transfer->poll, POLL_MS);
+			return;
+		}
+	transfer->call = engine_volume_remove(transfer->rt->engine, transfer->volume,
+					      transfer_on_volume_removed, transfer);
+}
+
+static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
+{
+	struct transfer *transfer = ctx;
+
+	transfer->call = NULL;
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove container, trying again later",
+				 err);
+	if (!err && transfer->is_new && !transfer->is_whole)
+		transfer_remove_volume(transfer);
+	else if (transfer->is_moving && !transfer->is_leaving)
+		jaco_timer_arm(&transfer->poll, RETRY_MS);
+	else
+		transfer_finish(transfer);
+}
+
+static void transfer_remove_helper(struct transfer *transfer)
+{
+	transfer->call = engine_container_remove(transfer->rt->engine, transfer->container,
+						 transfer_on_helper_removed, transfer);
+}
+
+void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *ctx), void *ctx)
+{
+	if (!transfer)
+		return;
+	transfer->gone = gone;
+	transfer->ctx = ctx;
+	if (transfer->is_over) /* only the callback changes */
+		return;
+	transfer->is_over = true;
+	transfer->is_whole = is_whole;
+	jaco_timer_disarm(&transfer->poll);
+	if (transfer->is_creating) /* the engine would complete it after our removal */
+		return;
+	engine_cancel(transfer->call);
+	transfer_remove_helper(transfer);
+}
+
+/* --- leftovers of a previous runtimed --- */
+
+/* If a revision uses the volume, its transfer completed and only the cleanup was slow. */
+static bool transfer_is_volume_used(const struct runtimed *rt, const char *volume)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		for (size_t i = 0; i < deployment->services.n; i++)
+			for (size_t k = 0; k < deployment->services.v[i].volumes.n; k++)
+				if (jaco_str_eq(deployment->services.v[i].volumes.v[k], volume))
+					return true;
+	}
+	return false;
+}
+
+void transfer_on_listed(struct runtimed *rt, const struct engine_container *c)
+{
+	bool is_new = jaco_str_starts(c->name, FILLING);
+	struct transfer *transfer;
+
+	TAILQ_FOREACH(transfer, &rt->transfers, entry)
+		if (jaco_str_eq(transfer->container, c->name))
+			return;
+	TAILQ_FOREACH(transfer, &rt->filled, entry) {
+		if (!jaco_str_eq(transfer->container, c->name))
+			continue;
+		TAILQ_REMOVE(&rt->filled, transfer, entry);
+		TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
+		transfer_remove_helper(transfer);
+		return;
+	}
+	if (is_new ? !rt->view->is_current : !jaco_str_starts(c->name, READING))
+		return; /* a saved view may not show that the volume is in use */
+	transfer = transfer_new(rt, strchr(c->name, '.') + 1, is_new);
+	transfer->is_live = true;
+	transfer_end(transfer, transfer_is_volume_used(rt, transfer->volume), NULL, NULL);
+}
+
+void transfer_fini(struct runtimed *rt)
+{
+	struct transfer *transfer;
+
+	while ((transfer = TAILQ_FIRST(&rt->transfers)))
+		transfer_forget(&rt->transfers, transfer);
+	while ((transfer = TAILQ_FIRST(&rt->filled)))
+		transfer_forget(&rt->filled, transfer);
+}

@@ -1,0 +1,507 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/volume/volumes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/life.h"
+#include "libjaco/wire/operation.h"
+
+#define REPORTED_MAX 1000  /* limit in state.def */
+#define SWEEP_MS     10000 /* before a failed removal is retried */
+
+struct volumes {
+	TAILQ_HEAD(, volumes_request) requests; /* volume.list calls waiting for a listing */
+	TAILQ_HEAD(, removal) removals;
+	struct jaco_arena arena; /* for the listing in progress */
+	struct wire_obs_volumes found;
+	struct engine_call *call;
+	/* from the last complete listing: */
+	bool is_known, needs_relist;
+	char **busy; /* volumes used by running docker compose containers */
+	size_t n_busy, cap_busy;
+	int64_t sweep_ms; /* monotonic: no sweep before that */
+};
+
+static void volumes_on_volume(void *ctx, const char *name, const char *deployment,
+			      int64_t created_ms, bool is_preview)
+{
+	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+
+	if (volumes->found.volumes.n == REPORTED_MAX)
+		return;
+	volumes->found.volumes.v =
+		jaco_arena_append(&volumes->arena, volumes->found.volumes.v,
+				  volumes->found.volumes.n, sizeof(*volumes->found.volumes.v));
+	volumes->found.volumes.v[volumes->found.volumes.n++] = (struct wire_obs_volume){
+		.name = jaco_arena_strdup(&volumes->arena, name),
+		.deployment = jaco_arena_strdup(&volumes->arena, deployment),
+		.created = (uint64_t)created_ms,
+		.preview = is_preview};
+}
+
+static void volumes_add_named(struct volumes *volumes, const char *name)
+{
+	struct wire_obs_volumes *found = &volumes->found;
+
+	for (size_t i = 0; i < found->volumes.n; i++)
+		if (jaco_str_eq(found->volumes.v[i].name, name))
+			return;
+	if (found->named.n == REPORTED_MAX)
+		return;
+	found->named.v = jaco_arena_append(&volumes->arena, found->named.v, found->named.n,
+					   sizeof(*found->named.v));
+	found->named.v[found->named.n++] = jaco_arena_strdup(&volumes->arena, name);
+}
+
+static void volumes_on_compose_volume(void *ctx, const char *name, const char *project,
+				      const char *volume, bool is_stack)
+{
+	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+	struct wire_obs_volumes *found = &volumes->found;
+
+	if (!project) {
+		volumes_add_named(volumes, name);
+		return;
+	}
+	if (found->others.n == REPORTED_MAX)
+		return;
+	found->others.v = jaco_arena_append(&volumes->arena, found->others.v, found->others.n,
+					    sizeof(*found->others.v));
+	found->others.v[found->others.n++] = (struct wire_compose_volume){
+		.name = jaco_arena_strdup(&volumes->arena, name),
+		.project = jaco_arena_strdup(&volumes->arena, project),
+		.volume = jaco_arena_strdup(&volumes->arena, volume),
+		.stack = is_stack};
+}
+
+static void volumes_clear_busy(struct volumes *volumes)
+{
+	while (volumes->n_busy > 0)
+		jaco_free(volumes->busy[--volumes->n_busy]);
+}
+
+static void volumes_on_user(void *ctx, const char *volume, const char *container)
+{
+	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
+
+	volumes->busy = jaco_grow(volumes->busy, &volumes->cap_busy, volumes->n_busy + 1,
+				  sizeof(*volumes->busy));
+	volumes->busy[volumes->n_busy++] = jaco_strdup(volume);
+}
+
+static int volumes_compare(const void *a, const void *b)
+{
+	const struct wire_obs_volume *x = a, *y = b;
+
+	return strcmp(x->name, y->name);
+}
+
+static int volumes_compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static int volumes_compare_compose(const void *a, const void *b)
+{
+	const struct wire_compose_volume *x = a, *y = b;
+
+	return strcmp(x->name, y->name);
+}
+
+/* A pending volume.list call; allocated in the call's arena. */
+struct volumes_request {
+	TAILQ_ENTRY(volumes_request) entry;
+	struct runtimed *rt;
+	struct jaco_call *call;
+	bool is_late; /* arrived during a listing, so it waits for the next one */
+};
+
+static void volumes_reply_all(struct runtimed *rt, const struct jaco_err *err)
+{
+	struct wire_volume_seen row = {.node = rt->daemon->host, .seen = &rt->volumes->found};
+	struct volumes_request *request, *next;
+	struct jaco_err failure = JACO_ERR_INIT;
+
+	for (request = TAILQ_FIRST(&rt->volumes->requests); request; request = next) {
+		next = TAILQ_NEXT(request, entry);
+		if (request->is_late && !err) {
+			request->is_late = false;
+			continue;
+		}
+		TAILQ_REMOVE(&rt->volumes->requests, request, entry);
+		jaco_call_on_cancel(request->call, NULL, NULL);
+		if (err || jaco_call_event(request->call, runtimed_volume_list, &row, &failure) < 0)
+			jaco_call_fail(request->call, err ? err : &failure);
+		else
+			jaco_call_end(request->call);
+	}
+}
+
+static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
+{
+	struct runtimed *rt = ctx;
+	struct wire_obs_volumes *found = &rt->volumes->found;
+	struct jaco_err failure = JACO_ERR_INIT;
+
+	rt->volumes->call = NULL;
+	rt->volumes->is_known |= !err;
+	if (found->volumes.n > 1)
+		qsort(found->volumes.v, found->volumes.n, sizeof(*found->volumes.v),
+		      volumes_compare);
+	if (found->others.n > 1)
+		qsort(found->others.v, found->others.n, sizeof(*found->others.v),
+		      volumes_compare_compose);
+	if (found->named.n > 1)
+		qsort(found->named.v, found->named.n, sizeof(*found->named.v),
+		      volumes_compare_names);
+	runtimed_poke(rt); /* a replica may be waiting for a volume */
+	if (err)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot list volumes", err);
+	else if (jaco_daemon_publish_topic(rt->daemon, "volumes", &wire_obs_volumes_desc, found,
+					   &failure) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot publish record", &failure);
+	volumes_reply_all(rt, err);
+	if (rt->volumes->needs_relist && !err)
+		volumes_refresh(rt);
+}
+
+static void volumes_on_compose_listed(void *ctx, const struct jaco_err *err)
+{
+	struct runtimed *rt = ctx;
+
+	rt->volumes->call = NULL;
+	if (err) {
+		volumes_on_users_listed(rt, err);
+		return;
+	}
+	volumes_clear_busy(rt->volumes);
+	if (rt->volumes->found.others.n > 0)
+		rt->volumes->call =
+			engine_volume_users(rt->engine, rt->cluster_id, NULL, volumes_on_user,
+					    volumes_on_users_listed, rt);
+	else
+		volumes_on_users_listed(rt, NULL);
+}
+
+static void volumes_on_listed(void *ctx, const struct jaco_err *err)
+{
+	struct runtimed *rt = ctx;
+
+	rt->volumes->call = NULL;
+	if (err)
+		volumes_on_users_listed(rt, err);
+	else
+		rt->volumes->call = engine_compose_volumes(rt->engine, volumes_on_compose_volume,
+							   volumes_on_compose_listed, rt);
+}
+
+void volumes_refresh(struct runtimed *rt)
+{
+	rt->volumes->needs_relist = rt->volumes->call;
+	if (rt->volumes->call)
+		return;
+	jaco_arena_reset(&rt->volumes->arena);
+	rt->volumes->found = (struct wire_obs_volumes){.has = 0};
+	rt->volumes->call = engine_volumes_list(rt->engine, rt->cluster_id, volumes_on_volume,
+						volumes_on_listed, rt);
+}
+
+/* --- volume.list --- */
+
+static void volumes_on_request_cancel(struct jaco_call *call, void *ctx)
+{
+	struct volumes_request *request = ctx;
+
+	TAILQ_REMOVE(&request->rt->volumes->requests, request, entry);
+}
+
+int runtimed_on_volume_list(struct runtimed *rt, struct jaco_call *call,
+			    const struct wire_nothing *req, struct jaco_err *err)
+{
+	struct volumes_request *request;
+
+	if (runtimed_need_engine(rt, err) < 0)
+		return -(int)err->code;
+	request = jaco_arena_alloc(call->arena, sizeof(*request));
+	*request = (struct volumes_request){.rt = rt, .call = call, .is_late = rt->volumes->call};
+	TAILQ_INSERT_TAIL(&rt->volumes->requests, request, entry);
+	jaco_call_on_cancel(call, volumes_on_request_cancel, request);
+	volumes_refresh(rt);
+	return 0;
+}
+
+/* --- volumes.remove --- */
+
+struct removal {
+	struct jaco_life life;
+	TAILQ_ENTRY(removal) entry;
+	struct runtimed *rt;
+	struct jaco_call *call; /* NULL: answered, or the caller went away */
+	struct engine_call *engine;
+	char deployment[JACO_DEPLOYMENT_MAX + 1]; /* "": all previews that were deleted */
+	char *only;                               /* remove only this unused volume; NULL: all */
+	char **names;
+	size_t n, cap;
+	struct jaco_err err; /* first failure; the remaining volumes are still removed */
+};
+
+static void on_removal_over(struct jaco_life *life)
+{
+	struct removal *removal = JACO_CONTAINER_OF(life, struct removal, life);
+
+	while (removal->n > 0)
+		jaco_free(removal->names[--removal->n]);
+	jaco_free(removal->names);
+	jaco_free(removal->only);
+	jaco_free(removal);
+}
+
+/* Answers the caller, if there still is one. */
+static void removal_end(struct removal *removal)
+{
+	static const struct wire_nothing nothing;
+
+	if (removal->call)
+		jaco_call_on_cancel(removal->call, NULL, NULL);
+	if (removal->call && removal->err.code)
+		jaco_call_fail(removal->call, &removal->err);
+	else if (removal->call && removal->only)
+		jaco_call_reply(removal->call, runtimed_volume_remove, &nothing);
+	else if (removal->call)
+		jaco_call_reply(removal->call, runtimed_volumes_remove, &nothing);
+	engine_cancel(removal->engine);
+	TAILQ_REMOVE(&removal->rt->volumes->removals, removal, entry);
+	jaco_life_end(&removal->life);
+}
+
+/* The removal continues. */
+static void on_removal_cancel(struct jaco_call *call, void *ctx)
+{
+	struct removal *removal = ctx;
+
+	removal->call = NULL;
+}
+
+/* Find another deployment, running or not, that refers to @volume by `name:`.  Returns its name and
+ * sets @out_service; NULL: none. */
+static const char *removal_find_owner(const struct removal *removal, const char *volume,
+				      const char **out_service)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(removal->rt->view, "/deployment/", entry) {
+		const struct wire_deployment *other = entry->msg;
+
+		for (size_t i = 0; !other->deleting && i < other->services.n; i++)
+			for (size_t k = 0; k < other->services.v[i].volumes.n; k++)
+				if (jaco_str_eq(other->services.v[i].volumes.v[k], volume) &&
+				    (removal->only ||
+				     !jaco_str_eq(other->name, removal->deployment))) {
+					*out_service = other->services.v[i].name;
+					return other->name;
+				}
+	}
+	return NULL;
+}
+
+static void removal_on_removed(void *ctx, const struct jaco_err *err);
+
+static void removal_next(struct removal *removal)
+{
+	while (removal->n > 0) {
+		jaco_auto(jaco_ptr) char *name = removal->names[--removal->n];
+		const char *service, *owner = removal_find_owner(removal, name, &service);
+
+		if (!owner) {
+			removal->engine = engine_volume_remove(removal->rt->engine, name,
+							       removal_on_removed, removal);
+			return;
+		}
+		if (!removal->err.code)
+			jaco_err_set(
+				&removal->err, JACO_CONFLICT,
+				"volume %.200s was not removed: it %scontains the data of %s/%s",
+				name, removal->only ? "" : "also ", owner, service);
+	}
+	volumes_refresh(removal->rt);
+	removal_end(removal);
+}
+
+static void removal_on_removed(void *ctx, const struct jaco_err *err)
+{
+	struct removal *removal = ctx;
+
+	removal->engine = NULL;
+	if (err && !removal->err.code)
+		removal->err = *err;
+	removal_next(removal);
+}
+
+/* True if the volume belongs to a deleted preview. */
+static bool volumes_is_orphan(const struct runtimed *rt, const char *deployment, bool is_preview)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (jaco_str_eq(slot->deployment, deployment))
+			return false;
+	return is_preview && !jaco_view_getf(rt->view, "/deployment/%s", deployment);
+}
+
+static void removal_on_volume(void *ctx, const char *name, const char *deployment,
+			      int64_t created_ms, bool is_preview)
+{
+	struct removal *removal = ctx;
+
+	if (!(*removal->deployment ? jaco_str_eq(deployment, removal->deployment)
+				   : volumes_is_orphan(removal->rt, deployment, is_preview)) ||
+	    (removal->only && !jaco_str_eq(name, removal->only)))
+		return;
+	removal->names =
+		jaco_grow(removal->names, &removal->cap, removal->n + 1, sizeof(*removal->names));
+	removal->names[removal->n++] = jaco_strdup(name);
+}
+
+static void removal_on_listed(void *ctx, const struct jaco_err *err)
+{
+	struct removal *removal = ctx;
+
+	removal->engine = NULL;
+	if (err)
+		removal->err = *err;
+	else if (removal->only && removal->n == 0)
+		jaco_err_set(&removal->err, JACO_PATH_NOT_FOUND,
+			     "node %s has no volume %.200s of %s", removal->rt->daemon->host,
+			     removal->only, removal->deployment);
+	removal_next(removal);
+}
+
+/* @call, @only: see struct removal. */
+static int removal_begin(struct runtimed *rt, struct jaco_call *call, const char *deployment,
+			 const char *only, struct jaco_err *err)
+{
+	struct removal *removal;
+
+	if (runtimed_need_engine(rt, err) < 0)
+		return -(int)err->code;
+	if (!rt->view->is_current)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "node %s does not know yet which deployments use its volumes",
+				    rt->daemon->host);
+	removal = jaco_alloc(sizeof(*removal));
+	jaco_life_begin(&removal->life, rt->loop, on_removal_over);
+	removal->call = call;
+	removal->rt = rt;
+	removal->only = only ? jaco_strdup(only) : NULL;
+	TAILQ_INSERT_TAIL(&rt->volumes->removals, removal, entry);
+	if (call)
+		jaco_call_on_cancel(call, on_removal_cancel, removal);
+	jaco_log_notice("removing volumes",
+			KV_STR(deployment, *deployment ? deployment : "deleted previews"),
+			KV_STR(identity, call ? call->identity : "system:runtimed"));
+	(void)jaco_str_copy(removal->deployment, sizeof(removal->deployment), deployment);
+	removal->engine = engine_volumes_list(rt->engine, rt->cluster_id, removal_on_volume,
+					      removal_on_listed, removal);
+	return 0;
+}
+
+int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
+			      const struct wire_volume_remove *req, struct jaco_err *err)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(rt->view, "/operation/", entry) {
+		const struct wire_operation *operation = entry->msg;
+
+		for (size_t i = 0; i < operation->volumes.n; i++)
+			if (jaco_operation_is_pending(operation) &&
+			    jaco_str_eq(operation->volumes.v[i].to, req->volume))
+				return jaco_err_set(err, JACO_CONFLICT,
+						    "volume %.200s is being filled for %s/%s",
+						    req->volume, operation->deployment,
+						    operation->part);
+	}
+	return removal_begin(rt, call, req->deployment, req->volume, err);
+}
+
+int runtimed_on_volumes_remove(struct runtimed *rt, struct jaco_call *call,
+			       const struct wire_volume_query *req, struct jaco_err *err)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (jaco_str_eq(slot->deployment, req->deployment))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "cannot remove the volumes while replica %s exists",
+					    slot->id);
+	return removal_begin(rt, call, req->deployment, NULL, err);
+}
+
+int64_t volumes_sweep(struct runtimed *rt, int64_t now)
+{
+	struct volumes *volumes = rt->volumes;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (!rt->view->is_current || volumes->call || !TAILQ_EMPTY(&volumes->removals))
+		return INT64_MAX; /* each of these triggers a pass when it ends */
+	for (size_t i = 0; i < volumes->found.volumes.n; i++) {
+		const struct wire_obs_volume *one = &volumes->found.volumes.v[i];
+
+		if (!volumes_is_orphan(rt, one->deployment, one->preview))
+			continue;
+		if (now < volumes->sweep_ms)
+			return volumes->sweep_ms;
+		volumes->sweep_ms = now + SWEEP_MS;
+		(void)removal_begin(rt, NULL, "", NULL, &ignored);
+		return volumes->sweep_ms;
+	}
+	return INT64_MAX;
+}
+
+bool volumes_may_be_used(const struct runtimed *rt, const char *name)
+{
+	const struct volumes *volumes = rt->volumes;
+
+	for (size_t i = 0; i < volumes->n_busy; i++)
+		if (jaco_str_eq(volumes->busy[i], name))
+			return true;
+	return !volumes->is_known;
+}
+
+void volumes_open(struct runtimed *rt)
+{
+	rt->volumes = jaco_alloc(sizeof(*rt->volumes));
+	TAILQ_INIT(&rt->volumes->removals);
+	TAILQ_INIT(&rt->volumes->requests);
+}
+
+void volumes_forget(struct runtimed *rt, const struct jaco_err *why)
+{
+	struct removal *removal;
+
+	volumes_reply_all(rt, why);
+	while ((removal = TAILQ_FIRST(&rt->volumes->removals))) {
+		removal->err = *why;
+		removal_end(removal);
+	}
+	engine_cancel(rt->volumes->call);
+	rt->volumes->call = NULL;
+	volumes_clear_busy(rt->volumes);
+	jaco_free(rt->volumes->busy);
+	rt->volumes->busy = NULL;
+	rt->volumes->cap_busy = 0;
+	rt->volumes->is_known = false;
+	rt->volumes->found = (struct wire_obs_volumes){.has = 0};
+	jaco_arena_fini(&rt->volumes->arena);
+}
+
+void volumes_close(struct runtimed *rt, const struct jaco_err *why)
+{
+	volumes_forget(rt, why);
+	jaco_free(rt->volumes);
+	rt->volumes = NULL;
+}
