@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * missing.c - detects lost data.  The cluster knows which data it expects (tell/expected.h).  Where
+ * missing.c - detects lost data.  The cluster knows which data it expects (status/expected.h).  Where
  * a service has started without it, after a deletion or under an older version, its volumes are
  * newer than the last backup. */
 #include "cli/backup/missing.h"

@@ -3,7 +3,7 @@
  * domain.c - authenticates requests for dashboard.domain and hands them to session processes.
  *
  * This process has no rights in the cluster.  Signing in exchanges the user's token for a session
- * token (daemons/raftd/api/session.c), which becomes the cookie.  All nodes accept it until the
+ * token (daemons/raftd/access/session.c), which becomes the cookie.  All nodes accept it until the
  * session ends.  Each session has its own `jaco dashboard` process, which connects to the API of
  * this node with the session token and so has the rights of the user's token.
  *

@@ -38,7 +38,7 @@ struct fdstore {
 
 int fdstore_open(struct fdstore *store, struct jaco_loop *loop, struct jaco_err *err);
 
-/* Tell servers that outlive their parent process (daemons/proxyd/steer/parent.h) that there is no
+/* Tell servers that outlive their parent process (daemons/proxyd/control/parent.h) that there is no
  * next start: they read end-of-file from the connection that is kept for a successor. */
 void fdstore_hang_up(struct fdstore *store);
 

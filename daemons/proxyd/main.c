@@ -12,9 +12,9 @@
  *   decides  in decide/                         start reading there
  *
  * A request comes in at client/, decide/ says what it is and where it goes, pass/ carries it, and
- * replica/ has the other end.  All of these stand on worker/, a thread and what it lends; steer/
+ * replica/ has the other end.  All of these stand on worker/, a thread and what it lends; control/
  * makes them follow the cluster, or a file.  After a restart the previous server finishes its
- * connections: steer/parent.h, steer/handover.h. */
+ * connections: control/parent.h, control/handover.h. */
 #include <malloc.h>
 #include <string.h>
 

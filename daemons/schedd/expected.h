@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expected.h - keeps the records of expected data current, as libjaco/tell/expected.h decides. */
+ * expected.h - keeps the records of expected data current, as libjaco/status/expected.h decides. */
 #pragma once
 
 #include "libjaco/daemon/view.h"

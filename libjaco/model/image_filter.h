@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * thin.h - filters a `docker save` stream: drops the layers that the receiver already has, and
+ * image_filter.h - filters a `docker save` stream: drops the layers that the receiver already has, and
  * clears the export timestamps.  Data that cannot be parsed passes through unchanged.
  *
  * Only an engine that checks for a layer before it reads the layer's file can load the result.

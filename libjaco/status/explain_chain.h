@@ -42,7 +42,7 @@ void chain_pass(struct chain *chain, const char *code);
 struct wire_explanation chain_finish(struct chain *chain, const char *subject, const char *well);
 
 /* End the chain with the remedy for @row, which does not run because of @code.  Does nothing if no
- * row of cures.def matches. */
+ * row of remedies.def matches. */
 void chain_cure_replica(struct chain *chain, const struct wire_replica_row *row, const char *code);
 
 /* End the chain with the condition @one as its root cause. */

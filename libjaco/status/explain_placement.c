@@ -70,7 +70,7 @@ const char *chain_placement(struct chain *chain, const struct wire_replica *repl
 	const char *near = replica->near, *hurdle = replica->hurdle, *owner;
 
 	if (!near || !hurdle)
-		return NULL; /* cures.def has a row for its code */
+		return NULL; /* remedies.def has a row for its code */
 	if (placement_is_node_fault(hurdle)) {
 		if (!chain_node(chain, near))
 			chain_pass(chain, hurdle); /* our view shows that the node has recovered */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * explain_replica.c - explains a replica that is down or unhealthy.  The code from its node or the
- * scheduler selects the next step: the node, another service, or cures.def. */
+ * scheduler selects the next step: the node, another service, or remedies.def. */
 #include <string.h>
 
 #include "libjaco/status/explain_chain.h"

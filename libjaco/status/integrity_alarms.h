@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * doubts.h - fetches the alarms about the replicated state itself.  They are not in any record, so
+ * integrity_alarms.h - fetches the alarms about the replicated state itself.  They are not in any record, so
  * the caller queries a member, and repeats that whenever the member's state changes. */
 #pragma once
 

@@ -3,7 +3,7 @@
  * operation.h - interprets the record of a restore or a move.  Pure.
  *
  * raftd writes the record (api/operation.c), schedd advances its phase (operation.h), and the
- * runtimed of its node fills the volumes (inside/operation.h). */
+ * runtimed of its node fills the volumes (volume/operation.h). */
 #pragma once
 
 #include "libjaco/base/arena.h"

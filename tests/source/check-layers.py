@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Include lines obey the layers, base <- model <- io <- wire <- daemon <- tell <- daemons, and the rooms of a daemon."""
+"""Include lines obey the layers, base <- model <- io <- crypto <- wire <- daemon <- status <- daemons, and the rooms."""
 import re
 
 import source
 
 LAYERS = ["base", "model", "io", "crypto", "wire", "daemon", "status"]
+CLIENT_ONLY = ("libjaco/model/manifest/client/", "libjaco/model/manifest/labels/")
 
 
 def layer_of(path):
@@ -36,6 +37,8 @@ def check_file(verdict, name):
         other = re.match(r"daemons/([^/]+)/", path)
         if other and owner and other.group(1) != owner.group(1):
             verdict.wrong(where, f"{owner.group(1)} includes another daemon's header {path}")
+        if path.startswith(CLIENT_ONLY) and not name.startswith(("cli/", "libjaco/model/manifest/")):
+            verdict.wrong(where, f"only the command line may include {path}")
         if other and name.startswith("cli/"):
             verdict.wrong(where, f"the command line includes a daemon's header {path}")
 
@@ -47,9 +50,9 @@ def rooms():
 
 
 def check_rooms(verdict):
-    """A room includes itself and those it knows; where one room is named, all of its daemon are."""
+    """A room includes itself and those it knows; where one room is named, all beside it are."""
     known = rooms()
-    for name in source.tracked(".c", ".h", under="daemons/"):
+    for name in source.tracked(".c", ".h", under=""):
         folder = name.rpartition("/")[0]
         if folder not in known:
             if folder.rpartition("/")[0] in {room.rpartition("/")[0] for room in known}:
@@ -57,7 +60,7 @@ def check_rooms(verdict):
             continue
         for line, path in source.includes(name):
             verdict.checked += 1
-            if path.startswith("daemons/") and not {path, path.rpartition("/")[0]} & set(known[folder]):
+            if path.startswith(folder.rpartition("/")[0] + "/") and not {path, path.rpartition("/")[0]} & set(known[folder]):
                 verdict.wrong(f"{name}:{line}", f"{folder} does not know {path}")
 
 

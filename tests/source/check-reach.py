@@ -17,13 +17,13 @@ def read_keys():
     for name in source.tracked(".c", under=DIRECTORY):
         for table, body in re.findall(r"jaco_key_row (\w+)\[\w*\] = \{(.*?)\{NULL\}", source.text(name), re.S):
             for text, macro in re.findall(r'\{\s*(?:\.key = )?(?:"([^"]+)"|(\w+))', body):
-                yield name[len(DIRECTORY):-2], table, text or macros.get(macro, macro)
+                yield name.rpartition("/")[2][:-2], table, text or macros.get(macro, macro)
 
 
 def main():
     verdict = source.Verdict()
     keys, rows, section = set(read_keys()), set(), ()
-    code = "".join(source.text(name) for under in (DIRECTORY, "daemons/raftd/api/")
+    code = "".join(source.text(name) for under in (DIRECTORY, "daemons/raftd/")
                    for name in source.tracked(".c", under=under))
     functions = set(re.findall(r"^\w[\w *]*?\b(\w+)\(", code, re.M))
     for number, line in enumerate(source.text(TABLE).split("\n"), 1):

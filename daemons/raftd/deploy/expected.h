@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expected.h - ends the wait for expected data (libjaco/tell/expected.h) when a person replaces,
+ * expected.h - ends the wait for expected data (libjaco/status/expected.h) when a person replaces,
  * gives up or deletes it. */
 #pragma once
 

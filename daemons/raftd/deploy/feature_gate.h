@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * ability.h - feature gates for rolling upgrades: refuses features that a member with an older
+ * feature_gate.h - feature gates for rolling upgrades: refuses features that a member with an older
  * version would misread.
  *
  * Abilities are numbered in the order of their introduction.  A member reports how many it supports

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * at.h - reads the engine's JSON through a cursor with a sticky error.  `struct at` points to one
+ * json_cursor.h - reads the engine's JSON through a cursor with a sticky error.  `struct at` points to one
  * object, each function copies a member into a bounded field, and the first error is kept with its
  * path.  Descriptive text that is too long is truncated.  An identifier that is too long is
  * rejected, because a truncated one could name something else.

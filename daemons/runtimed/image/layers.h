@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * layers.h - finds how many base layers of an image the engine already has in other images.  Those
- * layers need not be transferred (libjaco/model/thin.h). */
+ * layers need not be transferred (libjaco/model/image_filter.h). */
 #pragma once
 
 #include <stddef.h>

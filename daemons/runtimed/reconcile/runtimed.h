@@ -2,12 +2,12 @@
  *
  * runtimed.h - connects the modules of the daemon.
  *
- *   steer/    reconciles the node with the cluster's desired state:
+ *   reconcile/ reconciles the node with the cluster's desired state:
  *               observe.c    the engine: connection, events, listing         -> slots
  *               reconcile.c  view + slots -> facts -> plan_next() -> a step
  *               steps.c      carries out one step; container.c creates containers
  *               publish.c    observed records
- *   inside/   user operations on containers and volumes: commands, logs, copies
+ *   session/, volume/, oneoff/, telemetry/   user operations: commands, copies, logs
  *   prepare/  prerequisites of a start: networks, firewall and DNS, files
  *   image/    the images that replicas need
  *   slot/     the replicas of this node, the runs of their containers, and the shared state

@@ -43,7 +43,7 @@ struct slot_hooks {
 	char words[LAST_OUTPUT_BYTES];
 };
 
-/* steer/expected.h */
+/* reconcile/expected.h */
 struct slot_expected {
 	bool is_found;      /* all of its data, since it last had a container */
 	char missing[256];  /* what the last look did not find; "": nothing */
@@ -86,7 +86,7 @@ struct slot {
 	enum plan_intent intent;
 	bool is_held;      /* prepare, but do not start yet */
 	bool is_done;      /* the cluster has recorded its completion */
-	bool is_once;      /* one-off container, inside/once.h; never published */
+	bool is_once;      /* one-off container, oneoff/once.h; never published */
 	struct once *once; /* its command; NULL once the client has gone */
 	bool is_filling;   /* one-off container that mounts only new volumes, or none */
 	uint64_t revision;

@@ -37,7 +37,7 @@ static const char *recipe_find_replica_set(const struct jaco_service *service, c
 }
 
 /* The first match counts.  If a new row has a type or is_sqlite, older members cannot read a
- * manifest that uses it, so it needs an ability (raftd's ability.c). */
+ * manifest that uses it, so it needs an ability (raftd's feature_gate.c). */
 static const struct jaco_recipe recipes[] = {
 	{"postgres",
 	 "postgres pgvector pgvecto-rs postgis timescaledb timescaledb-ha pgautoupgrade",
