@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * missing.c - detects lost data.  The cluster knows which data it expects (status/expected.h).  Where
- * a service has started without it, after a deletion or under an older version, its volumes are
- * newer than the last backup. */
+ * missing.c - detects lost data.  The cluster knows which data it expects (status/expected.h).
+ * Where a service has started without it, after a deletion or under an older version, its volumes
+ * are newer than the last backup. */
 #include "cli/backup/missing.h"
 
 #include <string.h>

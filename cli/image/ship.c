@@ -34,9 +34,9 @@ struct ship {
 	bool is_relayed; /* relaying the archive from image->from */
 	unsigned n_in_flight;
 	uint64_t bytes, bytes_shown;
-	size_t n_layers;       /* number of layers that the local engine reports */
-	struct jaco_thin thin; /* filters out layers that the node already has */
-	struct jaco_buf ready; /* the filter's output */
+	size_t n_layers;               /* number of layers that the local engine reports */
+	struct jaco_image_filter thin; /* filters out layers that the node already has */
+	struct jaco_buf ready;         /* the filter's output */
 	char node[JACO_HOST_MAX + 1];
 	struct jaco_err *err;
 };
@@ -166,7 +166,7 @@ static void ship_on_filtered(void *ctx, const void *data, size_t n)
 static void ship_filter_and_send(struct ship *ship, const void *data, size_t n)
 {
 	jaco_buf_reset(&ship->ready);
-	jaco_thin_feed(&ship->thin, data, n);
+	jaco_image_filter_feed(&ship->thin, data, n);
 	if (ship->ready.n)
 		ship_send_chunk(ship, ship->ready.data, ship->ready.n, false);
 }
@@ -221,8 +221,8 @@ static void ship_on_put_event(void *ctx, const void *event)
 	jaco_str_copy(ship->node, sizeof(ship->node), row->node);
 	if (row->id || ship->pid || ship->is_relayed)
 		return;
-	jaco_thin_begin(&ship->thin, row->layers.v, row->layers.n, row->layers.n == ship->n_layers,
-			ship_on_filtered, ship);
+	jaco_image_filter_begin(&ship->thin, row->layers.v, row->layers.n,
+				row->layers.n == ship->n_layers, ship_on_filtered, ship);
 	if (ship->image->from)
 		ship->is_relayed = true;
 	else
@@ -253,15 +253,17 @@ static void ship_on_put_end(void *ctx, const void *reply, const struct jaco_err 
 /* Digests of the unpacked layers; empty if the engine does not report them. */
 static struct wire_strs ship_list_layers(struct cli *cli, const struct ship_image *image)
 {
-	const char *const argv[] = {image->engine, "image",   "inspect", "-f",
-				    "{{range .RootFS.Layers}}{{.}} {{end}}", image->id, NULL};
-	const char **v = jaco_arena_alloc_n(&cli->arena, JACO_THIN_MAX, sizeof(*v));
-	char *text = jaco_arena_alloc(&cli->arena, JACO_THIN_MAX * SHIP_ID_BYTES), *save = NULL;
+	const char *const argv[] = {
+		image->engine, "image", "inspect", "-f", "{{range .RootFS.Layers}}{{.}} {{end}}",
+		image->id,     NULL};
+	const char **v = jaco_arena_alloc_n(&cli->arena, JACO_IMAGE_FILTER_MAX, sizeof(*v));
+	char *text = jaco_arena_alloc(&cli->arena, JACO_IMAGE_FILTER_MAX * SHIP_ID_BYTES),
+	     *save = NULL;
 	struct wire_strs layers = {.v = v};
 
-	if (image->from || !program_first_line(argv, text, JACO_THIN_MAX * SHIP_ID_BYTES))
+	if (image->from || !program_first_line(argv, text, JACO_IMAGE_FILTER_MAX * SHIP_ID_BYTES))
 		return layers;
-	for (char *word = strtok_r(text, " \n", &save); word && layers.n < JACO_THIN_MAX;
+	for (char *word = strtok_r(text, " \n", &save); word && layers.n < JACO_IMAGE_FILTER_MAX;
 	     word = strtok_r(NULL, " \n", &save))
 		v[layers.n++] = word;
 	return layers;
@@ -277,10 +279,8 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 			    .err = err,
 			    .ready = JACO_BUF_INIT,
 			    .n_layers = layers.n};
-	struct wire_image_put req = {.session = ship.session,
-				     .image = image->name,
-				     .id = image->id,
-				     .layers = layers};
+	struct wire_image_put req = {
+		.session = ship.session, .image = image->name, .id = image->id, .layers = layers};
 
 	if (cli_connect(cli, err) < 0)
 		return -(int)err->code;

@@ -19,7 +19,7 @@
 /* Docker before 25 names a layer's directory by the digest of a JSON document that varies only in
  * the chain ID and the parent's name.  The top layer's document has more fields, so its name is
  * unpredictable; that layer is dropped only with has_all. */
-static void thin_legacy_name(const char *chain, const char *below, char out[static 65])
+static void image_filter_legacy_name(const char *chain, const char *below, char out[static 65])
 {
 	static const char empty_config[] =
 		"{\"container_config\":{\"Hostname\":\"\",\"Domainname\":\"\",\"User\":\"\","
@@ -38,7 +38,7 @@ static void thin_legacy_name(const char *chain, const char *below, char out[stat
 }
 
 /* Extend the chain ID @chain with @layer (OCI image configuration, "Layer ChainID"). */
-static void thin_extend_chain(char chain[static 65], const char *layer)
+static void image_filter_extend_chain(char chain[static 65], const char *layer)
 {
 	char text[2 * (sizeof(DIGEST) + HEX_CHARS) + 1];
 
@@ -50,28 +50,29 @@ static void thin_extend_chain(char chain[static 65], const char *layer)
 	jaco_sha256_text(text, strlen(text), chain);
 }
 
-void jaco_thin_begin(struct jaco_thin *thin, const char *const *layers, size_t n, bool has_all,
-		     void (*out)(void *ctx, const void *data, size_t n), void *ctx)
+void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *layers, size_t n,
+			     bool has_all, void (*out)(void *ctx, const void *data, size_t n),
+			     void *ctx)
 {
 	char chain[65] = "";
 	const char *below = "";
 
-	*thin = (struct jaco_thin){.out = out, .ctx = ctx};
-	for (size_t i = 0; i < n && i < JACO_THIN_MAX; i++) {
+	*thin = (struct jaco_image_filter){.out = out, .ctx = ctx};
+	for (size_t i = 0; i < n && i < JACO_IMAGE_FILTER_MAX; i++) {
 		const char *hex = layers[i] + strlen(DIGEST);
 
 		if (!jaco_str_starts(layers[i], DIGEST) || strlen(hex) != HEX_CHARS)
 			return;
-		thin_extend_chain(chain, hex);
-		thin_legacy_name(chain, below, thin->names[thin->n_names]);
+		image_filter_extend_chain(chain, hex);
+		image_filter_legacy_name(chain, below, thin->names[thin->n_names]);
 		below = thin->names[thin->n_names++];
 		(void)jaco_str_copy(thin->names[thin->n_names++], 65, hex);
 	}
-	thin->has_all = has_all && n > 0 && n <= JACO_THIN_MAX;
+	thin->has_all = has_all && n > 0 && n <= JACO_IMAGE_FILTER_MAX;
 }
 
 /* Layer paths: "HEX/layer.tar"; Docker 25 and later "blobs/sha256/HEX"; Podman "HEX.tar". */
-static bool thin_is_known_layer(const struct jaco_thin *thin, const char *path)
+static bool image_filter_is_known_layer(const struct jaco_image_filter *thin, const char *path)
 {
 	static const char blobs[] = "blobs/sha256/";
 	bool is_blob = jaco_str_starts(path, blobs);
@@ -95,7 +96,7 @@ static bool thin_is_known_layer(const struct jaco_thin *thin, const char *path)
 
 /* Docker stamps directories and symlinks to duplicate layers with the export time.  Nothing reads
  * it, and clearing it makes two exports of one image identical. */
-static void thin_clear_mtime(struct jaco_tar_head *head)
+static void image_filter_clear_mtime(struct jaco_tar_head *head)
 {
 	if (head->mtime[0] == '\0')
 		return;
@@ -104,7 +105,7 @@ static void thin_clear_mtime(struct jaco_tar_head *head)
 }
 
 /* Process a complete header.  An entry that follows an extended header is never dropped. */
-static void thin_process_header(struct jaco_thin *thin)
+static void image_filter_process_header(struct jaco_image_filter *thin)
 {
 	struct jaco_tar_head *head = &thin->head;
 	char type = head->type, path[sizeof(head->name) + 1];
@@ -117,9 +118,9 @@ static void thin_process_header(struct jaco_thin *thin)
 		thin->is_malformed = true;
 	thin->left = (size + JACO_TAR_BLOCK - 1) / JACO_TAR_BLOCK * JACO_TAR_BLOCK;
 	thin->is_left_out = !thin->is_malformed && !thin->is_described && is_file &&
-			    size > SMALL_BYTES && thin_is_known_layer(thin, path);
+			    size > SMALL_BYTES && image_filter_is_known_layer(thin, path);
 	if (type == '2' || type == '5')
-		thin_clear_mtime(head);
+		image_filter_clear_mtime(head);
 	thin->is_described = type == 'x' || type == 'g' || type == 'L' || type == 'K';
 	if (thin->is_left_out)
 		thin->n_saved += thin->left;
@@ -127,7 +128,7 @@ static void thin_process_header(struct jaco_thin *thin)
 		thin->out(thin->ctx, head, sizeof(*head));
 }
 
-void jaco_thin_feed(struct jaco_thin *thin, const void *data, size_t n)
+void jaco_image_filter_feed(struct jaco_image_filter *thin, const void *data, size_t n)
 {
 	const uint8_t *at = data;
 
@@ -142,7 +143,7 @@ void jaco_thin_feed(struct jaco_thin *thin, const void *data, size_t n)
 			memcpy((char *)&thin->head + thin->n_head, at, part);
 			thin->n_head += part;
 			if (thin->n_head == sizeof(thin->head))
-				thin_process_header(thin);
+				image_filter_process_header(thin);
 		} else {
 			if (!thin->is_left_out)
 				thin->out(thin->ctx, at, part);

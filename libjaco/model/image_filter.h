@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * image_filter.h - filters a `docker save` stream: drops the layers that the receiver already has, and
- * clears the export timestamps.  Data that cannot be parsed passes through unchanged.
+ * image_filter.h - filters a `docker save` stream: drops the layers that the receiver already has,
+ * and clears the export timestamps.  Data that cannot be parsed passes through unchanged.
  *
  * Only an engine that checks for a layer before it reads the layer's file can load the result.
  * Docker's classic store does.  Podman does not, and containerd's store would leave the image
@@ -14,15 +14,15 @@
 
 #include "libjaco/base/tar.h"
 
-#define JACO_THIN_MAX 128 /* layers */
+#define JACO_IMAGE_FILTER_MAX 128 /* layers */
 
-struct jaco_thin {
+struct jaco_image_filter {
 	void (*out)(void *ctx, const void *data, size_t n);
 	void *ctx;
 	uint64_t n_saved; /* bytes dropped */
 
 	size_t n_names;
-	char names[2 * JACO_THIN_MAX][65]; /* two possible hex file names per layer */
+	char names[2 * JACO_IMAGE_FILTER_MAX][65]; /* two possible hex file names per layer */
 	struct jaco_tar_head head;
 	size_t n_head;
 	uint64_t left; /* bytes left in the current entry, with padding */
@@ -32,7 +32,8 @@ struct jaco_thin {
 /* @layers  the receiver's layers, lowest first, as digests of their uncompressed content
  *          ("sha256:..."); the list ends at the first invalid digest
  * @has_all @layers are all layers of the image */
-void jaco_thin_begin(struct jaco_thin *thin, const char *const *layers, size_t n, bool has_all,
-		     void (*out)(void *ctx, const void *data, size_t n), void *ctx);
+void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *layers, size_t n,
+			     bool has_all, void (*out)(void *ctx, const void *data, size_t n),
+			     void *ctx);
 
-void jaco_thin_feed(struct jaco_thin *thin, const void *data, size_t n);
+void jaco_image_filter_feed(struct jaco_image_filter *thin, const void *data, size_t n);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * integrity_alarms.h - fetches the alarms about the replicated state itself.  They are not in any record, so
- * the caller queries a member, and repeats that whenever the member's state changes. */
+ * integrity_alarms.h - fetches the alarms about the replicated state itself.  They are not in any
+ * record, so the caller queries a member, and repeats that whenever the member's state changes. */
 #pragma once
 
 #include <stdbool.h>

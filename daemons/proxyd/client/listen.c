@@ -97,8 +97,8 @@ static void listen_accept_backlog(struct listener *l)
 			;
 }
 
-/* The next process may already listen on the same port and receive new clients (control/ports.c), but
- * our last handshakes are still in progress. */
+/* The next process may already listen on the same port and receive new clients (control/ports.c),
+ * but our last handshakes are still in progress. */
 static void listen_drain(struct part *part)
 {
 	struct listener *l = JACO_CONTAINER_OF(part, struct listener, part);

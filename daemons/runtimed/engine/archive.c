@@ -155,9 +155,10 @@ static void archive_parse_stat(const struct jaco_http_reply *reply, struct found
 	const char *text = jaco_http_header(reply->call, "X-Docker-Container-Path-Stat");
 	char json[STAT_MAX];
 	long n = text ? jaco_base64_decode(text, (uint8_t *)json, sizeof(json)) : -1;
-	jaco_auto(json_ref) json_t *root = n > 0 ? at_load_object(json, (size_t)n, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
-	int64_t mode = at_int(&at, "mode");
+	jaco_auto(json_ref) json_t *root =
+		n > 0 ? json_cursor_load_object(json, (size_t)n, err) : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
+	int64_t mode = json_cursor_int(&at, "mode");
 
 	if (n <= 0)
 		jaco_err_set(err, JACO_DOCKER_ERROR,
@@ -165,7 +166,7 @@ static void archive_parse_stat(const struct jaco_http_reply *reply, struct found
 	out->is_dir = mode & MODE_DIR;
 	out->is_link = mode & MODE_LINK;
 	if (out->is_link)
-		at_name(&at, "linkTarget", out->target, sizeof(out->target));
+		json_cursor_name(&at, "linkTarget", out->target, sizeof(out->target));
 }
 
 /* Truncate "/a/b" to "/a". */

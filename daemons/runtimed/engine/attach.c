@@ -44,11 +44,12 @@ static void attach_finish_inspect(struct engine_call *call, const struct jaco_ht
 				  struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
-	int64_t status = at_int(&at, "ExitCode");
-	bool is_running = at_bool(&at, "Running");
+	int64_t status = json_cursor_int(&at, "ExitCode");
+	bool is_running = json_cursor_bool(&at, "Running");
 
 	if (!engine_call_end(call))
 		return;
@@ -68,14 +69,15 @@ static void attach_finish_wait(struct engine_call *call, const struct jaco_http_
 			       struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
 	if (!engine_call_end(call))
 		return;
 	attach->call = NULL;
-	attach->status = (int)(at_int(&at, "StatusCode") & 0xff);
+	attach->status = (int)(json_cursor_int(&at, "StatusCode") & 0xff);
 	engine_attach_complete(attach, err->code == JACO_OK ? NULL : err);
 }
 
@@ -207,14 +209,15 @@ static void attach_finish_create(struct engine_call *call, const struct jaco_htt
 				 struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
 	if (root)
-		at_name(&at, "Id", attach->id, sizeof(attach->id));
+		json_cursor_name(&at, "Id", attach->id, sizeof(attach->id));
 	if (err->code == JACO_OK && strspn(attach->id, "0123456789abcdef") == 0)
-		at_fail(&at, "Id", "is missing");
+		json_cursor_fail(&at, "Id", "is missing");
 	if (!engine_call_end(call))
 		return;
 	attach->call = NULL;

@@ -150,7 +150,8 @@ static void compose_finish_policy(struct engine_call *call, const struct jaco_ht
 {
 	static const char body[] = "{\"RestartPolicy\":{\"Name\":\"unless-stopped\"}}";
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
 	const json_t *policy =
 		json_object_get(json_object_get(root, "HostConfig"), "RestartPolicy");
 

@@ -17,15 +17,17 @@ static void exec_finish_inspect(struct engine_call *call, const struct jaco_http
 				struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
-	int64_t status = root ? at_int(&at, "ExitCode") : 0;
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
+	int64_t status = root ? json_cursor_int(&at, "ExitCode") : 0;
 
-	if (err->code == JACO_OK && at_bool(&at, "Running") && call->n_polls++ < POLLS_MAX) {
+	if (err->code == JACO_OK && json_cursor_bool(&at, "Running") &&
+	    call->n_polls++ < POLLS_MAX) {
 		exec_inspect(call);
 		return;
 	}
-	if (err->code == JACO_OK && at_bool(&at, "Running"))
+	if (err->code == JACO_OK && json_cursor_bool(&at, "Running"))
 		jaco_err_set(err, JACO_UNAVAILABLE, "closed its output but is still running");
 	if (err->code == JACO_OK && status != 0)
 		jaco_err_set(err, JACO_CONTAINER_EXITED, "exited with status %lld",
@@ -54,13 +56,14 @@ static void exec_finish_create(struct engine_call *call, const struct jaco_http_
 {
 	static const char how[] = "{\"Detach\":false,\"Tty\":false}";
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 
 	if (root)
-		at_name(&at, "Id", call->filter, sizeof(call->filter));
+		json_cursor_name(&at, "Id", call->filter, sizeof(call->filter));
 	if (err->code == JACO_OK && !*call->filter)
-		at_fail(&at, "Id", "is missing");
+		json_cursor_fail(&at, "Id", "is missing");
 	if (err->code != JACO_OK) {
 		engine_call_complete(call, err);
 		return;
@@ -122,10 +125,11 @@ static void exec_append_args(json_t *argv, const json_t *list, size_t from)
 }
 
 /* Test is ["CMD", arg...], ["CMD-SHELL", line] or just the arguments.  NULL: no check. */
-static json_t *exec_healthcheck_argv(const struct at *config)
+static json_t *exec_healthcheck_argv(const struct json_cursor *config)
 {
-	struct at check = at_enter(config, "Healthcheck");
-	const json_t *test = at_array(&check, "Test"), *shell = at_array(config, "Shell");
+	struct json_cursor check = json_cursor_enter(config, "Healthcheck");
+	const json_t *test = json_cursor_array(&check, "Test"),
+		     *shell = json_cursor_array(config, "Shell");
 	const char *kind = json_string_value(json_array_get(test, 0));
 	bool is_shell = kind && jaco_str_eq(kind, "CMD-SHELL");
 	json_t *argv;
@@ -144,10 +148,11 @@ static void exec_finish_container(struct engine_call *call, const struct jaco_ht
 				  struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
-	struct at at = {.object = root, .where = "", .err = err};
-	struct at config = at_enter(&at, "Config");
+	struct json_cursor at = {.object = root, .where = "", .err = err};
+	struct json_cursor config = json_cursor_enter(&at, "Config");
 	json_t *argv = err->code == JACO_OK ? exec_healthcheck_argv(&config) : NULL;
 	json_t *request;
 

@@ -39,14 +39,15 @@ static void hangup_finish_create(struct engine_call *call, const struct jaco_htt
 {
 	static const char detached[] = "{\"Detach\":true}";
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
-	struct at at = {.object = root, .where = "", .err = err};
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine *engine = call->engine;
 	char id[ENGINE_ID_BYTES] = "";
 	void *fd = call->ctx;
 
 	if (root)
-		at_name(&at, "Id", id, sizeof(id));
+		json_cursor_name(&at, "Id", id, sizeof(id));
 	if (!engine_call_end(call) || err->code != JACO_OK || !*id) {
 		hangup_on_done(fd, err);
 		return;

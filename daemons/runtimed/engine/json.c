@@ -11,100 +11,102 @@
 #include "libjaco/model/cidr.h"
 
 /* A decimal label; absent is 0. */
-static uint64_t parse_number_label(const struct at *labels, const char *label)
+static uint64_t parse_number_label(const struct json_cursor *labels, const char *label)
 {
 	char text[32];
 	uint64_t value = 0;
 
-	at_name(labels, label, text, sizeof(text));
+	json_cursor_name(labels, label, text, sizeof(text));
 	if (text[0] && !jaco_str_to_u64(text, UINT64_MAX, &value))
-		at_fail(labels, label, "is not a number");
+		json_cursor_fail(labels, label, "is not a number");
 	return value;
 }
 
-static void parse_labels(const struct at *labels, struct engine_labels *out)
+static void parse_labels(const struct json_cursor *labels, struct engine_labels *out)
 {
-	at_name(labels, "jaco.cluster_id", out->cluster_id, sizeof(out->cluster_id));
-	at_name(labels, "jaco.deployment", out->deployment, sizeof(out->deployment));
-	at_name(labels, "jaco.service", out->service, sizeof(out->service));
-	at_name(labels, "jaco.replica_id", out->replica_id, sizeof(out->replica_id));
-	at_name(labels, "jaco.spec_hash", out->spec_hash, sizeof(out->spec_hash));
-	at_name(labels, "jaco.image_named", out->image_named, sizeof(out->image_named));
+	json_cursor_name(labels, "jaco.cluster_id", out->cluster_id, sizeof(out->cluster_id));
+	json_cursor_name(labels, "jaco.deployment", out->deployment, sizeof(out->deployment));
+	json_cursor_name(labels, "jaco.service", out->service, sizeof(out->service));
+	json_cursor_name(labels, "jaco.replica_id", out->replica_id, sizeof(out->replica_id));
+	json_cursor_name(labels, "jaco.spec_hash", out->spec_hash, sizeof(out->spec_hash));
+	json_cursor_name(labels, "jaco.image_named", out->image_named, sizeof(out->image_named));
 	out->revision = parse_number_label(labels, "jaco.revision");
 	out->generation = parse_number_label(labels, "jaco.generation");
 }
 
-static enum engine_container_state parse_state_name(const struct at *at, const char *text)
+static enum engine_container_state parse_state_name(const struct json_cursor *at, const char *text)
 {
 	static const struct {
 		const char *text;
 		enum engine_container_state state;
 	} names[] = {
-		{"created", ENGINE_CREATED},       {"configured", ENGINE_CREATED},
-		{"initialized", ENGINE_CREATED},   {"running", ENGINE_RUNNING},
-		{"paused", ENGINE_PAUSED},         {"restarting", ENGINE_RESTARTING},
-		{"removing", ENGINE_REMOVING},     {"stopping", ENGINE_RUNNING},
-		{"exited", ENGINE_EXITED},         {"stopped", ENGINE_EXITED},
+		{"created", ENGINE_CREATED},     {"configured", ENGINE_CREATED},
+		{"initialized", ENGINE_CREATED}, {"running", ENGINE_RUNNING},
+		{"paused", ENGINE_PAUSED},       {"restarting", ENGINE_RESTARTING},
+		{"removing", ENGINE_REMOVING},   {"stopping", ENGINE_RUNNING},
+		{"exited", ENGINE_EXITED},       {"stopped", ENGINE_EXITED},
 		{"dead", ENGINE_DEAD},
 	};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++)
 		if (jaco_str_eq(names[i].text, text))
 			return names[i].state;
-	at_fail(at, "State", "is not a known state");
+	json_cursor_fail(at, "State", "is not a known state");
 	return ENGINE_DEAD;
 }
 
-static void parse_attachments(const struct at *settings, struct engine_container *out)
+static void parse_attachments(const struct json_cursor *settings, struct engine_container *out)
 {
-	struct at networks = at_enter(settings, "Networks");
+	struct json_cursor networks = json_cursor_enter(settings, "Networks");
 	const char *name;
 	json_t *value;
 
 	json_object_foreach((json_t *)networks.object, name, value)
 	{
-		struct at net = {.object = value, .where = "Networks", .err = settings->err};
+		struct json_cursor net = {
+			.object = value, .where = "Networks", .err = settings->err};
 		struct engine_attachment *a;
 		char text[JACO_ADDR_MAX];
 
 		if (out->n_networks == ENGINE_NETWORKS_MAX || !json_is_object(value)) {
-			at_fail(settings, "Networks", "is too long or contains non-objects");
+			json_cursor_fail(settings, "Networks",
+					 "is too long or contains non-objects");
 			return;
 		}
 		a = &out->networks[out->n_networks];
 		if (!jaco_str_copy(a->network, sizeof(a->network), name)) {
-			at_fail(settings, "Networks", "contains a name that is too long");
+			json_cursor_fail(settings, "Networks", "contains a name that is too long");
 			return;
 		}
-		at_name(&net, "IPAddress", text, sizeof(text));
+		json_cursor_name(&net, "IPAddress", text, sizeof(text));
 		if (text[0] && !jaco_ipv4_parse(text, &a->address))
-			at_fail(&net, "IPAddress", "is not an IPv4 address");
-		at_name(&net, "GlobalIPv6Address", a->address6, sizeof(a->address6));
+			json_cursor_fail(&net, "IPAddress", "is not an IPv4 address");
+		json_cursor_name(&net, "GlobalIPv6Address", a->address6, sizeof(a->address6));
 		if (a->address6[0] && !jaco_ipv6_is(a->address6))
-			at_fail(&net, "GlobalIPv6Address", "is not an IPv6 address");
+			json_cursor_fail(&net, "GlobalIPv6Address", "is not an IPv6 address");
 		out->n_networks++;
 	}
 }
 
-static void parse_listed_container(const struct at *at, struct engine_container *out)
+static void parse_listed_container(const struct json_cursor *at, struct engine_container *out)
 {
-	struct at labels = at_enter(at, "Labels");
-	struct at settings = at_enter(at, "NetworkSettings");
-	const json_t *names = at_array(at, "Names");
+	struct json_cursor labels = json_cursor_enter(at, "Labels");
+	struct json_cursor settings = json_cursor_enter(at, "NetworkSettings");
+	const json_t *names = json_cursor_array(at, "Names");
 	const char *name = json_string_value(json_array_get(names, 0));
 	char state[JACO_NAME_MAX + 1];
 
-	at_name(at, "Id", out->id, sizeof(out->id));
-	at_text(at, "Image", out->image, sizeof(out->image));
-	at_name(at, "ImageID", out->image_id, sizeof(out->image_id));
+	json_cursor_name(at, "Id", out->id, sizeof(out->id));
+	json_cursor_text(at, "Image", out->image, sizeof(out->image));
+	json_cursor_name(at, "ImageID", out->image_id, sizeof(out->image_id));
 	if (name && !jaco_str_copy(out->name, sizeof(out->name), name + (*name == '/')))
-		at_fail(at, "Names", "is too long");
-	at_name(at, "State", state, sizeof(state));
+		json_cursor_fail(at, "Names", "is too long");
+	json_cursor_name(at, "State", state, sizeof(state));
 	out->state = parse_state_name(at, state);
 	parse_labels(&labels, &out->labels);
 	parse_attachments(&settings, out);
 	if (!out->id[0])
-		at_fail(at, "Id", "is missing");
+		json_cursor_fail(at, "Id", "is missing");
 }
 
 /* Whether the entry has our cluster's label.  Check this first, so that a malformed container of
@@ -121,7 +123,7 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 			       void (*on_container)(void *ctx, const struct engine_container *c),
 			       void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_list(data, n, err);
+	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
 	size_t i, count = 0;
 	json_t *entry;
 
@@ -129,7 +131,7 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 		return -JACO_DOCKER_ERROR;
 	json_array_foreach(root, i, entry)
 	{
-		struct at at = {.object = entry, .where = "", .err = err};
+		struct json_cursor at = {.object = entry, .where = "", .err = err};
 		struct engine_container container = {0};
 
 		if (!has_cluster_label(entry, "Labels", cluster_id))
@@ -139,7 +141,7 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 					    "engine lists more than %d JACO containers",
 					    ENGINE_CONTAINERS_MAX);
 		parse_listed_container(&at, &container);
-		if (!at_is_ok(&at))
+		if (!json_cursor_is_ok(&at))
 			return -(int)err->code;
 		on_container(ctx, &container);
 	}
@@ -151,38 +153,40 @@ static int clamp_to_int(int64_t value)
 	return value < INT_MIN ? INT_MIN : value > INT_MAX ? INT_MAX : (int)value;
 }
 
-static void parse_container_state(const struct at *state, struct engine_container *out)
+static void parse_container_state(const struct json_cursor *state, struct engine_container *out)
 {
-	struct at health = at_enter(state, "Health");
-	const json_t *log = at_array(&health, "Log");
+	struct json_cursor health = json_cursor_enter(state, "Health");
+	const json_t *log = json_cursor_array(&health, "Log");
 	char text[JACO_NAME_MAX + 1];
 
-	at_name(state, "Status", text, sizeof(text));
+	json_cursor_name(state, "Status", text, sizeof(text));
 	out->state = parse_state_name(state, text);
-	out->exit_code = clamp_to_int(at_int(state, "ExitCode"));
-	out->oom_killed = at_bool(state, "OOMKilled");
-	at_text(state, "Error", out->error, sizeof(out->error));
-	out->started_ms = at_time(state, "StartedAt");
-	out->finished_ms = at_time(state, "FinishedAt");
-	at_text(&health, "Status", text, sizeof(text));
+	out->exit_code = clamp_to_int(json_cursor_int(state, "ExitCode"));
+	out->oom_killed = json_cursor_bool(state, "OOMKilled");
+	json_cursor_text(state, "Error", out->error, sizeof(out->error));
+	out->started_ms = json_cursor_time(state, "StartedAt");
+	out->finished_ms = json_cursor_time(state, "FinishedAt");
+	json_cursor_text(&health, "Status", text, sizeof(text));
 	out->health = engine_json_health(text);
 	if (json_array_size(log) > 0) {
-		struct at last = {.object = json_array_get(log, json_array_size(log) - 1),
-				  .where = "Log",
-				  .err = state->err};
+		struct json_cursor last = {.object = json_array_get(log, json_array_size(log) - 1),
+					   .where = "Log",
+					   .err = state->err};
 
 		/* curl prints a progress table first */
-		at_last_line(&last, "Output", out->health_output, sizeof(out->health_output));
-		if (!out->health_output[0] && at_int(&last, "ExitCode") != 0) /* e.g. grep -q */
+		json_cursor_last_line(&last, "Output", out->health_output,
+				      sizeof(out->health_output));
+		if (!out->health_output[0] &&
+		    json_cursor_int(&last, "ExitCode") != 0) /* e.g. grep -q */
 			jaco_str_format(out->health_output, sizeof(out->health_output),
 					"the check exited with status %d",
-					clamp_to_int(at_int(&last, "ExitCode")));
+					clamp_to_int(json_cursor_int(&last, "ExitCode")));
 	}
 }
 
-static bool has_replica_volume(const struct at *at)
+static bool has_replica_volume(const struct json_cursor *at)
 {
-	const json_t *mounts = at_array(at, "Mounts");
+	const json_t *mounts = json_cursor_array(at, "Mounts");
 	const json_t *mount;
 	size_t i;
 
@@ -197,7 +201,7 @@ static bool has_replica_volume(const struct at *at)
 }
 
 /* "container:<id>" */
-static void parse_shared_namespaces(const struct at *host, struct engine_container *out)
+static void parse_shared_namespaces(const struct json_cursor *host, struct engine_container *out)
 {
 	static const char *const members[ENGINE_SHARE_END] = {
 		[ENGINE_SHARE_NETWORK] = "NetworkMode",
@@ -209,100 +213,101 @@ static void parse_shared_namespaces(const struct at *host, struct engine_contain
 	for (size_t i = 0; i < ENGINE_SHARE_END; i++) {
 		char mode[ENGINE_NAME_BYTES];
 
-		at_text(host, members[i], mode, sizeof(mode));
+		json_cursor_text(host, members[i], mode, sizeof(mode));
 		if (jaco_str_starts(mode, other))
-			jaco_str_copy(out->shares[i], sizeof(out->shares[i]),
-				      mode + strlen(other));
+			jaco_str_copy(out->shares[i], sizeof(out->shares[i]), mode + strlen(other));
 	}
 }
 
 int engine_json_container(const char *data, size_t n, struct engine_container *out_container,
 			  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_container c = {.is_inspected = true};
-	struct at state, config, labels, settings, host;
+	struct json_cursor state, config, labels, settings, host;
 	char name[ENGINE_NAME_BYTES + 1];
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	state = at_enter(&at, "State");
-	config = at_enter(&at, "Config");
-	labels = at_enter(&config, "Labels");
-	settings = at_enter(&at, "NetworkSettings");
-	host = at_enter(&at, "HostConfig");
-	at_name(&at, "Id", c.id, sizeof(c.id));
-	at_name(&at, "Name", name, sizeof(name));
+	state = json_cursor_enter(&at, "State");
+	config = json_cursor_enter(&at, "Config");
+	labels = json_cursor_enter(&config, "Labels");
+	settings = json_cursor_enter(&at, "NetworkSettings");
+	host = json_cursor_enter(&at, "HostConfig");
+	json_cursor_name(&at, "Id", c.id, sizeof(c.id));
+	json_cursor_name(&at, "Name", name, sizeof(name));
 	if (!jaco_str_copy(c.name, sizeof(c.name), name + (name[0] == '/')))
-		at_fail(&at, "Name", "is too long");
-	at_name(&at, "Image", c.image_id, sizeof(c.image_id));
-	at_text(&config, "Image", c.image, sizeof(c.image));
+		json_cursor_fail(&at, "Name", "is too long");
+	json_cursor_name(&at, "Image", c.image_id, sizeof(c.image_id));
+	json_cursor_text(&config, "Image", c.image, sizeof(c.image));
 	parse_container_state(&state, &c);
 	parse_labels(&labels, &c.labels);
 	parse_attachments(&settings, &c);
 	parse_shared_namespaces(&host, &c);
 	c.keeps_data = has_replica_volume(&at);
 	if (!c.id[0])
-		at_fail(&at, "Id", "is missing");
-	if (!at_is_ok(&at))
+		json_cursor_fail(&at, "Id", "is missing");
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	*out_container = c;
 	return 0;
 }
 
-static void parse_engine_network(const struct at *at, struct engine_network *out)
+static void parse_engine_network(const struct json_cursor *at, struct engine_network *out)
 {
-	struct at labels = at_enter(at, "Labels");
-	struct at options = at_enter(at, "Options");
-	struct at ipam = at_enter(at, "IPAM");
-	struct at containers = at_enter(at, "Containers");
-	const json_t *configs = at_array(&ipam, "Config");
-	struct at config = {
+	struct json_cursor labels = json_cursor_enter(at, "Labels");
+	struct json_cursor options = json_cursor_enter(at, "Options");
+	struct json_cursor ipam = json_cursor_enter(at, "IPAM");
+	struct json_cursor containers = json_cursor_enter(at, "Containers");
+	const json_t *configs = json_cursor_array(&ipam, "Config");
+	struct json_cursor config = {
 		.object = json_array_get(configs, 0), .where = "Config", .err = at->err};
-	struct at config6 = {
+	struct json_cursor config6 = {
 		.object = json_array_get(configs, 1), .where = "Config", .err = at->err};
 	char text[JACO_NAME_MAX + 1];
 	uint64_t mtu = 0;
 
-	at_name(at, "Id", out->id, sizeof(out->id));
-	at_name(at, "Name", out->name, sizeof(out->name));
-	at_name(at, "Driver", out->driver, sizeof(out->driver));
-	out->is_internal = at_bool(at, "Internal");
-	at_name(&options, "com.docker.network.bridge.name", out->bridge, sizeof(out->bridge));
-	at_name(&options, "com.docker.network.bridge.enable_ip_masquerade", text, sizeof(text));
+	json_cursor_name(at, "Id", out->id, sizeof(out->id));
+	json_cursor_name(at, "Name", out->name, sizeof(out->name));
+	json_cursor_name(at, "Driver", out->driver, sizeof(out->driver));
+	out->is_internal = json_cursor_bool(at, "Internal");
+	json_cursor_name(&options, "com.docker.network.bridge.name", out->bridge,
+			 sizeof(out->bridge));
+	json_cursor_name(&options, "com.docker.network.bridge.enable_ip_masquerade", text,
+			 sizeof(text));
 	out->has_masquerade = !jaco_str_eq(text, "false");
-	at_name(&options, "com.docker.network.driver.mtu", text, sizeof(text));
+	json_cursor_name(&options, "com.docker.network.driver.mtu", text, sizeof(text));
 	if (!out->bridge[0]) { /* Podman: podman.c says why this is enough */
-		at_name(&labels, ENGINE_PODMAN_BRIDGE, out->bridge, sizeof(out->bridge));
+		json_cursor_name(&labels, ENGINE_PODMAN_BRIDGE, out->bridge, sizeof(out->bridge));
 		out->has_masquerade = !out->bridge[0];
-		at_name(&options, "mtu", text, sizeof(text));
+		json_cursor_name(&options, "mtu", text, sizeof(text));
 	}
 	if (text[0] && !jaco_str_to_u64(text, 65535, &mtu))
-		at_fail(&options, "mtu", "is not an MTU");
+		json_cursor_fail(&options, "mtu", "is not an MTU");
 	out->mtu = (unsigned)mtu;
-	at_name(&config, "Subnet", out->subnet, sizeof(out->subnet));
-	at_name(&config, "Gateway", out->gateway, sizeof(out->gateway));
-	at_name(&config6, "Subnet", out->subnet6, sizeof(out->subnet6));
-	at_name(&labels, "jaco.cluster_id", out->cluster_id, sizeof(out->cluster_id));
-	at_name(&labels, "jaco.deployment", out->deployment, sizeof(out->deployment));
-	at_name(&labels, "jaco.network", out->network, sizeof(out->network));
+	json_cursor_name(&config, "Subnet", out->subnet, sizeof(out->subnet));
+	json_cursor_name(&config, "Gateway", out->gateway, sizeof(out->gateway));
+	json_cursor_name(&config6, "Subnet", out->subnet6, sizeof(out->subnet6));
+	json_cursor_name(&labels, "jaco.cluster_id", out->cluster_id, sizeof(out->cluster_id));
+	json_cursor_name(&labels, "jaco.deployment", out->deployment, sizeof(out->deployment));
+	json_cursor_name(&labels, "jaco.network", out->network, sizeof(out->network));
 	out->n_containers = containers.object ? json_object_size(containers.object) : 0;
 	if (!out->name[0])
-		at_fail(at, "Name", "is missing");
+		json_cursor_fail(at, "Name", "is missing");
 }
 
 int engine_json_network(const char *data, size_t n, struct engine_network *out_network,
 			struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_network net = {0};
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
 	parse_engine_network(&at, &net);
-	if (!at_is_ok(&at))
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	*out_network = net;
 	return 0;
@@ -312,7 +317,7 @@ int engine_json_network_list(const char *data, size_t n, const char *cluster_id,
 			     void (*on_network)(void *ctx, const struct engine_network *net),
 			     void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_list(data, n, err);
+	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
 	json_t *entry;
 	size_t i;
 
@@ -320,13 +325,13 @@ int engine_json_network_list(const char *data, size_t n, const char *cluster_id,
 		return -JACO_DOCKER_ERROR;
 	json_array_foreach(root, i, entry)
 	{
-		struct at at = {.object = entry, .where = "", .err = err};
+		struct json_cursor at = {.object = entry, .where = "", .err = err};
 		struct engine_network net = {0};
 
 		if (!has_cluster_label(entry, "Labels", cluster_id))
 			continue;
 		parse_engine_network(&at, &net);
-		if (!at_is_ok(&at))
+		if (!json_cursor_is_ok(&at))
 			return -(int)err->code;
 		on_network(ctx, &net);
 	}
@@ -336,16 +341,16 @@ int engine_json_network_list(const char *data, size_t n, const char *cluster_id,
 int engine_json_id(const char *data, size_t n, char out_id[static ENGINE_ID_BYTES],
 		   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	char id[ENGINE_ID_BYTES];
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	at_name(&at, "Id", id, sizeof(id));
+	json_cursor_name(&at, "Id", id, sizeof(id));
 	if (!id[0])
-		at_fail(&at, "Id", "is missing");
-	if (!at_is_ok(&at))
+		json_cursor_fail(&at, "Id", "is missing");
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	jaco_str_copy(out_id, ENGINE_ID_BYTES, id);
 	return 0;
@@ -378,11 +383,11 @@ void engine_json_message(const char *data, size_t n, char out_text[static ENGINE
 	if (!json_is_string(text))
 		text = json_object_get(root, "cause");
 	if (json_is_string(text)) {
-		at_copy_line(out_text, ENGINE_TEXT_BYTES, json_string_value(text),
-			  json_string_length(text));
+		json_cursor_copy_line(out_text, ENGINE_TEXT_BYTES, json_string_value(text),
+				      json_string_length(text));
 		add_firewall_hint(out_text);
 		return;
 	}
 	end = n ? memchr(data, '\n', n) : NULL;
-	at_copy_line(out_text, ENGINE_TEXT_BYTES, data, end ? (size_t)(end - data) : n);
+	json_cursor_copy_line(out_text, ENGINE_TEXT_BYTES, data, end ? (size_t)(end - data) : n);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * json_cursor.h - reads the engine's JSON through a cursor with a sticky error.  `struct at` points to one
- * object, each function copies a member into a bounded field, and the first error is kept with its
- * path.  Descriptive text that is too long is truncated.  An identifier that is too long is
- * rejected, because a truncated one could name something else.
+ * json_cursor.h - reads the engine's JSON through a cursor with a sticky error.  `struct
+ * json_cursor` points to one object, each function copies a member into a bounded field, and the
+ * first error is kept with its path.  Descriptive text that is too long is truncated.  An
+ * identifier that is too long is rejected, because a truncated one could name something else.
  *
  * Pure. */
 #pragma once
@@ -16,7 +16,7 @@
 
 #include "libjaco/base/err.h"
 
-struct at {
+struct json_cursor {
 	const json_t *object; /* NULL: absent, so every member reads as empty */
 	const char *where;
 	struct jaco_err *err; /* sticky */
@@ -27,28 +27,29 @@ static inline void json_ref_cleanup(json_t **ref)
 	json_decref(*ref);
 }
 
-bool at_is_ok(const struct at *at);
-void at_fail(const struct at *at, const char *member, const char *what);
+bool json_cursor_is_ok(const struct json_cursor *at);
+void json_cursor_fail(const struct json_cursor *at, const char *member, const char *what);
 
 /* Absent members are NULL, 0, false or "". */
-struct at at_enter(const struct at *at, const char *member);
-const json_t *at_array(const struct at *at, const char *member);
-int64_t at_int(const struct at *at, const char *member);
-bool at_bool(const struct at *at, const char *member);
+struct json_cursor json_cursor_enter(const struct json_cursor *at, const char *member);
+const json_t *json_cursor_array(const struct json_cursor *at, const char *member);
+int64_t json_cursor_int(const struct json_cursor *at, const char *member);
+bool json_cursor_bool(const struct json_cursor *at, const char *member);
 
 /* RFC 3339, as wall milliseconds. */
-int64_t at_time(const struct at *at, const char *member);
+int64_t json_cursor_time(const struct json_cursor *at, const char *member);
 
 /* An identifier: rejected if it is too long or not printable. */
-void at_name(const struct at *at, const char *member, char *out, size_t bytes);
+void json_cursor_name(const struct json_cursor *at, const char *member, char *out, size_t bytes);
 
 /* Descriptive text, as one printable line.  A long one loses its middle. */
-void at_text(const struct at *at, const char *member, char *out, size_t bytes);
+void json_cursor_text(const struct json_cursor *at, const char *member, char *out, size_t bytes);
 
-/* Like at_text(), but only the last line. */
-void at_last_line(const struct at *at, const char *member, char *out, size_t bytes);
-void at_copy_line(char *out, size_t bytes, const char *text, size_t n);
+/* Like json_cursor_text(), but only the last line. */
+void json_cursor_last_line(const struct json_cursor *at, const char *member, char *out,
+			   size_t bytes);
+void json_cursor_copy_line(char *out, size_t bytes, const char *text, size_t n);
 
 /* NULL if @data is not JSON or has another type. */
-json_t *at_load_object(const char *data, size_t n, struct jaco_err *err);
-json_t *at_load_list(const char *data, size_t n, struct jaco_err *err);
+json_t *json_cursor_load_object(const char *data, size_t n, struct jaco_err *err);
+json_t *json_cursor_load_list(const char *data, size_t n, struct jaco_err *err);

@@ -21,12 +21,12 @@ enum engine_health engine_json_health(const char *text)
 }
 
 /* True for signals that normally do not terminate, such as a reload by "docker kill -s HUP". */
-static bool event_is_harmless_signal(const struct at *attributes)
+static bool event_is_harmless_signal(const struct json_cursor *attributes)
 {
 	static const char *const signals[] = {"1", "10", "12", "28"}; /* HUP, USR1, USR2, WINCH */
 	char text[JACO_NAME_MAX + 1];
 
-	at_name(attributes, "signal", text, sizeof(text));
+	json_cursor_name(attributes, "signal", text, sizeof(text));
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(signals); i++)
 		if (jaco_str_eq(signals[i], text))
 			return true;
@@ -34,7 +34,8 @@ static bool event_is_harmless_signal(const struct at *attributes)
 }
 
 /* Docker sends "health_status: healthy".  Podman sends "health_status" and a separate member. */
-static void event_parse_health(const struct at *at, const char *action, struct engine_event *out)
+static void event_parse_health(const struct json_cursor *at, const char *action,
+			       struct engine_event *out)
 {
 	static const char docker[] = "health_status: ";
 	char text[JACO_NAME_MAX + 1];
@@ -42,11 +43,11 @@ static void event_parse_health(const struct at *at, const char *action, struct e
 	if (jaco_str_starts(action, docker))
 		jaco_str_copy(text, sizeof(text), action + strlen(docker));
 	else
-		at_text(at, "HealthStatus", text, sizeof(text));
+		json_cursor_text(at, "HealthStatus", text, sizeof(text));
 	out->health = engine_json_health(text);
 }
 
-static void event_parse_action(const struct at *at, const struct at *attributes,
+static void event_parse_action(const struct json_cursor *at, const struct json_cursor *attributes,
 			       struct engine_event *out)
 {
 	static const struct {
@@ -57,11 +58,11 @@ static void event_parse_action(const struct at *at, const struct at *attributes,
 		{"kill", ENGINE_EVENT_KILL},       {"stop", ENGINE_EVENT_KILL},
 		{"die", ENGINE_EVENT_DIE},         {"died", ENGINE_EVENT_DIE},
 		{"destroy", ENGINE_EVENT_DESTROY}, {"remove", ENGINE_EVENT_DESTROY},
-		{"pause", ENGINE_EVENT_PAUSE},	   {"unpause", ENGINE_EVENT_PAUSE},
+		{"pause", ENGINE_EVENT_PAUSE},     {"unpause", ENGINE_EVENT_PAUSE},
 	};
 	char text[JACO_NAME_MAX + 1];
 
-	at_text(at, "Action", text, sizeof(text));
+	json_cursor_text(at, "Action", text, sizeof(text));
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(actions); i++)
 		if (jaco_str_eq(actions[i].action, text))
 			out->what = actions[i].what;
@@ -74,7 +75,7 @@ static void event_parse_action(const struct at *at, const struct at *attributes,
 	if (out->what == ENGINE_EVENT_DIE) {
 		uint64_t code = 0;
 
-		at_name(attributes, "exitCode", text, sizeof(text));
+		json_cursor_name(attributes, "exitCode", text, sizeof(text));
 		if (jaco_str_to_u64(text, INT_MAX, &code))
 			out->exit_code = (int)code;
 	}
@@ -83,24 +84,24 @@ static void event_parse_action(const struct at *at, const struct at *attributes,
 int engine_json_event(const char *data, size_t n, struct engine_event *out_event,
 		      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_event event = {.what = ENGINE_EVENT_OTHER};
-	struct at actor, attributes;
+	struct json_cursor actor, attributes;
 	char type[JACO_NAME_MAX + 1];
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	at_text(&at, "Type", type, sizeof(type));
-	actor = at_enter(&at, "Actor");
-	attributes = at_enter(&actor, "Attributes");
+	json_cursor_text(&at, "Type", type, sizeof(type));
+	actor = json_cursor_enter(&at, "Actor");
+	attributes = json_cursor_enter(&actor, "Attributes");
 	if (jaco_str_eq(type, "container")) {
-		at_name(&actor, "ID", event.container_id, sizeof(event.container_id));
-		at_name(&attributes, "jaco.replica_id", event.replica_id,
-			 sizeof(event.replica_id));
+		json_cursor_name(&actor, "ID", event.container_id, sizeof(event.container_id));
+		json_cursor_name(&attributes, "jaco.replica_id", event.replica_id,
+				 sizeof(event.replica_id));
 		event_parse_action(&at, &attributes, &event);
 	}
-	if (!at_is_ok(&at))
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	*out_event = event;
 	return 0;
@@ -109,25 +110,25 @@ int engine_json_event(const char *data, size_t n, struct engine_event *out_event
 int engine_json_pull(const char *data, size_t n, struct engine_pull_line *out_line,
 		     struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_pull_line line = {0};
-	struct at progress;
+	struct json_cursor progress;
 	int64_t done, total;
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	progress = at_enter(&at, "progressDetail");
-	at_text(&at, "id", line.layer, sizeof(line.layer));
-	at_text(&at, "status", line.status, sizeof(line.status));
+	progress = json_cursor_enter(&at, "progressDetail");
+	json_cursor_text(&at, "id", line.layer, sizeof(line.layer));
+	json_cursor_text(&at, "status", line.status, sizeof(line.status));
 	if (!line.status[0])
-		at_text(&at, "stream", line.status, sizeof(line.status));
-	at_text(&at, "error", line.error, sizeof(line.error));
-	done = at_int(&progress, "current");
-	total = at_int(&progress, "total");
+		json_cursor_text(&at, "stream", line.status, sizeof(line.status));
+	json_cursor_text(&at, "error", line.error, sizeof(line.error));
+	done = json_cursor_int(&progress, "current");
+	total = json_cursor_int(&progress, "total");
 	line.done_bytes = done > 0 ? (uint64_t)done : 0;
 	line.total_bytes = total > 0 ? (uint64_t)total : 0;
-	if (!at_is_ok(&at))
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	*out_line = line;
 	return 0;

@@ -9,15 +9,15 @@
 #include "libjaco/base/str.h"
 
 /* "linux/arm/v7", as registries write it. */
-static void parse_image_platform(const struct at *at, const char *arch_name,
+static void parse_image_platform(const struct json_cursor *at, const char *arch_name,
 				 const char *variant_name, char *out, size_t bytes)
 {
 	char os[16], arch[16], variant[16] = "";
 
-	at_text(at, "Os", os, sizeof(os));
-	at_text(at, arch_name, arch, sizeof(arch));
+	json_cursor_text(at, "Os", os, sizeof(os));
+	json_cursor_text(at, arch_name, arch, sizeof(arch));
 	if (variant_name)
-		at_text(at, variant_name, variant, sizeof(variant));
+		json_cursor_text(at, variant_name, variant, sizeof(variant));
 	if (arch[0])
 		jaco_str_format(out, bytes, "%s/%s%s%s", os[0] ? os : "linux", arch,
 				variant[0] ? "/" : "", variant);
@@ -27,17 +27,18 @@ static void parse_image_platform(const struct at *at, const char *arch_name,
 static void parse_image_details(const json_t *object, struct engine_image *image)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct at at = {.object = object, .where = "", .err = &ignored};
-	struct at root = at_enter(&at, "RootFS"), metadata = at_enter(&at, "Metadata");
-	const json_t *layers = at_array(&root, "Layers"), *layer;
-	int64_t bytes = at_int(&at, "Size");
+	struct json_cursor at = {.object = object, .where = "", .err = &ignored};
+	struct json_cursor root = json_cursor_enter(&at, "RootFS"),
+			   metadata = json_cursor_enter(&at, "Metadata");
+	const json_t *layers = json_cursor_array(&root, "Layers"), *layer;
+	int64_t bytes = json_cursor_int(&at, "Size");
 	size_t i;
 
 	parse_image_platform(&at, "Architecture", "Variant", image->platform,
 			     sizeof(image->platform));
 	image->bytes = bytes > 0 ? (uint64_t)bytes : 0;
-	image->created_ms = at_time(&at, "Created");
-	image->named_ms = JACO_MAX(at_time(&metadata, "LastTagTime"), 0);
+	image->created_ms = json_cursor_time(&at, "Created");
+	image->named_ms = JACO_MAX(json_cursor_time(&metadata, "LastTagTime"), 0);
 	json_array_foreach((json_t *)layers, i, layer)
 	{
 		if (image->n_layers < ENGINE_LAYERS_MAX && json_is_string(layer) &&
@@ -84,15 +85,15 @@ static void parse_listed_image(const json_t *entry, bool is_podman,
 			       struct engine_listed_image *image)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct at at = {.object = entry, .where = "", .err = &ignored};
+	struct json_cursor at = {.object = entry, .where = "", .err = &ignored};
 	const json_t *names = json_object_get(entry, "RepoTags"), *name;
-	int64_t bytes = at_int(&at, "Size");
+	int64_t bytes = json_cursor_int(&at, "Size");
 	const char *digest = parse_repo_digest(entry);
 	size_t i;
 
-	at_name(&at, "Id", image->id, sizeof(image->id));
+	json_cursor_name(&at, "Id", image->id, sizeof(image->id));
 	image->bytes = bytes > 0 ? (uint64_t)bytes : 0;
-	image->created_ms = at_int(&at, "Created") * 1000;
+	image->created_ms = json_cursor_int(&at, "Created") * 1000;
 	if (digest && has_registry_origin(entry, digest, image->id, is_podman))
 		(void)jaco_str_copy(image->digest, sizeof(image->digest), digest);
 	json_array_foreach((json_t *)names, i, name)
@@ -109,7 +110,7 @@ int engine_json_image_list(const char *data, size_t n, bool is_podman,
 			   void (*each)(void *ctx, const struct engine_listed_image *image),
 			   void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_list(data, n, err);
+	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
 	json_t *entry;
 	size_t i;
 
@@ -129,21 +130,21 @@ int engine_json_image_list(const char *data, size_t n, bool is_podman,
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,
 		      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_image image = {.n_volumes = 0};
-	struct at config, volumes;
+	struct json_cursor config, volumes;
 	const char *path;
 	const json_t *value;
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	config = at_enter(&at, "Config");
-	volumes = at_enter(&config, "Volumes");
-	at_name(&at, "Id", image.id, sizeof(image.id));
+	config = json_cursor_enter(&at, "Config");
+	volumes = json_cursor_enter(&config, "Volumes");
+	json_cursor_name(&at, "Id", image.id, sizeof(image.id));
 	if (!image.id[0])
-		at_fail(&at, "Id", "is missing");
-	if (!at_is_ok(&at))
+		json_cursor_fail(&at, "Id", "is missing");
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	parse_image_details(root, &image);
 	image.is_named = json_array_size(json_object_get(root, "RepoTags")) > 0;
@@ -165,17 +166,17 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 int engine_json_version(const char *data, size_t n, struct engine_info *out_info,
 			struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_info info = *out_info;
 	const json_t *components, *entry;
 	size_t i;
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	at_text(&at, "Version", info.server_version, sizeof(info.server_version));
+	json_cursor_text(&at, "Version", info.server_version, sizeof(info.server_version));
 	parse_image_platform(&at, "Arch", NULL, info.platform, sizeof(info.platform));
-	components = at_array(&at, "Components");
+	components = json_cursor_array(&at, "Components");
 	json_array_foreach((json_t *)components, i, entry)
 	{
 		const char *name = json_string_value(json_object_get(entry, "Name"));
@@ -183,7 +184,7 @@ int engine_json_version(const char *data, size_t n, struct engine_info *out_info
 		if (name && strstr(name, "Podman"))
 			info.is_podman = true;
 	}
-	if (!at_is_ok(&at))
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	*out_info = info;
 	return 0;
@@ -192,14 +193,14 @@ int engine_json_version(const char *data, size_t n, struct engine_info *out_info
 int engine_json_data_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES],
 			 struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err};
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
 	char path[ENGINE_NAME_BYTES];
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	at_name(&at, "DockerRootDir", path, sizeof(path));
-	if (!at_is_ok(&at))
+	json_cursor_name(&at, "DockerRootDir", path, sizeof(path));
+	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	jaco_str_copy(out_path, ENGINE_NAME_BYTES, path);
 	return 0;
@@ -210,7 +211,7 @@ void engine_json_remap(const char *data, size_t n, struct engine_info *info)
 {
 	char path[ENGINE_NAME_BYTES] = "", *slash, *dot;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, &ignored);
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
 	uint64_t uid, gid;
 	bool is_remapped = false;
 	const json_t *option;
@@ -238,9 +239,9 @@ void engine_json_remap(const char *data, size_t n, struct engine_info *info)
 void engine_json_image_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES])
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, &ignored);
-	const char *address = json_string_value(
-		json_object_get(json_object_get(root, "Containerd"), "Address"));
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
+	const char *address =
+		json_string_value(json_object_get(json_object_get(root, "Containerd"), "Address"));
 
 	*out_path = '\0';
 	if (engine_json_is_containerd(data, n) && address &&
@@ -251,7 +252,7 @@ void engine_json_image_dir(const char *data, size_t n, char out_path[static ENGI
 bool engine_json_is_containerd(const char *data, size_t n)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, &ignored);
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
 	const json_t *pair;
 	size_t i;
 
@@ -270,14 +271,14 @@ bool engine_json_is_containerd(const char *data, size_t n)
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],
 			   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = at_load_object(data, n, err);
-	struct at at = {.object = root, .where = "", .err = err}, descriptor;
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err}, descriptor;
 
 	if (!root)
 		return -JACO_DOCKER_ERROR;
-	descriptor = at_enter(&at, "Descriptor");
-	at_name(&descriptor, "digest", out_digest, ENGINE_ID_BYTES);
+	descriptor = json_cursor_enter(&at, "Descriptor");
+	json_cursor_name(&descriptor, "digest", out_digest, ENGINE_ID_BYTES);
 	if (!out_digest[0])
-		at_fail(&descriptor, "digest", "is missing");
+		json_cursor_fail(&descriptor, "digest", "is missing");
 	return -(int)err->code;
 }

@@ -22,7 +22,7 @@ static void network_finish_inspect(struct engine_call *call, const struct jaco_h
 		(void)engine_json_network(reply->body, reply->body_bytes, &network, err);
 	if (engine_call_end(call))
 		call->done.network(call->ctx, err->code || is_absent ? NULL : &network,
-				  err->code ? err : NULL);
+				   err->code ? err : NULL);
 }
 
 struct engine_call *engine_network_inspect(struct engine *engine, const char *name,
@@ -51,8 +51,9 @@ struct engine_call *engine_network_create(struct engine *engine,
 		engine_network_json(spec, &engine->info, &body);
 	}
 	engine_call_send(call, "POST", &path,
-	     (struct jaco_http_request){
-		     .timeout_ms = ENGINE_SLOW_MS, .body = body.data, .body_bytes = body.n});
+			 (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
+						    .body = body.data,
+						    .body_bytes = body.n});
 	return call;
 }
 
@@ -143,7 +144,7 @@ static void network_finish_members(struct engine_call *call, const struct jaco_h
 	if (reply && reply->status == 404)
 		jaco_err_clear(err);
 	else if (reply && err->code == JACO_OK)
-		root = at_load_object(reply->body, reply->body_bytes, err);
+		root = json_cursor_load_object(reply->body, reply->body_bytes, err);
 	if (!root) {
 		engine_call_complete(call, err);
 		return;

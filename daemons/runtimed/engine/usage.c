@@ -14,17 +14,19 @@ static void usage_finish_stats(struct engine_call *call, const struct jaco_http_
 	json_t *root = NULL;
 
 	if (reply && err->code == JACO_OK)
-		root = at_load_object(reply->body, reply->body_bytes, err);
+		root = json_cursor_load_object(reply->body, reply->body_bytes, err);
 	if (root) {
-		struct at top = {.object = root, .where = "stats", .err = err};
-		struct at cpu = at_enter(&top, "cpu_stats"),
-			  memory = at_enter(&top, "memory_stats");
-		struct at time = at_enter(&cpu, "cpu_usage"), kinds = at_enter(&memory, "stats");
-		int64_t used = at_int(&memory, "usage"), cache = at_int(&kinds, "inactive_file");
+		struct json_cursor top = {.object = root, .where = "stats", .err = err};
+		struct json_cursor cpu = json_cursor_enter(&top, "cpu_stats"),
+				   memory = json_cursor_enter(&top, "memory_stats");
+		struct json_cursor time = json_cursor_enter(&cpu, "cpu_usage"),
+				   kinds = json_cursor_enter(&memory, "stats");
+		int64_t used = json_cursor_int(&memory, "usage"),
+			cache = json_cursor_int(&kinds, "inactive_file");
 
 		if (!cache) /* cgroup v1 */
-			cache = at_int(&kinds, "total_inactive_file");
-		usage.cpu_ns = (uint64_t)at_int(&time, "total_usage");
+			cache = json_cursor_int(&kinds, "total_inactive_file");
+		usage.cpu_ns = (uint64_t)json_cursor_int(&time, "total_usage");
 		usage.memory_bytes = (uint64_t)(used > cache ? used - cache : used);
 	}
 	json_decref(root);

@@ -34,8 +34,7 @@ static void each_volume(const struct engine_call *call, const struct jaco_http_r
 	json_t *root = json_loadb(reply->body, reply->body_bytes, 0, NULL), *entry;
 	size_t i;
 
-	json_array_foreach(json_object_get(root, "Volumes"), i, entry)
-		report_volume(call, entry);
+	json_array_foreach(json_object_get(root, "Volumes"), i, entry) report_volume(call, entry);
 	json_decref(root);
 }
 
@@ -85,7 +84,8 @@ static void finish_keeper(struct engine_call *call, const struct jaco_http_reply
 			  struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
 	const char *remote = find_keeper(root);
 
 	if (remote)
@@ -106,7 +106,8 @@ static void finish_inspect(struct engine_call *call, const struct jaco_http_repl
 			   struct jaco_err *err)
 {
 	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? at_load_object(reply->body, reply->body_bytes, err) : NULL;
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
 
 	report_volume(call, root);
 	finish_find(call, reply, err);

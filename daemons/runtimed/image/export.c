@@ -17,7 +17,7 @@
 #define PIECE_BYTES     (64u << 10)
 #define WATER_HIGH      (512u << 10)
 #define WATER_LOW       (128u << 10)
-#define POLL_MS     5
+#define POLL_MS         5
 #define KEEPALIVE_BYTES (64u << 20) /* skipped between two keepalives */
 
 /* One image.get or image.list call in progress. */
@@ -29,8 +29,8 @@ struct image_export {
 	struct engine_call *engine;
 	struct jaco_timer poll;
 	bool is_list, is_paused;
-	bool is_removing;       /* was being removed when a caller with `expect` asked for it */
-	struct jaco_thin *thin; /* omits the layers that the reader has */
+	bool is_removing; /* was being removed when a caller with `expect` asked for it */
+	struct jaco_image_filter *thin;   /* omits the layers that the reader has */
 	const struct wire_image_get *req; /* owned by the call */
 	struct resume rest;               /* skips the bytes that the reader has */
 	bool is_mismatch;                 /* the reader's bytes are from a different archive */
@@ -232,8 +232,8 @@ static void image_export_open(struct image_export *export, uint64_t skip)
 	export->is_mismatch = false;
 	export->skipped = skip;
 	resume_begin(&export->rest, skip, req->skip_digest ? req->skip_digest : "");
-	jaco_thin_begin(export->thin, req->have.v, req->have.n, req->has_all, image_export_send,
-			export);
+	jaco_image_filter_begin(export->thin, req->have.v, req->have.n, req->has_all,
+				image_export_send, export);
 	export->engine = engine_image_save(export->rt->engine, req->image, image_export_on_data,
 					   image_export_on_saved, export);
 }
@@ -252,7 +252,7 @@ static void image_export_on_data(void *ctx, const void *data, size_t n)
 {
 	struct image_export *export = ctx;
 
-	jaco_thin_feed(export->thin, data, n);
+	jaco_image_filter_feed(export->thin, data, n);
 	if (export->is_mismatch) {
 		image_export_restart(export);
 		return;

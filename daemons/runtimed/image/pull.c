@@ -221,10 +221,11 @@ static void pull_format_error(struct image *image, const struct jaco_err *err)
 {
 	char refusal[200], why[140], only[300];
 
-	at_copy_line(refusal, sizeof(refusal), image->refusal.text, strlen(image->refusal.text));
-	at_copy_line(why, sizeof(why), err->text, strlen(err->text));
-	at_copy_line(only, sizeof(only), err->text[0] ? err->text : image->refusal.text,
-		     strlen(err->text[0] ? err->text : image->refusal.text));
+	json_cursor_copy_line(refusal, sizeof(refusal), image->refusal.text,
+			      strlen(image->refusal.text));
+	json_cursor_copy_line(why, sizeof(why), err->text, strlen(err->text));
+	json_cursor_copy_line(only, sizeof(only), err->text[0] ? err->text : image->refusal.text,
+			      strlen(err->text[0] ? err->text : image->refusal.text));
 	if (image->lacks_room)
 		jaco_str_format(image->error, sizeof(image->error), "no room for image %.180s: %s",
 				image->name, only);

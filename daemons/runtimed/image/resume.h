@@ -2,9 +2,9 @@
  *
  * resume.h - resumes the transfer of an image archive by skipping the bytes that the reader has.
  *
- * Engines of the same kind produce identical archives for an image (jaco_thin removes what varies).
- * So an interrupted reader can resume from the same node or from another one.  The digest of its
- * bytes shows whether the archive is the same. */
+ * Engines of the same kind produce identical archives for an image (jaco_image_filter removes what
+ * varies). So an interrupted reader can resume from the same node or from another one.  The digest
+ * of its bytes shows whether the archive is the same. */
 #pragma once
 
 #include <stdbool.h>

@@ -46,7 +46,7 @@ static void hooks_report_failure(struct slot *slot, const struct jaco_err *err)
 	struct jaco_err why = JACO_ERR_INIT;
 	char message[128];
 
-	at_copy_line(message, sizeof(message), err->text, strlen(err->text));
+	json_cursor_copy_line(message, sizeof(message), err->text, strlen(err->text));
 	jaco_err_set(&why, err->code, "%s %zu (%.60s): %s%s%s",
 		     hooks->then ? "pre_stop" : "post_start", hooks->at + 1,
 		     hooks->at < list->n ? list->items[hooks->at].command.items[0] : "", message,

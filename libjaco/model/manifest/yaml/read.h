@@ -115,7 +115,7 @@ struct jaco_key_row {
 	jaco_fill_fn *fill; /* gets base + offset */
 	size_t offset;
 	const char *text;
-	uint32_t since; /* so many abilities has a member that knows the key (raftd's feature_gate.h) */
+	uint32_t since; /* so many abilities has a member that knows the key (feature_gate.h) */
 	const struct jaco_key_row *rows; /* instead of fill: of a mapping, which text names */
 };
 

@@ -31,7 +31,7 @@ static void add_entry(struct jaco_buf *tar, const char *path, char type, const c
 	jaco_buf_add(tar, rest, sizeof(rest) - n);
 }
 
-#define LARGE 20000 /* bytes, and so many with the rest of the last block: */
+#define LARGE       20000 /* bytes, and so many with the rest of the last block: */
 #define LARGE_ENTRY (512 + 20480)
 
 static void add_large(struct jaco_buf *tar, const char *path)
@@ -52,11 +52,11 @@ static void take(void *ctx, const void *data, size_t n)
 static void feed_to(const struct jaco_buf *tar, size_t part, bool has_all, struct jaco_buf *out,
 		    uint64_t *out_saved)
 {
-	struct jaco_thin thin;
+	struct jaco_image_filter thin;
 
-	jaco_thin_begin(&thin, layers, JACO_ARRAY_SIZE(layers), has_all, take, out);
+	jaco_image_filter_begin(&thin, layers, JACO_ARRAY_SIZE(layers), has_all, take, out);
 	for (size_t at = 0; at < tar->n; at += part)
-		jaco_thin_feed(&thin, tar->data + at, JACO_MIN(part, tar->n - at));
+		jaco_image_filter_feed(&thin, tar->data + at, JACO_MIN(part, tar->n - at));
 	*out_saved = thin.n_saved;
 }
 
@@ -109,8 +109,8 @@ JT_CASE(what_is_not_understood_passes_whole)
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	uint64_t saved;
 
-	add_entry(&tar, OLD_0 "/layer.tar", '2', "");     /* a link */
-	add_entry(&tar, "x", 'x', "path=another\n");       /* describes the next */
+	add_entry(&tar, OLD_0 "/layer.tar", '2', ""); /* a link */
+	add_entry(&tar, "x", 'x', "path=another\n");  /* describes the next */
 	add_large(&tar, OLD_0 "/layer.tar");
 	add_large(&tar, OLD_0 "/layer.tar.json");
 	add_entry(&tar, "large", '0', "");
