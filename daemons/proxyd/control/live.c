@@ -123,6 +123,7 @@ static void live_begin_finish(struct live *live)
 	live->finish_until = (uint64_t)(jaco_time_wall_ms() + ms);
 	proxy_drain(&live->proxy, proxy_default_limits.client_idle_ms);
 	ports_leave();
+	requests_close(&live->requests);
 	jaco_log_info("replaced; finishing open connections",
 		      KV_INT(count, proxy_count_open(&live->proxy)));
 	jaco_timer_arm(&live->finish, 0);
@@ -174,6 +175,7 @@ int live_start(struct live *live, struct jaco_err *err)
 		return -(int)err->code;
 	live->is_started = true;
 	idle_open(&live->idle, live->daemon, &live->proxy);
+	requests_open(&live->requests, live->daemon, &live->proxy.ledger);
 	domains_open(&live->domains, live->daemon, live->proxy.ondemand, &live->proxy.workers[0]);
 	live->daemon->server.leaves_paths = live->handover.fd >= 0;
 	/* If a previous server is running, the view that it saved is up to date. */
@@ -207,6 +209,7 @@ void live_close(struct live *live)
 	jaco_wipe(live->seal_key, sizeof(live->seal_key));
 	domains_close(&live->domains);
 	idle_close(&live->idle);
+	requests_close(&live->requests);
 	proxy_close(&live->proxy);
 	certs_fini(&live->certs);
 	pages_prune(&live->pages, UINT64_MAX);
@@ -403,6 +406,7 @@ static bool live_send_report(struct live *live, struct wire_obs_ingress *out)
 		return live_report_to_successor(live, out);
 	if (!handover_serve(&live->handover, out->generation))
 		return false;
+	requests_follow(&live->requests);
 	out->finishing.v =
 		jaco_arena_alloc_n(&live->arena, HANDOVER_MAX, sizeof(*out->finishing.v));
 	out->finishing.n = handover_list(&live->handover, out->finishing.v);

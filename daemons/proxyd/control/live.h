@@ -9,6 +9,7 @@
 #include "daemons/proxyd/control/idle.h"
 #include "daemons/proxyd/control/pages.h"
 #include "daemons/proxyd/control/proxy.h"
+#include "daemons/proxyd/control/requests.h"
 #include "daemons/proxyd/control/tables.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/daemon.h"
@@ -37,6 +38,7 @@ struct live {
 	struct page_store pages;
 	struct domains domains;
 	struct idle idle;
+	struct requests requests;
 	char unlogged[JACO_TEXT_MAX]; /* why there is no access log; "": all is as wanted */
 };
 

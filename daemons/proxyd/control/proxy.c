@@ -36,6 +36,7 @@ int proxy_open(struct proxy *proxy, unsigned n_workers, const struct worker_limi
 	proxy->workers = jaco_alloc_n(n_workers, sizeof(*proxy->workers));
 	proxy->ports = (struct ports){.workers = proxy->workers, .n_workers = n_workers};
 	proxy->stats = stats_new(n_workers);
+	proxy->ledger.n_workers = n_workers;
 	if (hasher_open(&proxy->hasher, (unsigned)JACO_MAX(cores / CORES_PER_HASHER, 1L), err) <
 		    0 ||
 	    ondemand_open(&proxy->ondemand, err) < 0 ||
@@ -79,6 +80,7 @@ void proxy_close(struct proxy *proxy)
 	access_close(proxy->access);
 	jaco_free(proxy->workers);
 	stats_free(proxy->stats);
+	ledger_fini(&proxy->ledger);
 	queues_close(proxy->queues);
 	ports_fini(&proxy->ports);
 	*proxy = (struct proxy){.n_workers = 0};
@@ -144,10 +146,13 @@ static uint16_t find_https_port(const struct proxy_plan *plan)
 void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 {
 	uintptr_t https_port = find_https_port(plan);
+	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	uint64_t oldest;
 
 	proxy->generation = plan->table->generation;
 	proxy->n_routes = plan->table->n_routes;
-	queues_attach(proxy->queues, plan->table, jaco_time_now().ns / JACO_MS);
+	queues_attach(proxy->queues, plan->table, now_ms);
+	ledger_attach(&proxy->ledger, plan->table, now_ms);
 	for (unsigned i = 0; i < proxy->n_workers; i++) {
 		worker_post(&proxy->workers[i], task_tls,
 			    plan->tls ? tls_store_ref(plan->tls) : NULL);
@@ -156,8 +161,9 @@ void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 		(i == 0 ? worker_call : worker_post)(&proxy->workers[i], task_table,
 						     route_table_ref(plan->table));
 	}
-	if (queues_have_stale(proxy->queues))
-		queues_prune(proxy->queues, proxy_oldest_generation(proxy));
+	oldest = proxy_oldest_generation(proxy);
+	queues_prune(proxy->queues, oldest);
+	ledger_prune(&proxy->ledger, oldest);
 	tls_store_unref(plan->tls);
 	route_table_unref(plan->table);
 	ports_want(&proxy->ports, plan->listeners, plan->n_listeners);

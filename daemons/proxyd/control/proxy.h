@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "daemons/proxyd/client/tls.h"
+#include "daemons/proxyd/control/ledger.h"
 #include "daemons/proxyd/control/ports.h"
 #include "daemons/proxyd/decide/route.h"
 #include "daemons/proxyd/pass/stats.h"
@@ -29,6 +30,7 @@ struct proxy {
 	struct worker *workers;
 	unsigned n_workers;
 	struct stats *stats;
+	struct ledger ledger;
 	struct hasher *hasher;
 	struct ondemand *ondemand;
 	struct queues *queues;

@@ -66,6 +66,12 @@ static const uint32_t *routing_targets(struct builder *b, const char *deployment
 		endpoint->ip6 = list[i].ip6;
 		endpoint->sees_clients = list[i].sees_clients;
 		endpoint->is_near = is_near;
+		endpoint->is_healthy = list[i].is_healthy;
+		endpoint->generation = list[i].generation;
+		endpoint->revision = list[i].revision;
+		if (!endpoint->service)
+			endpoint->service =
+				jaco_arena_printf(&b->table->arena, "%s/%s", deployment, service);
 	}
 	return to;
 }
@@ -295,6 +301,7 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 			routing_hold_ms(b->view, r->deployment, r->service,
 					JACO_HAS(r, route, hold_ms) ? r->hold_ms : ROUTE_HOLD_MS);
 		route.send_proxy = routing_expects_proxy(b->tables, r);
+		route.is_reported = true;
 		if (r->ask_service && b->tables->has_ask)
 			routing_add_ask(b, r, &route);
 		routing_add_canaries(b, r, &route);
@@ -313,6 +320,7 @@ static void routing_add_default(struct builder *b, const struct wire_tcproute *r
 		.domain = "*",
 		.port = (uint16_t)r->target_port,
 		.send_proxy = r->proxy_protocol,
+		.is_reported = true,
 		.connect_ms = ROUTE_CONNECT_MS,
 		.sleep = routing_sleep_state(b->view, r->deployment, r->service),
 		.hold_ms = routing_hold_ms(b->view, r->deployment, r->service, ROUTE_HOLD_MS),
@@ -338,6 +346,7 @@ static void routing_add_ports(struct builder *b, routing_id_fn *id)
 			.idle_ms = ROUTE_L4_IDLE_MS,
 			.has_healthy = routing_has_healthy(b->tables, p->deployment, p->service),
 			.is_range = p->more > 0,
+			.reported_port = p->protocol == TABLES_UDP ? 0 : p->port,
 			.send_proxy = p->send_proxy};
 
 		if (!l4.is_range) /* a replica need not listen on every port of a range */

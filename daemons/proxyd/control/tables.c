@@ -70,7 +70,7 @@ static struct tables_replica tables_replica_of(const struct tables *tables, cons
 {
 	struct tables_replica r = {.id = obs->id, .deployment = obs->deployment,
 				   .service = obs->service, .host = obs->host,
-				   .generation = gen->generation,
+				   .generation = gen->generation, .revision = gen->revision,
 				   .is_healthy = gen->healthy && is_reachable};
 
 	for (size_t i = 0; i < gen->addresses.n && !r.has_ip; i++) {
@@ -431,8 +431,10 @@ void tables_read(const struct jaco_view *view, const struct jaco_config *config,
 		(void)jaco_netmatch_ip_render(ip, &out->serving[i].ip);
 		(void)jaco_netmatch_ip_render(ip6, &out->serving[i].ip6);
 		(void)jaco_netmatch_ip_render(ip4, &out->serving[i].ip4);
-		jaco_buf_printf(&buf, "%s %u %s %s %s %s %d %d\n", out->serving[i].id,
-				out->serving[i].generation, out->serving[i].host, ip, ip4, ip6,
+		jaco_buf_printf(&buf, "%s %u %llu %s %s %s %s %d %d\n", out->serving[i].id,
+				out->serving[i].generation,
+				(unsigned long long)out->serving[i].revision,
+				out->serving[i].host, ip, ip4, ip6,
 				out->serving[i].sees_clients, out->serving[i].is_healthy);
 	}
 	jaco_sha256(jaco_buf_str(&buf), buf.n, out->digest);

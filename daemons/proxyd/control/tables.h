@@ -22,6 +22,7 @@
 struct tables_replica {
 	const char *id, *deployment, *service, *host;
 	uint32_t generation;
+	uint64_t revision;
 	struct jaco_netmatch_ip ip, ip4, ip6; /* as in struct route_endpoint */
 	bool has_ip;
 	bool is_healthy;

@@ -37,6 +37,8 @@
 
 #define ROUTE_PORT_UNIX 0 /* endpoint->name is the path of a local unix socket */
 
+struct outcome;
+
 /* One replica's address and port; index in table->endpoints. */
 struct route_endpoint {
 	struct jaco_netmatch_ip ip;
@@ -48,6 +50,11 @@ struct route_endpoint {
 	uint64_t id;       /* stable across tables and nodes; used in sticky cookies */
 	bool sees_clients; /* supports transparent connections (transparent.h) */
 	bool is_near;      /* on this node */
+	bool is_healthy;
+	const char *service; /* "deployment/service"; NULL without a cluster */
+	uint32_t generation;
+	uint64_t revision;
+	struct outcome *outcome; /* borrowed from the daemon; may be NULL */
 };
 
 enum route_tls { ROUTE_TLS_OFF, ROUTE_TLS_AUTO, ROUTE_TLS_CERT };
@@ -131,8 +138,10 @@ struct route {
 	struct route_health health;
 	atomic_bool *unhealthy; /* check results by target; NULL without health */
 	bool has_healthy;       /* the service has a healthy replica */
+	bool is_reported;       /* the cluster learns of its failures */
 	enum route_sleep sleep;
 	struct route_stats *stats; /* borrowed from the daemon; may be NULL */
+	struct outcome *outcome;   /* the same */
 	struct queue *queue;       /* the service's queue; borrowed */
 	const struct pages *pages; /* error pages; borrowed; NULL: none */
 };
@@ -162,6 +171,8 @@ struct route_l4 {
 	bool has_healthy; /* this and the next two: as in struct route */
 	enum route_sleep sleep;
 	struct queue *queue;
+	struct outcome *outcome;   /* as in struct route */
+	uint16_t reported_port;    /* the published TCP port; 0: nothing is reported */
 	bool send_proxy;           /* PROXY version 2 to the replica */
 	bool is_range;             /* a port range; targets are those of its first port */
 };

@@ -7,6 +7,7 @@
 
 #include "daemons/proxyd/decide/cors.h"
 #include "daemons/proxyd/replica/hold.h"
+#include "daemons/proxyd/replica/outcome.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/hash.h"
@@ -17,8 +18,14 @@
 struct candidates {
 	const struct stream *stream;
 	struct balance_peer **peers; /* scratch space for all targets */
-	bool with_unhealthy;         /* include those that fail the health check */
+	bool with_unhealthy;         /* include those that hang or fail the health check */
 };
+
+static bool choice_is_unhealthy(const struct route *r, uint32_t target, const struct upstream *u)
+{
+	return outcome_is_hung(u->endpoint.outcome) ||
+	       (r->unhealthy && atomic_load_explicit(&r->unhealthy[target], memory_order_relaxed));
+}
 
 /* Pick from either the canaries or the main replicas. */
 static struct balance_peer *choice_pick_group(const struct candidates *set, struct balance_ask *ask,
@@ -30,10 +37,12 @@ static struct balance_peer *choice_pick_group(const struct candidates *set, stru
 	uint32_t end = is_canary ? r->n_targets : n_main;
 	int i;
 
-	for (uint32_t k = is_canary ? n_main : 0; k < end; k++)
-		if (set->with_unhealthy ||
-		    !atomic_load_explicit(&r->unhealthy[k], memory_order_relaxed))
-			set->peers[n++] = &s->hold->upstreams[r->targets[k]]->peer;
+	for (uint32_t k = is_canary ? n_main : 0; k < end; k++) {
+		struct upstream *u = s->hold->upstreams[r->targets[k]];
+
+		if (set->with_unhealthy || !choice_is_unhealthy(r, k, u))
+			set->peers[n++] = &u->peer;
+	}
 	i = balance_pick(ask, set->peers, n);
 	return i < 0 ? NULL : set->peers[i];
 }
@@ -62,7 +71,7 @@ struct upstream *choice_of(struct stream *s)
 {
 	const struct route *r = s->route;
 	struct balance_peer *small[16] = {NULL};
-	struct candidates set = {.stream = s, .peers = small, .with_unhealthy = !r->unhealthy};
+	struct candidates set = {.stream = s, .peers = small, .with_unhealthy = r->n_targets == 1};
 	struct balance_ask ask = {
 		.kind = r->balance,
 		.key = s->key,
@@ -78,7 +87,7 @@ struct upstream *choice_of(struct stream *s)
 	if (r->n_targets > JACO_ARRAY_SIZE(small))
 		set.peers = jaco_alloc_n(r->n_targets, sizeof(struct balance_peer *));
 	peer = choice_pick(&set, &ask);
-	if (!peer && r->unhealthy) {
+	if (!peer && !set.with_unhealthy) {
 		set.with_unhealthy = true;
 		peer = choice_pick(&set, &ask);
 	}

@@ -15,6 +15,7 @@
 #include "daemons/proxyd/pass/proxy_header.h"
 #include "daemons/proxyd/replica/transparent.h"
 #include "daemons/proxyd/replica/hold.h"
+#include "daemons/proxyd/replica/outcome.h"
 #include "daemons/proxyd/replica/queue.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "daemons/proxyd/worker/iobuf.h"
@@ -264,10 +265,13 @@ static void l4_connect_next(struct l4_conn *c);
 static void l4_count_refusal(struct l4_conn *c, bool at_once)
 {
 	const struct route_l4 *l4 = route_table_l4(c->hold->table, c->id);
+	bool is_fault = !(at_once && l4 && l4->is_range);
+	struct worker *w = c->part.worker;
 
-	if (!(at_once && l4 && l4->is_range) &&
-	    balance_refused(&c->upstream->peer, c->part.worker->now_ms, at_once) > 0)
-		WORKER_COUNT(c->part.worker, ejections);
+	if (is_fault && balance_refused(&c->upstream->peer, w->now_ms, at_once) > 0)
+		WORKER_COUNT(w, ejections);
+	if (is_fault && !c->waiter.line) /* queued connections retry many times a second */
+		outcome_count(c->upstream->endpoint.outcome, w->index, OUTCOME_REFUSED, 0);
 	if (c->n_tried < BALANCE_TRIED_MAX)
 		c->tried[c->n_tried++] = c->upstream->peer.id;
 }
@@ -302,6 +306,8 @@ static void l4_put_proxy_header(struct l4_conn *c)
 static void l4_connected(struct l4_conn *c, const struct route_l4 *l4)
 {
 	balance_succeeded(&c->upstream->peer);
+	outcome_count(l4 ? l4->outcome : NULL, c->part.worker->index, OUTCOME_ACCEPTED, 0);
+	outcome_count(c->upstream->endpoint.outcome, c->part.worker->index, OUTCOME_ACCEPTED, 0);
 	jaco_sock_set_keepalive(c->server.fd, ALIVE_IDLE_S, ALIVE_INTERVAL_S, ALIVE_PROBES);
 	c->is_connecting = false;
 	if (l4)
@@ -370,24 +376,36 @@ static const struct route_l4 *l4_refresh_route(struct l4_conn *c)
 
 	if (!is || now == c->hold)
 		return is;
-	if (is->queue != was->queue) /* the port now belongs to another service */
+	if (is->queue != was->queue || is->outcome != was->outcome) /* another service */
 		queue_leave(&c->waiter);
 	hold_unref(c->hold);
 	c->hold = hold_ref(now);
 	return is;
 }
 
+/* No replica takes the connection.  A service need not listen on every port of a range. */
+static void l4_give_up(struct l4_conn *c, const struct route_l4 *l4)
+{
+	WORKER_COUNT(c->part.worker, unavailable);
+	if (l4 && !(l4->is_range && l4->n_targets))
+		outcome_count(l4->outcome, c->part.worker->index, OUTCOME_REFUSED, 0);
+	l4_end(&c->part);
+}
+
 /* Wait in the queue for a replica if the port allows it; otherwise close. */
 static void l4_wait_or_close(struct l4_conn *c, const struct route_l4 *l4)
 {
-	int64_t ms = l4 ? queue_join(&c->waiter, c->part.worker, l4->queue, l4->hold_ms) : 0;
+	struct worker *w = c->part.worker;
+	int64_t ms = 0;
 
-	if (ms > 0) {
-		part_time(&c->part, ms);
-		return;
+	if (l4) {
+		c->waiter.gauge = l4->outcome ? &l4->outcome->lanes[w->index].waiting : NULL;
+		ms = queue_join(&c->waiter, w, l4->queue, l4->hold_ms);
 	}
-	WORKER_COUNT(c->part.worker, unavailable);
-	l4_end(&c->part);
+	if (ms > 0)
+		part_time(&c->part, ms);
+	else
+		l4_give_up(c, l4);
 }
 
 static void l4_on_dequeue(struct waiter *waiter)
@@ -447,8 +465,7 @@ static void l4_on_timeout(struct part *part)
 	int64_t idle_ms = c->idle_until_ms - part->worker->now_ms;
 
 	if (queue_is_waiting(&c->waiter)) {
-		WORKER_COUNT(part->worker, unavailable);
-		l4_end(part);
+		l4_give_up(c, route_table_l4(c->hold->table, c->id));
 		return;
 	}
 	if (!c->is_connecting && idle_ms > 0 && !l4_has_lost_replica(c)) {

@@ -13,6 +13,7 @@
 #include "daemons/proxyd/pass/access.h"
 #include "daemons/proxyd/pass/choice.h"
 #include "daemons/proxyd/pass/compress.h"
+#include "daemons/proxyd/pass/result.h"
 #include "daemons/proxyd/pass/stats.h"
 #include "daemons/proxyd/pass/upload.h"
 #include "daemons/proxyd/replica/hold.h"
@@ -48,6 +49,8 @@ static void stream_drop_uconn(struct stream *s, bool keep)
 {
 	struct uconn *u = s->uconn;
 
+	if (JACO_UNLIKELY(s->route_gauge))
+		result_stop_waiting(s);
 	if (!u)
 		return;
 	JACO_ASSERT(s->upstream); /* the connection belongs to it */
@@ -154,7 +157,10 @@ void stream_pool_fini(struct worker *worker)
 
 void stream_cancel(struct stream *s)
 {
-	s->status = s->status ? s->status : 499;
+	if (!s->status && !part_is_over(&s->part)) {
+		s->status = 499;
+		result_abandoned(s);
+	}
 	stream_end(s, false);
 }
 
@@ -174,6 +180,7 @@ static void stream_respond(struct stream *s, const struct answer *a)
 
 	stream_drop_uconn(s, false);
 	s->status = a->status;
+	result_own_response(s);
 	page_use(&shared, s->pages, false);
 	if (s->route->n_cors)
 		cors_share(&shared, s->origin, fields, sizeof(fields));
@@ -194,10 +201,13 @@ static void stream_fail(struct stream *s, const struct answer *a)
 {
 	WORKER_COUNT(s->part.worker, bad_gateway);
 	stream_count_ejection(s, balance_failed(&s->upstream->peer, s->part.worker->now_ms));
-	if (s->is_started)
+	if (s->is_started) {
 		s->ops->finished(s, false);
-	else
-		stream_respond(s, a);
+		return;
+	}
+	result_attempt_failed(s, a == &gateway_timeout ? OUTCOME_TIMED_OUT : OUTCOME_BROKEN,
+			      a->status);
+	stream_respond(s, a);
 }
 
 static bool stream_may_retry(const struct stream *s)
@@ -245,6 +255,7 @@ static bool stream_wait_for_replica(struct stream *s)
 	if (ms <= 0)
 		return false;
 	stream_drop_uconn(s, false);
+	result_wait(s);
 	stream_set_deadline(s, ms);
 	return true;
 }
@@ -264,6 +275,7 @@ static void stream_on_dequeue(struct waiter *waiter)
 	s->tries = 0;
 	s->n_tried = 0;
 	s->only_new = false;
+	result_stop_waiting(s);
 	choice_refresh(s);
 	if (s->hold != s->part.worker->hold || s->route->maintenance)
 		stream_give_up(s, &unavailable); /* its route was removed or changed */
@@ -273,6 +285,7 @@ static void stream_on_dequeue(struct waiter *waiter)
 
 static void stream_connect_failed(struct stream *s, bool at_once, const struct answer *a)
 {
+	result_attempt_failed(s, OUTCOME_REFUSED, 0);
 	stream_count_ejection(s,
 			      balance_refused(&s->upstream->peer, s->part.worker->now_ms, at_once));
 	if (s->n_tried < BALANCE_TRIED_MAX)
@@ -336,6 +349,7 @@ static void stream_on_timer(struct part *part)
 	struct stream *s = stream_of(part);
 	int64_t left_ms = s->deadline_ms - part->worker->now_ms;
 
+	result_wait(s);
 	if (left_ms <= 0 && queue_is_waiting(&s->waiter))
 		stream_give_up(s, &unavailable);
 	else if (left_ms <= 0)
@@ -391,6 +405,7 @@ static bool stream_process_head(struct stream *s, int bytes)
 	queue_leave(&s->waiter);
 	s->status = head->status;
 	s->is_started = true;
+	result_response(s);
 	s->is_stream = head->status == 101 || http1_is_stream(head);
 	s->keep_uconn = (head->keep_alive || s->route->h2c) &&
 			!s->preface; /* a PROXY header ties it to this client */

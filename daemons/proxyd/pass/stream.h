@@ -103,6 +103,7 @@ struct stream {
 	int64_t body_since_ms; /* start of the body rate measurement */
 	uint64_t body_had;     /* body bytes received by then */
 	uint64_t start_ns;
+	_Atomic uint64_t *route_gauge, *replica_gauge; /* result.h; NULL: it does not wait */
 	char *log_entry; /* from access_begin(); NULL: not logged */
 	char *preface;   /* PROXY header for the replica, or NULL */
 	size_t preface_n;

@@ -137,15 +137,6 @@ void queues_attach(struct queues *queues, struct route_table *table, int64_t now
 	}
 }
 
-bool queues_have_stale(const struct queues *queues)
-{
-	for (size_t i = 0; i < SLOTS; i++)
-		for (const struct queue *queue = queues->slots[i]; queue; queue = queue->next)
-			if (queue->generation < queues->generation)
-				return true;
-	return false;
-}
-
 void queues_prune(struct queues *queues, uint64_t oldest)
 {
 	for (size_t i = 0; i < SLOTS; i++) {

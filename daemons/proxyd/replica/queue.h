@@ -40,9 +40,7 @@ void queues_close(struct queues *take_queues);
 /* Assign each route and port of @table its service's queue, before any worker has the table. */
 void queues_attach(struct queues *queues, struct route_table *table, int64_t now_ms);
 
-/* A queue is stale if the last table does not use it.  queues_prune() frees the queues that no
- * table since generation @oldest uses. */
-bool queues_have_stale(const struct queues *queues);
+/* Free the queues that no table since generation @oldest uses. */
 void queues_prune(struct queues *queues, uint64_t oldest);
 
 /* Activity of a service that is stopped when idle, since the last queues_next_use(). */

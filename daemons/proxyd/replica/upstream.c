@@ -73,6 +73,7 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 	for (; worker->upstream_slots[at]; at = (at + 1) & (worker->n_upstream_slots - 1)) {
 		u = worker->upstream_slots[at];
 		if (u->peer.id == endpoint->id) {
+			u->endpoint.outcome = endpoint->outcome; /* the address may be reused */
 			u->refs++;
 			return u;
 		}
@@ -80,7 +81,7 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 	u = jaco_alloc(sizeof(*u));
 	u->worker = worker;
 	u->endpoint = *endpoint;
-	u->endpoint.name = NULL; /* belongs to the table */
+	u->endpoint.name = u->endpoint.service = NULL; /* belong to the table */
 	if (endpoint->port == ROUTE_PORT_UNIX) /* if the path is too long, connecting fails */
 		(void)jaco_addr_unix(&u->addr, endpoint->name, &ignored);
 	else

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * ledger.c - see ledger.h. */
+#include "daemons/proxyd/control/ledger.h"
+
+#include <string.h>
+
+#include "daemons/proxyd/replica/upstream.h"
+#include "libjaco/base/hash.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/strmap.h"
+
+struct attach {
+	struct ledger *ledger;
+	struct route_table *table;
+	struct jaco_strmap by_key;
+	struct jaco_arena arena;
+	struct ledger_entry **replicas; /* by endpoint */
+	uint64_t previous;              /* generation of the table before */
+	int64_t now_ms;
+};
+
+struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
+{
+	uint32_t more[OUTCOME_KINDS];
+	struct tally_counts counts;
+
+	for (int kind = 0; kind < OUTCOME_KINDS; kind++) {
+		more[kind] =
+			outcome_total(entry->outcome, (enum outcome_kind)kind) - entry->taken[kind];
+		entry->taken[kind] += more[kind];
+	}
+	counts = (struct tally_counts){.ok = more[OUTCOME_OK] + more[OUTCOME_ACCEPTED],
+				       .failed = more[OUTCOME_ERROR] + more[OUTCOME_BROKEN] +
+						 more[OUTCOME_REFUSED] + more[OUTCOME_TIMED_OUT],
+				       .refused = more[OUTCOME_REFUSED],
+				       .timed_out = more[OUTCOME_TIMED_OUT]};
+	tally_add(&entry->tally, &counts, now_ms);
+	return counts;
+}
+
+/* @service is "deployment/service" in a cluster.  @name may be NULL. */
+static struct ledger_entry *ledger_get(struct attach *a, enum ledger_kind kind, const char *service,
+				       const char *name, const char *rest)
+{
+	const char *key = jaco_arena_printf(&a->arena, "%d %s %s %s", kind, service ? service : "",
+					    name ? name : "", rest);
+	const char *slash = service ? strchr(service, '/') : NULL;
+	struct ledger_entry *entry = jaco_strmap_find(&a->by_key, key);
+	struct ledger *ledger = a->ledger;
+
+	if (entry)
+		return entry;
+	entry = jaco_alloc(sizeof(*entry));
+	entry->key = jaco_strdup(key);
+	entry->kind = kind;
+	entry->name = name ? jaco_strdup(name) : NULL;
+	if (slash) {
+		entry->deployment = jaco_strdup(service);
+		entry->deployment[slash - service] = '\0';
+		entry->service = entry->deployment + (slash - service) + 1;
+	}
+	entry->outcome = jaco_alloc(sizeof(struct outcome) +
+				    ledger->n_workers * sizeof(struct outcome_lane));
+	entry->outcome->n_lanes = ledger->n_workers;
+	ledger->v =
+		jaco_grow(ledger->v, &ledger->cap, ledger->n + 1, sizeof(struct ledger_entry *));
+	ledger->v[ledger->n++] = entry;
+	jaco_strmap_put(&a->by_key, entry->key, entry);
+	return entry;
+}
+
+/* A container that was restarted, or has just become healthy, starts with a clean record. */
+static void ledger_renew(struct ledger_entry *entry, int64_t now_ms)
+{
+	(void)ledger_collect(entry, now_ms);
+	entry->tally = (struct tally){.newest = 0};
+	entry->since_ms = now_ms;
+	knock_reset(&entry->knock);
+	atomic_store(&entry->outcome->hung_ms, 0);
+}
+
+static struct ledger_entry *ledger_attach_replica(struct attach *a, struct route_endpoint *endpoint)
+{
+	struct ledger_entry *entry =
+		ledger_get(a, LEDGER_REPLICA, endpoint->service, endpoint->name,
+			   jaco_arena_printf(&a->arena, "%u %llx", endpoint->generation,
+					     (unsigned long long)endpoint->id));
+
+	if (!entry->table || entry->table != a->previous ||
+	    (endpoint->is_healthy && !entry->is_healthy))
+		ledger_renew(entry, a->now_ms);
+	entry->table = a->table->generation;
+	entry->port = endpoint->port;
+	entry->generation = endpoint->generation;
+	entry->revision = endpoint->revision;
+	entry->is_healthy = endpoint->is_healthy;
+	entry->is_checked = false;
+	entry->knock.addr = upstream_addr(&endpoint->ip, endpoint->port);
+	endpoint->outcome = entry->outcome;
+	return entry;
+}
+
+/* Failures of other replicas say nothing about those that serve now. */
+static void ledger_set_targets(struct attach *a, struct ledger_entry *entry,
+			       const uint32_t *targets, uint32_t n)
+{
+	uint64_t hash = 0;
+
+	for (uint32_t i = 0; i < n; i++) {
+		const struct ledger_entry *replica = a->replicas[targets[i]];
+
+		if (replica && replica->is_healthy)
+			hash += jaco_hash_text((uint64_t)replica->since_ms, replica->key);
+	}
+	if (hash && hash != entry->targets) {
+		(void)ledger_collect(entry, a->now_ms);
+		tally_forgive(&entry->tally);
+	}
+	entry->targets = hash;
+	entry->table = a->table->generation;
+}
+
+static void ledger_attach_route(struct attach *a, struct route *route)
+{
+	struct ledger_entry *entry =
+		ledger_get(a, LEDGER_ROUTE, route->service, route->domain, route->path);
+
+	if (!entry->path && route->path[0])
+		entry->path = jaco_strdup(route->path);
+	ledger_set_targets(a, entry, route->targets, route->n_targets);
+	route->outcome = entry->outcome;
+	for (uint32_t i = 0; i < route->n_targets && !route->maintenance; i++) {
+		const struct route_endpoint *endpoint = &a->table->endpoints[route->targets[i]];
+		struct ledger_entry *replica = a->replicas[route->targets[i]];
+
+		if (!replica)
+			continue;
+		replica->is_checked = endpoint->is_near && endpoint->is_healthy;
+		replica->knock.send_proxy = route->send_proxy;
+	}
+}
+
+static void ledger_attach_port(struct attach *a, struct route_l4 *l4)
+{
+	struct ledger_entry *entry =
+		ledger_get(a, LEDGER_PORT, l4->service, NULL,
+			   jaco_arena_printf(&a->arena, "%u", l4->reported_port));
+
+	entry->port = l4->reported_port;
+	ledger_set_targets(a, entry, l4->targets, l4->n_targets);
+	l4->outcome = entry->outcome;
+}
+
+void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now_ms)
+{
+	struct attach a = {.ledger = ledger,
+			   .table = table,
+			   .arena = JACO_ARENA_INIT,
+			   .previous = ledger->table,
+			   .now_ms = now_ms};
+
+	ledger->table = table->generation;
+	for (size_t i = 0; i < ledger->n; i++)
+		jaco_strmap_put(&a.by_key, ledger->v[i]->key, ledger->v[i]);
+	a.replicas =
+		jaco_arena_alloc_n(&a.arena, table->n_endpoints + 1, sizeof(struct ledger_entry *));
+	for (uint32_t i = 0; i < table->n_endpoints; i++)
+		if (table->endpoints[i].port != ROUTE_PORT_UNIX)
+			a.replicas[i] = ledger_attach_replica(&a, &table->endpoints[i]);
+	for (uint32_t i = 0; i < table->n_routes; i++)
+		if (table->routes[i]->service) /* not published yet, so it may be changed */
+			ledger_attach_route(&a, (struct route *)table->routes[i]);
+	for (uint32_t i = 0; i < table->n_l4; i++)
+		if (table->l4[i].reported_port)
+			ledger_attach_port(&a, &table->l4[i]);
+	jaco_strmap_fini(&a.by_key);
+	jaco_arena_fini(&a.arena);
+}
+
+void ledger_prune(struct ledger *ledger, uint64_t oldest)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < ledger->n; i++) {
+		struct ledger_entry *entry = ledger->v[i];
+
+		if (entry->table != ledger->table || !entry->is_checked)
+			knock_reset(&entry->knock);
+		if (entry->table >= oldest) {
+			ledger->v[kept++] = entry;
+			continue;
+		}
+		knock_reset(&entry->knock);
+		jaco_free(entry->key);
+		jaco_free(entry->deployment);
+		jaco_free(entry->name);
+		jaco_free(entry->path);
+		jaco_free(entry->outcome);
+		jaco_free(entry);
+	}
+	ledger->n = kept;
+}
+
+void ledger_fini(struct ledger *ledger)
+{
+	ledger_prune(ledger, UINT64_MAX);
+	jaco_free(ledger->v);
+	*ledger = (struct ledger){.n = 0};
+}

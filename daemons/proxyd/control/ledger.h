@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * ledger.h - keeps the last minute of each route, published TCP port and replica port.
+ *
+ * Belongs to the control thread.  An entry keeps its numbers over table changes, and is freed when
+ * no table that a request may still use has it. */
+#pragma once
+
+#include "daemons/proxyd/decide/route.h"
+#include "daemons/proxyd/decide/tally.h"
+#include "daemons/proxyd/replica/knock.h"
+#include "daemons/proxyd/replica/outcome.h"
+
+enum ledger_kind { LEDGER_ROUTE, LEDGER_PORT, LEDGER_REPLICA };
+
+struct ledger_entry {
+	char *key;
+	enum ledger_kind kind;
+	char *deployment, *service; /* NULL without a cluster */
+	char *name;                 /* domain or replica id; NULL for a port */
+	char *path;                 /* of a route */
+	uint16_t port;              /* published, or in the container */
+	uint32_t generation;        /* of a replica */
+	uint64_t revision;
+	uint64_t table;   /* generation of the last table that has it */
+	uint64_t targets; /* hash of the healthy replicas of a route or port */
+	int64_t since_ms; /* when it entered the table, or a replica became healthy */
+	bool is_healthy;
+	bool is_checked; /* a healthy replica of a route on this node */
+	struct knock knock;
+	struct outcome *outcome;
+	uint32_t taken[OUTCOME_KINDS]; /* totals of the outcome that are in the tally */
+	struct tally tally;
+};
+
+struct ledger {
+	struct ledger_entry **v;
+	size_t n, cap;
+	unsigned n_workers;
+	uint64_t table; /* generation of the current table */
+};
+
+/* Give the routes, ports and endpoints of @table their outcomes, before any worker has it. */
+void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now_ms);
+
+/* Free the entries that no table since generation @oldest has. */
+void ledger_prune(struct ledger *ledger, uint64_t oldest);
+void ledger_fini(struct ledger *ledger);
+
+/* Move what the workers have counted into the tally, and return it. */
+struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms);

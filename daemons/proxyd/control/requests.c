@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * requests.c - see requests.h. */
+#include "daemons/proxyd/control/requests.h"
+
+#include <stdlib.h>
+
+#include "libjaco/base/log.h"
+
+#define FIRST_MS          100 /* after a new table */
+#define URGENT_TICK_MS    1000
+#define CALM_TICK_MS      TALLY_SLOT_MS
+#define URGENT_PUBLISH_MS 1500
+#define CALM_PUBLISH_MS   14000
+#define NEW_MS            60000 /* a replica is new for this long */
+#define KNOCK_MS          20000 /* between checks of a port without traffic */
+#define KNOCK_RETRY_MS    900
+#define KNOCK_TIMEOUT_MS  2500 /* allows one lost packet */
+#define ROUTES_MAX        256  /* limits of obs_requests */
+#define REPLICAS_MAX      1024
+
+static bool requests_is_reported(const struct requests *r, const struct ledger_entry *entry)
+{
+	return entry->table == r->ledger->table && entry->deployment;
+}
+
+static uint32_t requests_count_waiting(const struct outcome *outcome)
+{
+	uint64_t n = 0;
+
+	for (unsigned i = 0; i < outcome->n_lanes; i++)
+		n += atomic_load_explicit(&outcome->lanes[i].waiting, memory_order_relaxed);
+	return (uint32_t)n;
+}
+
+static bool requests_is_failing(const struct ledger_entry *entry, const struct tally_sum *sum)
+{
+	return (sum->counts.failed && !sum->is_recovered) || entry->knock.failing_ms ||
+	       outcome_is_hung(entry->outcome);
+}
+
+/* Responses prove that the port is open, so a replica that serves is checked only once. */
+static void requests_check_port(struct requests *r, struct ledger_entry *entry,
+				const struct tally_counts *more, int64_t now_ms)
+{
+	struct knock *knock = &entry->knock;
+	int64_t due_ms = knock->is_pending                  ? KNOCK_TIMEOUT_MS
+			 : !knock->is_open || more->refused ? KNOCK_RETRY_MS
+							    : KNOCK_MS;
+
+	if (due_ms == KNOCK_MS && more->ok)
+		knock->started_ms = now_ms;
+	else if (!knock->started_ms || now_ms - knock->started_ms >= due_ms)
+		knock_start(knock, &r->daemon->loop, now_ms);
+}
+
+/* Returns true if something is new or fails. */
+static bool requests_update(struct requests *r, int64_t now_ms)
+{
+	bool is_urgent = false;
+
+	for (size_t i = 0; i < r->ledger->n; i++) {
+		struct ledger_entry *entry = r->ledger->v[i];
+		struct tally_counts more;
+		struct tally_sum sum;
+
+		if (!requests_is_reported(r, entry))
+			continue;
+		more = ledger_collect(entry, now_ms);
+		sum = tally_sum(&entry->tally);
+		if (entry->is_checked)
+			requests_check_port(r, entry, &more, now_ms);
+		is_urgent |= requests_is_failing(entry, &sum) ||
+			     (entry->kind == LEDGER_REPLICA && now_ms - entry->since_ms < NEW_MS);
+	}
+	return is_urgent;
+}
+
+/* --- the record --- */
+
+static uint64_t requests_wall_time(const struct requests *r, int64_t ms)
+{
+	return ms ? (uint64_t)(ms + r->offset_ms) : 0;
+}
+
+static struct wire_request_counts requests_fill_counts(const struct requests *r,
+						       const struct ledger_entry *entry,
+						       const struct tally_sum *sum)
+{
+	struct wire_request_counts counts = {.ok = sum->counts.ok,
+					     .failed = sum->counts.failed,
+					     .refused = sum->counts.refused,
+					     .timed_out = sum->counts.timed_out,
+					     .waiting = requests_count_waiting(entry->outcome),
+					     .recovered = sum->is_recovered};
+
+	if (counts.failed) {
+		counts.status = atomic_load(&entry->outcome->status);
+		counts.first_failed = requests_wall_time(r, sum->first_failed_ms);
+		counts.last_failed = requests_wall_time(r, sum->last_failed_ms);
+	}
+	return counts;
+}
+
+static void requests_add(const struct requests *r, const struct ledger_entry *entry,
+			 struct wire_request_counts *counts, struct wire_obs_requests *out)
+{
+	if (entry->kind != LEDGER_REPLICA && out->routes.n < ROUTES_MAX)
+		out->routes.v[out->routes.n++] =
+			(struct wire_route_requests){.deployment = entry->deployment,
+						     .service = entry->service,
+						     .domain = entry->name,
+						     .path = entry->path,
+						     .port = entry->port,
+						     .counts = counts};
+	if (entry->kind == LEDGER_REPLICA && out->replicas.n < REPLICAS_MAX)
+		out->replicas.v[out->replicas.n++] = (struct wire_replica_requests){
+			.deployment = entry->deployment,
+			.service = entry->service,
+			.replica = entry->name,
+			.generation = entry->generation,
+			.revision = entry->revision,
+			.port = entry->port,
+			.counts = counts,
+			.connects = entry->knock.is_open,
+			.unreachable = requests_wall_time(r, entry->knock.failing_ms),
+			.hung = requests_wall_time(r, atomic_load(&entry->outcome->hung_ms))};
+}
+
+/* Add the entries that fail, or the others that have something to report. */
+static void requests_add_all(const struct requests *r, bool are_failing, struct jaco_arena *arena,
+			     struct wire_obs_requests *out)
+{
+	for (size_t i = 0; i < r->ledger->n; i++) {
+		const struct ledger_entry *entry = r->ledger->v[i];
+		struct tally_sum sum = tally_sum(&entry->tally);
+		struct wire_request_counts counts = requests_fill_counts(r, entry, &sum);
+
+		if (requests_is_reported(r, entry) &&
+		    requests_is_failing(entry, &sum) == are_failing &&
+		    (are_failing || counts.ok || counts.failed || counts.waiting ||
+		     entry->knock.is_open))
+			requests_add(r, entry, jaco_arena_memdup(arena, &counts, sizeof(counts)),
+				     out);
+	}
+}
+
+static void requests_publish(struct requests *r, int64_t now_ms)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	int64_t offset_ms = jaco_time_wall_ms() - now_ms;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_obs_requests out = {.has = 0};
+
+	if (llabs(offset_ms - r->offset_ms) > 500) /* jitter must not change the record */
+		r->offset_ms = offset_ms;
+	out.routes.v = jaco_arena_alloc_n(&arena, JACO_MIN(r->ledger->n, (size_t)ROUTES_MAX) + 1,
+					  sizeof(*out.routes.v));
+	out.replicas.v = jaco_arena_alloc_n(
+		&arena, JACO_MIN(r->ledger->n, (size_t)REPLICAS_MAX) + 1, sizeof(*out.replicas.v));
+	requests_add_all(r, true, &arena, &out);
+	requests_add_all(r, false, &arena, &out);
+	r->published_ms = now_ms;
+	if (jaco_daemon_publish_topic(r->daemon, "requests", &wire_obs_requests_desc, &out, &err) <
+	    0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
+}
+
+static void requests_on_tick(struct jaco_timer *timer, void *ctx)
+{
+	struct requests *r = ctx;
+	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	bool is_urgent = requests_update(r, now_ms);
+
+	if (!r->published_ms || is_urgent != r->was_urgent ||
+	    now_ms - r->published_ms >= (is_urgent ? URGENT_PUBLISH_MS : CALM_PUBLISH_MS))
+		requests_publish(r, now_ms);
+	r->was_urgent = is_urgent;
+	if (r->ledger->n)
+		jaco_timer_arm(timer, is_urgent ? URGENT_TICK_MS : CALM_TICK_MS);
+}
+
+void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger)
+{
+	*requests = (struct requests){.daemon = daemon, .ledger = ledger};
+	jaco_timer_init(&daemon->loop, &requests->tick, requests_on_tick, requests);
+}
+
+void requests_close(struct requests *requests)
+{
+	if (requests->daemon)
+		jaco_timer_fini(&requests->tick);
+	*requests = (struct requests){.daemon = NULL};
+}
+
+void requests_follow(struct requests *requests)
+{
+	if (requests->table == requests->ledger->table)
+		return;
+	requests->table = requests->ledger->table;
+	if (!requests->ledger->n) /* no tick follows */
+		requests->published_ms = 0;
+	if (requests->was_urgent)
+		jaco_timer_arm_if_idle(&requests->tick, FIRST_MS);
+	else
+		jaco_timer_arm(&requests->tick, FIRST_MS);
+}

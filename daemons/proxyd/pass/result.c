@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * result.c - see result.h. */
+#include "daemons/proxyd/pass/result.h"
+
+#include "daemons/proxyd/replica/hang.h"
+#include "daemons/proxyd/replica/upstream.h"
+
+#define WAITING_MS 2000
+
+static bool result_is_late(const struct stream *s)
+{
+	return (uint64_t)s->part.worker->now_ns - s->start_ns >= (uint64_t)WAITING_MS * JACO_MS;
+}
+
+/* 501 and 505 reject a method or protocol version, which is the client's choice. */
+static bool result_is_server_error(unsigned status)
+{
+	return status >= 500 && status != 501 && status != 505;
+}
+
+void result_response(struct stream *s)
+{
+	enum outcome_kind kind = result_is_server_error(s->status) ? OUTCOME_ERROR : OUTCOME_OK;
+	struct outcome *replica = s->upstream->endpoint.outcome;
+	unsigned worker = s->part.worker->index;
+
+	outcome_count(s->route->outcome, worker, kind, s->status);
+	outcome_count(replica, worker, kind, s->status);
+	if (JACO_UNLIKELY(outcome_is_hung(replica)))
+		atomic_store(&replica->hung_ms, 0);
+	if (JACO_UNLIKELY(s->route_gauge))
+		result_stop_waiting(s);
+}
+
+void result_attempt_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
+{
+	if (kind == OUTCOME_REFUSED && s->waiter.line) /* it retries many times a second */
+		return;
+	outcome_count(s->upstream->endpoint.outcome, s->part.worker->index, kind, status);
+}
+
+void result_own_response(const struct stream *s)
+{
+	if (s->status < 500) /* the client's own error */
+		return;
+	outcome_count(s->route->outcome, s->part.worker->index,
+		      s->status == 503   ? OUTCOME_REFUSED
+		      : s->status == 504 ? OUTCOME_TIMED_OUT
+					 : OUTCOME_BROKEN,
+		      s->status);
+}
+
+/* Clients also leave long polls and slow pages, so the replica must be known to hang. */
+void result_abandoned(const struct stream *s)
+{
+	unsigned worker = s->part.worker->index;
+
+	if (!result_is_late(s))
+		return;
+	if (!s->uconn || s->uconn->is_connecting) {
+		outcome_count(s->route->outcome, worker, OUTCOME_REFUSED, 0);
+	} else if (outcome_is_hung(s->upstream->endpoint.outcome)) {
+		outcome_count(s->route->outcome, worker, OUTCOME_TIMED_OUT, 0);
+		result_attempt_failed(s, OUTCOME_TIMED_OUT, 0);
+	}
+}
+
+static void result_raise_gauge(const struct stream *s, _Atomic uint64_t **gauge,
+			       struct outcome *outcome)
+{
+	if (*gauge || !outcome)
+		return;
+	*gauge = &outcome->lanes[s->part.worker->index].waiting;
+	atomic_fetch_add_explicit(*gauge, 1, memory_order_relaxed);
+}
+
+static void result_lower_gauge(_Atomic uint64_t **gauge)
+{
+	if (*gauge)
+		atomic_fetch_sub_explicit(*gauge, 1, memory_order_relaxed);
+	*gauge = NULL;
+}
+
+void result_wait(struct stream *s)
+{
+	bool is_sent = s->uconn && !s->uconn->is_connecting;
+
+	if (s->is_started || (is_sent && !s->up.is_done && s->uconn->writable)) /* uploading */
+		return;
+	if (is_sent && (s->route->n_targets > 1 || s->route->is_reported))
+		hang_suspect(s->upstream, s->route);
+	if (s->uconn && !result_is_late(s))
+		return;
+	result_raise_gauge(s, &s->route_gauge, s->route->outcome);
+	if (s->uconn && s->route_gauge)
+		result_raise_gauge(s, &s->replica_gauge, s->upstream->endpoint.outcome);
+}
+
+void result_stop_waiting(struct stream *s)
+{
+	result_lower_gauge(&s->route_gauge);
+	result_lower_gauge(&s->replica_gauge);
+}

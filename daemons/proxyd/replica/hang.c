@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * hang.c - see hang.h. */
+#include "daemons/proxyd/replica/hang.h"
+
+#include "daemons/proxyd/replica/outcome.h"
+#include "daemons/proxyd/replica/probe.h"
+#include "daemons/proxyd/replica/upstream.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/mem.h"
+
+#define SILENCE_MS 1000  /* before the probe */
+#define PROBE_MS   2000  /* for its response */
+#define STICKY_MS  10000 /* the same where clients lose their session with their replica */
+#define REPEAT_MS  10000 /* between probes */
+
+enum hang_phase { HANG_LISTENING, HANG_PROBING, HANG_CONFIRMED };
+
+struct hang {
+	struct part part;
+	struct upstream *upstream;
+	struct probe probe;
+	char *host, *path;
+	enum hang_phase phase;
+	int64_t patience_ms;
+	uint32_t n_responses; /* of the replica, at the start */
+};
+
+static struct hang *hang_of(struct part *part)
+{
+	return JACO_CONTAINER_OF(part, struct hang, part);
+}
+
+/* NULL once the replica has left the table, which owns its outcome. */
+static struct outcome *hang_find_outcome(const struct upstream *upstream)
+{
+	return upstream->is_gone ? NULL : upstream->endpoint.outcome;
+}
+
+static uint32_t hang_count_responses(const struct outcome *outcome)
+{
+	return outcome_total(outcome, OUTCOME_OK) + outcome_total(outcome, OUTCOME_ERROR);
+}
+
+static void hang_end(struct part *part)
+{
+	probe_cancel(&hang_of(part)->probe);
+	part_end(part);
+}
+
+static void hang_fini(struct part *part)
+{
+	struct hang *hang = hang_of(part);
+
+	upstream_unref(hang->upstream);
+	jaco_free(hang->host);
+	jaco_free(hang->path);
+	jaco_free(hang);
+}
+
+static void hang_log(const struct hang *hang, const char *event)
+{
+	char address[JACO_ADDR_TEXT_BYTES];
+
+	jaco_addr_render(address, &hang->upstream->addr);
+	jaco_log_notice(event, KV_STR(address, &address[0]), KV_STR(domain, hang->host));
+}
+
+/* The replica does not hang.  It gets no other probe for @rest_ms. */
+static void hang_acquit(struct hang *hang, int64_t rest_ms)
+{
+	struct outcome *outcome = hang_find_outcome(hang->upstream);
+
+	if (outcome) {
+		atomic_store(&outcome->hung_ms, 0);
+		atomic_store(&outcome->watched_ms, hang->part.worker->now_ms + rest_ms);
+	}
+	if (outcome && hang->phase == HANG_CONFIRMED)
+		hang_log(hang, "replica no longer hangs");
+	hang_end(&hang->part);
+}
+
+/* A refused or closed connection is no hang either: requests then fail over at once. */
+static void hang_on_status(struct probe *probe, int status)
+{
+	hang_acquit(JACO_CONTAINER_OF(probe, struct hang, probe), REPEAT_MS);
+}
+
+static void hang_wait(struct hang *hang, struct outcome *outcome, int64_t ms)
+{
+	atomic_store(&outcome->watched_ms, hang->part.worker->now_ms + ms + REPEAT_MS);
+	part_time(&hang->part, ms);
+}
+
+static void hang_on_timer(struct part *part)
+{
+	struct hang *hang = hang_of(part);
+	struct outcome *outcome = hang_find_outcome(hang->upstream);
+
+	if (!outcome || hang_count_responses(outcome) != hang->n_responses ||
+	    (hang->phase == HANG_CONFIRMED && !outcome_is_hung(outcome))) {
+		hang_acquit(hang, 0);
+		return;
+	}
+	switch (hang->phase) {
+	case HANG_LISTENING:
+		hang->phase = HANG_PROBING;
+		hang_wait(hang, outcome, hang->patience_ms);
+		probe_start(&hang->probe, hang->upstream);
+		break;
+	case HANG_PROBING:
+		hang->phase = HANG_CONFIRMED;
+		atomic_store(&outcome->hung_ms, part->worker->now_ms);
+		hang_log(hang, "replica hangs");
+		hang_wait(hang, outcome, REPEAT_MS);
+		break;
+	case HANG_CONFIRMED: /* it may have recovered and lost the earlier connection */
+		hang_wait(hang, outcome, REPEAT_MS);
+		probe_cancel(&hang->probe);
+		probe_start(&hang->probe, hang->upstream);
+		break;
+	}
+}
+
+static const struct part_kind kind = {
+	.end = hang_end, .fini = hang_fini, .on_time = hang_on_timer};
+
+void hang_suspect(struct upstream *upstream, const struct route *route)
+{
+	struct outcome *outcome = hang_find_outcome(upstream);
+	struct worker *worker = upstream->worker;
+	int64_t watched_ms = outcome ? atomic_load(&outcome->watched_ms) : 0;
+	struct hang *hang;
+
+	if (!outcome || watched_ms > worker->now_ms ||
+	    !atomic_compare_exchange_strong(&outcome->watched_ms, &watched_ms, INT64_MAX))
+		return;
+	hang = jaco_alloc(sizeof(*hang));
+	part_begin(&hang->part, worker, &kind);
+	hang->upstream = upstream;
+	upstream->refs++;
+	hang->host = jaco_strdup(route->domain[0] == '*' ? "localhost" : route->domain);
+	hang->path = jaco_strdup(route->health.path ? route->health.path : "/");
+	hang->probe = (struct probe){.on_status = hang_on_status,
+				     .host = hang->host,
+				     .path = hang->path,
+				     .h2c = route->h2c,
+				     .send_proxy = route->send_proxy};
+	hang->patience_ms =
+		route->sticky_cookie || route->balance == BALANCE_HASH ? STICKY_MS : PROBE_MS;
+	hang->n_responses = hang_count_responses(outcome);
+	hang_wait(hang, outcome, SILENCE_MS);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * outcome.h - counts what becomes of the requests of one route, published port or replica.
+ *
+ * Each worker writes its own lane, so counting shares no cache line.  The counters only grow and
+ * may wrap; the control thread owns the struct and takes the differences (control/ledger.h). */
+#pragma once
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+enum outcome_kind {
+	OUTCOME_OK,
+	OUTCOME_ACCEPTED,  /* a connection, which the kernel also accepts for a hung replica */
+	OUTCOME_ERROR,     /* the replica responded with a server error */
+	OUTCOME_BROKEN,    /* it closed the connection, or sent no valid response */
+	OUTCOME_REFUSED,   /* no connection */
+	OUTCOME_TIMED_OUT, /* no response */
+	OUTCOME_KINDS,
+};
+
+struct outcome_lane {
+	_Atomic uint64_t waiting;
+	_Atomic uint32_t counts[OUTCOME_KINDS];
+	char apart[64]; /* the next lane begins on another cache line */
+};
+
+struct outcome {
+	_Atomic int64_t hung_ms;    /* monotonic: since when the replica hangs; 0: it does not */
+	_Atomic int64_t watched_ms; /* monotonic: no other probe for a hang starts before then */
+	_Atomic uint32_t status;    /* of the last failure; 0: it had none */
+	unsigned n_lanes;
+	struct outcome_lane lanes[];
+};
+
+/* On the thread of @worker.  @outcome may be NULL. */
+static inline void outcome_count(struct outcome *outcome, unsigned worker, enum outcome_kind kind,
+				 unsigned status)
+{
+	_Atomic uint32_t *count;
+
+	if (!outcome)
+		return;
+	count = &outcome->lanes[worker].counts[kind];
+	atomic_store_explicit(count, atomic_load_explicit(count, memory_order_relaxed) + 1,
+			      memory_order_relaxed);
+	if (kind != OUTCOME_OK)
+		atomic_store_explicit(&outcome->status, status, memory_order_relaxed);
+}
+
+/* The sum over all workers; any thread may call. */
+static inline uint32_t outcome_total(const struct outcome *outcome, enum outcome_kind kind)
+{
+	uint32_t total = 0;
+
+	for (unsigned i = 0; i < outcome->n_lanes; i++)
+		total += atomic_load_explicit(&outcome->lanes[i].counts[kind],
+					      memory_order_relaxed);
+	return total;
+}
+
+/* @outcome may be NULL. */
+static inline bool outcome_is_hung(const struct outcome *outcome)
+{
+	return outcome && atomic_load_explicit(&outcome->hung_ms, memory_order_relaxed);
+}
