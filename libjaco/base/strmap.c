@@ -112,6 +112,27 @@ void jaco_strmap_put(struct jaco_strmap *map, const char *key, void *value)
 	*slot = (struct jaco_strmap_slot){slot->key ? slot->key : key, value, hash};
 }
 
+void *jaco_strmap_remove(struct jaco_strmap *map, const char *key)
+{
+	struct jaco_strmap_slot *slot = map->n ? slot_of(map, hash_of(map, key), key) : NULL;
+	void *value = slot ? slot->value : NULL;
+	size_t mask = map->n_slots - 1;
+
+	if (!value)
+		return NULL;
+	*slot = (struct jaco_strmap_slot){.key = NULL};
+	map->n--;
+	/* The gap would hide the keys that follow it, so insert them again. */
+	for (size_t i = ((size_t)(slot - map->slots) + 1) & mask; map->slots[i].key;
+	     i = (i + 1) & mask) {
+		struct jaco_strmap_slot moved = map->slots[i];
+
+		map->slots[i] = (struct jaco_strmap_slot){.key = NULL};
+		*slot_of(map, moved.hash, moved.key) = moved;
+	}
+	return value;
+}
+
 void jaco_strmap_fini(struct jaco_strmap *map)
 {
 	jaco_free(map->slots);

@@ -31,6 +31,9 @@ void *jaco_strmap_find(const struct jaco_strmap *map, const char *key);
 /* Add @key or replace its value.  The key is borrowed while the map lives; @value is not NULL. */
 void jaco_strmap_put(struct jaco_strmap *map, const char *key, void *value);
 
+/* Remove @key and return its value; NULL if it is missing. */
+void *jaco_strmap_remove(struct jaco_strmap *map, const char *key);
+
 /* Free the table; keys and values are the caller's. */
 void jaco_strmap_fini(struct jaco_strmap *map);
 #define jaco_strmap_cleanup jaco_strmap_fini

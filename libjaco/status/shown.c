@@ -1,69 +1,69 @@
-/* SPDX-License-Identifier: Apache-2.0
- *
- * shown.c - see shown.h. */
+/* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/status/shown.h"
 
-#include <string.h>
-
-#include <uthash.h>
-
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/strmap.h"
 
-struct jaco_shown {
+struct shown_item {
 	char *key;
 	char *text;
-	UT_hash_handle hh;
 };
 
-static struct jaco_shown *find(struct jaco_shown *shown, const char *key)
-{
-	struct jaco_shown *found;
+struct jaco_shown {
+	struct jaco_strmap items;
+};
 
-	HASH_FIND_STR(shown, key, found);
-	return found;
+static struct shown_item *shown_find(const struct jaco_shown *shown, const char *key)
+{
+	return shown ? jaco_strmap_find(&shown->items, key) : NULL;
 }
 
-static void drop(struct jaco_shown **shown, struct jaco_shown *one)
+static void shown_item_free(struct shown_item *take_item)
 {
-	HASH_DEL(*shown, one);
-	jaco_free(one->key);
-	jaco_free(one->text);
-	jaco_free(one);
+	if (!take_item)
+		return;
+	jaco_free(take_item->key);
+	jaco_free(take_item->text);
+	jaco_free(take_item);
 }
 
 bool jaco_shown_is_news(struct jaco_shown **shown, const char *key, const char *text)
 {
-	struct jaco_shown *one = find(*shown, key);
+	struct shown_item *item = shown_find(*shown, key);
 
-	if (one && strcmp(one->text, text) == 0)
+	if (item && jaco_str_eq(item->text, text))
 		return false;
-	if (!one) {
-		one = jaco_alloc(sizeof(*one));
-		one->key = jaco_strdup(key);
-		HASH_ADD_KEYPTR(hh, *shown, one->key, strlen(one->key), one);
+	if (!*shown)
+		*shown = jaco_alloc(sizeof(**shown));
+	if (!item) {
+		item = jaco_alloc(sizeof(*item));
+		item->key = jaco_strdup(key);
+		jaco_strmap_put(&(*shown)->items, item->key, item);
 	}
-	jaco_free(one->text);
-	one->text = jaco_strdup(text);
+	jaco_free(item->text);
+	item->text = jaco_strdup(text);
 	return true;
 }
 
 bool jaco_shown_has(struct jaco_shown *shown, const char *key)
 {
-	return find(shown, key) != NULL;
+	return shown_find(shown, key) != NULL;
 }
 
 void jaco_shown_drop(struct jaco_shown **shown, const char *key)
 {
-	struct jaco_shown *one = find(*shown, key);
-
-	if (one)
-		drop(shown, one);
+	if (*shown)
+		shown_item_free(jaco_strmap_remove(&(*shown)->items, key));
 }
 
 void jaco_shown_fini(struct jaco_shown **shown)
 {
-	struct jaco_shown *one, *next;
-
-	HASH_ITER(hh, *shown, one, next)
-		drop(shown, one);
+	if (!*shown)
+		return;
+	for (size_t i = 0; i < (*shown)->items.n_slots; i++)
+		shown_item_free((*shown)->items.slots[i].value);
+	jaco_strmap_fini(&(*shown)->items);
+	jaco_free(*shown);
+	*shown = NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 #include "tests/lib/test.h"
 
 /* The paper's own example: key 00..0f, message 00..0e. */
@@ -47,5 +48,22 @@ JT_CASE(each_map_has_a_key_of_its_own)
 	JT_TRUE(one.seed[0] != other.seed[0] && one.seed[1] != other.seed[1]);
 }
 
+JT_CASE(removing_keys_leaves_the_others)
+{
+	jaco_auto(jaco_strmap) struct jaco_strmap map = JACO_STRMAP_INIT;
+	static char keys[1000][8];
+
+	JT_TRUE(!jaco_strmap_remove(&map, "0"));
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i++) {
+		(void)jaco_str_format(keys[i], sizeof(keys[i]), "%zu", i);
+		jaco_strmap_put(&map, keys[i], keys[i]);
+	}
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i += 2)
+		JT_TRUE(jaco_strmap_remove(&map, keys[i]) == keys[i]);
+	JT_EQ(map.n, JACO_ARRAY_SIZE(keys) / 2);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i++)
+		JT_TRUE(jaco_strmap_find(&map, keys[i]) == (i % 2 ? keys[i] : NULL));
+}
+
 JT_MAIN(JT_RUN(the_hash_is_siphash), JT_RUN(what_is_put_is_found_and_the_last_value_stands),
-	JT_RUN(each_map_has_a_key_of_its_own))
+	JT_RUN(each_map_has_a_key_of_its_own), JT_RUN(removing_keys_leaves_the_others))
