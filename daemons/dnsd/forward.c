@@ -13,6 +13,7 @@
 
 #include "daemons/dnsd/ask.h"
 #include "daemons/dnsd/cache.h"
+#include "daemons/dnsd/outage.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -46,6 +47,7 @@ struct forward_flight {
 	bool is_tcp;       /* the clients are: a truncated reply does not help them */
 	uint64_t hash;
 	bool is_plain;     /* this upstream takes no EDNS: asked without */
+	bool is_answered;  /* an upstream has looked the name up, even if in vain */
 	uint8_t *query;    /* as sent, behind two bytes of TCP length */
 	size_t query_n;    /* whole */
 	size_t plain_n;    /* without its OPT record; the same when it has none */
@@ -68,6 +70,7 @@ struct forward {
 	struct cache *cache;
 	size_t cache_max;
 	size_t n_flights, n_clients;
+	struct outage outage; /* of the node's upstreams */
 	LIST_HEAD(, forward_flight) flights;
 	LIST_HEAD(, forward_flight) buckets[BUCKETS];
 	uint8_t in[PACKET_MAX];  /* what came from upstream */
@@ -93,6 +96,7 @@ void forward_configure(struct forward *forward, const struct jaco_addr *upstream
 {
 	upstreams_unref(forward->upstreams);
 	forward->upstreams = upstreams_new(0, upstreams, n);
+	forward->outage = (struct outage){.n_failed = 0};
 	forward->timeout_ms = timeout_ms;
 	if (cache_bytes == forward->cache_max)
 		return;
@@ -132,6 +136,11 @@ void forward_set_resolvers(struct forward *forward, const struct forward_resolve
 void forward_set_ipv6_only(struct forward *forward, bool is_ipv6_only)
 {
 	forward->is_ipv6_only = is_ipv6_only;
+}
+
+bool forward_is_down(const struct forward *forward)
+{
+	return outage_is_active(&forward->outage, jaco_loop_now(forward->loop).ns / JACO_MS);
 }
 
 static struct upstreams *find_upstreams(const struct forward *forward, unsigned resolver)
@@ -251,6 +260,9 @@ static void flight_finish(struct forward_flight *flight, const uint8_t *reply, s
 {
 	struct forward *forward = flight->forward;
 
+	if (flight->upstreams == forward->upstreams)
+		outage_add(&forward->outage, flight->is_answered,
+			   jaco_loop_now(forward->loop).ns / JACO_MS);
 	flight_retire(flight);
 	while (!LIST_EMPTY(&flight->clients)) {
 		struct forward_client *client = LIST_FIRST(&flight->clients);
@@ -348,6 +360,7 @@ static void flight_take(struct forward_flight *flight, const uint8_t *msg, size_
 	unsigned rcode = msg[3] & PACKET_RCODE;
 	bool is_cut = msg[2] & PACKET_TC;
 
+	flight->is_answered |= rcode != PACKET_REFUSED;
 	if (rcode == PACKET_FORMERR && !flight->is_plain && flight->plain_n < flight->query_n) {
 		/* A server from before EDNS (RFC 6891 section 7) has an answer all the same. */
 		flight_close_socket(flight);

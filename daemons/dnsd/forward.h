@@ -82,5 +82,8 @@ void forward_cancel(struct forward_client *client);
 /* The owner of @shares goes, and has cancelled its clients: what was asked for them is nobody's. */
 void forward_disown(struct forward *forward, const struct shares *shares);
 
+/* Do the node's own upstreams fail to answer any query?  See outage.h. */
+bool forward_is_down(const struct forward *forward);
+
 /* Clients that wait. */
 size_t forward_waiting(const struct forward *forward);

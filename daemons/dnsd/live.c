@@ -238,6 +238,21 @@ void live_reloaded(void *self)
 	jaco_view_poke(&live->daemon->view);
 }
 
+const char *live_fault(void *self, struct jaco_arena *arena)
+{
+	const struct live *live = self;
+
+	if (!forward_is_down(live->dnsd.forward))
+		return NULL;
+	return jaco_arena_printf(
+		arena,
+		"containers cannot resolve external names: no DNS server of %s responds; check "
+		"them, or set others as dns.forwarders in jacod.yaml and run `systemctl reload "
+		"jaco-dnsd` on %s",
+		live->daemon->config.dns_forwarders.n ? "dns.forwarders" : RESOLV_CONF,
+		live->daemon->host);
+}
+
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)
 {
 	struct live *live = self;

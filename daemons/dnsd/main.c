@@ -37,6 +37,7 @@ static const struct jaco_daemon_spec dnsd_spec = {
 	.metrics = live_metrics,
 	.reloaded = live_reloaded,
 	.facts = live_facts,
+	.fault = live_fault,
 };
 
 static int open_live(struct live *live, struct jaco_daemon *daemon, struct jaco_err *err)

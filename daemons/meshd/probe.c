@@ -50,6 +50,13 @@ unsigned probe_loss(const struct probe_path *path)
 	return n ? (n - (n_back > n ? n : n_back)) * 1000 / n : 0;
 }
 
+static const struct jaco_repeat_rule loss_rule = {.times = 4, .gap_ms = 30 * 1000};
+
+bool probe_is_lossy(const struct probe_path *path)
+{
+	return jaco_repeat_count(&path->losses, loss_rule, path->sent_at.ns / JACO_MS) > 0;
+}
+
 static void take_answer(struct probe *probe, uint32_t from, const struct packet *packet)
 {
 	struct probe_path *path = find(probe, from);
@@ -167,6 +174,9 @@ static void send_one(struct probe *probe, struct probe_path *path)
 
 	path->answered <<= 1;
 	path->sent_at = jaco_loop_now(probe->loop);
+	/* Judge the probe before the last, so that one late answer is no loss. */
+	if ((path->answered & 0xc) == 0x8)
+		jaco_repeat_add(&path->losses, loss_rule, path->sent_at.ns / JACO_MS);
 	(void)sendto(probe->fd, &packet, sizeof(packet), MSG_DONTWAIT, &to.sa, to.n);
 }
 

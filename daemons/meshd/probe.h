@@ -16,6 +16,7 @@
 #include "daemons/meshd/mtu.h"
 #include "daemons/meshd/plan.h"
 #include "libjaco/base/err.h"
+#include "libjaco/base/repeat.h"
 #include "libjaco/io/loop.h"
 
 #define PROBE_PORT   7004
@@ -34,6 +35,7 @@ struct probe_path {
 	struct jaco_time answered_at;
 	struct jaco_time heard_at; /* a question or an answer of it came in; .ns 0: never */
 	struct mtu mtu;
+	struct jaco_repeat losses; /* an outage of any length counts once */
 	bool is_seen;
 };
 
@@ -65,5 +67,8 @@ const struct probe_path *probe_find(const struct probe *probe, uint32_t addr);
 
 /* Lost probes per thousand over the window; 0 before the first. */
 unsigned probe_loss(const struct probe_path *path);
+
+/* Are probes lost again and again? */
+bool probe_is_lossy(const struct probe_path *path);
 
 void probe_close(struct probe *probe);

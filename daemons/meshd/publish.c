@@ -142,6 +142,7 @@ static void fill_peer(const struct meshd *meshd, const struct mesh_peer *want,
 	if (!path)
 		return;
 	out->mtu = path->mtu.found;
+	out->lossy = probe_is_lossy(path);
 	JACO_SET(out, obs_peer, loss_permille, probe_loss(path));
 	if (path->rtt_us && probe_loss(path) < 1000)
 		out->rtt_us = path->rtt_us;
@@ -202,6 +203,7 @@ static uint64_t digest_paths(const struct wire_obs_mesh *mesh)
 			h = jaco_hash_text(h, peer->relay);
 		h = jaco_hash(h, &is_fresh, sizeof(is_fresh));
 		h = jaco_hash(h, &is_lossy, sizeof(is_lossy));
+		h = jaco_hash(h, &peer->lossy, sizeof(peer->lossy));
 		h = jaco_hash(h, &peer->hears, sizeof(peer->hears));
 		h = jaco_hash(h, &peer->mtu, sizeof(peer->mtu));
 	}

@@ -11,6 +11,8 @@
 
 /* Correct clocks of two nodes may differ by this much. */
 #define JACO_SKEW_MS INT64_C(60000)
+/* A larger difference is shown to users. */
+#define JACO_SKEW_NOTICED_MS INT64_C(5000)
 
 /* Is @past_ms, the wall time of a past event, later than skew can explain?  Both times may be any
  * number. */

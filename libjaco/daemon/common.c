@@ -37,6 +37,8 @@ int daemon_on_hello(struct jaco_daemon *daemon, struct jaco_call *call,
 		.pid = (uint32_t)getpid(),
 	};
 
+	if (daemon->spec->fault && daemon->self)
+		out.fault = daemon->spec->fault(daemon->self, call->arena);
 	jaco_call_reply(call, daemon_hello, &out);
 	return 0;
 }

@@ -74,6 +74,9 @@ struct jaco_daemon_spec {
 	void (*reloaded)(void *self);
 	/* Add facts to `status`.  May be NULL. */
 	void (*facts)(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);
+	/* A fault for `jaco status` that no observed record of this daemon shows, as "effect:
+	 * cause; remedy"; NULL: none.  raftd polls it every few seconds.  May be NULL. */
+	const char *(*fault)(void *self, struct jaco_arena *arena);
 };
 
 /* An option of one daemon besides the common ones; values are read by jaco_daemon_option(). */

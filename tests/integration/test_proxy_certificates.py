@@ -5,6 +5,7 @@ import random
 import re
 import socket
 import ssl
+import time
 
 import pytest
 
@@ -58,6 +59,9 @@ def test_tls_for_names_without_a_route_reaches_the_published_port_as_it_is(node,
     with open(ours["cert"]) as f:
         pem = f.read()
     node.daemon.wait(lambda: pem_of("a.test") == pem, LIMIT, "the route has its certificate")
+    node.daemon.wait(lambda: (store.get("/obs/node/n1/ingress") or {}).get("files"), LIMIT, "it is listed")
+    file, = store.get("/obs/node/n1/ingress")["files"]
+    assert file["domain"] == "a.test" and file["since"] <= time.time() * 1000 < file["ends"]
     assert pem_of("anything.test") == pem_of(None) == secure.pem
     assert pem_of("anything.test", version=ssl.TLSVersion.TLSv1_2) == secure.pem
     with pytest.raises(ssl.SSLError, match="UNRECOGNIZED_NAME|unrecognized name"):

@@ -309,3 +309,20 @@ int tls_store_serve(struct tls_store *store, int certificate, const char *domain
 	return jaco_err_set(err, JACO_VALIDATION_FAILED, "the certificate carries no DNS name%s%s",
 			    domain ? " of " : "", domain ? domain : "");
 }
+
+static uint64_t tls_store_time_ms(const ASN1_TIME *time)
+{
+	struct tm tm;
+	time_t s = ASN1_TIME_to_tm(time, &tm) == 1 ? timegm(&tm) : 0;
+
+	return s > 0 ? (uint64_t)s * 1000 : 0;
+}
+
+void tls_store_validity(const struct tls_store *store, int certificate, uint64_t *out_from_ms,
+			uint64_t *out_until_ms)
+{
+	const X509 *leaf = store->certificates[certificate]->leaf;
+
+	*out_from_ms = tls_store_time_ms(X509_get0_notBefore(leaf));
+	*out_until_ms = tls_store_time_ms(X509_get0_notAfter(leaf));
+}

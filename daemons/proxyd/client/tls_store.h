@@ -40,6 +40,10 @@ int tls_store_keep(struct tls_store *store, const struct tls_store *before, cons
 int tls_store_serve(struct tls_store *store, int certificate, const char *domain,
 		    struct jaco_err *err);
 
+/* When @certificate becomes valid and when it expires, in milliseconds since the epoch. */
+void tls_store_validity(const struct tls_store *store, int certificate, uint64_t *out_from_ms,
+			uint64_t *out_until_ms);
+
 /* The certificate for a host name or an IP address, exactly or by wildcard; NULL: none. */
 const struct tls_certificate *tls_store_find(const struct tls_store *store, const char *host);
 

@@ -20,6 +20,7 @@
 #define PATHS_ID_BYTES sizeof(uint64_t)
 #define PEM_BYTES_MAX  (256 * 1024)
 #define REFUSED_MAX    64 /* limit of obs_ingress.refused */
+#define FILES_MAX      1024 /* limit of obs_ingress.files */
 
 static int certs_read_bytes(int fd, size_t bytes, const char *path, struct jaco_buf *out,
 			    struct jaco_err *err)
@@ -174,6 +175,19 @@ static int certs_add_file(struct certs_build *f, const struct tables_domain *d,
 			   : tls_store_keep(f->store, f->certs->store, d->name, id, PATHS_ID_BYTES);
 }
 
+static void certs_list_file(struct certs_build *f, const char *domain, int number)
+{
+	struct certs *certs = f->certs;
+	struct wire_cert_wait file = {.state = "file"};
+
+	if (certs->n_files == FILES_MAX)
+		return;
+	file.domain = jaco_arena_strdup(&certs->arena, domain);
+	tls_store_validity(f->store, number, &file.since, &file.ends);
+	certs->files = jaco_arena_append(&certs->arena, certs->files, certs->n_files, sizeof(file));
+	certs->files[certs->n_files++] = file;
+}
+
 static void certs_add_files(struct certs_build *f)
 {
 	const struct tables *tables = f->tables;
@@ -197,6 +211,8 @@ static void certs_add_files(struct certs_build *f)
 			certs_refuse(f->certs, d->name, false, &err);
 		else if (file->err.code != JACO_OK)
 			certs_refuse(f->certs, d->name, file->number > 0, &file->err);
+		if (file->number > 0 && err.code == JACO_OK)
+			certs_list_file(f, d->name, file->number - 1);
 	}
 	jaco_free(files);
 }
@@ -268,7 +284,8 @@ struct tls_store *certs_follow(struct certs *certs, const struct tables *tables,
 		jaco_hash(JACO_HASH_START, f.ids, tables->n_certificates * sizeof(f.ids[0]));
 	if (!certs->is_filled || memcmp(digest, certs->digest, sizeof(digest)) != 0) {
 		jaco_arena_reset(&certs->arena);
-		certs->n_refused = 0;
+		certs->n_refused = certs->n_files = 0;
+		certs->files = NULL;
 		if (n || certs_need_store(tables)) {
 			f.store = tls_store_new();
 			certs_fill(&f);

@@ -15,9 +15,11 @@ struct certs {
 	bool is_filled;
 	uint8_t digest[JACO_SHA256_BYTES]; /* of the store's inputs */
 	uint64_t files_hash;               /* of the inodes, sizes and change times of the files */
-	struct jaco_arena arena;           /* holds `refused` */
+	struct jaco_arena arena;           /* holds `refused` and `files` */
 	struct wire_cert_wait *refused;    /* certificates that cannot be served, and why */
 	size_t n_refused;
+	struct wire_cert_wait *files; /* certificates that are served from files */
+	size_t n_files;
 };
 
 void certs_fini(struct certs *certs);

@@ -469,6 +469,8 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 	out.problems.n = live_list_problems(live, problems);
 	out.refused.v = live->certs.refused;
 	out.refused.n = live->certs.n_refused;
+	out.files.v = live->certs.files;
+	out.files.n = live->certs.n_files;
 	out.message = live_problem_message(live);
 	live->idle.is_finishing = !LIST_EMPTY(&live->handover.previous);
 	out.quiet.n = idle_follow(&live->idle, tables, &live->arena, &quiet);

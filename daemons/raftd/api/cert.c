@@ -6,6 +6,7 @@
  * neither can decrypt any other sealed data. */
 #include "daemons/raftd/raftd.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
@@ -78,15 +79,19 @@ static bool cert_node_is_unreachable(struct raftd *raftd, struct jaco_arena *are
 	       liveness.state == JACO_LIVENESS_UNREACHABLE;
 }
 
+/* Find or add the row of @domain; NULL if the list is full. */
+static struct wire_cert_row *cert_find_row(struct cert_lister *l, const char *domain)
+{
+	for (size_t i = 0; i < l->list.items.n; i++)
+		if (strcmp(l->list.items.v[i].domain, domain) == 0)
+			return &l->list.items.v[i];
+	return l->list.items.n < ITEMS_MAX ? cert_add_row(l, domain) : NULL;
+}
+
 static void cert_add_pending(struct cert_lister *l, const struct wire_cert_wait *wait)
 {
-	struct wire_cert_row *row = NULL;
+	struct wire_cert_row *row = cert_find_row(l, wait->domain);
 
-	for (size_t i = 0; i < l->list.items.n && !row; i++)
-		if (strcmp(l->list.items.v[i].domain, wait->domain) == 0)
-			row = &l->list.items.v[i];
-	if (!row && l->list.items.n < ITEMS_MAX)
-		row = cert_add_row(l, wait->domain);
 	if (!row)
 		return;
 	if (!row->not_after)
@@ -112,6 +117,56 @@ static void cert_list_pending(struct raftd *raftd, struct cert_lister *l)
 	}
 }
 
+/* Each node has its own copy of the files, so show the one that expires first. */
+static void cert_add_file(struct cert_lister *l, const struct wire_cert_wait *file)
+{
+	struct wire_cert_row *row = cert_find_row(l, file->domain);
+
+	if (!row || (jaco_str_eq(row->environment, "file") && row->not_after <= file->ends))
+		return;
+	row->environment = "file";
+	row->issued = file->since;
+	row->not_after = file->ends;
+	row->state = file->ends > (uint64_t)jaco_time_wall_ms() ? "valid" : "expired";
+}
+
+static void cert_add_refused(struct cert_lister *l, const char *key,
+			     const struct wire_cert_wait *refused)
+{
+	const char *host = key + sizeof(NODES) - 1;
+	struct wire_cert_wait wait = {.domain = refused->domain, .state = "failed"};
+
+	wait.message = jaco_arena_printf(l->arena, "%.*s: %.900s", (int)strcspn(host, "/"), host,
+					 refused->message ? refused->message : refused->state);
+	cert_add_pending(l, &wait);
+}
+
+/* Add the certificates that the ingress of each reachable node loads from files, or cannot load. */
+static void cert_list_files(struct raftd *raftd, struct cert_lister *l)
+{
+	const struct record *record = NULL;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_obs_ingress ingress;
+
+	while ((record = records_next(&raftd->node.records, NODES, record ? record->key : NULL))) {
+		if (!jaco_str_ends(record->key, "/ingress") || record->value.n == 0 ||
+		    cert_node_is_unreachable(raftd, l->arena, record->key) ||
+		    jaco_unpack(&wire_obs_ingress_desc, record->value.data, record->value.n,
+				l->arena, &ingress, &err) < 0)
+			continue;
+		for (size_t i = 0; i < ingress.files.n; i++)
+			cert_add_file(l, &ingress.files.v[i]);
+		for (size_t i = 0; i < ingress.refused.n; i++)
+			cert_add_refused(l, record->key, &ingress.refused.v[i]);
+	}
+}
+
+static int cert_compare_rows(const void *a, const void *b)
+{
+	return strcmp(((const struct wire_cert_row *)a)->domain,
+		      ((const struct wire_cert_row *)b)->domain);
+}
+
 int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct wire_nothing *req,
 		       struct jaco_err *err)
 {
@@ -120,6 +175,9 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 	if (cert_list_stored(raftd, &l, err) < 0)
 		return -(int)err->code;
 	cert_list_pending(raftd, &l);
+	cert_list_files(raftd, &l);
+	if (l.list.items.n)
+		qsort(l.list.items.v, l.list.items.n, sizeof(*l.list.items.v), cert_compare_rows);
 	jaco_call_reply(call, raftd_cert_list, &l.list);
 	return 0;
 }

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * daemon_health.c - sends a hello to each daemon every few seconds.  A restarting daemon misses one
- * round; a dead or hung daemon misses several. */
+ * round; a dead or hung daemon misses several.  The answer has the daemon's fault, if any, and its
+ * process ID, which shows restarts. */
 #include "daemons/raftd/forward/daemon_health.h"
+
+#include <string.h>
+#include <sys/stat.h>
 
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/store/read.h"
 #include "daemons/raftd/store/watch.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/repeat.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 
@@ -15,12 +20,17 @@
 #define TIMEOUT_MS 2000
 #define MISSED_MAX 2 /* consecutive misses until a daemon is reported */
 
+static const struct jaco_repeat_rule restart_rule = {.times = 5, .gap_ms = 3 * 60 * 1000};
+
 struct check {
 	struct daemon_health *daemon_health;
 	const char *name;
 	struct jaco_pending *pending; /* hello in flight, or NULL */
 	unsigned missed;
 	uint64_t since; /* time of the first miss */
+	uint32_t pid;   /* 0: it has not answered yet */
+	struct jaco_repeat restarts;
+	char fault[JACO_TEXT_MAX]; /* "": none */
 };
 
 struct daemon_health {
@@ -29,6 +39,8 @@ struct daemon_health {
 	const char *trouble;
 	struct jaco_timer round;
 	struct check checks[RELAY_DAEMONS];
+	struct stat config_file;          /* when it was last loaded */
+	char config_error[JACO_TEXT_MAX]; /* "": none */
 };
 
 static void daemon_health_write_record(struct daemon_health *daemon_health)
@@ -36,17 +48,24 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
 	struct node *node = daemon_health->node;
 	struct wire_silent_daemon silent[RELAY_DAEMONS];
-	struct wire_obs_daemons report = {.silent.v = silent};
+	struct wire_daemon_fault faults[RELAY_DAEMONS];
+	struct wire_obs_daemons report = {.silent.v = silent, .faults.v = faults};
 	const struct record *record = NULL;
 	struct kv_bytes value = {.data = NULL};
 	struct jaco_err err = JACO_ERR_INIT;
 	char key[JACO_KEY_MAX];
 
-	for (size_t i = 0; i < RELAY_DAEMONS; i++)
-		if (daemon_health->checks[i].missed >= MISSED_MAX)
+	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
+		const struct check *check = &daemon_health->checks[i];
+
+		if (check->missed >= MISSED_MAX)
 			silent[report.silent.n++] = (struct wire_silent_daemon){
-				.name = daemon_health->checks[i].name,
-				.since = daemon_health->checks[i].since};
+				.name = check->name, .since = check->since};
+		else if (*check->fault)
+			faults[report.faults.n++] = (struct wire_daemon_fault){
+				.name = check->name, .message = check->fault};
+	}
+	report.config = *daemon_health->config_error ? daemon_health->config_error : NULL;
 	report.trouble = *daemon_health->trouble ? daemon_health->trouble : NULL;
 	report.behind = *node->behind ? node->behind : NULL;
 	report.via = *node->via ? node->via : NULL;
@@ -56,7 +75,7 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 				   : NULL;
 	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/daemons", node->host);
 	if ((report.silent.n || report.trouble || report.dashboard || report.behind ||
-	     report.duplicate) &&
+	     report.duplicate || report.faults.n || report.config) &&
 	    jaco_pack(&packed, &wire_obs_daemons_desc, &report, &err) >= 0)
 		value = (struct kv_bytes){packed.data, packed.n};
 	if (records_publish(&node->records, key, value, &record, &err) > 0) {
@@ -102,12 +121,65 @@ static void daemon_health_note_result(struct check *check, bool has_answered)
 		daemon_health_write_record(check->daemon_health);
 }
 
+static void daemon_health_note_fault(struct check *check, const struct wire_hello *hello)
+{
+	int64_t now_ms = jaco_loop_now(&check->daemon_health->node->daemon->loop).ns / JACO_MS;
+	char fault[JACO_TEXT_MAX];
+	uint32_t restarts;
+
+	if (check->pid && check->pid != hello->pid)
+		jaco_repeat_add(&check->restarts, restart_rule, now_ms);
+	check->pid = hello->pid;
+	restarts = jaco_repeat_count(&check->restarts, restart_rule, now_ms);
+	if (restarts)
+		(void)jaco_str_format(fault, sizeof(fault),
+				      "jaco-%s keeps restarting: %u times so far", check->name,
+				      restarts);
+	else
+		(void)jaco_str_format(fault, sizeof(fault), "%s", hello->fault ? hello->fault : "");
+	jaco_str_make_utf8(fault); /* truncation may have split a character */
+	if (jaco_str_eq(fault, check->fault))
+		return;
+	memcpy(check->fault, fault, sizeof(fault));
+	daemon_health_write_record(check->daemon_health);
+}
+
 static void daemon_health_on_hello(void *ctx, const void *out, const struct jaco_err *err)
 {
 	struct check *check = ctx;
 
 	check->pending = NULL;
+	if (out)
+		daemon_health_note_fault(check, out);
 	daemon_health_note_result(check, out != NULL);
+}
+
+/* Running daemons keep their settings, so without this an error would show at the next boot. */
+static void daemon_health_check_config(struct daemon_health *daemon_health)
+{
+	const char *path = daemon_health->node->daemon->config_path;
+	const struct stat *before = &daemon_health->config_file;
+	char *text = daemon_health->config_error;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_config config;
+	struct stat st = {0};
+	const char *value;
+
+	(void)stat(path, &st); /* jaco_config_load() reports errors */
+	if (st.st_ino == before->st_ino && st.st_size == before->st_size &&
+	    st.st_ctim.tv_sec == before->st_ctim.tv_sec &&
+	    st.st_ctim.tv_nsec == before->st_ctim.tv_nsec)
+		return;
+	daemon_health->config_file = st;
+	text[0] = '\0';
+	if (jaco_config_load(&config, path, false, &err) < 0) {
+		value = strstr(err.text, ": \""); /* may be a secret, and every token reads this */
+		(void)jaco_str_format(text, JACO_TEXT_MAX, "%.*s%s",
+				      (int)(value ? (size_t)(value - err.text) : strlen(err.text)),
+				      err.text, value ? " has an invalid value" : "");
+		jaco_str_make_utf8(text);
+	}
+	daemon_health_write_record(daemon_health);
 }
 
 static void daemon_health_on_round(struct jaco_timer *timer, void *ctx)
@@ -127,6 +199,7 @@ static void daemon_health_on_round(struct jaco_timer *timer, void *ctx)
 		else if (!check->pending)
 			daemon_health_note_result(check, false);
 	}
+	daemon_health_check_config(daemon_health);
 	jaco_timer_arm(timer, ROUND_MS);
 }
 

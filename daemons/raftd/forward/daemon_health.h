@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * daemon_health.h - checks that the daemons of this node respond.  Publishes the unresponsive ones,
- * and any problem of raftd itself, as /obs/node/<host>/daemons. */
+ * the faults of the others and of raftd itself, and errors in jacod.yaml, as
+ * /obs/node/<host>/daemons. */
 #pragma once
 
 #include "daemons/raftd/node.h"

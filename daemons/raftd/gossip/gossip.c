@@ -3,6 +3,7 @@
  * gossip.c - push, digests, and the opinion of the others that follows from silence. */
 #include "daemons/raftd/gossip/gossip.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/raftd/gossip/probe.h"
@@ -10,6 +11,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 
@@ -332,6 +334,21 @@ void gossip_on_records(struct gossip *gossip, struct link_peer *peer,
 
 /* --- who is there --- */
 
+static const struct jaco_repeat_rule outage_rule = {.times = 5, .gap_ms = 3 * 60 * 1000};
+
+static uint32_t gossip_count_outages(const struct link_peer *peer)
+{
+	return jaco_repeat_count(&peer->outages, outage_rule,
+				 jaco_loop_now(peer->link->loop).ns / JACO_MS);
+}
+
+/* Has the record become outdated, although the liveness is the same? */
+static bool gossip_has_news(const struct link_peer *peer)
+{
+	return llabs(peer->skew_ms - peer->published_skew_ms) > JACO_SKEW_NOTICED_MS / 2 ||
+	       gossip_count_outages(peer) != peer->published_outages;
+}
+
 static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
@@ -341,7 +358,8 @@ static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 					     .version = peer->version[0] ? peer->version : NULL,
 					     .since = (uint64_t)peer->since_ms,
 					     .skew_ms = peer->skew_ms,
-					     .indirect = peer->is_indirect};
+					     .indirect = peer->is_indirect,
+					     .outages = gossip_count_outages(peer)};
 	struct record opinion = {.incarnation = gossip->node->records.incarnation,
 				 .sequence = ++gossip->node->records.sequence};
 	const struct record *taken = NULL;
@@ -359,6 +377,8 @@ static void publish_opinion(struct gossip *gossip, struct link_peer *peer)
 		watch_pump(&gossip->node->hub);
 	}
 	peer->is_published = true;
+	peer->published_skew_ms = liveness.skew_ms;
+	peer->published_outages = liveness.outages;
 }
 
 static enum jaco_liveness judge(const struct link_peer *peer, int64_t unreachable_after)
@@ -383,13 +403,17 @@ static void look_at(struct gossip *gossip, struct link_peer *peer)
 	if (now == JACO_LIVENESS_SUSPECT ||
 	    (now == JACO_LIVENESS_UNREACHABLE && gossip->turn % GONE_EVERY == 0))
 		probe_others(gossip->link, peer);
-	if (now == peer->liveness && is_indirect == peer->is_indirect && peer->is_published)
+	if (now == peer->liveness && is_indirect == peer->is_indirect && peer->is_published &&
+	    !gossip_has_news(peer))
 		return;
 	if (now != peer->liveness) {
 		if (now == JACO_LIVENESS_UNREACHABLE || peer->liveness == JACO_LIVENESS_UNREACHABLE)
 			jaco_log_notice(
 				"a member's liveness changed", KV_STR(peer, peer->host),
 				KV_STR(state, jaco_enum_word(&jaco_liveness_enum, (int)now)));
+		if (now == JACO_LIVENESS_UNREACHABLE)
+			jaco_repeat_add(&peer->outages, outage_rule,
+					jaco_loop_now(peer->link->loop).ns / JACO_MS);
 		peer->liveness = now;
 		peer->since_ms = jaco_time_wall_ms();
 	}

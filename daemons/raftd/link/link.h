@@ -22,6 +22,7 @@
 #include "daemons/raftd/link/tls.h"
 #include "daemons/raftd/node.h"
 #include "libjaco/base/limits.h"
+#include "libjaco/base/repeat.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/wire/wire.h"
 
@@ -65,6 +66,9 @@ struct link_peer {
 	bool is_indirect;         /* only others hear it */
 	uint64_t alive;           /* its number, raised when it is doubted */
 	int64_t skew_ms;
+	struct jaco_repeat outages;
+	int64_t published_skew_ms; /* these two as in its liveness record */
+	uint32_t published_outages;
 	bool has_beat; /* the next three are from its last heartbeat */
 	uint64_t applied, commit;
 	uint64_t leader;

@@ -24,6 +24,7 @@
 
 #include "daemons/runtimed/decide/backoff.h"
 #include "daemons/runtimed/decide/health.h"
+#include "libjaco/base/repeat.h"
 
 /* The transition table: every move plan.c may ask for. */
 bool replica_may_enter(enum jaco_replica_state from, enum jaco_replica_state to);
@@ -45,6 +46,7 @@ struct replica {
 	bool is_exhausted; /* the restart budget is used up: sticky for this generation */
 	uint32_t restarts; /* since placed */
 	struct backoff restart;
+	struct jaco_repeat crashes; /* failures after it was healthy */
 	struct backoff pull;
 	struct backoff engine; /* create, network and lease failures */
 	struct backoff start;  /* starts that the engine refused in a row */

@@ -11,6 +11,7 @@
 
 #define KEEP_BYTES  (1ull << 30) /* reserve; 1/KEEP_PART of a small disk */
 #define KEEP_PART   33
+#define KEEP_INODES 10000
 #define TIGHT_BYTES (20ull << 30)
 #define TIGHT_PART  7
 #define MIB         (1ull << 20)
@@ -30,6 +31,11 @@ bool disk_is_full(uint64_t free_bytes, uint64_t total_bytes, bool was_full)
 	uint64_t keep = JACO_MIN(total_bytes / KEEP_PART, KEEP_BYTES);
 
 	return total_bytes > 0 && free_bytes < keep * (was_full ? 2 : 1);
+}
+
+bool disk_lacks_inodes(uint64_t n_free, uint64_t n_total, bool was_full)
+{
+	return n_free < JACO_MIN(n_total / KEEP_PART, (uint64_t)KEEP_INODES) * (was_full ? 2 : 1);
 }
 
 bool disk_is_tight(uint64_t free_bytes, uint64_t total_bytes)
@@ -85,14 +91,15 @@ static void disk_on_data_dir(void *ctx, const char *path, const struct jaco_err 
 static void disk_check_path(struct runtimed *rt, const char *whose, const char *path, long fake,
 			    char message[static ENGINE_TEXT_BYTES + ENGINE_NAME_BYTES])
 {
-	bool was_full = message[0], is_full;
+	bool was_full = message[0], is_full, lacks_space;
 	struct statvfs fs;
 	uint64_t left;
 
 	if (statvfs(path, &fs) < 0)
 		return; /* the engine's files are not visible to this process */
 	left = fake >= 0 ? (uint64_t)fake : (uint64_t)fs.f_bavail * fs.f_frsize;
-	is_full = disk_is_full(left, (uint64_t)fs.f_blocks * fs.f_frsize, was_full);
+	lacks_space = disk_is_full(left, (uint64_t)fs.f_blocks * fs.f_frsize, was_full);
+	is_full = lacks_space || disk_lacks_inodes(fs.f_favail, fs.f_files, was_full);
 	if (message != rt->disk->ours)
 		rt->disk->is_tight |= disk_is_tight(left, (uint64_t)fs.f_blocks * fs.f_frsize);
 	if (is_full == was_full)
@@ -100,8 +107,9 @@ static void disk_check_path(struct runtimed *rt, const char *whose, const char *
 	message[0] = '\0';
 	if (is_full)
 		jaco_str_format(message, ENGINE_TEXT_BYTES + ENGINE_NAME_BYTES,
-				"%s disk is full: %llu MiB are left for %s", whose,
-				(unsigned long long)(left / MIB), path);
+				"%s disk is full: %llu %s are left for %s", whose,
+				(unsigned long long)(lacks_space ? left / MIB : fs.f_favail),
+				lacks_space ? "MiB" : "inodes", path);
 	jaco_log_warning(is_full ? "a disk is full; starting nothing new"
 				 : "the disk has free space again",
 			 KV_STR(path, path), KV_INT(bytes, (int64_t)left));

@@ -12,6 +12,9 @@ struct runtimed;
 /* True if too little of the disk is free.  If it @was_full, it needs twice the minimum.  Pure. */
 bool disk_is_full(uint64_t free_bytes, uint64_t total_bytes, bool was_full);
 
+/* The same for inodes.  A file system without a fixed number of them has @n_total 0.  Pure. */
+bool disk_lacks_inodes(uint64_t n_free, uint64_t n_total, bool was_full);
+
 /* True if space is so low that unused images are removed at once.  Pure. */
 bool disk_is_tight(uint64_t free_bytes, uint64_t total_bytes);
 

@@ -276,10 +276,14 @@ static void container_on_reconnected(void *ctx, const struct jaco_err *err)
 
 	slot->call = NULL;
 	slot_inspect(slot); /* shows whether another network is missing */
-	if (err)
-		outcome_bad(slot, err);
-	else
+	if (!err) {
 		outcome_good(slot);
+		return;
+	}
+	/* Somebody may have removed the network: check it before the next attempt. */
+	slot->at = 0;
+	net_forget_ready(slot->rt);
+	outcome_bad(slot, err);
 }
 
 void container_reconnect(struct slot *slot)

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
+#include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "libjaco/base/str.h"
@@ -72,6 +73,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 				     .revision = slot->revision,
 				     .restarts = r->restarts,
 				     .failures = r->restart.count,
+				     .crashes = budget_count_crashes(slot),
 				     .oom_kills = slot->oom.kills,
 				     .oom_killed = (uint64_t)slot->oom.wall_ms,
 				     .fence_ms = (uint64_t)slot->fence.ms,

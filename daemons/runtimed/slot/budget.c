@@ -3,11 +3,21 @@
 
 #include "daemons/runtimed/slot/memory.h"
 
+static const struct jaco_repeat_rule crash_rule = {.times = 3, .gap_ms = 15 * 60 * 1000};
+
+uint32_t budget_count_crashes(const struct slot *slot)
+{
+	return jaco_repeat_count(&slot->r.crashes, crash_rule, runtimed_now(slot->rt));
+}
+
 void budget_spend(struct slot *slot)
 {
 	uint32_t budget =
 		slot->service ? jaco_service_restart_budget(slot->service) : JACO_RESTART_FOREVER;
 
+	/* A container that never becomes healthy is a fault all the time. */
+	if (slot->r.state == JACO_REPLICA_RUNNING)
+		jaco_repeat_add(&slot->r.crashes, crash_rule, runtimed_now(slot->rt));
 	backoff_restart(&slot->r.restart, runtimed_now(slot->rt));
 	slot->r.is_exhausted = backoff_is_exhausted(&slot->r.restart, budget);
 	memory_poke(slot->rt);

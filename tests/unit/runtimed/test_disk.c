@@ -21,6 +21,15 @@ JT_CASE(it_has_room_again_when_it_has_some_to_spare)
 	JT_FALSE(disk_is_full(2 * GIB, 4000 * GIB, true));
 }
 
+JT_CASE(a_disk_without_inodes_is_full_unless_it_counts_none)
+{
+	JT_TRUE(disk_lacks_inodes(9999, 5000000, false));
+	JT_FALSE(disk_lacks_inodes(10000, 5000000, false));
+	JT_TRUE(disk_lacks_inodes(10000, 5000000, true));
+	JT_FALSE(disk_lacks_inodes(500, 1000, false));
+	JT_FALSE(disk_lacks_inodes(0, 0, true));
+}
+
 JT_CASE(unneeded_images_go_before_the_disk_is_full)
 {
 	JT_TRUE(disk_is_tight(5 * GIB, 40 * GIB));
@@ -51,6 +60,7 @@ JT_CASE(an_image_that_nobody_names_goes_after_a_week_or_for_want_of_room)
 
 JT_MAIN(JT_RUN(an_image_that_nobody_names_goes_after_a_week_or_for_want_of_room),
 	JT_RUN(a_disk_is_full_before_nothing_is_left),
+	JT_RUN(a_disk_without_inodes_is_full_unless_it_counts_none),
 	JT_RUN(unneeded_images_go_before_the_disk_is_full),
 	JT_RUN(an_engine_says_in_words_that_it_has_no_room),
 	JT_RUN(it_has_room_again_when_it_has_some_to_spare))
