@@ -141,7 +141,7 @@ export function deployment(parent, model, name, which, rest) {
   const all = model.conditions.filter((one) => one.deployment === name);
   const causes = all.filter((one) => !one.is_result);
   const isRolling = model.rollouts.some((one) => one.deployment === name && one.state === "in_progress");
-  const faults = (causes.length ? causes : all).filter((one) => one.remedy || !isRolling); // the rollout section shows the rest
+  const faults = (causes.length ? causes : all).filter((one) => one.is_fault || one.remedy || !isRolling); // the rollout section shows the rest
   const load = (title, field, most, say) => h("div", null, h("dt", null, title), h("dd", null, graph("deployment " + name, field, most, say)));
   show(parent, h("div", { key: "head " + name, class: "head" }, h("h2", null, name, " ", state(...is)),
     h("p", { class: "buttons" }, is[0] === "stopped" ? button("Start", () => start(name), { key: "start" }) :

@@ -13,7 +13,7 @@ const matches = (...texts) => texts.join(" ").toLowerCase().includes(view.filter
 
 // Returns a deployment's state as [label, style, sort rank].
 export function stateOf(model, row) {
-  const isFaulty = model.conditions.some((one) => one.deployment === row.name && one.remedy && !one.is_note);
+  const isFaulty = model.conditions.some((one) => one.deployment === row.name && one.is_fault);
   if (model.services.some((one) => one.deployment === row.name && one.is_stopped)) return ["stopped", "idle", 3];
   if (row.ready + (row.old_ready || 0) === 0 && row.wanted && isFaulty) return ["down", "bad", 0];
   if (row.status === "failed") return ["failed", "bad", 0];
@@ -23,11 +23,11 @@ export function stateOf(model, row) {
 
 export function problem(one) {
   const remedy = one.remedy || "";
-  return h("li", { key: one.key, class: one.remedy && !one.is_note && !one.is_result && "fault" },
+  return h("li", { key: one.key, class: one.is_fault && !one.is_result && "fault" },
     h("h3", null, one.deployment ? h("a", { href: "#/" + one.deployment }, one.effect) : one.effect),
     one.cause && h("p", null, one.cause),
     remedy ? h("p", null, one.is_note ? "" : "To fix it: ", remedyOf(remedy, one.deployment)) :
-      !one.is_note && h("p", null, "No action needed: this resolves on its own."));
+      !one.is_note && !one.is_fault && h("p", null, "No action needed: this resolves on its own."));
 }
 
 const folded = (key, title, list) => list.length > 0 && h("details", { key, class: "notes" }, h("summary", null, title),
@@ -36,8 +36,8 @@ const folded = (key, title, list) => list.length > 0 && h("details", { key, clas
 // Transient conditions and notes about deliberate settings are collapsed, since they need no action.
 function problems(model, redraw) {
   const found = model.conditions.filter((one) => matches(one.effect, one.cause, one.deployment, one.node));
-  const all = found.filter((one) => !one.is_note && !one.is_result && one.remedy);
-  const passing = found.filter((one) => !one.is_note && !one.is_result && !one.remedy);
+  const all = found.filter((one) => one.is_fault && !one.is_result);
+  const passing = found.filter((one) => !one.is_note && !one.is_result && !one.is_fault);
   const notes = found.filter((one) => one.is_note);
   const shown = view.allProblems ? all : all.slice(0, PROBLEMS_MAX);
   return [all.length > 0 && h("section", { key: "problems", "aria-labelledby": "problems-title" },

@@ -21,8 +21,10 @@ static json_t *state_conditions(const struct jaco_view *view, const struct jaco_
 
 	for (size_t i = 0; i < list.n; i++) {
 		const struct jaco_conditions_item *item = &list.v[i];
-		json_t *one = json_pack("{s:b, s:b, s:I}", "is_note", item->is_note, "is_result",
-					item->is_result, "since", (json_int_t)item->since);
+		json_t *one =
+			json_pack("{s:b, s:b, s:b, s:I}", "is_note", item->is_note, "is_fault",
+				  jaco_conditions_item_needs_action(item), "is_result",
+				  item->is_result, "since", (json_int_t)item->since);
 
 		state_add_text(one, "key", item->key);
 		state_add_text(one, "effect", item->effect);

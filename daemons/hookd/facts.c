@@ -105,7 +105,7 @@ struct decide_fact *facts_list(const struct jaco_view *view, struct wire_strs al
 	for (size_t i = 0; i < list.n; i++) {
 		const struct jaco_conditions_item *one = &list.v[i];
 
-		if (one->is_note || one->is_result || !one->remedy ||
+		if (!jaco_conditions_item_needs_action(one) || one->is_result ||
 		    one->id == JACO_CONDITIONS_HOOKS_FAILING) /* hookd's own failure */
 			continue;
 		facts_add(&facts,

@@ -80,18 +80,19 @@ static void publish_clash(struct ipamd *ipamd)
 
 	if (claim) {
 		jaco_cidr_render(cidr, route->cidr);
-		jaco_str_format(text, sizeof(text),
-				"network %s/%s on %s %s: this host also has %s on %s; %s",
-				claim->deployment, claim->network, claim->host,
-				pool_is_cut_off(&ipamd->pool, claim, route, ipamd->daemon->host)
-					? "is unreachable on this node"
-					: "captures traffic for other networks on this node",
-				cidr, route->iface[0] ? route->iface : "no interface",
-				jaco_cidr_covers(ipamd->pool.range, claim->cidr)
-					? "give that network other addresses (for engine networks: "
-					  "default-address-pools in daemon.json)"
-					: "to get other addresses, run jaco delete for the "
-					  "deployment, and jaco apply two minutes later");
+		jaco_str_format(
+			text, sizeof(text),
+			"network %s/%s on %s %s: this host also has %s on %s; %s",
+			claim->deployment, claim->network, claim->host,
+			pool_is_cut_off(&ipamd->pool, claim, route, ipamd->daemon->host)
+				? "is unreachable on this node"
+				: "captures traffic for other networks on this node",
+			cidr, route->iface[0] ? route->iface : "no interface",
+			jaco_cidr_covers(ipamd->pool.range, claim->cidr)
+				? "give that network other addresses (for engine networks: "
+				  "default-address-pools in daemon.json)"
+				: "to get other addresses, delete the deployment "
+				  "without --volumes, and apply it again two minutes later");
 	} else
 		compose_ipam_report_mismatch(&ipamd->daemon->view, &ipamd->leases, &ipamd->pool,
 					     ipamd->bits, &ipamd->scratch, text, sizeof(text));

@@ -40,10 +40,16 @@ static void conditions_check_cluster(struct jaco_conditions *list)
 			: jaco_str_starts(alarm, JACO_ALARM_LOGIN) ? JACO_CONDITIONS_REGISTRY_LOGIN
 								   : JACO_CONDITIONS_CLUSTER;
 		int n = (int)strcspn(alarm, ": ");
+		const char *registry = id == JACO_CONDITIONS_REGISTRY_LOGIN
+					       ? alarm + strlen(JACO_ALARM_LOGIN)
+					       : "";
 
 		if (id != JACO_CONDITIONS_CLUSTER || alarm[n] != ':' ||
 		    !jaco_view_getf(list->view, "/node/%.*s", n, alarm))
-			(void)jaco_conditions_item_add(list, id, NULL, NULL, alarm, 0);
+			(void)jaco_conditions_item_add(
+				list, id, NULL,
+				jaco_arena_strndup(list->arena, registry, strcspn(registry, " ")),
+				alarm, 0);
 	}
 }
 
@@ -62,10 +68,11 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 					   view, entry->key + strlen("/node/"), deployment))
 			jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
 	jaco_conditions_certificate_add(&list, deployment);
-	if (!deployment)
+	if (!deployment && !(facts && facts->scope.n))
 		jaco_conditions_dashboard_add(&list);
 	JACO_VIEW_FOREACH(view, "/deployment/", entry)
-		if (!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment))
+		if ((!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment)) &&
+		    jaco_conditions_item_is_visible(facts, entry->key + strlen("/deployment/")))
 			jaco_conditions_deployment_add(&list, entry->msg);
 	for (size_t i = 0; i < list.n; i++)
 		if (list.v[i].deployment)

@@ -15,6 +15,11 @@
 /* Prefix of the alarms for expiring registry logins. */
 #define JACO_ALARM_LOGIN "the login at "
 
+/* How the node @host, a string literal, becomes a member again. */
+#define JACO_REMEDY_REJOIN(host)                                                                   \
+	"run `jaco node issue-join-token` on another node, and the jaco node join command that "   \
+	"it prints on " host
+
 enum jaco_conditions_id {
 #define CONDITION(id, ...) JACO_CONDITIONS_##id,
 #include "libjaco/status/conditions.def"
@@ -38,10 +43,11 @@ struct jaco_conditions_item {
 	const char *domain;     /* for certificate conditions, else NULL */
 	const char *effect;     /* what users notice */
 	const char *cause;
-	const char *remedy; /* NULL: it resolves automatically */
+	const char *remedy; /* NULL: none is known, or none is needed */
 	uint64_t since;     /* 0: unknown */
 	uint32_t port;      /* the affected port, or 0 */
 	bool is_note;       /* not a fault */
+	bool is_passing;    /* resolves on its own, and its deadline has not passed */
 	bool is_result;     /* caused by another condition in the list */
 };
 
@@ -50,6 +56,7 @@ struct jaco_facts {
 	struct wire_strs alarms;            /* from cluster status */
 	const struct wire_cert_list *certs; /* NULL: unknown */
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
+	struct wire_strs scope;             /* deployments that the reader may see; empty: all */
 };
 
 struct jaco_conditions {
@@ -65,6 +72,9 @@ struct jaco_conditions {
 struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 					    const struct jaco_facts *facts, const char *deployment,
 					    struct jaco_arena *arena);
+
+/* Is it a fault?  That does not depend on whether it has a remedy. */
+bool jaco_conditions_item_needs_action(const struct jaco_conditions_item *one);
 
 /* Format as "effect: cause" and as "effect: cause; remedy". */
 const char *jaco_conditions_item_what(const struct jaco_conditions_item *one,
@@ -89,6 +99,9 @@ struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *li
 
 /* Returns the cluster status alarm for a lost majority, or NULL. */
 const char *jaco_conditions_item_no_majority(const struct jaco_facts *facts);
+
+/* May the reader see @deployment?  @facts may be NULL. */
+bool jaco_conditions_item_is_visible(const struct jaco_facts *facts, const char *deployment);
 
 /* Has @host stopped sending heartbeats?  If so, its last reports are stale. */
 bool jaco_conditions_item_is_lost(const struct jaco_view *view, const char *host);

@@ -8,6 +8,9 @@
 #include "libjaco/base/time.h"
 #include "libjaco/status/conditions.h"
 
+#define ORDER_MS     (60 * 60 * 1000)
+#define FILE_WARN_MS (UINT64_C(14) * 24 * 60 * 60 * 1000) /* or a tenth of its lifetime, if less */
+
 static const struct wire_route *certificate_find_route(const struct jaco_conditions *list,
 						       const char *domain, const char *deployment)
 {
@@ -17,7 +20,8 @@ static const struct wire_route *certificate_find_route(const struct jaco_conditi
 	JACO_VIEW_FOREACH(list->view, prefix, entry) {
 		const struct wire_route *route = entry->msg;
 
-		if (!deployment || jaco_str_eq(route->deployment, deployment))
+		if ((!deployment || jaco_str_eq(route->deployment, deployment)) &&
+		    jaco_conditions_item_is_visible(list->facts, route->deployment))
 			return route;
 	}
 	return NULL;
@@ -37,7 +41,7 @@ static const char *certificate_format_expiry(const struct jaco_conditions *list,
 				 wait->domain, end);
 }
 
-/* Orders that are waiting or in progress need no action. */
+/* An order in progress needs no action, unless it takes too long. */
 static void certificate_check_order(struct jaco_conditions *list, const struct wire_cert_wait *wait)
 {
 	const char *text = wait->message;
@@ -46,7 +50,10 @@ static void certificate_check_order(struct jaco_conditions *list, const struct w
 	bool has_failed = jaco_str_eq(wait->state, "failed");
 	bool is_expiring = jaco_str_eq(wait->state, "expiring");
 
-	if (!text || !(has_failed || is_expiring || jaco_str_eq(wait->state, "waiting")))
+	if (jaco_str_eq(wait->state, "ordering") && wait->since &&
+	    jaco_time_wall_ms() - (int64_t)wait->since > ORDER_MS)
+		text = "its order has not finished within an hour; see `journalctl -u jaco-certd`";
+	else if (!text || !(has_failed || is_expiring || jaco_str_eq(wait->state, "waiting")))
 		return;
 	jaco_rfc3339_render(next, (int64_t)wait->next);
 	if (has_failed)
@@ -77,6 +84,26 @@ static void certificate_add_refused(struct jaco_conditions *list, const char *ho
 			route->cert ? route->cert : "?", route->key ? route->key : "?");
 }
 
+/* JACO does not renew a certificate that it reads from files. */
+static void certificate_check_file(struct jaco_conditions *list, const char *host,
+				   const struct wire_cert_wait *file, const char *deployment)
+{
+	uint64_t lifetime_ms = file->ends > file->since ? file->ends - file->since : 0;
+	uint64_t warn_ms = JACO_MIN(lifetime_ms / 10, FILE_WARN_MS);
+	const struct wire_route *route = certificate_find_route(list, file->domain, deployment);
+	struct jaco_conditions_item *one;
+
+	if (!route || !route->cert || !route->key ||
+	    (uint64_t)jaco_time_wall_ms() + warn_ms < file->ends)
+		return;
+	one = jaco_conditions_item_add(list, JACO_CONDITIONS_CERT_FILE_ENDS, host, file->domain,
+				       NULL, 0);
+	one->domain = file->domain;
+	one->effect = certificate_format_expiry(list, file);
+	one->remedy = jaco_arena_printf(list->arena, "replace %s and %s on %s", route->cert,
+					route->key, host);
+}
+
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment)
 {
 	const struct jaco_view_entry *entry;
@@ -91,6 +118,8 @@ void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *d
 		for (size_t i = 0; certs && i < certs->waiting.n; i++)
 			if (certificate_find_route(list, certs->waiting.v[i].domain, deployment))
 				certificate_check_order(list, &certs->waiting.v[i]);
+		for (size_t i = 0; ingress && i < ingress->files.n; i++)
+			certificate_check_file(list, host, &ingress->files.v[i], deployment);
 		for (size_t i = 0; ingress && i < ingress->refused.n; i++) {
 			const struct wire_cert_wait *wait = &ingress->refused.v[i];
 			const struct wire_route *route =

@@ -127,15 +127,26 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 		const char *node = saved ? data_find_away(list, &one) : NULL;
 
 		if (node)
-			(void)data_add(list, JACO_CONDITIONS_DATA_AWAY, node, record->name,
-				       one.part, data_describe_backup(list, saved));
+			data_add(list, JACO_CONDITIONS_DATA_AWAY, node, record->name, one.part,
+				 data_describe_backup(list, saved))
+				->remedy = jaco_arena_printf(
+				list->arena,
+				"wait for %s and lose nothing, or return to that backup: `jaco "
+				"node remove %s --force`, then `jaco backup restore --missing %s`",
+				node, node, record->name);
 	}
 	for (size_t i = 0; !record->deleting && i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
 		const char *node = data_find_lost_home(list, record->name, service);
 
 		if (node && !data_has_backup(list, record, service))
-			(void)data_add(list, JACO_CONDITIONS_DATA_ONLY_COPY, node, record->name,
-				       service->name, NULL);
+			data_add(list, JACO_CONDITIONS_DATA_ONLY_COPY, node, record->name,
+				 service->name, NULL)
+				->remedy = jaco_arena_printf(
+				list->arena,
+				"wait for %s; if it is gone for good, run `jaco node remove %s "
+				"--force`, and bring in a copy with `jaco volume import %s/VOLUME "
+				"--node HOST`",
+				node, node, record->name);
 	}
 }

@@ -11,6 +11,7 @@ static void conditions_check_deployment(struct jaco_conditions *list,
 	struct chain chain = chain_begin(list->view, list->facts, list->arena);
 	struct jaco_conditions_item *one;
 
+	chain.deployment = record->name;
 	if (!chain_deployment(&chain, record))
 		return;
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_DEPLOYMENT, NULL, record->name,
@@ -21,6 +22,7 @@ static void conditions_check_deployment(struct jaco_conditions *list,
 	one->remedy = chain.remedy;
 	one->deployment = record->name;
 	one->is_result = chain.is_result;
+	one->is_passing = chain.is_passing;
 }
 
 void jaco_conditions_deployment_add(struct jaco_conditions *list,

@@ -5,7 +5,9 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/name.h"
 #include "libjaco/status/conditions.h"
+#include "libjaco/status/deadline.h"
 
 static const struct {
 	enum jaco_conditions_stops stops;
@@ -62,6 +64,17 @@ const char *jaco_conditions_item_text(const struct jaco_conditions_item *one,
 	const char *summary = jaco_conditions_item_what(one, arena);
 
 	return one->remedy ? jaco_arena_printf(arena, "%s; %s", summary, one->remedy) : summary;
+}
+
+bool jaco_conditions_item_needs_action(const struct jaco_conditions_item *one)
+{
+	return !one->is_note && !one->is_passing;
+}
+
+bool jaco_conditions_item_is_visible(const struct jaco_facts *facts, const char *deployment)
+{
+	return !facts || facts->scope.n == 0 ||
+	       jaco_name_is_in_scope(facts->scope.v, facts->scope.n, deployment);
 }
 
 const char *jaco_conditions_item_no_majority(const struct jaco_facts *facts)
@@ -142,6 +155,7 @@ struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *li
 								: summary}};
 	const size_t n = JACO_ARRAY_SIZE(words);
 	struct jaco_conditions_item *one = conditions_insert(list, id);
+	const struct jaco_deadline *deadline = jaco_deadline_find(rows[id].code);
 
 	*one = (struct jaco_conditions_item){
 		.id = id,
@@ -157,5 +171,10 @@ struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *li
 				: jaco_conditions_item_fill(rows[id].remedy, words, n, list->arena),
 		.since = since,
 		.is_note = rows[id].stops == JACO_STOPS_NOTHING};
+	if (one->remedy || one->is_note || !deadline)
+		return one;
+	one->is_passing = !jaco_deadline_has_passed(deadline, since);
+	if (!one->is_passing)
+		one->remedy = jaco_conditions_item_fill(deadline->remedy, words, n, list->arena);
 	return one;
 }

@@ -1,15 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * conditions_job.c - detects jobs whose last run failed or whose schedule is invalid. */
+ * conditions_job.c - detects jobs that fail, hang, or have an invalid schedule. */
 #include <string.h>
 
+#include "libjaco/base/repeat.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/base/zone.h"
+#include "libjaco/model/cron.h"
 #include "libjaco/status/conditions.h"
 
-static const struct wire_job_run *job_find_last_started(const struct wire_cron *cron)
+#define MISSED_MAX 3 /* scheduled times that one run may block */
+
+static const struct jaco_repeat_rule failure_rule = {.times = 3, .gap_ms = 60 * 60 * 1000};
+
+/* The latest run that is active or, without @is_active, that has ended; NULL if there is none. */
+static const struct wire_job_run *job_find_last(const struct wire_cron *cron, bool is_active)
 {
 	for (size_t i = cron->runs.n; i-- > 0;)
-		if (cron->runs.v[i].state != JACO_RUN_SKIPPED)
+		if (cron->runs.v[i].state != JACO_RUN_SKIPPED &&
+		    (cron->runs.v[i].state == JACO_RUN_RUNNING) == is_active)
 			return &cron->runs.v[i];
 	return NULL;
 }
@@ -30,22 +40,104 @@ static struct jaco_conditions_item *job_add_failure(struct jaco_conditions *list
 	return one;
 }
 
+/* A timeout ends a run by itself, and tells that a long run is intended. */
+static bool job_is_stuck(const struct wire_job *job, const struct wire_job_run *run)
+{
+	const char *zone =
+		jaco_zone_check(job->timezone) == JACO_ZONE_KNOWN ? job->timezone : "UTC";
+	struct jaco_err ignored = JACO_ERR_INIT;
+	int64_t due_ms = (int64_t)run->started, now_ms = jaco_time_wall_ms();
+	struct jaco_cron schedule;
+
+	if (job->timeout_ms || jaco_cron_parse(job->schedule, &schedule, &ignored) < 0)
+		return false;
+	for (int i = 0; i < MISSED_MAX && due_ms < now_ms; i++)
+		due_ms = jaco_cron_next(&schedule, zone, due_ms);
+	return due_ms < now_ms;
+}
+
+static struct jaco_conditions_item *job_add_stuck(struct jaco_conditions *list, const char *name,
+						  const struct wire_job_run *run)
+{
+	struct jaco_conditions_item *one = jaco_conditions_item_add(
+		list, JACO_CONDITIONS_JOB_STUCK, NULL, name, run->replica, run->started);
+
+	one->remedy = jaco_arena_printf(list->arena,
+					"see what it is doing with `jaco logs %s`; to end such "
+					"runs, set timeout: for the job, then run `jaco apply`",
+					run->replica);
+	return one;
+}
+
+/* Count the failures after @since that the next run recovered from, unless that was a retry. */
+static uint32_t job_count_relapses(const struct wire_cron *cron, uint64_t since,
+				   const struct wire_job_run **out_last)
+{
+	const struct wire_job_run *failed = NULL;
+	struct jaco_repeat relapses = {.count = 0};
+
+	for (size_t i = 0; i < cron->runs.n; i++) {
+		const struct wire_job_run *run = &cron->runs.v[i];
+
+		if (run->state == JACO_RUN_FAILED && run->started > since)
+			failed = run;
+		if (run->state != JACO_RUN_SUCCEEDED)
+			continue;
+		if (failed && run->due) {
+			jaco_repeat_add(&relapses, failure_rule, (int64_t)failed->ended);
+			*out_last = failed;
+		}
+		failed = NULL;
+	}
+	return jaco_repeat_count(&relapses, failure_rule, jaco_time_wall_ms());
+}
+
+static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list, const char *name,
+						   const struct wire_job *job,
+						   const struct wire_cron *cron)
+{
+	const struct wire_deployment *deployment =
+		jaco_view_getf(list->view, "/deployment/%s", cron->deployment);
+	const struct wire_job_run *active = job_find_last(cron, true);
+	const struct wire_job_run *last = job_find_last(cron, false);
+	struct jaco_conditions_item *one;
+	uint32_t n;
+
+	if (active && active->replica && job_is_stuck(job, active))
+		return job_add_stuck(list, name, active);
+	if (last && last->state == JACO_RUN_FAILED)
+		return job_add_failure(list, name, last);
+	n = job_count_relapses(cron, deployment ? deployment->updated : 0, &last);
+	if (!n || !last)
+		return NULL;
+	one = job_add_failure(list, name, last);
+	one->effect =
+		jaco_arena_printf(list->arena, "job %s keeps failing, %u times so far", name, n);
+	if (last->replica)
+		one->remedy = jaco_arena_printf(
+			list->arena,
+			"fix the error that `jaco logs %s` shows, then run `jaco apply`",
+			last->replica);
+	return one;
+}
+
 void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,
 			     const struct wire_service *job)
 {
 	const struct wire_cron *cron =
 		jaco_view_getf(list->view, "/cron/%s/%s", deployment, job->name);
-	const struct wire_job_run *last = cron ? job_find_last_started(cron) : NULL;
 	const char *name = jaco_arena_printf(list->arena, "%s/%s", deployment, job->name);
 	struct jaco_conditions_item *one = NULL;
 
-	if (cron && cron->problem)
+	if (!cron)
+		return;
+	if (cron->problem)
 		one = jaco_conditions_item_add(list, JACO_CONDITIONS_JOB_UNKNOWN, NULL, name,
 					       cron->problem, 0);
-	else if (cron && job->job->backup)
+	else if (job->job->backup)
 		jaco_conditions_backup_add(list, cron);
-	else if (last && last->state == JACO_RUN_FAILED)
-		one = job_add_failure(list, name, last);
+	else
+		one = job_check_runs(list, name, job->job, cron);
 	if (one)
 		one->deployment = deployment;
 }

@@ -64,6 +64,28 @@ static void network_check_firewall(struct jaco_conditions *list, const char *hos
 		network_add_closed_port(list, host, &firewall->closed.v[i]);
 }
 
+static bool network_sees_loss(const struct jaco_view *view, const char *host, const char *peer)
+{
+	const struct wire_obs_mesh *mesh = jaco_conditions_item_topic(view, host, "mesh");
+
+	for (size_t i = 0; mesh && i < mesh->peers.n; i++)
+		if (jaco_str_eq(mesh->peers.v[i].host, peer))
+			return mesh->peers.v[i].lossy && mesh->peers.v[i].hears;
+	return false;
+}
+
+/* Both ends measure the round trip, so only one of them reports it. */
+static void network_check_loss(struct jaco_conditions *list, const char *host,
+			       const struct wire_obs_peer *peer)
+{
+	if (!peer->lossy || !peer->hears || jaco_conditions_item_is_lost(list->view, peer->host) ||
+	    (strcmp(host, peer->host) > 0 && network_sees_loss(list->view, peer->host, host)))
+		return;
+	(void)jaco_conditions_item_add(
+		list, JACO_CONDITIONS_MESH_LOSSY, host, peer->host,
+		jaco_arena_printf(list->arena, "%u %% packet loss", peer->loss_permille / 10), 0);
+}
+
 /* If gossip over TCP reaches a peer but WireGuard does not, UDP is blocked. */
 static void network_check_mesh(struct jaco_conditions *list, const char *host)
 {
@@ -78,6 +100,7 @@ static void network_check_mesh(struct jaco_conditions *list, const char *host)
 		uint64_t since = peer->silent ? peer->silent : peer->heard;
 		const char *port = peer->endpoint ? strrchr(peer->endpoint, ':') : NULL;
 
+		network_check_loss(list, host, peer);
 		if (peer->hears || (!peer->heard && (int64_t)since >= before) ||
 		    jaco_conditions_item_is_lost(list->view, peer->host))
 			continue;

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_node.c - detects problems with a node: liveness, daemons, engine, disk and drain. */
+#include <stdlib.h>
 #include <string.h>
 
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/status/conditions.h"
@@ -69,6 +71,13 @@ static void node_check_daemons(struct jaco_conditions *list, const char *host)
 			(void)jaco_conditions_item_add(list, daemons[i].id, host, NULL, NULL,
 						       since);
 	}
+	for (size_t i = 0; report && i < report->faults.n; i++)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DAEMON_FAULT, host,
+					       report->faults.v[i].name,
+					       report->faults.v[i].message, 0);
+	if (report && report->config) /* it may contain "; " */
+		jaco_conditions_item_add(list, JACO_CONDITIONS_CONFIG_INVALID, host, NULL, NULL, 0)
+			->cause = jaco_arena_strdup(list->arena, report->config);
 	if (report && report->trouble)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_UNFIT, host, NULL,
 					       report->trouble, 0);
@@ -78,6 +87,33 @@ static void node_check_daemons(struct jaco_conditions *list, const char *host)
 	if (report && report->behind)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_BEHIND, host, NULL,
 					       report->behind, 0);
+}
+
+/* What the node that answers has noticed on its connection to @host. */
+static void node_check_link(struct jaco_conditions *list, const char *host)
+{
+	const struct wire_obs_liveness *live =
+		jaco_conditions_item_topic(list->view, host, "liveness");
+
+	if (!live)
+		return;
+	if (live->outages)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_FLAPS, host, NULL,
+					       jaco_arena_printf(list->arena,
+								 "it was unreachable %u times",
+								 live->outages),
+					       0);
+	if (live->indirect)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_INDIRECT, host, NULL,
+					       NULL, live->since);
+	if (llabs(live->skew_ms) > JACO_SKEW_NOTICED_MS)
+		jaco_conditions_item_add(
+			list, JACO_CONDITIONS_CLOCK, host, NULL,
+			jaco_arena_printf(list->arena, "its clock is %lld s %s this node's",
+					  llabs(live->skew_ms) / 1000,
+					  live->skew_ms > 0 ? "ahead of" : "behind"),
+			0)
+			->is_note = llabs(live->skew_ms) <= JACO_SKEW_MS;
 }
 
 static void node_check_engine(struct jaco_conditions *list, const char *host)
@@ -184,6 +220,7 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	if (!node_check_liveness(list, host))
 		return;
 	node_check_daemons(list, host);
+	node_check_link(list, host);
 	node_check_engine(list, host);
 	node_check_logs(list, host);
 	node_check_intent(list, host);

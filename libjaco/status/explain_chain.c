@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
-#include "libjaco/model/imageref.h"
+#include "libjaco/status/deadline.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/wire/records.h"
 
@@ -64,8 +64,30 @@ void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...)
 
 void chain_pass(struct chain *chain, const char *code)
 {
-	if (!chain->code)
-		chain->code = code;
+	const struct jaco_deadline *deadline = jaco_deadline_get(code);
+	const struct wire_replica_row *row = chain->row;
+	const struct wire_deployment *deployment =
+		chain->deployment ? jaco_view_getf(chain->view, "/deployment/%s", chain->deployment)
+				  : NULL;
+	const struct wire_pair words[] = {{"deployment", chain->deployment},
+					  {"node", row ? row->node : NULL},
+					  {"replica", row ? row->id : NULL}};
+	struct wire_explain_link *root = &chain->v[chain->n ? chain->n - 1 : 0];
+
+	if (chain->code)
+		return;
+	chain->code = code;
+	chain->is_passing = !deployment || !chain->n ||
+			    !jaco_deadline_is_stalled(deadline, chain->view, deployment,
+						      row ? row->since : 0, chain->arena);
+	if (chain->is_passing)
+		return;
+	root->what = jaco_arena_printf(chain->arena, "%s, with no progress for over %lld min",
+				       root->what, (long long)deadline->minutes);
+	if (!deadline->code && (!row || jaco_str_eq(row->node, "-")))
+		deadline = jaco_deadline_get("placing"); /* no node is responsible yet */
+	chain->remedy = jaco_conditions_item_fill(deadline->remedy, words, JACO_ARRAY_SIZE(words),
+						  chain->arena);
 }
 
 void chain_condition(struct chain *chain, const struct jaco_conditions_item *one)
@@ -75,6 +97,7 @@ void chain_condition(struct chain *chain, const struct jaco_conditions_item *one
 		return;
 	chain->code = one->code;
 	chain->remedy = one->remedy;
+	chain->is_passing = one->is_passing || (one->is_note && !one->remedy);
 	chain->is_result = !one->is_note; /* hooks do not report notes */
 }
 
@@ -103,35 +126,45 @@ static bool cure_matches(const struct cure *cure, const struct wire_replica_row 
 	       (row->image && jaco_str_starts(row->image, cure->pattern));
 }
 
-static const char *cure_registry(const char *image, struct jaco_arena *arena)
+/* The network that a message such as "engine network jaco_shop__default was not ..." names. */
+static const char *cure_network(const char *message, struct jaco_arena *arena)
 {
-	char registry[JACO_REGKEY_BYTES];
+	static const char words[] = "engine network ";
+	const char *name = message ? strstr(message, words) : NULL;
 
-	return jaco_imageref_repository(image, registry)
-		       ? jaco_arena_strndup(arena, registry, strcspn(registry, "/"))
-		       : "the registry";
+	if (!name)
+		return NULL;
+	name += strlen(words);
+	return jaco_arena_strndup(arena, name,
+				  strspn(name, "abcdefghijklmnopqrstuvwxyz"
+					       "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"));
 }
 
 void chain_cure_replica(struct chain *chain, const struct wire_replica_row *row, const char *code)
 {
 	const char *image = row->image ? row->image : "its image";
-	const struct wire_pair words[] = {{"image", image},
-					  {"node", row->node},
-					  {"service", row->service},
-					  {"deployment", row->deployment},
-					  {"replica", row->id},
-					  {"container", row->container ? row->container : row->id},
-					  {"registry", cure_registry(image, chain->arena)}};
+	const struct wire_pair words[] = {
+		{"image", image},
+		{"node", row->node},
+		{"service", row->service},
+		{"deployment", row->deployment},
+		{"replica", row->id},
+		{"container", row->container ? row->container : row->id},
+		{"network", cure_network(row->message, chain->arena)},
+		{"registry", jaco_remedy_registry(row->image, chain->arena)}};
 	const struct cure *cure = cures;
 
 	while (cure < cures + JACO_ARRAY_SIZE(cures) && !cure_matches(cure, row, code))
 		cure++;
 	if (chain->code || cure == cures + JACO_ARRAY_SIZE(cures))
 		return;
-	chain->code = cure->code ? cure->code : code;
-	if (cure->remedy)
-		chain->remedy = jaco_conditions_item_fill(cure->remedy, words,
-							  JACO_ARRAY_SIZE(words), chain->arena);
+	if (!cure->remedy) {
+		chain_pass(chain, code);
+		return;
+	}
+	chain->code = code;
+	chain->remedy = jaco_conditions_item_fill(cure->remedy, words, JACO_ARRAY_SIZE(words),
+						  chain->arena);
 }
 
 bool chain_node(struct chain *chain, const char *host)
@@ -164,6 +197,7 @@ struct wire_explanation chain_finish(struct chain *chain, const char *subject, c
 	out.chain.v = chain->v;
 	out.chain.n = chain->n;
 	out.remedy = chain->remedy;
+	out.passing = chain->is_passing;
 	if (chain->deployment)
 		out.remedy = jaco_remedy_for(
 			jaco_view_getf(chain->view, "/deployment/%s", chain->deployment),

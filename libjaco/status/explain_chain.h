@@ -22,7 +22,9 @@ struct chain {
 	const char *deployment; /* that the remedy is for; NULL: none */
 	unsigned depth;     /* services followed so far */
 	const char *code;   /* of the root cause; NULL: not found yet, or no problem */
-	const char *remedy; /* NULL: it resolves automatically */
+	const char *remedy; /* NULL: none is known, or none is needed */
+	const struct wire_replica_row *row; /* the last replica followed; NULL: none */
+	bool is_passing;                    /* the root cause resolves on its own */
 	bool is_result;     /* the root cause is itself in the list of conditions */
 };
 
@@ -35,7 +37,8 @@ void chain_add(struct chain *chain, uint64_t since, const char *fmt, ...) JACO_P
 /* End the chain: the last link is the root cause, and @fmt is its remedy. */
 void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...) JACO_PRINTF(3, 4);
 
-/* End the chain: the last link is the root cause, and it resolves automatically. */
+/* End the chain: the last link is the root cause, and it resolves on its own.  After the deadline
+ * for @code in deadlines.def, it is a fault instead. */
 void chain_pass(struct chain *chain, const char *code);
 
 /* Returns the explanation, root cause first.  @well is the text to use if the chain is empty. */

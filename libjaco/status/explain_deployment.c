@@ -139,7 +139,7 @@ static void chain_scheduler(struct chain *chain)
 	chain_pass(chain, "placing");
 }
 
-/* Write the first link last: its wording depends on whether the root cause needs a remedy. */
+/* Write the first link last: its wording depends on whether the root cause is a fault. */
 static void chain_set_headline(struct chain *chain, const char *deployment,
 			       const struct wire_service *service,
 			       const struct jaco_report_progress *p)
@@ -150,7 +150,7 @@ static void chain_set_headline(struct chain *chain, const char *deployment,
 	if (service->one_shot) {
 		state = "has not completed";
 		done = "completed";
-	} else if (chain->remedy) {
+	} else if (!chain->is_passing) {
 		state = p->ready + p->old_ready ? "is degraded" : "is down";
 	}
 	chain->v[0].what =

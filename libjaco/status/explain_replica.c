@@ -213,6 +213,7 @@ const char *chain_replica(struct chain *chain, const struct wire_replica_row *ro
 							row->failures)
 				    : "";
 
+	chain->row = row;
 	chain_add(chain, row->since, "%s %s %s%s", row->id,
 		  row->state == JACO_REPLICA_FAILED ? "has" : "is",
 		  jaco_report_state(row, chain->arena), times);

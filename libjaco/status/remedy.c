@@ -5,6 +5,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 
 #define APPLY "`jaco apply"
 
@@ -41,4 +42,13 @@ const char *jaco_remedy_for(const struct wire_deployment *deployment, const char
 	}
 	jaco_buf_add_str(&text, remedy);
 	return jaco_arena_strdup(arena, jaco_buf_str(&text));
+}
+
+const char *jaco_remedy_registry(const char *image, struct jaco_arena *arena)
+{
+	char registry[JACO_REGKEY_BYTES];
+
+	return image && jaco_imageref_repository(image, registry)
+		       ? jaco_arena_strndup(arena, registry, strcspn(registry, "/"))
+		       : "the registry";
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * remedy.h - makes the commands of a remedy name their deployment. */
+ * remedy.h - makes the commands of a remedy name their target. */
 #pragma once
 
 #include "libjaco/base/arena.h"
@@ -10,3 +10,6 @@
  * a copy name the original, which the bare command would replace.  Both may be NULL. */
 const char *jaco_remedy_for(const struct wire_deployment *deployment, const char *remedy,
 			    struct jaco_arena *arena);
+
+/* The registry of @image, as `jaco registry login` takes it.  @image may be NULL. */
+const char *jaco_remedy_registry(const char *image, struct jaco_arena *arena);

@@ -44,6 +44,8 @@ struct wire_port_row *jaco_report_ports(const struct jaco_view *view, const char
 /* Sort @rows by port and merge consecutive ports into ranges for display.  Returns the new number
  * of rows. */
 size_t jaco_report_join_ports(struct wire_port_row *rows, size_t n);
+/* The alarms for struct jaco_facts.  A removed node has only that one: its others are outdated. */
+struct wire_strs jaco_report_alarms(const struct wire_cluster_info *info, struct jaco_arena *arena);
 /* @facts may be NULL. */
 struct wire_status_report jaco_report_status(const struct jaco_view *view, const char *deployment,
 					     const char *service, const struct jaco_facts *facts,

@@ -1,8 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * report_status.c - builds the status report: deployment states, alarms, notes and the summary. */
+#include <string.h>
+
 #include "libjaco/base/str.h"
 #include "libjaco/status/report.h"
+
+/* Cut @text to what a field of a message holds. */
+static const char *status_fit(const char *text, struct jaco_arena *arena)
+{
+	char *cut;
+
+	if (strlen(text) <= JACO_TEXT_MAX)
+		return text;
+	cut = jaco_arena_strndup(arena, text, JACO_TEXT_MAX);
+	jaco_str_make_utf8(cut);
+	return cut;
+}
 
 /* Returns the first condition of @deployment that is not a note, or NULL. */
 static const struct jaco_conditions_item *status_find_reason(const struct jaco_conditions *list,
@@ -45,10 +59,11 @@ static void status_fill_deployment(const struct jaco_conditions *list,
 				    : JACO_DEPLOYMENT_ACTIVE;
 	if (!reason)
 		return;
-	row->reason = *reason->cause ? jaco_arena_printf(list->arena, "%s (%s)", reason->effect,
-							 reason->cause)
-				     : reason->effect;
-	row->needs_look = reason->remedy && row->ready == row->wanted;
+	row->reason = status_fit(*reason->cause ? jaco_arena_printf(list->arena, "%s (%s)",
+								    reason->effect, reason->cause)
+						: reason->effect,
+				 list->arena);
+	row->needs_look = !reason->is_passing && row->ready == row->wanted;
 }
 
 static struct wire_deployment_row *status_list_deployments(const struct jaco_conditions *list,
@@ -61,7 +76,8 @@ static struct wire_deployment_row *status_list_deployments(const struct jaco_con
 	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
 		const struct wire_deployment *record = entry->msg;
 
-		if (deployment && !jaco_str_eq(record->name, deployment))
+		if ((deployment && !jaco_str_eq(record->name, deployment)) ||
+		    !jaco_conditions_item_is_visible(list->facts, record->name))
 			continue;
 		rows = jaco_arena_append(list->arena, rows, *out_n, sizeof(*rows));
 		rows[*out_n] = (struct wire_deployment_row){.name = record->name,
@@ -139,7 +155,7 @@ static void status_add_conditions(const struct jaco_conditions *list,
 	report->notes.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
 	for (size_t i = 0; i < list->n; i++) {
 		const struct jaco_conditions_item *one = &list->v[i];
-		bool needs_action = !one->is_note && one->remedy;
+		bool needs_action = jaco_conditions_item_needs_action(one);
 
 		report->needs_action |= needs_action;
 		if (one->is_note)
@@ -150,6 +166,36 @@ static void status_add_conditions(const struct jaco_conditions *list,
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}
+}
+
+/* Remove the rows of deployments that the reader may not see. */
+static void status_hide_foreign(struct wire_status_report *report, const struct jaco_facts *facts)
+{
+	size_t n_replicas = 0, n_routes = 0, n_ports = 0;
+
+	for (size_t i = 0; i < report->replicas.n; i++)
+		if (jaco_conditions_item_is_visible(facts, report->replicas.v[i].deployment))
+			report->replicas.v[n_replicas++] = report->replicas.v[i];
+	for (size_t i = 0; i < report->routes.n; i++)
+		if (jaco_conditions_item_is_visible(facts, report->routes.v[i].deployment))
+			report->routes.v[n_routes++] = report->routes.v[i];
+	for (size_t i = 0; i < report->ports.n; i++)
+		if (jaco_conditions_item_is_visible(facts, report->ports.v[i].deployment))
+			report->ports.v[n_ports++] = report->ports.v[i];
+	report->replicas.n = n_replicas;
+	report->routes.n = n_routes;
+	report->ports.n = n_ports;
+}
+
+struct wire_strs jaco_report_alarms(const struct wire_cluster_info *info, struct jaco_arena *arena)
+{
+	struct wire_strs removed = {.n = 1};
+
+	if (!info->removed)
+		return info->alarms;
+	removed.v = jaco_arena_alloc(arena, sizeof(*removed.v));
+	removed.v[0] = info->removed;
+	return removed;
 }
 
 struct wire_status_report jaco_report_status(const struct jaco_view *view, const char *deployment,
@@ -168,6 +214,7 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 	if (deployment)
 		report.backups.v =
 			jaco_report_backups(view, deployment, arena, &report.backups.n);
-	report.summary = status_summary(&report, arena);
+	status_hide_foreign(&report, facts);
+	report.summary = status_fit(status_summary(&report, arena), arena);
 	return report;
 }

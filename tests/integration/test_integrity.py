@@ -99,7 +99,7 @@ def test_a_disk_that_changed_a_bit_is_found_named_and_not_copied(cluster, tmp_pa
     for node in nodes:
         wait(lambda: named(node) == [bad.name])
         assert "the data on its disk differs from what was written" in alarms(node)[0]
-        assert "run `jaco node remove %s`, then on it `jaco node join TOKEN`" % bad.name in alarms(node)[0]
+        assert "run `jaco node remove %s`; then run `jaco node issue-join-token`" % bad.name in alarms(node)[0]
         out = subprocess.run([JACO, "--socket", node.path(), "cluster", "status"],
                              capture_output=True, text=True, check=True).stdout
         assert "ALARM: %s: the data on its disk" % bad.name in out

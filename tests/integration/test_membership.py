@@ -56,7 +56,7 @@ def test_two_of_three_are_lost_and_one_goes_on(cluster):
     assert refused(one), "a question changes nothing"
     assert "states of other nodes may be outdated" in jaco(one, "cluster", "status")
     alarm, *others = [line for line in jaco(one, "status").split("\n") if line.startswith("ALARM")]
-    assert alarm.startswith("ALARM: no majority: ") and alarm.endswith(", run `jaco cluster recover`")
+    assert alarm.startswith("ALARM: no majority: ") and alarm.endswith(", run `jaco cluster recover` on n1")
     assert "ALARM: n2 is unreachable: it sends no heartbeats; start it or fix its network" in others
     assert "node remove" not in " ".join(others)
     assert "add --yes" in jaco(one, "cluster", "recover", code=65)

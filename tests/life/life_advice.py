@@ -3,8 +3,8 @@
 import collections
 import re
 
-ONLY_READS = re.compile(r"journalctl|ss |df |nft list|docker network ls|"
-                        r"jaco (logs|top|mesh|daemons|get |cluster status|job history|backup list|volume list)")
+ONLY_READS = re.compile(r"journalctl|ss |df |nft list|timedatectl|docker (network ls|ps)|"
+                        r"jaco (logs|top|mesh|daemons|get |(cluster )?status|job history|backup list|volume list)")
 ON_A_SERVER = re.compile(r"(?!jaco |git )|jaco (doctor|node join|cluster recover|hooks)")
 
 Advice = collections.namedtuple("Advice", "command server")

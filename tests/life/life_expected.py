@@ -19,8 +19,6 @@ EXPECTED = [
     Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
     Expected("release& release", 5, "an apply that another one replaced exits 0",
              r"(release|rollback|set_secret|stop\b)\S*& (release|rollback|set_secret|stop\b)\S*"),
-    Expected("remove_network", 5, "a removed network is neither repaired nor reported"),
-    Expected("mistype_configuration", 2, "status does not report an invalid jacod.yaml"),
     # Behaviour of docker compose
     Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
              r"release_plain_nginx\S*( .*)?"),

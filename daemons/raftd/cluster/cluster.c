@@ -23,6 +23,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/crypto/seal.h"
@@ -35,7 +36,6 @@
 #define BOOTSTRAP       "bootstrap"
 #define INIT_RETRY_MS   5
 #define INIT_TIMEOUT_MS 10000
-#define SKEW_REPORTED_MS 5000
 
 /* RFC 4122 section 4.4: random, version 4, variant 1. */
 static void make_uuid(char out_text[static 37])
@@ -316,7 +316,7 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 		JACO_SET(member, member, lag, end > applied && !member->leader ? end - applied : 0);
 	if (!peer || peer->version[0]) /* its hello brings both the version and the clock */
 		JACO_SET(member, member, skew_ms, peer ? peer->skew_ms : 0);
-	if (peer && llabs(peer->skew_ms) > SKEW_REPORTED_MS)
+	if (peer && llabs(peer->skew_ms) > JACO_SKEW_NOTICED_MS)
 		member->message = jaco_arena_printf(arena, "%s%sits clock is %lld s %s this node's",
 						    member->message ? member->message : "",
 						    member->message ? "; " : "",
@@ -361,8 +361,9 @@ static void add_majority_alarm(struct jaco_arena *arena, struct wire_cluster_inf
 		JACO_ALARM_NO_MAJORITY
 		": %.*s cannot be reached, so the cluster accepts no changes and replaces no "
 		"failed replicas; start the missing nodes; if they have new addresses, add these "
-		"to /etc/hosts on this node; if they are gone for good, run `jaco cluster recover`",
-		(int)lost.n, (const char *)lost.data);
+		"to /etc/hosts on this node; if they are gone for good, run `jaco cluster recover` "
+		"on %s",
+		(int)lost.n, (const char *)lost.data, info->host);
 }
 
 /* Of all members in one go: their replicas are many. */

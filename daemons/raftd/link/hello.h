@@ -4,11 +4,10 @@
 #pragma once
 
 #include "daemons/raftd/link/link.h"
+#include "libjaco/status/conditions.h"
 
 /* The advice at the end of a refusal. */
-#define REMOVED_REMEDY                                                                             \
-	"run `jaco node join TOKEN` on it; `jaco node issue-join-token` on another node prints "   \
-	"the token"
+#define REMOVED_REMEDY JACO_REMEDY_REJOIN("it")
 
 void hello_fill(struct link *link, struct wire_raft_hello *hello);
 

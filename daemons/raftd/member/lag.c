@@ -11,6 +11,7 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+#include "libjaco/status/conditions.h"
 
 #define CHECKS_MAX        10 /* failed checks until this node is reported */
 #define HANDOVER_PAUSE_MS (5 * 60 * 1000) /* if no voter reaches all members, the role circles */
@@ -88,9 +89,8 @@ static void lag_describe_short(struct raftd *raftd, const struct link_peer *ahea
 		jaco_buf_printf(
 			out,
 			"it is the leader, but its disk is older than that of %s; run `jaco "
-			"node remove %s --force` on %s, then `jaco node join TOKEN` on %s; "
-			"`jaco node issue-join-token` on %s prints the token",
-			ahead->host, ahead->host, raftd->node.host, ahead->host, raftd->node.host);
+			"node remove %s --force` on %s; then " JACO_REMEDY_REJOIN("%s"),
+			ahead->host, ahead->host, raftd->node.host, ahead->host);
 	else if (store->snapshots_from.ns != 0 &&
 		 jaco_time_diff_ms(now, store->snapshots_from) < NO_ROOM_MS)
 		jaco_buf_printf(out,
@@ -106,9 +106,8 @@ static void lag_describe_short(struct raftd *raftd, const struct link_peer *ahea
 		jaco_buf_printf(
 			out,
 			"its state stays behind, and it does not know the leader; run `jaco "
-			"node remove %s --force` on %s, then `jaco node join TOKEN` on %s; "
-			"`jaco node issue-join-token` on %s prints the token",
-			raftd->node.host, ahead->host, raftd->node.host, ahead->host);
+			"node remove %s --force` on %s; then " JACO_REMEDY_REJOIN("%s"),
+			raftd->node.host, ahead->host, raftd->node.host);
 }
 
 static void lag_publish(struct raftd *raftd, const char *text, const char *via)

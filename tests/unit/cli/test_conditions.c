@@ -10,6 +10,7 @@ int jaco_main(int argc, char **argv);
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "tests/unit/cli/world.h"
 
 #define WORDS_MAX 16
@@ -27,11 +28,16 @@ static const struct advice cures[] = {
 #include "libjaco/status/remedies.def"
 };
 
+#define DEADLINE(code, minutes, remedy) {"deadline", "", "", remedy},
+static const struct advice deadlines[] = {
+#include "libjaco/status/deadlines.def"
+};
+
 /* A command of the host, or a jaco command that parses; "{node}" is a valid name. */
 static bool is_command(const char *text, size_t n, struct jaco_err *err)
 {
-	static const char *const others[] = {"apt-get",  "df",  "docker", "journalctl",
-					     "modprobe", "nft", "ss",     "systemctl"};
+	static const char *const others[] = {"apt-get", "df", "docker",    "journalctl", "modprobe",
+					     "nft",     "ss", "systemctl", "timedatectl"};
 	struct cli cli = {
 		.commands = commands, .global_options = global_options, .arena = JACO_ARENA_INIT};
 	char *words = jaco_arena_strndup(&cli.arena, text, n), *save = NULL;
@@ -52,6 +58,25 @@ static bool is_command(const char *text, size_t n, struct jaco_err *err)
 	return is_known;
 }
 
+/* Only what the reader has to choose is left open: a server, a volume to import, or a number. */
+static bool is_complete(const char *text, size_t n)
+{
+	static const char *const choices[] = {"HOST", "VOLUME", "N"};
+
+	for (size_t at = 1; at < n; at++) {
+		size_t len = strspn(text + at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+		bool is_choice = len == 0;
+
+		for (size_t i = 0; i < JACO_ARRAY_SIZE(choices); i++)
+			is_choice |=
+				strlen(choices[i]) == len && !strncmp(choices[i], text + at, len);
+		if (!is_choice)
+			return false;
+		at += len;
+	}
+	return true;
+}
+
 static void check_commands(const struct advice *one)
 {
 	const char *at = one->remedy;
@@ -60,7 +85,7 @@ static void check_commands(const struct advice *one)
 		struct jaco_err err = JACO_ERR_INIT;
 		size_t n = strcspn(++at, "`");
 
-		if (!is_command(at, n, &err))
+		if (!is_command(at, n, &err) || !is_complete(at, n))
 			fail_msg("%s: \"%.*s\": %s", one->id, (int)n, at, err.text);
 		at += n + 1;
 	}
@@ -76,6 +101,8 @@ JT_CASE(every_condition_has_an_effect_a_cause_and_commands_that_exist)
 	}
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(cures); i++)
 		check_commands(&cures[i]);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(deadlines); i++)
+		check_commands(&deadlines[i]);
 }
 
 /* The remedy is a command, unless the administrator has to decide something. */
@@ -155,7 +182,99 @@ JT_CASE(a_remedy_outlives_the_view)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(every_condition_has_an_effect_a_cause_and_commands_that_exist),
+#define MINUTE_MS UINT64_C(60000)
+
+/* The first condition of a job that runs every minute, or NULL. */
+static const char *check_job(struct world *world, uint64_t timeout_ms, struct wire_job_run *runs,
+			     size_t n)
+{
+	struct wire_job times = {
+		.schedule = "* * * * *", .timezone = "UTC", .timeout_ms = timeout_ms};
+	struct wire_service job = {.name = "dump", .spec_hash = "h", .job = &times};
+	struct wire_deployment shop = {.name = "shop", .revision = 1, .services = {&job, 1}};
+	struct wire_cron cron = {
+		.deployment = "shop", .job = "dump", .clock = "", .runs = {runs, n}};
+	struct jaco_conditions list;
+
+	put(world, "/deployment/shop", &wire_deployment_desc, &shop);
+	put(world, "/cron/shop/dump", &wire_cron_desc, &cron);
+	list = jaco_conditions_list(&world->view, NULL, NULL, &world->arena);
+	return list.n ? list.v[list.n - 1].effect : NULL;
+}
+
+JT_CASE(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct wire_job_run run = {
+		.state = JACO_RUN_RUNNING, .replica = "shop-dump-1", .started = now};
+	struct world world;
+
+	begin(&world);
+	JT_TRUE(!check_job(&world, 0, &run, 1));
+	run.started = now - 4 * MINUTE_MS;
+	JT_STR(check_job(&world, 0, &run, 1), "job shop/dump does not run on schedule");
+	JT_TRUE(!check_job(&world, 60 * MINUTE_MS, &run, 1));
+	end(&world);
+}
+
+JT_CASE(a_job_that_fails_every_other_run_is_a_fault_between_its_failures)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct wire_job_run runs[6];
+	struct world world;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(runs); i++) {
+		uint64_t time = now - (JACO_ARRAY_SIZE(runs) - i) * 10 * MINUTE_MS;
+
+		runs[i] =
+			(struct wire_job_run){.state = i % 2 ? JACO_RUN_SUCCEEDED : JACO_RUN_FAILED,
+					      .due = time,
+					      .started = time,
+					      .ended = time};
+	}
+	begin(&world);
+	JT_STR(check_job(&world, 0, runs, 6), "job shop/dump keeps failing, 3 times so far");
+	JT_TRUE(!check_job(&world, 0, runs + 2, 4));
+	runs[5].due = 0; /* a retry */
+	JT_TRUE(!check_job(&world, 0, runs, 6));
+	runs[5].state = JACO_RUN_RUNNING;
+	JT_STR(check_job(&world, 0, runs, 6), "job shop/dump failed");
+	end(&world);
+}
+
+JT_CASE(a_fault_without_a_remedy_needs_action)
+{
+	struct jaco_conditions list;
+	struct world world;
+
+	begin(&world);
+	list = (struct jaco_conditions){.view = &world.view, .arena = &world.arena};
+	(void)jaco_conditions_item_add(&list, JACO_CONDITIONS_OPERATION_BROKE, NULL, "move", NULL,
+				       0);
+	JT_TRUE(!list.v[0].remedy && jaco_conditions_item_needs_action(&list.v[0]));
+	end(&world);
+}
+
+JT_CASE(firewall_rules_that_never_load_are_a_fault)
+{
+	struct wire_obs_firewall firewall = {.since = (uint64_t)jaco_time_wall_ms() + MINUTE_MS};
+	struct world world;
+
+	begin(&world);
+	put(&world, "/node/n1", &wire_node_desc, &(struct wire_node){.host = "n1"});
+	put(&world, "/obs/node/n1/firewall", &wire_obs_firewall_desc, &firewall);
+	JT_FALSE(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena).needs_action);
+	firewall.since -= 3 * MINUTE_MS;
+	put(&world, "/obs/node/n1/firewall", &wire_obs_firewall_desc, &firewall);
+	JT_EQ(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena).alarms.n, 1);
+	end(&world);
+}
+
+JT_MAIN(JT_RUN(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout),
+	JT_RUN(a_job_that_fails_every_other_run_is_a_fault_between_its_failures),
+	JT_RUN(a_fault_without_a_remedy_needs_action),
+	JT_RUN(firewall_rules_that_never_load_are_a_fault),
+	JT_RUN(every_condition_has_an_effect_a_cause_and_commands_that_exist),
 	JT_RUN(a_remedy_names_a_command), JT_RUN(nodes_that_are_still_to_be_upgraded_are_named),
 	JT_RUN(a_failed_job_concerns_its_deployment_also_beside_a_cordoned_node),
 	JT_RUN(a_remedy_outlives_the_view))

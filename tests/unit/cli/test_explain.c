@@ -54,6 +54,15 @@ static bool is_same(const char *what, const char *field, const char *want, const
 	return false;
 }
 
+static void apply_ago(struct world *world, int64_t ms)
+{
+	struct wire_deployment shop =
+		*(const struct wire_deployment *)jaco_view_get(&world->view, "/deployment/shop");
+
+	shop.updated = (uint64_t)(jaco_time_wall_ms() - ms);
+	put(world, "/deployment/shop", &wire_deployment_desc, &shop);
+}
+
 JT_CASE(each_fault_has_one_root_and_one_remedy)
 {
 	struct jaco_err err = JACO_ERR_INIT;
@@ -67,15 +76,48 @@ JT_CASE(each_fault_has_one_root_and_one_remedy)
 		begin_well(&world);
 		for (size_t k = 0; k < JACO_ARRAY_SIZE(fault->state) && fault->state[k]; k++)
 			lay(&world, fault->state[k]);
+		if (!fault->remedy)
+			apply_ago(&world, 0);
 		JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, fault->name,
 					&world.arena, &told, &err),
 		      &err);
-		n_wrong += told.well || !is_same(fault->what, "code", fault->code, told.code) ||
+		n_wrong += told.well || told.passing != !fault->remedy ||
+			   !is_same(fault->what, "code", fault->code, told.code) ||
 			   !is_same(fault->what, "root", fault->root, told.chain.v[0].what) ||
 			   !is_same(fault->what, "remedy", fault->remedy, told.remedy);
 		end(&world);
 	}
 	JT_EQ(n_wrong, 0);
+}
+
+JT_CASE(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(faults); i++) {
+		const struct fault *fault = &faults[i];
+		struct wire_explanation told;
+		struct world world;
+
+		if (fault->remedy || !jaco_str_starts(fault->name, "shop"))
+			continue;
+		begin_well(&world);
+		for (size_t k = 0; k < JACO_ARRAY_SIZE(fault->state) && fault->state[k]; k++)
+			lay(&world, fault->state[k]);
+		apply_ago(&world, 30 * 1000);
+		JT_FALSE(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena)
+				 .needs_action);
+		apply_ago(&world, 2 * 60 * 60 * 1000);
+		JT_TRUE(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena)
+				.needs_action);
+		JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, fault->name,
+					&world.arena, &told, &err),
+		      &err);
+		if (told.passing || !told.remedy || strchr(told.remedy, '?') ||
+		    !strstr(told.chain.v[0].what, "no progress"))
+			fail_msg("%s: %s", fault->what, told.chain.v[0].what);
+		end(&world);
+	}
 }
 
 /* A fault of a deployment is what status says of it; one that it does not have is not. */
@@ -422,7 +464,8 @@ JT_CASE(what_moves_by_itself_asks_for_nothing)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(a_backup_that_does_not_start_has_the_reason),
+JT_MAIN(JT_RUN(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline),
+	JT_RUN(a_backup_that_does_not_start_has_the_reason),
 	JT_RUN(what_moves_by_itself_asks_for_nothing),
 	JT_RUN(a_job_tells_of_its_last_run_and_the_next_one),
 	JT_RUN(each_fault_has_one_root_and_one_remedy), JT_RUN(status_says_what_explain_says),
