@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemons/hookd/facts.h"
+#include "daemons/hookd/status.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -183,15 +184,35 @@ static void hookd_publish(struct hookd *hookd)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
 }
 
+static const char *hookd_find_otlp_problem(const struct hookd *hookd, struct jaco_arena *arena)
+{
+	const char *problem = traces_problem(&hookd->traces, arena);
+
+	return problem ? problem : meter_problem(&hookd->meter, arena);
+}
+
 static const char *hookd_find_problem(const struct hookd *hookd, struct jaco_arena *arena)
 {
 	const char *problem = NULL;
 
 	for (size_t i = 0; i < hookd->n_hooks && !problem; i++)
 		problem = notify_problem(&hookd->hooks[i], arena);
+	return problem ? problem : hookd_find_otlp_problem(hookd, arena);
+}
+
+/* Failing hooks are in the observed record. */
+const char *hookd_fault(void *self, struct jaco_arena *arena)
+{
+	const struct hookd *hookd = self;
+	const char *problem = hookd_find_otlp_problem(hookd, arena);
+
 	if (!problem)
-		problem = traces_problem(&hookd->traces, arena);
-	return problem ? problem : meter_problem(&hookd->meter, arena);
+		return NULL;
+	return jaco_arena_printf(arena,
+				 "%.*s; check the receiver, or correct otlp_endpoint in jacod.yaml "
+				 "and run `systemctl reload jaco-hookd jaco-runtimed` on %s",
+				 (int)JACO_MIN(jaco_conditions_item_cut(problem), (size_t)700),
+				 problem, hookd->daemon->host);
 }
 
 static void hookd_set_status(struct hookd *hookd)
@@ -384,6 +405,12 @@ int hookd_on_events_list(struct hookd *hookd, struct jaco_call *call,
 {
 	journal_on_list(&hookd->journal, call, req);
 	return 0;
+}
+
+int hookd_on_status_report(struct hookd *hookd, struct jaco_call *call,
+			   const struct wire_status_query *req, struct jaco_err *err)
+{
+	return status_answer(hookd->daemon, call, req, err);
 }
 
 /* --- lifetime --- */

@@ -72,6 +72,7 @@ void hookd_on_view(struct jaco_view *view, void *ctx);
 
 /* Callbacks for struct jaco_daemon_spec. */
 void hookd_reloaded(void *self);
+const char *hookd_fault(void *self, struct jaco_arena *arena);
 void hookd_metrics(void *self, struct jaco_buf *out);
 void hookd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);
 

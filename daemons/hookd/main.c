@@ -2,7 +2,7 @@
 /* jaco-hookd - notifies administrators when the cluster needs their attention.
  *
  *   asks     raftd: everything that jaco status shows (watch)
- *   answers  `hooks.test`, `events.list` on /run/jaco/hookd/hookd.sock
+ *   answers  `status.report`, `hooks.test`, `events.list` on /run/jaco/hookd/hookd.sock
  *   touches  the URLs and the command under hooks: in jacod.yaml      needs no capability
  *   keeps    recent state changes (journal.c); sent notifications are on the observed plane
  *   decides  in decide.c                                              start reading there
@@ -22,6 +22,7 @@ static const struct jaco_daemon_spec hookd_spec = {
 	.metrics = hookd_metrics,
 	.reloaded = hookd_reloaded,
 	.facts = hookd_facts,
+	.fault = hookd_fault,
 };
 
 int main(int argc, char **argv)

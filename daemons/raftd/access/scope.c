@@ -248,12 +248,12 @@ static int check_reading(const struct jaco_call *call, const struct jaco_method 
 static bool is_for_every_token(const struct jaco_method *method)
 {
 	static const struct jaco_method *const allowed[] = {
-		&wire_daemon_hello,	    &wire_daemon_status,     &wire_fwd_can,
-		&wire_fwd_ruleset,	    &wire_hookd_events_list, &wire_ipamd_list,
-		&wire_ipamd_preflight,	    &wire_meshd_status,	     &wire_raftd_audit_list,
-		&wire_raftd_auth,	    &wire_raftd_cert_list,   &wire_raftd_cluster_status,
-		&wire_raftd_kv_get,	    &wire_raftd_kv_range,    &wire_raftd_kv_watch,
-		&wire_raftd_leader_watch,   &wire_runtimed_volume_list};
+		&wire_daemon_hello,       &wire_daemon_status,        &wire_fwd_can,
+		&wire_fwd_ruleset,        &wire_hookd_events_list,    &wire_ipamd_list,
+		&wire_ipamd_preflight,    &wire_meshd_status,         &wire_raftd_audit_list,
+		&wire_raftd_auth,         &wire_raftd_cert_list,      &wire_raftd_cluster_status,
+		&wire_raftd_kv_get,       &wire_raftd_kv_range,       &wire_raftd_kv_watch,
+		&wire_raftd_leader_watch, &wire_runtimed_volume_list, &wire_hookd_status_report};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
 		if (method == allowed[i])
@@ -326,6 +326,8 @@ static int check_carried(struct raftd *raftd, struct jaco_call *call,
 		return 0; /* the relay says so */
 	if (call->scope && method == &wire_hookd_events_list) /* only relayed.c filters it */
 		return denied(call, err, "read the events of all deployments");
+	if (call->scope && method == &wire_hookd_status_report) /* likewise */
+		return denied(call, err, "read the status of all deployments");
 	carried = jaco_arena_alloc(call->arena, method->in->size);
 	if (jaco_unpack(method->in, req->params.data, req->params.n, call->arena, carried, err) < 0)
 		return -(int)err->code;

@@ -99,17 +99,27 @@ static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call, stru
 	return api_commit(&txn, call, NULL, relayed_on_audited, NULL, err);
 }
 
-/* hookd filters the events, since the caller pages through them by count. */
-static int relayed_limit_events(struct jaco_call *call, struct jaco_err *err)
+/* hookd filters events and reports itself, so pass it the deployments of a confined token. */
+static int relayed_limit_query(struct jaco_call *call, const struct jaco_method *method,
+			       struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct wire_past_query query;
+	union {
+		struct wire_past_query events;
+		struct wire_status_query status;
+	} query;
 
-	if (jaco_unpack(&wire_past_query_desc, call->raw_params, call->raw_params_bytes,
-			call->arena, &query, err) < 0)
+	if (!call->scope ||
+	    (method != &wire_hookd_events_list && method != &wire_hookd_status_report))
+		return 0;
+	if (jaco_unpack(method->in, call->raw_params, call->raw_params_bytes, call->arena, &query,
+			err) < 0)
 		return -(int)err->code;
-	query.deployments = *call->scope;
-	if (jaco_pack(&packed, &wire_past_query_desc, &query, err) < 0)
+	if (method == &wire_hookd_events_list)
+		query.events.deployments = *call->scope;
+	else
+		query.status.deployments = *call->scope;
+	if (jaco_pack(&packed, method->in, &query, err) < 0)
 		return -(int)err->code;
 	call->raw_params = jaco_arena_memdup(call->arena, packed.data, packed.n);
 	call->raw_params_bytes = packed.n;
@@ -132,7 +142,7 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "%s may not call %s: it is for nodes. Use volume.open",
 				    call->identity, call->method_name);
-	if (method == &wire_hookd_events_list && call->scope && relayed_limit_events(call, err) < 0)
+	if (relayed_limit_query(call, method, err) < 0)
 		return -(int)err->code;
 	if (jaco_str_eq(call->method_name, wire_runtimed_exec_open.name))
 		return exec_admit(raftd, call, relayed_on_audited, err);
