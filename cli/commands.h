@@ -62,7 +62,7 @@ CLI_RUN(rebalance_run);
 CLI_RUN(job_list);
 CLI_RUN(job_history);
 /* get.c */
-CLI_RUN(get_status);
+CLI_RUN(status_run);
 CLI_RUN(get_deployments);
 CLI_RUN(get_deployment);
 CLI_RUN(get_replicas);

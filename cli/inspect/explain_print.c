@@ -9,6 +9,7 @@
 #include "libjaco/status/report.h"
 #include "libjaco/status/explain.h"
 #include "cli/terminal/out.h"
+#include "cli/inspect/dead_server.h"
 #include "cli/inspect/top.h"
 
 #define TOP_MS 3000
@@ -66,7 +67,8 @@ static void explain_read_facts(struct cli *cli, struct gathered *gathered)
 	explain_read_metrics(cli, gathered);
 }
 
-static void explain_print_chain(struct cli *cli, const struct wire_explanation *explanation)
+static void explain_print_chain(struct cli *cli, const struct wire_cluster_info *cluster,
+				const struct wire_explanation *explanation)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
@@ -82,14 +84,20 @@ static void explain_print_chain(struct cli *cli, const struct wire_explanation *
 	if (explanation->remedy || !explanation->well)
 		jaco_buf_add_char(&out, '\n');
 	if (explanation->remedy)
-		out_add_message(&out, cli->width,
-				"To do: ", out_printable(&cli->arena, explanation->remedy));
-	else if (!explanation->well)
+		out_add_message(
+			&out, cli->width, "To do: ",
+			out_printable(&cli->arena,
+				      dead_server_advice(explanation->remedy, cli->ssh_hosts,
+							 cli->n_ssh_hosts, cluster, &cli->arena)));
+	else if (explanation->passing)
 		jaco_buf_add_str(&out, "No action needed: this resolves on its own.\n");
+	else if (!explanation->well)
+		jaco_buf_add_str(&out, "This needs attention, but JACO knows no remedy.\n");
 	fwrite(out.data, 1, out.n, stdout);
 }
 
-static void explain_print_all(struct cli *cli, const struct wire_explanation *all, size_t n)
+static void explain_print_all(struct cli *cli, const struct wire_cluster_info *cluster,
+			      const struct wire_explanation *all, size_t n)
 {
 	if (cli->format != CLI_TABLE) {
 		out_rows(cli, &wire_explanation_desc, all, n, NULL);
@@ -99,7 +107,7 @@ static void explain_print_all(struct cli *cli, const struct wire_explanation *al
 		puts("all nodes and deployments are in their desired state");
 	for (size_t i = 0; i < n; i++) {
 		printf("%s%s\n", i ? "\n" : "", out_printable(&cli->arena, all[i].subject));
-		explain_print_chain(cli, &all[i]);
+		explain_print_chain(cli, cluster, &all[i]);
 	}
 }
 
@@ -128,12 +136,12 @@ int explain_run(struct cli *cli, struct jaco_err *err)
 		struct wire_explanation *all =
 			jaco_explain_all(&view, &gathered.facts, &cli->arena, &n);
 
-		explain_print_all(cli, all, n);
+		explain_print_all(cli, &gathered.cluster, all, n);
 	} else {
 		rc = jaco_explain_name(&view, &gathered.facts, kind, name, &cli->arena,
 				       &explanation, err);
 		if (rc >= 0 && !out_message(cli, &wire_explanation_desc, &explanation))
-			explain_print_chain(cli, &explanation);
+			explain_print_chain(cli, &gathered.cluster, &explanation);
 	}
 	top_scrape_fini(&gathered.scrape);
 	return rc;

@@ -161,10 +161,10 @@ def test_the_record_keeps_its_size(host):
 
 def test_status_fits_in_a_small_terminal_and_scrolls(host, fine):
     explained(host, "missing", "image_not_found")
-    terminal = Terminal(host, "status", "--watch", rows=24, columns=80)
+    terminal = Terminal(host, "status", "--watch", rows=6, columns=80)
     shown = terminal.expect(r"(?s)\x1b\[\?1049h.*?arrows scroll").group()
     lines = [re.sub(r"\x1b\[[?\d;]*[a-zA-Z]", "", line) for line in shown.split("\r\n")]
-    assert max(map(len, lines)) <= 80 and len(lines) == 24, lines
+    assert max(map(len, lines)) <= 80 and len(lines) == 6, lines
     assert "DEPLOYMENT" in shown and "fine.localhost" not in shown
     terminal.type("G")
     terminal.expect("jaco explain")         # the last line

@@ -26,7 +26,7 @@ def hello(node):
 
 
 def addresses(node):
-    return re.findall(r"hello-web-\d+ .*?(\d+\.\d+\.\d+\.\d+)", node.run("jaco status"))
+    return re.findall(r"hello-web-\d+ .*?(\d+\.\d+\.\d+\.\d+)", node.run("jaco status hello"))
 
 
 def test_every_daemon_is_ready(node):

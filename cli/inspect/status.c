@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * status.c - jaco status: prints the cluster's report, once or whenever it changes.
+ *
+ * hookd computes the report.  If it cannot, because it is down or of an older version, the same
+ * code computes it here from raftd's state. */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/inspect/dead_server.h"
+#include "cli/inspect/get.h"
+#include "cli/terminal/out.h"
+#include "cli/terminal/screen.h"
+#include "libjaco/status/report.h"
+
+#define EXIT_WRONG  10 /* as a difference with diff --exit-code */
+#define HOOKD_MS    3000
+#define NOTES_SHOWN 5 /* without an argument */
+
+static const struct out_column backup_columns[] = {
+	{"BACKUP", "part"}, {"LAST COMPLETE", "complete"}, {"NEXT IN", "next"}, {NULL, NULL}};
+
+struct status {
+	struct cli *cli;
+	struct wire_status_query query;
+	struct screen screen; /* with --watch on a terminal */
+	struct jaco_view view;
+	bool has_view;
+	bool is_local; /* hookd has failed to answer */
+	bool is_outdated;
+	struct jaco_arena arena; /* of the next two */
+	struct wire_cluster_info cluster;
+	struct wire_status_report report;
+};
+
+/* --- getting the report --- */
+
+static void status_on_change(struct jaco_view *view, void *ctx)
+{
+	((struct status *)ctx)->is_outdated = true;
+}
+
+static int status_open_view(struct status *status, struct jaco_err *err)
+{
+	if (!status->has_view && cli_view(status->cli, &status->view, jaco_report_prefixes,
+					  status_on_change, status, err) < 0)
+		return -(int)err->code;
+	status->has_view = true;
+	return 0;
+}
+
+static int status_compute(struct status *status, struct jaco_err *err)
+{
+	const struct wire_status_query *query = &status->query;
+	const struct jaco_facts facts = {
+		.alarms = jaco_report_alarms(&status->cluster, &status->arena)};
+
+	if (status_open_view(status, err) < 0)
+		return -(int)err->code;
+	status->report = jaco_report_status(&status->view, query->deployment, query->service,
+					    &facts, &status->arena);
+	return 0;
+}
+
+/* The report borrows from the view, so print it before the loop runs again. */
+static int status_fetch(struct status *status, struct jaco_err *err)
+{
+	struct jaco_client *client = &status->cli->client;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	status->is_outdated = false;
+	if (!status->is_local &&
+	    jaco_client_sync(client, &wire_hookd_status_report, &status->query, HOOKD_MS,
+			     &status->arena, &status->report, &ignored) >= 0)
+		return 0;
+	status->is_local = true;
+	return status_compute(status, err);
+}
+
+/* --- printing it --- */
+
+static void status_add_table(struct jaco_buf *out, const struct cli *cli,
+			     const struct jaco_desc *desc, const void *rows, size_t n,
+			     const struct out_column *columns)
+{
+	if (n == 0)
+		return;
+	jaco_buf_add_char(out, '\n');
+	out_table(out, cli, desc, rows, n, columns);
+}
+
+static void status_add_details(struct jaco_buf *out, const struct cli *cli,
+			       struct wire_status_report *report)
+{
+	status_add_table(out, cli, &wire_replica_row_desc, report->replicas.v, report->replicas.n,
+			 get_replica_columns);
+	status_add_table(out, cli, &wire_route_row_desc, report->routes.v, report->routes.n,
+			 get_route_columns);
+	report->ports.n = jaco_report_join_ports(report->ports.v, report->ports.n);
+	status_add_table(out, cli, &wire_port_row_desc, report->ports.v, report->ports.n,
+			 get_port_columns);
+	status_add_table(out, cli, &wire_backup_row_desc, report->backups.v, report->backups.n,
+			 backup_columns);
+}
+
+/* Where to read what to do about the deployments that do not recover on their own. */
+static void status_add_hint(struct jaco_buf *out, const struct wire_status_report *report)
+{
+	const char *name = NULL; /* "": more than one */
+
+	for (size_t i = 0; i < report->deployments.n && report->needs_action; i++) {
+		const struct wire_deployment_row *row = &report->deployments.v[i];
+
+		if (row->reason && (row->status != JACO_DEPLOYMENT_UPDATING || row->needs_look))
+			name = name ? "" : row->name;
+	}
+	if (name)
+		jaco_buf_printf(out, "\nTo see what to do, run `jaco explain%s%s`\n",
+				*name ? " " : "", name);
+}
+
+static void status_add_message(struct jaco_buf *out, struct status *status, const char *label,
+			       const char *text)
+{
+	const struct cli *cli = status->cli;
+
+	text = dead_server_advice(text, cli->ssh_hosts, cli->n_ssh_hosts, &status->cluster,
+				  &status->arena);
+	out_add_message(out, cli->width, label, out_printable(&status->arena, text));
+}
+
+static void status_add_notes(struct jaco_buf *out, struct status *status)
+{
+	const struct wire_strs *notes = &status->report.notes;
+	size_t n = status->query.deployment || notes->n <= NOTES_SHOWN + 1 ? notes->n : NOTES_SHOWN;
+
+	if (n)
+		jaco_buf_add_char(out, '\n');
+	for (size_t i = 0; i < n; i++)
+		status_add_message(out, status, "note: ", notes->v[i]);
+	if (n < notes->n)
+		jaco_buf_printf(out, "note: %zu more; to see all, run `jaco status -o yaml`\n",
+				notes->n - n);
+}
+
+static void status_print(struct status *status, bool is_watching)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct wire_status_report *report = &status->report;
+	const struct cli *cli = status->cli;
+
+	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
+		out_json(cli, out_to_json(&wire_status_report_desc, report), is_watching);
+		return;
+	}
+	for (size_t i = 0; i < report->alarms.n; i++)
+		status_add_message(&out, status, "ALARM: ", report->alarms.v[i]);
+	jaco_buf_printf(&out, "%s\n", out_printable(&status->arena, report->summary));
+	status_add_table(&out, cli, &wire_deployment_row_desc, report->deployments.v,
+			 report->deployments.n, get_deployment_columns);
+	if (status->query.deployment)
+		status_add_details(&out, cli, report);
+	if (!cli->is_quiet) {
+		status_add_hint(&out, report);
+		status_add_notes(&out, status);
+	}
+	if (status->screen.cli) {
+		screen_show(&status->screen, &out);
+		return;
+	}
+	if (is_watching)
+		jaco_buf_add_char(&out, '\n');
+	fwrite(out.data, 1, out.n, stdout);
+	fflush(stdout);
+}
+
+/* --- the command --- */
+
+static void status_on_key(void *ctx, char key)
+{
+	if (!key) /* the window has changed */
+		((struct status *)ctx)->is_outdated = true;
+}
+
+static int status_refresh(struct status *status, struct jaco_err *err)
+{
+	jaco_arena_reset(&status->arena);
+	if (jaco_client_sync(&status->cli->client, &wire_raftd_cluster_status, NULL, CLI_CALL_MS,
+			     &status->arena, &status->cluster, err) < 0 ||
+	    status_fetch(status, err) < 0)
+		return -(int)err->code;
+	status_print(status, true);
+	return 0;
+}
+
+static int status_watch(struct status *status, struct jaco_err *err)
+{
+	struct cli *cli = status->cli;
+	int rc = 0;
+
+	if (cli->is_tty && cli->format == CLI_TABLE)
+		screen_open(&status->screen, cli);
+	status_print(status, true);
+	while (rc >= 0 && cli->client.is_up && !status->screen.is_done) {
+		if (status->is_outdated)
+			rc = status_refresh(status, err);
+		else
+			jaco_loop_once(&cli->loop, 1000);
+	}
+	screen_close(&status->screen);
+	if (status->screen.is_done)
+		return 0;
+	return cli->client.is_up ? rc : cli_lost(cli, err);
+}
+
+static int status_show(struct status *status, struct jaco_err *err)
+{
+	struct cli *cli = status->cli;
+	struct wire_status_query *query = &status->query;
+	bool is_watching = cli_opt(cli, "watch") != NULL;
+
+	if (get_filter(cli, &query->deployment, &query->service, err) < 0 ||
+	    cli_call(cli, &wire_raftd_cluster_status, NULL, &status->cluster, err) < 0 ||
+	    (is_watching && status_open_view(status, err) < 0) || status_fetch(status, err) < 0)
+		return -(int)err->code;
+	if (status->is_local && query->deployment &&
+	    jaco_report_find(&status->view, query->deployment, query->service, err) < 0)
+		return -(int)err->code;
+	if (!is_watching)
+		status_print(status, false);
+	else if (status_watch(status, err) < 0)
+		return -(int)err->code;
+	return status->report.needs_action && cli_opt(cli, "exit-code") ? EXIT_WRONG : 0;
+}
+
+int status_run(struct cli *cli, struct jaco_err *err)
+{
+	struct status status = {.cli = cli, .arena = JACO_ARENA_INIT};
+	int rc;
+
+	if (cli_opt(cli, "without"))
+		return without_run(cli, cli_opt(cli, "without"), err);
+	status.screen = (struct screen){.keys = "", .on_key = status_on_key, .ctx = &status};
+	rc = status_show(&status, err);
+	jaco_view_close(&status.view);
+	jaco_arena_fini(&status.arena);
+	return rc;
+}
