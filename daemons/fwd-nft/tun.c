@@ -5,24 +5,23 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <libmnl/libmnl.h>
 #include <linux/if_tun.h>
 #include <linux/ip.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/ip6.h>
-#include <stdalign.h>
+#include <netlink/route/link.h>
+#include <netlink/route/link/inet.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
-#include "libjaco/io/netlink.h"
+#include "libjaco/io/nl.h"
+#include "libjaco/io/route.h"
 #include "libjaco/io/sock.h"
 
-#define REQUEST_BYTES 512
-#define PACKET_MAX    96 /* bytes */
+#define PACKET_MAX 96 /* bytes */
 
 static int tun_create_device(const char *name, struct jaco_err *err)
 {
@@ -38,56 +37,31 @@ static int tun_create_device(const char *name, struct jaco_err *err)
 }
 
 /* Bring the device up and enable forwarding on it, whatever the host's setting (IFLA_INET_CONF). */
-static int tun_set_up(struct jaco_netlink *nl, unsigned index, struct jaco_err *err)
+static int tun_set_up(unsigned index)
 {
-	alignas(NLMSG_ALIGNTO) char buf[REQUEST_BYTES];
-	struct nlmsghdr *request = mnl_nlmsg_put_header(buf);
-	struct ifinfomsg *message = mnl_nlmsg_put_extra_header(request, sizeof(*message));
-	struct nlattr *families, *family, *conf;
+	struct rtnl_link *link = rtnl_link_alloc();
+	struct nl_msg *request = NULL;
 
-	request->nlmsg_type = RTM_NEWLINK;
-	message->ifi_index = (int)index;
-	message->ifi_flags = message->ifi_change = IFF_UP;
-	families = mnl_attr_nest_start(request, IFLA_AF_SPEC);
-	family = mnl_attr_nest_start(request, AF_INET);
-	conf = mnl_attr_nest_start(request, IFLA_INET_CONF);
-	mnl_attr_put_u32(request, IPV4_DEVCONF_FORWARDING, 1);
-	mnl_attr_nest_end(request, conf);
-	mnl_attr_nest_end(request, family);
-	mnl_attr_nest_end(request, families);
-	return jaco_netlink_ask(nl, request, NULL, NULL, err);
-}
-
-static int tun_add_route(struct jaco_netlink *nl, unsigned index, int family, const void *address,
-			 struct jaco_err *err)
-{
-	size_t n = family == AF_INET ? 4 : 16;
-	alignas(NLMSG_ALIGNTO) char buf[REQUEST_BYTES];
-	struct nlmsghdr *request = mnl_nlmsg_put_header(buf);
-	struct rtmsg *message = mnl_nlmsg_put_extra_header(request, sizeof(*message));
-
-	request->nlmsg_type = RTM_NEWROUTE;
-	request->nlmsg_flags = NLM_F_CREATE | NLM_F_REPLACE;
-	message->rtm_family = (unsigned char)family;
-	message->rtm_dst_len = (unsigned char)(n * 8);
-	message->rtm_table = RT_TABLE_MAIN;
-	message->rtm_protocol = RTPROT_STATIC;
-	message->rtm_scope = RT_SCOPE_LINK;
-	message->rtm_type = RTN_UNICAST;
-	mnl_attr_put(request, RTA_DST, n, address);
-	mnl_attr_put_u32(request, RTA_OIF, index);
-	return jaco_netlink_ask(nl, request, NULL, NULL, err);
+	JACO_ASSERT(link && rtnl_link_inet_set_conf(link, IPV4_DEVCONF_FORWARDING, 1) == 0);
+	rtnl_link_set_ifindex(link, (int)index);
+	rtnl_link_set_flags(link, IFF_UP);
+	JACO_ASSERT(rtnl_link_build_add_request(link, 0, &request) == 0);
+	rtnl_link_put(link);
+	return jaco_nl_ask(NETLINK_ROUTE, request, NULL, NULL);
 }
 
 int tun_open(const char *name, int family, const void *address, struct jaco_err *err)
 {
-	jaco_auto(jaco_netlink) struct jaco_netlink nl = JACO_NETLINK_INIT;
+	struct jaco_route route = {.to = {jaco_netmatch_ip_of_v4(0), 128}, .table = RT_TABLE_MAIN};
 	jaco_auto(jaco_fd) int fd = tun_create_device(name, err);
-	unsigned index = if_nametoindex(name);
+	size_t n = family == AF_INET ? 4 : 16;
 
-	if (fd < 0 || jaco_netlink_open(&nl, NETLINK_ROUTE, err) < 0 ||
-	    tun_set_up(&nl, index, err) < 0 || tun_add_route(&nl, index, family, address, err) < 0)
-		return -(int)err->code;
+	if (fd < 0)
+		return fd;
+	memcpy(route.to.ip.b + 16 - n, address, n);
+	route.iface = if_nametoindex(name);
+	if (tun_set_up(route.iface) < 0 || jaco_route_change(&route, true) < 0)
+		return jaco_err_errno(err, "device %s", name);
 	return jaco_fd_take(&fd);
 }
 

@@ -4,13 +4,13 @@
  * containers by the ports of Docker's own bridges. */
 #include "daemons/fwd-nft/unmanaged.h"
 
+#include <arpa/inet.h> /* before the headers of the kernel, which repeat its types */
 #include <libmnl/libmnl.h>
 #include <libnftnl/common.h>
-#include <linux/if_link.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
-#include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <netlink/route/link.h>
 #include <stdalign.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,6 +20,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/nl.h"
 
 #define REQUEST_BYTES 1024
 
@@ -76,34 +77,29 @@ void unmanaged_note_flush(struct unmanaged *unmanaged, struct jaco_netlink *nl)
 }
 
 /* Docker's bridges are named docker0 and br-<id>; ours are jaco-<id>. */
-static int unmanaged_on_link(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err)
+static bool unmanaged_on_link(struct nlmsghdr *answer, void *ctx)
 {
-	const struct nlattr *attr;
+	struct rtnl_link *link = jaco_nl_parse(answer);
 	char name[IF_NAMESIZE];
 
-	mnl_attr_for_each(attr, msg, sizeof(struct ifinfomsg)) {
-		if (mnl_attr_get_type(attr) == IFLA_MASTER &&
-		    mnl_attr_validate(attr, MNL_TYPE_U32) >= 0 &&
-		    if_indextoname(mnl_attr_get_u32(attr), name))
-			*(bool *)ctx |=
-				jaco_str_starts(name, "docker") || jaco_str_starts(name, "br-");
-	}
-	return 0;
+	if (link && rtnl_link_get_master(link) &&
+	    if_indextoname((unsigned)rtnl_link_get_master(link), name))
+		*(bool *)ctx |= jaco_str_starts(name, "docker") || jaco_str_starts(name, "br-");
+	rtnl_link_put(link);
+	return true;
 }
 
 static bool unmanaged_has_containers(void)
 {
-	jaco_auto(jaco_netlink) struct jaco_netlink nl = JACO_NETLINK_INIT;
-	alignas(NLMSG_ALIGNTO) char buf[REQUEST_BYTES] = {0};
-	struct nlmsghdr *request = mnl_nlmsg_put_header(buf);
+	struct ifinfomsg head = {.ifi_family = AF_UNSPEC};
 	struct jaco_err err = JACO_ERR_INIT;
 	bool found = false;
 
-	request->nlmsg_type = RTM_GETLINK;
-	(void)mnl_nlmsg_put_extra_header(request, sizeof(struct ifinfomsg));
-	if (jaco_netlink_open(&nl, NETLINK_ROUTE, &err) < 0 ||
-	    jaco_netlink_dump(&nl, request, unmanaged_on_link, &found, &err) < 0)
+	if (jaco_nl_dump(NETLINK_ROUTE, jaco_nl_request(RTM_GETLINK, 0, &head, sizeof(head)),
+			 unmanaged_on_link, &found, sizeof(found)) < 0) {
+		(void)jaco_err_errno(&err, "rtnetlink");
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot read network interfaces", &err);
+	}
 	return found;
 }
 

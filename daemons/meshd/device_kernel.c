@@ -5,59 +5,53 @@
  * message. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <libmnl/libmnl.h>
-#include <linux/genetlink.h>
 #include <linux/time_types.h>
 #include <linux/wireguard.h>
+#include <netlink/genl/ctrl.h>
+#include <netlink/genl/genl.h>
 #include <string.h>
 
 #include "daemons/meshd/device.h"
 #include "daemons/meshd/link.h"
 #include "daemons/meshd/uapi.h"
+#include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/nl.h"
 #include "libjaco/io/sock.h"
 
 #define BUF_BYTES       32768
-#define REQUEST_BYTES   1024
 #define ALLOWED_PER_MSG 400 /* 40 bytes each for IPv6: well below BUF_BYTES */
 
-static struct nlmsghdr *request(char *buf, uint16_t family, uint8_t command, uint16_t flags)
+static void put(struct nl_msg *message, int type, size_t n, const void *data)
 {
-	struct nlmsghdr *header = mnl_nlmsg_put_header(buf);
-	struct genlmsghdr *generic;
-
-	header->nlmsg_type = family;
-	header->nlmsg_flags = NLM_F_REQUEST | flags;
-	generic = mnl_nlmsg_put_extra_header(header, sizeof(*generic));
-	generic->cmd = command;
-	generic->version = 1;
-	return header;
+	JACO_ASSERT(nla_put(message, type, (int)n, data) == 0);
 }
 
-/* --- which family --- */
-
-static int take_family(const struct nlmsghdr *header, void *ctx)
+static struct nl_msg *request(const struct device *device, uint8_t command)
 {
-	const struct nlattr *v[CTRL_ATTR_MAX + 1] = {NULL};
-	struct link_attrs attrs = {v, JACO_ARRAY_SIZE(v)};
+	struct nl_msg *message = nlmsg_alloc_size(BUF_BYTES);
 
-	if (mnl_attr_parse(header, sizeof(struct genlmsghdr), link_take_attr, &attrs) >= 0 &&
-	    link_attr_has(v[CTRL_ATTR_FAMILY_ID], sizeof(uint16_t)))
-		*(uint16_t *)ctx = mnl_attr_get_u16(v[CTRL_ATTR_FAMILY_ID]);
-	return MNL_CB_OK;
+	JACO_ASSERT(message && genlmsg_put(message, NL_AUTO_PORT, NL_AUTO_SEQ, device->family, 0, 0,
+					   command, WG_GENL_VERSION));
+	put(message, WGDEVICE_A_IFNAME, strlen(device->name) + 1, device->name);
+	return message;
 }
 
 static int find_family(struct device *device, struct jaco_err *err)
 {
-	_Alignas(8) char buf[REQUEST_BYTES];
-	struct nlmsghdr *header = request(buf, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, NLM_F_ACK);
+	struct nl_sock *sock = nl_socket_alloc();
+	int family;
 
-	mnl_attr_put_strz(header, CTRL_ATTR_FAMILY_NAME, WG_GENL_NAME);
-	if (link_talk(NETLINK_GENERIC, header, take_family, &device->family) < 0 ||
-	    device->family == 0)
+	JACO_ASSERT(sock);
+	family = genl_connect(sock);
+	if (family >= 0)
+		family = genl_ctrl_resolve(sock, WG_GENL_NAME);
+	nl_socket_free(sock);
+	if (family < 0)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "this kernel has no WireGuard: %s",
-				    strerror(errno));
+				    nl_geterror(family));
+	device->family = (uint16_t)family;
 	return 0;
 }
 
@@ -87,25 +81,27 @@ struct reading {
 	size_t n_allowed_total;
 };
 
-static int take_allowed(const struct nlattr *entry, void *ctx)
+static bool has(const struct nlattr *attr, size_t bytes)
 {
-	const struct nlattr *v[WGALLOWEDIP_A_MAX + 1] = {NULL};
-	struct link_attrs attrs = {v, JACO_ARRAY_SIZE(v)};
-	struct reading *reading = ctx;
-	struct mesh_peer *peer = &reading->device.peers[reading->device.n_peers - 1];
-	struct jaco_netmatch net;
+	return attr && nla_len(attr) == (int)bytes;
+}
 
-	if (mnl_attr_parse_nested(entry, link_take_attr, &attrs) < 0 ||
-	    !link_attr_has(v[WGALLOWEDIP_A_FAMILY], sizeof(uint16_t)) ||
-	    !link_attr_has(v[WGALLOWEDIP_A_CIDR_MASK], sizeof(uint8_t)) ||
-	    !link_net_read(mnl_attr_get_u16(v[WGALLOWEDIP_A_FAMILY]), v[WGALLOWEDIP_A_IPADDR],
-			   mnl_attr_get_u8(v[WGALLOWEDIP_A_CIDR_MASK]), &net) ||
+static bool take_allowed(struct nlattr *entry, struct reading *reading, struct mesh_peer *peer)
+{
+	jaco_auto(jaco_nl_addr) struct nl_addr *addr = NULL;
+	struct nlattr *v[WGALLOWEDIP_A_MAX + 1];
+
+	if (nla_parse_nested(v, WGALLOWEDIP_A_MAX, entry, NULL) < 0 || !v[WGALLOWEDIP_A_IPADDR] ||
+	    !has(v[WGALLOWEDIP_A_FAMILY], sizeof(uint16_t)) ||
+	    !has(v[WGALLOWEDIP_A_CIDR_MASK], sizeof(uint8_t)) ||
 	    ++reading->n_allowed_total > UAPI_ALLOWED_MAX)
-		return MNL_CB_ERROR;
+		return false;
+	addr = nl_addr_alloc_attr(v[WGALLOWEDIP_A_IPADDR], nla_get_u16(v[WGALLOWEDIP_A_FAMILY]));
+	JACO_ASSERT(addr);
+	nl_addr_set_prefixlen(addr, nla_get_u8(v[WGALLOWEDIP_A_CIDR_MASK]));
 	peer->allowed = jaco_arena_append(reading->arena, peer->allowed, peer->n_allowed,
 					  sizeof(*peer->allowed));
-	peer->allowed[peer->n_allowed++] = net;
-	return MNL_CB_OK;
+	return jaco_nl_read_addr(addr, &peer->allowed[peer->n_allowed++]);
 }
 
 static struct mesh_peer *next_peer(struct reading *reading, const uint8_t *key)
@@ -125,75 +121,78 @@ static struct mesh_peer *next_peer(struct reading *reading, const uint8_t *key)
 
 static void take_endpoint(struct mesh_peer *peer, const struct nlattr *attr)
 {
-	struct jaco_addr addr = {.n = mnl_attr_get_payload_len(attr)};
+	struct jaco_addr addr = {.n = (socklen_t)nla_len(attr)};
 	char text[JACO_ADDR_TEXT_BYTES];
 
 	if (addr.n != sizeof(struct sockaddr_in) && addr.n != sizeof(struct sockaddr_in6))
 		return;
-	memcpy(&addr.storage, mnl_attr_get_payload(attr), addr.n);
+	memcpy(&addr.storage, nla_data(attr), addr.n);
 	jaco_addr_render(text, &addr);
 	(void)jaco_str_copy(peer->endpoint, sizeof(peer->endpoint), text);
 }
 
-static int take_peer(const struct nlattr *entry, void *ctx)
+static bool take_peer(struct nlattr *entry, struct reading *reading)
 {
-	const struct nlattr *v[WGPEER_A_MAX + 1] = {NULL};
-	struct link_attrs attrs = {v, JACO_ARRAY_SIZE(v)};
-	struct reading *reading = ctx;
+	struct nlattr *v[WGPEER_A_MAX + 1], *allowed;
 	struct mesh_peer *peer;
+	int left;
 
-	if (mnl_attr_parse_nested(entry, link_take_attr, &attrs) < 0 ||
-	    !link_attr_has(v[WGPEER_A_PUBLIC_KEY], MESH_KEY_BYTES) ||
+	if (nla_parse_nested(v, WGPEER_A_MAX, entry, NULL) < 0 ||
+	    !has(v[WGPEER_A_PUBLIC_KEY], MESH_KEY_BYTES) ||
 	    reading->device.n_peers >= UAPI_PEERS_MAX)
-		return MNL_CB_ERROR;
-	peer = next_peer(reading, mnl_attr_get_payload(v[WGPEER_A_PUBLIC_KEY]));
+		return false;
+	peer = next_peer(reading, nla_data(v[WGPEER_A_PUBLIC_KEY]));
 	if (v[WGPEER_A_ENDPOINT])
 		take_endpoint(peer, v[WGPEER_A_ENDPOINT]);
-	if (link_attr_has(v[WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL], sizeof(uint16_t)))
-		peer->keepalive_s = mnl_attr_get_u16(v[WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL]);
-	if (link_attr_has(v[WGPEER_A_LAST_HANDSHAKE_TIME], sizeof(struct __kernel_timespec))) {
+	if (has(v[WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL], sizeof(uint16_t)))
+		peer->keepalive_s = nla_get_u16(v[WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL]);
+	if (has(v[WGPEER_A_LAST_HANDSHAKE_TIME], sizeof(struct __kernel_timespec))) {
 		struct __kernel_timespec when;
 
-		memcpy(&when, mnl_attr_get_payload(v[WGPEER_A_LAST_HANDSHAKE_TIME]), sizeof(when));
+		memcpy(&when, nla_data(v[WGPEER_A_LAST_HANDSHAKE_TIME]), sizeof(when));
 		peer->handshake_ms = when.tv_sec * 1000 + when.tv_nsec / 1000000;
 	}
-	if (link_attr_has(v[WGPEER_A_RX_BYTES], sizeof(uint64_t)))
-		peer->rx_bytes = mnl_attr_get_u64(v[WGPEER_A_RX_BYTES]);
-	if (link_attr_has(v[WGPEER_A_TX_BYTES], sizeof(uint64_t)))
-		peer->tx_bytes = mnl_attr_get_u64(v[WGPEER_A_TX_BYTES]);
-	if (v[WGPEER_A_ALLOWEDIPS])
-		return mnl_attr_parse_nested(v[WGPEER_A_ALLOWEDIPS], take_allowed, reading);
-	return MNL_CB_OK;
+	if (has(v[WGPEER_A_RX_BYTES], sizeof(uint64_t)))
+		peer->rx_bytes = nla_get_u64(v[WGPEER_A_RX_BYTES]);
+	if (has(v[WGPEER_A_TX_BYTES], sizeof(uint64_t)))
+		peer->tx_bytes = nla_get_u64(v[WGPEER_A_TX_BYTES]);
+	if (!v[WGPEER_A_ALLOWEDIPS])
+		return true;
+	nla_for_each_nested(allowed, v[WGPEER_A_ALLOWEDIPS], left)
+		if (!take_allowed(allowed, reading, peer))
+			return false;
+	return true;
 }
 
-static int take_device(const struct nlmsghdr *header, void *ctx)
+static bool take_device(struct nlmsghdr *answer, void *ctx)
 {
-	const struct nlattr *v[WGDEVICE_A_MAX + 1] = {NULL};
-	struct link_attrs attrs = {v, JACO_ARRAY_SIZE(v)};
+	struct nlattr *v[WGDEVICE_A_MAX + 1], *peer;
 	struct reading *reading = ctx;
+	int left;
 
-	if (mnl_attr_parse(header, sizeof(struct genlmsghdr), link_take_attr, &attrs) < 0)
-		return MNL_CB_ERROR;
-	if (link_attr_has(v[WGDEVICE_A_PRIVATE_KEY], MESH_KEY_BYTES))
-		memcpy(reading->device.private_key,
-		       mnl_attr_get_payload(v[WGDEVICE_A_PRIVATE_KEY]), MESH_KEY_BYTES);
-	if (link_attr_has(v[WGDEVICE_A_LISTEN_PORT], sizeof(uint16_t)))
-		reading->device.port = mnl_attr_get_u16(v[WGDEVICE_A_LISTEN_PORT]);
-	if (v[WGDEVICE_A_PEERS])
-		return mnl_attr_parse_nested(v[WGDEVICE_A_PEERS], take_peer, reading);
-	return MNL_CB_OK;
+	if (genlmsg_parse(answer, 0, v, WGDEVICE_A_MAX, NULL) < 0)
+		return false;
+	if (has(v[WGDEVICE_A_PRIVATE_KEY], MESH_KEY_BYTES))
+		memcpy(reading->device.private_key, nla_data(v[WGDEVICE_A_PRIVATE_KEY]),
+		       MESH_KEY_BYTES);
+	if (has(v[WGDEVICE_A_LISTEN_PORT], sizeof(uint16_t)))
+		reading->device.port = nla_get_u16(v[WGDEVICE_A_LISTEN_PORT]);
+	if (!v[WGDEVICE_A_PEERS])
+		return true;
+	nla_for_each_nested(peer, v[WGDEVICE_A_PEERS], left)
+		if (!take_peer(peer, reading))
+			return false;
+	return true;
 }
 
 static int kernel_get(struct device *device, struct jaco_arena *arena, struct mesh_device *out,
 		      struct jaco_err *err)
 {
-	_Alignas(8) char buf[REQUEST_BYTES];
-	struct nlmsghdr *header = request(buf, device->family, WG_CMD_GET_DEVICE, NLM_F_DUMP);
 	struct reading reading = {.arena = arena};
 	int rc = 0;
 
-	mnl_attr_put_strz(header, WGDEVICE_A_IFNAME, device->name);
-	if (link_dump(NETLINK_GENERIC, header, take_device, &reading, sizeof(reading)) < 0) {
+	if (jaco_nl_dump(NETLINK_GENERIC, request(device, WG_CMD_GET_DEVICE), take_device, &reading,
+			 sizeof(reading)) < 0) {
 		device->family = 0; /* a module that was loaded anew has another number */
 		rc = jaco_err_set(err, JACO_UNAVAILABLE, "WireGuard device %s: %s", device->name,
 				  strerror(errno));
@@ -206,61 +205,62 @@ static int kernel_get(struct device *device, struct jaco_arena *arena, struct me
 
 /* --- writing --- */
 
-static void put_endpoint(struct nlmsghdr *header, const char *text)
+static void put_endpoint(struct nl_msg *header, const char *text)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_addr addr;
 
 	if (jaco_addr_parse(&addr, text, 0, &ignored) == 0) /* a name is no endpoint here */
-		mnl_attr_put(header, WGPEER_A_ENDPOINT, addr.n, &addr.storage);
+		put(header, WGPEER_A_ENDPOINT, addr.n, &addr.storage);
 }
 
-static void put_allowed(struct nlmsghdr *header, const struct jaco_netmatch *allowed, size_t n)
+static void put_allowed(struct nl_msg *header, const struct jaco_netmatch *allowed, size_t n)
 {
-	struct nlattr *list = mnl_attr_nest_start(header, WGPEER_A_ALLOWEDIPS);
+	struct nlattr *list = nla_nest_start(header, WGPEER_A_ALLOWEDIPS);
 
 	for (size_t i = 0; i < n; i++) {
-		struct nlattr *entry = mnl_attr_nest_start(header, 0);
-		const struct link_net net = link_net_of(&allowed[i]);
+		struct nlattr *entry = nla_nest_start(header, 0);
+		jaco_auto(jaco_nl_addr) struct nl_addr *net = jaco_nl_addr(&allowed[i]);
 
-		mnl_attr_put_u16(header, WGALLOWEDIP_A_FAMILY, net.family);
-		mnl_attr_put(header, WGALLOWEDIP_A_IPADDR, net.n, net.addr);
-		mnl_attr_put_u8(header, WGALLOWEDIP_A_CIDR_MASK, net.bits);
-		mnl_attr_nest_end(header, entry);
+		put(header, WGALLOWEDIP_A_FAMILY, 2,
+		    &(uint16_t){(uint16_t)nl_addr_get_family(net)});
+		put(header, WGALLOWEDIP_A_IPADDR, nl_addr_get_len(net),
+		    nl_addr_get_binary_addr(net));
+		put(header, WGALLOWEDIP_A_CIDR_MASK, 1,
+		    &(uint8_t){(uint8_t)nl_addr_get_prefixlen(net)});
+		nla_nest_end(header, entry);
 	}
-	mnl_attr_nest_end(header, list);
+	nla_nest_end(header, list);
 }
 
 /* Allowed addresses @from .. @from + @n of one peer; the first part carries everything else. */
 static int set_peer(const struct device *device, const struct mesh_step *step, size_t from,
 		    size_t n, struct jaco_err *err)
 {
-	_Alignas(8) char buf[BUF_BYTES];
-	struct nlmsghdr *header = request(buf, device->family, WG_CMD_SET_DEVICE, NLM_F_ACK);
+	struct nl_msg *header = request(device, WG_CMD_SET_DEVICE);
 	struct nlattr *peers, *peer;
 	uint32_t flags = 0;
 
-	mnl_attr_put_strz(header, WGDEVICE_A_IFNAME, device->name);
-	peers = mnl_attr_nest_start(header, WGDEVICE_A_PEERS);
-	peer = mnl_attr_nest_start(header, 0);
-	mnl_attr_put(header, WGPEER_A_PUBLIC_KEY, MESH_KEY_BYTES, step->peer->key);
+	peers = nla_nest_start(header, WGDEVICE_A_PEERS);
+	peer = nla_nest_start(header, 0);
+	put(header, WGPEER_A_PUBLIC_KEY, MESH_KEY_BYTES, step->peer->key);
 	if (step->what == MESH_DROP_PEER)
 		flags = WGPEER_F_REMOVE_ME;
 	else if (from == 0 && step->replace_allowed)
 		flags = WGPEER_F_REPLACE_ALLOWEDIPS;
-	mnl_attr_put_u32(header, WGPEER_A_FLAGS, flags);
+	put(header, WGPEER_A_FLAGS, sizeof(flags), &flags);
 	if (step->what == MESH_SET_PEER && from == 0) {
 		if (step->set_endpoint)
 			put_endpoint(header, step->peer->endpoint);
 		if (step->set_keepalive)
-			mnl_attr_put_u16(header, WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL,
-					 (uint16_t)step->peer->keepalive_s);
+			put(header, WGPEER_A_PERSISTENT_KEEPALIVE_INTERVAL, 2,
+			    &(uint16_t){(uint16_t)step->peer->keepalive_s});
 	}
 	if (n)
 		put_allowed(header, step->allowed + from, n);
-	mnl_attr_nest_end(header, peer);
-	mnl_attr_nest_end(header, peers);
-	return link_talk(NETLINK_GENERIC, header, NULL, NULL) < 0
+	nla_nest_end(header, peer);
+	nla_nest_end(header, peers);
+	return jaco_nl_ask(NETLINK_GENERIC, header, NULL, NULL) < 0
 		       ? jaco_err_errno(err, "WireGuard peer")
 		       : 0;
 }
@@ -268,15 +268,12 @@ static int set_peer(const struct device *device, const struct mesh_step *step, s
 static int set_device(const struct device *device, const struct mesh_device *desired,
 		      struct jaco_err *err)
 {
-	_Alignas(8) char buf[REQUEST_BYTES];
-	struct nlmsghdr *header = request(buf, device->family, WG_CMD_SET_DEVICE, NLM_F_ACK);
+	struct nl_msg *header = request(device, WG_CMD_SET_DEVICE);
 	int rc;
 
-	mnl_attr_put_strz(header, WGDEVICE_A_IFNAME, device->name);
-	mnl_attr_put(header, WGDEVICE_A_PRIVATE_KEY, MESH_KEY_BYTES, desired->private_key);
-	mnl_attr_put_u16(header, WGDEVICE_A_LISTEN_PORT, desired->port);
-	rc = link_talk(NETLINK_GENERIC, header, NULL, NULL);
-	jaco_wipe(buf, sizeof(buf));
+	put(header, WGDEVICE_A_PRIVATE_KEY, MESH_KEY_BYTES, desired->private_key);
+	put(header, WGDEVICE_A_LISTEN_PORT, 2, &(uint16_t){desired->port});
+	rc = jaco_nl_ask(NETLINK_GENERIC, header, NULL, NULL);
 	return rc < 0 ? jaco_err_errno(err, "WireGuard key and port") : 0;
 }
 

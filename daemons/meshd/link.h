@@ -6,7 +6,6 @@
  * Routes of ours carry their own protocol number, so that nobody else's are ever touched. */
 #pragma once
 
-#include <libmnl/libmnl.h>
 #include <net/if.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,9 +15,7 @@
 #include "libjaco/base/err.h"
 #include "libjaco/model/netmatch.h"
 
-#define LINK_ROUTE_PROTOCOL 74 /* 'J'; rtnetlink(7): above RTPROT_STATIC is the administrator's */
-#define LINK_KIND_BYTES     16
-#define LINK_CTX_MAX        512
+#define LINK_KIND_BYTES 16
 
 struct link_info {
 	unsigned index; /* 0: there is no such interface */
@@ -26,43 +23,6 @@ struct link_info {
 	uint32_t mtu;
 	char kind[LINK_KIND_BYTES]; /* "wireguard", "tun", "" */
 };
-
-/* Attributes of a message or a nest by type, for mnl_attr_parse(3); those past @n are skipped. */
-struct link_attrs {
-	const struct nlattr **v;
-	size_t n;
-};
-
-int link_take_attr(const struct nlattr *attr, void *attrs);
-
-/* Is @attr there, and @bytes long? */
-static inline bool link_attr_has(const struct nlattr *attr, size_t bytes)
-{
-	return attr && mnl_attr_get_payload_len(attr) == bytes;
-}
-
-/* A network as messages have it, in attributes of their own. */
-struct link_net {
-	uint8_t family, bits;
-	uint16_t n;       /* bytes of the address */
-	const void *addr; /* within the network it was made of */
-};
-
-struct link_net link_net_of(const struct jaco_netmatch *net);
-
-/* The other way round; false for what is no such network. */
-bool link_net_read(unsigned family, const struct nlattr *addr, unsigned bits,
-		   struct jaco_netmatch *out);
-
-/* Send @header over netlink protocol @bus and feed the answers to @fn until the end.  -1 with the
- * kernel's refusal in errno.  The buffer is wiped: answers may hold a private key. */
-int link_talk(int bus, struct nlmsghdr *header, mnl_cb_t fn, void *ctx);
-
-/* The same for a dump, filtered by the kernel where it can (rtnetlink's strict checking): a host
- * may have a hundred thousand routes of others.  A dump under which the kernel's tables changed
- * (NLM_F_DUMP_INTR) is asked for again; the first @ctx_bytes, at most LINK_CTX_MAX, of @ctx are
- * then as they were. */
-int link_dump(int bus, struct nlmsghdr *header, mnl_cb_t fn, void *ctx, size_t ctx_bytes);
 
 /* Errors: INTERNAL. */
 int link_find(const char *name, struct link_info *out, struct jaco_err *err);

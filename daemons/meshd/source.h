@@ -21,12 +21,6 @@
 #define SOURCE_TABLE    0x4a41434fu /* "JACO": nobody's number */
 #define SOURCE_PRIORITY 7400        /* before the main table, 32766 */
 
-/* The kernel's way to @to: the source it would choose, the interface, the next hop (::, none). */
-struct source_way {
-	struct jaco_netmatch_ip to, source, gateway;
-	unsigned iface;
-};
-
 /* Whether @address is configured on this host. */
 bool source_is_local(const struct jaco_addr *address);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * netlink.h - one netlink socket: requests, batches, dumps, notifications (netlink(7)).
+ * netlink.h - a netlink socket for netfilter: requests, batches, dumps, notifications (netlink(7)).
  *
  * libmnl underneath; messages are built and parsed by the caller.  The kernel handles a request
  * inside sendmsg(2), so its answer is waiting when that returns: these calls do not block on
