@@ -74,8 +74,6 @@ struct cli {
 		bool is_own; /* of the command; a global one may have the same name */
 	} options[CLI_OPTIONS_MAX];
 	size_t n_options;
-	bool is_building; /* the files are read to see what there is to build, or was */
-	const struct jaco_builts *built; /* after that: service and its image */
 	const struct cli_file *files;   /* that were read (manifest.c) */
 	bool has_read_deployed;
 	const struct jaco_manifest *deployed; /* mounted.c */

@@ -121,33 +121,31 @@ static int adopt_find_offers(struct cli *cli, const struct jaco_manifest *manife
 
 /* Returns 1 for yes, 0 for no. */
 static int adopt_confirm(struct cli *cli, const struct offer *offer, const char *question,
-			 const char *yes, const char *no, struct jaco_err *err)
+			 struct jaco_err *err)
 {
-	if (cli_opt(cli, no))
-		return 0;
-	if (!cli_opt(cli, yes) && (!isatty(STDIN_FILENO) || !cli->is_tty))
+	if (!isatty(STDIN_FILENO) || !cli->is_tty)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s has data from %s (%s) for volume %s: add --%s or --%s",
+				    "%s has data from %s (%s) for volume %s: add --adopt or "
+				    "--no-adopt",
 				    offer->node, offer->owner, offer->engine_name,
-				    offer->volume->name, yes, no);
-	return cli_confirm(cli, question, yes, err);
+				    offer->volume->name);
+	return cli_confirm(cli, question, "adopt", err);
 }
 
 /* The containers that use the volume, if they may be stopped; "" if none, NULL on error. */
-static const char *adopt_find_stoppable(struct cli *cli, const struct offer *offer,
+static const char *adopt_find_stoppable(struct cli *cli, const struct offer *offer, bool may_stop,
 					struct jaco_err *err)
 {
-	bool can_ask = cli_opt(cli, "stop-compose") || (isatty(STDIN_FILENO) && cli->is_tty);
 	struct inventory_users users;
 	const char *question;
-	int rc = 0;
+	int rc = may_stop;
 
 	if (inventory_users(cli, offer->node, offer->engine_name, false, &users, err) < 0)
 		return NULL;
 	if (!*users.names)
 		return users.names;
 	question = jaco_arena_printf(&cli->arena, "%s on %s: stop?", users.names, offer->node);
-	if (can_ask)
+	if (!may_stop && isatty(STDIN_FILENO) && cli->is_tty)
 		rc = cli_confirm(cli, question, "stop-compose", err);
 	if (rc == 0)
 		(void)jaco_err_set(err, JACO_CONFLICT,
@@ -166,7 +164,8 @@ int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const str
 	bool is_any = false;
 
 	for (size_t i = 0; i < adoption->n; i++) {
-		names[i] = adopt_find_stoppable(cli, &adoption->offers[i], err);
+		names[i] = adopt_find_stoppable(cli, &adoption->offers[i],
+						adoption->choice.may_stop, err);
 		if (!names[i])
 			return -(int)err->code;
 		is_any |= *names[i] != '\0';
@@ -188,7 +187,7 @@ int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const str
 }
 
 /* Returns 1 if the volume is adopted. */
-static int adopt_decide(struct cli *cli, const struct offer *offer, bool dry_run,
+static int adopt_decide(struct cli *cli, const struct offer *offer, bool dry_run, bool is_accepted,
 			struct jaco_err *err)
 {
 	const char *what = jaco_arena_printf(
@@ -196,12 +195,13 @@ static int adopt_decide(struct cli *cli, const struct offer *offer, bool dry_run
 		offer->owner, offer->engine_name, offer->node);
 	int rc;
 
-	if (dry_run && !cli_opt(cli, "adopt")) {
+	if (dry_run && !is_accepted) {
 		out_say(cli, "%s; to use it, run jaco apply --adopt", what);
 		return 0;
 	}
-	rc = adopt_confirm(cli, offer, jaco_arena_printf(&cli->arena, "%s: use it?", what), "adopt",
-			   "no-adopt", err);
+	rc = is_accepted ? 1
+			 : adopt_confirm(cli, offer,
+					 jaco_arena_printf(&cli->arena, "%s: use it?", what), err);
 	if (rc > 0 && *offer->others)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s, but there is also data on%s: choose the volume with name:",
@@ -210,18 +210,18 @@ static int adopt_decide(struct cli *cli, const struct offer *offer, bool dry_run
 }
 
 int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req,
-		struct adoption *out, struct jaco_err *err)
+		struct adopt_choice choice, struct adoption *out, struct jaco_err *err)
 {
 	struct offer *offers =
 		jaco_arena_alloc_n(&cli->arena, manifest->n_volumes + 1, sizeof(*offers));
-	int n = cli_opt(cli, "no-adopt") ? 0 : adopt_find_offers(cli, manifest, offers, err);
+	int n = choice.is_declined ? 0 : adopt_find_offers(cli, manifest, offers, err);
 
-	*out = (struct adoption){.offers = offers};
+	*out = (struct adoption){.choice = choice, .offers = offers};
 	if (n < 0)
 		return n;
 	req->volumes.v = jaco_arena_alloc_n(&cli->arena, (size_t)n + 1, sizeof(*req->volumes.v));
 	for (int i = 0; i < n; i++) {
-		int rc = adopt_decide(cli, &offers[i], req->dry_run, err);
+		int rc = adopt_decide(cli, &offers[i], req->dry_run, choice.is_accepted, err);
 
 		if (rc < 0)
 			return rc;

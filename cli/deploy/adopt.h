@@ -8,19 +8,26 @@
 
 struct offer;
 
+/* Answers that the user gave in advance. */
+struct adopt_choice {
+	bool is_accepted, is_declined; /* --adopt, --no-adopt */
+	bool may_stop;                 /* --stop-compose */
+};
+
 struct adoption {
+	struct adopt_choice choice;
 	const struct offer *offers; /* the accepted offers */
 	size_t n;
 };
 
 /* Offer each existing volume of the same-named compose project that @manifest would create empty.
- * Prompts unless @req is a dry run or --adopt or --no-adopt is given.  Adopted volumes are added to
+ * Prompts unless @req is a dry run or @choice has the answer.  Adopted volumes are added to
  * @req->volumes, and to @out for adopt_stop_users().
  *
  * Errors: VALIDATION_FAILED - no terminal to prompt on; CONFLICT - several nodes have the
  * volume. */
 int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req,
-		struct adoption *out, struct jaco_err *err);
+		struct adopt_choice choice, struct adoption *out, struct jaco_err *err);
 
 /* Stop the containers that use the adopted volumes.  Call this immediately before applying @req.
  *

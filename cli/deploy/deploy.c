@@ -10,10 +10,9 @@
 #include "cli/command/ask.h"
 #include "cli/image/build.h"
 #include "cli/commands.h"
-#include "cli/deploy/adopt.h"
+#include "cli/deploy/deploy.h"
 #include "cli/backup/advise.h"
 #include "cli/backup/missing.h"
-#include "cli/deploy/manifest.h"
 #include "cli/deploy/mounted.h"
 #include "cli/terminal/out.h"
 #include "cli/deploy/pushed.h"
@@ -199,71 +198,72 @@ static int check_strict(struct cli *cli, struct wire_apply req,
 }
 
 /* The files are read twice: first for what they build, then with what that has become. */
-static int build(struct cli *cli, struct jaco_err *err)
+static int build(struct cli *cli, struct manifest_request *files, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
 	struct jaco_resolved resolved;
 	int rc;
 
-	if (jaco_str_eq(cli_opt(cli, "compose"), "-"))
+	if (files->compose_paths.n && jaco_str_eq(files->compose_paths.items[0], "-"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--build needs a file, not standard input");
-	cli->is_building = true;
-	rc = manifest_resolve(cli, &findings, &resolved, err);
-	cli->is_building = false;
+	files->is_building = true;
+	rc = manifest_resolve(cli, files, &findings, &resolved, err);
+	files->is_building = false;
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not applied", err);
 	rc = build_images(cli, &resolved, built, err);
-	cli->built = built;
+	files->built = built;
 	return rc;
 }
 
 /* As docker compose up goes on with what it has built before. */
-static bool recall(struct cli *cli, const struct jaco_manifest *manifest)
+static bool recall(struct cli *cli, struct manifest_request *files,
+		   const struct jaco_manifest *manifest)
 {
 	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
 	struct wire_deployment record;
 
-	if (cli->built || !revision_current(cli, manifest->deployment, true, &record) ||
+	if (files->built || !revision_current(cli, manifest->deployment, true, &record) ||
 	    !build_reuse_last(cli, manifest, &record, built))
 		return false;
-	cli->built = built;
+	files->built = built;
 	return true;
 }
 
 /* That a service is not built here is a warning, and no longer one once it was before: so --strict
  * waits for the second reading. */
-static int resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
-		   struct jaco_err *err)
+static int resolve(struct cli *cli, struct manifest_request *files, struct jaco_findings *findings,
+		   struct jaco_resolved *out, struct jaco_err *err)
 {
-	bool is_strict = cli_opt(cli, "strict") && !cli->built;
+	bool is_strict = files->is_strict && !files->built;
 	struct jaco_err later = JACO_ERR_INIT;
 	int rc;
 
 	(void)cli_connect(cli, &later); /* what is deployed matters; whoever needs it says so */
 
-	cli->is_building = is_strict;
-	rc = manifest_resolve_fitting(cli, findings, out, err);
-	cli->is_building = false;
-	if ((rc < 0 || !recall(cli, out->manifest)) && !is_strict)
+	files->is_building = is_strict;
+	rc = manifest_resolve_fitting(cli, files, findings, out, err);
+	files->is_building = false;
+	if ((rc < 0 || !recall(cli, files, out->manifest)) && !is_strict)
 		return rc;
 	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
-	return manifest_resolve_fitting(cli, findings, out, err);
+	return manifest_resolve_fitting(cli, files, findings, out, err);
 }
 
 /* @traffic is measured from when the files are sent; NULL: only plan. */
-static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *out,
-		 const struct jaco_manifest **out_manifest, struct jaco_err *err)
+static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
+		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
+		 struct jaco_err *err)
 {
 	bool dry_run = !traffic;
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
 	struct adoption adoption;
-	struct wire_apply req = {.message = cli_opt(cli, "message"),
-				 .dry_run = dry_run,
-				 .plan = cli_opt(cli, "plan")};
-	int rc = resolve(cli, &findings, &resolved, err);
+	struct wire_apply req = {
+		.message = request->message, .dry_run = dry_run, .plan = request->plan};
+	int rc = resolve(cli, &request->files, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
@@ -275,9 +275,9 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
 	if (mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
-	    adopt_offer(cli, resolved.manifest, &req, &adoption, err) < 0)
+	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
-	rc = cli_opt(cli, "strict") ? check_strict(cli, req, &resolved, &findings, err) : 0;
+	rc = request->files.is_strict ? check_strict(cli, req, &resolved, &findings, err) : 0;
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (rc == 0 && traffic && traffic->is_wanted)
@@ -302,12 +302,12 @@ static int apply(struct cli *cli, struct traffic *traffic, struct wire_applied *
 	return rc;
 }
 
-int deploy_diff(struct cli *cli, struct jaco_err *err)
+int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
 	struct wire_applied got;
 
-	int rc = apply(cli, NULL, &got, &manifest, err);
+	int rc = apply(cli, &request, NULL, &got, &manifest, err);
 
 	if (rc != 0)
 		return rc;
@@ -316,7 +316,7 @@ int deploy_diff(struct cli *cli, struct jaco_err *err)
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, got.changed ? "changes" : "no change",
 		got.plan ? got.plan : "-");
 	say_overrides(cli, &got, manifest);
-	return got.changed && cli_opt(cli, "exit-code") ? EXIT_CHANGES : 0;
+	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
 }
 
 /* Programs get one document: the answer, or the error of the wait. */
@@ -333,30 +333,16 @@ static int end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
 	return rc;
 }
 
-int deploy_apply(struct cli *cli, struct jaco_err *err)
+int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
 	struct traffic traffic = {.is_wanted = false};
 	const struct jaco_manifest *manifest;
 	struct wire_applied got;
-	int64_t ms;
-	int rc;
+	int rc = request.is_build ? build(cli, &request.files, err) : 0;
 
-	/* a bad option is refused before anything has happened */
-	if (wait_asked(cli, &ms, err) < 0)
-		return -(int)err->code;
-	if (cli_opt(cli, "dry-run") && cli_opt(cli, "build"))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--dry-run and --build cannot be used together");
-	if (cli_opt(cli, "push") && !cli_opt(cli, "build"))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--push needs --build");
-	if (cli_opt(cli, "dry-run"))
-		return deploy_diff(cli, err);
-	if (cli_opt(cli, "exit-code"))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--exit-code needs --dry-run");
-	rc = cli_opt(cli, "build") ? build(cli, err) : 0;
-	traffic.is_wanted = ms >= 0;
+	traffic.is_wanted = request.wait_ms >= 0;
 	if (rc == 0)
-		rc = apply(cli, &traffic, &got, &manifest, err);
+		rc = apply(cli, &request, &traffic, &got, &manifest, err);
 	if (rc != 0) {
 		traffic_fini(&traffic);
 		return rc;
@@ -371,7 +357,43 @@ int deploy_apply(struct cli *cli, struct jaco_err *err)
 		advise_backup(cli, manifest);
 	if (got.changed && manifest->has_backup)
 		missing_offer(cli, got.deployment);
-	return end(cli, &got, ms, &traffic, err);
+	return end(cli, &got, request.wait_ms, &traffic, err);
+}
+
+static struct deploy_request deploy_request_parse(struct cli *cli)
+{
+	return (struct deploy_request){.files = manifest_request_parse(cli),
+				       .adopt = {.is_accepted = cli_opt(cli, "adopt") != NULL,
+						 .is_declined = cli_opt(cli, "no-adopt") != NULL,
+						 .may_stop = cli_opt(cli, "stop-compose") != NULL},
+				       .message = cli_opt(cli, "message"),
+				       .plan = cli_opt(cli, "plan"),
+				       .is_build = cli_opt(cli, "build") != NULL,
+				       .has_exit_code = cli_opt(cli, "exit-code") != NULL};
+}
+
+int deploy_diff(struct cli *cli, struct jaco_err *err)
+{
+	return deploy_plan(cli, deploy_request_parse(cli), err);
+}
+
+int deploy_apply(struct cli *cli, struct jaco_err *err)
+{
+	struct deploy_request request = deploy_request_parse(cli);
+
+	/* a bad option is refused before anything has happened */
+	if (wait_asked(cli, &request.wait_ms, err) < 0)
+		return -(int)err->code;
+	if (cli_opt(cli, "dry-run") && cli_opt(cli, "build"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--dry-run and --build cannot be used together");
+	if (cli_opt(cli, "push") && !cli_opt(cli, "build"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--push needs --build");
+	if (cli_opt(cli, "dry-run"))
+		return deploy_plan(cli, request, err);
+	if (cli_opt(cli, "exit-code"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--exit-code needs --dry-run");
+	return deploy_submit(cli, request, err);
 }
 
 /* The cluster chose the revision; one of an older version does not tell which. */

@@ -122,7 +122,7 @@ static int list(void *ctx, const char *path, struct jaco_arena *arena,
 	return entry ? -1 : 0;
 }
 
-static size_t collect(struct cli *cli, const char *name, const char *const **out)
+static struct jaco_strings collect(struct cli *cli, const char *name)
 {
 	const char **v = jaco_arena_alloc_n(&cli->arena, CLI_OPTIONS_MAX, sizeof(*v));
 	size_t n = 0;
@@ -131,8 +131,7 @@ static size_t collect(struct cli *cli, const char *name, const char *const **out
 		v[n] = cli_opt_nth(cli, name, n);
 		n++;
 	}
-	*out = v;
-	return n;
+	return (struct jaco_strings){v, n};
 }
 
 static int read_stdin(struct cli *cli, struct jaco_manifest_options *options, struct jaco_err *err)
@@ -218,15 +217,34 @@ void manifest_assume(struct cli *cli, const char *path)
 }
 
 /* "DIR" means "DIR/jaco.yaml". */
-const char *manifest_path(struct cli *cli)
+static const char *manifest_path(struct cli *cli, const char *path)
 {
-	const char *path = cli_opt(cli, "jaco") ? cli_opt(cli, "jaco") : cli_arg(cli, 0);
 	struct stat st;
 
 	if (!path || stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
 		return path ? path : "jaco.yaml";
 	return jaco_arena_printf(&cli->arena, "%s%sjaco.yaml", path,
 				 path[strlen(path) - 1] == '/' ? "" : "/");
+}
+
+struct manifest_request manifest_request_at(struct cli *cli, const char *path)
+{
+	return (struct manifest_request){.path = manifest_path(cli, path)};
+}
+
+struct manifest_request manifest_request_parse(struct cli *cli)
+{
+	const char *path = cli_opt(cli, "jaco") ? cli_opt(cli, "jaco") : cli_arg(cli, 0);
+
+	return (struct manifest_request){.path = manifest_path(cli, path),
+					 .name = cli_opt(cli, "name"),
+					 .preview = cli_opt(cli, "preview"),
+					 .compose_paths = collect(cli, "compose"),
+					 .env_files = collect(cli, "env-file"),
+					 .set = collect(cli, "set"),
+					 .profiles = collect(cli, "profile"),
+					 .is_strict = cli_opt(cli, "strict") != NULL,
+					 .has_host_env = cli_opt(cli, "host-env") != NULL};
 }
 
 /* A compose file is a mistake that many make; only what can be read twice is looked into. */
@@ -269,9 +287,9 @@ static size_t count_nodes(struct cli *cli)
 }
 
 /* HEAD of the Git checkout that contains jaco.yaml; NULL if there is none. */
-static const char *manifest_find_commit(struct cli *cli)
+static const char *manifest_find_commit(struct cli *cli, const char *path)
 {
-	const char *path = manifest_path(cli), *slash = strrchr(path, '/');
+	const char *slash = strrchr(path, '/');
 	const char *dir =
 		slash ? jaco_arena_strndup(&cli->arena, path, (size_t)(slash + 1 - path)) : ".";
 	const char *const argv[] = {"git", "-C", dir, "rev-parse", "-q", "--verify", "HEAD", NULL};
@@ -282,23 +300,32 @@ static const char *manifest_find_commit(struct cli *cli)
 		       : NULL;
 }
 
-int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
+int manifest_resolve(struct cli *cli, const struct manifest_request *request,
+		     struct jaco_findings *findings, struct jaco_resolved *out,
 		     struct jaco_err *err)
 {
 	char cwd[PATH_MAX];
 	struct jaco_manifest_options options = {
 		.cwd = getcwd(cwd, sizeof(cwd)),
 		.home = getenv("HOME"),
-		.jaco_path = manifest_path(cli),
-		.name = cli_opt(cli, "name"),
-		.commit = manifest_find_commit(cli),
-		.preview = cli_opt(cli, "preview"),
-		.is_strict = cli_opt(cli, "strict") && !cli->is_building,
+		.jaco_path = request->path,
+		.name = request->name,
+		.commit = manifest_find_commit(cli, request->path),
+		.preview = request->preview,
+		.compose_paths = request->compose_paths.items,
+		.n_compose_paths = request->compose_paths.n,
+		.env_files = request->env_files.items,
+		.n_env_files = request->env_files.n,
+		.set = request->set.items,
+		.n_set = request->set.n,
+		.profiles = request->profiles.items,
+		.n_profiles = request->profiles.n,
+		.is_strict = request->is_strict && !request->is_building,
 		/* then a container that writes a file beside the compose file writes that one, as
 		 * with docker compose */
 		.is_at_home = count_nodes(cli) == 1,
-		.built = cli->built,
-		.host_env = cli_opt(cli, "host-env") ? (const char *const *)environ : NULL,
+		.built = request->built,
+		.host_env = request->has_host_env ? (const char *const *)environ : NULL,
 		.shell = (const char *const *)environ,
 		.read = read_file,
 		.read_ctx = cli,
@@ -306,15 +333,11 @@ int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jac
 		.look = look,
 		.list = list,
 		.checkout = pushed_checkout(cli),
-		.place = cli->is_building ? NULL : pushed_place,
+		.place = request->is_building ? NULL : pushed_place,
 	};
 
 	if (check_path(cli, options.jaco_path, findings, err) < 0)
 		return -(int)err->code;
-	options.n_compose_paths = collect(cli, "compose", &options.compose_paths);
-	options.n_env_files = collect(cli, "env-file", &options.env_files);
-	options.n_set = collect(cli, "set", &options.set);
-	options.n_profiles = collect(cli, "profile", &options.profiles);
 	if (options.n_compose_paths == 1 && jaco_str_eq(options.compose_paths[0], "-")) {
 		options.n_compose_paths = 0;
 		if (read_stdin(cli, &options, err) < 0)
@@ -323,10 +346,11 @@ int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jac
 	return jaco_manifest_resolve(&options, findings, out, err);
 }
 
-int manifest_resolve_fitting(struct cli *cli, struct jaco_findings *findings,
-			     struct jaco_resolved *out, struct jaco_err *err)
+int manifest_resolve_fitting(struct cli *cli, const struct manifest_request *request,
+			     struct jaco_findings *findings, struct jaco_resolved *out,
+			     struct jaco_err *err)
 {
-	if (manifest_resolve(cli, findings, out, err) < 0)
+	if (manifest_resolve(cli, request, findings, out, err) < 0)
 		return -(int)err->code;
 	return jaco_fits_check(out->manifest, &out->jaco, &out->compose, findings, err);
 }
@@ -519,7 +543,8 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
-	int rc = manifest_resolve_fitting(cli, &findings, &resolved, err);
+	struct manifest_request request = manifest_request_parse(cli);
+	int rc = manifest_resolve_fitting(cli, &request, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not valid", err);
@@ -593,7 +618,8 @@ int deploy_config(struct cli *cli, struct jaco_err *err)
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
-	int rc = manifest_resolve(cli, &findings, &resolved, err);
+	struct manifest_request request = manifest_request_parse(cli);
+	int rc = manifest_resolve(cli, &request, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not valid", err);

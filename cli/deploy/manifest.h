@@ -8,8 +8,22 @@
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* The jaco.yaml that the arguments name. */
-const char *manifest_path(struct cli *cli);
+/* Which files to read, and how. */
+struct manifest_request {
+	const char *path;           /* of jaco.yaml */
+	const char *name, *preview; /* may be NULL */
+	struct jaco_strings compose_paths, env_files, set, profiles;
+	bool is_strict, has_host_env;
+	bool is_building;                /* only to see what there is to build, or was */
+	const struct jaco_builts *built; /* after that: each service and its image */
+};
+
+/* For @path: a jaco.yaml or its directory; NULL: the current directory. */
+struct manifest_request manifest_request_at(struct cli *cli, const char *path);
+
+/* From the first argument and --jaco, --compose, --env-file, --set, --host-env, --profile, --name,
+ * --preview and --strict. */
+struct manifest_request manifest_request_parse(struct cli *cli);
 
 int manifest_read(struct cli *cli, const char *path, struct jaco_document *out,
 		  struct jaco_err *err);
@@ -22,15 +36,16 @@ const struct cli_file *manifest_keep(struct cli *cli, const char *path,
  * directory. */
 void manifest_assume(struct cli *cli, const char *path);
 
-/* Read what the arguments and --jaco, --compose, --env-file, --set, --host-env, --profile and
- * --strict say.  Memory is the command's.  Errors: as jaco_manifest_resolve(). */
-int manifest_resolve(struct cli *cli, struct jaco_findings *findings, struct jaco_resolved *out,
+/* Read the files.  Memory is the command's.  Errors: as jaco_manifest_resolve(). */
+int manifest_resolve(struct cli *cli, const struct manifest_request *request,
+		     struct jaco_findings *findings, struct jaco_resolved *out,
 		     struct jaco_err *err);
 
 /* The same for who applies it, now or later: what has no room in the store is an error too
  * (libjaco/wire/fits.h). */
-int manifest_resolve_fitting(struct cli *cli, struct jaco_findings *findings,
-			     struct jaco_resolved *out, struct jaco_err *err);
+int manifest_resolve_fitting(struct cli *cli, const struct manifest_request *request,
+			     struct jaco_findings *findings, struct jaco_resolved *out,
+			     struct jaco_err *err);
 
 /* Findings on standard error, warnings unless -q or a format for programs. */
 void manifest_print(const struct cli *cli, struct jaco_findings *findings);

@@ -100,16 +100,17 @@ static int routes_read_jaco(struct cli *cli, struct routes *out,
 	return 0;
 }
 
-static int routes_read(struct cli *cli, struct routes *out, struct jaco_err *err)
+static int routes_read(struct cli *cli, const struct manifest_request *files, struct routes *out,
+		       struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	const struct jaco_yaml_node *old = NULL;
 	struct jaco_resolved resolved;
 
-	out->path = manifest_path(cli);
+	out->path = files->path;
 	if (routes_read_jaco(cli, out, &old, err) < 0)
 		return -(int)err->code;
-	if (manifest_resolve(cli, &findings, &resolved, err) < 0)
+	if (manifest_resolve(cli, files, &findings, &resolved, err) < 0)
 		return manifest_refuse(cli, &findings, "not valid", err);
 	out->found = jaco_label_routes(resolved.manifest, resolved.tree, old, &cli->arena);
 	return 0;
@@ -158,10 +159,10 @@ static int routes_write(struct cli *cli, const struct routes *routes, struct jac
 	return 0;
 }
 
-int routes_import(struct cli *cli, struct jaco_err *err)
+int routes_import(struct cli *cli, const struct manifest_request *files, struct jaco_err *err)
 {
 	struct routes routes;
-	int rc = routes_read(cli, &routes, err);
+	int rc = routes_read(cli, files, &routes, err);
 
 	return rc != 0 || routes.found.proxies.n ? rc : routes_write(cli, &routes, err);
 }
@@ -169,7 +170,8 @@ int routes_import(struct cli *cli, struct jaco_err *err)
 int routes_run(struct cli *cli, struct jaco_err *err)
 {
 	struct routes routes;
-	int rc = routes_read(cli, &routes, err);
+	struct manifest_request files = manifest_request_parse(cli);
+	int rc = routes_read(cli, &files, &routes, err);
 
 	if (rc != 0)
 		return rc;

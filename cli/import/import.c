@@ -30,6 +30,7 @@ struct project {
 	const char *deployment;
 	const char *dir, *files, *env_files; /* "a.yaml,b.yaml" */
 	const char *options;                 /* options that later commands also need, or "" */
+	struct deploy_request request;
 };
 
 /* --- running projects --- */
@@ -130,9 +131,9 @@ static const char *project_default_file(struct cli *cli, const struct project *p
 }
 
 static void project_add_option(struct cli *cli, struct project *project, const char *name,
-			       const char *value)
+			       struct jaco_strings *list, const char *value)
 {
-	import_option(cli, name, value);
+	jaco_strings_add(&cli->arena, list, value);
 	project->options =
 		jaco_arena_printf(&cli->arena, "%s --%s %s", project->options, name, value);
 }
@@ -152,10 +153,12 @@ static void project_add_file_options(struct cli *cli, struct project *project)
 		const char *path = project_path(cli, project, file);
 
 		if (!is_one || !jaco_str_eq(path, project_default_file(cli, project)))
-			project_add_option(cli, project, "compose", path);
+			project_add_option(cli, project, "compose",
+					   &project->request.files.compose_paths, path);
 	}
 	for (char *file = strtok_r(env_files, ",", &save); file; file = strtok_r(NULL, ",", &save))
-		project_add_option(cli, project, "env-file", project_path(cli, project, file));
+		project_add_option(cli, project, "env-file", &project->request.files.env_files,
+				   project_path(cli, project, file));
 }
 
 static bool project_has_service(const struct project *project, const char *service)
@@ -196,15 +199,16 @@ static void project_infer_profiles(struct cli *cli, struct project *project)
 	struct jaco_err ignored = JACO_ERR_INIT; /* the next read reports it */
 	struct jaco_strings of = {.n = 0};
 	struct jaco_resolved all;
+	struct manifest_request files = project->request.files;
 
-	import_option(cli, "profile", "*");
-	if (manifest_resolve(cli, &findings, &all, &ignored) == 0)
+	jaco_strings_add(&cli->arena, &files.profiles, "*");
+	if (manifest_resolve(cli, &files, &findings, &all, &ignored) == 0)
 		of = all.profiles;
-	cli->n_options--;
 	for (size_t i = 0; i < of.n; i += 2)
 		if (profile_is_first_use(of, i) &&
 		    project_runs_profile(project, of, of.items[i + 1]))
-			project_add_option(cli, project, "profile", of.items[i + 1]);
+			project_add_option(cli, project, "profile",
+					   &project->request.files.profiles, of.items[i + 1]);
 }
 
 /* Volumes are adopted by name, so files that name another volume would start an empty database. */
@@ -212,7 +216,7 @@ static int project_check_files(struct cli *cli, const struct project *project, s
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
-	int rc = manifest_resolve(cli, &findings, &resolved, err);
+	int rc = manifest_resolve(cli, &project->request.files, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not imported", err);
@@ -345,7 +349,7 @@ static int project_deploy(struct cli *cli, const struct project *project, struct
 {
 	struct jaco_err rollback_err = JACO_ERR_INIT;
 	const char *names = project_running_names(cli, project);
-	int rc = deploy_apply(cli, err);
+	int rc = deploy_submit(cli, project->request, err);
 
 	if (rc >= 0 && *project->options)
 		out_say(cli, "from now on, deploy it with: jaco apply%s %s", project->options,
@@ -369,21 +373,19 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 	if (project_read(cli, project, err) < 0 || project_check_data(cli, project, err) < 0 ||
 	    import_write_overlay(cli, project->dir, project->deployment,
 				 strchr(project->env_files, ',') ? "" : project->env_files,
-				 err) < 0)
+				 err) < 0 ||
+	    import_request(cli, project->dir, &project->request, err) < 0)
 		return -(int)err->code;
-	cli->args[0] = project->dir;
 	project_add_file_options(cli, project);
 	project_infer_profiles(cli, project);
 	rc = project_check_files(cli, project, err);
 	if (rc != 0)
 		return rc;
-	rc = routes_import(cli, err);
+	rc = routes_import(cli, &project->request.files, err);
 	if (rc != 0)
 		return rc;
 	project_warn_anonymous(cli, project);
-	import_option(cli, "adopt", "");
-	import_option(cli, "stop-compose", "");
-	rc = deploy_diff(cli, err);
+	rc = deploy_plan(cli, project->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))
 		return rc;
 	rc = project_stop(cli, project, err);

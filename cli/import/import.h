@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "cli/command/cli.h"
+#include "cli/deploy/deploy.h"
 #include "libjaco/base/buf.h"
 
 /* Run @argv, of three words or more, and capture its output.
@@ -30,8 +30,9 @@ int import_write_overlay(struct cli *cli, const char *dir, const char *deploymen
 /* Check that the cluster's nodes have all @volumes, one per line.  Errors: PATH_NOT_FOUND. */
 int import_check_data(struct cli *cli, char *volumes, struct jaco_err *err);
 
-/* Add an option as if it had been given on the command line. */
-void import_option(struct cli *cli, const char *name, const char *value);
+/* How to deploy the files in @dir with their data.  Errors: as wait_asked(). */
+int import_request(struct cli *cli, const char *dir, struct deploy_request *out,
+		   struct jaco_err *err);
 
 /* After a failed apply, may the old containers be restarted?  True only if the cluster certainly
  * has no @deployment, since two writers on the same data are worse than none.  Otherwise adds a

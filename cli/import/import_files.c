@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * import_files.c - reads the engine's output, writes jaco.yaml and locates data for jaco import. */
+#include "cli/follow/wait.h"
 #include "cli/import/import.h"
 
 #include <errno.h>
@@ -136,13 +137,12 @@ int import_write_overlay(struct cli *cli, const char *dir, const char *deploymen
 	return 0;
 }
 
-void import_option(struct cli *cli, const char *name, const char *value)
+int import_request(struct cli *cli, const char *dir, struct deploy_request *out,
+		   struct jaco_err *err)
 {
-	if (cli->n_options == CLI_OPTIONS_MAX)
-		return;
-	cli->options[cli->n_options].name = name;
-	cli->options[cli->n_options].is_own = true;
-	cli->options[cli->n_options++].value = value;
+	*out = (struct deploy_request){.files = manifest_request_at(cli, dir),
+				       .adopt = {.is_accepted = true, .may_stop = true}};
+	return wait_asked(cli, &out->wait_ms, err);
 }
 
 bool import_can_roll_back(struct cli *cli, const char *deployment, const char *back,

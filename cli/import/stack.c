@@ -33,6 +33,7 @@ struct stack {
 	json_t *services, *networks; /* output of docker inspect */
 	struct stack_file file;
 	const char *rollback; /* shell commands that restart the stack */
+	struct deploy_request request;
 };
 
 static const char *stack_label_filter(struct cli *cli, const char *stack)
@@ -286,7 +287,7 @@ static int stack_deploy(const struct stack *stack, struct jaco_err *err)
 	if (stack_scale(stack, false, err) < 0 ||
 	    stack_tasks_wait(stack->engine, stack->services, err) < 0)
 		return jaco_err_wrap(err, "%s starts the stack again", stack->rollback);
-	rc = deploy_apply(stack->cli, err);
+	rc = deploy_submit(stack->cli, stack->request, err);
 	if (rc >= 0) {
 		out_say(stack->cli, "to return to the stack, run: jaco delete %s && %s",
 			stack->deployment, stack->rollback);
@@ -321,12 +322,10 @@ static int stack_convert(struct stack *stack, struct jaco_err *err)
 	struct cli *cli = stack->cli;
 	int rc;
 
-	if (stack_write_files(stack, err) < 0 || stack_check_data(stack, err) < 0)
+	if (stack_write_files(stack, err) < 0 || stack_check_data(stack, err) < 0 ||
+	    import_request(cli, stack->dir, &stack->request, err) < 0)
 		return -(int)err->code;
-	cli->args[0] = stack->dir;
-	import_option(cli, "adopt", "");
-	import_option(cli, "stop-compose", "");
-	rc = deploy_diff(cli, err);
+	rc = deploy_plan(cli, stack->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))
 		return rc;
 	rc = cli_confirm(cli,

@@ -61,7 +61,8 @@ static int run_engine(int (*act)(struct cli *cli, const struct project *project,
 	(void)jaco_str_format(engine, sizeof(engine), "%s/engine", dir);
 	(void)jaco_str_format(said, sizeof(said), "%s/said", dir);
 	project.of.containers = containers;
-	import_option(&cli, "yes", "");
+	cli.options[cli.n_options].name = "yes";
+	cli.options[cli.n_options++].value = "";
 	rc = act(&cli, &project, &err);
 	file = fopen(said, "re");
 	JT_NOT_NULL(file);
@@ -102,13 +103,13 @@ JT_CASE(the_file_that_compose_was_given_is_taken)
 
 	write_file("docker-compose.yml", "", 0644);
 	project_add_file_options(&cli, &project);
-	JT_EQ(cli.n_options, 0);
+	JT_STR(project.options, "");
 	project.files = "prod-compose.yaml";
 	project.env_files = "prod.env";
 	project_add_file_options(&cli, &project);
-	JT_EQ(cli.n_options, 2);
-	JT_TRUE(jaco_str_ends(cli.options[1].value, "/prod.env"));
-	JT_TRUE(jaco_str_ends(cli.options[0].value, "/prod-compose.yaml"));
+	JT_EQ(project.request.files.env_files.n + project.request.files.compose_paths.n, 2);
+	JT_TRUE(jaco_str_ends(project.request.files.env_files.items[0], "/prod.env"));
+	JT_TRUE(jaco_str_ends(project.request.files.compose_paths.items[0], "/prod-compose.yaml"));
 	remove_file("docker-compose.yml");
 	jaco_arena_fini(&cli.arena);
 }
