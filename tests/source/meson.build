@@ -36,3 +36,5 @@ test('an answer of another method does not compile', python, suite: 'source', en
     args: [files('check-answers.py')] + compiler)
 test('daemons load no library that they do not need', python, suite: 'source', env: source_env,
     args: [files('check-loads.py'), daemon_programs])
+test('the HTML manual has every page and no broken link', python, suite: 'source', env: source_env,
+    args: [files('check-html.py'), man_html])
