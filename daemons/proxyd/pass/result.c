@@ -7,6 +7,7 @@
 #include "daemons/proxyd/replica/upstream.h"
 
 #define WAITING_MS 2000
+#define GIVE_UP_MS 3000 /* a client that leaves sooner has changed its mind */
 
 static bool result_is_late(const struct stream *s)
 {
@@ -19,6 +20,24 @@ static bool result_is_server_error(unsigned status)
 	return status >= 500 && status != 501 && status != 505;
 }
 
+/* The longest that the route has recently taken to succeed; 0 if that was not long. */
+static int64_t result_usual_ms(const struct outcome *route, int64_t now_ms)
+{
+	return route && atomic_load(&route->slow_until_ms) > now_ms ? atomic_load(&route->slow_ms)
+								    : 0;
+}
+
+static void result_note_slow(const struct stream *s)
+{
+	int64_t now_ms = s->part.worker->now_ms, ms = now_ms - s->start_ms;
+	struct outcome *route = s->route->outcome;
+
+	if (ms + WAITING_MS < result_usual_ms(route, now_ms))
+		return;
+	atomic_store(&route->slow_ms, ms);
+	atomic_store(&route->slow_until_ms, now_ms + 2 * ms + WAITING_MS);
+}
+
 void result_response(struct stream *s)
 {
 	enum outcome_kind kind = result_is_server_error(s->status) ? OUTCOME_ERROR : OUTCOME_OK;
@@ -29,8 +48,11 @@ void result_response(struct stream *s)
 	outcome_count(replica, worker, kind, s->status);
 	if (JACO_UNLIKELY(outcome_is_hung(replica)))
 		atomic_store(&replica->hung_ms, 0);
-	if (JACO_UNLIKELY(s->route_gauge))
+	if (JACO_UNLIKELY(s->route_gauge)) {
+		if (kind == OUTCOME_OK)
+			result_note_slow(s);
 		result_stop_waiting(s);
+	}
 }
 
 void result_attempt_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
@@ -51,7 +73,15 @@ void result_own_response(const struct stream *s)
 		      s->status);
 }
 
-/* Clients also leave long polls and slow pages, so the replica must be known to hang. */
+/* Clients also leave long polls and slow pages, but those succeed for others after such a time. */
+static bool result_is_overdue(const struct stream *s)
+{
+	int64_t now_ms = s->part.worker->now_ms;
+
+	return s->up.is_done && !s->is_stream &&
+	       now_ms - s->start_ms >= result_usual_ms(s->route->outcome, now_ms) + GIVE_UP_MS;
+}
+
 void result_abandoned(const struct stream *s)
 {
 	unsigned worker = s->part.worker->index;
@@ -60,7 +90,7 @@ void result_abandoned(const struct stream *s)
 		return;
 	if (!s->uconn || s->uconn->is_connecting) {
 		outcome_count(s->route->outcome, worker, OUTCOME_REFUSED, 0);
-	} else if (outcome_is_hung(s->upstream->endpoint.outcome)) {
+	} else if (outcome_is_hung(s->upstream->endpoint.outcome) || result_is_overdue(s)) {
 		outcome_count(s->route->outcome, worker, OUTCOME_TIMED_OUT, 0);
 		result_attempt_failed(s, OUTCOME_TIMED_OUT, 0);
 	}

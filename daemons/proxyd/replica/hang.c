@@ -122,8 +122,7 @@ static void hang_on_timer(struct part *part)
 	}
 }
 
-static const struct part_kind kind = {
-	.end = hang_end, .fini = hang_fini, .on_time = hang_on_timer};
+static const struct part_kind kind = {.end = hang_end, .fini = hang_fini, .on_time = hang_on_timer};
 
 void hang_suspect(struct upstream *upstream, const struct route *route)
 {

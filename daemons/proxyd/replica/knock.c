@@ -50,7 +50,8 @@ void knock_start(struct knock *knock, struct jaco_loop *loop, int64_t now_ms)
 		knock->is_pending = true;
 		jaco_io_start(loop, &knock->io, knock->fd, JACO_IO_WRITE, knock_on_connected,
 			      knock);
-	} else if (err.sys_errno != EMFILE && err.sys_errno != ENFILE) { /* not the replica's fault */
+	} else if (err.sys_errno != EMFILE &&
+		   err.sys_errno != ENFILE) { /* not the replica's fault */
 		knock_finish(knock, false);
 	}
 }

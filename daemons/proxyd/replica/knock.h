@@ -13,10 +13,10 @@ struct knock {
 	struct jaco_addr addr;
 	bool send_proxy; /* the replica expects a PROXY header */
 	bool is_pending;
-	bool is_open;            /* the last check succeeded */
-	int64_t started_ms;      /* of the last check; 0: none yet */
-	int64_t failing_ms;      /* start of the first of the checks that failed; 0: none did */
-	int fd;                  /* while pending */
+	bool is_open;       /* the last check succeeded */
+	int64_t started_ms; /* of the last check; 0: none yet */
+	int64_t failing_ms; /* start of the first of the checks that failed; 0: none did */
+	int fd;             /* while pending */
 	struct jaco_io io;
 };
 

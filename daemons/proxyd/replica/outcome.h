@@ -27,9 +27,11 @@ struct outcome_lane {
 };
 
 struct outcome {
-	_Atomic int64_t hung_ms;    /* monotonic: since when the replica hangs; 0: it does not */
-	_Atomic int64_t watched_ms; /* monotonic: no other probe for a hang starts before then */
-	_Atomic uint32_t status;    /* of the last failure; 0: it had none */
+	_Atomic int64_t hung_ms;       /* monotonic: since when the replica hangs; 0: it does not */
+	_Atomic int64_t watched_ms;    /* monotonic: no other probe for a hang starts before then */
+	_Atomic int64_t slow_ms;       /* how long a recent slow response of the route took */
+	_Atomic int64_t slow_until_ms; /* monotonic: when that is forgotten */
+	_Atomic uint32_t status;       /* of the last failure; 0: it had none */
 	unsigned n_lanes;
 	struct outcome_lane lanes[];
 };
@@ -55,8 +57,8 @@ static inline uint32_t outcome_total(const struct outcome *outcome, enum outcome
 	uint32_t total = 0;
 
 	for (unsigned i = 0; i < outcome->n_lanes; i++)
-		total += atomic_load_explicit(&outcome->lanes[i].counts[kind],
-					      memory_order_relaxed);
+		total +=
+			atomic_load_explicit(&outcome->lanes[i].counts[kind], memory_order_relaxed);
 	return total;
 }
 

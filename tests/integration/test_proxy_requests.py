@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What jaco-proxyd reports about requests, and how it treats a replica that hangs."""
+import socket
+import threading
+
+from lab_proxy import GET, LIMIT, Peer, lab, ok  # noqa: F401 - the fixture
+from ports import free_port
+from test_proxy_daemon import answering, ingress, node, publish, put_replica, route  # noqa: F401 - the fixture
+
+WAIT_S = 60
+
+
+def entry(store, kind, **fields):
+    listed = (store.get("/obs/node/n1/requests") or {}).get(kind, ())
+    return next((one for one in listed if fields.items() <= one.items()), {})
+
+
+def wait_for_counts(store, kind, fields, **counts):
+    store.wait(lambda: counts.items() <= entry(store, kind, **fields).get("counts", {}).items(), WAIT_S,
+               why="%s %r with %r" % (kind, fields, counts))
+
+
+def settle(store):
+    store.wait(lambda: ingress(store).get("generation", 0) >= store.desired, why="the tables are applied")
+
+
+def request(path):
+    return "GET %s HTTP/1.1\r\nHost: a.test\r\n\r\n" % path
+
+
+def begin(node, path="/"):  # noqa: F811
+    peer = Peer(socket.create_connection(("127.0.0.1", node.port), LIMIT))
+    peer.send(request(path))
+    return peer
+
+
+def test_only_server_errors_count_as_failures(node, lab):  # noqa: F811
+    def by_path(peer, n):
+        while True:
+            peer.send("HTTP/1.1 %s X\r\nContent-Length: 0\r\n\r\n" % peer.head().split()[1][1:])
+    store = node.store
+    put_replica(store, 0, "127.0.0.1", generation=3)
+    route(store, "a.test", lab.replica(by_path))
+    settle(store)
+    for status in (200, 404, 501, 500, 503):
+        assert node.ask(request("/%d" % status))[0] == status
+    wait_for_counts(store, "routes", {"domain": "a.test", "deployment": "shop"}, ok=3, failed=2, status=503)
+    wait_for_counts(store, "replicas", {"replica": "shop-web-0", "generation": 3, "connects": True}, ok=3, failed=2)
+    assert not entry(store, "routes")["counts"].get("recovered")
+    put_replica(store, 0, "127.0.0.1", generation=4)
+    wait_for_counts(store, "routes", {"domain": "a.test"}, failed=2, recovered=True)
+
+
+def test_closed_port_is_reported_without_traffic_and_clients_wait(node, lab):  # noqa: F811
+    class Closed:
+        port = free_port()
+    store, published = node.store, free_port()
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", Closed)
+    publish(store, published, Closed)
+    store.wait(lambda: entry(store, "replicas").get("unreachable"), WAIT_S, why="the check fails")
+    settle(store)
+    client = begin(node)
+    with socket.create_connection(("127.0.0.1", published), LIMIT):
+        wait_for_counts(store, "routes", {"domain": "a.test"}, waiting=1)
+        wait_for_counts(store, "routes", {"port": published}, waiting=1)
+        lab.replica(answering(b"web"), port=Closed.port)
+        assert client.response()[2] == b"web"
+        wait_for_counts(store, "routes", {"port": published}, ok=1)
+    client.close()
+    store.wait(lambda: entry(store, "replicas").get("connects"), WAIT_S, why="the check succeeds")
+    wait_for_counts(store, "routes", {"domain": "a.test"}, ok=1)
+    assert not entry(store, "routes", domain="a.test")["counts"].get("waiting")
+
+
+def test_hung_replica_is_skipped_until_it_responds(node, lab):  # noqa: F811
+    awake = threading.Event()
+
+    def hanging(peer, n):
+        while True:
+            peer.head()
+            awake.wait()
+            peer.send(ok(b"hung"))
+    store, hung = node.store, lab.replica(hanging)
+    lab.replica(answering(b"well"), port=hung.port, address="127.0.0.2")
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", hung, balance="round")
+    settle(store)
+    client = begin(node)
+    store.wait(lambda: entry(store, "replicas").get("hung"), WAIT_S, why="the hang is reported")
+    put_replica(store, 1, "127.0.0.2")
+    settle(store)
+    assert {node.ask()[2] for _ in range(20)} == {b"well"}
+    client.close()
+    wait_for_counts(store, "routes", {"domain": "a.test"}, failed=1, timed_out=1)
+    awake.set()
+    node.daemon.wait(lambda: node.ask()[2] == b"hung", WAIT_S, "it serves again")
+
+
+def test_long_poll_is_no_hang(node, lab):  # noqa: F811
+    probed = threading.Event()
+
+    def polling(peer, n):
+        while True:
+            if "/poll" in peer.head():
+                peer.rest()
+            probed.set()
+            peer.send(ok(b"web"))
+    store = node.store
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", lab.replica(polling))
+    settle(store)
+    client = begin(node, "/poll")
+    assert probed.wait(WAIT_S)
+    store.wait(lambda: entry(store, "replicas").get("counts") == {"waiting": 1} and
+               not entry(store, "replicas").get("hung"), WAIT_S, why="it only waits")
+    client.close()
