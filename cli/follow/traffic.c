@@ -51,6 +51,8 @@ const char *traffic_text(const struct wire_traffic *traffic, struct jaco_arena *
 		arena, "%llu request%s, %llu failed", (unsigned long long)traffic->requests,
 		OUT_S(traffic->requests), (unsigned long long)traffic->failures);
 
+	if (traffic->waiting)
+		text = jaco_arena_printf(arena, "%s, %u still waiting", text, traffic->waiting);
 	if (traffic->slow_us)
 		text = jaco_arena_printf(arena, "%s, 95 %% within %.0f ms", text,
 					 (double)traffic->slow_us / 1000);
@@ -72,7 +74,7 @@ void traffic_report(struct cli *cli, struct traffic *traffic, const struct wire_
 		names = traffic_list_routes(cli, got->deployment);
 	if (names.n && top_collect(cli, &now, &ignored) >= 0) {
 		seen = top_traffic(&traffic->before, &now, &names);
-		if (seen.requests) {
+		if (seen.requests || seen.waiting) {
 			out_say(cli, "%s: %s during the rollout", got->deployment,
 				traffic_text(&seen, &cli->arena));
 			(void)cli_call(cli, &wire_raftd_deploy_report,

@@ -444,7 +444,8 @@ struct wire_traffic top_traffic(const struct top_scrape *before, const struct to
 	struct route during = top_sum_named_routes(before, now, names);
 	struct route earlier = top_sum_named_routes(NULL, before, names);
 	struct wire_traffic out = {.requests = (uint64_t)during.requests,
-				   .failures = (uint64_t)during.failures};
+				   .failures = (uint64_t)during.failures,
+				   .waiting = (uint32_t)during.waiting};
 
 	if (during.requests > 0)
 		JACO_SET(&out, traffic, slow_us, top_quantile(&during, 0.95));
