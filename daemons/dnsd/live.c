@@ -18,6 +18,7 @@
 #define CACHE_BYTES     (10u * 1024 * 1024)
 #define TCP_CONNECTIONS 256
 #define TCP_IDLE_MS     10000
+#define UNKNOWN_MS      5000
 #define ACKS_MAX        1024 /* obs_dns.draining */
 
 static int64_t resolv_mtime_ns(void)
@@ -84,6 +85,13 @@ static void on_hold(struct jaco_timer *timer, void *ctx)
 	jaco_view_poke(&live->daemon->view);
 }
 
+static void live_on_unknown(void *ctx)
+{
+	struct live *live = ctx;
+
+	jaco_timer_arm_if_idle(&live->unknown, UNKNOWN_MS);
+}
+
 int live_open(struct live *live, struct jaco_daemon *daemon, struct jaco_err *err)
 {
 	const char *port = jaco_daemon_option(daemon, "port");
@@ -95,6 +103,9 @@ int live_open(struct live *live, struct jaco_daemon *daemon, struct jaco_err *er
 	live->daemon = daemon;
 	dnsd_open(&live->dnsd, &daemon->loop);
 	jaco_timer_init(&daemon->loop, &live->hold, on_hold, live);
+	jaco_timer_init(&daemon->loop, &live->unknown, on_hold, live);
+	live->dnsd.stats.on_unknown = live_on_unknown;
+	live->dnsd.stats.ctx = live;
 	listen_configure(live->dnsd.listen, TCP_CONNECTIONS, TCP_IDLE_MS);
 	return 0;
 }
@@ -106,6 +117,7 @@ void live_close(struct live *live)
 	dnsd_drain(&live->dnsd);
 	dnsd_close(&live->dnsd);
 	jaco_timer_fini(&live->hold);
+	jaco_timer_fini(&live->unknown);
 	scopes_memory_fini(&live->memory);
 	jaco_arena_fini(&live->arena);
 	*live = LIVE_INIT;
@@ -175,6 +187,25 @@ static void set_status(struct live *live, bool is_live, size_t n_wanted)
 			"waiting for raftd, serving %zu gateways from the saved view", n_wanted);
 }
 
+static void live_list_unknown(struct live *live, struct wire_obs_dns *out)
+{
+	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	char address[JACO_IPV4_TEXT_BYTES];
+
+	out->unknown.v = jaco_arena_alloc_n(&live->arena, UNKNOWN_MAX, sizeof(*out->unknown.v));
+	for (size_t i = 0; i < UNKNOWN_MAX; i++) {
+		const struct unknown_name *entry = &live->dnsd.stats.unknown.v[i];
+
+		if (!unknown_is_recent(entry, now_ms))
+			continue;
+		jaco_ipv4_render(address, entry->source);
+		out->unknown.v[out->unknown.n++] = (struct wire_unknown_name){
+			.deployment = entry->deployment,
+			.address = jaco_arena_strdup(&live->arena, address),
+			.name = entry->name};
+	}
+}
+
 /* The ready gate: a revision is told only after sockets and zones reflect it.
  * While a gateway cannot be served the last good one stays, with the reason. */
 static void publish(struct live *live, const struct jaco_view *view, const struct scopes *scopes)
@@ -196,6 +227,7 @@ static void publish(struct live *live, const struct jaco_view *view, const struc
 		acks[i].replica = scopes->draining[i].replica;
 		acks[i].generation = scopes->draining[i].generation;
 	}
+	live_list_unknown(live, &out);
 	if (jaco_daemon_publish_topic(live->daemon, "dns", &wire_obs_dns_desc, &out, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
 }

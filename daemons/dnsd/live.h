@@ -13,6 +13,7 @@ struct live {
 	struct dnsd dnsd;
 	struct scopes_memory memory;
 	struct jaco_timer hold; /* until a held replica must go */
+	struct jaco_timer unknown; /* until new unknown names are published */
 	struct jaco_arena arena;
 	bool has_table;
 	uint8_t digest[JACO_SHA256_BYTES]; /* of what the table was made from */

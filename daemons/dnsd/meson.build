@@ -1,7 +1,7 @@
 # The pure half links without libevent, so nothing in it can reach a descriptor by accident.
 libdnsd_pure = static_library('dnsd-pure',
     files('answer.c', 'ask.c', 'cache.c', 'names.c', 'outage.c', 'packet.c', 'resolvers.c', 'share.c',
-          'sources.c', 'zone.c', 'zone_build.c'),
+          'sources.c', 'unknown.c', 'zone.c', 'zone_build.c'),
     dependencies: [dep_base, dep_model, dep_jansson])
 dep_dnsd_pure = declare_dependency(link_with: libdnsd_pure,
     dependencies: [dep_base, dep_model, dep_jansson])

@@ -95,3 +95,11 @@ void stats_render(const struct stats *stats, struct jaco_buf *out)
 		    stats->send_failures);
 	put_histogram(stats, out);
 }
+
+void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg)
+{
+	if (stats->on_unknown && from->zone &&
+	    unknown_add(&stats->unknown, zone_deployment(from->zone), from->source,
+			msg + PACKET_HEADER_BYTES, jaco_time_now().ns / JACO_MS))
+		stats->on_unknown(stats->ctx);
+}

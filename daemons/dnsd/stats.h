@@ -5,6 +5,8 @@
 
 #include <stdint.h>
 
+#include "daemons/dnsd/answer.h"
+#include "daemons/dnsd/unknown.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/time.h"
 
@@ -23,7 +25,13 @@ struct stats {
 	uint64_t send_failures;
 	uint64_t latency[STATS_BUCKETS];   /* counts by bucket, the last is beyond all bounds */
 	uint64_t latency_ns;
+	struct unknown unknown;
+	void (*on_unknown)(void *ctx); /* it has a new entry; NULL: none are kept */
+	void *ctx;
 };
+
+/* The query in @msg got NXDOMAIN from our own zones. */
+void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg);
 
 /* @n queries took @ns each. */
 void stats_latency(struct stats *stats, int64_t ns, uint64_t n);

@@ -47,6 +47,11 @@ uint32_t zone_serial(const struct zone *zone)
 	return zone->table->serial;
 }
 
+const char *zone_deployment(const struct zone *zone)
+{
+	return zone->deployment;
+}
+
 bool zone_is_internal(const struct zone *zone)
 {
 	return zone->is_internal;

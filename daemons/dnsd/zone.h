@@ -153,4 +153,5 @@ unsigned zone_resolver(const struct zone *zone, uint32_t source);
 const struct resolver_list *zone_table_resolvers(const struct zone_table *table, size_t *out_n);
 
 uint32_t zone_serial(const struct zone *zone);
+const char *zone_deployment(const struct zone *zone);
 bool zone_is_internal(const struct zone *zone);
