@@ -121,6 +121,7 @@ void jaco_conditions_network_add(struct jaco_conditions *list, const char *host)
 /* Returns when @daemon on @host stopped responding; 0 if it responds or @host is lost. */
 uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *host,
 				     const char *daemon);
+void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,
 			     const struct wire_service *job);

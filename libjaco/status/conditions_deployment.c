@@ -29,6 +29,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 				    const struct wire_deployment *record)
 {
 	conditions_check_deployment(list, record);
+	jaco_conditions_requests_add(list, record->name);
 	jaco_conditions_missing_add(list, record->name, NULL);
 	jaco_conditions_away_add(list, record);
 	jaco_conditions_replica_add(list, record->name);

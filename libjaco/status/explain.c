@@ -103,10 +103,9 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 				       explain_job_well(&chain, name, service));
 		return true;
 	}
-	if (!service || record->deleting)
-		(void)chain_deployment(&chain, record);
-	else
-		(void)chain_service(&chain, name, service);
+	if (!chain_requests(&chain, name, service, NULL))
+		(void)(!service || record->deleting ? chain_deployment(&chain, record)
+						    : chain_service(&chain, name, service));
 	ready = explain_count_ready(q, record, service);
 	*q->out = chain_finish(
 		&chain, jaco_arena_printf(q->arena, "deployment %s", q->name),

@@ -9,6 +9,7 @@
 
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/explain.h"
+#include "libjaco/status/requests.h"
 
 #define CHAIN_LINKS_MAX 32
 #define CHAIN_DEPTH_MAX 8 /* dependent services to follow */
@@ -65,6 +66,12 @@ bool chain_deployment(struct chain *chain, const struct wire_deployment *deploym
 bool chain_job(struct chain *chain, const char *deployment, const char *job);
 /* If the job's last run was skipped, end the chain with the reason. */
 void chain_skipped(struct chain *chain, const char *deployment, const char *job);
+/* explain_cause.c: add @fault and its cause.  The chain always ends with a remedy. */
+void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault);
+/* The same for the first fault of @deployment; @service and @route narrow that down unless they are
+ * NULL.  False: there is none. */
+bool chain_requests(struct chain *chain, const char *deployment, const char *service,
+		    const struct wire_route *route);
 /* explain_cert.c */
 bool chain_cert(struct chain *chain, const char *domain);
 

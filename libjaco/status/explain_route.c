@@ -72,7 +72,9 @@ struct wire_explanation explain_route(struct chain *chain, const struct wire_rou
 		chain_remedy(
 			chain, "maintenance",
 			"remove maintenance: from the route in jaco.yaml, then run `jaco apply`");
-	} else if (!chain_no_backend(chain, route) && !chain_blocked_ingress(chain, route) &&
+	} else if (!(route->service &&
+		     chain_requests(chain, route->deployment, route->service, route)) &&
+		   !chain_no_backend(chain, route) && !chain_blocked_ingress(chain, route) &&
 		   route->tls != JACO_TLS_OFF) {
 		(void)chain_cert(chain, route->domain);
 	}

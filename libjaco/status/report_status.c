@@ -23,7 +23,8 @@ static const struct jaco_conditions_item *status_find_reason(const struct jaco_c
 							     const char *deployment)
 {
 	for (size_t i = 0; i < list->n; i++)
-		if (!list->v[i].is_note && jaco_str_eq(list->v[i].deployment, deployment))
+		if (!list->v[i].is_note && jaco_str_eq(list->v[i].deployment, deployment) &&
+		    (list->v[i].id != JACO_CONDITIONS_REQUESTS || !list->v[i].is_result))
 			return &list->v[i];
 	return NULL;
 }
@@ -147,7 +148,7 @@ static const char *status_summary(const struct wire_status_report *report, struc
 }
 
 /* Fill the alarms and notes.  A deployment's faults appear in its own row instead, except for
- * missing data: its remedy comes before all others. */
+ * failing requests and missing data, which come before all others. */
 static void status_add_conditions(const struct jaco_conditions *list,
 				  struct wire_status_report *report)
 {
@@ -162,7 +163,8 @@ static void status_add_conditions(const struct jaco_conditions *list,
 			report->notes.v[report->notes.n++] =
 				jaco_conditions_item_text(one, list->arena);
 		else if (needs_action &&
-			 (!one->deployment || one->id == JACO_CONDITIONS_DATA_MISSING))
+			 (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
+			  one->id == JACO_CONDITIONS_DATA_MISSING))
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}

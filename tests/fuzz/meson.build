@@ -27,6 +27,7 @@ fuzz_deps = {
     'h2c': [dep_proxyd],
     'copy_record': [dep_copy_record],
     'owners': [dep_runtimed],
+    'procfs': [dep_runtimed],
     'proxy_config': [dep_proxyd],
     'standalone': [dep_dnsd],
     'texts': [dep_model],

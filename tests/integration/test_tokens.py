@@ -320,7 +320,7 @@ def say_last_words(node, name):
     host, replica = node.name, name + "-web-0"
     said = "exited with status 1: " + WORDS.decode()
     gen = {"generation": 1, "state": "failed", "since": 1, "code": "restart_exhausted", "message": said,
-           "content": "x@sha256:" + WORDS.decode()}
+           "content": "x@sha256:" + WORDS.decode(), "diagnosis": {"errors": said}}
     seen = "/obs/replica/%s@%s" % (replica, host)
     node.rpc("runtimed").call("obs.put", key=seen, value=msgpack.packb(
         {"id": replica, "deployment": name, "service": "web", "host": host,
@@ -343,6 +343,21 @@ def test_what_hooks_were_told_is_for_no_tenant(three):
                                       ("hook-reader", {"read_only": True}, True)):
         value = Remote(node, issue(node, identity, **rights)).call("kv.get", key=key)["entry"]["value"]
         assert b"no way" in value and (WORDS in value) == is_told, identity
+
+
+def test_scoped_token_sees_only_its_own_requests_and_unknown_names(three):
+    node = three.nodes[0]
+    owners = [{"deployment": name} for name in ("mine", "theirs")]
+    used = {"service": "web", "port": 80, "counts": {"ok": 1}}
+    far = Remote(node, issue(node, "requests-tenant", deployments=["mine"]))
+    for daemon, topic, record in (
+            ("proxyd", "requests", {"routes": [dict(one, **used) for one in owners],
+                                    "replicas": [dict(one, **used, replica="r", generation=1) for one in owners]}),
+            ("dnsd", "dns", {"generation": 1, "unknown": [dict(one, address="10.0.0.2", name="db") for one in owners]})):
+        key = "/obs/node/%s/%s" % (node.name, topic)
+        node.rpc(daemon).call("obs.put", key=key, value=msgpack.packb(record))
+        value = far.call("kv.get", key=key)["entry"]["value"]
+        assert b"mine" in value and b"theirs" not in value
 
 
 def read_all_ways(far, keys):

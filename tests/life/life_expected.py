@@ -14,8 +14,6 @@ Expected = collections.namedtuple("Expected", "history rule fault pattern", defa
 EXPECTED = [
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
-    Expected("full_disk_of_uploads", 2, "a full disk fails requests, and status names only the node"),
-    Expected("restart:13 hang_replica:12", 2, "status does not notice a replica that hangs", r"hang_replica\S*"),
     Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
     Expected("release& release", 5, "an apply that another one replaced exits 0",
              r"(release|rollback|set_secret|stop\b)\S*& (release|rollback|set_secret|stop\b)\S*"),

@@ -13,11 +13,9 @@ SHOWN = {
     "backup_result": {"sealed"}, "context_row": {"in_use", "has_token"}, "mesh_row": {"handshake"},
     "token": {"created_by"}, "revision": {"author"}, "restart": {"exhausted"},
     "service": {"max_restarts", "limit_cpu_milli", "limit_memory"}, "obs_engine": {"containers"},
-    "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at", "diagnosis"},
+    "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at"},
     "top_node": {"memory_used_bytes"}, "top_route": {"failures_per_1000s", "median_us", "slow_us", "sent_bytes",
                                                      "waiting"},
-    "request_counts": {"first_failed", "last_failed", "recovered"}, "obs_dns": {"unknown"},
-    "replica_requests": {"connects", "unreachable", "hung"}, "diagnosis": {"has_listeners"},
     "raft_beat": {"caught_up"}, "server_row": {"package", "daemons"},
     "image_place": {"size_bytes"}, "run_row": {"took", "exit"}, "port_row": {"only_on"}}
 # These only carry values from one table to the next.

@@ -144,6 +144,7 @@ int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
 
 		hide_words(&gen->message);
 		hide_words(&gen->not_pulled);
+		gen->diagnosis = NULL;
 		/* some engines find an image by its digest under any name */
 		hide_words(&gen->content);
 		hide_words(&gen->newer);

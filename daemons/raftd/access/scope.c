@@ -128,22 +128,47 @@ static const struct veil *find_veil(const struct jaco_call *call, const struct w
 	return NULL;
 }
 
-/* The report of a node lists the operations of all deployments. */
-static void scope_veil_operations(const struct jaco_call *call, struct wire_entry *entry,
-				  struct jaco_arena *arena)
+/* Keep the items of @list that belong to the caller's deployments. */
+#define SCOPE_KEEP_OWN(call, list)                                                                 \
+	do {                                                                                       \
+		size_t kept_ = 0;                                                                  \
+												   \
+		for (size_t i_ = 0; i_ < (list).n; i_++)                                           \
+			if (scope_covers(call, (list).v[i_].deployment))                           \
+				(list).v[kept_++] = (list).v[i_];                                  \
+		(list).n = kept_;                                                                  \
+	} while (0)
+
+/* Some reports of a node have lists about all deployments. */
+static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *entry,
+			     struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_obs_operations seen;
-	size_t n = 0;
+	const struct jaco_desc *desc = jaco_str_ends(entry->key, "/operations")
+					       ? &wire_obs_operations_desc
+				       : jaco_str_ends(entry->key, "/requests")
+					       ? &wire_obs_requests_desc
+				       : jaco_str_ends(entry->key, "/dns") ? &wire_obs_dns_desc
+									   : NULL;
+	union {
+		struct wire_obs_operations operations;
+		struct wire_obs_requests requests;
+		struct wire_obs_dns dns;
+	} seen;
 
-	if (jaco_unpack(&wire_obs_operations_desc, entry->value.data, entry->value.n, arena, &seen,
-			&ignored) >= 0) {
-		for (size_t i = 0; i < seen.operations.n; i++)
-			if (scope_covers(call, seen.operations.v[i].deployment))
-				seen.operations.v[n++] = seen.operations.v[i];
-		seen.operations.n = n;
-		(void)jaco_pack(&out, &wire_obs_operations_desc, &seen, &ignored);
+	if (!desc)
+		return;
+	if (jaco_unpack(desc, entry->value.data, entry->value.n, arena, &seen, &ignored) >= 0) {
+		if (desc == &wire_obs_operations_desc) {
+			SCOPE_KEEP_OWN(call, seen.operations.operations);
+		} else if (desc == &wire_obs_dns_desc) {
+			SCOPE_KEEP_OWN(call, seen.dns.unknown);
+		} else {
+			SCOPE_KEEP_OWN(call, seen.requests.routes);
+			SCOPE_KEEP_OWN(call, seen.requests.replicas);
+		}
+		(void)jaco_pack(&out, desc, &seen, &ignored);
 	}
 	entry->value =
 		(struct wire_bin){jaco_arena_memdup(arena, jaco_buf_str(&out), out.n), out.n};
@@ -158,8 +183,8 @@ void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct j
 
 	if ((!call->read_only && !call->scope) || !entry->value.data)
 		return;
-	if (jaco_str_starts(entry->key, NODES) && jaco_str_ends(entry->key, "/operations"))
-		scope_veil_operations(call, entry, arena);
+	if (jaco_str_starts(entry->key, NODES))
+		scope_veil_lists(call, entry, arena);
 	veil = find_veil(call, entry, arena);
 	if (!veil)
 		return;

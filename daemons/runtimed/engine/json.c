@@ -245,6 +245,7 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	parse_labels(&labels, &c.labels);
 	parse_attachments(&settings, &c);
 	parse_shared_namespaces(&host, &c);
+	c.pid = clamp_to_int(json_cursor_int(&state, "Pid"));
 	c.keeps_data = has_replica_volume(&at);
 	if (!c.id[0])
 		json_cursor_fail(&at, "Id", "is missing");

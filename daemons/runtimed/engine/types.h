@@ -74,6 +74,7 @@ struct engine_container {
 	char health_output[ENGINE_TEXT_BYTES];
 	char error[ENGINE_TEXT_BYTES]; /* why the last start failed */
 	bool keeps_data;               /* in volumes without a name (jaco_replica_volume_render) */
+	int pid;                       /* of its first process; 0: none, or not inspected */
 	int exit_code;
 	bool oom_killed;
 	bool is_inspected; /* exit code, times and health are known (a listing has none) */

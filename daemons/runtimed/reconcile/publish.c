@@ -9,6 +9,7 @@
 #include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
+#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "libjaco/base/str.h"
 
@@ -95,6 +96,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		gen->created = (uint64_t)slot->created_wall_ms;
 	}
 	gen->keeps_data = slot->c.keeps_data;
+	gen->diagnosis = diagnose_findings(slot);
 	content_fill(slot, gen);
 	follow_fill(slot, gen);
 	if (is_up && slot->c.is_inspected)

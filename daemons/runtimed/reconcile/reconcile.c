@@ -30,6 +30,7 @@
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/cgroup.h"
+#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/observe.h"
@@ -514,6 +515,7 @@ void reconcile(struct runtimed *rt)
 		if (advance(slot, &gate, now, &wake))
 			continue; /* @slot may be gone */
 		wake = JACO_MIN(wake, fence_check(slot, now));
+		wake = JACO_MIN(wake, diagnose_check(slot, now));
 		wake = JACO_MIN(wake, follow_check(slot, now));
 		due = health_wake_ms(&slot->r.health, slot->probe != NULL);
 		if (slot->has_health_begun && due > now)

@@ -9,6 +9,7 @@
 #include "daemons/runtimed/decide/ending.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/budget.h"
+#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/fence.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
@@ -56,6 +57,7 @@ static void slot_cancel_all(struct slot *slot)
 	probe_cancel(slot);
 	hooks_cancel(slot);
 	fence_end(slot);
+	diagnose_end(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);
 	engine_cancel(slot->output_call);

@@ -10,6 +10,7 @@
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/io/life.h"
 
+struct diagnose;
 struct once;
 struct probe;
 
@@ -144,6 +145,7 @@ struct slot {
 	int64_t fetched_wall_ms; /* when the image became available */
 	int64_t created_wall_ms; /* when this process created the container; 0: it did not */
 	struct probe *probe;
+	struct diagnose *diagnose; /* diagnose.h; NULL: its requests do not fail */
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
 	struct slot_expected expected;

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * procfs.c - see procfs.h. */
+#include "daemons/runtimed/decide/procfs.h"
+
+#include <stdint.h>
+#include <string.h>
+
+#include "libjaco/base/auto.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/netmatch.h"
+
+#define STATE_LISTEN    "0A"
+#define DOCKER_RESOLVER "127.0.0.11"
+#define WORD_BYTES      1100
+
+/* Copy word @index of the line at @line; "" if it has no such word, or that is too long. */
+static char *procfs_word(const char *line, unsigned index, char out[static WORD_BYTES])
+{
+	size_t n;
+
+	for (;; index--) {
+		line += strspn(line, " ");
+		n = strcspn(line, " \n");
+		if (index == 0 || n == 0)
+			break;
+		line += n;
+	}
+	n = n < WORD_BYTES ? n : 0;
+	memcpy(out, line, n);
+	out[n] = '\0';
+	return out;
+}
+
+/* "0100007F:1F90": the kernel prints each 32-bit word of the address as a number. */
+static bool procfs_parse_address(char *word, struct jaco_netmatch_ip *ip, unsigned *port)
+{
+	char *colon = strchr(word, ':');
+	size_t n = colon ? (size_t)(colon - word) / 2 : 0;
+	uint8_t raw[16], number[2];
+
+	if ((n != 4 && n != 16) || strlen(colon + 1) != 4)
+		return false;
+	*colon = '\0';
+	for (char *at = word; at <= colon + 4; at++)
+		*at = jaco_ascii_lower(*at);
+	if (!jaco_hex_decode(word, raw, n) || !jaco_hex_decode(colon + 1, number, 2))
+		return false;
+	*ip = (struct jaco_netmatch_ip){.b = {[10] = 0xff, [11] = 0xff}};
+	for (size_t i = 0; i < n; i += 4) {
+		uint32_t value = (uint32_t)raw[i] << 24 | (uint32_t)raw[i + 1] << 16 |
+				 (uint32_t)raw[i + 2] << 8 | raw[i + 3];
+
+		memcpy(ip->b + 16 - n + i, &value, sizeof(value));
+	}
+	*port = (unsigned)number[0] << 8 | number[1];
+	return true;
+}
+
+static void procfs_add_listener(struct procfs_listeners *listeners, const char *line)
+{
+	char word[WORD_BYTES], host[JACO_NETMATCH_TEXT_BYTES], address[PROCFS_ADDRESS_BYTES];
+	struct jaco_netmatch_ip ip;
+	unsigned port;
+
+	if (!jaco_str_eq(procfs_word(line, 3, word), STATE_LISTEN) ||
+	    !procfs_parse_address(procfs_word(line, 1, word), &ip, &port))
+		return;
+	host[jaco_netmatch_ip_render(host, &ip)] = '\0';
+	if (jaco_str_eq(host, DOCKER_RESOLVER))
+		return;
+	(void)jaco_str_format(address, sizeof(address), strchr(host, ':') ? "[%s]:%u" : "%s:%u",
+			      host, port);
+	for (size_t i = 0; i < listeners->n; i++)
+		if (jaco_str_eq(listeners->v[i], address)) /* SO_REUSEPORT */
+			return;
+	if (listeners->n == PROCFS_LISTENERS_MAX)
+		listeners->has_more = true;
+	else
+		(void)jaco_str_copy(listeners->v[listeners->n++], PROCFS_ADDRESS_BYTES, address);
+}
+
+void procfs_add_listeners(struct procfs_listeners *listeners, const char *text)
+{
+	for (const char *end; (end = strchr(text, '\n')); text = end + 1)
+		procfs_add_listener(listeners, text);
+}
+
+static bool procfs_is_read_only(const char *options)
+{
+	return jaco_str_eq(options, "ro") || jaco_str_starts(options, "ro,") ||
+	       strstr(options, ",emergency_ro");
+}
+
+static bool procfs_is_local(const char *type)
+{
+	static const char *const local[] = {"ext2",  "ext3", "ext4", "xfs",
+					    "btrfs", "zfs",  "f2fs", "tmpfs"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(local); i++)
+		if (jaco_str_eq(type, local[i]))
+			return true;
+	return false;
+}
+
+bool procfs_find_mount(const char *mountinfo, const char *target, struct procfs_mount *out)
+{
+	char word[WORD_BYTES];
+	bool is_found = false;
+
+	for (const char *line = mountinfo, *end; (end = strchr(line, '\n')); line = end + 1) {
+		const char *tail = memmem(line, (size_t)(end - line), " - ", 3);
+
+		if (!tail || !jaco_str_eq(procfs_word(line, 4, word), target))
+			continue;
+		out->is_local = procfs_is_local(procfs_word(tail, 1, word));
+		out->is_read_only = procfs_is_read_only(procfs_word(line, 5, word)) ||
+				    procfs_is_read_only(procfs_word(tail, 3, word));
+		is_found = true;
+	}
+	return is_found;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * procfs.h - parses the sockets and mounts of a container, as proc(5) lists them.
+ *
+ * Pure.  Lines that are malformed or cut off are skipped. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define PROCFS_LISTENERS_MAX 16 /* limit of diagnosis.listeners */
+#define PROCFS_ADDRESS_BYTES 56
+
+struct procfs_listeners {
+	char v[PROCFS_LISTENERS_MAX][PROCFS_ADDRESS_BYTES]; /* "127.0.0.1:80", "[::]:80" */
+	size_t n;
+	bool has_more;
+};
+
+/* Add the listening sockets in @text, from net/tcp or net/tcp6, except Docker's resolver. */
+void procfs_add_listeners(struct procfs_listeners *listeners, const char *text);
+
+struct procfs_mount {
+	bool is_read_only; /* the mount or its file system */
+	bool is_local;     /* statvfs(3) does not depend on a server, so it cannot hang */
+};
+
+/* Find the topmost mount at @target in @mountinfo.  False: there is none. */
+bool procfs_find_mount(const char *mountinfo, const char *target, struct procfs_mount *out);

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * diagnose.c - see diagnose.h. */
+#include "daemons/runtimed/slot/diagnose.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/decide/procfs.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/status/requests.h"
+
+#define REPEAT_MS  10000
+#define LOG_LINES  50
+#define LOG_S      120
+#define FILE_BYTES (256u * 1024) /* listening sockets come first */
+#define FULL_BYTES (1u << 20)
+
+struct diagnose {
+	struct wire_diagnosis found;
+	struct procfs_listeners listeners;
+	const char *addresses[PROCFS_LISTENERS_MAX];
+	char full[JACO_PATH_MAX + 1], read_only[JACO_PATH_MAX + 1];
+	char errors[LAST_OUTPUT_BYTES], new_errors[LAST_OUTPUT_BYTES];
+	struct engine_call *logs;
+	int64_t next_ms;
+};
+
+/* Returns the beginning of /proc/PID/@name, or NULL. */
+static char *diagnose_read(const struct slot *slot, const char *name)
+{
+	jaco_auto(jaco_fd) int fd = -1;
+	char path[64], *text;
+	size_t n = 0;
+	ssize_t got;
+
+	(void)jaco_str_format(path, sizeof(path), "/proc/%d/%s", slot->c.pid, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return NULL;
+	text = jaco_alloc(FILE_BYTES + 1);
+	while (n < FILE_BYTES && (got = read(fd, text + n, FILE_BYTES - n)) > 0)
+		n += (size_t)got;
+	return text;
+}
+
+/* The engine may number processes in another namespace, or the process may have ended. */
+static bool diagnose_has_process(const struct slot *slot)
+{
+	jaco_auto(jaco_ptr) char *groups = diagnose_read(slot, "cgroup");
+
+	return groups && strstr(groups, slot->c.id);
+}
+
+static void diagnose_sockets(const struct slot *slot, struct diagnose *d)
+{
+	jaco_auto(jaco_ptr) char *ipv4 = diagnose_read(slot, "net/tcp");
+	jaco_auto(jaco_ptr) char *ipv6 = diagnose_read(slot, "net/tcp6");
+
+	d->listeners = (struct procfs_listeners){.n = 0};
+	procfs_add_listeners(&d->listeners, ipv4 ? ipv4 : "");
+	procfs_add_listeners(&d->listeners, ipv6 ? ipv6 : "");
+	for (size_t i = 0; i < d->listeners.n; i++)
+		d->addresses[i] = d->listeners.v[i];
+	d->found.listeners = (struct wire_strs){d->addresses, d->listeners.n};
+	d->found.has_listeners = ipv4 && !d->listeners.has_more;
+}
+
+static bool diagnose_is_full(const char *path)
+{
+	struct statvfs fs;
+
+	return statvfs(path, &fs) == 0 &&
+	       ((fs.f_blocks && (uint64_t)fs.f_bavail * fs.f_frsize < FULL_BYTES) ||
+		(fs.f_files && !fs.f_favail));
+}
+
+/* Only host directories can be measured here; image/disk.c watches the engine's own disk. */
+static void diagnose_mounts(const struct slot *slot, struct diagnose *d)
+{
+	jaco_auto(jaco_ptr) char *mountinfo = diagnose_read(slot, "mountinfo");
+
+	for (size_t i = 0; mountinfo && i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+		struct procfs_mount seen;
+
+		if (mount->read_only ||
+		    (mount->type != JACO_MOUNT_BIND && mount->type != JACO_MOUNT_VOLUME) ||
+		    !procfs_find_mount(mountinfo, mount->target, &seen))
+			continue;
+		if (seen.is_read_only &&
+		    jaco_str_copy(d->read_only, sizeof(d->read_only), mount->target))
+			d->found.read_only = d->read_only;
+		if (mount->type == JACO_MOUNT_BIND && seen.is_local &&
+		    diagnose_is_full(mount->source) &&
+		    jaco_str_copy(d->full, sizeof(d->full), mount->target))
+			d->found.full = d->full;
+	}
+}
+
+/* The stream says nothing: many programs write every line to stderr. */
+static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
+{
+	static const char *const words[] = {"error",  "exception", "fatal",    "panic",
+					    "fail",   "cannot",    "can't",    "refused",
+					    "denied", "timed out", "no space", "read-only"};
+	struct slot *slot = ctx;
+	size_t prefix = demux_time_prefix(text);
+	char line[LAST_OUTPUT_BYTES];
+
+	prefix = JACO_MIN(prefix + (prefix > 0), n);
+	(void)jaco_str_format(line, sizeof(line), "%.*s",
+			      (int)JACO_MIN(n - prefix, sizeof(line) - 1), text + prefix);
+	for (char *at = line; (at = strchr(at, '`'));) /* alarms use it for commands to run */
+		*at = '\'';
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
+		if (strcasestr(line, words[i])) {
+			(void)last_output_add(slot->diagnose->new_errors, "", line, strlen(line));
+			return;
+		}
+}
+
+static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)
+{
+	struct slot *slot = ctx;
+	struct diagnose *d = slot->diagnose;
+
+	d->logs = NULL;
+	(void)jaco_str_copy(d->errors, sizeof(d->errors), d->new_errors);
+	d->found.errors = d->errors[0] ? d->errors : NULL;
+	runtimed_poke(slot->rt);
+}
+
+static void diagnose_run(struct slot *slot, struct diagnose *d)
+{
+	struct engine_logs_options options = {.since_s = jaco_time_wall_ms() / 1000 - LOG_S,
+					      .tail = LOG_LINES,
+					      .is_raw = slot->service->tty};
+
+	d->found = (struct wire_diagnosis){.errors = d->found.errors};
+	if (diagnose_has_process(slot)) {
+		diagnose_sockets(slot, d);
+		diagnose_mounts(slot, d);
+	}
+	if (d->logs || !slot->rt->is_engine_up)
+		return;
+	d->new_errors[0] = '\0';
+	d->logs = engine_logs(slot->rt->engine, slot->c.id, &options, diagnose_on_line,
+			      diagnose_on_log_end, slot);
+}
+
+int64_t diagnose_check(struct slot *slot, int64_t now_ms)
+{
+	if (!slot->service || slot->is_once || !slot->has_container ||
+	    !engine_container_is_up(&slot->c) ||
+	    !jaco_requests_suspect(slot->rt->view, slot->deployment, slot->service_name)) {
+		diagnose_end(slot);
+		return INT64_MAX;
+	}
+	if (!slot->diagnose)
+		slot->diagnose = jaco_alloc(sizeof(*slot->diagnose));
+	if (now_ms >= slot->diagnose->next_ms) {
+		slot->diagnose->next_ms = now_ms + REPEAT_MS;
+		diagnose_run(slot, slot->diagnose);
+	}
+	return slot->diagnose->next_ms;
+}
+
+struct wire_diagnosis *diagnose_findings(const struct slot *slot)
+{
+	return slot->diagnose ? &slot->diagnose->found : NULL;
+}
+
+void diagnose_end(struct slot *slot)
+{
+	if (slot->diagnose)
+		engine_cancel(slot->diagnose->logs);
+	jaco_free(slot->diagnose);
+	slot->diagnose = NULL;
+}

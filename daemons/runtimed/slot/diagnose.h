@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * diagnose.h - examines a container while an ingress reports that its requests fail.
+ *
+ * It finds what the container listens on, which of its disks are full or read-only, and its last
+ * error lines.  libjaco/status/explain_cause.c draws the conclusions. */
+#pragma once
+
+#include "daemons/runtimed/slot/slot.h"
+
+/* Call in every pass.  Returns when to call again at the latest, or INT64_MAX. */
+int64_t diagnose_check(struct slot *slot, int64_t now_ms);
+
+/* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
+struct wire_diagnosis *diagnose_findings(const struct slot *slot);
+
+/* Drop the findings, and cancel what is in progress. */
+void diagnose_end(struct slot *slot);

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * conditions_requests.c - adds the routes, ports and replicas whose requests fail. */
+#include "libjaco/status/explain_chain.h"
+
+void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment)
+{
+	size_t n;
+	const struct jaco_requests_fault *faults =
+		jaco_requests_faults(list->view, deployment, list->arena, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		struct chain chain = chain_begin(list->view, list->facts, list->arena);
+		struct jaco_conditions_item *one;
+
+		chain_requests_fault(&chain, &faults[i]);
+		one = jaco_conditions_item_add(list, JACO_CONDITIONS_REQUESTS, NULL, faults[i].name,
+					       NULL, faults[i].since);
+		one->effect = faults[i].text;
+		one->cause = chain.n > 1 ? chain.v[chain.n - 1].what : "";
+		one->code = chain.code;
+		one->remedy = chain.remedy;
+		one->deployment = deployment;
+		one->is_result = chain.is_result;
+	}
+}

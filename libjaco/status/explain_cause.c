@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * explain_cause.c - finds out why requests fail, from what the nodes report about the replicas. */
+#include <string.h>
+
+#include "libjaco/base/buf.h"
+#include "libjaco/base/str.h"
+#include "libjaco/status/explain_chain.h"
+
+/* A running replica of the failing service. */
+struct suspect {
+	const struct wire_replica_row *row;
+	struct jaco_requests_replica seen;
+	const struct wire_diagnosis *found; /* never NULL */
+};
+
+/* Adds a link and ends the chain, or returns false. */
+typedef bool cause_fn(struct chain *chain, const struct suspect *suspect);
+
+/* --- sockets --- */
+
+static bool cause_is_loopback(const char *address)
+{
+	return jaco_str_starts(address, "127.") || jaco_str_starts(address, "[::1]");
+}
+
+static const char *cause_list_addresses(const struct wire_strs *addresses, struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	for (size_t i = 0; i < addresses->n; i++)
+		jaco_buf_printf(&text, "%s%s", i ? ", " : "", addresses->v[i]);
+	return jaco_arena_strdup(arena, jaco_buf_str(&text));
+}
+
+/* Returns the address with @port, if possible one that is not a loopback address; or NULL. */
+static const char *cause_find_listener(const struct wire_strs *addresses, uint32_t port)
+{
+	const char *found = NULL;
+	char end[16];
+
+	(void)jaco_str_format(end, sizeof(end), ":%u", port);
+	for (size_t i = 0; i < addresses->n; i++)
+		if (jaco_str_ends(addresses->v[i], end) && (!found || cause_is_loopback(found)))
+			found = addresses->v[i];
+	return found;
+}
+
+static bool cause_listens_elsewhere(struct chain *chain, const struct suspect *s)
+{
+	uint32_t port = s->seen.closed_port;
+	const char *address = cause_find_listener(&s->found->listeners, port);
+
+	if (!port || !s->found->has_listeners || !s->found->listeners.n ||
+	    (address && !cause_is_loopback(address)))
+		return false;
+	if (address) {
+		chain_add(chain, 0, "%s listens on %s only", s->row->id, address);
+		chain_remedy(chain, "listens_on_localhost",
+			     "make %s listen on 0.0.0.0:%u, then run `jaco apply`", s->row->service,
+			     port);
+		return true;
+	}
+	chain_add(chain, 0, "%s listens on %s, not on port %u", s->row->id,
+		  cause_list_addresses(&s->found->listeners, chain->arena), port);
+	chain_remedy(chain, "wrong_port",
+		     "correct the port in the route or under ports:, or make %s listen on port %u, "
+		     "then run `jaco apply`",
+		     s->row->service, port);
+	return true;
+}
+
+static bool cause_does_not_listen(struct chain *chain, const struct suspect *s)
+{
+	if (!s->seen.closed_port || !s->found->has_listeners || s->found->listeners.n)
+		return false;
+	chain_add(chain, 0, "%s listens on no port%s%s", s->row->id,
+		  s->found->errors ? ", and logged: " : "",
+		  s->found->errors ? s->found->errors : "");
+	chain_remedy(chain, "not_listening",
+		     "`jaco logs %s` may show why; to start it again, run `jaco restart %s/%s`",
+		     s->row->id, s->row->deployment, s->row->service);
+	return true;
+}
+
+static bool cause_hangs(struct chain *chain, const struct suspect *s)
+{
+	if (!s->seen.hung)
+		return false;
+	chain_add(chain, s->seen.hung, "%s on %s accepts connections but hangs", s->row->id,
+		  s->row->node);
+	chain_remedy(chain, "replica_hangs",
+		     "`jaco logs %s` may show why; to start it again, run `jaco restart %s/%s`",
+		     s->row->id, s->row->deployment, s->row->service);
+	return true;
+}
+
+/* --- disks --- */
+
+static bool cause_disk(struct chain *chain, const struct suspect *s)
+{
+	struct jaco_conditions list = {
+		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	const struct wire_replica_row *row = s->row;
+
+	if (s->found->read_only) {
+		chain_add(chain, 0, "the disk of %s in %s is read-only", s->found->read_only,
+			  row->id);
+		chain_remedy(chain, "disk_read_only",
+			     "repair and remount that disk on %s (`journalctl -k` there shows its "
+			     "errors)",
+			     row->node);
+		return true;
+	}
+	if (s->found->full) {
+		chain_add(chain, 0, "the disk of %s in %s is full", s->found->full, row->id);
+		chain_remedy(chain, "disk_full",
+			     "free space on %s (`df -h` and `df -i` there show the disk)",
+			     row->node);
+		return true;
+	}
+	jaco_conditions_node_add(&list, row->node);
+	for (size_t i = 0; i < list.n && s->seen.has_failed; i++)
+		if (list.v[i].id == JACO_CONDITIONS_DISK_FULL) {
+			chain_add(chain, list.v[i].since, "on %s, %s", row->node, list.v[i].cause);
+			chain_remedy(chain, "disk_full", "%s", list.v[i].remedy);
+			return true;
+		}
+	return false;
+}
+
+/* --- names --- */
+
+static bool cause_has_address(const struct wire_replica_row *row, const char *address)
+{
+	for (size_t i = 0; i < row->addresses.n; i++)
+		if (jaco_str_eq(row->addresses.v[i].address, address))
+			return true;
+	return false;
+}
+
+static bool cause_shares_network(const struct wire_replica_row *row,
+				 const struct wire_service *other)
+{
+	for (size_t i = 0; i < row->addresses.n; i++)
+		for (size_t k = 0; k < other->networks.n; k++)
+			if (jaco_str_eq(row->addresses.v[i].network, other->networks.v[k].name))
+				return true;
+	return false;
+}
+
+/* @name is "db" or "db.shop". */
+static bool cause_explain_name(struct chain *chain, const struct wire_replica_row *row,
+			       const char *name)
+{
+	size_t n = strcspn(name, ".");
+	const char *deployment = name[n] ? name + n + 1 : row->deployment;
+	const struct wire_service *other = chain_find_service(
+		chain->view, deployment, jaco_arena_strndup(chain->arena, name, n));
+
+	if (!other) {
+		chain_add(chain, 0, "%s asked for the name %s, which does not exist", row->id,
+			  name);
+		chain_remedy(chain, "unknown_name",
+			     "correct that name in the settings of %s, or add such a service, then "
+			     "run `jaco apply`",
+			     row->service);
+	} else if (!jaco_str_eq(deployment, row->deployment)) {
+		chain_add(chain, 0, "%s asked for the name %s, which is in another deployment",
+			  row->id, name);
+		chain_remedy(
+			chain, "other_network",
+			"reach %s/%s through a route or a published port, then run `jaco apply`",
+			deployment, other->name);
+	} else if (!cause_shares_network(row, other)) {
+		chain_add(chain, 0, "%s asked for the name %s, which is in another network",
+			  row->id, name);
+		chain_remedy(chain, "other_network",
+			     "put %s and %s in a common network, then run `jaco apply`",
+			     row->service, other->name);
+	}
+	return chain->code != NULL;
+}
+
+static bool cause_name(struct chain *chain, const struct suspect *s)
+{
+	const struct wire_obs_dns *dns =
+		jaco_conditions_item_topic(chain->view, s->row->node, "dns");
+
+	for (size_t i = 0; dns && s->seen.has_failed && i < dns->unknown.n; i++) {
+		const struct wire_unknown_name *one = &dns->unknown.v[i];
+		bool is_own_hostname = strlen(one->name) == 12 && s->row->container &&
+				       jaco_str_starts(s->row->container, one->name);
+
+		if (!is_own_hostname && cause_has_address(s->row, one->address) &&
+		    cause_explain_name(chain, s->row, one->name))
+			return true;
+	}
+	return false;
+}
+
+static bool cause_logged(struct chain *chain, const struct suspect *s)
+{
+	if (!s->found->errors || !s->seen.has_failed)
+		return false;
+	chain_add(chain, 0, "%s logged: %s", s->row->id, s->found->errors);
+	chain_remedy(chain, "requests_failing", "fix the error that `jaco logs %s` shows",
+		     s->row->id);
+	return true;
+}
+
+/* --- the search --- */
+
+static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fault, cause_fn *cause)
+{
+	static const struct wire_diagnosis nothing;
+	size_t n;
+	const struct wire_replica_row *rows = jaco_report_replicas(
+		chain->view, fault->deployment, fault->service, chain->arena, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_replica_gen gen = {.generation = rows[i].generation,
+						     .host = rows[i].node};
+		const struct wire_obs_gen *seen = jaco_report_seen(chain->view, rows[i].id, &gen);
+		struct suspect suspect = {.row = &rows[i], .found = &nothing};
+
+		if (!seen || (fault->replica && !jaco_str_eq(fault->replica, rows[i].id)) ||
+		    jaco_conditions_item_is_lost(chain->view, gen.host))
+			continue;
+		suspect.seen = jaco_requests_of_replica(chain->view, rows[i].id, gen.generation);
+		if (seen->diagnosis)
+			suspect.found = seen->diagnosis;
+		if (cause(chain, &suspect))
+			return true;
+	}
+	return false;
+}
+
+/* Continue with the explanation of @service, if none of its replicas serves. */
+static bool cause_service_down(struct chain *chain, const char *deployment,
+			       const struct wire_service *service)
+{
+	struct jaco_report_progress p =
+		jaco_report_service(chain->view, deployment, service, chain->arena);
+	struct chain down = chain_begin(chain->view, chain->facts, chain->arena);
+
+	down.deployment = deployment;
+	if (p.ready || p.old_ready || !chain_service(&down, deployment, service->name))
+		return false;
+	for (size_t i = 0; i < down.n; i++)
+		chain_add(chain, down.v[i].since, "%s", down.v[i].what);
+	chain->is_result = down.remedy != NULL;
+	if (down.remedy)
+		chain_remedy(chain, down.code, "%s", down.remedy);
+	else
+		chain_remedy(chain, down.code ? down.code : "requests_failing",
+			     "if it does not start, `jaco logs %s/%s` may show why", deployment,
+			     service->name);
+	return true;
+}
+
+void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
+{
+	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name};
+	const struct wire_deployment *record =
+		jaco_view_getf(chain->view, "/deployment/%s", fault->deployment);
+
+	chain_add(chain, fault->since, "%s", fault->text);
+	if (cause_try(chain, fault, cause_listens_elsewhere) ||
+	    cause_service_down(chain, record->name,
+			       chain_find_service(chain->view, record->name, fault->service)))
+		return;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(causes); i++)
+		if (cause_try(chain, fault, causes[i]))
+			return;
+	for (size_t i = 0; i < record->services.n; i++) /* its database, for example */
+		if (!record->services.v[i].one_shot &&
+		    cause_service_down(chain, record->name, &record->services.v[i]))
+			return;
+	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged))
+		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",
+			     fault->deployment, fault->service);
+}
+
+bool chain_requests(struct chain *chain, const char *deployment, const char *service,
+		    const struct wire_route *route)
+{
+	size_t n;
+	const struct jaco_requests_fault *faults =
+		jaco_requests_faults(chain->view, deployment, chain->arena, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct jaco_requests_fault *fault = &faults[i];
+
+		if ((service && !jaco_str_eq(fault->service, service)) ||
+		    (route && !fault->replica &&
+		     (!jaco_str_eq(fault->domain, route->domain) ||
+		      !jaco_str_eq(fault->path ? fault->path : "/", route->path))))
+			continue;
+		chain_requests_fault(chain, fault);
+		return true;
+	}
+	return false;
+}

@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * requests.c - see requests.h. */
+#include "libjaco/status/requests.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/status/report.h"
+#include "libjaco/wire/records.h"
+
+#define MANY_FAILURES 5 /* with MANY_PERCENT of the requests */
+#define MANY_PERCENT  5
+#define FEW_FAILURES  3 /* with FEW_PERCENT */
+#define FEW_PERCENT   50
+#define SPAN_MS       5000  /* failures that are closer together are one event */
+#define REPLICA_MS    10000 /* a replica may hang or refuse connections for this long */
+
+struct faults {
+	const struct jaco_view *view;
+	const struct wire_deployment *deployment;
+	struct jaco_arena *arena;
+	struct jaco_requests_fault *v;
+	size_t n;
+};
+
+/* One route or port on all nodes. */
+struct total {
+	const struct wire_route_requests *route;
+	uint64_t requests, failed, waiting;
+	uint64_t lasting_requests, lasting_failed; /* on the nodes where it has not recovered */
+	uint64_t first_failed, last_failed;
+	const struct wire_request_counts *latest; /* of the node with the last failure */
+};
+
+/* The report of @node, a /node/ entry; NULL if it has none, or that is stale. */
+static const struct wire_obs_requests *requests_of_node(const struct jaco_view *view,
+							const struct jaco_view_entry *node)
+{
+	const char *host = node->key + strlen("/node/");
+	const struct wire_obs_requests *report = jaco_conditions_item_topic(view, host, "requests");
+
+	return report && !jaco_conditions_node_silent(view, host, "proxyd") ? report : NULL;
+}
+
+static bool requests_are_failing(const struct wire_request_counts *counts)
+{
+	return counts->failed && !counts->recovered;
+}
+
+/* The lists have the failing entries first, so a healthy cluster costs one step for each node. */
+bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
+			   const char *service)
+{
+	const struct jaco_view_entry *node;
+
+	JACO_VIEW_FOREACH(view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node);
+
+		for (size_t i = 0; report && i < report->routes.n; i++) {
+			const struct wire_route_requests *route = &report->routes.v[i];
+			uint64_t failed = route->counts->failed;
+
+			if (!requests_are_failing(route->counts))
+				break;
+			if (failed * 100 >= (failed + route->counts->ok) * MANY_PERCENT &&
+			    jaco_str_eq(route->deployment, deployment) &&
+			    jaco_str_eq(route->service, service))
+				return true;
+		}
+		for (size_t i = 0; report && i < report->replicas.n; i++) {
+			const struct wire_replica_requests *one = &report->replicas.v[i];
+
+			if (!one->unreachable && !one->hung && !requests_are_failing(one->counts))
+				break;
+			if (one->unreachable && jaco_str_eq(one->deployment, deployment) &&
+			    jaco_str_eq(one->service, service))
+				return true;
+		}
+	}
+	return false;
+}
+
+struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *view, const char *id,
+						      uint32_t generation)
+{
+	struct jaco_requests_replica found = {.has_failed = false};
+	const struct jaco_view_entry *node;
+
+	JACO_VIEW_FOREACH(view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node);
+
+		for (size_t i = 0; report && i < report->replicas.n; i++) {
+			const struct wire_replica_requests *one = &report->replicas.v[i];
+
+			if (one->generation != generation || !jaco_str_eq(one->replica, id))
+				continue;
+			found.has_failed |= requests_are_failing(one->counts);
+			found.hung = JACO_MAX(found.hung, one->hung);
+			if (one->unreachable ||
+			    (one->counts->refused && !one->counts->ok && !one->connects))
+				found.closed_port = one->port;
+		}
+	}
+	return found;
+}
+
+/* Returns NULL if the service is meant to serve nothing: its requests then fail on purpose. */
+static struct jaco_requests_fault *requests_add_fault(struct faults *faults, const char *name)
+{
+	const struct wire_service *service = jaco_records_service(faults->deployment, name);
+
+	if (!service || (service->replicas == 0 && service->placement != JACO_PLACE_GLOBAL))
+		return NULL;
+	faults->v = jaco_arena_append(faults->arena, faults->v, faults->n, sizeof(*faults->v));
+	faults->v[faults->n] = (struct jaco_requests_fault){.deployment = faults->deployment->name,
+							    .service = service->name};
+	return &faults->v[faults->n++];
+}
+
+/* --- routes and ports --- */
+
+static bool requests_is_same_text(const char *a, const char *b)
+{
+	return strcmp(a ? a : "", b ? b : "") == 0;
+}
+
+static void requests_add_to_total(struct total *total, const struct wire_request_counts *counts)
+{
+	total->requests += (uint64_t)counts->ok + counts->failed;
+	total->failed += counts->failed;
+	total->waiting += counts->waiting;
+	if (counts->recovered)
+		return;
+	total->lasting_requests += (uint64_t)counts->ok + counts->failed;
+	total->lasting_failed += counts->failed;
+	if (!counts->failed)
+		return;
+	if (!total->latest || counts->first_failed < total->first_failed)
+		total->first_failed = counts->first_failed;
+	if (!total->latest || counts->last_failed > total->last_failed) {
+		total->last_failed = counts->last_failed;
+		total->latest = counts;
+	}
+}
+
+static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)
+{
+	const struct jaco_view_entry *node;
+	struct total *totals = NULL;
+
+	*out_n = 0;
+	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+
+		for (size_t i = 0; report && i < report->routes.n; i++) {
+			const struct wire_route_requests *route = &report->routes.v[i];
+			size_t at = 0;
+
+			if (!jaco_str_eq(route->deployment, faults->deployment->name))
+				continue;
+			while (at < *out_n &&
+			       (totals[at].route->port != route->port ||
+				!requests_is_same_text(totals[at].route->domain, route->domain) ||
+				!requests_is_same_text(totals[at].route->path, route->path)))
+				at++;
+			if (at == *out_n) {
+				totals = jaco_arena_append(faults->arena, totals, (*out_n)++,
+							   sizeof(*totals));
+				totals[at] = (struct total){.route = route};
+			}
+			requests_add_to_total(&totals[at], route->counts);
+		}
+	}
+	return totals;
+}
+
+static bool requests_is_fault(const struct total *total)
+{
+	uint64_t failed = total->lasting_failed, all = total->lasting_requests;
+
+	return total->latest && total->last_failed >= total->first_failed + SPAN_MS &&
+	       ((failed >= MANY_FAILURES && failed * 100 >= all * MANY_PERCENT) ||
+		(failed >= FEW_FAILURES && failed * 100 >= all * FEW_PERCENT));
+}
+
+static bool requests_is_in_maintenance(const struct jaco_view *view,
+				       const struct wire_route_requests *counted)
+{
+	const struct wire_route *route =
+		counted->domain ? jaco_view_getf(view, "/route/%s%s", counted->domain,
+						 counted->path ? counted->path : "/")
+				: NULL;
+
+	return route && route->maintenance;
+}
+
+static const char *requests_describe(const struct total *total, const char *name,
+				     struct jaco_arena *arena)
+{
+	const struct wire_request_counts *latest = total->latest;
+	const char *how = latest->status ? jaco_arena_printf(arena, "%u", latest->status)
+			  : latest->timed_out > latest->refused ? "no response"
+								: "no connection";
+	const char *text = jaco_arena_printf(
+		arena, "%s: %llu of %llu %s failed in the last minute (%s)", name,
+		(unsigned long long)total->failed, (unsigned long long)total->requests,
+		total->route->domain ? "requests" : "connections", how);
+
+	return total->waiting ? jaco_arena_printf(arena, "%s, %llu still waiting", text,
+						  (unsigned long long)total->waiting)
+			      : text;
+}
+
+static void requests_find_routes(struct faults *faults)
+{
+	size_t n;
+	const struct total *totals = requests_sum_routes(faults, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_route_requests *route = totals[i].route;
+		struct jaco_requests_fault *fault;
+
+		if (!requests_is_fault(&totals[i]) ||
+		    requests_is_in_maintenance(faults->view, route) ||
+		    !(fault = requests_add_fault(faults, route->service)))
+			continue;
+		fault->name = route->domain
+				      ? jaco_arena_printf(faults->arena, "%s%s", route->domain,
+							  route->path ? route->path : "")
+				      : jaco_arena_printf(faults->arena, "port %u", route->port);
+		fault->text = requests_describe(&totals[i], fault->name, faults->arena);
+		fault->domain = route->domain;
+		fault->path = route->path;
+	}
+}
+
+/* --- replicas --- */
+
+/* A failing route already stands for the replicas of its service, as one replica does for all. */
+static bool requests_is_covered(const struct faults *faults, const char *service)
+{
+	for (size_t i = 0; i < faults->n; i++)
+		if (jaco_str_eq(faults->v[i].service, service))
+			return true;
+	return false;
+}
+
+/* Other conditions describe a replica that its own node knows to be unhealthy. */
+static bool requests_seems_healthy(const struct faults *faults,
+				   const struct wire_replica_requests *one)
+{
+	size_t n;
+	const struct wire_replica_row *rows = jaco_report_replicas(faults->view, one->deployment,
+								   one->service, faults->arena, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].generation == one->generation && jaco_str_eq(rows[i].id, one->replica))
+			return rows[i].healthy;
+	return false;
+}
+
+static void requests_check_replica(struct faults *faults, const struct wire_replica_requests *one)
+{
+	uint64_t since = one->unreachable ? one->unreachable : one->hung;
+	struct jaco_requests_fault *fault;
+
+	if (!since || jaco_time_wall_ms() - (int64_t)since < REPLICA_MS ||
+	    !jaco_str_eq(one->deployment, faults->deployment->name) ||
+	    requests_is_covered(faults, one->service) || !requests_seems_healthy(faults, one) ||
+	    !(fault = requests_add_fault(faults, one->service)))
+		return;
+	fault->name = jaco_arena_printf(faults->arena, "%s/%s", one->deployment, one->service);
+	fault->replica = one->replica;
+	fault->since = since;
+	fault->text =
+		one->unreachable
+			? jaco_arena_printf(faults->arena,
+					    "%s: the ingress cannot connect to port %u of %s",
+					    fault->name, one->port, one->replica)
+			: jaco_arena_printf(faults->arena, "%s: requests to %s get no response",
+					    fault->name, one->replica);
+}
+
+struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
+						 const char *deployment, struct jaco_arena *arena,
+						 size_t *out_n)
+{
+	struct faults faults = {.view = view,
+				.deployment = jaco_view_getf(view, "/deployment/%s", deployment),
+				.arena = arena};
+	const struct jaco_view_entry *node;
+
+	*out_n = 0;
+	if (!faults.deployment || faults.deployment->stopped || faults.deployment->deleting)
+		return NULL;
+	requests_find_routes(&faults);
+	JACO_VIEW_FOREACH(view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(view, node);
+
+		for (size_t i = 0; report && i < report->replicas.n; i++)
+			requests_check_replica(&faults, &report->replicas.v[i]);
+	}
+	*out_n = faults.n;
+	return faults.v;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * fuzz_procfs.c - any text as the sockets and mounts of a container. */
+#include <stdint.h>
+#include <string.h>
+
+#include "daemons/runtimed/decide/procfs.h"
+#include "libjaco/base/assert.h"
+#include "libjaco/base/mem.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char *text = jaco_alloc(size + 1);
+	struct procfs_listeners listeners = {.n = 0};
+	struct procfs_mount mount;
+
+	memcpy(text, data, size);
+	procfs_add_listeners(&listeners, text);
+	for (size_t i = 0; i < listeners.n; i++)
+		JACO_ASSERT(strchr(listeners.v[i], ':'));
+	(void)procfs_find_mount(text, "/data", &mount);
+	jaco_free(text);
+	return 0;
+}

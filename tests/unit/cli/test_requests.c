@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/status/explain.h"
+#include "tests/unit/cli/world.h"
+
+/* shop/web has one healthy replica on n1, and a route. */
+struct shop {
+	struct world world;
+	struct wire_service services[2];
+	struct wire_deployment deployment;
+	struct wire_route route;
+	struct wire_request_counts counts;
+	struct wire_replica_requests replica;
+	struct wire_diagnosis diagnosis;
+};
+
+static void report_requests(struct shop *shop, const char *key)
+{
+	struct wire_route_requests route = {.deployment = "shop",
+					    .service = "web",
+					    .domain = "shop.test",
+					    .counts = &shop->counts};
+
+	put(&shop->world, key, &wire_obs_requests_desc,
+	    &(struct wire_obs_requests){.routes = {&route, 1}, .replicas = {&shop->replica, 1}});
+}
+
+static struct wire_status_report status(struct shop *shop)
+{
+	struct wire_replica_address address = {.network = "front", .address = "10.244.0.2"};
+	struct wire_obs_gen seen = {.generation = 1,
+				    .state = JACO_REPLICA_RUNNING,
+				    .healthy = true,
+				    .since = 1,
+				    .addresses = {&address, 1},
+				    .diagnosis = &shop->diagnosis};
+
+	put(&shop->world, "/deployment/shop", &wire_deployment_desc, &shop->deployment);
+	put(&shop->world, "/route/shop.test/", &wire_route_desc, &shop->route);
+	put(&shop->world, "/obs/replica/shop-web-0@n1", &wire_obs_replica_desc,
+	    &(struct wire_obs_replica){.id = "shop-web-0",
+				       .deployment = "shop",
+				       .service = "web",
+				       .host = "n1",
+				       .generations = {&seen, 1}});
+	report_requests(shop, "/obs/node/n1/requests");
+	return jaco_report_status(&shop->world.view, NULL, NULL, NULL, &shop->world.arena);
+}
+
+static void set_counts(struct shop *shop, uint32_t ok, uint32_t failed)
+{
+	shop->counts = (struct wire_request_counts){.ok = ok,
+						    .failed = failed,
+						    .status = 503,
+						    .first_failed = 1000,
+						    .last_failed = 9000};
+}
+
+static void open_shop(struct shop *shop)
+{
+	struct wire_replica_gen gen = {.generation = 1,
+				       .host = "n1",
+				       .revision = 1,
+				       .spec_hash = "x",
+				       .intent = JACO_INTENT_RUN};
+
+	*shop = (struct shop){.services = {{.name = "web", .spec_hash = "x", .replicas = 1},
+					   {.name = "db", .spec_hash = "y"}},
+			      .deployment = {.name = "shop",
+					     .revision = 1,
+					     .updated = 1,
+					     .services = {shop->services, 2}},
+			      .route = {.deployment = "shop",
+					.domain = "shop.test",
+					.path = "/",
+					.service = "web",
+					.port = 8080,
+					.tls = JACO_TLS_OFF},
+			      .replica = {.deployment = "shop",
+					  .service = "web",
+					  .replica = "shop-web-0",
+					  .generation = 1,
+					  .port = 8080,
+					  .counts = &shop->counts}};
+	begin(&shop->world);
+	put(&shop->world, "/node/n1", &wire_node_desc,
+	    &(struct wire_node){.host = "n1", .raft_id = 1});
+	put(&shop->world, "/replica/shop/web/0", &wire_replica_desc,
+	    &(struct wire_replica){.id = "shop-web-0",
+				   .deployment = "shop",
+				   .service = "web",
+				   .generations = {&gen, 1}});
+	set_counts(shop, 16, 183);
+}
+
+static bool is_alarmed_by(struct shop *shop, uint32_t ok, uint32_t failed)
+{
+	set_counts(shop, ok, failed);
+	return status(shop).needs_action;
+}
+
+/* The first alarm has @text, and explain gives @code for the deployment and for its route. */
+static void expect(struct shop *shop, const char *code, const char *text)
+{
+	static const char *const names[] = {"shop", "shop/web", "shop.test"};
+	struct wire_status_report report = status(shop);
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_explanation said;
+
+	JT_TRUE(report.needs_action && report.alarms.n > 0);
+	if (!strstr(report.alarms.v[0], text))
+		fail_msg("wanted \"%s\" in \"%s\"", text, report.alarms.v[0]);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++) {
+		JT_OK(jaco_explain_name(&shop->world.view, NULL, JACO_EXPLAIN_ANY, names[i],
+					&shop->world.arena, &said, &err),
+		      &err);
+		JT_STR(said.code, code);
+	}
+}
+
+JT_CASE(failing_route_without_a_cause_is_the_first_alarm)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	put(&shop.world, "/obs/node/n1/dns", &wire_obs_dns_desc,
+	    &(struct wire_obs_dns){.generation = 1, .message = "a: b"});
+	expect(&shop, "requests_failing",
+	       "shop.test: 183 of 199 requests failed in the last minute (503); "
+	       "`jaco logs shop/web`");
+	end(&shop.world);
+}
+
+JT_CASE(few_or_rare_failures_are_no_fault)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	JT_FALSE(is_alarmed_by(&shop, 0, 2));
+	JT_TRUE(is_alarmed_by(&shop, 3, 3));
+	JT_FALSE(is_alarmed_by(&shop, 5, 4));
+	JT_TRUE(is_alarmed_by(&shop, 95, 5));
+	JT_FALSE(is_alarmed_by(&shop, 96, 5));
+	end(&shop.world);
+}
+
+JT_CASE(brief_past_and_intended_failures_are_no_fault)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.counts.last_failed = 5999;
+	JT_FALSE(status(&shop).needs_action);
+	set_counts(&shop, 16, 183);
+	shop.counts.recovered = true;
+	JT_FALSE(status(&shop).needs_action);
+	shop.counts.recovered = false;
+	shop.route.maintenance = true;
+	JT_FALSE(status(&shop).needs_action);
+	shop.route.maintenance = false;
+	shop.deployment.stopped = true;
+	JT_EQ(status(&shop).alarms.n, 0);
+	shop.deployment.stopped = false;
+	shop.services[0].replicas = 0;
+	JT_EQ(status(&shop).alarms.n, 0);
+	end(&shop.world);
+}
+
+JT_CASE(nodes_are_summed_unless_they_are_unreachable)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 2);
+	put(&shop.world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2", .raft_id = 2});
+	report_requests(&shop, "/obs/node/n2/requests");
+	expect(&shop, "requests_failing", "4 of 4 requests");
+	put(&shop.world, "/obs/node/n2/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
+	JT_TRUE(jaco_str_starts(status(&shop).alarms.v[0], "n2 is unreachable"));
+	end(&shop.world);
+}
+
+JT_CASE(closed_port_without_traffic_is_explained_by_the_listeners)
+{
+	const char *address = "127.0.0.1:8080";
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 0);
+	shop.replica.unreachable = (uint64_t)jaco_time_wall_ms() + 600000;
+	JT_FALSE(status(&shop).needs_action);
+	shop.replica.unreachable = 1000;
+	expect(&shop, "requests_failing", "cannot connect to port 8080 of shop-web-0");
+	shop.diagnosis.has_listeners = true;
+	expect(&shop, "not_listening", "shop-web-0 listens on no port");
+	shop.diagnosis.listeners = (struct wire_strs){&address, 1};
+	expect(&shop, "listens_on_localhost", "listens on 127.0.0.1:8080 only");
+	address = "0.0.0.0:18080";
+	expect(&shop, "wrong_port", "listens on 0.0.0.0:18080, not on port 8080");
+	end(&shop.world);
+}
+
+JT_CASE(hung_replica_is_named)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 0);
+	shop.replica.hung = 1000;
+	expect(&shop, "replica_hangs", "shop-web-0 on n1 accepts connections but hangs");
+	end(&shop.world);
+}
+
+static void ask_in_vain(struct shop *shop, const char *address, const char *name)
+{
+	struct wire_unknown_name one = {.deployment = "shop", .address = address, .name = name};
+
+	put(&shop->world, "/obs/node/n1/dns", &wire_obs_dns_desc,
+	    &(struct wire_obs_dns){.generation = 1, .unknown = {&one, 1}});
+}
+
+JT_CASE(disks_come_before_names_and_names_before_log_lines)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.diagnosis.errors = "error: no database";
+	ask_in_vain(&shop, "10.244.0.3", "bd");
+	expect(&shop, "requests_failing", "shop-web-0 logged: error: no database");
+	ask_in_vain(&shop, "10.244.0.2", "bd");
+	expect(&shop, "unknown_name", "asked for the name bd, which does not exist");
+	ask_in_vain(&shop, "10.244.0.2", "db");
+	expect(&shop, "other_network", "put web and db in a common network");
+	put(&shop.world, "/obs/node/n1/engine", &wire_obs_engine_desc,
+	    &(struct wire_obs_engine){.state = "disk_full",
+				      .message = "the engine's disk is full"});
+	expect(&shop, "disk_full", "on n1, the engine's disk is full");
+	shop.diagnosis.full = "/data";
+	expect(&shop, "disk_full", "the disk of /data in shop-web-0 is full");
+	shop.diagnosis.read_only = "/data";
+	expect(&shop, "disk_read_only", "the disk of /data in shop-web-0 is read-only");
+	end(&shop.world);
+}
+
+JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
+	JT_RUN(few_or_rare_failures_are_no_fault),
+	JT_RUN(brief_past_and_intended_failures_are_no_fault),
+	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
+	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
+	JT_RUN(hung_replica_is_named), JT_RUN(disks_come_before_names_and_names_before_log_lines))
