@@ -237,9 +237,10 @@ static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fau
 }
 
 /* Continue with the explanation of @service, if none of its replicas serves. */
-static bool cause_service_down(struct chain *chain, const char *deployment,
+static bool cause_service_down(struct chain *chain, const struct jaco_requests_fault *fault,
 			       const struct wire_service *service)
 {
+	const char *deployment = fault->deployment;
 	struct jaco_report_progress p =
 		jaco_report_service(chain->view, deployment, service, chain->arena);
 	struct chain down = chain_begin(chain->view, chain->facts, chain->arena);
@@ -249,7 +250,8 @@ static bool cause_service_down(struct chain *chain, const char *deployment,
 		return false;
 	for (size_t i = 0; i < down.n; i++)
 		chain_add(chain, down.v[i].since, "%s", down.v[i].what);
-	chain->is_result = down.remedy != NULL;
+	/* Another service is only a guess, so the failing requests remain news of their own. */
+	chain->is_result = down.remedy && jaco_str_eq(service->name, fault->service);
 	if (down.remedy)
 		chain_remedy(chain, down.code, "%s", down.remedy);
 	else
@@ -267,7 +269,7 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 
 	chain_add(chain, fault->since, "%s", fault->text);
 	if (cause_try(chain, fault, cause_listens_elsewhere) ||
-	    cause_service_down(chain, record->name,
+	    cause_service_down(chain, fault,
 			       chain_find_service(chain->view, record->name, fault->service)))
 		return;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(causes); i++)
@@ -275,7 +277,7 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 			return;
 	for (size_t i = 0; i < record->services.n; i++) /* its database, for example */
 		if (!record->services.v[i].one_shot &&
-		    cause_service_down(chain, record->name, &record->services.v[i]))
+		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
 	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",

@@ -13,7 +13,9 @@ SHELL = """services:
     command: ['%s']
     healthcheck: {test: [CMD, busybox, 'true'], interval: 1s}
 """
-API = "services:\n  web: {image: 'jaco/test:1', command: [api], environment: {STORE: 'bd:6379'}, stop_grace_period: 1s}\n"
+API = """services:
+  web: {image: 'jaco/test:1', command: [api], environment: {STORE: 'bd:6379'}, stop_grace_period: 1s}
+"""
 OVERLAY = "deployment: {0}\nroutes: [{{domain: {0}.localhost, service: web, port: 8080, tls: off}}]\n"
 FAULTS = {
     "local": (SHELL % "exec busybox httpd -f -p 127.0.0.1:8080", "local-web-0 listens on 127.0.0.1:8080 only"),
@@ -37,7 +39,8 @@ def first_alarm(host, name):
 
 def test_failing_route_is_the_first_alarm_and_names_the_unknown_name(host):
     wait_for("its replica", lambda: host.running("typo", 1))
-    wait_for("the alarm", lambda: host.http("typo.localhost", "/items") and FAULTS["typo"][1] in first_alarm(host, "typo"))
+    wait_for("the alarm", lambda: host.http("typo.localhost", "/items") and
+             FAULTS["typo"][1] in first_alarm(host, "typo"))
     assert "requests failed in the last minute (503)" in first_alarm(host, "typo")
     assert host.jaco("status", "typo", "--exit-code").returncode == 10
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What jaco-proxyd reports about requests, and how it treats a replica that hangs."""
+import select
 import socket
 import threading
 
@@ -115,3 +116,23 @@ def test_long_poll_is_no_hang(node, lab):  # noqa: F811
     store.wait(lambda: entry(store, "replicas").get("counts") == {"waiting": 1} and
                not entry(store, "replicas").get("hung"), WAIT_S, why="it only waits")
     client.close()
+
+
+def test_client_that_gives_up_on_a_live_replica_is_a_failure(node, lab):  # noqa: F811
+    """As behind an nginx of the application, which answers the probe itself."""
+    def front(peer, n):
+        while True:
+            if "/stuck" in peer.head():
+                peer.rest()
+            peer.send(ok(b"web"))
+
+    def give_up():
+        client = begin(node, "/stuck")
+        select.select([client.sock], [], [], 4)     # the client's patience
+        client.close()
+        return entry(store, "routes").get("counts", {}).get("timed_out")
+    store = node.store
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", lab.replica(front))
+    settle(store)
+    node.daemon.wait(give_up, WAIT_S, "the failure is counted")

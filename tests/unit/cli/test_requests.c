@@ -214,6 +214,25 @@ JT_CASE(hung_replica_is_named)
 	end(&shop.world);
 }
 
+JT_CASE(another_service_that_is_down_is_the_cause)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.services[1].replicas = 1;
+	put(&shop.world, "/replica/shop/db/0", &wire_replica_desc,
+	    &(struct wire_replica){.id = "shop-db-0",
+				   .deployment = "shop",
+				   .service = "db",
+				   .code = "no_eligible_node",
+				   .message = "no node"});
+	expect(&shop, "no_eligible_node", "(503): shop-db-0 is pending");
+	JT_FALSE(jaco_conditions_list(&shop.world.view, NULL, NULL, &shop.world.arena)
+			 .v[0]
+			 .is_result);
+	end(&shop.world);
+}
+
 static void ask_in_vain(struct shop *shop, const char *address, const char *name)
 {
 	struct wire_unknown_name one = {.deployment = "shop", .address = address, .name = name};
@@ -250,4 +269,5 @@ JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
 	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
-	JT_RUN(hung_replica_is_named), JT_RUN(disks_come_before_names_and_names_before_log_lines))
+	JT_RUN(hung_replica_is_named), JT_RUN(another_service_that_is_down_is_the_cause),
+	JT_RUN(disks_come_before_names_and_names_before_log_lines))
