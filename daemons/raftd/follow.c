@@ -6,6 +6,7 @@
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/api/dashboard.h"
 #include "daemons/raftd/cluster/leave.h"
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/link/raftmsg.h"
 #include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
@@ -169,6 +170,7 @@ int follow_open(struct raftd *raftd, struct jaco_err *err)
 	    store_open(&raftd->node.store, &raftd->node.daemon->loop, raftd->node.dir, &events,
 		       err) < 0)
 		return -(int)err->code;
+	ability_limit_for_trial(raftd);
 	follow_check_initialised(raftd);
 	caught_up_begin(raftd);
 	watch_reset(&raftd->node.hub);

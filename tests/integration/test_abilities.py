@@ -163,3 +163,29 @@ def test_older_members_find_the_volumes_in_the_compose_document(cluster):
     assert revision["volumes"] == {"data": "jaco_shop_data.1"} and b"jaco_shop_data" not in revision["compose"]
     fails("validation_failed", "would not find the restored or moved volumes",
           cluster.add(env={"JACO_FAULT": "set0:abilities"}).join, one.token())
+
+
+def test_new_features_are_refused_until_the_upgrade_of_the_only_node_is_kept(cluster):  # noqa: F811
+    one = cluster.add(env={"JACO_FAULT": "set0:abilities"})
+    one.rpc().call("cluster.init", name="test")
+
+    def apply():
+        return one.rpc().call("deploy.apply", jaco=b"deployment: new\n", compose=RANGE)
+
+    def restart(env):
+        one.stop()
+        one.start(env)
+        wait(lambda: one.status().get("quorum"))
+
+    restart({"JACO_UPGRADE_TRIAL": "1"})
+    fails("unavailable", "the version of JACO on n1 does not support this", apply)
+    assert knows(one, "n1") == 0
+    restart(None)
+    wait(lambda: knows(one, "n1") > 0)
+    apply()
+
+
+def test_an_upgrade_report_cannot_forge_other_audit_events(cluster):  # noqa: F811
+    rpc = cluster.grow(1).nodes[0].rpc()
+    fails("validation_failed", "use upgrade_succeeded", rpc.call, "node.software", type="apply", to="2",
+          **{"from": "1"})

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/feature_gate.h"
 
+#include <stdlib.h>
+
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/fault.h"
@@ -66,16 +68,31 @@ uint32_t ability_count(void)
 	return (uint32_t)CHAOS_NUMBER(abilities, JACO_ARRAY_SIZE(abilities));
 }
 
+void ability_limit_for_trial(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_node self;
+
+	raftd->is_on_trial =
+		getenv("JACO_UPGRADE_TRIAL") &&
+		store_get(&raftd->node.store, jaco_arena_printf(&arena, "/node/%s", raftd->node.host),
+			  &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
+	if (raftd->is_on_trial)
+		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
+}
+
 /* Prefer the peer's hello: a downgrade to a version without abilities leaves its record stale. */
 static bool ability_is_on_node(struct raftd *raftd, const struct wire_node *node, size_t ability)
 {
 	const struct link_peer *peer = link_find(&raftd->link, node->host);
 
+	if (jaco_str_eq(node->host, raftd->node.host)) /* its record may predate its upgrade */
+		return !raftd->is_on_trial || raftd->node.knows > ability;
 	return (peer && peer->knows >= 0 ? peer->knows : node->knows) > (int64_t)ability;
 }
 
-/* Write the members that lack @ability to @names ("n2, n3") and return their number.  Skips this
- * node, whose record may predate its upgrade. */
+/* Write the members that lack @ability to @names ("n2, n3") and return their number. */
 static int ability_list_lacking(struct raftd *raftd, struct jaco_arena *arena, size_t ability,
 				struct jaco_buf *names, struct jaco_err *err)
 {
@@ -85,8 +102,7 @@ static int ability_list_lacking(struct raftd *raftd, struct jaco_arena *arena, s
 
 	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, arena, &node,
 				NULL, err)) > 0)
-		if (!jaco_str_eq(node.host, raftd->node.host) &&
-		    !ability_is_on_node(raftd, &node, ability))
+		if (!ability_is_on_node(raftd, &node, ability))
 			jaco_buf_printf(names, "%s%s", n++ ? ", " : "", node.host);
 	return rc < 0 ? rc : n;
 }

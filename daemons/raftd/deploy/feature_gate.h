@@ -22,6 +22,10 @@
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);
 
+/* While an upgrade can still be undone, report only the abilities of the previous version, so that
+ * nothing is stored that it would misread.  The store must be open. */
+void ability_limit_for_trial(struct raftd *raftd);
+
 /* Check that all members support what @manifest uses.  Features that @old, the current manifest (or
  * NULL), already uses are skipped.  Errors: UNAVAILABLE - names the nodes to upgrade first. */
 int ability_check(struct raftd *raftd, struct jaco_arena *arena,
