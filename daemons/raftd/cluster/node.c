@@ -164,6 +164,23 @@ int raftd_on_node_rotate_key(struct raftd *raftd, struct jaco_call *call,
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
 }
 
+/* Root changes packages and the trusted key outside of raftd, and reports it here. */
+int raftd_on_node_software(struct raftd *raftd, struct jaco_call *call,
+			   const struct wire_node_software *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	bool is_key = req->type == JACO_AUDIT_KEY_ROTATED;
+
+	if (!is_key && req->type != JACO_AUDIT_UPGRADE_SUCCEEDED &&
+	    req->type != JACO_AUDIT_UPGRADE_FAILED)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "type: use upgrade_succeeded, upgrade_failed or key_rotated");
+	draft_audit(&txn, req->type, call->identity,
+		    (const char *const[]){"host", raftd->node.host, "from", req->from, "to",
+					  req->to, is_key ? "key" : NULL, "release", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
 static bool is_removed(const struct wire_node_label *req, const char *key)
 {
 	for (size_t i = 0; i < req->remove.n; i++)
