@@ -69,9 +69,8 @@
 	X(ROUTE_NOT_FOUND, "route_not_found", 66, "no such route")                                 \
 	X(NO_PREVIOUS_REVISION, "no_previous_revision", 66, "there is no revision to return to")   \
 	X(REVISION_NOT_FOUND, "revision_not_found", 66, "no such revision")                        \
-	X(LOCK_HELD, "lock_held", 1, "another client holds the lock")                              \
 	X(UPGRADE_VERIFICATION_FAILED, "upgrade_verification_failed", 1,                           \
-	  "the archive does not match its signature")                                              \
+	  "the package is not signed with the trusted key")                                        \
 	X(UPGRADE_FAILED, "upgrade_failed", 1, "the new version did not start")                    \
 	X(TOO_MANY_REQUESTS, "too_many_requests", 69,                                              \
 	  "the caller has too many connections or requests")                                       \
