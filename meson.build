@@ -1,6 +1,6 @@
 # jaco - build description.  Requirements, one block per option, subdirs in build order.
 project('jaco', 'c',
-    version: '0.1.0',
+    version: '0.2.0',
     license: 'Apache-2.0',
     meson_version: '>= 1.0.0',
     default_options: ['prefix=/usr', 'c_std=gnu17', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized',
@@ -74,6 +74,10 @@ if get_option('sanitize') or fuzz
 endif
 
 libexecdir = get_option('libexecdir') / 'jaco'
+
+# Only the installed programs link this file, so that a commit does not relink every test.
+build_version = vcs_tag(command: [find_program('contrib/version')], input: 'libjaco/base/version_full.c.in',
+    output: 'version_full.c')
 
 subdir('libjaco')
 subdir('daemons')

@@ -167,4 +167,3 @@ CLI_RUN(backup_restore);
 CLI_RUN(completion_print);
 CLI_RUN(completion_words);
 CLI_RUN(version_print);
-extern const char build_id[]; /* "0.1.0+1234.gabcdef0": build_id.c.in */

@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/connect/contexts.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/version.h"
 #include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/service.h"
@@ -213,11 +214,10 @@ int version_print(struct cli *cli, struct jaco_err *err)
 	json_t *json;
 
 	if (cli->format != CLI_JSON && cli->format != CLI_YAML) {
-		/* scripts compare the release */
-		puts(isatty(STDOUT_FILENO) ? build_id : JACO_VERSION);
+		puts(jaco_version);
 		return 0;
 	}
-	json = json_pack("{s:s, s:s}", "version", JACO_VERSION, "build", build_id);
+	json = json_pack("{s:s, s:s}", "version", JACO_VERSION, "build", jaco_version);
 	if (cli_call(cli, &wire_daemon_hello, NULL, &server, err) >= 0)
 		json_object_set_new(json, "server", json_string(server.version));
 	out_json(cli, json, false);

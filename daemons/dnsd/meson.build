@@ -10,5 +10,5 @@ libdnsd = static_library('dnsd',
           'tcp.c', 'upstreams.c'),
     dependencies: [dep_jaco, dep_dnsd_pure])
 dep_dnsd = declare_dependency(link_with: libdnsd, dependencies: [dep_jaco, dep_dnsd_pure])
-daemon_programs += executable('jaco-dnsd', files('main.c'), dependencies: dep_dnsd, install: true,
+daemon_programs += executable('jaco-dnsd', build_version, files('main.c'), dependencies: dep_dnsd, install: true,
     install_dir: libexecdir)

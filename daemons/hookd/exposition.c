@@ -8,6 +8,7 @@
 
 #include "daemons/hookd/otlp.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/version.h"
 #include "libjaco/wire/print.h"
 
 #define LINE_MAX_BYTES 4096
@@ -180,7 +181,7 @@ size_t exposition_print(const char *text, const char *host, const char *cluster,
 	}
 	json = json_pack("{s:[{s:o, s:[{s:{s:s, s:s}, s:o}]}]}", "resourceMetrics", "resource",
 			 otlp_resource(host, cluster), "scopeMetrics", "scope", "name", "jaco",
-			 "version", JACO_VERSION, "metrics", all.metrics);
+			 "version", jaco_version, "metrics", all.metrics);
 	jaco_json_print_compact(out, json);
 	json_decref(json);
 	json_decref(all.points);

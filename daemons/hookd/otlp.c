@@ -9,6 +9,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/version.h"
 #include "libjaco/wire/print.h"
 
 #define SPAN_ID_BYTES 17 /* hex digits and NUL */
@@ -41,7 +42,7 @@ json_t *otlp_resource(const char *host, const char *cluster)
 	return json_pack("{s:[o, o, o, o, o]}", "attributes", otlp_attribute("host.name", host),
 			 otlp_attribute("service.name", "jaco"),
 			 otlp_attribute("service.instance.id", host),
-			 otlp_attribute("service.version", JACO_VERSION),
+			 otlp_attribute("service.version", jaco_version),
 			 otlp_attribute("jaco.cluster", cluster));
 }
 
@@ -84,7 +85,7 @@ static json_t *otlp_get_spans(struct writer *writer, const char *host)
 				    json_pack("{s:o, s:[{s:{s:s, s:s}, s:o}]}", "resource",
 					      otlp_resource(host, writer->trace->cluster),
 					      "scopeSpans", "scope", "name", "jaco", "version",
-					      JACO_VERSION, "spans", spans));
+					      jaco_version, "spans", spans));
 	return spans;
 }
 

@@ -8,5 +8,5 @@ libmeshd = static_library('meshd',
     implicit_include_directories: false, dependencies: [dep_jaco, dep_meshd_plan, dep_route, dep_nlgenl, dep_sodium])
 dep_meshd = declare_dependency(link_with: libmeshd,
     dependencies: [dep_jaco, dep_meshd_plan, dep_route, dep_nlgenl, dep_sodium])
-daemon_programs += executable('jaco-meshd', files('main.c'), dependencies: dep_meshd, install: true,
+daemon_programs += executable('jaco-meshd', build_version, files('main.c'), dependencies: dep_meshd, install: true,
     install_dir: libexecdir)

@@ -30,5 +30,5 @@ libproxyd = static_library('proxyd',
     c_args: proxyd_args, implicit_include_directories: false)
 dep_proxyd = declare_dependency(link_with: libproxyd,
     dependencies: [dep_jaco, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread])
-daemon_programs += executable('jaco-proxyd', files('main.c'), dependencies: dep_proxyd, install: true,
+daemon_programs += executable('jaco-proxyd', build_version, files('main.c'), dependencies: dep_proxyd, install: true,
     install_dir: libexecdir)

@@ -39,5 +39,5 @@ libraftd = static_library('raftd',
     files('store/takeover.c'),
     dependencies: [dep_jaco, dep_raftd_store])
 dep_raftd = declare_dependency(link_with: libraftd, dependencies: [dep_jaco, dep_raftd_store])
-daemon_programs += executable('jaco-raftd', files('main.c'), dependencies: dep_raftd, install: true,
+daemon_programs += executable('jaco-raftd', build_version, files('main.c'), dependencies: dep_raftd, install: true,
     install_dir: libexecdir)

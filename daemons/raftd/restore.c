@@ -25,6 +25,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/io/archive.h"
 #include "libjaco/io/fs.h"
@@ -95,14 +96,14 @@ static int on_content(void *ctx, const char *name, uint64_t size, const void *da
 
 static int check_version(const struct wire_backup_meta *meta, struct jaco_err *err)
 {
-	size_t n = strcspn(JACO_VERSION, ".");
+	size_t n = strcspn(jaco_version, ".");
 
-	if (meta->format != 1 || strncmp(meta->version, JACO_VERSION, n) != 0 ||
+	if (meta->format != 1 || strncmp(meta->version, jaco_version, n) != 0 ||
 	    meta->version[n] != '.')
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the backup was made by JACO %s (format %u). This is %s, which "
 				    "restores backups of its own major version only",
-				    meta->version, meta->format, JACO_VERSION);
+				    meta->version, meta->format, jaco_version);
 	return 0;
 }
 
@@ -332,7 +333,7 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 				 .joined = now,
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .labels = restore->labels,
-				 .version = JACO_VERSION,
+				 .version = jaco_version,
 				 .knows = ability_count()};
 	struct wire_pair pairs[] = {
 		{"host", host},

@@ -9,5 +9,5 @@ dep_schedd_plan = declare_dependency(link_with: libschedd_plan, dependencies: de
 libschedd = static_library('schedd', files('commit.c', 'expected.c', 'fill.c', 'operation_record.c', 'rebalance_api.c', 'record.c', 'schedd.c'),
     implicit_include_directories: false, dependencies: [dep_status, dep_schedd_plan])
 dep_schedd = declare_dependency(link_with: libschedd, dependencies: [dep_status, dep_schedd_plan])
-daemon_programs += executable('jaco-schedd', files('main.c'), dependencies: dep_schedd, install: true,
+daemon_programs += executable('jaco-schedd', build_version, files('main.c'), dependencies: dep_schedd, install: true,
     install_dir: libexecdir)

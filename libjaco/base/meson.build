@@ -3,7 +3,7 @@ base_plain_sources = files('arena.c', 'assert.c', 'buf.c', 'err.c', 'mem.c', 'ra
 libjaco_base = static_library('jaco-base',
     base_plain_sources,
     files('control.c', 'digest.c', 'digest_run.c', 'fault.c', 'journal.c', 'log.c', 'repeat.c', 'tar.c', 'time.c',
-          'zone.c'),
+          'version.c', 'zone.c'),
     # assert.h, limits.h and time.h here must not shadow the system's
     implicit_include_directories: false,
     include_directories: inc_root,

@@ -21,6 +21,7 @@ const struct jaco_service_row jaco_common_methods[] = {
 #include "libjaco/wire/def/common.def"
 	{NULL, NULL},
 };
+#include "libjaco/base/version.h"
 #include "libjaco/wire/pass_end.h"
 
 int daemon_on_hello(struct jaco_daemon *daemon, struct jaco_call *call,
@@ -30,7 +31,7 @@ int daemon_on_hello(struct jaco_daemon *daemon, struct jaco_call *call,
 		daemon->has_view ? jaco_view_get(&daemon->view, "/cluster/meta") : NULL;
 	struct wire_hello out = {
 		.name = daemon->spec->name,
-		.version = JACO_VERSION,
+		.version = jaco_version,
 		.host = daemon->host,
 		.cluster_id = meta ? meta->id : NULL,
 		.revision = daemon->has_view ? daemon->view.revision : 0,

@@ -12,6 +12,7 @@
 
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/version.h"
 #include "libjaco/daemon/common.h"
 #include "libjaco/daemon/confine.h"
 #include "libjaco/io/fs.h"
@@ -283,7 +284,7 @@ int jaco_daemon_begin(struct jaco_daemon *daemon, int argc, char **argv, struct 
 		exit(0);
 	}
 	if (jaco_daemon_option(daemon, "version")) {
-		puts(JACO_VERSION);
+		puts(jaco_version);
 		exit(0);
 	}
 	jaco_log_open(daemon->spec->name, JACO_LOG_TEXT, JACO_LOG_INFO);
@@ -306,7 +307,7 @@ int jaco_daemon_begin(struct jaco_daemon *daemon, int argc, char **argv, struct 
 	jaco_signal_start(&daemon->loop, &daemon->signals[1], SIGINT, on_stop_signal, daemon);
 	jaco_signal_start(&daemon->loop, &daemon->signals[2], SIGHUP, on_reload_signal, daemon);
 	jaco_notify_take_fds();
-	jaco_log_info("starting", KV_STR(version, JACO_VERSION), KV_STR(host, daemon->host));
+	jaco_log_info("starting", KV_STR(version, jaco_version), KV_STR(host, daemon->host));
 	return 0;
 }
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco server when machines are silent, strange or half done: ssh(1) is a table of what they say, and nothing runs."""
+import glob
 import json
 import os
 import resource
@@ -278,13 +279,16 @@ def test_an_older_package_replaces_no_member_whose_daemons_are_stopped(fleet):
     assert not fleet.asked("apt-get")
 
 
-def test_a_build_names_its_commit_where_no_script_compares(fleet):
+def test_the_command_and_each_daemon_print_the_full_version(fleet):
     build = json.loads(fleet.jaco("version", "-o", "json").stdout)
     tree = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
     made = subprocess.run([tree + "/contrib/version"], capture_output=True, text=True, check=True).stdout
     assert build["build"].split("+")[0] == made.strip().split("+")[0] == build["version"]
     assert "+" not in made or ".g" in build["build"]
-    assert fleet.jaco("version").stdout == build["version"] + "\n"
+    assert fleet.jaco("version").stdout == fleet.jaco("--version").stdout == build["build"] + "\n"
+    daemons = [path for path in glob.glob(BUILD + "/daemons/*/jaco-*") if os.path.isfile(path) and path[-4:] != "copy"]
+    assert len(daemons) == 10
+    assert {subprocess.check_output([path, "--version"], text=True) for path in daemons} == {build["build"] + "\n"}
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /var/cache of its own")

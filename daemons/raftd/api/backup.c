@@ -12,6 +12,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 
 #define CHUNK_BYTES  (128 * 1024)
 #define QUEUE_BYTES  (1024 * 1024)
@@ -97,7 +98,7 @@ static int send_head(struct raftd *raftd, struct jaco_call *call, struct jaco_er
 	struct wire_backup_meta meta = {.format = 1,
 					.revision = raftd->node.store.machine.applied,
 					.term = status.term,
-					.version = JACO_VERSION,
+					.version = jaco_version,
 					.time = (uint64_t)jaco_time_wall_ms(),
 					.host = raftd->node.host,
 					.state_hash = hash};

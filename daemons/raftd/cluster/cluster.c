@@ -26,6 +26,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/name.h"
@@ -104,7 +105,7 @@ static void put_node(struct init *init, struct draft *txn, uint64_t now)
 						 (uint64_t)sysconf(_SC_PAGE_SIZE),
 				 .joined = now,
 				 .intent = JACO_NODE_INTENT_ACTIVE,
-				 .version = JACO_VERSION,
+				 .version = jaco_version,
 				 .knows = ability_count()};
 
 	if (identity_get_life(init->node.cert, &life, &txn->err) >= 0)
@@ -432,7 +433,7 @@ int raftd_on_cluster_status(struct raftd *raftd, struct jaco_call *call,
 	struct wire_cluster_info info = {
 		.initialised = raftd->node.is_initialised,
 		.host = raftd->node.host,
-		.version = JACO_VERSION,
+		.version = jaco_version,
 		.peer_addr = raftd->node.peer_addr[0] ? raftd->node.peer_addr : NULL,
 		.removed = raftd->node.removed[0] ? raftd->node.removed : NULL};
 	const char *awaited;

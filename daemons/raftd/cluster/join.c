@@ -23,6 +23,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 #include "libjaco/model/constraint.h"
 
 #define ASK_MS      15000 /* a question takes 10 s at most, and jaco node join waits for 30 s */
@@ -251,7 +252,7 @@ static void fill_request(struct joining *joining)
 		(struct wire_raft_join){.host = raftd->node.host,
 					.secret = joining->token.secret,
 					.request = raftd->joining_key->cert,
-					.version = JACO_VERSION,
+					.version = jaco_version,
 					.knows = ability_count(),
 					.peer_addr = raftd->node.peer_addr,
 					.api_addr = raftd->api_addr[0] ? raftd->api_addr : NULL,

@@ -6,6 +6,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 #include "libjaco/io/fs.h"
 
 void hello_fill(struct link *link, struct wire_raft_hello *hello)
@@ -13,7 +14,7 @@ void hello_fill(struct link *link, struct wire_raft_hello *hello)
 	struct node *node = link->node;
 
 	*hello = (struct wire_raft_hello){.protocol = LINK_PROTOCOL,
-					  .version = JACO_VERSION,
+					  .version = jaco_version,
 					  .cluster_id =
 						  node->cluster_id[0] ? node->cluster_id : NULL,
 					  .epoch = node->epoch,

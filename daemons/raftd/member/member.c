@@ -15,6 +15,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 
 #define CAUGHT_UP_LAG    64   /* a peer that lags by at most this many entries ... */
 #define CAUGHT_UP_FOR_MS 3000 /* ... for this long is caught up */
@@ -144,7 +145,7 @@ static void member_publish(struct draft *txn, const char *key, uint64_t revision
 
 static bool member_is_record_current(struct raftd *raftd, const struct wire_node *node)
 {
-	return jaco_str_eq(node->version, JACO_VERSION) && node->knows == raftd->node.knows &&
+	return jaco_str_eq(node->version, jaco_version) && node->knows == raftd->node.knows &&
 	       (!raftd->node.peer_addr[0] || jaco_str_eq(node->peer_addr, raftd->node.peer_addr)) &&
 	       (!raftd->api_addr[0] || jaco_str_eq(node->api_addr, raftd->api_addr)) &&
 	       (!raftd->cert_not_after || node->cert_not_after == raftd->cert_not_after);
@@ -170,7 +171,7 @@ static bool member_publish_self(struct raftd *raftd)
 		return true;
 	if (selfcheck_awaits_address(raftd, node.peer_addr))
 		return false;
-	node.version = JACO_VERSION;
+	node.version = jaco_version;
 	JACO_SET(&node, node, knows, raftd->node.knows);
 	if (raftd->node.peer_addr[0])
 		node.peer_addr = raftd->node.peer_addr;

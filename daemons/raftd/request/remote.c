@@ -14,6 +14,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/base/version.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/wire/tls.h"
 
@@ -231,7 +232,7 @@ int raftd_on_auth(struct raftd *raftd, struct jaco_call *call, const struct wire
 {
 	struct wire_authed answer = {.host = raftd->node.host,
 				     .cluster_id = raftd->node.cluster_id,
-				     .version = JACO_VERSION};
+				     .version = jaco_version};
 	struct jaco_err refused = JACO_ERR_INIT;
 	char hash[JACO_SHA256_TEXT_BYTES];
 	struct wire_token token;

@@ -1,0 +1,7 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * version.h - the full version of this program. */
+#pragma once
+
+/* The release (JACO_VERSION), the number of commits and the last commit: "0.2.0+1234.gabcdef0". */
+extern const char *const jaco_version;
