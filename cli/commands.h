@@ -128,8 +128,12 @@ CLI_RUN(dial_stdio);
 CLI_RUN(server_add);
 CLI_RUN(server_list);
 CLI_RUN(server_remove);
-CLI_RUN(server_upgrade);
 CLI_RUN(server_exec);
+/* fleet/trust.c */
+CLI_RUN(server_trust);
+/* fleet/upgrade.c */
+CLI_RUN(server_upgrade);
+CLI_RUN(self_upgrade);
 /* image.c */
 CLI_RUN(image_list);
 CLI_RUN(image_prune);

@@ -260,6 +260,10 @@ int ssh_run(const char *host, const char *script, int in_fd, struct jaco_buf *ou
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
 	struct ssh_args args;
 
+	if (!host) {
+		args = (struct ssh_args){.argv = {"sh", "-c", script, NULL}};
+		return ssh_execute(&args, in_fd, out, false, err);
+	}
 	ssh_wrap_as_root(&command, script);
 	if (ssh_build_args(&args, host, jaco_buf_str(&command), false, err) < 0)
 		return -(int)err->code;

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cli/terminal/out.h"
@@ -69,14 +70,23 @@ JACO_NORETURN static void fanout_child_main(struct cli *cli, const char *host, i
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	if (dup2(out_fd, STDOUT_FILENO) < 0)
-		_exit(1);
+		_exit(JACO_INTERNAL);
 	if (fn(cli, host, ctx, &err) >= 0)
 		_exit(0);
 	hint = jaco_err_get_detail(&err, "hint");
 	fanout_print("FAILED: %s", err.text);
 	if (hint)
 		fanout_print("Hint: %s", hint);
-	_exit(1);
+	_exit(err.code == JACO_OK ? JACO_INTERNAL : (int)err.code);
+}
+
+/* A child exits with the code of its error. */
+static enum jaco_code fanout_wait_child(pid_t pid)
+{
+	int status = pid > 0 ? jaco_proc_wait(pid) : -1;
+
+	return status >= 0 && WIFEXITED(status) ? (enum jaco_code)WEXITSTATUS(status)
+						: JACO_INTERNAL;
 }
 
 static void fanout_handle_line(struct cli *cli, struct fanout_host *member, int width,
@@ -177,8 +187,8 @@ int fanout_run(struct cli *cli, struct fanout_host *members, size_t n, fanout_fn
 		rc = fanout_start_child(cli, members[i].host, &children[i], fn, ctx, err);
 	fanout_poll_children(cli, members, children, n, width);
 	for (size_t i = 0; i < n; i++) {
-		members[i].has_failed =
-			children[i].pid <= 0 || jaco_proc_wait(children[i].pid) != 0;
+		members[i].code = fanout_wait_child(children[i].pid);
+		members[i].has_failed = members[i].code != JACO_OK;
 		n_failed += members[i].has_failed;
 		jaco_buf_fini(&children[i].output);
 	}

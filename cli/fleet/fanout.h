@@ -12,6 +12,7 @@ struct fanout_host {
 	const char *host;
 	const char *result; /* set by fanout_set_result(), or NULL */
 	bool has_failed;    /* the reason has been printed */
+	enum jaco_code code; /* of that failure */
 };
 
 typedef int fanout_fn(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);

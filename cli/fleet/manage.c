@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * manage.c - jaco server list, exec, remove and upgrade: manages the cluster's existing servers. */
+ * manage.c - jaco server list, exec and remove: manages the cluster's existing servers. */
 #include <string.h>
 
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
-#include "cli/fleet/git.h"
 #include "cli/fleet/member.h"
-#include "cli/fleet/prepare.h"
 #include "cli/terminal/out.h"
 
 static const struct out_column server_columns[] = {
@@ -267,71 +265,5 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 	if (fleet_store(cli, &fleet, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s has left", host);
-	return 0;
-}
-
-/* --- upgrade --- */
-
-#define HEALTHY_BEFORE_S 10
-#define HEALTHY_AFTER_S  120
-
-/* Wait until all members are ready and all daemons respond; a failed query counts as not ready. */
-static const char healthy_script[] =
-	"well() { n=$(jaco get nodes -o json) && "
-	"! echo \"$n\" | grep '\"state\":' | grep -qvE '\"(ready|cordoned)\"' && "
-	"jaco daemons >/dev/null; }\n"
-	"end=$(($(date +%%s) + %d)); until well 2>/dev/null; do [ $(date +%%s) -lt $end ] || "
-	"{ echo 'after %d s not every member and daemon is ready: jaco get nodes and jaco daemons "
-	"say which' >&2; exit 1; }; sleep 0.5; done";
-
-static int manage_wait_healthy(struct cli *cli, const char *host, int seconds, struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
-
-	return ssh_run(host, jaco_arena_printf(&cli->arena, healthy_script, seconds, seconds), -1,
-		       &output, err);
-}
-
-static int manage_upgrade_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
-{
-	struct prepare prepare = *(const struct prepare *)ctx;
-
-	if (prepare_host(cli, host, &prepare, err) >= 0 &&
-	    manage_wait_healthy(cli, host, HEALTHY_AFTER_S, err) >= 0) {
-		fanout_print("is healthy");
-		return git_upgrade_hooks(host, err) < 0
-			       ? jaco_err_wrap(err, "cannot upgrade its Git repositories")
-			       : 0;
-	}
-	if (!prepare.has_installed)
-		return -(int)err->code;
-	jaco_err_detail(err, "hint",
-			"the servers after it are unchanged. To go back, install the previous "
-			"package from /var/cache/jaco-packages on that server: apt-get install "
-			"--allow-downgrades ./FILE, or ./install of an archive");
-	return -(int)err->code;
-}
-
-int server_upgrade(struct cli *cli, struct jaco_err *err)
-{
-	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	struct prepare prepare = {.must_upgrade = true};
-	int n = fleet_members(cli, members, err), rc;
-
-	if (n < 0 || prepare_find_packages(cli, cli_arg(cli, 0), &prepare, err) < 0)
-		return -(int)err->code;
-	fleet_open(members, (size_t)n);
-	if (manage_wait_healthy(cli, members[0].host, HEALTHY_BEFORE_S, err) < 0) {
-		jaco_err_wrap(err, "nothing was changed: %s", members[0].host);
-		jaco_err_detail(err, "hint",
-				"fix this first. To upgrade one server anyway, run apt-get install "
-				"./FILE on it");
-		return -(int)err->code;
-	}
-	for (int i = 0; i < n; i++) {
-		rc = fanout_run(cli, &members[i], 1, manage_upgrade_one, &prepare, err);
-		if (rc != 0)
-			return rc < 0 ? rc : 1;
-	}
 	return 0;
 }

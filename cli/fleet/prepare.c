@@ -4,7 +4,6 @@
 #include "cli/fleet/prepare.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -12,7 +11,9 @@
 #include <unistd.h>
 
 #include "cli/connect/ssh.h"
+#include "cli/fleet/install.h"
 #include "cli/fleet/member.h"
+#include "cli/fleet/package.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
@@ -22,30 +23,6 @@
 #define FREE_KIB_MIN (2ull * 1024 * 1024)
 
 /* --- packages --- */
-
-static bool package_is_archive(const char *name)
-{
-	return jaco_str_ends(name, ".tar.gz");
-}
-
-/* Matches jaco_VERSION~debRELEASE_ARCHITECTURE.deb or jaco_VERSION_linux-MACHINE.tar.gz, using only
- * characters that never need quoting. */
-static bool package_name_is_valid(const char *name)
-{
-	return jaco_str_starts(name, "jaco_") &&
-	       (package_is_archive(name) ? strstr(name, "_linux-") != NULL
-					 : strstr(name, "~deb") && jaco_str_ends(name, ".deb")) &&
-	       strspn(name,
-		      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+~-") ==
-		       strlen(name);
-}
-
-static const char *package_basename(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
 
 static void package_scan_directory(struct cli *cli, const char *path, struct prepare *prepare)
 {
@@ -63,7 +40,7 @@ static void package_scan_directory(struct cli *cli, const char *path, struct pre
 /* If this fails, its message stays on the screen, and other packages may still fit. */
 static void package_add_installed(struct cli *cli, struct prepare *prepare)
 {
-	const char *const argv[] = {"sh", "-c", prepare_repack_sh, "repack", NULL};
+	const char *const argv[] = {"sh", "-c", install_repack_sh, "repack", NULL};
 	const struct jaco_proc_options options = {.argv = argv, .err_fd = STDERR_FILENO};
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_BOUND(PATH_MAX);
 	const char *path;
@@ -119,6 +96,7 @@ struct facts {
 	char system[32], release[16], architecture[16], machine[16], installed[96], engine[32];
 	char address[64];
 	bool has_systemd, is_private;
+	bool is_archive;    /* JACO was installed from the archive */
 	bool is_unfinished; /* a package installation is running or was interrupted */
 	uint64_t time, free_kib;
 };
@@ -132,9 +110,10 @@ static const char facts_script[] =
 	"echo \"free $(df -Pk /var/lib | awk 'NR == 2 {print $4}')\"\n"
 	"! dpkg-query -W -f '${db:Status-Abbrev}\\n' jaco docker.io containerd runc podman "
 	"2>/dev/null | grep -q '^.[UFHWt]' || echo 'unfinished yes'\n"
-	"echo \"installed $({ dpkg-query -W -f '${db:Status-Abbrev}${Version}\\n' jaco "
-	"2>/dev/null | sed -n 's/^ii *//p'; cat /usr/lib/jaco/version 2>/dev/null; } | "
-	"head -n 1)\"\n"
+	"echo \"installed $(" PACKAGE_INSTALLED_SH ")\"\n"
+	"[ ! -e /usr/lib/jaco/version ] || dpkg-query -W -f '${db:Status-Abbrev}' jaco 2>/dev/null "
+	"| "
+	"grep -q '^.i' || echo 'archive yes'\n"
 	"for e in docker podman; do ! command -v $e >/dev/null || { echo \"engine $e\"; break; }; "
 	"done\n"
 	"set -- $SSH_CONNECTION; echo \"address ${3:-}\"\n"
@@ -167,6 +146,8 @@ static void facts_parse_line(struct facts *facts, const char *key, const char *v
 		facts->has_systemd = true;
 	else if (strcmp(key, "private") == 0)
 		facts->is_private = true;
+	else if (strcmp(key, "archive") == 0)
+		facts->is_archive = true;
 	else if (strcmp(key, "unfinished") == 0)
 		facts->is_unfinished = true;
 	else if (strcmp(key, "time") == 0)
@@ -216,21 +197,26 @@ static int facts_check(const struct facts *facts, struct jaco_err *err)
 	return 0;
 }
 
+/* Of two copies, prefer the signed one: the other may be rebuilt from the installed files. */
 static const char *package_find_newest(const struct prepare *prepare, const char *tail)
 {
 	const char *found = NULL;
 
 	for (size_t i = 0; i < prepare->n_packages; i++) {
 		const char *package = prepare->packages[i];
+		int order;
 
-		if (package && jaco_str_ends(package, tail) &&
-		    (!found || strverscmp(package_basename(package), package_basename(found)) > 0))
+		if (!package || !jaco_str_ends(package, tail))
+			continue;
+		order = found ? strverscmp(package_basename(package), package_basename(found)) : 1;
+		if (order > 0 || (order == 0 && trust_has_signature(package)))
 			found = package;
 	}
 	return found;
 }
 
-/* Prefer the .deb for the host's Debian release; otherwise use the archive. */
+/* Prefer the .deb for the host's Debian release; otherwise use the archive.  A .deb never
+ * replaces an archive: that could not be undone. */
 static const char *package_choose(const struct prepare *prepare, const struct facts *facts,
 				  struct jaco_err *err)
 {
@@ -239,7 +225,7 @@ static const char *package_choose(const struct prepare *prepare, const struct fa
 
 	(void)jaco_str_format(tail, sizeof(tail), "~deb%s_%s.deb", facts->release,
 			      facts->architecture);
-	if (strcmp(facts->system, "debian") == 0)
+	if (strcmp(facts->system, "debian") == 0 && !facts->is_archive)
 		found = package_find_newest(prepare, tail);
 	(void)jaco_str_format(tail, sizeof(tail), "_linux-%s.tar.gz", facts->machine);
 	if (!found)
@@ -249,80 +235,9 @@ static const char *package_choose(const struct prepare *prepare, const struct fa
 			     facts->system, facts->release, facts->architecture);
 		jaco_err_detail(err, "hint",
 				"build one with contrib/package, or name its location with %s PATH",
-				prepare->must_upgrade ? "jaco server upgrade" : "--package");
+				prepare->named_by);
 	}
 	return found;
-}
-
-/* Compare the version in @package's name with the installed one.  Negative: older; 0: the same;
- * positive: newer, or nothing is installed. */
-static int package_compare_installed(const struct facts *facts, const char *package)
-{
-	const char *from = strchr(package_basename(package), '_') + 1;
-	char version[sizeof(facts->installed)];
-
-	(void)jaco_str_format(version, sizeof(version), "%.*s", (int)strcspn(from, "_"), from);
-	return strverscmp(version, facts->installed);
-}
-
-static const char archive_script[] =
-	"set -e; d=/var/cache/jaco-packages; p='%s'; mkdir -p $d; "
-	"cat >$d/new.$$; mv $d/new.$$ $d/$p; "
-	"t=$(mktemp -d); trap 'rm -rf $t' EXIT; tar -xzf $d/$p -C $t; "
-	"$t/*/install --engine >$d/log 2>&1 || { tail -n 3 $d/log >&2; exit 1; }; "
-	"ls -t $d/*.tar.gz | tail -n +3 | xargs -r rm";
-
-/* Since Debian 13, docker.io does not include the docker command.  An installed engine is not
- * upgraded as a side effect, since that would restart it.  A new machine updates its package lists
- * on its own, and apt-get does not wait for that lock. */
-static const char deb_script[] =
-	"set -e; export DEBIAN_FRONTEND=noninteractive; "
-	"d=/var/cache/jaco-packages; p='%s'; mkdir -p $d; cat >$d/new.$$; mv $d/new.$$ $d/$p; "
-	"engine() { command -v docker || command -v podman || { command -v dockerd || "
-	"echo docker.io; apt-cache pkgnames docker-cli | grep -x docker-cli; }; }; "
-	"get() { apt-get install -y -q --no-install-recommends --allow-downgrades "
-	"-o Dpkg::Options::=--force-confold -o DPkg::Lock::Timeout=120 "
-	"$(engine | grep -v /) $d/$p >$d/log 2>&1; }; "
-	"update() { i=0; until apt-get update -q >$d/update 2>&1 || [ $i -ge 60 ] || "
-	"! grep -q /lists/lock $d/update; do i=$((i + 1)); sleep 2; done; }; "
-	"finish() { ! grep -q 'dpkg --configure -a' $d/log || "
-	"dpkg --force-confold --configure -a >$d/log 2>&1 || true; }; "
-	"get || { finish; update; get; } || "
-	"{ grep -shE '^(E:|dpkg:|W: Failed to fetch) ' $d/log $d/update | head -n 3 >&2; "
-	"exit 1; }; "
-	"ls -t $d/*.deb | tail -n +3 | xargs -r rm";
-
-static int install_run(const char *host, const char *script, int fd, const char *package,
-		       struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
-
-	if (ssh_run(host, script, fd, &output, err) >= 0)
-		return 0;
-	jaco_err_wrap(err, "cannot install %s", package_basename(package));
-	if (err->code == JACO_INTERNAL)
-		jaco_err_detail(err, "hint",
-				"run on that server: cat /var/cache/jaco-packages/log");
-	return -(int)err->code;
-}
-
-/* The server keeps this package and the previous one, for a rollback. */
-static int install_package(const char *host, const struct facts *facts, const char *package,
-			   struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT;
-	jaco_auto(jaco_fd) int fd = open(package, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return jaco_err_errno(err, "%s", package);
-	fanout_print("installing %s%s", package_basename(package),
-		     *facts->engine ? "" : " and Docker");
-	if (package_is_archive(package)) {
-		jaco_buf_printf(&script, archive_script, package_basename(package));
-		return install_run(host, jaco_buf_str(&script), fd, package, err);
-	}
-	jaco_buf_printf(&script, deb_script, package_basename(package));
-	return install_run(host, jaco_buf_str(&script), fd, package, err);
 }
 
 /* Make the daemons listen on the address @text. */
@@ -443,34 +358,71 @@ static int prepare_run_doctor(const char *host, const struct prepare *prepare, s
 	return prepare_parse_doctor(jaco_buf_str(&output), err);
 }
 
-/* Never downgrade the cluster to an old build that happens to be on this machine. */
-static int install_if_needed(const char *host, struct prepare *prepare,
-			     const struct facts *facts, struct jaco_err *err)
+/* Install @path with the function @install; with NULL, only verify it. */
+static int prepare_install(const char *host, const struct prepare *prepare,
+			   const struct facts *facts, const char *path,
+			   int (*install)(const char *, const struct install_package *,
+					  struct jaco_err *),
+			   struct jaco_err *err)
 {
-	const char *package = package_choose(prepare, facts, err);
-	int newer = package ? package_compare_installed(facts, package) : 0;
+	const struct trust *trust = &prepare->trust;
+	struct install_package package;
+	int rc = install_load(path, trust, &package, err);
+
+	if (rc >= 0 && install) {
+		if (trust->has_key)
+			fanout_print("%s is signed with the trusted key %s", package.name,
+				     trust->key.name);
+		fanout_print("installing %s%s", package.name, *facts->engine ? "" : " and Docker");
+		rc = install(host, &package, err);
+	}
+	jaco_buf_fini(&package.content);
+	return rc;
+}
+
+/* Never downgrade the cluster to an old build that happens to be on this machine. */
+static void prepare_print_keeps(const struct facts *facts, const char *package)
+{
+	fanout_print("keeps %s, which is newer than %s; to downgrade, run: jaco server upgrade "
+		     "--allow-downgrade PACKAGE",
+		     facts->installed, package_basename(package));
+}
+
+/* An old release keeps its valid signature, and its known vulnerabilities. */
+static int prepare_refuse_older(const char *package, const char *running, const char *hint,
+				struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_UPGRADE_VERIFICATION_FAILED, "%s is refused: it is older than %s",
+		     package_basename(package), running);
+	jaco_err_detail(err, "hint", "%s", hint);
+	return -JACO_UPGRADE_VERIFICATION_FAILED;
+}
+
+static int prepare_install_new(const char *host, const struct prepare *prepare,
+			       const struct facts *facts, struct jaco_err *err)
+{
+	const char *package = package_choose(prepare, facts, err), *oldest = prepare->trust.oldest;
+	char version[PACKAGE_VERSION_BYTES];
+	int order;
 
 	if (!package)
 		return -(int)err->code;
-	if (newer < 0 && !(prepare->must_upgrade && prepare->is_named)) {
-		fanout_print(
-			"keeps %s, which is newer than %s; to downgrade, run: jaco server upgrade "
-			"PACKAGE",
-			facts->installed, package_basename(package));
+	package_version(package, version);
+	order = strverscmp(version, facts->installed);
+	if (order < 0)
+		prepare_print_keeps(facts, package);
+	if (order < 0 || (order == 0 && !facts->is_unfinished))
 		return 0;
-	}
-	if (newer == 0 && !facts->is_unfinished) {
-		if (prepare->must_upgrade)
-			fanout_print("already has %s", facts->installed);
-		return 0;
-	}
-	prepare->has_installed = true;
-	return install_package(host, facts, package, err);
+	if (oldest && package_compare_versions(version, oldest) < 0)
+		return prepare_refuse_older(package, oldest,
+					    "name the release of the cluster with --package PATH",
+					    err);
+	return prepare_install(host, prepare, facts, package, install_first, err);
 }
 
 int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	struct prepare *prepare = ctx;
+	const struct prepare *prepare = ctx;
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 	struct member member = {.host = NULL};
 	struct facts facts;
@@ -482,15 +434,43 @@ int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *
 		    -1, &output, err) < 0)
 		return -(int)err->code;
 	is_member = output.n > 0;
-	if ((!is_member || prepare->must_upgrade) &&
-	    install_if_needed(host, prepare, &facts, err) < 0)
-		return -(int)err->code;
-	if (!is_member && (prepare_choose_address(host, prepare, &facts, err) < 0 ||
+	if (!is_member && (prepare_install_new(host, prepare, &facts, err) < 0 ||
+			   prepare_choose_address(host, prepare, &facts, err) < 0 ||
 			   prepare_run_doctor(host, prepare, err) < 0))
 		return -(int)err->code;
-	if (member_query(host, &cli->arena, &member, err) < 0)
+	if (trust_share(&prepare->trust, host, err) < 0 ||
+	    member_query(host, &cli->arena, &member, err) < 0)
 		return -(int)err->code;
 	return member_set_result(&member, err);
+}
+
+int prepare_upgrade(const char *host, const struct prepare *prepare, bool is_check,
+		    struct jaco_err *err)
+{
+	char version[PACKAGE_VERSION_BYTES];
+	const char *package;
+	struct facts facts;
+	int order;
+
+	if (install_await_upgrade(host, err) < 0 || facts_gather(host, &facts, err) < 0 ||
+	    facts_check(&facts, err) < 0)
+		return -(int)err->code;
+	package = package_choose(prepare, &facts, err);
+	if (!package)
+		return -(int)err->code;
+	package_version(package, version);
+	order = strverscmp(version, facts.installed);
+	if (order < 0 && !prepare->may_downgrade && prepare->is_named)
+		return prepare_refuse_older(package, facts.installed,
+					    "to install it anyway, add --allow-downgrade", err);
+	if (order > 0 || (order < 0 ? prepare->may_downgrade : facts.is_unfinished))
+		return prepare_install(host, prepare, &facts, package,
+				       is_check ? NULL : install_upgrade, err);
+	if (!is_check && order < 0)
+		prepare_print_keeps(&facts, package);
+	else if (!is_check)
+		fanout_print("already has %s", facts.installed);
+	return 0;
 }
 
 /* Within seconds, the daemons of a new member report what prevents them from serving requests. They

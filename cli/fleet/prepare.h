@@ -5,20 +5,20 @@
 #pragma once
 
 #include "cli/fleet/fanout.h"
+#include "cli/fleet/trust.h"
 
 #define PACKAGES_MAX 16
 
 struct prepare {
 	const char *packages[PACKAGES_MAX]; /* packages built by contrib/package */
 	size_t n_packages;
-	bool is_public;    /* members use the addresses that ssh connects to */
-	bool may_open;     /* the host's firewall may be changed */
-	bool must_upgrade; /* install the package on existing members too */
-	bool is_named;     /* the user named the package, so allow a downgrade */
-	bool has_installed; /* set by prepare_host(): it has begun to install a package */
+	const char *named_by; /* for hints: the option or command that takes a package */
+	struct trust trust;
+	bool is_public;     /* members use the addresses that ssh connects to */
+	bool may_open;      /* the host's firewall may be changed */
+	bool is_named;      /* the user named the package */
+	bool may_downgrade; /* for prepare_upgrade() */
 };
-
-extern const char prepare_repack_sh[]; /* embedded by contrib/embed */
 
 /* Find the packages at @path (a file or a directory) or, if it is NULL, in the default locations.
  * An installed command then also offers its own version.  Errors: VALIDATION_FAILED. */
@@ -27,6 +27,11 @@ int prepare_find_packages(struct cli *cli, const char *path, struct prepare *pre
 
 /* A fanout_fn; @ctx is a struct prepare.  Sets its result with member_set_result(). */
 int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);
+
+/* Upgrade @host (NULL: this machine) if a package is newer than its version.  With @is_check, only
+ * verify that package.  Errors: UPGRADE_VERIFICATION_FAILED; those of install_upgrade(). */
+int prepare_upgrade(const char *host, const struct prepare *prepare, bool is_check,
+		    struct jaco_err *err);
 
 /* A fanout_fn: switch this new server to an address of the family @ctx, "ipv4" or "ipv6".  Errors:
  * INTERNAL - it has no such address. */

@@ -1,11 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Rebuilds the package that JACO was installed from out of the installed files, and prints its path.  Prints nothing if
-# JACO was installed in another way.  The result is cached.
+# JACO was installed in another way.  The result is cached.  An argument replaces the installer of an archive.
 set -eu
 umask 022
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/jaco/packages
 own=/usr/lib/jaco
+installer=${1:-$own/install}
 
 # Copies the files named on standard input.  A minimal system may have left out documentation.
 copy_files() {
@@ -31,11 +32,11 @@ pack_deb() {
 pack_archive() {
 	copy_files "$work/jaco" <$own/files
 	(cd "$work/jaco" && find usr ! -type d | LC_ALL=C sort >../files && mv ../files ".$own/files")
-	cp $own/install $own/remove "$work/jaco/"
+	cp "$installer" $own/remove "$work/jaco/"
 	tar -C "$work" --owner=0 --group=0 --numeric-owner -czf "$work/package" jaco
 }
 
-if [ -e $own/install ]; then
+if [ -e "$installer" ]; then
 	kind=archive name=jaco_$(cat $own/version)_linux-$(cat $own/machine).tar.gz
 elif dpkg-query -W -f '${db:Status-Abbrev}' jaco 2>/dev/null | grep -q '^.i'; then
 	kind=deb name=$(dpkg-query -W -f 'jaco_${Version}_${Architecture}.deb' jaco)

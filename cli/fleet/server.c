@@ -63,19 +63,38 @@ static const char *server_find_member(const struct fanout_host *members, size_t 
 	return NULL;
 }
 
+static int server_refuse_unreachable(const struct fleet *fleet, struct jaco_err *err)
+{
+	jaco_err_set(err, JACO_UNAVAILABLE,
+		     "no server of cluster %s is responding, so none can be added",
+		     fleet->context.name);
+	jaco_err_detail(err, "hint", "to create another cluster, add --context local");
+	return -JACO_UNAVAILABLE;
+}
+
+/* Nothing is installed until a server of the cluster has shown whether it has a trusted key. */
+static int server_find_key(struct cli *cli, const struct fleet *fleet,
+			   const struct fanout_host *members, size_t n_all, struct trust *out_trust,
+			   struct jaco_err *err)
+{
+	struct fanout_host *asked = jaco_arena_alloc(&cli->arena, n_all * sizeof(*asked));
+
+	memcpy(asked, members, n_all * sizeof(*asked));
+	if (trust_gather(cli, asked, n_all, out_trust, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < n_all; i++)
+		if (asked[i].result && fleet_find(fleet, asked[i].host) < fleet->context.n_servers)
+			return 0;
+	return fleet->context.n_servers ? server_refuse_unreachable(fleet, err) : 0;
+}
+
 /* Do not create a second cluster just because the existing servers are not responding. */
 static int server_check_reachable(const struct fleet *fleet, const struct fanout_host *others,
 				  size_t n, struct jaco_err *err)
 {
-	for (size_t i = 0; i < n; i++) {
-		if (!others[i].has_failed)
-			continue;
-		jaco_err_set(err, JACO_UNAVAILABLE,
-			     "no server of cluster %s is responding, so none can be added",
-			     fleet->context.name);
-		jaco_err_detail(err, "hint", "to create another cluster, add --context local");
-		return -JACO_UNAVAILABLE;
-	}
+	for (size_t i = 0; i < n; i++)
+		if (others[i].has_failed)
+			return server_refuse_unreachable(fleet, err);
 	return 0;
 }
 
@@ -335,7 +354,8 @@ int server_gather(struct cli *cli, struct fleet *fleet, const struct server_orig
 		  struct jaco_err *err)
 {
 	struct fanout_host members[CLI_ARGS_MAX + CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	struct prepare prepare = {.is_public = cli_opt(cli, "public") != NULL,
+	struct prepare prepare = {.named_by = "--package",
+				  .is_public = cli_opt(cli, "public") != NULL,
 				  .may_open = cli_opt(cli, "open-firewall") != NULL};
 	size_t n = cli->n_args, n_all, n_own = n;
 	int n_failed, rc = 0;
@@ -345,6 +365,8 @@ int server_gather(struct cli *cli, struct fleet *fleet, const struct server_orig
 		return -(int)err->code;
 	n_all = server_append_known(fleet, members, n);
 	fleet_open(members, n_all);
+	if (server_find_key(cli, fleet, members, n_all, &prepare.trust, err) < 0)
+		return -(int)err->code;
 	n_failed = fanout_run(cli, members, n, prepare_host, &prepare, err);
 	if (n_failed < 0 || fanout_run(cli, members + n, n_all - n, member_inspect, NULL, err) < 0)
 		return -(int)err->code;

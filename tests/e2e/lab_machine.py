@@ -2,6 +2,7 @@
 """Machines with systemd as PID 1 and sshd, as a provider hands them out (./machine), and the laptop of the person who
 has the key."""
 import os
+import re
 import subprocess
 import tempfile
 
@@ -124,9 +125,41 @@ class Laptop(Place):
         super().close()
 
 
-def package(where, version):
+def package(where, version, with_archive=False):
     """This build as a package of that version."""
-    r = subprocess.run([os.path.join(TOP, "contrib", "package"), "--deb-only", "--build", BUILD, "--output", where],
+    r = subprocess.run([os.path.join(TOP, "contrib", "package"), "--build", BUILD, "--output", where]
+                       + ["--deb-only"] * (not with_archive),
                        env=dict(os.environ, JACO_VERSION=version), capture_output=True, text=True)
     assert r.returncode == 0, r.stdout + r.stderr
     return r.stdout.split()[-1]
+
+
+def repackage(path, where, version, broken=None):
+    """Copy a .deb or an archive to the new directory @where, as @version.  The daemon @broken exits at once."""
+    os.mkdir(where)
+    copy = "%s/%s" % (where, re.sub(r"_[^_~]+", "_" + version, os.path.basename(path), 1))
+    with tempfile.TemporaryDirectory() as top:
+        tree = top + "/jaco"
+        os.mkdir(tree)
+        if path.endswith(".deb"):
+            sh("dpkg-deb", "-R", path, tree)
+            sh("sed", "-i", "s/^Version: [^~]*/Version: %s/" % version, tree + "/DEBIAN/control")
+            pack = ("dpkg-deb", "-Znone", "--root-owner-group", "-b", tree, copy)
+        else:
+            sh("tar", "-xzf", path, "-C", tree, "--strip-components=1")
+            sh("sed", "-i", "s/.*/%s/" % version, tree + "/usr/lib/jaco/version")
+            pack = ("tar", "-C", top, "-I", "gzip -1", "-cf", copy, "jaco")
+        if broken:
+            sh("cp", "/bin/false", "%s/usr/libexec/jaco/jaco-%s" % (tree, broken))
+        sh(*pack)
+    return copy
+
+
+def make_key(prefix):
+    """Write the minisign key pair PREFIX.pub and PREFIX.key."""
+    sh("minisign", "-G", "-W", "-p", prefix + ".pub", "-s", prefix + ".key")
+
+
+def sign(where, prefix):
+    """Sign the packages in the directory @where, as contrib/release does."""
+    sh("sh", "-ec", 'cd "$0"; sha256sum jaco_* >SHA256SUMS; minisign -S -s "$1.key" -m SHA256SUMS', where, prefix)

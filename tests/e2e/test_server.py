@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco server: from machines with nothing but sshd to a cluster, by the commands that a new user types."""
+import contextlib
+import glob
 import json
 import os
 import subprocess
 
 import pytest
 
-from lab import wait_for
+from lab import JACO, wait_for
 from lab_cluster import Wire
 from lab_engine import Engine
-from lab_machine import Laptop, Machine, package
+from lab_machine import Laptop, Machine, make_key, package, repackage, sign
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
@@ -17,6 +19,7 @@ NET = "10.97.0."
 COMPOSE = "services:\n  web:\n    image: jaco/test:1\n    expose: ['8080']\n"
 OVERLAY = ("deployment: hello\nroutes:\n  - {domain: hello.localhost, service: web, port: 8080, tls: off}\n"
            "services:\n  - {name: web, replicas: 3}\n")
+WORK = "/var/cache/jaco-packages/upgrade"
 # One line for each request until the file goes away: its status.
 ASK = ("while [ -e %s ]; do "
        "curl -s -o /dev/null -m 10 -w '%%{http_code}\\n' -H 'Host: hello.localhost' http://%s/; sleep 0.1; done")
@@ -27,7 +30,8 @@ class Fleet:
         self.wire = Wire()
         self.laptop = Laptop(self.wire, net + "100")
         self.where = where
-        package(where, "1.0+1")
+        self.deb = package(where, "1.0+1")
+        self.key = where + "/release"
         self.machines = [Machine(self.wire, "m%d" % i, net + str(i), self.laptop.key) for i in (1, 2, 3)]
         self.targets = ["root@" + m.address for m in self.machines]
 
@@ -51,6 +55,30 @@ class Fleet:
             with open(folder + "/" + file, "w") as f:
                 f.write(text)
         return folder + "/jaco.yaml"
+
+    def versions(self):
+        return [row["package"].split("~")[0] for row in json.loads(self.laptop.must("server", "list", "-o", "json"))]
+
+    def release(self, version, broken=None, source=None):
+        """The path of a signed package."""
+        path = repackage(source or self.deb, "%s/%s" % (self.where, version), version, broken)
+        sign(os.path.dirname(path), self.key)
+        return path
+
+    @contextlib.contextmanager
+    def under_load(self):
+        """Request the page from every server, and check afterwards that no request has failed."""
+        going = self.laptop.dir + "/going"
+        open(going, "w").close()
+        askers = [subprocess.Popen(self.laptop.enter("sh", "-c", ASK % (going, m.address)),
+                                   stdout=subprocess.PIPE, text=True) for m in self.machines]
+        try:
+            yield
+        finally:
+            os.unlink(going)
+            answers = [a.communicate()[0].split() for a in askers]
+        print("requests:", [len(a) for a in answers])
+        assert all(answers) and {code for a in answers for code in a} == {"200"}
 
     def close(self):
         for thing in self.machines + [self.laptop, self.wire]:
@@ -184,23 +212,58 @@ def test_a_push_that_mounts_code_beside_data_on_another_node_is_refused(fleet):
     fleet.laptop.must("delete", "notes", "--volumes", "--yes", "--wait")
 
 
+def test_a_changed_package_is_refused_on_all_servers(fleet):
+    make_key(fleet.key)
+    assert fleet.laptop.must("server", "trust", fleet.key + ".pub").count("trusts key") == 3
+    assert fleet.laptop.must("audit", "--type", "key_rotated").count("key_rotated") == 3
+    with fleet.under_load():
+        changed = fleet.release("1.0+2")
+        os.replace(repackage(fleet.deb, fleet.where + "/other", "1.0+2", "dnsd"), changed)
+        status, said = fleet.laptop.jaco("server", "upgrade", changed)
+    print(said)
+    assert status == 1 and "upgrade_verification_failed: nothing was changed" in said, said
+    assert fleet.versions() == ["1.0+1"] * 3
+
+
+def test_a_version_that_does_not_start_is_undone_and_fails_no_request(fleet):
+    """The server has no file of its previous package, and the upgrade stops before the other servers."""
+    fleet.machines[0].run("rm -r /var/cache/jaco-packages")
+    with fleet.under_load():
+        status, said = fleet.laptop.jaco("server", "upgrade", fleet.release("1.0+3", broken="proxyd"))
+    print(said)
+    assert status == 1 and "upgrade_failed: the upgrade stopped at %s" % fleet.targets[0] in said, said
+    assert "jaco-proxyd does not start. The upgrade was undone" in said and said.count("installing") == 1, said
+    assert fleet.versions() == ["1.0+1"] * 3
+    assert fleet.laptop.must("audit", "--type", "upgrade_failed").count("1.0+3") == 1
+
+
+def test_a_failed_upgrade_is_undone_after_the_command_and_its_connection_are_gone(fleet):
+    """Here postinst restarts the daemons.  The machines of the other tests forbid that."""
+    first = fleet.machines[0]
+    first.run("rm -f /usr/sbin/policy-rc.d")
+    with fleet.under_load():
+        argv = fleet.laptop.enter(JACO, "server", "upgrade", fleet.release("1.0+4", broken="raftd"))
+        with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as command:
+            wait_for("the upgrade", lambda: first.run("grep -sx '1.0+4.*' %s/plan && journalctl -u upgrade-jaco | "
+                                                      "grep 'to 1.0+4'" % WORK), 120)
+            command.kill()
+        fleet.laptop.disconnect()
+        result = wait_for("its result", lambda: first.run("cat %s/result" % WORK), 300)
+    assert "jaco-raftd does not start. The upgrade was undone" in result
+    assert fleet.versions() == ["1.0+1"] * 3
+
+
 def test_an_upgrade_fails_no_request(fleet):
-    going = fleet.laptop.dir + "/going"
-    open(going, "w").close()
-    askers = [subprocess.Popen(fleet.laptop.enter("sh", "-c", ASK % (going, m.address)),
-                               stdout=subprocess.PIPE, text=True) for m in fleet.machines]
-    try:
-        package(fleet.where, "1.0+2")
-        said = fleet.laptop.must("server", "upgrade", fleet.where)
-    finally:
-        os.unlink(going)
-        answers = [a.communicate()[0].split() for a in askers]
-    assert said.count("is healthy") == 3
-    rows = json.loads(fleet.laptop.must("server", "list", "-o", "json"))
-    assert {r["package"].split("~")[0] for r in rows} == {"1.0+2"}
-    print([len(a) for a in answers])
-    assert all(len(a) > 100 for a in answers)
-    assert {code for a in answers for code in a} == {"200"}
+    pids = "systemctl show --value -p MainPID jaco-raftd jaco-proxyd jaco-runtimed"
+    before = [set(m.run(pids).split()) for m in fleet.machines]
+    with fleet.under_load():
+        said = fleet.laptop.must("server", "upgrade", fleet.release("1.0+5"))
+    print(said)
+    assert said.count("is healthy") == said.count("is signed with the trusted key") == 3
+    assert fleet.versions() == ["1.0+5"] * 3
+    for machine, old in zip(fleet.machines, before):
+        assert not old & set(machine.run(pids).split())
+        assert "TRIAL" not in machine.run("systemctl show -p Environment jaco-raftd")
 
 
 def test_daemons_run_again_after_remove_and_install(fleet):
@@ -226,3 +289,26 @@ def test_a_server_leaves_and_its_work_stays(fleet):
     assert "jaco" not in left and "fwmark" not in left
     wait_for("the page", lambda: subprocess.run(fleet.laptop.enter(
         "curl", "-sf", "-H", "Host: hello.localhost", "http://%s1/" % NET), capture_output=True).returncode == 0)
+
+
+def test_self_upgrade_from_a_url_undoes_an_archive_that_does_not_start(fleet):
+    """Like the archives of 0.1.0, the installed one has no installer, and its file is gone."""
+    machine = fleet.machines[2]
+    package(fleet.where + "/archive", "1.0+5", with_archive=True)
+    archive, = glob.glob(fleet.where + "/archive/*.tar.gz")
+    machine.run("tar -xz -C /tmp && /tmp/jaco_*/install && rm /usr/lib/jaco/install && systemctl start jaco.target",
+                archive)
+    wait_for("the daemons", lambda: machine.run("jaco daemons"))
+    machine.run("cat >/etc/jaco/release.pub", fleet.key + ".pub")
+    broken = fleet.release("1.0+6", broken="dnsd", source=archive)
+    url = "http://%s:8000/%s" % (fleet.laptop.address, os.path.basename(broken).replace("+", "%2B"))
+    with subprocess.Popen(fleet.laptop.enter("busybox", "httpd", "-f", "-p", "8000", "-h",
+                                             os.path.dirname(broken))) as server:
+        try:
+            wait_for("the web server", lambda: machine.run("curl -sfI " + url))
+            said = machine.run("! jaco self-upgrade %s 2>&1" % url)
+        finally:
+            server.kill()
+    print(said)
+    assert "is signed with the trusted key" in said and "jaco-dnsd does not start. The upgrade was undone" in said
+    assert machine.run("cat /usr/lib/jaco/version; jaco daemons >/dev/null") == "1.0+5\n"

@@ -22,6 +22,7 @@ fuzz_deps = {
     'frame': [dep_wire],
     'wire': [dep_wire],
     'archive': [dep_wire],
+    'signature': [dep_cli],
     'tar': [dep_cli],
     'thin': [dep_model],
     'h2c': [dep_proxyd],

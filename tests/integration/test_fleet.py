@@ -134,7 +134,7 @@ def test_silence_founds_no_second_cluster(fleet):
     fleet.machines = {"c": dict(machine(), **member("n3", initialised=False))}
     done = fleet.jaco("server", "add", "--package", "dist", "c")
     assert done.returncode != 0 and "no server of cluster prod is responding" in done.stderr
-    assert not fleet.asked("cluster init") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+    assert not fleet.asked("apt-get") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
 
 
 def test_machines_of_two_clusters_are_not_mixed(fleet):
@@ -297,7 +297,8 @@ def test_a_new_machine_gets_an_engine_and_its_command(fleet, has, wants):
     """An earlier installation was interrupted, and the first update of its package lists finds them locked."""
     there = fleet.path / "there"
     there.mkdir()
-    for tool in ("sh", "cat", "mv", "mkdir", "mount", "grep", "head", "ls", "tail", "xargs", "rm", "id"):
+    for tool in ("sh", "cat", "mv", "mkdir", "mount", "grep", "head", "ls", "tail", "xargs", "rm", "id",
+                 "sha256sum"):
         os.symlink("/usr/bin/" + tool, there / tool)
     apt = """case "$*" in
 update*) echo x >>{0}/tries; [ $(grep -c x {0}/tries) -gt 1 ] || {{

@@ -52,6 +52,7 @@ COMMANDS = {
     "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
     "image list": [], "image push": None, "image prune": None,
     "server add": None, "server list": None, "server push": None, "server git": None, "server exec": None,
+    "server trust": None, "self-upgrade": None,
     "server upgrade": None, "server remove": None, "routes": None, "stop": None, "start": None,
 }
 TIMES = re.compile(r'"?(revision|created|updated|time|uptime|cpu_ms|rss_bytes|fds|started|skew_ms|lag)"?'

@@ -19,7 +19,7 @@ import time
 import life_shop
 from lab import Refused, sh, wait_for
 from lab_cluster import Wire
-from lab_machine import Laptop, package
+from lab_machine import Laptop, make_key, package, repackage, sign
 from life_clients import Clients, is_good, summarize
 from life_ledger import Ledger
 from life_server import Server, remove_cgroups
@@ -102,14 +102,13 @@ class Company:
         return r.stdout
 
     def next_package(self):
-        """The same programs under a higher version.  New servers get it too."""
+        """The same programs under a higher version, signed with ~/release.key.  New servers get it too."""
+        if not os.path.exists(self.home + "/release.key"):
+            make_key(self.home + "/release")
         self.upgrades += 1
-        unpacked, self.packages = self.laptop.dir + "/package", "%s/dist%d" % (self.home, self.upgrades)
-        os.mkdir(self.packages)
-        version = "1.0+%d" % (1 + self.upgrades)
-        sh("sed", "-i", "s/^Version: .*/Version: %s/" % version, unpacked + "/DEBIAN/control")
-        deb = "%s/%s" % (self.packages, re.sub(r"_[^_~]+", "_" + version, os.path.basename(self.deb), 1))
-        sh("dpkg-deb", "-Znone", "--root-owner-group", "-b", unpacked, deb)
+        self.packages, version = "%s/dist%d" % (self.home, self.upgrades), "1.0+%d" % (1 + self.upgrades)
+        deb = repackage(self.deb, self.packages, version)
+        sign(self.packages, self.home + "/release")
         return deb, version
 
     # --- servers ---

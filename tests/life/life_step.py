@@ -89,7 +89,7 @@ class Act:
     def execute(self, line, cwd=None, on=None, kill_after=None):
         """A line of the shell, on the laptop or on a server."""
         company, start = self.company, time.monotonic()
-        seconds = SERVER_COMMAND_S if line.startswith(("jaco server", "jaco node")) else COMMAND_S
+        seconds = SERVER_COMMAND_S if line.startswith(("jaco server", "jaco self", "jaco node")) else COMMAND_S
         argv = on.enter("sh", "-c", line) if on else company.typed(line)
         self.status, self.output = execute(argv, cwd or company.home, seconds, kill_after)
         company.say("  %s$ %s  (%s, %.0f s)" % (on.name if on else "", line, self.status, time.monotonic() - start),

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Steps of an administrator: servers come and go, and the cluster's settings change."""
 import json
+import os
 import re
 
 import life_shop
@@ -134,10 +135,20 @@ def lose_all_servers(act):
 
 @step(SERVERS, weight=0.5)
 def upgrade(act):
-    deb, version = act.company.next_package()
+    """One server goes ahead on its own.  Only `server upgrade` is killed if the history says so."""
+    company, first = act.company, act.server()
+    deb, version = company.next_package()
+    kill_after, act.kill_after = act.kill_after, None
+    act.insist("jaco server trust %s/release.pub" % company.home)
+    first.run("mkdir /tmp/%s" % version)
+    for name in os.listdir(company.packages):
+        first.run("cat >/tmp/%s/%s" % (version, name), "%s/%s" % (company.packages, name))
+    act.insist("jaco self-upgrade /tmp/" + version, on=first)
+    first.run("rm -r /tmp/" + version)
+    act.kill_after = kill_after
     act.insist("jaco server upgrade " + deb)
     act.expect("version " + version, lambda: all(
-        server.run("dpkg-query -W -f '${Version}' jaco") == version for server in act.company.connected()))
+        server.run("dpkg-query -W -f '${Version}' jaco").split("~")[0] == version for server in company.connected()))
 
 
 @step(SERVERS, applies=has_room, has_choice=True)

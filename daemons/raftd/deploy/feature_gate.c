@@ -74,10 +74,10 @@ void ability_limit_for_trial(struct raftd *raftd)
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_node self;
 
-	raftd->is_on_trial =
-		getenv("JACO_UPGRADE_TRIAL") &&
-		store_get(&raftd->node.store, jaco_arena_printf(&arena, "/node/%s", raftd->node.host),
-			  &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
+	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
+			     store_get(&raftd->node.store,
+				       jaco_arena_printf(&arena, "/node/%s", raftd->node.host),
+				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
 	if (raftd->is_on_trial)
 		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
 }

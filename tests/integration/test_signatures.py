@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster with a trusted key gets only packages that the real minisign(1) has signed.  ssh(1) is a table."""
+import subprocess
+
+import pytest
+
+from test_fleet import fleet, machine, member  # noqa: F401
+
+DEB = "jaco_1.9~deb12_amd64.deb"
+READ_KEY, WRITE_KEY, INSTALL = "cat /etc/jaco/release.pub", "mv $f.new", "apt-get install"
+
+
+def shell(servers, script):
+    subprocess.run(["sh", "-ec", script], cwd=servers.path / "dist", check=True, capture_output=True)
+
+
+def server(servers, key="ours", installed="1.8~deb12", **facts):
+    text = {READ_KEY: {"out": "%s\n%s" % (installed, (servers.path / (key + ".pub")).read_text())}} if key else {}
+    return {INSTALL: {}, **text, **machine(installed=installed, **facts), **member("n1")}
+
+
+@pytest.fixture(name="signed")
+def fixture_signed(fleet):  # noqa: F811
+    """dist/ has a signed release.  Only the server b has the key."""
+    shell(fleet, "for k in ours other; do minisign -G -W -p ../$k.pub -s ../$k.key; done; echo content >%s; "
+                 "sha256sum jaco_* >SHA256SUMS; minisign -S -s ../ours.key -m SHA256SUMS" % DEB)
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": server(fleet, key=None), "b": server(fleet)}
+    return fleet
+
+
+@pytest.mark.parametrize("options", ["", "-l"], ids=["prehashed", "legacy"])
+def test_a_signed_package_is_installed_and_every_server_gets_the_key(signed, options):
+    shell(signed, "minisign -S %s -s ../ours.key -m SHA256SUMS" % options)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert done.returncode == 0 and not done.stderr, done
+    assert signed.asked(INSTALL) == signed.asked(WRITE_KEY) == ["a", "b"]
+    key_id = (signed.path / "ours.pub").read_text().splitlines()[0].split()[-1]
+    assert "is signed with the trusted key " + key_id.rjust(16, "0") in done.stdout
+
+
+@pytest.mark.parametrize("change,reason", [
+    ("echo x >>" + DEB, "its checksum differs"),
+    ("echo x >>%s; sha256sum jaco_* >SHA256SUMS" % DEB, "does not match its signature"),
+    ("mv %s jaco_2.0~deb12_amd64.deb" % DEB, "does not list this file"),
+    ("minisign -S -s ../other.key -m SHA256SUMS", "but the trusted key is"),
+    ("minisign -S -s ../ours.key -m %s -x SHA256SUMS.minisig" % DEB, "does not match its signature"),
+    ("sed -i '3s/$/ changed/' SHA256SUMS.minisig", "does not match its signature"),
+    ("sed -i 4d SHA256SUMS.minisig", "is not a signature"),
+    ("rm SHA256SUMS.minisig", "SHA256SUMS.minisig is missing"),
+], ids=["package", "sums", "renamed", "other_key", "other_file", "comment", "truncated", "unsigned"])
+def test_a_changed_release_is_refused_before_any_server_changes(signed, change, reason):
+    shell(signed, change)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert done.returncode == 1 and reason in done.stdout, done
+    assert done.stderr.startswith("Error: upgrade_verification_failed: nothing was changed")
+    assert not signed.asked(INSTALL)
+
+
+def test_a_bad_package_for_the_last_server_stops_the_first(signed):
+    shell(signed, "echo content >jaco_1.9~deb12_arm64.deb")
+    signed.machines["b"] = server(signed, architecture="arm64")
+    assert signed.jaco("server", "upgrade", "dist").returncode == 1 and not signed.asked(INSTALL)
+
+
+def test_a_cluster_without_a_key_is_upgraded_with_a_warning(signed):
+    signed.machines["b"] = server(signed, key=None)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert done.returncode == 0 and "has no trusted key, so packages are not verified" in done.stderr
+    assert signed.asked(INSTALL) == ["a", "b"] and not signed.asked(WRITE_KEY)
+
+
+def test_an_older_signed_release_needs_allow_downgrade(signed):
+    signed.machines = {host: server(signed, installed="2.0~deb12") for host in "ab"}
+    done = signed.jaco("server", "upgrade", "dist")
+    assert done.returncode == 1 and "add --allow-downgrade" in done.stdout and not signed.asked(INSTALL)
+    assert signed.jaco("server", "upgrade", "--allow-downgrade", "dist").returncode == 0
+    assert signed.asked(INSTALL) == ["a", "b"]
+
+
+def test_a_silent_server_or_a_damaged_or_different_key_stops_the_upgrade(signed):
+    (signed.path / "damaged.pub").write_text("")
+    for machines, reason in (({"a": server(signed, key=None)}, "No route to host"),
+                             ({"a": server(signed, key=None), "b": server(signed, key="damaged")}, "unreadable"),
+                             ({"a": server(signed, key="other"), "b": server(signed)}, "trust different keys")):
+        signed.machines = machines
+        done = signed.jaco("server", "upgrade", "dist")
+        assert "nothing was changed" in done.stderr and reason in done.stderr and not signed.asked(INSTALL), done
+
+
+def test_a_new_server_gets_the_key_and_only_a_signed_current_package(signed):
+    signed.machines["c"] = {"initialised": {}, **server(signed, key=None, installed=""), **member("n3")}
+    assert signed.jaco("server", "add", "--package", "dist", "c").returncode == 0
+    assert signed.asked(INSTALL) == signed.asked(WRITE_KEY) == ["c"]
+    signed.machines["b"] = server(signed, installed="2.0~deb12")
+    assert "it is older than 2.0" in signed.jaco("server", "add", "--package", "dist", "c").stdout
+    assert not signed.asked(INSTALL)
+    signed.machines["b"] = server(signed)
+    shell(signed, "echo x >>" + DEB)
+    assert "its checksum differs" in signed.jaco("server", "add", "--package", "dist", "c").stdout
+    assert not signed.asked(INSTALL)
+
+
+def test_server_trust_shows_sets_and_removes_the_key_and_refuses_a_secret_one(signed):
+    said = signed.jaco("server", "trust").stdout
+    assert "a  has no trusted key" in said and "b  trusts key " in said
+    assert "not a public key" in signed.jaco("server", "trust", "ours.key").stderr and not signed.asked("")
+    assert signed.jaco("server", "trust", "ours.pub").returncode == 0
+    assert sorted(signed.asked(WRITE_KEY)) == ["a", "b"] and signed.asked("key_rotated") == ["a"]
+    assert signed.jaco("server", "trust", "--remove").returncode == 0
+    assert sorted(signed.asked("rm -f /etc/jaco/release.pub")) == ["a", "b"]
