@@ -110,6 +110,7 @@ static const struct {
 	{CONTAINER "Healthcheck/Timeout", "healthcheck.timeout", DURATION},
 	{CONTAINER "Healthcheck/Retries", "healthcheck.retries", AS_IS},
 	{CONTAINER "Healthcheck/StartPeriod", "healthcheck.start_period", DURATION},
+	{CONTAINER "Healthcheck/StartInterval", "healthcheck.start_interval", DURATION},
 	{"TaskTemplate/LogDriver/Name", "logging.driver", AS_IS},
 	{"TaskTemplate/LogDriver/Options", "logging.options", AS_IS},
 	{"Mode/Replicated/Replicas", "deploy.replicas", NUMBER},
@@ -247,6 +248,7 @@ static json_t *spec_render_mount(const struct stack_file *stack, const json_t *m
 		 json_incref(import_get(mount, "BindOptions/Propagation")));
 	spec_put(out, "volume.nocopy", json_incref(import_get(mount, "VolumeOptions/NoCopy")));
 	spec_put(out, "volume.subpath", json_incref(import_get(mount, "VolumeOptions/Subpath")));
+	spec_put(out, "image.subpath", json_incref(import_get(mount, "ImageOptions/Subpath")));
 	spec_put(out, "tmpfs.size",
 		 spec_convert(import_get(mount, "TmpfsOptions/SizeBytes"), AS_IS));
 	return out;

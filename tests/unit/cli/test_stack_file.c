@@ -107,6 +107,17 @@ JT_CASE(data_is_taken_over_or_named)
 	check("my-shop", MOUNTS, expected);
 }
 
+JT_CASE(start_interval_and_image_subpath_are_imported)
+{
+	check("shop",
+	      "[{'Spec': {'Name': 'shop_web', 'TaskTemplate': {'ContainerSpec': {"
+	      "'Image': 'web', 'Healthcheck': {'StartInterval': 2000000000}, 'Mounts': ["
+	      "{'Type': 'image', 'Source': 'assets:1', 'Target': '/css', 'ImageOptions': "
+	      "{'Subpath': 'css'}}]}}, 'Mode': {'Replicated': {}}}}]",
+	      "{'services':{'web':{'image':'web','healthcheck':{'start_interval':'2s'},'volumes':["
+	      "{'type':'image','source':'assets:1','target':'/css','image':{'subpath':'css'}}]}}}");
+}
+
 JT_CASE(a_short_name_needs_the_stack_before_it)
 {
 	JT_STR(stack_file_short("shop", "shop_db"), "db");
@@ -115,4 +126,5 @@ JT_CASE(a_short_name_needs_the_stack_before_it)
 }
 
 JT_MAIN(JT_RUN(what_people_said_comes_back), JT_RUN(data_is_taken_over_or_named),
+	JT_RUN(start_interval_and_image_subpath_are_imported),
 	JT_RUN(a_short_name_needs_the_stack_before_it))
