@@ -19,6 +19,7 @@
 #define LEADER_MS   5000
 #define AGAIN_MS    1000 /* retry delay while there is no leader */
 #define QUERIES_MAX 30
+#define POSTS_MAX   8 /* about two minutes, unless the receiver asks for longer pauses */
 #define NO_LEADER   "the leader is not known"
 
 struct change {
@@ -32,7 +33,7 @@ struct change {
 	int64_t over_ms;     /* when it first looked finished; 0: not finished */
 	struct jaco_pending *leader_call;
 	struct jaco_timer again;
-	unsigned n_queries;
+	unsigned n_queries, n_posts;
 	struct jaco_http_call *post;
 	size_t n_spans;
 	bool is_done; /* kept only so that it is not traced again */
@@ -79,8 +80,13 @@ static void traces_on_sent(void *ctx, const struct jaco_http_reply *reply,
 	struct traces *traces = change->traces;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *why = jaco_otlp_check(reply, err, NULL, &arena);
+	int64_t pause_ms = jaco_otlp_retry_ms(reply, err, change->n_posts);
 
 	change->post = NULL;
+	if (pause_ms >= 0 && change->n_posts < POSTS_MAX) {
+		jaco_timer_arm(&change->again, CHAOS_NUMBER(again_ms, pause_ms));
+		return;
+	}
 	if (why) {
 		traces_drop(change, why);
 	} else {
@@ -96,6 +102,7 @@ static void traces_send(struct change *change)
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 
 	change->n_spans = otlp_print(&change->trace, change->outcome, traces->daemon->host, &body);
+	change->n_posts++;
 	change->post = jaco_otlp_post(traces->http, traces->daemon->config.otlp_endpoint,
 				      JACO_OTLP_TRACES, &body, traces_on_sent, change);
 }
@@ -132,20 +139,30 @@ static void traces_on_leader(void *ctx, const void *out, const struct jaco_err *
 	}
 }
 
-static void traces_query_leader(struct jaco_timer *timer, void *ctx)
+static void traces_query_leader(struct change *change)
 {
 	static const struct wire_nothing nothing;
-	struct change *change = ctx;
 
 	change->leader_call =
 		jaco_client_call(&change->traces->daemon->raftd, &wire_raftd_cluster_status,
 				 &nothing, LEADER_MS, traces_on_leader, change);
 }
 
+/* The node that made the first attempt also retries, since the others have dropped the trace. */
+static void traces_on_again(struct jaco_timer *timer, void *ctx)
+{
+	struct change *change = ctx;
+
+	if (change->n_posts)
+		traces_send(change);
+	else
+		traces_query_leader(change);
+}
+
 static void traces_finish(struct change *change, const char *outcome)
 {
 	change->outcome = outcome;
-	traces_query_leader(NULL, change);
+	traces_query_leader(change);
 }
 
 /* --- following changes --- */
@@ -201,7 +218,7 @@ static void traces_start(struct traces *traces, const struct wire_deployment *de
 	change = jaco_alloc(sizeof(*change));
 	*change = (struct change){
 		.traces = traces, .updated = deployment->updated, .revision = deployment->revision};
-	jaco_timer_init(&traces->daemon->loop, &change->again, traces_query_leader, change);
+	jaco_timer_init(&traces->daemon->loop, &change->again, traces_on_again, change);
 	(void)jaco_str_copy(change->deployment, sizeof(change->deployment), deployment->name);
 	trace_begin(&change->trace, view, deployment, now);
 	memcpy(change->id, change->trace.id, sizeof(change->id));

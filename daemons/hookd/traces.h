@@ -3,7 +3,7 @@
  * traces.h - traces each deployment change and sends the finished trace to otlp_endpoint.
  *
  * Every hookd with an endpoint follows all changes, but only the leader's sends them.  A trace that
- * cannot be sent is dropped. */
+ * cannot be sent after several attempts is dropped. */
 #pragma once
 
 #include <sys/queue.h>

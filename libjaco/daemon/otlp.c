@@ -6,9 +6,15 @@
 
 #include <jansson.h>
 
+#include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 
 #define SEND_MS 60000 /* longer than the timeout of a proxy in front of a slow receiver */
+
+#define RETRY_MS     1000 /* the first pause; it doubles up to RETRY_MAX_MS */
+#define RETRY_MAX_MS 60000
+#define WAIT_S_MAX   600 /* upper limit for Retry-After */
 
 struct jaco_http_call *jaco_otlp_post(struct jaco_http *http, const char *endpoint,
 				      const char *path, const struct jaco_buf *body,
@@ -79,4 +85,20 @@ const char *jaco_otlp_check(const struct jaco_http_reply *reply, const struct ja
 	if (reply->status < 200 || reply->status >= 300)
 		return jaco_arena_printf(arena, "it returned status %d", reply->status);
 	return jaco_otlp_refusal(reply->body, reply->body_bytes, out_rejected, arena);
+}
+
+int64_t jaco_otlp_retry_ms(const struct jaco_http_reply *reply, const struct jaco_err *err,
+			   unsigned n)
+{
+	int64_t pause_ms = RETRY_MS, wait_s = 0;
+
+	if (err ? err->code == JACO_MESSAGE_TOO_LARGE
+		: reply->status != 429 && (reply->status < 502 || reply->status > 504))
+		return -1;
+	if (!err)
+		wait_s = jaco_retry_after_parse(jaco_http_header(reply->call, "Retry-After"),
+						jaco_time_wall_ms(), WAIT_S_MAX);
+	for (; n > 1 && pause_ms < RETRY_MAX_MS; n--)
+		pause_ms = JACO_MIN(pause_ms * 2, RETRY_MAX_MS);
+	return wait_s ? wait_s * 1000 : pause_ms + jaco_random_below((uint32_t)pause_ms / 4);
 }

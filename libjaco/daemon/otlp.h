@@ -22,6 +22,11 @@ struct jaco_http_call *jaco_otlp_post(struct jaco_http *http, const char *endpoi
 const char *jaco_otlp_check(const struct jaco_http_reply *reply, const struct jaco_err *err,
 			    uint64_t *out_rejected, struct jaco_arena *arena);
 
-/* The same for the body of a successful response. */
+/* After the @n-th failure in a row of a request: the milliseconds to wait before it is sent again,
+ * or -1 if the failure is final.  OTLP 1, "OTLP/HTTP Response". */
+int64_t jaco_otlp_retry_ms(const struct jaco_http_reply *reply, const struct jaco_err *err,
+			   unsigned n);
+
+/* Like jaco_otlp_check(), for the body of a successful response. */
 const char *jaco_otlp_refusal(const char *answer, size_t n, uint64_t *out_rejected,
 			      struct jaco_arena *arena);

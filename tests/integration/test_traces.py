@@ -113,7 +113,8 @@ def test_the_leader_changes_in_the_middle_and_the_trace_is_whole(start, store, c
     assert root["name"] == "deployment shop" and root["status"] == {}
 
 
-def test_a_dead_endpoint_is_told_once_and_forgotten_when_it_answers(start, store, collector):
+def test_a_dead_endpoint_is_told_once_and_forgotten_when_it_answers(start, store, collector, monkeypatch):
+    monkeypatch.setenv("JACO_FAULT", "set50:again_ms")
     node = start("n1")
     node.raftd.leads = True
     collector.status = 503
@@ -130,6 +131,19 @@ def test_a_dead_endpoint_is_told_once_and_forgotten_when_it_answers(start, store
     run(store, 3)
     wait(lambda: collector.traces, node.daemon.log)
     node.daemon.wait_status("no hooks")
+
+
+@pytest.mark.parametrize("status", [429, 503])
+def test_trace_is_sent_again_after_a_temporary_error(start, store, collector, status):
+    take, statuses = collector.take, [status]
+    collector.take = lambda request, body: (statuses.pop(), {}) if statuses else take(request, body)
+    node = start("n1")
+    node.raftd.leads = True
+    apply(store, 1)
+    place(store, 1)
+    run(store, 1)
+    wait(lambda: metric(node, "spans_total"), node.daemon.log)
+    assert not statuses and len(collector.traces) == 1 and metric(node, "dropped_spans_total") == 0
 
 
 def test_while_nobody_leads_a_trace_waits(start, store, collector):

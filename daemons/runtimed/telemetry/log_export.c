@@ -8,15 +8,11 @@
 #include "daemons/runtimed/telemetry/log_record.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
-#include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/otlp.h"
 
 #define REQUEST_BYTES (512u << 10) /* the last chunk from the engine may exceed it */
 #define LINGER_MS     1000         /* a request waits this long for more lines */
-#define RETRY_MS      1000         /* the first pause; it doubles up to RETRY_MAX_MS */
-#define RETRY_MAX_MS  60000
-#define WAIT_S_MAX    600   /* upper limit for Retry-After */
 #define REOPEN_MS     10000 /* before reopening a log after an error */
 #define AGAIN_MS      100   /* before reopening a log after its end */
 #define REPORT_MS     30000
@@ -58,7 +54,7 @@ struct log_export {
 	struct jaco_buf request;
 	size_t n_posted; /* lines in @request; 0: none is in progress */
 	struct jaco_http_call *post;
-	int64_t pause_ms;
+	unsigned n_attempts;
 
 	char problem[JACO_TEXT_MAX];    /* "": there is none */
 	uint64_t n_lost, n_lost_before; /* since the problem began; at the last report */
@@ -206,34 +202,11 @@ static void export_settle(struct log_export *export)
 	}
 	memory_poke(export->rt);
 	export->n_posted = 0;
-	export->pause_ms = 0;
+	export->n_attempts = 0;
 	if (export->waiting_bytes >= REQUEST_BYTES)
 		export_flush(export);
 	else if (export->n_waiting)
 		jaco_timer_arm_if_idle(&export->linger, LINGER_MS);
-}
-
-/* OTLP 1, "OTLP/HTTP Response": all other failures are final, also a response that is too large. */
-static bool export_may_retry(const struct jaco_http_reply *reply, const struct jaco_err *err)
-{
-	if (err)
-		return err->code != JACO_MESSAGE_TOO_LARGE;
-	return reply->status == 429 || (reply->status >= 502 && reply->status <= 504);
-}
-
-static void export_retry(struct log_export *export, const struct jaco_http_reply *reply)
-{
-	int64_t wait_s =
-		reply ? jaco_retry_after_parse(jaco_http_header(reply->call, "Retry-After"),
-					       jaco_time_wall_ms(), WAIT_S_MAX)
-		      : 0;
-
-	export->pause_ms =
-		JACO_MIN(export->pause_ms ? export->pause_ms * 2 : RETRY_MS, RETRY_MAX_MS);
-	jaco_timer_arm(&export->retry,
-		       wait_s ? wait_s * 1000
-			      : export->pause_ms +
-					jaco_random_below((uint32_t) export->pause_ms / 4));
 }
 
 static void export_on_posted(void *ctx, const struct jaco_http_reply *reply,
@@ -244,12 +217,13 @@ static void export_on_posted(void *ctx, const struct jaco_http_reply *reply,
 	struct runtimed *rt = export->rt;
 	uint64_t rejected;
 	const char *why = jaco_otlp_check(reply, err, &rejected, &arena);
+	int64_t pause_ms = jaco_otlp_retry_ms(reply, err, ++export->n_attempts);
 
 	export->post = NULL;
 	export->is_failing = why != NULL;
-	if (why && export_may_retry(reply, err)) {
+	if (pause_ms >= 0) {
 		export_fail(export, why);
-		export_retry(export, reply);
+		jaco_timer_arm(&export->retry, pause_ms);
 		return;
 	}
 	if (why) {
