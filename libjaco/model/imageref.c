@@ -176,3 +176,24 @@ bool jaco_imageref_registry_key(const char *text, char out[static JACO_REGKEY_BY
 	return jaco_str_format(out, JACO_REGKEY_BYTES, "docker.io%s",
 			       strcmp(path, "/v1") == 0 ? "" : path);
 }
+
+static bool imageref_split_tag(const char *image, struct parts *out)
+{
+	if (!split(image, out))
+		return false;
+	if (!out->tag) {
+		out->tag = "latest";
+		out->n_tag = strlen(out->tag);
+	}
+	return true;
+}
+
+bool jaco_imageref_is_same_tag(const char *a, const char *b)
+{
+	char repository_a[JACO_REGKEY_BYTES], repository_b[JACO_REGKEY_BYTES];
+	struct parts x, y;
+
+	return imageref_split_tag(a, &x) && imageref_split_tag(b, &y) && x.n_tag == y.n_tag &&
+	       memcmp(x.tag, y.tag, x.n_tag) == 0 && jaco_imageref_repository(a, repository_a) &&
+	       jaco_imageref_repository(b, repository_b) && strcmp(repository_a, repository_b) == 0;
+}

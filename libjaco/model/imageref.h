@@ -26,6 +26,9 @@ bool jaco_imageref_is_valid(const char *image);
  * when it is no reference. */
 bool jaco_imageref_repository(const char *image, char out[static JACO_REGKEY_BYTES]);
 
+/* Do @a and @b name the same tag of the same repository?  Digests are ignored. */
+bool jaco_imageref_is_same_tag(const char *a, const char *b);
+
 /* Canonical HOST[:PORT][/NAMESPACE] of a registry as typed at login: lower case, without scheme,
  * query, fragment, trailing slashes and default port; Docker Hub's other names become docker.io.
  * False: not a valid registry. */

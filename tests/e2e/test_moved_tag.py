@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Registries: a new image under the same tag, as from a pipeline, and images that are built here."""
+import hashlib
+import json
 import os
 import shutil
 import signal
@@ -145,6 +147,37 @@ def test_follow_tag_rolls_out_each_new_image_once(host, tmp_path):
     lab.wait_for("the note", lambda: "gets no new images" in host.do("status"), 90)
     host.registry.send_signal(signal.SIGCONT)
     lab.wait_for("its end", lambda: "gets no new images" not in host.do("status"))
+    host.delete("follow")
+
+
+def publish_index(host, own, foreign):
+    """Make the tag an index with these versions for the platform of this machine and for another one."""
+    url, kind = "http://127.0.0.1:5000/v2/team/app/manifests/", "application/vnd.docker.distribution.manifest."
+    entries = []
+    for version, arch in (own, host.api.call("GET", "/version")["Arch"]), (foreign, "s390x"):
+        body = subprocess.check_output(host.enter("curl", "-sf", "-H", "Accept: %sv2+json" % kind, url + str(version)))
+        entries.append({"mediaType": kind + "v2+json", "size": len(body),
+                        "digest": "sha256:" + hashlib.sha256(body).hexdigest(),
+                        "platform": {"os": "linux", "architecture": arch}})
+    lab.sh(*host.enter("curl", "-sf", "-X", "PUT", "-H", "Content-Type: %slist.v2+json" % kind, url + "latest", "-d",
+                       json.dumps({"schemaVersion": 2, "mediaType": kind + "list.v2+json", "manifests": entries})))
+
+
+def test_follow_tag_ignores_a_platform_that_is_not_in_use(host, tmp_path):
+    for version in 1, 2:
+        push(host, version, IMAGE.replace("latest", str(version)))
+    publish_index(host, 1, 1)
+    folder = write(tmp_path, "follow", ", pull_policy: always")
+    (tmp_path / "jaco.yaml").write_text("deployment: follow\nservices: [{name: app, follow_tag: 1m}]\n")
+    host.do("apply", folder, "--wait")
+    publish_index(host, 1, 2)
+    await_checks(host)
+    assert revisions(host) == [1]
+    publish_index(host, 2, 2)
+    lab.wait_for("the new image", lambda: host.running("follow", 1) and content(host, "follow") == [2])
+    publish_index(host, 2, 1)
+    await_checks(host)
+    assert revisions(host) == [2, 1]
     host.delete("follow")
 
 

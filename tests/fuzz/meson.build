@@ -36,6 +36,7 @@ fuzz_deps = {
     'tsig': [dep_certd],
     'verify': [dep_runtimed],
     'challenge': [dep_runtimed],
+    'index': [dep_runtimed],
 }
 
 if fuzz

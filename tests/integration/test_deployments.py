@@ -442,6 +442,34 @@ def test_a_deployment_in_force_keeps_its_volumes(node):
     assert not remove("unavailable", "runtimed")
 
 
+def test_follow_tag_moves_all_services_of_the_image_in_one_revision(node):
+    rpc, digest = node.rpc(), "c" * 64
+    compose = b"""services:
+  web: {image: app}
+  worker: {image: 'docker.io/library/app:latest', pull_policy: always}
+  other: {image: 'app:1'}
+"""
+
+    def apply(text):
+        return rpc.call("deploy.apply", jaco=b"deployment: one\nservices: [{name: web, follow_tag: 1m}]\n",
+                        compose=text)["revision"]
+
+    def record():
+        return msgpack.unpackb(rpc.call("kv.get", key="/deployment/one")["entry"]["value"])
+
+    def moved():
+        return {service["name"] for service in record()["services"] if service["image"].endswith(digest)}
+
+    apply(compose)
+    node.rpc("runtimed").call("deploy.follow", deployment="one", service="web", image="app", digest=digest)
+    assert (record()["revision"], record()["continues"], moved()) == (2, 1, {"web", "worker"})
+    assert apply(compose) == 2
+    assert apply(compose + b"  mailer: {image: app}\n") == 3 and moved() == {"web", "worker", "mailer"}
+    assert "continues" not in record()
+    rpc.call("deploy.rollback", deployment="one", to=1)
+    assert not moved()
+
+
 def test_a_followed_tag_is_part_of_its_revision(node):
     """Its digest stays through an apply and a rollback, beside sealed secrets and chosen data."""
     rpc, runtimed = node.rpc(), node.rpc("runtimed")

@@ -23,6 +23,7 @@ from test_runtimed_care import (  # noqa: F401 - tests
     test_a_volume_goes_out_and_another_is_filled,
     test_files_go_both_ways,
 )
+from test_runtimed_follow import following
 from test_runtimed import (  # noqa: F401 - tests
     test_a_container_has_ipv6_if_its_network_does,
     test_a_killed_container_is_back_with_its_address,
@@ -90,6 +91,12 @@ def test_a_check_that_podman_calls_unhealthy_is_no_success(lab):
     check()
     sick = lab.wait_told(rid, lambda g: not g.get("healthy"), "is out of service", since=told)
     assert sick["state"] == "degraded" and sick["code"] == "health_gate_failed"
+
+
+def test_follow_tag_reports_the_error_of_the_registry_and_not_of_podman(lab):
+    """The registry has no HEAD, and Podman cannot query it instead."""
+    with following(lab, lab.engine.socket, "GET") as rid:
+        lab.wait(lambda: "HTTP status 501" in lab.seen(rid).get("not_followed", ""), "the reason is published")
 
 
 class Node(Lab):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What jaco-runtimed does when the engine or a person changes something under a container: its words stay, late
 work is adopted, lost networks come back, guests follow their owner."""
+import contextlib
 import os
 import subprocess
 import sys
@@ -70,29 +71,41 @@ class Registry(http.server.BaseHTTPRequestHandler):
         self.send_header("Docker-Content-Digest", "sha256:" + hashlib.sha256(LIST).hexdigest())
         self.end_headers()
         self.wfile.write(LIST if self.command == "GET" else b"")
-setattr(Registry, "do_" + sys.argv[1], Registry.answer)
+    def challenge(self):
+        self.send_response(401)
+        self.send_header("WWW-Authenticate", "Negotiate")
+        self.end_headers()
+for method in sys.argv[1:]:
+    method, _, how = method.partition("=")
+    setattr(Registry, "do_" + method, getattr(Registry, how or "answer"))
 http.server.ThreadingHTTPServer(("127.0.0.1", 5001), Registry).serve_forever()
 """ % (("application/vnd.docker.distribution.manifest.list.v2+json",) * 2)
 
 
-@pytest.mark.parametrize("method", ["GET", "HEAD"])
-def test_follow_tag_reports_why_a_new_image_is_refused(lab, method):
-    """raftd refuses the new revision.  The engine queries a registry without HEAD; the proxy is not used."""
+@contextlib.contextmanager
+def following(lab, socket, methods):
+    """Yields a replica that follows a tag in a registry with these methods.  The proxy must not be used."""
     image = "127.0.0.1:5001/app:1"
     registry = subprocess.Popen(["nsenter", "--net=/run/netns/" + lab.engine.name, sys.executable, "-c", REGISTRY,
-                                 method], stderr=subprocess.DEVNULL)
+                                 *methods.split()], stderr=subprocess.DEVNULL)
     try:
-        subprocess.run(["docker", "-H", "unix://" + lab.relay.engine, "tag", "jaco/test:1", image], check=True)
+        lab.api.call("POST", "/images/jaco%2Ftest:1/tag?repo=127.0.0.1:5001/app&tag=1")
         lab.runtimed.stop()
-        lab.runtimed = Daemon("runtimed", lab.root, CONFIG % lab.relay.path, netns=lab.engine.name,
+        lab.runtimed = Daemon("runtimed", lab.root, CONFIG % socket, netns=lab.engine.name,
                               env={"JACO_FAULT": "set200:follow_ms", "http_proxy": "http://127.0.0.1:9"}).start()
         lab.apply("services: {app: {image: '%s'}}\n" % image, jaco="services: [{name: app, follow_tag: 1m}]\n",
                   jobs=["app"])
-        rid = lab.want("app", image=image)
-        lab.wait(lambda: "deploy.follow" in lab.seen(rid).get("not_followed", ""), "the reason is published")
+        yield lab.want("app", image=image)
     finally:
         registry.kill()
         registry.wait()
+
+
+@pytest.mark.parametrize("methods", ["GET", "HEAD", "GET HEAD=challenge"])
+def test_follow_tag_reports_why_a_new_image_is_refused(lab, methods):
+    """raftd refuses the new revision.  The engine queries a registry without HEAD, or with an unknown challenge."""
+    with following(lab, lab.relay.path, methods) as rid:
+        lab.wait(lambda: "deploy.follow" in lab.seen(rid).get("not_followed", ""), "the reason is published")
 
 
 def test_what_was_made_beside_its_network_waits_for_it(lab):

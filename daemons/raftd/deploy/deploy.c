@@ -22,6 +22,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/records.h"
 
@@ -326,9 +327,11 @@ static void keep_overrides(const struct apply *apply, struct wire_deployment *de
 		if (!old)
 			continue;
 		service->restart_nonce = old->restart_nonce;
-		service->followed = moved && jaco_str_eq(moved->service, service->name)
-					    ? moved->digest
-					    : old->followed;
+		if (service->image && old->image &&
+		    jaco_imageref_is_same_tag(service->image, old->image))
+			service->followed = old->followed;
+		if (moved && service->image && jaco_str_ends(service->image, moved->digest))
+			service->followed = moved->digest;
 		if (service->job && old->job)
 			service->job->asked = old->job->asked;
 		if (old->scaled && before && before->replicas == service->replicas &&
@@ -555,6 +558,7 @@ static int inherit(struct apply *apply, struct wire_deployment *deployment, stru
 		   struct jaco_err *err)
 {
 	struct jaco_arena *arena = apply->call->arena;
+	const struct wire_deployment *old = &apply->old;
 	const char *name = deployment->name;
 
 	deployment->revision = apply->old.revision + 1;
@@ -574,6 +578,8 @@ static int inherit(struct apply *apply, struct wire_deployment *deployment, stru
 	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
 		apply->next.previous = apply->old.previous;
 	deployment->previous = apply->next.previous;
+	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
+		deployment->continues = old->continues ? old->continues : old->revision;
 	return 0;
 }
 

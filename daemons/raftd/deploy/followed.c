@@ -5,24 +5,53 @@
 
 #include "daemons/raftd/deploy/volume.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 
 #define FOLLOWED_MARK                                                                              \
 	VOLUME_APPENDED_MARK "the images that follow_tag has found.\n" JACO_FOLLOWED_KEY ":\n"
 #define FOLLOWED_AT "@sha256:"
 
-/* The digest that @service inherits from @base, or NULL.  Without follow_tag, pull_policy: always
- * pulls the tag's current image instead. */
-static const char *followed_find(const struct jaco_manifest *base,
-				 const struct jaco_service *service)
+/* Does @service pull the tag @image? */
+static bool followed_is_user(const struct jaco_service *service, const char *image)
 {
-	const struct jaco_service *old = base ? jaco_manifest_service(base, service->name) : NULL;
-	const char *at;
+	return !service->build.is_set && !strchr(service->image, '@') &&
+	       jaco_imageref_is_same_tag(service->image, image);
+}
 
-	if (!old || !old->is_followed || !jaco_str_starts(old->image, service->image) ||
-	    (!service->follow_ms && service->pull_policy == JACO_PULL_ALWAYS))
+/* Does any service follow the tag of @service? */
+static bool followed_is_active(const struct jaco_manifest *manifest,
+			       const struct jaco_service *service)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (manifest->services[i].follow_ms &&
+		    followed_is_user(service, manifest->services[i].image))
+			return true;
+	return false;
+}
+
+static const char *followed_digest(const struct jaco_service *service)
+{
+	const char *at = service->is_followed ? strstr(service->image, FOLLOWED_AT) : NULL;
+
+	return at ? at + strlen(FOLLOWED_AT) : NULL;
+}
+
+/* The digest that @service inherits from @base, or NULL.  A new user of a followed tag gets the
+ * image of the others.  Without follow_tag, pull_policy: always pulls the tag's current image. */
+static const char *followed_find(const struct jaco_manifest *base,
+				 const struct jaco_service *service, bool is_active)
+{
+	const struct jaco_service *old = jaco_manifest_service(base, service->name);
+
+	if (!is_active && service->pull_policy == JACO_PULL_ALWAYS)
 		return NULL;
-	at = old->image + strlen(service->image);
-	return jaco_str_starts(at, FOLLOWED_AT) ? at + strlen(FOLLOWED_AT) : NULL;
+	if (old && followed_is_user(service, old->image))
+		return followed_digest(old);
+	for (size_t i = 0; is_active && i < base->n_services; i++)
+		if (base->services[i].is_followed &&
+		    followed_is_user(service, base->services[i].image))
+			return followed_digest(&base->services[i]);
+	return NULL;
 }
 
 bool followed_keep(const struct jaco_manifest *base, const struct jaco_manifest *manifest,
@@ -38,10 +67,11 @@ bool followed_keep(const struct jaco_manifest *base, const struct jaco_manifest 
 	jaco_buf_add_str(&text, FOLLOWED_MARK);
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
-		bool has_moved =
-			moved && service->follow_ms && jaco_str_eq(moved->service, service->name);
-		const char *digest = has_moved ? moved->digest : followed_find(base, service);
+		bool is_active = followed_is_active(manifest, service);
+		const char *digest = base ? followed_find(base, service, is_active) : NULL;
 
+		if (moved && is_active && followed_is_user(service, moved->image))
+			digest = moved->digest;
 		if (!digest)
 			continue;
 		jaco_buf_printf(&text, "  \"%s\": \"sha256:%s\"\n", service->name, digest);

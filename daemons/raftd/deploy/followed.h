@@ -12,7 +12,7 @@
 /* Append to @compose the digests from @base for the services whose image: is unchanged.
  *
  * @base   another revision of the deployment, or NULL
- * @moved  a service with a new digest, or NULL
+ * @moved  a tag with a new digest, which all its services get; or NULL
  *
  * Returns true if any were added; the caller must then parse the document again. */
 bool followed_keep(const struct jaco_manifest *base, const struct jaco_manifest *manifest,

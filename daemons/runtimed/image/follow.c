@@ -3,11 +3,15 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/image/index.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/tag.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/fault.h"
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/wire/records.h"
 
 #define FOLLOW_CALL_MS  10000
 #define FOLLOW_AGAIN_MS 30000 /* after a new image, and while a rollout is in progress */
@@ -72,32 +76,169 @@ static void follow_report(const struct slot *slot, struct image *image, const ch
 					     &req, FOLLOW_CALL_MS, on_follow_reported, image);
 }
 
-/* True if this image was tried before, even if it was rolled back. */
-static bool follow_was_tried(const struct slot *slot, const char *digest)
+/* The digest that a new one is compared with: the last that was tried, even if it was rolled back,
+ * or else the running one.  "": the image did not come from a registry. */
+static void follow_baseline(const struct slot *slot, char out[static ENGINE_ID_BYTES])
+{
+	const struct wire_service *service = jaco_records_service(
+		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment),
+		slot->service_name);
+	const char *at = strchr(slot->made_of, '@');
+
+	if (service && service->followed)
+		(void)jaco_str_format(out, ENGINE_ID_BYTES, FOLLOW_SHA256 "%s", service->followed);
+	else
+		(void)jaco_str_copy(out, ENGINE_ID_BYTES, at ? at + 1 : "");
+}
+
+/* A service without replicas, such as a job between its runs, may start on any node. */
+static bool follow_uses_node(const struct slot *slot, const char *service, const char *host,
+			     struct jaco_arena *arena)
+{
+	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", slot->deployment, service);
+	const struct jaco_view_entry *entry;
+	bool is_placed = false;
+
+	JACO_VIEW_FOREACH(slot->rt->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+
+		for (size_t i = 0; i < replica->generations.n; i++)
+			if (jaco_str_eq(replica->generations.v[i].host, host))
+				return true;
+		is_placed |= replica->generations.n > 0;
+	}
+	return !is_placed;
+}
+
+static const char *follow_add_platform(const char *list, const char *platform,
+				       struct jaco_arena *arena)
+{
+	const char *word =
+		jaco_arena_printf(arena, " %s%s ", strchr(platform, '/') ? "" : "linux/", platform);
+
+	return strstr(list, word) ? list : jaco_arena_printf(arena, "%s%s", list, word);
+}
+
+/* The platforms on which the deployment of @slot runs its tag, separated by spaces. */
+static const char *follow_platforms(const struct slot *slot, struct jaco_arena *arena)
 {
 	const struct wire_deployment *deployment =
 		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment);
+	const struct jaco_view_entry *entry;
+	const char *list = "";
 
-	for (size_t i = 0; deployment && i < deployment->services.n; i++)
-		if (jaco_str_eq(deployment->services.v[i].name, slot->service_name))
-			return jaco_str_eq(deployment->services.v[i].followed,
-					   digest + strlen(FOLLOW_SHA256));
-	return true;
+	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+
+		if (!service->image ||
+		    !jaco_imageref_is_same_tag(service->image, slot->service->image))
+			continue;
+		JACO_VIEW_FOREACH(slot->rt->view, "/node/", entry) {
+			const struct wire_node *node = entry->msg;
+			const char *platform = service->platform ? service->platform : node->arch;
+
+			if (platform && follow_uses_node(slot, service->name, node->host, arena))
+				list = follow_add_platform(list, platform, arena);
+		}
+	}
+	return list;
+}
+
+/* Identifies a comparison, so that the manifests are downloaded once, and not at every check. */
+static uint64_t follow_comparison(const struct slot *slot, const struct image_follow *follow)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	uint64_t hash = jaco_hash_text(JACO_HASH_START, follow->digest);
+
+	hash = jaco_hash_text(hash, follow->baseline);
+	return jaco_hash_text(hash, follow_platforms(slot, &arena));
+}
+
+/* The first slot for which the last check of @image may have found an update; NULL: none.  Sets the
+ * baseline to that slot's. */
+static struct slot *follow_find_outdated(struct image *image)
+{
+	struct image_follow *follow = &image->follow;
+	struct slot *slot;
+
+	TAILQ_FOREACH(slot, &image->rt->slots, entry) {
+		if (!follow_is_responsible(slot) || follow_image(slot) != image ||
+		    jaco_str_eq(slot->c.image_id, follow->id))
+			continue;
+		follow_baseline(slot, follow->baseline);
+		if (!jaco_str_eq(follow->baseline, follow->digest) &&
+		    slot->follow_skipped != follow_comparison(slot, follow))
+			return slot;
+	}
+	return NULL;
+}
+
+/* Without both manifests, any new digest is an update. */
+static bool follow_is_update(const struct slot *slot, const struct image_follow *follow,
+			     const char *json, size_t bytes)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct index_document now = {follow->baseline, json, bytes};
+	const struct index_document next = {follow->digest, follow->manifest.data,
+					    follow->manifest.n};
+
+	return !json || !next.bytes || index_is_update(&now, &next, follow_platforms(slot, &arena));
+}
+
+static void on_follow_old_manifest(void *ctx, const char *json, size_t bytes)
+{
+	struct image *image = ctx;
+	struct image_follow *follow = &image->follow;
+	char requested[ENGINE_ID_BYTES];
+	struct slot *slot;
+
+	follow->query = NULL;
+	memcpy(requested, follow->baseline, sizeof(requested));
+	slot = follow_find_outdated(image);
+	if (slot && jaco_str_eq(follow->baseline, requested)) {
+		if (follow_is_update(slot, follow, json, bytes))
+			follow_report(slot, image, follow->digest);
+		else
+			slot->follow_skipped = follow_comparison(slot, follow);
+	}
+	if (!follow->rpc)
+		follow_record_result(follow, NULL);
+	jaco_buf_fini(&follow->manifest);
+	runtimed_poke(image->rt);
+}
+
+static void on_follow_new_manifest(void *ctx, const char *json, size_t bytes)
+{
+	struct image *image = ctx;
+
+	if (!json) {
+		on_follow_old_manifest(image, NULL, 0);
+		return;
+	}
+	jaco_buf_add(&image->follow.manifest, json, bytes);
+	image->follow.query = tag_read_manifest(image->rt, image->name, image->follow.baseline,
+						on_follow_old_manifest, image);
 }
 
 static void on_follow_tag(void *ctx, const char *digest, const char *id, const struct jaco_err *err)
 {
 	struct image *image = ctx;
-	const struct slot *slot;
+	struct image_follow *follow = &image->follow;
+	const struct slot *slot = NULL;
 
-	image->follow.query = NULL;
-	TAILQ_FOREACH(slot, &image->rt->slots, entry)
-		if (!err && !image->follow.rpc && follow_is_responsible(slot) &&
-		    follow_image(slot) == image && !jaco_str_eq(slot->c.image_id, id) &&
-		    !follow_was_tried(slot, digest))
-			follow_report(slot, image, digest);
-	if (!image->follow.rpc)
-		follow_record_result(&image->follow, err);
+	follow->query = NULL;
+	if (!err) {
+		(void)jaco_str_copy(follow->digest, sizeof(follow->digest), digest);
+		(void)jaco_str_copy(follow->id, sizeof(follow->id), id);
+		slot = follow_find_outdated(image);
+	}
+	if (!slot)
+		follow_record_result(follow, err);
+	else if (follow->baseline[0])
+		follow->query = tag_read_manifest(image->rt, image->name, digest,
+						  on_follow_new_manifest, image);
+	else
+		follow_report(slot, image, digest);
 	runtimed_poke(image->rt);
 }
 

@@ -8,6 +8,7 @@
 #include "daemons/runtimed/decide/backoff.h"
 #include "daemons/runtimed/decide/plan.h"
 #include "daemons/runtimed/engine/engine.h"
+#include "libjaco/base/buf.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/rpc.h"
 
@@ -24,6 +25,9 @@ struct image_follow {
 	int64_t due_ms;           /* monotonic: the next check */
 	unsigned n_failed;        /* failed checks in a row */
 	char error[JACO_ERR_TEXT_MAX];
+	char digest[ENGINE_ID_BYTES], id[ENGINE_ID_BYTES]; /* of the tag, at the last check */
+	char baseline[ENGINE_ID_BYTES];                    /* the digest that it is compared with */
+	struct jaco_buf manifest; /* of @digest, during the comparison */
 };
 
 struct image {

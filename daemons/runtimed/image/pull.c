@@ -30,6 +30,7 @@ static void image_cancel_all(struct image *image)
 	image_fetch_cancel(image->fetch);
 	jaco_client_cancel(image->rpc);
 	jaco_client_cancel(image->follow.rpc);
+	jaco_buf_fini(&image->follow.manifest);
 	image->follow = (struct image_follow){.due_ms = 0};
 	image->call = NULL;
 	image->tag = NULL;

@@ -32,6 +32,7 @@ struct tag_query {
 	struct jaco_buf authorization;     /* header; empty before the first challenge */
 	char digest[ENGINE_ID_BYTES];
 	tag_fn *done;
+	tag_manifest_fn *on_manifest; /* instead of done: download @digest */
 	void *ctx;
 };
 
@@ -66,7 +67,10 @@ void tag_cancel(struct tag_query *query)
 
 static void tag_end(struct tag_query *query, const char *id, const struct jaco_err *err)
 {
-	query->done(query->ctx, err ? NULL : query->digest, id, err);
+	if (query->on_manifest)
+		query->on_manifest(query->ctx, NULL, 0);
+	else
+		query->done(query->ctx, err ? NULL : query->digest, id, err);
 	jaco_life_end(&query->life);
 }
 
@@ -118,7 +122,7 @@ static bool tag_is_hub(const struct tag_query *query)
 /* Not for Docker Hub, which counts the engine's request as a pull.  Podman has no such request. */
 static void tag_ask_engine(struct tag_query *query, const struct jaco_err *why)
 {
-	if (tag_is_hub(query) || engine_info(query->rt->engine)->is_podman)
+	if (query->on_manifest || tag_is_hub(query) || engine_info(query->rt->engine)->is_podman)
 		tag_end(query, "", why);
 	else
 		query->call = engine_image_digest(
@@ -239,7 +243,13 @@ static void tag_authorize(struct tag_query *query, const char *header)
 	}
 }
 
-static void on_tag_head(void *ctx, const struct jaco_http_reply *reply, const struct jaco_err *err)
+static void tag_on_manifest(struct tag_query *query, const struct jaco_http_reply *reply)
+{
+	query->on_manifest(query->ctx, reply->body, reply->body_bytes);
+	jaco_life_end(&query->life);
+}
+
+static void on_tag_reply(void *ctx, const struct jaco_http_reply *reply, const struct jaco_err *err)
 {
 	struct tag_query *query = ctx;
 	const char *digest = err ? NULL : jaco_http_header(reply->call, "Docker-Content-Digest");
@@ -249,6 +259,8 @@ static void on_tag_head(void *ctx, const struct jaco_http_reply *reply, const st
 		tag_ask_engine(query, err);
 	else if (reply->status == 401)
 		tag_authorize(query, jaco_http_header(reply->call, "WWW-Authenticate"));
+	else if (reply->status == 200 && query->on_manifest)
+		tag_on_manifest(query, reply);
 	else if (reply->status != 200 || !digest)
 		tag_on_bad_status(query, reply->status);
 	else
@@ -267,6 +279,7 @@ static void tag_request(struct tag_query *query)
 	const char *path = strchr(query->repository, '/');
 	const char *slash = strrchr(query->image, '/');
 	const char *colon = strchr(slash ? slash : query->image, ':');
+	const char *tag = colon ? colon + 1 : "latest";
 	jaco_auto(jaco_buf) struct jaco_buf url = JACO_BUF_INIT;
 
 	jaco_buf_printf(&url, "%s://", tag_is_local(query->repository) ? "http" : "https");
@@ -274,8 +287,9 @@ static void tag_request(struct tag_query *query)
 		jaco_buf_add_str(&url, TAG_HUB_HOST);
 	else
 		jaco_buf_add(&url, query->repository, (size_t)(path - query->repository));
-	jaco_buf_printf(&url, "/v2%s/manifests/%s", path, colon ? colon + 1 : "latest");
-	tag_send(query, "HEAD", jaco_buf_str(&url), headers, on_tag_head);
+	jaco_buf_printf(&url, "/v2%s/manifests/%s", path, query->on_manifest ? query->digest : tag);
+	tag_send(query, query->on_manifest ? "GET" : "HEAD", jaco_buf_str(&url), headers,
+		 on_tag_reply);
 }
 
 static void tag_set_credential(struct tag_query *query, const struct wire_registry_secret *secret)
@@ -319,5 +333,15 @@ struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *do
 	(void)jaco_imageref_repository(image, query->repository);
 	query->rpc = jaco_client_call(&rt->daemon->raftd, &wire_raftd_registry_secrets, &nothing,
 				      TAG_MS, on_tag_credentials, query);
+	return query;
+}
+
+struct tag_query *tag_read_manifest(struct runtimed *rt, const char *image, const char *digest,
+				    tag_manifest_fn *done, void *ctx)
+{
+	struct tag_query *query = tag_resolve(rt, image, NULL, ctx);
+
+	query->on_manifest = done;
+	(void)jaco_str_copy(query->digest, sizeof(query->digest), digest);
 	return query;
 }

@@ -121,6 +121,7 @@ struct slot {
 	char made_of[JACO_IMAGE_MAX + 1]; /* digest or id of the container's image */
 	char newer[JACO_IMAGE_MAX + 1];   /* newer image found at the last handled apply */
 	uint64_t answered;                /* wall time of that apply */
+	uint64_t follow_skipped;          /* identifies a change of its tag that needs no rollout */
 	struct engine_call *inspect;
 	bool inspect_again;
 	bool is_misplaced;  /* the container has an outdated address and is recreated */
