@@ -323,7 +323,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 static int end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
 	       struct traffic *traffic, struct jaco_err *err)
 {
-	int rc = wait_converged(cli, got->deployment, NULL, wait_ms, err);
+	int rc = wait_applied(cli, got, wait_ms, err);
 
 	if (rc >= 0) {
 		traffic_report(cli, traffic, got);

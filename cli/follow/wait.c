@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/follow/outcome.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
 #include "libjaco/status/conditions.h"
@@ -18,6 +19,7 @@
 #define SHOWN_LINES      20
 #define PORT_PATIENCE_MS 10000
 #define RETRY_PATIENCE_MS 5000
+#define ROLLBACK_PATIENCE_MS 60000
 #define PULL_GAP_S        5 /* between two lines about one image on its way */
 
 struct waiter {
@@ -25,6 +27,7 @@ struct waiter {
 	const char *deployment;
 	const char *service; /* NULL: all of them, or: */
 	struct wire_strs some;
+	const struct wire_applied *applied; /* the revision to wait for; NULL: the current one */
 	uint64_t started_ms; /* wall time: rollouts that ended before are history */
 	struct jaco_shown *shown; /* by replica generation */
 	bool is_done;
@@ -171,6 +174,8 @@ static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 		const char *behind = wait_explain_behind(view, rollout, arena);
 
 		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
+		if (waiter->applied && rollout->state == JACO_ROLLOUT_ROLLED_BACK)
+			remedy = "fix this and run `jaco apply` again"; /* the hint has the rest */
 		waiter->has_failed = true;
 		jaco_err_set(&waiter->failure,
 			     jaco_code_find(rollout->code ? rollout->code : "health_gate_failed"),
@@ -389,6 +394,35 @@ static void tell_tags(struct waiter *waiter, const struct jaco_view *view, struc
 	}
 }
 
+/* False if the view does not have the awaited revision: not yet, or no longer. */
+static bool wait_has_revision(struct waiter *waiter, const struct jaco_view *view)
+{
+	if (!waiter->applied)
+		return true;
+	if (view->revision < waiter->applied->store_revision) {
+		(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),
+				    "this node has not received the revision");
+		return false;
+	}
+	waiter->has_failed = outcome_check(view, waiter->deployment, waiter->applied->revision,
+					   &waiter->failure) < 0;
+	return !waiter->has_failed;
+}
+
+/* An apply wakes each sleeping service, but the ingress reports that a moment later. */
+static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, const char *service,
+			   struct jaco_arena *arena)
+{
+	const char *key = jaco_arena_printf(arena, "awake %s", service);
+
+	if (!waiter->applied || jaco_shown_has(waiter->shown, key))
+		return false;
+	if (jaco_report_asleep(view, waiter->deployment, service))
+		return true;
+	(void)jaco_shown_is_news(&waiter->shown, key, "yes");
+	return false;
+}
+
 static void on_change(struct jaco_view *view, void *ctx)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -403,6 +437,8 @@ static void on_change(struct jaco_view *view, void *ctx)
 	if (waiter->has_failed) /* the last lines of the container stand below */
 		return;
 	progress_clear(&waiter->progress);
+	if (!wait_has_revision(waiter, view))
+		return;
 	rows = jaco_report_replicas(view, waiter->deployment, waiter->service, &arena, &n);
 	for (size_t i = 0; i < n && !waiter->progress.cli; i++)
 		wait_tell_replica(waiter->cli, &waiter->shown, view, &rows[i], &arena);
@@ -421,6 +457,8 @@ static void on_change(struct jaco_view *view, void *ctx)
 		if (waiter->must_last)
 			watch_unchecked(waiter, view, service, &arena);
 		p = jaco_report_service(view, waiter->deployment, service, &arena);
+		if (wait_is_waking(waiter, view, service->name, &arena))
+			p.wanted = JACO_MAX(service->replicas, 1u);
 		waiter->n_wanted += p.wanted;
 		if (p.failed && p.worst && !waiter->has_failed && !is_of_before(waiter, p.worst))
 			note_failure(waiter, p.worst);
@@ -488,6 +526,27 @@ static void tell_lasting(struct waiter *waiter)
 		waiter->deployment, (long long)(left + 999) / 1000);
 }
 
+/* The failure stands.  What remains is to tell whether the previous release is back. */
+static int wait_report_failure(struct waiter *waiter, const struct jaco_view *view,
+			       struct jaco_time deadline, struct jaco_err *err)
+{
+	struct cli *cli = waiter->cli;
+	struct jaco_time limit = jaco_time_add_ms(jaco_loop_now(&cli->loop), ROLLBACK_PATIENCE_MS);
+
+	if (*waiter->replica)
+		show_last_lines(waiter);
+	if (jaco_time_before(limit, deadline))
+		deadline = limit;
+	*err = waiter->failure;
+	while (waiter->applied &&
+	       !outcome_explain(view, waiter->deployment, waiter->applied->revision, err) &&
+	       cli->client.is_up && jaco_time_before(jaco_loop_now(&cli->loop), deadline)) {
+		jaco_loop_once(&cli->loop, 500);
+		*err = waiter->failure;
+	}
+	return -(int)err->code;
+}
+
 static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms,
 	       struct jaco_err *err)
 {
@@ -508,12 +567,8 @@ static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms
 			on_change(view, waiter);
 		}
 	}
-	if (waiter->has_failed) {
-		if (*waiter->replica)
-			show_last_lines(waiter);
-		*err = waiter->failure;
-		return -(int)err->code;
-	}
+	if (waiter->has_failed)
+		return wait_report_failure(waiter, view, deadline, err);
 	if (!cli->client.is_up)
 		return cli_lost(cli, err);
 	if (waiter->is_port_taken)
@@ -552,20 +607,36 @@ int wait_services(struct cli *cli, const char *deployment, struct wire_strs serv
 	return services.n == 0 || timeout_ms < 0 ? 0 : follow(&waiter, timeout_ms, err);
 }
 
-int wait_converged(struct cli *cli, const char *deployment, const char *service, int64_t timeout_ms,
-		   struct jaco_err *err)
+static int wait_until_running(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 {
-	struct waiter waiter = {
-		.cli = cli, .deployment = deployment, .service = service, .must_last = true};
+	const char *service = waiter->service;
 	int rc;
 
 	if (timeout_ms < 0)
 		return 0;
-	rc = follow(&waiter, timeout_ms, err);
+	waiter->must_last = true;
+	rc = follow(waiter, timeout_ms, err);
 	if (rc >= 0)
-		out_say(cli, "%s%s%s: %s", deployment, service ? "/" : "", service ? service : "",
-			waiter.n_wanted ? "all replicas are running" : "scaled to 0");
+		out_say(waiter->cli, "%s%s%s: %s", waiter->deployment, service ? "/" : "",
+			service ? service : "",
+			waiter->n_wanted ? "all replicas are running" : "scaled to 0");
 	return rc;
+}
+
+int wait_converged(struct cli *cli, const char *deployment, const char *service, int64_t timeout_ms,
+		   struct jaco_err *err)
+{
+	struct waiter waiter = {.cli = cli, .deployment = deployment, .service = service};
+
+	return wait_until_running(&waiter, timeout_ms, err);
+}
+
+int wait_applied(struct cli *cli, const struct wire_applied *applied, int64_t timeout_ms,
+		 struct jaco_err *err)
+{
+	struct waiter waiter = {.cli = cli, .deployment = applied->deployment, .applied = applied};
+
+	return wait_until_running(&waiter, timeout_ms, err);
 }
 
 struct gone {

@@ -24,6 +24,11 @@ int wait_asked(const struct cli *cli, int64_t *out_ms, struct jaco_err *err);
 int wait_converged(struct cli *cli, const char *deployment, const char *service, int64_t timeout_ms,
 		   struct jaco_err *err);
 
+/* The same for the revision that a command has just @applied.  If it fails, wait for the rollback
+ * too, and add the revision that serves to the error.  Errors: also those of outcome_check(). */
+int wait_applied(struct cli *cli, const struct wire_applied *applied, int64_t timeout_ms,
+		 struct jaco_err *err);
+
 /* The same for some services of @deployment, whatever becomes of the others. */
 int wait_services(struct cli *cli, const char *deployment, struct wire_strs services,
 		  int64_t timeout_ms, struct jaco_err *err);

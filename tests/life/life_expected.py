@@ -15,8 +15,6 @@ EXPECTED = [
     # Status, rollouts and advice
     Expected("release_failing", 2, "status does not look at the responses of a route"),
     Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
-    Expected("release& release", 5, "an apply that another one replaced exits 0",
-             r"(release|rollback|set_secret|stop\b)\S*& (release|rollback|set_secret|stop\b)\S*"),
     # Behaviour of docker compose
     Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
              r"release_plain_nginx\S*( .*)?"),

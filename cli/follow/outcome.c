@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/follow/outcome.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "libjaco/status/report.h"
+
+static const struct wire_rollout *
+outcome_rollout(const struct jaco_view *view, const struct wire_deployment *deployment, size_t i)
+{
+	return jaco_view_getf(view, "/rollout/%s/%s", deployment->name,
+			      deployment->services.v[i].name);
+}
+
+/* "revision 4 (rollback to revision 2)" */
+static const char *outcome_describe(const struct wire_deployment *deployment,
+				    struct jaco_arena *arena)
+{
+	const char *text = jaco_arena_printf(arena, "revision %" PRIu64, deployment->revision);
+
+	return deployment->message ? jaco_arena_printf(arena, "%s (%s)", text, deployment->message)
+				   : text;
+}
+
+static int outcome_report_rollback(const struct jaco_view *view,
+				   const struct wire_deployment *deployment, struct jaco_err *err)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
+
+		if (rollout && rollout->reason && rollout->to_revision >= deployment->undoes)
+			return jaco_err_set(err, JACO_HEALTH_GATE_FAILED,
+					    "%s/%s: revision %" PRIu64
+					    " failed and was rolled back: %.*s",
+					    deployment->name, rollout->service, deployment->undoes,
+					    (int)strcspn(rollout->reason, "\n"), rollout->reason);
+	}
+	return jaco_err_set(err, JACO_HEALTH_GATE_FAILED,
+			    "%s: revision %" PRIu64 " failed and was rolled back", deployment->name,
+			    deployment->undoes);
+}
+
+int outcome_check(const struct jaco_view *view, const char *name, uint64_t revision,
+		  struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_deployment *deployment = jaco_view_getf(view, "/deployment/%s", name);
+
+	if (!deployment || deployment->deleting || deployment->stopped)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s was %s during the rollout of revision %" PRIu64, name,
+				    deployment && !deployment->deleting ? "stopped" : "deleted",
+				    revision);
+	if (deployment->revision <= revision ||
+	    (deployment->continues && deployment->continues <= revision))
+		return 0;
+	if (deployment->undoes == revision)
+		return outcome_report_rollback(view, deployment, err);
+	jaco_err_set(err, JACO_CONFLICT,
+		     "revision %" PRIu64 " of %s was replaced by %s before its rollout finished",
+		     revision, name, outcome_describe(deployment, &arena));
+	jaco_err_detail(err, "hint", "to see who applied it, run: jaco history %s", name);
+	return -JACO_CONFLICT;
+}
+
+/* Only services that the failed revision has touched count: another may have been down before. */
+static bool outcome_explain_rollback(const struct jaco_view *view,
+				     const struct wire_deployment *deployment, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	bool is_serving = true, has_failed = false;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
+		struct jaco_report_progress progress;
+
+		if (!rollout || rollout->to_revision < deployment->undoes)
+			continue;
+		progress = jaco_report_service(view, deployment->name, &deployment->services.v[i],
+					       &arena);
+		is_serving &= progress.ready >= progress.wanted && progress.old_ready == 0;
+		has_failed |= rollout->to_revision == deployment->revision &&
+			      rollout->state == JACO_ROLLOUT_PAUSED;
+	}
+	jaco_err_detail(err, "hint", "revision %" PRIu64 " was rolled back%s %s %s",
+			deployment->undoes, is_serving ? ";" : ", but",
+			outcome_describe(deployment, &arena),
+			is_serving ? "is serving" : "is not ready");
+	jaco_err_detail(err, "rolled_back", "%" PRIu64, deployment->undoes);
+	if (is_serving)
+		jaco_err_detail(err, "serving", "%" PRIu64, deployment->revision);
+	return is_serving || has_failed;
+}
+
+/* The scheduler reacts to a failed replica at once, but to a missing image only after a timeout. */
+static bool outcome_explain_rollout(const struct jaco_view *view,
+				    const struct wire_deployment *deployment, size_t i,
+				    struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_service *service = &deployment->services.v[i];
+	const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
+	struct jaco_report_progress progress;
+
+	if (!rollout || rollout->to_revision != deployment->revision || !rollout->from_revision ||
+	    (service->rollout && service->rollout->on_failure != JACO_ON_FAILURE_ROLLBACK))
+		return true;
+	if (rollout->state == JACO_ROLLOUT_ROLLED_BACK) {
+		jaco_err_detail(err, "hint",
+				"revision %" PRIu64 " is being rolled back to revision %" PRIu64,
+				deployment->revision, rollout->from_revision);
+		return false;
+	}
+	progress = jaco_report_service(view, deployment->name, service, &arena);
+	if (rollout->state != JACO_ROLLOUT_IN_PROGRESS || !progress.failed)
+		return true;
+	jaco_err_detail(err, "hint",
+			"unless %s starts in time, revision %" PRIu64
+			" is rolled back to revision %" PRIu64,
+			service->name, deployment->revision, rollout->from_revision);
+	return progress.worst->state != JACO_REPLICA_FAILED;
+}
+
+bool outcome_explain(const struct jaco_view *view, const char *name, uint64_t revision,
+		     struct jaco_err *err)
+{
+	const struct wire_deployment *deployment = jaco_view_getf(view, "/deployment/%s", name);
+	bool is_final = true;
+
+	if (!deployment || deployment->deleting || deployment->stopped)
+		return true;
+	if (deployment->undoes == revision)
+		return outcome_explain_rollback(view, deployment, err);
+	for (size_t i = 0; deployment->revision == revision && i < deployment->services.n; i++)
+		is_final &= outcome_explain_rollout(view, deployment, i, err);
+	return is_final;
+}
