@@ -100,7 +100,7 @@ static void put_cron(struct builder *b, const struct world_cron *cron)
 
 static void put_sleep(struct builder *b, const struct world_sleep *sleep)
 {
-	struct wire_sleep record = {.since = (uint64_t)sleep->since_ms, .of = sleep->of};
+	struct wire_sleep record = record_from_sleep(sleep, b->arena);
 
 	put(b, service_key(b, "/sleep/", sleep->deployment, sleep->service), sleep->mod,
 	    &wire_sleep_desc, &record);

@@ -6,6 +6,7 @@
 #include "daemons/schedd/expected.h"
 #include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
+#include "daemons/schedd/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/shortage.h"
 
@@ -30,6 +31,7 @@ const char *const fill_prefixes[] = {
 	"/obs/node/*/engine",
 	"/obs/node/*/pressure",
 	"/obs/node/*/ingress",
+	"/obs/node/*/requests",
 	"/obs/node/*/dns",
 	"/obs/node/*/daemons",
 	"/obs/node/*/operations",
@@ -372,11 +374,8 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 		jaco_arena_alloc_n(arena, count_below(view, "/sleep/") + 1, sizeof(*world->sleeps));
 	JACO_VIEW_FOREACH(view, "/sleep/", entry) {
 		struct world_sleep *sleep = &world->sleeps[world->n_sleeps];
-		const struct wire_sleep *record = entry->msg;
 
-		*sleep = (struct world_sleep){.since_ms = record_ms(record->since),
-					      .of = record->of,
-					      .mod = entry->revision};
+		*sleep = record_sleep(entry->msg, entry->revision);
 		world->n_sleeps += split_key(entry->key, "/sleep/", arena, &sleep->deployment,
 					     &sleep->service);
 	}
@@ -419,4 +418,5 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 	fill_books(world, view, arena);
 	operation_record_fill(world, view, arena);
 	world_sort(world, arena);
+	requests_fill(world, view, arena);
 }

@@ -16,6 +16,7 @@ struct plan_pass {
 	const struct world_shape *pinned;    /* newest started replica with a pinned image */
 	const char *image;                   /* image for new replicas; NULL: not searched yet */
 	bool is_ending;                      /* the replicas belong to a deleted deployment */
+	bool has_woken;                      /* to a new release; the old one ran until it slept */
 	const char *deployment, *name;
 	const struct world_replica *before; /* the n_before stored replicas */
 	size_t n_before;
@@ -144,6 +145,27 @@ bool order_is_needed(const struct plan_pass *pass);
  * node to move first? */
 bool order_must_move_later(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* serving.c: judges a new replica by its requests. */
+
+enum serving_verdict {
+	SERVING_GOOD,    /* or there is no evidence against it */
+	SERVING_DOUBTED, /* it fails; wait until it recovers or has failed for long enough */
+	SERVING_BAD,
+};
+
+/* How the replicas that a rollout is about to replace have served. */
+struct world_baseline serving_baseline(const struct plan_pass *pass);
+
+/* Does the new generation of @replica serve as well as the old ones?  Doubts end in time. */
+enum serving_verdict serving_judge(const struct plan_pass *pass,
+				   const struct world_replica *replica);
+
+/* Must the old generation stay until the ingress has tried to connect to the new one? */
+bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Why the verdict is SERVING_BAD. */
+const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
+
 /* replace.c: replaces a replica with its next generation. */
 /* Is the draining container unused on all nodes, or has the drain timed out? */
 bool replace_is_drained(const struct plan_pass *pass, const struct world_replica *replica);
@@ -172,6 +194,10 @@ void scale_place(struct plan_pass *pass, size_t i);
 
 /* sleep.c: services that stop without requests. */
 void sleep_pass(struct plan *plan, const struct world *world);
+
+/* If the service wakes to a new release, give the replicas that were just placed the release that
+ * ran last.  Call between scale_pass() and rollout_pass(). */
+void sleep_resume(struct plan_pass *pass);
 
 /* job.c: scheduled jobs. */
 void job_pass(struct plan_pass *pass);

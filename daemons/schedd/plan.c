@@ -173,6 +173,7 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 			job_pass(&pass);
 		} else {
 			scale_pass(&pass);
+			sleep_resume(&pass);
 			rollout_pass(&pass);
 			rollout_leaving(&pass);
 		}

@@ -286,6 +286,8 @@ struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t
 		.n_failed = rollout->failed,
 		.code = text(rollout->code),
 		.message = text(rollout->reason),
+		.baseline = {rollout->judged, rollout->old_ok, rollout->old_failed,
+			     rollout->old_closed},
 		.mod = mod,
 	};
 }
@@ -309,7 +311,19 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.fence_ms = record_ms(gen->fence_ms),
 		.failures = gen->failures,
 		.is_gone = gen->gone,
+		.listener = gen->diagnosis && gen->diagnosis->listeners.n
+				    ? gen->diagnosis->listeners.v[0]
+				    : NULL,
 	};
+}
+
+struct world_sleep record_sleep(const struct wire_sleep *sleep, uint64_t mod)
+{
+	struct world_sleep out = {.since_ms = record_ms(sleep->since), .of = sleep->of, .mod = mod};
+
+	if (sleep->last)
+		out.last = shape_of(sleep->last);
+	return out;
 }
 
 static struct world_run run_of(const struct wire_job_run *run)
@@ -478,7 +492,23 @@ struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int
 		.updated = (uint64_t)now_ms,
 		.code = rollout->code[0] ? rollout->code : NULL,
 		.reason = rollout->message[0] ? rollout->message : NULL,
+		.judged = rollout->baseline.is_set,
+		.old_ok = (uint32_t)JACO_MIN(rollout->baseline.ok, (uint64_t)UINT32_MAX),
+		.old_failed = (uint32_t)JACO_MIN(rollout->baseline.failed, (uint64_t)UINT32_MAX),
+		.old_closed = rollout->baseline.has_closed_port,
 	};
+}
+
+struct wire_sleep record_from_sleep(const struct world_sleep *sleep, struct jaco_arena *arena)
+{
+	static const struct world_replica settled = {.phase = WORLD_SETTLED};
+	struct wire_sleep out = {.since = (uint64_t)sleep->since_ms, .of = sleep->of};
+
+	if (sleep->last.generation) {
+		out.last = jaco_arena_alloc(arena, sizeof(*out.last));
+		*out.last = gen_of(&settled, &sleep->last, 0);
+	}
+	return out;
 }
 
 struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_arena *arena)

@@ -19,6 +19,7 @@ struct world_node record_node(const struct wire_node *node, struct jaco_arena *a
 struct wire_node record_from_node(const struct wire_node *stored, const struct world_node *node);
 struct world_replica record_replica(const struct wire_replica *replica, uint64_t mod);
 struct world_rollout record_rollout(const struct wire_rollout *rollout, uint64_t mod);
+struct world_sleep record_sleep(const struct wire_sleep *sleep, uint64_t mod);
 struct world_cron record_cron(const struct wire_cron *cron, uint64_t mod, struct jaco_arena *arena);
 struct world_observed record_observed(const struct wire_obs_replica *replica,
 				      const struct wire_obs_gen *gen);
@@ -27,6 +28,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 struct wire_replica record_from_replica(const struct world_replica *replica, int64_t drain_ms,
 					struct jaco_arena *arena);
 struct wire_rollout record_from_rollout(const struct world_rollout *rollout, int64_t now_ms);
+struct wire_sleep record_from_sleep(const struct world_sleep *sleep, struct jaco_arena *arena);
 struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_arena *arena);
 
 /* Generations of @replica that drain, by its phase: at most two; returns how many. */

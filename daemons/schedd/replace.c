@@ -15,6 +15,8 @@
  * Nor one that dies after minutes: what has settled goes back as well, as long as others are yet to
  * be replaced.
  *
+ * A healthy replica that fails its requests (serving.c) neither ends its predecessor nor settles.
+ *
  * A failed gate returns the replica to what it was: in STARTING and PREPARING the old container
  * never stopped, in the others its spec is started again as a new generation; that of a single one
  * only when the failed one has ended, in RETURNING.  It never starts again on volumes that were
@@ -158,6 +160,8 @@ static const char *reason_text(const struct plan_pass *pass, const struct world_
 			      : was_healthy ? "it was healthy, but did not keep running"
 					    : "not healthy in time";
 
+	if (serving_judge(pass, replica) == SERVING_BAD)
+		message = serving_describe(pass, replica);
 	return jaco_arena_printf(pass->plan->arena, "%s on %s: %s", replica->id, replica->now.host,
 				 message);
 }
@@ -347,7 +351,10 @@ static void advance_starting(struct plan_pass *pass, size_t i)
 		plan_wake(pass->plan, replica->since_ms + USE_WAIT_MS);
 		return;
 	}
-	if (!is_last_proven(pass, i))
+	if (serving_judge(pass, replica) == SERVING_BAD)
+		fail(pass, i);
+	else if (serving_judge(pass, replica) == SERVING_GOOD &&
+		 !serving_awaits_check(pass, replica) && !is_last_proven(pass, i))
 		pass_enter(pass, i, WORLD_YIELDING, "healthy");
 }
 
@@ -375,7 +382,8 @@ static void advance_yielding(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 
-	if (has_relapsed(world_seen(pass->world, replica)))
+	if (has_relapsed(world_seen(pass->world, replica)) ||
+	    serving_judge(pass, replica) == SERVING_BAD)
 		fail(pass, i);
 	else if (replace_is_drained(pass, replica))
 		watch_or_settle(pass, i, "old one drained");
@@ -385,16 +393,15 @@ static void advance_monitoring(struct plan_pass *pass, size_t i)
 {
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *observed = world_seen(pass->world, replica);
+	enum serving_verdict verdict = serving_judge(pass, replica);
 	int64_t due = trial_ends(pass, replica, observed);
 
 	if (replica_is_outdated(pass, replica)) {
 		settle(pass, i); /* something else is wanted by now */
-	} else if (has_relapsed(observed)) {
+	} else if (has_relapsed(observed) || verdict == SERVING_BAD) {
 		fail(pass, i);
-	} else if (pass->world->now_ms >= due) {
+	} else if (plan_is_due(pass->plan, pass->world, due) && verdict == SERVING_GOOD) {
 		settle(pass, i);
-	} else {
-		plan_wake(pass->plan, due);
 	}
 }
 
@@ -405,8 +412,10 @@ static void advance_settled(struct plan_pass *pass, size_t i)
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *observed = world_seen(pass->world, replica);
 
-	if (replica->old.generation && is_on_trial(pass, replica) && has_relapsed(observed) &&
-	    observed->failures)
+	if (!replica->old.generation || !is_on_trial(pass, replica))
+		return;
+	if ((has_relapsed(observed) && observed->failures) ||
+	    serving_judge(pass, replica) == SERVING_BAD)
 		fail(pass, i);
 }
 

@@ -115,7 +115,7 @@ static bool has_run(const struct plan_pass *pass)
 	for (size_t i = 0; i < pass->n_work; i++)
 		if (replica_is_running(pass, &pass->work[i]))
 			return true;
-	return false;
+	return pass->has_woken;
 }
 
 /* Where a failure leads: to the last revision that came up.  An undo that fails does not go further
@@ -126,6 +126,13 @@ static uint64_t revision_to_return_to(const struct plan_pass *pass)
 			       pass->service->switched_in != pass->service->revision
 		       ? pass->service->previous_revision
 		       : 0;
+}
+
+/* If nothing ran before, any release is an improvement. */
+static struct world_baseline rollout_baseline(const struct plan_pass *pass)
+{
+	return has_run(pass) && !pass->service->is_undo ? serving_baseline(pass)
+							: (struct world_baseline){.is_set = false};
 }
 
 static void begin_rollout(struct plan_pass *pass)
@@ -142,6 +149,7 @@ static void begin_rollout(struct plan_pass *pass)
 		.started_ms = pass->world->now_ms,
 		.code = is_undo ? pass->rollout.code : "",
 		.message = is_undo ? pass->rollout.message : "",
+		.baseline = rollout_baseline(pass),
 		.mod = pass->has_rollout ? pass->rollout.mod : 0,
 	};
 
@@ -169,7 +177,8 @@ static struct progress count(struct plan_pass *pass)
 			continue;
 		n_total++;
 		progress.any_differs |= replica_is_outdated(pass, replica);
-		if (replica->phase == WORLD_MONITORING)
+		if (replica->phase == WORLD_MONITORING &&
+		    serving_judge(pass, replica) == SERVING_GOOD)
 			progress.n_watched++;
 		else
 			progress.in_flight += pass_is_under_way(replica->phase);
@@ -242,6 +251,8 @@ static void supersede(struct plan_pass *pass)
 	rollout->from_revision = pass->service->is_undo   ? 0
 				 : rollout->from_revision ? pass->service->previous_revision
 							  : revision_to_return_to(pass);
+	if (!rollout->baseline.is_set)
+		rollout->baseline = rollout_baseline(pass);
 	rollout->n_failed = 0;
 	rollout->code = rollout->message = "";
 }

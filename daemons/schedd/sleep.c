@@ -3,9 +3,13 @@
  * sleep.c - stops services with the `idle` setting when they get no requests.
  *
  * A record per service says whether it is asleep.  It wakes when the ingress of a node changes the
- * record, when its deployment changes, or when a service that depends on it runs. */
+ * record, when its deployment changes, or when a service that depends on it runs.
+ *
+ * The record also keeps the release that ran last.  A service that wakes to another release starts
+ * from that one, so an ordinary rollout proves the new release, and has one to return to. */
 #include <string.h>
 
+#include "daemons/schedd/data.h"
 #include "daemons/schedd/pass.h"
 
 /* Since when all replicas have been settled and running; 0 if any is not. */
@@ -49,15 +53,34 @@ static bool sleep_is_needed(const struct world *world, const struct world_servic
 	return false;
 }
 
-static void sleep_put(struct plan *plan, const struct world_service *service, int64_t since_ms,
-		      uint64_t mod, const char *why)
+static void sleep_put_awake(struct plan *plan, const struct world_service *service,
+			    const struct world_sleep *stored, const char *why)
 {
-	plan_op(plan, PLAN_PUT_SLEEP, why)->sleep =
-		(struct world_sleep){.deployment = service->deployment,
-				     .service = service->name,
-				     .since_ms = since_ms,
-				     .of = since_ms ? service->written_at : 0,
-				     .mod = mod};
+	struct world_sleep sleep = {.deployment = service->deployment, .service = service->name};
+
+	if (stored)
+		sleep = *stored;
+	sleep.since_ms = 0;
+	sleep.of = 0;
+	plan_op(plan, PLAN_PUT_SLEEP, why)->sleep = sleep;
+}
+
+/* All replicas of @service are running. */
+static void sleep_put_asleep(struct plan *plan, const struct world *world,
+			     const struct world_service *service, const struct world_sleep *stored)
+{
+	struct world_sleep sleep = *stored;
+	size_t n;
+	const struct world_replica *first =
+		world_replicas(world, service->deployment, service->name, &n);
+	const struct world_observed *seen = world_seen(world, first);
+
+	sleep.since_ms = world->now_ms;
+	sleep.of = service->written_at;
+	sleep.last = first->now;
+	if (seen)
+		sleep.last.content = seen->content;
+	plan_op(plan, PLAN_PUT_SLEEP, "no requests")->sleep = sleep;
 }
 
 static void sleep_check_service(struct plan *plan, const struct world *world,
@@ -67,16 +90,16 @@ static void sleep_check_service(struct plan *plan, const struct world *world,
 	int64_t settled_ms, due_ms;
 
 	if (!stored) {
-		sleep_put(plan, service, 0, 0, "idle applies");
+		sleep_put_awake(plan, service, NULL, "idle applies");
 		return;
 	}
 	if (service->is_asleep) {
 		if (sleep_is_needed(world, service))
-			sleep_put(plan, service, 0, stored->mod, "another service depends on it");
+			sleep_put_awake(plan, service, stored, "another service depends on it");
 		return;
 	}
 	if (stored->since_ms) {
-		sleep_put(plan, service, 0, stored->mod, "deployment changed");
+		sleep_put_awake(plan, service, stored, "deployment changed");
 		return;
 	}
 	settled_ms = service->used_ms ? sleep_settled_since(world, service) : 0;
@@ -86,7 +109,7 @@ static void sleep_check_service(struct plan *plan, const struct world *world,
 	if (due_ms > world->now_ms)
 		plan_wake(plan, due_ms);
 	else
-		sleep_put(plan, service, world->now_ms, stored->mod, "no requests");
+		sleep_put_asleep(plan, world, service, stored);
 }
 
 /* The ingress holds requests for a service with a record, so one that must not run gets none. */
@@ -112,5 +135,38 @@ void sleep_pass(struct plan *plan, const struct world *world)
 
 		if (sleep_is_allowed(service))
 			sleep_check_service(plan, world, service);
+	}
+}
+
+/* Can the service start from @last?  Only the files of recent revisions are certain to be kept, and
+ * a release never starts on volumes that were replaced. */
+static bool sleep_can_resume(const struct plan_pass *pass, const struct world_shape *last)
+{
+	const struct world_service *service = pass->service;
+
+	return last->generation && !pass_is_current(pass, last) &&
+	       (last->revision + 1 == service->revision ||
+		last->revision == service->previous_revision) &&
+	       last->revision >= JACO_MAX(service->born, service->data_since) &&
+	       !data_is_replaced(service, last);
+}
+
+void sleep_resume(struct plan_pass *pass)
+{
+	const struct world_sleep *sleep = world_sleep(pass->world, pass->deployment, pass->name);
+
+	/* If it is still marked as asleep, its old replicas may not have left yet. */
+	pass->has_woken = sleep && (pass->n_before == 0 || sleep->since_ms) &&
+			  sleep_can_resume(pass, &sleep->last);
+	for (size_t i = pass->n_before; pass->has_woken && i < pass->n_work; i++) {
+		struct world_shape *now = &pass->work[i].now;
+
+		if (!now->generation)
+			continue;
+		now->spec_hash = sleep->last.spec_hash;
+		now->image = sleep->last.image;
+		now->content = sleep->last.content;
+		now->revision = sleep->last.revision;
+		pass->why[i] = NULL; /* it may be replaced in this pass, before it starts */
 	}
 }

@@ -159,6 +159,18 @@ struct world_replica {
 	unsigned uses_missing, acks_missing, in_flight;
 };
 
+/* What the ingresses of all nodes report about one container, for the last minute. */
+struct world_requests {
+	uint64_t ok, failed;
+	int64_t first_failed_ms, last_failed_ms;
+	bool is_failing;      /* it has not recovered since the last failure */
+	unsigned status;      /* of that failure; 0: no response */
+	bool has_waiting;     /* some have waited for seconds, and still do */
+	int64_t hung_ms;      /* since when it has not responded at all; 0: it does */
+	unsigned closed_port; /* of a route; it accepts no connections.  0: none */
+	bool is_check_due;    /* its node will check the ports of its routes, but has not yet */
+};
+
 struct world_observed {
 	const char *id, *host;
 	uint64_t generation;
@@ -173,6 +185,8 @@ struct world_observed {
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
 	bool is_gone;        /* no process of it is left, and no engine could start one */
+	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
+	struct world_requests requests;
 };
 
 struct world_run {
@@ -201,6 +215,13 @@ struct world_cron {
 	uint64_t mod;
 };
 
+/* How the old replicas served when a rollout began. */
+struct world_baseline {
+	bool is_set; /* false: requests do not decide this rollout */
+	uint64_t ok, failed;
+	bool has_closed_port;
+};
+
 struct world_rollout {
 	const char *deployment, *service;
 	uint64_t revision;      /* that it brings */
@@ -209,6 +230,7 @@ struct world_rollout {
 	int64_t started_ms, since_ms; /* since: last step finished */
 	unsigned n_total, n_done, n_failed;
 	const char *code, *message; /* why it stopped */
+	struct world_baseline baseline;
 	uint64_t mod;
 };
 
@@ -224,6 +246,7 @@ struct world_sleep {
 	const char *deployment, *service;
 	int64_t since_ms; /* 0: it runs */
 	uint64_t of;      /* while written_at is this */
+	struct world_shape last; /* what ran when it last stopped; generation 0: unknown */
 	uint64_t mod;
 };
 

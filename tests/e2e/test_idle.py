@@ -25,6 +25,11 @@ routes:
   - {domain: nap.localhost, service: web, port: 8080}
   - {domain: chat.localhost, service: chat, port: 9101}
 """ % ", ".join("{name: %s, idle: 1m}" % name for name in ("web", "game", "wiki", "chat", "main"))
+DOZE = "services: {web: &web {image: 'jaco/test:1', expose: ['8080']%s}, once: *web}\n"
+DOZE_OVERLAY = """deployment: doze
+services: [{name: web, idle: 1m, replicas: 2}, {name: once, idle: 1m, single: true}]
+routes: [{domain: doze.localhost, service: web, port: 8080}, {domain: once.localhost, service: once, port: 8080}]
+"""
 HOLD = r"""
 import socket, time
 tcp = socket.create_connection(("127.0.0.1", 9001))
@@ -39,6 +44,7 @@ time.sleep(600)
 def alone():
     with lab.one_node("hello", "test") as h:
         h.apply(lab.write_manifest(h, "nap", COMPOSE, OVERLAY))
+        h.apply(lab.write_manifest(h, "doze", DOZE % "", DOZE_OVERLAY))
         yield h
 
 
@@ -63,7 +69,15 @@ def test_services_sleep_and_wake(alone):
     assert "kept" in alone.exec("nap-web-0", "cat", "/data/f")[1]
     assert alone.http("other.localhost")[0] == 200
     assert "HTTP/1.1" in lab.talk(alone, 9000, "GET / HTTP/1.0\r\n\r\n")
-    assert "is stopped until" not in alone.jaco("status").stdout
+    assert "is stopped until" not in alone.jaco("status", "nap").stdout
     lab.wait_for("the sleep of the others", lambda: not {"wiki", "chat"} & up(alone), seconds=180)
     alone.do("restart", "nap/wiki")
     lab.wait_for("its start", lambda: "wiki" in up(alone))
+
+
+def test_broken_release_of_a_sleeping_service_is_rolled_back(alone):
+    """The deployment has fallen asleep during the test above."""
+    lab.wait_for("the sleep of doze", lambda: not alone.replicas("doze"), seconds=180)
+    r = alone.try_apply(lab.write_manifest(alone, "doze", DOZE % ", command: [exit, '1', '100']", DOZE_OVERLAY))
+    assert r.returncode == 1 and "revision 3 (rollback to revision 1) is serving" in r.stderr, r
+    assert alone.http("doze.localhost")[0] == alone.http("once.localhost")[0] == 200

@@ -158,6 +158,7 @@ static void idle_wake(struct idle *idle, struct idle_row *row, struct jaco_arena
 		row->is_wanted = false;
 		return;
 	}
+	awake.last = ((const struct wire_sleep *)entry->msg)->last;
 	(void)jaco_txn_put(&txn, arena, entry->key, entry->revision, &wire_sleep_desc, &awake,
 			   NULL);
 	jaco_log_info("idle service started by a request", KV_STR(deployment, &row->deployment[0]),

@@ -36,7 +36,19 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '87-stopped-with-data', '88-asleep', '89-asleep-and-needed',
              '90-asleep-and-stopped', '91-overloaded', '92-a-job-after-a-wrong-clock',
              '93-switched-data-stays', '94-a-backup-follows-its-data',
-             '95-switched-data-waits-for-nothing']
+             '95-switched-data-waits-for-nothing',
+             '100-release-fails-requests',
+             '101-only-replica-fails-requests',
+             '102-warm-up-and-single-failure',
+             '103-old-release-fails-too',
+             '104-outage-hits-both-releases',
+             '105-database-is-down',
+             '106-port-is-closed',
+             '107-port-was-closed-before',
+             '108-release-hangs',
+             '109-continue-ignores-requests',
+             '110-release-while-asleep',
+             '111-backend-fails-requests']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

@@ -111,6 +111,7 @@ void scene_sleep(const struct world_sleep *from)
 	if (!to)
 		to = &scene.sleeps[scene.world.n_sleeps++];
 	*to = *from;
+	to->last = keep_shape(from->last);
 	to->mod = ++scene.revision;
 	service->is_asleep = service->is_stopped = to->since_ms > 0;
 }

@@ -17,6 +17,9 @@
  *   fence shop-web-0 1 60s                  its node knows of that
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
  *   content shop-web-0 1 x [y]              it runs image x, whose name meant y at the last apply
+ *   requests shop-web-0 1 ok=5 failed=3 for=10s    the failures lasted that long, until now;
+ *                                           or: recovered waiting hung closed=80 status=500
+ *   requests shop-web-0 1 unchecked         the ingress has yet to connect to its port
  *   acks shop-web-0 missing=1 in_flight=2 uses=1
  *   delete shop                             or: delete shop born=4, and it is applied again at once
  *   stop shop                               or: start shop
@@ -78,6 +81,8 @@ static void do_service(char *name, char **save)
 						  .monitor_ms = 5000};
 		service->previous_revision = 0;
 	}
+	if (service->is_asleep) /* its record has changed */
+		service->is_asleep = service->is_stopped = false;
 	words_service(service, save);
 }
 
@@ -196,6 +201,13 @@ static void do_content(char **save)
 	o->content = jaco_arena_strdup(&scene.store, content);
 	o->newer = jaco_arena_strdup(&scene.store, newer ? newer : "");
 	scene.world.has_newer |= newer != NULL;
+}
+
+static void do_requests(char **save)
+{
+	struct world_observed *o = get_observed(save);
+
+	o->requests = words_requests(save);
 }
 
 static void do_acks(char **save)
@@ -371,6 +383,8 @@ static void play(char *line)
 		do_fence(&save);
 	} else if (strcmp(verb, "content") == 0) {
 		do_content(&save);
+	} else if (strcmp(verb, "requests") == 0) {
+		do_requests(&save);
 	} else if (strcmp(verb, "acks") == 0) {
 		do_acks(&save);
 	} else if (strcmp(verb, "plan") == 0) {

@@ -288,3 +288,38 @@ void words_service(struct world_service *service, char **save)
 	for (char *word; (word = strtok_r(NULL, " ", save));)
 		service_option(service, word);
 }
+
+struct world_requests words_requests(char **save)
+{
+	int64_t now_ms = scene.world.now_ms;
+	struct world_requests out = {
+		.status = 503, .first_failed_ms = now_ms, .last_failed_ms = now_ms};
+	bool has_recovered = false;
+
+	for (char *word; (word = strtok_r(NULL, " ", save));) {
+		const char *value = word + strcspn(word, "=") + 1;
+
+		if (jaco_str_starts(word, "ok="))
+			out.ok = words_number(value);
+		else if (jaco_str_starts(word, "failed="))
+			out.failed = words_number(value);
+		else if (jaco_str_starts(word, "for="))
+			out.first_failed_ms = now_ms - words_duration(value);
+		else if (jaco_str_starts(word, "status="))
+			out.status = (unsigned)words_number(value);
+		else if (jaco_str_starts(word, "closed="))
+			out.closed_port = (unsigned)words_number(value);
+		else if (strcmp(word, "recovered") == 0)
+			has_recovered = true;
+		else if (strcmp(word, "waiting") == 0)
+			out.has_waiting = true;
+		else if (strcmp(word, "hung") == 0)
+			out.hung_ms = now_ms;
+		else if (strcmp(word, "unchecked") == 0)
+			out.is_check_due = true;
+		else
+			words_die("requests", word);
+	}
+	out.is_failing = out.failed && !has_recovered;
+	return out;
+}

@@ -18,3 +18,4 @@ void words_name(const char *text, const char **out_deployment, const char **out_
 /* The rest of the line, one option after another. */
 void words_node(struct world_node *node, char **save);
 void words_service(struct world_service *service, char **save);
+struct world_requests words_requests(char **save);

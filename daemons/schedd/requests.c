@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/schedd/requests.h"
+
+#include "daemons/schedd/record.h"
+#include "libjaco/base/str.h"
+
+static const struct wire_obs_requests *requests_of_node(const struct world_node *node,
+							const struct jaco_view *view)
+{
+	return node && node->is_reachable
+		       ? jaco_view_getf(view, "/obs/node/%s/requests", node->name)
+		       : NULL;
+}
+
+/* @is_checked: the connect check decides about its ports, so refused connections do not count. */
+static void requests_add(struct world_requests *sum, const struct wire_replica_requests *row,
+			 bool is_checked)
+{
+	const struct wire_request_counts *counts = row->counts;
+	uint32_t failed =
+		counts->failed - (is_checked ? JACO_MIN(counts->refused, counts->failed) : 0);
+	int64_t first_ms = record_ms(counts->first_failed),
+		last_ms = record_ms(counts->last_failed);
+
+	sum->ok += counts->ok;
+	sum->has_waiting |= counts->waiting > 0;
+	sum->hung_ms = JACO_MAX(sum->hung_ms, record_ms(row->hung));
+	if (!failed)
+		return;
+	sum->first_failed_ms = sum->failed ? JACO_MIN(sum->first_failed_ms, first_ms) : first_ms;
+	sum->failed += failed;
+	sum->is_failing |= !counts->recovered;
+	if (last_ms >= sum->last_failed_ms) {
+		sum->last_failed_ms = last_ms;
+		sum->status = counts->status;
+	}
+}
+
+/* Returns a flag for each observed container: has its node tried to connect to it? */
+static const bool *requests_fill_checks(struct world *world, const struct jaco_view *view,
+					struct jaco_arena *arena)
+{
+	bool *is_checked = jaco_arena_alloc_n(arena, world->n_observed + 1, sizeof(*is_checked));
+
+	for (size_t i = 0; i < world->n_nodes; i++) {
+		const struct wire_obs_requests *report = requests_of_node(&world->nodes[i], view);
+
+		for (size_t k = 0; report && k < report->replicas.n; k++) {
+			const struct wire_replica_requests *row = &report->replicas.v[k];
+			const struct world_observed *seen =
+				world_observed(world, row->replica, row->generation);
+
+			if (!seen)
+				continue;
+			is_checked[seen - world->observed] |= row->connects || row->unreachable;
+			if (row->unreachable)
+				world->observed[seen - world->observed].requests.closed_port =
+					row->port;
+		}
+	}
+	return is_checked;
+}
+
+static bool requests_has_route(const struct jaco_view *view, const struct world_replica *replica)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (!route->maintenance && jaco_str_eq(route->deployment, replica->deployment) &&
+		    jaco_str_eq(route->service, replica->service))
+			return true;
+	}
+	return false;
+}
+
+/* An older ingress reports nothing, and nobody waits for it. */
+static void requests_mark_due_checks(struct world *world, const struct jaco_view *view,
+				     const bool *is_checked)
+{
+	for (size_t i = 0; i < world->n_replicas; i++) {
+		const struct world_replica *replica = &world->replicas[i];
+		const struct world_observed *seen =
+			replica->phase == WORLD_STARTING ? world_seen(world, replica) : NULL;
+
+		if (seen && !is_checked[seen - world->observed] &&
+		    requests_of_node(world_node(world, replica->now.host), view) &&
+		    requests_has_route(view, replica))
+			world->observed[seen - world->observed].requests.is_check_due = true;
+	}
+}
+
+void requests_fill(struct world *world, const struct jaco_view *view, struct jaco_arena *arena)
+{
+	const bool *is_checked = requests_fill_checks(world, view, arena);
+
+	for (size_t i = 0; i < world->n_nodes; i++) {
+		const struct wire_obs_requests *report = requests_of_node(&world->nodes[i], view);
+
+		for (size_t k = 0; report && k < report->replicas.n; k++) {
+			const struct wire_replica_requests *row = &report->replicas.v[k];
+			const struct world_observed *seen =
+				world_observed(world, row->replica, row->generation);
+
+			if (seen)
+				requests_add(&world->observed[seen - world->observed].requests, row,
+					     is_checked[seen - world->observed]);
+		}
+	}
+	requests_mark_due_checks(world, view, is_checked);
+}
