@@ -5,7 +5,10 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/status/explain_chain.h"
+
+#define RELEASE_MS 600000 /* a release is a likely cause for this long */
 
 /* A running replica of the failing service. */
 struct suspect {
@@ -261,6 +264,27 @@ static bool cause_service_down(struct chain *chain, const struct jaco_requests_f
 	return true;
 }
 
+/* Has the current revision just replaced a release that served?  The old release of a stateful
+ * service may not read its data any more, so a rollback is unsafe advice then. */
+static bool cause_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
+{
+	bool is_recent = false;
+
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+		const struct wire_rollout *rollout =
+			jaco_view_getf(view, "/rollout/%s/%s", record->name, service->name);
+
+		if (!rollout || rollout->to_revision != record->revision)
+			continue;
+		if (service->stateful || rollout->state != JACO_ROLLOUT_COMPLETED)
+			return false;
+		is_recent |= rollout->from_revision && rollout->old_failed <= rollout->old_ok &&
+			     jaco_time_wall_ms() - (int64_t)rollout->updated < RELEASE_MS;
+	}
+	return is_recent && record->previous && !record->undoes;
+}
+
 void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
 {
 	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name};
@@ -282,6 +306,11 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",
 			     fault->deployment, fault->service);
+	if (jaco_str_eq(chain->code, "requests_failing") &&
+	    cause_is_new_release(chain->view, record))
+		chain->remedy = jaco_arena_printf(
+			chain->arena, "%s; if revision %llu is the cause, run `jaco rollback %s`",
+			chain->remedy, (unsigned long long)record->revision, record->name);
 }
 
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,

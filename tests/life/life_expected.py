@@ -12,9 +12,6 @@ from life_history import show
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
 EXPECTED = [
-    # Status, rollouts and advice
-    Expected("release_failing", 2, "status does not look at the responses of a route"),
-    Expected("release_localhost", 2, "status does not notice that the ingress cannot connect"),
     # Behaviour of docker compose
     Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
              r"release_plain_nginx\S*( .*)?"),

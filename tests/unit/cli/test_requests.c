@@ -132,6 +132,27 @@ JT_CASE(failing_route_without_a_cause_is_the_first_alarm)
 	end(&shop.world);
 }
 
+JT_CASE(failures_after_a_stateless_release_suggest_a_rollback)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.deployment.revision = 2;
+	shop.deployment.previous = 1;
+	put(&shop.world, "/rollout/shop/web", &wire_rollout_desc,
+	    &(struct wire_rollout){.deployment = "shop",
+				   .service = "web",
+				   .state = JACO_ROLLOUT_COMPLETED,
+				   .from_revision = 1,
+				   .to_revision = 2,
+				   .started = 500,
+				   .updated = (uint64_t)jaco_time_wall_ms()});
+	expect(&shop, "requests_failing", "if revision 2 is the cause, run `jaco rollback shop`");
+	shop.services[0].stateful = true;
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
+	end(&shop.world);
+}
+
 JT_CASE(few_or_rare_failures_are_no_fault)
 {
 	struct shop shop;
@@ -265,6 +286,7 @@ JT_CASE(disks_come_before_names_and_names_before_log_lines)
 }
 
 JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
+	JT_RUN(failures_after_a_stateless_release_suggest_a_rollback),
 	JT_RUN(few_or_rare_failures_are_no_fault),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
