@@ -72,6 +72,8 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 		image_retry_now(rt, gen->image);
 	if (!slot)
 		slot = slot_new(rt, replica->id, gen->generation);
+	if (applied != slot->asked) /* the cause may have been fixed outside the container */
+		slot->r.crashes = (struct jaco_repeat){.count = 0};
 	content_set_apply(slot, applied);
 	slot->is_behind = is_behind(record, replica, gen);
 	slot->asked_at = asked_at;
