@@ -107,7 +107,9 @@ static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list,
 		return job_add_stuck(list, name, active);
 	if (last && last->state == JACO_RUN_FAILED)
 		return job_add_failure(list, name, last);
-	n = job_count_relapses(cron, deployment ? deployment->updated : 0, &last);
+	n = job_count_relapses(cron,
+			       deployment ? JACO_MAX(deployment->updated, deployment->asked) : 0,
+			       &last);
 	if (!n || !last)
 		return NULL;
 	one = job_add_failure(list, name, last);
