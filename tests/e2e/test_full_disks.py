@@ -17,8 +17,8 @@ def apply(host, name):
     return write_manifest(host, name, COMPOSE, "deployment: %s\n" % name)
 
 
-def is_told(host, *words):
-    said = host.do("status")
+def is_told(host, *words, about=()):
+    said = host.do("status", *about)
     return all(word in said for word in words) and "all is well" not in said
 
 
@@ -49,10 +49,10 @@ def test_the_engines_disk(host):
     assert [(n["state"], n["message"].split(":")[0]) for n in host.get("get", "nodes")] == [
         ("ready", "the engine's disk is full")]
     host.do("apply", apply(host, "second"), "--no-wait")
-    wait_for("why not", lambda: is_told(host, "second", "with a full disk"))
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["second"]))
     assert "To do: free space on n9" in host.jaco("explain", "second").stdout
     host.api.call("POST", "/containers/ends-a-0/kill", ok=(204, 500))
-    wait_for("why it does not start", lambda: is_told(host, "ends", "no space left"))
+    wait_for("why it does not start", lambda: is_told(host, "no space left", about=["ends"]))
     assert "To do: free disk space for the engine on n9" in host.jaco("explain", "ends").stdout
     host.make_room(DATA)
     wait_for("all to be well", lambda: host.running("second", 1) and host.running("ends", 1) and is_well(host))
@@ -76,7 +76,7 @@ def test_the_only_nodes_own_disk(host):
     wait_for("it to be told", lambda: is_told(host, "n9: new containers get no address, its disk is full; free up",
                                               "n9 starts no new containers: JACO's own disk is full"))
     host.do("apply", apply(host, "third"), "--no-wait")
-    wait_for("why not", lambda: is_told(host, "third", "with a full disk"))
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["third"]))
     assert "To do: free space on n9" in host.jaco("explain", "third").stdout
     said = refusal(host)
     assert "no room to write" in said or "state: committing" in said, said
