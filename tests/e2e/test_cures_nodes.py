@@ -73,7 +73,7 @@ def test_an_image_that_only_a_person_has(cluster):
 def join(told, member, host):
     """As the advice says to the node that was put out."""
     issue = command(told, "jaco node issue-join-token")
-    join = re.search("jaco node join .*", enter(member, issue))[0]
+    join = re.search(r"jaco node join \S+", enter(member, issue))[0]
     enter(host, join)
     wait_for("all to be well", lambda: not alarms(member) and not alarms(host))
     tell("a node that was removed", told, [issue, "jaco node join TOKEN"], host.do("status").split("\n")[0])
