@@ -35,7 +35,7 @@ static void stop_listening(int fd, struct sockaddr_un *un)
 	(void)rmdir(un->sun_path);
 }
 
-JT_CASE(a_field_of_several_lines_says_how_long_it_is)
+JT_CASE(multiline_field_is_length_prefixed)
 {
 	static const char expected[] = "MESSAGE=up\nERROR\n\3\0\0\0\0\0\0\0a\nb\n";
 	jaco_auto(jaco_buf) struct jaco_buf entry = JACO_BUF_INIT;
@@ -46,7 +46,7 @@ JT_CASE(a_field_of_several_lines_says_how_long_it_is)
 	JT_EQ(memcmp(entry.data, expected, entry.n), 0);
 }
 
-JT_CASE(an_entry_is_a_datagram)
+JT_CASE(entry_is_sent_as_one_datagram)
 {
 	jaco_auto(jaco_buf) struct jaco_buf entry = JACO_BUF_INIT;
 	struct sockaddr_un un;
@@ -63,7 +63,7 @@ JT_CASE(an_entry_is_a_datagram)
 }
 
 /* A journal that hangs would hold up everybody who has something to say. */
-JT_CASE(a_journal_that_does_not_read_is_not_waited_for)
+JT_CASE(full_journal_socket_does_not_block)
 {
 	jaco_auto(jaco_buf) struct jaco_buf entry = JACO_BUF_INIT;
 	struct sockaddr_un un;
@@ -83,7 +83,7 @@ JT_CASE(a_journal_that_does_not_read_is_not_waited_for)
 	stop_listening(journal, &un);
 }
 
-JT_CASE(an_entry_that_no_datagram_takes_is_a_sealed_file)
+JT_CASE(oversized_entry_is_sent_as_a_sealed_memfd)
 {
 	jaco_auto(jaco_buf) struct jaco_buf entry = JACO_BUF_INIT;
 	char *text = calloc(1, LONG_BYTES + 1), *got = calloc(1, LONG_BYTES + 64);
@@ -108,6 +108,6 @@ JT_CASE(an_entry_that_no_datagram_takes_is_a_sealed_file)
 	free(got);
 }
 
-JT_MAIN(JT_RUN(a_field_of_several_lines_says_how_long_it_is), JT_RUN(an_entry_is_a_datagram),
-	JT_RUN(a_journal_that_does_not_read_is_not_waited_for),
-	JT_RUN(an_entry_that_no_datagram_takes_is_a_sealed_file))
+JT_MAIN(JT_RUN(multiline_field_is_length_prefixed), JT_RUN(entry_is_sent_as_one_datagram),
+	JT_RUN(full_journal_socket_does_not_block),
+	JT_RUN(oversized_entry_is_sent_as_a_sealed_memfd))

@@ -8,7 +8,7 @@
 
 #define READ(what, text, out, err) answer_read_##what(text, strlen(text), out, err)
 
-JT_CASE(a_directory_is_read)
+JT_CASE(acme_directory_is_parsed)
 {
 	struct answer_directory d;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -34,7 +34,7 @@ JT_CASE(a_directory_is_read)
 	"\"newOrder\":\"https://ca/o\""
 
 /* A person copies both into a zone. */
-JT_CASE(what_txt_records_call_an_authority_is_checked)
+JT_CASE(issuer_domain_names_are_validated)
 {
 	struct answer_directory d;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -66,7 +66,7 @@ JT_CASE(what_txt_records_call_an_authority_is_checked)
 	"{\"status\":\"" status "\",\"authorizations\":[\"https://ca/z/1\"],"                      \
 	"\"finalize\":\"https://ca/f\"" more "}"
 
-JT_CASE(an_order_has_what_its_state_promises)
+JT_CASE(order_requires_the_fields_of_its_status)
 {
 	struct answer_order o;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -92,7 +92,7 @@ JT_CASE(an_order_has_what_its_state_promises)
 	"{\"type\":\"http-01\",\"url\":\"https://ca/2\",\"token\":\"" token "\"}]}"
 
 /* It becomes part of a key of the store and of a path that proxyd answers. */
-JT_CASE(a_token_is_only_what_may_stand_in_a_path)
+JT_CASE(challenge_token_must_be_safe_in_a_path)
 {
 	struct answer_authorization a;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -112,7 +112,7 @@ JT_CASE(a_token_is_only_what_may_stand_in_a_path)
 	"\"challenges\":[{\"type\":\"dns-01\"," dns "},"                                           \
 	"{\"type\":\"http-01\",\"url\":\"https://ca/2\",\"token\":\"y\"}]}"
 
-JT_CASE(a_proof_by_dns_that_cannot_be_used_leaves_the_one_by_http)
+JT_CASE(invalid_dns_challenge_leaves_the_http_challenge_usable)
 {
 	static const char *const texts[] = {PROOFS("\"url\":\"https://ca/1\""),
 					    PROOFS("\"url\":\"https://ca/1\",\"token\":\"a/b\""),
@@ -128,7 +128,7 @@ JT_CASE(a_proof_by_dns_that_cannot_be_used_leaves_the_one_by_http)
 	}
 }
 
-JT_CASE(only_plain_https_urls_are_called)
+JT_CASE(only_plain_https_urls_are_accepted)
 {
 	JT_TRUE(answer_is_url("https://ca.test:14000/dir?a=b"));
 	JT_FALSE(answer_is_url("http://ca.test/"));
@@ -138,7 +138,7 @@ JT_CASE(only_plain_https_urls_are_called)
 	JT_FALSE(answer_is_url("file:///etc/passwd"));
 }
 
-JT_CASE(profiles_are_a_list_for_people)
+JT_CASE(profiles_are_parsed_into_a_readable_list)
 {
 	struct answer_directory d;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -162,7 +162,7 @@ JT_CASE(profiles_are_a_list_for_people)
 	"{\"suggestedWindow\":{\"start\":\"" start "\",\"end\":\"" end                             \
 	"\"},\"explanationURL\":\"https://ca/why\"}"
 
-JT_CASE(a_window_of_renewal_has_two_ends)
+JT_CASE(renewal_window_needs_a_valid_start_and_end)
 {
 	struct answer_renewal r;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -180,7 +180,7 @@ JT_CASE(a_window_of_renewal_has_two_ends)
 }
 
 /* It has no token: the record has been there for long. */
-JT_CASE(a_proof_by_a_txt_record_has_a_url_only)
+JT_CASE(persistent_txt_challenge_needs_only_a_url)
 {
 	struct answer_authorization a;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -197,7 +197,7 @@ JT_CASE(a_proof_by_a_txt_record_has_a_url_only)
 }
 
 /* As boulder and pebble send it. */
-JT_CASE(a_challenge_says_what_its_txt_record_has_to_name)
+JT_CASE(persistent_txt_challenge_provides_account_and_issuer)
 {
 	struct answer_authorization a;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -214,7 +214,7 @@ JT_CASE(a_challenge_says_what_its_txt_record_has_to_name)
 }
 
 /* Boulder's, to a client whose name it has paused: the token of the link has some 300 letters. */
-JT_CASE(a_link_in_a_problem_is_whole)
+JT_CASE(link_in_a_long_problem_is_not_truncated)
 {
 	static const char before[] = "Your account is temporarily prevented from requesting "
 				     "certificates for ";
@@ -239,11 +239,12 @@ JT_CASE(a_link_in_a_problem_is_whole)
 	}
 }
 
-JT_MAIN(JT_RUN(a_link_in_a_problem_is_whole), JT_RUN(a_directory_is_read),
-	JT_RUN(what_txt_records_call_an_authority_is_checked),
-	JT_RUN(a_proof_by_a_txt_record_has_a_url_only),
-	JT_RUN(a_challenge_says_what_its_txt_record_has_to_name),
-	JT_RUN(profiles_are_a_list_for_people), JT_RUN(a_window_of_renewal_has_two_ends),
-	JT_RUN(an_order_has_what_its_state_promises),
-	JT_RUN(a_token_is_only_what_may_stand_in_a_path), JT_RUN(only_plain_https_urls_are_called),
-	JT_RUN(a_proof_by_dns_that_cannot_be_used_leaves_the_one_by_http))
+JT_MAIN(JT_RUN(link_in_a_long_problem_is_not_truncated), JT_RUN(acme_directory_is_parsed),
+	JT_RUN(issuer_domain_names_are_validated),
+	JT_RUN(persistent_txt_challenge_needs_only_a_url),
+	JT_RUN(persistent_txt_challenge_provides_account_and_issuer),
+	JT_RUN(profiles_are_parsed_into_a_readable_list),
+	JT_RUN(renewal_window_needs_a_valid_start_and_end),
+	JT_RUN(order_requires_the_fields_of_its_status),
+	JT_RUN(challenge_token_must_be_safe_in_a_path), JT_RUN(only_plain_https_urls_are_accepted),
+	JT_RUN(invalid_dns_challenge_leaves_the_http_challenge_usable))

@@ -51,7 +51,7 @@ static bool is_signed(EVP_PKEY *key, const char *text, const char *signature)
 	return rc == 1;
 }
 
-JT_CASE(a_request_is_signed_as_a_stranger_expects)
+JT_CASE(jws_signature_passes_independent_verification)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -77,7 +77,7 @@ JT_CASE(a_request_is_signed_as_a_stranger_expects)
 	EVP_PKEY_free(key);
 }
 
-JT_CASE(what_is_rendered_is_the_same_key)
+JT_CASE(key_survives_a_pem_round_trip)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
 	struct jaco_err err = JACO_ERR_INIT;
@@ -130,7 +130,7 @@ static void make_cert(const char *serial, const char *issuer, struct jaco_buf *o
 }
 
 /* The example of RFC 9773, section 4.1. */
-JT_CASE(a_certificate_is_called_as_its_authority_does)
+JT_CASE(certificate_id_is_built_from_authority_key_and_serial)
 {
 	jaco_auto(jaco_buf) struct jaco_buf chain = JACO_BUF_INIT, nameless = JACO_BUF_INIT;
 	char id[JOSE_CERT_ID_BYTES];
@@ -143,7 +143,7 @@ JT_CASE(a_certificate_is_called_as_its_authority_does)
 	JT_FALSE(jose_cert_id("", id));
 }
 
-JT_CASE(the_key_of_a_binding_is_base64_of_any_kind)
+JT_CASE(eab_key_accepts_standard_and_url_safe_base64)
 {
 	static const char *const same[] = {"_-8AAQ", "_-8AAQ==", "/+8AAQ=="};
 	static const char *const bad[] = {"_-8A=Q", "_-8A*Q", "="};
@@ -167,6 +167,7 @@ JT_CASE(the_key_of_a_binding_is_base64_of_any_kind)
 	EVP_PKEY_free(key);
 }
 
-JT_MAIN(JT_RUN(the_key_of_a_binding_is_base64_of_any_kind),
-	JT_RUN(a_request_is_signed_as_a_stranger_expects), JT_RUN(what_is_rendered_is_the_same_key),
-	JT_RUN(a_certificate_is_called_as_its_authority_does))
+JT_MAIN(JT_RUN(eab_key_accepts_standard_and_url_safe_base64),
+	JT_RUN(jws_signature_passes_independent_verification),
+	JT_RUN(key_survives_a_pem_round_trip),
+	JT_RUN(certificate_id_is_built_from_authority_key_and_serial))

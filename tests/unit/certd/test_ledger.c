@@ -56,7 +56,7 @@ static const char *ask(struct rig *rig)
 	return verdict.why ? verdict.why : "yes";
 }
 
-JT_CASE(a_limit_holds_for_whom_it_concerns)
+JT_CASE(rate_limit_applies_only_to_affected_names)
 {
 	struct rows rows;
 	struct rig rig;
@@ -84,7 +84,7 @@ JT_CASE(a_limit_holds_for_whom_it_concerns)
 	end(&rig);
 }
 
-JT_CASE(an_account_has_its_orders_and_a_name_its_failures)
+JT_CASE(orders_are_limited_per_account_and_failures_per_name)
 {
 	struct rows rows;
 	struct rig rig;
@@ -105,5 +105,5 @@ JT_CASE(an_account_has_its_orders_and_a_name_its_failures)
 	end(&rig);
 }
 
-JT_MAIN(JT_RUN(a_limit_holds_for_whom_it_concerns),
-	JT_RUN(an_account_has_its_orders_and_a_name_its_failures))
+JT_MAIN(JT_RUN(rate_limit_applies_only_to_affected_names),
+	JT_RUN(orders_are_limited_per_account_and_failures_per_name))

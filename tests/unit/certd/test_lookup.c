@@ -51,7 +51,7 @@ static const char *judge(struct rig *rig, const char *address, bool is_refused)
 	return lookup_diagnose(&rig->view, "a.org", "x", NULL, &err, &rig->arena);
 }
 
-JT_CASE(the_record_to_set_names_what_the_internet_reaches)
+JT_CASE(suggested_a_record_lists_only_public_addresses)
 {
 	struct rig rig;
 
@@ -77,7 +77,7 @@ JT_CASE(the_record_to_set_names_what_the_internet_reaches)
 	end(&rig);
 }
 
-JT_CASE(the_record_to_set_may_be_for_ipv6)
+JT_CASE(aaaa_record_is_suggested_without_a_public_ipv4_address)
 {
 	struct rig rig;
 
@@ -92,7 +92,7 @@ JT_CASE(the_record_to_set_may_be_for_ipv6)
 }
 
 /* Redirected there, its clients would find nobody. */
-JT_CASE(a_port_443_that_is_silent_stands_in_the_way)
+JT_CASE(timeout_on_port_443_blocks_an_order)
 {
 	struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -112,6 +112,6 @@ JT_CASE(a_port_443_that_is_silent_stands_in_the_way)
 	jaco_arena_fini(&arena);
 }
 
-JT_MAIN(JT_RUN(the_record_to_set_names_what_the_internet_reaches),
-	JT_RUN(the_record_to_set_may_be_for_ipv6),
-	JT_RUN(a_port_443_that_is_silent_stands_in_the_way))
+JT_MAIN(JT_RUN(suggested_a_record_lists_only_public_addresses),
+	JT_RUN(aaaa_record_is_suggested_without_a_public_ipv4_address),
+	JT_RUN(timeout_on_port_443_blocks_an_order))

@@ -9,7 +9,7 @@
 #define DAY    (1440 * MINUTE)
 #define NOW    (20000 * DAY)
 
-JT_CASE(a_third_of_the_life_is_left_whatever_its_length)
+JT_CASE(renewal_is_due_with_a_third_of_the_lifetime_left)
 {
 	static const int64_t lives[] = {6 * DAY, 45 * DAY, 90 * DAY, 398 * DAY};
 
@@ -24,7 +24,7 @@ JT_CASE(a_third_of_the_life_is_left_whatever_its_length)
 	JT_EQ(plan_renewal("a.test", NOW, NOW - DAY), NOW - DAY); /* a life that makes no sense */
 }
 
-JT_CASE(what_is_due_waits_for_a_lease_and_for_the_next_try)
+JT_CASE(due_time_respects_lease_and_backoff)
 {
 	struct plan_domain domain = {.name = "a.test"};
 
@@ -54,7 +54,7 @@ JT_CASE(an_imported_certificate_is_kept_until_its_last_day)
 }
 
 /* Spread over it, also when all of it has gone by. */
-JT_CASE(an_authority_has_its_certificates_renewed_in_its_window)
+JT_CASE(renewal_is_due_within_the_window_of_the_ca)
 {
 	struct plan_domain a = {.name = "a.test",
 				.issued_ms = NOW,
@@ -74,7 +74,7 @@ JT_CASE(an_authority_has_its_certificates_renewed_in_its_window)
 }
 
 /* The window of each new certificate lies in the past again. */
-JT_CASE(an_authority_that_is_never_content_is_asked_now_and_then)
+JT_CASE(renewals_are_bounded_when_the_window_is_always_in_the_past)
 {
 	static const int64_t lives[] = {DAY, 6 * DAY, 90 * DAY};
 
@@ -93,7 +93,7 @@ JT_CASE(an_authority_that_is_never_content_is_asked_now_and_then)
 	}
 }
 
-JT_CASE(what_has_failed_is_tried_at_the_staging_directory_of_the_authority)
+JT_CASE(staging_directory_is_derived_or_configured)
 {
 	JT_STR(plan_staging("https://acme-v02.api.letsencrypt.org/directory", ""),
 	       "https://acme-staging-v02.api.letsencrypt.org/directory");
@@ -111,7 +111,7 @@ JT_CASE(a_renewal_is_urgent_in_the_last_sixth)
 	JT_TRUE(plan_is_urgent(&domain, NOW + 76 * DAY));
 }
 
-JT_CASE(tries_become_rarer)
+JT_CASE(retries_back_off_exponentially)
 {
 	static const int64_t counted[] = {15, 30, 60, 60}, silent[] = {1, 2, 4, 8, 16, 16};
 
@@ -122,7 +122,7 @@ JT_CASE(tries_become_rarer)
 }
 
 /* An authority that gives out five certificates a week for a name is out of order for a day. */
-JT_CASE(an_order_that_gets_nowhere_is_seldom_left_for_a_new_one)
+JT_CASE(stalled_order_is_rarely_abandoned)
 {
 	int64_t gone = 0;
 	int n_lost = 0;
@@ -136,7 +136,7 @@ JT_CASE(an_order_that_gets_nowhere_is_seldom_left_for_a_new_one)
 }
 
 /* Who takes care of a domain changes only when its host goes. */
-JT_CASE(the_others_keep_their_domains_when_a_host_goes)
+JT_CASE(domains_are_spread_evenly_over_hosts)
 {
 	static const char *const hosts[] = {"n1", "n2", "n3"};
 	size_t shares[3] = {0};
@@ -156,7 +156,7 @@ JT_CASE(the_others_keep_their_domains_when_a_host_goes)
 }
 
 /* One that has no DNS, or no way out, is relieved. */
-JT_CASE(within_a_week_each_host_has_had_each_domain)
+JT_CASE(each_domain_rotates_through_all_hosts_within_a_week)
 {
 	static const char *const hosts[] = {"n1", "n2", "n3"};
 	char domain[32];
@@ -181,7 +181,7 @@ JT_CASE(within_a_week_each_host_has_had_each_domain)
 	}
 }
 
-JT_CASE(waits_that_a_clock_ahead_stored_are_void_after_the_correction)
+JT_CASE(waits_stored_with_a_clock_ahead_are_discarded_after_correction)
 {
 	const int64_t now = INT64_C(1800000000000), hour = 3600000, day = 24 * hour;
 
@@ -193,14 +193,13 @@ JT_CASE(waits_that_a_clock_ahead_stored_are_void_after_the_correction)
 	JT_EQ(plan_next_try(now + 700 * day, 0, now), 0);
 }
 
-JT_MAIN(JT_RUN(waits_that_a_clock_ahead_stored_are_void_after_the_correction),
-	JT_RUN(a_third_of_the_life_is_left_whatever_its_length),
-	JT_RUN(what_is_due_waits_for_a_lease_and_for_the_next_try),
+JT_MAIN(JT_RUN(waits_stored_with_a_clock_ahead_are_discarded_after_correction),
+	JT_RUN(renewal_is_due_with_a_third_of_the_lifetime_left),
+	JT_RUN(due_time_respects_lease_and_backoff),
 	JT_RUN(an_imported_certificate_is_kept_until_its_last_day),
-	JT_RUN(an_authority_has_its_certificates_renewed_in_its_window),
-	JT_RUN(an_authority_that_is_never_content_is_asked_now_and_then),
-	JT_RUN(what_has_failed_is_tried_at_the_staging_directory_of_the_authority),
-	JT_RUN(a_renewal_is_urgent_in_the_last_sixth), JT_RUN(tries_become_rarer),
-	JT_RUN(an_order_that_gets_nowhere_is_seldom_left_for_a_new_one),
-	JT_RUN(the_others_keep_their_domains_when_a_host_goes),
-	JT_RUN(within_a_week_each_host_has_had_each_domain))
+	JT_RUN(renewal_is_due_within_the_window_of_the_ca),
+	JT_RUN(renewals_are_bounded_when_the_window_is_always_in_the_past),
+	JT_RUN(staging_directory_is_derived_or_configured),
+	JT_RUN(a_renewal_is_urgent_in_the_last_sixth), JT_RUN(retries_back_off_exponentially),
+	JT_RUN(stalled_order_is_rarely_abandoned), JT_RUN(domains_are_spread_evenly_over_hosts),
+	JT_RUN(each_domain_rotates_through_all_hosts_within_a_week))

@@ -54,14 +54,14 @@ static void live_for_a_year(int64_t life)
 	JT_EQ(n_without, 0);
 }
 
-JT_CASE(no_limit_is_met_in_a_year_and_every_name_has_a_certificate)
+JT_CASE(all_names_get_certificates_for_a_year_within_rate_limits)
 {
 	live_for_a_year(90 * DAY);
 	live_for_a_year(45 * DAY);
 	live_for_a_year(6 * DAY);
 }
 
-JT_CASE(failed_proofs_stay_below_five_an_hour)
+JT_CASE(failed_validations_stay_below_five_per_hour)
 {
 	int64_t back = 0;
 	int n = 0;
@@ -83,7 +83,7 @@ JT_CASE(a_clock_that_was_wrong_costs_one_period_at_most)
 	JT_TRUE(rate_limit_take(RATE_LIMIT_SAME, back, NOW) <= NOW + 9 * DAY);
 }
 
-JT_CASE(a_registered_domain_is_what_somebody_could_buy)
+JT_CASE(registered_domain_follows_the_public_suffix_list)
 {
 	JT_STR(rate_limit_site("a.shop.example.org"), "example.org");
 	JT_STR(rate_limit_site("shop.example.co.uk"), "example.co.uk");
@@ -92,7 +92,7 @@ JT_CASE(a_registered_domain_is_what_somebody_could_buy)
 	JT_STR(rate_limit_site("nas"), "nas");
 }
 
-JT_CASE(a_refusal_says_whom_it_concerns)
+JT_CASE(rate_limit_error_is_classified_by_its_text)
 {
 	static const struct {
 		const char *text;
@@ -117,8 +117,8 @@ JT_CASE(a_refusal_says_whom_it_concerns)
 		JT_EQ(rate_limit_classify(rows[i].text, "example.org"), rows[i].blamed);
 }
 
-JT_MAIN(JT_RUN(no_limit_is_met_in_a_year_and_every_name_has_a_certificate),
-	JT_RUN(failed_proofs_stay_below_five_an_hour),
+JT_MAIN(JT_RUN(all_names_get_certificates_for_a_year_within_rate_limits),
+	JT_RUN(failed_validations_stay_below_five_per_hour),
 	JT_RUN(a_clock_that_was_wrong_costs_one_period_at_most),
-	JT_RUN(a_registered_domain_is_what_somebody_could_buy),
-	JT_RUN(a_refusal_says_whom_it_concerns))
+	JT_RUN(registered_domain_follows_the_public_suffix_list),
+	JT_RUN(rate_limit_error_is_classified_by_its_text))

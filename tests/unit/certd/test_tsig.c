@@ -37,7 +37,7 @@ JT_CASE(a_key_is_read_as_tsig_keygen_writes_it)
 	JT_STR(key.secret, SECRET);
 }
 
-JT_CASE(a_mistake_in_a_key_has_its_line)
+JT_CASE(key_syntax_error_names_its_line)
 {
 	static const struct {
 		const char *text, *wrong;
@@ -103,7 +103,7 @@ static void check_algorithm(const char *name)
 	ldns_pkt_free(answer);
 }
 
-JT_CASE(an_answer_is_signed_with_the_key_or_not_taken)
+JT_CASE(response_must_be_signed_with_the_key)
 {
 	check_algorithm("hmac-sha256");
 	check_algorithm("hmac-sha512");
@@ -111,7 +111,7 @@ JT_CASE(an_answer_is_signed_with_the_key_or_not_taken)
 	check_algorithm("hmac-md5");
 }
 
-JT_CASE(an_answer_without_a_signature_is_not_taken)
+JT_CASE(unsigned_response_is_rejected)
 {
 	struct tsig_key key = {.name = "k", .algorithm = "hmac-sha256.", .secret = SECRET};
 	ldns_pkt *pkt = query_new("example.com", LDNS_RR_TYPE_SOA, false);
@@ -138,7 +138,6 @@ JT_CASE(a_key_that_every_user_can_read_is_exposed)
 	JT_FALSE(tsig_is_exposed(path));
 }
 
-JT_MAIN(JT_RUN(a_key_is_read_as_tsig_keygen_writes_it), JT_RUN(a_mistake_in_a_key_has_its_line),
-	JT_RUN(an_answer_is_signed_with_the_key_or_not_taken),
-	JT_RUN(an_answer_without_a_signature_is_not_taken),
+JT_MAIN(JT_RUN(a_key_is_read_as_tsig_keygen_writes_it), JT_RUN(key_syntax_error_names_its_line),
+	JT_RUN(response_must_be_signed_with_the_key), JT_RUN(unsigned_response_is_rejected),
 	JT_RUN(a_key_that_every_user_can_read_is_exposed))

@@ -38,7 +38,7 @@ static void take(struct update_place *place, bool has_zone, const char *record, 
 #define SOA(zone) zone ". 60 IN SOA ns.test. root.test. 1 2 3 4 5"
 #define NAME      "_acme-challenge.shop.example.com"
 
-JT_CASE(a_zone_is_named_beside_what_it_does_not_have)
+JT_CASE(zone_is_found_from_the_soa_of_a_negative_response)
 {
 	struct update_place place;
 
@@ -50,7 +50,7 @@ JT_CASE(a_zone_is_named_beside_what_it_does_not_have)
 	JT_STR(place.zone, "example.com");
 }
 
-JT_CASE(what_is_no_zone_of_the_name_is_not_believed)
+JT_CASE(unrelated_or_nonauthoritative_soa_is_ignored)
 {
 	struct update_place place;
 
@@ -67,7 +67,7 @@ JT_CASE(what_is_no_zone_of_the_name_is_not_believed)
 	JT_EQ(place.step, UPDATE_NO_ZONE);
 }
 
-JT_CASE(a_record_is_followed_to_the_zone_it_leads_to)
+JT_CASE(cname_is_followed_to_its_zone)
 {
 	struct update_place place;
 
@@ -87,7 +87,7 @@ JT_CASE(a_record_is_followed_to_the_zone_it_leads_to)
 }
 
 /* "*.example.com CNAME balancer.test" is how many zones begin. */
-JT_CASE(a_wildcard_that_leads_everything_away_is_not_followed)
+JT_CASE(wildcard_cname_is_not_followed)
 {
 	struct update_place place;
 
@@ -103,7 +103,7 @@ JT_CASE(a_wildcard_that_leads_everything_away_is_not_followed)
 	JT_STR(place.zone, "example.com");
 }
 
-JT_CASE(names_that_lead_in_a_circle_are_left)
+JT_CASE(cname_loop_ends_the_search)
 {
 	struct update_place place;
 	unsigned n = 0;
@@ -120,7 +120,7 @@ JT_CASE(names_that_lead_in_a_circle_are_left)
 }
 
 /* Two orders have their values at one name. */
-JT_CASE(a_change_is_about_one_value)
+JT_CASE(update_adds_or_deletes_exactly_one_value)
 {
 	struct update_place place = {.name = NAME, .zone = "example.com"};
 
@@ -139,7 +139,7 @@ JT_CASE(a_change_is_about_one_value)
 	JT_NULL(update_change(&place, "value", true));
 }
 
-JT_CASE(a_value_is_there_whole_or_not)
+JT_CASE(txt_value_must_match_exactly)
 {
 	ldns_pkt *pkt = answer(true, NAME ". 60 IN TXT \"value\"", NULL);
 
@@ -150,7 +150,7 @@ JT_CASE(a_value_is_there_whole_or_not)
 }
 
 /* Nobody signs it, so anybody may have written what stands in it. */
-JT_CASE(records_in_a_refusal_do_not_count)
+JT_CASE(records_in_an_error_response_are_ignored)
 {
 	static const ldns_pkt_rcode refusals[] = {LDNS_RCODE_REFUSED, LDNS_RCODE_SERVFAIL};
 	char names[1][NAME_BYTES];
@@ -190,7 +190,7 @@ JT_CASE(only_servers_of_the_zone_are_asked)
 	ldns_pkt_free(pkt);
 }
 
-JT_CASE(a_refusal_says_what_to_write)
+JT_CASE(refused_update_suggests_a_remedy)
 {
 	struct update_peer who = {.server = "192.0.2.1", .key = "jaco", .file = "/etc/jaco/key"};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -210,10 +210,9 @@ JT_CASE(a_refusal_says_what_to_write)
 	ldns_pkt_free(pkt);
 }
 
-JT_MAIN(JT_RUN(a_zone_is_named_beside_what_it_does_not_have),
-	JT_RUN(what_is_no_zone_of_the_name_is_not_believed),
-	JT_RUN(a_record_is_followed_to_the_zone_it_leads_to),
-	JT_RUN(a_wildcard_that_leads_everything_away_is_not_followed),
-	JT_RUN(names_that_lead_in_a_circle_are_left), JT_RUN(a_change_is_about_one_value),
-	JT_RUN(a_value_is_there_whole_or_not), JT_RUN(records_in_a_refusal_do_not_count),
-	JT_RUN(only_servers_of_the_zone_are_asked), JT_RUN(a_refusal_says_what_to_write))
+JT_MAIN(JT_RUN(zone_is_found_from_the_soa_of_a_negative_response),
+	JT_RUN(unrelated_or_nonauthoritative_soa_is_ignored), JT_RUN(cname_is_followed_to_its_zone),
+	JT_RUN(wildcard_cname_is_not_followed), JT_RUN(cname_loop_ends_the_search),
+	JT_RUN(update_adds_or_deletes_exactly_one_value), JT_RUN(txt_value_must_match_exactly),
+	JT_RUN(records_in_an_error_response_are_ignored),
+	JT_RUN(only_servers_of_the_zone_are_asked), JT_RUN(refused_update_suggests_a_remedy))

@@ -131,15 +131,15 @@ static void check_year(int64_t life_ms)
 	jaco_free(year);
 }
 
-JT_CASE(a_year_of_45_day_certificates_meets_no_limit)
+JT_CASE(year_of_45_day_certificates_hits_no_rate_limit)
 {
 	check_year(45 * DAY);
 }
 
-JT_CASE(a_year_of_6_day_certificates_meets_no_limit)
+JT_CASE(year_of_6_day_certificates_hits_no_rate_limit)
 {
 	check_year(6 * DAY);
 }
 
-JT_MAIN(JT_RUN(a_year_of_45_day_certificates_meets_no_limit),
-	JT_RUN(a_year_of_6_day_certificates_meets_no_limit))
+JT_MAIN(JT_RUN(year_of_45_day_certificates_hits_no_rate_limit),
+	JT_RUN(year_of_6_day_certificates_hits_no_rate_limit))

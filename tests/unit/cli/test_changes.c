@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(neighbouring_ports_are_a_range_again)
+JT_CASE(adjacent_ports_are_merged_into_a_range)
 {
 	struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_change rows[] = {
@@ -25,7 +25,7 @@ JT_CASE(neighbouring_ports_are_a_range_again)
 	jaco_arena_fini(&arena);
 }
 
-JT_CASE(many_fields_are_cut)
+JT_CASE(long_field_list_is_truncated)
 {
 	struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *few[9], *many[100];
@@ -42,4 +42,4 @@ JT_CASE(many_fields_are_cut)
 	jaco_arena_fini(&arena);
 }
 
-JT_MAIN(JT_RUN(neighbouring_ports_are_a_range_again), JT_RUN(many_fields_are_cut))
+JT_MAIN(JT_RUN(adjacent_ports_are_merged_into_a_range), JT_RUN(long_field_list_is_truncated))

@@ -162,7 +162,7 @@ JT_CASE(a_failed_job_concerns_its_deployment_also_beside_a_cordoned_node)
 }
 
 /* doctor prints it when the view is closed. */
-JT_CASE(a_remedy_outlives_the_view)
+JT_CASE(remedy_is_copied_out_of_the_view)
 {
 	struct wire_node node = {.host = "n1", .raft_id = 1};
 	struct wire_obs_engine engine = {.state = "disk_full", .message = "it is full; free some"};
@@ -277,4 +277,4 @@ JT_MAIN(JT_RUN(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_ti
 	JT_RUN(every_condition_has_an_effect_a_cause_and_commands_that_exist),
 	JT_RUN(a_remedy_names_a_command), JT_RUN(nodes_that_are_still_to_be_upgraded_are_named),
 	JT_RUN(a_failed_job_concerns_its_deployment_also_beside_a_cordoned_node),
-	JT_RUN(a_remedy_outlives_the_view))
+	JT_RUN(remedy_is_copied_out_of_the_view))

@@ -146,7 +146,7 @@ static enum jaco_expected_state check(struct world *world)
 	return jaco_expected_check(&one, &node);
 }
 
-JT_CASE(a_single_writer_needs_the_very_volume)
+JT_CASE(single_writer_requires_the_original_volume)
 {
 	struct world world;
 
@@ -204,7 +204,7 @@ JT_CASE(data_is_expected_only_with_a_backup_and_once_it_was_seen)
 	end(&world);
 }
 
-JT_CASE(data_that_may_be_lost_or_is_elsewhere_is_not_expected)
+JT_CASE(disposable_or_remote_data_is_not_expected)
 {
 	struct world world;
 
@@ -221,7 +221,7 @@ JT_CASE(data_that_may_be_lost_or_is_elsewhere_is_not_expected)
 	end(&world);
 }
 
-JT_CASE(a_directory_must_be_seen_on_another_server)
+JT_CASE(directory_must_be_verified_on_a_different_server)
 {
 	static const struct jaco_expected_found empty = {JACO_FOUND_EMPTY};
 	static const struct jaco_expected_found unknown = {JACO_FOUND_UNKNOWN};
@@ -352,11 +352,11 @@ JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(a_single_writer_needs_the_very_volume),
+JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(another_replica_starts_empty_while_some_node_has_the_data),
 	JT_RUN(data_is_expected_only_with_a_backup_and_once_it_was_seen),
-	JT_RUN(data_that_may_be_lost_or_is_elsewhere_is_not_expected),
-	JT_RUN(a_directory_must_be_seen_on_another_server),
+	JT_RUN(disposable_or_remote_data_is_not_expected),
+	JT_RUN(directory_must_be_verified_on_a_different_server),
 	JT_RUN(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected),
 	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),

@@ -121,7 +121,7 @@ JT_CASE(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline)
 }
 
 /* A fault of a deployment is what status says of it; one that it does not have is not. */
-JT_CASE(status_says_what_explain_says)
+JT_CASE(status_and_explain_give_the_same_reason)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 
@@ -153,7 +153,7 @@ JT_CASE(status_says_what_explain_says)
 }
 
 /* One that ends soon is served until then: status does not say that there is none. */
-JT_CASE(status_names_the_domain_whose_certificate_needs_a_look)
+JT_CASE(status_names_the_domain_of_an_expiring_certificate)
 {
 	struct wire_deployment_row *rows;
 	struct world world;
@@ -167,7 +167,7 @@ JT_CASE(status_names_the_domain_whose_certificate_needs_a_look)
 	end(&world);
 }
 
-JT_CASE(where_all_is_well_nothing_is_to_do)
+JT_CASE(healthy_cluster_needs_no_remedy)
 {
 	static const char *const names[] = {"shop", "shop/web", "shop-web-0", "n1",
 					    "shop.example.com"};
@@ -210,7 +210,7 @@ JT_CASE(where_all_is_well_nothing_is_to_do)
 	"','short_of':'memory','waited_percent':35," SINCE "}"
 
 /* Only while new replicas have other nodes to go to. */
-JT_CASE(a_node_is_overloaded_beside_others_that_are_not)
+JT_CASE(node_is_reported_overloaded_only_if_others_are_not)
 {
 	static const char text[] = "new replicas avoid n2: it is overloaded (processes waited for "
 				   "memory 35 % of the time)";
@@ -254,7 +254,7 @@ JT_CASE(nodes_on_one_kernel_are_overloaded_together)
 	end(&world);
 }
 
-JT_CASE(the_chain_leads_from_what_was_seen_to_what_was_wanted)
+JT_CASE(chain_leads_from_root_cause_to_effect)
 {
 	static const char *const links[] = {
 		"n3 is unreachable: it sends no heartbeats",
@@ -285,7 +285,7 @@ JT_CASE(the_chain_leads_from_what_was_seen_to_what_was_wanted)
 }
 
 /* A second replica of the database may be missing while the first one serves. */
-JT_CASE(a_service_that_serves_is_not_to_blame_for_another)
+JT_CASE(remedy_targets_the_failed_service_not_its_dependent)
 {
 	struct wire_explanation told;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -312,7 +312,7 @@ JT_CASE(a_service_that_serves_is_not_to_blame_for_another)
 }
 
 /* Its last words are those of a daemon that was well. */
-JT_CASE(a_daemon_that_ended_is_the_cause_of_what_waits_for_it)
+JT_CASE(dead_daemon_is_the_cause_of_states_that_depend_on_it)
 {
 	static const struct {
 		const char *daemon, *asked, *code;
@@ -379,7 +379,7 @@ static const struct job_row {
 };
 /* clang-format on */
 
-JT_CASE(a_job_tells_of_its_last_run_and_the_next_one)
+JT_CASE(job_explanation_shows_last_and_next_run)
 {
 	struct wire_explanation told;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -405,7 +405,7 @@ JT_CASE(a_job_tells_of_its_last_run_and_the_next_one)
 	}
 }
 
-JT_CASE(a_backup_that_does_not_start_has_the_reason)
+JT_CASE(backup_that_does_not_start_shows_the_reason)
 {
 	struct jaco_conditions list;
 	struct world world;
@@ -438,7 +438,7 @@ JT_CASE(a_backup_that_does_not_start_has_the_reason)
 }
 
 /* A person has nothing to do, as long as that is so. */
-JT_CASE(what_moves_by_itself_asks_for_nothing)
+JT_CASE(pending_failover_needs_no_remedy_until_it_is_late)
 {
 	struct wire_service web = {.name = "web", .spec_hash = "s", .reschedule = true};
 	struct wire_deployment shop = {
@@ -465,14 +465,15 @@ JT_CASE(what_moves_by_itself_asks_for_nothing)
 }
 
 JT_MAIN(JT_RUN(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline),
-	JT_RUN(a_backup_that_does_not_start_has_the_reason),
-	JT_RUN(what_moves_by_itself_asks_for_nothing),
-	JT_RUN(a_job_tells_of_its_last_run_and_the_next_one),
-	JT_RUN(each_fault_has_one_root_and_one_remedy), JT_RUN(status_says_what_explain_says),
-	JT_RUN(status_names_the_domain_whose_certificate_needs_a_look),
-	JT_RUN(where_all_is_well_nothing_is_to_do),
-	JT_RUN(a_node_is_overloaded_beside_others_that_are_not),
+	JT_RUN(backup_that_does_not_start_shows_the_reason),
+	JT_RUN(pending_failover_needs_no_remedy_until_it_is_late),
+	JT_RUN(job_explanation_shows_last_and_next_run),
+	JT_RUN(each_fault_has_one_root_and_one_remedy),
+	JT_RUN(status_and_explain_give_the_same_reason),
+	JT_RUN(status_names_the_domain_of_an_expiring_certificate),
+	JT_RUN(healthy_cluster_needs_no_remedy),
+	JT_RUN(node_is_reported_overloaded_only_if_others_are_not),
 	JT_RUN(nodes_on_one_kernel_are_overloaded_together),
-	JT_RUN(the_chain_leads_from_what_was_seen_to_what_was_wanted),
-	JT_RUN(a_service_that_serves_is_not_to_blame_for_another),
-	JT_RUN(a_daemon_that_ended_is_the_cause_of_what_waits_for_it))
+	JT_RUN(chain_leads_from_root_cause_to_effect),
+	JT_RUN(remedy_targets_the_failed_service_not_its_dependent),
+	JT_RUN(dead_daemon_is_the_cause_of_states_that_depend_on_it))

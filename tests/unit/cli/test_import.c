@@ -76,26 +76,26 @@ static int run_engine(int (*act)(struct cli *cli, const struct project *project,
 	return rc;
 }
 
-JT_CASE(containers_start_again_with_the_machine_as_before)
+JT_CASE(rollback_restores_restart_policies_and_starts_containers)
 {
 	JT_EQ(run_engine(project_roll_back, "none",
 			 "update --restart=on-failure:3 db\nstart db web\n"),
 	      0);
 }
 
-JT_CASE(what_stops_stays_down)
+JT_CASE(stop_disables_restart_policies)
 {
 	JT_EQ(run_engine(project_stop, "none", "stop db web\nupdate --restart=no db\n"), 1);
 	/* Podman 4 does not know that option */
 	JT_EQ(run_engine(project_stop, "update", "stop db web\nupdate --restart=no db\n"), 1);
 }
 
-JT_CASE(a_stop_that_fails_changes_nothing)
+JT_CASE(failed_stop_starts_the_containers_again)
 {
 	JT_TRUE(run_engine(project_stop, "stop", "stop db web\nstart db web\n") < 0);
 }
 
-JT_CASE(the_file_that_compose_was_given_is_taken)
+JT_CASE(compose_and_env_files_of_the_project_are_used)
 {
 	struct cli cli = {.arena = JACO_ARENA_INIT};
 	struct project project = {
@@ -114,7 +114,7 @@ JT_CASE(the_file_that_compose_was_given_is_taken)
 	jaco_arena_fini(&cli.arena);
 }
 
-JT_CASE(a_volume_that_nobody_named_is_known)
+JT_CASE(anonymous_volume_is_recognized)
 {
 	JT_TRUE(import_is_anonymous(
 		"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"));
@@ -124,11 +124,11 @@ JT_CASE(a_volume_that_nobody_named_is_known)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		JT_RUN(containers_start_again_with_the_machine_as_before),
-		JT_RUN(the_file_that_compose_was_given_is_taken),
-		JT_RUN(what_stops_stays_down),
-		JT_RUN(a_stop_that_fails_changes_nothing),
-		JT_RUN(a_volume_that_nobody_named_is_known),
+		JT_RUN(rollback_restores_restart_policies_and_starts_containers),
+		JT_RUN(compose_and_env_files_of_the_project_are_used),
+		JT_RUN(stop_disables_restart_policies),
+		JT_RUN(failed_stop_starts_the_containers_again),
+		JT_RUN(anonymous_volume_is_recognized),
 	};
 	int rc;
 

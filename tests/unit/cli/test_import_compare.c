@@ -59,12 +59,12 @@ static void check(const char *containers, const char *mode, const char *target, 
 	json_decref(list);
 }
 
-JT_CASE(files_that_describe_what_runs_are_accepted)
+JT_CASE(files_that_match_the_containers_are_accepted)
 {
 	check("[" DB "]", "a", "/data", "", "", NULL);
 }
 
-JT_CASE(another_volume_or_place_is_a_difference)
+JT_CASE(different_or_missing_volume_is_reported)
 {
 	check("[" DB "]", "a", "/data", "", "name: other",
 	      "has shop_data, but the files specify other");
@@ -73,7 +73,7 @@ JT_CASE(another_volume_or_place_is_a_difference)
 	      "a", "/data", "", "", "has nothing, but the files specify shop_data");
 }
 
-JT_CASE(another_value_is_a_difference_and_stays_secret)
+JT_CASE(different_variable_is_reported_without_its_value)
 {
 	check("[" DB "]", "b", "/data", "", "", "in the container: MODE");
 	check("[{'Name': 'x', 'Config': {'Image': 'db:1', 'Env': ['MODE=a', 'KEY=secret'],"
@@ -82,7 +82,7 @@ JT_CASE(another_value_is_a_difference_and_stays_secret)
 	      "a", "/data", "", "", "in the container: KEY");
 }
 
-JT_CASE(another_image_is_a_difference)
+JT_CASE(different_image_is_reported)
 {
 	check("[{'Name': 'x', 'Config': {'Image': 'db:2', 'Env': ['MODE=a'],"
 	      " 'Labels': {'com.docker.compose.service': 'db'}},"
@@ -90,7 +90,7 @@ JT_CASE(another_image_is_a_difference)
 	      "a", "/data", "", "", "runs db:2, but the files specify docker.io/library/db:1");
 }
 
-JT_CASE(services_are_the_same_on_both_sides)
+JT_CASE(missing_or_extra_service_is_reported)
 {
 	check("[" DB "]", "a", "/data", "  web: {image: web}\n", "", "no container for it");
 	check("[" DB
@@ -101,7 +101,7 @@ JT_CASE(services_are_the_same_on_both_sides)
 	      "a", "/data", "", "", "docker compose run");
 }
 
-JT_MAIN(JT_RUN(files_that_describe_what_runs_are_accepted),
-	JT_RUN(another_volume_or_place_is_a_difference),
-	JT_RUN(another_value_is_a_difference_and_stays_secret),
-	JT_RUN(another_image_is_a_difference), JT_RUN(services_are_the_same_on_both_sides))
+JT_MAIN(JT_RUN(files_that_match_the_containers_are_accepted),
+	JT_RUN(different_or_missing_volume_is_reported),
+	JT_RUN(different_variable_is_reported_without_its_value),
+	JT_RUN(different_image_is_reported), JT_RUN(missing_or_extra_service_is_reported))

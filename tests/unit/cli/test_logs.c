@@ -2,7 +2,7 @@
 #include "cli/inspect/logs.c"
 #include "tests/lib/test.h"
 
-JT_CASE(times_are_compared_by_their_digits)
+JT_CASE(timestamps_compare_correctly_at_any_precision)
 {
 	JT_EQ(compare_times("2026-11-21T23:40:31.12Z", "2026-11-21T23:40:31.120000000Z"), 0);
 	JT_EQ(compare_times("2026-11-21T23:40:31Z", "2026-11-21T23:40:31.1Z") < 0, true);
@@ -34,5 +34,5 @@ JT_CASE(lines_of_several_replicas_come_in_order_of_time)
 	JT_STR(text, "[web-0@n1] first\n[web-1@n1] second\n[web-1@n1] third\n[web-0@n1] fourth\n");
 }
 
-JT_MAIN(JT_RUN(times_are_compared_by_their_digits),
+JT_MAIN(JT_RUN(timestamps_compare_correctly_at_any_precision),
 	JT_RUN(lines_of_several_replicas_come_in_order_of_time))

@@ -15,7 +15,7 @@ static int read_text(const char *text, struct member *out, struct jaco_err *err)
 	return member_read(text, &arena, out, err);
 }
 
-JT_CASE(a_member_and_its_cluster)
+JT_CASE(member_status_provides_host_and_cluster)
 {
 	struct jaco_err err;
 	struct member member;
@@ -28,7 +28,7 @@ JT_CASE(a_member_and_its_cluster)
 	JT_EQ(member.n_members, 2);
 }
 
-JT_CASE(who_was_put_out_belongs_to_none)
+JT_CASE(removed_member_has_no_cluster)
 {
 	struct jaco_err err;
 	struct member member;
@@ -42,7 +42,7 @@ JT_CASE(who_was_put_out_belongs_to_none)
 	JT_NULL(member.cluster);
 }
 
-JT_CASE(without_jaco_there_is_nobody)
+JT_CASE(empty_output_means_no_member)
 {
 	struct jaco_err err;
 	struct member member;
@@ -52,7 +52,7 @@ JT_CASE(without_jaco_there_is_nobody)
 }
 
 /* They get into commands for other machines. */
-JT_CASE(names_are_names)
+JT_CASE(invalid_host_name_or_cluster_id_is_rejected)
 {
 	struct jaco_err err;
 	struct member member;
@@ -67,5 +67,5 @@ JT_CASE(names_are_names)
 		      "does not report its identity", &err);
 }
 
-JT_MAIN(JT_RUN(a_member_and_its_cluster), JT_RUN(who_was_put_out_belongs_to_none),
-	JT_RUN(without_jaco_there_is_nobody), JT_RUN(names_are_names))
+JT_MAIN(JT_RUN(member_status_provides_host_and_cluster), JT_RUN(removed_member_has_no_cluster),
+	JT_RUN(empty_output_means_no_member), JT_RUN(invalid_host_name_or_cluster_id_is_rejected))

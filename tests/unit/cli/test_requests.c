@@ -262,7 +262,7 @@ static void ask_in_vain(struct shop *shop, const char *address, const char *name
 	    &(struct wire_obs_dns){.generation = 1, .unknown = {&one, 1}});
 }
 
-JT_CASE(disks_come_before_names_and_names_before_log_lines)
+JT_CASE(disk_faults_outrank_unknown_names_which_outrank_log_lines)
 {
 	struct shop shop;
 
@@ -292,4 +292,4 @@ JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
 	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
 	JT_RUN(hung_replica_is_named), JT_RUN(another_service_that_is_down_is_the_cause),
-	JT_RUN(disks_come_before_names_and_names_before_log_lines))
+	JT_RUN(disk_faults_outrank_unknown_names_which_outrank_log_lines))

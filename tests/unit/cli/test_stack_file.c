@@ -62,7 +62,7 @@ static void check(const char *deployment, const char *services, const char *expe
 	json_decref(wanted);
 }
 
-JT_CASE(what_people_said_comes_back)
+JT_CASE(service_spec_is_converted_to_compose)
 {
 	check("shop",
 	      "[{'Spec': {'Name': 'shop_web', 'Labels': {'com.docker.stack.image': 'web:1'},"
@@ -91,7 +91,7 @@ JT_CASE(what_people_said_comes_back)
 	"{'Type': 'volume', 'Source': 'old', 'Target': '/old', 'ReadOnly': true}]}},"              \
 	"'Mode': {'Global': {}}}}]"
 
-JT_CASE(data_is_taken_over_or_named)
+JT_CASE(volumes_are_adopted_or_named_explicitly)
 {
 	static const char services[] =
 		"{'services':{'db':{'image':'db','volumes':["
@@ -118,13 +118,14 @@ JT_CASE(start_interval_and_image_subpath_are_imported)
 	      "{'type':'image','source':'assets:1','target':'/css','image':{'subpath':'css'}}]}}}");
 }
 
-JT_CASE(a_short_name_needs_the_stack_before_it)
+JT_CASE(short_name_strips_only_the_exact_stack_prefix)
 {
 	JT_STR(stack_file_short("shop", "shop_db"), "db");
 	JT_STR(stack_file_short("shop", "shopping_db"), "shopping_db");
 	JT_STR(stack_file_short("shop", "shop_"), "shop_");
 }
 
-JT_MAIN(JT_RUN(what_people_said_comes_back), JT_RUN(data_is_taken_over_or_named),
+JT_MAIN(JT_RUN(service_spec_is_converted_to_compose),
+	JT_RUN(volumes_are_adopted_or_named_explicitly),
 	JT_RUN(start_interval_and_image_subpath_are_imported),
-	JT_RUN(a_short_name_needs_the_stack_before_it))
+	JT_RUN(short_name_strips_only_the_exact_stack_prefix))

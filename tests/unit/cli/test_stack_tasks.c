@@ -7,7 +7,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(who_may_still_write_is_found)
+JT_CASE(tasks_that_may_still_write_are_listed)
 {
 	char lines[] = "Running 5 minutes ago|Remove|shop_db.1|w1\n"
 		       "Shutdown 1 second ago|Shutdown|shop_db.1|w1\n"
@@ -61,5 +61,5 @@ JT_CASE(volumes_of_the_stack_are_named)
 	json_decref(services);
 }
 
-JT_MAIN(JT_RUN(who_may_still_write_is_found), JT_RUN(members_are_known_by_address_or_name),
+JT_MAIN(JT_RUN(tasks_that_may_still_write_are_listed), JT_RUN(members_are_known_by_address_or_name),
 	JT_RUN(volumes_of_the_stack_are_named))

@@ -84,7 +84,7 @@ static int unpack_in(struct tape *tape, const char *as, struct jaco_err *err)
 	return rc;
 }
 
-JT_CASE(a_tree_comes_back_as_it_was)
+JT_CASE(tree_survives_pack_and_unpack)
 {
 	struct tape tape = {.at = 0};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -108,7 +108,7 @@ JT_CASE(a_tree_comes_back_as_it_was)
 	end();
 }
 
-JT_CASE(what_is_in_it_alone_leaves_the_directory_as_it_is)
+JT_CASE(unpacking_only_contents_keeps_the_directory_mode)
 {
 	struct tape tape = {.at = 0};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -124,7 +124,7 @@ JT_CASE(what_is_in_it_alone_leaves_the_directory_as_it_is)
 }
 
 /* Each behind the directory "d", and each a way out of it. */
-JT_CASE(nothing_leaves_the_directory)
+JT_CASE(entries_cannot_escape_the_target_directory)
 {
 	static const struct {
 		enum tar_kind kind;
@@ -174,7 +174,7 @@ JT_CASE(a_link_replaced_by_a_file_is_not_written_through)
 	end();
 }
 
-JT_CASE(an_archive_that_breaks_off_leaves_the_old_file)
+JT_CASE(truncated_archive_keeps_the_old_file)
 {
 	struct tape tape = {.at = 0};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -188,8 +188,8 @@ JT_CASE(an_archive_that_breaks_off_leaves_the_old_file)
 	end();
 }
 
-JT_MAIN(JT_RUN(a_tree_comes_back_as_it_was),
-	JT_RUN(what_is_in_it_alone_leaves_the_directory_as_it_is),
-	JT_RUN(nothing_leaves_the_directory),
+JT_MAIN(JT_RUN(tree_survives_pack_and_unpack),
+	JT_RUN(unpacking_only_contents_keeps_the_directory_mode),
+	JT_RUN(entries_cannot_escape_the_target_directory),
 	JT_RUN(a_link_replaced_by_a_file_is_not_written_through),
-	JT_RUN(an_archive_that_breaks_off_leaves_the_old_file))
+	JT_RUN(truncated_archive_keeps_the_old_file))

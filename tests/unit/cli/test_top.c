@@ -42,7 +42,7 @@ static void end(struct top_scrape scrapes[2], struct jaco_arena *arena)
 	jaco_arena_fini(arena);
 }
 
-JT_CASE(a_node_tells_its_share_and_who_is_silent)
+JT_CASE(node_row_shows_cpu_share_and_silent_daemons)
 {
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
 	struct jaco_arena arena = JACO_ARENA_INIT;
@@ -61,7 +61,7 @@ JT_CASE(a_node_tells_its_share_and_who_is_silent)
 	end(scrapes, &arena);
 }
 
-JT_CASE(one_that_was_started_again_counts_from_there)
+JT_CASE(restarted_replica_counts_from_zero)
 {
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
 	struct jaco_arena arena = JACO_ARENA_INIT;
@@ -74,7 +74,7 @@ JT_CASE(one_that_was_started_again_counts_from_there)
 }
 
 /* A node that nobody asked for a minute, and that was too busy to look at once. */
-JT_CASE(what_was_seen_long_ago_is_no_peak)
+JT_CASE(stale_sample_causes_no_cpu_spike)
 {
 #define LOOKED(at)                                                                                 \
 	"jaco_runtimed_replica_seen_seconds{replica=\"shop-web-0\",generation=\"1\"} " at "\n"
@@ -94,7 +94,7 @@ JT_CASE(what_was_seen_long_ago_is_no_peak)
 	end(scrapes, &arena);
 }
 
-JT_CASE(a_route_is_the_sum_of_all_nodes)
+JT_CASE(route_metrics_are_summed_over_nodes)
 {
 	static const char before[] = CLASS("2xx", "10") WITHIN("0.001", "5") WITHIN("0.01", "10")
 		WITHIN("+Inf", "10");
@@ -119,7 +119,7 @@ JT_CASE(a_route_is_the_sum_of_all_nodes)
 }
 
 /* What a node has counted since it began is not of the last moment. */
-JT_CASE(a_node_that_was_silent_for_once_changes_no_rate)
+JT_CASE(missed_scrape_does_not_distort_rates)
 {
 	static const char counted[] = CLASS("2xx", "500000") WITHIN("0.01", "500000");
 	static const char before[] = CLASS("2xx", "10") WITHIN("0.01", "10");
@@ -139,7 +139,7 @@ JT_CASE(a_node_that_was_silent_for_once_changes_no_rate)
 	}
 }
 
-JT_CASE(lines_of_another_kind_are_passed_over)
+JT_CASE(malformed_lines_are_skipped)
 {
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
 	struct jaco_arena arena = JACO_ARENA_INIT;
@@ -153,7 +153,7 @@ JT_CASE(lines_of_another_kind_are_passed_over)
 	end(scrapes, &arena);
 }
 
-JT_CASE(a_rollout_is_compared_with_the_time_before)
+JT_CASE(rollout_traffic_is_the_difference_between_two_scrapes)
 {
 	static const char *routes[] = {"a.example/api"}, *others[] = {"b.example"};
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
@@ -178,9 +178,8 @@ JT_CASE(a_rollout_is_compared_with_the_time_before)
 	top_scrape_fini(&scrapes[1]);
 }
 
-JT_MAIN(JT_RUN(a_node_tells_its_share_and_who_is_silent),
-	JT_RUN(one_that_was_started_again_counts_from_there),
-	JT_RUN(what_was_seen_long_ago_is_no_peak), JT_RUN(a_route_is_the_sum_of_all_nodes),
-	JT_RUN(a_node_that_was_silent_for_once_changes_no_rate),
-	JT_RUN(lines_of_another_kind_are_passed_over),
-	JT_RUN(a_rollout_is_compared_with_the_time_before))
+JT_MAIN(JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
+	JT_RUN(restarted_replica_counts_from_zero), JT_RUN(stale_sample_causes_no_cpu_spike),
+	JT_RUN(route_metrics_are_summed_over_nodes), JT_RUN(missed_scrape_does_not_distort_rates),
+	JT_RUN(malformed_lines_are_skipped),
+	JT_RUN(rollout_traffic_is_the_difference_between_two_scrapes))

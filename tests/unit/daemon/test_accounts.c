@@ -47,7 +47,7 @@ JT_CASE(a_registered_account_serves_every_contact)
 }
 
 /* As released versions stored it. */
-JT_CASE(the_key_of_an_account_stays_the_same)
+JT_CASE(account_store_key_is_stable)
 {
 	char key[JACO_KEY_MAX];
 
@@ -55,5 +55,4 @@ JT_CASE(the_key_of_an_account_stays_the_same)
 	JT_STR(key, "/acme/account/1c08217105a2bb07c793dd3303dbde4f");
 }
 
-JT_MAIN(JT_RUN(a_registered_account_serves_every_contact),
-	JT_RUN(the_key_of_an_account_stays_the_same))
+JT_MAIN(JT_RUN(a_registered_account_serves_every_contact), JT_RUN(account_store_key_is_stable))

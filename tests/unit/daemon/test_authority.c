@@ -16,7 +16,7 @@ static bool is_inside_at(const char *directory, const char *bundle)
 	return jaco_authority_is_inside(&config);
 }
 
-JT_CASE(a_private_authority_is_told_from_a_public_one)
+JT_CASE(private_ca_is_distinguished_from_a_public_one)
 {
 	static const char public[] = "https://acme-v02.api.letsencrypt.org/directory";
 
@@ -28,7 +28,7 @@ JT_CASE(a_private_authority_is_told_from_a_public_one)
 	JT_TRUE(is_inside_at(public, "/etc/jaco/ca.crt"));
 }
 
-JT_CASE(a_public_authority_hears_of_no_private_name)
+JT_CASE(private_names_are_not_ordered_from_a_public_ca)
 {
 	static const char *const inside[] = {
 		"shop.test",   "shop.localhost",  "nas.local",         "shop.example.com",
@@ -42,5 +42,5 @@ JT_CASE(a_public_authority_hears_of_no_private_name)
 	JT_TRUE(jaco_authority_certifies(&config, "myexample.com"));
 }
 
-JT_MAIN(JT_RUN(a_private_authority_is_told_from_a_public_one),
-	JT_RUN(a_public_authority_hears_of_no_private_name))
+JT_MAIN(JT_RUN(private_ca_is_distinguished_from_a_public_one),
+	JT_RUN(private_names_are_not_ordered_from_a_public_ca))

@@ -79,7 +79,7 @@ static bool is_served(struct fixture *fx)
 	return jaco_str_eq(head, "HTTP/1.1 200 OK");
 }
 
-JT_CASE(who_has_nothing_to_come_makes_room)
+JT_CASE(slow_client_is_evicted_at_the_connection_limit)
 {
 	static const struct {
 		const char *said;
@@ -101,7 +101,7 @@ JT_CASE(who_has_nothing_to_come_makes_room)
 	}
 }
 
-JT_CASE(who_is_being_served_stays)
+JT_CASE(streaming_client_is_not_evicted)
 {
 	struct fixture fx;
 	char byte;
@@ -126,7 +126,7 @@ JT_CASE(who_is_being_served_stays)
 	tear_down(&fx);
 }
 
-JT_CASE(without_descriptors_the_listener_rests_and_comes_back)
+JT_CASE(listener_pauses_during_descriptor_exhaustion_and_resumes)
 {
 	struct fixture fx;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -172,7 +172,7 @@ static void on_post(struct jaco_httpd_call *call, void *ctx)
 	jaco_httpd_reply(call, 200, "", NULL, 0);
 }
 
-JT_CASE(a_post_is_taken_whole_and_bounded_by_who_wants_it)
+JT_CASE(post_body_is_read_completely_up_to_the_configured_limit)
 {
 	struct fixture fx;
 	char head[16];
@@ -193,6 +193,7 @@ JT_CASE(a_post_is_taken_whole_and_bounded_by_who_wants_it)
 	tear_down(&fx);
 }
 
-JT_MAIN(JT_RUN(a_post_is_taken_whole_and_bounded_by_who_wants_it),
-	JT_RUN(who_has_nothing_to_come_makes_room), JT_RUN(who_is_being_served_stays),
-	JT_RUN(without_descriptors_the_listener_rests_and_comes_back))
+JT_MAIN(JT_RUN(post_body_is_read_completely_up_to_the_configured_limit),
+	JT_RUN(slow_client_is_evicted_at_the_connection_limit),
+	JT_RUN(streaming_client_is_not_evicted),
+	JT_RUN(listener_pauses_during_descriptor_exhaustion_and_resumes))

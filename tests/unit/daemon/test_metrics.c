@@ -22,7 +22,7 @@ static void count_much(void *self, struct jaco_buf *out)
 	}
 }
 
-JT_CASE(a_daemon_that_counts_more_than_a_message_holds_tells_what_fits)
+JT_CASE(oversized_metrics_are_truncated_at_a_line_end)
 {
 	static const struct jaco_daemon_spec spec = {.name = "proxyd", .metrics = count_much};
 	static struct jaco_daemon daemon = {.spec = &spec, .self = &daemon};
@@ -51,4 +51,4 @@ JT_CASE(a_daemon_that_counts_more_than_a_message_holds_tells_what_fits)
 	(void)unlink(path);
 }
 
-JT_MAIN(JT_RUN(a_daemon_that_counts_more_than_a_message_holds_tells_what_fits))
+JT_MAIN(JT_RUN(oversized_metrics_are_truncated_at_a_line_end))

@@ -5,7 +5,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(a_refusal_of_some_is_one)
+JT_CASE(otlp_partial_success_is_an_error)
 {
 	static const char some[] = "{\"partialSuccess\":{\"rejectedSpans\":\"2\","
 				   "\"errorMessage\":\"too old\"}}",
@@ -21,4 +21,4 @@ JT_CASE(a_refusal_of_some_is_one)
 	JT_NULL(jaco_otlp_refusal("<html>", 6, NULL, &arena));
 }
 
-JT_MAIN(JT_RUN(a_refusal_of_some_is_one))
+JT_MAIN(JT_RUN(otlp_partial_success_is_an_error))

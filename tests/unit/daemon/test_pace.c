@@ -20,27 +20,26 @@ static int passes_in(struct jaco_pace *pace, int64_t during_ms, int64_t cost_ms)
 	return n;
 }
 
-JT_CASE(a_chain_of_changes_after_silence_is_followed_closely)
+JT_CASE(burst_after_idle_runs_without_delay)
 {
 	struct jaco_pace pace = {.distance_ms = 20};
 
 	JT_EQ(passes_in(&pace, 8, 0), 4);
 }
 
-JT_CASE(in_a_stream_of_changes_passes_keep_their_distance)
+JT_CASE(continuous_changes_are_rate_limited)
 {
 	struct jaco_pace pace = {.distance_ms = 20};
 
 	JT_EQ(passes_in(&pace, 2000, 0), 103);
 }
 
-JT_CASE(what_passes_take_is_not_credit_for_more)
+JT_CASE(time_spent_in_passes_earns_no_burst_credit)
 {
 	struct jaco_pace pace = {.distance_ms = 20};
 
 	JT_EQ(passes_in(&pace, 12000, 100), 101);
 }
 
-JT_MAIN(JT_RUN(a_chain_of_changes_after_silence_is_followed_closely),
-	JT_RUN(in_a_stream_of_changes_passes_keep_their_distance),
-	JT_RUN(what_passes_take_is_not_credit_for_more))
+JT_MAIN(JT_RUN(burst_after_idle_runs_without_delay), JT_RUN(continuous_changes_are_rate_limited),
+	JT_RUN(time_spent_in_passes_earns_no_burst_credit))

@@ -112,7 +112,7 @@ static void check_machine(const char *expected, const char *const *files)
 
 #define CHECK_MACHINE(expected, ...) check_machine(expected, (const char *[]){__VA_ARGS__, NULL})
 
-JT_CASE(included_files_count)
+JT_CASE(included_files_are_read)
 {
 	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, "Include d/*.conf\n");
 	CHECK_MACHINE("0.0.0.0:2222", PROGRAM, CONFIG, "Include missing d/*.conf\n",
@@ -133,7 +133,7 @@ JT_CASE(with_an_unreadable_file_the_port_is_only_assumed)
 	CHECK_MACHINE("0.0.0.0:22?", PROGRAM, CONFIG, "", ENABLED, UNIT, LOCAL_A, NULL);
 }
 
-JT_CASE(an_enabled_socket_unit_decides)
+JT_CASE(enabled_socket_unit_overrides_sshd_config)
 {
 	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, "", UNIT, LOCAL_A, MOVED);
 	CHECK_MACHINE("0.0.0.0:22", PROGRAM, CONFIG, NULL, ENABLED, UNIT);
@@ -145,8 +145,8 @@ JT_CASE(an_enabled_socket_unit_decides)
 		      "ListenStream=26\n");
 }
 
-JT_MAIN(JT_RUN(ports_and_addresses_combine_as_in_sshd),
-	JT_RUN(included_files_count), JT_RUN(a_machine_without_sshd_has_no_addresses),
+JT_MAIN(JT_RUN(ports_and_addresses_combine_as_in_sshd), JT_RUN(included_files_are_read),
+	JT_RUN(a_machine_without_sshd_has_no_addresses),
 	JT_RUN(with_an_unreadable_file_the_port_is_only_assumed),
-	JT_RUN(an_enabled_socket_unit_decides),
+	JT_RUN(enabled_socket_unit_overrides_sshd_config),
 	JT_RUN(another_address_of_the_same_port_stays_free))

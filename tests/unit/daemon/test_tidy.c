@@ -9,13 +9,13 @@
 #include "libjaco/base/time.h"
 #include "tests/lib/test.h"
 
-JT_CASE(who_works_keeps_what_it_works_with)
+JT_CASE(busy_daemon_does_not_release_memory)
 {
 	JT_TRUE(jaco_tidy_is_due(20 * JACO_MS, JACO_S));
 	JT_FALSE(jaco_tidy_is_due(JACO_TIDY_MS * JACO_MS / 2, JACO_S));
 }
 
-JT_CASE(who_did_nothing_since_has_nothing_new_to_give)
+JT_CASE(daemon_idle_since_the_last_release_skips_it)
 {
 	JT_FALSE(jaco_tidy_is_due(0, JACO_MS));
 }
@@ -40,7 +40,7 @@ static int twice(int n)
 
 static int (*volatile const relocated[])(int) = {twice, abs};
 
-JT_CASE(less_is_resident_and_all_is_there)
+JT_CASE(release_lowers_resident_memory_and_keeps_relocations)
 {
 	unsigned long before = resident_kb();
 
@@ -50,6 +50,6 @@ JT_CASE(less_is_resident_and_all_is_there)
 	JT_EQ(relocated[1](-1), 1);
 }
 
-JT_MAIN(JT_RUN(who_works_keeps_what_it_works_with),
-	JT_RUN(who_did_nothing_since_has_nothing_new_to_give),
-	JT_RUN(less_is_resident_and_all_is_there))
+JT_MAIN(JT_RUN(busy_daemon_does_not_release_memory),
+	JT_RUN(daemon_idle_since_the_last_release_skips_it),
+	JT_RUN(release_lowers_resident_memory_and_keeps_relocations))

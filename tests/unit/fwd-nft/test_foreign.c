@@ -51,7 +51,7 @@ static bool concerns6(const char *text, uint8_t bytes)
 	return foreign_drops_ours(&chain, &pool);
 }
 
-JT_CASE(a_drop_of_an_ipv6_address_of_ours_concerns_us)
+JT_CASE(drop_of_a_cluster_ipv6_address_is_detected)
 {
 	char ours[JACO_NETMATCH_TEXT_BYTES];
 	struct jaco_netmatch_ip ip =
@@ -63,14 +63,14 @@ JT_CASE(a_drop_of_an_ipv6_address_of_ours_concerns_us)
 	JT_FALSE(concerns6("2001:db8::7", 16));
 }
 
-JT_CASE(a_drop_of_an_address_of_ours_concerns_us)
+JT_CASE(drop_of_a_cluster_address_is_detected)
 {
 	JT_TRUE(concerns(drop_to(10, 210, 3, 2, NF_DROP)));
 	JT_FALSE(concerns(drop_to(172, 17, 0, 2, NF_DROP)));
 	JT_FALSE(concerns(drop_to(10, 210, 3, 2, NF_ACCEPT)));
 }
 
-JT_CASE(a_drop_by_source_or_by_us_does_not)
+JT_CASE(drop_by_source_or_by_our_own_rule_is_ignored)
 {
 	struct ruleset_rule rule = drop_to(10, 210, 3, 2, NF_DROP);
 
@@ -104,7 +104,7 @@ static bool translates(uint8_t b, struct ruleset_expr end)
 	return foreign_translates_ours(&chain, &pool);
 }
 
-JT_CASE(a_jump_or_masquerade_by_source_changes_ours)
+JT_CASE(jump_or_masquerade_for_cluster_sources_counts_as_nat)
 {
 	JT_TRUE(translates(210, (struct ruleset_expr){.op = RULESET_OTHER, .set = "immediate"}));
 	JT_TRUE(translates(210, (struct ruleset_expr){.op = RULESET_MASQUERADE}));
@@ -134,8 +134,8 @@ JT_CASE(a_host_that_only_accepts_needs_no_rule_of_ours)
 	JT_FALSE(may_drop(NF_ACCEPT, jump, FOREIGN_NAMES));
 }
 
-JT_MAIN(JT_RUN(a_drop_of_an_address_of_ours_concerns_us),
-	JT_RUN(a_drop_of_an_ipv6_address_of_ours_concerns_us),
-	JT_RUN(a_drop_by_source_or_by_us_does_not),
-	JT_RUN(a_jump_or_masquerade_by_source_changes_ours),
+JT_MAIN(JT_RUN(drop_of_a_cluster_address_is_detected),
+	JT_RUN(drop_of_a_cluster_ipv6_address_is_detected),
+	JT_RUN(drop_by_source_or_by_our_own_rule_is_ignored),
+	JT_RUN(jump_or_masquerade_for_cluster_sources_counts_as_nat),
 	JT_RUN(a_host_that_only_accepts_needs_no_rule_of_ours))

@@ -14,7 +14,7 @@ static const char *judge(struct host_facts facts, bool was_full)
 	return text;
 }
 
-JT_CASE(what_stops_packets_is_named_with_its_remedy)
+JT_CASE(disabled_forwarding_and_full_conntrack_are_reported_with_a_remedy)
 {
 	JT_STR(judge((struct host_facts){true, 10, 1000}, false), "");
 	JT_STR(judge((struct host_facts){true, 10, 0}, false), "");
@@ -28,14 +28,14 @@ JT_CASE(what_stops_packets_is_named_with_its_remedy)
 			   "run sysctl -w net.netfilter.nf_conntrack_max=4000"));
 }
 
-JT_CASE(a_table_that_was_full_needs_more_room_before_that_is_over)
+JT_CASE(conntrack_alarm_clears_with_hysteresis)
 {
 	JT_STR(judge((struct host_facts){true, 900, 1000}, false), "");
 	JT_NOT_NULL(strstr(judge((struct host_facts){true, 900, 1000}, true), "conntrack"));
 	JT_STR(judge((struct host_facts){true, 800, 1000}, true), "");
 }
 
-JT_CASE(the_kernel_answers)
+JT_CASE(conntrack_usage_is_read_from_the_kernel)
 {
 	struct host_facts facts = {.room = 0};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -45,6 +45,6 @@ JT_CASE(the_kernel_answers)
 	JT_TRUE(facts.room > facts.connections);
 }
 
-JT_MAIN(JT_RUN(what_stops_packets_is_named_with_its_remedy),
-	JT_RUN(a_table_that_was_full_needs_more_room_before_that_is_over),
-	JT_RUN(the_kernel_answers))
+JT_MAIN(JT_RUN(disabled_forwarding_and_full_conntrack_are_reported_with_a_remedy),
+	JT_RUN(conntrack_alarm_clears_with_hysteresis),
+	JT_RUN(conntrack_usage_is_read_from_the_kernel))

@@ -42,7 +42,7 @@ static struct story begin(void)
 	return (struct story){.decide = {.settle_ms = SETTLE}, .now = START};
 }
 
-JT_CASE(what_lasts_is_told_once_and_so_is_its_end)
+JT_CASE(lasting_alert_is_sent_once_and_resolved_once)
 {
 	struct story story = begin();
 
@@ -55,7 +55,7 @@ JT_CASE(what_lasts_is_told_once_and_so_is_its_end)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(what_was_short_is_told_to_nobody)
+JT_CASE(brief_alert_is_not_sent)
 {
 	struct story story = begin();
 
@@ -65,7 +65,7 @@ JT_CASE(what_was_short_is_told_to_nobody)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(what_flaps_for_a_day_is_a_few_calls)
+JT_CASE(flapping_alert_causes_few_notifications)
 {
 	struct story story = begin();
 	unsigned n = 0;
@@ -79,7 +79,7 @@ JT_CASE(what_flaps_for_a_day_is_a_few_calls)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(what_another_node_told_is_not_told_again)
+JT_CASE(alert_sent_by_another_node_is_not_repeated)
 {
 	struct story story = begin();
 	struct decide_alert sent = {
@@ -91,7 +91,7 @@ JT_CASE(what_another_node_told_is_not_told_again)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(what_has_happened_is_told_once_and_only_while_it_is_news)
+JT_CASE(one_time_event_is_sent_once_and_only_while_recent)
 {
 	struct decide_fact fact = {
 		.about = "rollout of shop 5", .event = "rollout", .text = "x", .is_once = true};
@@ -108,7 +108,7 @@ JT_CASE(what_has_happened_is_told_once_and_only_while_it_is_news)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(a_sentence_is_one_line_without_commands_for_a_terminal)
+JT_CASE(alert_text_is_one_line_without_control_characters)
 {
 	struct decide_fact fact = {
 		.about = "deployment shop", .event = "alarm", .text = "a\r\nBcc: x\033[2J\x7f"};
@@ -120,7 +120,7 @@ JT_CASE(a_sentence_is_one_line_without_commands_for_a_terminal)
 }
 
 /* Each revision that runs is one for as long as it does. */
-JT_CASE(what_was_news_once_takes_no_room)
+JT_CASE(expired_one_time_event_is_not_stored)
 {
 	struct decide_fact fact = {.about = "rollout of shop 5", .event = "rollout", .text = "x",
 				   .since_ms = START - 7200000, .is_once = true};
@@ -131,7 +131,7 @@ JT_CASE(what_was_news_once_takes_no_room)
 	decide_fini(&story.decide);
 }
 
-JT_CASE(one_too_many_ends_none_of_the_others)
+JT_CASE(alert_above_the_limit_does_not_resolve_others)
 {
 	static struct decide_fact facts[DECIDE_ALERTS_MAX + 1];
 	static char about[DECIDE_ALERTS_MAX + 1][32];
@@ -153,7 +153,7 @@ JT_CASE(one_too_many_ends_none_of_the_others)
 }
 
 /* Whatever a cluster throws at it. */
-JT_CASE(what_is_over_makes_room)
+JT_CASE(resolved_alerts_are_evicted_at_the_limit)
 {
 	struct story story = begin();
 	char about[32];
@@ -181,10 +181,11 @@ JT_CASE(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correcti
 }
 
 JT_MAIN(JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
-	JT_RUN(what_lasts_is_told_once_and_so_is_its_end), JT_RUN(what_was_short_is_told_to_nobody),
-	JT_RUN(what_flaps_for_a_day_is_a_few_calls),
-	JT_RUN(what_another_node_told_is_not_told_again),
-	JT_RUN(what_has_happened_is_told_once_and_only_while_it_is_news),
-	JT_RUN(a_sentence_is_one_line_without_commands_for_a_terminal),
-	JT_RUN(what_was_news_once_takes_no_room), JT_RUN(one_too_many_ends_none_of_the_others),
-	JT_RUN(what_is_over_makes_room))
+	JT_RUN(lasting_alert_is_sent_once_and_resolved_once), JT_RUN(brief_alert_is_not_sent),
+	JT_RUN(flapping_alert_causes_few_notifications),
+	JT_RUN(alert_sent_by_another_node_is_not_repeated),
+	JT_RUN(one_time_event_is_sent_once_and_only_while_recent),
+	JT_RUN(alert_text_is_one_line_without_control_characters),
+	JT_RUN(expired_one_time_event_is_not_stored),
+	JT_RUN(alert_above_the_limit_does_not_resolve_others),
+	JT_RUN(resolved_alerts_are_evicted_at_the_limit))

@@ -56,7 +56,7 @@ JT_CASE(counters_become_sums_and_the_rest_gauges)
 	json_decref(metrics);
 }
 
-JT_CASE(what_is_no_value_is_left_out)
+JT_CASE(invalid_samples_are_skipped)
 {
 	json_t *metrics = metrics_of("a\nb NaN\nc +Inf\nd 1x\n{} 1\n\n e\xff{k 7", 1);
 
@@ -81,5 +81,5 @@ JT_CASE(buckets_sum_and_count_become_one_histogram)
 	json_decref(metrics);
 }
 
-JT_MAIN(JT_RUN(counters_become_sums_and_the_rest_gauges), JT_RUN(what_is_no_value_is_left_out),
+JT_MAIN(JT_RUN(counters_become_sums_and_the_rest_gauges), JT_RUN(invalid_samples_are_skipped),
 	JT_RUN(buckets_sum_and_count_become_one_histogram))

@@ -5,7 +5,7 @@
 
 #include "tests/unit/cli/world.h"
 
-JT_CASE(two_domains_without_certificates_are_two_things)
+JT_CASE(two_domains_without_certificates_are_separate_alerts)
 {
 	struct wire_cert_wait waits[] = {
 		{.domain = "*.a.test",
@@ -39,7 +39,7 @@ JT_CASE(two_domains_without_certificates_are_two_things)
 	end(&world);
 }
 
-JT_CASE(a_job_is_told_of_until_a_run_succeeds)
+JT_CASE(failed_job_alerts_until_a_run_succeeds)
 {
 	struct wire_job job = {.schedule = "@daily", .timezone = "UTC"};
 	struct wire_service backup = {.name = "backup", .spec_hash = "1", .job = &job};
@@ -72,7 +72,7 @@ JT_CASE(a_job_is_told_of_until_a_run_succeeds)
 }
 
 /* That its node has no engine is a note as long as nothing runs there. */
-JT_CASE(a_deployment_that_finds_no_engine_is_told_of)
+JT_CASE(deployment_without_an_engine_raises_an_alert)
 {
 	struct wire_node node = {.host = "n1", .raft_id = 1};
 	struct wire_obs_engine engine = {.state = "engine_unavailable", .message = "refused"};
@@ -101,7 +101,7 @@ JT_CASE(a_deployment_that_finds_no_engine_is_told_of)
 	end(&world);
 }
 
-JT_CASE(who_hears_nothing_any_more_says_so)
+JT_CASE(lost_connection_to_raftd_raises_an_alert)
 {
 	struct wire_strs none = {.n = 0};
 	struct decide_fact *facts;
@@ -115,7 +115,7 @@ JT_CASE(who_hears_nothing_any_more_says_so)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(who_hears_nothing_any_more_says_so),
-	JT_RUN(a_deployment_that_finds_no_engine_is_told_of),
-	JT_RUN(two_domains_without_certificates_are_two_things),
-	JT_RUN(a_job_is_told_of_until_a_run_succeeds))
+JT_MAIN(JT_RUN(lost_connection_to_raftd_raises_an_alert),
+	JT_RUN(deployment_without_an_engine_raises_an_alert),
+	JT_RUN(two_domains_without_certificates_are_separate_alerts),
+	JT_RUN(failed_job_alerts_until_a_run_succeeds))

@@ -32,7 +32,7 @@ static void happen(struct hook *hook, size_t n)
 	notify_queue_due(hook, now, &next);
 }
 
-JT_CASE(a_hook_that_failed_for_a_day_is_told_the_next_thing)
+JT_CASE(hook_that_failed_for_a_day_gets_the_next_notification)
 {
 	static const struct jaco_daemon_spec spec = {.name = "hookd"};
 	static struct jaco_daemon daemon = {.spec = &spec, .host = "n1"};
@@ -63,4 +63,4 @@ JT_CASE(a_hook_that_failed_for_a_day_is_told_the_next_thing)
 	jaco_loop_close(&daemon.loop);
 }
 
-JT_MAIN(JT_RUN(a_hook_that_failed_for_a_day_is_told_the_next_thing))
+JT_MAIN(JT_RUN(hook_that_failed_for_a_day_gets_the_next_notification))

@@ -145,7 +145,7 @@ JT_CASE(a_replacement_is_one_trace_with_each_step)
 	end(&world);
 }
 
-JT_CASE(a_long_pull_is_progress)
+JT_CASE(long_image_pull_counts_as_progress)
 {
 	struct wire_obs_gen pulls = {.generation = 2, .state = JACO_REPLICA_PULLING, .since = T0};
 	struct world world;
@@ -167,7 +167,7 @@ JT_CASE(a_long_pull_is_progress)
 	end(&world);
 }
 
-JT_CASE(whoever_looks_gives_the_same_ids)
+JT_CASE(trace_ids_are_deterministic)
 {
 	struct wire_deployment again = shop;
 	struct trace one, two;
@@ -186,5 +186,5 @@ JT_CASE(whoever_looks_gives_the_same_ids)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(a_replacement_is_one_trace_with_each_step), JT_RUN(whoever_looks_gives_the_same_ids),
-	JT_RUN(a_long_pull_is_progress))
+JT_MAIN(JT_RUN(a_replacement_is_one_trace_with_each_step), JT_RUN(trace_ids_are_deterministic),
+	JT_RUN(long_image_pull_counts_as_progress))

@@ -68,7 +68,7 @@ static void open_loop(void)
 	JT_OK(jaco_loop_open(&loop, &err), &err);
 }
 
-JT_CASE(both_who_ended_in_one_pass_are_finished_after_it_and_called_once)
+JT_CASE(objects_ended_in_one_pass_are_finalized_after_it)
 {
 	int fds[2];
 	struct thing *a, *b;
@@ -85,7 +85,7 @@ JT_CASE(both_who_ended_in_one_pass_are_finished_after_it_and_called_once)
 	jaco_loop_close(&loop);
 }
 
-JT_CASE(what_ended_outside_of_a_pass_is_finished_before_the_next_waits)
+JT_CASE(object_ended_outside_a_pass_is_finalized_by_the_next)
 {
 	int fds[2];
 	struct thing *thing;
@@ -101,7 +101,7 @@ JT_CASE(what_ended_outside_of_a_pass_is_finished_before_the_next_waits)
 	jaco_loop_close(&loop);
 }
 
-JT_CASE(who_is_held_is_silent_but_stays)
+JT_CASE(held_object_gets_no_callbacks_and_is_finalized_after_release)
 {
 	int fds[2];
 	struct thing *thing;
@@ -127,7 +127,7 @@ static void on_embedded_fini(struct jaco_life *life)
 	n_finished++;
 }
 
-JT_CASE(an_embedded_one_begins_again_from_zero)
+JT_CASE(embedded_object_is_zeroed_for_reuse)
 {
 	struct thing thing = {.n_called = 0};
 
@@ -146,6 +146,7 @@ JT_CASE(an_embedded_one_begins_again_from_zero)
 	jaco_loop_close(&loop);
 }
 
-JT_MAIN(JT_RUN(both_who_ended_in_one_pass_are_finished_after_it_and_called_once),
-	JT_RUN(what_ended_outside_of_a_pass_is_finished_before_the_next_waits),
-	JT_RUN(who_is_held_is_silent_but_stays), JT_RUN(an_embedded_one_begins_again_from_zero))
+JT_MAIN(JT_RUN(objects_ended_in_one_pass_are_finalized_after_it),
+	JT_RUN(object_ended_outside_a_pass_is_finalized_by_the_next),
+	JT_RUN(held_object_gets_no_callbacks_and_is_finalized_after_release),
+	JT_RUN(embedded_object_is_zeroed_for_reuse))

@@ -34,7 +34,7 @@ static const char *heard(void)
 	return text;
 }
 
-JT_CASE(words_of_others_are_no_assignment)
+JT_CASE(status_text_cannot_inject_assignments)
 {
 	char much[3000];
 
@@ -50,4 +50,4 @@ JT_CASE(words_of_others_are_no_assignment)
 	close(manager);
 }
 
-JT_MAIN(JT_RUN(words_of_others_are_no_assignment))
+JT_MAIN(JT_RUN(status_text_cannot_inject_assignments))

@@ -19,7 +19,7 @@ static bool is_public(const char *text)
 	return jaco_addr_is_public(&addr);
 }
 
-JT_CASE(what_only_the_inside_reaches_is_not_public)
+JT_CASE(private_and_reserved_addresses_are_not_public)
 {
 	static const char *const inside[] = {
 		"127.0.0.1",         "10.1.2.3",        "172.31.0.1",    "192.168.1.1",
@@ -45,7 +45,7 @@ static int segment_of(int fd)
 	return bytes;
 }
 
-JT_CASE(writing_ends_when_nobody_makes_room)
+JT_CASE(write_to_a_full_pipe_fails_with_eagain)
 {
 	static const char data[1 << 20];
 	int ends[2];
@@ -58,7 +58,7 @@ JT_CASE(writing_ends_when_nobody_makes_room)
 	jaco_fd_close(&ends[1]);
 }
 
-JT_CASE(small_segments_go_both_ways)
+JT_CASE(small_mss_applies_to_both_directions)
 {
 	struct jaco_addr addr = jaco_addr_ipv4(INADDR_LOOPBACK, 0), peer;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -80,5 +80,6 @@ JT_CASE(small_segments_go_both_ways)
 	jaco_fd_close(&listener);
 }
 
-JT_MAIN(JT_RUN(what_only_the_inside_reaches_is_not_public), JT_RUN(small_segments_go_both_ways),
-	JT_RUN(writing_ends_when_nobody_makes_room))
+JT_MAIN(JT_RUN(private_and_reserved_addresses_are_not_public),
+	JT_RUN(small_mss_applies_to_both_directions),
+	JT_RUN(write_to_a_full_pipe_fails_with_eagain))

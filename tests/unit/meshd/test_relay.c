@@ -49,7 +49,7 @@ static void expect(const char *host, const char *peer, const char *relay)
 		JT_NULL(found);
 }
 
-JT_CASE(both_ends_choose_the_third_node)
+JT_CASE(both_ends_choose_the_same_relay)
 {
 	hears("n1", "n2", '+', "n3", '+');
 	hears("n2", "n1", '+', "n3", '+');
@@ -61,7 +61,7 @@ JT_CASE(both_ends_choose_the_third_node)
 	expect("n1", "n3", NULL);
 }
 
-JT_CASE(a_third_node_with_half_a_path_is_none)
+JT_CASE(node_that_reaches_only_one_end_is_not_a_relay)
 {
 	hears("n1", "n2", '-', "n3", '+');
 	hears("n2", "n1", '-', "n3", '-');
@@ -69,7 +69,7 @@ JT_CASE(a_third_node_with_half_a_path_is_none)
 	expect("n1", "n2", NULL);
 }
 
-JT_CASE(a_node_that_starts_gets_time)
+JT_CASE(starting_node_is_relayed_only_after_a_grace_period)
 {
 	hears("n1", "n2", '?', "n3", '+');
 	hears("n2", "n1", '?', "n3", '+');
@@ -78,5 +78,6 @@ JT_CASE(a_node_that_starts_gets_time)
 	JT_STR(relay_find(&view, "n1", "n2", NOW + 20000), "n3");
 }
 
-JT_MAIN(JT_RUN(both_ends_choose_the_third_node), JT_RUN(a_third_node_with_half_a_path_is_none),
-	JT_RUN(a_node_that_starts_gets_time))
+JT_MAIN(JT_RUN(both_ends_choose_the_same_relay),
+	JT_RUN(node_that_reaches_only_one_end_is_not_a_relay),
+	JT_RUN(starting_node_is_relayed_only_after_a_grace_period))

@@ -32,7 +32,7 @@ static const char *next(const char *schedule, const char *zone, const char *afte
 	return out;
 }
 
-JT_CASE(fields_as_crontab_has_them)
+JT_CASE(fields_follow_crontab_syntax)
 {
 	JT_STR(next("*/20 * * * *", "UTC", "2026-12-20T21:25:30Z", 3),
 		  "2026-12-20T21:40 2026-12-20T22:00 2026-12-20T22:20");
@@ -46,14 +46,14 @@ JT_CASE(fields_as_crontab_has_them)
 		  "2028-02-29T00:00 2032-02-29T00:00");
 }
 
-JT_CASE(either_kind_of_day_will_do)
+JT_CASE(day_of_month_or_day_of_week_matches)
 {
 	JT_STR(next("0 0 13 * fri", "UTC", "2026-12-05T00:00:00Z", 3),
 		  "2026-12-11T00:00 2026-12-13T00:00 2026-12-18T00:00");
 	JT_STR(next("0 0 */2 * fri", "UTC", "2026-12-05T00:00:00Z", 1), "2026-12-11T00:00");
 }
 
-JT_CASE(words)
+JT_CASE(aliases_such_as_daily_are_supported)
 {
 	JT_STR(next("@daily", "Europe/Berlin", "2026-12-20T00:00:00Z", 1), "2026-12-20T23:00");
 	JT_STR(next("@hourly", "UTC", "2026-12-20T00:00:00Z", 1), "2026-12-20T01:00");
@@ -63,7 +63,7 @@ JT_CASE(words)
 }
 
 /* On 2026-03-29 there is no time from 02:00 to 03:00 in Berlin: 03:00 is at 01:00 UTC. */
-JT_CASE(what_falls_into_the_hour_left_out_comes_at_its_end)
+JT_CASE(time_skipped_by_dst_runs_at_the_end_of_the_gap)
 {
 	JT_STR(next("30 2 * * *", "Europe/Berlin", "2026-03-28T00:00:00Z", 3),
 		  "2026-03-28T01:30 2026-03-29T01:00 2026-03-30T00:30");
@@ -76,7 +76,7 @@ JT_CASE(what_falls_into_the_hour_left_out_comes_at_its_end)
 }
 
 /* On 2026-10-25 02:00 to 03:00 is there twice in Berlin: from 00:00 and from 01:00 UTC. */
-JT_CASE(of_an_hour_that_is_there_twice_the_first_counts)
+JT_CASE(time_repeated_by_dst_runs_once)
 {
 	JT_STR(next("30 2 * * *", "Europe/Berlin", "2026-10-24T12:00:00Z", 2),
 		  "2026-10-25T00:30 2026-10-26T01:30");
@@ -87,7 +87,7 @@ JT_CASE(of_an_hour_that_is_there_twice_the_first_counts)
 }
 
 /* Lord Howe Island moves its clocks by half an hour; Havana at midnight, which is then missing. */
-JT_CASE(clocks_that_change_in_other_ways)
+JT_CASE(half_hour_and_midnight_dst_changes_are_handled)
 {
 	JT_STR(next("15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z", 2),
 		  "2026-10-03T15:30 2026-10-04T15:15");
@@ -97,7 +97,7 @@ JT_CASE(clocks_that_change_in_other_ways)
 		  "2026-03-08T05:00");
 }
 
-JT_CASE(what_is_no_schedule)
+JT_CASE(invalid_schedules_are_rejected)
 {
 	static const char *const none[] = {
 		"", "* * * *", "* * * * * *", "60 * * * *", "* 24 * * *", "* * 0 * *", "* * * 13 *",
@@ -118,7 +118,7 @@ JT_CASE(what_is_no_schedule)
 	JT_TRUE(jaco_cron_parse(text, &cron, &err) < 0);
 }
 
-JT_CASE(zones)
+JT_CASE(only_known_time_zones_are_accepted)
 {
 	JT_EQ(jaco_zone_check("UTC"), JACO_ZONE_KNOWN);
 	JT_EQ(jaco_zone_check("Europe/Berlin"), JACO_ZONE_KNOWN);
@@ -129,7 +129,7 @@ JT_CASE(zones)
 }
 
 /* Who reads a schedule is afterwards in the zone in which it was. */
-JT_CASE(the_process_keeps_its_zone)
+JT_CASE(process_time_zone_is_unchanged)
 {
 	JT_EQ(setenv("TZ", "Asia/Tokyo", 1), 0);
 	(void)next("@daily", "Europe/Berlin", "2026-12-20T00:00:00Z", 1);
@@ -139,8 +139,10 @@ JT_CASE(the_process_keeps_its_zone)
 	JT_TRUE(getenv("TZ") == NULL);
 }
 
-JT_MAIN(JT_RUN(fields_as_crontab_has_them), JT_RUN(either_kind_of_day_will_do), JT_RUN(words),
-	JT_RUN(what_falls_into_the_hour_left_out_comes_at_its_end),
-	JT_RUN(of_an_hour_that_is_there_twice_the_first_counts),
-	JT_RUN(clocks_that_change_in_other_ways), JT_RUN(what_is_no_schedule), JT_RUN(zones),
-	JT_RUN(the_process_keeps_its_zone))
+JT_MAIN(JT_RUN(fields_follow_crontab_syntax), JT_RUN(day_of_month_or_day_of_week_matches),
+	JT_RUN(aliases_such_as_daily_are_supported),
+	JT_RUN(time_skipped_by_dst_runs_at_the_end_of_the_gap),
+	JT_RUN(time_repeated_by_dst_runs_once),
+	JT_RUN(half_hour_and_midnight_dst_changes_are_handled),
+	JT_RUN(invalid_schedules_are_rejected), JT_RUN(only_known_time_zones_are_accepted),
+	JT_RUN(process_time_zone_is_unchanged))

@@ -90,7 +90,7 @@ static void check(const char *first, const char *second, const char *third)
 	}
 }
 
-JT_CASE(layers_that_are_there_are_left_out_however_engines_name_them)
+JT_CASE(existing_layers_are_omitted_in_every_archive_layout)
 {
 	const char *a = layers[0] + strlen("sha256:"), *b = layers[1] + strlen("sha256:");
 	char first[100], second[100];
@@ -104,7 +104,7 @@ JT_CASE(layers_that_are_there_are_left_out_however_engines_name_them)
 	check(first, second, OLD_2 ".tar");
 }
 
-JT_CASE(what_is_not_understood_passes_whole)
+JT_CASE(unrecognized_entries_pass_unchanged)
 {
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	uint64_t saved;
@@ -123,7 +123,7 @@ JT_CASE(what_is_not_understood_passes_whole)
 }
 
 /* Where only the configuration is new, the uppermost layer has a name that was never seen. */
-JT_CASE(nothing_but_the_description_goes_to_who_has_all_layers)
+JT_CASE(receiver_with_all_layers_gets_only_metadata)
 {
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	uint64_t saved;
@@ -137,7 +137,7 @@ JT_CASE(nothing_but_the_description_goes_to_who_has_all_layers)
 }
 
 /* Of "WORKDIR /", twice in many an image: the second is a link to the first, or has no file. */
-JT_CASE(a_layer_that_may_be_there_twice_is_sent)
+JT_CASE(possibly_duplicated_layer_is_sent)
 {
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	uint64_t saved;
@@ -150,7 +150,7 @@ JT_CASE(a_layer_that_may_be_there_twice_is_sent)
 }
 
 /* Docker gives links and directories the time at which it writes them. */
-JT_CASE(when_an_archive_was_made_does_not_matter)
+JT_CASE(archive_timestamps_are_zeroed)
 {
 	jaco_auto(jaco_buf) struct jaco_buf first = JACO_BUF_INIT, second = JACO_BUF_INIT;
 	static const char *const times[] = {"14731530000", "14731534567"};
@@ -171,8 +171,7 @@ JT_CASE(when_an_archive_was_made_does_not_matter)
 	JT_STR(first.data + 136, "00000000000");
 }
 
-JT_MAIN(JT_RUN(when_an_archive_was_made_does_not_matter),
-	JT_RUN(a_layer_that_may_be_there_twice_is_sent),
-	JT_RUN(layers_that_are_there_are_left_out_however_engines_name_them),
-	JT_RUN(what_is_not_understood_passes_whole),
-	JT_RUN(nothing_but_the_description_goes_to_who_has_all_layers))
+JT_MAIN(JT_RUN(archive_timestamps_are_zeroed), JT_RUN(possibly_duplicated_layer_is_sent),
+	JT_RUN(existing_layers_are_omitted_in_every_archive_layout),
+	JT_RUN(unrecognized_entries_pass_unchanged),
+	JT_RUN(receiver_with_all_layers_gets_only_metadata))

@@ -14,7 +14,7 @@ static struct jaco_netmatch net_of(const char *cluster_id, const char *text)
 	return jaco_ip6_net(cluster_id, cidr);
 }
 
-JT_CASE(a_container_has_one_number_in_both_families)
+JT_CASE(container_ipv6_address_embeds_its_ipv4_address)
 {
 	struct jaco_netmatch pool = net_of(CLUSTER, "10.244.0.0/16");
 	struct jaco_netmatch subnet = net_of(CLUSTER, "10.244.3.0/24");
@@ -29,7 +29,7 @@ JT_CASE(a_container_has_one_number_in_both_families)
 	JT_TRUE(jaco_netmatch_contains(&pool, &ip) && jaco_netmatch_contains(&subnet, &ip));
 }
 
-JT_CASE(clusters_have_networks_of_their_own)
+JT_CASE(each_cluster_has_its_own_ula_prefix)
 {
 	struct jaco_netmatch ours = net_of(CLUSTER, "10.244.0.0/16");
 	struct jaco_netmatch theirs = net_of("another", "10.244.0.0/16");
@@ -38,7 +38,7 @@ JT_CASE(clusters_have_networks_of_their_own)
 	JT_FALSE(jaco_netmatch_contains(&ours, &theirs.ip));
 }
 
-JT_CASE(nodes_have_addresses_apart_from_containers)
+JT_CASE(node_addresses_do_not_overlap_container_addresses)
 {
 	struct jaco_netmatch all = net_of(CLUSTER, "0.0.0.0/0"), nodes = jaco_ip6_nodes(CLUSTER);
 	struct jaco_netmatch node = jaco_ip6_node(CLUSTER, 257);
@@ -50,6 +50,6 @@ JT_CASE(nodes_have_addresses_apart_from_containers)
 	JT_FALSE(jaco_netmatch_overlaps(&nodes, &all));
 }
 
-JT_MAIN(JT_RUN(a_container_has_one_number_in_both_families),
-	JT_RUN(nodes_have_addresses_apart_from_containers),
-	JT_RUN(clusters_have_networks_of_their_own))
+JT_MAIN(JT_RUN(container_ipv6_address_embeds_its_ipv4_address),
+	JT_RUN(node_addresses_do_not_overlap_container_addresses),
+	JT_RUN(each_cluster_has_its_own_ula_prefix))

@@ -16,7 +16,7 @@ static bool is_in(const char *net, const char *ip)
 	return jaco_netmatch_contains(&m, &a);
 }
 
-JT_CASE(networks_of_both_families_contain_what_they_should)
+JT_CASE(networks_of_both_families_match_their_addresses)
 {
 	JT_TRUE(is_in("10.0.0.0/8", "10.255.0.1"));
 	JT_FALSE(is_in("10.0.0.0/8", "11.0.0.1"));
@@ -34,7 +34,7 @@ JT_CASE(networks_of_both_families_contain_what_they_should)
 	JT_TRUE(is_in("10.0.0.0/8", "::ffff:10.0.0.1"));
 }
 
-JT_CASE(equal_networks_are_equal_bytes)
+JT_CASE(equal_networks_have_identical_bytes)
 {
 	static const struct {
 		const char *text, *network;
@@ -58,7 +58,7 @@ JT_CASE(equal_networks_are_equal_bytes)
 	JT_MEM(&a, &b, sizeof(a));
 }
 
-JT_CASE(nonsense_is_refused)
+JT_CASE(invalid_networks_are_rejected)
 {
 	const char *bad[] = {"",
 			     "10",
@@ -76,7 +76,7 @@ JT_CASE(nonsense_is_refused)
 			      "not a network", &err);
 }
 
-JT_CASE(text_comes_back)
+JT_CASE(addresses_survive_parsing_and_rendering)
 {
 	const char *texts[] = {"0.0.0.0", "255.255.255.255", "10.20.103.4", "::1", "2001:db8::5"};
 
@@ -136,6 +136,7 @@ JT_CASE(ipv6_is_rendered_as_by_inet_ntop)
 }
 
 JT_MAIN(JT_RUN(ipv6_is_rendered_as_by_inet_ntop),
-	JT_RUN(networks_of_both_families_contain_what_they_should),
-	JT_RUN(equal_networks_are_equal_bytes), JT_RUN(nonsense_is_refused),
-	JT_RUN(text_comes_back), JT_RUN(networks_keep_the_text_that_released_versions_store))
+	JT_RUN(networks_of_both_families_match_their_addresses),
+	JT_RUN(equal_networks_have_identical_bytes), JT_RUN(invalid_networks_are_rejected),
+	JT_RUN(addresses_survive_parsing_and_rendering),
+	JT_RUN(networks_keep_the_text_that_released_versions_store))

@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(rates_as_people_write_them)
+JT_CASE(valid_rates_are_parsed_and_invalid_ones_rejected)
 {
 	static const char *const none[] = {"",     "20",    "0/s",  "/s",        "20/",
 					   "20/d", "20/ss", "-1/s", "1000001/s", "99999999999/s",
@@ -19,4 +19,4 @@ JT_CASE(rates_as_people_write_them)
 		JT_FALSE(jaco_rate_parse(none[i], &rate));
 }
 
-JT_MAIN(JT_RUN(rates_as_people_write_them))
+JT_MAIN(JT_RUN(valid_rates_are_parsed_and_invalid_ones_rejected))

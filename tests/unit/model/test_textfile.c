@@ -19,7 +19,7 @@ static void decodes_to(const char *data, size_t n, const char *expected)
 
 #define DECODES_TO(text, expected) decodes_to(text, sizeof(text) - 1, expected)
 
-JT_CASE(the_ordinary_ways_to_save_a_text_are_one)
+JT_CASE(common_encodings_and_line_endings_are_normalized)
 {
 	DECODES_TO(CLEAN, CLEAN);
 	DECODES_TO("\xef\xbb\xbf" CLEAN, CLEAN);
@@ -35,7 +35,7 @@ JT_CASE(the_ordinary_ways_to_save_a_text_are_one)
 	DECODES_TO("A: b\r\nC: d\r\n", "A: b\r\nC: d\r\n");
 }
 
-JT_CASE(what_is_neither_stays_as_it_is)
+JT_CASE(undecodable_text_is_unchanged)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	static const char *const texts[] = {"", "A", "A\xfc", "\xff\xfe\x3d\xd8", "\xff\xfe\0\0"};
@@ -68,7 +68,7 @@ JT_CASE(a_value_in_a_code_page_is_refused_with_its_line)
 	JT_STR(jaco_vars_get(&vars, "TAG"), "1");
 }
 
-JT_CASE(what_was_copied_from_a_page_is_named)
+JT_CASE(web_copy_and_paste_artifacts_get_a_remedy)
 {
 	static const struct {
 		const char *text, *remedy;
@@ -89,6 +89,7 @@ JT_CASE(what_was_copied_from_a_page_is_named)
 	}
 }
 
-JT_MAIN(JT_RUN(the_ordinary_ways_to_save_a_text_are_one), JT_RUN(what_is_neither_stays_as_it_is),
+JT_MAIN(JT_RUN(common_encodings_and_line_endings_are_normalized),
+	JT_RUN(undecodable_text_is_unchanged),
 	JT_RUN(a_value_in_a_code_page_is_refused_with_its_line),
-	JT_RUN(what_was_copied_from_a_page_is_named))
+	JT_RUN(web_copy_and_paste_artifacts_get_a_remedy))

@@ -24,7 +24,7 @@ JT_CASE(an_account_has_one_uri_for_all_domains)
 	JT_FALSE(jaco_txtproof_uri(prefix, "x", "y", uri));
 }
 
-JT_CASE(what_is_to_be_set_is_taken)
+JT_CASE(suggested_record_passes_the_check)
 {
 	static const char *const domains[] = {"shop.test", "*.shop.test"};
 	struct jaco_arena arena = JACO_ARENA_INIT;
@@ -46,7 +46,7 @@ static enum jaco_txtproof judge(const char *text)
 	return jaco_txtproof_check(texts, 2, "*.shop.test", "ca.example", URI, NOW);
 }
 
-JT_CASE(what_is_wrong_with_a_record_is_known)
+JT_CASE(record_errors_are_classified)
 {
 	JT_EQ(jaco_txtproof_check(NULL, 0, "a.test", "ca.example", URI, NOW), JACO_TXTPROOF_NONE);
 	JT_EQ(judge("ca.example; accounturi=" URI), JACO_TXTPROOF_NARROW);
@@ -67,5 +67,5 @@ JT_CASE(what_is_wrong_with_a_record_is_known)
 	JT_EQ(judge(";;;=;"), JACO_TXTPROOF_OTHER);
 }
 
-JT_MAIN(JT_RUN(an_account_has_one_uri_for_all_domains), JT_RUN(what_is_to_be_set_is_taken),
-	JT_RUN(what_is_wrong_with_a_record_is_known))
+JT_MAIN(JT_RUN(an_account_has_one_uri_for_all_domains), JT_RUN(suggested_record_passes_the_check),
+	JT_RUN(record_errors_are_classified))

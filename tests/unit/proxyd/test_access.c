@@ -25,7 +25,7 @@ static struct access_log *begin(void)
 	return log;
 }
 
-JT_CASE(a_full_disk_costs_whole_lines_and_they_are_counted)
+JT_CASE(full_disk_drops_whole_lines_and_counts_them)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
@@ -55,4 +55,4 @@ JT_CASE(a_full_disk_costs_whole_lines_and_they_are_counted)
 		JT_EQ(*at, '{');
 }
 
-JT_MAIN(JT_RUN(a_full_disk_costs_whole_lines_and_they_are_counted))
+JT_MAIN(JT_RUN(full_disk_drops_whole_lines_and_counts_them))

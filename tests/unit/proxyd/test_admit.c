@@ -45,14 +45,14 @@ static void ask(const struct route *route, const char *target, const char *certi
 	route_table_unref(table);
 }
 
-JT_CASE(what_no_route_has_is_answered)
+JT_CASE(request_without_a_route_gets_404)
 {
 	ask(&(struct route){.domain = "b.test", .path = "/", .service = "s"}, "/", NULL);
 	JT_EQ(verdict.step, ADMIT_ANSWER);
 	JT_EQ(verdict.answer.status, 404);
 }
 
-JT_CASE(https_is_asked_for_only_with_a_certificate)
+JT_CASE(https_redirect_requires_a_certificate)
 {
 	struct route route = {.domain = "a.test", .path = "/", .service = "s",
 			      .tls = ROUTE_TLS_AUTO};
@@ -70,7 +70,7 @@ JT_CASE(https_is_asked_for_only_with_a_certificate)
 	JT_EQ(verdict.step, ADMIT_PASS);
 }
 
-JT_CASE(maintenance_is_for_those_who_may_enter)
+JT_CASE(maintenance_response_precedes_authentication)
 {
 	static const struct route_user user = {.name = "u", .hash = "x"};
 	struct route route = {.domain = "a.test", .path = "/", .service = "s", .users = &user,
@@ -81,7 +81,7 @@ JT_CASE(maintenance_is_for_those_who_may_enter)
 	JT_STR(body, "later");
 }
 
-JT_CASE(own_pages_are_for_those_who_accept_html)
+JT_CASE(custom_pages_require_a_client_that_accepts_html)
 {
 	static const struct pages pages = {{[PAGE_404] = "<p>lost", [PAGE_5XX] = "<p>closed"}};
 	static const struct {
@@ -110,7 +110,7 @@ JT_CASE(own_pages_are_for_those_who_accept_html)
 }
 
 /* Browsers ask without the password. */
-JT_CASE(a_preflight_is_answered_before_the_password)
+JT_CASE(cors_preflight_is_answered_before_authentication)
 {
 	static const struct route_user user = {.name = "u", .hash = "x"};
 	static const char *const origins[] = {"https://page.test"};
@@ -139,7 +139,7 @@ JT_CASE(a_preflight_is_answered_before_the_password)
 	fields = "";
 }
 
-JT_MAIN(JT_RUN(what_no_route_has_is_answered), JT_RUN(https_is_asked_for_only_with_a_certificate),
-	JT_RUN(maintenance_is_for_those_who_may_enter),
-	JT_RUN(own_pages_are_for_those_who_accept_html),
-	JT_RUN(a_preflight_is_answered_before_the_password))
+JT_MAIN(JT_RUN(request_without_a_route_gets_404), JT_RUN(https_redirect_requires_a_certificate),
+	JT_RUN(maintenance_response_precedes_authentication),
+	JT_RUN(custom_pages_require_a_client_that_accepts_html),
+	JT_RUN(cors_preflight_is_answered_before_authentication))

@@ -12,7 +12,7 @@ static unsigned take(struct bucket *bucket, const struct bucket_rule *rule, int6
 	return n;
 }
 
-JT_CASE(so_many_at_once_then_one_by_one)
+JT_CASE(bucket_allows_a_burst_and_then_refills_steadily)
 {
 	const struct bucket_rule rule = {.burst = 30, .one_us = 50000};
 	struct bucket bucket = {0};
@@ -26,4 +26,4 @@ JT_CASE(so_many_at_once_then_one_by_one)
 	JT_EQ(take(&bucket, &rule, 9000000), 1);
 }
 
-JT_MAIN(JT_RUN(so_many_at_once_then_one_by_one))
+JT_MAIN(JT_RUN(bucket_allows_a_burst_and_then_refills_steadily))

@@ -77,7 +77,7 @@ static void check(enum encoding encoding)
 	encoder_free(encoder);
 }
 
-JT_CASE(a_client_reads_what_was_flushed)
+JT_CASE(flushed_output_can_be_decompressed)
 {
 	for (size_t i = 0; i + 8 < TEXT_BYTES; i += 8)
 		(void)jaco_str_format(text + i, 9, "%7zu\n", i * i % 99991);
@@ -85,4 +85,4 @@ JT_CASE(a_client_reads_what_was_flushed)
 	check(ENCODING_ZSTD);
 }
 
-JT_MAIN(JT_RUN(a_client_reads_what_was_flushed))
+JT_MAIN(JT_RUN(flushed_output_can_be_decompressed))

@@ -14,7 +14,7 @@ static void respond(const char *fields)
 	JT_EQ(http1_parse_response(&head, text, strlen(text), HTTP1_M_GET), 0);
 }
 
-JT_CASE(clients_say_whether_they_take_gzip)
+JT_CASE(gzip_is_negotiated_from_accept_encoding)
 {
 	static const struct {
 		const char *value;
@@ -37,7 +37,7 @@ JT_CASE(clients_say_whether_they_take_gzip)
 	}
 }
 
-JT_CASE(only_whole_texts_are_compressed)
+JT_CASE(only_complete_text_responses_are_compressed)
 {
 	static const char *const good[] = {
 		"200 OK\r\nContent-Type: text/html; charset=utf-8",
@@ -66,4 +66,5 @@ JT_CASE(only_whole_texts_are_compressed)
 	}
 }
 
-JT_MAIN(JT_RUN(clients_say_whether_they_take_gzip), JT_RUN(only_whole_texts_are_compressed))
+JT_MAIN(JT_RUN(gzip_is_negotiated_from_accept_encoding),
+	JT_RUN(only_complete_text_responses_are_compressed))

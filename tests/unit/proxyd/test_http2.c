@@ -38,7 +38,7 @@ static const char *text_of(const struct pair *fields, bool has_body)
 
 #define GET {":method", "GET"}, {":path", "/x?y"}, {":scheme", "https"}, {":authority", "a.test"}
 
-JT_CASE(pseudo_fields_come_in_any_order)
+JT_CASE(pseudo_headers_are_accepted_in_any_order)
 {
 	const struct pair fields[] = {{":authority", "a.test"}, {":path", "/x"}, {":method", "PUT"},
 				      {":scheme", "https"}, {"x", ""}, {NULL, NULL}};
@@ -46,7 +46,7 @@ JT_CASE(pseudo_fields_come_in_any_order)
 	JT_STR(text_of(fields, true), "PUT /x\nhost: a.test\nx: ");
 }
 
-JT_CASE(crumbs_of_a_cookie_are_one_field)
+JT_CASE(cookie_headers_are_joined)
 {
 	const struct pair fields[] = {
 		GET,        {"cookie", "a=1"}, {"x", "1"},     {"cookie", "b=2"},
@@ -56,7 +56,7 @@ JT_CASE(crumbs_of_a_cookie_are_one_field)
 				       "x: 1\ny: 2");
 }
 
-JT_CASE(crumbs_count_as_one_field)
+JT_CASE(cookie_headers_count_once_toward_the_field_limit)
 {
 	struct pair fields[128] = {GET}, many[128] = {GET};
 
@@ -69,7 +69,7 @@ JT_CASE(crumbs_count_as_one_field)
 	JT_STR(text_of(many, false), "431");
 }
 
-JT_CASE(one_host_however_often_it_is_said)
+JT_CASE(host_must_match_authority)
 {
 	const struct pair same[] = {GET, {"host", "a.test"}, {NULL, NULL}};
 	const struct pair other[] = {GET, {"host", "b.test"}, {NULL, NULL}};
@@ -81,7 +81,7 @@ JT_CASE(one_host_however_often_it_is_said)
 	JT_STR(text_of(alone, false), "GET /\nhost: b.test");
 }
 
-JT_CASE(nothing_becomes_a_second_line)
+JT_CASE(header_injection_is_rejected)
 {
 	const struct pair bad[][6] = {
 		{GET, {"x", "1\r\ny: 2"}},
@@ -100,7 +100,7 @@ JT_CASE(nothing_becomes_a_second_line)
 		JT_STR(text_of(bad[i], false), "400");
 }
 
-JT_CASE(lines_become_fields)
+JT_CASE(header_lines_are_converted_to_fields)
 {
 	const char text[] = "Date: now\r\nx: \r\n\r\n";
 	nghttp2_nv fields[1];
@@ -110,6 +110,6 @@ JT_CASE(lines_become_fields)
 	JT_MEM(fields[0].value, "now", fields[0].valuelen);
 }
 
-JT_MAIN(JT_RUN(pseudo_fields_come_in_any_order), JT_RUN(crumbs_of_a_cookie_are_one_field),
-	JT_RUN(crumbs_count_as_one_field), JT_RUN(one_host_however_often_it_is_said),
-	JT_RUN(nothing_becomes_a_second_line), JT_RUN(lines_become_fields))
+JT_MAIN(JT_RUN(pseudo_headers_are_accepted_in_any_order), JT_RUN(cookie_headers_are_joined),
+	JT_RUN(cookie_headers_count_once_toward_the_field_limit), JT_RUN(host_must_match_authority),
+	JT_RUN(header_injection_is_rejected), JT_RUN(header_lines_are_converted_to_fields))

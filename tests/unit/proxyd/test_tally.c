@@ -9,7 +9,7 @@ static struct tally_sum add(struct tally *tally, uint32_t ok, uint32_t failed, i
 	return tally_sum(tally);
 }
 
-JT_CASE(counts_leave_after_a_minute)
+JT_CASE(counts_expire_after_a_minute)
 {
 	struct tally tally = {.newest = 0};
 	struct tally_sum sum;
@@ -48,5 +48,5 @@ JT_CASE(forgiven_failures_count_again_after_the_next_one)
 	JT_FALSE(add(&tally, 0, 1, 3000).is_recovered);
 }
 
-JT_MAIN(JT_RUN(counts_leave_after_a_minute), JT_RUN(rarer_failures_need_more_successes_to_recover),
+JT_MAIN(JT_RUN(counts_expire_after_a_minute), JT_RUN(rarer_failures_need_more_successes_to_recover),
 	JT_RUN(forgiven_failures_count_again_after_the_next_one))

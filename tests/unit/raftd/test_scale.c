@@ -7,7 +7,7 @@
 
 static const struct wire_deployment shop = {.name = "shop"};
 
-JT_CASE(a_single_has_one_replica_or_none)
+JT_CASE(single_service_scales_only_to_zero_or_one)
 {
 	struct wire_service service = {.name = "web"};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -20,7 +20,7 @@ JT_CASE(a_single_has_one_replica_or_none)
 		      "cannot have more than one", &err);
 }
 
-JT_CASE(a_job_and_what_runs_everywhere_have_no_number)
+JT_CASE(jobs_and_global_services_cannot_be_scaled)
 {
 	struct wire_job job = {.schedule = "@daily"};
 	struct wire_service tidy = {.name = "tidy", .job = &job};
@@ -33,5 +33,5 @@ JT_CASE(a_job_and_what_runs_everywhere_have_no_number)
 		      "on every node", &err);
 }
 
-JT_MAIN(JT_RUN(a_single_has_one_replica_or_none),
-	JT_RUN(a_job_and_what_runs_everywhere_have_no_number))
+JT_MAIN(JT_RUN(single_service_scales_only_to_zero_or_one),
+	JT_RUN(jobs_and_global_services_cannot_be_scaled))

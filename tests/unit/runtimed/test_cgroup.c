@@ -40,7 +40,7 @@ static void make_dir(const char *path)
 static const char *const own[] = {"system.slice/docker-" ID ".scope", "docker/" ID,
 				  "machine.slice/libpod-" ID ".scope", "libpod_parent/libpod-" ID};
 
-JT_CASE(a_group_is_found_by_the_name_that_engines_give_it)
+JT_CASE(cgroup_is_found_under_each_engine_naming_scheme)
 {
 	char found[SLOT_GROUP_BYTES] = "", path[SLOT_GROUP_BYTES];
 
@@ -66,7 +66,7 @@ JT_CASE(a_group_is_found_by_the_name_that_engines_give_it)
 	}
 }
 
-JT_CASE(kills_for_memory_are_read_from_groups_of_both_versions)
+JT_CASE(oom_kills_are_read_from_cgroup_v1_and_v2)
 {
 	uint64_t kills = 9;
 
@@ -92,7 +92,7 @@ static const char *const decoys[] = {
 	"system.slice/run-docker-runtime\\x2drunc-moby-" ID "-runc.mount",
 	"docker/" ID "0"};
 
-JT_CASE(other_groups_with_the_id_in_their_name_prove_nothing)
+JT_CASE(unrelated_cgroups_containing_the_id_are_ignored)
 {
 	char found[SLOT_GROUP_BYTES] = "", path[SLOT_GROUP_BYTES];
 
@@ -148,10 +148,10 @@ static int remove_root(void **state)
 int main(void)
 {
 	const struct CMUnitTest cases[] = {
-		JT_RUN(a_group_is_found_by_the_name_that_engines_give_it),
-		JT_RUN(other_groups_with_the_id_in_their_name_prove_nothing),
+		JT_RUN(cgroup_is_found_under_each_engine_naming_scheme),
+		JT_RUN(unrelated_cgroups_containing_the_id_are_ignored),
 		JT_RUN(a_group_without_processes_is_empty),
-		JT_RUN(kills_for_memory_are_read_from_groups_of_both_versions)};
+		JT_RUN(oom_kills_are_read_from_cgroup_v1_and_v2)};
 
 	return cmocka_run_group_tests(cases, make_root, remove_root);
 }

@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(registries_say_where_a_token_is_given)
+JT_CASE(authentication_challenge_provides_realm_and_service)
 {
 	struct challenge c;
 
@@ -21,7 +21,7 @@ JT_CASE(registries_say_where_a_token_is_given)
 	JT_TRUE(challenge_read("Basic realm=\"Registry\"", &c) && c.is_basic);
 }
 
-JT_CASE(what_is_broken_is_refused)
+JT_CASE(malformed_challenge_is_rejected)
 {
 	static const char *const broken[] = {
 		"",
@@ -40,4 +40,5 @@ JT_CASE(what_is_broken_is_refused)
 		JT_TRUE(!challenge_read(broken[i], &c));
 }
 
-JT_MAIN(JT_RUN(registries_say_where_a_token_is_given), JT_RUN(what_is_broken_is_refused))
+JT_MAIN(JT_RUN(authentication_challenge_provides_realm_and_service),
+	JT_RUN(malformed_challenge_is_rejected))

@@ -6,7 +6,7 @@
 
 #define GIB (1ull << 30)
 
-JT_CASE(a_disk_is_full_before_nothing_is_left)
+JT_CASE(disk_is_full_below_a_reserve)
 {
 	JT_FALSE(disk_is_full(2 * GIB, 4000 * GIB, false));
 	JT_TRUE(disk_is_full(GIB - 1, 4000 * GIB, false));
@@ -15,13 +15,13 @@ JT_CASE(a_disk_is_full_before_nothing_is_left)
 	JT_FALSE(disk_is_full(0, 0, false));
 }
 
-JT_CASE(it_has_room_again_when_it_has_some_to_spare)
+JT_CASE(full_disk_clears_with_hysteresis)
 {
 	JT_TRUE(disk_is_full(GIB + 1, 4000 * GIB, true));
 	JT_FALSE(disk_is_full(2 * GIB, 4000 * GIB, true));
 }
 
-JT_CASE(a_disk_without_inodes_is_full_unless_it_counts_none)
+JT_CASE(disk_low_on_inodes_is_full_unless_it_has_no_inode_limit)
 {
 	JT_TRUE(disk_lacks_inodes(9999, 5000000, false));
 	JT_FALSE(disk_lacks_inodes(10000, 5000000, false));
@@ -30,7 +30,7 @@ JT_CASE(a_disk_without_inodes_is_full_unless_it_counts_none)
 	JT_FALSE(disk_lacks_inodes(0, 0, true));
 }
 
-JT_CASE(unneeded_images_go_before_the_disk_is_full)
+JT_CASE(image_pruning_starts_before_the_disk_is_full)
 {
 	JT_TRUE(disk_is_tight(5 * GIB, 40 * GIB));
 	JT_FALSE(disk_is_tight(6 * GIB, 40 * GIB));
@@ -38,7 +38,7 @@ JT_CASE(unneeded_images_go_before_the_disk_is_full)
 	JT_FALSE(disk_is_tight(0, 0));
 }
 
-JT_CASE(an_engine_says_in_words_that_it_has_no_room)
+JT_CASE(no_space_error_is_recognized_by_its_message)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 
@@ -48,7 +48,7 @@ JT_CASE(an_engine_says_in_words_that_it_has_no_room)
 	JT_FALSE(disk_is_no_space_error(&err));
 }
 
-JT_CASE(an_image_that_nobody_names_goes_after_a_week_or_for_want_of_room)
+JT_CASE(unused_image_is_pruned_after_a_week_or_when_space_is_low)
 {
 	const int64_t day_ms = 24 * 3600 * 1000ll;
 
@@ -58,9 +58,9 @@ JT_CASE(an_image_that_nobody_names_goes_after_a_week_or_for_want_of_room)
 	JT_TRUE(prune_is_due(day_ms, day_ms, true));
 }
 
-JT_MAIN(JT_RUN(an_image_that_nobody_names_goes_after_a_week_or_for_want_of_room),
-	JT_RUN(a_disk_is_full_before_nothing_is_left),
-	JT_RUN(a_disk_without_inodes_is_full_unless_it_counts_none),
-	JT_RUN(unneeded_images_go_before_the_disk_is_full),
-	JT_RUN(an_engine_says_in_words_that_it_has_no_room),
-	JT_RUN(it_has_room_again_when_it_has_some_to_spare))
+JT_MAIN(JT_RUN(unused_image_is_pruned_after_a_week_or_when_space_is_low),
+	JT_RUN(disk_is_full_below_a_reserve),
+	JT_RUN(disk_low_on_inodes_is_full_unless_it_has_no_inode_limit),
+	JT_RUN(image_pruning_starts_before_the_disk_is_full),
+	JT_RUN(no_space_error_is_recognized_by_its_message),
+	JT_RUN(full_disk_clears_with_hysteresis))

@@ -11,7 +11,7 @@ static const struct jaco_service worker = {
 static const struct jaco_service server = {.default_probe_port = 80};
 static const struct jaco_service script = {.restart = {.kind = JACO_RESTART_ALWAYS}};
 
-JT_CASE(what_was_asked_for_has_no_consequence)
+JT_CASE(requested_stop_is_not_a_failure)
 {
 	JT_EQ(ending_of(&(struct ending_run){.service = &server,
 					     .is_stopped = true,
@@ -22,7 +22,7 @@ JT_CASE(what_was_asked_for_has_no_consequence)
 	      ENDING_REQUESTED);
 }
 
-JT_CASE(a_failure_that_was_seen_costs)
+JT_CASE(observed_exit_of_a_server_is_a_failure)
 {
 	JT_EQ(ending_of(
 		      &(struct ending_run){.service = &server, .is_watched = true, .exit_code = 1}),
@@ -31,7 +31,7 @@ JT_CASE(a_failure_that_was_seen_costs)
 	      ENDING_FAILED); /* a server that ends well has ended all the same */
 }
 
-JT_CASE(what_others_end_costs_nothing)
+JT_CASE(external_kill_is_not_a_failure)
 {
 	JT_EQ(ending_of(&(struct ending_run){
 		      .service = &server, .is_watched = true, .killed_ms = 1, .exit_code = 137}),
@@ -42,7 +42,7 @@ JT_CASE(what_others_end_costs_nothing)
 	      ENDING_EXTERNAL); /* 0, but it was told to end */
 }
 
-JT_CASE(a_job_is_done_whoever_ended_it)
+JT_CASE(job_with_status_0_is_done_even_if_signalled)
 {
 	JT_EQ(ending_of(&(struct ending_run){.service = &job}), ENDING_DONE);
 	JT_EQ(ending_of(
@@ -60,7 +60,7 @@ JT_CASE(a_worker_is_done_when_it_ended_by_itself)
 	JT_EQ(ending_of(&(struct ending_run){.service = &worker}), ENDING_EXTERNAL);
 }
 
-JT_CASE(podman_does_not_tell_who_ended_it)
+JT_CASE(exit_on_podman_is_classified_without_kill_events)
 {
 	JT_EQ(ending_of(&(struct ending_run){.service = &worker, .hides_kills = true}),
 	      ENDING_DONE);
@@ -71,7 +71,7 @@ JT_CASE(podman_does_not_tell_who_ended_it)
 }
 
 /* A second run could do harm. */
-JT_CASE(a_job_that_failed_unseen_has_failed)
+JT_CASE(unobserved_job_failure_is_still_a_failure)
 {
 	struct ending_run run = {.service = &job, .is_since_boot = true, .exit_code = 3};
 
@@ -90,7 +90,7 @@ JT_CASE(a_job_that_failed_unseen_has_failed)
 	JT_EQ(ending_of(&run), ENDING_EXTERNAL);
 }
 
-JT_CASE(what_was_cut_short_is_not_done)
+JT_CASE(interrupted_job_is_not_done)
 {
 	struct ending_run run = {.service = &job, .is_watched = true, .is_stopped = true};
 
@@ -109,7 +109,7 @@ JT_CASE(what_was_cut_short_is_not_done)
 }
 
 /* SIGQUIT, say: a Java program writes down its threads, and goes on. */
-JT_CASE(a_signal_that_was_outlived_ended_nothing)
+JT_CASE(signal_long_before_the_exit_is_not_its_cause)
 {
 	struct jaco_service slow = timed;
 	struct ending_run run = {.service = &timed, .is_watched = true, .killed_ms = 1000};
@@ -135,8 +135,10 @@ JT_CASE(an_unknown_service_is_never_done)
 	JT_EQ(ending_of(&(struct ending_run){.is_watched = true}), ENDING_FAILED);
 }
 
-JT_MAIN(JT_RUN(what_was_asked_for_has_no_consequence), JT_RUN(a_failure_that_was_seen_costs),
-	JT_RUN(what_others_end_costs_nothing), JT_RUN(a_job_is_done_whoever_ended_it),
-	JT_RUN(a_worker_is_done_when_it_ended_by_itself), JT_RUN(podman_does_not_tell_who_ended_it),
-	JT_RUN(a_job_that_failed_unseen_has_failed), JT_RUN(what_was_cut_short_is_not_done),
-	JT_RUN(a_signal_that_was_outlived_ended_nothing), JT_RUN(an_unknown_service_is_never_done))
+JT_MAIN(JT_RUN(requested_stop_is_not_a_failure), JT_RUN(observed_exit_of_a_server_is_a_failure),
+	JT_RUN(external_kill_is_not_a_failure), JT_RUN(job_with_status_0_is_done_even_if_signalled),
+	JT_RUN(a_worker_is_done_when_it_ended_by_itself),
+	JT_RUN(exit_on_podman_is_classified_without_kill_events),
+	JT_RUN(unobserved_job_failure_is_still_a_failure), JT_RUN(interrupted_job_is_not_done),
+	JT_RUN(signal_long_before_the_exit_is_not_its_cause),
+	JT_RUN(an_unknown_service_is_never_done))

@@ -18,7 +18,7 @@ static struct wire_image_row row(const char *node, const char *id, uint64_t crea
 				       .layers = {layers, n}};
 }
 
-JT_CASE(those_who_have_the_newest_stay)
+JT_CASE(only_holders_of_the_newest_image_are_kept)
 {
 	const char *both[] = {lower, upper};
 	struct wire_image_row rows[] = {row("n1", "old", 1000, both, 1),
@@ -43,7 +43,7 @@ JT_CASE(those_who_have_the_newest_stay)
 	JT_EQ(holders.n, 0);
 }
 
-JT_CASE(what_will_not_do_is_left)
+JT_CASE(unsuitable_holders_are_skipped)
 {
 	struct wire_image_row pulled = row("n1", "a", 2000, NULL, 0);
 	struct wire_image_row foreign = row("n2", "b", 2000, NULL, 0);
@@ -64,4 +64,4 @@ JT_CASE(what_will_not_do_is_left)
 	holders_clear(&holders);
 }
 
-JT_MAIN(JT_RUN(those_who_have_the_newest_stay), JT_RUN(what_will_not_do_is_left))
+JT_MAIN(JT_RUN(only_holders_of_the_newest_image_are_kept), JT_RUN(unsuitable_holders_are_skipped))

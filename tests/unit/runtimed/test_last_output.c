@@ -14,7 +14,7 @@ static void add(char words[static LAST_OUTPUT_BYTES], const char *line)
 }
 
 /* Who keeps the last complaint must not take the line before an empty one for it. */
-JT_CASE(what_says_nothing_is_told_from_what_was_said_before)
+JT_CASE(empty_line_is_distinguished_from_a_repeated_one)
 {
 	char words[LAST_OUTPUT_BYTES] = "";
 
@@ -39,7 +39,7 @@ JT_CASE(lines_are_joined_and_empty_ones_left_out)
 	JT_STR(words, "reading config | no such table | table");
 }
 
-JT_CASE(a_meter_is_no_word)
+JT_CASE(progress_meters_are_dropped)
 {
 	char words[LAST_OUTPUT_BYTES] = "";
 
@@ -50,7 +50,7 @@ JT_CASE(a_meter_is_no_word)
 	JT_STR(words, "fetching 70% | curl: (7) Failed to connect");
 }
 
-JT_CASE(the_newest_lines_stay)
+JT_CASE(newest_lines_are_kept)
 {
 	char words[LAST_OUTPUT_BYTES] = "", line[LAST_OUTPUT_BYTES * 2];
 
@@ -73,7 +73,7 @@ JT_CASE(the_newest_lines_stay)
 }
 
 /* initdb writes its error at once, and what it did before that at its end. */
-JT_CASE(a_complaint_outlasts_what_was_written_late)
+JT_CASE(error_line_is_kept_despite_later_output)
 {
 	static const char error[] =
 		"initdb: error: could not create directory \"/data/pgdata\": denied";
@@ -97,7 +97,7 @@ JT_CASE(a_complaint_outlasts_what_was_written_late)
 }
 
 /* Programs that log JSON write nothing but long lines. */
-JT_CASE(two_long_lines_have_room_beside_each_other)
+JT_CASE(kept_line_and_last_line_both_fit_when_long)
 {
 	char words[LAST_OUTPUT_BYTES] = "", keep[LAST_OUTPUT_BYTES], line[LAST_OUTPUT_BYTES * 2];
 
@@ -114,7 +114,7 @@ JT_CASE(two_long_lines_have_room_beside_each_other)
 	}
 }
 
-JT_CASE(what_a_terminal_would_obey_is_taken_out)
+JT_CASE(control_sequences_are_removed)
 {
 	char words[LAST_OUTPUT_BYTES] = "";
 
@@ -131,8 +131,7 @@ JT_CASE(what_a_terminal_would_obey_is_taken_out)
 	JT_STR(words, "caf\xc3\xa9");
 }
 
-JT_MAIN(JT_RUN(what_says_nothing_is_told_from_what_was_said_before),
-	JT_RUN(lines_are_joined_and_empty_ones_left_out), JT_RUN(a_meter_is_no_word),
-	JT_RUN(the_newest_lines_stay), JT_RUN(a_complaint_outlasts_what_was_written_late),
-	JT_RUN(two_long_lines_have_room_beside_each_other),
-	JT_RUN(what_a_terminal_would_obey_is_taken_out))
+JT_MAIN(JT_RUN(empty_line_is_distinguished_from_a_repeated_one),
+	JT_RUN(lines_are_joined_and_empty_ones_left_out), JT_RUN(progress_meters_are_dropped),
+	JT_RUN(newest_lines_are_kept), JT_RUN(error_line_is_kept_despite_later_output),
+	JT_RUN(kept_line_and_last_line_both_fit_when_long), JT_RUN(control_sequences_are_removed))

@@ -37,7 +37,7 @@ static void expect(uint32_t first, const struct jaco_buf *in, const struct jaco_
 	}
 }
 
-JT_CASE(owners_are_those_inside_and_all_else_stays)
+JT_CASE(owners_are_mapped_to_container_ids_and_other_bytes_unchanged)
 {
 	jaco_auto(jaco_buf) struct jaco_buf in = JACO_BUF_INIT, want = JACO_BUF_INIT;
 	char data[1500];
@@ -55,7 +55,7 @@ JT_CASE(owners_are_those_inside_and_all_else_stays)
 	expect(FIRST, &in, &want);
 }
 
-JT_CASE(records_of_large_numbers_are_read_and_keep_their_width)
+JT_CASE(large_ids_in_pax_records_are_mapped_at_the_same_width)
 {
 	jaco_auto(jaco_buf) struct jaco_buf in = JACO_BUF_INIT, want = JACO_BUF_INIT;
 
@@ -73,5 +73,5 @@ JT_CASE(records_of_large_numbers_are_read_and_keep_their_width)
 	expect(FAR, &in, &want);
 }
 
-JT_MAIN(JT_RUN(owners_are_those_inside_and_all_else_stays),
-	JT_RUN(records_of_large_numbers_are_read_and_keep_their_width))
+JT_MAIN(JT_RUN(owners_are_mapped_to_container_ids_and_other_bytes_unchanged),
+	JT_RUN(large_ids_in_pax_records_are_mapped_at_the_same_width))

@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(an_image_runs_where_its_platform_does)
+JT_CASE(image_fits_only_compatible_platforms)
 {
 	JT_TRUE(platform_fits("linux/amd64", "linux/amd64"));
 	JT_TRUE(platform_fits("linux/arm64/v8", "linux/arm64"));
@@ -16,7 +16,7 @@ JT_CASE(an_image_runs_where_its_platform_does)
 	JT_FALSE(platform_fits("linux/arm64", "linux/arm"));
 }
 
-JT_CASE(what_is_not_said_is_no_obstacle)
+JT_CASE(unspecified_platform_fits_everything)
 {
 	JT_TRUE(platform_fits("", "linux/amd64"));
 	JT_TRUE(platform_fits("linux/amd64", ""));
@@ -24,4 +24,4 @@ JT_CASE(what_is_not_said_is_no_obstacle)
 	JT_FALSE(platform_is_emulated("plan9/mips"));
 }
 
-JT_MAIN(JT_RUN(an_image_runs_where_its_platform_does), JT_RUN(what_is_not_said_is_no_obstacle))
+JT_MAIN(JT_RUN(image_fits_only_compatible_platforms), JT_RUN(unspecified_platform_fits_everything))

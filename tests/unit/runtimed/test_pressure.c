@@ -3,7 +3,7 @@
 
 #include "tests/lib/test.h"
 
-JT_CASE(the_share_of_the_last_ten_seconds_is_read)
+JT_CASE(pressure_avg10_is_parsed)
 {
 	JT_EQ(pressure_parse("some avg10=96.69 avg60=94.29 avg300=93.06 total=1266499737\nfull",
 			     " avg10="),
@@ -14,7 +14,7 @@ JT_CASE(the_share_of_the_last_ten_seconds_is_read)
 	JT_EQ(pressure_parse("", " avg10="), -1);
 }
 
-JT_CASE(the_time_that_was_waited_is_read)
+JT_CASE(total_stall_time_is_parsed)
 {
 	JT_EQ(pressure_parse_total("some avg10=96.69 avg300=93.06 total=1266499737\nfull"),
 	      1266499);
@@ -23,4 +23,4 @@ JT_CASE(the_time_that_was_waited_is_read)
 	JT_EQ(pressure_parse_total(""), 0);
 }
 
-JT_MAIN(JT_RUN(the_share_of_the_last_ten_seconds_is_read), JT_RUN(the_time_that_was_waited_is_read))
+JT_MAIN(JT_RUN(pressure_avg10_is_parsed), JT_RUN(total_stall_time_is_parsed))

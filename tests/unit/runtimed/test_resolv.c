@@ -18,7 +18,7 @@ static void expect(const struct jaco_service *service, size_t n, const char *sea
 	JT_STR(jaco_buf_str(&out), text);
 }
 
-JT_CASE(names_without_a_dot_are_asked_as_they_are)
+JT_CASE(default_options_set_ndots_to_zero)
 {
 	struct jaco_service plain = {.name = "web"};
 
@@ -30,7 +30,7 @@ JT_CASE(names_without_a_dot_are_asked_as_they_are)
 	       "options ndots:0\n");
 }
 
-JT_CASE(keys_of_compose_win)
+JT_CASE(compose_dns_options_override_defaults)
 {
 	struct jaco_service own = {.dns_search = WORDS("a.test", "b.test"),
 				   .dns_opt = WORDS("timeout:1", "ndots:5")};
@@ -43,7 +43,7 @@ JT_CASE(keys_of_compose_win)
 	expect(&odd, 1, "", "nameserver 10.203.0.1\nsearch c.test\noptions ndots:0\n");
 }
 
-JT_CASE(the_hosts_search_list_is_its_last)
+JT_CASE(last_search_line_of_the_host_is_used)
 {
 	char search[RESOLV_SEARCH_BYTES];
 
@@ -56,5 +56,5 @@ JT_CASE(the_hosts_search_list_is_its_last)
 	JT_STR(search, "");
 }
 
-JT_MAIN(JT_RUN(names_without_a_dot_are_asked_as_they_are), JT_RUN(keys_of_compose_win),
-	JT_RUN(the_hosts_search_list_is_its_last))
+JT_MAIN(JT_RUN(default_options_set_ndots_to_zero), JT_RUN(compose_dns_options_override_defaults),
+	JT_RUN(last_search_line_of_the_host_is_used))

@@ -31,7 +31,7 @@ static bool give(const char *has, size_t part, struct jaco_buf *out)
 	return is_same;
 }
 
-JT_CASE(the_rest_follows_what_is_there)
+JT_CASE(transfer_resumes_after_the_received_prefix)
 {
 	static const size_t parts[] = {1, 7, 24, 1000};
 
@@ -45,7 +45,7 @@ JT_CASE(the_rest_follows_what_is_there)
 	}
 }
 
-JT_CASE(another_archive_has_no_rest)
+JT_CASE(transfer_does_not_resume_from_a_different_archive)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
@@ -55,4 +55,5 @@ JT_CASE(another_archive_has_no_rest)
 	JT_EQ(out.n, 0);
 }
 
-JT_MAIN(JT_RUN(the_rest_follows_what_is_there), JT_RUN(another_archive_has_no_rest))
+JT_MAIN(JT_RUN(transfer_resumes_after_the_received_prefix),
+	JT_RUN(transfer_does_not_resume_from_a_different_archive))

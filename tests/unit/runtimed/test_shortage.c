@@ -27,7 +27,7 @@ JT_CASE(each_kind_has_its_limit_and_memory_comes_first)
 	JT_EQ(JUDGE(NONE, idle, idle, SEEN(80, 20, 100)), SHORTAGE_PROCESSOR);
 }
 
-JT_CASE(a_kernel_without_figures_has_no_shortage)
+JT_CASE(kernel_without_pressure_data_reports_no_shortage)
 {
 	JT_EQ(JUDGE(NONE, unknown, unknown, unknown), SHORTAGE_NONE);
 	JT_EQ(JUDGE(MEMORY, unknown, unknown, unknown), SHORTAGE_NONE);
@@ -40,7 +40,7 @@ JT_CASE(a_container_at_its_limit_is_no_shortage_of_the_node)
 	JT_EQ(JUDGE(MEMORY, SEEN(95, 95, 60), idle, idle), SHORTAGE_NONE);
 }
 
-JT_CASE(a_shortage_ends_later_than_it_begins)
+JT_CASE(shortage_clears_with_hysteresis)
 {
 	JT_EQ(JUDGE(MEMORY, SEEN(0, 10, 90), idle, idle), SHORTAGE_MEMORY);
 	JT_EQ(JUDGE(MEMORY, SEEN(0, 9, 90), idle, idle), SHORTAGE_NONE);
@@ -49,6 +49,6 @@ JT_CASE(a_shortage_ends_later_than_it_begins)
 }
 
 JT_MAIN(JT_RUN(each_kind_has_its_limit_and_memory_comes_first),
-	JT_RUN(a_kernel_without_figures_has_no_shortage),
+	JT_RUN(kernel_without_pressure_data_reports_no_shortage),
 	JT_RUN(a_container_at_its_limit_is_no_shortage_of_the_node),
-	JT_RUN(a_shortage_ends_later_than_it_begins))
+	JT_RUN(shortage_clears_with_hysteresis))

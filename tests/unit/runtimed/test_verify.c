@@ -87,7 +87,7 @@ static void prepare(void)
 	(void)jaco_str_format(blob_name, sizeof(blob_name), "blobs/sha256/%s", hex);
 }
 
-JT_CASE(what_engines_save_passes)
+JT_CASE(archives_saved_by_engines_are_accepted)
 {
 	prepare();
 	JT_EQ(pass_index("manifest.json", config_name,
@@ -104,7 +104,7 @@ JT_CASE(what_engines_save_passes)
 	      JACO_OK);
 }
 
-JT_CASE(other_names_do_not)
+JT_CASE(archive_with_other_tags_is_rejected)
 {
 	static const char *const entries[] = {
 		"[{\"RepoTags\": [\"nginx:latest\"], \"Config\": \"%s\"}]",
@@ -125,7 +125,7 @@ JT_CASE(other_names_do_not)
 	      JACO_PERMISSION_DENIED);
 }
 
-JT_CASE(another_image_does_not)
+JT_CASE(archive_of_another_image_is_rejected)
 {
 	char other[80];
 
@@ -167,7 +167,7 @@ JT_CASE(the_engine_gets_only_files_that_it_reads)
 	JT_EQ(out.n, (2 + 2 + 2) * JACO_TAR_BLOCK);
 }
 
-JT_CASE(an_archive_without_its_end_is_refused)
+JT_CASE(truncated_archive_is_rejected)
 {
 	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
 
@@ -181,6 +181,6 @@ JT_CASE(an_archive_without_its_end_is_refused)
 	JT_EQ(pass(&tar, &out), JACO_VALIDATION_FAILED);
 }
 
-JT_MAIN(JT_RUN(what_engines_save_passes), JT_RUN(other_names_do_not),
-	JT_RUN(another_image_does_not), JT_RUN(the_engine_gets_only_files_that_it_reads),
-	JT_RUN(an_archive_without_its_end_is_refused))
+JT_MAIN(JT_RUN(archives_saved_by_engines_are_accepted), JT_RUN(archive_with_other_tags_is_rejected),
+	JT_RUN(archive_of_another_image_is_rejected),
+	JT_RUN(the_engine_gets_only_files_that_it_reads), JT_RUN(truncated_archive_is_rejected))

@@ -163,7 +163,7 @@ JT_CASE(a_move_holds_the_writers_between_fill_and_switch)
 	JT_EQ(next_phase(), JACO_PHASE_SWITCH);
 }
 
-JT_CASE(a_restarted_runtimed_begins_again_and_old_reports_count_for_nothing)
+JT_CASE(runtimed_restart_begins_a_new_attempt_and_old_reports_are_ignored)
 {
 	begin_filling(JACO_SOURCE_NODE);
 	report("a", 1, JACO_PHASE_FILL, true);
@@ -199,7 +199,7 @@ JT_CASE(directories_are_exchanged_before_the_switch_however_long_that_takes)
 	JT_EQ(pass(PLAN_SWITCH), 1);
 }
 
-JT_CASE(a_node_that_stays_away_fails_it_and_cleans_up_later)
+JT_CASE(unreachable_node_fails_the_operation_and_cleans_up_later)
 {
 	begin_filling(JACO_SOURCE_FILES);
 	lose(0);
@@ -216,7 +216,7 @@ JT_CASE(a_node_that_stays_away_fails_it_and_cleans_up_later)
 	JT_EQ(pass(PLAN_DROP_OPERATION), 1);
 }
 
-JT_CASE(held_writers_wait_less_for_a_dead_runtimed)
+JT_CASE(hold_phase_has_a_shorter_timeout_for_a_dead_runtimed)
 {
 	begin_filling(JACO_SOURCE_NODE);
 	report("a", 1, JACO_PHASE_FILL, true);
@@ -226,7 +226,7 @@ JT_CASE(held_writers_wait_less_for_a_dead_runtimed)
 	JT_EQ(next_phase(), JACO_PHASE_FAILED);
 }
 
-JT_CASE(an_error_or_a_deletion_ends_it)
+JT_CASE(error_or_deletion_fails_the_operation)
 {
 	begin_filling(JACO_SOURCE_DUMP);
 	report("a", 1, JACO_PHASE_FILL, false);
@@ -238,7 +238,7 @@ JT_CASE(an_error_or_a_deletion_ends_it)
 	JT_EQ(next_phase(), JACO_PHASE_FAILED);
 }
 
-JT_CASE(new_backups_wait_for_it_and_the_switch_waits_for_a_running_one)
+JT_CASE(new_backups_wait_for_a_restore_and_its_switch_waits_for_a_running_backup)
 {
 	begin_filling(JACO_SOURCE_DUMP);
 	JT_TRUE(operation_delays_job(&the.world, &the.services[0]));
@@ -253,7 +253,7 @@ JT_CASE(new_backups_wait_for_it_and_the_switch_waits_for_a_running_one)
 	JT_FALSE(operation_delays_job(&the.world, &the.services[0]));
 }
 
-JT_CASE(it_is_done_when_the_service_runs_on_the_new_data_or_is_stopped)
+JT_CASE(operation_is_done_when_the_service_runs_on_new_data_or_is_stopped)
 {
 	begin_watching();
 	JT_EQ(next_phase(), JACO_PHASE_WATCH);
@@ -315,7 +315,7 @@ JT_CASE(lost_data_is_spread_but_one_service_stays_together)
 	JT_NULL(the.one->from_node);
 }
 
-JT_CASE(a_node_that_dies_before_it_begins_is_replaced_after_a_while)
+JT_CASE(node_lost_before_the_operation_starts_is_replaced_after_a_delay)
 {
 	begin(JACO_SOURCE_DUMP);
 	(void)next_phase();
@@ -382,15 +382,16 @@ JT_MAIN(JT_RUN(a_hold_that_stalls_fails_the_move),
 	JT_RUN(a_database_is_not_stopped_for_an_exchange_without_its_backup_job),
 	JT_RUN(a_restore_switches_only_after_the_fill),
 	JT_RUN(a_move_holds_the_writers_between_fill_and_switch),
-	JT_RUN(a_restarted_runtimed_begins_again_and_old_reports_count_for_nothing),
+	JT_RUN(runtimed_restart_begins_a_new_attempt_and_old_reports_are_ignored),
 	JT_RUN(directories_are_exchanged_before_the_switch_however_long_that_takes),
-	JT_RUN(a_node_that_stays_away_fails_it_and_cleans_up_later),
-	JT_RUN(held_writers_wait_less_for_a_dead_runtimed), JT_RUN(an_error_or_a_deletion_ends_it),
-	JT_RUN(new_backups_wait_for_it_and_the_switch_waits_for_a_running_one),
-	JT_RUN(it_is_done_when_the_service_runs_on_the_new_data_or_is_stopped),
+	JT_RUN(unreachable_node_fails_the_operation_and_cleans_up_later),
+	JT_RUN(hold_phase_has_a_shorter_timeout_for_a_dead_runtimed),
+	JT_RUN(error_or_deletion_fails_the_operation),
+	JT_RUN(new_backups_wait_for_a_restore_and_its_switch_waits_for_a_running_backup),
+	JT_RUN(operation_is_done_when_the_service_runs_on_new_data_or_is_stopped),
 	JT_RUN(a_service_that_fails_keeps_the_new_data),
 	JT_RUN(later_operations_supersede_a_failure_and_push_out_old_records),
 	JT_RUN(lost_data_is_spread_but_one_service_stays_together),
-	JT_RUN(a_node_that_dies_before_it_begins_is_replaced_after_a_while),
+	JT_RUN(node_lost_before_the_operation_starts_is_replaced_after_a_delay),
 	JT_RUN(a_service_that_is_pinned_to_a_lost_node_names_its_placement),
 	JT_RUN(a_restore_to_another_node_leaves_no_data_behind))

@@ -37,7 +37,7 @@ static void make(EVP_PKEY *key, const char *name, long seconds, struct jaco_buf 
 	BIO_free(bio);
 }
 
-JT_CASE(only_what_was_asked_for_is_taken)
+JT_CASE(chain_must_match_the_requested_key_and_name)
 {
 	jaco_auto(jaco_buf) struct jaco_buf pem = JACO_BUF_INIT;
 	EVP_PKEY *key = EVP_EC_gen("P-256"), *other = EVP_EC_gen("P-256");
@@ -72,4 +72,4 @@ JT_CASE(only_what_was_asked_for_is_taken)
 	EVP_PKEY_free(other);
 }
 
-JT_MAIN(JT_RUN(only_what_was_asked_for_is_taken))
+JT_MAIN(JT_RUN(chain_must_match_the_requested_key_and_name))

@@ -37,7 +37,7 @@ static void close_side(struct jaco_life *life)
 	jaco_chan_close(&JACO_CONTAINER_OF(life, struct side, life)->chan);
 }
 
-JT_CASE(last_words_are_heard_from_who_takes_nothing_more)
+JT_CASE(pending_input_is_read_after_a_write_to_a_closed_peer)
 {
 	static const struct jaco_chan_ops ops = {.on_data = on_data, .on_end = on_end};
 	struct jaco_err err = JACO_ERR_INIT;
@@ -64,4 +64,4 @@ JT_CASE(last_words_are_heard_from_who_takes_nothing_more)
 	jaco_loop_close(&loop);
 }
 
-JT_MAIN(JT_RUN(last_words_are_heard_from_who_takes_nothing_more))
+JT_MAIN(JT_RUN(pending_input_is_read_after_a_write_to_a_closed_peer))
