@@ -18,7 +18,7 @@ def knows(node, name):
     return msgpack.unpackb(entry["value"]).get("knows", 0)
 
 
-def test_what_an_older_member_would_misread_waits_for_its_upgrade(cluster):  # noqa: F811
+def test_new_features_are_refused_until_older_members_are_upgraded(cluster):  # noqa: F811
     one = cluster.add()
     one.rpc().call("cluster.init", name="test")
     rpc = one.rpc()
@@ -69,7 +69,7 @@ def test_what_an_older_member_would_misread_waits_for_its_upgrade(cluster):  # n
     apply(b"new", NAMED, volumes={"data": "jaco_new_data.1"})
 
 
-def test_a_recipe_waits_for_members_that_know_backups_but_no_recipes(cluster):  # noqa: F811
+def test_recipe_is_refused_until_all_members_support_recipes(cluster):  # noqa: F811
     one = cluster.add()
     one.rpc().call("cluster.init", name="test")
     cluster.add(env={"JACO_FAULT": "set15:abilities"}).join(one.token())
@@ -80,7 +80,7 @@ def test_a_recipe_waits_for_members_that_know_backups_but_no_recipes(cluster):  
                    compose=compose)
 
 
-def test_secrets_are_sealed_once_all_members_can_open_them(cluster):  # noqa: F811
+def test_secrets_are_encrypted_once_all_members_can_decrypt_them(cluster):  # noqa: F811
     """With the next apply, which replaces no container."""
     one = cluster.add()
     one.rpc().call("cluster.init", name="test")
@@ -165,7 +165,7 @@ def test_older_members_find_the_volumes_in_the_compose_document(cluster):
           cluster.add(env={"JACO_FAULT": "set0:abilities"}).join, one.token())
 
 
-def test_new_features_are_refused_until_the_upgrade_of_the_only_node_is_kept(cluster):  # noqa: F811
+def test_new_features_are_refused_during_a_trial_upgrade(cluster):  # noqa: F811
     one = cluster.add(env={"JACO_FAULT": "set0:abilities"})
     one.rpc().call("cluster.init", name="test")
 

@@ -41,7 +41,7 @@ def ghost(node, number):
     rpc.close()
 
 
-def test_a_node_that_joins_again_shows_no_history(cluster):
+def test_rejoined_node_exposes_no_historical_state(cluster):
     one, two, three = cluster.grow(3).nodes
     wait(lambda: voters(one) == ["n1", "n2", "n3"])
     for number in range(20):
@@ -58,7 +58,7 @@ def test_a_node_that_joins_again_shows_no_history(cluster):
     assert not [key for key, _ in watcher.seen if "ghost" in key]
 
 
-def test_a_node_that_was_away_shows_nothing_older_than_it_did(cluster):
+def test_restarted_node_exposes_no_intermediate_state(cluster):
     one, two, three = cluster.grow(3).nodes
     wait(lambda: voters(one) == ["n1", "n2", "n3"])
     leader = cluster.leader()

@@ -62,7 +62,7 @@ def test_a_route_gets_https_on_every_node(lab):
 
 
 @lab_of(n=1)
-def test_an_open_connection_outlives_a_new_certificate(lab):
+def test_open_connection_survives_certificate_replacement(lab):
     """proxyd is the same before and after, and serves from its saved view without raftd."""
     lab.deploy(SHOP)
     old = lab.wait_served(SHOP)
@@ -82,14 +82,14 @@ def test_an_open_connection_outlives_a_new_certificate(lab):
 
 
 @lab_of(n=1, pebble={"PEBBLE_WFE_NONCEREJECT": "40"})
-def test_refused_nonces_are_no_failure(lab):
+def test_rejected_nonces_do_not_fail_an_order(lab):
     lab.deploy(SHOP)
     lab.wait_served(SHOP)
     assert audits(lab) == ["certificate_issued"]
 
 
 @lab_of(n=1)
-def test_a_name_that_leads_elsewhere_makes_no_order(lab):
+def test_name_that_does_not_resolve_to_the_cluster_is_not_ordered(lab):
     """And its owner reads what to do."""
     node = lab.nodes[0]
     lab.manage("set-default-ipv4", ip="")
@@ -112,7 +112,7 @@ class Stranger(http.server.ThreadingHTTPServer):
 
 
 @lab_of(n=1, pebble={"resolver": "127.0.0.1:%d" % PORT})
-def test_a_wrong_aaaa_record_makes_no_order(lab):
+def test_name_with_a_wrong_aaaa_record_is_not_ordered(lab):
     """Also when the A record is right: authorities prefer IPv6.  BIND answers certd and pebble."""
     lab.net.ip("addr", "add", "fd00::99/128", "dev", "lo")
     with lab.entering, lab.net:
@@ -187,7 +187,7 @@ def test_a_site_whose_port_443_is_closed_stays_on_plain_http(lab):
 
 
 @lab_of(n=1)
-def test_a_failed_proof_is_told_and_waits(lab):
+def test_failed_validation_is_reported_and_backs_off(lab):
     """The authority looks names up elsewhere than the node, and finds nobody there."""
     node = lab.nodes[0]
     lab.pebble.kill()
@@ -215,7 +215,7 @@ def holder_of_order(lab):
 
 
 @lab_of(pebble={"PEBBLE_VA_NOSLEEP": "0", "PEBBLE_VA_SLEEPTIME": "3"})
-def test_certd_dies_in_the_middle_and_goes_on(lab):
+def test_restarted_certd_resumes_its_order(lab):
     """With the order that was there, not with another one."""
     lab.deploy(SHOP)
     node = holder_of_order(lab)
@@ -226,7 +226,7 @@ def test_certd_dies_in_the_middle_and_goes_on(lab):
     assert lab.count("POST /order-plz") == 1 and order
 
 
-def test_what_a_certd_left_behind_is_its_nodes(lab):
+def test_certd_resumes_the_leases_of_its_node(lab):
     """Whoever the domains would go to without its leases: of six, hardly all to one node."""
     domains = ["%s.example.com" % letter for letter in "abcdef"]
     until = int(time.time() * 1000) + 300000
@@ -239,7 +239,7 @@ def test_what_a_certd_left_behind_is_its_nodes(lab):
 
 
 @lab_of(pebble={"PEBBLE_VA_NOSLEEP": "0", "PEBBLE_VA_SLEEPTIME": "3"})
-def test_a_node_dies_in_the_middle_and_another_goes_on(lab):
+def test_another_node_resumes_the_order_of_a_dead_node(lab):
     """Whether it led or not."""
     lab.deploy(SHOP)
     dead = holder_of_order(lab)
@@ -253,7 +253,7 @@ def test_a_node_dies_in_the_middle_and_another_goes_on(lab):
 
 
 @lab_of(n=2)
-def test_a_node_that_joins_another_cluster_seals_with_its_key(lab):
+def test_node_that_joins_another_cluster_encrypts_with_the_new_cluster_key(lab):
     """The others can open what it gets there, though none of its daemons was started anew."""
     former, moved = lab.nodes
     former.call("node.remove", host=moved.name)
@@ -271,7 +271,7 @@ def test_a_node_that_joins_another_cluster_seals_with_its_key(lab):
 
 
 @lab_of(n=1, pebble={"seconds": 30})
-def test_short_lives_are_renewed(lab):
+def test_short_lived_certificates_are_renewed(lab):
     """By share of life, not by days."""
     lab.deploy(SHOP)
     old = lab.wait_served(SHOP)
@@ -280,7 +280,7 @@ def test_short_lives_are_renewed(lab):
 
 
 @lab_of(n=1, pebble={"seconds": 30})
-def test_what_was_forced_once_is_renewed_by_itself(lab):
+def test_forced_certificate_is_renewed_automatically(lab):
     """The node does not reach its own public address; the authority does."""
     node = lab.nodes[0]
     lab.pebble.kill()
@@ -303,7 +303,7 @@ def expire_soon(node):
 
 
 @lab_of(n=1)
-def test_people_renew_and_import(lab):
+def test_cert_renew_and_import_replace_the_certificate(lab):
     node = lab.nodes[0]
     assert "there is no route" in jaco(node, "cert", "renew", SHOP).stderr
     args = ["cert", "import", SHOP, "--cert", lab.path("own.crt"), "--key", lab.path("own.key")]
@@ -330,7 +330,7 @@ def test_people_renew_and_import(lab):
 
 
 @lab_of(n=1)
-def test_an_imported_certificate_ends_the_wait_for_another(lab):
+def test_imported_certificate_clears_the_pending_state(lab):
     """A site moves here: it has HTTPS before its name leads here, and keeps what it has after."""
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # where it was
     lab.deploy(SHOP)
@@ -375,7 +375,7 @@ def test_a_certificate_that_cannot_be_fetched_is_not_ordered_again(lab):
 
 
 @lab_of(n=1)
-def test_an_order_that_lags_is_not_asked_without_end(lab):
+def test_lagging_order_is_polled_with_backoff(lab):
     """It is pending for three seconds after its proof is valid."""
     asked = []
 
@@ -392,7 +392,7 @@ def test_an_order_that_lags_is_not_asked_without_end(lab):
     assert 1 < len(asked) < 10
 
 
-def test_a_limit_is_met_once(lab):
+def test_rate_limit_is_hit_only_once_per_domain(lab):
     """Not by every name of the domain, on every node, after every start."""
     asked = []
 
@@ -419,7 +419,7 @@ def test_a_limit_is_met_once(lab):
 
 
 @lab_of(n=1)
-def test_a_certificate_whose_authority_was_busy_is_fetched(lab):
+def test_certificate_is_fetched_after_a_busy_response_to_finalize(lab):
     """It was issued: another order would count as another certificate."""
     busy = []
 
@@ -439,7 +439,7 @@ def test_a_certificate_whose_authority_was_busy_is_fetched(lab):
 
 
 @lab_of(n=1)
-def test_a_paused_name_is_told_with_the_link_that_resumes_it(lab):
+def test_paused_name_is_reported_with_its_unpause_link(lab):
     link, paused = "https://unpause.ca.example/sfe/v1/unpause?jwt=" + 300 * "j", [True]
 
     def change(path, status, body):
@@ -459,7 +459,7 @@ def test_a_paused_name_is_told_with_the_link_that_resumes_it(lab):
 
 
 @lab_of(n=1)
-def test_what_an_authority_gave_is_in_the_store(lab):
+def test_concurrently_issued_certificates_are_recorded_in_the_ledger(lab):
     """Of many domains at once, which all write to the same record."""
     names = ["%s.example.com" % name for name in "abcdefgh"]
     node = lab.nodes[0]
@@ -474,7 +474,7 @@ def test_what_an_authority_gave_is_in_the_store(lab):
 
 
 @lab_of(n=1)
-def test_nothing_is_asked_when_it_is_off(lab):
+def test_nothing_is_ordered_when_acme_is_disabled(lab):
     node = lab.nodes[0]
     node.kill("certd", signal.SIGTERM)
     node.configure(acme_enabled=False)
@@ -488,7 +488,7 @@ def test_nothing_is_asked_when_it_is_off(lab):
 
 
 @lab_of(n=1)
-def test_the_end_of_a_certificate_is_told_also_when_it_is_off(lab):
+def test_certificate_expiry_is_reported_when_acme_is_disabled(lab):
     node = lab.nodes[0]
     node.restart_certd(acme_enabled=False)
     lab.make_cert("own", "DNS:" + SHOP)  # for two days
@@ -500,7 +500,7 @@ def test_the_end_of_a_certificate_is_told_also_when_it_is_off(lab):
 
 
 @lab_of(n=1)
-def test_a_certificate_that_a_node_cannot_serve_is_told(lab):
+def test_unusable_certificate_is_reported(lab):
     node = lab.nodes[0]
     bad = {"domain": SHOP, "chain": "x", "key": b"x" * 64, "not_after": 1 << 42}
     node.call("kv.txn", role="certd", puts=[{"key": "/cert/" + SHOP, "value": msgpack.packb(bad)}])
@@ -509,7 +509,7 @@ def test_a_certificate_that_a_node_cannot_serve_is_told(lab):
 
 
 @lab_of(n=1)
-def test_a_second_authority_is_asked_when_the_first_stays_away(lab):
+def test_second_ca_is_used_when_the_first_is_unreachable(lab):
     node = lab.nodes[0]
     node.kill("certd", signal.SIGTERM)
     node.configure(acme_ca=["https://127.0.0.1:14001/dir", lab.ca_url])
@@ -523,7 +523,7 @@ EAB = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wE"  # any 32 bytes
 
 
 @lab_of(n=1, pebble={"bound": {"kid-1": EAB}})
-def test_an_account_is_bound_to_one_of_the_authority(lab):
+def test_external_account_binding_is_required_and_used(lab):
     node = lab.nodes[0]
     lab.deploy(SHOP)
     wait(lambda: "set acme_eab to that file" in lab.certs().get(SHOP, {}).get("message", ""))
@@ -536,7 +536,7 @@ def test_an_account_is_bound_to_one_of_the_authority(lab):
 
 
 @lab_of(n=1, pebble={"bound": {"kid-1": EAB}})
-def test_a_binding_makes_one_account_for_every_contact(lab):
+def test_external_account_binding_creates_one_account_for_all_contacts(lab):
     """As with step-ca, ZeroSSL and Google, which refuse a binding that was used."""
     node, accounts, contacts = lab.nodes[0], [], []
 
@@ -566,7 +566,7 @@ def test_a_binding_makes_one_account_for_every_contact(lab):
 
 
 @lab_of(n=1)
-def test_nothing_is_left_for_ever(lab):
+def test_stale_acme_records_are_removed(lab):
     """Of domains that are gone, and of a certd that died."""
     node = lab.nodes[0]
     old = {"answer": "x", "created": 1}

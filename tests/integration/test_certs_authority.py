@@ -31,7 +31,7 @@ def message_of(lab):
     return lab.certs().get(SHOP, {}).get("message", "")
 
 
-def test_an_authority_that_revokes_has_its_certificates_renewed(lab):
+def test_certificate_is_renewed_early_when_the_ca_moves_its_renewal_window(lab):
     """Long before a third of their life is left, as the renewal of the one that is there, and with the reason."""
     authority, node = ask_authority(lab, days=1 / 96, window=(3600, 7200), why=WHY), lab.nodes[0]
     lab.deploy(SHOP)
@@ -45,7 +45,7 @@ def test_an_authority_that_revokes_has_its_certificates_renewed(lab):
     authority.window = (3600, 7200)
 
 
-def test_who_has_replaced_it_by_other_means_gets_another_one(lab):
+def test_already_replaced_certificate_is_reordered_without_replaces(lab):
     authority, node = ask_authority(lab, window=(3600, 7200)), lab.nodes[0]
     lab.deploy(SHOP)
     old = lab.wait_served(SHOP)
@@ -55,7 +55,7 @@ def test_who_has_replaced_it_by_other_means_gets_another_one(lab):
     assert len(authority.orders) == 2 and "replaces" not in authority.orders[1]["asked"]
 
 
-def test_a_certificate_that_a_busy_authority_did_not_make_counts_once(lab):
+def test_finalize_retried_after_a_busy_response_counts_once(lab):
     """Let's Encrypt makes five a week for one name."""
     authority, node = ask_authority(lab), lab.nodes[0]
 
@@ -72,7 +72,7 @@ def test_a_certificate_that_a_busy_authority_did_not_make_counts_once(lab):
     assert row["certs"] < time.time() * 1000 + 2 * 86400000 and len(authority.orders) == 1
 
 
-def test_an_order_that_the_authority_forgets_is_placed_anew(lab):
+def test_order_lost_by_the_ca_is_placed_again(lab):
     """With a proof of its own, though the first one was proven."""
     authority, node = ask_authority(lab), lab.nodes[0]
 
@@ -92,7 +92,7 @@ def test_an_order_that_the_authority_forgets_is_placed_anew(lab):
     assert [order["state"] for order in authority.orders] == ["ready", "valid"]
 
 
-def test_a_profile_is_ordered_where_there_is_one(lab):
+def test_profile_is_ordered_only_when_the_ca_offers_it(lab):
     """And missed before anything is ordered."""
     authority = ask_authority(lab, config={"acme_profile": "brief"}, meta={"profiles": {"classic": "x", "short": "y"}})
     lab.deploy(SHOP)
@@ -104,7 +104,7 @@ def test_a_profile_is_ordered_where_there_is_one(lab):
     assert [order["asked"].get("profile") for order in authority.orders] == ["short"]
 
 
-def test_what_cannot_be_proven_is_tried_where_it_does_not_count(lab):
+def test_failed_validation_is_retried_against_staging(lab):
     """Until it succeeds there."""
     staging, node = Authority(lab, port=14004), lab.nodes[0]
     authority = ask_authority(lab, config={"acme_staging": staging.url + "/dir"})

@@ -79,7 +79,7 @@ def browse(lab, name):
     return rest(sock).decode()
 
 
-def test_the_first_visitor_waits_for_the_certificate(lab):
+def test_first_handshake_waits_for_the_certificate(lab):
     """One handshake, no error page; a name that the application refuses is refused, and asked about once."""
     assert "hello " + CUSTOMER in browse(lab, CUSTOMER)
     assert lab.node.get("/domain/%s/" % CUSTOMER, role="proxyd")["deployment"] == "shop"
@@ -91,7 +91,7 @@ def test_the_first_visitor_waits_for_the_certificate(lab):
     assert "308" in lab.ask(lab.node.ip, CUSTOMER).split("\r\n")[0]
 
 
-def test_a_question_wakes_the_application(lab):
+def test_ask_request_wakes_an_idle_application(lab):
     """It stopped for want of requests (idle in jaco.yaml)."""
     observe(lab, "stopped")
     lab.node.call("kv.txn", role="schedd", puts=[{"key": "/sleep/shop/web", "value": msgpack.packb(
@@ -104,12 +104,12 @@ def test_a_question_wakes_the_application(lab):
         assert "hello " + CUSTOMER in page.result()
 
 
-def test_a_visitor_by_http_is_served_and_brings_the_certificate(lab):
+def test_http_request_is_served_and_triggers_issuance(lab):
     assert "hello " + CUSTOMER in lab.ask(lab.node.ip, CUSTOMER)
     lab.wait_served(CUSTOMER)
 
 
-def test_names_of_routes_are_not_asked_about(lab):
+def test_routed_names_cause_no_ask_request(lab):
     """Each name is another one, because an answer is kept for a minute."""
     apply(lab, [ROUTE, {"domain": "*.example.com", "service": "web", "port": 8080, "tls": "off"}])
     names = ("n%d.example.com" % n for n in itertools.count())
@@ -123,7 +123,7 @@ def test_names_of_routes_are_not_asked_about(lab):
     assert is_silent()
 
 
-def test_a_deleted_route_forgets_the_customers(lab):
+def test_deleting_a_route_removes_its_customer_domains(lab):
     """When it is back, those with certificates do not count as new."""
     lab.ask(lab.node.ip, CUSTOMER)
     lab.wait_served(CUSTOMER)
@@ -138,7 +138,7 @@ def test_a_deleted_route_forgets_the_customers(lab):
     assert "hello " + CUSTOMER in browse(lab, CUSTOMER)
 
 
-def test_one_client_cannot_use_up_all_names(lab):
+def test_unknown_names_are_rate_limited_per_client(lab):
     """Others are still served."""
     with concurrent.futures.ThreadPoolExecutor(50) as visitors:
         got = visitors.map(lambda i: lab.serial(lab.node.ip, "n%d.strangers.net" % i), range(200))
@@ -147,7 +147,7 @@ def test_one_client_cannot_use_up_all_names(lab):
     lab.tls(lab.node.ip, CUSTOMER, source="127.0.0.77").close()
 
 
-def test_a_route_that_goes_ends_the_wait(lab):
+def test_deleting_a_route_closes_waiting_handshakes(lab):
     lab.node.kill("certd")
     waiting = lab.connect(lab.node.ip, 443)
     hello = ssl.MemoryBIO()

@@ -47,7 +47,7 @@ def set_txt(lab, name, value):
 
 @pytest.mark.parametrize("hashed", [False, True], ids=["url", "hash"])
 @pytest.mark.parametrize("lab", [{"n": 2}], indirect=True, ids=["lab"])
-def test_a_wildcard_has_https_by_one_dns_record(lab, hashed):
+def test_wildcard_is_validated_by_a_persistent_txt_record(lab, hashed):
     """The authority is not told to look for it before, and what is wrong with it is said."""
     authority, node = ask_authority(lab, hashed=hashed), lab.nodes[0]
     lab.deploy(WILD, tls="auto")
@@ -68,7 +68,7 @@ def test_a_wildcard_has_https_by_one_dns_record(lab, hashed):
     assert len(authority.orders) == 1 and not message_of(lab, WILD)
 
 
-def test_a_name_whose_port_80_is_closed_has_https_by_a_dns_record(lab):
+def test_name_with_closed_port_80_is_validated_by_a_txt_record(lab):
     authority, node = ask_authority(lab), lab.nodes[0]
     shop = "shop.example.com"
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # nothing answers there
@@ -91,7 +91,7 @@ def test_a_name_whose_port_80_is_closed_has_https_by_a_dns_record(lab):
     assert jaco(node, "cert", "dns", "other.example.com").returncode == 0  # before there is a route
 
 
-def test_an_authority_that_reads_no_txt_records_is_told_before_an_order(lab):
+def test_ca_without_persistent_txt_support_is_reported_before_ordering(lab):
     """As pebble and, at the time of writing, most public ones."""
     node = lab.nodes[0]
     lab.deploy(WILD, tls="auto")
@@ -118,6 +118,6 @@ def test_an_imported_wildcard_is_served(lab):
     lab.wait_served("a.example.com")
 
 
-def test_a_record_has_to_name_an_account(lab):
+def test_cert_dns_requires_an_acme_account(lab):
     done = jaco(lab.nodes[0], "cert", "dns", WILD)
     assert done.returncode != 0 and "creates it for the first route with tls: auto" in done.stderr, done

@@ -34,7 +34,7 @@ def count(lab, text):
         return sum(text in line for line in f)
 
 
-def test_a_wildcard_and_its_domain_are_proven_at_one_name(lab):
+def test_wildcard_and_apex_are_validated_at_one_record_name(lab):
     """Each with a value of its own, though port 80 is closed; none is left."""
     server, node = Bind(lab), lab.nodes[0]
     configure(node, **server.config)
@@ -51,7 +51,7 @@ def test_a_wildcard_and_its_domain_are_proven_at_one_name(lab):
     lab.wait_served("shop." + ZONE, other_than=old)
 
 
-def test_a_name_that_leads_here_is_still_proven_by_http(lab):
+def test_name_that_resolves_to_the_cluster_still_uses_http_validation(lab):
     server = Bind(lab)
     configure(lab.nodes[0], **server.config)
     lab.deploy("shop." + ZONE)
@@ -59,7 +59,7 @@ def test_a_name_that_leads_here_is_still_proven_by_http(lab):
     assert count(lab, "adding an RR") == 0
 
 
-def test_knot_takes_changes_too(lab):
+def test_dynamic_updates_work_with_knot(lab):
     server = Knot(lab)
     configure(lab.nodes[0], **server.config)
     lab.deploy(WILD, tls="auto")
@@ -67,7 +67,7 @@ def test_knot_takes_changes_too(lab):
     wait(lambda: server.texts() == [])
 
 
-def test_a_record_may_lead_to_another_zone(lab):
+def test_challenge_cname_into_another_zone_is_followed(lab):
     """Whose names alone the key may change."""
     server = Bind(lab, policy="grant nobody zonesub TXT;", leads_to="acme.test")
     configure(lab.nodes[0], **server.config)
@@ -77,7 +77,7 @@ def test_a_record_may_lead_to_another_zone(lab):
     assert count(lab, "adding an RR at 'shop.acme.test' TXT") == 1
 
 
-def test_what_is_in_the_way_is_told_before_an_order(lab):
+def test_dns_update_problems_are_reported_before_ordering(lab):
     """From the key to the server and what it allows; each with its remedy, and as soon as it is mended it goes on."""
     server, node = Bind(lab, policy="grant other name %s. TXT;" % NAME), lab.nodes[0]
     os.rename(server.path("key"), server.path("right"))
@@ -120,7 +120,7 @@ def test_what_is_in_the_way_is_told_before_an_order(lab):
     lab.wait_served("shop." + ZONE)
 
 
-def test_the_authority_waits_for_the_name_servers_and_outlives_certd(lab):
+def test_validation_waits_for_secondaries_and_survives_a_certd_crash(lab):
     """One that is killed leaves neither the order nor the record behind."""
     server, node = Bind(lab), lab.nodes[0]
     secondary = Secondary(lab)
@@ -136,7 +136,7 @@ def test_the_authority_waits_for_the_name_servers_and_outlives_certd(lab):
     assert secondary.texts() == [value] and lab.count("POST /order-plz") == 1
 
 
-def test_a_record_whose_order_nobody_wants_any_more_is_taken_away(lab):
+def test_txt_record_of_an_abandoned_order_is_deleted(lab):
     """Also when the server is away at first."""
     server, node = Bind(lab), lab.nodes[0]
     Secondary(lab)
@@ -154,7 +154,7 @@ def test_a_record_whose_order_nobody_wants_any_more_is_taken_away(lab):
     wait(lambda: server.texts() == [])
 
 
-def test_a_record_is_not_forgotten_for_weeks(lab):
+def test_undeletable_txt_record_is_tracked_for_weeks_and_then_logged(lab):
     """No server takes it away here.  The last word names it."""
     node, now = lab.nodes[0], int(time.time() * 1000)
     records = {"/acme/challenge/%d.dns" % days: {"answer": "x", "domain": WILD, "name": NAME, "zone": ZONE,
@@ -166,7 +166,7 @@ def test_a_record_is_not_forgotten_for_weeks(lab):
     assert NAME in line
 
 
-def test_trouble_of_the_server_costs_one_order(lab):
+def test_dns_server_failure_uses_only_one_order(lab):
     """Another authority would want the same record."""
     server, node = Bind(lab, options="max-records 4;"), lab.nodes[0]  # which the zone has: there is no room
     configure(node, acme_ca=[lab.ca_url, "https://127.0.0.1:14001/dir"], **server.config)
@@ -176,7 +176,7 @@ def test_trouble_of_the_server_costs_one_order(lab):
     assert lab.count("POST /order-plz") == 1
 
 
-def test_a_server_with_a_name_is_reached_by_either_address(lab):
+def test_dns_server_name_is_tried_over_both_address_families(lab):
     server, node = Bind(lab), lab.nodes[0]
     lab.manage("set-default-ipv4", ip="")
     configure(node, **{**server.config, "acme_dns_server": "ns.acme.test:%d" % PORT})
@@ -189,7 +189,7 @@ def test_a_server_with_a_name_is_reached_by_either_address(lab):
     lab.wait_served("shop." + ZONE)
 
 
-def test_a_name_of_another_zone_keeps_its_record(lab):
+def test_name_outside_the_zone_keeps_using_its_persistent_record(lab):
     """`jaco cert dns` goes on telling it when the name is proven."""
     ask_authority(lab)
     server, node, name = Bind(lab), lab.nodes[0], "*.acme.test"
@@ -202,7 +202,7 @@ def test_a_name_of_another_zone_keeps_its_record(lab):
     assert LINE.match(jaco(node, "cert", "dns", name).stdout)
 
 
-def test_an_answer_by_http_does_not_hide_the_record(lab):
+def test_txt_record_is_deleted_after_switching_to_http_validation(lab):
     """Though the authority gives both proofs one token, as Let's Encrypt does."""
     ask_authority(lab)
     server, node = Bind(lab), lab.nodes[0]

@@ -56,14 +56,14 @@ def test_a_refused_watch_ends_the_command_with_the_reason(tmp_path, command):
 
 
 @pytest.mark.parametrize("command", WATCHERS)
-def test_a_raftd_that_goes_away_is_told_of(tmp_path, command):
+def test_lost_connection_to_raftd_is_reported(tmp_path, command):
     done = ask(tmp_path, Leaving, command)
     assert done.returncode == 69, done.stderr
     assert "lost the connection to the cluster" in done.stderr and "connection closed" in done.stderr
     assert "Hint: run: systemctl status jaco-raftd" in done.stderr
 
 
-def test_a_silent_raftd_is_asked_whether_it_responds(tmp_path):
+def test_silent_raftd_is_probed_for_liveness(tmp_path):
     class Silent(FakeRaftd):
         def answer(self, send, mid, method, req):
             if method == "hello":
@@ -102,13 +102,13 @@ def losing(tmp_path):
     raftd.close()
 
 
-def test_a_command_does_not_wait_for_input_that_was_lost(losing):
+def test_exec_fails_when_its_input_is_dropped(losing):
     done = subprocess.run(losing + ["exec", "app-box-0", "--", "cat"], input="one", capture_output=True, text=True,
                           timeout=60, check=False)
     assert done.returncode == 69 and "too many concurrent requests" in done.stderr
 
 
-def test_a_connection_that_lost_something_ends(losing):
+def test_port_forward_closes_a_connection_that_lost_data(losing):
     forward = subprocess.Popen(losing + ["port-forward", "app-box-0", "0:80"], stdout=subprocess.PIPE, text=True)
     try:
         port = int(forward.stdout.readline().split()[0].rpartition(":")[2])

@@ -6,7 +6,7 @@ import subprocess
 from lab_manifest import jaco, run, work    # noqa: F401
 
 
-def test_what_is_sent_along_and_what_stays(work):
+def test_only_small_readable_files_are_inlined(work):
     def kept(volumes, more=""):
         (work / "compose.yaml").write_text("services: {web: {image: x, volumes: [%s]%s}}\n" % (volumes, more))
         r = jaco(work, "config")
@@ -33,7 +33,7 @@ def test_what_is_sent_along_and_what_stays(work):
     assert kept("./many:/a:ro")[0] is False
 
 
-def test_text_is_sent_along_also_to_who_may_write_it(work):
+def test_text_files_are_inlined_even_for_writable_mounts(work):
     def config(volumes, more=""):
         (work / "compose.yaml").write_text("services: {web: {image: x, volumes: [%s]%s}}\n" % (volumes, more))
         r = jaco(work, "config")
@@ -78,7 +78,7 @@ def test_text_is_sent_along_also_to_who_may_write_it(work):
         assert n == 1 and "on the node where the replica runs; copy the file" in said, said
 
 
-def test_who_reads_what_another_service_writes_has_that(work):
+def test_path_written_by_another_service_is_not_inlined(work):
     """Certificates, for one: a copy would be of the day of the apply."""
     (work / "certs").mkdir()
     (work / "certs" / "key.pem").write_text("old\n")
@@ -90,7 +90,7 @@ def test_who_reads_what_another_service_writes_has_that(work):
     assert "content:" in jaco(work, "config").stdout
 
 
-def test_who_shares_a_directory_of_the_node_is_told(work):
+def test_shared_host_directory_causes_a_warning(work):
     (work / "compose.yaml").write_text("services:\n  web: {image: x, volumes: ['./media:/media', './own:/own']}\n"
                                        "  worker: {image: x, volumes: ['./media:/media']}\n")
     said = jaco(work, "validate", "-v").stderr.splitlines()
@@ -98,7 +98,7 @@ def test_who_shares_a_directory_of_the_node_is_told(work):
     assert "own on the node where the replica runs; a named volume" in said[1], said
 
 
-def test_files_are_sent_along_beside_volumes_from(work):
+def test_files_are_inlined_with_volumes_from(work):
     (work / "nginx.conf").write_text("events {}\n")
     (work / "conf.d").mkdir()
     (work / "conf.d" / "a.conf").write_text("a")
@@ -115,7 +115,7 @@ volumes: {site: }
     assert before["valid"], before
 
 
-def test_a_file_stays_what_the_last_revision_made_of_it(run):
+def test_file_stays_inlined_or_mounted_as_in_the_previous_revision(run):
     def apply(volume):
         (run.where / "compose.yaml").write_text("services: {web: {image: 'x:1', volumes: [%s]}}\n" % volume)
         r = run("apply", "--no-wait")
@@ -133,7 +133,7 @@ def test_a_file_stays_what_the_last_revision_made_of_it(run):
     assert "volumes" not in apply("./a.conf:/c") and "content:" not in run("config").stdout
 
 
-def test_another_name_gets_its_domain_from_a_variable(work):
+def test_renamed_deployment_gets_its_domain_from_a_variable(work):
     (work / "jaco.yaml").write_text('deployment: shop\nroutes: [{domain: "${DOMAIN:?}", service: web, port: 80}]\n')
     (work / "compose.yaml").write_text(
         "services: {web: {image: x, command: '$COMPOSE_PROJECT_NAME at $JACO_DOMAIN'}}\n")
@@ -145,7 +145,7 @@ def test_another_name_gets_its_domain_from_a_variable(work):
     assert jaco(work, "validate", "--name", "No Name").returncode
 
 
-def test_the_commit_of_a_checkout_is_a_variable(work):
+def test_git_commit_is_available_as_a_variable(work):
     (work / "compose.yaml").write_text("services: {web: {image: 'x:${JACO_COMMIT:-none}'}}\n")
     assert "x:none" in jaco(work, "config").stdout
     commit = subprocess.check_output("git init -q; git -c user.name=a -c user.email=a@example.com commit -q "

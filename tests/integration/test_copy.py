@@ -123,7 +123,7 @@ def change(top, rng, outside):
         rng.choice(changes)()
 
 
-def test_the_last_pass_is_exact_whatever_happened_during_the_others(copy, tmp_path):
+def test_final_pass_is_exact_despite_changes_during_earlier_passes(copy, tmp_path):
     outside = str(tmp_path / "outside")
     os.mkdir(outside)
     for name in "abc":
@@ -165,6 +165,6 @@ def test_the_receiver_rejects_a_damaged_stream_and_follows_no_link(tmp_path, str
     assert (tmp_path / "outside/file").read_text() == "private"
 
 
-def test_the_program_needs_only_the_c_library():
+def test_jaco_copy_links_only_to_libc():
     needed = subprocess.check_output(["ldd", PROGRAM], text=True)
     assert [line.split()[0] for line in needed.splitlines() if "=>" in line] == ["libc.so.6"]

@@ -81,7 +81,7 @@ def site(tmp_path_factory):
         one.close()
 
 
-def test_a_token_can_do_there_what_it_may(site):
+def test_session_has_the_permissions_of_its_token(site):
     admin = site.sign_in(site.jaco("token", "issue", "--name", "ann"))
     reader = site.sign_in(site.jaco("token", "issue", "--name", "bob", "--read-only"))
     assert '"sign-out"' in site.ask("/", cookie=admin)[2]
@@ -119,7 +119,7 @@ def test_a_session_ends_with_its_token(site):
     assert site.ask("/sign-in", "1234", Jaco_Token="")[0] == 400
 
 
-def test_no_other_page_can_act(site):
+def test_cross_site_requests_are_rejected(site):
     cookie = site.sign_in(site.jaco("token", "issue", "--name", "dan"))
     command = json.dumps({"words": ["node", "cordon", "n1"]})
     for fields in ({}, {"Jaco_Token": "", "Origin": "https://evil.example.com"}, {"Jaco_Token": "", "Origin": "null"},
@@ -132,7 +132,7 @@ def test_no_other_page_can_act(site):
     assert site.ask("/", scheme="http")[0] == 308
 
 
-def test_files_of_the_node_are_not_the_visitors(site):
+def test_dashboard_users_cannot_read_files_of_the_node(site):
     cookie = site.sign_in(site.jaco("token", "issue", "--name", "eve", "--allow-privileged"))
     words = ["diff", "--jaco", "/dev/fd/3", "-f", "-", "-o", "json"]
     assert site.run(cookie, *words, file="deployment: x\n", input=COMPOSE)["status"] == 0
@@ -142,7 +142,7 @@ def test_files_of_the_node_are_not_the_visitors(site):
         assert got["status"] != 0 and "cannot be read from the dashboard" in got["error"], got
 
 
-def test_no_deployment_shares_the_domain(site, tmp_path):
+def test_deployment_cannot_route_the_dashboard_domain(site, tmp_path):
     (tmp_path / "compose.yaml").write_text(COMPOSE)
     (tmp_path / "jaco.yaml").write_text(
         "deployment: thief\nroutes: [{domain: %s, path: /x, service: web, port: 80}]\n" % NAME)

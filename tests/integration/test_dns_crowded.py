@@ -45,7 +45,7 @@ def flood(d, sources, names):
     (["127.0.0.2"], ["dead%d.example.com" % i for i in range(1500)]),
     (["127.0.1.%d" % i for i in range(1, 60)], ["dead%d.example.com" % i for i in range(1500)]),
     (["127.0.0.2"], ["dead.example.com"] * 9000)], ids=["container", "network", "one name"])
-def test_who_floods_silent_names_takes_the_answers_of_nobody_else(made, sources, names):
+def test_flood_of_unanswered_queries_does_not_starve_other_clients(made, sources, names):
     d, shop, blog = crowded(made)
     sockets = flood(d, sources, names)
     assert Message(sockets[0].recv(4096)).rcode == SERVFAIL, "at once, and not after a minute"
@@ -72,7 +72,7 @@ def is_refused(d):
         return read_framed(conn) is None
 
 
-def test_who_holds_all_connections_gives_some_to_the_others(made):
+def test_client_with_all_tcp_connections_loses_some_to_other_clients(made):
     d, shop, blog = crowded(made, tcp_connections=8)
     conns = []
     for _ in range(8):
@@ -86,7 +86,7 @@ def test_who_holds_all_connections_gives_some_to_the_others(made):
         conn.close()
 
 
-def test_who_has_one_idle_connection_keeps_it_though_another_wants_all(made):
+def test_single_idle_connection_is_not_evicted_by_a_greedy_client(made):
     d, _, blog = crowded(made, tcp_connections=8)
     with socket.create_connection(("127.0.0.1", blog), timeout=LIMIT) as idle:
         send_framed(idle, query("first.example.com"))
@@ -101,7 +101,7 @@ def test_who_has_one_idle_connection_keeps_it_though_another_wants_all(made):
             conn.close()
 
 
-def test_a_question_outlives_the_network_that_asked_it_first(made):
+def test_coalesced_query_survives_removal_of_the_first_network(made):
     go = threading.Event()
 
     def behave(raw, transport):
@@ -131,7 +131,7 @@ def test_a_question_outlives_the_network_that_asked_it_first(made):
         s.close()
 
 
-def test_two_hundred_upstream_queries_at_once(made):
+def test_two_hundred_concurrent_upstream_queries_are_answered(made):
     u = made.upstream()
     d = made.dnsd(u, forwarder_timeout="60s")
     clients = [d.udp() for _ in range(200)]

@@ -23,7 +23,7 @@ def silent(raw, transport):
 
 # --- forwarding ---
 
-def test_replies_are_relayed_as_they_came(made):
+def test_replies_are_relayed_unchanged(made):
     rrsig = record(46, 300, b"\0\1\5\2\0\0\1\54" + b"\0" * 10 + b"\0sig")
     u = made.upstream(lambda raw, t: reply(raw, answers=[addr("192.0.2.7"), rrsig], flags=0x20))
     d = made.dnsd(u)
@@ -44,7 +44,7 @@ def test_the_next_upstream_is_asked_when_one_fails(made, rcode):
     assert bad.count() == 1 and good.count() == 1
 
 
-def test_an_upstream_from_before_edns_is_asked_again_without_it(made):
+def test_upstream_without_edns_is_retried_without_edns(made):
     def old(raw, transport):
         return reply(raw, FORMERR, opt=False) if Message(raw).opt else good(raw, transport)
 
@@ -62,7 +62,7 @@ def test_an_upstream_from_before_edns_is_asked_again_without_it(made):
     assert made.dnsd(bad).ask("example.com").rcode == SERVFAIL and bad.count() == 3
 
 
-def test_a_dead_upstream_costs_nothing_and_a_silent_one_its_timeout(made):
+def test_dead_upstream_is_skipped_at_once_and_a_silent_one_after_its_timeout(made):
     good = made.upstream()
     d = made.dnsd("127.0.0.1:%d" % free_port(), good, forwarder_timeout="60s")
     assert d.ask("example.com", limit=30).addresses, "before a timeout of the dead one"
@@ -74,14 +74,14 @@ def test_a_dead_upstream_costs_nothing_and_a_silent_one_its_timeout(made):
     assert hush.count() == 1
 
 
-def test_nxdomain_wins_and_is_not_asked_again(made):
+def test_nxdomain_is_final_and_not_retried(made):
     nx, other = made.upstream(lambda raw, t: reply(raw, NXDOMAIN, authority=[soa()])), made.upstream()
     got = made.dnsd(nx, other).ask("nosuch.example.com")
     assert got.rcode == NXDOMAIN and got.authority[0].type == SOA
     assert other.count() == 0
 
 
-def test_all_failed_is_servfail_never_nxdomain(made):
+def test_failure_of_all_upstreams_returns_servfail(made):
     d = made.dnsd(made.upstream(failing(REFUSED)), made.upstream(silent),
                   "127.0.0.1:%d" % free_port(), forwarder_timeout="1s")
     got = d.ask("example.com", edns=1232)
@@ -89,7 +89,7 @@ def test_all_failed_is_servfail_never_nxdomain(made):
     assert made.dnsd().ask("example.com").rcode == SERVFAIL
 
 
-def test_nonsense_and_forgeries_are_not_taken_for_answers(made):
+def test_malformed_and_forged_replies_are_ignored(made):
     def behave(raw, transport):
         forged = bytearray(reply(raw, answers=[addr("203.0.113.66")]))
         forged[0] ^= 0xff
@@ -124,7 +124,7 @@ def test_upstream_ids_and_ports_are_random(made):
     u.close()
 
 
-def test_truncated_replies_reach_udp_clients_and_tcp_clients_get_the_whole(made):
+def test_udp_clients_get_truncated_replies_and_tcp_clients_full_ones(made):
     def behave(raw, transport):
         if transport == "udp":
             return reply(raw, flags=0x0200)
@@ -138,7 +138,7 @@ def test_truncated_replies_reach_udp_clients_and_tcp_clients_get_the_whole(made)
     assert not got.tc and len(got.answers) == 199 and u.asked[-1][0] == "tcp"
 
 
-def test_a_cached_answer_too_long_for_udp_is_cut(made):
+def test_cached_answer_too_long_for_udp_is_truncated(made):
     def behave(raw, transport):
         if transport == "udp":
             return reply(raw, flags=0x0200)
@@ -155,7 +155,7 @@ def test_tcp_clients_are_served_by_an_upstream_without_tcp(made):
     assert d.ask_tcp("example.com").addresses == ["192.0.2.1"]
 
 
-def test_identical_queries_are_asked_once_and_all_answered(made):
+def test_identical_queries_are_coalesced(made):
     all_came = threading.Event()
 
     def behave(raw, transport):
@@ -182,7 +182,7 @@ def test_identical_queries_are_asked_once_and_all_answered(made):
     assert d.metrics()["coalesced_total"] == 49
 
 
-def test_an_upstream_that_is_ourselves_is_refused(made, tmp_path):
+def test_upstream_that_loops_back_is_refused(made, tmp_path):
     d = made.dnsd()
     d.table["forwarders"] = ["127.0.0.1:%d" % d.port, "127.0.0.11"]
     d.table["forwarder_timeout"] = "60s"
@@ -207,7 +207,7 @@ def with_servers(made, own, node, **table):
 
 
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
-def test_a_service_asks_its_own_servers_and_answers_are_kept_apart(made, transport):
+def test_service_uses_its_own_servers_with_a_separate_cache(made, transport):
     own = made.upstream(lambda raw, t: reply(raw, answers=[addr("203.0.113.7")]))
     node = made.upstream()
     d = with_servers(made, [own], node)
@@ -221,7 +221,7 @@ def test_a_service_asks_its_own_servers_and_answers_are_kept_apart(made, transpo
     assert own.count() == 1
 
 
-def test_questions_under_way_are_not_shared_between_lists(made):
+def test_queries_are_not_coalesced_across_upstream_lists(made):
     gate = threading.Event()
 
     def slow(address):
@@ -251,7 +251,7 @@ def test_questions_under_way_are_not_shared_between_lists(made):
     assert (own.count(), node.count()) == (1, 2)  # the same server, but not the same list
 
 
-def test_own_servers_fail_alone_and_in_their_order(made):
+def test_service_servers_are_tried_in_order_without_fallback_to_the_node(made):
     dead, own, node = made.upstream(failing(SERVFAIL)), made.upstream(), made.upstream()
     d = with_servers(made, [dead, own], node)
     assert ask_from(d.port, "127.0.0.2", "a.example", "udp").rcode == NOERROR
@@ -269,7 +269,7 @@ def test_own_servers_fail_alone_and_in_their_order(made):
 
 # --- cache ---
 
-def test_an_answer_is_kept_and_grows_older(made):
+def test_answer_is_cached_and_its_ttl_decreases(made):
     u = made.upstream(lambda raw, t: reply(raw, answers=[addr("192.0.2.1", ttl=300)]))
     d = made.dnsd(u)
     assert d.ask("example.com").answers[0].ttl == 300
@@ -282,7 +282,7 @@ def test_an_answer_is_kept_and_grows_older(made):
     assert d.ask("example.com", AAAA).rcode == NOERROR and u.count() == 2
 
 
-def test_ttl_zero_servfail_and_truncated_answers_are_not_kept(made):
+def test_ttl_zero_servfail_and_truncated_answers_are_not_cached(made):
     u = made.upstream(lambda raw, t: reply(raw, answers=[addr("192.0.2.1", ttl=0)]))
     d = made.dnsd(u)
     d.ask("zero.example")
@@ -294,7 +294,7 @@ def test_ttl_zero_servfail_and_truncated_answers_are_not_kept(made):
     assert u.count("fail.example") == 2
 
 
-def test_absence_is_kept_by_its_soa_only(made):
+def test_nxdomain_is_cached_only_with_an_soa(made):
     u = made.upstream(lambda raw, t: reply(raw, NXDOMAIN, authority=[soa(ttl=300, minimum=60)]))
     d = made.dnsd(u)
     assert [d.ask("nx.example").rcode for _ in range(3)] == [NXDOMAIN] * 3
@@ -304,7 +304,7 @@ def test_absence_is_kept_by_its_soa_only(made):
     assert u.count("bare.example") == 2
 
 
-def test_a_stale_answer_serves_when_no_upstream_does(made):
+def test_stale_answer_is_served_when_all_upstreams_fail(made):
     u = made.upstream(lambda raw, t: reply(raw, answers=[addr("192.0.2.1", ttl=1)]))
     d = made.dnsd(u)
     assert d.ask("example.com").answers[0].ttl == 1

@@ -99,13 +99,13 @@ def inside(tmp_path_factory):
     space.close()
 
 
-def test_glibc(inside):
+def test_glibc_resolves_services_with_and_without_ipv6(inside):
     assert {WEB, WEB6} <= inside.words("getent", "ahosts", "web")
     assert OLD in inside.words("getent", "ahosts", "old")
     assert inside.words("getent", "hosts", WEB6) == {WEB6, "shop-web-0.shop.jaco.internal"}
 
 
-def test_musl(inside, tmp_path):
+def test_musl_resolves_services_with_and_without_ipv6(inside, tmp_path):
     """It takes NXDOMAIN of either question for "no such host"."""
     (tmp_path / "musl.c").write_text(MUSL)
     subprocess.run(["musl-gcc", "-static", "-o", tmp_path / "musl", tmp_path / "musl.c"], check=True)
@@ -113,20 +113,20 @@ def test_musl(inside, tmp_path):
     assert inside.words(tmp_path / "musl", "old") == {OLD}
 
 
-def test_busybox(inside):
+def test_busybox_resolves_services_with_and_without_ipv6(inside):
     assert {WEB, WEB6} <= inside.words("busybox", "nslookup", "web.shop", "127.0.0.1")
     answer = inside.run("busybox", "nslookup", "old.shop", "127.0.0.1")
     assert OLD in answer and "NXDOMAIN" not in answer
 
 
-def test_dig(inside):
+def test_dig_gets_aaaa_and_ptr_records(inside):
     assert inside.words("dig", "+short", "web", "AAAA") == {WEB6}
     assert "status: NOERROR" in inside.run("dig", "old", "AAAA")
     assert inside.words("dig", "+short", "-x", WEB6) == {"shop-web-0.shop.jaco.internal."}
     assert "status: NXDOMAIN" in inside.run("dig", "-x", POOL6 + "a80:9")
 
 
-def test_a_node_that_has_only_ipv6(inside):
+def test_ipv6_only_node_omits_public_ipv4_addresses(inside):
     """BusyBox tries one address only, so public IPv4 addresses are left out there."""
     def addresses(name, *more):
         return inside.words("dig", "+short", name, "A", *more), inside.words("dig", "+short", name, "AAAA")

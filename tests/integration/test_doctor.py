@@ -31,7 +31,7 @@ def doctor(where, engine, config=""):
     return {row["check"]: row for row in json.loads(out)}
 
 
-def test_the_engines_disk_counts_too(tmp_path):
+def test_doctor_checks_the_engine_disk(tmp_path):
     root = str(tmp_path / "images")
     os.mkdir(root)
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", root], check=True)
@@ -42,11 +42,11 @@ def test_the_engines_disk_counts_too(tmp_path):
     assert disk["result"] == "failed" and root in disk["message"]
 
 
-def test_an_engine_that_does_not_say_how_it_is(tmp_path):
+def test_doctor_reports_failing_docker_info_in_the_disk_check(tmp_path):
     rows = doctor(tmp_path, lambda path: None if path == "/info" else {"Version": "24.0"})
     assert rows["engine"]["result"] == "ok" and "docker info" in rows["disk"]["message"]
 
 
-def test_an_address_of_another_machine(tmp_path):
+def test_doctor_rejects_a_cluster_addr_of_another_machine(tmp_path):
     found = doctor(tmp_path, lambda path: None, "cluster_addr: 198.51.100.7:7001\n")["addresses"]
     assert found["result"] == "failed" and "cluster_addr 198.51.100.7:7001 is not an address" in found["message"]

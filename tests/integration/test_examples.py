@@ -46,7 +46,7 @@ def test_every_image_of_an_example_is_built(name):
     assert {(s.get("build"), s.get("image")) for s in services.values()} == {(".", None)}
 
 
-def test_the_shop_sells(start, tmp_path):
+def test_shop_example_processes_an_item(start, tmp_path):
     web, api, store = free_port(), free_port(), free_port()
     env = {"STORE": "127.0.0.1:%d" % store, "API": "127.0.0.1:%d" % api, "DATA_DIR": str(tmp_path)}
     for service, port in (("store", store), ("api", api), ("web", web), ("worker", 0)):

@@ -83,7 +83,7 @@ def fleet(tmp_path):
     return Fleet(tmp_path)
 
 
-def test_who_is_the_only_one_to_answer_leaves_nevertheless(fleet):
+def test_only_responding_server_can_still_be_removed(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {"a": member("n1", 2)}
     done = fleet.jaco("server", "remove", "--purge", "--yes", "a")
@@ -99,7 +99,7 @@ def test_a_member_that_cannot_leave_is_not_purged(fleet):
     assert not fleet.asked("purge")
 
 
-def test_a_failure_has_its_reason_and_the_command_that_helps(fleet):
+def test_failure_shows_the_remote_reason_and_hint(fleet):
     fleet.use("prod", "a")
     said = "Error: unavailable: raftd is not responding\nHint: run: systemctl status jaco-raftd\n"
     fleet.machines = {"a": {"cluster status": {"status": 1, "err": said + "no private address: set cluster_addr\n"}}}
@@ -108,28 +108,28 @@ def test_a_failure_has_its_reason_and_the_command_that_helps(fleet):
                            "no private address: set cluster_addr\nHint: run: systemctl status jaco-raftd\n")
 
 
-def test_a_doctor_that_fails_says_why(fleet):
+def test_failed_doctor_shows_its_error(fleet):
     fleet.machines = {"a": {"initialised": {}, **machine(installed="1.9~deb12"), **member("n1"),
                             "doctor": {"out": '{"code": "parse_failed", "message": "jacod.yaml:3: no such key"}'}}}
     said = fleet.jaco("server", "add", "--package", "dist", "a").stdout
     assert "a  FAILED: jaco doctor failed: jacod.yaml:3: no such key\n" in said
 
 
-def test_a_removal_goes_on_where_it_ended(fleet):
+def test_interrupted_removal_resumes(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {"a": member("n1", 2, removed="n1 was removed"), "b": {}}
     assert fleet.jaco("server", "remove", "--purge", "--yes", "a").returncode == 0
     assert not fleet.asked("node remove") and fleet.asked("apt-get purge") == ["a"]
 
 
-def test_the_name_of_a_machine_is_no_command_for_another(fleet):
+def test_remote_host_name_cannot_inject_a_command(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {"a": member("n1; reboot", 2), "b": {}}
     assert "is not a host name" in fleet.jaco("server", "remove", "--yes", "a").stderr
     assert not fleet.asked("reboot")
 
 
-def test_silence_founds_no_second_cluster(fleet):
+def test_unresponsive_cluster_does_not_cause_a_second_init(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {"c": dict(machine(), **member("n3", initialised=False))}
     done = fleet.jaco("server", "add", "--package", "dist", "c")
@@ -144,7 +144,7 @@ def test_machines_of_two_clusters_are_not_mixed(fleet):
     assert fleet.contexts() == {"prod": ["ssh://a"]}
 
 
-def test_a_new_cluster_takes_no_other_ones_name(fleet):
+def test_new_cluster_does_not_overwrite_an_existing_context(fleet):
     fleet.use("prod", "a")
     fleet.machines = {"c": dict(machine(), **member("n3"))}
     done = fleet.jaco("--context", "local", "server", "add", "--package", "dist", "c")
@@ -164,7 +164,7 @@ def test_a_server_whose_port_80_is_taken_is_not_ready(fleet):
     assert done.returncode != 0 and "ready" not in done.stdout
 
 
-def test_a_port_that_was_just_freed_is_no_fault(fleet):
+def test_recently_freed_port_is_not_a_fault(fleet):
     """proxyd takes it within seconds."""
     row = {"check": "cluster", "result": "failed", "message": "n1 serves no requests on port 80"}
     (fleet.path / "there").mkdir()
@@ -197,7 +197,7 @@ def test_a_machine_with_three_names_is_one_server(fleet):
     assert fleet.contexts() == {"prod": ["ssh://10.0.0.1", "ssh://c"]}
 
 
-def test_two_terminals_keep_each_others_changes(fleet):
+def test_concurrent_context_changes_are_preserved(fleet):
     """The second adds and removes while the first prepares a machine."""
     fleet.use("prod", "a", "b")
     jaco = os.path.join(BUILD, "cli", "jaco")
@@ -211,7 +211,7 @@ def test_two_terminals_keep_each_others_changes(fleet):
     assert fleet.contexts() == {"more": ["ssh://x"], "prod": ["ssh://a", "ssh://d", "ssh://c"]}
 
 
-def test_an_address_that_is_written_is_used(fleet):
+def test_daemons_restart_after_cluster_addr_is_written(fleet):
     """By daemons that a first try has started already."""
     public = machine(installed="1.9~deb12", address="203.0.113.5")
     fleet.machines = {"c": {"initialised": {}, **public, **member("n3")}}
@@ -219,7 +219,7 @@ def test_an_address_that_is_written_is_used(fleet):
     assert fleet.asked('cluster_addr: "203.0.113.5:7001"') == fleet.asked("try-restart") == ["c"]
 
 
-def test_servers_of_a_new_cluster_use_one_family(fleet):
+def test_servers_of_a_new_cluster_use_one_address_family(fleet):
     """Those of older versions do not tell theirs."""
     def fresh(name, **more):
         return {"initialised": {}, **machine(installed="1.9~deb12"), "ip -6": {"out": "2001:db8::1\n"},
@@ -234,7 +234,7 @@ def test_servers_of_a_new_cluster_use_one_family(fleet):
     assert fleet.asked("cluster init") == ["a"] and fleet.asked("cluster_addr: ") == []
 
 
-def test_sudo_keeps_the_address_that_ssh_has_reached(fleet):
+def test_sudo_preserves_ssh_connection(fleet):
     """This sudo(8) clears the environment, as the real one does."""
     programs = {"id": "echo 1000", "sudo": 'shift; exec env -i PATH="$PATH" "$@"'}
     for name, text in programs.items():
@@ -248,7 +248,7 @@ def test_sudo_keeps_the_address_that_ssh_has_reached(fleet):
     assert done.stdout == "a  203.0.113.5\n", done.stderr
 
 
-def test_an_upgrade_begins_only_when_all_are_well(fleet):
+def test_upgrade_starts_only_when_all_servers_are_healthy(fleet):
     fleet.use("prod", "a", "b")
     fleet.machines = {host: dict({"get nodes": {"status": 1, "err": "not ready"}}, **machine(installed="1.8~deb12"))
                       for host in "ab"}
@@ -256,7 +256,7 @@ def test_an_upgrade_begins_only_when_all_are_well(fleet):
     assert not fleet.asked("apt-get")
 
 
-def test_an_upgrade_does_not_go_back_unasked(fleet):
+def test_upgrade_does_not_downgrade_implicitly(fleet):
     fleet.use("prod", "a")
     fleet.machines = {"a": dict(machine(installed="1.10~deb12"), **member("n1"))}
     assert "keeps 1.10~deb12" in fleet.jaco("server", "upgrade").stdout
@@ -273,7 +273,7 @@ def test_an_upgrade_without_a_package_advises_no_downgrade(fleet):
     assert done.returncode and "jaco server upgrade PATH" in said and "downgrade" not in said, said
 
 
-def test_an_older_package_replaces_no_member_whose_daemons_are_stopped(fleet):
+def test_server_add_does_not_downgrade_a_stopped_member(fleet):
     fleet.machines = {"a": {"initialised": {}, **machine(installed="1.10~deb12"), **member("n1")}}
     assert "keeps 1.10~deb12" in fleet.jaco("server", "add", "--package", "dist", "a").stdout
     assert not fleet.asked("apt-get")
@@ -293,7 +293,7 @@ def test_the_command_and_each_daemon_print_the_full_version(fleet):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /var/cache of its own")
 @pytest.mark.parametrize("has,wants", [([], "docker.io docker-cli"), (["dockerd"], "docker-cli"), (["docker"], "")])
-def test_a_new_machine_gets_an_engine_and_its_command(fleet, has, wants):
+def test_new_machine_gets_an_engine_and_its_cli(fleet, has, wants):
     """An earlier installation was interrupted, and the first update of its package lists finds them locked."""
     there = fleet.path / "there"
     there.mkdir()
@@ -320,7 +320,7 @@ esac""".format(fleet.path)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /var/cache of its own")
-def test_a_package_source_that_cannot_be_reached_is_told(fleet):
+def test_unreachable_package_source_is_reported(fleet):
     (fleet.path / "there").mkdir()
     (fleet.path / "there" / "apt-get").write_text("""#!/bin/sh
 [ "$1" != update ] || exec echo "W: Failed to fetch http://mirror.test/  Could not resolve 'mirror.test'"
@@ -336,7 +336,7 @@ echo "E: Package 'docker.io' has no installation candidate"; exit 100
 @pytest.mark.parametrize("more,part", [
     ({"system": "fedora", "release": "41", "architecture": "x86_64"}, "install --engine"),
     ({"release": "14"}, "install --engine"), ({}, "apt-get install")])
-def test_another_distribution_gets_the_archive(fleet, more, part):
+def test_other_distributions_get_the_archive(fleet, more, part):
     """Debian its own package, and the archive where there is none for that release."""
     fleet.machines = {"a": {"initialised": {}, "jaco-packages": {}, **machine(machine="x86_64", **more),
                             **member("n1")}}
@@ -361,7 +361,7 @@ def test_a_repository_stays_on_its_server(fleet):
     assert "ssh://a/var/lib/jaco/git/shop\n" in fleet.jaco("server", "git", "shop").stdout
 
 
-def test_a_repository_on_a_server_without_git_installs_it(fleet):
+def test_server_git_installs_missing_git(fleet):
     there = fleet.path / "there"
     there.mkdir()
     for name in "sh", "id", "mount", "grep", "tail":
@@ -377,7 +377,7 @@ def test_a_repository_on_a_server_without_git_installs_it(fleet):
     assert calls[-1].endswith(" git")
 
 
-def test_words_of_a_command_stay_words(fleet):
+def test_server_exec_preserves_argument_boundaries(fleet):
     fleet.use("prod", "a")
     fleet.machines = {"a": {}}
     fleet.jaco("server", "exec", "--", "rm", "-r", "/srv/my data")
@@ -386,7 +386,7 @@ def test_words_of_a_command_stay_words(fleet):
     assert fleet.asked("uptime | cat") == ["a"]
 
 
-def test_all_that_a_command_prints_is_shown_and_none_of_it_kept(fleet):
+def test_server_exec_streams_all_output_without_buffering(fleet):
     fleet.use("prod", "a")
     fleet.machines = {"a": {"hostname": {"out": "no newline"},
                             "zeros": {"run": ["/bin/sh", "-c", "/usr/bin/head -c 300000000 /dev/zero | "
@@ -406,7 +406,7 @@ class Raftd(FakeRaftd):
         conn.close()
 
 
-def test_who_answers_by_ssh_and_has_no_raftd_is_passed_over(fleet):
+def test_server_without_raftd_is_skipped(fleet):
     fleet.use("prod", "a", "b")
     raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
     os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
@@ -428,7 +428,7 @@ def test_servers_of_an_old_version_have_to_be_upgraded_first(fleet):
     assert "older version of JACO" in said and "Hint: run: jaco server upgrade\n" in said
 
 
-def test_a_node_starts_at_boot_when_its_command_has_ended(fleet):
+def test_cluster_init_enables_the_node_at_boot(fleet):
     """What a unit's command leaves behind ends with it."""
     class Founder(FakeRaftd):
         def answer(self, send, mid, method, req):
@@ -453,7 +453,7 @@ def test_a_node_starts_at_boot_when_its_command_has_ended(fleet):
     assert "does not start at the next boot" in done.stderr
 
 
-def test_a_machine_that_is_gone_is_taken_out_by_the_others(fleet):
+def test_unreachable_server_is_removed_through_the_others(fleet):
     """The script runs at b, where jaco(1) is a table too."""
     jaco = fleet.path / "jaco"
     jaco.write_text("""#!/bin/sh

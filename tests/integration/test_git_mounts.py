@@ -59,7 +59,7 @@ def repository(tmp_path):
     return Repository(tmp_path)
 
 
-def test_data_in_a_mounted_checkout_outlives_its_versions(repository):
+def test_data_in_a_mounted_checkout_survives_later_pushes(repository):
     saved = ["db.sqlite", "media/new photos/a*", "lib/odd:name/\n", "static/upload", "settings"]
     files = {"static/logo": "", "settings": "default"}
     repository.push(dict(files, **{"lib/main": "0"}), ".")
@@ -71,7 +71,7 @@ def test_data_in_a_mounted_checkout_outlives_its_versions(repository):
     assert not (repository.path / "files" / "v2").exists()
 
 
-def test_what_is_saved_during_the_rollout_is_kept(repository):
+def test_files_written_during_the_rollout_are_kept(repository):
     repository.push({"app/main": "1"}, "./app")
     old = repository["app"]
     write(old / "state", "before")
@@ -84,7 +84,7 @@ def test_what_is_saved_during_the_rollout_is_kept(repository):
     assert repository["app/state"].read_text() == repository["app/fresh"].read_text() == "during"
 
 
-def test_a_file_that_both_have_changed_is_the_pushed_one_and_the_other_remains(repository):
+def test_conflicting_file_uses_the_pushed_version_and_keeps_the_old_one(repository):
     repository.push({"app.conf": "1"}, "./app.conf")
     old = repository["app.conf"]
     old.write_text("saved")
@@ -102,7 +102,7 @@ def test_a_path_that_is_no_longer_committed_keeps_its_data(repository):
     assert repository["config/settings"].read_text() == "saved"
 
 
-def test_an_open_database_among_changed_files_is_refused_with_a_command_that_helps(repository):
+def test_open_database_among_changed_files_is_refused_with_a_working_remedy(repository):
     repository.push({"main": "1"}, ".")
     for name in "db", "db-wal":
         write(repository[name], "rows")
@@ -115,7 +115,7 @@ def test_an_open_database_among_changed_files_is_refused_with_a_command_that_hel
             "rows", "rows", release]
 
 
-def test_only_a_link_that_no_container_can_have_made_is_followed(repository):
+def test_symlinks_in_container_writable_paths_are_not_followed(repository):
     (repository.path / "tree").mkdir()
     (repository.path / "tree" / "data").symlink_to(repository.path / "objects")
     repository.push({"src/main": "1"}, "./data", "./src")

@@ -79,7 +79,7 @@ def say(node, role, topic, **record):
 
 
 @pytest.mark.parametrize("hello, hears", [({}, False), ({"any_record": True}, True)])
-def test_a_member_is_told_what_it_takes(cluster, hello, hears):
+def test_member_receives_only_record_kinds_that_it_accepts(cluster, hello, hears):
     one, _, three = cluster.nodes
     say(one, "hookd", "hooks")
     say(one, "runtimed", "engine", state="ready")
@@ -94,7 +94,7 @@ def test_a_member_is_told_what_it_takes(cluster, hello, hears):
         member.close()
 
 
-def test_a_member_that_does_not_say_so_shows_which_kinds_it_knows(cluster):
+def test_record_kinds_of_a_legacy_member_are_inferred_from_its_gossip(cluster):
     one, _, three = cluster.nodes
     say(one, "hookd", "hooks")
     say(one, "runtimed", "engine", state="ready")
@@ -116,7 +116,7 @@ def test_a_member_that_does_not_say_so_shows_which_kinds_it_knows(cluster):
         member.close()
 
 
-def test_a_member_that_returned_to_an_old_version_is_known_as_old(cluster):
+def test_downgraded_member_is_reported_as_older(cluster):
     """The first release does not write how much it knows."""
     one, _, three = cluster.nodes
     for hello, old in (({"any_record": True, "knows": 99}, "n1, n2"), ({}, "n3")):
@@ -127,7 +127,7 @@ def test_a_member_that_returned_to_an_old_version_is_known_as_old(cluster):
             member.close()
 
 
-def test_what_only_a_newer_member_knows_is_passed_on_in_silence(cluster):
+def test_unknown_record_kinds_are_forwarded_silently(cluster):
     one, two, three = cluster.nodes
     member = StandIn(three, any_record=True)
     told, asked = [Peer(node, three) for node in (one, two)]
@@ -156,7 +156,7 @@ RANGE = b"services: {s: {image: 'x:1', ports: ['40000-40999:40000-40999']}}"
 
 @pytest.mark.parametrize("hello, knows", [({}, False), ({"any_record": True, "knows": 0}, False),
                                           ({"any_record": True, "knows": 1}, True)])
-def test_what_a_member_says_of_itself_counts_more_than_its_record(cluster, hello, knows):
+def test_hello_of_a_member_overrides_its_stored_abilities(cluster, hello, knows):
     """One that went back to an earlier version leaves there what the later one has written."""
     one, _, three = cluster.nodes
     member = StandIn(three, **hello)

@@ -44,7 +44,7 @@ def test_hooks_run_in_their_order(lab, notes):  # noqa: F811
     assert "pre_stop 2 (sh): exited with status 4: gone wrong" in lab.runtimed.log()
 
 
-def test_a_failed_post_start_keeps_it_out_of_service(lab):  # noqa: F811
+def test_failed_post_start_keeps_the_replica_out_of_service(lab):  # noqa: F811
     lab.apply(WEB + "    post_start:\n      - command: [sh, -c, 'echo no such table; exit 3']\n"
                     "      - command: [sh, -c, 'exit 9']\n")
     rid = lab.want("web")
@@ -53,7 +53,7 @@ def test_a_failed_post_start_keeps_it_out_of_service(lab):  # noqa: F811
     assert not any(g["generations"][-1].get("healthy") for g in lab.history(rid))
 
 
-def test_a_hook_that_cannot_run_is_told_in_the_engines_words(lab):  # noqa: F811
+def test_hook_that_cannot_run_is_reported_with_the_engine_error(lab):  # noqa: F811
     lab.apply(WEB + "    post_start:\n      - command: /no/such/program\n")
     told = lab.wait_told(lab.want("web"), lambda g: g["state"] == "degraded", "is degraded")
     assert "post_start 1 (/no/such/program)" in told["message"]

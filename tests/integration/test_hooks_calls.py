@@ -92,7 +92,7 @@ def lose(store, name, state="unreachable"):
     store.put("/obs/node/%s/liveness" % name, {"state": state, "since": int(time.time() * 1000)})
 
 
-def test_a_lost_node_calls_address_and_command_with_the_words_of_status(start, store, phone, tmp_path):
+def test_lost_node_notifies_url_and_command_with_the_status_text(start, store, phone, tmp_path):
     script, notes = tmp_path / "call", tmp_path / "notes"
     script.write_text('#!/bin/sh\necho "$JACO_EVENT $JACO_STATE $JACO_CLUSTER $1|$JACO_REMEDY" >> %s\n' % notes)
     script.chmod(0o755)
@@ -110,7 +110,7 @@ def test_a_lost_node_calls_address_and_command_with_the_words_of_status(start, s
     assert phone.told[1]["text"] == "n2 is back" and phone.told[1]["about"] == "node n2"
 
 
-def test_an_address_that_does_not_answer_is_told_later_and_status_says_so(start, store, phone):
+def test_failing_url_is_retried_and_shown_in_status(start, store, phone):
     phone.status = 503
     node = start("n1", "  url: %s\n" % phone.url)
     lose(store, "n3")
@@ -124,7 +124,7 @@ def test_an_address_that_does_not_answer_is_told_later_and_status_says_so(start,
     assert [call["about"] for call in phone.told] == ["node n3"]
 
 
-def test_an_address_that_is_away_keeps_nothing_from_the_other(start, store, phone):
+def test_failing_url_does_not_block_other_urls(start, store, phone):
     away = Phone()
     away.status = 503
     node = start("n1", "  url: ['%s', '%s']\n" % (away.url, phone.url))
@@ -137,7 +137,7 @@ def test_an_address_that_is_away_keeps_nothing_from_the_other(start, store, phon
     assert [call["state"] for call in phone.told] == [call["state"] for call in away.told] == ["begun", "over"]
 
 
-def test_an_address_that_nobody_reaches_keeps_nothing_from_the_other_on_several_nodes(start, store, phone):
+def test_url_failing_on_all_nodes_does_not_block_other_urls(start, store, phone):
     """Both nodes find the dead one dead, and take over from each other, for it alone."""
     away = Phone()
     away.status = 503
@@ -157,7 +157,7 @@ def test_an_address_that_nobody_reaches_keeps_nothing_from_the_other_on_several_
     assert {call["state"] for call in away.told} == {"begun", "over"} and len(phone.told) == 2
 
 
-def test_a_node_alone_tells_that_its_raftd_is_away_and_back(start, store, phone):
+def test_single_node_notifies_when_raftd_stops_and_returns(start, store, phone):
     for name in ("n2", "n3"):
         store.commit([("/node/" + name, None)])
     node = start("n1", "  url: %s\n" % phone.url)
@@ -171,7 +171,7 @@ def test_a_node_alone_tells_that_its_raftd_is_away_and_back(start, store, phone)
     assert "systemctl restart jaco-raftd" in phone.told[0]["remedy"]
 
 
-def test_one_node_calls_and_the_next_goes_on_where_it_died(start, store, phone):
+def test_next_node_takes_over_notifications_without_repeating_them(start, store, phone):
     one, two = (start(name, "  url: %s\n" % phone.url) for name in ("n1", "n2"))
     lose(store, "n3")
     wait(lambda: phone.told, one.daemon.log)
@@ -182,7 +182,7 @@ def test_one_node_calls_and_the_next_goes_on_where_it_died(start, store, phone):
     assert [(call["node"], call["about"]) for call in phone.told] == [("n1", "node n3"), ("n2", "node n1")]
 
 
-def test_a_node_whose_version_names_no_hooks_calls_for_all(start, store, phone):
+def test_older_node_without_a_hook_list_notifies_all_hooks(start, store, phone):
     store.put("/obs/node/n1/hooks", {})
     two = start("n2", "  url: %s\n" % phone.url)
     two.daemon.wait_status("n1 calls")
@@ -190,7 +190,7 @@ def test_a_node_whose_version_names_no_hooks_calls_for_all(start, store, phone):
     two.daemon.wait_status("n2 calls")
 
 
-def test_a_node_that_has_no_hooks_any_more_leaves_it_to_the_next(start, store, phone):
+def test_next_node_notifies_when_the_first_loses_its_hooks(start, store, phone):
     one, two = (start(name, "  url: %s\n" % phone.url) for name in ("n1", "n2"))
     store.wait(lambda: None not in [store.get("/obs/node/%s/hooks" % name) for name in ("n1", "n2")], why="hooks")
     one.daemon.kill()
@@ -202,7 +202,7 @@ def test_a_node_that_has_no_hooks_any_more_leaves_it_to_the_next(start, store, p
     assert [(call["node"], call["about"]) for call in phone.told] == [("n2", "node n3")]
 
 
-def test_rollouts_and_certificates_call_too(start, store, phone):
+def test_rollouts_and_certificate_failures_are_notified(start, store, phone):
     node = start("n1", "  url: %s\n" % phone.url)
     now = int(time.time() * 1000)
     web = {"name": "web", "spec_hash": "s", "replicas": 0, "placement": "spread"}
@@ -225,7 +225,7 @@ def test_rollouts_and_certificates_call_too(start, store, phone):
     assert [call["event"] for call in phone.told] == ["rollout", "rollout", "certificate"]
 
 
-def test_many_things_at_once_are_few_calls(start, store, phone):
+def test_burst_of_events_is_batched(start, store, phone):
     phone.status = 503
     node = start("n1", "  url: %s\n" % phone.url)
     for n in range(100, 160):
@@ -237,7 +237,7 @@ def test_many_things_at_once_are_few_calls(start, store, phone):
     assert len(phone.told) < 20
 
 
-def test_a_person_tries_it(start, phone):
+def test_hooks_test_reports_the_result_of_each_hook(start, phone):
     node = start("n1", "  command: /no/such/program\n  url: %s\n" % phone.url)
     done = node.daemon.call("hooks.test")["results"]
     assert [bool(row["told"]) for row in done] == [False, True] and "jaco-hookd cannot run it" in done[0]["message"]

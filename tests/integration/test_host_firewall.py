@@ -100,7 +100,7 @@ def fixture_walled():
 
 
 @pytest.mark.parametrize("rules", [BY_HAND, ZONES], ids=["by hand", "zones"])
-def test_names_pass_a_filter_that_drops_and_nothing_else_does(walled, rules):
+def test_only_dns_passes_a_dropping_host_firewall(walled, rules):
     assert walled.names() == (True, True) and udp_passes(walled.container, GATEWAY)
     walled.load(rules)
     assert walled.names() == (True, True)
@@ -120,7 +120,7 @@ LARGE = "table ip large {\n%s\nchain input { type filter hook input priority 0; 
     "\n".join("chain c%d { tcp dport 22 drop; }" % i for i in range(1500)), "\n".join(["tcp dport 22 counter"] * 3000))
 
 
-def test_a_closed_port_is_told_of_while_rules_change_all_the_time(walled):
+def test_closed_port_stays_reported_while_rules_keep_changing(walled):
     walled.load(LARGE)
     walled.host.raftd.wait(walled.closed, "the closed port")
     restless = subprocess.Popen(["nsenter", "--net=" + walled.host.ns.path, "sh", "-c",
@@ -136,7 +136,7 @@ def test_a_closed_port_is_told_of_while_rules_change_all_the_time(walled):
         restless.wait()
 
 
-def test_a_closed_port_is_told_of_when_the_address_comes_late(walled):
+def test_closed_port_is_reported_when_the_address_is_assigned_late(walled):
     """A machine starts, and its network is slow."""
     walled.host.kill("terminate")
     walled.host.forget_said()
@@ -148,7 +148,7 @@ def test_a_closed_port_is_told_of_when_the_address_comes_late(walled):
     walled.host.raftd.wait(walled.closed, "the closed port")
 
 
-def test_names_pass_ufw(walled):
+def test_dns_passes_ufw(walled):
     """The real one, with files of its own in place of this machine's."""
     files = os.path.join(walled.lab.dir, "ufw")
     shutil.copytree("/etc/ufw", files)
@@ -209,7 +209,7 @@ def fixture_zones(walled):
         daemon.wait()
 
 
-def test_names_pass_firewalld(walled, zones):
+def test_dns_passes_firewalld(walled, zones):
     assert walled.names() == (True, True)
     assert not tcp_passes(walled.container, GATEWAY, timeout=FAIL_S)
     walled.host.raftd.wait(walled.closed, "the closed port")
@@ -223,7 +223,7 @@ def test_names_pass_firewalld(walled, zones):
     assert not tcp_passes(walled.container, GATEWAY, timeout=FAIL_S)
 
 
-def test_published_ports_that_strangers_cannot_reach_are_told_until_they_can(walled):
+def test_blocked_published_port_is_reported_until_it_is_opened(walled):
     assert walled.closed() == {}
     walled.load(BY_HAND)
     walled.host.raftd.wait(walled.closed, "the closed port")
@@ -233,7 +233,7 @@ def test_published_ports_that_strangers_cannot_reach_are_told_until_they_can(wal
     walled.host.raftd.wait(lambda: not walled.closed(), "the open port")
 
 
-def test_the_zone_of_an_interface_that_is_everybodys_is_no_way_in(walled):
+def test_port_check_uses_the_firewalld_zone_of_the_external_interface(walled):
     walled.load(ZONES)
     told = walled.host.ns.do(DAEMON, "--knock", "tcp/8080,tcp/22").splitlines()
     assert told == ["tcp/8080 closed inet firewalld filter_INPUT: firewall-cmd --permanent --add-port=8080/tcp "
@@ -258,7 +258,7 @@ def test_a_machine_without_ipv4_is_tested_over_ipv6(walled):
     assert walled.host.ns.do(DAEMON, "--knock", "tcp/8080").startswith("tcp/8080 partly ip6")
 
 
-def test_a_port_that_is_open_to_some_is_no_trouble(walled):
+def test_port_open_to_some_sources_is_not_reported(walled):
     walled.load(BY_HAND.replace("ip protocol icmp accept",
                                 "ip saddr 10.0.0.0/8 tcp dport 8080 accept"))
     walled.load("add rule ip filterlike input tcp dport 9 accept")
@@ -289,7 +289,7 @@ def test_doctor_names_the_chain_and_fixes_it_when_asked(walled):
     assert doctor(walled)["result"] == "ok"
 
 
-def test_doctor_tells_its_own_ports_from_those_of_others(walled, node):  # noqa: F811
+def test_doctor_distinguishes_own_listeners_from_other_programs(walled, node):  # noqa: F811
     with walled.host.ns:
         other = socket.create_server(("0.0.0.0", 80))
     with other:
@@ -297,7 +297,7 @@ def test_doctor_tells_its_own_ports_from_those_of_others(walled, node):  # noqa:
         assert doctor(walled, "--root", str(node.root), check="ports")["result"] == "ok"
 
 
-def test_doctor_leaves_closed_what_is_there_for_strangers(walled, node):  # noqa: F811
+def test_doctor_fix_does_not_open_published_ports(walled, node):  # noqa: F811
     def ask(*options, check="published"):
         return doctor(walled, "--root", str(node.root), *options, check=check)
     node.rpc().call("deploy.apply", jaco=b"deployment: shop\n",

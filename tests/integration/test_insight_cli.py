@@ -25,7 +25,7 @@ def jaco(root, *argv):
     ("get revisions", "use: jaco history DEPLOYMENT"), ("get tokens", "use: jaco token list"),
     ("get rotues", 'did you mean "jaco get routes"?'), ("get zebras", "see jaco get --help"),
     ("nte can", 'did you mean "jaco net can"?'), ("node ls", "use: jaco node list")])
-def test_a_wrong_word_after_a_right_one_is_about_that(tmp_path, words, said):
+def test_unknown_subcommand_error_refers_to_its_parent_command(tmp_path, words, said):
     done = jaco(tmp_path, *words.split())
     assert done.returncode == 65 and 'no command "%s"; %s' % (words, said) in done.stderr
 
@@ -45,7 +45,7 @@ class Crowded(FakeRaftd):
             super().answer(send, mid, method, req)
 
 
-def test_what_had_no_room_counts_as_well(tmp_path):
+def test_status_without_counts_replicas_omitted_from_the_response(tmp_path):
     raftd = Crowded(str(tmp_path / "run"), "n1", Store(), roles=("any",))
     os.link(str(tmp_path / "run" / "raftd" / "any.sock"), str(tmp_path / "run" / "jaco.sock"))
     done = jaco(tmp_path, "status", "--without", "n3")
@@ -70,7 +70,7 @@ class Talking(FakeRaftd):
             super().answer(send, mid, method, req)
 
 
-def test_logs_send_a_terminal_no_commands(tmp_path):
+def test_logs_send_no_control_sequences_to_a_terminal(tmp_path):
     """Also where CI is set."""
     store = Store()
     store.put("/deployment/shop", {"name": "shop", "revision": 1, "updated": 1, "services": []})
@@ -90,7 +90,7 @@ def test_logs_send_a_terminal_no_commands(tmp_path):
     assert [line["text"] for line in yaml.safe_load_all(as_yaml)] == HOSTILE
 
 
-def test_a_daemon_that_ended_or_hangs_is_told_until_it_answers(tmp_path):
+def test_dead_or_hung_daemon_is_reported_until_it_responds(tmp_path):
     raftd = Raftd(tmp_path).start()
     ipamd = Daemon("ipamd", tmp_path).start()
     try:
@@ -125,7 +125,7 @@ def test_a_daemon_that_ended_or_hangs_is_told_until_it_answers(tmp_path):
         raftd.stop()
 
 
-def test_containers_that_a_flush_has_cut_off_are_told_of_with_the_remedy(tmp_path):
+def test_ruleset_flush_is_reported_with_a_remedy(tmp_path):
     raftd = Raftd(tmp_path).start()
     try:
         rpc = raftd.rpc()

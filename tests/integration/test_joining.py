@@ -70,7 +70,7 @@ class Relay:
             pass
 
 
-def test_a_machine_in_the_middle_hears_nothing(cluster, tmp_path):
+def test_join_sends_nothing_to_a_man_in_the_middle(cluster, tmp_path):
     cluster.grow(1)
     one = cluster.nodes[0]
     stranger = cluster.add("stranger")
@@ -89,7 +89,7 @@ def test_a_machine_in_the_middle_hears_nothing(cluster, tmp_path):
 
 
 @pytest.mark.parametrize("members", [1, 3])
-def test_an_answer_that_gets_lost_is_given_again(cluster, members):
+def test_lost_join_response_is_sent_again(cluster, members):
     cluster.grow(members)
     asked = cluster.nodes[-1]
     token = asked.token()
@@ -116,7 +116,7 @@ def test_an_answer_that_gets_lost_is_given_again(cluster, members):
     assert namesake.recv()[2]["code"] == "token_revoked"
 
 
-def test_who_is_behind_its_cluster_refuses_no_token(cluster):
+def test_lagging_member_does_not_reject_a_valid_token(cluster):
     """As right after a reboot: the token is in no log that it holds."""
     cluster.grow(3)
     *others, behind = cluster.nodes
@@ -136,7 +136,7 @@ def test_who_is_behind_its_cluster_refuses_no_token(cluster):
         assert joined.result()["host"] == "late"
 
 
-def test_a_member_without_any_state_yet_founds_no_cluster(cluster):
+def test_member_without_state_refuses_cluster_init(cluster):
     """The power failed right after it had joined, and it is the first to be back."""
     cluster.grow(1)
     first, told = cluster.nodes[0], "is a member but has not received the cluster state yet"
@@ -153,7 +153,7 @@ def test_a_member_without_any_state_yet_founds_no_cluster(cluster):
     wait(lambda: hold_the_same(cluster.nodes))
 
 
-def test_a_member_that_falls_silent_is_not_waited_for(cluster):
+def test_join_moves_on_from_an_unresponsive_member(cluster):
     """Its kernel took the question and no connection ends: as after a power cut."""
     cluster.grow(3)
     asked = cluster.nodes[-1]
@@ -166,7 +166,7 @@ def test_a_member_that_falls_silent_is_not_waited_for(cluster):
     asked.kill()
 
 
-def test_a_node_that_is_a_member_already_starts_at_boot_once_it_is_told_to_join(cluster, tmp_path):
+def test_repeated_join_enables_the_node_at_boot(cluster, tmp_path):
     """Its first join may have ended after the command that asked for it."""
     cluster.grow(1)
     one, told = cluster.nodes[0], tmp_path / "told"
@@ -203,7 +203,7 @@ def test_a_clock_two_hours_off_is_measured_and_refused(cluster, hook, part):
     assert late.join(token)["host"] == "late"
 
 
-def test_a_clock_some_seconds_off_is_taken_and_reported(cluster):
+def test_clock_some_seconds_off_is_accepted_and_reported(cluster):
     cluster.grow(1)
     one = cluster.nodes[0]
     late = cluster.add("late")
@@ -216,7 +216,7 @@ def test_a_clock_some_seconds_off_is_taken_and_reported(cluster):
 
 
 @pytest.mark.parametrize("version", ["0.0.9", "0", "rubbish", ""])
-def test_a_version_too_old_is_told_which_one_may_join(cluster, version):
+def test_too_old_version_is_refused_with_the_minimum_version(cluster, version):
     cluster.grow(1)
     one = cluster.nodes[0]
     token = one.token()
@@ -233,7 +233,7 @@ def test_a_version_too_old_is_told_which_one_may_join(cluster, version):
     cluster.add().join(token)  # it is not used up
 
 
-def test_an_address_that_nobody_answers_is_named_and_another_one_tried(cluster):
+def test_unreachable_join_address_is_reported_and_the_next_one_tried(cluster):
     cluster.grow(1)
     token, two = cluster.nodes[0].token(), cluster.add()
     ca, secret, addresses = parts(token)
@@ -244,7 +244,7 @@ def test_an_address_that_nobody_answers_is_named_and_another_one_tried(cluster):
     two.join(forge(ca, secret, closed, *addresses))
 
 
-def test_a_join_by_parts(cluster):
+def test_join_accepts_separate_peer_token_and_ca_options(cluster):
     cluster.grow(1)
     one = cluster.nodes[0]
     issued = json.loads(jaco(one, "node", "issue-join-token", "-o", "json"))

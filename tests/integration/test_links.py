@@ -12,7 +12,7 @@ def unanswered(member, other):
     return found and int(found.group(1))
 
 
-def test_who_calls_is_called_back_at_once(tmp_path):
+def test_incoming_connection_triggers_an_immediate_reconnect(tmp_path):
     """n1 calls while n2 is off, and nothing will ever answer that call.  n2 comes and calls n1, which calls anew."""
     with Cluster(tmp_path, size=2, env={"JACO_FAULT": "set3600000:link_patience_ms"}) as cluster:
         one, two = cluster.members

@@ -106,7 +106,7 @@ def numbered(n):
     return ["line %d" % i for i in range(1, n + 1)]
 
 
-def test_each_line_says_whose_it_is(lab):
+def test_each_line_carries_its_stream_time_and_origin(lab):
     begun = time.time_ns()
     rid = lab.run(r"""echo 'say "hi"	\'; sleep 0.1; printf 'caf\303\251 \377\n' >&2; sleep 0.1; """
                   "head -c 40000 /dev/zero | tr '\\0' x; echo; echo end; sleep 1000")
@@ -122,7 +122,7 @@ def test_each_line_says_whose_it_is(lab):
     assert lab.metric("log_lines_total") == 4
 
 
-def test_lines_wait_while_the_receiver_is_away(lab):
+def test_lines_are_held_while_the_receiver_is_down(lab):
     """More lines than runtimed keeps in memory: the others stay in the engine's log files."""
     lab.answer("503 1")
     lab.run(COUNT % (20000, ""))
@@ -164,7 +164,7 @@ def test_refused_lines_are_dropped_and_counted(lab):
     assert lab.metric("dropped_log_lines_total") == 2 and lab.metric("log_lines_total") == 0
 
 
-def test_lines_from_before_are_not_sent(lab):
+def test_lines_from_before_export_was_enabled_are_not_sent(lab):
     lab.restart("false")
     rid = lab.run("echo old; while [ ! -e /tmp/on ]; do sleep 0.1; done; echo new; sleep 1000")
     lab.restart()
@@ -174,7 +174,7 @@ def test_lines_from_before_are_not_sent(lab):
     assert lab.texts() == ["new"]
 
 
-def test_lines_from_while_it_was_disabled_are_not_sent(lab):
+def test_lines_written_while_export_was_disabled_are_not_sent(lab):
     rid = lab.run("echo one; sleep 1000")
     lab.wait(lambda: lab.texts() == ["one"], "it arrives")
     lab.wait(lambda: re.search(r'"logged_ns": ?%d\b' % lab.lines()[0]["time"], lab.remembered()), "that is remembered")
@@ -197,7 +197,7 @@ def test_lines_are_sent_after_the_clock_was_set_back(lab):
     lab.wait(lambda: lab.texts(), "they arrive", 60)
 
 
-def test_a_receiver_that_rejects_some_lines_is_one_problem(lab):
+def test_intermittent_rejections_are_logged_once(lab):
     lab.restart(faults="set3000:export_report_ms")
     lab.run("while sleep 0.1; do echo line; done")
     for _ in range(4):
@@ -224,7 +224,7 @@ def test_a_removed_container_is_read_to_its_end(lab):
 
 
 @pytest.mark.parametrize("end", ["exit", "sleep 1000"])
-def test_what_the_engine_rotated_while_lines_waited_is_sent(lab, end):
+def test_lines_rotated_during_an_outage_are_sent(lab, end):
     """More than two log files: an engine that only follows the log can skip one."""
     lab.answer("503 1")
     rid = lab.run("sleep 1; seq 1 100000 | sed 's/$/ %s/'; %s" % ("x" * 150, end))

@@ -118,7 +118,7 @@ def test_packets_cross_the_mesh_once_a_network_has_ipv6(lab):
         d.close()
 
 
-def test_networks_of_a_host_come_before_written_subnets(lab):
+def test_host_networks_take_precedence_over_static_subnets(lab):
     """Both are outside of the pool: one has the addresses of n1's own network, the other nobody's there."""
     found_cluster(lab)
     a, b = lab.pair()
@@ -154,7 +154,7 @@ def outside_ipv6(host, *addresses):
     host.underlay = "[%s]" % addresses[0]
 
 
-def test_nodes_that_have_only_ipv6(lab):
+def test_mesh_works_between_ipv6_only_nodes(lab):
     """n1's provider, or a firewall, takes nothing from it but what comes from the advertised address."""
     found_cluster(lab)
     a, b = lab.host("n1", 1), lab.host("n2", 2)
@@ -202,7 +202,7 @@ def transfer(source, target):
             process.wait()
 
 
-def test_tcp_passes_a_path_that_is_too_narrow_for_ipv6(lab):
+def test_tcp_works_when_the_tunnel_mtu_is_below_the_ipv6_minimum(lab):
     """1320 bytes outside leave less than the 1280 of IPv6 in the tunnel, and no ICMPv6 says so: segments are cut to
     the MTU of the route, by the rule that fwd-nft has."""
     found_cluster(lab)

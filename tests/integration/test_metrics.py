@@ -36,7 +36,7 @@ def is_up(text, daemon):
     return int(re.search(r'^jaco_raftd_daemon_up\{daemon="%s"\} (\d)$' % daemon, text, re.M).group(1))
 
 
-def test_one_text_has_all_daemons_that_answer(node):
+def test_endpoint_serves_metrics_of_all_responding_daemons(node):
     port, (raftd, ipamd) = node
     raftd.start()
     ipamd.start()
@@ -53,7 +53,7 @@ def test_one_text_has_all_daemons_that_answer(node):
         fetch(port, "/")
 
 
-def test_bad_requests_end_and_disturb_nobody(node):
+def test_bad_requests_are_closed_without_affecting_other_clients(node):
     port, (raftd, _) = node
     raftd.start().call("hello")  # who answers listens there too
     waiting = [socket.create_connection(("127.0.0.1", port), 20) for _ in range(5)]
@@ -70,7 +70,7 @@ def test_bad_requests_end_and_disturb_nobody(node):
         s.close()
 
 
-def test_a_page_whose_name_was_made_to_lead_here_reads_nothing(node):
+def test_dns_rebinding_is_rejected(node):
     port, (raftd, _) = node
     raftd.start().call("hello")
     for host, status in (("127.0.0.1:%d" % port, 200), ("localhost:%d" % port, 200), ("localhost", 200),
@@ -82,7 +82,7 @@ def test_a_page_whose_name_was_made_to_lead_here_reads_nothing(node):
         link.close()
 
 
-def test_an_address_that_is_taken_keeps_nobody_from_starting(node):
+def test_metrics_address_in_use_does_not_prevent_startup(node):
     port, (raftd, _) = node
     with socket.create_server(("127.0.0.1", port)):
         raftd.start()
@@ -90,7 +90,7 @@ def test_an_address_that_is_taken_keeps_nobody_from_starting(node):
         assert raftd.call("hello")["name"] == "raftd"
 
 
-def test_the_stream_ends_without_another_message(node):
+def test_metrics_stream_ends_with_an_empty_response(node):
     _, (raftd, _) = node
     raftd.start().call("hello")
     rpc = Rpc(raftd.root + "/run/jaco.sock")

@@ -92,7 +92,7 @@ def test_certificates_renew_themselves_and_no_connection_breaks(cluster):
     assert {e["payload"]["host"] for e in audit(one, "certificate_renewed")} == {"n1", "n2", "n3"}
 
 
-def test_a_certificate_made_while_the_clock_was_ahead_is_made_again(cluster):
+def test_certificate_issued_while_the_clock_was_ahead_is_reissued(cluster):
     """A machine that starts with its clock far ahead renews; once the clock is right that certificate
     is in force for nobody, for as long as the clock was wrong."""
     life = "set%d:cert_seconds" % (40 * 24 * 3600)
@@ -144,7 +144,7 @@ def test_cluster_created_with_a_wrong_clock_accepts_a_node_after_the_correction(
     wait(lambda: can_write(two))
 
 
-def test_a_node_that_dies_right_after_its_join_goes_on(cluster):
+def test_node_killed_right_after_joining_recovers(cluster):
     """Its log is on disk, its state is not: the members are those the join named."""
     cluster.grow(1)
     one = cluster.nodes[0]
@@ -156,7 +156,7 @@ def test_a_node_that_dies_right_after_its_join_goes_on(cluster):
     assert put(two, "on", 1)["succeeded"]
 
 
-def test_who_was_off_longer_than_its_certificate_lasts_comes_back(cluster):
+def test_node_with_an_expired_certificate_reconnects(cluster):
     """... and knows the others still, which renewed theirs meanwhile."""
     grow_short(cluster)
     one, two, three_ = cluster.nodes

@@ -50,7 +50,7 @@ def machine(tmp_path):
     made[0].ns.close()
 
 
-def test_it_is_that_of_the_default_route_and_stays(machine):
+def test_address_of_the_default_route_is_chosen_and_kept(machine):
     one = machine(virbr0="192.168.122.1", eth0="10.5.0.1", eth1="10.9.0.1")
     one.ns.ip("route", "add", "default", "via", "10.9.0.254")
     one.process.wait(30)  # nobody knows the other address yet
@@ -63,13 +63,13 @@ def test_it_is_that_of_the_default_route_and_stays(machine):
     assert one.address() == "10.9.0.1", "remote command lines know it"
 
 
-def test_no_bridge_of_a_hypervisor_is_chosen(machine):
+def test_hypervisor_bridge_address_is_not_chosen(machine):
     one = machine(eth0="203.0.113.7", virbr0="192.168.122.1")
     assert "other nodes reach" not in one.jaco("cluster", "init")
     assert one.address() == ""
 
 
-def test_a_lease_that_comes_late_after_a_boot(machine):
+def test_address_is_restored_after_a_late_dhcp_lease(machine):
     one = machine(eth0="10.5.0.1", eth1="10.9.0.1")
     one.jaco("cluster", "init")
     one.stop()
@@ -82,7 +82,7 @@ def test_a_lease_that_comes_late_after_a_boot(machine):
 
 
 @pytest.mark.parametrize("port, who", [(7001, "other nodes"), (7000, "remote command lines")])
-def test_a_port_that_another_program_has_is_taken_when_it_is_free(machine, port, who):
+def test_port_in_use_is_reported_and_bound_once_free(machine, port, who):
     one = machine(eth0="10.5.0.1")
     one.jaco("cluster", "init")
     one.stop()
@@ -97,7 +97,7 @@ def test_a_port_that_another_program_has_is_taken_when_it_is_free(machine, port,
     wait(lambda: "cannot reach it" not in one.jaco("status"))
 
 
-def test_a_second_raftd_on_one_machine_is_alone_and_says_nothing(machine, tmp_path):
+def test_second_raftd_on_one_machine_advertises_no_address_and_raises_no_alarm(machine, tmp_path):
     one = machine(eth0="10.5.0.1")
     (tmp_path / "two").mkdir()
     two = Raftd(tmp_path / "two", enter=one.enter).start()

@@ -11,7 +11,7 @@ import pytest
 from lab_raftds import Peer, cluster, put, wait  # noqa: F401
 
 
-def test_without_a_free_descriptor_callers_wait_and_then_are_heard(cluster):
+def test_connections_wait_during_descriptor_exhaustion_and_are_then_accepted(cluster):
     cluster.grow(2)
     one, two = cluster.nodes
     wait(lambda: put(two, "before", 1)["succeeded"])
@@ -35,7 +35,7 @@ def test_without_a_free_descriptor_callers_wait_and_then_are_heard(cluster):
     wait(lambda: put(two, "after", 1)["succeeded"])
 
 
-def test_strangers_keep_nobody_from_the_peer_port(cluster):
+def test_idle_unauthenticated_connections_do_not_block_the_peer_port(cluster):
     cluster.grow(2)
     one, two = cluster.nodes
     wait(lambda: put(two, "before", 1)["succeeded"])
@@ -52,7 +52,7 @@ def test_strangers_keep_nobody_from_the_peer_port(cluster):
         plain.close()
 
 
-def test_a_member_is_answered_where_it_asked(cluster):
+def test_response_uses_the_connection_of_the_request(cluster):
     """Right after a network returns it may be the only one that has connected again."""
     cluster.grow(2)
     one, two = cluster.nodes
@@ -67,7 +67,7 @@ def test_a_member_is_answered_where_it_asked(cluster):
     assert told["id"] == 7 and told["end"] and "runtimed is not running" in told["error"]
 
 
-def test_a_stranger_asks_once_and_little(cluster):
+def test_unauthenticated_peer_is_limited_to_one_small_request(cluster):
     cluster.grow(1)
     one = cluster.nodes[0]
     peer = Peer(one)

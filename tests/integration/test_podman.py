@@ -19,9 +19,9 @@ from lab_daemon import BUILD, Daemon
 from lab_podman import Podman
 from lab_runtimed import CLUSTER, WEB, Lab, lab  # noqa: F401 - the fixture
 from test_runtimed_care import (  # noqa: F401 - tests
-    test_a_command_is_talked_to,
-    test_a_volume_goes_out_and_another_is_filled,
-    test_files_go_both_ways,
+    test_exec_forwards_input_output_and_exit_status,
+    test_volume_is_exported_and_imported_into_another,
+    test_files_are_copied_in_both_directions,
 )
 from test_runtimed_follow import following
 from test_runtimed import (  # noqa: F401 - tests

@@ -20,7 +20,7 @@ def lines(path):
         return []
 
 
-def test_each_request_is_a_line(lab, h2, tmp_path):  # noqa: F811
+def test_each_request_is_logged_as_one_line(lab, h2, tmp_path):  # noqa: F811
     path = str(tmp_path / "access.log")
     p = h2(lab.replica(), route={"tls": "off"}, access_log=path, workers=2)
     hostile = GET.replace(b"GET / ", b"GET /a%20b?q=%22x ").replace(
@@ -48,7 +48,7 @@ def test_each_request_is_a_line(lab, h2, tmp_path):  # noqa: F811
     assert lines(path)
 
 
-def test_one_request_in_so_many(lab, tmp_path):  # noqa: F811
+def test_sampling_logs_one_in_n_requests(lab, tmp_path):  # noqa: F811
     path = str(tmp_path / "access.log")
     p = lab.proxy(lab.replica(), workers=1, access_log=path, access_log_one_in=10)
     peer = p.connect()
@@ -59,7 +59,7 @@ def test_one_request_in_so_many(lab, tmp_path):  # noqa: F811
     wait(lambda: len(lines(path)) == 10)
 
 
-def test_behind_a_trusted_proxy_the_client_is_the_one_it_names(lab, tmp_path):  # noqa: F811
+def test_forwarded_client_address_is_logged_behind_a_trusted_proxy(lab, tmp_path):  # noqa: F811
     path = str(tmp_path / "access.log")
     p = lab.proxy(lab.replica(), access_log=path, trusted_proxies=["127.0.0.1/32"])
     peer = p.connect()
@@ -70,7 +70,7 @@ def test_behind_a_trusted_proxy_the_client_is_the_one_it_names(lab, tmp_path):  
     assert lines(path)[0]["client"] == "2001:db8::7"
 
 
-def test_one_that_cannot_be_opened_is_told_on_every_node(tmp_path):
+def test_log_file_that_cannot_be_opened_is_reported(tmp_path):
     store = Store()
     raftd = FakeRaftd(str(tmp_path / "run"), "n1", store, roles=("proxyd",))
     daemon = Daemon("proxyd", tmp_path, "node_name: n1\ningress:\n  http_addr: 127.0.0.1:%d\n  https_addr: off\n"

@@ -25,7 +25,7 @@ return fetch(url, more).then(async r => [r.status, r.headers.get("x-total"), awa
 
 
 @pytest.mark.skipif(not shutil.which("chromedriver"), reason="needs chromium-driver")
-def test_a_page_of_another_site_calls_an_api_with_a_password(lab):  # noqa: F811
+def test_cors_request_with_basic_auth_works_in_a_browser(lab):  # noqa: F811
     def serve(peer, n):
         while True:
             peer.body(peer.head())
@@ -55,7 +55,7 @@ def test_a_page_of_another_site_calls_an_api_with_a_password(lab):  # noqa: F811
 
 
 @pytest.mark.skipif(not shutil.which("chromedriver"), reason="needs chromium-driver")
-def test_a_page_with_200_assets_comes_in_http2(lab, h2):  # noqa: F811
+def test_page_with_200_assets_loads_over_http2(lab, h2):  # noqa: F811
     def serve(peer, n):
         while True:
             path = peer.head().split()[1]

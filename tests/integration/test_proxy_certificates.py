@@ -35,7 +35,7 @@ def secure(tmp_path, lab):
     return replica
 
 
-def test_tls_for_names_without_a_route_reaches_the_published_port_as_it_is(node, lab, secure, tmp_path):
+def test_tls_for_unrouted_names_is_passed_through_to_the_published_port(node, lab, secure, tmp_path):
     plain = lab.replica()
     store = node.store
     put_replica(store, 0, "127.0.0.1")
@@ -117,7 +117,7 @@ def test_a_certificate_serves_only_the_domains_that_name_it(node, tmp_path):
     node.daemon.wait(lambda: served_pem(node, "bank.test") == text_of(evil["cert"]), LIMIT, "one route is left")
 
 
-def test_replicas_come_and_go_without_loading_certificates_anew(node, lab, tmp_path):
+def test_replica_changes_do_not_reload_certificates(node, lab, tmp_path):
     """A thousand of them would keep it busy for a second each time."""
     store, replica = node.store, lab.replica()
     files = make_cert(tmp_path, "b.test")
@@ -132,7 +132,7 @@ def test_replicas_come_and_go_without_loading_certificates_anew(node, lab, tmp_p
     assert served_pem(node, "b.test") == text_of(files["cert"])
 
 
-def test_a_changed_certificate_is_the_only_one_that_is_loaded(node, tmp_path):
+def test_only_changed_certificates_are_reloaded(node, tmp_path):
     store = node.store
     files = {name: make_cert(tmp_path, name) for name in ("a.test", "b.test", "c.test")}
     for name in files:
@@ -164,7 +164,7 @@ def test_replaced_files_are_loaded_while_nothing_else_changes(node, tmp_path):
     node.daemon.wait(lambda: served_pem(node, "a.test") == expected, 60, "the renewed one is served")
 
 
-def test_a_name_with_a_route_is_not_served_from_under_a_wildcard(node, tmp_path):
+def test_exact_certificate_takes_precedence_over_a_wildcard(node, tmp_path):
     """The wildcard's certificate carries the name too, but the name's own routes have another."""
     store = node.store
     own = make_cert(tmp_path, "a.x.test")
@@ -176,7 +176,7 @@ def test_a_name_with_a_route_is_not_served_from_under_a_wildcard(node, tmp_path)
     assert served_pem(node, "a.x.test") == text_of(own["cert"])
 
 
-def test_a_file_that_is_no_certificate_holds_nobody_up(node, tmp_path):
+def test_special_or_oversized_certificate_files_do_not_block_loading(node, tmp_path):
     """A FIFO would be waited for, a device read for ever."""
     store = node.store
     fifo, large, empty = (str(tmp_path / name) for name in ("fifo", "large", "empty"))
@@ -195,14 +195,14 @@ def test_a_file_that_is_no_certificate_holds_nobody_up(node, tmp_path):
         assert text in node.daemon.log(), text
 
 
-def test_a_client_without_a_name_meets_a_certificate_for_nobody(node, tmp_path):
+def test_certificate_without_a_matching_name_is_never_served(node, tmp_path):
     put_cert(node.store, "a.test", make_cert(tmp_path, "b.test"))
     node.daemon.wait(lambda: "carries no DNS name of a.test" in node.daemon.log(), LIMIT, "it is said")
     assert served_pem(node, None) is None and served_pem(node, "b.test") is None
     assert node.daemon.process.poll() is None
 
 
-def test_a_hello_in_pieces_is_passed_on_whole(node, lab, secure):
+def test_fragmented_client_hello_is_passed_through_intact(node, lab, secure):
     store = node.store
     put_replica(store, 0, "127.0.0.1")
     publish(store, node.tls_port, secure)

@@ -171,7 +171,7 @@ def test_a_container_without_ipv6_answers_ipv6_clients(world, node):  # noqa: F8
     server.close()
 
 
-def test_where_ipv6_of_a_container_is_dropped_only_one_connection_waits(world, node):  # noqa: F811
+def test_dropped_container_ipv6_falls_back_to_ipv4_after_one_attempt(world, node):  # noqa: F811
     client, container = world
     container.do("nft", "add table ip6 t; add chain ip6 t in { type filter hook input priority 0; policy drop; }")
     put_container(node)
@@ -183,7 +183,7 @@ def test_where_ipv6_of_a_container_is_dropped_only_one_connection_waits(world, n
     server.close()
 
 
-def test_containers_of_its_own_network_are_answered(host, world, node):  # noqa: F811
+def test_published_port_is_reachable_from_the_same_container_network(host, world, node):  # noqa: F811
     """By way of the node: they would not know an answer that comes from the container itself."""
     neighbour = attach(host, "jaco-t", "n", ["172.28.1.8/24", "fd5c::108/120"], GATEWAYS)
     put_container(node)
@@ -195,7 +195,7 @@ def test_containers_of_its_own_network_are_answered(host, world, node):  # noqa:
     neighbour.close()
 
 
-def test_containers_of_other_nodes_are_answered_by_the_node(host, world, node):  # noqa: F811
+def test_containers_of_other_nodes_appear_with_the_gateway_address(host, world, node):  # noqa: F811
     """They are known by the prefix of the cluster."""
     prefix = "fd" + hashlib.sha256(CLUSTER.encode()).hexdigest()[:10]
     far = "%s:%s:%s::af4:909" % (prefix[:4], prefix[4:8], prefix[8:])
@@ -208,7 +208,7 @@ def test_containers_of_other_nodes_are_answered_by_the_node(host, world, node): 
     server.close()
 
 
-def test_routing_for_ipv6_is_there_only_while_containers_have_it(host, world, node):  # noqa: F811
+def test_ipv6_routing_rules_exist_only_while_containers_have_ipv6(host, world, node):  # noqa: F811
     assert all("fwmark 0x4a414343" in host.ip(family, "rule") for family in ("-4", "-6"))
     subnet = node.store.get("/subnet/shop/default/n1")
     del subnet["cidr6"]

@@ -31,7 +31,7 @@ def serve(peer, n):
             peer.send((head + "Content-Length: %d\r\n\r\n" % len(body)).encode() + body)
 
 
-def test_a_text_comes_in_gzip_however_the_replica_frames_it(lab):  # noqa: F811
+def test_text_is_compressed_with_any_upstream_framing(lab):  # noqa: F811
     replica = lab.replica(serve)
     peer = lab.proxy(replica, workers=1, route={"compress": True}).connect()
     for path in ("/length", "/chunked", "/length", "/close"):
@@ -51,7 +51,7 @@ def test_a_text_comes_in_gzip_however_the_replica_frames_it(lab):  # noqa: F811
     assert "Content-Encoding: zstd\r\n" in head and body[:4] == b"\x28\xb5\x2f\xfd" and len(body) < len(TEXT) / 3
 
 
-def test_a_text_comes_in_gzip_over_http2(lab, h2):  # noqa: F811
+def test_text_is_compressed_over_http2(lab, h2):  # noqa: F811
     c = h2(lab.replica(serve), route={"compress": True}).join()
     streams = [c.ask(asked(path=path, more=[("accept-encoding", "gzip")]))
                for path in ("/length", "/chunked", "/close")]
@@ -59,7 +59,7 @@ def test_a_text_comes_in_gzip_over_http2(lab, h2):  # noqa: F811
         assert answer.field("content-encoding") == "gzip" and gzip.decompress(answer.body) == TEXT
 
 
-def test_what_has_come_is_sent_while_the_replica_pauses(lab):  # noqa: F811
+def test_compressed_data_is_flushed_while_the_replica_pauses(lab):  # noqa: F811
     go_on = threading.Event()
 
     def slow(peer, n):

@@ -37,7 +37,7 @@ def proxy(lab, h2):  # noqa: F811
     return lambda answer, **doc: h2(lab.replica(serving(answer)), route={"h2c": True, "tls": "off"}, **doc)
 
 
-def test_a_request_in_http1(proxy):
+def test_http1_request_is_forwarded_as_h2c(proxy):
     p = proxy(mirror)
     peer = p.connect()
     for _ in range(3):
@@ -52,13 +52,13 @@ def test_a_request_in_http1(proxy):
     assert p.ask(GET.replace(b"GET", b"HEAD"), "HEAD")[2] == b""
 
 
-def test_an_upgrade_is_not_passed_on(proxy):
+def test_upgrade_header_is_not_forwarded(proxy):
     p = proxy(mirror)
     status, _, body = p.ask(b"GET / HTTP/1.1\r\nHost: a.test\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n")
     assert status == 200 and b":path: /" in body and b"upgrade" not in body
 
 
-def test_a_call_both_ways_with_its_status_in_trailers(proxy):
+def test_bidirectional_grpc_call_returns_its_status_in_trailers(proxy):
     def serve(c, stream, s):
         assert dict(s.fields)["te"] == "trailers"
         c.headers(stream, [(":status", "200"), GRPC[0]])
@@ -80,7 +80,7 @@ def test_a_call_both_ways_with_its_status_in_trailers(proxy):
     assert c.answer(stream).trailers == [("grpc-status", "0"), ("grpc-message", "fine")]
 
 
-def test_a_call_that_fails_at_once(proxy):
+def test_trailers_only_grpc_response_is_forwarded(proxy):
     def serve(c, stream, s):
         c.headers(stream, [(":status", "200"), GRPC[0], ("grpc-status", "12")], END_STREAM)
 
@@ -92,7 +92,7 @@ def test_a_call_that_fails_at_once(proxy):
     assert flags & END_STREAM and c.streams[1].field("grpc-status") == "12"
 
 
-def test_what_has_not_changed_has_no_length(proxy):
+def test_not_modified_response_has_no_content_length(proxy):
     def serve(c, stream, s):
         c.headers(stream, [(":status", "304"), ("etag", '"1"')], END_STREAM)
 
@@ -100,7 +100,7 @@ def test_what_has_not_changed_has_no_length(proxy):
     assert status == 304 and 'etag: "1"' in head and "content-length" not in head.lower()
 
 
-def test_large_bodies(proxy):
+def test_large_bodies_are_forwarded_intact(proxy):
     def serve(c, stream, s):
         c.until(lambda: s.is_done)
         c.headers(stream, [(":status", "200")])
@@ -112,7 +112,7 @@ def test_large_bodies(proxy):
     assert all(c.answer(s).body == body[::-1] for s in streams)
 
 
-def test_a_response_that_is_read_as_it_comes_gets_a_wider_window(proxy):
+def test_response_window_grows_for_a_fast_reader(proxy):
     """What is on its way at a time limits who is far away."""
     def serve(c, stream, s):
         c.headers(stream, [(":status", "200")])
@@ -127,7 +127,7 @@ def test_a_response_that_is_read_as_it_comes_gets_a_wider_window(proxy):
         assert 0 < len(c.get().body) < 8 << 20
 
 
-def test_wide_windows_have_a_bound_together(proxy):
+def test_total_size_of_enlarged_windows_is_bounded(proxy):
     """What is on its way stays here when its reader stops."""
     over = threading.Event()
 
@@ -153,7 +153,7 @@ def test_wide_windows_have_a_bound_together(proxy):
     assert c.get().body.endswith(b"wide")  # there is room again
 
 
-def test_replicas_that_break_off(proxy):
+def test_replica_reset_close_and_goaway_are_handled(proxy):
     def serve(c, stream, s):
         if "/reset" in str(s.fields):
             c.send(frame(RST, 0, stream, struct.pack(">I", 2)))
@@ -174,7 +174,7 @@ def test_replicas_that_break_off(proxy):
     assert c.get().status == 200
 
 
-def test_a_replica_that_speaks_http1_after_all(lab, h2):  # noqa: F811
+def test_http1_only_replica_causes_502(lab, h2):  # noqa: F811
     def serve(peer, n):
         peer.take(len(PREFACE))
         peer.send(b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n")
@@ -183,7 +183,7 @@ def test_a_replica_that_speaks_http1_after_all(lab, h2):  # noqa: F811
     assert h2(lab.replica(serve), route={"h2c": True, "tls": "off"}).ask(GET)[0] == 502
 
 
-def test_interim_responses_without_end(proxy):
+def test_endless_interim_responses_cause_502_with_bounded_memory(proxy):
     """Each is 29 bytes on the wire and 60,000 in words."""
     def serve(c, stream, s):
         early = b"\x08\x03103"
@@ -196,7 +196,7 @@ def test_interim_responses_without_end(proxy):
     assert rss_kib(p.process.pid, "VmHWM") < 64 << 10
 
 
-def test_a_call_that_nobody_waits_for_ends_at_the_replica(proxy):
+def test_cancelled_call_is_cancelled_at_the_replica(proxy):
     begun, gone = threading.Event(), threading.Event()
 
     def serve(c, stream, s):

@@ -31,7 +31,7 @@ def until(p, names):
         assert time.monotonic() < end, p.text()
 
 
-def test_requests_go_where_the_check_passes(lab):  # noqa: F811
+def test_requests_go_only_to_healthy_replicas(lab):  # noqa: F811
     a, b = Patient(b"a"), Patient(b"b")
     p = lab.proxy(lab.replica(a), lab.replica(b), route=HEALTH)
     until(p, {b"a", b"b"})
@@ -47,14 +47,14 @@ def test_requests_go_where_the_check_passes(lab):  # noqa: F811
     until(p, {b"a", b"b"})
 
 
-def test_a_check_without_answer_fails(lab):  # noqa: F811
+def test_health_check_fails_on_timeout(lab):  # noqa: F811
     a, b = Patient(b"a"), Patient(b"b")
     a.state = b"silent"
     p = lab.proxy(lab.replica(a), lab.replica(b), route={"health": dict(HEALTH["health"], timeout="100ms")})
     until(p, {b"b"})
 
 
-def test_a_route_that_asks_no_more(lab):  # noqa: F811
+def test_health_checks_stop_when_removed_from_the_route(lab):  # noqa: F811
     a = Patient(b"a")
     p = lab.proxy(lab.replica(a), route=HEALTH)
     end = time.monotonic() + LIMIT

@@ -31,7 +31,7 @@ def h2(lab, tmp_path):  # noqa: F811
     return make
 
 
-def test_a_request_is_what_it_would_be_in_http1(lab, h2):  # noqa: F811
+def test_request_is_translated_to_http1(lab, h2):  # noqa: F811
     c = h2(lab.replica()).join()
     s = c.get(asked(path="/x?y", more=[("cookie", "a=1"), ("x-own", "v"), ("cookie", "b=2"), ("te", "trailers")]))
     lines = s.body.decode().split("\r\n")
@@ -49,7 +49,7 @@ def test_connections_to_replicas_are_reused(lab, h2):  # noqa: F811
     assert replica.count == 1, (replica.count, [h.split()[0] for h in replica.heads])
 
 
-def test_a_request_waits_for_a_replica_with_its_body(lab, h2):  # noqa: F811
+def test_request_with_a_body_waits_for_a_replica(lab, h2):  # noqa: F811
     port = free_port()
     c = h2(port, route={"timeouts": {"hold": "20s"}}).join()
     given_up, stream = c.ask(GET), c.ask(asked("POST"), b"x" * 30000)
@@ -59,7 +59,7 @@ def test_a_request_waits_for_a_replica_with_its_body(lab, h2):  # noqa: F811
     assert c.answer(stream).body.endswith(b"x" * 30000) and replica.count == 1
 
 
-def test_what_is_answered_by_the_proxy(lab, h2):  # noqa: F811
+def test_responses_generated_by_the_proxy_work_over_http2(lab, h2):  # noqa: F811
     service = {"service": "a/web", "port": 80}
     c = h2(lab.replica(), routes=[
         dict(service, domain="a.test", path="/in", basic_auth=[{"user": "u", "password_hash": HASH}]),
@@ -78,7 +78,7 @@ def test_what_is_answered_by_the_proxy(lab, h2):  # noqa: F811
     assert refused.status == 431 and refused.body == b""
 
 
-def test_bodies_both_ways_at_once(lab, h2):  # noqa: F811
+def test_bodies_stream_in_both_directions_at_once(lab, h2):  # noqa: F811
     def serve(peer, n):
         peer.head()
         peer.send(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -99,7 +99,7 @@ def test_bodies_both_ways_at_once(lab, h2):  # noqa: F811
     assert c.answer(stream).trailers == [("x-sum", "7")] and s.body == b"cbaolleh"
 
 
-def test_an_early_answer_comes_before_the_end_of_its_upload(lab, h2):  # noqa: F811
+def test_early_response_is_sent_before_the_upload_is_reset(lab, h2):  # noqa: F811
     """In records of their own: curl 7.88 forgets an answer that it reads together with the reset."""
     c = h2(lab.replica(lambda peer, n: peer.send(peer.head() and ok(b"no more")))).join()
     stream = c.ask(asked("PUT", more=[("content-length", "9999")]), more=True)
@@ -110,7 +110,7 @@ def test_an_early_answer_comes_before_the_end_of_its_upload(lab, h2):  # noqa: F
     assert records[-1] == reset and b"no more" in b"".join(records[:-1])
 
 
-def test_trailers_of_a_request_and_interim_responses(lab, h2):  # noqa: F811
+def test_request_trailers_and_interim_responses_are_forwarded(lab, h2):  # noqa: F811
     seen = []
 
     def serve(peer, n):
@@ -129,7 +129,7 @@ def test_trailers_of_a_request_and_interim_responses(lab, h2):  # noqa: F811
     assert s.interims == [[(":status", "100")], [(":status", "103"), ("link", "</a>")]]
 
 
-def test_many_streams_and_large_bodies(lab, h2):  # noqa: F811
+def test_concurrent_streams_carry_large_bodies(lab, h2):  # noqa: F811
     def serve(peer, n):
         while True:
             head = peer.head()
@@ -142,7 +142,7 @@ def test_many_streams_and_large_bodies(lab, h2):  # noqa: F811
         assert c.answer(stream).body == body[::-1]
 
 
-def test_an_upload_waits_for_its_replica_and_not_here(lab, h2):  # noqa: F811
+def test_slow_replica_applies_backpressure_to_an_upload(lab, h2):  # noqa: F811
     go = threading.Event()
 
     def serve(peer, n):
@@ -168,7 +168,7 @@ def test_an_upload_waits_for_its_replica_and_not_here(lab, h2):  # noqa: F811
     assert c.answer(stream).body == b"ok"
 
 
-def test_bodies_that_wait_for_their_answer_leave_room_for_others(lab, h2):  # noqa: F811
+def test_bodies_awaiting_a_response_release_the_connection_window(lab, h2):  # noqa: F811
     everybody = threading.Barrier(90)
 
     def serve(peer, n):
@@ -182,7 +182,7 @@ def test_bodies_that_wait_for_their_answer_leave_room_for_others(lab, h2):  # no
     assert {c.answer(s).status for s in streams} == {200}
 
 
-def test_an_upload_that_is_read_as_it_comes_gets_a_wider_window(lab, h2):  # noqa: F811
+def test_upload_window_grows_for_a_fast_replica(lab, h2):  # noqa: F811
     """What is on its way at a time limits who is far away."""
     def serve(peer, n):
         peer.body(peer.head())
@@ -200,7 +200,7 @@ def test_an_upload_that_is_read_as_it_comes_gets_a_wider_window(lab, h2):  # noq
     assert c.answer(stream).status == 200
 
 
-def test_an_upload_that_stalls_in_a_wide_window_leaves_room_for_others(lab, h2):  # noqa: F811
+def test_stalled_upload_with_a_large_window_does_not_block_other_streams(lab, h2):  # noqa: F811
     """Their bodies need credit of the same connection."""
     stalls, go = threading.Event(), threading.Event()
 
@@ -233,7 +233,7 @@ def test_an_upload_that_stalls_in_a_wide_window_leaves_room_for_others(lab, h2):
     go.set()
 
 
-def test_a_client_that_ignores_its_window(h2):
+def test_flow_control_violation_resets_the_stream(h2):
     full = socket.create_server(("127.0.0.1", 0), backlog=0)
     waiting = socket.create_connection(full.getsockname(), LIMIT)  # the next ones are not let in
     c = h2(full.getsockname()[1]).join()
@@ -246,7 +246,7 @@ def test_a_client_that_ignores_its_window(h2):
     full.close()
 
 
-def test_a_broken_response_is_no_complete_one(lab, h2):  # noqa: F811
+def test_truncated_response_resets_the_stream(lab, h2):  # noqa: F811
     def serve(peer, n):
         peer.head()
         peer.send(b"HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf")
@@ -268,7 +268,7 @@ def test_a_broken_response_is_no_complete_one(lab, h2):  # noqa: F811
     [(":method", "GET"), (":path", "/")], [("x", "y")] + GET, GET[:3], GET + [("x", "1")] + [(":x", "y")],
     asked("CONNECT"), asked(more=[("x%d" % i, "y") for i in range(101)]), asked(more=[("x", "a" * 20000)]),
 ])
-def test_what_http1_refuses_is_refused(lab, h2, fields):  # noqa: F811
+def test_requests_invalid_in_http1_are_rejected(lab, h2, fields):  # noqa: F811
     replica = lab.replica()
     c = h2(replica).join()
     s = c.get(fields)
@@ -311,7 +311,7 @@ def ping():
 
 @pytest.mark.parametrize("what", [ping() * 10, frame(SETTINGS) * 10, frame(2, 0, 1, b"\0\0\0\0\1") * 10,
                                   frame(WINDOW, 0, 0, b"\0\0\0\1") * 10])
-def test_frames_that_bring_nothing_come_to_an_end(lab, h2, what):  # noqa: F811
+def test_flood_of_useless_frames_closes_the_connection(lab, h2, what):  # noqa: F811
     p = h2(lab.replica())
     c = p.join()
     assert c.get().status == 200
@@ -319,7 +319,7 @@ def test_frames_that_bring_nothing_come_to_an_end(lab, h2, what):  # noqa: F811
     assert p.join().get().status == 200
 
 
-def test_pings_while_data_comes_are_no_flood(lab, h2):  # noqa: F811
+def test_pings_during_a_download_are_not_a_flood(lab, h2):  # noqa: F811
     """So clients of gRPC measure how large a window they need."""
     size = 6000 * 16384
     c = h2(lab.replica(lambda peer, n: (peer.head(), peer.send(ok(b"x" * size))))).join()
@@ -331,13 +331,13 @@ def test_pings_while_data_comes_are_no_flood(lab, h2):  # noqa: F811
     assert got == size
 
 
-def test_empty_data_comes_to_an_end(lab, h2):  # noqa: F811
+def test_flood_of_empty_data_frames_closes_the_connection(lab, h2):  # noqa: F811
     c = h2(lab.replica()).join()
     stream = c.ask(asked("POST"), more=True)
     assert flood(c, frame(DATA, 0, stream) * 10) in (CALM, None)
 
 
-def test_rapid_reset(lab, h2):  # noqa: F811
+def test_rapid_reset_closes_the_connection(lab, h2):  # noqa: F811
     replica = lab.replica()
     p = h2(replica)
     c = p.join()
@@ -351,7 +351,7 @@ def test_rapid_reset(lab, h2):  # noqa: F811
     assert replica.count < 1000 and p.join().get().status == 200
 
 
-def test_a_head_without_end(lab, h2):  # noqa: F811
+def test_continuation_flood_closes_the_connection(lab, h2):  # noqa: F811
     p = h2(lab.replica())
     c = p.join()
     c.send(frame(HEADERS, END_STREAM, 1, c.encoder.encode(GET)))
@@ -359,7 +359,7 @@ def test_a_head_without_end(lab, h2):  # noqa: F811
     assert rss_kib(p.process.pid) < 64 << 10 and p.join().get().status == 200
 
 
-def test_a_small_block_of_many_fields(lab, h2):  # noqa: F811
+def test_hpack_bomb_is_rejected_with_bounded_memory(lab, h2):  # noqa: F811
     """HPACK lets one byte stand for 4,000."""
     p = h2(lab.replica())
     c = p.join()
@@ -375,7 +375,7 @@ def test_a_small_block_of_many_fields(lab, h2):  # noqa: F811
 
 
 @pytest.mark.parametrize("size", [100, 4000000])
-def test_clients_that_open_no_window(lab, h2, size):  # noqa: F811
+def test_streams_with_a_zero_window_time_out(lab, h2, size):  # noqa: F811
     p = h2(lab.replica(lambda peer, n: (peer.head(), peer.send(ok(b"x" * size)))),
            route={"timeouts": {"idle": "1s"}})
     c = p.join(window=0)
@@ -384,7 +384,7 @@ def test_clients_that_open_no_window(lab, h2, size):  # noqa: F811
     assert rss_kib(p.process.pid) < 64 << 10
 
 
-def test_bodies_of_refused_requests_take_no_window(lab, h2):  # noqa: F811
+def test_bodies_of_rejected_requests_do_not_consume_the_window(lab, h2):  # noqa: F811
     c = h2(lab.replica()).join(window=0)  # it reads no answer
     for stream in range(1, 200, 2):
         head = c.encoder.encode(asked("POST", host="b.test"))
@@ -393,7 +393,7 @@ def test_bodies_of_refused_requests_take_no_window(lab, h2):  # noqa: F811
     assert {s.status for s in c.streams.values()} == {404} and not c.goaway
 
 
-def test_answers_that_nobody_reads_are_small(lab, h2):  # noqa: F811
+def test_unread_error_responses_use_little_memory(lab, h2):  # noqa: F811
     p = h2(lab.replica())
     p.join().get(asked(host="b.test"))
     before = rss_kib(p.process.pid)
@@ -404,17 +404,17 @@ def test_answers_that_nobody_reads_are_small(lab, h2):  # noqa: F811
     assert rss_kib(p.process.pid) < before + (16 << 10)
 
 
-def test_a_body_that_comes_too_slowly(lab, h2):  # noqa: F811
+def test_slow_request_body_gets_408(lab, h2):  # noqa: F811
     c = h2(lab.replica(), timeouts={"body": "300ms"}).join()
     assert c.answer(c.ask(asked("POST"), more=True)).status == 408
 
 
-def test_an_idle_connection_is_told(lab, h2):  # noqa: F811
+def test_idle_connection_gets_goaway(lab, h2):  # noqa: F811
     c = h2(lab.replica(), timeouts={"keepalive": "300ms"}).join()
     assert c.get().status == 200 and c.goes_away() == NO_ERROR
 
 
-def test_no_http2_after_all(lab, h2):  # noqa: F811
+def test_http1_request_after_negotiating_h2_is_not_served(lab, h2):  # noqa: F811
     p = h2(lab.replica())
     peer = tls_connect(p.https, "a.test", alpn=["h2"])
     peer.send(b"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n")
@@ -422,7 +422,7 @@ def test_no_http2_after_all(lab, h2):  # noqa: F811
     assert tls_connect(p.https, "a.test", alpn=["http/1.1"]).sock.selected_alpn_protocol() == "http/1.1"
 
 
-def test_who_drains_says_so_and_finishes(lab, h2):  # noqa: F811
+def test_draining_sends_goaway_and_finishes_open_streams(lab, h2):  # noqa: F811
     asked_for, go = threading.Event(), threading.Event()
 
     def serve(peer, n):

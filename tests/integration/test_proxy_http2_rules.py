@@ -161,7 +161,7 @@ def settle(c, data, stream=0):
     return c.goaway[1] if c.goaway else UNHEARD if is_over else None, c.streams[stream].reset if stream else None
 
 
-def test_what_ends_the_connection(proxy):
+def test_connection_errors_close_the_connection(proxy):
     wrong = []
     for rule, broken, codes in CONNECTION:
         c = proxy.join()
@@ -172,7 +172,7 @@ def test_what_ends_the_connection(proxy):
     assert proxy.join().get().status == 200
 
 
-def test_what_ends_a_stream(proxy):
+def test_stream_errors_reset_the_stream(proxy):
     wrong = []
     for rule, begin, broken, codes in STREAM:
         c = proxy.join()
@@ -183,7 +183,7 @@ def test_what_ends_a_stream(proxy):
     assert not wrong
 
 
-def test_what_changes_nothing(proxy):
+def test_harmless_irregular_frames_are_ignored(proxy):
     wrong = []
     for rule, odd in IGNORED:
         c = proxy.join()
@@ -194,7 +194,7 @@ def test_what_changes_nothing(proxy):
     assert not wrong
 
 
-def test_more_streams_than_announced(proxy):
+def test_streams_above_the_concurrency_limit_are_refused(proxy):
     """5.1.2"""
     c = proxy.join()
     c.until(lambda: 3 in c.settings)
@@ -203,7 +203,7 @@ def test_more_streams_than_announced(proxy):
     assert {REFUSED, PROTOCOL_ERROR} & set(settle(c, b"", held(c)))
 
 
-def test_a_window_that_shrinks_below_zero(proxy):
+def test_stream_resumes_after_its_window_was_negative(proxy):
     """6.9.2: what was sent counts, and the rest follows when there is credit again."""
     c = proxy.join(window=3)
     stream = c.ask()
@@ -213,7 +213,7 @@ def test_a_window_that_shrinks_below_zero(proxy):
     assert c.answer(stream).body == BODY
 
 
-def test_no_preface(proxy):
+def test_connection_without_a_preface_is_not_served(proxy):
     """3.4"""
     peer = tls_connect(proxy.https, "a.test", alpn=["h2"])
     peer.send(b"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n")

@@ -18,7 +18,7 @@ def serve(peer, n):
         peer.send("HTTP/1.1 503 Busy\r\nContent-Length: 3\r\n\r\nown")
 
 
-def test_own_pages_replace_only_what_the_ingress_says(node, lab, tmp_path):  # noqa: F811
+def test_custom_pages_replace_only_errors_generated_by_the_ingress(node, lab, tmp_path):  # noqa: F811
     replica, cert = lab.replica(serve), make_cert(tmp_path, "a.test")
 
     def place(path, **more):

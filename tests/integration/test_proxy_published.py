@@ -9,7 +9,7 @@ from test_proxy_daemon import ingress, node, publish, put_replica, route  # noqa
 from test_proxy_ports import LAN, host  # noqa: F401 - the fixture
 
 
-def test_a_port_that_asks_for_it_names_the_client_to_its_replica(node, lab):
+def test_proxy_protocol_port_sends_the_client_address(node, lab):
     r = lab.replica(lambda peer, n: peer.send(peer.take(28 + 2)))
     store, port = node.store, free_port()
     put_replica(store, 0, "127.0.0.1")
@@ -34,7 +34,7 @@ def announced(peer, n):
         peer.send(ok(who.encode()))
 
 
-def test_a_program_that_expects_a_proxy_header_gets_one_whatever_way_a_request_takes(node, lab):
+def test_proxy_protocol_header_is_sent_for_ports_routes_and_health_checks(node, lab):
     """By the published port 80, which proxyd serves itself, by a route, and by the route's check."""
     store, r = node.store, lab.replica(announced)
     put_replica(store, 0, "127.0.0.1")
@@ -134,7 +134,7 @@ def is_served(address, port):
         return False
 
 
-def test_a_range_leads_to_the_same_port_of_the_container(node, lab):
+def test_port_range_maps_to_matching_container_ports(node, lab):
     """But where another program has one, or somebody else's record."""
     n = 300
     first, target = free_range(n), free_range(n)
@@ -251,7 +251,7 @@ def test_a_port_taken_at_one_address_is_served_at_the_others(host, node):
         sock.close()
 
 
-def test_an_address_published_for_another_service_is_left_to_it(host, node, lab):
+def test_address_published_for_another_service_takes_precedence(host, node, lab):
     """One port: everywhere for one service, at one address for another, at one more not ours."""
     store = node.store
     port = free_port()
@@ -274,7 +274,7 @@ def test_an_address_published_for_another_service_is_left_to_it(host, node, lab)
         sock.close()
 
 
-def test_a_port_that_another_program_has_everywhere_is_in_use(host, node):
+def test_port_bound_by_another_program_on_all_addresses_is_reported(host, node):
     store = node.store
     other = hold("0.0.0.0", 53)
     publish_both(store, 53)
@@ -286,7 +286,7 @@ def test_a_port_that_another_program_has_everywhere_is_in_use(host, node):
     assert is_served(LAN[0], 53)
 
 
-def test_a_port_published_where_the_ingress_listens_gets_what_no_route_takes(node, lab):
+def test_published_ingress_port_receives_unrouted_requests(node, lab):
     named, rest = lab.replica(), lab.replica()
     store = node.store
     route(store, "a.test", named)

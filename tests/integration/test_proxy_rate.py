@@ -7,7 +7,7 @@ from lab_proxy import GET, LIMIT, Peer, lab  # noqa: F401
 from test_proxy_http2 import h2  # noqa: F401
 
 
-def test_a_client_that_comes_too_often(lab, h2):  # noqa: F811
+def test_client_above_the_rate_limit_gets_429(lab, h2):  # noqa: F811
     p = h2(lab.replica(), route={"rate": "6/h", "tls": "off"}, workers=2)
 
     def status(address):

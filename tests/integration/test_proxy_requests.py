@@ -98,7 +98,7 @@ def test_hung_replica_is_skipped_until_it_responds(node, lab):  # noqa: F811
     node.daemon.wait(lambda: node.ask()[2] == b"hung", WAIT_S, "it serves again")
 
 
-def test_long_poll_is_no_hang(node, lab):  # noqa: F811
+def test_long_poll_is_not_treated_as_a_hang(node, lab):  # noqa: F811
     probed = threading.Event()
 
     def polling(peer, n):
@@ -118,7 +118,7 @@ def test_long_poll_is_no_hang(node, lab):  # noqa: F811
     client.close()
 
 
-def test_client_that_gives_up_on_a_live_replica_is_a_failure(node, lab):  # noqa: F811
+def test_client_timeout_on_a_live_replica_counts_as_a_failure(node, lab):  # noqa: F811
     """As behind an nginx of the application, which answers the probe itself."""
     def front(peer, n):
         while True:

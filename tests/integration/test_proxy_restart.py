@@ -35,7 +35,7 @@ def serve_tcp(peer, n):
     peer.send(peer.rest()[::-1])
 
 
-def test_who_comes_while_no_proxyd_runs_is_answered_by_the_next(kept, lab):
+def test_connection_made_during_a_restart_is_served_by_the_next_proxyd(kept, lab):
     web, db = lab.replica(), lab.replica(serve_tcp)
     store, port, old = kept.store, free_port(), free_port()
     put_replica(store, 0, "127.0.0.1")
@@ -153,7 +153,7 @@ def connect(kept, data, port=None):
     return peer
 
 
-def test_open_connections_outlive_two_restarts(kept, lab, slow):
+def test_open_connections_survive_two_restarts(kept, lab, slow):
     port = free_port()
     publish(kept.store, port, lab.replica(serve_tcp))
     kept.daemon.wait(lambda: "tcp0-0.0.0.0-%d" % port in kept.manager.kept, LIMIT, "the port")
@@ -182,7 +182,7 @@ def test_open_connections_outlive_two_restarts(kept, lab, slow):
     wait_servers(kept, 1)
 
 
-def test_a_successor_that_fails_to_start_interrupts_nobody(kept, slow):
+def test_failed_start_of_the_next_server_interrupts_no_connection(kept, slow):
     download = connect(kept, b"GET /slow HTTP/1.1\r\nHost: a.test\r\n\r\n")
     assert slow.asked.acquire(timeout=LIMIT)
     kept.daemon.process.terminate()

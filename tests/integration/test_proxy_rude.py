@@ -33,7 +33,7 @@ def both(lab, tmp_path):  # noqa: F811
 
 
 @pytest.mark.parametrize("is_tls", [False, True])
-def test_uploads_that_are_broken_off_before_continue(lab, both, is_tls):  # noqa: F811
+def test_upload_aborted_before_100_continue_does_not_affect_the_proxy(lab, both, is_tls):  # noqa: F811
     def serve(peer, n):
         peer.send(b"HTTP/1.1 100 Continue\r\n\r\n") if "expect" in peer.head().lower() else peer.send(ok())
         peer.take(3000000)
@@ -47,7 +47,7 @@ def test_uploads_that_are_broken_off_before_continue(lab, both, is_tls):  # noqa
 
 
 @pytest.mark.parametrize("is_tls", [False, True])
-def test_interim_answers_for_who_has_left(lab, both, is_tls):  # noqa: F811
+def test_interim_responses_after_a_disconnect_do_not_affect_the_proxy(lab, both, is_tls):  # noqa: F811
     asked, left, said = threading.Event(), threading.Event(), threading.Event()
 
     def serve(peer, n):
@@ -68,7 +68,7 @@ def test_interim_answers_for_who_has_left(lab, both, is_tls):  # noqa: F811
     assert said.wait(LIMIT) and p.ask(GET)[0] == 200
 
 
-def test_interim_answers_without_end_hold_up_nobody(lab):  # noqa: F811
+def test_endless_interim_responses_do_not_block_other_clients(lab):  # noqa: F811
     """The reader of them gets a 502, who does not read costs nothing, and others are served meanwhile."""
     is_ending = threading.Event()
 
@@ -93,7 +93,7 @@ def test_interim_answers_without_end_hold_up_nobody(lab):  # noqa: F811
     is_ending.set()
 
 
-def test_large_interim_answers_for_who_does_not_read(lab):  # noqa: F811
+def test_large_interim_responses_are_not_buffered_for_a_stalled_client(lab):  # noqa: F811
     fields = b"".join(b"X-%d: %s\r\n" % (i, b"a" * 15000) for i in range(4))
     is_full = threading.Event()
 
@@ -113,7 +113,7 @@ def test_large_interim_answers_for_who_does_not_read(lab):  # noqa: F811
     assert is_full.wait(LIMIT) and p.ask(GET)[0] == 200
 
 
-def test_the_last_certificate_goes_before_a_trusted_proxy_speaks(lab, both):  # noqa: F811
+def test_handshake_after_removal_of_the_last_certificate_is_closed(lab, both):  # noqa: F811
     p = both(lab.replica(), trusted_proxies=["127.0.0.0/8"])
     peer = p.connect(p.https)
     p.doc["certificates"] = []
@@ -123,7 +123,7 @@ def test_the_last_certificate_goes_before_a_trusted_proxy_speaks(lab, both):  # 
 
 
 @pytest.mark.parametrize("is_tls", [False, True])
-def test_who_leaves_ends_the_request_at_once(lab, both, is_tls):  # noqa: F811
+def test_client_disconnect_cancels_the_upstream_request(lab, both, is_tls):  # noqa: F811
     asked, ended = threading.Event(), threading.Event()
 
     def serve(peer, n):
@@ -140,7 +140,7 @@ def test_who_leaves_ends_the_request_at_once(lab, both, is_tls):  # noqa: F811
     assert ended.wait(LIMIT)
 
 
-def test_a_body_that_drips_is_given_up(lab):  # noqa: F811
+def test_slow_request_body_gets_408(lab):  # noqa: F811
     p = lab.proxy(lab.replica(), workers=1, timeouts={"body": "500ms"})
     peer = p.connect()
     peer.send(b"POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100000\r\n\r\n")

@@ -41,7 +41,7 @@ def serve(peer, _):
         peer.send(ok(fields=HEADERS))
 
 
-def test_nothing_above_low_is_found(tmp_path):
+def test_testssl_finds_nothing_above_low_severity(tmp_path):
     sweep()
     chain, report, net = make_chain(tmp_path), tmp_path / "report.json", Netns("ssl")
     try:

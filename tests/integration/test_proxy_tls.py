@@ -120,7 +120,7 @@ def post(body, rng):
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_pipelined_requests_in_pieces(lab, https, version):  # noqa: F811
+def test_pipelined_requests_survive_fragmented_records(lab, https, version):  # noqa: F811
     rng = random.Random(1)
     port = https(lab.replica(mirror))
     for _ in range(5):
@@ -133,7 +133,7 @@ def test_pipelined_requests_in_pieces(lab, https, version):  # noqa: F811
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_large_bodies_in_pieces(lab, https, version):  # noqa: F811
+def test_large_bodies_survive_fragmented_records(lab, https, version):  # noqa: F811
     rng = random.Random(2)
     peer = Peer(Cut(https(lab.replica(mirror)), rng, version))
     for n in (3000000, 1, 5000000):
@@ -144,7 +144,7 @@ def test_large_bodies_in_pieces(lab, https, version):  # noqa: F811
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_http2_in_pieces(lab, https, version):  # noqa: F811
+def test_http2_survives_fragmented_records(lab, https, version):  # noqa: F811
     rng = random.Random(3)
     port = https(lab.replica(mirror))
     for sizes in ((1, 100, 16384, 70000), (2000000, 1000000), (1,) * 50):
@@ -165,7 +165,7 @@ def pass_back(peer, n):
         left -= len(piece)
 
 
-def test_new_keys_are_asked_for_while_nothing_can_be_written(lab, https):  # noqa: F811
+def test_key_update_works_while_the_socket_is_not_writable(lab, https):  # noqa: F811
     """The client reads only when it can write no more, so that the answer to its KeyUpdate must wait."""
     rng = random.Random(4)
     client = Cut(https(lab.replica(pass_back)), rng)
@@ -179,7 +179,7 @@ def test_new_keys_are_asked_for_while_nothing_can_be_written(lab, https):  # noq
     peer.close()
 
 
-def test_a_websocket_in_pieces(lab, https):  # noqa: F811
+def test_websocket_survives_fragmented_records(lab, https):  # noqa: F811
     """Bytes both ways at once, whose number nobody has told."""
     def serve(peer, n):
         peer.head()
@@ -202,7 +202,7 @@ def test_a_websocket_in_pieces(lab, https):  # noqa: F811
 
 @pytest.mark.parametrize("offered, taken", [("P-384:X25519", "X25519"), ("P-384:P-256", "prime256v1"),
                                             ("P-384", "secp384r1")])
-def test_p_384_is_for_clients_that_know_nothing_else(lab, https, offered, taken):  # noqa: F811
+def test_p384_is_used_only_when_the_client_offers_nothing_else(lab, https, offered, taken):  # noqa: F811
     port = https(lab.replica(), "P-384")  # TLS 1.2 serves a certificate only to who offers its curve
     for version in ("-tls1_2", "-tls1_3"):
         out = subprocess.run(["openssl", "s_client", "-connect", "127.0.0.1:%d" % port, "-servername", "a.test",

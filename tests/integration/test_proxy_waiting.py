@@ -18,7 +18,7 @@ def ask_later(p, raw=GET, port=None):
     return peer
 
 
-def test_a_service_with_one_replica_is_replaced_under_load(lab):
+def test_replacing_the_only_replica_under_load_fails_no_request(lab):
     """The next one has another address, and there is none at all in between."""
     done, answers = threading.Event(), []
     p = lab.proxy(lab.replica(), workers=2, route=HOLD)
@@ -53,7 +53,7 @@ def test_a_service_with_one_replica_is_replaced_under_load(lab):
     assert all(body.endswith(b"body") for _, _, body in answers)
 
 
-def test_a_thousand_wait_and_go_on_a_hundred_at_a_time(lab):
+def test_thousand_waiting_requests_are_released_a_hundred_at_a_time(lab):
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit[1], limit[1]))
     seen, is_full, go_on = [], threading.Semaphore(0), threading.Event()
@@ -80,7 +80,7 @@ def test_a_thousand_wait_and_go_on_a_hundred_at_a_time(lab):
     resource.setrlimit(resource.RLIMIT_NOFILE, limit)
 
 
-def test_the_wait_ends_and_counts_from_the_loss(lab):
+def test_hold_timeout_counts_from_the_loss_of_the_last_replica(lab):
     p = lab.proxy(free_port(), route={"timeouts": {"hold": "3s"}})
     begin = time.monotonic()
     assert p.ask(GET)[0] == 503 and time.monotonic() - begin >= 2.9
@@ -88,7 +88,7 @@ def test_the_wait_ends_and_counts_from_the_loss(lab):
     assert p.ask(GET)[0] == 503 and time.monotonic() - begin < 2.5
 
 
-def test_a_published_port_waits_too(lab):
+def test_connection_to_a_published_port_waits_for_a_replica(lab):
     port, listener = free_port(), free_port()
     p = lab.proxy(port, more_listeners=[{"kind": "tcp", "address": "127.0.0.1:%d" % listener, "service": "a/web",
                                          "hold": "20s"}])
@@ -99,7 +99,7 @@ def test_a_published_port_waits_too(lab):
     assert peer.response()[0] == 200
 
 
-def test_only_a_service_that_is_to_have_replicas_is_waited_for(node, lab):  # noqa: F811
+def test_requests_wait_only_for_a_service_with_desired_replicas(node, lab):  # noqa: F811
     def applied(what=lambda: True):
         store.wait(lambda: ingress(store).get("generation", 0) >= store.desired and what())
 

@@ -63,7 +63,7 @@ def test_kill_9_under_load_loses_nothing_acknowledged(node):
 
 @pytest.mark.parametrize("fault", ["log_append*40", "log_append*41", "log_flush*50", "log_flush*51",
                                    "apply*200", "commit*3", "commit*4"])
-def test_a_death_at_a_named_point_loses_nothing_acknowledged(node, fault):
+def test_crash_at_a_fault_point_loses_nothing_acknowledged(node, fault):
     node.stop()
     node.start(env={"JACO_FAULT": "exit:" + fault}).wait_leader()
     acknowledged = run_and_kill(node, 0)
@@ -167,7 +167,7 @@ def test_a_small_disk_has_room_for_the_state_beside_the_log(tmp_path):
         subprocess.run(["umount", "-l", str(lib)], check=False)
 
 
-def test_a_damaged_log_is_refused_with_its_place(node):
+def test_damaged_log_is_refused_with_file_and_offset(node):
     schedd = node.rpc("schedd")
     for i in range(200):
         schedd.call("kv.txn", puts=[put("/counter/d/%d" % i, counter(i))])

@@ -133,12 +133,12 @@ def fixture_release(request):
     return RELEASED / request.param
 
 
-def test_nothing_a_program_relies_on_is_gone(release):
+def test_released_interface_is_still_complete(release):
     before = set((release / "surface.txt").read_text().split("\n")) - {""}
     assert before - surface(JACO) == set()
 
 
-def test_the_state_is_opened_whole(release, tmp_path):
+def test_released_state_is_loaded_completely(release, tmp_path):
     root = tmp_path / "node"
     root.mkdir()
     subprocess.run(["tar", "-C", root, "-xJf", release / "lib.tar.xz"], check=True)
@@ -154,7 +154,7 @@ def test_the_state_is_opened_whole(release, tmp_path):
         assert jaco("--root", root, "node", "label", "n1", "after=upgrade").returncode == 0
 
 
-def test_a_manifest_stays_valid_and_means_the_same(release):
+def test_released_manifest_stays_valid_and_resolves_the_same(release):
     for folder in sorted((release / "manifests").glob("*")):
         assert jaco("validate", folder).returncode == 0
         config = jaco("config", folder, "-o", "json").stdout.replace(str(folder), "@DIR@")
@@ -162,7 +162,7 @@ def test_a_manifest_stays_valid_and_means_the_same(release):
 
 
 @pytest.mark.parametrize("backup", ["plain.backup", "sealed.backup"])
-def test_a_backup_is_restored(release, tmp_path, backup):
+def test_released_backup_is_restored(release, tmp_path, backup):
     how = ["--passphrase-file", release / "pass"] if backup.startswith("sealed") else []
     assert jaco("backup", "verify", release / backup, *how).returncode == 0
     root = tmp_path / "node"

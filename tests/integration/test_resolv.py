@@ -68,7 +68,7 @@ def addresses(node, rid, program, name):
 
 
 @pytest.mark.parametrize("keys", ["", "dns_opt: ['ndots:5']", "dns_search: [shop.jaco.internal]"])
-def test_a_service_is_all_its_replicas_whatever_its_host_name(engine, tmp_path, keys):
+def test_service_name_resolves_to_all_replicas_regardless_of_hostname(engine, tmp_path, keys):
     programs = resolvers(tmp_path)
     node = Node(engine, tmp_path)
     try:

@@ -45,7 +45,7 @@ CHECKED = WEB + """    healthcheck:
 """
 
 
-def test_a_first_start_may_take_longer_than_any_patience(lab):
+def test_slow_first_start_is_not_restarted_when_health_restart_is_off(lab):
     lab.apply(CHECKED % "test -e /tmp/done",
               jaco="services: [{name: web, health: {restart: false}, rollout: {timeout: 1s}}]\n")
     rid = lab.want("web")
@@ -55,7 +55,7 @@ def test_a_first_start_may_take_longer_than_any_patience(lab):
     assert lab.wait_healthy(rid)["started"] == joining
 
 
-def test_a_first_start_is_left_alone_until_the_rollout_would_end(lab):
+def test_unhealthy_first_start_is_not_restarted_before_the_rollout_timeout(lab):
     lab.apply(CHECKED % "test -e /tmp/done", jaco="services: [{name: web, rollout: {timeout: 20s}}]\n")
     rid = lab.want("web")
     lab.wait(lambda: lab.seen(rid).get("container_id"), "made")
@@ -70,7 +70,7 @@ def test_a_first_start_is_left_alone_until_the_rollout_would_end(lab):
     lab.wait_told("shop-web-1", lambda g: g["state"] == "degraded", "is given up when the time is over", 60)
 
 
-def test_a_new_container_serves_before_the_engine_has_asked_it_once(lab):
+def test_new_container_becomes_healthy_before_the_first_engine_check(lab):
     lab.apply(CHECKED.replace("500ms", "1h") % "test -e /tmp/ready || { echo not there; false; }")
     rid = lab.want("web")
     lab.wait_told(rid, lambda g: g.get("message") == "not healthy yet: not there", "is asked")
@@ -79,7 +79,7 @@ def test_a_new_container_serves_before_the_engine_has_asked_it_once(lab):
     assert lab.api.inspect(rid)["State"]["Health"]["Status"] == "starting"
 
 
-def test_a_command_is_talked_to(lab):
+def test_exec_forwards_input_output_and_exit_status(lab):
     lab.apply(WEB)
     rid = lab.want("web")
     lab.wait_healthy(rid)
@@ -96,7 +96,7 @@ def test_a_command_is_talked_to(lab):
     assert sorted(said, key=len) == [{"data": b"one\n"}, {"data": b"no\n", "is_stderr": True}]
 
 
-def test_files_go_both_ways(lab):
+def test_files_are_copied_in_both_directions(lab):
     lab.apply(WEB)
     rid = lab.want("web")
     lab.wait_healthy(rid)
@@ -130,7 +130,7 @@ def test_files_go_both_ways(lab):
     assert ends(path="/no/such/there", into=True)[2]["code"] == "path_not_found"
 
 
-def test_a_volume_goes_out_and_another_is_filled(lab):
+def test_volume_is_exported_and_imported_into_another(lab):
     lab.apply("services: {app: {image: jaco/test:1, volumes: [\"data:/data\"]}}\nvolumes: {data: {}}\n")
     rid = lab.want("app")
     lab.wait_healthy(rid)
@@ -164,7 +164,7 @@ def test_a_volume_goes_out_and_another_is_filled(lab):
     assert talk(volume="jaco_shop_nothing")[1] is not None
 
 
-def test_data_on_a_server_does_not_leave_it(lab):
+def test_nfs_volume_cannot_be_moved(lab):
     lab.api.call("POST", "/volumes/create", {"Name": "served", "Driver": "local", "DriverOpts": {
         "type": "nfs", "o": "addr=127.0.0.1", "device": ":/nothing"}})
     wait_engine(lab)
@@ -185,7 +185,7 @@ def test_data_on_a_server_does_not_leave_it(lab):
     lab.api.call("DELETE", "/volumes/served")
 
 
-def test_a_command_beside_a_service_is_not_ended_by_a_copy(lab):
+def test_volume_copy_is_refused_while_a_one_off_command_runs(lab):
     lab.apply("services: {app: {image: jaco/test:1, entrypoint: [sh, -c], command: [\"exec sleep 1000\"], "
               "volumes: [\"data:/data\"]}}\nvolumes: {data: {}}\n")
     rid = lab.want("app")
@@ -211,7 +211,7 @@ def put_between(lab, tmp_path):
     return relay
 
 
-def test_what_is_typed_waits_until_the_terminal_has_its_size(lab, tmp_path):
+def test_terminal_input_waits_for_the_initial_resize(lab, tmp_path):
     """A busy engine sets it late, and a program that was started meanwhile would begin without."""
     lab.apply(WEB)
     rid = lab.want("web")
@@ -237,7 +237,7 @@ def test_what_is_typed_waits_until_the_terminal_has_its_size(lab, tmp_path):
 @pytest.mark.parametrize("script, typed, program", [
     # the shell would end by Ctrl+D, and leave what it runs in the background
     ("exec sh", b"sleep 4002 &\r", "sleep 4002"), ("rm /bin/sh; exec busybox cat", b"", "busybox cat")])
-def test_who_hangs_up_leaves_no_programs_behind(lab, tmp_path, script, typed, program):
+def test_terminal_hangup_ends_its_processes(lab, tmp_path, script, typed, program):
     lab.apply(WEB)
     rid = lab.want("web")
     container = lab.wait_healthy(rid)["container_id"]
@@ -258,7 +258,7 @@ def test_who_hangs_up_leaves_no_programs_behind(lab, tmp_path, script, typed, pr
     lab.wait(lambda: len(programs()) == 1, "only the service is left")
 
 
-def test_what_comes_after_an_archive_was_refused_has_no_effect(lab, tmp_path):
+def test_data_sent_after_a_rejected_archive_has_no_effect(lab, tmp_path):
     relay = put_between(lab, tmp_path)
     relay.hold("containers/jaco-fills.jaco_shop_new?force")
     rpc, teller = lab.runtimed.rpc(), lab.runtimed.rpc()
@@ -274,7 +274,7 @@ def test_what_comes_after_an_archive_was_refused_has_no_effect(lab, tmp_path):
     lab.api.call("GET", "/volumes/jaco_shop_new", ok=(404,))
 
 
-def test_a_client_that_leaves_while_its_volume_is_created_leaves_nothing(lab, tmp_path):
+def test_disconnect_during_volume_creation_leaves_nothing_behind(lab, tmp_path):
     """The engine completes a request that was cancelled, so the cleanup has to wait for it."""
     relay = put_between(lab, tmp_path)
     relay.hold("/containers/create")
@@ -292,7 +292,7 @@ def test_a_client_that_leaves_while_its_volume_is_created_leaves_nothing(lab, tm
     assert not lab.api.containers(jaco__cluster_id=CLUSTER)
 
 
-def test_data_that_came_whole_outlives_a_slow_engine(lab, tmp_path):
+def test_imported_volume_survives_failed_removal_of_its_helper_container(lab, tmp_path):
     """Which does not remove the container that it came through, and lists it later."""
     relay = put_between(lab, tmp_path)
     relay.fail("containers/jaco-fills.jaco_shop_new?force")
@@ -317,7 +317,7 @@ def test_data_that_came_whole_outlives_a_slow_engine(lab, tmp_path):
     lab.api.call("DELETE", "/volumes/jaco_shop_new")
 
 
-def test_data_that_came_whole_outlives_the_one_who_took_it(lab, tmp_path):
+def test_runtimed_restart_keeps_complete_imports_and_removes_partial_ones(lab, tmp_path):
     """A revision uses it, and no container does yet."""
     relay = put_between(lab, tmp_path)
     for volume in ("jaco_shop_new", "jaco_shop_half"):
@@ -337,7 +337,7 @@ def test_data_that_came_whole_outlives_the_one_who_took_it(lab, tmp_path):
     lab.api.call("DELETE", "/volumes/jaco_shop_new")
 
 
-def test_an_apply_is_answered_by_who_was_away(lab):
+def test_restarted_runtimed_checks_for_rebuilt_images_after_a_missed_apply(lab):
     """Whether the name of an image means another one by now, which nobody asked who merely built it."""
     def tag(version):
         lab.api.call("POST", "/images/jaco%%2Ftest:%d/tag?repo=built-here&tag=latest" % version)
@@ -387,7 +387,7 @@ def test_apply_after_one_with_a_clock_ahead_finds_a_rebuilt_image(lab):
     assert apply_at(now).get("newer") == new
 
 
-def test_data_that_was_there_before_is_told_of_at_once(lab):
+def test_existing_volume_is_reported_at_startup(lab):
     wait_engine(lab)
     lab.runtimed.stop()
     labels = {"jaco.cluster_id": CLUSTER, "jaco.deployment": "shop", "jaco.volume": "old"}
@@ -397,7 +397,7 @@ def test_data_that_was_there_before_is_told_of_at_once(lab):
     lab.api.call("DELETE", "/volumes/jaco_shop_old")
 
 
-def test_an_image_has_one_end(lab):
+def test_image_data_after_the_end_is_rejected(lab):
     rpc, teller = lab.runtimed.rpc(), lab.runtimed.rpc()
     wait_engine(lab)
     rpc.send("image.put", session="s", image="shop/none:1", id="sha256:" + 64 * "0")
@@ -408,7 +408,7 @@ def test_an_image_has_one_end(lab):
     assert lab.runtimed.call("status")["state"]
 
 
-def test_an_image_that_the_engine_refuses_in_part_does_not_make_others_come_whole(lab):
+def test_rejected_partial_image_does_not_disable_layer_reuse_for_others(lab):
     """As when it was built anew while it was on its way."""
     rpc = lab.runtimed.rpc()
     wait_engine(lab)
@@ -427,7 +427,7 @@ def test_an_image_that_the_engine_refuses_in_part_does_not_make_others_come_whol
     assert offer(*here, "sha256:" + 64 * "1") == here
 
 
-def test_only_what_was_brought_and_is_needed_no_more_goes(lab):
+def test_prune_removes_only_unused_images_that_jaco_added(lab):
     rpc = lab.runtimed.rpc()
     wait_engine(lab)
     own = lab.api.call("GET", "/images/jaco/test:1/json")["Id"]
@@ -463,7 +463,7 @@ def test_only_what_was_brought_and_is_needed_no_more_goes(lab):
     lab.api.call("DELETE", "/images/jaco.local/b:1")
 
 
-def test_a_full_disk_of_another_node_removes_nothing_here(lab):
+def test_full_disk_on_another_node_prunes_no_local_image(lab):
     """Its engine needs room to give an image away.  This one has room, and old revisions keep their images."""
     rpc = lab.runtimed.rpc()
     wait_engine(lab)
@@ -492,7 +492,7 @@ def test_a_full_disk_of_another_node_removes_nothing_here(lab):
     assert lab.api.call("DELETE", "/images/jaco.local/old:1")
 
 
-def test_who_is_on_the_way_out_gets_no_commands(lab):
+def test_exec_into_a_stopping_replica_is_refused(lab):
     lab.apply("services: {app: {image: jaco/test:1, network_mode: none, stop_grace_period: 30s, entrypoint: [sh, -c], "
               "command: [\"trap : TERM; while :; do sleep 1; done\"]}}\n")
     rid = lab.want("app")
@@ -504,7 +504,7 @@ def test_who_is_on_the_way_out_gets_no_commands(lab):
     assert rpc.receive()[2]["code"] == "replica_not_found"
 
 
-def test_no_answer_from_a_busy_node_takes_nobody_down(lab):
+def test_health_check_timeouts_are_ignored_on_an_overloaded_node(lab):
     restart(lab, "set95:pressure_percent")
     lab.apply(CHECKED % "test -e /tmp/slow && sleep 5; true")
     rid = lab.want("web")
@@ -519,7 +519,7 @@ def test_no_answer_from_a_busy_node_takes_nobody_down(lab):
     lab.wait_told(rid, lambda g: not g.get("healthy"), "counts on a node that has time", since=told)
 
 
-def test_a_long_line_arrives_as_it_was_written(lab):
+def test_long_log_line_arrives_intact(lab):
     lab.apply("services: {app: {image: jaco/test:1, network_mode: none, entrypoint: [sh, -c], command: "
               "[\"head -c 40000 /dev/zero | tr '\\\\0' x; echo; echo end; exec sleep 1000\"]}}\n")
     rid = lab.want("app")
@@ -555,7 +555,7 @@ configs:
 """
 
 
-def test_an_http_check_asks_for_the_domain_that_is_routed(lab):
+def test_http_health_check_sends_the_routed_domain(lab):
     lab.apply(ANSWER, jaco="acme: off\nroutes: [{domain: site.test, service: site, port: 8000}]\n"
                            "services: [{name: site, health: {http: /up}}]\n")
     rid = lab.want("site")
@@ -563,7 +563,7 @@ def test_an_http_check_asks_for_the_domain_that_is_routed(lab):
     assert "10.203.0.1\thost.docker.internal" in sh(lab, rid, "cat /etc/hosts")     # no bridge of the engine's
 
 
-def test_a_full_disk_is_told_and_nothing_is_pulled(lab):
+def test_full_disk_is_reported_and_nothing_is_pulled(lab):
     restart(lab, "set1000:engine_free_bytes")
     lab.wait(lambda: (lab.store.get("/obs/node/n1/engine") or {}).get("state") == "disk_full", "the record says so")
     assert "disk is full" in lab.store.get("/obs/node/n1/engine")["message"]
@@ -588,7 +588,7 @@ class Registry(Lab):
         self.raftd = LoggedIn(self.root + "/run", "n1", self.store, roles=("ipamd", "runtimed"))
 
 
-def test_a_login_ends_the_wait_after_a_failed_pull(engine, tmp_path):  # noqa: F811
+def test_new_login_ends_the_backoff_after_a_failed_pull(engine, tmp_path):  # noqa: F811
     lab = Registry(engine, tmp_path)
     image = "127.0.0.1:1/private:1"     # nobody listens there
     try:
@@ -629,7 +629,7 @@ frontend strict
 @pytest.mark.skipif(not shutil.which("haproxy", path="/usr/sbin"), reason="needs haproxy")
 @pytest.mark.parametrize("check, heard", [("tcp: 8080", "heard <BADREQ>"),
                                           ("http: /up, port: 8080", "heard GET /up HTTP/1.1")])
-def test_a_check_of_a_port_that_expects_a_proxy_header_has_one(lab, tmp_path, check, heard):  # noqa: F811
+def test_health_check_sends_a_proxy_header_when_the_port_expects_one(lab, tmp_path, check, heard):  # noqa: F811
     (tmp_path / "haproxy.cfg").write_text(HAPROXY)
     lab.apply(STRICT % tmp_path, jaco="services:\n  - name: mail\n    proxy_protocol: true\n"
                                       "    health: {%s, interval: 200ms}\n" % check)

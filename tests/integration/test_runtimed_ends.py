@@ -30,7 +30,7 @@ def join_another(lab, cluster):
 
 
 @pytest.mark.parametrize("is_running", [True, False])
-def test_a_node_that_joins_another_cluster_begins_anew(lab, is_running):
+def test_node_that_joins_another_cluster_resets_its_state(lab, is_running):
     """Also when it starts from what it saved of the first."""
     lab.apply(WEB)
     before = lab.wait_healthy(lab.want("web"))
@@ -96,7 +96,7 @@ services:
         rpc.close()
 
 
-def test_runtimed_stops_well_while_a_log_is_followed(lab):
+def test_runtimed_stops_cleanly_while_a_log_is_followed(lab):
     lab.apply(WEB)
     rid = lab.want("web")
     lab.wait_healthy(rid)
@@ -107,7 +107,7 @@ def test_runtimed_stops_well_while_a_log_is_followed(lab):
     lab.runtimed.start()
 
 
-def test_a_service_may_go_while_its_container_is_created(lab):
+def test_service_may_be_removed_while_its_container_is_created(lab):
     """The engine says that the name is taken, and by then nobody knows what was to be made."""
     theirs = lab.api.call("POST", "/containers/create?name=shop-web-0", {
         "Image": "jaco/test:1", "Cmd": ["pause"], "HostConfig": {"NetworkMode": "none"}})["Id"]
@@ -125,7 +125,7 @@ def test_a_service_may_go_while_its_container_is_created(lab):
     assert lab.api.inspect(theirs)["Name"] == "/shop-web-0"
 
 
-def test_a_job_that_failed_while_nobody_looked_has_failed(lab):
+def test_job_that_failed_while_runtimed_was_down_is_not_rerun(lab):
     """There is to be no second run."""
     lab.apply('services: {job: {image: jaco/test:1, restart: "no", network_mode: none, entrypoint: [sh, -c], '
               'command: ["until test -e /tmp/end; do sleep 0.1; done; exit 3"]}}\n')
@@ -140,7 +140,7 @@ def test_a_job_that_failed_while_nobody_looked_has_failed(lab):
     assert lab.api.inspect(rid)["State"]["StartedAt"] == started
 
 
-def test_a_job_has_completed_also_when_its_container_is_pruned(lab):
+def test_job_stays_completed_when_its_container_is_pruned(lab):
     """The cluster knows it, whatever the engine and runtimed forget."""
     lab.apply('services: {job: {image: jaco/test:1, restart: "no", network_mode: none, entrypoint: ["true"]}}\n')
     rid = lab.want("job")
@@ -189,7 +189,7 @@ services:
 
 
 @pytest.mark.parametrize("service,index,deployment", [("store", 0, "shop"), ("db", 1, "shop"), ("db", 0, "books")])
-def test_two_names_are_never_two_writers(lab, service, index, deployment):
+def test_renamed_service_waits_for_the_old_writer_to_stop(lab, service, index, deployment):
     """A service that was renamed or is placed in another way, and a deployment with another name."""
     lab.apply(SHARED % ("db", ""))
     old = lab.want("db")
@@ -212,7 +212,7 @@ def test_services_that_share_data_do_not_wait_for_each_other(lab):
     assert not any(g.get("code") == "data_in_use" for r in lab.history(new) for g in r["generations"])
 
 
-def test_who_wrote_to_data_that_was_moved_away_does_not_go_on(lab):
+def test_writer_stays_stopped_after_its_volume_moved(lab):
     """Its copy is in use elsewhere, and who moved it has ended before the scheduler said so."""
     lab.apply('services: {db: {image: jaco/test:1, network_mode: none, volumes: ["data:/data"]}}\n'
               'volumes: {data: {}}\n')

@@ -30,7 +30,7 @@ def sh(lab, name, command):
     return run_sh(types.SimpleNamespace(engine=types.SimpleNamespace(socket=lab.relay.engine)), name, command)
 
 
-def test_a_refused_start_says_why_and_is_tried_ever_more_rarely(lab):
+def test_refused_start_is_reported_and_retried_with_backoff(lab):
     lab.apply("services: {app: {image: jaco/test:1, entrypoint: [/opt/app/start.sh]}}\n")
     rid = lab.want("app")
     lab.relay.wait_asked("/start", 3)
@@ -45,7 +45,7 @@ def test_a_refused_start_says_why_and_is_tried_ever_more_rarely(lab):
 
 
 @pytest.mark.parametrize("late", ["/containers/create", "/start"])
-def test_what_the_engine_finishes_late_is_adopted(lab, late):
+def test_container_created_after_a_timeout_is_adopted(lab, late):
     lab.runtimed.stop()
     lab.runtimed = Daemon("runtimed", lab.root, CONFIG % lab.relay.path, netns=lab.engine.name,
                           env={"JACO_FAULT": "set3000:engine_make_ms"}).start()
@@ -108,7 +108,7 @@ def test_follow_tag_reports_why_a_new_image_is_refused(lab, methods):
         lab.wait(lambda: "deploy.follow" in lab.seen(rid).get("not_followed", ""), "the reason is published")
 
 
-def test_what_was_made_beside_its_network_waits_for_it(lab):
+def test_container_starts_only_after_its_network_exists(lab):
     """Also when the engine refuses the network at first: somebody else has its addresses."""
     lab.relay.hold("/networks/create")
     lab.apply(WEB)
@@ -123,7 +123,7 @@ def test_what_was_made_beside_its_network_waits_for_it(lab):
     assert lab.wait_healthy(rid, 40)["container_id"] == made
 
 
-def test_a_lost_network_is_joined_again(lab):
+def test_disconnected_network_is_reconnected(lab):
     lab.apply(WEB.replace('expose: ["8080"]', 'expose: ["8080"]\n    networks: [front, back]') +
               "networks: {front: {}, back: {}}\n")
     rid = lab.want("web")
@@ -143,7 +143,7 @@ def make_network(lab, name, subnet, **labels):
         "IPAM": {"Config": [{"Subnet": subnet}]}})
 
 
-def test_a_stale_network_makes_way(lab):
+def test_stale_network_is_replaced_only_if_jaco_created_it(lab):
     """Ours with somebody on it, and an empty one of another cluster's; but nobody's own."""
     cluster = lab.store.get("/cluster/meta")["id"]
     make_network(lab, "jaco_shop_front", "10.203.77.0/24", jaco__cluster_id=cluster, jaco__deployment="shop",
@@ -170,7 +170,7 @@ services:
 """
 
 
-def test_a_guest_follows_its_owner(lab):
+def test_sidecar_follows_the_owner_of_its_network_namespace(lab):
     lab.apply(GUEST)
     lab.apply(GUEST, revision=2)
     side = lab.want("side")

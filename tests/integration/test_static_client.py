@@ -26,12 +26,12 @@ def run(root, *argv):
                           env={"HOME": "/"}, check=False)
 
 
-def test_without_a_cluster_it_tells_what_to_set(client):
+def test_client_without_a_cluster_suggests_jaco_token(client):
     got = run(client, "status")
     assert got.returncode == 69 and "set JACO_TOKEN" in got.stderr, got
 
 
-def test_by_name_over_tls_whatever_the_system_looks_up(client, cluster):  # noqa: F811
+def test_client_resolves_names_and_uses_tls_without_system_libraries(client, cluster):  # noqa: F811
     (client / "etc/hosts").write_text("127.0.0.1 cluster.test\n", encoding="ascii")
     (client / "etc/nsswitch.conf").write_text("passwd: systemd files\nhosts: resolve mymachines files\n",
                                               encoding="ascii")

@@ -36,7 +36,7 @@ def shown(node, *words):
     return json.loads(jaco(node, "status", "-o", "json", *words))
 
 
-def test_the_method_returns_what_status_shows(three, hookd):
+def test_status_report_matches_jaco_status(three, hookd):
     node = three.nodes[0]
     report = node.rpc().call("status.report")
     assert [row[0] for row in rows(report)] == ["blog", "shop"] and len(report["routes"]) == 2
@@ -95,7 +95,7 @@ def test_cert_list_has_the_file_that_expires_first(three):
     wait(lambda: three.nodes[2].rpc().call("cert.list").get("items") == [row])
 
 
-def test_the_method_works_without_a_majority(three, hookd):
+def test_status_report_works_without_a_majority(three, hookd):
     for node in three.nodes[1:]:
         node.kill()
     wait(lambda: alarms_of(three.nodes[0]).startswith("no majority"))

@@ -95,7 +95,7 @@ def wait(what, why):
         time.sleep(0.05)
 
 
-def test_the_leader_changes_in_the_middle_and_the_trace_is_whole(start, store, collector):
+def test_trace_is_complete_despite_a_leader_change(start, store, collector):
     one, two = start("n1"), start("n2")
     one.raftd.leads = True
     apply(store, 1)
@@ -113,7 +113,7 @@ def test_the_leader_changes_in_the_middle_and_the_trace_is_whole(start, store, c
     assert root["name"] == "deployment shop" and root["status"] == {}
 
 
-def test_a_dead_endpoint_is_told_once_and_forgotten_when_it_answers(start, store, collector, monkeypatch):
+def test_dead_endpoint_is_reported_once_and_cleared_on_recovery(start, store, collector, monkeypatch):
     monkeypatch.setenv("JACO_FAULT", "set50:again_ms")
     node = start("n1")
     node.raftd.leads = True
@@ -146,7 +146,7 @@ def test_trace_is_sent_again_after_a_temporary_error(start, store, collector, st
     assert not statuses and len(collector.traces) == 1 and metric(node, "dropped_spans_total") == 0
 
 
-def test_while_nobody_leads_a_trace_waits(start, store, collector):
+def test_trace_is_held_while_there_is_no_leader(start, store, collector):
     node = start("n1")
     node.raftd.leads = None
     apply(store, 1)
@@ -158,7 +158,7 @@ def test_while_nobody_leads_a_trace_waits(start, store, collector):
     assert metric(node, "dropped_spans_total") == 0
 
 
-def test_a_trace_that_nobody_sends_is_told(start, store, monkeypatch):
+def test_trace_dropped_without_a_leader_is_reported(start, store, monkeypatch):
     monkeypatch.setenv("JACO_FAULT", "set50:again_ms")
     node = start("n1")
     node.raftd.leads = None
@@ -180,7 +180,7 @@ def metric(node, name):
     return next(float(line.split()[1]) for line in lines if line.startswith("jaco_hookd_%s " % name))
 
 
-def test_a_name_and_a_password_in_the_address_reach_the_receiver_and_no_log(start, store, collector):
+def test_url_credentials_reach_the_receiver_and_are_not_logged(start, store, collector):
     node = start("n1", collector.url.replace("//", "//me:s3cret@"))
     node.raftd.leads = True
     apply(store, 1)
@@ -196,7 +196,7 @@ def test_a_name_and_a_password_in_the_address_reach_the_receiver_and_no_log(star
     assert "s3cret" not in node.daemon.log()
 
 
-def test_a_revision_that_is_taken_back_is_linked_from_the_next(start, store, collector):
+def test_rollback_trace_links_to_the_failed_revision(start, store, collector):
     node = start("n1")
     node.raftd.leads = True
     apply(store, 3)
