@@ -97,7 +97,7 @@ def test_a_backup_without_storage_is_refused(host):
     host.delete("other")
 
 
-def test_setup_says_why_the_storage_does_not_answer(host):
+def test_setup_reports_why_storage_is_unreachable(host):
     with open(host.dir + "/keys", "w", encoding="ascii") as f:
         f.write("AWS_ACCESS_KEY_ID=x\nAWS_SECRET_ACCESS_KEY=x\n")
     for storage in ("rest:http://10.99.0.1:1/", "s3:http://10.99.0.1:1/acme"):
@@ -109,14 +109,14 @@ def test_setup_says_why_the_storage_does_not_answer(host):
     ("rclone:remote:acme", "", "restic's image has no rclone"),
     ("/none", "RESTIC_PASSWORD_COMMAND=pass", "RESTIC_PASSWORD_COMMAND names a file or program"),
     ("/none", "RESTIC_PASSWORD_FILE=/no/such/file", "RESTIC_PASSWORD_FILE: ")])
-def test_setup_refuses_what_restics_container_lacks(host, address, env, reason):
+def test_setup_refuses_settings_unavailable_in_the_restic_container(host, address, env, reason):
     with open(host.dir + "/keys", "w", encoding="ascii") as f:
         f.write(env)
     r = host.jaco("backup", "setup", address, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
     assert r.returncode != 0 and reason in r.stderr, r
 
 
-def test_setup_over_sftp_shows_keys_and_asks(host, sshd):
+def test_sftp_setup_shows_keys_and_asks_for_confirmation(host, sshd):
     """The administrator adds the key to authorized_keys before the answer."""
     place, address = sshd
     master, slave = pty.openpty()
@@ -141,12 +141,12 @@ def test_setup_over_sftp_shows_keys_and_asks(host, sshd):
     assert inside(host, "cat /srv/a") == "one\n"
 
 
-def test_restic_alone_reads_the_storage_with_the_recovery_file(host, sshd):
+def test_plain_restic_reads_the_storage_with_the_recovery_file(host, sshd):
     r = restic(host, host.dir + "/sftp.recovery", "dump", "--tag", "shop/uploads", "latest", "/data/a")
     assert r.stdout == "one\n", r
 
 
-def test_a_lost_cluster_comes_back_over_sftp(host, sshd):
+def test_lost_cluster_is_restored_over_sftp(host, sshd):
     """Its state, for a node below another root.  The recovery file has a relative path."""
     os.makedirs(host.dir + "/other")
     shutil.copy(host.root + "/jacod.yaml", host.dir + "/other")
@@ -156,7 +156,7 @@ def test_a_lost_cluster_comes_back_over_sftp(host, sshd):
     assert r.returncode == 0, r
 
 
-def test_setup_over_sftp_in_a_script(host, sshd):
+def test_noninteractive_sftp_setup_needs_an_authorized_key(host, sshd):
     """With a key that the server accepts."""
     address = sshd[1].replace("/storage", "/storage/second")
     r = host.jaco("backup", "setup", address, "--yes", "--recovery", host.dir + "/second")
@@ -214,7 +214,7 @@ def test_existing_storage_needs_its_recovery_file(host, recovery):
     host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", host.dir + "/copy")
 
 
-def test_the_last_three_backups_stay_and_all_do_after_the_data_shrank(host, recovery):
+def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, recovery):
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
     for _ in range(4):
         host.do("backup", "run", "shop/uploads")
@@ -270,7 +270,7 @@ def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
     assert restic(host, recovery, "forget", dump).returncode == 0
 
 
-def test_a_lock_of_a_dead_server_does_not_prevent_reading(host, recovery):
+def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
     leave_lock(host, recovery, 0)
     try:
         assert backups(host, "shop/uploads")

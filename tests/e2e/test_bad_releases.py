@@ -69,7 +69,7 @@ def test_release_that_listens_on_localhost_is_rolled_back_without_traffic(alone)
     alone.delete("quiet")
 
 
-def test_apply_that_another_one_replaces_fails(alone):
+def test_apply_fails_when_a_later_apply_replaces_its_revision(alone):
     alone.apply(release(alone, "two"))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         first = pool.submit(alone.try_apply, release(alone, "two", check="exit 1", rollout="timeout: 5m", folder="a"))

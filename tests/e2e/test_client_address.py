@@ -61,12 +61,12 @@ def seen_by(host, port, address=HERE):
     return json.loads(out)["peer"].split(":")[0]
 
 
-def test_a_container_sees_the_client(host):
+def test_container_sees_client_address(host):
     wait_for("the client's own address", lambda: seen_by(host, 18098) == THERE)
     assert all(seen_by(host, 18098) == THERE for _ in range(20))
 
 
-def test_a_container_with_several_networks_sees_the_client(host):
+def test_container_with_several_networks_sees_client_address(host):
     wait_for("the client's own address", lambda: seen_by(host, 18125) == THERE)
     assert all(seen_by(host, 18125) == THERE for _ in range(20))
 
@@ -83,7 +83,7 @@ def send_hello(host, family, address):
     wait_for("an answer", lambda: not sh("ip", "netns", "exec", host.client, "/usr/bin/python3", "-c", ask))
 
 
-def test_a_container_sees_who_sent_a_datagram(host):
+def test_container_sees_udp_source_address(host):
     send_hello(host, socket.AF_INET, HERE)
     assert "datagram from %s hello" % THERE in host.do("logs", "mail/names")
 
@@ -96,7 +96,7 @@ def test_a_container_with_ipv6_sees_ipv6_clients(host):
     assert THERE in ask(HERE)
 
 
-def test_a_program_without_ipv6_answers_ipv6_clients(host):
+def test_ipv4_only_program_serves_ipv6_clients(host):
     """From the gateway of its network."""
     gateway = host.replicas("mail/seen")[0]["address"].rsplit(".", 1)[0] + ".1"
     assert {seen_by(host, 18098, "[%s]" % HERE6) for _ in range(20)} == {gateway}
@@ -104,17 +104,17 @@ def test_a_program_without_ipv6_answers_ipv6_clients(host):
     assert "datagram from %s hello" % gateway in host.do("logs", "mail/names")
 
 
-def test_a_network_without_a_way_out_answers_all_the_same(host):
+def test_published_port_works_on_an_internal_network(host):
     wait_for("an answer", lambda: seen_by(host, 18099))
 
 
-def test_it_goes_on_while_the_firewall_restarts(host):
+def test_published_port_keeps_serving_while_firewall_restarts(host):
     wait_for("the client's own address", lambda: seen_by(host, 18098) == THERE)
     host.kill("fwd-nft")
     assert all(seen_by(host, 18098) == THERE for _ in range(20))
 
 
-def test_the_host_itself_and_its_containers_are_answered(host):
+def test_published_port_is_reachable_from_host_and_its_containers(host):
     assert host.http("x", port=18098)[0] == 200
     gateway = wait_for("addresses", lambda: host.replicas("mail/seen")[0]["addresses"])[0]["address"]
     gateway = gateway.rsplit(".", 1)[0] + ".1"

@@ -40,7 +40,7 @@ def apply(host, *options, path=SHOP):
                           capture_output=True, text=True, timeout=300)
 
 
-def test_there_and_back(cluster):
+def test_compose_volume_is_adopted_and_can_be_returned_to_compose(cluster):
     n1, n2 = cluster.n1, cluster.n2
     compose(n2, "up", "-d", "store", "api", "worker")
     wait_for("compose's store", lambda: talk(n2, 16379, "SET note kept").startswith("+"))
@@ -63,7 +63,7 @@ def test_there_and_back(cluster):
     wait_for("the same data, as compose has it", lambda: talk(n2, 16379, "GET note") == "+grown")
 
 
-def test_a_beginning_without_it(cluster):
+def test_no_adopt_starts_empty_and_keeps_the_compose_volume(cluster):
     n1 = cluster.n1
     compose(cluster.n2, "stop")
     n1.do("delete", "shop", "--volumes", "--yes")
@@ -82,7 +82,7 @@ volumes: {a: {}, b: {}}
 """
 
 
-def test_nobody_is_stopped_for_what_is_refused(cluster):
+def test_refused_adoption_stops_no_compose_container(cluster):
     """The data of one volume could be taken over, and that of the other is on two nodes."""
     n1, n2 = cluster.n1, cluster.n2
     label = "com.docker.compose."
@@ -155,7 +155,7 @@ def test_a_running_project_is_imported(cluster, tmp_path):
     n1.delete("my-old")
 
 
-def test_data_that_stays_behind_is_mentioned(cluster):
+def test_data_left_behind_is_reported_with_a_way_to_reuse_it(cluster):
     """With the command that takes it along before its node goes, and the line that does for another deployment."""
     n1, compose_file = cluster.n1, ONE % "{}"
     n1.apply(write_manifest(n1, "ledger", compose_file, "deployment: ledger\nacme: off\n"))

@@ -211,14 +211,14 @@ followed = {}
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_the_advice_can_be_followed(host, name):
+def test_suggested_commands_can_be_run(host, name):
     fault = FAULTS[name]
     followed[name] = Advice(host, fault.about or name, fault.cause, fault.what)
     followed[name].follow(fault.commands, fault.person, fault.words)
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_the_fault_is_gone(host, name):
+def test_suggested_commands_fix_the_fault(host, name):
     """Only now: the node may try again after half a minute."""
     followed[name].has_helped()
 
@@ -237,7 +237,7 @@ def pause(host, name):
                 os.kill(int(child), signal.SIGSTOP)
 
 
-def test_daemons_that_hang(host):
+def test_advice_fixes_hung_daemons(host):
     """`jaco supervise` is the systemd of this host."""
     daemons = set(host.pids()) - {"raftd"}
     for name in daemons:
@@ -267,7 +267,7 @@ print("up", flush=True)
 server.serve_forever()"""
 
 
-def test_a_hook_that_nobody_answers(host):
+def test_advice_fixes_an_unreachable_hook(host):
     told = wait_for("the alarm", lambda: next((t for t in alarms(host).values() if "jaco hooks" in t), None))
     command = re.search("`([^`]+)`", told)[1]
     assert begin(*host.enter(sys.executable, "-c", SINK), stdout=subprocess.PIPE, text=True).stdout.readline() == "up\n"
@@ -276,13 +276,13 @@ def test_a_hook_that_nobody_answers(host):
     tell("nobody answers at hooks.url", told, command, host.do("status").split("\n")[0])
 
 
-def test_a_node_that_takes_nothing(host):
+def test_advice_fixes_a_cordoned_only_node(host):
     host.do("node", "cordon", "n1")
     host.do("apply", manifest(host, "late", WEB), "--no-wait")
     Advice(host, "late", "cordoned", "the only node is cordoned").follow().has_helped()
 
 
-def test_a_revision_that_does_not_start(host):
+def test_advice_fixes_a_revision_that_does_not_start(host):
     """Its rollout stops, and the revision before runs on."""
     overlay = "services: [{name: web, rollout: {timeout: 5s, on_failure: pause}}]\n"
     host.apply(manifest(host, "next", WEB + PORT))
@@ -290,13 +290,13 @@ def test_a_revision_that_does_not_start(host):
     Advice(host, "next", "paused", "the new revision does not start").follow(slice(1, 2)).has_helped()
 
 
-def test_a_paused_container(host):
+def test_advice_fixes_a_paused_container(host):
     wait_for("the container", lambda: host.running("closed/web", 1))
     docker(host, "pause", "closed-web-0")
     Advice(host, "closed", "paused", "docker pause").follow().has_helped()
 
 
-def test_a_service_that_was_scaled(host):
+def test_advice_clears_the_note_about_manual_scaling(host):
     host.do("scale", "closed/web", "2")
     note, = host.get("status", "closed")["notes"]
     command = re.search("`([^`]+)`", note)[1]
@@ -305,7 +305,7 @@ def test_a_service_that_was_scaled(host):
     tell("a service scaled by hand", note, command, host.do("explain", "closed"))
 
 
-def test_a_job_that_failed(host):
+def test_advice_fixes_a_failed_job(host):
     jobs = "jobs: [{name: tidy, schedule: '0 3 * * *', service: web, command: [exit, '%s', '100']}]\n"
     host.apply(manifest(host, "night", WEB, jobs % 3))
     host.jaco("run", "night/tidy")

@@ -32,7 +32,7 @@ def command(text, words):
     return re.search("(?:`|  )(%s[^`\n]*)" % words, text)[1]
 
 
-def test_a_node_with_data_that_is_drained(cluster):
+def test_advice_fixes_a_refused_drain_of_a_node_with_data(cluster):
     n1 = cluster.n1
     n1.apply(manifest(n1, "books", DATA))
     home = n1.replicas("books")[0]["node"]
@@ -46,7 +46,7 @@ def test_a_node_with_data_that_is_drained(cluster):
     Advice(n1, home, "cordoned", "a node that was drained").follow().has_helped()
 
 
-def test_a_drain_that_does_not_end(cluster):
+def test_advice_fixes_a_stuck_drain(cluster):
     """Each of the two nodes that its service may use has a replica already."""
     n1, hosts = cluster.n1, "services: [{name: web, placement: hosts, hosts: [%s]}]\n"
     home = n1.replicas("books")[0]["node"]
@@ -58,7 +58,7 @@ def test_a_drain_that_does_not_end(cluster):
     advice.follow().has_helped()
 
 
-def test_an_image_that_only_a_person_has(cluster):
+def test_advice_fixes_an_image_that_exists_only_on_a_workstation(cluster):
     """On a machine that is no node, without a registry."""
     person = Host("n8", "10.99.0.8")
     try:
@@ -84,7 +84,7 @@ def was_removed(host):
         (text for text in alarms(host).values() if "jaco node join" in text), None))
 
 
-def test_a_node_that_is_lost_and_comes_back(cluster):
+def test_advice_removes_a_lost_node_and_lets_it_rejoin(cluster):
     n1 = cluster.n1
     leader = cluster.leader()
     lost = next(h for h in cluster if h not in (n1, leader))
@@ -100,7 +100,7 @@ def test_a_node_that_is_lost_and_comes_back(cluster):
     join(was_removed(lost), n1, lost)
 
 
-def test_a_majority_that_is_lost_with_data(cluster):
+def test_advice_recovers_from_quorum_loss_with_data(cluster):
     home = cluster.n1.replicas("books")[0]["node"]
     left = next(h for h in cluster if h.name != home)
     wait_for("the data", lambda: cluster.n1.running("books", 1))

@@ -69,7 +69,7 @@ def status(address, path=None, method="GET", body=None, **headers):
     return answer.status
 
 
-def test_only_who_knows_the_address_and_no_other_page_may_look(address):
+def test_dashboard_requires_secret_url_and_rejects_cross_origin_requests(address):
     assert re.fullmatch(r"http://127\.0\.0\.1:\d+/[\w-]{32}/", address)
     port = urllib.parse.urlsplit(address).port
     mine = "http://127.0.0.1:%d" % port
@@ -86,7 +86,7 @@ def test_only_who_knows_the_address_and_no_other_page_may_look(address):
     assert status(address, urllib.parse.urlsplit(address).path + "revision?%00") == 400
 
 
-def test_commands_run_for_the_page_alone_and_only_those_it_needs(address, host):
+def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address, host):
     path = urllib.parse.urlsplit(address).path
     token = path.strip("/")
 
@@ -133,7 +133,7 @@ def audited(host, kind):
     return [json.loads(line)["event"] for line in host.do("audit", "--type", kind, "-o", "json").splitlines()]
 
 
-def test_the_overview_names_what_is_wrong_and_leads_on_by_keyboard(page, address, host):
+def test_overview_shows_faults_and_supports_keyboard_navigation(page, address, host):
     go(page, address, "", "hello.localhost")
     assert page.run("return document.title") == "JACO: all is well: 1 deployment, 2 replicas"
     assert "problem" not in page.text() and "Live" in page.text()
@@ -153,7 +153,7 @@ def test_the_overview_names_what_is_wrong_and_leads_on_by_keyboard(page, address
     wait_for("its end, without a reload", lambda: "problem" not in page.text())
 
 
-def test_log_keeps_colours_but_no_control_characters_and_domains_stay_apart(page, address, host):
+def test_log_keeps_colours_without_control_characters_and_domain_links_are_spaced(page, address, host):
     compose = r"""services:
   web:
     image: jaco/test:1
@@ -198,7 +198,7 @@ def test_a_suggested_command_runs_from_the_page(page, address, host):
     wait_for("its end", lambda: "ready" in page.run("return document.querySelector('[aria-label=Nodes]').innerText"))
 
 
-def test_every_control_and_table_has_a_name(page, address):
+def test_every_control_and_table_has_an_accessible_name(page, address):
     for place in ("", "hello", "hello/logs", "hello/revisions", "hello/jobs", "hello/manifest"):
         go(page, address, place, "hello")
         wait_for("what it reads", lambda: "Reading" not in page.text())
@@ -209,7 +209,7 @@ def test_every_control_and_table_has_a_name(page, address):
         assert nameless == [], place
 
 
-def test_a_rollout_is_seen_as_it_goes_and_undone(page, address, host):
+def test_rollout_progress_is_shown_and_can_be_rolled_back(page, address, host):
     go(page, address, "hello", "hello-web-1")
     page.run("""window.seen = new Set();
         new MutationObserver(() => document.querySelectorAll('.rollout').forEach(
@@ -280,7 +280,7 @@ def screen(page):
     return "\n".join(line.rstrip() for line in text.split("\n"))
 
 
-def test_a_shell_has_a_terminal_and_ends_with_its_page(page, address, host):
+def test_shell_has_a_terminal_and_ends_when_its_dialog_closes(page, address, host):
     replica = wait_for("one that runs", lambda: host.running("hello/web", 3))[0]["id"]
     programs = lambda: host.do("exec", replica, "--", "ps", "-o", "args")   # noqa: E731
     open_shell(page, address, replica)
@@ -300,7 +300,7 @@ def test_a_shell_has_a_terminal_and_ends_with_its_page(page, address, host):
     assert "sleep 4001" in programs(), "a daemon is no part of the terminal"
 
 
-def test_a_terminal_shows_colours_letters_and_full_screens(page, address, host):
+def test_terminal_renders_colours_unicode_and_full_screen_programs(page, address, host):
     replica = wait_for("one that runs", lambda: host.running("hello/web", 3))[0]["id"]
     open_shell(page, address, replica)
     page.press(*r"clear; printf '\033[31mred\033[0m\033[5Cfar\033[7Dnear\n'; echo grün 日本 é", browser.ENTER)
@@ -357,7 +357,7 @@ def test_files_are_edited_planned_and_applied(page, address, host):
     assert "a$$b" in page.run("return document.getElementById('compose').value")
 
 
-def test_it_connects_again_by_itself(page, address, host):
+def test_page_reconnects_automatically(page, address, host):
     go(page, address, "", "hello.localhost")
     pid = host.pause("raftd")
     try:

@@ -81,7 +81,7 @@ def act(page, name, *keys):
     return said
 
 
-def test_everything_can_be_done_without_a_mouse(page, host):
+def test_every_action_works_without_a_mouse(page, host):
     host.apply(write_manifest(host, "hello", COMPOSE % "one", OVERLAY))
     host.apply(write_manifest(host, "hello", COMPOSE % "two", OVERLAY))
     first = max(one["number"] for one in host.get("history", "hello")) - 1
@@ -101,7 +101,7 @@ def test_everything_can_be_done_without_a_mouse(page, host):
     type_in_shell(page, host)
 
 
-def test_a_held_key_confirms_nothing(address):
+def test_held_enter_key_does_not_confirm_a_dialog(address):
     """In Firefox: chromedriver sends no repeated keys."""
     if not shutil.which("firefox-esr"):
         pytest.skip("needs firefox-esr")

@@ -45,7 +45,7 @@ def inside(host, script):
 
 
 @pytest.mark.parametrize("node", ["n1", "n2"])
-def test_a_tree_goes_there_and_comes_back(cluster, node, tmp_path):
+def test_cp_round_trips_a_directory_tree(cluster, node, tmp_path):
     host = getattr(cluster, node)
     tree = tmp_path / "tree"
     (tree / "deep").mkdir(parents=True)
@@ -64,7 +64,7 @@ def test_a_tree_goes_there_and_comes_back(cluster, node, tmp_path):
     assert r.returncode == 0 and (tmp_path / "deep" / "run").stat().st_mode & 0o777 == 0o750, r.stderr
 
 
-def test_a_file_by_another_name_and_streams(cluster, tmp_path):
+def test_cp_renames_files_and_streams_tar_archives(cluster, tmp_path):
     host = cluster.n1
     (tmp_path / "f").write_text("one\n")
     assert jaco(host, "cp", "f", "app/box:/data/g", cwd=tmp_path).returncode == 0
@@ -88,12 +88,12 @@ def test_a_file_by_another_name_and_streams(cluster, tmp_path):
     (("-", "app/box:/data"), 65, "not a tar archive"),
     (("app/box:/bin/busybox", "/dev/null"), 1, "neither a file nor a directory"),
 ])
-def test_what_cannot_be_copied_is_told(cluster, argv, code, text):
+def test_cp_reports_why_it_cannot_copy(cluster, argv, code, text):
     r = jaco(cluster.n1, "cp", *argv, stdin=b"this is no archive" * 100)
     assert r.returncode == code and text in r.stderr.decode(), r.stderr
 
 
-def test_it_is_in_the_audit_log(cluster):
+def test_cp_is_recorded_in_the_audit_log(cluster):
     jaco(cluster.n1, "cp", "app/box:/etc/hostname", "-")
     records = [json.loads(line)["event"] for line in
                cluster.n1.do("audit", "--type", "exec", "-o", "json").splitlines()]
@@ -111,7 +111,7 @@ def engine_volumes(cluster):
     return {v["Name"] for v in cluster.n2.api.call("GET", "/volumes")["Volumes"]}
 
 
-def test_a_volume_goes_out_and_comes_back(cluster):
+def test_volume_export_and_import_round_trip(cluster):
     host = cluster.n1
     inside(host, "rm -rf /data/*; echo one > /data/f; chown 33:34 /data; chmod 750 /data")
     before = started(host)
@@ -134,7 +134,7 @@ def test_a_volume_goes_out_and_comes_back(cluster):
     assert inside(host, "cat /data/*; stat -c '%u %g %a' /data") == "one\n33 34 750\n"
 
 
-def test_an_import_takes_no_change_back(cluster, tmp_path):
+def test_volume_import_does_not_revert_a_concurrent_apply(cluster, tmp_path):
     host = cluster.n1
     (tmp_path / "f").write_text("four\n")
     made = subprocess.run(["tar", "-C", str(tmp_path), "-c", "."], capture_output=True, check=True).stdout
@@ -152,7 +152,7 @@ def test_an_import_takes_no_change_back(cluster, tmp_path):
     assert inside(host, "cat /data/f; echo $SINCE") == "four\nthen\n"
 
 
-def test_data_of_another_node_is_not_left_behind_unasked(cluster):
+def test_volume_import_is_refused_when_two_nodes_have_the_volume(cluster):
     """runtimed looks at all volumes when it starts, and else twice a minute."""
     name = next(m["Name"] for m in cluster.n2.containers(jaco__deployment="app")[0]["Mounts"] if m["Type"] == "volume")
     labels = cluster.n2.api.call("GET", "/volumes/" + name)["Labels"]
@@ -165,7 +165,7 @@ def test_data_of_another_node_is_not_left_behind_unasked(cluster):
     wait_for("one to be seen", lambda: b"2 nodes" not in jaco(cluster.n1, "volume", "import", "app/data").stderr)
 
 
-def test_a_volume_is_filled_from_an_archive_made_elsewhere(cluster, tmp_path):
+def test_volume_import_accepts_a_plain_tar_archive(cluster, tmp_path):
     (tmp_path / "f").write_text("three\n")
     made = subprocess.run(["tar", "-C", str(tmp_path), "-c", "."], capture_output=True, check=True).stdout
     r = jaco(cluster.n2, "volume", "import", "app/data", "--wait", stdin=made)
@@ -180,6 +180,6 @@ def test_a_volume_is_filled_from_an_archive_made_elsewhere(cluster, tmp_path):
     assert inside(cluster.n1, "cat /data/*") == "three\n"
 
 
-def test_a_volume_that_is_not_there(cluster):
+def test_volume_export_reports_an_unknown_volume_or_deployment(cluster):
     assert b"app has no volume nothing" in jaco(cluster.n1, "volume", "export", "app/nothing").stderr
     assert b"there is no deployment gone" in jaco(cluster.n1, "volume", "export", "gone/data").stderr

@@ -111,7 +111,7 @@ def volumes(host):
     return {v["Name"] for v in host.api.call("GET", "/volumes")["Volumes"]}
 
 
-def test_data_takes_its_services_along(cluster):
+def test_volume_move_also_moves_its_services(cluster):
     n1, target = cluster.n1, elsewhere(cluster)
     inside(n1, "echo one > /data/f; chown 33:34 /data /data/f; echo two > /more/f")
     old = cluster.mounted("app-db-0", "/data")[1]
@@ -220,7 +220,7 @@ def kill(cluster, one, victim):
 @pytest.mark.parametrize("phase,victims", [(phase, victim) for phase in ("fill", "hold")
                                            for victim in ("source", "leader", "target")] +
                          [("watch", "source leader target")])
-def test_no_row_is_lost_whoever_is_killed(cluster, phase, victims):
+def test_move_loses_no_row_when_any_participant_is_killed(cluster, phase, victims):
     one = Move(cluster)
     with one.stopped_in(phase):
         for victim in victims.split():
@@ -240,7 +240,7 @@ def test_a_move_that_is_cancelled_or_loses_its_target_changes_nothing(cluster):
     assert not one.outcome()
 
 
-def test_the_new_node_has_the_image_before_the_service_stops(cluster):
+def test_target_node_has_the_image_before_the_service_stops(cluster):
     one = Move(cluster)
     made = one.source.api.call("POST", "/containers/create", {"Image": "jaco/test:1"})["Id"]
     one.source.api.call("POST", "/commit?repo=rare&tag=1&container=" + made)
@@ -253,7 +253,7 @@ def test_the_new_node_has_the_image_before_the_service_stops(cluster):
     assert one.outcome()
 
 
-def test_a_volume_that_is_added_during_the_copy_is_not_left_behind(cluster):
+def test_volume_added_during_the_copy_fails_the_move(cluster):
     one = Move(cluster)
     with one.stopped_in("hold"):
         more = ROWS.replace('"data:/data"', '"data:/data", "more:/more"').replace("data: {}", "data: {}, more: {}")
@@ -263,7 +263,7 @@ def test_a_volume_that_is_added_during_the_copy_is_not_left_behind(cluster):
     one.third.apply(write_rows(one.third, ROWS))
 
 
-def test_the_old_node_does_not_write_after_a_power_cut_that_made_it_forget_the_move(cluster):
+def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
     """Its saved view and raftd's state are from before the move, and it cannot reach the others."""
     one = Move(cluster)
     source, kept = one.source, one.source.dir + "/kept"
@@ -296,7 +296,7 @@ def test_the_old_node_does_not_write_after_a_power_cut_that_made_it_forget_the_m
     cluster.wait_state(source.name, "ready")
 
 
-def test_what_the_image_keeps_without_a_name_is_asked_for(cluster):
+def test_move_and_drain_warn_about_anonymous_volumes(cluster):
     n1 = cluster.n1
     n1.apply(write_manifest(n1, "kept", "services: {db: {image: 'jaco/store:1', volumes: ['more:/more']}, "
                             "kv: {image: 'jaco/store:1'}}\nvolumes: {more: {}}\n", "deployment: kept\nacme: off\n"))
@@ -310,7 +310,7 @@ def test_what_the_image_keeps_without_a_name_is_asked_for(cluster):
     n1.delete("kept")
 
 
-def test_what_does_not_run_there_goes_back(cluster):
+def test_move_is_reverted_when_the_service_fails_on_the_target(cluster):
     n1, target = cluster.n1, elsewhere(cluster)
     home = places(n1)
     inside(n1, "hostname -i | cut -d. -f3 > /data/home; touch /data/picky")
@@ -325,12 +325,12 @@ def test_what_does_not_run_there_goes_back(cluster):
     (("app/data", "n9"), "there is no node n9"),
     (("app", "n2"), "is not DEPLOYMENT/VOLUME"),
 ])
-def test_what_cannot_move_is_told(cluster, argv, text):
+def test_impossible_move_is_refused_with_a_reason(cluster, argv, text):
     r = move(cluster.n1, *argv)
     assert r.returncode and text in r.stderr, r.stderr
 
 
-def test_data_on_a_server_stays_in_use(cluster):
+def test_nfs_volume_is_not_replaced_by_a_local_copy(cluster):
     """Whoever made the volume: the compose file says nothing of one that is external."""
     n1 = cluster.n1
     for host in cluster.hosts:
@@ -355,7 +355,7 @@ def test_data_on_a_server_stays_in_use(cluster):
     n1.delete("far")
 
 
-def test_where_it_may_not_go(cluster):
+def test_move_that_violates_placement_constraints_is_refused(cluster):
     n1 = cluster.n1
     compose = APP.replace("  reader:", "    deploy: {placement: {constraints: [node.labels.disk == ssd]}}\n  reader:")
     n1.do("node", "label", places(n1)["app-db-0"], "disk=ssd")
@@ -364,7 +364,7 @@ def test_where_it_may_not_go(cluster):
     assert r.returncode and "db cannot move to" in r.stderr and "disk == ssd" in r.stderr, r.stderr
 
 
-def test_a_volume_with_a_name_goes_as_well(cluster):
+def test_volume_with_an_explicit_name_can_be_moved(cluster):
     n1 = cluster.n1
     books = write_manifest(n1, "books", BOOKS, "deployment: books\nacme: off\n")
     n1.apply(books)

@@ -48,7 +48,7 @@ def run(host, *argv, stdin=b"", ref="app/box"):
 
 
 @pytest.mark.parametrize("node", ["n1", "n2"])
-def test_streams_and_status(cluster, node):
+def test_exec_forwards_streams_and_exit_status(cluster, node):
     host = getattr(cluster, node)
     r = run(host, ["sh", "-c", "echo $NAME; echo oops >&2; exit 7"])
     assert (r.returncode, r.stdout, r.stderr) == (7, b"far\n", b"oops\n")
@@ -61,7 +61,7 @@ def test_streams_and_status(cluster, node):
     assert r.stdout == b"33\n/tmp\n1 2\n"
 
 
-def test_what_reads_nothing_holds_the_writer_back(cluster):
+def test_exec_applies_backpressure_to_stdin(cluster):
     with open("/dev/zero", "rb") as zero:
         r = subprocess.run(cluster.n1.enter("sh", "-c", "head -c 200000000 | %s --root %s exec app/box -- "
                                             "sh -c 'sleep 1; head -c 5 | wc -c'" % (JACO, cluster.n1.root)),
@@ -69,7 +69,7 @@ def test_what_reads_nothing_holds_the_writer_back(cluster):
     assert (r.stdout, r.returncode) == (b"5\n", 0)
 
 
-def test_what_cannot_be_run_is_told(cluster):
+def test_exec_reports_an_unknown_program_replica_or_service(cluster):
     assert run(cluster.n1, ["/no/such"]).returncode in (126, 127)
     r = run(cluster.n1, ["true"], ref="app/box/7")
     assert r.returncode == 66 and b"no replica app/box/7" in r.stderr
@@ -77,7 +77,7 @@ def test_what_cannot_be_run_is_told(cluster):
     assert b"unknown_service" in r.stderr
 
 
-def test_a_terminal_with_its_size_and_signals(cluster):
+def test_exec_terminal_forwards_size_and_signals(cluster):
     terminal = Terminal(cluster.n1, "exec", "app/box/0", "--", "sh")
     before = termios.tcgetattr(terminal.slave)
     terminal.expect("# ")
@@ -96,7 +96,7 @@ def test_a_terminal_with_its_size_and_signals(cluster):
     assert termios.tcgetattr(terminal.slave)[3] & termios.ICANON and before
 
 
-def test_a_closed_window_leaves_no_shell_behind(cluster):
+def test_shell_ends_when_the_client_is_killed(cluster):
     terminal = Terminal(cluster.n1, "exec", "app/box/0", "--", "sh")
     terminal.expect("# ")
     terminal.type("echo pid $$\n")
@@ -110,7 +110,7 @@ def once(host, *argv, stdin=b"", ref="app/box", **kw):
                           input=stdin, capture_output=True, timeout=120, **kw)
 
 
-def test_a_command_in_a_container_of_its_own(cluster):
+def test_run_executes_a_command_in_a_one_off_container(cluster):
     made = {c["Id"] for c in cluster.n2.containers()}
     r = once(cluster.n1, "-e", "X=2", ["sh", "-c", "cat; echo $NAME $X; hostname -i; cat /proc/1/comm; exit 7"],
              stdin=b"in\n")
@@ -125,7 +125,7 @@ def test_a_command_in_a_container_of_its_own(cluster):
     wait_for("it to be removed", lambda: {c["Id"] for c in cluster.n2.containers()} == made)
 
 
-def test_a_container_of_its_own_goes_with_who_wanted_it(cluster):
+def test_one_off_container_is_removed_when_the_client_is_killed(cluster):
     made = {c["Id"] for c in cluster.n2.containers()}
     child = begin(*cluster.n1.enter(JACO, "--root", cluster.n1.root, "run", "app/box", "--", "sh", "-c",
                                     "echo runs; exec sleep 1000"), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
@@ -134,7 +134,7 @@ def test_a_container_of_its_own_goes_with_who_wanted_it(cluster):
     wait_for("it to be removed", lambda: {c["Id"] for c in cluster.n2.containers()} == made)
 
 
-def test_a_port_of_a_far_container(cluster):
+def test_port_forward_reaches_a_container_on_another_node(cluster):
     host = cluster.n1
     child = begin(*host.enter(JACO, "--root", host.root, "port-forward", "app/box", "0:8080"), stdout=subprocess.PIPE,
                   text=True)
@@ -146,7 +146,7 @@ def test_a_port_of_a_far_container(cluster):
     assert child.wait(60) == 0
 
 
-def test_who_may_and_who_did(cluster):
+def test_exec_checks_token_permissions_and_is_audited(cluster):
     host = cluster.n1
     ca = host.root + "/lib/raftd/ca.crt"
 

@@ -67,7 +67,7 @@ def wait_until_it_waits(host, name):
     assert not host.containers(jaco__deployment=name)
 
 
-def test_a_removed_volume_is_restored_or_given_up(host):
+def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
     apply(host, "shop")
     inside(host, "shop", "echo good > /data/rows")
     back_up(host, "shop")
@@ -114,7 +114,7 @@ def test_a_database_does_not_start_on_its_missing_volume_when_it_is_restored(hos
     host.do("delete", "books", "--yes", "--wait")
 
 
-def test_the_backups_of_deleted_volumes_are_offered(host):
+def test_backups_of_deleted_volumes_are_offered_for_restore(host):
     apply(host, "blog")
     inside(host, "blog", "echo good > /data/rows")
     back_up(host, "blog")
@@ -148,7 +148,7 @@ def test_a_directory_that_is_restored_while_stopped_stays_expected(host):
     host.do("delete", "album", "--yes", "--wait")
 
 
-def test_a_directory_is_expected_by_a_state_that_knows_of_no_backup(host):
+def test_directory_is_expected_after_restoring_state_older_than_its_backup(host):
     """The last test of the file: the host becomes another cluster."""
     directory = host.dir + "/uploads"
     apply(host, "files", directory)

@@ -62,7 +62,7 @@ def test_full_storage_fails_an_endless_dump_and_stays_readable(host, place):
     assert host.do("backup", "restore", "shop/db", "--output", "-") == "good\n"
 
 
-def test_storage_that_went_away_fails_a_backup_with_its_error(host):
+def test_unreachable_storage_fails_a_backup_with_its_error(host):
     address = "%s:8081" % host.address
     server = lab.begin(*host.enter("rclone", "serve", "restic", "--addr", address, host.dir + "/rest"),
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -38,7 +38,7 @@ def host():
         h.close()
 
 
-def test_the_engines_disk(host):
+def test_full_engine_disk_is_reported_and_containers_keep_running(host):
     """What runs goes on, and starts again when there is room, should it end meanwhile."""
     host.apply(apply(host, "ends"))
     before = [c["Id"] for c in host.containers(jaco__deployment="first")]
@@ -70,7 +70,7 @@ def refusal(host):
     return wait_for("a refusal", look)
 
 
-def test_the_only_nodes_own_disk(host):
+def test_full_state_disk_on_a_single_node_is_reported_and_recovers(host):
     before = [c["Id"] for c in host.containers(jaco__deployment="first")]
     host.fill(STATE)
     wait_for("it to be told", lambda: is_told(host, "n9: new containers get no address, its disk is full; free up",
@@ -90,7 +90,7 @@ def test_the_only_nodes_own_disk(host):
     assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
 
 
-def test_the_leaders_own_disk():
+def test_full_state_disk_on_the_leader_transfers_leadership():
     """The others have room, so the cluster goes on."""
     with Cluster(config=SWIFT, disks={"n1": {STATE: "48m"}}) as c:
         assert c.leader().name == "n1"
@@ -121,7 +121,7 @@ def build(host, image, mib):
     docker(host, "rm", made)
 
 
-def test_images_and_their_room():
+def test_old_images_are_pruned_for_space_and_an_oversized_image_fails_the_rollout():
     """Those of old revisions make way.  One that is too large fails the rollout, also under the name of before."""
     compose = "services: {web: {image: 'shop/web:%d'}}\n"
     app = ("deployment: shop\nacme: off\n"

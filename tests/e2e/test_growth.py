@@ -62,7 +62,7 @@ def hear_each_other(store, names):
     return True
 
 
-def test_who_is_there_has_little_to_say_about_a_join(hosts):
+def test_join_causes_little_gossip_from_existing_members(hosts):
     first, *others, last = hosts
     old = [h.name for h in hosts[:-1]]
     first.init()

@@ -52,7 +52,7 @@ def up(host):
     return {c["Labels"]["jaco.service"] for c in host.containers(jaco__deployment="nap")}
 
 
-def test_services_sleep_and_wake(alone):
+def test_idle_services_stop_and_start_on_demand(alone):
     """By a request, by a connection to a port and by restart.  An open connection keeps its service up."""
     with subprocess.Popen(alone.enter(sys.executable, "-c", HOLD), stdout=subprocess.PIPE) as client:
         assert b" 101 " in client.stdout.readline()

@@ -44,7 +44,7 @@ def running(cluster, name):
             for c in h.containers(jaco__deployment=name) if c["State"] == "running"}
 
 
-def test_what_one_node_has_runs_on_all(cluster):
+def test_image_on_one_node_runs_on_all_nodes(cluster):
     image = change(cluster.n2, "shop/web:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "one", COMPOSE % "shop/web:1", APP % "one")
     cluster.n1.apply(path)
@@ -61,7 +61,7 @@ def test_what_one_node_has_runs_on_all(cluster):
     cluster.n1.delete("one")
 
 
-def test_what_was_rebuilt_elsewhere_runs_after_an_apply(cluster):
+def test_image_rebuilt_on_another_node_runs_after_apply(cluster):
     """Its only replica is on another node, which has the image of before."""
     change(cluster.n1, "shop/moved:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "moved", (COMPOSE % "shop/moved:1").replace("3}", "1}"),
@@ -78,7 +78,7 @@ def test_what_was_rebuilt_elsewhere_runs_after_an_apply(cluster):
     cluster.n1.delete("moved")
 
 
-def test_what_was_named_here_last_is_not_replaced_by_what_others_built(cluster):
+def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
     """On the node of the replica, which had taken the one of before from another."""
     change(cluster.n1, "shop/back:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "back", (COMPOSE % "shop/back:1").replace("3}", "1}"),
@@ -107,7 +107,7 @@ def test_what_was_named_here_last_is_not_replaced_by_what_others_built(cluster):
     cluster.n1.delete("back")
 
 
-def test_a_good_image_after_a_bad_one_of_its_name(cluster):
+def test_fixed_image_replaces_a_broken_one_with_the_same_tag(cluster):
     """The first apply takes it, although the node of the replica was about to start the bad one."""
     change(cluster.n1, "shop/mended:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "mended", (COMPOSE % "shop/mended:1").replace("3}", "1}\n    expose: ['8080']"),
@@ -128,7 +128,7 @@ def came(cluster, name):
     return rows[0]["stats64"]["tx"]["bytes"]
 
 
-def test_when_the_giver_goes_the_next_one_gives(cluster, tmp_path):
+def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster, tmp_path):
     """150 MB that do not compress, on two nodes, over a slow wire to the third: what has come stays."""
     with open(tmp_path / "data", "wb") as f:
         for _ in range(150):
@@ -165,7 +165,7 @@ def test_when_the_giver_goes_the_next_one_gives(cluster, tmp_path):
         docker(host, "image", "rm", "shop/large:1")
 
 
-def test_layers_that_are_there_are_not_sent_again(cluster, tmp_path):
+def test_existing_layers_are_not_sent_again(cluster, tmp_path):
     """With Docker's classic store: containerd's wants them all."""
     is_classic = "containerd" not in docker(cluster.n1, "info", "-f", "{{.DriverStatus}}")
     (tmp_path / "data").write_bytes(os.urandom(20 << 20))
@@ -199,7 +199,7 @@ def other_store(host, is_classic):
 
 
 @pytest.mark.newer_engine                       # one with two stores
-def test_an_image_by_its_id_comes_once_to_another_store(cluster):
+def test_image_pinned_by_id_is_sent_once_to_a_different_image_store(cluster):
     """Where it has another id."""
     is_classic = "containerd" not in docker(cluster.n1, "info", "-f", "{{.DriverStatus}}")
     image = change(cluster.n1, "shop/known:1", "ENV NAME=known")
@@ -239,7 +239,7 @@ def build(host, path, engine, *more):
     return r.stdout
 
 
-def test_what_is_built_here_runs_there(cluster):
+def test_locally_built_image_runs_on_the_cluster(cluster):
     path = write_manifest(cluster.n1, "built", BUILT, APP % "built")
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
         f.write("FROM jaco/test:1\nARG SAYS\nENV SAYS=$SAYS\nCOPY page /data/page\n")
@@ -308,7 +308,7 @@ def test_a_token_for_one_deployment_builds_and_deploys_it(cluster):
     cluster.n1.delete("ci")
 
 
-def test_what_nobody_needs_goes(cluster):
+def test_prune_removes_unused_image_copies(cluster):
     mine = change(cluster.n1, "kept/mine:1", "ENV A=1")
     path = write_manifest(cluster.n1, "gone", COMPOSE % "kept/mine:1", APP % "gone")
     cluster.n1.apply(path)

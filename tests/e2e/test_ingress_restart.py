@@ -77,7 +77,7 @@ def check_restarts(place, *restarts):
     return transfers
 
 
-def test_supervise_restarts_it_and_leaves_no_process(host):
+def test_supervise_restarts_ingress_and_leaves_no_process(host):
     def servers():
         return subprocess.run(host.enter("pgrep", "-f", "jaco-proxyd --root " + host.root), capture_output=True,
                               text=True).stdout.split()
@@ -127,7 +127,7 @@ def fail_to_start(machine):
     machine.run("rm -r %s && systemctl daemon-reload && systemctl restart jaco-proxyd" % drop_in)
 
 
-def test_systemd_restarts_it_and_leaves_no_process(machine):
+def test_systemd_restarts_ingress_and_leaves_no_process(machine):
     before = machine.run(SOCKETS).split()
     assert len(before) == 4
     check_restarts(Network(machine), lambda: machine.run("systemctl restart jaco.target jaco-proxyd.service"),

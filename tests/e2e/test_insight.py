@@ -68,7 +68,7 @@ def explained(host, name, code):
 
 
 @pytest.mark.parametrize("name", FAULTS)
-def test_a_deployment_with_a_fault(host, name):
+def test_explain_and_status_name_the_root_cause_of_a_fault(host, name):
     _, asked, code, root, remedy = FAULTS[name]
     told = explained(host, asked, code)
     assert root in told["chain"][0]["what"] and remedy in told["remedy"], told
@@ -77,7 +77,7 @@ def test_a_deployment_with_a_fault(host, name):
     assert cause in row["reason"], (row, told)
 
 
-def test_a_published_port_that_another_program_has(host):
+def test_explain_reports_a_published_port_in_use(host):
     begin(*host.enter("python3", "-m", "http.server", "16001"))
     wait_for("the other program", lambda: "16001" in sh(*host.enter("ss", "-ltn")))
     host.do("apply", write_manifest(host, "port", WEB + "    ports: ['16001:8080']\n", "deployment: port\nacme: off\n"),
@@ -96,7 +96,7 @@ def metrics(host):
     return sh(*host.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics"))
 
 
-def test_the_node_tells_the_numbers_of_all_daemons_and_the_page_names_them(host, fine):
+def test_metrics_cover_all_daemons_and_are_documented(host, fine):
     wait_for("the route", lambda: host.http("fine.localhost")[0] == 200)
     text = metrics(host)
     assert re.findall(r'^jaco_raftd_daemon_up\{daemon="([\w-]+)"\} 1$', text, re.M) == [
@@ -110,7 +110,7 @@ def test_the_node_tells_the_numbers_of_all_daemons_and_the_page_names_them(host,
     assert len(names) > 100 and not missing, missing
 
 
-def test_top_shows_what_a_request_and_a_container_cost(host, fine):
+def test_top_shows_route_traffic_and_container_usage(host, fine):
     def seen():
         host.http("fine.localhost")
         report = host.get("top")
@@ -123,7 +123,7 @@ def test_top_shows_what_a_request_and_a_container_cost(host, fine):
     assert re.search(r"^fine-web-0 +n1 +[\d.]+% ", host.do("top"), re.M)
 
 
-def test_the_past_is_told_in_order(host, fine):
+def test_events_are_listed_in_time_order(host, fine):
     explained(host, "ends/web", "restart_exhausted")
     told = host.do("events", "ends", "--since", "1h")
     assert "fine" not in told and re.search(r"(?s)replica ends-web-0@n1 .*status 3.*failed", told), told
@@ -133,7 +133,7 @@ def test_the_past_is_told_in_order(host, fine):
     assert "not a time" in host.jaco("events", "--since", "tomorrow").stderr
 
 
-def test_a_token_for_one_deployment_reads_its_past_and_no_other(host, fine):
+def test_deployment_token_reads_only_its_own_events(host, fine):
     explained(host, "ends/web", "restart_exhausted")
     token = host.get("token", "issue", "--name", "past", "--deployment", "fine", "--context")["context"]
     told = subprocess.run(host.enter(JACO, "events", "--since", "1h"), capture_output=True, text=True, timeout=120,
@@ -141,7 +141,7 @@ def test_a_token_for_one_deployment_reads_its_past_and_no_other(host, fine):
     assert "replica fine-web-0@n1" in told and "deployment fine" in told and "ends" not in told, told
 
 
-def test_a_long_past_is_told_whole_and_torn_lines_are_skipped(host):
+def test_long_event_log_is_listed_completely_and_torn_lines_are_skipped(host):
     lines = ["%d\treplica old-web-%d\trunning\n" % (1000 + i // 7, i) for i in range(10000)]
     with open(host.root + "/lib/hookd/events.old", "w") as f:
         f.writelines(lines[:5000] + ["12\ttorn\n", "\n"] + lines[5000:])
@@ -149,7 +149,7 @@ def test_a_long_past_is_told_whole_and_torn_lines_are_skipped(host):
     assert [line.split()[3] for line in told.splitlines()] == ["old-web-%d" % i for i in range(10000)]
 
 
-def test_the_record_keeps_its_size(host):
+def test_event_log_is_rotated_at_its_size_limit(host):
     path = host.root + "/lib/hookd/events"
     with open(path, "a") as f:
         f.write("x" * (8 << 20) + "\n")
@@ -204,7 +204,7 @@ def test_apply_updates_a_line_for_each_service(host):
     ("volume move --timeout 5m x/y", ["n1"], ["fine"]),
     ("node", ["drain", "list"], ["n1"]),
 ])
-def test_completion_offers_what_the_command_takes(host, fine, words, offered, others):
+def test_completion_offers_the_arguments_of_the_command(host, fine, words, offered, others):
     found = host.do("complete", "--", *words.split()).split()
     assert set(offered) <= set(found) and not set(others) & set(found), found
     assert "--context" in host.do("complete", "--current", "-", "--", *words.split()).split()
@@ -223,7 +223,7 @@ def test_apply_reports_the_requests_during_the_rollout(host, fine):
     assert "all replicas are running" in host.do("rollback", "fine", "--wait")
 
 
-def test_a_worker_that_the_kernel_kills_for_memory_is_told(host):
+def test_oom_killed_worker_process_is_reported(host):
     """Its container keeps running, and answers."""
     host.apply(write_manifest(host, "small", WEB + "    mem_limit: 32m\n", "deployment: small\nacme: off\n"))
     assert host.exec("small-web-0", "sh", "-c", "x=aaaaaaaa; while :; do x=$x$x; done")[0] == 137
@@ -232,14 +232,14 @@ def test_a_worker_that_the_kernel_kills_for_memory_is_told(host):
     assert host.running("small/web", 1) and "small needs attention" in host.do("status", "small")
 
 
-def test_what_would_be_missing_without_the_only_node(host, fine):
+def test_status_without_the_only_node_predicts_quorum_loss(host, fine):
     report = host.get("status", "--without", "n1")
     row, = [r for r in report["replicas"] if r["id"] == "fine-web-0"]
     assert row["code"] == "quorum_lost" and "to" not in row
     assert host.jaco("status", "--without", "n9").returncode == 66
 
 
-def test_a_paused_container_and_an_engine_that_is_gone(host, fine):
+def test_explain_reports_a_paused_container_and_a_stopped_engine(host, fine):
     assert host.get("explain", "fine")["well"] and host.get("explain", "fine.localhost")["well"]
     container, = host.containers(jaco__deployment="fine")
     subprocess.run(["docker", "-H", "unix://" + host.socket, "pause", container["Id"]], check=True,
@@ -258,7 +258,7 @@ def test_a_paused_container_and_an_engine_that_is_gone(host, fine):
     wait_for("the node to be well", lambda: host.get("explain", "n1")["well"])
 
 
-def test_a_name_of_nothing(host):
+def test_explain_rejects_an_unknown_name(host):
     r = host.jaco("explain", "nobody")
     assert r.returncode == 66 and "no deployment, service, replica, node or domain" in r.stderr
     assert host.jaco("explain", "node", "nobody").returncode == 66

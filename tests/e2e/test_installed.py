@@ -92,7 +92,7 @@ def site(tmp_path_factory):
         made.close()
 
 
-def test_the_installed_command_installs_its_own_version_without_its_configuration(site):
+def test_installed_cli_installs_its_own_version_without_its_configuration(site):
     rows = json.loads(site.laptop.must("server", "list", "-o", "json"))
     assert [(r["node"], r["package"].split("~")[0]) for r in rows] == [("m1", "1.0+1"), ("m2", "1.0+1")]
     assert "only here" not in site.servers[1].run("cat /etc/jaco/jacod.yaml")
@@ -191,7 +191,7 @@ def test_a_rejected_push_changes_no_file_of_the_running_containers(site):
     check(site, "three", "a", "b")
 
 
-def test_a_link_that_a_container_leaves_is_not_mounted(site):
+def test_symlink_created_by_a_container_is_not_mounted(site):
     site.servers[0].run("cd %sapp/files; d=$(echo */root/src/uploads/photo); d=${d%%/*}; mv $d $d.moved; ln -s /etc $d"
                         % REPOSITORIES)
     status, output = site.push("app", "app", {"config/settings": "light\n", "jaco.yaml": APP["jaco.yaml"]})

@@ -105,7 +105,7 @@ def addresses(host, replica):
     return known["address"], known.get("address6")
 
 
-def test_written_addresses_are_kept_on_a_node_alone(alone):
+def test_static_addresses_are_kept_on_a_single_node(alone):
     said = alone.apply(write_manifest(alone, "lan", LAN, "deployment: lan\n"))
     assert "ipv6" not in said
     assert addresses(alone, "lan-dns-0") == ("10.42.42.53", "fd12:3456:789a::53")
@@ -113,7 +113,7 @@ def test_written_addresses_are_kept_on_a_node_alone(alone):
     wait_for("an answer", lambda: reaches(alone, "lan-web-0", "fd12:3456:789a::53"))
 
 
-def test_a_network_has_ipv6_if_it_asks_for_it(alone):
+def test_network_has_ipv6_only_when_enabled(alone):
     alone.apply(write_manifest(alone, "plain", PLAIN, "deployment: plain\n"))
     subnet = record(alone, "/subnet/plain/_default/alone")
     ipv4, ipv6 = addresses(alone, "plain-web-0")
@@ -123,7 +123,7 @@ def test_a_network_has_ipv6_if_it_asks_for_it(alone):
     assert addresses(alone, "plain-old-0")[1] is None
 
 
-def test_a_default_route_of_an_advertisement_is_kept(ipv6_only):
+def test_default_route_from_router_advertisement_is_kept(ipv6_only):
     """Linux ignores advertisements once an engine has switched on forwarding, unless it is told not to."""
     n1 = ipv6_only.n1
     path = write_manifest(n1, "silent", SILENT, "deployment: silent\n")
@@ -136,7 +136,7 @@ def test_a_default_route_of_an_advertisement_is_kept(ipv6_only):
     assert addresses(n1, "silent-web-0")[1] and default_route(n1)
 
 
-def test_containers_on_an_ipv6_only_node_reach_the_world(ipv6_only):
+def test_containers_on_an_ipv6_only_node_reach_external_hosts(ipv6_only):
     """But not from an internal network."""
     wait_for("an answer", lambda: reaches(ipv6_only.n1, "silent-web-0", OUTSIDE))
     assert not reaches(ipv6_only.n1, "silent-db-0", OUTSIDE)

@@ -47,7 +47,7 @@ def test_a_service_is_reached_over_ipv6_on_the_other_node(cluster):
     assert resolve(cluster, "blog-web-0", "web.shop") == set()
 
 
-def test_another_deployment_is_not(cluster):
+def test_other_deployments_are_unreachable_over_ipv6(cluster):
     for blog in ("blog-web-0", "blog-web-1"):
         for shop in ("shop-web-0", "shop-web-1"):
             (address,) = resolve(cluster, shop, shop + ".shop")
@@ -79,7 +79,7 @@ def python(cluster, replica, code, *argv):
                             stdout=subprocess.PIPE, text=True)
 
 
-def test_tcp_passes_a_path_that_is_narrower_one_way(cluster):
+def test_tcp_works_with_an_asymmetric_path_mtu(cluster):
     """1320 bytes leave less in the tunnel than the 1280 that ICMPv6 can tell."""
     where = {node: replica for replica, node in cluster.where("shop/web").items()}
     for host in cluster:    # a veth pair would pass many segments as one large packet

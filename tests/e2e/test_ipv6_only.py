@@ -67,7 +67,7 @@ def test_three_servers_become_a_cluster(fleet):
     assert fleet.machines[0].run("cat /etc/sysctl.d/60-jaco-eth0.conf") == "net/ipv6/conf/eth0/accept_ra = 2\n"
 
 
-def test_an_application_is_served(fleet):
+def test_application_is_served_by_every_node(fleet):
     """Nodes without a replica serve it too, and only to the networks in `allow`."""
     fleet.push("jaco/test:1")
     fleet.laptop.must("apply", fleet.write("hello", COMPOSE, OVERLAY), "--wait")
@@ -94,7 +94,7 @@ def test_ssh_and_metrics_are_served_at_management_addresses(fleet):
         assert machine.run("nsenter -t %s -n curl -s -m 1 %s; echo $?" % (pid, url)) == "28\n", "a timeout"
 
 
-def test_images_and_data_travel_between_the_servers(fleet):
+def test_images_and_volumes_are_transferred_between_servers(fleet):
     """An image that one engine has, and the volume of a service that moves."""
     first = fleet.machines[0]
     first.run("docker tag jaco/test:1 jaco/far:1")
@@ -125,7 +125,7 @@ def test_a_lost_leader_is_replaced(fleet):
     wait_for(lost, lambda: fleet.nodes()[lost] == "ready")
 
 
-def test_a_context_with_a_token_leads_to_ipv6_addresses(fleet):
+def test_token_context_connects_to_ipv6_addresses(fleet):
     line = fleet.machines[1].run("jaco token issue --name ci --context").split()[-1]
     fleet.laptop.must("context", "import", line, "--name", "ci")
     assert "[%s2]:7000" % NET in fleet.laptop.must("context", "list")

@@ -45,7 +45,7 @@ def history(host, job):
     return host.get("job", "history", "app/" + job)
 
 
-def test_a_run_by_hand_has_the_services_environment_and_volumes(host):
+def test_manual_run_has_the_environment_and_volumes_of_its_service(host):
     for n in ("1", "2"):
         r = host.jaco("run", "app/backup")
         assert (r.returncode, r.stdout) == (0, "near\n%s\n" % n), r.stderr
@@ -57,7 +57,7 @@ def test_a_run_by_hand_has_the_services_environment_and_volumes(host):
         v["used_by"] for v in host.get("get", "volumes", "app")] == ["app-box-0"])
 
 
-def test_a_run_that_fails_is_told(host):
+def test_failed_run_is_reported(host):
     r = host.jaco("run", "app/broken")
     assert r.returncode == 3 and "no room" in r.stderr
     run = history(host, "broken")[0]
@@ -69,7 +69,7 @@ def test_a_run_that_fails_is_told(host):
     assert jobs["app/broken"]["result"] == "failed" and jobs["app/backup"]["result"] == "succeeded"
 
 
-def test_a_run_that_is_stopped_for_a_copy_begins_again(host):
+def test_run_stopped_for_a_volume_export_is_restarted(host):
     run = subprocess.Popen(host.enter(JACO, "--root", host.root, "run", "app/slow"), stdout=subprocess.PIPE, text=True)
     assert run.stdout.readline() == "begun\n"
     copy = subprocess.run(host.enter(JACO, "--root", host.root, "volume", "export", "app/data"), capture_output=True)
@@ -80,7 +80,7 @@ def test_a_run_that_is_stopped_for_a_copy_begins_again(host):
     assert [r["state"] for r in history(host, "slow")] == ["succeeded"]
 
 
-def test_a_job_is_no_service(host):
+def test_service_commands_reject_jobs_and_run_rejects_services(host):
     for argv in (["scale", "app/often", "2"], ["restart", "app/often"]):
         r = host.jaco(*argv)
         assert r.returncode == 65 and "To run it now: jaco run app/often" in r.stderr
@@ -89,7 +89,7 @@ def test_a_job_is_no_service(host):
     assert host.jaco("run", "app/nothing").returncode == 66
 
 
-def test_a_schedule_comes_round_and_old_logs_go(host):
+def test_job_runs_on_schedule_and_old_containers_are_removed(host):
     """The last one here: it waits for what began with the deployment."""
     wait_for("two runs by the schedule", lambda: len(history(host, "often")) >= 2, 180)
     runs = history(host, "often")

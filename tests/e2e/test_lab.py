@@ -13,7 +13,7 @@ mount --rbind "$2" tmp && ln -s usr/lib64 lib64 && pivot_root . old && cd / && e
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root: mount namespaces")
-def test_a_host_ends_its_containers_and_nobody_who_copied_its_mounts(tmp_path):
+def test_host_cleanup_kills_only_its_own_containers(tmp_path):
     """Another test's daemons have mounts of their own, with a copy of all that there were at their start, and its
     containers may have the directory in which all hosts are."""
     path, other = str(tmp_path / "host"), str(tmp_path / "other")

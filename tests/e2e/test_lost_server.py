@@ -17,7 +17,7 @@ from test_saved_data import APP, OVERLAY, inside
 pytestmark = pytest.mark.newer_engine
 
 
-def test_data_of_a_lost_server_comes_back_on_another():
+def test_data_of_a_lost_server_is_restored_on_another():
     with Cluster(count=3) as cluster:
         first = cluster.n1
         for each in (cluster.n1, cluster.n2, cluster.n3):
@@ -60,7 +60,7 @@ def items(host):
                                              if status == 200])[0]
 
 
-def test_an_application_comes_back_without_its_source(tmp_path):
+def test_application_is_restored_without_its_source_or_registry(tmp_path):
     """All servers are lost, no registry has its image, and there are two new servers."""
     storage, recovery, source = (str(tmp_path / name) for name in ("storage", "recovery", "shop"))
     shutil.copytree(os.path.join(lab.TOP, "contrib", "examples", "shop"), source)

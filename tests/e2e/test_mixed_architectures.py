@@ -20,7 +20,7 @@ def cluster():
         yield made
 
 
-def test_what_is_built_here_runs_on_nodes_of_its_architecture(cluster):
+def test_built_image_runs_only_on_nodes_of_its_architecture(cluster):
     path = write_manifest(cluster.n1, "mixed", "services: {web: {build: .}}\n", "deployment: mixed\nacme: off\n")
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
         f.write("FROM jaco/test:1\nENV SAYS=mixed\n")

@@ -214,7 +214,7 @@ def test_follow_tag_replaces_an_image_that_never_worked(host, tmp_path):
     host.delete("broken")
 
 
-def test_push_sends_what_was_built_to_the_registry(host, tmp_path):
+def test_push_sends_the_built_image_to_the_registry(host, tmp_path):
     compose = "services: {web: {build: ., image: '%s'}}\n"
     (tmp_path / "compose.yaml").write_text(compose % "shop-web")
     (tmp_path / "jaco.yaml").write_text("deployment: shop\n")

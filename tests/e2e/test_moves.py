@@ -75,7 +75,7 @@ services:
 """
 
 
-def test_a_node_gets_its_share_when_asked(cluster):
+def test_rebalance_moves_replicas_to_an_uncordoned_node(cluster):
     cluster.n1.do("node", "cordon", "n3")
     cluster.n1.apply(write_manifest(cluster.n1, "even", WEB, FOUR))
     before = cluster.where("even")
@@ -102,7 +102,7 @@ def has_heard_of_its_fence(host, key):
     return record["generations"] and not any("fence_before" in g for g in record["generations"])
 
 
-def test_a_node_that_has_not_heard_of_single_keeps_it(cluster, tmp_path):
+def test_single_replica_never_runs_twice_when_its_node_has_a_stale_view(cluster, tmp_path):
     log = str(tmp_path / "log")
     os.chmod(tmp_path, 0o777)
     cluster.n1.apply(write_manifest(cluster.n1, "late", (APP % tmp_path).replace("one:", "late:"),
@@ -128,7 +128,7 @@ def test_a_node_that_has_not_heard_of_single_keeps_it(cluster, tmp_path):
     other.delete("late")
 
 
-def test_one_that_fails_where_it_moved_ends_before_the_old_one_returns(cluster, tmp_path):
+def test_failed_replacement_stops_before_the_old_replica_restarts(cluster, tmp_path):
     """Its container needs a while for that, and is never healthy there."""
     log = str(tmp_path / "log")
     os.chmod(tmp_path, 0o777)
@@ -152,7 +152,7 @@ def test_one_that_fails_where_it_moved_ends_before_the_old_one_returns(cluster, 
 
 
 @pytest.mark.parametrize("name,words", [("lone", "name: lone, single: true"), ("free", "name: free")])
-def test_a_dead_engine_keeps_what_runs_and_gives_away_what_has_ended(cluster, tmp_path, name, words):
+def test_replica_of_a_dead_engine_is_rescheduled_only_after_it_exits(cluster, tmp_path, name, words):
     """Nobody can stop a container whose engine was killed; when it has ended by itself the kernel tells,
     also a runtimed that was started since."""
     path, log = "%s/%s" % (name, name), str(tmp_path / "log")
@@ -180,7 +180,7 @@ def test_a_dead_engine_keeps_what_runs_and_gives_away_what_has_ended(cluster, tm
     cluster.n1.delete(name)
 
 
-def test_never_two_writers(cluster, tmp_path):
+def test_network_partition_never_causes_two_writers(cluster, tmp_path):
     log = str(tmp_path / "log")
     os.chmod(tmp_path, 0o777)
     cluster.n1.apply(write_manifest(cluster.n1, "app", APP % tmp_path, SINGLE))

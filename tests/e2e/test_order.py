@@ -56,7 +56,7 @@ def started(host, service):
     return row["container"], host.api.inspect(row["container"])["State"]["StartedAt"]
 
 
-def test_a_database_outlives_who_saves_in_it(alone, tmp_path):
+def test_database_stops_after_its_dependents(alone, tmp_path):
     (tmp_path / "out").mkdir()
     folder = write(tmp_path, "saves", SAVES % (tmp_path / "out"))
     alone.do("apply", folder, "--wait")
@@ -65,7 +65,7 @@ def test_a_database_outlives_who_saves_in_it(alone, tmp_path):
     assert "saves" not in alone.do("get", "deployments")
 
 
-def test_what_a_revision_takes_out_ends_in_order(alone, tmp_path):
+def test_removed_services_stop_in_dependency_order(alone, tmp_path):
     (tmp_path / "out").mkdir()
     rest = "  rest: {image: jaco/hello:1}\n"
     folder = write(tmp_path, "less", SAVES % (tmp_path / "out") + rest)
@@ -77,7 +77,7 @@ def test_what_a_revision_takes_out_ends_in_order(alone, tmp_path):
     alone.delete("less")
 
 
-def test_what_is_applied_right_after_a_delete_begins_anew(alone, tmp_path):
+def test_apply_right_after_delete_creates_new_containers_in_order(alone, tmp_path):
     (tmp_path / "out").mkdir()
     folder = write(tmp_path, "again", SAVES % (tmp_path / "out"))
     alone.do("apply", folder, "--wait")
@@ -90,7 +90,7 @@ def test_what_is_applied_right_after_a_delete_begins_anew(alone, tmp_path):
     alone.delete("again")
 
 
-def test_the_old_web_stays_while_the_migration_fails(alone, tmp_path):
+def test_old_replica_keeps_running_when_the_migration_fails(alone, tmp_path):
     folder = write(tmp_path, "migrates", MIGRATES % (0, 1))
     alone.do("apply", folder, "--wait")
     before = started(alone, "migrates/web")
@@ -103,7 +103,7 @@ def test_the_old_web_stays_while_the_migration_fails(alone, tmp_path):
     alone.delete("migrates")
 
 
-def test_what_ends_after_a_moment_fails_the_first_apply_too(alone, tmp_path):
+def test_container_that_exits_shortly_after_start_fails_the_first_apply(alone, tmp_path):
     folder = write(tmp_path, "brief", "services: {app: {image: jaco/hello:1, command: [exit, '3', '2000']}}\n")
     failed = alone.jaco("apply", folder, "--wait")
     assert failed.returncode != 0 and "exited with status 3" in failed.stderr, failed
@@ -111,7 +111,7 @@ def test_what_ends_after_a_moment_fails_the_first_apply_too(alone, tmp_path):
     alone.delete("brief")
 
 
-def test_a_rebuilt_image_is_a_change_for_apply_only(alone, tmp_path):
+def test_rebuilt_image_is_used_by_apply_but_not_by_scale(alone, tmp_path):
     def tag(version):
         alone.api.call("POST", "/images/jaco%%2Fhello:%d/tag?repo=built-here&tag=latest" % version)
         return alone.api.call("GET", "/images/built-here:latest/json")["Id"]
@@ -130,7 +130,7 @@ def test_a_rebuilt_image_is_a_change_for_apply_only(alone, tmp_path):
     alone.delete("built")
 
 
-def test_a_deployment_rests_for_a_night_and_is_as_before(alone, tmp_path):
+def test_stopped_deployment_starts_again_with_its_replicas_and_data(alone, tmp_path):
     folder = write(tmp_path, "rests", """services:
   web: {image: jaco/hello:1, deploy: {replicas: 2}, volumes: [/mine], depends_on: [db]}
   db: {image: jaco/hello:1, volumes: ["data:/data"]}
@@ -160,7 +160,7 @@ volumes: {data: {}}
     alone.delete("rests")
 
 
-def test_a_guest_follows_the_network_it_shares(alone, tmp_path):
+def test_sidecar_rejoins_the_shared_network_namespace_after_a_restart(alone, tmp_path):
     compose = ("services:\n"
                "  web: {image: jaco/hello:1, expose: ['8080'], environment: {V: '%%d'}, %s}\n"
                "  side: {image: jaco/hello:1, network_mode: 'service:web', command: [http, '9090'], %s}\n"

@@ -46,7 +46,7 @@ def cluster(monkeypatch):
             yield c
 
 
-def test_every_attribute_survives_both_ways(cluster):
+def test_file_attributes_survive_moves_between_docker_and_podman(cluster):
     cluster.n1.apply(write_manifest(cluster.n1, "shop", COMPOSE,
                                     "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"))
     home, path = cluster.mounted("shop-db-0", "/data")
@@ -61,7 +61,7 @@ def test_every_attribute_survives_both_ways(cluster):
 
 
 @pytest.mark.newer_engine
-def test_a_volume_and_databases_in_a_volume_and_a_directory_are_restored(cluster):
+def test_volumes_and_databases_are_restored_on_podman(cluster):
     host, names = cluster.n2, ("files", "db", "dir")
     cluster.each(lab_backup.make_image)
     os.mkdir(host.dir + "/storage")

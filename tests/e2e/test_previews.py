@@ -92,7 +92,7 @@ def read_workflow():
     return {step["name"]: step["run"] for step in steps if "name" in step}
 
 
-def test_the_workflow_of_the_manual(host, tmp_path, tmp_path_factory):
+def test_ci_workflow_from_the_manual_deploys_and_removes_a_preview(host, tmp_path, tmp_path_factory):
     """Push, pull request, its end; the token for previews is good for nothing else."""
     (tmp_path / "Dockerfile").write_text("FROM jaco/hello:1\nENV NAME=built\n")
     write(tmp_path, image="build: .", volume="")

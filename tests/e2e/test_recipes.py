@@ -308,7 +308,7 @@ volumes: {data: {}, notes: {}}
 """
 
 
-def test_backup_drill_and_restore(host, tmp_path):
+def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     def sql(script):
         return host.do("exec", "shop/db", "--", "psql", "-U", "postgres", "-d", "shop", "-Atc", script).strip()
 

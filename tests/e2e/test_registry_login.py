@@ -57,7 +57,7 @@ def runs(host):
         return len(file.readlines())
 
 
-def test_a_login_is_renewed_and_a_failure_is_a_condition(host):
+def test_login_is_renewed_and_a_failed_renewal_is_reported(host):
     command = "%s %s/password.py %s" % (sys.executable, host.dir, host.dir)
     login = ["registry", "login", REGISTRY, "-u", "me", "--command", command, "--every", "5s"]
     said = host.do(*login)
@@ -86,7 +86,7 @@ def test_a_login_is_renewed_and_a_failure_is_a_condition(host):
     assert host.do("registry", "list").count("\n") <= 1
 
 
-def test_bad_commands_change_nothing(host):
+def test_invalid_login_commands_change_nothing(host):
     for words, why in ((["--command", " ", "-u", "me"], "the command is empty"),
                        (["--command", "true"], "add --username"),
                        (["--command", "true", "-u", "me", "--every", "1s"], "every 5s to 30d"),

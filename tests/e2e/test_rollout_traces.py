@@ -35,7 +35,7 @@ def cluster():
         yield c
 
 
-def test_a_rollout_is_one_trace_though_its_leader_goes(cluster, tmp_path):
+def test_rollout_is_one_trace_despite_a_leader_change(cluster, tmp_path):
     taken = tmp_path / "taken"
     receiver = begin(*cluster.n1.enter("/usr/bin/python3", otlp.__file__, "10.99.0.1:4318", str(taken)),
                      stdout=subprocess.PIPE, text=True)

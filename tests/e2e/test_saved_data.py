@@ -59,7 +59,7 @@ def leftovers(host):
             sorted(c["Names"][0] for c in host.containers() if c["Labels"].get("jaco.service") in ("db", "web")))
 
 
-def test_a_volume_comes_back(host):
+def test_volume_is_restored(host):
     inside(host, "web", "echo one > /srv/a; mkdir /srv/deep; echo two > /srv/deep/b; chmod 700 /srv; chown 33 /srv; "
            "head -c 300000 /dev/urandom > /srv/deep/big")
     host.do("backup", "run", "shop/uploads")
@@ -70,7 +70,7 @@ def test_a_volume_comes_back(host):
         == "one\ntwo\na\ndeep\n700 33\n"
 
 
-def test_a_dump_comes_back_and_older_ones_too(host):
+def test_latest_and_older_dumps_can_be_restored(host):
     for text in ("one", "two"):
         inside(host, "db", "echo %s > /data/dump" % text)
         host.do("backup", "run", "shop/db")
@@ -96,7 +96,7 @@ def test_a_dump_is_loaded_into_a_new_volume(host):
     assert inside(host, "db", "cat /data/dump") == "new\n"
 
 
-def test_an_older_dump_is_loaded_beside_the_present_one(host):
+def test_older_dump_is_restored_as_a_separate_deployment(host):
     inside(host, "db", "echo old > /data/dump")
     host.do("backup", "run", "shop/db")
     inside(host, "db", "echo new > /data/dump")
@@ -115,7 +115,7 @@ def test_an_older_dump_is_loaded_beside_the_present_one(host):
     host.do("delete", "shop-old", "--volumes", "--yes")
 
 
-def test_an_older_volume_is_restored_beside_the_present_one(host):
+def test_older_volume_is_restored_as_a_separate_deployment(host):
     inside(host, "web", "echo old > /srv/as")
     host.do("backup", "run", "shop/uploads")
     inside(host, "web", "echo new > /srv/as")
@@ -139,7 +139,7 @@ def deploy_directory(host, name):
     return path, name + "/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
 
 
-def test_a_host_directory_is_restored_beside_one_with_files(host):
+def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
     path, part = deploy_directory(host, "files")
 
     def run(script):
@@ -171,7 +171,7 @@ def test_a_host_directory_is_restored_beside_one_with_files(host):
     host.do("delete", "files", "--yes", "--wait")
 
 
-def test_two_restores_of_a_host_directory_do_not_mix(host):
+def test_concurrent_restore_of_a_host_directory_is_refused(host):
     path, part = deploy_directory(host, "twice")
     host.do("backup", "run", part)
     os.makedirs(host.dir + "/.twice.jaco")
@@ -196,7 +196,7 @@ def test_a_failed_restore_leaves_no_deployment(host):
     host.do("backup", "run", "shop/db")
 
 
-def test_a_drill_loads_the_latest_dump_elsewhere(host):
+def test_drill_loads_the_latest_dump_into_a_temporary_copy(host):
     inside(host, "db", "echo good > /data/dump")
     host.do("backup", "run", "shop/db")
     inside(host, "db", "echo bad > /data/dump")
@@ -231,7 +231,7 @@ def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
     ('"data:/other", "/data"', "the data went to /data"),
     ('"data:/other", "%s/stays:/data"', "writes to /data, which cannot be replaced"),
 ])
-def test_a_dump_that_misses_the_volume_fails_its_restore_and_its_drill(host, mounts, why):
+def test_dump_loaded_outside_the_volume_fails_restore_and_drill(host, mounts, why):
     host.apply(lab.write_manifest(host, "shop", APP.replace('"data:/data/"', mounts.replace("%s", host.dir)), OVERLAY))
     results = [host.jaco("backup", "restore", "shop/db", "--yes"), host.jaco("backup", "drill", "shop/db")]
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
@@ -243,7 +243,7 @@ def test_a_dump_that_misses_the_volume_fails_its_restore_and_its_drill(host, mou
     ("true", "the dump is empty"),
     ("no-such-program", "exited with status 127"),
 ])
-def test_a_dump_that_fails_is_no_backup(host, dump, why):
+def test_failed_dump_creates_no_backup(host, dump, why):
     before = backups(host, "shop/db")
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", dump, 1)))
     r = host.jaco("backup", "run", "shop/db")
@@ -295,7 +295,7 @@ def test_the_writer_is_stopped_while_changes_are_copied(host):
     host.do("delete", "writer", "--volumes", "--yes")
 
 
-def test_runtimed_dies_during_a_dump(host):
+def test_runtimed_crash_during_a_dump_creates_no_backup(host):
     before, sleep = backups(host, "shop/db"), "sleep 1%d" % os.getpid()    # nobody else's
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", "echo half; " + sleep, 1)))
     run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/db"),
@@ -307,7 +307,7 @@ def test_runtimed_dies_during_a_dump(host):
     assert backups(host, "shop/db") == before
 
 
-def test_nobody_gets_the_keys_from_a_backup_job(host):
+def test_backup_job_does_not_expose_storage_credentials(host):
     host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
     host.do("backup", "run", "shop/db")
     replica = json.loads(host.do("job", "history", "shop/backup-db", "-o", "json"))[0]["replica"]
@@ -319,7 +319,7 @@ def test_nobody_gets_the_keys_from_a_backup_job(host):
     assert password not in host.do("rpc", "kv.range", '{"prefix": "/revision/"}')
 
 
-def test_the_cluster_comes_back_from_its_recovery_file(host):
+def test_cluster_is_restored_from_its_recovery_file(host):
     """The last test of the file: the host becomes another cluster."""
     inside(host, "db", "echo good > /data/dump")
     host.do("backup", "run", "shop")

@@ -96,7 +96,7 @@ def fleet(tmp_path_factory):
         made.close()
 
 
-def test_one_is_away_and_the_same_command_finishes(fleet):
+def test_server_add_can_be_repeated_after_one_server_was_down(fleet):
     add = ("server", "add", "--package", fleet.where) + tuple(fleet.targets)
     status, said = fleet.laptop.jaco(*add)
     assert status != 0 and "1 of 3 servers failed" in said
@@ -120,7 +120,7 @@ def test_adding_reports_servers_that_cannot_reach_each_other(fleet):
     wait_for("the mesh to return", lambda: '"lost"' not in fleet.laptop.must("mesh", "-o", "json"))
 
 
-def test_adding_succeeds_while_another_member_is_away(fleet):
+def test_adding_succeeds_while_another_member_is_unreachable(fleet):
     fleet.wire.cut("m3")
     wait_for("m3 to be missed", lambda: fleet.nodes()["m3"] == "unreachable")
     fleet.laptop.must("server", "add", "--package", fleet.where, *fleet.targets[:2])
@@ -138,7 +138,7 @@ def test_commands_work_from_the_laptop(fleet):
     assert said.split() == [fleet.targets[1], "m2"]
 
 
-def test_an_image_of_the_laptop_reaches_all(fleet):
+def test_server_push_sends_a_local_image_to_servers_that_lack_it(fleet):
     """Who has it already is left alone."""
     engine = Engine()
     fleet.laptop.engine = engine.socket
@@ -276,7 +276,7 @@ def test_daemons_run_again_after_remove_and_install(fleet):
     wait_for("m2 in the cluster", lambda: fleet.nodes()["m2"] == "ready")
 
 
-def test_a_server_leaves_and_its_work_stays(fleet):
+def test_removed_server_is_purged_and_its_replicas_are_rescheduled(fleet):
     fleet.laptop.must("server", "remove", "--purge", "--yes", fleet.targets[2])
     assert fleet.nodes() == {"m1": "ready", "m2": "ready"}
     replicas = json.loads(fleet.laptop.must("get", "replicas", "-o", "json"))

@@ -38,7 +38,7 @@ def is_well(host):
     return "all is well" in host.do("status")
 
 
-def test_a_name_server_on_all_addresses(host):
+def test_name_server_bound_to_all_addresses_is_reported(host):
     """dnsmasq, or a container that publishes port 53."""
     server = begin(*host.enter(sys.executable, "-c", "import socket; s = socket.socket(2, 2); "
                                "s.bind(('', 53)); print('bound', flush=True); input()"),
@@ -51,7 +51,7 @@ def test_a_name_server_on_all_addresses(host):
     wait_for("all to be well", lambda: host.running("second", 1) and is_well(host))
 
 
-def test_an_engine_that_gives_its_networks_our_addresses(host):
+def test_subnets_used_by_the_engine_are_skipped_and_conflicts_reported(host):
     """They are left out; one that takes what a deployment has already is named."""
     for name in ("old1", "old2"):
         host.api.call("POST", "/networks/create", {"Name": name})
@@ -67,7 +67,7 @@ def test_an_engine_that_gives_its_networks_our_addresses(host):
     wait_for("all to be well", lambda: is_well(host))
 
 
-def test_an_engine_that_restarts_under_its_containers(host):
+def test_containers_survive_an_engine_restart(host):
     before = [c["Id"] for c in host.containers(jaco__deployment="first")]
     host.stop_engine()
     host.start_engine()
@@ -75,7 +75,7 @@ def test_an_engine_that_restarts_under_its_containers(host):
     assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
 
 
-def test_a_host_that_does_not_forward(host):
+def test_disabled_ip_forwarding_is_reported(host):
     sh(*host.enter("sysctl", "-w", "net.ipv4.ip_forward=0"))
     wait_for("forwarding to be told", lambda: is_told(host, "sysctl -w net.ipv4.ip_forward=1"))
     assert "forwarding" in host.jaco("doctor").stdout
@@ -98,7 +98,7 @@ secrets: {key: {file: ./key}}
 """
 
 
-def test_an_engine_that_remaps_its_containers_users():
+def test_userns_remap_preserves_file_ownership():
     """Files are theirs whom compose names, and an exported volume can be imported again."""
     host = Host("n2", engine={"userns-remap": "nobody:nogroup"})
     try:

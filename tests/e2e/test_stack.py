@@ -93,7 +93,7 @@ def scaled(n1, name):
     return run(n1, "/", "docker", "service", "ls", "--filter", "name=%s_db" % name, "--format", "{{.Replicas}}")
 
 
-def test_there_and_back(n1, tmp_path):
+def test_stack_is_imported_with_its_data_and_can_be_returned_to_swarm(n1, tmp_path):
     def inside(*argv):
         return enter(n1, tmp_path, *argv)
 
@@ -133,7 +133,7 @@ def test_there_and_back(n1, tmp_path):
     docker("stack", "rm", "shop")
 
 
-def test_data_on_a_machine_that_is_no_node(cluster, tmp_path):
+def test_import_is_refused_when_data_is_on_a_machine_outside_the_cluster(cluster, tmp_path):
     n1, n2 = cluster.n1, cluster.n2
     deploy_slow(cluster, n2, tmp_path, "far")
     run(n1, "/", "docker", "volume", "create", "notes")     # an empty one of the same name
@@ -159,7 +159,7 @@ def test_a_network_that_disappears_does_not_fail_the_import(cluster, tmp_path):
     wait_for("the task's end", lambda: not run(n1, "/", "docker", "ps", "-aq", "--filter", "name=busy_db"))
 
 
-def test_never_two_on_the_same_data(cluster, tmp_path):
+def test_task_and_replica_never_use_the_same_data_at_once(cluster, tmp_path):
     n1 = cluster.n1
     deploy_slow(cluster, n1, tmp_path, "my_shop")
     jaco = (JACO, "--root", n1.root, "import", "my_shop", "--yes", "--wait")

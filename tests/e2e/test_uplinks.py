@@ -29,7 +29,7 @@ FAR_JACO = ("deployment: far\nacme: off\nservices: [{name: web, replicas: 2}]\n"
             "routes: [{domain: far.localhost, service: web, port: 8080}]\n")
 
 
-def test_a_path_that_drops_large_packets(pair):
+def test_traffic_passes_a_path_mtu_black_hole(pair):
     """Nobody says so.  What passes: an image, the data of a service, and answers to visitors of the other node;
     those also where the interfaces themselves take no more than 1280 bytes."""
     pair.wire.hole(1400, "n1", "n2")
@@ -56,7 +56,7 @@ def readdress(host, new, *old):
         sh("ip", "-n", host.ns, "addr", "add", new + "/24", "dev", "eth0")
 
 
-def test_an_address_that_changes(pair):
+def test_node_address_change_restarts_no_container(pair):
     """Another lease of DHCP, then none, then one again."""
     every = boxes(pair, "shop")
     started = [b.host.api.inspect(b.container)["State"]["StartedAt"] for b in every]

@@ -34,7 +34,7 @@ def visit(host, *url):
     return subprocess.run(host.enter("curl", "-sm10", *url), capture_output=True, text=True).stdout
 
 
-def test_a_server_that_joins_keeps_its_own_containers_of_that_subnet(pair):
+def test_joining_server_keeps_its_containers_in_an_overlapping_subnet(pair):
     """docker compose gives everybody 172.18.0.0/16 first, so that the two meet."""
     n1, n2 = pair
     docker = ["docker", "-H", "unix://" + n2.socket]

@@ -152,7 +152,7 @@ def node(tmp_path):
     made.lab.close()
 
 
-def test_certd_outlives_rude_company(node):
+def test_certd_survives_misbehaving_peers(node):
     crowd, company = Crowd(), Company(node)
 
     def come():

@@ -152,7 +152,7 @@ def dnsd(tmp_path):
     watched.kill()
 
 
-def test_dnsd_outlives_rude_company(dnsd):
+def test_dnsd_survives_misbehaving_clients_and_upstreams(dnsd):
     crowd, clients = Crowd(), Clients(dnsd.world)
     wait_for("start", lambda: dnsd.check() or "serving" in dnsd.text())
 

@@ -196,7 +196,7 @@ def node(tmp_path):
     made.close()
 
 
-def test_a_node_outlives_rude_company(node):
+def test_node_survives_random_operations_and_faults(node):
     wait_for("start", lambda: node.jaco("cluster", "status").returncode == 0)
     assert node.jaco("cluster", "init", "--no-systemd-enable").returncode == 0
     crowd, people, callers, nemesis = Crowd(), People(node), Callers(node), Nemesis(node)

@@ -297,7 +297,7 @@ def proxyd(tmp_path):
     watched.kill()
 
 
-def test_proxyd_outlives_rude_company(proxyd):
+def test_proxyd_survives_misbehaving_clients_and_replicas(proxyd):
     crowd, clients = Crowd(), Clients(proxyd.world)
     wait_for("start", lambda: proxyd.check() or "serving" in proxyd.text())
     at_first = proxyd.descriptors()

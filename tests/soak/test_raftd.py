@@ -168,7 +168,7 @@ def cluster(tmp_path):
     made.stop()
 
 
-def test_raftd_outlives_rude_company(cluster):
+def test_raftd_survives_misbehaving_clients_and_member_failures(cluster):
     first = cluster.add(env=cluster.env)
     first.rpc().call("cluster.init", name="soak")
     for _ in range(2):

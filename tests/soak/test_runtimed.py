@@ -209,7 +209,7 @@ def is_running(node):
     return any(g["generation"] == 1 and g["state"] == "running" for g in seen["generations"])
 
 
-def test_runtimed_outlives_a_rude_engine(node):
+def test_runtimed_survives_a_misbehaving_engine(node):
     wait_for("start", lambda: node.check() or os.path.exists(node.root + "/run/runtimed/runtimed.sock"))
     crowd, callers, nemesis = Crowd(), Callers(node), Nemesis(node)
 
@@ -253,7 +253,7 @@ def hold(node, choose):
     return "hold"
 
 
-def test_sessions_end_in_every_state(node):
+def test_sessions_are_released_when_interrupted_in_any_state(node):
     node.raftd.close()
     node.start_raftd(trouble=False)
     node.end_engine()

@@ -158,7 +158,7 @@ def works(node):
         wait_for(topic, lambda it=topic: node.check() or has_applied(it))
 
 
-def test_the_small_daemons_outlive_rude_company(node):
+def test_small_daemons_survive_misbehaving_clients_and_store(node):
     wait_for("start", lambda: node.check() or all(os.path.exists(node.path(name)) for name in NAMES))
     crowd, callers, nemesis = Crowd(), Callers(node), Nemesis(node)
 

@@ -110,7 +110,7 @@ def restart_twice(node):
 
 
 @pytest.mark.parametrize("change", [upgrade, restart_target, upgrade_to_a_broken_version, restart_twice])
-def test_no_connection_is_cut(served, change):
+def test_restart_or_upgrade_interrupts_no_connection(served, change):
     traffic = Traffic(served)
     change(served)
     served.wait("jaco status | grep 'the previous ingress of .* is finishing'")
