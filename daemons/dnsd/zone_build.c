@@ -316,6 +316,32 @@ static bool zone_is_host_done(const struct zone_service_spec *service, size_t at
 	return false;
 }
 
+/* The names of the replica's container in docker compose, which counts from 1: shop-db-1, and
+ * shop_db_1 in its first version.  A project my_shop is the deployment my-shop.  Like the names of
+ * Swarm, these give way to all others, such as the id of the next replica. */
+static void zone_bind_compose_names(struct builder *b, const char *service, const char *slot,
+				    struct group *one)
+{
+	char project[PACKET_NAME_MAX + 1], text[PACKET_NAME_MAX + 1];
+	uint64_t index;
+
+	if (!jaco_str_to_u64(slot, UINT32_MAX, &index))
+		return;
+	(void)jaco_str_copy(project, sizeof(project), b->spec->deployment);
+	b->is_swarm = true;
+	for (;;) {
+		for (const char *mark = "-_"; *mark; mark++)
+			if (jaco_str_format(text, sizeof(text), "%s%c%s%c%u", project, *mark,
+					    service, *mark, (unsigned)index + 1))
+				zone_bind_name(b, text, one);
+		if (!strchr(project, '-'))
+			break;
+		for (char *dash = project; (dash = strchr(dash, '-'));)
+			*dash = '_';
+	}
+	b->is_swarm = false;
+}
+
 /* During a start-first rollout two replicas share a slot; zone_bind_name() merges them. */
 static void zone_bind_replica(struct builder *b, const struct zone_service_spec *service,
 			      const struct zone_replica_spec *replica, struct zone_member *member)
@@ -324,6 +350,7 @@ static void zone_bind_replica(struct builder *b, const struct zone_service_spec 
 
 	zone_bind_forms(b, replica->id, &one);
 	zone_bind_service_names(b, service, replica->slot, &one);
+	zone_bind_compose_names(b, service->name, replica->slot, &one);
 	zone_bind_ptrs(b, member);
 }
 
