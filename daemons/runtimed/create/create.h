@@ -41,6 +41,7 @@ struct create_input {
 	const struct engine_info *engine;
 	const char *files_dir;   /* of configs and secrets that are bound (prepare/files.h) */
 	const char *resolv_conf; /* to be bound as well; NULL: the engine's own */
+	bool (*is_file)(const char *path); /* on this node; NULL: every path is one */
 	const struct engine_image *image;
 	const char *image_name; /* to make it from; NULL: as the service says */
 	const char *named; /* id of what the service's name for it means here; NULL: the same */

@@ -139,6 +139,16 @@ static bool is_mounted(const struct jaco_service *service, const char *path)
 	return false;
 }
 
+/* Many files mount the time zone, and not every distribution has both of its files.  The engine
+ * would create a directory of that name, which breaks the container and programs of the host. */
+static bool files_is_absent_zone(const struct create_out *o, const struct jaco_mount *m)
+{
+	return m->type == JACO_MOUNT_BIND && o->in->is_file &&
+	       (jaco_str_eq(m->source, "/etc/timezone") ||
+		jaco_str_eq(m->source, "/etc/localtime")) &&
+	       !o->in->is_file(m->source);
+}
+
 /* What the image declares and the manifest does not mention.  The engine would make a new volume of
  * its own for each container, and the next one would begin without data; docker compose hands them
  * on. */
@@ -167,6 +177,8 @@ static void put_volumes(struct create_out *o)
 	for (size_t i = 0; i < o->service->n_mounts; i++) {
 		const struct jaco_mount *m = &o->service->mounts[i];
 
+		if (files_is_absent_zone(o, m))
+			continue;
 		if (m->type == JACO_MOUNT_BIND && (m->create_host_path || m->selinux))
 			json_array_append_new(binds, bind_text(m));
 		else

@@ -3,6 +3,8 @@
  * container.c - creates a container, resolves name conflicts, then adds its networks and files. */
 #include "daemons/runtimed/reconcile/container.h"
 
+#include <sys/stat.h>
+
 #include "daemons/runtimed/create/create.h"
 #include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/image/content.h"
@@ -16,6 +18,13 @@
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
+
+static bool container_is_host_file(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
+}
 
 static const char *container_id_of_service(void *ctx, const char *service)
 {
@@ -59,6 +68,7 @@ static void container_fill_input(struct slot *slot, struct create_network *netwo
 				    .image = &content_choose(slot)->info,
 				    .image_name = image_reference(content_choose(slot)),
 				    .named = content_named_id(slot),
+				    .is_file = container_is_host_file,
 				    .container_of = container_id_of_service,
 				    .ctx = slot};
 }
