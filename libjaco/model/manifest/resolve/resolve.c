@@ -83,6 +83,7 @@ void jaco_resolve_run(struct resolve *resolve)
 	jaco_resolve_volumes_from_place(resolve);
 	jaco_resolve_names(resolve);
 	jaco_resolve_dependencies(resolve);
+	jaco_resolve_sockets(resolve);
 	jaco_resolve_networks(resolve);
 	jaco_resolve_routes(resolve);
 	jaco_resolve_ports(resolve);

@@ -78,6 +78,7 @@ void jaco_resolve_gates(struct resolve *resolve, struct compose_service *compose
  * resolve_routes.c). */
 void jaco_resolve_names(struct resolve *resolve);
 void jaco_resolve_dependencies(struct resolve *resolve);
+void jaco_resolve_sockets(struct resolve *resolve);
 void jaco_resolve_networks(struct resolve *resolve);
 void jaco_resolve_routes(struct resolve *resolve);
 void jaco_resolve_ports(struct resolve *resolve);

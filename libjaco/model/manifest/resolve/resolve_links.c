@@ -374,3 +374,20 @@ void jaco_resolve_networks(struct resolve *resolve)
 	jaco_sort_by_text(manifest->networks, manifest->n_networks, sizeof(*manifest->networks),
 			  offsetof(struct jaco_network, name));
 }
+
+void jaco_resolve_sockets(struct resolve *resolve)
+{
+	for (size_t i = 0; i < resolve->compose->n_services; i++) {
+		const struct jaco_service *s = &resolve->compose->services[i]->s;
+
+		for (size_t k = 0; k < s->n_mounts; k++)
+			if (s->mounts[k].type == JACO_MOUNT_BIND &&
+			    (jaco_str_ends(s->mounts[k].source, "/docker.sock") ||
+			     jaco_str_ends(s->mounts[k].source, "/podman.sock")))
+				jaco_resolve_warn(
+					resolve, s->mounts[k].pos, s->name, "volumes",
+					"the engine's socket shows only the containers of "
+					"one node, with other names and labels than docker "
+					"compose gives them");
+	}
+}
