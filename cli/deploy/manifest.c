@@ -216,15 +216,18 @@ void manifest_assume(struct cli *cli, const char *path)
 	(void)manifest_keep(cli, path, &text);
 }
 
-/* "DIR" means "DIR/jaco.yaml". */
+/* "DIR" means "DIR/jaco.yaml", or "DIR/jaco.yml" if only that exists. */
 static const char *manifest_path(struct cli *cli, const char *path)
 {
+	const char *dir = path ? path : "", *slash, *usual, *other;
 	struct stat st;
 
-	if (!path || stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
-		return path ? path : "jaco.yaml";
-	return jaco_arena_printf(&cli->arena, "%s%sjaco.yaml", path,
-				 path[strlen(path) - 1] == '/' ? "" : "/");
+	if (path && (stat(path, &st) < 0 || !S_ISDIR(st.st_mode)))
+		return path;
+	slash = *dir && !jaco_str_ends(dir, "/") ? "/" : "";
+	usual = jaco_arena_printf(&cli->arena, "%s%sjaco.yaml", dir, slash);
+	other = jaco_arena_printf(&cli->arena, "%s%sjaco.yml", dir, slash);
+	return access(usual, F_OK) < 0 && access(other, F_OK) == 0 ? other : usual;
 }
 
 struct manifest_request manifest_request_at(struct cli *cli, const char *path)

@@ -121,7 +121,7 @@ int import_check_data(struct cli *cli, char *volumes, struct jaco_err *err)
 int import_write_overlay(struct cli *cli, const char *dir, const char *deployment, const char *env,
 			 struct jaco_err *err)
 {
-	const char *path = jaco_arena_printf(&cli->arena, "%s/jaco.yaml", dir);
+	const char *path = manifest_request_at(cli, dir).path;
 	const char *text =
 		jaco_arena_printf(&cli->arena,
 				  "# What jaco adds to the compose file: see jaco.yaml(5).\n"

@@ -9,6 +9,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/netmatch.h"
 
@@ -75,7 +76,7 @@ static int config_set_duration(const struct jaco_config_row *row, int64_t *out, 
 
 	jaco_duration_render(low, row->min);
 	jaco_duration_render(high, row->max);
-	if (!jaco_duration_parse(text, &ms) || ms < row->min || ms > row->max)
+	if (!jaco_read_parse_duration(text, true, &ms) || ms < row->min || ms > row->max)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "%s: \"%s\" is not a duration from %s to %s", row->key, text,
 				    low, high);
@@ -86,10 +87,7 @@ static int config_set_duration(const struct jaco_config_row *row, int64_t *out, 
 static int config_set_bool(const struct jaco_config_row *row, bool *out, const char *text,
 			   struct jaco_err *err)
 {
-	if (!jaco_str_eq(text, "true") && !jaco_str_eq(text, "false"))
-		return config_reject(row, text, "true or false", err);
-	*out = jaco_str_eq(text, "true");
-	return 0;
+	return jaco_read_parse_bool(text, out) ? 0 : config_reject(row, text, "true or false", err);
 }
 
 static int config_set_choice(const struct jaco_config_row *row, char *out, const char *text,
@@ -257,8 +255,9 @@ static bool config_is_number(const struct jaco_config_row *row)
 /* Handle `off` and `auto`, which an option may accept in addition to its normal values. */
 static bool config_set_special(const struct jaco_config_row *row, void *at, const char *text)
 {
-	if (!row->special || !jaco_str_eq(text, row->special))
+	if (!row->special || !jaco_str_eq_nocase(text, row->special))
 		return false;
+	text = row->special;
 	if (config_is_number(row))
 		*(int64_t *)at = jaco_str_eq(text, "off") ? JACO_CONFIG_OFF : 0;
 	else if (jaco_config_is_list(row))

@@ -12,13 +12,20 @@
 
 #define MESSAGE_BYTES 480
 
+bool jaco_findings_has_room(const struct jaco_findings *findings, enum jaco_code code)
+{
+	return (code == JACO_OK ? findings->n : findings->n_errors) < JACO_FINDINGS_MAX;
+}
+
 void jaco_findings_add(struct jaco_findings *findings, const struct jaco_finding *finding)
 {
+	bool has_room = jaco_findings_has_room(findings, finding->code);
+
 	if (finding->severity == JACO_SEVERITY_ERROR)
 		findings->n_errors++;
 	else
 		findings->n_warnings++;
-	if (findings->n >= JACO_FINDINGS_MAX) {
+	if (!has_room) {
 		findings->n_dropped++;
 		return;
 	}
@@ -41,7 +48,9 @@ JACO_PRINTF(3, 0)
 static void add_formatted(struct jaco_findings *findings, struct jaco_finding finding,
 			  const char *fmt, va_list args)
 {
-	finding.message = findings->n < JACO_FINDINGS_MAX ? format(findings->arena, fmt, args) : "";
+	finding.message = jaco_findings_has_room(findings, finding.code)
+				  ? format(findings->arena, fmt, args)
+				  : "";
 	finding.kind = strcmp(fmt, "%s") == 0 ? NULL : fmt;
 	jaco_findings_add(findings, &finding);
 }

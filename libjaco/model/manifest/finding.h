@@ -87,3 +87,7 @@ const char *jaco_finding_text(struct jaco_findings *findings, const struct jaco_
  * line, column, field and, when set, the extra one; further errors are counted in the text.
  * Returns -code, 0 when there is no error. */
 int jaco_findings_to_err(const struct jaco_findings *findings, struct jaco_err *err);
+
+/* Would one more finding with @code (JACO_OK: a warning) be kept?  Errors have a limit of their
+ * own, so that no number of warnings hides one. */
+bool jaco_findings_has_room(const struct jaco_findings *findings, enum jaco_code code);

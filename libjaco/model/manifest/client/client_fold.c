@@ -157,13 +157,14 @@ static void fold_blob(struct jaco_client *client, struct jaco_yaml_node *blob, c
 	if (file && file->kind == JACO_YAML_SCALAR && *file->text) {
 		if (!jaco_client_read(client, file->text, file->pos, path, &document))
 			document = (struct jaco_document){.data = "", .n = 0};
-		if (document.n > BLOB_BYTES_MAX)
+		if (document.n > BLOB_BYTES_MAX) {
 			jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, file->pos,
 					    path, "mount a volume",
 					    "the file has %zu bytes, at most %d fit", document.n,
 					    BLOB_BYTES_MAX);
-		else
-			jaco_client_set_content(client, blob, &document);
+			document = (struct jaco_document){.data = "", .n = 0};
+		}
+		jaco_client_set_content(client, blob, &document);
 		(void)jaco_yaml_remove(blob, "file");
 	} else if (environment && environment->kind == JACO_YAML_SCALAR && *environment->text) {
 		const char *value = jaco_vars_get(client->vars, environment->text);

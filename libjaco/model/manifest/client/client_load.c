@@ -10,7 +10,7 @@
 #include "libjaco/model/manifest/client/merge.h"
 
 #define INCLUDE_DEPTH_MAX 16
-#define INCLUDES_MAX      200
+#define INCLUDES_MAX      500
 #define EXTENDS_DEPTH_MAX 32
 #define NODES_MAX         (2u * JACO_YAML_NODES_MAX) /* total for all files */
 
@@ -334,9 +334,12 @@ static void include_resolve(struct jaco_client *client, struct jaco_yaml_node *r
 	if (!include || jaco_yaml_is_null(include))
 		return;
 	client->n_includes += include->n;
-	if (depth >= INCLUDE_DEPTH_MAX || client->n_includes > INCLUDES_MAX) {
+	if (depth >= INCLUDE_DEPTH_MAX) {
 		load_error(client, include->pos, "include", "break the cycle",
-			   "the includes form a cycle, or there are too many");
+			   "the includes form a cycle, or are nested more than 16 deep");
+	} else if (client->n_includes > INCLUDES_MAX) {
+		load_error(client, include->pos, "include", "join some files, or break a cycle",
+			   "more than 500 files are included");
 	} else if (include->kind == JACO_YAML_SEQ) {
 		/* an include's variables are freed with it; the tree has copies of their values */
 		for (size_t i = 0; i < include->n; i++)

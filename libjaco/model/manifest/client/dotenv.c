@@ -37,10 +37,26 @@ static bool is_blank(char c)
 	return c == ' ' || c == '\t' || c == '\r' || c == '\v' || c == '\f';
 }
 
+/* Bytes of the blank that ends at @end; 0: none.  As in docker compose, U+0085 and the no-break
+ * space count too. */
+static size_t blank_before(const char *start, const char *end)
+{
+	if (end - start >= 2 && end[-2] == '\xc2' && (end[-1] == '\xa0' || end[-1] == '\x85'))
+		return 2;
+	return end > start && is_blank(end[-1]);
+}
+
 static void skip_blanks(struct cursor *cursor)
 {
-	while (cursor->at < cursor->end && is_blank(*cursor->at))
-		cursor->at++;
+	while (cursor->at < cursor->end) {
+		if (is_blank(*cursor->at))
+			cursor->at++;
+		else if (cursor->end - cursor->at >= 2 &&
+			 blank_before(cursor->at, cursor->at + 2) == 2)
+			cursor->at += 2;
+		else
+			return;
+	}
 }
 
 static void skip_line(struct cursor *cursor)
@@ -168,8 +184,8 @@ static int read_plain(struct cursor *cursor, struct jaco_buf *out, struct jaco_e
 			end = c;
 			break;
 		}
-	while (end > start && is_blank(end[-1]))
-		end--;
+	while (blank_before(start, end))
+		end -= blank_before(start, end);
 	jaco_buf_add(out, start, (size_t)(end - start));
 	return expand(cursor, out, err);
 }

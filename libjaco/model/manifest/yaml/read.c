@@ -57,7 +57,7 @@ JACO_PRINTF(5, 0)
 static void report(struct jaco_read *read, enum jaco_code code, struct jaco_pos pos,
 		   const char *remedy, const char *fmt, va_list args)
 {
-	const char *path = read->findings->n < JACO_FINDINGS_MAX ? jaco_read_path(read) : "";
+	const char *path = jaco_findings_has_room(read->findings, code) ? jaco_read_path(read) : "";
 
 	jaco_findings_addv(read->findings, code, pos, path, remedy, fmt, args);
 }
@@ -99,7 +99,7 @@ bool jaco_read_error_empty(struct jaco_read *read, const struct jaco_yaml_node *
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	if (read->findings->n < JACO_FINDINGS_MAX) {
+	if (jaco_findings_has_room(read->findings, finding.code)) {
 		finding.path = jaco_read_path(read);
 		finding.message = jaco_arena_printf(
 			read->arena, "%s%s%.100s%s", text, node->empty ? ": variable " : "",
@@ -202,20 +202,26 @@ bool jaco_read_text(struct jaco_read *read, const struct jaco_yaml_node *node, c
 	return true;
 }
 
-bool jaco_read_bool(struct jaco_read *read, const struct jaco_yaml_node *node, bool *out)
+bool jaco_read_parse_bool(const char *text, bool *out)
 {
 	static const char *const yes[] = {"true", "yes", "on", "y", "1", "t"};
 	static const char *const no[] = {"false", "no", "off", "n", "0", "f"};
 
-	if (!jaco_read_is_scalar(read, node))
-		return false;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(yes); i++) {
-		if (!jaco_str_eq_nocase(node->text, yes[i]) &&
-		    !jaco_str_eq_nocase(node->text, no[i]))
+		if (!jaco_str_eq_nocase(text, yes[i]) && !jaco_str_eq_nocase(text, no[i]))
 			continue;
-		*out = jaco_str_eq_nocase(node->text, yes[i]);
+		*out = jaco_str_eq_nocase(text, yes[i]);
 		return true;
 	}
+	return false;
+}
+
+bool jaco_read_bool(struct jaco_read *read, const struct jaco_yaml_node *node, bool *out)
+{
+	if (!jaco_read_is_scalar(read, node))
+		return false;
+	if (jaco_read_parse_bool(node->text, out))
+		return true;
 	return jaco_read_error(read, node->pos, "write true or false",
 			       "\"%.60s\" is neither true nor false", node->text);
 }

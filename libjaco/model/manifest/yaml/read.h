@@ -63,6 +63,7 @@ bool jaco_read_is_seq(struct jaco_read *read, const struct jaco_yaml_node *node)
 
 bool jaco_read_text(struct jaco_read *read, const struct jaco_yaml_node *node, const char **out);
 bool jaco_read_bool(struct jaco_read *read, const struct jaco_yaml_node *node, bool *out);
+bool jaco_read_parse_bool(const char *text, bool *out);
 bool jaco_read_i64(struct jaco_read *read, const struct jaco_yaml_node *node, int64_t min,
 		   int64_t max, int64_t *out);
 bool jaco_read_port(struct jaco_read *read, const struct jaco_yaml_node *node, uint16_t *out);

@@ -21,7 +21,7 @@ static void refuse_unknown(struct jaco_read *read, const struct jaco_yaml_entry 
 	const char *home = NULL;
 
 	/* A file of nothing else: what is not shown needs no search for what was meant. */
-	if (read->findings->n >= JACO_FINDINGS_MAX) {
+	if (!jaco_findings_has_room(read->findings, JACO_VALIDATION_FAILED)) {
 		jaco_read_error(read, entry->pos, NULL, "unknown key");
 		return;
 	}
