@@ -96,14 +96,32 @@ static bool order_must_wait(const struct world *world, const struct world_servic
 	return is_pending;
 }
 
-const char *order_waits_for(const struct plan_pass *pass)
+/* Until each replica has a new container, or the restart has failed. */
+static bool order_is_restarting(const struct world *world, const struct world_service *service)
+{
+	size_t n;
+	const struct world_replica *replicas =
+		world_replicas(world, service->deployment, service->name, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (replicas[i].nonce != service->nonce && replicas[i].now.generation &&
+		    replicas[i].phase != WORLD_LEAVING &&
+		    replicas[i].failed_revision != service->revision)
+			return true;
+	return false;
+}
+
+const char *order_waits_for(const struct plan_pass *pass, bool is_change)
 {
 	for (size_t i = 0; i < pass->service->n_depends; i++) {
 		const struct world_depend *depend = &pass->service->depends[i];
 		const struct world_service *service =
 			world_service(pass->world, pass->deployment, depend->service);
 
-		if (service && order_must_wait(pass->world, service, depend->need))
+		if (!service || (!is_change && !depend->restarts))
+			continue;
+		if (order_must_wait(pass->world, service, depend->need) ||
+		    (depend->restarts && order_is_restarting(pass->world, service)))
 			return jaco_arena_printf(
 				pass->plan->arena, "%s (%s)", depend->service,
 				jaco_enum_word(&jaco_depend_condition_enum, depend->need));

@@ -132,8 +132,9 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
 /* order.c: dependencies between services. */
 
 /* The dependency that blocks the service's rollout, or NULL.  For example:
- * "migrate (service_completed_successfully)". */
-const char *order_waits_for(const struct plan_pass *pass);
+ * "migrate (service_completed_successfully)".  Without @is_change, a mere restart, only those
+ * with `restart: true` count. */
+const char *order_waits_for(const struct plan_pass *pass, bool is_change);
 
 /* Does @service list @name in its depends_on? */
 bool order_needs(const struct world_service *service, const char *name);

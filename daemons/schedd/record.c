@@ -79,7 +79,7 @@ static void take_depends(struct world_service *out, const struct wire_service *s
 	for (size_t i = 0; i < service->depends_on.n; i++) {
 		const struct wire_depend *edge = &service->depends_on.v[i];
 
-		depends[i] = (struct world_depend){edge->service, edge->condition};
+		depends[i] = (struct world_depend){edge->service, edge->condition, edge->restart};
 	}
 	out->depends = depends;
 	out->n_depends = service->depends_on.n;

@@ -201,6 +201,19 @@ static bool rollout_has_replaced_data(const struct plan_pass *pass)
 	return false;
 }
 
+/* `jaco restart`, of a service that depends on another with `restart: true`. */
+static bool rollout_follows_restart(const struct plan_pass *pass)
+{
+	bool follows = false;
+
+	for (size_t i = 0; i < pass->service->n_depends; i++)
+		follows |= pass->service->depends[i].restarts;
+	for (size_t i = 0; follows && i < pass->n_work; i++)
+		if (pass->work[i].now.generation && pass->work[i].nonce != pass->service->nonce)
+			return true;
+	return false;
+}
+
 static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 {
 	bool *is_tried = jaco_arena_alloc_n(pass->plan->arena, pass->n_work + 1, sizeof(bool));
@@ -210,8 +223,10 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 
 	if (!plan_is_due(pass->plan, pass->world, due))
 		return;
-	if (is_change(pass)) {
-		const char *what = rollout_has_replaced_data(pass) ? NULL : order_waits_for(pass);
+	if (is_change(pass) || rollout_follows_restart(pass)) {
+		const char *what = rollout_has_replaced_data(pass)
+					   ? NULL
+					   : order_waits_for(pass, is_change(pass));
 
 		(void)progress_wait(
 			pass, "depends_on_unmet",

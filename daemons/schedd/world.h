@@ -58,6 +58,7 @@ struct world_node {
 struct world_depend {
 	const char *service;
 	enum jaco_depend_condition need;
+	bool restarts; /* a restart of the other service is followed by one of this */
 };
 
 /* What a service has that runs at its times. */

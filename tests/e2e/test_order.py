@@ -183,3 +183,63 @@ def test_sidecar_rejoins_the_shared_network_namespace_after_a_restart(alone, tmp
     alone.api.call("POST", "/containers/%s/restart?t=1" % web["container"])
     lab.wait_for("the guest to follow its new run", is_joined)
     alone.delete("vpn")
+
+
+SECOND_UP = """services:
+  db:
+    image: jaco/hello:1
+    expose: ["8080"]
+    environment: {V: "%(db)d"}
+    %(at_once)s
+  migrate:
+    image: jaco/hello:1
+    entrypoint: [sh, -c, 'ls /sql >>/out/applied']
+    volumes: ["%(dir)s/sql:/sql", "%(dir)s/out:/out"]
+    %(at_once)s
+  app:
+    image: jaco/hello:1
+    entrypoint: [sh, -c, 'cp /out/applied /tmp/seen; exec kit http']
+    expose: ["8080"]
+    environment: {V: "%(app)d"}
+    volumes: ["%(dir)s/out:/out:ro"]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+    %(at_once)s
+  pool:
+    image: jaco/hello:1
+    expose: ["8080"]
+    depends_on: {db: {condition: service_healthy, restart: true}}
+    %(at_once)s
+"""
+
+
+def test_a_release_runs_its_migration_again_and_restarts_dependents_that_ask_for_it(alone, tmp_path):
+    def release(**versions):
+        return alone.apply(write(tmp_path, "again", SECOND_UP % dict(dir=tmp_path, at_once=AT_ONCE, **versions)))
+
+    def containers():
+        return {name: started(alone, "again/" + name) for name in ("db", "migrate", "app", "pool")}
+
+    def replaced(before):
+        return {name for name, now in containers().items() if now != before[name]}
+    for name in ("sql", "out"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "sql/1").touch()
+    release(db=1, app=1)
+    before = containers()
+    (tmp_path / "sql/2").touch()
+    release(db=1, app=2)
+    assert replaced(before) == {"migrate", "app"}
+    assert alone.do("exec", "again/app", "--", "cat", "/tmp/seen").split() == ["1", "1", "2"]
+    assert alone.jaco("exec", "again/app", "--", "kit", "probe", "tcp", "again-db-1", "8080").returncode == 0
+
+    before = containers()
+    release(db=1, app=2)
+    release(db=2, app=2)
+    assert replaced(before) == {"db", "pool"}
+    assert containers()["pool"][1] > containers()["db"][1]
+
+    before = containers()
+    alone.do("restart", "again/db", "--wait")
+    lab.wait_for("pool to follow", lambda: replaced(before) == {"db", "pool"})
+    assert containers()["pool"][1] > containers()["db"][1]
+    alone.delete("again")

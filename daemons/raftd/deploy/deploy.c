@@ -14,6 +14,7 @@
 #include "daemons/raftd/deploy/followed.h"
 #include "daemons/raftd/deploy/foresee.h"
 #include "daemons/raftd/deploy/plan_answer.h"
+#include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/deploy/volume.h"
@@ -23,6 +24,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/rerun.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/records.h"
 
@@ -602,10 +604,15 @@ static int commit_apply(struct apply *apply, struct wire_applied *answer, struct
 	const char *key = deploy_key(call->arena, apply->manifest->deployment);
 
 	note_apply(apply, deployment);
-	if (apply->may_seal)
+	if (apply->may_seal) {
+		struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
+						&apply->old, apply->cause->restored};
+
 		secret_hide_hashes(apply->raftd->seal_key, apply->manifest, &apply->old,
 				   apply->cause->restored, deployment, call->arena,
 				   &apply->next.specs);
+		rerun_set_hashes(&release, deployment, &apply->next.specs, call->arena);
+	}
 	deployment->revision = 1;
 	deployment->undoes = apply->cause->undoes;
 	deployment->message = apply->req->message;
@@ -692,6 +699,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 		    0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);
+	if (apply->may_seal && !cause->restored) /* older nodes do not read revision.specs */
+		jaco_rerun_add(apply->manifest, &apply->diff, call->arena);
 	jaco_plan_hash(apply->manifest, apply->had_old ? apply->old.revision : 0, apply->plan);
 	if (req->plan && (strlen(req->plan) < PLAN_DIGITS_MIN ||
 			  req->plan[strspn(req->plan, "0123456789abcdef")] != '\0'))

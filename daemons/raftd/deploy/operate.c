@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
@@ -163,16 +164,18 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 {
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
+	const bool *is_restarted;
 	uint64_t revision;
 
 	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
 	    deploy_refuse_stopped(&deployment, err) < 0 ||
 	    (req->service && !need_service(&deployment, req->service, err)))
 		return -(int)err->code;
+	is_restarted = rerun_find_restarted(&deployment, req->service, call->arena);
 	for (size_t i = 0; i < deployment.services.n; i++) {
 		struct wire_service *service = &deployment.services.v[i];
 
-		if (req->service && strcmp(service->name, req->service) != 0)
+		if (!is_restarted[i])
 			continue;
 		if (req->service && service->job)
 			return deploy_refuse_job(req->deployment, req->service, err);

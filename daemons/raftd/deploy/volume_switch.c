@@ -7,6 +7,7 @@
 #include "daemons/raftd/deploy/volume.h"
 
 #include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/request/deployment.h"
@@ -87,8 +88,9 @@ static void switch_update_services(struct switching *sw)
 {
 	struct jaco_arena *arena = sw->txn->arena;
 	struct wire_deployment *fresh = jaco_records_deployment(sw->manifest, arena);
+	bool has_specs = sw->revision.specs.n > 0;
 
-	if (sw->revision.specs.n > 0) {
+	if (has_specs) {
 		sw->revision.specs = (struct wire_dict){.n = 0};
 		secret_hide_hashes(sw->txn->raftd->seal_key, sw->manifest, &sw->deployment, NULL,
 				   fresh, arena, &sw->revision.specs);
@@ -99,10 +101,12 @@ static void switch_update_services(struct switching *sw)
 
 		if (now && now->job && service->job)
 			service->job->data = now->job->data;
-		if (!now || switch_is_same_list(&service->volumes, &now->volumes))
-			continue;
-		service->volumes = now->volumes;
-		service->spec_hash = now->spec_hash;
+		if (now && !switch_is_same_list(&service->volumes, &now->volumes)) {
+			service->volumes = now->volumes;
+			service->spec_hash = now->spec_hash;
+		}
+		if (has_specs)
+			rerun_list_hash(sw->manifest, service, &sw->revision.specs, arena);
 	}
 }
 

@@ -344,11 +344,15 @@ static void fill_attempts(struct jaco_read *read, const struct jaco_yaml_node *n
 		*(uint32_t *)out = (uint32_t)value;
 }
 
+#define NO_TIMING "has no effect, as with docker compose: the pause grows with each restart"
+
 static const struct jaco_key_row policy_rows[] = {
 	{"condition", JACO_HONOURED, fill_condition},
-	{"delay", JACO_HONOURED, jaco_fill_duration, offsetof(struct jaco_restart, delay_ms)},
+	{"delay", JACO_DIFFERENCE, jaco_fill_duration, offsetof(struct jaco_restart, delay_ms),
+	 NO_TIMING},
 	{"max_attempts", JACO_HONOURED, fill_attempts, offsetof(struct jaco_restart, max_attempts)},
-	{"window", JACO_HONOURED, jaco_fill_duration, offsetof(struct jaco_restart, window_ms)},
+	{"window", JACO_DIFFERENCE, jaco_fill_duration, offsetof(struct jaco_restart, window_ms),
+	 NO_TIMING},
 	{NULL},
 };
 

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/rerun.h"
+
+#include <string.h>
+
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/digest.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/rerun.h"
+
+void rerun_list_hash(const struct jaco_manifest *manifest, const struct wire_service *service,
+		     struct wire_dict *specs, struct jaco_arena *arena)
+{
+	const struct jaco_service *written = jaco_manifest_service(manifest, service->name);
+	struct wire_pair *pairs;
+
+	for (size_t i = 0; i < specs->n; i++)
+		if (jaco_str_eq(specs->v[i].key, service->name)) {
+			specs->v[i].value = service->spec_hash;
+			return;
+		}
+	if (!written || jaco_str_eq(written->spec_hash, service->spec_hash))
+		return;
+	pairs = jaco_arena_alloc_n(arena, specs->n + 1, sizeof(*pairs));
+	for (size_t i = 0; i < specs->n; i++)
+		pairs[i] = specs->v[i];
+	pairs[specs->n++] = (struct wire_pair){service->name, service->spec_hash};
+	specs->v = pairs;
+}
+
+static const char *rerun_derive_hash(const char *hash, uint64_t revision, struct jaco_arena *arena)
+{
+	const char *text = jaco_arena_printf(arena, "%s %llu", hash, (unsigned long long)revision);
+	char *derived = jaco_arena_alloc(arena, JACO_SHA256_TEXT_BYTES);
+
+	jaco_sha256_text(text, strlen(text), derived);
+	return derived;
+}
+
+/* A rollback restores the hashes of its revision, like everything else. */
+static const char *rerun_choose_hash(const struct rerun_release *release,
+				     const struct wire_service *service, struct jaco_arena *arena)
+{
+	const struct wire_service *old = deploy_service(release->old, service->name);
+	const struct jaco_service *before = jaco_manifest_service(release->before, service->name);
+	const struct jaco_service *after = jaco_manifest_service(release->after, service->name);
+	const struct jaco_change_item *change = jaco_rerun_find(release->diff, service->name);
+
+	if (!old || !before || !after || after->job)
+		return service->spec_hash;
+	if (release->restored) {
+		const char *then = wire_dict_get(&release->restored->specs, service->name);
+
+		return then ? then : service->spec_hash;
+	}
+	if (!jaco_str_eq(before->spec_hash, after->spec_hash))
+		return service->spec_hash;
+	return change && change->recreates
+		       ? rerun_derive_hash(old->spec_hash, release->old->revision, arena)
+		       : old->spec_hash;
+}
+
+void rerun_set_hashes(const struct rerun_release *release, struct wire_deployment *deployment,
+		      struct wire_dict *specs, struct jaco_arena *arena)
+{
+	for (size_t i = 0; release->before && i < deployment->services.n; i++) {
+		struct wire_service *service = &deployment->services.v[i];
+
+		service->spec_hash = rerun_choose_hash(release, service, arena);
+		rerun_list_hash(release->after, service, specs, arena);
+	}
+}
+
+const bool *rerun_find_restarted(const struct wire_deployment *deployment, const char *service,
+				 struct jaco_arena *arena)
+{
+	const struct wire_service *all = deployment->services.v;
+	bool *is_restarted = jaco_arena_alloc_n(arena, deployment->services.n + 1, sizeof(bool));
+
+	for (size_t i = 0; i < deployment->services.n; i++) { /* they are in dependency order */
+		is_restarted[i] = !service || jaco_str_eq(all[i].name, service);
+		for (size_t k = 0; k < all[i].depends_on.n && !all[i].job; k++) {
+			const struct wire_depend *edge = &all[i].depends_on.v[k];
+			const struct wire_service *other =
+				edge->restart ? deploy_service(deployment, edge->service) : NULL;
+
+			is_restarted[i] |= other && is_restarted[other - all];
+		}
+	}
+	return is_restarted;
+}
