@@ -13,6 +13,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
@@ -64,7 +65,7 @@ static void backups_add_parts(struct cli *cli, const struct wire_deployment *rec
 static int backups_refuse(struct cli *cli, const struct jaco_view *view, const char *ref,
 			  const char *deployment, struct jaco_err *err)
 {
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 	struct backup_parts all = {.n = 0};
 	const char *names = "";
 
@@ -161,7 +162,7 @@ static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
 	if (jaco_str_eq(part->deployment, STORAGE_DEPLOYMENT) ||
 	    cli_view(cli, &view, keys, NULL, NULL, &ignored) < 0)
 		return false;
-	record = jaco_view_getf(&view, "/deployment/%s", part->deployment);
+	record = jaco_keys_find_deployment(&view, part->deployment);
 	state = jaco_view_getf(&view, "/cron/" STORAGE_STATE_JOB);
 	own = jaco_view_getf(&view, "/cron/%s/" JACO_BACKUP_JOB "%s", part->deployment, part->name);
 	return record && state && state->next &&
@@ -333,7 +334,7 @@ static void backups_add_deleted(struct cli *cli, const char *ref, struct backup_
 	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
 		const struct wire_expected *record = entry->msg;
 
-		if (jaco_view_getf(&view, "/deployment/%s", record->deployment) ||
+		if (jaco_keys_find_deployment(&view, record->deployment) ||
 		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
 		    (only && !jaco_str_eq(record->part, only)))
 			continue;

@@ -11,6 +11,7 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
@@ -48,7 +49,7 @@ static enum found missing_find_volume(const struct jaco_view *view, const struct
 	enum found found = FOUND_NONE;
 
 	for (size_t i = 0; i < seen->n; i++) {
-		if (!jaco_view_getf(view, "/node/%s", seen->v[i].node) ||
+		if (!jaco_keys_find_node(view, seen->v[i].node) ||
 		    !inventory_node_has(seen->v[i].volumes, volume))
 			continue;
 		if (!missing_is_new_volume(seen->v[i].volumes, volume, saved_ms))
@@ -66,8 +67,8 @@ static bool missing_is_part_lost(struct cli *cli, const struct jaco_view *view,
 	const char *name =
 		part->is_volume ? jaco_arena_printf(&cli->arena, JACO_BACKUP_JOB "%s", part->name)
 				: part->name;
-	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(view, "/deployment/%s", part->deployment), name);
+	const struct wire_service *service =
+		jaco_records_service(jaco_keys_find_deployment(view, part->deployment), name);
 	size_t n_new = 0;
 
 	for (size_t i = 0; service && i < service->volumes.n; i++)

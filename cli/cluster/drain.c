@@ -12,6 +12,7 @@
 #include "cli/volume/leftover.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 static int take_limit(struct cli *cli, struct wire_node_ref *req, struct jaco_err *err)
@@ -73,7 +74,7 @@ static void on_drain_change(struct jaco_view *view, void *ctx)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct drained *drained = ctx;
-	const struct wire_node *node = jaco_view_getf(view, "/node/%s", drained->host);
+	const struct wire_node *node = jaco_keys_find_node(view, drained->host);
 
 	show_moves(drained, view, &arena);
 	if (node && node->intent == JACO_NODE_INTENT_DRAINING)

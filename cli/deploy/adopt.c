@@ -103,7 +103,7 @@ static int adopt_find_offers(struct cli *cli, const struct jaco_manifest *manife
 	if (manifest->n_volumes == 0)
 		return 0;
 	if (cli_view_report(cli, &view, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	seen = adopt_list_volumes(cli, &view, manifest);
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		offers[n].volume = &manifest->volumes[i];
@@ -167,12 +167,12 @@ int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const str
 		names[i] = adopt_find_stoppable(cli, &adoption->offers[i],
 						adoption->choice.may_stop, err);
 		if (!names[i])
-			return -(int)err->code;
+			return jaco_err_pass(err);
 		is_any |= *names[i] != '\0';
 	}
 	trial.dry_run = true;
 	if (is_any && cli_call(cli, &wire_raftd_deploy_apply, &trial, &ignored, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	for (size_t i = 0; i < adoption->n; i++) {
 		struct inventory_users stopped;
 
@@ -181,7 +181,7 @@ int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const str
 		out_say(cli, "stopping %s", names[i]);
 		if (inventory_users(cli, adoption->offers[i].node, adoption->offers[i].engine_name,
 				    true, &stopped, err) < 0)
-			return -(int)err->code;
+			return jaco_err_pass(err);
 	}
 	return 0;
 }

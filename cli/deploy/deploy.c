@@ -17,6 +17,7 @@
 #include "cli/terminal/out.h"
 #include "cli/deploy/pushed.h"
 #include "cli/follow/revision.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/changes.h"
 #include "libjaco/status/report.h"
 #include "cli/follow/traffic.h"
@@ -79,7 +80,7 @@ bool deploy_read(struct cli *cli, const char *deployment, struct wire_deployment
 
 enum deploy_presence deploy_find(struct cli *cli, const char *deployment)
 {
-	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/deployment/%s", deployment),
+	struct wire_get req = {.key = jaco_keys_deployment(&cli->arena, deployment),
 			       .linearizable = true};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_got stored;

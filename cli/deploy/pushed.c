@@ -10,6 +10,7 @@
 
 #include "cli/follow/revision.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/model/manifest/compose/compose.h"
@@ -207,7 +208,7 @@ int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, st
 	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
 	    cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
-	record = jaco_view_getf(&view, "/deployment/%s", manifest->deployment);
+	record = jaco_keys_find_deployment(&view, manifest->deployment);
 	rows = jaco_report_replicas(&view, manifest->deployment, NULL, &cli->arena, &n);
 	for (size_t i = 0; record && i < n; i++) {
 		const struct wire_service *stored = jaco_records_service(record, rows[i].service);

@@ -84,7 +84,7 @@ static int routes_read_jaco(struct cli *cli, struct routes *out,
 
 	manifest_assume(cli, out->path);
 	if (manifest_read(cli, out->path, &out->jaco, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	root = jaco_yaml_parse(out->path, out->jaco.data, out->jaco.n, &cli->arena, &findings);
 	if (!root)
 		return jaco_findings_to_err(&findings, err);
@@ -109,7 +109,7 @@ static int routes_read(struct cli *cli, const struct manifest_request *files, st
 
 	out->path = files->path;
 	if (routes_read_jaco(cli, out, &old, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (manifest_resolve(cli, files, &findings, &resolved, err) < 0)
 		return manifest_refuse(cli, &findings, "not valid", err);
 	out->found = jaco_label_routes(resolved.manifest, resolved.tree, old, &cli->arena);
@@ -127,7 +127,7 @@ static int routes_save(struct cli *cli, const struct routes *routes, struct jaco
 	if (routes_insert(&routes->jaco, routes->found.routes, &cli->arena, &text, err) < 0 ||
 	    jaco_fs_replace(is_new ? routes->path : real, jaco_buf_str(&text), text.n,
 			    st.st_mode & 0777, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (!is_new && chown(real, st.st_uid, st.st_gid) < 0)
 		return jaco_err_errno(err, "%s", routes->path);
 	(void)manifest_keep(cli, routes->path, &text);
@@ -154,7 +154,7 @@ static void routes_print_added(struct cli *cli, const struct routes *routes)
 static int routes_write(struct cli *cli, const struct routes *routes, struct jaco_err *err)
 {
 	if (routes->found.routes->n && routes_save(cli, routes, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	routes_print_added(cli, routes);
 	return 0;
 }
@@ -178,7 +178,7 @@ int routes_run(struct cli *cli, struct jaco_err *err)
 	if (!cli_opt(cli, "write"))
 		routes_print(cli, &routes.found);
 	else if (routes_write(cli, &routes, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (cli->format == CLI_TABLE)
 		routes_print_notes(cli, &routes.found);
 	return routes.found.left_out.n > 0;

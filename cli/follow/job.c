@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 static const char *const prefixes[] = {"/deployment/", "/cron/", "/obs/replica/", NULL};
@@ -58,7 +59,7 @@ int job_list(struct cli *cli, struct jaco_err *err)
 
 	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return -(int)err->code;
-	if (only && !jaco_view_getf(&view, "/deployment/%s", only))
+	if (only && !jaco_keys_find_deployment(&view, only))
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    only);
 	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
@@ -83,7 +84,7 @@ int job_list(struct cli *cli, struct jaco_err *err)
 static const struct wire_job *job_find(const struct jaco_view *view, const char *deployment,
 				       const char *name, struct jaco_err *err)
 {
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 	const struct wire_service *service;
 
 	if (!record) {

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 static const struct wire_rollout *
@@ -45,7 +46,7 @@ int outcome_check(const struct jaco_view *view, const char *name, uint64_t revis
 		  struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct wire_deployment *deployment = jaco_view_getf(view, "/deployment/%s", name);
+	const struct wire_deployment *deployment = jaco_keys_find_deployment(view, name);
 
 	if (!deployment || deployment->deleting || deployment->stopped)
 		return jaco_err_set(err, JACO_CONFLICT,
@@ -125,7 +126,7 @@ static bool outcome_explain_rollout(const struct jaco_view *view,
 bool outcome_explain(const struct jaco_view *view, const char *name, uint64_t revision,
 		     struct jaco_err *err)
 {
-	const struct wire_deployment *deployment = jaco_view_getf(view, "/deployment/%s", name);
+	const struct wire_deployment *deployment = jaco_keys_find_deployment(view, name);
 	bool is_final = true;
 
 	if (!deployment || deployment->deleting || deployment->stopped)

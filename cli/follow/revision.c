@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/follow/revision.h"
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/wire/records.h"
 
 bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 		      struct wire_deployment *out)
 {
-	struct wire_get req = {.key = jaco_arena_printf(&cli->arena, "/deployment/%s", deployment),
+	struct wire_get req = {.key = jaco_keys_deployment(&cli->arena, deployment),
 			       .linearizable = is_latest};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_got stored;

@@ -9,6 +9,7 @@
 #include "cli/follow/outcome.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report.h"
@@ -58,7 +59,7 @@ static bool is_awaited(const struct waiter *waiter, const char *service)
 static const char *age_of(const struct jaco_view *view, const struct wire_replica_row *row)
 {
 	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(view, "/deployment/%s", row->deployment), row->service);
+		jaco_keys_find_deployment(view, row->deployment), row->service);
 
 	if (service && !jaco_str_eq(service->spec_hash, row->spec_hash))
 		return row->spec_hash ? " (old)" : "";
@@ -428,7 +429,7 @@ static void on_change(struct jaco_view *view, void *ctx)
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct waiter *waiter = ctx;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", waiter->deployment);
+		jaco_keys_find_deployment(view, waiter->deployment);
 	struct wire_replica_row *rows;
 	bool is_done = true;
 	bool is_ready;
@@ -650,7 +651,7 @@ static void on_gone_change(struct jaco_view *view, void *ctx)
 	const struct jaco_view_entry *entry;
 	struct gone *gone = ctx;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", gone->deployment);
+		jaco_keys_find_deployment(view, gone->deployment);
 	bool found = (deployment && deployment->deleting) ||
 		     jaco_view_below(view, jaco_view_lower(view, gone->prefix), gone->prefix);
 

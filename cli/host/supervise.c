@@ -214,7 +214,7 @@ static void on_child_exit(struct jaco_proc *proc, int status, void *ctx)
 		KV_INT(status, WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status)),
 		KV_INT(ms, child->backoff_ms));
 	jaco_timer_arm(&child->restart, child->backoff_ms);
-	child->backoff_ms = JACO_MIN(child->backoff_ms * 2, (int64_t)BACKOFF_MAX_MS);
+	child->backoff_ms = jaco_time_backoff(child->backoff_ms, BACKOFF_MAX_MS);
 }
 
 static void on_restart(struct jaco_timer *timer, void *ctx)

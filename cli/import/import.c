@@ -43,7 +43,7 @@ static int import_list_projects(struct cli *cli, const char *engine, struct jaco
 	size_t i;
 
 	if (!containers)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	json_array_foreach(containers, i, item)
 	{
 		const char *name = import_label(item, "project");
@@ -88,7 +88,7 @@ static int project_check_data(struct cli *cli, const struct project *project, st
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
 	if (import_read(argv, &text, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	return import_check_data(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&text)), err);
 }
 
@@ -375,7 +375,7 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 				 strchr(project->env_files, ',') ? "" : project->env_files,
 				 err) < 0 ||
 	    import_request(cli, project->dir, &project->request, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	project_add_file_options(cli, project);
 	project_infer_profiles(cli, project);
 	rc = project_check_files(cli, project, err);
@@ -400,14 +400,14 @@ int data_import(struct cli *cli, struct jaco_err *err)
 	int rc;
 
 	if (!engine)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (!name)
 		return import_list_projects(cli, engine, err);
 	containers = import_inspect(cli, engine, "container",
 				    jaco_arena_printf(&cli->arena, LABEL "=%s", name), err);
 	project.of.containers = containers;
 	if (!containers)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (json_array_size(containers) > 0)
 		rc = import_project(cli, &project, err);
 	else if (stack_exists(cli, engine, name))

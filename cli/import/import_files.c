@@ -107,7 +107,7 @@ int import_check_data(struct cli *cli, char *volumes, struct jaco_err *err)
 	char *save = NULL;
 
 	if (cli_view_report(cli, &view, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	seen = inventory_query(cli, &view);
 	for (char *name = strtok_r(volumes, "\n", &save); name; name = strtok_r(NULL, "\n", &save))
 		if (!inventory_has_managed(&seen, name))

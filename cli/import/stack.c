@@ -157,7 +157,7 @@ static int stack_write_configs(const struct stack *stack, struct jaco_err *err)
 						     stack->dir, key);
 
 		if (stack_write_config(stack, key, path, err) < 0)
-			return -(int)err->code;
+			return jaco_err_pass(err);
 	}
 	return 0;
 }
@@ -189,7 +189,7 @@ static int stack_check_secrets(const struct stack *stack, struct jaco_err *err)
 			"to print it from a container that uses it, run: %s exec CONTAINER cat "
 			"/run/secrets/NAME",
 			stack->engine);
-	return -(int)err->code;
+	return jaco_err_pass(err);
 }
 
 static int stack_write_compose(struct stack *stack, struct jaco_err *err)
@@ -224,12 +224,12 @@ static int stack_write_files(struct stack *stack, struct jaco_err *err)
 	     stack_make_dir(stack, "/configs", 0755, err) < 0) ||
 	    (json_object_size(stack->file.secrets) &&
 	     stack_make_dir(stack, "/secrets", 0700, err) < 0))
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	return stack_write_configs(stack, err) < 0 ||
 			       import_write_overlay(cli, stack->dir, stack->deployment, "", err) <
 				       0 ||
 			       stack_check_secrets(stack, err) < 0
-		       ? -(int)err->code
+		       ? jaco_err_pass(err)
 		       : 0;
 }
 
@@ -243,7 +243,7 @@ static int stack_check_data(const struct stack *stack, struct jaco_err *err)
 
 	if (stack_tasks_check(stack->cli, stack->engine, stack->services, err) < 0 ||
 	    import_read(argv, &text, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	stack_tasks_volumes(stack->services, &text); /* include volumes on other nodes */
 	return import_check_data(stack->cli, (char *)jaco_buf_str(&text), err);
 }
@@ -270,7 +270,7 @@ static int stack_scale(const struct stack *stack, bool is_rollback, struct jaco_
 					      NULL};
 
 		if (stack_replica_count(service) < 0 && program_run(update, err) < 0)
-			return -(int)err->code;
+			return jaco_err_pass(err);
 		if (stack_replica_count(service) >= 0 && n < SERVICES_MAX + 4)
 			argv[n++] = jaco_arena_printf(
 				&stack->cli->arena, "%s=%lld", import_text(service, "Spec/Name"),
@@ -324,7 +324,7 @@ static int stack_convert(struct stack *stack, struct jaco_err *err)
 
 	if (stack_write_files(stack, err) < 0 || stack_check_data(stack, err) < 0 ||
 	    import_request(cli, stack->dir, &stack->request, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	rc = deploy_plan(cli, stack->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))
 		return rc;
@@ -362,7 +362,7 @@ int stack_import(struct cli *cli, const char *engine, const char *name, struct j
 		stack.rollback = stack_rollback_command(&stack);
 		rc = stack_convert(&stack, err);
 	} else {
-		rc = -(int)err->code;
+		rc = jaco_err_pass(err);
 	}
 	json_decref(stack.services);
 	json_decref(stack.networks);

@@ -6,6 +6,7 @@
 #include "libjaco/base/auto.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 struct scan {
@@ -124,7 +125,7 @@ static bool inventory_moves_on_drain(const struct jaco_view *view,
 				     const struct wire_obs_replica *seen)
 {
 	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(view, "/deployment/%s", seen->deployment), seen->service);
+		jaco_keys_find_deployment(view, seen->deployment), seen->service);
 
 	return service && service->placement != JACO_PLACE_GLOBAL &&
 	       (!service->stateful || service->reschedule);

@@ -6,6 +6,7 @@
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 /* --- volumes that can move --- */
@@ -65,7 +66,7 @@ const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view
 	/* reading a revision invalidates the view's records, so copy them first */
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_deployment *record =
-			jaco_view_getf(view, "/deployment/%s", rows[i].deployment);
+			jaco_keys_find_deployment(view, rows[i].deployment);
 
 		if (!rows[i].used_by || !jaco_str_eq(rows[i].node, node) || !record ||
 		    !leftover_can_move(record, rows[i].volume))

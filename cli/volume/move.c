@@ -10,6 +10,7 @@
 #include "cli/volume/data.h"
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 struct move {
@@ -103,7 +104,7 @@ static int move_check_reachable(struct cli *cli, const char *node, struct jaco_e
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
-	if (jaco_view_getf(&view, "/node/%s", node) && jaco_conditions_item_is_lost(&view, node))
+	if (jaco_keys_find_node(&view, node) && jaco_conditions_item_is_lost(&view, node))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", node);
 	return 0;
 }

@@ -18,6 +18,7 @@
 #include "cli/volume/shared.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/status/report.h"
 
@@ -66,8 +67,7 @@ static const char *volume_hint_directory(struct cli *cli, const struct data_volu
 static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view,
 				   struct data_volume *out, struct jaco_err *err)
 {
-	const struct wire_deployment *record =
-		jaco_view_getf(view, "/deployment/%s", out->deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, out->deployment);
 	const struct jaco_volume *volume;
 
 	if (!record || record->deleting)
@@ -89,8 +89,7 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 static const char *volume_find_user_node(struct cli *cli, const struct jaco_view *view,
 					 const struct data_volume *volume)
 {
-	const struct wire_deployment *record =
-		jaco_view_getf(view, "/deployment/%s", volume->deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, volume->deployment);
 	struct wire_replica_row *rows;
 	size_t n;
 
@@ -353,7 +352,7 @@ static bool volume_has_failed_user(struct cli *cli, const char *deployment, cons
 	const struct wire_deployment *record =
 		cli_view_report(cli, &view, &ignored) < 0
 			? NULL
-			: jaco_view_getf(&view, "/deployment/%s", deployment);
+			: jaco_keys_find_deployment(&view, deployment);
 
 	for (size_t i = 0; record && i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];

@@ -15,6 +15,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/authority.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 #define CALL_MS        5000
@@ -158,7 +159,7 @@ static struct plan_domain certd_plan_domain(const struct pass *pass, const char 
 static void certd_report(struct pass *pass, const char *domain, const char *state,
 			 const char *message, int64_t since_ms, int64_t next_ms)
 {
-	const struct wire_cert *cert = jaco_view_getf(pass->view, "/cert/%s", domain);
+	const struct wire_cert *cert = jaco_keys_find_cert(pass->view, domain);
 	struct wire_cert_wait *wait;
 
 	if (pass->report.waiting.n == LISTED_MAX)
@@ -192,7 +193,7 @@ static void certd_start_order(struct pass *pass, const struct wire_route *route,
 {
 	const struct jaco_config *config = &pass->certd->daemon->config;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(pass->view, "/deployment/%s", route->deployment);
+		jaco_keys_find_deployment(pass->view, route->deployment);
 	struct order_params params = {.domain = route->domain,
 				      .contact = deployment && deployment->acme_email
 							 ? deployment->acme_email
@@ -242,7 +243,7 @@ static void certd_report_explanation(struct pass *pass, const struct plan_domain
 /* Report on a domain that certd does not order for; it may still have a certificate. */
 static void certd_check_unmanaged(struct pass *pass, const struct wire_route *route)
 {
-	const struct wire_cert *cert = jaco_view_getf(pass->view, "/cert/%s", route->domain);
+	const struct wire_cert *cert = jaco_keys_find_cert(pass->view, route->domain);
 	struct plan_domain plan = certd_plan_domain(pass, route->domain, cert, NULL);
 
 	if (!pass_is_mine(pass, route->domain))
@@ -275,9 +276,9 @@ static bool certd_order_is_outdated(const struct pass *pass, const struct order 
 static void certd_check_domain(struct pass *pass, const struct wire_route *route)
 {
 	struct certd *certd = pass->certd;
-	const struct wire_cert *cert = jaco_view_getf(pass->view, "/cert/%s", route->domain);
+	const struct wire_cert *cert = jaco_keys_find_cert(pass->view, route->domain);
 	const struct wire_acme_domain *record =
-		jaco_view_getf(pass->view, "/acme/domain/%s", route->domain);
+		jaco_keys_find_acme_domain(pass->view, route->domain);
 	struct plan_domain plan = certd_plan_domain(pass, route->domain, cert, record);
 	bool has_time = cert && !plan_is_urgent(&plan, pass->now_ms);
 	bool is_mine = pass_is_mine(pass, route->domain);

@@ -9,6 +9,7 @@
 #include "daemons/certd/ledger.h"
 #include "daemons/certd/record.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define POLL_MS           INT64_C(1000)
 #define POLL_MAX_MS       INT64_C(60000)
@@ -375,7 +376,7 @@ static void issue_on_new_order(void *ctx, const struct session_answer *answer,
 static bool issue_find_replaced(const struct order *order, char out[static JOSE_CERT_ID_BYTES])
 {
 	const struct wire_cert *cert =
-		jaco_view_getf(&order->certd->daemon->view, "/cert/%s", order->domain);
+		jaco_keys_find_cert(&order->certd->daemon->view, order->domain);
 
 	return !order->run.omit_replaces && order->session.directory.renewal_info[0] && cert &&
 	       jaco_str_eq(cert->authority, order->session.directory_url) &&

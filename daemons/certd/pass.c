@@ -7,6 +7,7 @@
 
 #include "daemons/certd/plan.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 void pass_find_hosts(struct pass *pass)
 {
@@ -29,8 +30,7 @@ void pass_find_hosts(struct pass *pass)
 bool pass_is_mine(const struct pass *pass, const char *domain)
 {
 	const char *own = pass->certd->daemon->host;
-	const struct wire_acme_domain *record =
-		jaco_view_getf(pass->view, "/acme/domain/%s", domain);
+	const struct wire_acme_domain *record = jaco_keys_find_acme_domain(pass->view, domain);
 	uint64_t rank = plan_rank(domain, own, pass->now_ms);
 
 	if (record && jaco_str_eq(record->holder, own) &&

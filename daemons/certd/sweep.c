@@ -7,6 +7,7 @@
 #include "daemons/certd/plan.h"
 #include "daemons/certd/txn.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define DAY_MS      UINT64_C(86400000)
 #define RECORD_DAYS UINT64_C(28) /* time for a DNS server to recover (removal.h) */
@@ -93,7 +94,7 @@ void sweep_leftovers(struct pass *pass)
 static int64_t sweep_record_due(const struct pass *pass, const struct wire_acme_challenge *record)
 {
 	const struct wire_acme_domain *domain =
-		jaco_view_getf(pass->view, "/acme/domain/%s", record->domain);
+		jaco_keys_find_acme_domain(pass->view, record->domain);
 
 	return domain && domain->holder ? plan_lease_end((int64_t)domain->until, pass->now_ms) : 0;
 }

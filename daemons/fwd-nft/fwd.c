@@ -148,7 +148,7 @@ static void failed(struct fwd *fwd, const struct jaco_err *err)
 	jaco_daemon_set_status(fwd->daemon, "degraded", "%s: %s", jaco_code_name(code), err->text);
 	publish(fwd);
 	jaco_timer_arm(&fwd->retry, fwd->retry_ms);
-	fwd->retry_ms = JACO_MIN(2 * fwd->retry_ms, RETRY_MAX_MS);
+	fwd->retry_ms = jaco_time_backoff(fwd->retry_ms, RETRY_MAX_MS);
 }
 
 /* ---- a pass ---- */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 
 struct facts {
@@ -65,7 +66,7 @@ static const char *facts_event_type(const struct facts *facts,
 {
 	const struct wire_deployment *deployment =
 		one->id == JACO_CONDITIONS_DEPLOYMENT
-			? jaco_view_getf(facts->view, "/deployment/%s", one->deployment)
+			? jaco_keys_find_deployment(facts->view, one->deployment)
 			: NULL;
 	const struct wire_rollout *rollout =
 		deployment ? facts_find_rollout(facts, deployment) : NULL;

@@ -115,8 +115,8 @@ static void notify_on_delivered(void *ctx, const struct jaco_err *err)
 		notify_record_failure(hook, err);
 	if (err && jaco_time_wall_ms() - item->begun_ms < GIVE_UP_MS) {
 		jaco_timer_arm(&hook->retry, hook->pause_ms);
-		hook->pause_ms = JACO_MIN(hook->pause_ms * 2,
-					  hook->decide.settle_ms / PAUSE_PART * PAUSE_TIMES);
+		hook->pause_ms = jaco_time_backoff(
+			hook->pause_ms, hook->decide.settle_ms / PAUSE_PART * PAUSE_TIMES);
 		jaco_timer_arm(&hook->hookd->wake, 0);
 		return;
 	}

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
 /* Allowed clock skew between nodes.  Replicas placed even earlier are not part of the change. */
@@ -260,7 +261,7 @@ void trace_update(struct trace *trace, const struct jaco_view *view, int64_t now
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", trace->deployment);
+		jaco_keys_find_deployment(view, trace->deployment);
 	const char *wanted = jaco_arena_printf(&arena, "/replica/%s/", trace->deployment);
 	const char *observed = jaco_arena_printf(&arena, "/obs/replica/%s-", trace->deployment);
 	const struct jaco_view_entry *entry;

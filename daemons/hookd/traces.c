@@ -10,6 +10,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/otlp.h"
 
 #define UPDATE_MS   50               /* resolution of locally observed times */
@@ -171,7 +172,7 @@ static void traces_follow(struct change *change, int64_t now)
 {
 	const struct jaco_view *view = &change->traces->daemon->view;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", change->deployment);
+		jaco_keys_find_deployment(view, change->deployment);
 	struct trace *trace = &change->trace;
 
 	trace_update(trace, view, now);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 /* The service of @replica, or NULL.  The service name cannot be parsed reliably from the id. */
 static const struct wire_service *compose_find_service(const struct jaco_view *view,
@@ -78,7 +79,7 @@ struct compose_ipam compose_ipam_read(const struct jaco_view *view, const char *
 				      const char *network, const char *replica,
 				      struct jaco_arena *arena)
 {
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 	struct compose_ipam out = {.own = 0};
 	const struct wire_service *service = NULL;
 	uint32_t *all;

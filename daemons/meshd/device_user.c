@@ -165,8 +165,8 @@ static int start_child(struct device *device, struct jaco_err *err)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no " PROGRAM " in PATH");
 	if (jaco_time_before(now, device->start_after))
 		return 1;
-	device->backoff_ms = JACO_MIN(JACO_MAX(device->backoff_ms * 2, BACKOFF_MIN_MS),
-				      BACKOFF_MAX_MS);
+	device->backoff_ms =
+		jaco_time_backoff(JACO_MAX(device->backoff_ms, BACKOFF_MIN_MS / 2), BACKOFF_MAX_MS);
 	device->start_after = jaco_time_add_ms(now, device->backoff_ms);
 	device->answer_by = jaco_time_add_ms(now, ANSWER_MS);
 	device->n_starts++;

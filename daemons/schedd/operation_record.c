@@ -2,6 +2,7 @@
 #include "daemons/schedd/operation_record.h"
 
 #include "daemons/schedd/record.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/operation.h"
 
@@ -29,8 +30,7 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 						    struct jaco_arena *arena)
 {
 	const struct wire_operation *record = entry->msg;
-	const struct wire_deployment *owner =
-		jaco_view_getf(view, "/deployment/%s", record->deployment);
+	const struct wire_deployment *owner = jaco_keys_find_deployment(view, record->deployment);
 	struct world_operation out = {
 		.deployment = record->deployment,
 		.id = record->id,

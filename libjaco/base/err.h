@@ -114,6 +114,12 @@ int jaco_err_errno(struct jaco_err *err, const char *fmt, ...) JACO_PRINTF(2, 3)
 /* Put "context: " before the text.  Returns -code, so `return jaco_err_wrap(...)` passes it up. */
 int jaco_err_wrap(struct jaco_err *err, const char *fmt, ...) JACO_PRINTF(2, 3) JACO_COLD;
 
+/* Pass up an error that a callee has set, as it is. */
+static inline int jaco_err_pass(const struct jaco_err *err)
+{
+	return -(int)err->code;
+}
+
 /* Add or replace one detail; silently dropped beyond JACO_ERR_DETAILS_MAX (details are a help, not
  * the message). */
 void jaco_err_detail(struct jaco_err *err, const char *key, const char *fmt, ...)

@@ -41,6 +41,12 @@ static inline bool jaco_time_before(struct jaco_time a, struct jaco_time b)
 	return a.ns < b.ns;
 }
 
+/* The next pause between retries: twice the last, up to @max_ms. */
+static inline int64_t jaco_time_backoff(int64_t last_ms, int64_t max_ms)
+{
+	return last_ms < max_ms / 2 ? last_ms * 2 : max_ms;
+}
+
 /* "500ms" "30s" "5m" "1h" "7d" and sums as compose writes them ("1m30s"); false otherwise.  A bare
  * number is refused. */
 bool jaco_duration_parse(const char *text, int64_t *out_ms);

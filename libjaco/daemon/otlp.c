@@ -99,6 +99,6 @@ int64_t jaco_otlp_retry_ms(const struct jaco_http_reply *reply, const struct jac
 		wait_s = jaco_retry_after_parse(jaco_http_header(reply->call, "Retry-After"),
 						jaco_time_wall_ms(), WAIT_S_MAX);
 	for (; n > 1 && pause_ms < RETRY_MAX_MS; n--)
-		pause_ms = JACO_MIN(pause_ms * 2, RETRY_MAX_MS);
+		pause_ms = jaco_time_backoff(pause_ms, RETRY_MAX_MS);
 	return wait_s ? wait_s * 1000 : pause_ms + jaco_random_below((uint32_t)pause_ms / 4);
 }

@@ -7,6 +7,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/remedy.h"
 
 /* Versions differ during a rolling upgrade. */
@@ -77,7 +78,7 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 	for (size_t i = 0; i < list.n; i++)
 		if (list.v[i].deployment)
 			list.v[i].remedy = jaco_remedy_for(
-				jaco_view_getf(view, "/deployment/%s", list.v[i].deployment),
+				jaco_keys_find_deployment(view, list.v[i].deployment),
 				list.v[i].remedy, arena);
 	return list;
 }

@@ -2,6 +2,7 @@
  *
  * conditions_data.c - detects data that is missing, or whose node is unreachable. */
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/expected.h"
 #include "libjaco/status/report.h"
@@ -55,8 +56,7 @@ static void data_add_missing(struct jaco_conditions *list, const struct jaco_exp
 void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deployment,
 				 const char *service)
 {
-	const struct wire_deployment *record =
-		jaco_view_getf(list->view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(list->view, deployment);
 	const struct wire_service *user = service ? jaco_records_service(record, service) : NULL;
 	struct jaco_expected one;
 	const char *node;
@@ -86,7 +86,7 @@ static const char *data_find_lost_home(const struct jaco_conditions *list, const
 		if (!host || !jaco_conditions_item_is_lost(list->view, host))
 			return NULL;
 	}
-	return host && jaco_view_getf(list->view, "/node/%s", host) ? host : NULL;
+	return host && jaco_keys_find_node(list->view, host) ? host : NULL;
 }
 
 /* Is @service covered by a part that has a backup?  That part is reported instead. */

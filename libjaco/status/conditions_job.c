@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/base/zone.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/status/conditions.h"
 
@@ -97,7 +98,7 @@ static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list,
 						   const struct wire_cron *cron)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(list->view, "/deployment/%s", cron->deployment);
+		jaco_keys_find_deployment(list->view, cron->deployment);
 	const struct wire_job_run *active = job_find_last(cron, true);
 	const struct wire_job_run *last = job_find_last(cron, false);
 	struct jaco_conditions_item *one;

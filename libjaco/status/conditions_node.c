@@ -7,6 +7,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/shortage.h"
 
@@ -42,7 +43,7 @@ static bool node_check_liveness(struct jaco_conditions *list, const char *host)
 	const struct wire_obs_liveness *live =
 		jaco_view_getf(list->view, "/obs/node/%s/liveness", host);
 
-	if (!jaco_view_getf(list->view, "/node/%s", host))
+	if (!jaco_keys_find_node(list->view, host))
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_REMOVED, host, NULL, NULL,
 					       0);
 	else if (live && live->state == JACO_LIVENESS_UNREACHABLE)
@@ -150,7 +151,7 @@ static void node_check_logs(struct jaco_conditions *list, const char *host)
 
 static void node_check_intent(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_node *node = jaco_view_getf(list->view, "/node/%s", host);
+	const struct wire_node *node = jaco_keys_find_node(list->view, host);
 
 	if (node->drain_code)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DRAIN_FAILED, host, NULL,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/records.h"
@@ -31,7 +32,7 @@ bool jaco_expected_next(const struct jaco_view *view, const struct wire_deployme
 bool jaco_expected_find(const struct jaco_view *view, const char *deployment, const char *part,
 			struct jaco_expected *out)
 {
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 
 	for (size_t at = 0; jaco_expected_next(view, record, &at, out);)
 		if (jaco_str_eq(out->part, part))
@@ -65,15 +66,14 @@ static bool expected_is_reachable(const struct jaco_view *view, const char *host
 {
 	const struct wire_obs_liveness *live = jaco_view_getf(view, "/obs/node/%s/liveness", host);
 
-	return jaco_view_getf(view, "/node/%s", host) &&
+	return jaco_keys_find_node(view, host) &&
 	       !(live && live->state == JACO_LIVENESS_UNREACHABLE);
 }
 
 /* Is the server of @entry still a member?  Another one may have taken its name. */
 static bool expected_has_node(const struct jaco_view *view, const struct wire_expected_data *entry)
 {
-	const struct wire_node *node =
-		entry->node ? jaco_view_getf(view, "/node/%s", entry->node) : NULL;
+	const struct wire_node *node = entry->node ? jaco_keys_find_node(view, entry->node) : NULL;
 
 	return node && node->raft_id == entry->node_id;
 }
@@ -186,7 +186,7 @@ static struct users expected_find_users(const struct jaco_expected *one,
 						  expected_find_seen(one->view, replica->id, gen),
 						  data);
 			users.placed = gen->host;
-			users.is_stranded |= !jaco_view_getf(one->view, "/node/%s", gen->host);
+			users.is_stranded |= !jaco_keys_find_node(one->view, gen->host);
 		}
 	}
 	return users;
@@ -367,7 +367,7 @@ static bool expected_update_entry(const struct jaco_expected *one, const char *n
 	*out = old ? *old : (struct wire_expected_data){.name = name, .created = now_ms};
 	users = expected_find_users(one, out);
 	host = old || users.running ? users.running : expected_find_unused(one, name, &users);
-	node = host ? jaco_view_getf(one->view, "/node/%s", host) : NULL;
+	node = host ? jaco_keys_find_node(one->view, host) : NULL;
 	if (node && name[0] != '/')
 		found = expected_look_up(one->view, host, name);
 	if (!node || found.what != JACO_FOUND_DATA) /* its server may be lost before any record */

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 
@@ -89,7 +90,7 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 	const char *service = slash ? slash + 1 : NULL;
 	const char *name =
 		slash ? jaco_arena_strndup(q->arena, q->name, (size_t)(slash - q->name)) : q->name;
-	const struct wire_deployment *record = jaco_view_getf(q->view, "/deployment/%s", name);
+	const struct wire_deployment *record = jaco_keys_find_deployment(q->view, name);
 	struct chain chain = chain_begin(q->view, q->facts, q->arena);
 	size_t ready;
 
@@ -154,7 +155,7 @@ static bool explain_as_node(const struct query *q, struct jaco_err *err)
 {
 	struct jaco_conditions list = {.view = q->view, .facts = q->facts, .arena = q->arena};
 	struct chain chain = chain_begin(q->view, q->facts, q->arena);
-	const struct wire_node *node = jaco_view_getf(q->view, "/node/%s", q->name);
+	const struct wire_node *node = jaco_keys_find_node(q->view, q->name);
 	const struct wire_obs_engine *engine =
 		jaco_conditions_item_topic(q->view, q->name, "engine");
 

@@ -6,6 +6,7 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 
 #define RELEASE_MS 600000 /* a release is a likely cause for this long */
@@ -289,7 +290,7 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 {
 	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name};
 	const struct wire_deployment *record =
-		jaco_view_getf(chain->view, "/deployment/%s", fault->deployment);
+		jaco_keys_find_deployment(chain->view, fault->deployment);
 
 	chain_add(chain, fault->since, "%s", fault->text);
 	if (cause_try(chain, fault, cause_listens_elsewhere) ||

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/deadline.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/wire/records.h"
@@ -67,7 +68,7 @@ void chain_pass(struct chain *chain, const char *code)
 	const struct jaco_deadline *deadline = jaco_deadline_get(code);
 	const struct wire_replica_row *row = chain->row;
 	const struct wire_deployment *deployment =
-		chain->deployment ? jaco_view_getf(chain->view, "/deployment/%s", chain->deployment)
+		chain->deployment ? jaco_keys_find_deployment(chain->view, chain->deployment)
 				  : NULL;
 	const struct wire_pair words[] = {{"deployment", chain->deployment},
 					  {"node", row ? row->node : NULL},
@@ -199,16 +200,16 @@ struct wire_explanation chain_finish(struct chain *chain, const char *subject, c
 	out.remedy = chain->remedy;
 	out.passing = chain->is_passing;
 	if (chain->deployment)
-		out.remedy = jaco_remedy_for(
-			jaco_view_getf(chain->view, "/deployment/%s", chain->deployment),
-			chain->remedy, chain->arena);
+		out.remedy =
+			jaco_remedy_for(jaco_keys_find_deployment(chain->view, chain->deployment),
+					chain->remedy, chain->arena);
 	return out;
 }
 
 const struct wire_service *chain_find_service(const struct jaco_view *view, const char *deployment,
 					      const char *service)
 {
-	return jaco_records_service(jaco_view_getf(view, "/deployment/%s", deployment), service);
+	return jaco_records_service(jaco_keys_find_deployment(view, deployment), service);
 }
 
 const struct wire_rollout *chain_find_failed(const struct jaco_view *view,

@@ -4,6 +4,7 @@
  * checks replicas first, then rolled-back revisions, then ports and certificates. */
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 
@@ -69,8 +70,8 @@ static const struct wire_obs_gen *chain_running_gen(const struct jaco_view *view
 static bool chain_can_compare(const struct jaco_view *view, const char *a, const char *host_a,
 			      const char *b, const char *host_b)
 {
-	const struct wire_node *x = jaco_view_getf(view, "/node/%s", host_a);
-	const struct wire_node *y = jaco_view_getf(view, "/node/%s", host_b);
+	const struct wire_node *x = jaco_keys_find_node(view, host_a);
+	const struct wire_node *y = jaco_keys_find_node(view, host_b);
 
 	if ((strchr(a, '@') == NULL) != (strchr(b, '@') == NULL))
 		return false;
@@ -178,8 +179,7 @@ static const char *chain_follow_service(struct chain *chain,
 
 bool chain_service(struct chain *chain, const char *deployment, const char *service)
 {
-	const struct wire_deployment *record =
-		jaco_view_getf(chain->view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(chain->view, deployment);
 	const struct wire_service *first = chain_find_service(chain->view, deployment, service);
 	bool is_top = chain->n == 0;
 	struct jaco_report_progress p;

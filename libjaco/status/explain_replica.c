@@ -4,6 +4,7 @@
  * scheduler selects the next step: the node, another service, or remedies.def. */
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -29,7 +30,7 @@ static const char *chain_follow_rollout(struct chain *chain, const struct wire_r
 					const char *name)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(chain->view, "/deployment/%s", row->deployment);
+		jaco_keys_find_deployment(chain->view, row->deployment);
 	const struct wire_rollout *rollout =
 		deployment ? chain_find_failed(chain->view, deployment, row->service) : NULL;
 

@@ -4,6 +4,7 @@
  * certificate. */
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 
@@ -45,7 +46,7 @@ static bool chain_no_backend(struct chain *chain, const struct wire_route *route
 		return false;
 	chain_add(chain, 0, "no replica of %s/%s serves requests", route->deployment,
 		  route->service);
-	deployment = jaco_view_getf(chain->view, "/deployment/%s", route->deployment);
+	deployment = jaco_keys_find_deployment(chain->view, route->deployment);
 	if (deployment && deployment->stopped)
 		chain_remedy(chain, "stopped", "run `jaco start %s`", route->deployment);
 	else if (!chain_service(chain, route->deployment, route->service))

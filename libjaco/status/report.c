@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 #define SKEW_S 60 /* tolerated clock skew between nodes */
@@ -213,7 +214,7 @@ struct wire_replica_row *jaco_report_replicas(const struct jaco_view *view, cons
 int jaco_report_find(const struct jaco_view *view, const char *deployment, const char *service,
 		     struct jaco_err *err)
 {
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 
 	if (!record)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
@@ -282,7 +283,7 @@ struct jaco_report_progress jaco_report_service(const struct jaco_view *view,
 						struct jaco_arena *arena)
 {
 	struct jaco_report_progress progress = {.wanted = service->replicas};
-	const struct wire_deployment *record = jaco_view_getf(view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
 	size_t n;
 	struct wire_replica_row *rows =
 		jaco_report_replicas(view, deployment, service->name, arena, &n);

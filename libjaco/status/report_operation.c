@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/status/report_operation.h"
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/operation.h"
@@ -39,7 +40,7 @@ static bool report_operation_is_idle(const struct jaco_view *view,
 				     const struct wire_operation *operation)
 {
 	const struct wire_deployment *record =
-		jaco_view_getf(view, "/deployment/%s", operation->deployment);
+		jaco_keys_find_deployment(view, operation->deployment);
 
 	for (size_t i = 0; record && !record->stopped && i < operation->services.n; i++) {
 		const struct wire_service *service =

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 /* A finished job run is kept only for its log and no longer writes. */
@@ -13,7 +14,7 @@ static bool volume_is_written_by(const struct jaco_view *view, const struct wire
 				 const struct wire_replica_gen *gen, const char *volume)
 {
 	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(view, "/deployment/%s", replica->deployment), replica->service);
+		jaco_keys_find_deployment(view, replica->deployment), replica->service);
 
 	return service && !(service->job && gen->intent == JACO_INTENT_DRAIN) &&
 	       wire_strs_has(&service->volumes, volume);

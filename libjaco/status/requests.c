@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
@@ -288,7 +289,7 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 						 size_t *out_n)
 {
 	struct faults faults = {.view = view,
-				.deployment = jaco_view_getf(view, "/deployment/%s", deployment),
+				.deployment = jaco_keys_find_deployment(view, deployment),
 				.arena = arena};
 	const struct jaco_view_entry *node;
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
 
 const struct wire_obs_pressure *jaco_shortage_find(const struct jaco_view *view, const char *host)
@@ -36,7 +37,7 @@ const struct wire_obs_pressure *jaco_shortage_diverts(const struct jaco_view *vi
 	const struct wire_obs_pressure *shortage = jaco_shortage_find(view, host);
 	const struct jaco_view_entry *entry;
 
-	if (!shortage || !shortage_is_schedulable(view, jaco_view_getf(view, "/node/%s", host)))
+	if (!shortage || !shortage_is_schedulable(view, jaco_keys_find_node(view, host)))
 		return NULL;
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;

@@ -133,7 +133,7 @@ static void go_down(struct jaco_client *client, const struct jaco_err *err)
 		client->at_server = (client->at_server + 1) % client->remote->n_servers;
 	if (!client->once) {
 		jaco_timer_arm(&client->retry, client->retry_ms);
-		client->retry_ms = JACO_MIN(client->retry_ms * 2, (int64_t)RETRY_MAX_MS);
+		client->retry_ms = jaco_time_backoff(client->retry_ms, RETRY_MAX_MS);
 	}
 	if (was_up && client->on_state)
 		client->on_state(client, false, client->ctx);

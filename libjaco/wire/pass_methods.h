@@ -22,5 +22,5 @@
 #define SUB(m, f, req, type, doc)
 #define LIST(m, f, req, max, type, doc)
 #define END(m)
-#define KEYSPACE(p, d, r, w, doc)
+#define KEYSPACE(n, p, d, r, w, doc)
 #define OBSSPACE(t, d, w, doc)

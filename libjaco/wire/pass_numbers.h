@@ -19,5 +19,5 @@
 	}                                                                                          \
 	;
 #define METHOD(d, m, name, in, out, r, f)
-#define KEYSPACE(p, d, r, w, doc)
+#define KEYSPACE(n, p, d, r, w, doc)
 #define OBSSPACE(t, d, w, doc)

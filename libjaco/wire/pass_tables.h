@@ -52,5 +52,5 @@
 	};                                                                                         \
 	_Static_assert(wire_##m##_n_ <= 64, "has-bits are one word");
 #define METHOD(d, m, name, in, out, r, f)
-#define KEYSPACE(p, d, r, w, doc)
+#define KEYSPACE(n, p, d, r, w, doc)
 #define OBSSPACE(t, d, w, doc)

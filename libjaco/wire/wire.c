@@ -46,7 +46,7 @@ const size_t jaco_n_messages = JACO_ARRAY_SIZE(jaco_messages);
 /* pass: keyspaces */
 #include "libjaco/wire/pass_methods.h"
 #undef KEYSPACE
-#define KEYSPACE(p, d, r, w, doc_) {p, &wire_##d##_desc, r, w, doc_},
+#define KEYSPACE(n, p, d, r, w, doc_) {p, &wire_##d##_desc, r, w, doc_},
 #define METHOD(d, m, name, in, out, r, f)
 const struct jaco_keyspace jaco_keyspaces[] = {
 #include "libjaco/wire/def/state.def"

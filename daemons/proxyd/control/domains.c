@@ -11,6 +11,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/txn.h"
 
 #define DOMAINS      "/domain/"
@@ -47,7 +48,7 @@ static bool domains_build_txn(const struct domains *domains, const struct ondema
 	const struct jaco_view_entry *entry = jaco_view_entry(view, key);
 	const struct wire_customer_domain *known = entry ? entry->msg : NULL;
 	const struct wire_route *route = jaco_view_get(view, ANY_DOMAIN);
-	const struct wire_cert *cert = jaco_view_getf(view, "/cert/%s", answer->name);
+	const struct wire_cert *cert = jaco_keys_find_cert(view, answer->name);
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 	struct wire_customer_domain record = {.domain = answer->name, .confirmed = now_ms};
 

@@ -11,6 +11,7 @@
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/ip6.h"
 #include "libjaco/wire/wire.h"
@@ -334,7 +335,7 @@ static void tables_read_certificates(const struct jaco_view *view, struct jaco_a
 static void tables_add_stored(const struct jaco_view *view, struct jaco_arena *arena,
 			      struct tables *out, const char *domain)
 {
-	const struct wire_cert *cert = jaco_view_getf(view, "/cert/%s", domain);
+	const struct wire_cert *cert = jaco_keys_find_cert(view, domain);
 
 	if (!cert)
 		return;

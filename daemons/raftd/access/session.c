@@ -9,6 +9,7 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 
 #define SECRET_BYTES 32
 #define SESSION_MS   (12ull * 3600 * 1000)
@@ -17,7 +18,7 @@
 static int session_read(struct raftd *raftd, struct jaco_call *call, struct wire_token *out_token,
 			uint64_t *out_revision, struct jaco_err *err)
 {
-	const char *key = jaco_arena_printf(call->arena, "/token/%s", call->identity);
+	const char *key = jaco_keys_token(call->arena, call->identity);
 	int rc = 0;
 
 	*out_token = (struct wire_token){.has = 0};
@@ -54,7 +55,7 @@ static int session_commit(struct raftd *raftd, struct jaco_call *call,
 {
 	struct draft txn = api_begin(raftd, call);
 
-	draft_replace(&txn, jaco_arena_printf(call->arena, "/token/%s", call->identity), revision,
+	draft_replace(&txn, jaco_keys_token(call->arena, call->identity), revision,
 		      &wire_token_desc, token);
 	return api_commit(&txn, call, req, on_committed, ctx, err);
 }

@@ -20,6 +20,7 @@
 #include "libjaco/crypto/ssl.h"
 #include "libjaco/daemon/accounts.h"
 #include "libjaco/daemon/authority.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/txtproof.h"
 
@@ -229,7 +230,7 @@ static int cert_check_authority(const struct jaco_config *config, const char *do
 int raftd_on_cert_renew(struct raftd *raftd, struct jaco_call *call,
 			const struct wire_cert_renew *req, struct jaco_err *err)
 {
-	const char *key = jaco_arena_printf(call->arena, "/acme/domain/%s", req->domain);
+	const char *key = jaco_keys_acme_domain(call->arena, req->domain);
 	struct draft txn = api_begin(raftd, call);
 	struct wire_acme_domain record = {.has = 0}, request;
 	uint64_t revision = 0, now = (uint64_t)jaco_time_wall_ms();
@@ -341,7 +342,7 @@ static int cert_find_contact(struct txt_query *r, struct jaco_err *err)
 
 	if (rc > 0)
 		rc = store_get(&r->raftd->node.store,
-			       jaco_arena_printf(r->arena, "/deployment/%s", route.deployment),
+			       jaco_keys_deployment(r->arena, route.deployment),
 			       &wire_deployment_desc, r->arena, &deployment, NULL, err);
 	r->contact = deployment.acme_email ? deployment.acme_email
 					   : r->raftd->node.daemon->config.acme_email;
@@ -446,7 +447,7 @@ static void cert_reply_no_records(struct raftd *raftd, struct jaco_call *call, u
 static int cert_request_account(struct txt_query *r, struct jaco_call *call,
 				const struct wire_cert_dns *req, struct jaco_err *err)
 {
-	const char *key = jaco_arena_printf(r->arena, "/acme/domain/%s", r->domain);
+	const char *key = jaco_keys_acme_domain(r->arena, r->domain);
 	struct draft txn = api_begin(r->raftd, call);
 	struct wire_acme_domain record = {.domain = r->domain};
 	uint64_t revision = 0;

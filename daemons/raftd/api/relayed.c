@@ -12,6 +12,7 @@
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 static void relayed_on_audited(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 			       void *ctx)
@@ -36,7 +37,7 @@ static int relayed_audit_removal(struct raftd *raftd, struct jaco_call *call, st
 	if (jaco_unpack(&wire_volume_query_desc, call->raw_params, call->raw_params_bytes,
 			call->arena, &query, err) < 0)
 		return -(int)err->code;
-	key = jaco_arena_printf(call->arena, "/deployment/%s", query.deployment);
+	key = jaco_keys_deployment(call->arena, query.deployment);
 	rc = store_get(&raftd->node.store, key, &wire_deployment_desc, call->arena, &record,
 		       &revision, err);
 	if (rc < 0)

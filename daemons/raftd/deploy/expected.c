@@ -4,6 +4,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/records.h"
 
@@ -85,7 +86,7 @@ int expected_accept_on(struct draft *txn, const struct wire_deployment *deployme
 		       const struct wire_strs *paths, const char *host, struct jaco_err *err)
 {
 	struct wire_node node;
-	int rc = store_get(&txn->raftd->node.store, jaco_arena_printf(txn->arena, "/node/%s", host),
+	int rc = store_get(&txn->raftd->node.store, jaco_keys_node(txn->arena, host),
 			   &wire_node_desc, txn->arena, &node, NULL, err);
 
 	if (rc == 0)
@@ -138,8 +139,7 @@ static int expected_drop_stranded(struct draft *txn, const struct wire_deploymen
 			is_stranded |= jaco_records_uses_data(job, service, job->job->data.v[i]);
 		for (size_t i = 0; is_stranded && i < replica.generations.n; i++) {
 			rc = store_get(store,
-				       jaco_arena_printf(txn->arena, "/node/%s",
-							 replica.generations.v[i].host),
+				       jaco_keys_node(txn->arena, replica.generations.v[i].host),
 				       &wire_node_desc, txn->arena, &node, NULL, err);
 			if (rc < 0)
 				return rc;

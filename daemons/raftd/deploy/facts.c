@@ -9,6 +9,7 @@
 #include "daemons/raftd/deploy/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/sshd.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/name.h"
@@ -290,7 +291,7 @@ static const char *without_ipv6(void *ctx, const char *network)
 {
 	struct facts *facts = ctx;
 	struct store *store = &facts->raftd->node.store;
-	const char *own = jaco_arena_printf(facts->arena, "/deployment/%s", facts->deployment);
+	const char *own = jaco_keys_deployment(facts->arena, facts->deployment);
 	const char *prefix =
 		jaco_arena_printf(facts->arena, "/subnet/%s/%s/", facts->deployment, network);
 	struct jaco_err ignored = JACO_ERR_INIT;

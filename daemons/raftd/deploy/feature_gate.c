@@ -7,6 +7,7 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 static bool ability_uses_port_range(const struct jaco_manifest *manifest)
 {
@@ -75,8 +76,7 @@ void ability_limit_for_trial(struct raftd *raftd)
 	struct wire_node self;
 
 	raftd->is_on_trial = getenv("JACO_UPGRADE_TRIAL") &&
-			     store_get(&raftd->node.store,
-				       jaco_arena_printf(&arena, "/node/%s", raftd->node.host),
+			     store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
 				       &wire_node_desc, &arena, &self, NULL, &ignored) > 0;
 	if (raftd->is_on_trial)
 		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);

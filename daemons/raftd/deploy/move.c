@@ -3,6 +3,7 @@
 
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/constraint.h"
 
 #define QUESTIONS_MAX 64 /* of the reply */
@@ -296,9 +297,8 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 static int move_check_target(struct move *move, struct jaco_err *err)
 {
 	const char *host = move->asked->node;
-	int rc = store_get(&move->raftd->node.store,
-			   jaco_arena_printf(move->arena, "/node/%s", host), &wire_node_desc,
-			   move->arena, &move->target, NULL, err);
+	int rc = store_get(&move->raftd->node.store, jaco_keys_node(move->arena, host),
+			   &wire_node_desc, move->arena, &move->target, NULL, err);
 
 	if (rc <= 0)
 		return rc ? rc

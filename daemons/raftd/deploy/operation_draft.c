@@ -11,6 +11,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
 
 #define VOLUMES_MAX 64 /* of the record */
@@ -222,8 +223,8 @@ static int draft_check_node(const struct operation_draft *draft, const char *hos
 {
 	struct jaco_arena *arena = draft->call->arena;
 	struct wire_node node;
-	int rc = store_get(&draft->raftd->node.store, jaco_arena_printf(arena, "/node/%s", host),
-			   &wire_node_desc, arena, &node, NULL, err);
+	int rc = store_get(&draft->raftd->node.store, jaco_keys_node(arena, host), &wire_node_desc,
+			   arena, &node, NULL, err);
 
 	return rc ? rc : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
 }

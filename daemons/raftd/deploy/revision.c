@@ -6,6 +6,7 @@
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
 
@@ -74,10 +75,9 @@ static bool is_evidence(struct raftd *raftd, struct jaco_call *call,
 
 	if (!service || service->job || jaco_str_eq(replica->phase, "leaving"))
 		return false;
-	return !gen ||
-	       (store_get(&raftd->node.store, jaco_arena_printf(call->arena, "/node/%s", gen->host),
-			  &wire_node_desc, call->arena, &node, NULL, &ignored) > 0 &&
-		!node.lost);
+	return !gen || (store_get(&raftd->node.store, jaco_keys_node(call->arena, gen->host),
+				  &wire_node_desc, call->arena, &node, NULL, &ignored) > 0 &&
+			!node.lost);
 }
 
 /* Why the revision in force has not come up; NULL: it has.  It has not while a replica still has,

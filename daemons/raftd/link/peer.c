@@ -272,7 +272,7 @@ static void peer_conn_on_closed(struct link_conn *conn, const struct jaco_err *e
 				 KV_STR(peer, peer->host));
 	jaco_timer_arm(&peer->retry,
 		       peer->retry_ms / 2 + jaco_random_below((uint32_t)peer->retry_ms / 2 + 1));
-	peer->retry_ms = JACO_MIN(peer->retry_ms * 2, (int64_t)RETRY_MAX_MS);
+	peer->retry_ms = jaco_time_backoff(peer->retry_ms, RETRY_MAX_MS);
 	if (conn->is_ready)
 		link->events->on_peer_down(link->raftd, peer);
 	else
@@ -318,7 +318,7 @@ static void peer_connect(struct link_peer *peer)
 			&addr, &pending, &err);
 	if (fd < 0) {
 		jaco_timer_arm(&peer->retry, peer->retry_ms);
-		peer->retry_ms = JACO_MIN(peer->retry_ms * 2, (int64_t)RETRY_MAX_MS);
+		peer->retry_ms = jaco_time_backoff(peer->retry_ms, RETRY_MAX_MS);
 		peer_use_inbound(peer);
 		return;
 	}

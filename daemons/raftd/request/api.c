@@ -9,6 +9,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/log.h"
+#include "libjaco/daemon/keys.h"
 
 /* A write of a remote person depends on the token first of all: see remote.h. */
 struct draft api_begin(struct raftd *raftd, struct jaco_call *call)
@@ -16,7 +17,7 @@ struct draft api_begin(struct raftd *raftd, struct jaco_call *call)
 	struct draft txn = {.raftd = raftd, .arena = call->arena};
 
 	if (call->is_remote)
-		draft_compare(&txn, jaco_arena_printf(call->arena, "/token/%s", call->identity),
+		draft_compare(&txn, jaco_keys_token(call->arena, call->identity),
 			      remote_token_revision(raftd, call));
 	return txn;
 }

@@ -4,12 +4,13 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/records.h"
 
 const char *deploy_key(struct jaco_arena *arena, const char *name)
 {
-	return jaco_arena_printf(arena, "/deployment/%s", name);
+	return jaco_keys_deployment(arena, name);
 }
 
 const char *deploy_revision_key(struct jaco_arena *arena, const char *name, uint64_t number)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define PREFIX_BYTES (JACO_DEPLOYMENT_MAX + JACO_NAME_MAX + 32)
 
@@ -72,8 +73,7 @@ static const char *world_spec_hash(const struct jaco_view *view,
 				   const struct jaco_manifest *manifest, uint64_t revision,
 				   const char *name)
 {
-	const struct wire_deployment *now =
-		jaco_view_getf(view, "/deployment/%s", manifest->deployment);
+	const struct wire_deployment *now = jaco_keys_find_deployment(view, manifest->deployment);
 	const struct wire_revision *then = jaco_view_getf(
 		view, "/revision/%s/%" PRIu64, manifest->deployment, revision);
 	const struct jaco_service *service = jaco_manifest_service(manifest, name);
@@ -89,8 +89,7 @@ static bool world_is_met(const struct jaco_view *view, const struct jaco_manifes
 			 uint64_t revision, const struct jaco_dependency *d)
 {
 	const char *spec_hash = world_spec_hash(view, manifest, revision, d->service);
-	const struct wire_deployment *now =
-		jaco_view_getf(view, "/deployment/%s", manifest->deployment);
+	const struct wire_deployment *now = jaco_keys_find_deployment(view, manifest->deployment);
 	uint64_t born = now && now->born <= revision ? now->born : 0;
 	const struct jaco_view_entry *entry;
 	char prefix[PREFIX_BYTES];

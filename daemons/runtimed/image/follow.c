@@ -10,6 +10,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/wire/records.h"
 
@@ -81,8 +82,7 @@ static void follow_report(const struct slot *slot, struct image *image, const ch
 static void follow_baseline(const struct slot *slot, char out[static ENGINE_ID_BYTES])
 {
 	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment),
-		slot->service_name);
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment), slot->service_name);
 	const char *at = strchr(slot->made_of, '@');
 
 	if (service && service->followed)
@@ -123,7 +123,7 @@ static const char *follow_add_platform(const char *list, const char *platform,
 static const char *follow_platforms(const struct slot *slot, struct jaco_arena *arena)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment);
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
 	const struct jaco_view_entry *entry;
 	const char *list = "";
 

@@ -4,6 +4,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 /* Returns 1 if the image is present. */
 static int prefetch_image(struct runtimed *rt, const struct jaco_service *service,
@@ -41,7 +42,7 @@ static const struct jaco_service *prefetch_find_service(struct runtimed *rt,
 	    !wire_strs_has(&move->services, seen->service) || seen->generations.n == 0 ||
 	    seen->generations.v[seen->generations.n - 1].state != JACO_REPLICA_RUNNING)
 		return NULL;
-	deployment = jaco_view_getf(rt->view, "/deployment/%s", move->deployment);
+	deployment = jaco_keys_find_deployment(rt->view, move->deployment);
 	spec = deployment ? spec_get(&rt->specs, rt->view, deployment->name, deployment->revision)
 			  : NULL;
 	service = spec && spec->manifest ? jaco_manifest_service(spec->manifest, seen->service)

@@ -15,6 +15,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 
@@ -199,7 +200,7 @@ static bool prune_is_used_by_replica(const struct runtimed *rt, const char *imag
 static bool prune_is_old_revision(const struct runtimed *rt, const struct wire_revision *revision)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(rt->view, "/deployment/%s", revision->deployment);
+		jaco_keys_find_deployment(rt->view, revision->deployment);
 
 	return deployment && revision->number != deployment->revision &&
 	       revision->number != deployment->previous;

@@ -8,6 +8,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 
@@ -178,8 +179,7 @@ static void once_copy_spec(struct once *once, const struct engine_attach_spec *s
 const struct slot *once_find_service(struct runtimed *rt, const char *deployment, const char *name,
 				     struct jaco_arena *arena)
 {
-	const struct wire_deployment *record =
-		jaco_view_getf(rt->view, "/deployment/%s", deployment);
+	const struct wire_deployment *record = jaco_keys_find_deployment(rt->view, deployment);
 	const struct wire_service *service = jaco_records_service(record, name);
 	const struct slot *replica;
 	struct slot *slot;

@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
 
@@ -18,7 +19,7 @@ static const struct wire_expected_data *expected_of_mount(const struct slot *slo
 {
 	const struct jaco_view *view = slot->rt->view;
 	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", slot->deployment);
+		jaco_keys_find_deployment(view, slot->deployment);
 	const struct jaco_mount *mount = &slot->service->mounts[index];
 	const char *name = mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
 	const struct wire_expected_data *entry = NULL;
@@ -36,8 +37,8 @@ static bool expected_is_unknown(const struct slot *slot)
 	size_t at = 0;
 
 	return !view->is_current && slot->service->is_stateful &&
-	       jaco_expected_next(view, jaco_view_getf(view, "/deployment/%s", slot->deployment),
-				  &at, &one);
+	       jaco_expected_next(view, jaco_keys_find_deployment(view, slot->deployment), &at,
+				  &one);
 }
 
 /* Has the service switched away from the volume that @slot waits for?  That is no longer expected,
@@ -46,8 +47,7 @@ static bool expected_is_superseded(const struct slot *slot)
 {
 	const char *name = slot->expected.missing;
 	const struct wire_service *service = jaco_records_service(
-		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment),
-		slot->service_name);
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment), slot->service_name);
 
 	return name[0] && name[0] != '/' && service && !wire_strs_has(&service->volumes, name);
 }

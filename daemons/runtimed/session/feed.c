@@ -14,6 +14,7 @@
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/wire/records.h"
@@ -474,7 +475,7 @@ static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_
 static void feed_list_images(struct feed *feed)
 {
 	const struct wire_deployment *record =
-		jaco_view_getf(feed->slot->rt->view, "/deployment/%s", feed->slot->deployment);
+		jaco_keys_find_deployment(feed->slot->rt->view, feed->slot->deployment);
 	struct wire_image_query query = {
 		.image = record ? jaco_records_next_image(record, &feed->n_listed) : NULL};
 

@@ -5,6 +5,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 /* System paths that many containers mount to reach the host or to use its settings. */
 static bool data_is_system_path(const char *path)
@@ -57,7 +58,7 @@ static bool data_slots_conflict(const struct slot *slot, const struct slot *othe
 static bool data_is_service_deleted(const struct slot *slot)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment);
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
 
 	for (size_t i = 0; deployment && !deployment->deleting && i < deployment->services.n; i++)
 		if (jaco_str_eq(deployment->services.v[i].name, slot->service_name))
@@ -123,7 +124,7 @@ static bool data_is_exclusive_with(const struct slot *slot, const struct slot *o
 static bool data_is_current_volume(const struct slot *slot, const char *volume)
 {
 	const struct wire_deployment *deployment =
-		jaco_view_getf(slot->rt->view, "/deployment/%s", slot->deployment);
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
 
 	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];

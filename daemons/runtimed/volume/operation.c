@@ -10,6 +10,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/operation.h"
 
 #define TOPIC       "operations"
@@ -185,8 +186,7 @@ static void operation_create_volume(struct operation *operation,
 {
 	struct runtimed *rt = operation->fill.rt;
 	const char *deployment = operation->fill.record->deployment;
-	const struct wire_deployment *owner =
-		jaco_view_getf(rt->view, "/deployment/%s", deployment);
+	const struct wire_deployment *owner = jaco_keys_find_deployment(rt->view, deployment);
 
 	operation->call = engine_volume_create(
 		rt->engine,

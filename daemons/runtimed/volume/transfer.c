@@ -11,6 +11,7 @@
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define IMAGE       ENGINE_EMPTY_IMAGE
 #define POLL_MS     50 /* while waiting for writers to stop */
@@ -97,7 +98,7 @@ static bool transfer_has_writers(const struct transfer *transfer)
 static void transfer_write_request(const struct transfer *transfer, struct jaco_buf *out)
 {
 	const struct wire_deployment *owner =
-		jaco_view_getf(transfer->rt->view, "/deployment/%s", transfer->deployment);
+		jaco_keys_find_deployment(transfer->rt->view, transfer->deployment);
 	char now[24];
 
 	(void)jaco_str_format(now, sizeof(now), "%lld", (long long)jaco_time_wall_ms());

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/operation.h"
 
@@ -349,7 +350,7 @@ static bool volumes_is_orphan(const struct runtimed *rt, const char *deployment,
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (jaco_str_eq(slot->deployment, deployment))
 			return false;
-	return is_preview && !jaco_view_getf(rt->view, "/deployment/%s", deployment);
+	return is_preview && !jaco_keys_find_deployment(rt->view, deployment);
 }
 
 static void removal_on_volume(void *ctx, const char *name, const char *deployment,

@@ -86,7 +86,7 @@ const char *jaco_misplaced_in_compose(struct jaco_read *read, const struct jaco_
 	if ((!jaco_str_eq(list, "volumes") && !jaco_str_eq(list, "ports")) ||
 	    entry->value->kind != JACO_YAML_SCALAR)
 		return NULL;
-	/* what follows the colon of a volume is a path, and what precedes that of a port a number */
+	/* the colon of a volume is followed by a path, and that of a port follows a number */
 	if (!jaco_read_is_unset(entry->value) && !strchr(entry->key, '/') &&
 	    !jaco_ascii_is_digit(*entry->key) && *entry->value->text != '/')
 		return NULL;
