@@ -96,18 +96,26 @@ static bool order_must_wait(const struct world *world, const struct world_servic
 	return is_pending;
 }
 
-/* Until each replica has a new container, or the restart has failed. */
+/* Until each replica that can be reached has a new container, or the restart has failed. */
 static bool order_is_restarting(const struct world *world, const struct world_service *service)
 {
+	const struct world_rollout *rollout =
+		world_rollout(world, service->deployment, service->name);
 	size_t n;
 	const struct world_replica *replicas =
 		world_replicas(world, service->deployment, service->name, &n);
 
-	for (size_t i = 0; i < n; i++)
-		if (replicas[i].nonce != service->nonce && replicas[i].now.generation &&
-		    replicas[i].phase != WORLD_LEAVING &&
+	if (rollout && rollout->revision == service->revision &&
+	    rollout->state != JACO_ROLLOUT_IN_PROGRESS && rollout->state != JACO_ROLLOUT_COMPLETED)
+		return false;
+	for (size_t i = 0; i < n; i++) {
+		const struct world_node *node = world_node(world, replicas[i].now.host);
+
+		if (replicas[i].nonce != service->nonce && replicas[i].now.generation && node &&
+		    node->is_reachable && replicas[i].phase != WORLD_LEAVING &&
 		    replicas[i].failed_revision != service->revision)
 			return true;
+	}
 	return false;
 }
 

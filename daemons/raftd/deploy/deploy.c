@@ -699,7 +699,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 		    0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);
-	if (apply->may_seal && !cause->restored) /* older nodes do not read revision.specs */
+	/* an older leader would take the derived hashes for changes */
+	if (!cause->restored && ability_is_common(raftd, call->arena, ABILITY_RERUN, err) > 0)
 		jaco_rerun_add(apply->manifest, &apply->diff, call->arena);
 	jaco_plan_hash(apply->manifest, apply->had_old ? apply->old.revision : 0, apply->plan);
 	if (req->plan && (strlen(req->plan) < PLAN_DIGITS_MIN ||

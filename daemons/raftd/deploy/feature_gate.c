@@ -62,6 +62,7 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_VOLUMES},
 	{ability_checked_elsewhere, "databases without dump"},
 	{ability_checked_elsewhere, ABILITY_OPERATIONS},
+	{ability_checked_elsewhere, ABILITY_RERUN},
 };
 
 uint32_t ability_count(void)

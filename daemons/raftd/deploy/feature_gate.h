@@ -18,6 +18,7 @@
 #define ABILITY_PREVIEW       "preview"
 #define ABILITY_VOLUMES       "volume records"
 #define ABILITY_OPERATIONS    "restoring and moving data"
+#define ABILITY_RERUN         "running migrations again"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

@@ -85,6 +85,12 @@ static bool is_internal(const struct jaco_manifest *manifest, const char *networ
 	return net && net->is_internal;
 }
 
+/* The node is a Debian 13. */
+static bool is_file(const char *path)
+{
+	return strcmp(path, "/etc/timezone") != 0;
+}
+
 static int print_service(const struct ask *ask, const struct jaco_manifest *manifest,
 			 const struct jaco_service *service)
 {
@@ -102,6 +108,7 @@ static int print_service(const struct ask *ask, const struct jaco_manifest *mani
 				  .engine = &ask->engine,
 				  .image = &ask->image,
 				  .files_dir = "/run/jaco/runtimed/files/x",
+				  .is_file = is_file,
 				  .container_of = container_of};
 	char id[JACO_REPLICA_ID_BYTES];
 	struct jaco_buf out = JACO_BUF_INIT;

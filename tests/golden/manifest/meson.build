@@ -149,6 +149,7 @@ foreach t : [
     '161-route-weight', '223-idle', '224-idle-too-short',
     '212-ipv6-networks', '213-ipv6-addresses-of-several-nodes',
     '230-port-of-sshd', '231-confined-refused', '232-confined-allowed',
+    '240-too-many-includes', '241-saved-by-people',
     '140-jobs', '141-job-mistakes', '142-jobs-as-mapping', '143-job-names',
 ]
     test('manifest ' + t, find_program('../compare'), suite: 'golden',

@@ -48,7 +48,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '108-release-hangs',
              '109-continue-ignores-requests',
              '110-release-while-asleep',
-             '111-backend-fails-requests']
+             '111-backend-fails-requests', '120-restart-follows-dependency']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

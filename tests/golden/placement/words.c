@@ -152,7 +152,8 @@ static void needs_option(struct world_service *service, char *value)
 		if (!need)
 			words_die("needs", name);
 		*need++ = '\0';
-		depends[i] = (struct world_depend){.service = name};
+		depends[i] = (struct world_depend){.service = name + (*name == '+'),
+						   .restarts = *name == '+'}; /* restart: true */
 		while (strcmp(jaco_enum_word(&jaco_depend_condition_enum, depends[i].need), need) !=
 		       0)
 			if (++depends[i].need > JACO_DEPEND_COMPLETED)
