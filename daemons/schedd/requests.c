@@ -4,6 +4,8 @@
 #include "daemons/schedd/record.h"
 #include "libjaco/base/str.h"
 
+#define SKEW_MAX_MS (INT64_MAX / 8) /* prevents overflows */
+
 static const struct wire_obs_requests *requests_of_node(const struct world_node *node,
 							const struct jaco_view *view)
 {
@@ -12,22 +14,37 @@ static const struct wire_obs_requests *requests_of_node(const struct world_node 
 		       : NULL;
 }
 
+/* How far the clock of @node is ahead of ours. */
+static int64_t requests_skew_ms(const struct world_node *node, const struct jaco_view *view)
+{
+	const struct wire_obs_liveness *liveness =
+		jaco_view_getf(view, "/obs/node/%s/liveness", node->name);
+
+	return liveness ? JACO_MAX(JACO_MIN(liveness->skew_ms, SKEW_MAX_MS), -SKEW_MAX_MS) : 0;
+}
+
+static int64_t requests_local_ms(uint64_t time, int64_t skew_ms)
+{
+	return time ? record_ms(time) - skew_ms : 0;
+}
+
 /* @is_checked: the connect check decides about its ports, so refused connections do not count. */
 static void requests_add(struct world_requests *sum, const struct wire_replica_requests *row,
-			 bool is_checked)
+			 bool is_checked, int64_t skew_ms)
 {
 	const struct wire_request_counts *counts = row->counts;
 	uint32_t failed =
 		counts->failed - (is_checked ? JACO_MIN(counts->refused, counts->failed) : 0);
-	int64_t first_ms = record_ms(counts->first_failed),
-		last_ms = record_ms(counts->last_failed);
+	int64_t first_ms = requests_local_ms(counts->first_failed, skew_ms),
+		last_ms = requests_local_ms(counts->last_failed, skew_ms);
 
 	sum->ok += counts->ok;
 	sum->has_waiting |= counts->waiting > 0;
-	sum->hung_ms = JACO_MAX(sum->hung_ms, record_ms(row->hung));
+	sum->hung_ms = JACO_MAX(sum->hung_ms, requests_local_ms(row->hung, skew_ms));
 	if (!failed)
 		return;
 	sum->first_failed_ms = sum->failed ? JACO_MIN(sum->first_failed_ms, first_ms) : first_ms;
+	sum->span_ms = JACO_MAX(sum->span_ms, last_ms - first_ms);
 	sum->failed += failed;
 	sum->is_failing |= !counts->recovered;
 	if (last_ms >= sum->last_failed_ms) {
@@ -49,13 +66,17 @@ static const bool *requests_fill_checks(struct world *world, const struct jaco_v
 			const struct wire_replica_requests *row = &report->replicas.v[k];
 			const struct world_observed *seen =
 				world_observed(world, row->replica, row->generation);
+			struct world_requests *sum;
 
 			if (!seen)
 				continue;
 			is_checked[seen - world->observed] |= row->connects || row->unreachable;
-			if (row->unreachable)
-				world->observed[seen - world->observed].requests.closed_port =
-					row->port;
+			if (!row->unreachable)
+				continue;
+			sum = &world->observed[seen - world->observed].requests;
+			sum->closed_port = row->port;
+			sum->closed_ms = requests_local_ms(
+				row->unreachable, requests_skew_ms(&world->nodes[i], view));
 		}
 	}
 	return is_checked;
@@ -97,6 +118,7 @@ void requests_fill(struct world *world, const struct jaco_view *view, struct jac
 
 	for (size_t i = 0; i < world->n_nodes; i++) {
 		const struct wire_obs_requests *report = requests_of_node(&world->nodes[i], view);
+		int64_t skew_ms = requests_skew_ms(&world->nodes[i], view);
 
 		for (size_t k = 0; report && k < report->replicas.n; k++) {
 			const struct wire_replica_requests *row = &report->replicas.v[k];
@@ -105,7 +127,7 @@ void requests_fill(struct world *world, const struct jaco_view *view, struct jac
 
 			if (seen)
 				requests_add(&world->observed[seen - world->observed].requests, row,
-					     is_checked[seen - world->observed]);
+					     is_checked[seen - world->observed], skew_ms);
 		}
 	}
 	requests_mark_due_checks(world, view, is_checked);

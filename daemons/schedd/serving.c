@@ -19,6 +19,8 @@
 
 #define FAILURES_MIN  3
 #define FAILING_MS    10000 /* from the first failure to the last; a warm-up may be shorter */
+#define HANG_MS       40000 /* a single-threaded program may be busy with one request */
+#define RECENT_MS     5000  /* a failure this shortly before the timeout says that it still fails */
 #define DOUBT_MS      30000 /* beyond monitor, for enough requests to arrive */
 #define WINDOW_MS     60000 /* that the ingress reports */
 #define CHECK_WAIT_MS 5000
@@ -27,23 +29,6 @@
 static uint64_t serving_failed_percent(uint64_t ok, uint64_t failed)
 {
 	return failed ? failed * 100 / (ok + failed) : 0;
-}
-
-struct world_baseline serving_baseline(const struct plan_pass *pass)
-{
-	struct world_baseline baseline = {.is_set = true};
-
-	for (size_t i = 0; i < pass->n_work; i++) {
-		const struct world_replica *replica = &pass->work[i];
-		const struct world_observed *seen = world_seen(pass->world, replica);
-
-		if (!seen || !replica_is_outdated(pass, replica))
-			continue;
-		baseline.ok += seen->requests.ok;
-		baseline.failed += seen->requests.failed;
-		baseline.has_closed_port |= seen->requests.closed_port != 0;
-	}
-	return baseline;
 }
 
 /* Does @replica get another spec or image?  Restarts, moves and restores are no releases. */
@@ -139,15 +124,15 @@ static bool serving_dependency_was_down(const struct plan_pass *pass, int64_t si
 
 /* 502 and 504 say that a proxy cannot reach the service, for example because it has cached the
  * address of a replaced replica.  That would be the same with any release. */
-static void serving_add_dependent(const struct plan_pass *pass, const struct world_requests *its,
-				  struct world_requests *sum)
+static bool serving_is_new_error(const struct plan_pass *pass, const struct world_requests *its)
 {
-	sum->ok += its->ok;
-	if (!its->is_failing || its->first_failed_ms < pass->rollout.started_ms ||
-	    its->status < 500 || its->status == 502 || its->status == 504)
-		return;
-	sum->first_failed_ms = sum->failed ? JACO_MIN(sum->first_failed_ms, its->first_failed_ms)
-					   : its->first_failed_ms;
+	return its->first_failed_ms >= pass->rollout.started_ms && its->status >= 500 &&
+	       its->status != 502 && its->status != 504;
+}
+
+static void serving_add_failures(const struct world_requests *its, struct world_requests *sum)
+{
+	sum->span_ms = JACO_MAX(sum->span_ms, its->span_ms);
 	sum->last_failed_ms = JACO_MAX(sum->last_failed_ms, its->last_failed_ms);
 	sum->failed += its->failed;
 	sum->status = its->status;
@@ -155,11 +140,10 @@ static void serving_add_dependent(const struct plan_pass *pass, const struct wor
 }
 
 /* The requests of the service's dependents, estimated for the time since they began to fail. */
-static struct world_requests serving_sum_dependents(const struct plan_pass *pass)
+static struct world_requests serving_sum_dependents(const struct plan_pass *pass, bool only_new)
 {
 	const struct world *world = pass->world;
 	struct world_requests sum = {.ok = 0};
-	int64_t span_ms;
 
 	for (size_t i = 0; i < world->n_services; i++) {
 		const struct world_service *other = &world->services[i];
@@ -173,13 +157,41 @@ static struct world_requests serving_sum_dependents(const struct plan_pass *pass
 		for (size_t k = 0; k < n; k++) {
 			const struct world_observed *seen = world_seen(world, &replicas[k]);
 
-			if (seen)
-				serving_add_dependent(pass, &seen->requests, &sum);
+			if (!seen)
+				continue;
+			sum.ok += seen->requests.ok;
+			if (seen->requests.is_failing &&
+			    (!only_new || serving_is_new_error(pass, &seen->requests)))
+				serving_add_failures(&seen->requests, &sum);
 		}
 	}
-	span_ms = JACO_MAX(sum.last_failed_ms - sum.first_failed_ms, 1000);
-	sum.ok = sum.ok * (uint64_t)JACO_MIN(span_ms, WINDOW_MS) / WINDOW_MS;
+	sum.ok = sum.ok * (uint64_t)JACO_MIN(JACO_MAX(sum.span_ms, 1000), WINDOW_MS) / WINDOW_MS;
 	return sum;
+}
+
+/* A backend whose dependents already fail takes their figures.  It then no longer counts as a
+ * backend, so these errors are never blamed on the release that is meant to fix them. */
+struct world_baseline serving_baseline(const struct plan_pass *pass)
+{
+	struct world_baseline baseline = {.is_set = true};
+	struct world_requests dependents = serving_sum_dependents(pass, false);
+
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *replica = &pass->work[i];
+		const struct world_observed *seen = world_seen(pass->world, replica);
+
+		if (!seen || !replica_is_outdated(pass, replica))
+			continue;
+		baseline.ok += seen->requests.ok;
+		baseline.failed += seen->requests.failed;
+		baseline.has_closed_port |= seen->requests.closed_port != 0;
+	}
+	if (baseline.ok + baseline.failed == 0 &&
+	    2 * serving_failed_percent(dependents.ok, dependents.failed) >= PERCENT_MIN) {
+		baseline.ok = dependents.ok;
+		baseline.failed = dependents.failed;
+	}
+	return baseline;
 }
 
 /* Must the dependents' requests stand in for those of @own?  Not for a service that stops first:
@@ -211,27 +223,73 @@ static bool serving_is_worse(const struct world_baseline *old, const struct worl
 	return percent >= 2 * serving_failed_percent(old->ok, old->failed) + PERCENT_MIN;
 }
 
-static bool serving_is_proven_bad(const struct plan_pass *pass, const struct world_requests *now)
+static bool serving_has_hung(const struct plan_pass *pass, const struct world_requests *now,
+			     int64_t for_ms)
 {
-	bool hangs = now->hung_ms && now->ok == 0 &&
-		     plan_is_due(pass->plan, pass->world, now->hung_ms + FAILING_MS);
+	return now->hung_ms && now->ok == 0 &&
+	       plan_is_due(pass->plan, pass->world, now->hung_ms + for_ms);
+}
+
+static bool serving_keeps_failing(const struct world_requests *now)
+{
+	return now->failed >= FAILURES_MIN && now->span_ms >= FAILING_MS;
+}
+
+static bool serving_is_to_blame(const struct plan_pass *pass, const struct world_requests *now)
+{
+	bool hangs = serving_has_hung(pass, now, FAILING_MS);
 	int64_t since_ms = (hangs ? pass->world->now_ms : now->last_failed_ms) - FAILING_MS;
 
-	return (hangs || (now->failed >= FAILURES_MIN && now->first_failed_ms <= since_ms)) &&
-	       !serving_old_fails_too(pass, 0, since_ms) &&
+	return (hangs || serving_keeps_failing(now)) && !serving_old_fails_too(pass, 0, since_ms) &&
 	       !serving_dependency_was_down(pass, since_ms);
+}
+
+/* A program that is still starting refuses connections, lets them wait, or returns 502 to 504; some
+ * serve static files meanwhile.  A stateful one may be migrating its data, whatever it returns. */
+static bool serving_may_be_starting(const struct plan_pass *pass, const struct world_requests *now)
+{
+	return pass->service->is_stateful || !serving_keeps_failing(now) || now->status == 0 ||
+	       (now->status >= 502 && now->status <= 504);
+}
+
+/* Earlier failures stay in the reports for a minute, even if the program has started since. */
+static bool serving_still_fails(const struct plan_pass *pass, const struct world_requests *now,
+				int64_t at_ms)
+{
+	return plan_is_due(pass->plan, pass->world, at_ms) &&
+	       (serving_has_hung(pass, now, HANG_MS) ||
+		(serving_keeps_failing(now) && now->last_failed_ms >= at_ms - RECENT_MS));
 }
 
 /* A health check may pass before the program listens, so it has the rollout's timeout for that. */
 static enum serving_verdict serving_judge_port(const struct plan_pass *pass,
 					       const struct world_requests *now, int64_t since_ms)
 {
+	int64_t due_ms =
+		JACO_MAX(since_ms + pass->service->timeout_ms, now->closed_ms + FAILING_MS);
+
 	if (pass->rollout.baseline.has_closed_port ||
 	    serving_old_fails_too(pass, now->closed_port, 0))
 		return SERVING_GOOD;
-	return plan_is_due(pass->plan, pass->world, since_ms + pass->service->timeout_ms)
-		       ? SERVING_BAD
-		       : SERVING_DOUBTED;
+	return plan_is_due(pass->plan, pass->world, due_ms) ? SERVING_BAD : SERVING_DOUBTED;
+}
+
+/* The replica serves worse than the old ones. */
+static enum serving_verdict serving_judge_failures(const struct plan_pass *pass,
+						   const struct world_requests *now,
+						   int64_t since_ms)
+{
+	int64_t end_ms = since_ms + pass->service->monitor_ms;
+	int64_t timeout_ms = since_ms + pass->service->timeout_ms;
+
+	if (serving_is_to_blame(pass, now)) {
+		if (!serving_may_be_starting(pass, now) ||
+		    serving_still_fails(pass, now, timeout_ms))
+			return SERVING_BAD;
+		end_ms = JACO_MAX(end_ms, timeout_ms);
+	}
+	return plan_is_due(pass->plan, pass->world, end_ms + DOUBT_MS) ? SERVING_GOOD
+								       : SERVING_DOUBTED;
 }
 
 enum serving_verdict serving_judge(const struct plan_pass *pass,
@@ -249,17 +307,12 @@ enum serving_verdict serving_judge(const struct plan_pass *pass,
 	if (now.closed_port)
 		return serving_judge_port(pass, &now, since_ms);
 	if (serving_is_backend(pass, &now)) {
-		now = serving_sum_dependents(pass);
-		now.first_failed_ms = JACO_MAX(now.first_failed_ms, since_ms);
+		now = serving_sum_dependents(pass, true);
+		now.span_ms = JACO_MIN(now.span_ms, now.last_failed_ms - since_ms);
 		old.ok = 1; /* they did not fail before */
 	}
-	if (!serving_is_worse(&old, &now))
-		return SERVING_GOOD;
-	if (serving_is_proven_bad(pass, &now))
-		return SERVING_BAD;
-	return plan_is_due(pass->plan, pass->world, since_ms + pass->service->monitor_ms + DOUBT_MS)
-		       ? SERVING_GOOD
-		       : SERVING_DOUBTED;
+	return serving_is_worse(&old, &now) ? serving_judge_failures(pass, &now, since_ms)
+					    : SERVING_GOOD;
 }
 
 /* The wait is part of the monitor time.  Of several replicas, the last old one stays anyway. */
@@ -285,7 +338,7 @@ const char *serving_describe(const struct plan_pass *pass, const struct world_re
 					 seen->listener ? seen->listener : "");
 	if (serving_is_backend(pass, requests))
 		return jaco_arena_printf(arena, "the services that depend on it fail requests (%u)",
-					 serving_sum_dependents(pass).status);
+					 serving_sum_dependents(pass, true).status);
 	if (requests->hung_ms && requests->ok == 0)
 		return "it does not respond to requests";
 	return jaco_arena_printf(arena, "%" PRIu64 " of %" PRIu64 " requests failed (%s)",

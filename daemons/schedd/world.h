@@ -160,15 +160,18 @@ struct world_replica {
 	unsigned uses_missing, acks_missing, in_flight;
 };
 
-/* What the ingresses of all nodes report about one container, for the last minute. */
+/* What the ingresses of all nodes report about one container, for the last minute.  Times are
+ * on the leader's clock. */
 struct world_requests {
 	uint64_t ok, failed;
 	int64_t first_failed_ms, last_failed_ms;
+	int64_t span_ms;      /* the longest time between two failures that one ingress has seen */
 	bool is_failing;      /* it has not recovered since the last failure */
 	unsigned status;      /* of that failure; 0: no response */
 	bool has_waiting;     /* some have waited for seconds, and still do */
 	int64_t hung_ms;      /* since when it has not responded at all; 0: it does */
 	unsigned closed_port; /* of a route; it accepts no connections.  0: none */
+	int64_t closed_ms;    /* since when */
 	bool is_check_due;    /* its node will check the ports of its routes, but has not yet */
 };
 

@@ -48,7 +48,15 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '108-release-hangs',
              '109-continue-ignores-requests',
              '110-release-while-asleep',
-             '111-backend-fails-requests', '120-restart-follows-dependency']
+             '111-backend-fails-requests',
+             '112-slow-starter-gets-the-timeout',
+             '113-still-unavailable-at-the-timeout',
+             '114-stateful-service-gets-the-timeout',
+             '115-port-closes-late',
+             '116-broken-backend-is-fixed',
+             '117-published-port-opens-late',
+             '118-one-long-request',
+             '120-restart-follows-dependency']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

@@ -18,7 +18,7 @@
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
  *   content shop-web-0 1 x [y]              it runs image x, whose name meant y at the last apply
  *   requests shop-web-0 1 ok=5 failed=3 for=10s    the failures lasted that long, until now;
- *                                           or: recovered waiting hung closed=80 status=500
+ *                                           or: recovered waiting hung closed=80 status=503
  *   requests shop-web-0 1 unchecked         the ingress has yet to connect to its port
  *   acks shop-web-0 missing=1 in_flight=2 uses=1
  *   delete shop                             or: delete shop born=4, and it is applied again at once

@@ -293,8 +293,7 @@ void words_service(struct world_service *service, char **save)
 struct world_requests words_requests(char **save)
 {
 	int64_t now_ms = scene.world.now_ms;
-	struct world_requests out = {
-		.status = 503, .first_failed_ms = now_ms, .last_failed_ms = now_ms};
+	struct world_requests out = {.status = 500, .last_failed_ms = now_ms, .closed_ms = now_ms};
 	bool has_recovered = false;
 
 	for (char *word; (word = strtok_r(NULL, " ", save));) {
@@ -305,7 +304,7 @@ struct world_requests words_requests(char **save)
 		else if (jaco_str_starts(word, "failed="))
 			out.failed = words_number(value);
 		else if (jaco_str_starts(word, "for="))
-			out.first_failed_ms = now_ms - words_duration(value);
+			out.span_ms = words_duration(value);
 		else if (jaco_str_starts(word, "status="))
 			out.status = (unsigned)words_number(value);
 		else if (jaco_str_starts(word, "closed="))
@@ -321,6 +320,7 @@ struct world_requests words_requests(char **save)
 		else
 			words_die("requests", word);
 	}
+	out.first_failed_ms = now_ms - out.span_ms;
 	out.is_failing = out.failed && !has_recovered;
 	return out;
 }
