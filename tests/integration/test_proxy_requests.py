@@ -136,3 +136,21 @@ def test_client_timeout_on_a_live_replica_counts_as_a_failure(node, lab):  # noq
     route(store, "a.test", lab.replica(front))
     settle(store)
     node.daemon.wait(give_up, WAIT_S, "the failure is counted")
+
+
+def test_abandoned_request_is_no_failure_while_the_replica_serves_others(node, lab):  # noqa: F811
+    def exporting(peer, n):
+        while True:
+            if "/export" in peer.head():
+                peer.rest()
+            peer.send(ok(b"web"))
+    store = node.store
+    put_replica(store, 0, "127.0.0.1")
+    route(store, "a.test", lab.replica(exporting))
+    settle(store)
+    client = begin(node, "/export")
+    wait_for_counts(store, "routes", {"domain": "a.test"}, waiting=1)
+    select.select([client.sock], [], [], 2)     # the client's patience
+    assert node.ask()[2] == b"web"
+    client.close()
+    store.wait(lambda: entry(store, "routes").get("counts") == {"ok": 1}, WAIT_S, why="only the success is counted")

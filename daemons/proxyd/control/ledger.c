@@ -35,6 +35,9 @@ struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
 						 more[OUTCOME_REFUSED] + more[OUTCOME_TIMED_OUT],
 				       .refused = more[OUTCOME_REFUSED],
 				       .timed_out = more[OUTCOME_TIMED_OUT]};
+	entry->has_served |= counts.ok > 0;
+	if (entry->kind == LEDGER_PORT && !entry->has_served)
+		counts.refused = 0; /* tells an unused port from one that has stopped listening */
 	tally_add(&entry->tally, &counts, now_ms);
 	return counts;
 }
@@ -54,6 +57,7 @@ static struct ledger_entry *ledger_get(struct attach *a, enum ledger_kind kind, 
 	entry = jaco_alloc(sizeof(*entry));
 	entry->key = jaco_strdup(key);
 	entry->kind = kind;
+	entry->born = a->table->generation;
 	entry->name = name ? jaco_strdup(name) : NULL;
 	if (slash) {
 		entry->deployment = jaco_strdup(service);
@@ -178,7 +182,15 @@ void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now
 	jaco_arena_fini(&a.arena);
 }
 
-void ledger_prune(struct ledger *ledger, uint64_t oldest)
+static bool ledger_is_held(const struct ledger_entry *entry, const uint64_t *held, size_t n_held)
+{
+	for (size_t i = 0; i < n_held; i++)
+		if (held[i] >= entry->born && held[i] <= entry->table)
+			return true;
+	return false;
+}
+
+void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held)
 {
 	size_t kept = 0;
 
@@ -187,7 +199,7 @@ void ledger_prune(struct ledger *ledger, uint64_t oldest)
 
 		if (entry->table != ledger->table || !entry->is_checked)
 			knock_reset(&entry->knock);
-		if (entry->table >= oldest) {
+		if (ledger_is_held(entry, held, n_held)) {
 			ledger->v[kept++] = entry;
 			continue;
 		}
@@ -204,7 +216,7 @@ void ledger_prune(struct ledger *ledger, uint64_t oldest)
 
 void ledger_fini(struct ledger *ledger)
 {
-	ledger_prune(ledger, UINT64_MAX);
+	ledger_prune(ledger, NULL, 0);
 	jaco_free(ledger->v);
 	*ledger = (struct ledger){.n = 0};
 }

@@ -22,10 +22,12 @@ struct ledger_entry {
 	uint16_t port;              /* published, or in the container */
 	uint32_t generation;        /* of a replica */
 	uint64_t revision;
+	uint64_t born;    /* generation of the first table that has it */
 	uint64_t table;   /* generation of the last table that has it */
 	uint64_t targets; /* hash of the healthy replicas of a route or port */
 	int64_t since_ms; /* when it entered the table, or a replica became healthy */
 	bool is_healthy;
+	bool has_served; /* a request or connection has ever succeeded */
 	bool is_checked; /* a healthy replica of a route on this node */
 	struct knock knock;
 	struct outcome *outcome;
@@ -43,8 +45,8 @@ struct ledger {
 /* Give the routes, ports and endpoints of @table their outcomes, before any worker has it. */
 void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now_ms);
 
-/* Free the entries that no table since generation @oldest has. */
-void ledger_prune(struct ledger *ledger, uint64_t oldest);
+/* Free the entries that none of the @n_held tables with the generations @held has. */
+void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held);
 void ledger_fini(struct ledger *ledger);
 
 /* Move what the workers have counted into the tally, and return it. */

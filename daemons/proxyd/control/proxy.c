@@ -143,11 +143,41 @@ static uint16_t find_https_port(const struct proxy_plan *plan)
 	return 0;
 }
 
+struct held {
+	uint64_t *v; /* generations of tables */
+	size_t n, cap;
+};
+
+static void task_list_held(struct worker *worker, void *arg)
+{
+	struct held *held = arg;
+	struct hold *hold;
+
+	LIST_FOREACH(hold, &worker->holds, link) {
+		held->v = jaco_grow(held->v, &held->cap, held->n + 1, sizeof(*held->v));
+		held->v[held->n++] = hold->table->generation;
+	}
+}
+
+/* Free what only tables that are no longer in use refer to. */
+static void proxy_prune(struct proxy *proxy)
+{
+	struct held held = {.n = 0};
+	uint64_t oldest = UINT64_MAX;
+
+	for (unsigned i = 0; i < proxy->n_workers; i++)
+		worker_call(&proxy->workers[i], task_list_held, &held);
+	for (size_t i = 0; i < held.n; i++)
+		oldest = JACO_MIN(oldest, held.v[i]);
+	queues_prune(proxy->queues, oldest);
+	ledger_prune(&proxy->ledger, held.v, held.n);
+	jaco_free(held.v);
+}
+
 void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 {
 	uintptr_t https_port = find_https_port(plan);
 	int64_t now_ms = jaco_time_now().ns / JACO_MS;
-	uint64_t oldest;
 
 	proxy->generation = plan->table->generation;
 	proxy->n_routes = plan->table->n_routes;
@@ -161,9 +191,7 @@ void proxy_apply(struct proxy *proxy, const struct proxy_plan *plan)
 		(i == 0 ? worker_call : worker_post)(&proxy->workers[i], task_table,
 						     route_table_ref(plan->table));
 	}
-	oldest = proxy_oldest_generation(proxy);
-	queues_prune(proxy->queues, oldest);
-	ledger_prune(&proxy->ledger, oldest);
+	proxy_prune(proxy);
 	tls_store_unref(plan->tls);
 	route_table_unref(plan->table);
 	ports_want(&proxy->ports, plan->listeners, plan->n_listeners);

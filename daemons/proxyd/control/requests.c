@@ -54,7 +54,7 @@ static void requests_check_port(struct requests *r, struct ledger_entry *entry,
 		knock_start(knock, &r->daemon->loop, now_ms);
 }
 
-/* Returns true if something is new or fails. */
+/* Returns true if a replica is new, or something fails seriously. */
 static bool requests_update(struct requests *r, int64_t now_ms)
 {
 	bool is_urgent = false;
@@ -70,7 +70,8 @@ static bool requests_update(struct requests *r, int64_t now_ms)
 		sum = tally_sum(&entry->tally);
 		if (entry->is_checked)
 			requests_check_port(r, entry, &more, now_ms);
-		is_urgent |= requests_is_failing(entry, &sum) ||
+		is_urgent |= tally_is_serious(&sum) || entry->knock.failing_ms ||
+			     outcome_is_hung(entry->outcome) ||
 			     (entry->kind == LEDGER_REPLICA && now_ms - entry->since_ms < NEW_MS);
 	}
 	return is_urgent;
@@ -139,7 +140,7 @@ static void requests_add_all(const struct requests *r, bool are_failing, struct 
 		if (requests_is_reported(r, entry) &&
 		    requests_is_failing(entry, &sum) == are_failing &&
 		    (are_failing || counts.ok || counts.failed || counts.waiting ||
-		     entry->knock.is_open))
+		     entry->knock.is_open || (entry->kind == LEDGER_PORT && entry->has_served)))
 			requests_add(r, entry, jaco_arena_memdup(arena, &counts, sizeof(counts)),
 				     out);
 	}

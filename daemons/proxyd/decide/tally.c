@@ -8,6 +8,9 @@
 /* The failures have stopped when this many more would have been expected at their earlier rate. */
 #define MISSED_FAILURES 4
 
+#define SERIOUS_FAILURES 3
+#define SERIOUS_PERCENT  5
+
 static void tally_increase(uint32_t *count, uint32_t n)
 {
 	*count += JACO_MIN(n, UINT32_MAX - *count);
@@ -65,4 +68,12 @@ struct tally_sum tally_sum(const struct tally *tally)
 	sum.is_recovered = tally->is_forgiven ||
 			   (uint64_t)tally->streak * sum.counts.failed >= MISSED_FAILURES * before;
 	return sum;
+}
+
+bool tally_is_serious(const struct tally_sum *sum)
+{
+	uint64_t failed = sum->counts.failed;
+
+	return !sum->is_recovered && failed >= SERIOUS_FAILURES &&
+	       failed * 100 >= (failed + sum->counts.ok) * SERIOUS_PERCENT;
 }

@@ -45,3 +45,6 @@ void tally_forgive(struct tally *tally);
 
 /* The minute before the last tally_add(). */
 struct tally_sum tally_sum(const struct tally *tally);
+
+/* Are these failures enough for an alarm, or nearly so? */
+bool tally_is_serious(const struct tally_sum *sum);

@@ -4,10 +4,12 @@
 #include "daemons/proxyd/pass/result.h"
 
 #include "daemons/proxyd/replica/hang.h"
+#include "daemons/proxyd/replica/hold.h"
 #include "daemons/proxyd/replica/upstream.h"
 
 #define WAITING_MS 2000
 #define GIVE_UP_MS 3000 /* a client that leaves sooner has changed its mind */
+#define USUAL_MS   600000 /* a slow success is remembered for this long */
 
 static bool result_is_late(const struct stream *s)
 {
@@ -35,7 +37,7 @@ static void result_note_slow(const struct stream *s)
 	if (ms + WAITING_MS < result_usual_ms(route, now_ms))
 		return;
 	atomic_store(&route->slow_ms, ms);
-	atomic_store(&route->slow_until_ms, now_ms + 2 * ms + WAITING_MS);
+	atomic_store(&route->slow_until_ms, now_ms + 2 * ms + USUAL_MS);
 }
 
 void result_response(struct stream *s)
@@ -46,6 +48,9 @@ void result_response(struct stream *s)
 
 	outcome_count(s->route->outcome, worker, kind, s->status);
 	outcome_count(replica, worker, kind, s->status);
+	if (replica && kind == OUTCOME_OK)
+		atomic_store_explicit(&replica->lanes[worker].ok_ms, s->part.worker->now_ms,
+				      memory_order_relaxed);
 	if (JACO_UNLIKELY(outcome_is_hung(replica)))
 		atomic_store(&replica->hung_ms, 0);
 	if (JACO_UNLIKELY(s->route_gauge)) {
@@ -73,12 +78,14 @@ void result_own_response(const struct stream *s)
 		      s->status);
 }
 
-/* Clients also leave long polls and slow pages, but those succeed for others after such a time. */
+/* Clients also leave long polls and slow pages.  But the replica then serves other requests, or
+ * such pages succeed for others after that time. */
 static bool result_is_overdue(const struct stream *s)
 {
 	int64_t now_ms = s->part.worker->now_ms;
 
 	return s->up.is_done && !s->is_stream &&
+	       !outcome_has_served(s->upstream->endpoint.outcome, s->start_ms) &&
 	       now_ms - s->start_ms >= result_usual_ms(s->route->outcome, now_ms) + GIVE_UP_MS;
 }
 
@@ -112,6 +119,20 @@ static void result_lower_gauge(_Atomic uint64_t **gauge)
 	*gauge = NULL;
 }
 
+/* The upstream's outcome follows the current table.  Only the one in the stream's own table is sure
+ * to live as long as the stream. */
+static struct outcome *result_find_held_outcome(const struct stream *s)
+{
+	const struct hold *hold = s->hold;
+
+	if (hold == s->part.worker->hold)
+		return s->upstream->endpoint.outcome;
+	for (uint32_t i = 0; i < hold->table->n_endpoints; i++)
+		if (hold->upstreams[i] == s->upstream)
+			return hold->table->endpoints[i].outcome;
+	return NULL;
+}
+
 void result_wait(struct stream *s)
 {
 	bool is_sent = s->uconn && !s->uconn->is_connecting;
@@ -123,8 +144,8 @@ void result_wait(struct stream *s)
 	if (s->uconn && !result_is_late(s))
 		return;
 	result_raise_gauge(s, &s->route_gauge, s->route->outcome);
-	if (s->uconn && s->route_gauge)
-		result_raise_gauge(s, &s->replica_gauge, s->upstream->endpoint.outcome);
+	if (s->uconn && s->route_gauge && !s->replica_gauge)
+		result_raise_gauge(s, &s->replica_gauge, result_find_held_outcome(s));
 }
 
 void result_stop_waiting(struct stream *s)

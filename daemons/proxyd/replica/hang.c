@@ -31,12 +31,6 @@ static struct hang *hang_of(struct part *part)
 	return JACO_CONTAINER_OF(part, struct hang, part);
 }
 
-/* NULL once the replica has left the table, which owns its outcome. */
-static struct outcome *hang_find_outcome(const struct upstream *upstream)
-{
-	return upstream->is_gone ? NULL : upstream->endpoint.outcome;
-}
-
 static uint32_t hang_count_responses(const struct outcome *outcome)
 {
 	return outcome_total(outcome, OUTCOME_OK) + outcome_total(outcome, OUTCOME_ERROR);
@@ -69,7 +63,7 @@ static void hang_log(const struct hang *hang, const char *event)
 /* The replica does not hang.  It gets no other probe for @rest_ms. */
 static void hang_acquit(struct hang *hang, int64_t rest_ms)
 {
-	struct outcome *outcome = hang_find_outcome(hang->upstream);
+	struct outcome *outcome = hang->upstream->endpoint.outcome;
 
 	if (outcome) {
 		atomic_store(&outcome->hung_ms, 0);
@@ -95,7 +89,7 @@ static void hang_wait(struct hang *hang, struct outcome *outcome, int64_t ms)
 static void hang_on_timer(struct part *part)
 {
 	struct hang *hang = hang_of(part);
-	struct outcome *outcome = hang_find_outcome(hang->upstream);
+	struct outcome *outcome = hang->upstream->endpoint.outcome;
 
 	if (!outcome || hang_count_responses(outcome) != hang->n_responses ||
 	    (hang->phase == HANG_CONFIRMED && !outcome_is_hung(outcome))) {
@@ -126,7 +120,7 @@ static const struct part_kind kind = {.end = hang_end, .fini = hang_fini, .on_ti
 
 void hang_suspect(struct upstream *upstream, const struct route *route)
 {
-	struct outcome *outcome = hang_find_outcome(upstream);
+	struct outcome *outcome = upstream->endpoint.outcome;
 	struct worker *worker = upstream->worker;
 	int64_t watched_ms = outcome ? atomic_load(&outcome->watched_ms) : 0;
 	struct hang *hang;

@@ -22,6 +22,7 @@ enum outcome_kind {
 
 struct outcome_lane {
 	_Atomic uint64_t waiting;
+	_Atomic int64_t ok_ms; /* monotonic: the last successful response of a replica */
 	_Atomic uint32_t counts[OUTCOME_KINDS];
 	char apart[64]; /* the next lane begins on another cache line */
 };
@@ -60,6 +61,15 @@ static inline uint32_t outcome_total(const struct outcome *outcome, enum outcome
 		total +=
 			atomic_load_explicit(&outcome->lanes[i].counts[kind], memory_order_relaxed);
 	return total;
+}
+
+/* Has the replica responded successfully after @since_ms?  @outcome may be NULL. */
+static inline bool outcome_has_served(const struct outcome *outcome, int64_t since_ms)
+{
+	for (unsigned i = 0; outcome && i < outcome->n_lanes; i++)
+		if (atomic_load_explicit(&outcome->lanes[i].ok_ms, memory_order_relaxed) > since_ms)
+			return true;
+	return false;
 }
 
 /* @outcome may be NULL. */

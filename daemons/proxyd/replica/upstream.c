@@ -141,9 +141,14 @@ void upstream_sweep(struct worker *worker, struct upstream *const *current, size
 			worker->upstream_slots[i]->is_gone = true;
 	for (size_t i = 0; i < n; i++)
 		current[i]->is_gone = false;
-	for (size_t i = 0; i < worker->n_upstream_slots; i++)
-		if (worker->upstream_slots[i] && worker->upstream_slots[i]->is_gone)
-			upstream_end_idle(worker->upstream_slots[i]);
+	for (size_t i = 0; i < worker->n_upstream_slots; i++) {
+		struct upstream *upstream = worker->upstream_slots[i];
+
+		if (!upstream || !upstream->is_gone)
+			continue;
+		upstream->endpoint.outcome = NULL; /* it may be freed with its last table */
+		upstream_end_idle(upstream);
+	}
 }
 
 /* --- connections --- */

@@ -48,5 +48,19 @@ JT_CASE(forgiven_failures_count_again_after_the_next_one)
 	JT_FALSE(add(&tally, 0, 1, 3000).is_recovered);
 }
 
-JT_MAIN(JT_RUN(counts_expire_after_a_minute), JT_RUN(rarer_failures_need_more_successes_to_recover),
+JT_CASE(few_rare_or_past_failures_are_not_serious)
+{
+	struct tally_sum sum = {.counts = {.failed = 2}};
+
+	JT_FALSE(tally_is_serious(&sum));
+	sum.counts = (struct tally_counts){.ok = 58, .failed = 3};
+	JT_FALSE(tally_is_serious(&sum));
+	sum.counts.ok = 57;
+	JT_TRUE(tally_is_serious(&sum));
+	sum.is_recovered = true;
+	JT_FALSE(tally_is_serious(&sum));
+}
+
+JT_MAIN(JT_RUN(few_rare_or_past_failures_are_not_serious), JT_RUN(counts_expire_after_a_minute),
+	JT_RUN(rarer_failures_need_more_successes_to_recover),
 	JT_RUN(forgiven_failures_count_again_after_the_next_one))
