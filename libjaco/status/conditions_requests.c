@@ -3,6 +3,21 @@
  * conditions_requests.c - adds the routes, ports and replicas whose requests fail. */
 #include "libjaco/status/explain_chain.h"
 
+static void conditions_requests_note(struct jaco_conditions *list,
+				     const struct jaco_requests_fault *fault)
+{
+	struct jaco_conditions_item *one = jaco_conditions_item_add(
+		list, JACO_CONDITIONS_REQUESTS, NULL, fault->name, NULL, fault->since);
+
+	one->effect = fault->text;
+	one->cause = jaco_arena_printf(list->arena, "%s/%s has never accepted a connection on it",
+				       fault->deployment, fault->service);
+	one->remedy = "if the port is not needed, remove it from the compose file";
+	one->deployment = fault->deployment;
+	one->stops = JACO_STOPS_NOTHING;
+	one->is_note = true;
+}
+
 void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment)
 {
 	size_t n;
@@ -13,6 +28,10 @@ void jaco_conditions_requests_add(struct jaco_conditions *list, const char *depl
 		struct chain chain = chain_begin(list->view, list->facts, list->arena);
 		struct jaco_conditions_item *one;
 
+		if (faults[i].is_note) {
+			conditions_requests_note(list, &faults[i]);
+			continue;
+		}
 		chain_requests_fault(&chain, &faults[i]);
 		one = jaco_conditions_item_add(list, JACO_CONDITIONS_REQUESTS, NULL, faults[i].name,
 					       NULL, faults[i].since);

@@ -324,7 +324,7 @@ bool chain_requests(struct chain *chain, const char *deployment, const char *ser
 	for (size_t i = 0; i < n; i++) {
 		const struct jaco_requests_fault *fault = &faults[i];
 
-		if ((service && !jaco_str_eq(fault->service, service)) ||
+		if (fault->is_note || (service && !jaco_str_eq(fault->service, service)) ||
 		    (route && !fault->replica &&
 		     (!jaco_str_eq(fault->domain, route->domain) ||
 		      !jaco_str_eq(fault->path ? fault->path : "/", route->path))))

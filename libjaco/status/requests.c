@@ -17,6 +17,8 @@
 #define FEW_PERCENT   50
 #define SPAN_MS       5000  /* failures that are closer together are one event */
 #define REPLICA_MS    10000 /* a replica may hang or refuse connections for this long */
+#define BUSY_MS       40000 /* it may hang for this long if no request has timed out */
+#define TIMEOUT_MS    60000 /* of a service without a rollout policy */
 
 struct faults {
 	const struct jaco_view *view;
@@ -24,6 +26,8 @@ struct faults {
 	struct jaco_arena *arena;
 	struct jaco_requests_fault *v;
 	size_t n;
+	const struct total *totals;
+	size_t n_totals;
 };
 
 /* One route or port on all nodes. */
@@ -31,7 +35,8 @@ struct total {
 	const struct wire_route_requests *route;
 	uint64_t requests, failed, waiting;
 	uint64_t lasting_requests, lasting_failed; /* on the nodes where it has not recovered */
-	uint64_t first_failed, last_failed;
+	bool is_lasting;                           /* the failures of one node span SPAN_MS */
+	bool has_accepted;                         /* a port: at some time, on some node */
 	const struct wire_request_counts *latest; /* of the node with the last failure */
 };
 
@@ -132,18 +137,19 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 	total->requests += (uint64_t)counts->ok + counts->failed;
 	total->failed += counts->failed;
 	total->waiting += counts->waiting;
+	/* An ingress counts refusals only for a port that has accepted a connection, and lists an
+	 * idle port only then. */
+	total->has_accepted |=
+		counts->ok || counts->refused || (!counts->failed && !counts->waiting);
 	if (counts->recovered)
 		return;
 	total->lasting_requests += (uint64_t)counts->ok + counts->failed;
 	total->lasting_failed += counts->failed;
 	if (!counts->failed)
 		return;
-	if (!total->latest || counts->first_failed < total->first_failed)
-		total->first_failed = counts->first_failed;
-	if (!total->latest || counts->last_failed > total->last_failed) {
-		total->last_failed = counts->last_failed;
+	total->is_lasting |= counts->last_failed >= counts->first_failed + SPAN_MS;
+	if (!total->latest || counts->last_failed > total->latest->last_failed)
 		total->latest = counts;
-	}
 }
 
 static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)
@@ -181,7 +187,7 @@ static bool requests_is_fault(const struct total *total)
 {
 	uint64_t failed = total->lasting_failed, all = total->lasting_requests;
 
-	return total->latest && total->last_failed >= total->first_failed + SPAN_MS &&
+	return total->latest && total->is_lasting &&
 	       ((failed >= MANY_FAILURES && failed * 100 >= all * MANY_PERCENT) ||
 		(failed >= FEW_FAILURES && failed * 100 >= all * FEW_PERCENT));
 }
@@ -214,12 +220,37 @@ static const char *requests_describe(const struct total *total, const char *name
 			      : text;
 }
 
+/* Does a route or published port of @service accept connections? */
+static bool requests_is_listening(const struct faults *faults, const char *service)
+{
+	const struct jaco_view_entry *node;
+
+	for (size_t i = 0; i < faults->n_totals; i++) {
+		const struct total *total = &faults->totals[i];
+
+		if (jaco_str_eq(total->route->service, service) && !requests_is_fault(total) &&
+		    (total->route->domain ? total->requests > total->failed : total->has_accepted))
+			return true;
+	}
+	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+
+		for (size_t i = 0; report && i < report->replicas.n; i++) {
+			const struct wire_replica_requests *one = &report->replicas.v[i];
+
+			if (one->connects && jaco_str_eq(one->service, service) &&
+			    jaco_str_eq(one->deployment, faults->deployment->name))
+				return true;
+		}
+	}
+	return false;
+}
+
 static void requests_find_routes(struct faults *faults)
 {
-	size_t n;
-	const struct total *totals = requests_sum_routes(faults, &n);
+	const struct total *totals = faults->totals;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < faults->n_totals; i++) {
 		const struct wire_route_requests *route = totals[i].route;
 		struct jaco_requests_fault *fault;
 
@@ -234,6 +265,8 @@ static void requests_find_routes(struct faults *faults)
 		fault->text = requests_describe(&totals[i], fault->name, faults->arena);
 		fault->domain = route->domain;
 		fault->path = route->path;
+		fault->is_note = !route->domain && !totals[i].has_accepted &&
+				 requests_is_listening(faults, route->service);
 	}
 }
 
@@ -243,14 +276,14 @@ static void requests_find_routes(struct faults *faults)
 static bool requests_is_covered(const struct faults *faults, const char *service)
 {
 	for (size_t i = 0; i < faults->n; i++)
-		if (jaco_str_eq(faults->v[i].service, service))
+		if (!faults->v[i].is_note && jaco_str_eq(faults->v[i].service, service))
 			return true;
 	return false;
 }
 
 /* Other conditions describe a replica that its own node knows to be unhealthy. */
-static bool requests_seems_healthy(const struct faults *faults,
-				   const struct wire_replica_requests *one)
+static const struct wire_replica_row *requests_find_healthy(const struct faults *faults,
+							    const struct wire_replica_requests *one)
 {
 	size_t n;
 	const struct wire_replica_row *rows = jaco_report_replicas(faults->view, one->deployment,
@@ -258,19 +291,51 @@ static bool requests_seems_healthy(const struct faults *faults,
 
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].generation == one->generation && jaco_str_eq(rows[i].id, one->replica))
-			return rows[i].healthy;
+			return rows[i].healthy ? &rows[i] : NULL;
+	return NULL;
+}
+
+static bool requests_have_failed(const struct faults *faults, const char *service)
+{
+	for (size_t i = 0; i < faults->n_totals; i++)
+		if (faults->totals[i].lasting_failed && faults->totals[i].route->domain &&
+		    jaco_str_eq(faults->totals[i].route->service, service))
+			return true;
 	return false;
+}
+
+/* How long the replica @row may hang or refuse connections.  One that has never listened may still
+ * be starting; it is reported shortly before a rollout would give up on it. */
+static int64_t requests_patience_ms(const struct faults *faults,
+				    const struct wire_replica_requests *one,
+				    const struct wire_replica_row *row)
+{
+	const struct wire_service *service = jaco_records_service(faults->deployment, one->service);
+	int64_t timeout_ms =
+		service && service->rollout ? service->rollout->timeout_ms : TIMEOUT_MS;
+
+	if (!one->unreachable)
+		return one->counts->timed_out ? REPLICA_MS : BUSY_MS;
+	if (one->counts->ok || one->unreachable > row->since + REPLICA_MS ||
+	    requests_have_failed(faults, one->service))
+		return REPLICA_MS;
+	return JACO_MAX(timeout_ms - REPLICA_MS, (int64_t)REPLICA_MS);
 }
 
 static void requests_check_replica(struct faults *faults, const struct wire_replica_requests *one)
 {
 	uint64_t since = one->unreachable ? one->unreachable : one->hung;
+	const struct wire_replica_row *row;
 	struct jaco_requests_fault *fault;
 
-	if (!since || jaco_time_wall_ms() - (int64_t)since < REPLICA_MS ||
-	    !jaco_str_eq(one->deployment, faults->deployment->name) ||
-	    requests_is_covered(faults, one->service) || !requests_seems_healthy(faults, one) ||
-	    !(fault = requests_add_fault(faults, one->service)))
+	if (!since || !jaco_str_eq(one->deployment, faults->deployment->name) ||
+	    requests_is_covered(faults, one->service))
+		return;
+	row = requests_find_healthy(faults, one);
+	if (!row || jaco_time_wall_ms() - (int64_t)since < requests_patience_ms(faults, one, row))
+		return;
+	fault = requests_add_fault(faults, one->service);
+	if (!fault)
 		return;
 	fault->name = jaco_arena_printf(faults->arena, "%s/%s", one->deployment, one->service);
 	fault->replica = one->replica;
@@ -296,6 +361,7 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 	*out_n = 0;
 	if (!faults.deployment || faults.deployment->stopped || faults.deployment->deleting)
 		return NULL;
+	faults.totals = requests_sum_routes(&faults, &faults.n_totals);
 	requests_find_routes(&faults);
 	JACO_VIEW_FOREACH(view, "/node/", node) {
 		const struct wire_obs_requests *report = requests_of_node(view, node);

@@ -13,6 +13,7 @@ struct shop {
 	struct wire_request_counts counts;
 	struct wire_replica_requests replica;
 	struct wire_diagnosis diagnosis;
+	uint64_t started;
 };
 
 static void report_requests(struct shop *shop, const char *key)
@@ -32,7 +33,7 @@ static struct wire_status_report status(struct shop *shop)
 	struct wire_obs_gen seen = {.generation = 1,
 				    .state = JACO_REPLICA_RUNNING,
 				    .healthy = true,
-				    .since = 1,
+				    .since = shop->started,
 				    .addresses = {&address, 1},
 				    .diagnosis = &shop->diagnosis};
 
@@ -67,6 +68,7 @@ static void open_shop(struct shop *shop)
 
 	*shop = (struct shop){.services = {{.name = "web", .spec_hash = "x", .replicas = 1},
 					   {.name = "db", .spec_hash = "y"}},
+			      .started = 1,
 			      .deployment = {.name = "shop",
 					     .revision = 1,
 					     .updated = 1,
@@ -235,6 +237,84 @@ JT_CASE(hung_replica_is_named)
 	end(&shop.world);
 }
 
+JT_CASE(busy_replica_is_a_fault_only_after_a_timeout_or_much_later)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 0);
+	shop.replica.hung = (uint64_t)jaco_time_wall_ms() - 10000;
+	JT_FALSE(status(&shop).needs_action);
+	shop.counts.failed = shop.counts.timed_out = 1;
+	JT_TRUE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(starting_replica_gets_time_to_listen_until_a_request_fails)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.started = shop.replica.unreachable = (uint64_t)jaco_time_wall_ms() - 10000;
+	JT_FALSE(is_alarmed_by(&shop, 0, 0));
+	JT_TRUE(is_alarmed_by(&shop, 0, 1));
+	shop.started = 1;
+	JT_TRUE(is_alarmed_by(&shop, 0, 0));
+	shop.started = shop.replica.unreachable = (uint64_t)jaco_time_wall_ms() - 50000;
+	JT_TRUE(is_alarmed_by(&shop, 0, 0));
+	end(&shop.world);
+}
+
+JT_CASE(clock_difference_does_not_make_brief_failures_last)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	put(&shop.world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2", .raft_id = 2});
+	shop.counts.first_failed = 8000;
+	report_requests(&shop, "/obs/node/n2/requests");
+	shop.counts.first_failed = 28000;
+	shop.counts.last_failed = 29000;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+/* Port 443 has @counts; the first @n - 1 other ports have accepted connections, but are idle. */
+static struct wire_status_report status_of_ports(struct shop *shop,
+						 struct wire_request_counts *counts, size_t n)
+{
+	struct wire_request_counts idle = {.ok = 0};
+	struct wire_route_requests ports[] = {
+		{.deployment = "shop", .service = "web", .port = 443, .counts = counts},
+		{.deployment = "shop", .service = "web", .port = 80, .counts = &idle}};
+
+	put(&shop->world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2", .raft_id = 2});
+	put(&shop->world, "/obs/node/n2/requests", &wire_obs_requests_desc,
+	    &(struct wire_obs_requests){.routes = {ports, n}});
+	return status(shop);
+}
+
+JT_CASE(port_that_never_accepted_is_a_note_if_another_one_works)
+{
+	struct wire_request_counts scans = {.failed = 3, .first_failed = 1000, .last_failed = 9000};
+	struct wire_status_report report;
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 0);
+	JT_TRUE(status_of_ports(&shop, &scans, 1).needs_action);
+	report = status_of_ports(&shop, &scans, 2);
+	JT_FALSE(report.needs_action);
+	JT_TRUE(report.notes.n > 0 && strstr(report.notes.v[0], "shop/web has never accepted"));
+	shop.replica.connects = true;
+	JT_FALSE(status_of_ports(&shop, &scans, 1).needs_action);
+	scans.refused = 3;
+	JT_TRUE(status_of_ports(&shop, &scans, 2).needs_action);
+	end(&shop.world);
+}
+
 JT_CASE(another_service_that_is_down_is_the_cause)
 {
 	struct shop shop;
@@ -291,5 +371,9 @@ JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
 	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
+	JT_RUN(busy_replica_is_a_fault_only_after_a_timeout_or_much_later),
+	JT_RUN(starting_replica_gets_time_to_listen_until_a_request_fails),
+	JT_RUN(clock_difference_does_not_make_brief_failures_last),
+	JT_RUN(port_that_never_accepted_is_a_note_if_another_one_works),
 	JT_RUN(hung_replica_is_named), JT_RUN(another_service_that_is_down_is_the_cause),
 	JT_RUN(disk_faults_outrank_unknown_names_which_outrank_log_lines))
