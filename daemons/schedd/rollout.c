@@ -165,6 +165,13 @@ struct progress {
 	unsigned n_watched; /* replaced: the next need not wait for them, the rollout does */
 };
 
+/* Its first requests may arrive only after its monitor time, when the last old replica leaves. */
+static bool rollout_doubts_settled(const struct plan_pass *pass,
+				   const struct world_replica *replica)
+{
+	return replica->phase == WORLD_SETTLED && serving_judge(pass, replica) == SERVING_DOUBTED;
+}
+
 static struct progress count(struct plan_pass *pass)
 {
 	struct progress progress = {.in_flight = 0};
@@ -180,6 +187,8 @@ static struct progress count(struct plan_pass *pass)
 		if (replica->phase == WORLD_MONITORING &&
 		    serving_judge(pass, replica) == SERVING_GOOD)
 			progress.n_watched++;
+		else if (rollout_doubts_settled(pass, replica))
+			progress.in_flight++;
 		else
 			progress.in_flight += pass_is_under_way(replica->phase);
 		n_done += replica->phase == WORLD_SETTLED && !replica_is_outdated(pass, replica);
@@ -305,7 +314,7 @@ static bool is_any_to_come(const struct plan_pass *pass)
 		if (pass->is_dropped[i] || has_failed(pass, replica) ||
 		    hold_needs_lost_node(pass, i))
 			continue;
-		if (pass_is_under_way(replica->phase))
+		if (pass_is_under_way(replica->phase) || rollout_doubts_settled(pass, replica))
 			return true;
 		if (replica->phase != WORLD_LEAVING && replica_is_outdated(pass, replica) &&
 		    !hold_is_node_lost(pass, replica->now.host))

@@ -56,6 +56,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '116-broken-backend-is-fixed',
              '117-published-port-opens-late',
              '118-one-long-request',
+             '119-settled-replica-begins-to-fail',
              '120-restart-follows-dependency']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
