@@ -22,7 +22,6 @@
 #include "libjaco/status/report.h"
 #include "cli/follow/traffic.h"
 #include "cli/follow/wait.h"
-#include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -128,7 +127,7 @@ static bool is_told(const struct jaco_findings *told, const struct wire_finding 
 }
 
 /* Findings of the document that was sent, at the places where people wrote what it says. */
-static void relocate_findings(const struct jaco_resolved *resolved, struct wire_applied *got)
+static void relocate(const struct jaco_resolved *resolved, struct wire_applied *got)
 {
 	for (size_t i = 0; i < got->findings.n; i++) {
 		struct wire_finding *finding = &got->findings.v[i];
@@ -185,13 +184,13 @@ static int check_strict(struct cli *cli, struct wire_apply req,
 			const struct jaco_resolved *resolved, struct jaco_findings *told,
 			struct jaco_err *err)
 {
-	struct wire_applied got = {.has = 0};
+	struct wire_applied got;
 	size_t n;
 
 	req.dry_run = true;
 	if (cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err) < 0)
 		return -(int)err->code;
-	relocate_findings(resolved, &got);
+	relocate(resolved, &got);
 	n = tell_cluster(cli, &got, told);
 	return n ? jaco_err_set(err, JACO_VALIDATION_FAILED,
 				"not applied: --strict and %zu warning%s of the cluster", n,
@@ -200,7 +199,7 @@ static int check_strict(struct cli *cli, struct wire_apply req,
 }
 
 /* The files are read twice: first for what they build, then with what that has become. */
-static int deploy_build(struct cli *cli, struct manifest_request *files, struct jaco_err *err)
+static int build(struct cli *cli, struct manifest_request *files, struct jaco_err *err)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
@@ -221,8 +220,8 @@ static int deploy_build(struct cli *cli, struct manifest_request *files, struct 
 }
 
 /* As docker compose up goes on with what it has built before. */
-static bool recall_images(struct cli *cli, struct manifest_request *files,
-			  const struct jaco_manifest *manifest)
+static bool recall(struct cli *cli, struct manifest_request *files,
+		   const struct jaco_manifest *manifest)
 {
 	struct jaco_builts *built = jaco_arena_alloc(&cli->arena, sizeof(*built));
 	struct wire_deployment record;
@@ -236,9 +235,8 @@ static bool recall_images(struct cli *cli, struct manifest_request *files,
 
 /* That a service is not built here is a warning, and no longer one once it was before: so --strict
  * waits for the second reading. */
-static int resolve_files(struct cli *cli, struct manifest_request *files,
-			 struct jaco_findings *findings, struct jaco_resolved *out,
-			 struct jaco_err *err)
+static int resolve(struct cli *cli, struct manifest_request *files, struct jaco_findings *findings,
+		   struct jaco_resolved *out, struct jaco_err *err)
 {
 	bool is_strict = files->is_strict && !files->built;
 	struct jaco_err later = JACO_ERR_INIT;
@@ -249,16 +247,16 @@ static int resolve_files(struct cli *cli, struct manifest_request *files,
 	files->is_building = is_strict;
 	rc = manifest_resolve_fitting(cli, files, findings, out, err);
 	files->is_building = false;
-	if ((rc < 0 || !recall_images(cli, files, out->manifest)) && !is_strict)
+	if ((rc < 0 || !recall(cli, files, out->manifest)) && !is_strict)
 		return rc;
 	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
 	return manifest_resolve_fitting(cli, files, findings, out, err);
 }
 
 /* @traffic is measured from when the files are sent; NULL: only plan. */
-static int send_files(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
-		      struct wire_applied *out, const struct jaco_manifest **out_manifest,
-		      struct jaco_err *err)
+static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
+		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
+		 struct jaco_err *err)
 {
 	bool dry_run = !traffic;
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
@@ -266,13 +264,10 @@ static int send_files(struct cli *cli, struct deploy_request *request, struct tr
 	struct adoption adoption;
 	struct wire_apply req = {
 		.message = request->message, .dry_run = dry_run, .plan = request->plan};
-	int rc = resolve_files(cli, &request->files, &findings, &resolved, err);
+	int rc = resolve(cli, &request->files, &findings, &resolved, err);
 
-	if (rc < 0) {
-		rc = manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
-		JACO_ASSERT(rc != 0);
-		return rc;
-	}
+	if (rc < 0)
+		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
 	*out_manifest = resolved.manifest;
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
@@ -302,7 +297,7 @@ static int send_files(struct cli *cli, struct deploy_request *request, struct tr
 					"in the env file of each deployment");
 		return rc;
 	}
-	relocate_findings(&resolved, out);
+	relocate(&resolved, out);
 	(void)tell_cluster(cli, out, &findings);
 	add_findings(out, &findings);
 	return rc;
@@ -311,9 +306,9 @@ static int send_files(struct cli *cli, struct deploy_request *request, struct tr
 int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
-	struct wire_applied got = {.has = 0};
+	struct wire_applied got;
 
-	int rc = send_files(cli, &request, NULL, &got, &manifest, err);
+	int rc = apply(cli, &request, NULL, &got, &manifest, err);
 
 	if (rc != 0)
 		return rc;
@@ -326,8 +321,8 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 }
 
 /* Programs get one document: the answer, or the error of the wait. */
-static int deploy_end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
-		      struct traffic *traffic, struct jaco_err *err)
+static int end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
+	       struct traffic *traffic, struct jaco_err *err)
 {
 	int rc = wait_applied(cli, got, wait_ms, err);
 
@@ -343,12 +338,12 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 {
 	struct traffic traffic = {.is_wanted = false};
 	const struct jaco_manifest *manifest;
-	struct wire_applied got = {.has = 0};
-	int rc = request.is_build ? deploy_build(cli, &request.files, err) : 0;
+	struct wire_applied got;
+	int rc = request.is_build ? build(cli, &request.files, err) : 0;
 
 	traffic.is_wanted = request.wait_ms >= 0;
 	if (rc == 0)
-		rc = send_files(cli, &request, &traffic, &got, &manifest, err);
+		rc = apply(cli, &request, &traffic, &got, &manifest, err);
 	if (rc != 0) {
 		traffic_fini(&traffic);
 		return rc;
@@ -363,7 +358,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 		advise_backup(cli, manifest);
 	if (got.changed && manifest->has_backup)
 		missing_offer(cli, got.deployment);
-	return deploy_end(cli, &got, request.wait_ms, &traffic, err);
+	return end(cli, &got, request.wait_ms, &traffic, err);
 }
 
 static struct deploy_request deploy_request_parse(struct cli *cli)
@@ -416,8 +411,8 @@ static const char *say_choice(struct cli *cli, const struct wire_applied *got)
 }
 
 /* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
-static int send_change(struct cli *cli, const struct jaco_method *method, const void *req,
-		       struct wire_applied *got, struct traffic *traffic, struct jaco_err *err)
+static int change(struct cli *cli, const struct jaco_method *method, const void *req,
+		  struct wire_applied *got, struct traffic *traffic, struct jaco_err *err)
 {
 	if (traffic)
 		traffic_begin(cli, traffic);
@@ -435,20 +430,20 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	struct wire_rollback req = {.deployment = cli_arg(cli, 0)};
 	const char *to = cli_opt(cli, "to"), *choice;
 	struct traffic traffic = {.is_wanted = true};
-	struct wire_applied got = {.has = 0};
+	struct wire_applied got;
 	int64_t ms;
 
 	if (wait_asked(cli, &ms, err) < 0)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
-	if (send_change(cli, &wire_raftd_deploy_rollback, &req, &got, ms >= 0 ? &traffic : NULL,
-			err) < 0)
+	if (change(cli, &wire_raftd_deploy_rollback, &req, &got, ms >= 0 ? &traffic : NULL, err) <
+	    0)
 		return -(int)err->code;
 	choice = say_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
 		(unsigned long long)got.revision, choice);
-	return deploy_end(cli, &got, ms, &traffic, err);
+	return end(cli, &got, ms, &traffic, err);
 }
 
 /* As it is, with the end of its last line. */
@@ -482,7 +477,7 @@ int deploy_secret(struct cli *cli, struct jaco_err *err)
 	jaco_auto(jaco_buf) struct jaco_buf value = JACO_BUF_SECRET(JACO_DOCUMENT_MAX);
 	struct traffic traffic = {.is_wanted = true};
 	struct wire_secret_set req = {.has = 0};
-	struct wire_applied got = {.has = 0};
+	struct wire_applied got;
 	int64_t ms;
 
 	if (wait_asked(cli, &ms, err) < 0 ||
@@ -497,12 +492,11 @@ int deploy_secret(struct cli *cli, struct jaco_err *err)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "the value is larger than %d bytes",
 				    JACO_DOCUMENT_MAX);
 	req.value = (struct wire_bin){value.data, value.n};
-	if (send_change(cli, &wire_raftd_secret_set, &req, &got, ms >= 0 ? &traffic : NULL, err) <
-	    0)
+	if (change(cli, &wire_raftd_secret_set, &req, &got, ms >= 0 ? &traffic : NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		got.changed ? "applied" : "already has this value");
-	return deploy_end(cli, &got, ms, &traffic, err);
+	return end(cli, &got, ms, &traffic, err);
 }
 
 int deploy_history(struct cli *cli, struct jaco_err *err)

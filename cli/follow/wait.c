@@ -548,8 +548,8 @@ static int wait_report_failure(struct waiter *waiter, const struct jaco_view *vi
 	return -(int)err->code;
 }
 
-static int wait_run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms,
-		    struct jaco_err *err)
+static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms,
+	       struct jaco_err *err)
 {
 	struct cli *cli = waiter->cli;
 	struct jaco_time deadline;
@@ -584,7 +584,7 @@ static int wait_run(struct waiter *waiter, struct jaco_view *view, int64_t timeo
 	return 0;
 }
 
-static int wait_follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
+static int follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 {
 	struct jaco_view view;
 	int rc;
@@ -593,7 +593,7 @@ static int wait_follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_er
 	progress_begin(&waiter->progress, waiter->cli);
 	if (cli_view(waiter->cli, &view, jaco_report_prefixes, on_change, waiter, err) < 0)
 		return -(int)err->code;
-	rc = wait_run(waiter, &view, timeout_ms, err);
+	rc = run(waiter, &view, timeout_ms, err);
 	jaco_view_close(&view);
 	jaco_shown_fini(&waiter->shown);
 	progress_end(&waiter->progress);
@@ -605,7 +605,7 @@ int wait_services(struct cli *cli, const char *deployment, struct wire_strs serv
 {
 	struct waiter waiter = {.cli = cli, .deployment = deployment, .some = services};
 
-	return services.n == 0 || timeout_ms < 0 ? 0 : wait_follow(&waiter, timeout_ms, err);
+	return services.n == 0 || timeout_ms < 0 ? 0 : follow(&waiter, timeout_ms, err);
 }
 
 static int wait_until_running(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
@@ -616,7 +616,7 @@ static int wait_until_running(struct waiter *waiter, int64_t timeout_ms, struct 
 	if (timeout_ms < 0)
 		return 0;
 	waiter->must_last = true;
-	rc = wait_follow(waiter, timeout_ms, err);
+	rc = follow(waiter, timeout_ms, err);
 	if (rc >= 0)
 		out_say(waiter->cli, "%s%s%s: %s", waiter->deployment, service ? "/" : "",
 			service ? service : "",

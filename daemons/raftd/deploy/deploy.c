@@ -92,7 +92,7 @@ static int check_volumes(const struct apply *apply, struct jaco_err *err)
 	return 0;
 }
 
-static int load_files(struct apply *apply, struct jaco_err *err)
+static int load(struct apply *apply, struct jaco_err *err)
 {
 	const struct wire_apply *req = apply->req;
 	struct wire_revision files = {
@@ -173,12 +173,12 @@ static int load_sent(struct apply *apply, struct wire_apply *req, struct jaco_er
 {
 	struct wire_bin sent = req->compose = volume_strip(req->compose);
 
-	if (load_files(apply, err) < 0 ||
+	if (load(apply, err) < 0 ||
 	    (req->secrets_of && scope_check(apply->call, req->secrets_of, err) < 0) ||
 	    secret_open(apply->raftd->seal_key,
 			req->secrets_of ? req->secrets_of : apply->manifest->deployment,
 			&req->compose, apply->call->arena, err) < 0 ||
-	    (req->compose.data != sent.data && load_files(apply, err) < 0))
+	    (req->compose.data != sent.data && load(apply, err) < 0))
 		return -(int)err->code;
 	return 0;
 }
@@ -193,7 +193,7 @@ static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco
 				    apply->cause->restored ? NULL : apply->old_manifest, req,
 				    &apply->volumes, err) < 0)
 		return -(int)err->code;
-	return apply->volumes.n > 0 ? load_files(apply, err) : 0;
+	return apply->volumes.n > 0 ? load(apply, err) : 0;
 }
 
 /* The parsed manifest of a stored revision; NULL if this version cannot read it. */
@@ -241,7 +241,7 @@ static int keep_images(struct apply *apply, struct wire_apply *req, struct jaco_
 
 	return followed_keep(base, apply->manifest, apply->cause->moved, &req->compose,
 			     apply->call->arena)
-		       ? load_files(apply, err)
+		       ? load(apply, err)
 		       : 0;
 }
 
@@ -256,7 +256,7 @@ static int keep_secrets(struct apply *apply, struct wire_apply *req, struct jaco
 			apply->old_text.compose, &req->compose, &apply->kept_secrets,
 			apply->call->arena, err) < 0)
 		return -(int)err->code;
-	return req->compose.data == sent.data ? 0 : load_files(apply, err);
+	return req->compose.data == sent.data ? 0 : load(apply, err);
 }
 
 /* As the compose document enters the state. */
@@ -556,8 +556,8 @@ static int keep_retired(struct apply *apply, struct wire_deployment *deployment,
 }
 
 /* What the revision takes over from the one before. */
-static int inherit_old(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
-		       struct jaco_err *err)
+static int inherit(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
+		   struct jaco_err *err)
 {
 	struct jaco_arena *arena = apply->call->arena;
 	const struct wire_deployment *old = &apply->old;
@@ -596,7 +596,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
 }
 
-static int commit_apply(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
 {
 	struct jaco_call *call = apply->call;
 	struct draft txn = api_begin(apply->raftd, call);
@@ -617,7 +617,7 @@ static int commit_apply(struct apply *apply, struct wire_applied *answer, struct
 	deployment->undoes = apply->cause->undoes;
 	deployment->message = apply->req->message;
 	deployment->created = deployment->updated = deployment->asked;
-	if (apply->had_old && inherit_old(apply, deployment, &txn, err) < 0)
+	if (apply->had_old && inherit(apply, deployment, &txn, err) < 0)
 		return -(int)err->code;
 	answer->revision = deployment->revision;
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
@@ -636,7 +636,7 @@ static int commit_apply(struct apply *apply, struct wire_applied *answer, struct
 }
 
 /* The same text once more: what stopped on the way to it goes on, since the reason may be gone. */
-static int resume_apply(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
 {
 	struct draft txn = api_begin(apply->raftd, apply->call);
 	const char *key = deploy_key(apply->call->arena, apply->old.name);
@@ -728,8 +728,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 		return 0;
 	}
 	/* taking one back makes a new one even of the same text: the scheduler waits for it */
-	return is_same_text(apply) && !cause->undoes ? resume_apply(apply, answer, err)
-						     : commit_apply(apply, answer, err);
+	return is_same_text(apply) && !cause->undoes ? resume(apply, answer, err)
+						     : commit(apply, answer, err);
 }
 
 int raftd_on_deploy_apply(struct raftd *raftd, struct jaco_call *call, const struct wire_apply *req,
