@@ -243,3 +243,23 @@ def test_a_release_runs_its_migration_again_and_restarts_dependents_that_ask_for
     lab.wait_for("pool to follow", lambda: replaced(before) == {"db", "pool"})
     assert containers()["pool"][1] > containers()["db"][1]
     alone.delete("again")
+
+
+def test_logs_since_show_removed_containers_but_not_those_of_a_deleted_deployment(alone, tmp_path):
+    def release(word):
+        alone.apply(write(tmp_path, "diary", "services:\n  web:\n    image: jaco/hello:1\n    expose: [8080]\n"
+                          "    entrypoint: [sh, -c, 'echo said %s; exec kit http']\n    %s\n" % (word, AT_ONCE)))
+
+    def said(*options):
+        return [line.split()[-1] for line in alone.do("logs", *options).splitlines() if "said" in line]
+    release("one")
+    release("two")
+    lab.wait_for("the first container to go", lambda: said("diary/web") == ["two"])
+    assert said("diary/web", "--since", "1h") == said("diary-web-0", "--since", "1h") == ["one", "two"]
+    alone.do("stop", "diary", "--wait")
+    lab.wait_for("all containers to go", lambda: not alone.containers(jaco__deployment="diary"))
+    assert said("diary", "--since", "1h") == ["one", "two"]
+    alone.delete("diary")
+    release("three")
+    assert said("diary", "--since", "1h") == ["three"]
+    alone.delete("diary")

@@ -205,6 +205,7 @@ struct engine_logs_options {
 	int64_t since_s; /* 0: from the beginning */
 	int64_t tail;    /* lines; < 0: all */
 	bool is_raw;     /* the container has a terminal */
+	int64_t timeout_ms; /* 0: none */
 };
 
 /* Stream log lines, each prefixed with the engine's timestamp (demux_time_prefix()). */

@@ -178,6 +178,7 @@ struct engine_call *engine_logs(struct engine *engine, const char *id,
 	if (options->tail >= 0)
 		jaco_buf_printf(&path, "&tail=%" PRId64, options->tail);
 	engine_call_send(call, "GET", &path,
-			 (struct jaco_http_request){.on_data = engine_call_on_output});
+			 (struct jaco_http_request){.on_data = engine_call_on_output,
+						    .timeout_ms = options->timeout_ms});
 	return call;
 }

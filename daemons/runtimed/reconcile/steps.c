@@ -18,6 +18,7 @@
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/telemetry/log_archive.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 
@@ -281,6 +282,11 @@ static void step_on_deleted(void *ctx, const struct jaco_err *err)
 	outcome_good(slot);
 }
 
+static void step_send_delete(struct slot *slot)
+{
+	slot->call = engine_container_remove(slot->rt->engine, slot->c.id, step_on_deleted, slot);
+}
+
 static void step_on_released(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	/* If the release is lost, ipamd's own sweep frees the leases of removed replicas. */
@@ -350,7 +356,7 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 		step_stop(slot);
 		break;
 	case PLAN_DELETE:
-		slot->call = engine_container_remove(rt->engine, slot->c.id, step_on_deleted, slot);
+		log_archive_save(slot, step_send_delete);
 		break;
 	case PLAN_FORGET:
 		slot->busy = PLAN_NOTHING;

@@ -72,6 +72,7 @@ static void on_slot_over(struct jaco_life *life)
 	struct slot *slot = JACO_CONTAINER_OF(life, struct slot, life);
 
 	slot_cancel_all(slot);
+	jaco_buf_fini(&slot->last_log);
 	jaco_free(slot);
 }
 

@@ -156,6 +156,8 @@ struct slot {
 	struct engine_call *call;
 	struct jaco_pending *rpc;
 	void (*prepared)(struct slot *slot, const struct jaco_err *err); /* callback for prepare/ */
+	struct jaco_buf last_log; /* for telemetry/log_archive.h, with its callback */
+	void (*after_log)(struct slot *slot);
 	size_t at; /* index of the network that the step is working on */
 	char step_error[JACO_ERR_TEXT_MAX];
 	const char *step_code;

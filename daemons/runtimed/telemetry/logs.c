@@ -7,6 +7,7 @@
 #include "daemons/runtimed/telemetry/logs.h"
 
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/telemetry/log_archive.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
@@ -28,6 +29,8 @@ struct log_stream {
 	TAILQ_ENTRY(log_stream) entry;
 	struct runtimed *rt;
 	struct jaco_call *call;
+	const struct wire_logs_query *req; /* until the containers are asked; then NULL */
+	struct log_archive_cursor archive;
 	bool timestamps;
 	bool is_paused;
 	struct jaco_timer timer;
@@ -75,19 +78,6 @@ static void end_when_done(struct log_stream *stream)
 		return;
 	jaco_call_end(stream->call);
 	stream_end(stream);
-}
-
-static void on_poll(struct jaco_timer *timer, void *ctx)
-{
-	struct log_stream *stream = ctx;
-
-	if (stream->is_paused && jaco_call_queued(stream->call) > WATER_LOW) {
-		jaco_timer_arm(timer, POLL_MS);
-		return;
-	}
-	if (stream->is_paused)
-		pause_all(stream, false);
-	end_when_done(stream);
 }
 
 static void on_line(void *ctx, bool is_stderr, const char *text, size_t n)
@@ -171,6 +161,46 @@ static void add_source(struct log_stream *stream, const struct slot *slot,
 		engine_logs(stream->rt->engine, slot->c.id, &options, on_line, on_end, source);
 }
 
+static void logs_on_saved_line(void *ctx, bool is_stderr, const char *text, size_t n)
+{
+	struct log_source source = {.stream = ctx};
+
+	jaco_str_copy(source.replica, sizeof(source.replica), source.stream->archive.replica);
+	on_line(&source, is_stderr, text, n);
+}
+
+/* Removed containers come first, one in each pass of the loop.  False: more of them may follow. */
+static bool logs_open_sources(struct log_stream *stream)
+{
+	const struct wire_logs_query *req = stream->req;
+	struct slot *slot;
+
+	if (req->since && !JACO_HAS(req, logs_query, tail) &&
+	    log_archive_read_next(stream->rt, req, &stream->archive, logs_on_saved_line, stream))
+		return false;
+	stream->req = NULL;
+	TAILQ_FOREACH(slot, &stream->rt->slots, entry)
+		if (is_asked(slot, req))
+			add_source(stream, slot, req);
+	return true;
+}
+
+static void on_poll(struct jaco_timer *timer, void *ctx)
+{
+	struct log_stream *stream = ctx;
+
+	if ((stream->is_paused || stream->req) && jaco_call_queued(stream->call) > WATER_LOW) {
+		jaco_timer_arm(timer, POLL_MS);
+		return;
+	}
+	if (stream->is_paused)
+		pause_all(stream, false);
+	if (stream->req && !logs_open_sources(stream))
+		jaco_timer_arm(timer, 0);
+	else
+		end_when_done(stream);
+}
+
 static size_t count_streams(const struct runtimed *rt)
 {
 	const struct log_stream *stream;
@@ -185,7 +215,6 @@ int runtimed_on_logs_stream(struct runtimed *rt, struct jaco_call *call,
 			    const struct wire_logs_query *req, struct jaco_err *err)
 {
 	struct log_stream *stream;
-	struct slot *slot;
 
 	if (!req->replica && !req->deployment)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "name a deployment or a replica");
@@ -195,15 +224,13 @@ int runtimed_on_logs_stream(struct runtimed *rt, struct jaco_call *call,
 	stream = jaco_alloc(sizeof(*stream));
 	stream->rt = rt;
 	stream->call = call;
+	stream->req = jaco_arena_memdup(call->arena, req, sizeof(*req));
 	stream->timestamps = req->timestamps;
 	TAILQ_INIT(&stream->sources);
 	jaco_life_begin(&stream->life, rt->loop, on_stream_over);
 	jaco_life_timer(&stream->life, &stream->timer, on_poll, stream);
 	TAILQ_INSERT_TAIL(&rt->streams, stream, entry);
 	jaco_call_on_cancel(call, on_cancel, stream);
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (is_asked(slot, req))
-			add_source(stream, slot, req);
 	/* A node without such a replica answers with nothing at once: the asker merges nodes. */
 	jaco_timer_arm_if_idle(&stream->timer, 0);
 	return 0;
