@@ -52,6 +52,23 @@ def test_only_server_errors_count_as_failures(node, lab):  # noqa: F811
     wait_for_counts(store, "routes", {"domain": "a.test"}, failed=2, recovered=True)
 
 
+def test_response_that_breaks_off_counts_as_a_failure(node, lab):  # noqa: F811
+    def truncating(peer, n):
+        peer.head()
+        peer.send("HTTP/1.1 200 OK\r\nContent-Length: 50000\r\n\r\nsome")
+        has_arrived.wait(WAIT_S)
+        peer.close()
+    has_arrived = threading.Event()
+    put_replica(node.store, 0, "127.0.0.1")
+    route(node.store, "a.test", lab.replica(truncating))
+    settle(node.store)
+    client = begin(node)
+    assert " 200 " in client.head()
+    has_arrived.set()
+    wait_for_counts(node.store, "routes", {"domain": "a.test"}, failed=1)
+    wait_for_counts(node.store, "replicas", {"replica": "shop-web-0"}, failed=1)
+
+
 def test_closed_port_is_reported_without_traffic_and_clients_wait(node, lab):  # noqa: F811
     class Closed:
         port = free_port()

@@ -67,6 +67,14 @@ void result_attempt_failed(const struct stream *s, enum outcome_kind kind, unsig
 	outcome_count(s->upstream->endpoint.outcome, s->part.worker->index, kind, status);
 }
 
+void result_broken_off(const struct stream *s)
+{
+	if (s->is_stream || result_is_server_error(s->status)) /* streams end in this way */
+		return;
+	outcome_count(s->route->outcome, s->part.worker->index, OUTCOME_BROKEN, 0);
+	result_attempt_failed(s, OUTCOME_BROKEN, 0);
+}
+
 void result_own_response(const struct stream *s)
 {
 	if (s->status < 500) /* the client's own error */

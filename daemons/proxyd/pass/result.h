@@ -14,6 +14,9 @@ void result_response(struct stream *stream);
 /* The attempt at stream->upstream has failed. */
 void result_attempt_failed(const struct stream *stream, enum outcome_kind kind, unsigned status);
 
+/* The replica has not completed a response that it began.  This counts as one more request. */
+void result_broken_off(const struct stream *stream);
+
 /* proxyd responds itself, with stream->status. */
 void result_own_response(const struct stream *stream);
 

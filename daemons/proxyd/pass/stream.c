@@ -202,6 +202,7 @@ static void stream_fail(struct stream *s, const struct answer *a)
 	WORKER_COUNT(s->part.worker, bad_gateway);
 	stream_count_ejection(s, balance_failed(&s->upstream->peer, s->part.worker->now_ms));
 	if (s->is_started) {
+		result_broken_off(s);
 		s->ops->finished(s, false);
 		return;
 	}
@@ -482,12 +483,15 @@ enum relay_state stream_prepare(struct stream *s)
 	const struct iobuf *trailers = s->uconn->trailers;
 	bool is_all;
 	struct iobuf *body = stream_body(s, &is_all);
+	enum relay_state state;
 
 	if (JACO_UNLIKELY(trailers)) {
 		s->down.ending = iobuf_head((struct iobuf *)trailers);
 		s->down.ending_n = trailers->n;
 	}
-	return relay_prepare(&s->down, body, is_all);
+	state = relay_prepare(&s->down, body, is_all);
+	s->is_cut_off = state == RELAY_BAD;
+	return state;
 }
 
 int stream_iov(const struct stream *s, struct iovec iov[static RELAY_IOV])
@@ -509,11 +513,10 @@ int stream_read(struct stream *s)
 	struct uconn *u = s->uconn;
 	int got;
 
-	if (JACO_UNLIKELY(s->compress))
-		return compress_read(s->compress);
-	got = uconn_fill(u);
-	if (got < 0)
-		return -1;
+	got = JACO_UNLIKELY(s->compress) ? compress_read(s->compress) : uconn_fill(u);
+	s->is_cut_off = got < 0;
+	if (got < 0 || s->compress)
+		return got < 0 ? -1 : got;
 	if (got == 0 && !u->eof) {
 		if (u->in && u->in->n == 0)
 			iobuf_put(&s->part.worker->bufs, &u->in);
@@ -571,6 +574,8 @@ static void stream_advance(struct stream *s)
 		return;
 	}
 	io = s->ops->pump(s);
+	if (io == STREAM_BROKEN && s->is_cut_off && !part_is_over(&s->part))
+		result_broken_off(s);
 	if (io == STREAM_INVALID) {
 		s->is_started = false;
 		stream_fail(s, &bad_gateway);

@@ -78,6 +78,7 @@ struct stream {
 	bool wants_upgrade;
 	bool is_websocket;
 	bool is_tunnel;
+	bool is_cut_off;         /* the replica has not completed its response */
 	bool is_stream;          /* may be silent for long: event stream, gRPC or tunnel */
 	bool is_started;         /* the response head was passed to the client */
 	bool keep_uconn;         /* the replica allows reuse of the connection */
