@@ -164,6 +164,9 @@ enum serving_verdict serving_judge(const struct plan_pass *pass,
 /* Must the old generation stay until the ingress has tried to connect to the new one? */
 bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* Did the old replicas serve requests, while none of @replica has been reported yet? */
+bool serving_awaits_requests(const struct plan_pass *pass, const struct world_replica *replica);
+
 /* Why the verdict is SERVING_BAD. */
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
 

@@ -394,7 +394,10 @@ static void advance_monitoring(struct plan_pass *pass, size_t i)
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *observed = world_seen(pass->world, replica);
 	enum serving_verdict verdict = serving_judge(pass, replica);
-	int64_t due = trial_ends(pass, replica, observed);
+	/* it may have got its first request only when the old one left */
+	int64_t due = serving_awaits_requests(pass, replica)
+			      ? replica->since_ms + pass->service->monitor_ms
+			      : trial_ends(pass, replica, observed);
 
 	if (replica_is_outdated(pass, replica)) {
 		settle(pass, i); /* something else is wanted by now */

@@ -325,6 +325,14 @@ bool serving_awaits_check(const struct plan_pass *pass, const struct world_repli
 	       !plan_is_due(pass->plan, pass->world, serving_since(replica, seen) + wait_ms);
 }
 
+bool serving_awaits_requests(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = serving_find_subject(pass, replica);
+
+	return seen && pass->rollout.baseline.ok >= FAILURES_MIN &&
+	       seen->requests.ok + seen->requests.failed == 0;
+}
+
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_observed *seen = world_seen(pass->world, replica);
