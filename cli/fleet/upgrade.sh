@@ -15,6 +15,7 @@ trial=/etc/systemd/system/jaco-raftd.service.d/upgrade-trial.conf
 healthy_within=120 # seconds
 steady_for=5       # seconds without a problem or a restart
 crashes_max=3
+added= # daemons that only the new version has, while they must run
 
 now() { cut -d . -f 1 /proc/uptime; }
 ask() { timeout 20 jaco "$@" -o json 2>/dev/null; }
@@ -25,12 +26,25 @@ note() { # FILE TEXT
 	echo "$2" >"$work/$1.new" && sync "$work/$1.new" && mv "$work/$1.new" "$work/$1" && sync "$work"
 }
 
+# Not all file systems: a network mount may hang.
+sync_installation() { sync -f /usr /etc /var/lib; }
+
 # --- health: everything that worked before the upgrade must work again ---
 
 # raftd comes first, as in postinst.  The dashboard runs only on demand.
 running_daemons() {
 	systemctl list-units --plain --no-legend --state=active 'jaco-*.service' | sed 's/\.service .*//' |
 		awk '$1 == "jaco-raftd" {print $1} $1 !~ /raftd|dashboard/ {rest = rest $1 "\n"} END {printf "%s", rest}'
+}
+
+installed_daemons() {
+	systemctl list-unit-files --no-legend 'jaco-*.service' | awk '$2 !~ /masked/ && !/dashboard/ {print $1}' |
+		sed 's/\.service$//'
+}
+
+# Prints the daemons that came with the new version.  None of them starts while JACO is stopped.
+new_daemons() {
+	! systemctl is-active --quiet jaco.target || installed_daemons | grep -vxFf "$work/known"
 }
 
 # Prints the checks that pass.  Each is worded as the problem that it rules out.
@@ -47,9 +61,14 @@ passed_checks() {
 		$2 == "state" && host == self && $4 ~ /^(ready|cordoned|draining)$/ {print "this node is not ready"}'
 }
 
-# Prints "DAEMON VALUE" for each daemon that ran before the upgrade.
+required_checks() {
+	cat "$work/checks"
+	for daemon in $added; do echo "$daemon is not running"; done
+}
+
+# Prints "DAEMON VALUE" for each daemon that must run.
 each_daemon() { # PROPERTY
-	while read -r daemon; do echo "$daemon $(property "$1" "$daemon")"; done <"$work/daemons"
+	for daemon in $(cat "$work/daemons") $added; do echo "$daemon $(property "$1" "$daemon")"; done
 }
 
 # Prints the daemons that systemd has restarted too often since $1, an earlier output of each_daemon NRestarts.
@@ -63,7 +82,7 @@ await_health() {
 	restarts=$(each_daemon NRestarts) began=$(now) pids=
 	steady_since=$began
 	while :; do
-		problem=$(passed_checks | grep -vxFf - "$work/checks" | head -n 1)
+		problem=$(required_checks | grep -vxF -e "$(passed_checks)" | head -n 1)
 		last_pids=$pids pids=$(each_daemon MainPID)
 		[ -z "$problem" ] && [ "$pids" = "$last_pids" ] || steady_since=$(now)
 		[ -n "$problem" ] || [ $(($(now) - steady_since)) -lt $steady_for ] || return 0
@@ -110,13 +129,19 @@ try_new_version() {
 		problem=${problem:-cannot install it: $(echo "$errors" | head -n 1 | cut -c 1-160)}
 		return 1
 	fi
-	restart_skipped "$old_pids" && await_health
+	added=$(new_daemons)
+	restart_skipped "$old_pids" && restart_skipped "$added" && await_health
 }
 
 end_trial() {
 	rm -f $trial
 	rmdir "${trial%/*}" 2>/dev/null
 	systemctl daemon-reload
+}
+
+# raftd holds back features until it restarts.  One that predates the trial keeps running: its new file may be broken.
+release_features() {
+	! grep -qsz '^JACO_UPGRADE_TRIAL=' "/proc/$(property MainPID jaco-raftd)/environ" || systemctl try-restart jaco-raftd
 }
 
 # dpkg needs no network: the dependencies of the previous version are still installed.  It does not wait for its lock.
@@ -134,16 +159,25 @@ unpack() { # ARCHIVE
 	rm -rf "$work/unpacked" && mkdir "$work/unpacked" && tar -xzf "$1" -C "$work/unpacked" --strip-components=1
 }
 
+# postinst starts a new daemon only if it has no state, so remove the state that this upgrade has created.
+remove_new_daemons() {
+	systemctl list-units --plain --no-legend --state=not-found 'jaco-*' | awk '{print $1}' | xargs -r systemctl stop
+	sed -n 's/^jaco-\(.\)/\1/p' "$work/new" | grep -vxFf "$work/state" | while read -r name; do
+		rm -rf "/var/lib/jaco/${name:?}"
+	done
+}
+
 # Sets $problem on failure.
 restore_previous() {
+	[ -e "$work/new" ] || note new "$(new_daemons)"
 	new_pids=$(each_daemon MainPID) problem="the installation failed"
 	case $previous in
 	*.deb) reinstall_deb "$previous" ;;
 	*) unpack "$previous" && sh "$work/unpacked/install" ;;
 	esac || return 1
 	end_trial
-	# daemons that only the new version has
-	systemctl list-units --plain --no-legend --state=not-found 'jaco-*' | awk '{print $1}' | xargs -r systemctl stop
+	remove_new_daemons
+	sync_installation
 	restart_skipped "$new_pids" && await_health
 }
 
@@ -152,28 +186,49 @@ audit() {
 	ask rpc node.software "{\"type\": \"$1\", \"from\": \"$installed\", \"to\": \"$version\"}" >/dev/null
 }
 
+# It does not use jaco(1), which may be broken, and refuses the saved package because it has no signature.
+note_way_back() {
+	case $previous in
+	'') return ;;
+	*.deb) way="dpkg --force-confold -i $previous" ;;
+	*) way="cd \$(mktemp -d) && tar -xzf $previous --strip-components=1 && ./install" ;;
+	esac
+	note advice "to go back to $installed, run on this server: $way && systemctl restart jaco.target"
+}
+
+# Without the trial, raftd may store what the previous version would misread.  So a person decides about going back.
 keep() {
+	added=$(new_daemons)
 	end_trial
 	touch "$cache/$package"
 	find $cache -maxdepth 1 -name 'jaco_*' ! -name "$package" ! -name "${previous##*/}" -delete
 	systemctl try-restart jaco-raftd # it now reports all its features
 	steady_for=0
-	if await_health; then note result ok; else note result "$version is installed, but $problem"; fi
-	audit upgrade_succeeded
+	if await_health; then
+		note result ok
+		audit upgrade_succeeded
+	else
+		note result "$version is installed, but $problem"
+		note_way_back
+		audit upgrade_failed
+	fi
 }
 
 undo() {
-	failure="$version failed: $(cat "$work/undo")"
+	failure="$version failed: $(cat "$work/undo")" added='' is_undone=''
 	if [ -z "$previous" ]; then
 		note result "$failure. It cannot be undone: the previous version was not installed from a package"
 	elif restore_previous; then
 		note result "$failure. The upgrade was undone, and $installed is running again"
+		is_undone=yes
 	else
 		note result "$failure. Going back to $installed failed too: $problem"
+		note_way_back
 	fi
 	[ "$package" = "${previous##*/}" ] || rm -f "$cache/$package"
 	end_trial
 	audit upgrade_failed
+	[ -n "$is_undone" ] || release_features
 }
 
 remove_unit() {
@@ -185,11 +240,11 @@ run() {
 	{ read -r package; read -r version; read -r installed; read -r previous; } <"$work/plan"
 	if [ ! -e "$work/keep" ] && [ ! -e "$work/undo" ]; then
 		echo "upgrading from $installed to $version"
-		if try_new_version; then note keep yes; else note undo "$problem"; fi
+		if try_new_version; then sync_installation; note keep yes; else note undo "$problem"; fi
 	fi
 	# on a full disk, neither file may exist
 	if [ -e "$work/keep" ]; then keep; else undo; fi
-	cat "$work/result"
+	cat "$work/result" "$work/advice" 2>/dev/null
 	rm -rf "$work/unpacked" "$work/jaco"
 	remove_unit
 }
@@ -232,13 +287,15 @@ start() { # PACKAGE VERSION INSTALLED
 	previous=$(save_previous "$1") || die "nothing was changed: cannot save the installed version"
 	[ -n "$previous" ] || echo "note: JACO was not installed from a package here, so this upgrade cannot be undone"
 	{
-		running_daemons >"$work/daemons" && passed_checks >"$work/checks" &&
+		running_daemons >"$work/daemons" && passed_checks >"$work/checks" && installed_daemons >"$work/known" &&
+			{ [ ! -d /var/lib/jaco ] || ls /var/lib/jaco; } >"$work/state" &&
 			printf '%s\n' "$1" "$2" "${3:-none}" "$previous" >"$work/plan" &&
 			sync "$cache/$1" "$work"/* && write_unit && systemctl enable --quiet $unit &&
 			sync /etc/systemd/system/$unit && systemctl start $unit
 	} || { remove_unit; die "nothing was changed: cannot start $unit"; }
 	until property ActiveState $unit | grep -qxE 'inactive|failed'; do sleep 0.5; done
 	[ -e "$work/result" ] || die "$unit ended without a result"
+	[ ! -e "$work/advice" ] || cat "$work/advice"
 	[ "$(cat "$work/result")" = ok ] || die "$(cat "$work/result")"
 }
 
