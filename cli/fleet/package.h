@@ -8,10 +8,15 @@
 
 #define PACKAGE_VERSION_BYTES 96
 
+/* A shell command that prints the version of the .deb, or nothing.  It may be on hold or partly
+ * installed: only the states n (not installed) and c (configuration files) have no programs. */
+#define PACKAGE_DEB_SH                                                                             \
+	"dpkg-query -W -f '${db:Status-Abbrev}${Version}\\n' jaco 2>/dev/null | "                  \
+	"sed -n 's/^.[^nc].//p'"
+
 /* A shell command that prints the installed version, or nothing. */
 #define PACKAGE_INSTALLED_SH                                                                       \
-	"{ dpkg-query -W -f '${db:Status-Abbrev}${Version}\\n' jaco 2>/dev/null | "                \
-	"sed -n 's/^ii *//p'; cat /usr/lib/jaco/version 2>/dev/null; } | head -n 1"
+	"{ " PACKAGE_DEB_SH "; cat /usr/lib/jaco/version 2>/dev/null; } | head -n 1"
 
 const char *package_basename(const char *path);
 bool package_is_archive(const char *name);

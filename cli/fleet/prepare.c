@@ -97,6 +97,8 @@ struct facts {
 	char address[64];
 	bool has_systemd, is_private;
 	bool is_archive;    /* JACO was installed from the archive */
+	bool is_deb;        /* JACO was installed from a .deb */
+	bool is_held;       /* apt-mark hold */
 	bool is_unfinished; /* a package installation is running or was interrupted */
 	uint64_t time, free_kib;
 };
@@ -111,9 +113,10 @@ static const char facts_script[] =
 	"! dpkg-query -W -f '${db:Status-Abbrev}\\n' jaco docker.io containerd runc podman "
 	"2>/dev/null | grep -q '^.[UFHWt]' || echo 'unfinished yes'\n"
 	"echo \"installed $(" PACKAGE_INSTALLED_SH ")\"\n"
-	"[ ! -e /usr/lib/jaco/version ] || dpkg-query -W -f '${db:Status-Abbrev}' jaco 2>/dev/null "
-	"| "
-	"grep -q '^.i' || echo 'archive yes'\n"
+	"if [ -n \"$(" PACKAGE_DEB_SH ")\" ]; then echo 'deb yes'\n"
+	"elif [ -e /usr/lib/jaco/version ]; then echo 'archive yes'; fi\n"
+	"! dpkg-query -W -f '${db:Status-Abbrev}' jaco 2>/dev/null | grep -q ^h || "
+	"echo 'held yes'\n"
 	"for e in docker podman; do ! command -v $e >/dev/null || { echo \"engine $e\"; break; }; "
 	"done\n"
 	"set -- $SSH_CONNECTION; echo \"address ${3:-}\"\n"
@@ -148,6 +151,10 @@ static void facts_parse_line(struct facts *facts, const char *key, const char *v
 		facts->is_private = true;
 	else if (strcmp(key, "archive") == 0)
 		facts->is_archive = true;
+	else if (strcmp(key, "deb") == 0)
+		facts->is_deb = true;
+	else if (strcmp(key, "held") == 0)
+		facts->is_held = true;
 	else if (strcmp(key, "unfinished") == 0)
 		facts->is_unfinished = true;
 	else if (strcmp(key, "time") == 0)
@@ -238,6 +245,25 @@ static const char *package_choose(const struct prepare *prepare, const struct fa
 				prepare->named_by);
 	}
 	return found;
+}
+
+/* Refuse what the installer would refuse: undoing its failure restarts all daemons. */
+static int package_check_installable(const struct facts *facts, const char *path,
+				     struct jaco_err *err)
+{
+	if (!facts->is_deb)
+		return 0;
+	if (package_is_archive(path))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"an archive cannot replace the installed .deb. Use a .deb for %s %s (%s), "
+			"or first run on this server: apt-get remove jaco",
+			facts->system, facts->release, facts->architecture);
+	if (facts->is_held)
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"the package jaco is on hold. Run on this server: apt-mark unhold jaco");
+	return 0;
 }
 
 /* Make the daemons listen on the address @text. */
@@ -367,8 +393,11 @@ static int prepare_install(const char *host, const struct prepare *prepare,
 {
 	const struct trust *trust = &prepare->trust;
 	struct install_package package;
-	int rc = install_load(path, trust, &package, err);
+	int rc = package_check_installable(facts, path, err);
 
+	if (rc < 0)
+		return rc;
+	rc = install_load(path, trust, &package, err);
 	if (rc >= 0 && install) {
 		if (trust->has_key)
 			fanout_print("%s is signed with the trusted key %s", package.name,

@@ -72,20 +72,36 @@ static int server_refuse_unreachable(const struct fleet *fleet, struct jaco_err 
 	return -JACO_UNAVAILABLE;
 }
 
-/* Nothing is installed until a server of the cluster has shown whether it has a trusted key. */
+/* Nothing is installed until a server of the cluster has shown whether it has a trusted key.  One
+ * that does not respond may be the only one with the key.  That is a warning and not an error,
+ * because the new server may be its replacement. */
 static int server_find_key(struct cli *cli, const struct fleet *fleet,
 			   const struct fanout_host *members, size_t n_all, struct trust *out_trust,
 			   struct jaco_err *err)
 {
 	struct fanout_host *asked = jaco_arena_alloc(&cli->arena, n_all * sizeof(*asked));
+	const char *silent = NULL;
+	bool has_answer = false;
 
 	memcpy(asked, members, n_all * sizeof(*asked));
 	if (trust_gather(cli, asked, n_all, out_trust, err) < 0)
 		return -(int)err->code;
-	for (size_t i = 0; i < n_all; i++)
-		if (asked[i].result && fleet_find(fleet, asked[i].host) < fleet->context.n_servers)
-			return 0;
-	return fleet->context.n_servers ? server_refuse_unreachable(fleet, err) : 0;
+	for (size_t i = 0; i < n_all; i++) {
+		if (fleet_find(fleet, asked[i].host) == fleet->context.n_servers)
+			continue;
+		if (asked[i].result)
+			has_answer = true;
+		else
+			silent = asked[i].host;
+	}
+	if (silent && !has_answer)
+		return server_refuse_unreachable(fleet, err);
+	if (silent && !out_trust->has_key)
+		fprintf(stderr,
+			"Warning: packages are not verified: %s is not responding, and the other "
+			"servers have no trusted key. To set one, run: jaco server trust KEY\n",
+			silent);
+	return 0;
 }
 
 /* Do not create a second cluster just because the existing servers are not responding. */

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster with a trusted key gets only packages that the real minisign(1) has signed.  ssh(1) is a table."""
+import json
+import os
 import subprocess
 
 import pytest
@@ -99,6 +101,50 @@ def test_a_new_server_gets_the_key_and_only_a_signed_current_package(signed):
     shell(signed, "echo x >>" + DEB)
     assert "its checksum differs" in signed.jaco("server", "add", "--package", "dist", "c").stdout
     assert not signed.asked(INSTALL)
+
+
+def test_server_add_warns_if_only_a_silent_server_may_have_the_key(signed):
+    signed.machines["c"] = {"initialised": {}, **server(signed, key=None, installed=""), **member("n3")}
+    add = ("server", "add", "--package", "dist", "c")
+    assert not signed.jaco(*add).stderr
+    del signed.machines["b"]
+    done = signed.jaco(*add)
+    assert done.returncode == 0 and "packages are not verified: b is not responding" in done.stderr, done
+    assert signed.asked(INSTALL) == ["c"]
+
+
+def with_dpkg(servers, status, version):
+    """A server whose facts come from the real script, with a dpkg database that has jaco in the state @status."""
+    servers.jaco("server", "upgrade", "dist")
+    script = next(s for _, s in map(json.loads, (servers.path / "machines.log").read_text().splitlines())
+                  if "os-release" in s)
+    (servers.path / "status").write_text("Package: jaco\nStatus: %s\nVersion: %s\nArchitecture: all\n"
+                                         "Maintainer: a\nDescription: a\n" % (status, version))
+    lines = subprocess.run(["sh", "-c", script], env=dict(os.environ, DPKG_ADMINDIR=str(servers.path)), text=True,
+                           capture_output=True, check=False).stdout.splitlines()
+    facts = {key: value for key, _, value in (line.partition(" ") for line in lines)
+             if key in ("installed", "unfinished", "deb", "held")}
+    return server(servers, machine="x86_64", **facts)
+
+
+@pytest.mark.parametrize("status,version,reason", [
+    ("install ok half-configured", "2.0~deb12", "it is older than 2.0"),
+    ("hold ok installed", "2.0~deb12", "it is older than 2.0"),
+    ("hold ok installed", "1.8~deb12", "apt-mark unhold jaco"),
+], ids=["half_configured", "held_newer", "held_older"])
+def test_a_held_or_half_configured_package_counts_as_installed(signed, status, version, reason):
+    signed.machines["b"] = with_dpkg(signed, status, version)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert reason in done.stdout and "nothing was changed" in done.stderr and not signed.asked(INSTALL), done
+
+
+def test_an_archive_is_refused_for_a_server_that_has_the_deb(signed):
+    signed.machines = dict.fromkeys("ab", with_dpkg(signed, "install ok installed", "1.8~deb12"))
+    shell(signed, "mv %s jaco_1.9_linux-x86_64.tar.gz; sha256sum jaco_* >SHA256SUMS; "
+                  "minisign -S -s ../ours.key -m SHA256SUMS" % DEB)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert "an archive cannot replace the installed .deb" in done.stdout and "nothing was changed" in done.stderr, done
+    assert not signed.asked("install --engine")
 
 
 def test_server_trust_shows_sets_and_removes_the_key_and_refuses_a_secret_one(signed):
