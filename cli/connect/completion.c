@@ -218,8 +218,12 @@ int version_print(struct cli *cli, struct jaco_err *err)
 		return 0;
 	}
 	json = json_pack("{s:s, s:s}", "version", JACO_VERSION, "build", jaco_version);
-	if (cli_call(cli, &wire_daemon_hello, NULL, &server, err) >= 0)
-		json_object_set_new(json, "server", json_string(server.version));
+	if (cli_call(cli, &wire_daemon_hello, NULL, &server, err) >= 0) {
+		/* scripts compare it with "version" */
+		json_object_set_new(json, "server",
+				    json_stringn(server.version, strcspn(server.version, "+")));
+		json_object_set_new(json, "server_build", json_string(server.version));
+	}
 	out_json(cli, json, false);
 	return 0;
 }
