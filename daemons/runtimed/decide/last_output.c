@@ -102,6 +102,28 @@ bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, con
 	return true;
 }
 
+static bool words_is_inside_character(char byte)
+{
+	return ((unsigned char)byte & 0xc0) == 0x80;
+}
+
+void last_output_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t n)
+{
+	size_t head = LINE_BYTES / 3, tail;
+
+	if (n <= LINE_BYTES) {
+		(void)jaco_str_format(out, LAST_OUTPUT_BYTES, "%.*s", (int)n, text);
+		return;
+	}
+	tail = n - (LINE_BYTES - head - strlen("..."));
+	while (head > 0 && words_is_inside_character(text[head]))
+		head--;
+	while (tail < n && words_is_inside_character(text[tail]))
+		tail++;
+	(void)jaco_str_format(out, LAST_OUTPUT_BYTES, "%.*s...%.*s", (int)head, text,
+			      (int)(n - tail), text + tail);
+}
+
 const char *last_output_line(const char *words)
 {
 	const char *next;

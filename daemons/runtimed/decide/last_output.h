@@ -22,5 +22,9 @@
 bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, const char *text,
 		     size_t n);
 
+/* Copy a line of @n bytes.  If last_output_add() would cut it, its middle is left out instead: an
+ * error message has its cause at the end. */
+void last_output_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t n);
+
 /* The line that was added last. */
 const char *last_output_line(const char *words);

@@ -20,6 +20,11 @@ struct procfs_listeners {
 /* Add the listening sockets in @text, from net/tcp or net/tcp6, except Docker's resolver. */
 void procfs_add_listeners(struct procfs_listeners *listeners, const char *text);
 
+/* Say why nobody can connect to @port: "the program listens on 127.0.0.1:80 only".  False if the
+ * sockets do not explain it.  libjaco/status/remedies.def matches these words. */
+bool procfs_explain_port(const struct procfs_listeners *listeners, unsigned port, char *out,
+			 size_t size);
+
 struct procfs_mount {
 	bool is_read_only; /* the mount or its file system */
 	bool is_local;     /* statvfs(3) does not depend on a server, so it cannot hang */

@@ -56,18 +56,32 @@ static bool diagnose_has_process(const struct slot *slot)
 	return groups && strstr(groups, slot->c.id);
 }
 
-static void diagnose_sockets(const struct slot *slot, struct diagnose *d)
+/* False if the list is incomplete. */
+static bool diagnose_read_listeners(const struct slot *slot, struct procfs_listeners *out)
 {
 	jaco_auto(jaco_ptr) char *ipv4 = diagnose_read(slot, "net/tcp");
 	jaco_auto(jaco_ptr) char *ipv6 = diagnose_read(slot, "net/tcp6");
 
-	d->listeners = (struct procfs_listeners){.n = 0};
-	procfs_add_listeners(&d->listeners, ipv4 ? ipv4 : "");
-	procfs_add_listeners(&d->listeners, ipv6 ? ipv6 : "");
+	*out = (struct procfs_listeners){.n = 0};
+	procfs_add_listeners(out, ipv4 ? ipv4 : "");
+	procfs_add_listeners(out, ipv6 ? ipv6 : "");
+	return ipv4 && !out->has_more;
+}
+
+bool diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size)
+{
+	struct procfs_listeners listeners;
+
+	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners) &&
+	       procfs_explain_port(&listeners, port, out, size);
+}
+
+static void diagnose_sockets(const struct slot *slot, struct diagnose *d)
+{
+	d->found.has_listeners = diagnose_read_listeners(slot, &d->listeners);
 	for (size_t i = 0; i < d->listeners.n; i++)
 		d->addresses[i] = d->listeners.v[i];
 	d->found.listeners = (struct wire_strs){d->addresses, d->listeners.n};
-	d->found.has_listeners = ipv4 && !d->listeners.has_more;
 }
 
 static bool diagnose_is_full(const char *path)
@@ -110,16 +124,17 @@ static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t
 					    "denied", "timed out", "no space", "read-only"};
 	struct slot *slot = ctx;
 	size_t prefix = demux_time_prefix(text);
-	char line[LAST_OUTPUT_BYTES];
+	char line[LAST_OUTPUT_BYTES], shown[LAST_OUTPUT_BYTES];
 
 	prefix = JACO_MIN(prefix + (prefix > 0), n);
 	(void)jaco_str_format(line, sizeof(line), "%.*s",
 			      (int)JACO_MIN(n - prefix, sizeof(line) - 1), text + prefix);
-	for (char *at = line; (at = strchr(at, '`'));) /* alarms use it for commands to run */
+	last_output_shorten(shown, text + prefix, n - prefix);
+	for (char *at = shown; (at = strchr(at, '`'));) /* alarms use it for commands to run */
 		*at = '\'';
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
 		if (strcasestr(line, words[i])) {
-			(void)last_output_add(slot->diagnose->new_errors, "", line, strlen(line));
+			(void)last_output_add(slot->diagnose->new_errors, "", shown, strlen(shown));
 			return;
 		}
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * diagnose.h - examines a container while an ingress reports that its requests fail.
+ * diagnose.h - examines a container while its requests or the probes of its port fail.
  *
  * It finds what the container listens on, which of its disks are full or read-only, and its last
  * error lines.  libjaco/status/explain_cause.c draws the conclusions. */
@@ -13,6 +13,9 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms);
 
 /* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
 struct wire_diagnosis *diagnose_findings(const struct slot *slot);
+
+/* A probe of @port failed: write what the container listens on instead.  False: nothing to say. */
+bool diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size);
 
 /* Drop the findings, and cancel what is in progress. */
 void diagnose_end(struct slot *slot);

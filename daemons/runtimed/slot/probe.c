@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "libjaco/base/mem.h"
@@ -22,6 +23,7 @@
 #define REPLY_MAX  (64u * 1024)
 #define EXTRA_PART 4    /* one check may be extended by excuse_ms / EXTRA_PART */
 #define TIMER_MS   1000 /* margin, so that our own timer fires before the HTTP client's */
+#define START_MS   2000 /* a closed port is not examined earlier: most programs are starting */
 
 struct probe {
 	struct jaco_life life;
@@ -77,8 +79,14 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 	enum health_result result = is_ok                           ? HEALTH_PASSED
 				    : is_late && pressure_is_high() ? HEALTH_EXCUSED
 								    : HEALTH_FAILED;
-	char was[ENGINE_TEXT_BYTES];
+	char was[ENGINE_TEXT_BYTES], why[128], explained[ENGINE_TEXT_BYTES];
 
+	if (!is_ok && !is_late && slot->rule.kind != HEALTH_ENGINE &&
+	    runtimed_now(slot->rt) - slot->r.health.started_ms >= START_MS &&
+	    diagnose_port(slot, slot->rule.port, why, sizeof(why))) {
+		(void)jaco_str_format(explained, sizeof(explained), "%.120s (%s)", output, why);
+		output = explained;
+	}
 	probe_cancel(slot);
 	jaco_str_copy(was, sizeof(was), slot->r.health.output);
 	health_on_probe(&slot->r.health, &slot->rule, result, output, runtimed_now(slot->rt));

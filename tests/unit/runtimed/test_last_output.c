@@ -131,7 +131,22 @@ JT_CASE(control_sequences_are_removed)
 	JT_STR(words, "caf\xc3\xa9");
 }
 
-JT_MAIN(JT_RUN(empty_line_is_distinguished_from_a_repeated_one),
+JT_CASE(a_shortened_line_keeps_its_end)
+{
+	const char *line = "psql: error: connection to server at \"db\" (10.244.4.3), port 5432 "
+			   "failed: FATAL:  password authentication failed for user \"app\"";
+	char words[LAST_OUTPUT_BYTES] = "", shown[LAST_OUTPUT_BYTES];
+
+	last_output_shorten(shown, line, 11);
+	JT_STR(shown, "psql: error");
+	last_output_shorten(shown, line, strlen(line));
+	add(words, shown);
+	JT_TRUE(jaco_str_starts(words, "psql: error: ") && strstr(words, "..."));
+	JT_TRUE(jaco_str_ends(words, "password authentication failed for user \"app\""));
+}
+
+JT_MAIN(JT_RUN(a_shortened_line_keeps_its_end),
+	JT_RUN(empty_line_is_distinguished_from_a_repeated_one),
 	JT_RUN(lines_are_joined_and_empty_ones_left_out), JT_RUN(progress_meters_are_dropped),
 	JT_RUN(newest_lines_are_kept), JT_RUN(error_line_is_kept_despite_later_output),
 	JT_RUN(kept_line_and_last_line_both_fit_when_long), JT_RUN(control_sequences_are_removed))

@@ -44,5 +44,20 @@ JT_CASE(a_file_system_that_turned_read_only_is_noticed)
 	JT_FALSE(procfs_find_mount(mounts, "/dat", &mount));
 }
 
-JT_MAIN(JT_RUN(only_the_programs_listening_sockets_are_listed),
+JT_CASE(a_closed_port_is_explained_by_the_other_sockets)
+{
+	struct procfs_listeners listeners = {.n = 0};
+	char why[128];
+
+	JT_FALSE(procfs_explain_port(&listeners, 8080, why, sizeof(why)));
+	procfs_add_listeners(&listeners, sockets);
+	JT_FALSE(procfs_explain_port(&listeners, 3000, why, sizeof(why)));
+	JT_TRUE(procfs_explain_port(&listeners, 8080, why, sizeof(why)));
+	JT_STR(why, "the program listens on 127.0.0.1:8080 only");
+	JT_TRUE(procfs_explain_port(&listeners, 80, why, sizeof(why)));
+	JT_STR(why, "the program listens on [::]:3000, not on port 80");
+}
+
+JT_MAIN(JT_RUN(a_closed_port_is_explained_by_the_other_sockets),
+	JT_RUN(only_the_programs_listening_sockets_are_listed),
 	JT_RUN(a_file_system_that_turned_read_only_is_noticed))
