@@ -213,6 +213,71 @@ static bool cause_logged(struct chain *chain, const struct suspect *s)
 	return true;
 }
 
+/* While a replica runs, its node does not report how the previous run ended. */
+static bool cause_crash_loop(struct chain *chain, const struct suspect *s)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, s->row->deployment, s->row->service);
+
+	if (!jaco_requests_is_crash_loop(s->row))
+		return false;
+	chain_add(chain, s->row->since, "%s was restarted after it failed %u times in a row",
+		  s->row->id, s->row->failures);
+	chain_remedy(chain, "requests_failing", "`jaco logs %s` may show why%s", s->row->id,
+		     service && service->limit_memory
+			     ? "; if not, it may need a higher memory limit"
+			     : "");
+	return true;
+}
+
+/* --- services without replicas --- */
+
+static bool cause_is_name_character(char c)
+{
+	return jaco_ascii_is_alnum(c) || c == '-' || c == '_';
+}
+
+static bool cause_mentions(const char *text, const char *name)
+{
+	for (const char *at = text; at && *at && (at = strstr(at, name)); at++)
+		if ((at == text || !cause_is_name_character(at[-1])) &&
+		    !cause_is_name_character(at[strlen(name)]))
+			return true;
+	return false;
+}
+
+static bool cause_needs(const struct wire_service *service, const struct suspect *s,
+			const char *name)
+{
+	for (size_t i = 0; service && i < service->depends_on.n; i++)
+		if (jaco_str_eq(service->depends_on.v[i].service, name))
+			return true;
+	return cause_mentions(s->found->errors, name);
+}
+
+/* Services are also scaled to 0 on purpose, so only one that the replica needs is a cause. */
+static bool cause_scaled_to_zero(struct chain *chain, const struct suspect *s)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(chain->view, s->row->deployment);
+	const struct wire_service *service =
+		chain_find_service(chain->view, s->row->deployment, s->row->service);
+
+	for (size_t i = 0; record && s->seen.has_failed && i < record->services.n; i++) {
+		const struct wire_service *other = &record->services.v[i];
+
+		if (other->replicas || other->placement == JACO_PLACE_GLOBAL || other->one_shot ||
+		    other->job || !cause_needs(service, s, other->name))
+			continue;
+		chain_add(chain, 0, "%s needs %s/%s, which is scaled to 0", s->row->id,
+			  record->name, other->name);
+		chain_remedy(chain, "scaled_to_zero", "run `jaco scale %s/%s %s`", record->name,
+			     other->name, other->scaled ? "--reset" : "1");
+		return true;
+	}
+	return false;
+}
+
 /* --- the search --- */
 
 static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fault, cause_fn *cause)
@@ -288,7 +353,8 @@ static bool cause_is_new_release(const struct jaco_view *view, const struct wire
 
 void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
 {
-	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name};
+	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name,
+					   cause_scaled_to_zero};
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(chain->view, fault->deployment);
 
@@ -304,7 +370,8 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		if (!record->services.v[i].one_shot &&
 		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
-	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged))
+	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged) &&
+	    !cause_try(chain, fault, cause_crash_loop))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",
 			     fault->deployment, fault->service);
 	if (jaco_str_eq(chain->code, "requests_failing") &&

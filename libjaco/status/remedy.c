@@ -7,7 +7,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 
-#define APPLY "`jaco apply"
+#define APPLY     "`jaco apply"
+#define DIRECTORY " in the directory of "
 
 /* The options that make jaco apply deploy @deployment; NULL: it needs none. */
 static const char *remedy_options(const struct wire_deployment *deployment,
@@ -24,13 +25,29 @@ static const char *remedy_options(const struct wire_deployment *deployment,
 					 : NULL;
 }
 
+/* jaco apply takes the files in the current directory, whichever project they belong to. */
+static const char *remedy_add_directory(const struct wire_deployment *deployment,
+					const char *remedy, struct jaco_arena *arena)
+{
+	const char *at = strstr(remedy, APPLY), *end = at ? strchr(at + 1, '`') : NULL;
+
+	if (!end || strstr(remedy, DIRECTORY) || strstr(remedy, " with the files of "))
+		return remedy;
+	end += jaco_str_starts(end, "` again") ? strlen("` again") : 1;
+	return jaco_arena_printf(arena, "%.*s" DIRECTORY "%s%s", (int)(end - remedy), remedy,
+				 deployment->name, end);
+}
+
 const char *jaco_remedy_for(const struct wire_deployment *deployment, const char *remedy,
 			    struct jaco_arena *arena)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	const char *options = deployment ? remedy_options(deployment, arena) : NULL, *at;
 
-	if (!options || !remedy)
+	if (!deployment || !remedy)
+		return remedy;
+	remedy = remedy_add_directory(deployment, remedy, arena);
+	if (!options)
 		return remedy;
 	while ((at = strstr(remedy, APPLY))) {
 		size_t n = (size_t)(at - remedy) + strlen(APPLY);

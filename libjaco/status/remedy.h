@@ -6,8 +6,9 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/wire/wire.h"
 
-/* Add --preview or --name to each `jaco apply` in @remedy, if @deployment is a copy.  The files of
- * a copy name the original, which the bare command would replace.  Both may be NULL. */
+/* Say in which directory to run the `jaco apply` of @remedy.  If @deployment is a copy, also add
+ * --preview or --name: its files name the original, which the bare command would replace.  Both
+ * may be NULL. */
 const char *jaco_remedy_for(const struct wire_deployment *deployment, const char *remedy,
 			    struct jaco_arena *arena);
 

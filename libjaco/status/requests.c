@@ -20,6 +20,9 @@
 #define BUSY_MS       40000 /* it may hang for this long if no request has timed out */
 #define TIMEOUT_MS    60000 /* of a service without a rollout policy */
 
+#define LOOP_FAILURES 2     /* a replica that has failed this often in a row is in a crash loop */
+#define LOOP_MS       60000 /* until it has run for this long */
+
 struct faults {
 	const struct jaco_view *view;
 	const struct wire_deployment *deployment;
@@ -132,7 +135,35 @@ static bool requests_is_same_text(const char *a, const char *b)
 	return strcmp(a ? a : "", b ? b : "") == 0;
 }
 
-static void requests_add_to_total(struct total *total, const struct wire_request_counts *counts)
+bool jaco_requests_is_crash_loop(const struct wire_replica_row *row)
+{
+	return row->failures >= LOOP_FAILURES &&
+	       jaco_time_wall_ms() - (int64_t)row->since < LOOP_MS;
+}
+
+/* An ingress takes each restart for a recovery.  In a crash loop it is none; a new release has new
+ * containers, which have not failed. */
+static bool requests_has_recovered(const struct faults *faults,
+				   const struct wire_route_requests *route)
+{
+	const struct wire_replica_row *rows;
+	size_t n;
+
+	if (!route->counts->recovered || route->counts->failed <= route->counts->ok)
+		return route->counts->recovered;
+	rows = jaco_report_replicas(faults->view, route->deployment, route->service, faults->arena,
+				    &n);
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].healthy && !jaco_requests_is_crash_loop(&rows[i]))
+			return true;
+	for (size_t i = 0; i < n; i++)
+		if (jaco_requests_is_crash_loop(&rows[i]))
+			return false;
+	return true;
+}
+
+static void requests_add_to_total(struct total *total, const struct wire_request_counts *counts,
+				  bool has_recovered)
 {
 	total->requests += (uint64_t)counts->ok + counts->failed;
 	total->failed += counts->failed;
@@ -141,7 +172,7 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 	 * idle port only then. */
 	total->has_accepted |=
 		counts->ok || counts->refused || (!counts->failed && !counts->waiting);
-	if (counts->recovered)
+	if (has_recovered)
 		return;
 	total->lasting_requests += (uint64_t)counts->ok + counts->failed;
 	total->lasting_failed += counts->failed;
@@ -177,7 +208,8 @@ static struct total *requests_sum_routes(const struct faults *faults, size_t *ou
 							   sizeof(*totals));
 				totals[at] = (struct total){.route = route};
 			}
-			requests_add_to_total(&totals[at], route->counts);
+			requests_add_to_total(&totals[at], route->counts,
+					      requests_has_recovered(faults, route));
 		}
 	}
 	return totals;
@@ -203,13 +235,23 @@ static bool requests_is_in_maintenance(const struct jaco_view *view,
 	return route && route->maintenance;
 }
 
+/* The counts do not tell a broken connection from a 502 that the program sent. */
+static const char *requests_describe_failure(const struct wire_request_counts *counts,
+					     struct jaco_arena *arena)
+{
+	if (counts->status == 502)
+		return "502, the replica closed the connection or sent this status";
+	if (counts->status == 504 && counts->timed_out)
+		return "504, no response in time";
+	if (counts->status)
+		return jaco_arena_printf(arena, "%u", counts->status);
+	return counts->timed_out > counts->refused ? "no response" : "no connection";
+}
+
 static const char *requests_describe(const struct total *total, const char *name,
 				     struct jaco_arena *arena)
 {
-	const struct wire_request_counts *latest = total->latest;
-	const char *how = latest->status ? jaco_arena_printf(arena, "%u", latest->status)
-			  : latest->timed_out > latest->refused ? "no response"
-								: "no connection";
+	const char *how = requests_describe_failure(total->latest, arena);
 	const char *text = jaco_arena_printf(
 		arena, "%s: %llu of %llu %s failed in the last minute (%s)", name,
 		(unsigned long long)total->failed, (unsigned long long)total->requests,

@@ -34,6 +34,9 @@ struct jaco_requests_replica {
 struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *view, const char *id,
 						      uint32_t generation);
 
+/* Has the replica failed repeatedly, and not run for long since? */
+bool jaco_requests_is_crash_loop(const struct wire_replica_row *row);
+
 /* Might the service be about to have a fault?  Its nodes then look for causes. */
 bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			   const char *service);

@@ -373,7 +373,7 @@ static const struct job_row {
 	 "job shop/save does not run: the leading node does not know the time zone X: install "
 	 "tzdata there",
 	 "job shop/save does not run",
-	 "correct its schedule and timezone, then run `jaco apply` again"},
+	 "correct its schedule and timezone, then run `jaco apply` again in the directory of shop"},
 	{CRON(NEXT ",'runs':[" DONE "]"), "shop-save-8 succeeded ", NULL, NULL},
 	{CRON(NEXT), "shop/save has not run yet; the next run is in ", NULL, NULL},
 };

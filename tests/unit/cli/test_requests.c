@@ -14,6 +14,7 @@ struct shop {
 	struct wire_replica_requests replica;
 	struct wire_diagnosis diagnosis;
 	uint64_t started;
+	uint32_t failures;
 };
 
 static void report_requests(struct shop *shop, const char *key)
@@ -34,6 +35,7 @@ static struct wire_status_report status(struct shop *shop)
 				    .state = JACO_REPLICA_RUNNING,
 				    .healthy = true,
 				    .since = shop->started,
+				    .failures = shop->failures,
 				    .addresses = {&address, 1},
 				    .diagnosis = &shop->diagnosis};
 
@@ -365,7 +367,62 @@ JT_CASE(disk_faults_outrank_unknown_names_which_outrank_log_lines)
 	end(&shop.world);
 }
 
-JT_MAIN(JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
+JT_CASE(restart_in_a_crash_loop_is_no_recovery)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.counts.recovered = true;
+	shop.started = (uint64_t)jaco_time_wall_ms();
+	shop.failures = 1;
+	JT_FALSE(status(&shop).needs_action);
+	shop.failures = 2;
+	expect(&shop, "requests_failing", "was restarted after it failed 2 times in a row");
+	shop.counts.ok = shop.counts.failed;
+	JT_FALSE(status(&shop).needs_action);
+	shop.counts.ok = 16;
+	shop.started = 1;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(needed_service_that_is_scaled_to_zero_is_the_cause)
+{
+	struct wire_depend depend = {.service = "db"};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.diagnosis.errors = "error: dbus, mongodb";
+	expect(&shop, "requests_failing", "logged: error");
+	shop.diagnosis.errors = "error: could not translate host name \"db\"";
+	expect(&shop, "scaled_to_zero",
+	       "shop/db, which is scaled to 0; run `jaco scale shop/db 1`");
+	shop.diagnosis.errors = NULL;
+	shop.services[0].depends_on.v = &depend;
+	shop.services[0].depends_on.n = 1;
+	shop.services[1].scaled = true;
+	expect(&shop, "scaled_to_zero", "run `jaco scale shop/db --reset`");
+	end(&shop.world);
+}
+
+JT_CASE(resets_and_timeouts_are_described_in_words)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.counts.status = 502;
+	expect(&shop, "requests_failing", "(502, the replica closed the connection or");
+	shop.counts.status = 504;
+	expect(&shop, "requests_failing", "(504)");
+	shop.counts.timed_out = 183;
+	expect(&shop, "requests_failing", "(504, no response in time)");
+	end(&shop.world);
+}
+
+JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
+	JT_RUN(needed_service_that_is_scaled_to_zero_is_the_cause),
+	JT_RUN(resets_and_timeouts_are_described_in_words),
+	JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(failures_after_a_stateless_release_suggest_a_rollback),
 	JT_RUN(few_or_rare_failures_are_no_fault),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
