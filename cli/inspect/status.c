@@ -5,17 +5,22 @@
  * hookd computes the report.  If it cannot, because it is down or of an older version, the same
  * code computes it here from raftd's state. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cli/commands.h"
 #include "cli/inspect/dead_server.h"
 #include "cli/inspect/get.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/screen.h"
+#include "libjaco/base/str.h"
 #include "libjaco/status/report.h"
 
 #define EXIT_WRONG  10 /* as a difference with diff --exit-code */
 #define HOOKD_MS    3000
 #define NOTES_SHOWN 5 /* without an argument */
+
+#define REASON_SHOWN 60 /* bytes of a reason that an alarm has in full */
+#define REASON_TAIL  30 /* bytes that identify its cause */
 
 static const struct out_column backup_columns[] = {
 	{"BACKUP", "part"}, {"LAST COMPLETE", "complete"}, {"NEXT IN", "next"}, {NULL, NULL}};
@@ -143,6 +148,31 @@ static void status_add_notes(struct jaco_buf *out, struct status *status)
 				notes->n - n);
 }
 
+/* A reason is "effect (cause)".  If an alarm has the cause, the table needs only the effect. */
+static const char *status_shorten_reason(struct status *status, const char *reason)
+{
+	const struct wire_strs *alarms = &status->report.alarms;
+	size_t n = reason ? strlen(reason) : 0;
+	const char *tail, *cause;
+
+	if (n <= REASON_SHOWN)
+		return reason;
+	tail = jaco_arena_strndup(&status->arena, reason + n - 1 - REASON_TAIL, REASON_TAIL);
+	cause = strstr(reason, " (");
+	for (size_t i = 0; i < alarms->n; i++) {
+		char *cut;
+
+		if (!strstr(alarms->v[i], tail))
+			continue;
+		if (cause && cause - reason <= REASON_SHOWN)
+			return jaco_arena_strndup(&status->arena, reason, (size_t)(cause - reason));
+		cut = jaco_arena_strndup(&status->arena, reason, REASON_SHOWN - strlen("..."));
+		jaco_str_make_utf8(cut);
+		return jaco_arena_printf(&status->arena, "%s...", cut);
+	}
+	return reason;
+}
+
 static void status_print(struct status *status, bool is_watching)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
@@ -156,6 +186,9 @@ static void status_print(struct status *status, bool is_watching)
 	for (size_t i = 0; i < report->alarms.n; i++)
 		status_add_message(&out, status, "ALARM: ", report->alarms.v[i]);
 	jaco_buf_printf(&out, "%s\n", out_printable(&status->arena, report->summary));
+	for (size_t i = 0; i < report->deployments.n && !status->query.deployment; i++)
+		report->deployments.v[i].reason =
+			status_shorten_reason(status, report->deployments.v[i].reason);
 	status_add_table(&out, cli, &wire_deployment_row_desc, report->deployments.v,
 			 report->deployments.n, get_deployment_columns);
 	if (status->query.deployment)

@@ -21,6 +21,8 @@ FAULTS = {
     "local": (SHELL % "exec busybox httpd -f -p 127.0.0.1:8080", "local-web-0 listens on 127.0.0.1:8080 only"),
     "deaf": (SHELL % "echo fatal: no licence; echo bye; exec busybox sleep 900",
              "deaf-web-0 listens on no port, and logged: fatal: no licence;"),
+    "unchecked": ((SHELL % "exec busybox httpd -f -p 127.0.0.1:8080").partition("    healthcheck")[0],
+                  "the program listens on 127.0.0.1:8080 only"),
     "typo": (API, "typo-web-0 asked for the name bd, which does not exist"),
 }
 
@@ -48,3 +50,13 @@ def test_failing_route_is_the_first_alarm_and_names_the_unknown_name(host):
 @pytest.mark.parametrize("name", ["local", "deaf"])
 def test_route_without_traffic_is_checked_and_explained(host, name):
     wait_for("the alarm", lambda: FAULTS[name][1] in first_alarm(host, name))
+
+
+def test_failed_port_probe_says_where_the_program_listens(host):
+    wait_for("the cause", lambda: FAULTS["unchecked"][1] in host.jaco("explain", "unchecked").stdout)
+
+
+def test_overview_does_not_repeat_the_cause_of_an_alarm(host):
+    wait_for("the alarm", lambda: FAULTS["local"][1] in first_alarm(host, "local"))
+    row, = [line for line in host.jaco("status").stdout.splitlines() if line.startswith("local ")]
+    assert "local/web" in row and "127.0.0.1" not in row, row
