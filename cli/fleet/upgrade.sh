@@ -15,7 +15,9 @@ trial=/etc/systemd/system/jaco-raftd.service.d/upgrade-trial.conf
 healthy_within=120 # seconds
 steady_for=5       # seconds without a problem or a restart
 crashes_max=3
-added= # daemons that only the new version has, while they must run
+lock_wait=120 # seconds
+added=        # daemons that only the new version has, while they must run
+dropped=      # daemons that only the previous version has, while they need not run
 
 now() { cut -d . -f 1 /proc/uptime; }
 ask() { timeout 20 jaco "$@" -o json 2>/dev/null; }
@@ -47,6 +49,15 @@ new_daemons() {
 	! systemctl is-active --quiet jaco.target || installed_daemons | grep -vxFf "$work/known"
 }
 
+# Prints the daemons that the new version does not have, in one line.  Every version has raftd.
+dropped_daemons() {
+	remaining=$(installed_daemons)
+	! echo "$remaining" | grep -qx jaco-raftd || grep -vxF -e "$remaining" "$work/known" | xargs
+}
+
+# Removes the lines that begin with a dropped daemon.
+without_dropped() { awk -v dropped=" $dropped " '!index(dropped, " " $1 " ")'; }
+
 # Prints the checks that pass.  Each is worded as the problem that it rules out.
 passed_checks() {
 	! timeout 20 jaco --version >/dev/null 2>&1 || echo "the jaco command does not run"
@@ -62,13 +73,13 @@ passed_checks() {
 }
 
 required_checks() {
-	cat "$work/checks"
+	without_dropped <"$work/checks"
 	for daemon in $added; do echo "$daemon is not running"; done
 }
 
 # Prints "DAEMON VALUE" for each daemon that must run.
 each_daemon() { # PROPERTY
-	for daemon in $(cat "$work/daemons") $added; do echo "$daemon $(property "$1" "$daemon")"; done
+	for daemon in $(without_dropped <"$work/daemons") $added; do echo "$daemon $(property "$1" "$daemon")"; done
 }
 
 # Prints the daemons that systemd has restarted too often since $1, an earlier output of each_daemon NRestarts.
@@ -115,6 +126,12 @@ restart_skipped() {
 	END
 }
 
+# True if apt has given up before it replaced a file, for example because of a lock or a missing dependency.
+is_deb_untouched() {
+	[ "$installed" != "$version" ] &&
+		[ "$(dpkg-query -W -f '${db:Status-Abbrev}${Version}' jaco 2>/dev/null)" = "ii $installed" ]
+}
+
 # With the drop-in, raftd stores nothing that the previous version would misread.  Sets $problem on failure.
 try_new_version() {
 	mkdir -p "${trial%/*}"
@@ -127,10 +144,11 @@ try_new_version() {
 		daemon=$(sed -n 's/^E: \(jaco-.*\)\.service does not start.*/\1/p' $cache/log | head -n 1)
 		problem=${daemon:+$daemon does not start}
 		problem=${problem:-cannot install it: $(echo "$errors" | head -n 1 | cut -c 1-160)}
+		! is_deb_untouched || note untouched yes
 		return 1
 	fi
-	added=$(new_daemons)
-	restart_skipped "$old_pids" && restart_skipped "$added" && await_health
+	added=$(new_daemons) dropped=$(dropped_daemons)
+	restart_skipped "$(echo "$old_pids" | without_dropped)" && restart_skipped "$added" && await_health
 }
 
 end_trial() {
@@ -198,7 +216,8 @@ note_way_back() {
 
 # Without the trial, raftd may store what the previous version would misread.  So a person decides about going back.
 keep() {
-	added=$(new_daemons)
+	added=$(new_daemons) dropped=$(dropped_daemons)
+	for daemon in $dropped; do systemctl stop "$daemon" 2>/dev/null; done
 	end_trial
 	touch "$cache/$package"
 	find $cache -maxdepth 1 -name 'jaco_*' ! -name "$package" ! -name "${previous##*/}" -delete
@@ -215,8 +234,10 @@ keep() {
 }
 
 undo() {
-	failure="$version failed: $(cat "$work/undo")" added='' is_undone=''
-	if [ -z "$previous" ]; then
+	failure="$version failed: $(cat "$work/undo")" added='' dropped='' is_undone=''
+	if [ -e "$work/untouched" ]; then
+		note result "$failure. Nothing was changed"
+	elif [ -z "$previous" ]; then
 		note result "$failure. It cannot be undone: the previous version was not installed from a package"
 	elif restore_previous; then
 		note result "$failure. The upgrade was undone, and $installed is running again"
@@ -267,6 +288,26 @@ save_previous() { # PACKAGE
 	echo "$cache/${path##*/}"
 }
 
+# Prints who holds the lock of dpkg; fails if it is free.
+dpkg_lock_holder() {
+	refusal=$(apt-get check -o DPkg::Lock::Timeout=0 2>&1 | grep 'Could not get lock') || return 1
+	echo "$refusal" | sed -n '1{s/.*held by //p;t;s/.*/another program/p;}'
+}
+
+# The last message also ends this script if the command was interrupted while it waited.
+await_dpkg_lock() {
+	holder=$(dpkg_lock_holder) || return 0
+	echo "waiting up to $lock_wait s for $holder to release the dpkg lock"
+	waited=0
+	while holder=$(dpkg_lock_holder); do
+		[ $waited -lt $lock_wait ] || die "nothing was changed: after $lock_wait s, $holder still holds the dpkg lock
+Hint: when it has finished, run the same command again"
+		sleep 2
+		waited=$((waited + 2))
+	done
+	echo "the dpkg lock is free"
+}
+
 write_unit() {
 	cat >/etc/systemd/system/$unit <<-END
 		[Unit]
@@ -286,6 +327,7 @@ write_unit() {
 start() { # PACKAGE VERSION INSTALLED
 	previous=$(save_previous "$1") || die "nothing was changed: cannot save the installed version"
 	[ -n "$previous" ] || echo "note: JACO was not installed from a package here, so this upgrade cannot be undone"
+	case $1 in *.deb) await_dpkg_lock ;; esac
 	{
 		running_daemons >"$work/daemons" && passed_checks >"$work/checks" && installed_daemons >"$work/known" &&
 			{ [ ! -d /var/lib/jaco ] || ls /var/lib/jaco; } >"$work/state" &&
@@ -293,6 +335,7 @@ start() { # PACKAGE VERSION INSTALLED
 			sync "$cache/$1" "$work"/* && write_unit && systemctl enable --quiet $unit &&
 			sync /etc/systemd/system/$unit && systemctl start $unit
 	} || { remove_unit; die "nothing was changed: cannot start $unit"; }
+	echo "if you interrupt this command, the server still completes or undoes its upgrade"
 	until property ActiveState $unit | grep -qxE 'inactive|failed'; do sleep 0.5; done
 	[ -e "$work/result" ] || die "$unit ended without a result"
 	[ ! -e "$work/advice" ] || cat "$work/advice"
