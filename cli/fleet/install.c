@@ -20,7 +20,26 @@ static const char head_script[] = "set -e; d=" CACHE "; p='%s'; mkdir -p $d\n";
 /* A broken connection looks like the end of the input, so compare the digest. */
 static const char receive_script[] =
 	"cat >$d/new.$$ && sha256sum <$d/new.$$ | grep -q ^%s || "
-	"{ rm -f $d/new.$$; echo 'the package did not arrive intact' >&2; exit 1; }; "
+	"{ rm -f $d/new.$$; echo 'the package did not arrive intact' >&2; exit 1; }\n";
+
+/* These read the whole file, and print the name that contrib/package has given it. */
+static const char deb_name_script[] =
+	"real_name() { dpkg-deb --fsys-tarfile $1 >/dev/null && "
+	"dpkg-deb -W --showformat '${Package}_${Version}_${Architecture}.deb' $1; }\n";
+static const char archive_name_script[] =
+	"field() { tar -xzOf $1 --wildcards \"*/usr/lib/jaco/$2\"; }\n"
+	"real_name() { v=$(field $1 version) && m=$(field $1 machine) && "
+	"echo \"jaco_${v}_linux-$m.tar.gz\"; }\n";
+
+/* All decisions rest on the name, and without a key nothing else checks it.  A refused file must
+ * not replace a saved package. */
+static const char accept_script[] =
+	"refuse() { rm -f $d/new.$$; "
+	"printf 'nothing was changed: %s\\nHint: %s\\n' \"$p $1\" \"$2\" >&2; exit 1; }\n"
+	"name=$(real_name $d/new.$$ 2>/dev/null) || "
+	"refuse 'is damaged or incomplete' 'download it again'\n"
+	"[ \"$name\" = \"$p\" ] || "
+	"refuse \"was renamed: it contains $name\" 'restore its name, or use another package'\n"
 	"mv $d/new.$$ $d/$p\n";
 
 static const char archive_script[] =
@@ -76,6 +95,15 @@ static const char *install_choose_script(const struct install_package *package)
 	return package_is_archive(package->name) ? archive_script : deb_script;
 }
 
+/* Add the commands that store the input as $d/$p, if it is that package. */
+static void install_add_receive(struct jaco_buf *script, const struct install_package *package)
+{
+	jaco_buf_printf(script, receive_script, package->digest);
+	jaco_buf_add_str(script,
+			 package_is_archive(package->name) ? archive_name_script : deb_name_script);
+	jaco_buf_add_str(script, accept_script);
+}
+
 /* Run @script with the package as its input. */
 static int install_send(const char *host, const struct jaco_buf *script,
 			const struct install_package *package, struct jaco_err *err)
@@ -90,12 +118,12 @@ int install_first(const char *host, const struct install_package *package, struc
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT;
 
 	jaco_buf_printf(&script, head_script, package->name);
-	jaco_buf_printf(&script, receive_script, package->digest);
+	install_add_receive(&script, package);
 	jaco_buf_add_str(&script, install_choose_script(package));
 	jaco_buf_add_str(&script, prune_script);
 	if (install_send(host, &script, package, err) >= 0)
 		return 0;
-	if (err->code == JACO_INTERNAL)
+	if (err->code == JACO_INTERNAL && !jaco_err_get_detail(err, "hint"))
 		jaco_err_detail(err, "hint", "run on that server: cat " CACHE "/log");
 	return jaco_err_wrap(err, "cannot install %s", package->name);
 }
@@ -122,7 +150,7 @@ int install_upgrade(const char *host, const struct install_package *package, str
 	jaco_buf_add_str(&install, install_choose_script(package));
 	jaco_buf_printf(&script, head_script, package->name);
 	jaco_buf_add_str(&script, lock_script);
-	jaco_buf_printf(&script, receive_script, package->digest);
+	install_add_receive(&script, package);
 	jaco_buf_add_str(&script, "rm -rf $d/upgrade $d/log; mkdir $d/upgrade\n");
 	install_add_file(&script, "install.sh", jaco_buf_str(&install));
 	install_add_file(&script, "repack.sh", install_repack_sh);
@@ -133,9 +161,10 @@ int install_upgrade(const char *host, const struct install_package *package, str
 		return 0;
 	if (err->code == JACO_INTERNAL) {
 		err->code = JACO_UPGRADE_FAILED;
-		jaco_err_detail(err, "hint",
-				"for the cause, run on that server: journalctl -e -u upgrade-jaco "
-				"-u 'jaco-*'");
+		if (!jaco_err_get_detail(err, "hint"))
+			jaco_err_detail(err, "hint",
+					"for the cause, run on that server: journalctl -e -u "
+					"upgrade-jaco -u 'jaco-*'");
 	} else if (err->code == JACO_UNAVAILABLE) {
 		jaco_err_detail(
 			err, "hint",

@@ -4,6 +4,7 @@
 #include "cli/fleet/prepare.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <jansson.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -52,6 +53,20 @@ static void package_add_installed(struct cli *cli, struct prepare *prepare)
 		prepare->packages[prepare->n_packages++] = path;
 }
 
+static int package_refuse_path(const char *path, struct jaco_err *err)
+{
+	if (access(path, R_OK) < 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "cannot read %s: %s", path,
+				    strerror(errno));
+	jaco_err_set(err, JACO_VALIDATION_FAILED,
+		     "found no file at %s that is named jaco_VERSION~debRELEASE_ARCHITECTURE.deb "
+		     "or jaco_VERSION_linux-MACHINE.tar.gz",
+		     path);
+	jaco_err_detail(err, "hint",
+			"if a download has changed the name, for example its ~, rename the file");
+	return -JACO_VALIDATION_FAILED;
+}
+
 int prepare_find_packages(struct cli *cli, const char *path, struct prepare *prepare,
 			  struct jaco_err *err)
 {
@@ -65,12 +80,7 @@ int prepare_find_packages(struct cli *cli, const char *path, struct prepare *pre
 	}
 	if (path) {
 		package_scan_directory(cli, path, prepare);
-		return prepare->n_packages
-			       ? 0
-			       : jaco_err_set(
-					 err, JACO_VALIDATION_FAILED,
-					 "%s is neither a package nor a directory with packages",
-					 path);
+		return prepare->n_packages ? 0 : package_refuse_path(path, err);
 	}
 	n = readlink("/proc/self/exe", self, sizeof(self) - 1);
 	self[JACO_MAX(n, 0)] = '\0';
@@ -227,24 +237,29 @@ static const char *package_find_newest(const struct prepare *prepare, const char
 static const char *package_choose(const struct prepare *prepare, const struct facts *facts,
 				  struct jaco_err *err)
 {
+	bool takes_deb = strcmp(facts->system, "debian") == 0 && !facts->is_archive;
 	const char *found = NULL;
-	char tail[64];
+	char deb[64], archive[64];
 
-	(void)jaco_str_format(tail, sizeof(tail), "~deb%s_%s.deb", facts->release,
+	(void)jaco_str_format(deb, sizeof(deb), "~deb%s_%s.deb", facts->release,
 			      facts->architecture);
-	if (strcmp(facts->system, "debian") == 0 && !facts->is_archive)
-		found = package_find_newest(prepare, tail);
-	(void)jaco_str_format(tail, sizeof(tail), "_linux-%s.tar.gz", facts->machine);
+	(void)jaco_str_format(archive, sizeof(archive), "_linux-%s.tar.gz", facts->machine);
+	if (takes_deb)
+		found = package_find_newest(prepare, deb);
 	if (!found)
-		found = package_find_newest(prepare, tail);
-	if (!found) {
-		jaco_err_set(err, JACO_VALIDATION_FAILED, "found no package for %s %s (%s)",
-			     facts->system, facts->release, facts->architecture);
+		found = package_find_newest(prepare, archive);
+	if (found)
+		return found;
+	jaco_err_set(err, JACO_VALIDATION_FAILED, "found no package for %s %s (%s)", facts->system,
+		     facts->release, facts->architecture);
+	if (prepare->is_named)
+		jaco_err_detail(err, "hint", "this server needs jaco_VERSION%s",
+				takes_deb ? deb : archive);
+	else
 		jaco_err_detail(err, "hint",
 				"build one with contrib/package, or name its location with %s PATH",
 				prepare->named_by);
-	}
-	return found;
+	return NULL;
 }
 
 /* Refuse what the installer would refuse: undoing its failure restarts all daemons. */
@@ -418,13 +433,14 @@ static void prepare_print_keeps(const struct facts *facts, const char *package)
 }
 
 /* An old release keeps its valid signature, and its known vulnerabilities. */
-static int prepare_refuse_older(const char *package, const char *running, const char *hint,
-				struct jaco_err *err)
+static int prepare_refuse_older(const struct trust *trust, const char *package, const char *running,
+				const char *hint, struct jaco_err *err)
 {
-	jaco_err_set(err, JACO_UPGRADE_VERIFICATION_FAILED, "%s is refused: it is older than %s",
-		     package_basename(package), running);
+	jaco_err_set(err,
+		     trust->has_key ? JACO_UPGRADE_VERIFICATION_FAILED : JACO_VALIDATION_FAILED,
+		     "%s is refused: it is older than %s", package_basename(package), running);
 	jaco_err_detail(err, "hint", "%s", hint);
-	return -JACO_UPGRADE_VERIFICATION_FAILED;
+	return -(int)err->code;
 }
 
 static int prepare_install_new(const char *host, const struct prepare *prepare,
@@ -443,7 +459,7 @@ static int prepare_install_new(const char *host, const struct prepare *prepare,
 	if (order < 0 || (order == 0 && !facts->is_unfinished))
 		return 0;
 	if (oldest && package_compare_versions(version, oldest) < 0)
-		return prepare_refuse_older(package, oldest,
+		return prepare_refuse_older(&prepare->trust, package, oldest,
 					    "name the release of the cluster with --package PATH",
 					    err);
 	return prepare_install(host, prepare, facts, package, install_first, err);
@@ -490,7 +506,7 @@ int prepare_upgrade(const char *host, const struct prepare *prepare, bool is_che
 	package_version(package, version);
 	order = strverscmp(version, facts.installed);
 	if (order < 0 && !prepare->may_downgrade && prepare->is_named)
-		return prepare_refuse_older(package, facts.installed,
+		return prepare_refuse_older(&prepare->trust, package, facts.installed,
 					    "to install it anyway, add --allow-downgrade", err);
 	if (order > 0 || (order < 0 ? prepare->may_downgrade : facts.is_unfinished))
 		return prepare_install(host, prepare, &facts, package,

@@ -56,14 +56,28 @@ static void signature_render_id(const uint8_t id[static 8], char out[static 17])
 		(void)jaco_str_format(out + 2 * i, 3, "%02X", id[7 - i]);
 }
 
+/* The next line of a key file that is neither blank nor a comment; empty at the end. */
+static struct line signature_next_key_line(const char **at)
+{
+	for (;;) {
+		struct line line;
+
+		*at += strspn(*at, " \t\r\n");
+		line = signature_next_line(at);
+		if (*line.text == '#' || jaco_str_starts(line.text, UNTRUSTED))
+			continue;
+		while (line.n && strchr(" \t", line.text[line.n - 1]))
+			line.n--;
+		return line;
+	}
+}
+
 int signature_parse_key(const char *text, struct signature_key *out_key, struct jaco_err *err)
 {
 	struct packed_key packed;
 
-	if (jaco_str_starts(text, UNTRUSTED))
-		(void)signature_next_line(&text);
-	if (!signature_decode_line(signature_next_line(&text), &packed, sizeof(packed)) ||
-	    memcmp(packed.algorithm, "Ed", 2) != 0 || text[strspn(text, " \r\n")])
+	if (!signature_decode_line(signature_next_key_line(&text), &packed, sizeof(packed)) ||
+	    memcmp(packed.algorithm, "Ed", 2) != 0 || signature_next_key_line(&text).n)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not a public key of minisign");
 	memcpy(out_key->id, packed.id, sizeof(packed.id));
 	memcpy(out_key->ed25519, packed.ed25519, sizeof(packed.ed25519));
@@ -146,10 +160,11 @@ int signature_check_sum(const char *sums, const char *name, const char *digest,
 			continue;
 		if (strncmp(line.text, digest, n_digest) == 0)
 			return 0;
-		return jaco_err_set(
-			err, JACO_UPGRADE_VERIFICATION_FAILED,
-			"its checksum differs from the signed one: the file was changed "
-			"or is incomplete");
+		jaco_err_set(err, JACO_UPGRADE_VERIFICATION_FAILED,
+			     "its checksum differs from the signed one: the file was changed "
+			     "or is incomplete");
+		jaco_err_detail(err, "hint", "download it again");
+		return -JACO_UPGRADE_VERIFICATION_FAILED;
 	}
 	return jaco_err_set(err, JACO_UPGRADE_VERIFICATION_FAILED,
 			    "the signed SHA256SUMS does not list this file");

@@ -16,7 +16,7 @@ struct signature_key {
 	char text[57]; /* the whole key in base64 */
 };
 
-/* Parse a public key file, with or without its comment line.  Errors: VALIDATION_FAILED. */
+/* Parse one public key; blank lines and comments are skipped.  Errors: VALIDATION_FAILED. */
 int signature_parse_key(const char *text, struct signature_key *out_key, struct jaco_err *err);
 
 /* Check that @minisig, the text of a signature file, signs @data and its own trusted comment.

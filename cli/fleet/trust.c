@@ -181,9 +181,10 @@ int trust_verify(const struct trust *trust, const char *path, const char *digest
 			     err) >= 0 &&
 	    signature_check_sum(jaco_buf_str(&sums), package_basename(path), digest, err) >= 0)
 		return 0;
-	jaco_err_detail(err, "hint",
-			"use a signed release, with its SHA256SUMS and SHA256SUMS.minisig in the "
-			"directory of the package");
+	if (!jaco_err_get_detail(err, "hint"))
+		jaco_err_detail(err, "hint",
+				"use a signed release, with its SHA256SUMS and SHA256SUMS.minisig "
+				"in the directory of the package");
 	return jaco_err_wrap(err, "%s is refused", package_basename(path));
 }
 
@@ -233,28 +234,43 @@ static int trust_set_one(struct cli *cli, const char *host, void *ctx, struct ja
 		       -1, NULL, err);
 }
 
+/* @arg is the key itself, as for minisign -P, or the path of its file. */
+static int trust_parse_argument(struct cli *cli, const char *arg, struct signature_key *out_key,
+				struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *text;
+
+	if (signature_parse_key(arg, out_key, &ignored) >= 0)
+		return 0;
+	text = cli_read_file(cli, arg, KEY_BYTES_MAX, err);
+	if (text)
+		return signature_parse_key(text, out_key, err) < 0 ? jaco_err_wrap(err, "%s", arg)
+								   : 0;
+	if (err->sys_errno == ENOENT)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				    "%s is neither a file nor a public key of minisign", arg);
+	err->code = JACO_VALIDATION_FAILED;
+	return jaco_err_wrap(err, "cannot read the key");
+}
+
 int server_trust(struct cli *cli, struct jaco_err *err)
 {
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	const char *path = cli_arg(cli, 0), *text;
+	const char *key = cli_arg(cli, 0);
 	bool is_removal = cli_opt(cli, "remove") != NULL;
-	struct trust trust = {.has_key = path != NULL};
+	struct trust trust = {.has_key = key != NULL};
 	int n, n_failed;
 
-	if (path && is_removal)
+	if (key && is_removal)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--remove takes no KEY");
-	if (path) {
-		text = cli_read_file(cli, path, KEY_BYTES_MAX, err);
-		if (!text)
-			return -(int)err->code;
-		if (signature_parse_key(text, &trust.key, err) < 0)
-			return jaco_err_wrap(err, "%s", path);
-	}
+	if (key && trust_parse_argument(cli, key, &trust.key, err) < 0)
+		return -(int)err->code;
 	n = fleet_members(cli, members, err);
 	if (n < 0)
 		return n;
 	fleet_open(members, (size_t)n);
 	n_failed = fanout_run(cli, members, (size_t)n,
-			      path || is_removal ? trust_set_one : trust_show_one, &trust, err);
+			      key || is_removal ? trust_set_one : trust_show_one, &trust, err);
 	return n_failed > 0 ? 1 : n_failed;
 }

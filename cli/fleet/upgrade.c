@@ -143,7 +143,7 @@ static const char download_script[] =
 	"curl -fsSLg --connect-timeout 30 --speed-limit 1 --speed-time 60 -o \"$2\" \"$1\"; "
 	"elif command -v wget >/dev/null; then wget -q -T 60 -t 1 -O \"$2\" \"$1\"; "
 	"else echo 'install curl or wget' >&2; false; fi || "
-	"{ echo \"cannot download $2\" >&2; exit 1; }; }\n";
+	"{ echo \"cannot download $1\" >&2; exit 1; }; }\n";
 
 static void upgrade_add_download(struct jaco_buf *script, const char *url, const char *name)
 {

@@ -307,7 +307,7 @@ update*) echo x >>{0}/tries; [ $(grep -c x {0}/tries) -gt 1 ] || {{
     [ -e {0}/tries ] || {{ echo "E: Unable to locate package"; exit 100; }}; echo "$*" >>{0}/got ;;
 esac""".format(fleet.path)
     for name, text in dict({"apt-get": apt, "apt-cache": "echo docker-cli", "sleep": "",
-                            "dpkg": ": >%s/configured" % fleet.path},
+                            "dpkg": ": >%s/configured" % fleet.path, "dpkg-deb": "echo jaco_1.9~deb12_amd64.deb"},
                            **{name: "" for name in has}).items():
         (there / name).write_text("#!/bin/sh\n%s\n" % text)
         (there / name).chmod(0o755)
@@ -326,7 +326,9 @@ def test_unreachable_package_source_is_reported(fleet):
 [ "$1" != update ] || exec echo "W: Failed to fetch http://mirror.test/  Could not resolve 'mirror.test'"
 echo "E: Package 'docker.io' has no installation candidate"; exit 100
 """)
-    (fleet.path / "there" / "apt-get").chmod(0o755)
+    (fleet.path / "there" / "dpkg-deb").write_text("#!/bin/sh\necho jaco_1.9~deb12_amd64.deb\n")
+    for tool in (fleet.path / "there").iterdir():
+        tool.chmod(0o755)
     shell = {"PATH": "%s/there:/usr/bin:/bin" % fleet.path}
     fleet.machines = {"a": {"initialised": {}, "jaco-packages": {"shell": shell}, **machine()}}
     said = fleet.jaco("server", "add", "--package", "dist", "a").stdout

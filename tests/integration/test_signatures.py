@@ -155,3 +155,57 @@ def test_server_trust_shows_sets_and_removes_the_key_and_refuses_a_secret_one(si
     assert sorted(signed.asked(WRITE_KEY)) == ["a", "b"] and signed.asked("key_rotated") == ["a"]
     assert signed.jaco("server", "trust", "--remove").returncode == 0
     assert sorted(signed.asked("rm -f /etc/jaco/release.pub")) == ["a", "b"]
+
+
+def test_server_trust_takes_the_key_itself_or_a_file_with_comments_but_not_two_keys(signed):
+    ours, other = ((signed.path / name).read_text() for name in ("ours.pub", "other.pub"))
+    (signed.path / "commented").write_text("# our key\n\n%s\n# end\n" % ours)
+    (signed.path / "both").write_text(ours + other)
+    for key in (ours.split()[-1], "commented"):
+        assert signed.jaco("server", "trust", key).returncode == 0
+        assert sorted(signed.asked(ours.split()[-1])) == ["a", "b"]
+    for key, status, reason in (("both", 65, "not a public key"), ("missing.pub", 66, "is neither a file nor"),
+                                ("dist", 65, "cannot read the key")):
+        done = signed.jaco("server", "trust", key)
+        assert done.returncode == status and reason in done.stderr and not signed.asked(""), done
+
+
+@pytest.mark.parametrize("change,hint", [
+    ("echo x >>" + DEB, "download it again"),
+    ("mv %s jaco_1.9.deb12_amd64.deb" % DEB, "if a download has changed the name"),
+    ("mv %s jaco_1.9~deb12_arm64.deb" % DEB, "this server needs jaco_VERSION~deb12_amd64.deb"),
+], ids=["changed", "no_tilde", "other_architecture"])
+def test_the_hint_for_a_wrong_file_fits_its_cause(signed, change, hint):
+    shell(signed, change)
+    done = signed.jaco("server", "upgrade", "dist")
+    assert "Hint: " + hint in done.stdout + done.stderr, done
+
+
+PACK = """mkdir -p jaco/DEBIAN jaco/usr/lib/jaco; chmod 755 jaco/DEBIAN; head -c 99999 /dev/urandom >jaco/usr/program
+    echo 1.9 >jaco/usr/lib/jaco/version; echo x86_64 >jaco/usr/lib/jaco/machine
+    printf 'Package: jaco\\nVersion: 1.9~deb12\\nArchitecture: amd64\\nMaintainer: a\\nDescription: a\\n' \\
+        >jaco/DEBIAN/control
+    rm jaco_*; case $p in *.deb) dpkg-deb -b jaco $p ;; *) tar -czf $p jaco ;; esac
+"""
+# Runs an upgrade up to the point where the server has accepted the package, and lists what it has stored.
+RECEIVE = """mount -t tmpfs tmpfs /var/cache; sh -c "$0"; status=$?; ls /var/cache/jaco-packages; exit $status"""
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a mount namespace")
+@pytest.mark.parametrize("name", [DEB, "jaco_1.9_linux-x86_64.tar.gz"], ids=["deb", "archive"])
+@pytest.mark.parametrize("change,reason", [
+    ("", ""),
+    ("truncate -s -20 $p", "is damaged or incomplete"),
+    ("mv $p jaco_2.0${p#jaco_1.9}", "was renamed: it contains jaco_1.9"),
+], ids=["intact", "truncated", "renamed"])
+def test_a_server_without_a_key_refuses_a_damaged_or_renamed_package(signed, name, change, reason):
+    shell(signed, "p=%s; %s %s" % (name, PACK, change))
+    signed.machines = dict.fromkeys("ab", server(signed, key=None, machine="x86_64"))
+    signed.jaco("server", "upgrade", "dist")
+    script = next(s for _, s in map(json.loads, (signed.path / "machines.log").read_text().splitlines())
+                  if "upgrade.sh start" in s)
+    package, = (signed.path / "dist").glob("jaco_*")
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", RECEIVE, script[:script.index("rm -rf $d/upgrade")]],
+                          input=package.read_bytes(), capture_output=True, check=False)
+    assert done.returncode == bool(reason) and reason in done.stderr.decode(), done
+    assert done.stdout.decode().split() == ([] if reason else [name]) + ["lock"]
