@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * member_plan.c - additions, then promotions, removals, demotions, and the leader's own leave
+ * member_plan.c - additions, then promotions, removals, the leader's own leave, and demotions
  * last. */
 #include "daemons/raftd/member/member_plan.h"
 
@@ -98,7 +98,9 @@ enum member_step member_plan(const struct member_fact *facts, size_t n, uint64_t
 		*out_id = gone->raft_id;
 		return MEMBER_REMOVE;
 	}
-	if (n_voters > target && demoted) {
+	/* A leader that leaves demotes nobody.  The others may already refuse it, and then need
+	 * every remaining voter to elect its successor. */
+	if (n_voters > target && demoted && !gone) {
 		*out_id = demoted->raft_id;
 		return MEMBER_DEMOTE;
 	}

@@ -191,12 +191,25 @@ static void test_a_hosts_file_says_where_a_name_is(void **state)
 	assert_false(names_find("", "n5", 1, &addr));
 }
 
+static void test_removed_leader_hands_over_without_demoting_a_voter(void **state)
+{
+	struct member_fact facts[3] = {{"", 1, false, true, true, true, true},
+				       {"b", 2, true, true, true, true, false},
+				       {"c", 3, true, true, true, true, true}};
+	uint64_t id = 0;
+
+	(void)state;
+	assert_int_equal(member_plan(facts, 3, 1, &id), MEMBER_HAND_OVER);
+	assert_int_equal(id, 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_grows_and_shrinks_by_the_table),
 		cmocka_unit_test(test_who_lags_or_is_silent_waits),
 		cmocka_unit_test(test_a_dead_voter_goes_before_the_living_are_demoted),
+		cmocka_unit_test(test_removed_leader_hands_over_without_demoting_a_voter),
 		cmocka_unit_test(test_a_token_survives_the_trip),
 		cmocka_unit_test(test_a_token_by_parts_and_versions),
 		cmocka_unit_test(test_a_hosts_file_says_where_a_name_is),
