@@ -30,7 +30,8 @@ def test_no_break_space_around_an_unquoted_value_is_dropped(tmp_path):
 def test_error_is_shown_after_600_warnings(tmp_path):
     variables = " ".join("$V%d" % i for i in range(600))
     said = jaco(tmp_path, {"jaco.yaml": "deployment: x", "compose.yaml":
-                           "services:\n  web:\n    image: a\n    command: %s\n    restart: often\n" % variables}, "validate")
+                           "services:\n  web:\n    image: a\n    command: %s\n    restart: often\n" % variables},
+                "validate")
     assert "compose.yaml:5:14: services.web.restart" in said, said
 
 

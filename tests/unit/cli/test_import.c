@@ -108,8 +108,8 @@ JT_CASE(compose_and_env_files_of_the_project_are_used)
 	project.env_files = "prod.env";
 	project_add_file_options(&cli, &project);
 	JT_EQ(project.request.files.env_files.n + project.request.files.compose_paths.n, 2);
-	JT_TRUE(jaco_str_ends(project.request.files.env_files.items[0], "/prod.env"));
-	JT_TRUE(jaco_str_ends(project.request.files.compose_paths.items[0], "/prod-compose.yaml"));
+	JT_NOT_NULL(strstr(project.options, "/prod-compose.yaml --env-file /"));
+	JT_TRUE(jaco_str_ends(project.options, "/prod.env"));
 	remove_file("docker-compose.yml");
 	jaco_arena_fini(&cli.arena);
 }
