@@ -291,8 +291,10 @@ def test_a_domain_gets_a_certificate_and_its_requests_are_logged(full):
 
 def test_containers_read_their_files_see_clients_and_reach_the_other_server(full):
     assert full.inside("full/web", "cat /run/secrets/key /etc/motd") == "hunter2welcome"
-    wait_for("the client's address", lambda: "10.97.0.100:" in full.attempt("curl -s -m 20 %s:18080" % SECOND)[1])
-    for replica in json.loads(full.run("jaco get replicas full/web -o json")):
+    replicas = json.loads(full.run("jaco get replicas full/web -o json"))
+    beside = {"m1": FIRST, "m2": SECOND}[replicas[-1]["node"]]  # only a replica on the same node sees the client
+    wait_for("the client's address", lambda: "10.97.0.100:" in full.attempt("curl -s -m 20 %s:18080" % beside)[1])
+    for replica in replicas:
         wait_for("an answer", lambda: full.inside("full/db", "wget -qO- %s:8080" % replica["address"]))
     assert "peer" in full.inside("full/db", "wget -qO- web:8080")
 

@@ -220,8 +220,11 @@ def test_terminal_input_waits_for_the_initial_resize(lab, tmp_path):
     relay.hold("/resize")
     rpc, teller, other = lab.runtimed.rpc(), lab.runtimed.rpc(), lab.runtimed.rpc()
     who = {"node": "n1", "replica": rid, "session": "s"}
-    rpc.send("exec.open", command=["sh", "-c", "read x; stty size"], terminal=True, rows=40, columns=100, **who)
-    assert rpc.receive()[0] == 2
+
+    def is_open():  # refused until the restarted runtimed has found the container
+        rpc.send("exec.open", command=["sh", "-c", "read x; stty size"], terminal=True, rows=40, columns=100, **who)
+        return rpc.receive()[0] == 2
+    lab.runtimed.wait(is_open, why="the command starts")
     teller.send("exec.send", number=0, data=b"\r", **who)
     relay.wait_asked("/resize")
     other.send("exec.open", command=["true"], **dict(who, session="other"))
