@@ -347,6 +347,8 @@ static const char *expected_find_unused(const struct jaco_expected *one, const c
 
 	if (name[0] == '/')
 		return users->is_any ? NULL : expected_find_saved(one, name);
+	if (users->is_refused) /* the node has looked, and its listing may be older than that */
+		return NULL;
 	host = expected_find_filled(one, name);
 	if (users->is_any)
 		return jaco_str_eq(host, users->placed) ? host : NULL;

@@ -59,19 +59,16 @@ static void list_volume(struct world *world, const char *host, uint64_t created)
 	    &wire_obs_volumes_desc, &(struct wire_obs_volumes){.volumes = {&volume, created > 0}});
 }
 
-static void place(struct world *world, const char *host, const char *container)
+static void place_seen(struct world *world, const char *host, struct wire_obs_gen seen)
 {
 	struct wire_replica_gen gen = {.generation = 1,
 				       .host = host,
 				       .revision = 1,
 				       .spec_hash = "a",
 				       .intent = JACO_INTENT_RUN};
-	struct wire_obs_gen seen = {.generation = 1,
-				    .state =
-					    container ? JACO_REPLICA_RUNNING : JACO_REPLICA_PENDING,
-				    .since = 1,
-				    .container_id = container};
 
+	seen.generation = 1;
+	seen.since = 1;
 	put(world, "/replica/shop/db/shop-db-0", &wire_replica_desc,
 	    &(struct wire_replica){.id = "shop-db-0",
 				   .deployment = "shop",
@@ -84,6 +81,13 @@ static void place(struct world *world, const char *host, const char *container)
 				       .service = "db",
 				       .host = host,
 				       .generations = {&seen, 1}});
+}
+
+static void place(struct world *world, const char *host, const char *container)
+{
+	uint32_t state = container ? JACO_REPLICA_RUNNING : JACO_REPLICA_PENDING;
+
+	place_seen(world, host, (struct wire_obs_gen){.state = state, .container_id = container});
 }
 
 static struct jaco_expected part(struct world *world)
@@ -282,6 +286,23 @@ JT_CASE(a_filled_volume_is_expected_before_it_has_a_container)
 	end(&world);
 }
 
+JT_CASE(an_old_listing_does_not_bring_back_data_that_was_given_up)
+{
+	struct world world;
+
+	set_up_unused(&world, "data", 1);
+	place_seen(&world, "n1",
+		   (struct wire_obs_gen){.state = JACO_REPLICA_PENDING,
+					 .code = JACO_REPLICA_DATA_MISSING,
+					 .waits_for = VOLUME});
+	list_volume(&world, "n1", CREATED);
+	put(&world, "/volume/shop/data", &wire_kept_volume_desc,
+	    &(struct wire_kept_volume){
+		    .deployment = "shop", .volume = "data", .engine_name = VOLUME, .node = "n1"});
+	JT_EQ(record(&world), 0);
+	end(&world);
+}
+
 JT_CASE(a_restore_says_that_services_start_only_if_they_do)
 {
 	struct wire_operation_volume volume = {.from = VOLUME};
@@ -359,6 +380,7 @@ JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(directory_must_be_verified_on_a_different_server),
 	JT_RUN(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected),
 	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
+	JT_RUN(an_old_listing_does_not_bring_back_data_that_was_given_up),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
 	JT_RUN(status_names_the_data_of_a_lost_node_and_then_the_restore),
 	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup))
