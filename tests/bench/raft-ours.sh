@@ -1,14 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Adapter of jaco-raftd for the bench raft.sh: three real members on loopback, TLS between them, every flush real.
-# Env: R_DIR, R_PORT (base of 40 ports), BENCH_BIN; R_HOST (default 127.0.0.1), JACO_BUILD (default: build of this tree).
+# Runs jaco-raftd for compare_raft.py and ipv6.py: three real members on loopback, TLS between them, every flush real.
+# Env: R_DIR, R_PORT (base of 40 ports); R_HOST (default 127.0.0.1), JACO_BUILD (default: build of this tree).
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=${JACO_BUILD:-$(cd "$here/../.." && pwd)/build}
-bin=${BENCH_BIN:-/tmp/bench-bin}
-load=$bin/raft-load
-if [ "$here/raft-load.c" -nt "$load" ]; then
-	mkdir -p "$bin" && gcc -O2 -D_GNU_SOURCE -o "$load.$$" "$here/raft-load.c" && mv "$load.$$" "$load" || exit 1
-fi
+load=$build/tests/bench/raft-load
 control() { echo "$R_DIR/$1/run/jaco.sock"; }
 writer() { echo "$R_DIR/$1/run/raftd/schedd.sock"; }
 cli() { local i=$1; shift; "$build/cli/jaco" --socket "$(control $i)" "$@"; }
@@ -49,10 +45,6 @@ load)
 	l=$(leader) || exit 1
 	[ $2 -gt 64 ] && c=8 || c=1
 	exec "$load" load "$(writer $l)" $c $(($2 / c)) $3 100 100000 ;;
-fill)
-	l=$(leader) || exit 1
-	exec "$load" load "$(writer $l)" 8 32 n$2 100 $2 ;;
-count) "$load" metric "$(control $2)" jaco_raftd_keys 2>/dev/null ;;
 probe)
 	ms=$2; shift 2; at=()
 	# a first start is over when all three vote

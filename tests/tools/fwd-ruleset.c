@@ -6,7 +6,7 @@
  *   load FILE      make this network namespace's kernel hold it, print what was done
  *   read           print the kernel's table
  *   check FILE     print how the kernel's table differs; exit 1 when it does
- *   replace N      load N scopes of three /24 each from scratch, the shape of bench/lib/gen_nft.py
+ *   replace N      load N scopes of three /24 each from scratch
  *   add N          add scope number N to a table of N
  *   engine POOL IF keep the rules for mesh interface IF in the engine's chains ("-": take them
  *   away) flush ADDRESS  forget connections and neighbours of one address
