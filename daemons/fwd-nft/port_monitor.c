@@ -112,6 +112,7 @@ static void port_monitor_on_timer(struct jaco_timer *timer, void *ctx)
 				 "cannot check whether ports are open to external clients", &err);
 		return;
 	}
+	jaco_log_debug("port check done", KV_INT(count, monitor->n_ports));
 	port_monitor_log_blocked(before, n_before, monitor);
 	monitor->on_change(monitor->ctx);
 }

@@ -123,10 +123,12 @@ LARGE = "table ip large {\n%s\nchain input { type filter hook input priority 0; 
 def test_closed_port_stays_reported_while_rules_keep_changing(walled):
     walled.load(LARGE)
     walled.host.raftd.wait(walled.closed, "the closed port")
+    checks = walled.host.text_of_log().count("port check ")
     restless = subprocess.Popen(["nsenter", "--net=" + walled.host.ns.path, "sh", "-c",
                                  "while nft 'add table ip x; delete table ip x'; do :; done"])
     try:
-        wait_until(lambda: "port check failed, trying again" in walled.host.text_of_log(), walled.host)
+        # "failed", unless it happens to read the rules between two changes
+        wait_until(lambda: walled.host.text_of_log().count("port check ") > checks, walled.host)
         walled.host.wait_applied(walled.host.raftd.txn(dict([
             walled.lab.subnet("blog", "web", "n2", "10.210.9", "jaco-blog")])))
         assert list(walled.closed()) == [8080]
