@@ -149,7 +149,7 @@ def test_a_failed_or_cancelled_restore_changes_nothing(three, shop):
     shop.host.do("backup", "restore", shop.ref, "--yes", "--detach")
     shop.await_status("loading the dump")
     assert "restore of shop/db failed" not in shop.host.do("status", "shop")
-    new, = set(shop.volumes()) - set(before[0])
+    new, = lab.wait_for("the new volume", lambda: set(shop.volumes()) - set(before[0]))
     lab.wait_for("a refusal", lambda: "is being filled" in shop.host.jaco("volume", "remove", new).stderr)
     shop.host.do("backup", "restore", shop.ref, "--cancel")
     shop.await_record(phase="failed", cleaned=True)
