@@ -63,6 +63,8 @@ static const struct {
 	{ability_checked_elsewhere, "databases without dump"},
 	{ability_checked_elsewhere, ABILITY_OPERATIONS},
 	{ability_checked_elsewhere, ABILITY_RERUN},
+	{ability_checked_elsewhere, "former addresses"},
+	{ability_checked_elsewhere, "user of a job, idle of a dependency"},
 };
 
 uint32_t ability_count(void)
