@@ -88,6 +88,8 @@ int without_run(struct cli *cli, const char *host, struct jaco_err *err);
 /* net.c */
 CLI_RUN(net_mesh);
 CLI_RUN(net_scopes);
+CLI_RUN(net_create);
+CLI_RUN(net_remove);
 CLI_RUN(net_can);
 CLI_RUN(net_exposure);
 /* logs.c */

@@ -16,6 +16,7 @@ static const struct out_column token_columns[] = {
 	{"PRIVILEGED", "allow_privileged"},
 	{"READ-ONLY", "read_only"},
 	{"DEPLOYMENTS", "deployments"},
+	{"NETWORKS", "networks"},
 	{"EXPIRES", "expires"},
 	{"REVOKED", "revoked"},
 	{NULL, NULL},
@@ -60,6 +61,16 @@ static int add_context(struct cli *cli, struct context context, struct wire_toke
 	return 0;
 }
 
+static struct wire_strs read_repeated(struct cli *cli, const char *option)
+{
+	struct wire_strs all = {
+		.v = jaco_arena_alloc_n(&cli->arena, CLI_OPTIONS_MAX, sizeof(*all.v))};
+
+	for (; cli_opt_nth(cli, option, all.n); all.n++)
+		all.v[all.n] = cli_opt_nth(cli, option, all.n);
+	return all;
+}
+
 int token_issue(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_token_issue req = {
@@ -80,13 +91,8 @@ int token_issue(struct cli *cli, struct jaco_err *err)
 	if (read_address(cli, &context, err) < 0)
 		return -(int)err->code;
 	req.ttl_ms = (uint64_t)ms;
-	req.deployments.v =
-		jaco_arena_alloc_n(&cli->arena, CLI_OPTIONS_MAX, sizeof(*req.deployments.v));
-	while (cli_opt_nth(cli, "deployment", req.deployments.n)) {
-		req.deployments.v[req.deployments.n] =
-			cli_opt_nth(cli, "deployment", req.deployments.n);
-		req.deployments.n++;
-	}
+	req.deployments = read_repeated(cli, "deployment");
+	req.networks = read_repeated(cli, "network");
 	if (cli_call(cli, &wire_raftd_token_issue, &req, &got, err) < 0)
 		return -(int)err->code;
 	if (cli_opt_of(cli, "context", true) && add_context(cli, context, &got, err) < 0)

@@ -149,18 +149,20 @@ static size_t tell_cluster(const struct cli *cli, const struct wire_applied *got
 			   struct jaco_findings *told)
 {
 	struct jaco_findings fresh = JACO_FINDINGS_INIT(told->arena);
+	size_t n_strict = 0;
 
 	for (size_t i = 0; i < got->findings.n; i++) {
 		const struct wire_finding *finding = &got->findings.v[i];
 
-		if (!is_told(told, finding))
-			jaco_findings_warn(
-				&fresh,
-				(struct jaco_pos){finding->file, finding->line, finding->column},
-				finding->field, finding->remedy, "%s", finding->message);
+		if (is_told(told, finding))
+			continue;
+		jaco_findings_warn(&fresh,
+				   (struct jaco_pos){finding->file, finding->line, finding->column},
+				   finding->field, finding->remedy, "%s", finding->message);
+		n_strict += !wire_dict_get(&finding->details, JACO_DETAIL_IDLE);
 	}
 	manifest_print(cli, &fresh);
-	return fresh.n;
+	return n_strict;
 }
 
 /* Programs get in one list what the library and what the cluster found. */

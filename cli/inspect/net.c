@@ -8,6 +8,7 @@
 #include "cli/inspect/report_net.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
 
 #define ENDS_MAX 256 /* pairs asked for at once */
@@ -21,7 +22,8 @@ static const struct out_column mesh_columns[] = {
 };
 static const struct out_column scope_columns[] = {
 	{"SCOPE", "scope"},       {"DEPLOYMENT", "deployment"}, {"NETWORK", "network"},
-	{"INTERNAL", "internal"}, {"SUBNETS", "subnets"},       {NULL, NULL},
+	{"INTERNAL", "internal"}, {"SHARED", "shared"},         {"MEMBERS", "members"},
+	{"SUBNETS", "subnets"},   {NULL, NULL},
 };
 static const struct out_column can_columns[] = {
 	{"FROM", "from"}, {"TO", "to"},          {"ALLOWED", "allowed"},
@@ -52,26 +54,76 @@ int net_mesh(struct cli *cli, struct jaco_err *err)
 static void join_subnets(struct cli *cli, struct wire_scope_row *row)
 {
 	size_t n = row->subnets.n, n6 = row->subnets6.n;
-	struct wire_pair *all = jaco_arena_alloc_n(&cli->arena, n + n6, sizeof(*all));
+	struct wire_pair *all = jaco_arena_alloc_n(&cli->arena, n + n6 + 1, sizeof(*all));
 
-	memcpy(all, row->subnets.v, n * sizeof(*all));
+	if (n)
+		memcpy(all, row->subnets.v, n * sizeof(*all));
 	if (n6)
 		memcpy(all + n, row->subnets6.v, n6 * sizeof(*all));
 	row->subnets = (struct wire_dict){all, n + n6};
+}
+
+/* The networks of `jaco net create`.  A cluster of an older version refuses to read them. */
+static int read_created(struct cli *cli, struct wire_strs *out, struct jaco_err *err)
+{
+	struct wire_range req = {.prefix = jaco_keys_network(&cli->arena, "")};
+	struct wire_ranged got = {.more = true};
+
+	*out = (struct wire_strs){.n = 0};
+	while (got.more) {
+		struct jaco_err failure = JACO_ERR_INIT;
+
+		if (cli_call(cli, &wire_raftd_kv_range, &req, &got, &failure) < 0) {
+			if (failure.code == JACO_VALIDATION_FAILED)
+				return 0;
+			*err = failure;
+			return jaco_err_pass(err);
+		}
+		for (size_t i = 0; i < got.entries.n; i++) {
+			req.after = got.entries.v[i].key;
+			out->v = jaco_arena_append(&cli->arena, out->v, out->n, sizeof(*out->v));
+			out->v[out->n++] = req.after + strlen(req.prefix);
+		}
+	}
+	return 0;
 }
 
 int net_scopes(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_scope_row *rows;
+	struct wire_strs created;
 	size_t n;
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (read_created(cli, &created, err) < 0 || cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
-	rows = report_scopes(&view, &cli->arena, &n);
+	rows = report_scopes(&view, &created, &cli->arena, &n);
 	for (size_t i = 0; cli->format == CLI_TABLE && i < n; i++)
 		join_subnets(cli, &rows[i]);
 	out_rows(cli, &wire_scope_row_desc, rows, n, scope_columns);
+	return 0;
+}
+
+int net_create(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_network_ref req = {.name = cli_arg(cli, 0)};
+	struct wire_changed got;
+
+	if (cli_call_print(cli, &wire_raftd_network_create, &req, &got, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "network %s exists; deployments that name it join with their next jaco apply",
+		req.name);
+	return 0;
+}
+
+int net_remove(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_network_ref req = {.name = cli_arg(cli, 0)};
+	struct wire_changed got;
+
+	if (cli_call_print(cli, &wire_raftd_network_remove, &req, &got, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "network %s removed", req.name);
 	return 0;
 }
 
@@ -112,19 +164,6 @@ static int split_port(struct cli *cli, const char *text, const char **out_name, 
 		*out_name = jaco_arena_strndup(&cli->arena, text, (size_t)(colon - text));
 	*out_port = (uint32_t)port;
 	return 0;
-}
-
-/* A container sends from its address in the network of the other end, when it has one there. */
-static bool is_likely(const struct report_end *from, const struct report_end *froms, size_t n,
-		      const struct report_end *to)
-{
-	if (!from->network || !to->network || jaco_str_eq(from->network, to->network))
-		return true;
-	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(froms[i].network, to->network) &&
-		    jaco_str_eq(froms[i].deployment, to->deployment))
-			return false;
-	return true;
 }
 
 /* Of a container, in the family of the other end; NULL: it has none. */
@@ -178,7 +217,7 @@ static int ask_pairs(struct cli *cli, const struct report_end *from, size_t n_fr
 	for (size_t i = 0; i < n_from; i++)
 		for (size_t k = 0; k < n_to && n < ENDS_MAX; k++) {
 			if (from[i].address == to[k].address ||
-			    !is_likely(&from[i], from, n_from, &to[k]))
+			    !report_is_likely(&from[i], from, n_from, &to[k], to, n_to))
 				continue;
 			if (ask(cli, &from[i], &to[k], port, &rows[n], err) < 0)
 				return -(int)err->code;

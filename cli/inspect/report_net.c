@@ -6,6 +6,7 @@
 #include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
 #include "libjaco/wire/records.h"
 
@@ -116,8 +117,8 @@ static void add_subnet(struct jaco_arena *arena, struct wire_dict *subnets, cons
 	subnets->v[subnets->n++] = (struct wire_pair){host, cidr};
 }
 
-struct wire_scope_row *report_scopes(const struct jaco_view *view, struct jaco_arena *arena,
-				     size_t *out_n)
+static struct wire_scope_row *list_subnets(const struct jaco_view *view, struct jaco_arena *arena,
+					   size_t *out_n)
 {
 	struct wire_scope_row *rows = NULL, *row;
 	const struct jaco_view_entry *entry;
@@ -139,6 +140,95 @@ struct wire_scope_row *report_scopes(const struct jaco_view *view, struct jaco_a
 		add_subnet(arena, &row->subnets, subnet->host, subnet->cidr);
 		add_subnet(arena, &row->subnets6, subnet->host, subnet->cidr6);
 	}
+	return rows;
+}
+
+static const char *find_shared(const struct jaco_view *view, const char *deployment,
+			       const char *network)
+{
+	const struct wire_network *membership =
+		jaco_records_membership(jaco_keys_find_deployment(view, deployment), network);
+
+	return membership ? membership->shared : NULL;
+}
+
+/* A network that the files no longer have is a member until its last container has ended. */
+static bool is_in_use(const struct jaco_view *view, const struct wire_scope_row *row,
+		      struct jaco_arena *arena)
+{
+	const struct wire_replica_row *replicas;
+	size_t n;
+
+	if (jaco_records_network(jaco_keys_find_deployment(view, row->deployment), row->network))
+		return true;
+	replicas = jaco_report_replicas(view, row->deployment, NULL, arena, &n);
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; k < replicas[i].addresses.n; k++)
+			if (jaco_str_eq(replicas[i].addresses.v[k].network, row->network))
+				return true;
+	return false;
+}
+
+/* Append @row, unless there is one of its deployment in its shared network.  The empty name stands
+ * for any deployment. */
+static void add_missing(struct wire_scope_row **rows, size_t *n, struct wire_scope_row row,
+			struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < *n; i++)
+		if (jaco_str_eq((*rows)[i].shared, row.shared) &&
+		    (!*row.deployment || jaco_str_eq((*rows)[i].deployment, row.deployment)))
+			return;
+	*rows = jaco_arena_append(arena, *rows, *n, sizeof(**rows));
+	(*rows)[(*n)++] = row;
+}
+
+static void list_members(struct wire_scope_row *row, const struct wire_scope_row *rows, size_t n,
+			 struct jaco_arena *arena)
+{
+	struct wire_strs *members = &row->members;
+
+	for (size_t i = 0; row->shared && i < n && members->n < JACO_SERVICES_MAX; i++) {
+		if (!jaco_str_eq(rows[i].shared, row->shared) || !*rows[i].deployment ||
+		    wire_strs_has(members, rows[i].deployment))
+			continue;
+		members->v = jaco_arena_append(arena, members->v, members->n, sizeof(*members->v));
+		members->v[members->n++] = rows[i].deployment;
+	}
+}
+
+struct wire_scope_row *report_scopes(const struct jaco_view *view, const struct wire_strs *created,
+				     struct jaco_arena *arena, size_t *out_n)
+{
+	struct wire_scope_row *rows = list_subnets(view, arena, out_n);
+	const struct jaco_view_entry *entry;
+
+	for (size_t i = 0; i < *out_n; i++) {
+		const char *shared = find_shared(view, rows[i].deployment, rows[i].network);
+
+		rows[i].shared = shared && is_in_use(view, &rows[i], arena) ? shared : NULL;
+	}
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		for (size_t i = 0; i < deployment->networks.n; i++) {
+			const struct wire_network *network = &deployment->networks.v[i];
+			struct wire_scope_row row = {.deployment = deployment->name,
+						     .network = network->name,
+						     .internal = network->internal,
+						     .shared = network->shared};
+
+			if (row.shared)
+				add_missing(&rows, out_n, row, arena);
+		}
+	}
+	for (size_t i = 0; i < created->n; i++) {
+		struct wire_scope_row row = {
+			.deployment = "", .network = created->v[i], .shared = created->v[i]};
+
+		add_missing(&rows, out_n, row, arena);
+	}
+	for (size_t i = 0; i < *out_n; i++)
+		list_members(&rows[i], rows, *out_n, arena);
 	return rows;
 }
 
@@ -316,8 +406,8 @@ struct wire_exposure_row *report_exposure(const struct jaco_view *view, struct j
 
 /* --- names --- */
 
-static void add_replica(const struct wire_replica_row *row, struct jaco_arena *arena,
-			struct report_end **ends, size_t *n)
+static void add_replica(const struct jaco_view *view, const struct wire_replica_row *row,
+			struct jaco_arena *arena, struct report_end **ends, size_t *n)
 {
 	for (size_t i = 0; i < row->addresses.n; i++) {
 		const struct wire_replica_address *at = &row->addresses.v[i];
@@ -329,6 +419,7 @@ static void add_replica(const struct wire_replica_row *row, struct jaco_arena *a
 			.address6 = at->address6,
 			.deployment = row->deployment,
 			.network = at->network,
+			.shared = find_shared(view, row->deployment, at->network),
 		};
 	}
 }
@@ -355,11 +446,34 @@ int report_ends(const struct jaco_view *view, const char *text, struct jaco_aren
 				  jaco_str_eq(slash + 1, rows[i].service);
 
 		if (is_service || jaco_str_eq(rows[i].id, text))
-			add_replica(&rows[i], arena, out, out_n);
+			add_replica(view, &rows[i], arena, out, out_n);
 	}
 	if (*out_n)
 		return 0;
 	return jaco_err_set(
 		err, JACO_REPLICA_NOT_FOUND,
 		"%s is not an address, a replica or a DEPLOYMENT/SERVICE with an address", text);
+}
+
+static bool is_same_scope(const struct report_end *a, const struct report_end *b)
+{
+	if (a->shared || b->shared)
+		return jaco_str_eq(a->shared, b->shared);
+	return jaco_str_eq(a->deployment, b->deployment) && jaco_str_eq(a->network, b->network);
+}
+
+bool report_is_likely(const struct report_end *from, const struct report_end *froms, size_t n_froms,
+		      const struct report_end *to, const struct report_end *tos, size_t n_tos)
+{
+	if (!from->replica || !to->replica || is_same_scope(from, to))
+		return true;
+	for (size_t i = 0; i < n_froms; i++) {
+		if (!jaco_str_eq(froms[i].replica, from->replica))
+			continue;
+		for (size_t k = 0; k < n_tos; k++)
+			if (jaco_str_eq(tos[k].replica, to->replica) &&
+			    is_same_scope(&froms[i], &tos[k]))
+				return false;
+	}
+	return true;
 }

@@ -335,6 +335,8 @@ static bool find_in_siblings(struct request *request, const uint8_t *name)
 
 static bool has_way_out(const struct request *request)
 {
+	if (zone_is_neighbour(request->zone, request->source))
+		return false; /* its own network may be internal */
 	if (!zone_is_internal(request->zone))
 		return true;
 	for (size_t i = 0; i < request->n_siblings; i++)

@@ -9,9 +9,10 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/wire/wire.h"
+#include "libjaco/wire/records.h"
 
 #define KEY_BYTES (JACO_REPLICA_ID_MAX + JACO_HOST_MAX + JACO_NAME_MAX + 16)
 
@@ -120,6 +121,7 @@ static void read_subnets(struct reader *r)
 		if (!jaco_str_eq(subnet->host, r->host))
 			continue;
 		scope->is_served = true;
+		scope->has_ipv6 = subnet->cidr6 != NULL;
 		add_listener(r, subnet);
 	}
 }
@@ -278,6 +280,21 @@ static void read_deployments(struct reader *r)
 	}
 }
 
+/* The declarer owns a contested name, then the oldest member, so a join never takes one away. */
+static void read_memberships(struct reader *r)
+{
+	for (size_t i = 0; i < r->out->n_scopes; i++) {
+		struct zone_spec *scope = &r->out->scopes[i];
+		const struct wire_network *membership = jaco_records_membership(
+			jaco_keys_find_deployment(r->view, scope->deployment), scope->network);
+
+		if (!membership)
+			continue;
+		scope->shared = membership->shared;
+		scope->rank = membership->external ? membership->joined : 0;
+	}
+}
+
 static void add_draining(struct reader *r, const char *replica, uint32_t generation)
 {
 	struct scopes *out = r->out;
@@ -339,6 +356,9 @@ static void digest_scope(struct jaco_buf *text, const struct zone_spec *scope)
 
 	jaco_buf_printf(text, "\n%s/%s %d %d", scope->deployment, scope->network, scope->is_served,
 			scope->is_internal);
+	if (scope->shared)
+		jaco_buf_printf(text, " in %s %llu", scope->shared,
+				(unsigned long long)scope->rank);
 	for (size_t i = 0; i < scope->n_subnets; i++) {
 		jaco_netmatch_render(address, &scope->subnets[i]);
 		jaco_buf_printf(text, " %s", address);
@@ -382,6 +402,7 @@ void scopes_read(const struct jaco_view *view, const char *host, int64_t now_ms,
 	*out = (struct scopes){.n_scopes = 0};
 	read_subnets(&r);
 	read_deployments(&r);
+	read_memberships(&r);
 	read_draining(&r);
 	make_digest(out);
 	if (r.fresh.n > 0)

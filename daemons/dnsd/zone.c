@@ -42,6 +42,13 @@ const struct resolver_list *zone_table_resolvers(const struct zone_table *table,
 	return table->resolvers.lists;
 }
 
+bool zone_is_neighbour(const struct zone *zone, uint32_t source)
+{
+	struct jaco_netmatch_ip ip = jaco_netmatch_ip_of_v4(source);
+
+	return jaco_netmatch_any(zone->neighbours, zone->n_neighbours, &ip);
+}
+
 uint32_t zone_serial(const struct zone *zone)
 {
 	return zone->table->serial;

@@ -11,7 +11,12 @@
  * and the same with "tasks." before S, <deployment>_S and tasks.<deployment>_S, as in Docker Swarm;
  * of one replica: <slot>.S in the same four forms (slot = index, or host for placement global) and
  * the replica id; of the replicas on a node: <host>.S.<deployment>.jaco.internal; in the alias zone
- * Z: <deployment>-S.Z and <deployment>-S-<host>.Z. */
+ * Z: <deployment>-S.Z and <deployment>-S-<host>.Z.
+ *
+ * A member of a shared network also has the names of the other members, its neighbours.  A name has
+ * one owner: the zone's own deployment, in whichever network, or else the neighbour of lowest rank.
+ * A neighbour's name with a dot exists only in the forms that end in its deployment, so no alias of
+ * a neighbour can stand for another deployment's service or for a domain. */
 #pragma once
 
 #include <stdbool.h>
@@ -65,6 +70,9 @@ struct zone_spec {
 	size_t n_subnets;
 	bool is_served;   /* false: no bridge here; its names are only refused to others */
 	bool is_internal; /* no way out, and names are one: others' names are refused */
+	const char *shared; /* the shared network that it is a member of, or NULL */
+	uint64_t rank;      /* among the members */
+	bool has_ipv6;      /* on this node */
 };
 
 struct zone_table_spec {
@@ -110,6 +118,7 @@ struct zone_entry {
 	uint16_t name_n;
 	uint8_t kind;
 	bool is_swarm; /* ADDRESSES: a name that gives way to those of services */
+	uint16_t owner; /* ADDRESSES: 0 the zone's deployment, else a neighbour */
 };
 
 struct zone;
@@ -151,6 +160,9 @@ unsigned zone_resolver(const struct zone *zone, uint32_t source);
 
 /* The lists that zone_resolver() counts from 1.  Borrowed from the table. */
 const struct resolver_list *zone_table_resolvers(const struct zone_table *table, size_t *out_n);
+
+/* Is @source (host byte order) a container of another member of the zone's shared network? */
+bool zone_is_neighbour(const struct zone *zone, uint32_t source);
 
 uint32_t zone_serial(const struct zone *zone);
 const char *zone_deployment(const struct zone *zone);

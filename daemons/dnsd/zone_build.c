@@ -8,6 +8,7 @@
  * number of services, not of forms. */
 #include "daemons/dnsd/zone_table.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "libjaco/base/mem.h"
@@ -25,6 +26,10 @@ struct builder {
 	const struct zone_spec *spec;
 	struct jaco_arena *arena; /* the table's */
 	bool is_swarm;            /* currently binding Docker Swarm names */
+	/* while binding the names of a neighbour in a shared network: */
+	uint16_t owner;              /* its number, from 1 */
+	const struct zone *reserved; /* the names of the zone's deployment in its other networks */
+	bool omits_ipv6;             /* the zone's containers could not use its IPv6 addresses */
 };
 
 static bool zone_member_has_addr6(const struct zone_member *member)
@@ -109,12 +114,14 @@ static void zone_merge_group(struct builder *b, struct zone_entry *e, const stru
 	e->aaaa = zone_make_records(b->arena, PACKET_TYPE_AAAA, all, n);
 }
 
-/* Find or add the entry for @text.  Returns NULL if @text is not a valid name. */
+/* Find or add the entry for @text.  Returns NULL if @text is not a valid name, or reserved. */
 static struct zone_entry *zone_put_entry(struct builder *b, const char *text)
 {
 	uint8_t name[PACKET_NAME_MAX + PACKET_SLACK];
 	size_t n = packet_name_from_text(text, name);
 
+	if (n && b->reserved && zone_find(b->reserved, name, n))
+		return NULL;
 	return n ? names_put(&b->zone->names, b->arena, name, n) : NULL;
 }
 
@@ -124,6 +131,9 @@ static void zone_bind_name(struct builder *b, const char *text, struct group *gr
 
 	if (!e)
 		return;
+	if (e->kind == ZONE_ADDRESSES && e->owner != b->owner &&
+	    !(e->is_swarm && !b->is_swarm && strchr(text, '.')))
+		return; /* only tasks.shop of an earlier owner gives way, to the real one of shop */
 	if (e->kind == ZONE_ADDRESSES && b->is_swarm && !e->is_swarm)
 		return;
 	if (e->kind == ZONE_ADDRESSES && b->is_swarm == e->is_swarm) {
@@ -139,9 +149,16 @@ static void zone_bind_name(struct builder *b, const char *text, struct group *gr
 	}
 	e->kind = ZONE_ADDRESSES;
 	e->is_swarm = b->is_swarm;
+	e->owner = b->owner;
 	e->members = group->members;
 	e->a = group->a;
 	e->aaaa = group->aaaa;
+}
+
+/* May a name end in @label?  With a dot, a neighbour could choose its last part freely. */
+static bool zone_may_append(const struct builder *b, const char *label)
+{
+	return b->owner == 0 || !strchr(label, '.');
 }
 
 /* Bind @label in the four forms listed in zone.h. */
@@ -149,13 +166,15 @@ static void zone_bind_forms(struct builder *b, const char *label, struct group *
 {
 	char text[PACKET_NAME_MAX + 1];
 	const char *d = b->spec->deployment;
+	bool has_short_forms = zone_may_append(b, label);
 
-	zone_bind_name(b, label, group);
+	if (has_short_forms)
+		zone_bind_name(b, label, group);
 	if (jaco_str_format(text, sizeof(text), "%s.%s", label, d))
 		zone_bind_name(b, text, group);
 	if (jaco_str_format(text, sizeof(text), "%s.%s.%s", label, d, ZONE_DOMAIN))
 		zone_bind_name(b, text, group);
-	if (jaco_str_format(text, sizeof(text), "%s.%s", label, ZONE_DOMAIN))
+	if (has_short_forms && jaco_str_format(text, sizeof(text), "%s.%s", label, ZONE_DOMAIN))
 		zone_bind_name(b, text, group);
 }
 
@@ -176,6 +195,8 @@ static void zone_make_target(struct builder *b, const struct zone_replica_spec *
 					   .addr6 = replica->addr6,
 					   .target_n = (uint16_t)n,
 					   .is_near = replica->is_near};
+	if (b->omits_ipv6)
+		out_member->addr6 = (struct jaco_netmatch_ip){.b = {0}};
 	if (n > 0)
 		out_member->target = jaco_arena_memdup(b->arena, name, n);
 }
@@ -274,10 +295,14 @@ static void zone_bind_swarm_names(struct builder *b, const struct zone_service_s
 
 	b->is_swarm = true;
 	zone_bind_service_names(b, service, "tasks", group);
-	if (jaco_str_format(text, sizeof(text), "%s_%s", b->spec->deployment, service->name))
-		zone_bind_name(b, text, group);
-	if (jaco_str_format(text, sizeof(text), "tasks.%s_%s", b->spec->deployment, service->name))
-		zone_bind_name(b, text, group);
+	if (zone_may_append(b, service->name)) {
+		const char *d = b->spec->deployment;
+
+		if (jaco_str_format(text, sizeof(text), "%s_%s", d, service->name))
+			zone_bind_name(b, text, group);
+		if (jaco_str_format(text, sizeof(text), "tasks.%s_%s", d, service->name))
+			zone_bind_name(b, text, group);
+	}
 	b->is_swarm = false;
 }
 
@@ -325,7 +350,7 @@ static void zone_bind_compose_names(struct builder *b, const char *service, cons
 	char project[PACKET_NAME_MAX + 1], text[PACKET_NAME_MAX + 1];
 	uint64_t index;
 
-	if (!jaco_str_to_u64(slot, UINT32_MAX, &index))
+	if (!jaco_str_to_u64(slot, UINT32_MAX, &index) || !zone_may_append(b, service))
 		return;
 	(void)jaco_str_copy(project, sizeof(project), b->spec->deployment);
 	b->is_swarm = true;
@@ -412,6 +437,80 @@ static void zone_build_scope(struct zone_table *table, struct zone *zone,
 		zone_bind_empty(&b, alias_zone, ZONE_APEX);
 	if (jaco_str_format(text, sizeof(text), "%s.%s", spec->deployment, ZONE_DOMAIN))
 		zone_bind_empty(&b, text, ZONE_EMPTY);
+}
+
+static bool zone_specs_are_neighbours(const struct zone_spec *a, const struct zone_spec *b)
+{
+	return a->shared && jaco_str_eq(a->shared, b->shared) &&
+	       !jaco_str_eq(a->deployment, b->deployment);
+}
+
+static int zone_compare_ranks(const void *a, const void *b)
+{
+	const struct zone_spec *const *x = a, *const *y = b;
+
+	if ((*x)->rank != (*y)->rank)
+		return (*x)->rank < (*y)->rank ? -1 : 1;
+	return strcmp((*x)->deployment, (*y)->deployment);
+}
+
+/* Collect the names that the deployment of @own has in its other networks, on any node.  A query
+ * for one of them falls through to the client's other zones; it never gets a neighbour instead, not
+ * even before the client's addresses are known. */
+static void zone_build_reserved(struct zone *reserved, struct jaco_arena *arena,
+				const struct zone_table_spec *spec, const struct zone_spec *own)
+{
+	names_init(&reserved->names, arena, 16);
+	for (size_t i = 0; i < spec->n_scopes; i++) {
+		struct builder b = {.zone = reserved, .spec = &spec->scopes[i], .arena = arena};
+
+		if (b.spec == own || !jaco_str_eq(b.spec->deployment, own->deployment))
+			continue;
+		for (size_t k = 0; k < b.spec->n_services; k++)
+			zone_build_service(&b, &b.spec->services[k], spec->alias_zone);
+	}
+}
+
+static void zone_bind_neighbour(struct builder *b, const char *alias_zone)
+{
+	struct zone *zone = b->zone;
+	char text[PACKET_NAME_MAX + 1];
+
+	for (size_t i = 0; i < b->spec->n_services; i++)
+		zone_build_service(b, &b->spec->services[i], alias_zone);
+	if (jaco_str_format(text, sizeof(text), "%s.%s", b->spec->deployment, ZONE_DOMAIN))
+		zone_bind_empty(b, text, ZONE_EMPTY);
+	for (size_t i = 0; i < b->spec->n_subnets; i++) {
+		zone->neighbours = jaco_arena_append(b->arena, zone->neighbours, zone->n_neighbours,
+						     sizeof(*zone->neighbours));
+		zone->neighbours[zone->n_neighbours++] = b->spec->subnets[i];
+	}
+}
+
+/* Add the names of the other members of its shared network to the @zone of @own. */
+static void zone_bind_neighbours(struct zone *zone, const struct zone_table_spec *spec,
+				 const struct zone_spec *own)
+{
+	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
+	const struct zone_spec **others =
+		jaco_arena_alloc_n(&scratch, spec->n_scopes, sizeof(const struct zone_spec *));
+	struct zone reserved = {.table = zone->table};
+	struct builder b = {.zone = zone,
+			    .arena = &zone->table->arena,
+			    .reserved = &reserved,
+			    .omits_ipv6 = !own->has_ipv6};
+	size_t n = 0;
+
+	for (size_t i = 0; i < spec->n_scopes; i++)
+		if (zone_specs_are_neighbours(own, &spec->scopes[i]))
+			others[n++] = &spec->scopes[i];
+	qsort(others, n, sizeof(const struct zone_spec *), zone_compare_ranks);
+	zone_build_reserved(&reserved, &scratch, spec, own);
+	for (size_t i = 0; i < n; i++) {
+		b.spec = others[i];
+		b.owner = (uint16_t)JACO_MIN(i + 1, (size_t)UINT16_MAX);
+		zone_bind_neighbour(&b, spec->alias_zone);
+	}
 }
 
 static void zone_add_foreign(struct zone_table *table, const char *text)
@@ -577,9 +676,13 @@ int zone_table_build(const struct zone_table_spec *spec, struct zone_table **out
 	table->zones = jaco_arena_alloc_n(&table->arena, spec->n_scopes + 1, sizeof(*table->zones));
 	for (size_t i = 0; i < spec->n_scopes; i++) {
 		zone_add_foreign_scope(table, &spec->scopes[i]);
-		if (spec->scopes[i].is_served)
-			zone_build_scope(table, &table->zones[table->n_zones++], &spec->scopes[i],
-					 spec->alias_zone);
+		if (!spec->scopes[i].is_served)
+			continue;
+		zone_build_scope(table, &table->zones[table->n_zones], &spec->scopes[i],
+				 spec->alias_zone);
+		if (spec->scopes[i].shared)
+			zone_bind_neighbours(&table->zones[table->n_zones], spec, &spec->scopes[i]);
+		table->n_zones++;
 	}
 	zone_build_sources(table, spec);
 	zone_build_resolvers(table, spec);

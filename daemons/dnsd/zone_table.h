@@ -14,6 +14,8 @@ struct zone {
 	const char *deployment;
 	const char *network;
 	bool is_internal;
+	struct jaco_netmatch *neighbours; /* subnets of the other members of its shared network */
+	size_t n_neighbours;
 };
 
 struct zone_table {

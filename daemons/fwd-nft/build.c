@@ -17,7 +17,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/model/ip6.h"
 
-/* The subnets grouped by scope (one network of one deployment). */
+/* The subnets grouped by scope (one network of one deployment, or a shared network). */
 struct scopes {
 	uint32_t *of;  /* scope of each subnet, by input index */
 	size_t *start; /* first index of each scope in @members; n + 1 entries */
@@ -163,8 +163,11 @@ static void build_add_pair(const struct family_state *fam, size_t first,
 
 static int build_scope_cmp(const struct ruleset_subnet *a, const struct ruleset_subnet *b)
 {
-	int order = strcmp(a->deployment, b->deployment);
+	int order;
 
+	if (a->shared || b->shared)
+		return a->shared && b->shared ? strcmp(a->shared, b->shared) : a->shared ? 1 : -1;
+	order = strcmp(a->deployment, b->deployment);
 	return order ? order : strcmp(a->network, b->network);
 }
 
@@ -420,7 +423,8 @@ static void build_add_multihomed(const struct family_state *fam, const struct ru
 			build_put_ip(fam, elem->key + IFNAMSIZ, &home->addresses[own]);
 			scope = scopes->of[subnets[own] - fam->input->subnets];
 			for (size_t k = scopes->start[scope]; k < scopes->start[scope + 1]; k++)
-				if (!scopes->members[k]->bridge &&
+				if (scopes->members[k] != subnets[own] &&
+				    scopes->members[k] != subnets[from] &&
 				    build_prefix_len(fam, scopes->members[k]))
 					build_add_reach(fam, &home->addresses[from],
 							&home->addresses[own], scopes->members[k]);

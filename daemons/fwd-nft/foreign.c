@@ -22,9 +22,9 @@
 #define PORT_OFFSET 2 /* of the destination port in UDP and TCP headers */
 #define BASES_MAX   32
 
-enum rule_type { FROM_MESH, TO_MESH, DNS_UDP, DNS_TCP, N_RULE_TYPES };
+enum rule_type { FROM_MESH, TO_MESH, BETWEEN_BRIDGES, DNS_UDP, DNS_TCP, N_RULE_TYPES };
 
-#define RULES_MAX (N_RULE_TYPES + 2) /* per chain; the DNS rules exist only for IPv4 */
+#define RULES_MAX (N_RULE_TYPES + 3) /* per chain; the DNS rules exist only for IPv4 */
 
 enum kind {
 	KIND_FILTER,  /* both mesh rules, always */
@@ -100,6 +100,25 @@ static void foreign_make_mesh_rule(struct ruleset_rule *rule, enum rule_type rul
 	foreign_end_rule(rule, FOREIGN_MESH);
 }
 
+/* -i jaco-+ -o jaco-+.  Raw prerouting has no output interface yet, and iptables allows no input
+ * interface in postrouting. */
+static void foreign_make_bridges_rule(struct ruleset_rule *rule, const struct place *place,
+				      const struct rules_family *family,
+				      const struct foreign_want *want)
+{
+	if (place->family == NFPROTO_INET)
+		ruleset_add_match(rule, RULESET_META, NFT_META_NFPROTO, &family->protocol, 1);
+	if (place->kind != KIND_NAT)
+		ruleset_add_match(rule, RULESET_META, NFT_META_IIFNAME, BRIDGES, strlen(BRIDGES));
+	if (place->kind != KIND_RAW)
+		ruleset_add_match(rule, RULESET_META, NFT_META_OIFNAME, BRIDGES, strlen(BRIDGES));
+	if (place->kind == KIND_RAW || place->kind == KIND_NAT)
+		foreign_match_pool(rule, family,
+				   place->kind == KIND_RAW ? family->destination : family->source,
+				   foreign_pool(want, family));
+	foreign_end_rule(rule, FOREIGN_SHARED);
+}
+
 /* -i jaco-+ -d <pool> -p udp --dport 53; table inet also sees IPv6, whose header differs. */
 static void foreign_make_dns_rule(struct ruleset_rule *rule, enum rule_type rule_type,
 				  uint8_t family, const struct foreign_want *want)
@@ -119,7 +138,8 @@ static void foreign_make_dns_rule(struct ruleset_rule *rule, enum rule_type rule
 static bool foreign_is_jaco_rule(const struct ruleset_rule *rule)
 {
 	return jaco_str_eq(rule->comment, FOREIGN_MESH) ||
-	       jaco_str_eq(rule->comment, FOREIGN_NAMES);
+	       jaco_str_eq(rule->comment, FOREIGN_NAMES) ||
+	       jaco_str_eq(rule->comment, FOREIGN_SHARED);
 }
 
 static bool foreign_rule_eq(const struct ruleset_rule *a, const struct ruleset_rule *b)
@@ -217,20 +237,22 @@ static bool foreign_jumps_to_docker_user(const struct ruleset_chain *chain)
 static bool foreign_needs_rule(const struct place *place, enum rule_type rule_type,
 			       const struct ruleset_chain *chain, const struct jaco_netmatch *pool)
 {
-	bool is_mesh = rule_type == FROM_MESH || rule_type == TO_MESH;
+	bool is_forwarded = rule_type != DNS_UDP && rule_type != DNS_TCP;
 
 	switch (place->kind) {
 	case KIND_FILTER:
-		return is_mesh;
+		return is_forwarded;
 	case KIND_RAW:
-		return rule_type == FROM_MESH && foreign_drops_ours(chain, pool);
+		return is_forwarded && rule_type != TO_MESH && foreign_drops_ours(chain, pool);
 	case KIND_NAT:
-		return rule_type == TO_MESH && foreign_translates_ours(chain, pool);
+		return is_forwarded && rule_type != FROM_MESH &&
+		       foreign_translates_ours(chain, pool);
 	case KIND_INPUT:
-		return !is_mesh && foreign_pool_family(pool) == &rules_ipv4 &&
+		return !is_forwarded && foreign_pool_family(pool) == &rules_ipv4 &&
 		       foreign_may_drop(chain);
 	case KIND_FORWARD:
-		return is_mesh && foreign_may_drop(chain) && !foreign_jumps_to_docker_user(chain);
+		return is_forwarded && foreign_may_drop(chain) &&
+		       !foreign_jumps_to_docker_user(chain);
 	}
 	JACO_UNREACHABLE();
 }
@@ -250,11 +272,14 @@ static size_t foreign_make_rules(struct ruleset_rule rules[static RULES_MAX],
 		    (place->family != families[f]->protocol && place->family != NFPROTO_INET))
 			continue;
 		for (int i = 0; i < N_RULE_TYPES; i++) {
-			if (!foreign_needs_rule(place, i, chain, pool))
+			if ((i == BETWEEN_BRIDGES && !want->has_neighbours) ||
+			    !foreign_needs_rule(place, i, chain, pool))
 				continue;
 			JACO_ASSERT(n < RULES_MAX);
 			if (place->kind == KIND_INPUT)
 				foreign_make_dns_rule(&rules[n++], i, place->family, want);
+			else if (i == BETWEEN_BRIDGES)
+				foreign_make_bridges_rule(&rules[n++], place, families[f], want);
 			else
 				foreign_make_mesh_rule(&rules[n++], i, place->family, families[f],
 						       want);

@@ -209,6 +209,7 @@ static void keep_foreign(struct fwd *fwd, const struct input *input)
 	struct foreign_want want = {
 		.pool = jaco_netmatch_of_cidr(jaco_cidr_network(input->ruleset.pool)),
 		.pool6 = input->ruleset.pool6,
+		.has_neighbours = input->has_neighbours,
 		.mesh = fwd->daemon->config.wg_interface};
 	struct jaco_err err = JACO_ERR_INIT;
 	unsigned changed = 0;

@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/nets.h"
 #include "libjaco/model/ip6.h"
-#include "libjaco/wire/wire.h"
+#include "libjaco/wire/records.h"
 
 const char *const input_topics[] = {"/cluster/meta", "/node/",  "/deployment/", "/subnet/",
 				    "/obs/replica/", "/route/", "/tcproute/",   NULL};
@@ -30,12 +31,15 @@ static int add_subnet(struct ruleset_subnet *out, const struct jaco_view *view,
 		      const struct jaco_view_entry *entry, const char *host, struct jaco_err *err)
 {
 	const struct wire_subnet *subnet = entry->msg;
+	const struct wire_network *membership = jaco_records_membership(
+		jaco_keys_find_deployment(view, subnet->deployment), subnet->network);
 
 	if (jaco_cidr_parse(subnet->cidr, &out->cidr, err) < 0 ||
 	    (subnet->cidr6 && jaco_netmatch_parse(subnet->cidr6, &out->cidr6, err) < 0))
 		return jaco_err_wrap(err, "%s", entry->key);
 	out->deployment = subnet->deployment;
 	out->network = subnet->network;
+	out->shared = membership ? membership->shared : NULL;
 	out->host = subnet->host;
 	out->bridge = jaco_str_eq(subnet->host, host) ? subnet->bridge : NULL;
 	out->is_internal = out->bridge && is_internal(view, subnet);
@@ -71,6 +75,19 @@ static int collect_subnets(struct input *out, const struct jaco_view *view, cons
 	}
 	out->ruleset.subnets = subnets;
 	return 0;
+}
+
+static bool has_local_neighbours(const struct ruleset_input *input)
+{
+	for (size_t i = 0; i < input->n_subnets; i++) {
+		const struct ruleset_subnet *subnet = &input->subnets[i];
+
+		for (size_t k = 0; subnet->shared && subnet->bridge && k < i; k++)
+			if (input->subnets[k].bridge &&
+			    jaco_str_eq(input->subnets[k].shared, subnet->shared))
+				return true;
+	}
+	return false;
 }
 
 /* Sets nodes6, and pool6 while a subnet has IPv6. */
@@ -192,6 +209,7 @@ int input_collect(struct input *out, const struct jaco_view *view, const char *h
 	if (collect_subnets(out, view, host, config->wg_interface, arena, err) < 0 ||
 	    find_ipv6_nets(out, view, err) < 0)
 		return -(int)err->code;
+	out->has_neighbours = has_local_neighbours(&out->ruleset);
 	collect_nodes(out, view, arena);
 	collect_containers(out, view, host, arena);
 	out->ruleset.mesh = config->wg_interface;

@@ -17,6 +17,7 @@ struct input {
 	struct jaco_netmatch_ip *addresses; /* of this host's containers, sorted, each once */
 	size_t n_addresses;
 	size_t n_local;      /* subnets of this host */
+	bool has_neighbours; /* two of them are in the same shared network */
 };
 
 /* Everything in *@out lives in @arena or is borrowed from @view.

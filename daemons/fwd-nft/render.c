@@ -139,7 +139,7 @@ static void render_cmp(struct jaco_buf *out, struct regs *regs, const struct rul
 		return;
 	}
 	if (jaco_str_eq(text, "ct state")) {
-		jaco_buf_add_str(out, "ct state ! established,related ");
+		jaco_buf_printf(out, "ct state %sestablished,related ", expr->invert ? "" : "! ");
 		return;
 	}
 	if (jaco_str_starts(text, "ip6 ") && i > 0 && rule->exprs[i - 1].op == RULESET_MASK) {

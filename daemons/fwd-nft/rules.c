@@ -171,6 +171,16 @@ static void add_same_scope(struct ruleset_chain *chain, const struct rules_lengt
 	}
 }
 
+/* Whether the packet is part of an existing connection. */
+static void add_state(struct ruleset_rule *rule, bool is_known)
+{
+	static const uint32_t known = STATE_KNOWN, none = 0;
+
+	ruleset_add_expr(rule, RULESET_CT_STATE, 0, 0);
+	add_mask(rule, 0, &known, 4);
+	add_cmp(rule, 0, is_known, &none, 4);
+}
+
 /* Between a container's address of one network and the other nodes' subnets of another of its
  * networks; what is a question becomes right in postrouting (ruleset.h). */
 static void add_reach(struct ruleset_chain *chain, const struct rules_lengths *lengths)
@@ -188,6 +198,8 @@ static void add_reach(struct ruleset_chain *chain, const struct rules_lengths *l
 		rules_add_address(rule, family, family->destination, second_reg(family),
 				  is_back ? whole : bits);
 		add_nth_lookup(rule, is_back ? "reach_back" : "reach", lengths, i / 2, false);
+		if (is_back) /* a neighbour on this host must not connect to the private address */
+			add_state(rule, true);
 		add_verdict(rule, NF_ACCEPT);
 		set_comment(rule, is_back ? "answer to a container of two networks"
 					  : "container of two networks");
@@ -215,16 +227,6 @@ static void add_other_scope(struct ruleset_chain *chain, const struct rules_leng
 	set_comment(rule, "another scope");
 }
 
-/* The packet is not part of an existing connection. */
-static void add_is_new(struct ruleset_rule *rule)
-{
-	static const uint32_t known = STATE_KNOWN, none = 0;
-
-	ruleset_add_expr(rule, RULESET_CT_STATE, 0, 0);
-	add_mask(rule, 0, &known, 4);
-	add_cmp(rule, 0, false, &none, 4);
-}
-
 static void add_in_net6(struct ruleset_rule *rule, uint8_t offset, const struct jaco_netmatch *net,
 			bool invert)
 {
@@ -241,7 +243,7 @@ static void add_management(struct ruleset_chain *chain, const struct jaco_netmat
 	add_family(rule, &rules_ipv6);
 	add_in_net6(rule, rules_ipv6.destination, nodes, false);
 	add_in_net6(rule, rules_ipv6.source, nodes, true);
-	add_is_new(rule);
+	add_state(rule, false);
 	add_verdict(rule, NF_DROP);
 	set_comment(rule, "management address, source is not a node");
 }
@@ -260,7 +262,7 @@ static void add_internal(struct ruleset_chain *chain, const struct rules_lengths
 			add_net6(rule, family->destination, 0, LINK_LOCAL, 10, true);
 			add_net6(rule, family->destination, 0, LINK_MULTICAST, 16, true);
 		}
-		add_is_new(rule);
+		add_state(rule, false);
 		add_verdict(rule, NF_DROP);
 		set_comment(rule, "internal network, outside its scope");
 	}

@@ -10,7 +10,7 @@
  * A scope is the set of all pairs (source subnet, destination subnet) between which packets may
  * pass on this host: one of the two is always this host's own, because the mesh is direct and
  * nobody relays, so a scope of k hosts costs 2k - 1 pairs and a scope without a subnet here costs
- * nothing.
+ * nothing.  The members of a shared network keep their own subnets and bridges, and form one scope.
  * Ruled out, measured on nft 1.0.6: carrying a scope number in a register from a map to a set.  The
  * kernel takes it, but `nft list ruleset` then aborts (netlink_parse_concat_expr: consumed > 0).
  *
@@ -18,7 +18,8 @@
  * of its second network carries its address of the first, and what it answers there enters by the
  * bridge of the first.  Where such containers live, `homes` lets the answers in, `reach` lets the
  * questions pass, `reach_as` gives them the right source and `reach_back` lets their answers
- * return; nothing of it is visible on another node.
+ * return; nothing of it is visible on another node.  The same holds for the subnets of other
+ * members of a shared network on this host.
  *
  * Look-ups use addresses masked to a prefix length.  Each length in use has its own sets, because a
  * masked address without its length is ambiguous: 10.0.1.5 masked to /23 is 10.0.0.0, the key of
@@ -63,6 +64,7 @@ struct ruleset_subnet {
 	const char *bridge; /* this host's bridge; NULL for other hosts' subnets */
 	bool is_internal;   /* network with `internal: true` */
 	struct jaco_netmatch cidr6; /* bits 0: it has IPv4 only */
+	const char *shared; /* its scope instead: a shared network; NULL: it is private */
 };
 
 /* A container of this host with addresses in more than one network. */

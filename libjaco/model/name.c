@@ -73,6 +73,16 @@ int jaco_name_check_network(const char *name, struct jaco_err *err)
 	return check_word(name, "network", err);
 }
 
+int jaco_name_check_shared_network(const char *name, struct jaco_err *err)
+{
+	static const char *const engines[] = {"bridge", "host", "none"};
+
+	if (jaco_str_is_in(name, engines, JACO_ARRAY_SIZE(engines)))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "\"%s\" is a network of the container engine", name);
+	return jaco_name_check_network(name, err);
+}
+
 int jaco_name_check_volume(const char *name, struct jaco_err *err)
 {
 	return check_word(name, "volume", err);

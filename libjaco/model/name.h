@@ -22,6 +22,9 @@ bool jaco_name_is_in_scope(const char *const *scope, size_t n, const char *deplo
 int jaco_name_check_service(const char *name, struct jaco_err *err);
 int jaco_name_check_network(const char *name, struct jaco_err *err);
 
+/* The same, but not the name of an engine's own network: bridge, host or none. */
+int jaco_name_check_shared_network(const char *name, struct jaco_err *err);
+
 /* Named volume, config, secret: the same alphabet as a service. */
 int jaco_name_check_volume(const char *name, struct jaco_err *err);
 

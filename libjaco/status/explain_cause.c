@@ -8,6 +8,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
+#include "libjaco/wire/records.h"
 
 #define RELEASE_MS 600000 /* a release is a likely cause for this long */
 
@@ -153,6 +154,28 @@ static bool cause_shares_network(const struct wire_replica_row *row,
 	return false;
 }
 
+/* Is @other, a service of @deployment, in a shared network of @row? */
+static bool cause_is_neighbour(const struct chain *chain, const struct wire_replica_row *row,
+			       const char *deployment, const struct wire_service *other)
+{
+	const struct wire_deployment *own = jaco_keys_find_deployment(chain->view, row->deployment);
+	const struct wire_deployment *theirs = jaco_keys_find_deployment(chain->view, deployment);
+
+	for (size_t i = 0; i < row->addresses.n; i++) {
+		const struct wire_network *a =
+			jaco_records_membership(own, row->addresses.v[i].network);
+
+		for (size_t k = 0; a && k < other->networks.n; k++) {
+			const struct wire_network *b =
+				jaco_records_membership(theirs, other->networks.v[k].name);
+
+			if (b && jaco_str_eq(a->shared, b->shared))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* @name is "db" or "db.shop". */
 static bool cause_explain_name(struct chain *chain, const struct wire_replica_row *row,
 			       const char *name)
@@ -170,12 +193,14 @@ static bool cause_explain_name(struct chain *chain, const struct wire_replica_ro
 			     "run `jaco apply`",
 			     row->service);
 	} else if (!jaco_str_eq(deployment, row->deployment)) {
+		if (cause_is_neighbour(chain, row, deployment, other))
+			return false;
 		chain_add(chain, 0, "%s asked for the name %s, which is in another deployment",
 			  row->id, name);
-		chain_remedy(
-			chain, "other_network",
-			"reach %s/%s through a route or a published port, then run `jaco apply`",
-			deployment, other->name);
+		chain_remedy(chain, "other_network",
+			     "put %s and %s/%s in a shared network (see jaco-net(1)), then run "
+			     "`jaco apply`",
+			     row->service, deployment, other->name);
 	} else if (!cause_shares_network(row, other)) {
 		chain_add(chain, 0, "%s asked for the name %s, which is in another network",
 			  row->id, name);

@@ -338,6 +338,10 @@ static struct wire_network to_network(const struct jaco_network *network, struct
 				   .subnet6 = network->subnet6};
 	char text[JACO_CIDR_TEXT_BYTES];
 
+	if (network->is_shared) {
+		out.shared = network->public_name;
+		out.external = network->is_external;
+	}
 	if (network->subnet.bits) {
 		jaco_cidr_render(text, network->subnet);
 		out.subnet = jaco_arena_strdup(arena, text);
@@ -413,6 +417,26 @@ const struct wire_service *jaco_records_service(const struct wire_deployment *de
 		if (jaco_str_eq(deployment->services.v[i].name, name))
 			return &deployment->services.v[i];
 	return NULL;
+}
+
+const struct wire_network *jaco_records_network(const struct wire_deployment *deployment,
+						const char *name)
+{
+	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
+		if (jaco_str_eq(deployment->networks.v[i].name, name))
+			return &deployment->networks.v[i];
+	return NULL;
+}
+
+const struct wire_network *jaco_records_membership(const struct wire_deployment *deployment,
+						   const char *name)
+{
+	const struct wire_network *network = jaco_records_network(deployment, name);
+
+	for (size_t i = 0; !network && deployment && i < deployment->former_networks.n; i++)
+		if (jaco_str_eq(deployment->former_networks.v[i].name, name))
+			network = &deployment->former_networks.v[i];
+	return network && network->shared ? network : NULL;
 }
 
 const char *jaco_records_next_image(const struct wire_deployment *deployment, size_t *at)

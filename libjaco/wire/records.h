@@ -19,6 +19,14 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 const struct wire_service *jaco_records_service(const struct wire_deployment *deployment,
 						const char *name);
 
+/* The network @name of @deployment, which may be NULL; NULL: there is none. */
+const struct wire_network *jaco_records_network(const struct wire_deployment *deployment,
+						const char *name);
+
+/* The same, also among its former networks, but NULL unless it is in a shared network. */
+const struct wire_network *jaco_records_membership(const struct wire_deployment *deployment,
+						   const char *name);
+
 /* A member with this many abilities (node.knows) maintains job.data and /expected/. */
 #define JACO_RECORDS_DATA_SINCE 15
 

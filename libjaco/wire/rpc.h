@@ -86,6 +86,7 @@ struct jaco_call {
 	bool read_only;        /* set by an authorizer */
 	bool allow_privileged; /* may admit gated services */
 	const struct wire_strs *scope; /* set by an authorizer: only these deployments; NULL: all */
+	const struct wire_strs *networks; /* with @scope: the shared networks that it may use */
 	void (*on_cancel)(struct jaco_call *call, void *ctx);
 	void *cancel_ctx;
 	bool is_running; /* its handler is: the request stays until that returns */

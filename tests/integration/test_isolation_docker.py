@@ -188,6 +188,22 @@ def test_containers_of_two_scopes_on_one_node_stay_apart(rig):
         assert "0 packets received" in out
 
 
+def test_members_of_a_shared_network_pass_the_engines_isolation_until_one_leaves(rig):
+    def answers():
+        return [" 0 packets received" not in run("docker", "-H", rig.engine.sock, "exec", "web", "/busybox", "ping",
+                                                 "-c1", "-W1", to, check=False)
+                for to in ("10.210.3.2", six("10.210.3.2"))]
+    members = {"/deployment/" + name: {"name": name, "revision": 1, "updated": 1,
+                                       "networks": [{"name": network, "shared": "both"}]}
+               for name, network in (("shop", "web"), ("blog", "default"))}
+    rig.n1.raftd.txn(members)
+    wait_until(lambda: answers() == [True, True], rig.n1)
+    assert '-i jaco-+ -o jaco-+ -m comment --comment "jaco: shared networks" -j ACCEPT' in user_chain(rig.n1)
+    rig.n1.raftd.txn(dict.fromkeys(members))
+    wait_until(lambda: "jaco: shared" not in rig.n1.ns.do("nft", "list", "ruleset"), rig.n1)
+    assert answers() == [False, False]
+
+
 @pytest.mark.parametrize("command", [("iptables", "-F", "DOCKER-USER"), ("iptables", "-F")])
 def test_our_rules_come_back(rig, command):
     rig.n1.ns.do(*command)

@@ -24,7 +24,7 @@ services:
     environment: {PGDATA: /var/lib/postgresql/data, PGUSER: postgres}
     stop_signal: SIGINT
     expose: ["5432"]
-    volumes: ["data:/var/lib/postgresql/data"%(init_script)s]
+    volumes: ["data:/var/lib/postgresql/data"%(init_script)s]%(db_networks)s
   files:
     image: %(image)s
     command: [nginx, -e, stderr, -c, /etc/nginx/files.conf]
@@ -51,6 +51,7 @@ services:
     expose: ["8080"]
 volumes: {data: {}, uploads: {}}
 secrets: {key: {file: ./key}}
+networks: {databases: {name: databases}}
 """
 OVERLAY = """deployment: shop
 acme: off
@@ -78,6 +79,15 @@ backup:
   databases: [db]
   volumes: [uploads]
 """
+ACCOUNTING = """services:
+  writer:
+    image: %s
+    init: true
+    environment: {PGHOST: db.shop, PGUSER: postgres, PGCONNECT_TIMEOUT: "5"}
+    command: [sh, -c, "until psql -qc \\"insert into orders values ('%s')\\"; do sleep 1; done; exec sleep 1d"]
+    networks: [databases, metrics]
+networks: {databases: {external: true}, metrics: {external: true}}
+"""
 NGINX = """daemon off; user root; pid /tmp/pid; events {}
 http { access_log off; server { listen 8080; %s } }
 """
@@ -99,7 +109,8 @@ def write_files(directory, files):
 
 
 def write_shop(directory, release, traits=()):
-    """Traits are habits of an application (plain_nginx, self_migrating, init_script), or faults of one release."""
+    """Traits are habits of an application (plain_nginx, self_migrating, init_script, shared_database), or faults of
+    one release."""
     beat = "insert into beats values ('worker', now())"
     migrates = "self_migrating" in traits
     compose = COMPOSE % {
@@ -108,6 +119,7 @@ def write_shop(directory, release, traits=()):
         "web_check": LOCAL_CHECK if "localhost" in traits else "",
         "docs": "exit 1" if "crashing_docs" in traits else SERVE_PAGE,
         "work": SCHEMA + "; " + beat if migrates else beat, "work_pause": "0.2" if migrates else "5",
+        "db_networks": "\n    networks: [default, databases]" if "shared_database" in traits else "",
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
     return write_files(directory, {
         "compose.yaml": compose, "jaco.yaml": OVERLAY, "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
@@ -121,6 +133,12 @@ def write_site(directory, name, release, source="image: " + IMAGE):
                         % (source, release, SERVE_PAGE),
         "jaco.yaml": "deployment: %s\nacme: off\nroutes: [{domain: %s.test, service: web, port: 8080}]\n"
                      "services: [{name: web, rollout: {monitor: 1s}}]\n" % (name, name)})
+
+
+def write_accounting(directory, order):
+    """A deployment without a database of its own, which adds @order to that of the shop."""
+    return write_files(directory, {"compose.yaml": ACCOUNTING % (IMAGE, order),
+                                   "jaco.yaml": "deployment: accounting\nbackup: off\n"})
 
 
 def make_image(server, archive):

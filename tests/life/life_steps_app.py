@@ -223,6 +223,19 @@ def git_push(act):
     act.expect("the pushed page", lambda: company.clients.fetch("site.test") == name)
 
 
+@step(ALONE, applies=is_running, weight=0.5)
+def share_database(act):
+    """From now on the shop declares its database's network.  Another deployment writes through it, and is deleted."""
+    company = act.company
+    deploy(act, "shared_database")
+    name = company.clients.new_name()
+    act.insist("jaco net create metrics")
+    act.insist("jaco apply" + WAIT, cwd=life_shop.write_accounting(company.home + "/accounting", name))
+    act.expect("the row of the other deployment", lambda: name in company.read("db"))
+    act.insist("jaco delete accounting --yes --wait", act.finds_nothing)
+    act.insist("jaco net remove metrics", lambda: "there is no shared network" in act.output)
+
+
 @step(applies=is_running)
 def copy_file(act):
     name = act.company.clients.new_name()

@@ -4,8 +4,10 @@
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/forward/submit.h"
 #include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/records.h"
 
 static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const char *id,
 			     struct wire_replica *out, struct jaco_err *err)
@@ -30,6 +32,13 @@ static bool exec_has_shut_gate(const struct jaco_service *service, const struct 
 	return false;
 }
 
+static const char *exec_next_in_chain(const struct jaco_service *service)
+{
+	return service->copy_of		  ? service->copy_of
+	       : service->network_service ? service->network_service
+					  : service->beside;
+}
+
 /* A job has the access of its service, and a container has that of the services whose namespaces it
  * joins.  Each of those is one chain, since a service shares with only one other. */
 bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
@@ -42,15 +51,52 @@ bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest
 
 		if (!service || exec_has_shut_gate(service, scope))
 			return true;
-		name = service->copy_of		  ? service->copy_of
-		       : service->network_service ? service->network_service
-						  : service->beside;
+		name = exec_next_in_chain(service);
 	}
 	return false;
 }
 
+/* As in an apply, a network that leads to nobody needs no right. */
+static int exec_check_network(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_deployment *deployment, const char *name,
+			      struct jaco_err *err)
+{
+	const struct wire_network *network = jaco_records_membership(deployment, name);
+	struct network_members others;
+
+	if (!network || scope_has_network(call, network->shared))
+		return 0;
+	if (network_members_read(raftd, network->shared, deployment->name, call->arena, &others,
+				 err) < 0)
+		return jaco_err_pass(err);
+	return network_members_exist(&others) ? scope_refuse_network(call, network->shared, err)
+					      : 0;
+}
+
+int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
+			const struct jaco_manifest *manifest, const char *name,
+			struct jaco_err *err)
+{
+	struct wire_deployment deployment;
+	int rc = call->scope ? store_get(&raftd->node.store,
+					 deploy_key(call->arena, manifest->deployment),
+					 &wire_deployment_desc, call->arena, &deployment, NULL, err)
+			     : 0;
+
+	for (size_t i = 0; rc > 0 && name && i <= manifest->n_services; i++) {
+		const struct jaco_service *service = jaco_manifest_service(manifest, name);
+
+		for (size_t k = 0; service && k < service->n_attachments; k++)
+			if (exec_check_network(raftd, call, &deployment,
+					       service->attachments[k].network, err) < 0)
+				return jaco_err_pass(err);
+		name = service ? exec_next_in_chain(service) : NULL;
+	}
+	return JACO_MIN(rc, 0);
+}
+
 /* Would the caller need privileges to deploy the service as it was in @revision?  Assumes so if the
- * revision is no longer stored. */
+ * revision is no longer stored.  Fails if the caller may not use one of its networks. */
 static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 				const struct wire_replica *replica, uint64_t revision, bool *out,
 				struct jaco_err *err)
@@ -68,7 +114,7 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 	if (!manifest)
 		return -(int)err->code;
 	*out = exec_is_privileged(call, manifest, replica->service);
-	return 0;
+	return exec_check_networks(raftd, call, manifest, replica->service, err);
 }
 
 static int exec_check_privilege(struct raftd *raftd, struct jaco_call *call,

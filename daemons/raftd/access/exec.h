@@ -10,6 +10,12 @@
 bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
 			const char *name);
 
+/* Check that @call may use the shared networks that service @name is in.
+ * Errors: PERMISSION_DENIED, INTERNAL. */
+int exec_check_networks(struct raftd *raftd, struct jaco_call *call,
+			const struct jaco_manifest *manifest, const char *name,
+			struct jaco_err *err);
+
 /* Authorize the exec request, write it to the audit log, then call @then.
  *
  * A command has all the rights of its container, so a container with access outside its deployment

@@ -61,6 +61,19 @@ int scope_check(const struct jaco_call *call, const char *deployment, struct jac
 			    deployment);
 }
 
+bool scope_has_network(const struct jaco_call *call, const char *name)
+{
+	return !call->scope || call->allow_privileged || wire_strs_has(call->networks, name);
+}
+
+int scope_refuse_network(const struct jaco_call *call, const char *name, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_PERMISSION_DENIED,
+			    "the token of %s may not use the shared network %s. Use a token issued "
+			    "with --network %s",
+			    call->identity, name, name);
+}
+
 /* The text field @name of a message; NULL when there is none or it is absent. */
 static const char *text_of(const struct jaco_desc *desc, const void *msg, const char *name)
 {

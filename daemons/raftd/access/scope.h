@@ -22,6 +22,10 @@ const struct jaco_strings *scope_names(const struct jaco_call *call);
 bool scope_covers(const struct jaco_call *call, const char *deployment);
 int scope_check(const struct jaco_call *call, const char *deployment, struct jaco_err *err);
 
+/* May @call use the shared network @name?  The second form always fails with PERMISSION_DENIED. */
+bool scope_has_network(const struct jaco_call *call, const char *name);
+int scope_refuse_network(const struct jaco_call *call, const char *name, struct jaco_err *err);
+
 /* Take out of @entry what @call may not see: values of a revision and of a route, for who only
  * reads; of routes that are not in its scope, and the reasons why replicas fail that are not, since
  * they quote what a container said.  Copies live in @arena. */

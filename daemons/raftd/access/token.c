@@ -53,17 +53,32 @@ static int check_scope(struct jaco_call *call, const char *text, struct jaco_err
 	return jaco_name_check_deployment(text, err);
 }
 
+static int check_networks(const struct wire_token_issue *req, struct jaco_err *err)
+{
+	if (req->networks.n > 0 && req->deployments.n == 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--network needs --deployment: other tokens may use all "
+				    "networks");
+	for (size_t i = 0; i < req->networks.n; i++)
+		if (jaco_name_check_shared_network(req->networks.v[i], err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
 /* With the rights that were given. */
 static void audit_issue(struct draft *txn, const struct jaco_call *call,
 			const struct wire_token *token)
 {
 	jaco_auto(jaco_buf) struct jaco_buf deployments = JACO_BUF_BOUND(AUDIT_BYTES);
+	jaco_auto(jaco_buf) struct jaco_buf networks = JACO_BUF_BOUND(AUDIT_BYTES);
 	char when[JACO_RFC3339_BYTES];
-	const char *pairs[13] = {"identity", token->identity};
+	const char *pairs[15] = {"identity", token->identity};
 	size_t n = 2;
 
 	for (size_t i = 0; i < token->deployments.n; i++)
 		jaco_buf_printf(&deployments, "%s%s", i ? "," : "", token->deployments.v[i]);
+	for (size_t i = 0; i < token->networks.n; i++)
+		jaco_buf_printf(&networks, "%s%s", i ? "," : "", token->networks.v[i]);
 	if (token->read_only) {
 		pairs[n++] = "read_only";
 		pairs[n++] = "true";
@@ -76,7 +91,11 @@ static void audit_issue(struct draft *txn, const struct jaco_call *call,
 		pairs[n++] = "deployments";
 		pairs[n++] = jaco_arena_strdup(txn->arena, jaco_buf_str(&deployments));
 	}
-	if (deployments.overflow) {
+	if (token->networks.n > 0) {
+		pairs[n++] = "networks";
+		pairs[n++] = jaco_arena_strdup(txn->arena, jaco_buf_str(&networks));
+	}
+	if (deployments.overflow || networks.overflow) {
 		pairs[n++] = "incomplete";
 		pairs[n++] = "true";
 	}
@@ -102,7 +121,8 @@ int raftd_on_token_issue(struct raftd *raftd, struct jaco_call *call,
 					.created_by = call->identity,
 					.allow_privileged = req->allow_privileged,
 					.read_only = req->read_only,
-					.deployments = req->deployments};
+					.deployments = req->deployments,
+					.networks = req->networks};
 	int rc;
 
 	if (!is_identity(req->identity))
@@ -111,6 +131,8 @@ int raftd_on_token_issue(struct raftd *raftd, struct jaco_call *call,
 	for (size_t i = 0; i < req->deployments.n; i++)
 		if (check_scope(call, req->deployments.v[i], err) < 0)
 			return -(int)err->code;
+	if (check_networks(req, err) < 0)
+		return -(int)err->code;
 	if (req->ttl_ms > TTL_MAX_MS)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "ttl: at most 100 years");
 	if (req->allow_privileged && !call->allow_privileged)

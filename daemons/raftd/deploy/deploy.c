@@ -17,6 +17,7 @@
 #include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/deploy/sharing.h"
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
@@ -54,6 +55,7 @@ struct apply {
 	bool may_record;                          /* all members read them from the revision */
 	bool may_seal;                            /* all members can open them */
 	struct wire_strs kept_secrets;
+	struct sharing sharing;
 	struct jaco_diff diff;
 	char plan[JACO_HASH_MAX + 1];
 };
@@ -298,10 +300,30 @@ static bool has_same_files(const struct apply *apply)
 	       volume_has_same_files(&apply->old_text, &files, apply->call->arena);
 }
 
-/* The same files and the same volumes, in a form that every member reads. */
+/* Stored files that are applied again join nothing: nobody reads that plan. */
+static int share_networks(struct apply *apply, struct jaco_err *err)
+{
+	const struct deploy_cause *cause = apply->cause;
+	bool is_stored = cause->restored || cause->sets_secret ||
+			 (apply->req->volumes.n > 0 && has_same_files(apply));
+
+	apply->sharing =
+		(struct sharing){.raftd = apply->raftd,
+				 .call = apply->call,
+				 .manifest = apply->manifest,
+				 .old_manifest = apply->old_manifest,
+				 .old = apply->had_old && !apply->is_born ? &apply->old : NULL,
+				 .restored = cause->restored,
+				 .may_join = !is_stored,
+				 .findings = &apply->findings};
+	return sharing_decide(&apply->sharing, err);
+}
+
+/* The same files, volumes and shared networks, in a form that every member reads. */
 static bool is_same_text(const struct apply *apply)
 {
-	if (!has_same_files(apply) || (apply->old_text.volumes.n > 0 && !apply->may_record))
+	if (!has_same_files(apply) || apply->sharing.is_changed ||
+	    (apply->old_text.volumes.n > 0 && !apply->may_record))
 		return false;
 	for (size_t i = 0; i < apply->manifest->n_volumes; i++)
 		if (!jaco_str_eq(apply->manifest->volumes[i].engine_name,
@@ -456,6 +478,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .compose = apply->stored,
 					 .volumes = apply->volumes,
 					 .specs = apply->next.specs,
+					 .networks = sharing_names(apply->manifest, txn->arena),
 					 .pooled = is_pooled(apply->manifest),
 					 .author = apply->call->identity,
 					 .time = (uint64_t)jaco_time_wall_ms(),
@@ -482,7 +505,8 @@ static const char *gated_services(const struct apply *apply)
 
 static void put_audit(struct draft *txn, const struct apply *apply, uint64_t number)
 {
-	const char *pairs[9];
+	struct wire_strs shared = sharing_names(apply->manifest, txn->arena);
+	const char *pairs[11], *networks = NULL;
 	const char *gated = gated_services(apply);
 	size_t n = 0;
 
@@ -497,6 +521,13 @@ static void put_audit(struct draft *txn, const struct apply *apply, uint64_t num
 	if (gated) {
 		pairs[n++] = "privileged_services";
 		pairs[n++] = gated;
+	}
+	for (size_t i = 0; i < shared.n; i++)
+		networks = i ? jaco_arena_printf(txn->arena, "%s,%s", networks, shared.v[i])
+			     : shared.v[0];
+	if (networks) {
+		pairs[n++] = "shared_networks";
+		pairs[n++] = networks;
 	}
 	pairs[n] = NULL;
 	draft_audit(txn, apply->cause->audit, apply->call->identity, pairs);
@@ -619,6 +650,7 @@ static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_
 	deployment->created = deployment->updated = deployment->asked;
 	if (apply->had_old && inherit(apply, deployment, &txn, err) < 0)
 		return -(int)err->code;
+	sharing_put(&apply->sharing, deployment, &txn);
 	answer->revision = deployment->revision;
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
 	put_revision(&txn, apply, deployment);
@@ -640,6 +672,7 @@ static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_
 {
 	struct draft txn = api_begin(apply->raftd, apply->call);
 	const char *key = deploy_key(apply->call->arena, apply->old.name);
+	struct wire_deployment *fresh = jaco_records_deployment(apply->manifest, txn.arena);
 	size_t n = 0;
 
 	for (size_t i = 0; i < apply->old.services.n; i++) {
@@ -655,8 +688,8 @@ static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_
 	 * that was built anew under its name is a change, though the text is the same. */
 	note_apply(apply, &apply->old);
 	/* a later version may read more in the same text */
-	apply->old.networks =
-		jaco_records_deployment(apply->manifest, apply->call->arena)->networks;
+	sharing_put(&apply->sharing, fresh, &txn);
+	apply->old.networks = fresh->networks;
 	for (size_t i = 0; i < apply->manifest->n_published; i++) {
 		const struct jaco_published *published = &apply->manifest->published[i];
 
@@ -691,7 +724,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	    keep_volumes(apply, own, err) < 0 || check_size(apply, err) < 0 ||
 	    check_previews(apply, err) < 0 ||
 	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
-	    seal_secrets(apply, err) < 0 ||
+	    seal_secrets(apply, err) < 0 || share_networks(apply, err) < 0 ||
 	    /* what was in force before may come back, whoever has joined or stayed old since */
 	    (!cause->restored &&
 	     ability_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
@@ -714,7 +747,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 				    "%s is not the current plan: the files, their variables or the "
 				    "deployment changed. Run jaco diff again",
 				    req->plan);
-	plan_answer_fill(apply->manifest, &apply->diff, &apply->findings, call->arena, answer);
+	plan_answer_fill(apply->old_manifest, apply->manifest, &apply->diff, &apply->findings,
+			 call->arena, answer);
 	answer->plan = apply->plan;
 	answer->changed = apply->diff.n > 0;
 	answer->dry_run = req->dry_run;

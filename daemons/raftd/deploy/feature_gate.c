@@ -65,6 +65,7 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_RERUN},
 	{ability_checked_elsewhere, "former addresses"},
 	{ability_checked_elsewhere, "user of a job, idle of a dependency"},
+	{ability_checked_elsewhere, ABILITY_NETWORKS},
 };
 
 uint32_t ability_count(void)

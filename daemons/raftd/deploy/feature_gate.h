@@ -19,6 +19,7 @@
 #define ABILITY_VOLUMES       "volume records"
 #define ABILITY_OPERATIONS    "restoring and moving data"
 #define ABILITY_RERUN         "running migrations again"
+#define ABILITY_NETWORKS      "shared networks"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

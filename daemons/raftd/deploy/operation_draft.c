@@ -300,6 +300,8 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 					    "%s/%s has access outside of its deployment, and the "
 					    "token of %s was issued without --allow-privileged",
 					    manifest->deployment, service->name, call->identity);
+		if (exec_check_networks(draft->raftd, call, manifest, service->name, err) < 0)
+			return jaco_err_pass(err);
 		names->v[names->n++] = service->name;
 	}
 	return 0;

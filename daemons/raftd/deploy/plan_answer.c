@@ -17,6 +17,7 @@
 #define ANSWER_RESERVE     65536 /* for everything else in it */
 
 struct plan {
+	const struct jaco_manifest *old; /* NULL: none */
 	const struct jaco_manifest *manifest;
 	struct jaco_arena *arena;
 };
@@ -55,6 +56,36 @@ static bool reloads(const struct jaco_service *service, const struct jaco_change
 	return false;
 }
 
+static const struct jaco_network *find_shared(const struct jaco_manifest *manifest,
+					      const char *name)
+{
+	const struct jaco_network *network =
+		manifest ? jaco_manifest_network(manifest, name) : NULL;
+
+	return network && network->is_shared ? network : NULL;
+}
+
+static const char *effect_on_network(const struct plan *plan, const char *name)
+{
+	const struct jaco_network *before = find_shared(plan->old, name);
+	const struct jaco_network *after = find_shared(plan->manifest, name);
+	const char *verb = after && after->is_external ? "joins" : "declares";
+
+	if (before && after && jaco_str_eq(before->public_name, after->public_name))
+		return NULL;
+	if (before && after)
+		return jaco_arena_printf(plan->arena, "leaves the shared network %s, and %s %s",
+					 before->public_name, verb, after->public_name);
+	if (before)
+		return jaco_arena_printf(plan->arena, "leaves the shared network %s",
+					 before->public_name);
+	return after ? jaco_arena_printf(plan->arena,
+					 "%s the shared network %s: its members can reach each "
+					 "other",
+					 verb, after->public_name)
+		     : NULL;
+}
+
 static const char *effect_of(const struct plan *plan, const struct jaco_change_item *item)
 {
 	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
@@ -67,6 +98,8 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return item->change == JACO_CHANGE_REMOVED
 			       ? "its data is kept, even if the volume was only renamed"
 			       : "another volume replaces it; the data of the old one is kept";
+	if (item->kind == JACO_CHANGE_NETWORK)
+		return effect_on_network(plan, item->name);
 	if (item->kind != JACO_CHANGE_SERVICE)
 		return NULL;
 	if (item->change == JACO_CHANGE_REMOVED)
@@ -134,11 +167,11 @@ static bool add_finding(const struct plan *plan, const struct jaco_finding *find
 	return true;
 }
 
-void plan_answer_fill(const struct jaco_manifest *manifest, const struct jaco_diff *diff,
-		      const struct jaco_findings *findings, struct jaco_arena *arena,
-		      struct wire_applied *out)
+void plan_answer_fill(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
+		      const struct jaco_diff *diff, const struct jaco_findings *findings,
+		      struct jaco_arena *arena, struct wire_applied *out)
 {
-	struct plan plan = {manifest, arena};
+	struct plan plan = {old, manifest, arena};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE;
 
 	out->deployment = manifest->deployment;

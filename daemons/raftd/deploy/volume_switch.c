@@ -125,6 +125,7 @@ static void switch_write(struct switching *sw, bool is_common)
 				     .compose = sw->revision.compose,
 				     .volumes = sw->revision.volumes,
 				     .specs = sw->revision.specs,
+				     .networks = sw->revision.networks,
 				     .pooled = sw->revision.pooled,
 				     .author = change->who,
 				     .time = (uint64_t)jaco_time_wall_ms(),

@@ -156,6 +156,7 @@ int remote_authorize(struct raftd *raftd, struct jaco_call *call, struct jaco_er
 		return -(int)err->code;
 	call->read_only = token->read_only;
 	call->allow_privileged = token->allow_privileged;
+	call->networks = &token->networks;
 	if (token->deployments.n > 0)
 		call->scope = &token->deployments;
 	return 0;

@@ -258,18 +258,21 @@ static struct named *networks_of(struct differ *differ, const struct jaco_manife
 	for (size_t i = 0; i < manifest->n_networks; i++) {
 		list[i].name = manifest->networks[i].name;
 		if (manifest->networks[i].has_ipv6)
-			set_one(differ->arena, &list[i].pairs, 4, "enable_ipv6", "true");
-		set_one(differ->arena, &list[i].pairs, 4, "internal",
+			set_one(differ->arena, &list[i].pairs, 5, "enable_ipv6", "true");
+		set_one(differ->arena, &list[i].pairs, 5, "internal",
 			manifest->networks[i].is_internal ? "true" : "false");
+		if (manifest->networks[i].is_shared)
+			set_one(differ->arena, &list[i].pairs, 5, "shared",
+				manifest->networks[i].public_name);
 		if (manifest->networks[i].subnet.bits) {
 			char text[JACO_CIDR_TEXT_BYTES];
 
 			jaco_cidr_render(text, manifest->networks[i].subnet);
-			set_one(differ->arena, &list[i].pairs, 4, "subnet",
+			set_one(differ->arena, &list[i].pairs, 5, "subnet",
 				jaco_arena_strdup(differ->arena, text));
 		}
 		if (manifest->networks[i].subnet6)
-			set_one(differ->arena, &list[i].pairs, 4, "subnet6",
+			set_one(differ->arena, &list[i].pairs, 5, "subnet6",
 				manifest->networks[i].subnet6);
 	}
 	return list;

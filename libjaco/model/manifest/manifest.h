@@ -98,6 +98,9 @@ struct jaco_network {
 	struct jaco_cidr subnet; /* of ipam:, host bits zero; bits 0: any */
 	const char *subnet6;     /* the same of IPv6, canonical; NULL: any */
 	bool is_pooled;          /* admission removed its written subnets and addresses */
+	const char *public_name; /* name:, by which deployments share it; NULL: it has none */
+	bool is_external;        /* it asks to join @public_name, instead of declaring it */
+	bool is_shared;          /* the cluster has made it a member of @public_name */
 	struct jaco_pos subnet_pos; /* of one of them, IPv4 first */
 	struct jaco_pairs labels;
 	struct jaco_pos pos;

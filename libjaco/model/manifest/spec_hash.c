@@ -58,6 +58,8 @@ static void feed_rest(struct jaco_buf *out, const struct jaco_manifest *manifest
 			jaco_buf_printf(
 				out, "ipv6 %s\n",
 				manifest->networks[i].subnet6 ? manifest->networks[i].subnet6 : "");
+		if (manifest->networks[i].is_shared)
+			jaco_buf_printf(out, "shared %s\n", manifest->networks[i].public_name);
 		jaco_spec_hash_feed(out, &manifest->networks[i].labels);
 	}
 	for (size_t i = 0; i < manifest->n_volumes; i++) {

@@ -118,7 +118,7 @@ JT_CASE(a_scope_is_one_line_with_its_subnets)
 	put_subnet(&world, "back", "n1", "10.210.0.0/24", true, 2);
 	put_subnet(&world, "back", "n2", "10.210.1.0/24", true, 2);
 	put_subnet(&world, "front", "n1", "10.210.2.0/24", false, 1);
-	rows = report_scopes(&world.view, &world.arena, &n);
+	rows = report_scopes(&world.view, &(struct wire_strs){.n = 0}, &world.arena, &n);
 	JT_EQ(n, 2);
 	JT_STR(rows[0].network, "back");
 	JT_TRUE(rows[0].internal);

@@ -1,4 +1,4 @@
-foreach t : ['answer', 'ask', 'cache', 'outage', 'packet', 'resolvers', 'share', 'unknown', 'zone']
+foreach t : ['answer', 'ask', 'cache', 'neighbours', 'outage', 'packet', 'resolvers', 'share', 'unknown', 'zone']
     test('dnsd ' + t, executable('test_dnsd_' + t, 'test_' + t + '.c',
          dependencies: [dep_dnsd_pure, dep_cmocka]), suite: 'unit')
 endforeach

@@ -282,11 +282,10 @@ JT_CASE(a_container_of_two_networks_reaches_both_elsewhere)
 				      .homes = &home,
 				      .n_homes = 1};
 	static const struct route routes[] = {
-		/* its question, and the answer after conntrack has put the first address back */
+		/* its question; a new connection to its first address is not an answer */
 		{"f1", IP(10, 210, 0, 5), IP(10, 210, 4, 7), false, EVAL_ACCEPTED,
 		 "container of two networks"},
-		{"wg", IP(10, 210, 4, 7), IP(10, 210, 0, 5), false, EVAL_ACCEPTED,
-		 "answer to a container of two networks"},
+		{"wg", IP(10, 210, 4, 7), IP(10, 210, 0, 5), false, EVAL_DROPPED, "another scope"},
 		/* its answer comes in by the bridge of its default route */
 		{"f1", IP(10, 210, 1, 5), IP(10, 210, 4, 7), false, EVAL_ACCEPTED, "same scope"},
 		{"wg", IP(10, 210, 4, 7), IP(10, 210, 1, 5), false, EVAL_ACCEPTED, "same scope"},
@@ -314,7 +313,53 @@ JT_CASE(a_container_of_two_networks_reaches_both_elsewhere)
 		packet = packet_of(back, IP(10, 210, 4, 7), is_ipv6); /* right already */
 		strcpy(packet.out, "wg");
 		JT_EQ(eval_chain(&ruleset, postrouting, &packet).result, EVAL_ACCEPTED);
+		/* the answer, after conntrack has put the first address back */
+		packet = packet_of(IP(10, 210, 4, 7), front, is_ipv6);
+		strcpy(packet.in, "wg");
+		packet.is_known = true;
+		JT_STR(eval_path(&ruleset, &packet, false).rule->comment,
+		       "answer to a container of two networks");
 	}
+}
+
+/* shop-web is in its own network (0) and in the shared one (1). */
+JT_CASE(members_of_a_shared_network_are_one_scope)
+{
+	struct ruleset_subnet subnets[] = {
+		{NET(10, 210, 0, 0, 24), "shop", "front", "n1", "f1"},
+		{NET(10, 210, 1, 0, 24), "shop", "data", "n1", "s1", .shared = "databases"},
+		{NET(10, 210, 2, 0, 24), "db", "net", "n1", "d1", .shared = "databases"},
+		{NET(10, 210, 3, 0, 24), "wiki", "data", "n2", NULL, .shared = "databases"},
+		{NET(10, 210, 4, 0, 24), "zoo", "databases", "n1", "z1"},
+		{NET(10, 210, 5, 0, 24), "blog", "data", "n1", "b1", .shared = "other"},
+	};
+	const uint32_t front = IP(10, 210, 0, 5), data = IP(10, 210, 1, 5);
+	const struct ruleset_home home = {{jaco_netmatch_ip_of_v4(front), cluster_ip6(pool, front),
+					   jaco_netmatch_ip_of_v4(data), cluster_ip6(pool, data)},
+					  4};
+	struct ruleset_input input = {.pool = NET(10, 210, 0, 0, 16),
+				      .prefix = 24,
+				      .subnets = subnets,
+				      .n_subnets = JACO_ARRAY_SIZE(subnets),
+				      .homes = &home,
+				      .n_homes = 1};
+	static const struct route routes[] = {
+		{"d1", IP(10, 210, 2, 7), IP(10, 210, 1, 5), false, EVAL_ACCEPTED, "same scope"},
+		{"wg", IP(10, 210, 3, 7), IP(10, 210, 2, 7), false, EVAL_ACCEPTED, "same scope"},
+		{"f1", IP(10, 210, 0, 5), IP(10, 210, 2, 7), false, EVAL_ACCEPTED,
+		 "container of two networks"},
+		{"f1", IP(10, 210, 0, 6), IP(10, 210, 2, 7), false, EVAL_DROPPED, "another scope"},
+		{"d1", IP(10, 210, 2, 7), IP(10, 210, 0, 5), false, EVAL_DROPPED, "another scope"},
+		{"z1", IP(10, 210, 4, 7), IP(10, 210, 2, 7), false, EVAL_DROPPED, "another scope"},
+		{"b1", IP(10, 210, 5, 7), IP(10, 210, 2, 7), false, EVAL_DROPPED, "another scope"},
+		{"d1", IP(10, 210, 1, 5), IP(10, 210, 3, 7), false, EVAL_DROPPED,
+		 "source is not of this bridge"},
+	};
+	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
+
+	build(&ruleset, input);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(routes); i++)
+		expect(&ruleset, &routes[i]);
 }
 
 JT_CASE(a_rule_nobody_of_us_wrote_is_unknown)
@@ -340,4 +385,5 @@ JT_MAIN(JT_RUN(scopes_are_judged_by_both_addresses), JT_RUN(a_gateway_answers_it
 	JT_RUN(members_inside_the_pool_reach_containers),
 	JT_RUN(a_masked_address_of_another_length_opens_nothing),
 	JT_RUN(a_container_of_two_networks_reaches_both_elsewhere),
+	JT_RUN(members_of_a_shared_network_are_one_scope),
 	JT_RUN(a_rule_nobody_of_us_wrote_is_unknown))

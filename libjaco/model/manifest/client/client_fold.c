@@ -377,29 +377,47 @@ static void join_network(struct jaco_client *client, const struct jaco_yaml_node
 	(void)jaco_yaml_remove(service, "network_mode");
 }
 
-/* An external network in a compose file is nearly always the reverse proxy's; here the ingress
- * takes its place, so the deployment gets a network of its own under that name. */
-static void own_networks(struct jaco_client *client, struct jaco_yaml_node *root)
+static const char *external_name(const struct jaco_yaml_entry *network)
+{
+	const struct jaco_yaml_node *names[] = {
+		jaco_yaml_get(network->value, "name"),
+		jaco_yaml_get(jaco_yaml_get(network->value, "external"), "name")};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++)
+		if (names[i] && names[i]->kind == JACO_YAML_SCALAR && !jaco_read_is_unset(names[i]))
+			return names[i]->text;
+	return network->key;
+}
+
+/* Write every external network as "external: true" with a name, the only form that all versions of
+ * the server accept.  Only the cluster knows whether the network exists. */
+static void name_external_networks(struct jaco_client *client, struct jaco_yaml_node *root)
 {
 	struct jaco_yaml_node *networks = jaco_yaml_get(root, "networks");
+	struct jaco_arena *arena = client->arena;
 
 	for (size_t i = 0; networks && networks->kind == JACO_YAML_MAP && i < networks->n; i++) {
 		struct jaco_yaml_entry *entry = &networks->entries[i];
 		struct jaco_yaml_entry *external = jaco_yaml_entry(entry->value, "external");
+		struct jaco_pos pos;
+		const char *name;
 
 		if (!external || (external->value->kind == JACO_YAML_SCALAR &&
 				  (jaco_str_eq_nocase(external->value->text, "false") ||
 				   jaco_read_is_unset(external->value))))
 			continue;
-		jaco_findings_warn(
-			client->findings, external->pos,
-			jaco_arena_printf(client->arena, "networks.%.63s.external", entry->key),
-			"reach other deployments by a route or a published port",
-			"the deployment gets its own network \"%.63s\": networks outside "
-			"of it are not joined",
-			entry->key);
-		(void)jaco_yaml_remove(entry->value, "external");
-		(void)jaco_yaml_remove(entry->value, "name");
+		pos = external->pos;
+		name = external_name(entry);
+		if (jaco_str_eq(name, "host"))
+			jaco_findings_warn(
+				client->findings, pos,
+				jaco_arena_printf(arena, "networks.%.63s.external", entry->key),
+				"use network_mode: host",
+				"the deployment gets its own network \"%.63s\", not the host's",
+				entry->key);
+		external->value = jaco_yaml_new_text(arena, "true", pos);
+		jaco_yaml_set(arena, entry->value, "name", pos,
+			      jaco_yaml_new_text(arena, name, pos));
 	}
 }
 
@@ -419,7 +437,7 @@ void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root)
 			join_network(client, root, service->value);
 		}
 	}
-	own_networks(client, root);
+	name_external_networks(client, root);
 	fold_blobs(client, root, "configs");
 	fold_blobs(client, root, "secrets");
 	if (services && services->kind == JACO_YAML_MAP)

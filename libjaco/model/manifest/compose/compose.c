@@ -93,7 +93,7 @@ static void fill_external(struct jaco_read *read, const struct jaco_yaml_node *n
 {
 	struct compose_network *net = out;
 
-	read_external(read, node, &net->is_external, &net->external_name);
+	read_external(read, node, &net->n.is_external, &net->n.public_name);
 }
 
 static void fill_driver(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -218,7 +218,8 @@ static const struct jaco_key_row network_rows[] = {
 	{"ipam", JACO_HONOURED, fill_ipam, offsetof(struct network_form, ipam)},
 	{"labels", JACO_HONOURED, jaco_fill_pairs,
 	 offsetof(struct network_form, net.n) + offsetof(struct jaco_network, labels)},
-	{"name", JACO_HONOURED, jaco_fill_text, offsetof(struct network_form, net.external_name)},
+	{"name", JACO_HONOURED, jaco_fill_text,
+	 offsetof(struct network_form, net.n) + offsetof(struct jaco_network, public_name)},
 	{NULL},
 };
 
@@ -227,15 +228,9 @@ static void check_network(struct jaco_read *read, const struct jaco_yaml_entry *
 {
 	const struct compose_network *net = &form->net;
 
-	if (net->is_external && !net->external_name)
-		jaco_read_error(read, entry->pos,
-				"remove external: true to get a network of this deployment, or add "
-				"name: of another deployment's shared network",
-				"external network \"%.60s\" names no shared network", entry->key);
-	else if (net->is_external)
-		jaco_read_warn(read, entry->pos,
-			       "external network \"%.60s\" must be shared by another deployment",
-			       net->external_name);
+	if (net->n.is_external && !net->n.public_name)
+		jaco_read_error(read, entry->pos, "add name: with the name of the shared network",
+				"external network \"%.60s\" has no name", entry->key);
 	if (!form->driver || strcmp(form->driver, "default") == 0)
 		return;
 	if (strcmp(form->driver, "bridge") != 0 && strcmp(form->driver, "overlay") != 0)

@@ -56,8 +56,6 @@ struct compose_service {
 
 struct compose_network {
 	struct jaco_network n;
-	bool is_external;
-	const char *external_name;
 };
 
 /* Top-level config or secret. */

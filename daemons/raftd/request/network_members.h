@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * network_members.h - reads who is in a shared network.
+ *
+ * Membership is stored only in the records of the deployments (network.shared), so a network exists
+ * for as long as one of them names it.  /network/ has a record only after `jaco net create`. */
+#pragma once
+
+#include "daemons/raftd/request/api.h"
+
+struct network_members {
+	uint64_t created;     /* store revision of its record in /network/; 0: it has none */
+	const char *any;      /* one of the member deployments; NULL: there is none */
+	const char *declarer; /* the member that declares it with name:, or NULL */
+	bool is_internal;     /* the declarer says internal: true */
+	bool has_ipv6;        /* some member has IPv6 in it */
+};
+
+/* The members of @name other than the deployment @except, which may be NULL.  Deployments that are
+ * being deleted do not count.  Errors: INTERNAL. */
+int network_members_read(struct raftd *raftd, const char *name, const char *except,
+			 struct jaco_arena *arena, struct network_members *out,
+			 struct jaco_err *err);
+
+/* Does the network exist, apart from the deployment that was left out? */
+bool network_members_exist(const struct network_members *members);
