@@ -325,6 +325,15 @@ static json_t *spec_render_aliases(const json_t *aliases, const char *service)
 	return out;
 }
 
+static void spec_render_shared(const struct stack_file *stack, const json_t *network, json_t *out)
+{
+	const char *owner = import_text(network, "Labels/com.docker.stack.namespace");
+
+	if (!jaco_str_eq(owner, stack->name))
+		json_object_set_new(out, "external", json_true());
+	json_object_set_new(out, "name", json_string(import_text(network, "Name")));
+}
+
 static void spec_render_networks(const struct stack_file *stack, const json_t *spec,
 				 const char *service, json_t *out)
 {
@@ -344,6 +353,8 @@ static void spec_render_networks(const struct stack_file *stack, const json_t *s
 		spec_put(one, "aliases",
 			 spec_render_aliases(json_object_get(item, "Aliases"), service));
 		spec_put(declared, "internal", json_incref(json_object_get(network, "Internal")));
+		if (key == name) /* no prefix: other stacks may use it */
+			spec_render_shared(stack, network, declared);
 		if (*name && !jaco_str_eq(name, "host")) {
 			json_object_set(all, key, one);
 			json_object_set(stack->others, key, declared);

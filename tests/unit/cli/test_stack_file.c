@@ -29,6 +29,9 @@ static char *render(const char *deployment, const char *services)
 {
 	json_t *networks = read_json("[{'Id': 'n1', 'Name': 'shop_default'},"
 				     " {'Id': 'n2', 'Name': 'shop_back', 'Internal': true},"
+				     " {'Id': 'n4', 'Name': 'proxy'},"
+				     " {'Id': 'n5', 'Name': 'data',"
+				     "  'Labels': {'com.docker.stack.namespace': 'shop'}},"
 				     " {'Id': 'n3', 'Name': 'host'}]");
 	json_t *all = read_json("[{}, {}, {}, {}, {}, {}]"), *list = read_json(services);
 	struct stack_file stack = {.name = "shop",
@@ -83,6 +86,16 @@ JT_CASE(service_spec_is_converted_to_compose)
 	      "'networks':{'back':{'internal':true}}}");
 }
 
+JT_CASE(network_without_the_stacks_prefix_is_shared)
+{
+	check("shop",
+	      "[{'Spec': {'Name': 'shop_web', 'TaskTemplate': {'ContainerSpec': {'Image': 'web:1'},"
+	      "   'Networks': [{'Target': 'n4'}, {'Target': 'n5'}]}, 'Mode': {'Global': {}}}}]",
+	      "{'services':{'web':{'image':'web:1','networks':{'proxy':{},'data':{}},"
+	      "'deploy':{'mode':'global'}}},"
+	      "'networks':{'proxy':{'external':true,'name':'proxy'},'data':{'name':'data'}}}");
+}
+
 #define MOUNTS                                                                                     \
 	"[{'Spec': {'Name': 'shop_db', 'TaskTemplate': {'ContainerSpec': {"                        \
 	"'Image': 'db@sha256:0', 'Mounts': ["                                                      \
@@ -125,7 +138,8 @@ JT_CASE(short_name_strips_only_the_exact_stack_prefix)
 	JT_STR(stack_file_short("shop", "shop_"), "shop_");
 }
 
-JT_MAIN(JT_RUN(service_spec_is_converted_to_compose),
+JT_MAIN(JT_RUN(network_without_the_stacks_prefix_is_shared),
+	JT_RUN(service_spec_is_converted_to_compose),
 	JT_RUN(volumes_are_adopted_or_named_explicitly),
 	JT_RUN(start_interval_and_image_subpath_are_imported),
 	JT_RUN(short_name_strips_only_the_exact_stack_prefix))
