@@ -105,6 +105,13 @@ def test_own_name_wins_and_the_qualified_name_is_the_neighbours(three):
     expect_name(server, "web.wiki", *boxes(three, "wiki/web"))
 
 
+def test_a_neighbours_dns_server_forwards_nothing(three):
+    """Else a member whose network is internal would have a way out."""
+    gateway, = (row["gateway"] for row in three.n1.get("get", "subnets") if row["deployment"] == "data")
+    box = boxes(three, "wiki/web")[0]
+    wait_for("the refusal", lambda: "status: REFUSED" in within(box, "dig", "@" + gateway, "outside.test").stdout)
+
+
 def test_private_networks_of_members_stay_private(three):
     (server,), (own,) = boxes(three, "data/db"), boxes(three, "shop/db")
     private = [address for box in boxes(three, "shop/web") + [own] for address in box.both["_default"]]

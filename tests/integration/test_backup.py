@@ -265,6 +265,24 @@ def test_foreign_files_and_changed_contents_are_refused(backup, tmp_path):
     assert got.returncode == 0, got.stderr
 
 
+def test_shared_networks_and_their_members_are_restored(cluster, person, tmp_path):
+    old, path = cluster.grow(1).nodes[0], str(tmp_path / "b.bak")
+    for name in "used", "spare":
+        old.rpc().call("network.create", name=name)
+    old.rpc().call("deploy.apply", jaco=b"deployment: shop\n",
+                   compose=b"{services: {s: {image: 'x:1'}}, networks: {default: {name: used, external: true}}}")
+    person.ok("--socket", old.path(), "backup", "--output", path)
+    made, node = empty_node(tmp_path / "second", "phoenix")
+    assert restore(person, node, path).returncode == 0
+    node.start()
+    try:
+        wait(lambda: node.status().get("is_leader"))
+        rows = json.loads(person.ok("--socket", node.path(), "net", "-o", "json"))
+        assert {row["shared"]: row.get("members", []) for row in rows} == {"used": ["shop"], "spare": []}
+    finally:
+        made.stop()
+
+
 def test_a_refused_restore_leaves_nothing(backup, tmp_path):
     plain, _, person = backup
     made, node = empty_node(tmp_path, "phoenix")

@@ -194,8 +194,8 @@ def test_members_of_a_shared_network_pass_the_engines_isolation_until_one_leaves
                                                  "-c1", "-W1", to, check=False)
                 for to in ("10.210.3.2", six("10.210.3.2"))]
     members = {"/deployment/" + name: {"name": name, "revision": 1, "updated": 1,
-                                       "networks": [{"name": network, "shared": "both"}]}
-               for name, network in (("shop", "web"), ("blog", "default"))}
+                                       field: [{"name": network, "shared": "both"}]}
+               for name, field, network in (("shop", "networks", "web"), ("blog", "former_networks", "default"))}
     rig.n1.raftd.txn(members)
     wait_until(lambda: answers() == [True, True], rig.n1)
     assert '-i jaco-+ -o jaco-+ -m comment --comment "jaco: shared networks" -j ACCEPT' in user_chain(rig.n1)

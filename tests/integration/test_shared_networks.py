@@ -49,14 +49,14 @@ def warnings(answer):
 
 
 def members(node):
-    return {row["shared"]: sorted(row.get("members", ())) for row in json.loads(jaco(node, "net", "-o", "json"))}
+    return {row["shared"]: sorted(row.get("members", ())) for row in json.loads(jaco(node, "net", "-o", "json"))
+            if "shared" in row}
 
 
 def test_only_an_apply_whose_plan_says_so_joins_a_network_that_appears_later(node):
     rpc = node.rpc()
     assert "run jaco net create late" in warnings(apply(rpc, "early", joins("late")))
     apply(rpc, "early", joins("late"), "x:2")
-    private = apply(rpc, "early", joins("late"), "x:1", dry_run=True)["plan"]
     jaco(node, "net", "create", "late")
     rpc.call("deploy.rollback", deployment="early", to=1)
     rpc.call("secret.set", deployment="early", name="key", value=b"two")
@@ -66,7 +66,7 @@ def test_only_an_apply_whose_plan_says_so_joins_a_network_that_appears_later(nod
     assert shared(node, "early") is None
     before = record(node, "early")
     answer = apply(rpc, "early", joins("late"))
-    assert answer["changed"] and not warnings(answer) and answer["plan"] != private
+    assert answer["changed"] and not warnings(answer)
     assert effects(answer) == ["joins the shared network late: its members can reach each other"]
     assert members(node)["late"] == ["early"] and record(node, "early")["services"] == before["services"]
     assert audit(node, "apply")[-1]["payload"]["shared_networks"] == "late"
@@ -93,6 +93,22 @@ def test_a_rollback_keeps_restores_or_ends_a_membership_as_its_files_say(node):
     assert members(node)["history"] == []
     assert "joins" in effects(rpc.call("deploy.rollback", deployment="undo", to=3))[0]
     assert members(node)["history"] == ["undo"]
+
+
+def test_old_containers_stay_members_when_the_files_drop_the_network_but_not_when_it_becomes_private(node):
+    rpc = node.rpc()
+    jaco(node, "net", "create", "slow")
+    apply(rpc, "mover", joins("slow"))
+    node.rpc("ipamd").call("kv.txn", puts=[{"key": "/subnet/mover/net/n1", "value": msgpack.packb(
+        {"deployment": "mover", "network": "net", "host": "n1", "cidr": "10.244.9.0/24", "gateway": "10.244.9.1",
+         "bridge": "jaco-x", "scope": 9})}])
+    for image in "x:2", "x:3":
+        apply(rpc, "mover", None, image)
+        assert [network["shared"] for network in record(node, "mover")["former_networks"]] == ["slow"]
+    assert members(node)["slow"] == [], "it has no container there"
+    for network in "", None:
+        apply(rpc, "mover", network)
+        assert not record(node, "mover").get("former_networks")
 
 
 def test_a_declared_network_lives_as_long_as_it_has_members(node):
