@@ -240,6 +240,22 @@ static void certd_report_explanation(struct pass *pass, const struct plan_domain
 		     0, plan_due(plan));
 }
 
+static void certd_report_unobtainable(struct pass *pass, const char *domain)
+{
+	const char *why = "public authorities issue none for this domain";
+
+	if (!pass->certd->daemon->config.acme_enabled)
+		why = "acme_enabled is off";
+	else if (!pass_find_use(pass, domain)->acme)
+		why = "its deployment has acme: off";
+	certd_report(
+		pass, domain, "waiting",
+		jaco_arena_printf(&pass->arena,
+				  "%s; import one: `jaco cert import %s --cert FILE --key FILE`",
+				  why, domain),
+		0, 0);
+}
+
 /* Report on a domain that certd does not order for; it may still have a certificate. */
 static void certd_check_unmanaged(struct pass *pass, const struct wire_route *route)
 {
@@ -259,6 +275,8 @@ static void certd_check_unmanaged(struct pass *pass, const struct wire_route *ro
 				: "acme_enabled is off; set dashboard.cert and dashboard.key in "
 				  "jacod.yaml",
 			0, 0);
+	else if (pass_find_use(pass, route->domain))
+		certd_report_unobtainable(pass, route->domain);
 }
 
 /* An order in its precheck is outdated if a user made a new request, which must not wait, or if a
@@ -337,7 +355,9 @@ static void certd_end_unwanted(struct pass *pass)
 		const struct jaco_view_entry *entry;
 		const struct wire_customer_domain *customer =
 			jaco_view_getf(pass->view, "/domain/%s/", order->domain);
-		bool is_routed = customer && pass_customer_route(pass, customer);
+		const struct wire_cert_use *use = pass_find_use(pass, order->domain);
+		bool is_routed =
+			(customer && pass_customer_route(pass, customer)) || (use && use->acme);
 		const char *prefix = jaco_arena_printf(&pass->arena, "/route/%s/", order->domain);
 
 		next = TAILQ_NEXT(order, link);
@@ -372,9 +392,9 @@ static void certd_publish(struct pass *pass)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
 }
 
-/* View indexes of the next route and the next customer domain. */
+/* View indexes of the next route and the next customer domain; index of the next use. */
 struct walk {
-	size_t route, customer;
+	size_t route, customer, use;
 };
 
 /* Merge both lists in key order.  A customer domain uses the catch-all route with its own name. */
@@ -403,6 +423,26 @@ static bool certd_next_route(const struct pass *pass, struct walk *walk, struct 
 	return has_route;
 }
 
+/* Merge in the domains that containers mount, as routes.  Each comes before the real routes of its
+ * domain, and replaces them. */
+static bool certd_next_domain(struct pass *pass, struct walk *walk, struct wire_route *out)
+{
+	const struct pass_use *next = walk->use < pass->n_uses ? &pass->uses[walk->use] : NULL;
+	struct walk ahead = *walk;
+	bool has_route = certd_next_route(pass, &ahead, out);
+
+	if (!next || (has_route &&
+		      strcmp(jaco_arena_printf(&pass->arena, "%s/", out->domain), next->key) < 0)) {
+		*walk = ahead;
+		return has_route;
+	}
+	walk->use++;
+	*out = (struct wire_route){.deployment = next->deployment,
+				   .domain = next->use->domain,
+				   .tls = next->use->acme ? JACO_TLS_AUTO : JACO_TLS_OFF};
+	return true;
+}
+
 static void certd_run_pass(struct certd *certd)
 {
 	struct pass pass = {.certd = certd,
@@ -410,18 +450,19 @@ static void certd_run_pass(struct certd *certd)
 			    .arena = JACO_ARENA_INIT,
 			    .now_ms = jaco_time_wall_ms()};
 	struct walk walk = {jaco_view_lower(pass.view, ROUTES),
-			    jaco_view_lower(pass.view, CUSTOMERS)};
+			    jaco_view_lower(pass.view, CUSTOMERS), 0};
 	struct wire_route route;
 	const char *domain = "";
 
 	pass.next_ms = JACO_MIN(pass.now_ms + WAKE_MAX_MS, plan_shift_end(pass.now_ms));
 	certd->n_domains = certd->n_valid = 0;
 	pass_find_hosts(&pass);
+	pass_find_uses(&pass);
 	certd_end_unwanted(&pass);
 	renewals_begin(&certd->renewals);
-	for (; certd_next_route(&pass, &walk, &route); domain = route.domain) {
-		if (strcmp(route.domain, domain) == 0 || route.tls != JACO_TLS_AUTO ||
-		    strcmp(route.domain, "*") == 0)
+	for (; certd_next_domain(&pass, &walk, &route); domain = route.domain) {
+		if (strcmp(route.domain, domain) == 0 || strcmp(route.domain, "*") == 0 ||
+		    (route.tls != JACO_TLS_AUTO && !pass_find_use(&pass, route.domain)))
 			;
 		else if (certd_is_managed(&pass, &route))
 			certd_check_domain(&pass, &route);

@@ -3,6 +3,7 @@
  * pass.c - determines which domains this node is responsible for. */
 #include "daemons/certd/pass.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/certd/plan.h"
@@ -25,6 +26,40 @@ void pass_find_hosts(struct pass *pass)
 						sizeof(*pass->hosts));
 		pass->hosts[pass->n_hosts++] = node->host;
 	}
+}
+
+static int pass_compare_uses(const void *a, const void *b)
+{
+	return strcmp(((const struct pass_use *)a)->key, ((const struct pass_use *)b)->key);
+}
+
+void pass_find_uses(struct pass *pass)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(pass->view, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		for (size_t i = 0; !deployment->deleting && i < deployment->certificates.n; i++) {
+			const struct wire_cert_use *use = &deployment->certificates.v[i];
+
+			pass->uses = jaco_arena_append(&pass->arena, pass->uses, pass->n_uses,
+						       sizeof(*pass->uses));
+			pass->uses[pass->n_uses++] = (struct pass_use){
+				jaco_arena_printf(&pass->arena, "%s/", use->domain),
+				deployment->name, use};
+		}
+	}
+	if (pass->n_uses > 1)
+		qsort(pass->uses, pass->n_uses, sizeof(*pass->uses), pass_compare_uses);
+}
+
+const struct wire_cert_use *pass_find_use(const struct pass *pass, const char *domain)
+{
+	for (size_t i = 0; i < pass->n_uses; i++)
+		if (jaco_str_eq(pass->uses[i].use->domain, domain))
+			return pass->uses[i].use;
+	return NULL;
 }
 
 bool pass_is_mine(const struct pass *pass, const char *domain)
@@ -61,5 +96,5 @@ bool pass_is_routed(const struct pass *pass, const char *domain)
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/route/%s/", domain);
 	return jaco_view_below(pass->view, jaco_view_lower(pass->view, prefix), prefix) ||
-	       (customer && pass_customer_route(pass, customer));
+	       (customer && pass_customer_route(pass, customer)) || pass_find_use(pass, domain);
 }

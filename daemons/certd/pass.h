@@ -6,6 +6,13 @@
 
 #include "daemons/certd/certd.h"
 
+/* A domain whose certificate containers mount; it needs no route. */
+struct pass_use {
+	const char *key; /* "<domain>/", which sorts like the keys of routes */
+	const char *deployment;
+	const struct wire_cert_use *use;
+};
+
 struct pass {
 	struct certd *certd;
 	const struct jaco_view *view;
@@ -14,11 +21,17 @@ struct pass {
 	size_t n_started;
 	const char **hosts; /* nodes with a live certd */
 	size_t n_hosts;
+	struct pass_use *uses; /* sorted by key */
+	size_t n_uses;
 	struct wire_obs_certs report;
 };
 
 /* List the nodes with a live certd; domains are distributed among them. */
 void pass_find_hosts(struct pass *pass);
+
+/* Fill in @pass->uses; pass_find_use() returns one of them, or NULL. */
+void pass_find_uses(struct pass *pass);
+const struct wire_cert_use *pass_find_use(const struct pass *pass, const char *domain);
 
 /* Is @domain assigned to this node?  Also true while this node holds its lease, even from before a
  * restart of certd, because other nodes leave it alone then. */

@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/access/audit.h"
 #include "daemons/raftd/api/dashboard.h"
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/link/raftmsg.h"
@@ -27,6 +28,9 @@ static void follow_on_change(void *ctx, const struct machine_change *change)
 	raftd->meta_changed |=
 		change->key.n == 13 && memcmp(change->key.data, "/cluster/meta", 13) == 0;
 	raftd->remote.tokens_changed |= kv_bytes_start(change->key, KV_TEXT("/token/"));
+	if (kv_bytes_start(change->key, KV_TEXT("/cert/")) ||
+	    kv_bytes_start(change->key, KV_TEXT(CERTIFICATE_MARKER)))
+		certificate_review(raftd);
 }
 
 /* A raft group becomes a cluster once /cluster/meta exists. */
@@ -109,6 +113,7 @@ static void follow_on_leadership(void *ctx)
 		jaco_log_notice("leads", KV_INT(term, status.term));
 	api_tell_leadership(raftd);
 	dashboard_review(raftd);
+	certificate_review(raftd);
 	follow_members(raftd); /* the configuration may have changed */
 	submit_pump(&raftd->submits);
 	member_poke(raftd);

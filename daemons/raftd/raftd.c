@@ -16,6 +16,7 @@
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/leave.h"
 #include "daemons/raftd/cluster/recover.h"
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/refresh.h"
 #include "daemons/raftd/follow.h"
@@ -175,6 +176,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	audit_init(raftd);
 	dashboard_init(raftd);
 	refresh_init(raftd);
+	certificate_init(raftd);
 	raftd->spread = spread_new(&raftd->node, &raftd->link);
 	raftd->relay = relay_new(&raftd->node, &raftd->link, raftd->spread);
 	raftd->daemon_health =
@@ -245,6 +247,7 @@ void raftd_close(struct raftd *raftd)
 	audit_fini(raftd);
 	jaco_timer_fini(&raftd->dashboard.timer);
 	jaco_timer_fini(&raftd->refresh);
+	jaco_timer_fini(&raftd->certificates);
 	while ((reader = TAILQ_FIRST(&raftd->leader_readers))) {
 		TAILQ_REMOVE(&raftd->leader_readers, reader, link);
 		jaco_free(reader);

@@ -66,9 +66,10 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	case JACO_REPLICA_PULLING:
 		return GATE_WAITING;
 	case JACO_REPLICA_PENDING:
-		/* it may not start before an older one has stopped, or without its data */
+		/* it may not start before an older one has stopped, or without its files */
 		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0 ||
-		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0)
+		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0 ||
+		    strcmp(observed->code, JACO_REPLICA_CERTIFICATE_MISSING) == 0)
 			return GATE_WAITING;
 		if (replica->phase == WORLD_PREPARING &&
 		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)

@@ -24,6 +24,7 @@
 #define JACO_SERVICES_MAX           500
 #define JACO_REPLICAS_MAX           10000
 #define JACO_ROUTES_PER_DEPLOYMENT  200
+#define JACO_CERTIFICATES_MAX       16 /* domains that a deployment mounts */
 #define JACO_NETWORKS_PER_SERVICE   32
 #define JACO_PORTS_PER_SERVICE      256
 #define JACO_DNS_PER_SERVICE        16

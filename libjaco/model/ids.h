@@ -65,6 +65,10 @@ bool jaco_engine_name_render(char out[static JACO_ENGINE_NAME_BYTES], const char
 /* Why a backup was not made. */
 #define JACO_RUN_DATA_MISSING "its data is missing, so it is not backed up"
 
+/* The code of a replica that mounts a certificate that does not exist yet; waits_for names the
+ * domain. */
+#define JACO_REPLICA_CERTIFICATE_MISSING "certificate_missing"
+
 /* Code of a replica that has all but its turn: image, network and container are there. */
 #define JACO_REPLICA_PREPARED "prepared"
 

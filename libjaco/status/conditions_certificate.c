@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/status/conditions.h"
+#include "libjaco/wire/records.h"
 
 #define ORDER_MS     (60 * 60 * 1000)
 #define FILE_WARN_MS (UINT64_C(14) * 24 * 60 * 60 * 1000) /* or a tenth of its lifetime, if less */
@@ -25,6 +26,23 @@ static const struct wire_route *certificate_find_route(const struct jaco_conditi
 			return route;
 	}
 	return NULL;
+}
+
+/* Does a visible deployment route @domain, or mount its certificate? */
+static bool certificate_is_wanted(const struct jaco_conditions *list, const char *domain,
+				  const char *deployment)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
+		const struct wire_deployment *one = entry->msg;
+
+		if (jaco_records_cert_use(one, domain) &&
+		    (!deployment || jaco_str_eq(one->name, deployment)) &&
+		    jaco_conditions_item_is_visible(list->facts, one->name))
+			return true;
+	}
+	return certificate_find_route(list, domain, deployment);
 }
 
 /* If the domain has a certificate, clients notice when it expires, not that renewal failed. */
@@ -116,7 +134,7 @@ void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *d
 			jaco_conditions_item_topic(list->view, host, "ingress");
 
 		for (size_t i = 0; certs && i < certs->waiting.n; i++)
-			if (certificate_find_route(list, certs->waiting.v[i].domain, deployment))
+			if (certificate_is_wanted(list, certs->waiting.v[i].domain, deployment))
 				certificate_check_order(list, &certs->waiting.v[i]);
 		for (size_t i = 0; ingress && i < ingress->files.n; i++)
 			certificate_check_file(list, host, &ingress->files.v[i], deployment);

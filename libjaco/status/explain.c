@@ -8,6 +8,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
 
 struct query {
 	const struct jaco_view *view;
@@ -212,7 +213,17 @@ static bool explain_as_cert(const struct query *q, struct jaco_err *err)
 {
 	struct chain chain = chain_begin(q->view, q->facts, q->arena);
 	const struct wire_route *route = explain_find_route(q);
+	struct wire_route mounted = {.domain = q->name, .tls = JACO_TLS_AUTO};
+	const struct jaco_view_entry *entry;
 
+	JACO_VIEW_FOREACH(q->view, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		if (!jaco_records_cert_use(deployment, q->name))
+			continue;
+		mounted.deployment = deployment->name;
+		route = &mounted;
+	}
 	if (route)
 		*q->out = explain_cert(&chain, route->domain, route);
 	return route != NULL;

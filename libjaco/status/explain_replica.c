@@ -8,6 +8,7 @@
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/imageref.h"
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
@@ -158,7 +159,9 @@ static const char *chain_replica_cause(struct chain *chain, const struct wire_re
 {
 	const struct wire_replica *replica = chain_find_replica(chain, row);
 
-	if (chain_missing_data(chain, row))
+	if (chain_missing_data(chain, row) ||
+	    (jaco_str_eq(row->code, JACO_REPLICA_CERTIFICATE_MISSING) &&
+	     chain_cert(chain, row->waits_for)))
 		return NULL;
 	if (jaco_str_eq(row->code, "no_eligible_node") ||
 	    jaco_str_eq(row->code, "cannot_satisfy_host_placement")) {

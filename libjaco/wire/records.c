@@ -279,6 +279,19 @@ static struct wire_job *to_job(const struct jaco_manifest *manifest,
 	return out;
 }
 
+static void set_restarts_for(struct wire_service *out, const struct jaco_manifest *manifest,
+			     const struct jaco_service *service, struct jaco_arena *arena)
+{
+	struct wire_strs *domains = &out->restarts_for;
+
+	if (manifest->certificates.n == 0 || service->reload_signal || service->job)
+		return;
+	domains->v = jaco_arena_alloc_n(arena, manifest->certificates.n, sizeof(*domains->v));
+	for (size_t i = 0; i < service->n_files; i++)
+		if (service->files[i].domain && !wire_strs_has(domains, service->files[i].domain))
+			domains->v[domains->n++] = service->files[i].domain;
+}
+
 static void set_service(struct wire_service *out, const struct jaco_manifest *manifest,
 			const struct jaco_service *service, struct jaco_arena *arena)
 {
@@ -305,6 +318,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .job = to_job(manifest, service, arena)};
 	JACO_SET(out, service, max_restarts, to_max_restarts(service));
 	set_volumes(out, service, arena);
+	set_restarts_for(out, manifest, service, arena);
 	out->constraints.v =
 		jaco_arena_alloc_n(arena, service->n_constraints + 1, sizeof(*out->constraints.v));
 	for (size_t i = 0; i < service->n_constraints; i++)
@@ -349,6 +363,32 @@ static struct wire_network to_network(const struct jaco_network *network, struct
 	return out;
 }
 
+static void set_certificates(struct wire_deployment *out, const struct jaco_manifest *manifest,
+			     struct jaco_arena *arena)
+{
+	out->certificates.v = jaco_arena_alloc_n(arena, manifest->certificates.n + 1,
+						 sizeof(*out->certificates.v));
+	for (size_t i = 0; i < manifest->certificates.n; i++) {
+		struct wire_cert_use *use = &out->certificates.v[out->certificates.n++];
+
+		*use = (struct wire_cert_use){.domain = manifest->certificates.items[i],
+					      .acme = manifest->acme};
+		for (size_t k = 0; k < manifest->n_routes; k++)
+			use->acme |= manifest->routes[k].tls == JACO_TLS_AUTO &&
+				     jaco_str_eq(manifest->routes[k].domain, use->domain);
+	}
+}
+
+const struct wire_cert_use *jaco_records_cert_use(const struct wire_deployment *deployment,
+						  const char *domain)
+{
+	for (size_t i = 0; deployment && !deployment->deleting && i < deployment->certificates.n;
+	     i++)
+		if (jaco_str_eq(deployment->certificates.v[i].domain, domain))
+			return &deployment->certificates.v[i];
+	return NULL;
+}
+
 struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *manifest,
 						struct jaco_arena *arena)
 {
@@ -359,6 +399,7 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 	out->name = manifest->deployment;
 	out->acme_email = manifest->acme_email;
 	out->preview_of = manifest->preview_of;
+	set_certificates(out, manifest, arena);
 	out->services.v =
 		jaco_arena_alloc_n(arena, manifest->n_services + 1, sizeof(*out->services.v));
 	/* cycles were refused at load, so every round places at least one */

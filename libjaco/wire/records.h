@@ -47,6 +47,11 @@ struct wire_tcproute *jaco_records_tcproute(const struct jaco_published *publish
 /* Owner of the route to the dashboard (jacod.yaml); no deployment can have this name. */
 #define JACO_RECORDS_DASHBOARD "jaco dashboard"
 
+/* How @deployment uses the certificate of @domain.  NULL: it does not mount it, is being deleted,
+ * or is NULL. */
+const struct wire_cert_use *jaco_records_cert_use(const struct wire_deployment *deployment,
+						  const char *domain);
+
 /* "/route/<domain><path>"; from @arena, like the keys below. */
 const char *jaco_records_route_key(const char *domain, const char *path, struct jaco_arena *arena);
 

@@ -11,6 +11,7 @@
 
 #include <openssl/evp.h>
 
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -23,8 +24,8 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/txtproof.h"
+#include "libjaco/wire/records.h"
 
-#define CERT_KEYS "jaco certificates" /* label for jaco_seal_derive() */
 #define PREFIX    "/cert/"
 #define NODES     "/obs/node/"
 #define ITEMS_MAX JACO_REPLICAS_MAX
@@ -185,6 +186,23 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 
 /* --- renewal and import --- */
 
+/* Find the deployment that mounts the certificate of @domain.  Returns 1, or 0 if there is none. */
+static int cert_find_user(struct raftd *raftd, const char *domain, struct jaco_arena *arena,
+			  struct wire_deployment *out, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment deployment;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
+				arena, &deployment, NULL, err)) > 0)
+		if (jaco_records_cert_use(&deployment, domain)) {
+			*out = deployment;
+			break;
+		}
+	return rc;
+}
+
 static int cert_check_route(struct raftd *raftd, const char *domain, struct jaco_arena *arena,
 			    struct jaco_err *err)
 {
@@ -192,9 +210,16 @@ static int cert_check_route(struct raftd *raftd, const char *domain, struct jaco
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_route route = {.tls = JACO_TLS_AUTO};
 	struct wire_customer_domain customer;
-	int rc = store_next(&raftd->node.store, prefix, key, &wire_route_desc, arena, &route, NULL,
-			    err);
+	struct wire_deployment user;
+	int rc = cert_find_user(raftd, domain, arena, &user, err);
 
+	if (rc > 0 && !jaco_records_cert_use(&user, domain)->acme)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s has acme: off, so JACO does not renew its certificates",
+				    user.name);
+	if (rc == 0)
+		rc = store_next(&raftd->node.store, prefix, key, &wire_route_desc, arena, &route,
+				NULL, err);
 	if (rc == 0) /* a customer domain, served by the catch-all route */
 		rc = store_get(&raftd->node.store, jaco_arena_printf(arena, "/domain/%s/", domain),
 			       &wire_customer_domain_desc, arena, &customer, NULL, err);
@@ -271,7 +296,7 @@ static int cert_seal_key(struct raftd *raftd, const char *name, const struct wir
 	uint8_t key[JACO_SEAL_KEY_BYTES];
 	int rc;
 
-	jaco_seal_derive(raftd->seal_key, CERT_KEYS, key);
+	jaco_seal_derive(raftd->seal_key, CERTIFICATE_KEYS, key);
 	rc = jaco_seal_close(key, name, pem->data, pem->n, out, err);
 	jaco_wipe(key, sizeof(key));
 	return rc;
@@ -344,6 +369,8 @@ static int cert_find_contact(struct txt_query *r, struct jaco_err *err)
 		rc = store_get(&r->raftd->node.store,
 			       jaco_keys_deployment(r->arena, route.deployment),
 			       &wire_deployment_desc, r->arena, &deployment, NULL, err);
+	else if (rc == 0)
+		rc = cert_find_user(r->raftd, r->domain, r->arena, &deployment, err);
 	r->contact = deployment.acme_email ? deployment.acme_email
 					   : r->raftd->node.daemon->config.acme_email;
 	return rc;
@@ -500,7 +527,7 @@ int raftd_on_seal_keys(struct raftd *raftd, struct jaco_call *call, const struct
 	uint8_t cert[JACO_SEAL_KEY_BYTES], acme[JACO_SEAL_KEY_BYTES];
 	struct wire_seal_keys keys = {.cert = {cert, sizeof(cert)}};
 
-	jaco_seal_derive(raftd->seal_key, CERT_KEYS, cert);
+	jaco_seal_derive(raftd->seal_key, CERTIFICATE_KEYS, cert);
 	jaco_seal_derive(raftd->seal_key, "jaco acme accounts", acme);
 	if (call->role == ROLE_CERTD)
 		JACO_SET(&keys, seal_keys, acme, ((struct wire_bin){acme, sizeof(acme)}));

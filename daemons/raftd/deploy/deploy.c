@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/deploy/facts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/followed.h"
@@ -155,6 +156,15 @@ static int check_previews(struct apply *apply, struct jaco_err *err)
 	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 			    "%s already has %d previews. To delete the oldest, run: jaco delete %s",
 			    manifest->preview_of, PREVIEWS_MAX, oldest.name);
+}
+
+static int check_certificates(struct apply *apply, struct jaco_err *err)
+{
+	if (certificate_admit(apply->raftd, apply->call, apply->manifest, &apply->old,
+			      &apply->findings, err) == 0)
+		return 0;
+	add_findings(&apply->findings, err);
+	return -(int)err->code;
 }
 
 /* With open secrets, which are shorter. */
@@ -652,6 +662,7 @@ static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_
 		return -(int)err->code;
 	sharing_put(&apply->sharing, deployment, &txn);
 	answer->revision = deployment->revision;
+	certificate_put(&txn, deployment, &apply->old);
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
 	put_revision(&txn, apply, deployment);
 	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
@@ -722,7 +733,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
 	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
 	    keep_volumes(apply, own, err) < 0 || check_size(apply, err) < 0 ||
-	    check_previews(apply, err) < 0 ||
+	    check_previews(apply, err) < 0 || check_certificates(apply, err) < 0 ||
 	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
 	    seal_secrets(apply, err) < 0 || share_networks(apply, err) < 0 ||
 	    /* what was in force before may come back, whoever has joined or stayed old since */

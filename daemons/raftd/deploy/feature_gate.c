@@ -66,6 +66,7 @@ static const struct {
 	{ability_checked_elsewhere, "former addresses"},
 	{ability_checked_elsewhere, "user of a job, idle of a dependency"},
 	{ability_checked_elsewhere, ABILITY_NETWORKS},
+	{ability_checked_elsewhere, "certificates"},
 };
 
 uint32_t ability_count(void)

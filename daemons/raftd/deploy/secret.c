@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
@@ -318,7 +319,7 @@ int secret_keep(const uint8_t key[static JACO_SEAL_KEY_BYTES], const char *deplo
 static bool secret_is_used(const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->n_files; i++)
-		if (service->files[i].is_secret)
+		if (service->files[i].is_secret && !service->files[i].domain)
 			return true;
 	return false;
 }
@@ -512,6 +513,8 @@ int raftd_on_deploy_secrets(struct raftd *raftd, struct jaco_call *call,
 	service = jaco_manifest_service(manifest, req->service);
 	if (service)
 		secret_list(service, call->arena, &secrets);
+	if (service && certificate_list(raftd, call, manifest, service, &secrets, err) < 0)
+		return jaco_err_pass(err);
 	jaco_call_reply(call, raftd_deploy_secrets, &secrets);
 	return 0;
 }

@@ -75,6 +75,7 @@ struct plan_facts {
 	const char *owner; /* its namespaces are those of this service, which does not run here */
 	bool is_left;      /* they ended: the owner was started again since */
 	const char *lost_network; /* it should be in, and is not */
+	const char *missing_certificate; /* a domain; NULL: none */
 	bool has_new_secrets;     /* it is to get them while it runs */
 
 	bool has_container;

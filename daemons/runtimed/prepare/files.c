@@ -15,8 +15,10 @@
 #include "daemons/runtimed/prepare/namespace.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/wire/records.h"
 
 #define HOST_RESOLV_MAX     (64u << 10)
 #define SECRETS_DEADLINE_MS 10000
@@ -215,6 +217,31 @@ int files_write(const struct slot *slot, struct jaco_err *err)
 
 /* --- sealed secrets --- */
 
+static bool files_is_fetched(const struct jaco_file *file)
+{
+	return file->sealed || file->domain;
+}
+
+/* The digest of the current certificate of @domain; NULL: there is none. */
+static const char *files_find_certificate(const struct slot *slot, const char *domain)
+{
+	const struct wire_cert_use *use = jaco_records_cert_use(
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment), domain);
+
+	return use ? use->digest : NULL;
+}
+
+const char *files_missing_certificate(const struct slot *slot)
+{
+	for (size_t i = 0; !slot->spec->manifest->preview_of && i < slot->service->n_files; i++) {
+		const char *domain = slot->service->files[i].domain;
+
+		if (domain && !files_find_certificate(slot, domain))
+			return domain;
+	}
+	return NULL;
+}
+
 bool files_need_secrets(const struct slot *slot, bool is_new)
 {
 	char dir[FILES_DIR_BYTES], path[FILES_PATH_BYTES];
@@ -222,27 +249,39 @@ bool files_need_secrets(const struct slot *slot, bool is_new)
 	files_dir(slot, dir);
 	for (size_t i = 0; slot->service && i < slot->service->n_files; i++) {
 		jaco_str_format(path, sizeof(path), "%s/%zu", dir, i);
-		if (slot->service->files[i].sealed && (is_new || access(path, F_OK) < 0))
+		if (files_is_fetched(&slot->service->files[i]) &&
+		    (is_new || access(path, F_OK) < 0))
 			return true;
 	}
 	return false;
 }
 
-/* Compute the path of the digest file, and the digest of the desired secrets. */
-static void files_digest_secrets(const struct slot *slot, char out_path[static FILES_PATH_BYTES],
-				 char out_digest[static JACO_SHA256_TEXT_BYTES])
+static void files_digest_path(const struct slot *slot, char out_path[static FILES_PATH_BYTES])
 {
-	jaco_auto(jaco_buf) struct jaco_buf all = JACO_BUF_INIT;
 	char dir[FILES_DIR_BYTES];
 
 	files_dir(slot, dir);
 	jaco_str_format(out_path, FILES_PATH_BYTES, "%s/secrets", dir);
-	for (size_t i = 0; i < slot->service->n_files; i++)
-		if (slot->service->files[i].sealed)
-			jaco_buf_printf(&all, "%s\n", slot->service->files[i].sealed);
+}
+
+/* Compute the digest of the desired secrets and certificates. */
+static void files_digest_secrets(const struct slot *slot,
+				 char out_digest[static JACO_SHA256_TEXT_BYTES])
+{
+	jaco_auto(jaco_buf) struct jaco_buf all = JACO_BUF_INIT;
+
+	for (size_t i = 0; i < slot->service->n_files; i++) {
+		const struct jaco_file *file = &slot->service->files[i];
+		const char *text =
+			file->domain ? files_find_certificate(slot, file->domain) : file->sealed;
+
+		if (text)
+			jaco_buf_printf(&all, "%s\n", text);
+	}
 	jaco_sha256_text(all.data, all.n, out_digest);
 }
 
+/* Secrets change with the replica's revision, and certificates with the deployment's record. */
 bool files_have_new_secrets(struct slot *slot)
 {
 	jaco_auto(jaco_buf) struct jaco_buf known = JACO_BUF_INIT;
@@ -250,24 +289,49 @@ bool files_have_new_secrets(struct slot *slot)
 	struct jaco_err absent = JACO_ERR_INIT;
 
 	if (!slot->service || !slot->service->reload_signal || slot->is_once ||
-	    slot->secrets_of == slot->revision || !files_need_secrets(slot, true))
+	    (slot->secrets_of == slot->revision && slot->secrets_at == slot->asked_at) ||
+	    !files_need_secrets(slot, true) || files_missing_certificate(slot))
 		return false;
-	files_digest_secrets(slot, path, digest);
+	files_digest_path(slot, path);
+	files_digest_secrets(slot, digest);
 	(void)jaco_fs_read(path, sizeof(digest), &known, &absent);
 	if (!jaco_str_eq(jaco_buf_str(&known), digest))
 		return true;
 	slot->secrets_of = slot->revision;
+	slot->secrets_at = slot->asked_at;
 	return false;
 }
 
 int files_save_digest(const struct slot *slot, struct jaco_err *err)
 {
-	char path[FILES_PATH_BYTES], digest[JACO_SHA256_TEXT_BYTES];
+	char path[FILES_PATH_BYTES];
 
 	if (!slot->service || !slot->service->reload_signal)
 		return 0;
-	files_digest_secrets(slot, path, digest);
-	return files_replace(path, digest, strlen(digest), 0600, getuid(), getgid(), err);
+	files_digest_path(slot, path);
+	return files_replace(path, slot->secrets_fetched, strlen(slot->secrets_fetched), 0600,
+			     getuid(), getgid(), err);
+}
+
+static bool files_find_content(const struct wire_secrets *secrets, const struct jaco_file *file,
+			       struct wire_bin *out)
+{
+	for (size_t i = 0; file->domain && i < secrets->certificates.n; i++) {
+		const struct wire_certificate *one = &secrets->certificates.v[i];
+
+		if (!jaco_str_eq(one->domain, file->domain))
+			continue;
+		*out = jaco_str_eq(file->name, JACO_FILE_KEY)
+			       ? one->key
+			       : (struct wire_bin){one->chain, strlen(one->chain)};
+		return true;
+	}
+	for (size_t i = 0; !file->domain && i < secrets->items.n; i++)
+		if (jaco_str_eq(secrets->items.v[i].name, file->name)) {
+			*out = secrets->items.v[i].content;
+			return true;
+		}
+	return false;
 }
 
 static int files_write_secrets(const struct slot *slot, const struct wire_secrets *secrets,
@@ -280,17 +344,14 @@ static int files_write_secrets(const struct slot *slot, const struct wire_secret
 		return -(int)err->code;
 	for (size_t i = 0; i < slot->service->n_files; i++) {
 		const struct jaco_file *file = &slot->service->files[i];
-		size_t k = 0;
+		struct wire_bin content;
 
-		if (!file->sealed)
+		if (!files_is_fetched(file))
 			continue;
-		while (k < secrets->items.n && !jaco_str_eq(secrets->items.v[k].name, file->name))
-			k++;
-		if (k == secrets->items.n)
+		if (!files_find_content(secrets, file, &content))
 			return jaco_err_set(err, JACO_UNAVAILABLE, "raftd has no secret %.63s",
 					    file->name);
-		if (files_write_entry(slot, dir, i, secrets->items.v[k].content.data,
-				      secrets->items.v[k].content.n, err) < 0)
+		if (files_write_entry(slot, dir, i, content.data, content.n, err) < 0)
 			return -(int)err->code;
 	}
 	/* a reload counts only once the signal has been sent */
@@ -318,6 +379,8 @@ void files_fetch_secrets(struct slot *slot,
 					   .revision = slot->spec->revision,
 					   .service = slot->service_name};
 
+	/* not when the reply arrives: a certificate may be renewed in between */
+	files_digest_secrets(slot, slot->secrets_fetched);
 	slot->prepared = then;
 	slot->rpc = jaco_client_call(&slot->rt->daemon->raftd, &wire_raftd_deploy_secrets, &query,
 				     SECRETS_DEADLINE_MS, files_on_secrets, slot);

@@ -31,6 +31,10 @@ bool files_resolv(const struct slot *slot, char out_path[static FILES_PATH_BYTES
  * Errors: INTERNAL with sys_errno. */
 int files_write(const struct slot *slot, struct jaco_err *err);
 
+/* A domain whose certificate @slot mounts and the cluster does not have; NULL: none.  @slot must
+ * have a service.  Below, certificates count as secrets. */
+const char *files_missing_certificate(const struct slot *slot);
+
 /* True if secrets must be fetched from raftd: for a new container, or for an existing one after a
  * reboot has emptied the directory. */
 bool files_need_secrets(const struct slot *slot, bool is_new);

@@ -373,6 +373,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 			       net_is_coming(rt, slot->deployment, &slot->leases[0]);
 	f->lost_network = slot_lost_network(slot);
 	f->has_new_secrets = slot->intent == PLAN_RUN && files_have_new_secrets(slot);
+	f->missing_certificate = slot->is_once ? NULL : files_missing_certificate(slot);
 	f->is_zero_final = slot_is_zero_final(slot);
 	f->restart_budget = jaco_service_restart_budget(service);
 	f->gate_revision =

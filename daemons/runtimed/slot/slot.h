@@ -8,6 +8,7 @@
 #include "daemons/runtimed/decide/plan.h"
 #include "daemons/runtimed/decide/last_output.h"
 #include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/digest.h"
 #include "libjaco/io/life.h"
 
 struct diagnose;
@@ -92,6 +93,8 @@ struct slot {
 	bool is_filling;   /* one-off container that mounts only new volumes, or none */
 	uint64_t revision;
 	uint64_t secrets_of; /* revision of its secrets, prepare/files.h; 0: unknown */
+	uint64_t secrets_at; /* asked_at when they were last found to be current */
+	char secrets_fetched[JACO_SHA256_TEXT_BYTES]; /* their digest at the last request */
 	uint64_t asked_at;   /* store revision of the last change to the deployment */
 	char spec_hash[JACO_HASH_MAX + 1];
 	char image[JACO_IMAGE_MAX + 1];

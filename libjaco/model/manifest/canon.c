@@ -128,7 +128,9 @@ static void add_files(struct canon *canon, const struct jaco_service *s)
 		add(canon, joined(canon, "files", file->target),
 		    jaco_arena_printf(canon->arena, "%s%s %s:%s %o %s",
 				      file->is_secret ? "secret " : "config ",
-				      file->is_external ? file->engine_name : "",
+				      file->domain        ? file->domain
+				      : file->is_external ? file->engine_name
+							  : "",
 				      file->uid ? file->uid : "0", file->gid ? file->gid : "0",
 				      file->mode, digest));
 	}

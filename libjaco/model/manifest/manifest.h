@@ -135,6 +135,7 @@ struct jaco_manifest {
 	struct jaco_route *routes; /* sorted by domain, path */
 	size_t n_routes;
 	struct jaco_pairs error_pages; /* by file name, "404.html" */
+	struct jaco_strings certificates; /* domains that services mount; none in a preview */
 	struct jaco_network *networks; /* all that some service uses, sorted by name */
 	size_t n_networks;
 	struct jaco_volume *volumes; /* all declared, sorted by name */

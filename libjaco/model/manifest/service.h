@@ -215,9 +215,12 @@ struct jaco_file {
 	const uint8_t *content;  /* literal bytes once folded by the client; NULL when external */
 	size_t content_bytes;
 	const char *sealed;    /* a secret as it is stored: raftd has the content */
+	const char *domain;    /* of a certificate, which raftd has; name is one of the two below */
 	const char *host_path; /* file: not folded yet (client side only); NULL afterwards */
 	struct jaco_pos pos;
 };
+#define JACO_FILE_CHAIN "fullchain.pem"
+#define JACO_FILE_KEY   "privkey.pem"
 
 /* A command run in the container, once it has started or before it stops. */
 struct jaco_hook {

@@ -20,7 +20,7 @@ struct file_use {
 };
 
 /* The engine takes numbers; a name is known to the image alone. */
-static void fill_owner(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+void jaco_compose_fill_owner(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
 	const char **text = out;
 	uint64_t number;
@@ -35,11 +35,11 @@ static void fill_owner(struct jaco_read *read, const struct jaco_yaml_node *node
 }
 
 static const struct jaco_key_row file_rows[] = {
-	{"gid", JACO_HONOURED, fill_owner, offsetof(struct file_use, gid)},
+	{"gid", JACO_HONOURED, jaco_compose_fill_owner, offsetof(struct file_use, gid)},
 	{"mode", JACO_HONOURED, jaco_compose_fill_mode, offsetof(struct file_use, mode)},
 	{"source", JACO_HONOURED, jaco_fill_text, offsetof(struct file_use, source)},
 	{"target", JACO_HONOURED, jaco_fill_text, offsetof(struct file_use, target)},
-	{"uid", JACO_HONOURED, fill_owner, offsetof(struct file_use, uid)},
+	{"uid", JACO_HONOURED, jaco_compose_fill_owner, offsetof(struct file_use, uid)},
 	{NULL},
 };
 

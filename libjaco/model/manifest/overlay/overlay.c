@@ -185,6 +185,7 @@ static void fill_idle(struct jaco_read *read, const struct jaco_yaml_node *node,
 }
 
 const struct jaco_key_row jaco_overlay_service_rows[] = {
+	{"certificates", JACO_HONOURED, jaco_overlay_fill_certificates, .since = 22},
 	{"constraints", JACO_HONOURED, fill_constraints},
 	{"failover", JACO_HONOURED, fill_failover},
 	{"follow_tag", JACO_HONOURED, fill_follow, .since = 11},

@@ -31,6 +31,8 @@ struct overlay_service {
 	bool is_single;
 	bool proxy_protocol;
 	const char *reload_signal;
+	struct jaco_file *certificates; /* the target of each is its directory */
+	size_t n_certificates;
 	int64_t sleep_ms; /* idle; 0: not written */
 	struct jaco_pos sleep_pos;
 	int64_t follow_ms; /* 0: not written */
@@ -95,7 +97,8 @@ const char *jaco_misplaced_in_overlay(struct jaco_read *read, const struct jaco_
 const char *jaco_misplaced_in_compose(struct jaco_read *read, const struct jaco_yaml_entry *entry);
 
 /* Keys of the overlay that have files of their own (overlay_route.c, overlay_job.c,
- * overlay_backup.c). */
+ * overlay_backup.c, overlay_certificate.c). */
+jaco_fill_fn jaco_overlay_fill_certificates;
 jaco_fill_fn jaco_overlay_fill_routes;
 jaco_fill_fn jaco_overlay_fill_jobs;
 jaco_fill_fn jaco_overlay_fill_backup;

@@ -68,6 +68,10 @@ void jaco_resolve_shared(struct resolve *resolve, struct compose_service *servic
 /* ipv4_address of one service, once its number of replicas is known (resolve_address.c). */
 void jaco_resolve_addresses(struct resolve *resolve, struct jaco_service *s);
 
+/* certificates: of one service, after its other files (resolve_certificate.c). */
+void jaco_resolve_certificates(struct resolve *resolve, struct jaco_service *s,
+			       const struct overlay_service *overlay);
+
 /* dns: of one service, once its network mode is known (compose_dns.c). */
 void jaco_resolve_dns(struct resolve *resolve, struct compose_service *service);
 

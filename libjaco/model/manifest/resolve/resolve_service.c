@@ -524,6 +524,7 @@ void jaco_resolve_service(struct resolve *resolve, struct compose_service *servi
 	resolve_constraints(resolve, s, overlay);
 	resolve_mounts(resolve, s);
 	resolve_files(resolve, s);
+	jaco_resolve_certificates(resolve, s, overlay);
 	jaco_resolve_addresses(resolve, s);
 	jaco_resolve_dns(resolve, service);
 	s->is_single = overlay && overlay->is_single;

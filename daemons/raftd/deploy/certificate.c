@@ -1,0 +1,331 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/certificate.h"
+
+#include <string.h>
+
+#include "daemons/raftd/link/identity.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/digest.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/name.h"
+#include "libjaco/wire/records.h"
+
+#define RETRY_MS        2000
+#define COMMON_NAME_MAX 64 /* RFC 5280 appendix A.1 */
+
+/* --- admission --- */
+
+struct admission {
+	struct store *store;
+	const struct jaco_call *call;
+	const struct jaco_manifest *manifest;
+	struct jaco_findings *findings;
+};
+
+static struct jaco_pos certificate_find_pos(const struct jaco_manifest *manifest,
+					    const char *domain)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_files; k++)
+			if (jaco_str_eq(manifest->services[i].files[k].domain, domain))
+				return manifest->services[i].files[k].pos;
+	return (struct jaco_pos){.file = NULL};
+}
+
+/* An administrator may put names below the wildcard of another deployment, as with routes. */
+static bool certificate_collides(const struct admission *admission, const char *a, const char *b)
+{
+	return admission->call->scope ? jaco_name_domains_overlap(a, b) : jaco_str_eq(a, b);
+}
+
+/* Refuse the new certificates that collide with @domain of @owner. */
+static void certificate_refuse_taken(const struct admission *admission,
+				     const struct wire_deployment *old, const char *domain,
+				     const char *owner)
+{
+	const struct jaco_manifest *manifest = admission->manifest;
+
+	for (size_t i = 0; i < manifest->certificates.n; i++) {
+		const char *own = manifest->certificates.items[i];
+
+		if (!jaco_str_eq(owner, manifest->deployment) && !jaco_records_cert_use(old, own) &&
+		    certificate_collides(admission, own, domain))
+			jaco_findings_error(admission->findings, JACO_ROUTE_CONFLICT,
+					    certificate_find_pos(manifest, own), "certificates",
+					    "choose a domain that only this deployment uses",
+					    "%.120s belongs to deployment \"%.40s\"", domain, owner);
+	}
+}
+
+static void certificate_refuse_routes(const struct admission *admission, const char *domain,
+				      const char *owner)
+{
+	const struct jaco_manifest *manifest = admission->manifest;
+
+	for (size_t i = 0; i < manifest->n_routes; i++)
+		if (certificate_collides(admission, manifest->routes[i].domain, domain))
+			jaco_findings_error(
+				admission->findings, JACO_ROUTE_CONFLICT, manifest->routes[i].pos,
+				"routes", "choose another domain",
+				"deployment \"%.40s\" has the private key of %.120s (certificates)",
+				owner, domain);
+}
+
+static int certificate_check_uses(const struct admission *admission,
+				  const struct wire_deployment *old, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+
+	for (;;) {
+		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+		struct wire_deployment other;
+		int rc = store_next(admission->store, "/deployment/", key, &wire_deployment_desc,
+				    &arena, &other, NULL, err);
+
+		if (rc <= 0)
+			return rc;
+		if (other.deleting || jaco_str_eq(other.name, admission->manifest->deployment))
+			continue;
+		for (size_t i = 0; i < other.certificates.n; i++) {
+			const char *domain = other.certificates.v[i].domain;
+
+			certificate_refuse_taken(admission, old, domain, other.name);
+			certificate_refuse_routes(admission, domain, other.name);
+		}
+	}
+}
+
+static int certificate_check_served(const struct admission *admission,
+				    const struct wire_deployment *old, struct jaco_err *err)
+{
+	struct jaco_arena *arena = admission->call->arena;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_customer_domain customer;
+	struct wire_route route;
+	int rc;
+
+	while ((rc = store_next(admission->store, "/route/", key, &wire_route_desc, arena, &route,
+				NULL, err)) > 0)
+		certificate_refuse_taken(admission, old, route.domain, route.deployment);
+	if (rc < 0)
+		return rc;
+	key[0] = '\0';
+	while ((rc = store_next(admission->store, "/domain/", key, &wire_customer_domain_desc,
+				arena, &customer, NULL, err)) > 0)
+		certificate_refuse_taken(admission, old, customer.domain, customer.deployment);
+	return rc;
+}
+
+int certificate_admit(struct raftd *raftd, const struct jaco_call *call,
+		      const struct jaco_manifest *manifest, const struct wire_deployment *old,
+		      struct jaco_findings *findings, struct jaco_err *err)
+{
+	const struct admission admission = {&raftd->node.store, call, manifest, findings};
+
+	for (size_t i = 0; call->scope && !call->allow_privileged && i < manifest->certificates.n;
+	     i++) {
+		const char *domain = manifest->certificates.items[i];
+
+		if (!jaco_records_cert_use(old, domain))
+			jaco_findings_error(findings, JACO_PERMISSION_DENIED,
+					    certificate_find_pos(manifest, domain), "certificates",
+					    "apply it once with another token, or on a node",
+					    "a token issued with --deployment cannot add the "
+					    "certificate of %.120s",
+					    domain);
+	}
+	if (certificate_check_uses(&admission, old, err) < 0 ||
+	    (manifest->certificates.n > 0 && certificate_check_served(&admission, old, err) < 0))
+		return jaco_err_pass(err);
+	return jaco_findings_to_err(findings, err);
+}
+
+void certificate_put(struct draft *txn, struct wire_deployment *now,
+		     const struct wire_deployment *old)
+{
+	struct wire_counter mark = {.next = 0}; /* only its revision counts */
+	struct jaco_err ignored = JACO_ERR_INIT; /* the comparison fails then */
+	uint64_t revision = 0;
+	bool has_new = false;
+
+	for (size_t i = 0; i < now->certificates.n; i++) {
+		struct wire_cert_use *use = &now->certificates.v[i];
+		const struct wire_cert_use *before = jaco_records_cert_use(old, use->domain);
+
+		use->digest = before ? before->digest : NULL;
+		has_new |= !before;
+	}
+	if (!has_new)
+		return;
+	(void)store_get(&txn->raftd->node.store, CERTIFICATE_MARKER, &wire_counter_desc, txn->arena, &mark,
+			&revision, &ignored);
+	draft_replace(txn, CERTIFICATE_MARKER, revision, &wire_counter_desc, &mark);
+}
+
+/* --- for containers --- */
+
+static int certificate_open(struct raftd *raftd, struct jaco_arena *arena,
+			    struct wire_certificate *out, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf pem = JACO_BUF_SECRET(0);
+	const char *name = jaco_keys_cert(arena, out->domain);
+	uint8_t key[JACO_SEAL_KEY_BYTES];
+	struct wire_cert cert;
+	int rc = store_get(&raftd->node.store, name, &wire_cert_desc, arena, &cert, NULL, err);
+
+	if (rc == 0)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "%s has no certificate yet",
+				    out->domain);
+	if (rc < 0)
+		return rc;
+	jaco_seal_derive(raftd->seal_key, CERTIFICATE_KEYS, key);
+	rc = jaco_seal_open(key, name, cert.key.data, cert.key.n, &pem, err);
+	jaco_wipe(key, sizeof(key));
+	if (rc < 0)
+		return rc;
+	out->chain = cert.chain;
+	out->key = (struct wire_bin){jaco_arena_memdup(arena, pem.data, pem.n), pem.n};
+	return 0;
+}
+
+/* Signed by an authority whose key is discarded. */
+static int certificate_make_untrusted(struct jaco_arena *arena, struct wire_certificate *out,
+				      struct jaco_err *err)
+{
+	jaco_auto(identity) struct identity ca = {.cert = ""}, leaf = {.cert = ""};
+	const char *name = strlen(out->domain) <= COMMON_NAME_MAX ? out->domain : "preview.invalid";
+
+	if (identity_make_ca("preview", &ca, err) < 0 ||
+	    identity_make_node(&ca, "preview", name, &leaf, err) < 0)
+		return jaco_err_pass(err);
+	out->chain = jaco_arena_printf(arena, "%s%s", leaf.cert, ca.cert);
+	out->key = (struct wire_bin){jaco_arena_strdup(arena, leaf.key), strlen(leaf.key)};
+	return 0;
+}
+
+/* The current record decides: an older revision may name a domain that has a new owner. */
+static int certificate_read(struct raftd *raftd, struct jaco_call *call,
+			    const struct jaco_manifest *manifest, struct wire_certificate *out,
+			    struct jaco_err *err)
+{
+	struct wire_deployment deployment;
+
+	if (manifest->preview_of)
+		return certificate_make_untrusted(call->arena, out, err);
+	if (deploy_read(raftd, call, manifest->deployment, &deployment, NULL, err) < 0)
+		return jaco_err_pass(err);
+	if (!jaco_records_cert_use(&deployment, out->domain))
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "%s no longer lists the certificate of %s", deployment.name,
+				    out->domain);
+	return certificate_open(raftd, call->arena, out, err);
+}
+
+int certificate_list(struct raftd *raftd, struct jaco_call *call,
+		     const struct jaco_manifest *manifest, const struct jaco_service *service,
+		     struct wire_secrets *out, struct jaco_err *err)
+{
+	out->certificates.v =
+		jaco_arena_alloc_n(call->arena, service->n_files + 1, sizeof(*out->certificates.v));
+	for (size_t i = 0; i < service->n_files; i++) {
+		const struct jaco_file *file = &service->files[i];
+		struct wire_certificate *one = &out->certificates.v[out->certificates.n];
+
+		if (!file->domain || !jaco_str_eq(file->name, JACO_FILE_KEY))
+			continue;
+		one->domain = file->domain;
+		if (certificate_read(raftd, call, manifest, one, err) < 0)
+			return jaco_err_pass(err);
+		out->certificates.n++;
+	}
+	return 0;
+}
+
+/* --- renewal --- */
+
+/* Bring @use up to date, and restart the services that have the previous certificate.  Returns true
+ * if that changed @deployment. */
+static bool certificate_update_use(struct store *store, struct jaco_arena *arena,
+				   struct wire_deployment *deployment, struct wire_cert_use *use)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char digest[JACO_SHA256_TEXT_BYTES];
+	struct wire_cert cert;
+
+	if (store_get(store, jaco_keys_cert(arena, use->domain), &wire_cert_desc, arena, &cert,
+		      NULL, &ignored) <= 0)
+		return false;
+	jaco_sha256_text(cert.chain, strlen(cert.chain), digest);
+	if (jaco_str_eq(use->digest, digest))
+		return false;
+	for (size_t i = 0; use->digest && i < deployment->services.n; i++)
+		deployment->services.v[i].restart_nonce +=
+			wire_strs_has(&deployment->services.v[i].restarts_for, use->domain);
+	if (use->digest)
+		deployment->updated = (uint64_t)jaco_time_wall_ms();
+	use->digest = jaco_arena_strdup(arena, digest);
+	return true;
+}
+
+static void certificate_on_committed(void *ctx, const struct machine_result *result,
+				     const struct jaco_err *err)
+{
+	if (!result)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot pass a certificate on to containers",
+				 err);
+}
+
+/* Returns true if the record at @key was outdated. */
+static bool certificate_update(struct raftd *raftd, struct jaco_arena *arena, const char *key,
+			       struct wire_deployment *deployment, uint64_t revision)
+{
+	struct draft txn = {.raftd = raftd, .arena = arena};
+	struct store *store = &raftd->node.store;
+	bool is_changed = false;
+
+	for (size_t i = 0; !deployment->deleting && i < deployment->certificates.n; i++)
+		is_changed |= certificate_update_use(store, arena, deployment,
+						     &deployment->certificates.v[i]);
+	if (!is_changed)
+		return false;
+	draft_replace(&txn, key, revision, &wire_deployment_desc, deployment);
+	if (txn.err.code ||
+	    store_propose(store, &txn.txn, certificate_on_committed, raftd, &txn.err) < 0)
+		certificate_on_committed(raftd, NULL, &txn.err);
+	return true;
+}
+
+static void certificate_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	struct raftd *raftd = ctx;
+	char key[JACO_KEY_MAX + 1] = "";
+
+	while (raftd->node.is_initialised && store_is_leader(&raftd->node.store)) {
+		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+		struct jaco_err ignored = JACO_ERR_INIT;
+		struct wire_deployment deployment;
+		uint64_t revision;
+
+		if (store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
+			       &arena, &deployment, &revision, &ignored) <= 0)
+			return;
+		if (certificate_update(raftd, &arena, key, &deployment, revision))
+			jaco_timer_arm_if_idle(timer, RETRY_MS);
+	}
+}
+
+void certificate_review(struct raftd *raftd)
+{
+	jaco_timer_arm(&raftd->certificates, 0);
+}
+
+void certificate_init(struct raftd *raftd)
+{
+	jaco_timer_init(&raftd->node.daemon->loop, &raftd->certificates, certificate_on_timer,
+			raftd);
+}
