@@ -20,6 +20,20 @@ struct adoption {
 	size_t n;
 };
 
+/* Anonymous volumes of docker compose, which the cluster keeps and mounts under a name. */
+struct adopt_anonymous {
+	struct adopt_volume {
+		const char *name, *engine_name;
+		const char *mount; /* "<service>:<path>" */
+	} *v;
+	size_t n;
+	const char *node; /* has them all */
+};
+
+/* Add @anonymous to @req, after adopt_offer(). */
+void adopt_add_anonymous(struct cli *cli, const struct adopt_anonymous *anonymous,
+			 struct wire_apply *req);
+
 /* Offer each existing volume of the same-named compose project that @manifest would create empty.
  * Prompts unless @req is a dry run or @choice has the answer.  Adopted volumes are added to
  * @req->volumes, and to @out for adopt_stop_users().

@@ -280,6 +280,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
+	adopt_add_anonymous(cli, &request->anonymous, &req);
 	rc = request->files.is_strict ? check_strict(cli, req, &resolved, &findings, err) : 0;
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);

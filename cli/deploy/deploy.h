@@ -9,6 +9,7 @@
 struct deploy_request {
 	struct manifest_request files;
 	struct adopt_choice adopt;
+	struct adopt_anonymous anonymous;
 	const char *message; /* may be NULL */
 	const char *plan;    /* apply only if the plan has this hash; may be NULL */
 	bool is_build;       /* build the images first */

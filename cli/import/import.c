@@ -13,6 +13,7 @@
 #include "cli/deploy/manifest.h"
 #include "cli/deploy/routes.h"
 #include "cli/image/ship.h"
+#include "cli/import/anonymous.h"
 #include "cli/import/import.h"
 #include "cli/import/import_compare.h"
 #include "cli/import/stack.h"
@@ -90,26 +91,6 @@ static int project_check_data(struct cli *cli, const struct project *project, st
 	if (import_read(argv, &text, err) < 0)
 		return jaco_err_pass(err);
 	return import_check_data(cli, jaco_arena_strdup(&cli->arena, jaco_buf_str(&text)), err);
-}
-
-/* An anonymous volume belongs to its container, so the new container starts without that data. */
-static void project_warn_anonymous(struct cli *cli, const struct project *project)
-{
-	const json_t *container, *mount;
-	size_t i, k;
-
-	json_array_foreach(project->of.containers, i, container)
-		json_array_foreach(json_object_get(container, "Mounts"), k, mount)
-	{
-		const char *path = import_text(mount, "Destination");
-		const char *name = import_container_name(container);
-
-		if (import_is_anonymous(import_text(mount, "Name")))
-			out_say(cli,
-				"%s of %s is in an anonymous volume, which is not imported. To "
-				"copy its data here, run: %s cp %s:%s .",
-				path, name, project->of.engine, name, path);
-	}
 }
 
 /* --- project files --- */
@@ -345,12 +326,15 @@ static int project_stop(struct cli *cli, const struct project *project, struct j
 				       project->of.name);
 }
 
-static int project_deploy(struct cli *cli, const struct project *project, struct jaco_err *err)
+static int project_deploy(struct cli *cli, struct project *project, struct jaco_err *err)
 {
 	struct jaco_err rollback_err = JACO_ERR_INIT;
 	const char *names = project_running_names(cli, project);
-	int rc = deploy_submit(cli, project->request, err);
+	/* again, since a program may write its data only when it stops */
+	int rc = anonymous_find(cli, &project->of, false, &project->request.anonymous, err);
 
+	if (rc >= 0)
+		rc = deploy_submit(cli, project->request, err);
 	if (rc >= 0 && *project->options)
 		out_say(cli, "from now on, deploy it with: jaco apply%s %s", project->options,
 			project->dir);
@@ -384,7 +368,8 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 	rc = routes_import(cli, &project->request.files, err);
 	if (rc != 0)
 		return rc;
-	project_warn_anonymous(cli, project);
+	if (anonymous_find(cli, &project->of, true, &project->request.anonymous, err) < 0)
+		return jaco_err_pass(err);
 	rc = deploy_plan(cli, project->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))
 		return rc;

@@ -46,12 +46,6 @@ bool import_is_up(const json_t *container)
 	return jaco_str_eq(status, "running") || jaco_str_eq(status, "restarting");
 }
 
-/* Engines name anonymous volumes with 64 hexadecimal digits. */
-bool import_is_anonymous(const char *volume)
-{
-	return strlen(volume) == 64 && strspn(volume, "0123456789abcdef") == 64;
-}
-
 static void compare_report(const struct comparison *all, const char *key, const char *remedy,
 			   const char *what)
 {
@@ -277,7 +271,8 @@ static void compare_all_mounts(const struct comparison *all)
 		const char *target = import_text(item, "Destination");
 		const char *name = import_text(item, "Name");
 
-		if (!compare_is_mount_target(all->service, target) && !import_is_anonymous(name) &&
+		if (!compare_is_mount_target(all->service, target) &&
+		    !jaco_volume_is_anonymous(name) &&
 		    !jaco_str_eq(import_text(item, "Type"), "tmpfs"))
 			compare_report(all, "volumes", "add it to the files",
 				       jaco_arena_printf(
@@ -289,7 +284,7 @@ static void compare_all_mounts(const struct comparison *all)
 
 /* --- services --- */
 
-static bool compare_is_one_off(const json_t *container)
+bool import_is_one_off(const json_t *container)
 {
 	return strcasecmp(import_label(container, "oneoff"), "true") == 0;
 }
@@ -302,7 +297,7 @@ static bool compare_has_container(const struct import_project *project, const ch
 	json_array_foreach(project->containers, i, item)
 	{
 		if (jaco_str_eq(import_label(item, "service"), service) &&
-		    !compare_is_one_off(item))
+		    !import_is_one_off(item))
 			return true;
 	}
 	return false;
@@ -314,7 +309,7 @@ static void compare_container(struct comparison *all)
 	const char *service = import_label(all->container, "service");
 
 	all->service = jaco_manifest_service(all->manifest, service);
-	if (compare_is_one_off(all->container)) {
+	if (import_is_one_off(all->container)) {
 		if (import_is_up(all->container))
 			jaco_findings_error(
 				all->findings, JACO_CONFLICT, (struct jaco_pos){0}, "",

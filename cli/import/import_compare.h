@@ -17,9 +17,7 @@ struct import_project {
 const char *import_label(const json_t *container, const char *key);
 const char *import_container_name(const json_t *container);
 bool import_is_up(const json_t *container);
-
-/* Is @volume the name of an anonymous volume? */
-bool import_is_anonymous(const char *volume);
+bool import_is_one_off(const json_t *container); /* of docker compose run */
 
 /* Add an error to @findings for each difference in services, images, volumes and environment;
  * values of variables are never shown. */

@@ -165,6 +165,7 @@ static void inventory_on_users(void *ctx, const void *event)
 	for (size_t i = 0; i < found->names.n; i++)
 		users->names = jaco_arena_printf(&users_query->cli->arena, "%s%s%s", users->names,
 						 *users->names ? ", " : "", found->names.v[i]);
+	users->exists = found->exists;
 	if (found->server)
 		users->server = jaco_arena_strdup(&users_query->cli->arena, found->server);
 }

@@ -38,6 +38,7 @@ const char *inventory_deployment_name(struct cli *cli, const char *name);
 struct inventory_users {
 	const char *names;  /* "a, b", or "" */
 	const char *server; /* "nfs" etc. if remote; NULL if local.  Not set with @is_stopping */
+	bool exists;        /* the node has the volume.  Not set with @is_stopping */
 };
 
 /* Find the non-JACO containers that use @volume on @node, and where its data is stored.  With

@@ -95,6 +95,11 @@ bool jaco_engine_name_render(char out[static JACO_ENGINE_NAME_BYTES], const char
 	return jaco_str_format(out, JACO_ENGINE_NAME_BYTES, "jaco_%s_%s", deployment, name);
 }
 
+bool jaco_volume_is_anonymous(const char *engine_name)
+{
+	return strlen(engine_name) == 64 && strspn(engine_name, "0123456789abcdef") == 64;
+}
+
 void jaco_replica_volume_render(char out[static JACO_REPLICA_VOLUME_BYTES], const char *deployment,
 				const char *replica_id, const char *path)
 {

@@ -57,6 +57,9 @@ bool jaco_engine_network_name_render(char out[static JACO_ENGINE_NAME_BYTES],
 bool jaco_engine_name_render(char out[static JACO_ENGINE_NAME_BYTES], const char *deployment,
 			     const char *name);
 
+/* Did the engine choose this name?  It uses 64 hex digits. */
+bool jaco_volume_is_anonymous(const char *engine_name);
+
 /* Code of a replica whose volumes an earlier container is still about to leave. */
 #define JACO_REPLICA_DATA_IN_USE "data_in_use"
 

@@ -195,6 +195,20 @@ static int load_sent(struct apply *apply, struct wire_apply *req, struct jaco_er
 	return 0;
 }
 
+static int keep_anonymous(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	int rc;
+
+	if (req->anonymous.n > 0 &&
+	    ability_check_request(apply->raftd, arena, ABILITY_ANONYMOUS, err) < 0)
+		return -(int)err->code;
+	if (apply->manifest->preview_of)
+		return 0;
+	rc = volume_append_anonymous(apply->raftd, arena, apply->manifest->deployment, req, err);
+	return rc > 0 ? load(apply, err) : rc;
+}
+
 /* The records decide which data is used, whatever revision the files come from. */
 static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
 {
@@ -732,6 +746,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	*own = *req;
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
 	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
+	    keep_anonymous(apply, own, err) < 0 ||
 	    keep_volumes(apply, own, err) < 0 || check_size(apply, err) < 0 ||
 	    check_previews(apply, err) < 0 || check_certificates(apply, err) < 0 ||
 	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||

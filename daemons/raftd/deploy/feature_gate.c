@@ -67,6 +67,7 @@ static const struct {
 	{ability_checked_elsewhere, "user of a job, idle of a dependency"},
 	{ability_checked_elsewhere, ABILITY_NETWORKS},
 	{ability_checked_elsewhere, "certificates"},
+	{ability_checked_elsewhere, ABILITY_ANONYMOUS},
 };
 
 uint32_t ability_count(void)

@@ -20,6 +20,7 @@
 #define ABILITY_OPERATIONS    "restoring and moving data"
 #define ABILITY_RERUN         "running migrations again"
 #define ABILITY_NETWORKS      "shared networks"
+#define ABILITY_ANONYMOUS     "importing anonymous volumes"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

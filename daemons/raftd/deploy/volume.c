@@ -10,6 +10,8 @@
 
 #define OVERRIDES_MARK VOLUME_APPENDED_MARK "where data is that was taken over.\nx-jaco-volumes:\n"
 #define KEY            "/volume/%s/%s"
+#define ANONYMOUS_MARK                                                                             \
+	VOLUME_APPENDED_MARK "the anonymous volumes that were imported.\n" JACO_ANONYMOUS_KEY ":\n"
 
 struct wire_bin volume_strip(struct wire_bin compose)
 {
@@ -171,6 +173,60 @@ static int volume_find_recorded(struct raftd *raftd, struct jaco_arena *arena,
 	return rc;
 }
 
+static void volume_append_mount(struct jaco_buf *text, const char *volume, const char *mount)
+{
+	jaco_buf_printf(text, "  \"%s\": \"", volume);
+	for (const unsigned char *at = (const unsigned char *)mount; *at; at++)
+		if (*at < ' ' || *at == '"' || *at == '\\' || *at == 0x7f)
+			jaco_buf_printf(text, "\\x%02x", *at);
+		else
+			jaco_buf_add_char(text, (char)*at);
+	jaco_buf_add_str(text, "\"\n");
+}
+
+static bool volume_is_mount_requested(const struct wire_apply *req,
+				      const struct wire_kept_volume *kept)
+{
+	for (size_t i = 0; i < req->anonymous.n; i++)
+		if (jaco_str_eq(req->anonymous.v[i].key, kept->volume) ||
+		    jaco_str_eq(req->anonymous.v[i].value, kept->mount))
+			return true;
+	return false;
+}
+
+int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			    struct wire_apply *req, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf list = JACO_BUF_INIT, text = JACO_BUF_INIT;
+	const char *prefix = jaco_arena_printf(arena, KEY, deployment, "");
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	int rc;
+
+	for (size_t i = 0; i < req->anonymous.n; i++) {
+		const struct wire_pair *pair = &req->anonymous.v[i];
+
+		if (!volume_is_valid_name(pair->key) || !wire_dict_get(&req->volumes, pair->key) ||
+		    strlen(pair->value) > JACO_PATH_MAX)
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "anonymous: cannot import %.63s", pair->key);
+		volume_append_mount(&list, pair->key, pair->value);
+	}
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_kept_volume_desc, arena,
+				&kept, NULL, err)) > 0)
+		if (kept.mount && !volume_is_mount_requested(req, &kept))
+			volume_append_mount(&list, kept.volume, kept.mount);
+	if (rc < 0 || list.n == 0)
+		return rc;
+	jaco_buf_add(&text, req->compose.data, req->compose.n);
+	if (text.n > 0 && text.data[text.n - 1] != '\n')
+		jaco_buf_add_char(&text, '\n');
+	jaco_buf_add_str(&text, ANONYMOUS_MARK);
+	jaco_buf_add(&text, list.data, list.n);
+	req->compose = (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n + 1), text.n};
+	return 1;
+}
+
 int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
 		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err)
@@ -234,6 +290,7 @@ int volume_put(struct draft *txn, const struct wire_deployment *now,
 				  .volume = pair->key,
 				  .engine_name = pair->value,
 				  .node = node,
+				  .mount = volume->anonymous_at,
 				  .revision = now->revision,
 				  .instead = volume_explicit_name(now->name, volume)});
 		names[i] = pair->value;

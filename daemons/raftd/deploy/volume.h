@@ -56,6 +56,11 @@ bool volume_has_same_files(const struct wire_revision *a, const struct wire_revi
 int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
 		       struct jaco_err *err);
 
+/* Append to @req->compose where the imported anonymous volumes are mounted: those of @req, then
+ * those of the records.  Returns 1 if there are any, else 0.  Errors: VALIDATION_FAILED. */
+int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			    struct wire_apply *req, struct jaco_err *err);
+
 /* List in @out the engine names that replace those of @manifest, from @req->volumes or the records.
  *
  * @old  the current manifest; NULL: none, or this is a rollback.  A default name that is written as

@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 
 #define PROJECT "com.docker.compose.project"
 #define VOLUME  "com.docker.compose.volume"
@@ -26,12 +27,6 @@ static const char *compose_strip_stack(const char *name, const char *stack)
 	size_t n = strlen(stack);
 
 	return jaco_str_starts(name, stack) && name[n] == '_' && name[n + 1] ? name + n + 1 : name;
-}
-
-/* The engine names anonymous volumes with 64 hex digits. */
-static bool compose_is_anonymous(const char *volume)
-{
-	return strlen(volume) == 64 && strspn(volume, "0123456789abcdef") == 64;
 }
 
 static void compose_finish_volumes(struct engine_call *call, const struct jaco_http_reply *reply,
@@ -54,8 +49,8 @@ static void compose_finish_volumes(struct engine_call *call, const struct jaco_h
 		if (name && project && volume && strlen(name) < ENGINE_NAME_BYTES &&
 		    strlen(project) < ENGINE_NAME_BYTES && strlen(volume) < ENGINE_NAME_BYTES)
 			call->each.compose(call->ctx, name, project, volume, stack);
-		else if (name && !project && strlen(name) < ENGINE_NAME_BYTES &&
-			 !compose_is_anonymous(name))
+		else if (name && (!project || jaco_volume_is_anonymous(name)) &&
+			 strlen(name) < ENGINE_NAME_BYTES)
 			call->each.compose(call->ctx, name, NULL, NULL, false);
 	}
 	json_decref(root);

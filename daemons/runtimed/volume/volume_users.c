@@ -17,7 +17,7 @@ struct volume_users {
 	TAILQ_ENTRY(volume_users) entry;
 	struct runtimed *rt;
 	struct jaco_call *call;
-	bool is_stopping;
+	bool is_stopping, exists;
 	struct engine_call *engine;
 	struct jaco_arena arena;
 	const char *volume, *server;
@@ -36,7 +36,8 @@ static void users_on_over(struct jaco_life *life)
 static void users_finish(struct volume_users *users, const struct jaco_err *err)
 {
 	struct wire_containers found = {.names = {.v = users->names, .n = users->n},
-					.server = users->server};
+					.server = users->server,
+					.exists = users->exists};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	jaco_call_on_cancel(users->call, NULL, NULL);
@@ -120,6 +121,7 @@ static void users_on_server_done(void *ctx, const struct jaco_err *err)
 	struct volume_users *users = ctx;
 
 	users->engine = NULL;
+	users->exists = !err;
 	users_finish(users, err && err->code != JACO_PATH_NOT_FOUND ? err : NULL);
 }
 

@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/wire/operation.h"
 
 #define REPORTED_MAX 1000  /* limit in state.def */
@@ -58,6 +59,19 @@ static void volumes_add_named(struct volumes *volumes, const char *name)
 	found->named.v[found->named.n++] = jaco_arena_strdup(&volumes->arena, name);
 }
 
+/* A host may have thousands of anonymous volumes; only those that were imported matter. */
+static bool volumes_is_reported(const struct runtimed *rt, const char *name)
+{
+	const struct jaco_view_entry *entry;
+
+	if (!jaco_volume_is_anonymous(name))
+		return true;
+	JACO_VIEW_FOREACH(rt->view, "/volume/", entry)
+		if (jaco_str_eq(((const struct wire_kept_volume *)entry->msg)->engine_name, name))
+			return true;
+	return false;
+}
+
 static void volumes_on_compose_volume(void *ctx, const char *name, const char *project,
 				      const char *volume, bool is_stack)
 {
@@ -65,7 +79,8 @@ static void volumes_on_compose_volume(void *ctx, const char *name, const char *p
 	struct wire_obs_volumes *found = &volumes->found;
 
 	if (!project) {
-		volumes_add_named(volumes, name);
+		if (volumes_is_reported(ctx, name))
+			volumes_add_named(volumes, name);
 		return;
 	}
 	if (found->others.n == REPORTED_MAX)

@@ -23,6 +23,8 @@
 #define JACO_PAGES_KEY        "x-jaco-pages"
 /* Where the cluster stores the digests that follow_tag found, by service. */
 #define JACO_FOLLOWED_KEY     "x-jaco-images"
+/* Where the cluster mounts anonymous volumes that were imported: name -> "<service>:<path>". */
+#define JACO_ANONYMOUS_KEY    "x-jaco-anonymous"
 #define JACO_IMAGES_KEY       "x-jaco-platforms" /* images of a service, by platform */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
 #define JACO_SEALED           "sealed"          /* a secret as raftd stores it */
@@ -113,6 +115,7 @@ struct jaco_volume {
 	bool has_name; /* name: is written, even if it is the default */
 	bool is_kept; /* engine_name is another one, of data that was taken over */
 	const char *said_name; /* while it is kept: what engine_name would be without that */
+	const char *anonymous_at; /* "<service>:<path>" of JACO_ANONYMOUS_KEY; or NULL */
 	struct jaco_pairs driver_opts;
 	struct jaco_pairs labels;
 	struct jaco_pos pos;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "libjaco/model/ids.h"
 #include "tests/lib/test.h"
 
 static char dir[] = "/tmp/jaco-import.XXXXXX";
@@ -116,9 +117,9 @@ JT_CASE(compose_and_env_files_of_the_project_are_used)
 
 JT_CASE(anonymous_volume_is_recognized)
 {
-	JT_TRUE(import_is_anonymous(
+	JT_TRUE(jaco_volume_is_anonymous(
 		"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"));
-	JT_FALSE(import_is_anonymous("shop_data"));
+	JT_FALSE(jaco_volume_is_anonymous("shop_data"));
 }
 
 int main(void)

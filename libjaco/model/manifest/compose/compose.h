@@ -149,6 +149,7 @@ jaco_fill_fn jaco_compose_fill_percent;
 jaco_fill_fn jaco_compose_fill_natural;
 jaco_fill_fn jaco_compose_fill_limit;
 jaco_fill_fn jaco_compose_fill_memory;
+jaco_fill_fn jaco_compose_fill_anonymous; /* JACO_ANONYMOUS_KEY, after services and volumes */
 jaco_fill_fn jaco_compose_fill_owner; /* uid or gid of a file, as a text */
 jaco_fill_fn jaco_compose_fill_mode;
 
