@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/skew.h"
 
 /* The image that the replica is pinned to, or else the one that its node resolved the name to. */
 static const char *content_get(const struct plan_pass *pass, const struct world_replica *replica)
@@ -21,12 +22,59 @@ static const char *content_get(const struct plan_pass *pass, const struct world_
 	return seen && seen->content ? seen->content : "";
 }
 
-static bool content_has_newer(const struct plan_pass *pass, const struct world_replica *replica)
+bool content_has_newer(const struct world *world, const struct world_replica *replica)
 {
-	const struct world_observed *seen =
-		pass->world->has_newer ? world_seen(pass->world, replica) : NULL;
+	const struct world_observed *seen = world->has_newer ? world_seen(world, replica) : NULL;
 
 	return seen && seen->newer && seen->newer[0];
+}
+
+/* Does @service wait for @migration to complete, and has the last apply found a new image for it? */
+static bool content_needs_migration(const struct world *world, const struct world_service *service,
+				    const struct world_service *migration)
+{
+	const struct world_replica *replicas;
+	bool waits = false;
+	size_t n = 0;
+
+	for (size_t i = 0; i < service->n_depends; i++)
+		waits |= service->depends[i].need == JACO_DEPEND_COMPLETED &&
+			 strcmp(service->depends[i].service, migration->name) == 0;
+	if (!waits || strcmp(service->deployment, migration->deployment) != 0)
+		return false;
+	replicas = world_replicas(world, service->deployment, service->name, &n);
+	for (size_t i = 0; i < n; i++)
+		if (content_has_newer(world, &replicas[i]))
+			return true;
+	return false;
+}
+
+bool content_must_rerun(const struct world *world, const struct world_service *service,
+			const struct world_replica *replica)
+{
+	if (!world->has_newer || !service->is_one_shot || service->job ||
+	    replica->now.placed_ms >= service->applied_ms ||
+	    jaco_skew_is_future(service->applied_ms, world->now_ms))
+		return false;
+	for (size_t i = 0; i < world->n_services; i++)
+		if (content_needs_migration(world, &world->services[i], service))
+			return true;
+	return false;
+}
+
+/* The migration's own image may be new as well, so wait until its node has checked.  A run that is
+ * placed before the time of the apply, by another node's clock, would be repeated. */
+static bool content_is_rerun_due(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen;
+	const struct world_node *node;
+
+	if (!content_must_rerun(pass->world, pass->service, replica))
+		return false;
+	seen = world_seen(pass->world, replica);
+	node = world_node(pass->world, replica->now.host);
+	return !(seen && seen->is_unchecked && node && node->is_reachable) &&
+	       plan_is_due(pass->plan, pass->world, pass->service->applied_ms);
 }
 
 /* Does the replica already run the service's current spec and image? */
@@ -34,7 +82,8 @@ static bool content_is_current(const struct plan_pass *pass, const struct world_
 {
 	return replica->now.generation && replica->phase != WORLD_LEAVING &&
 	       replica->nonce == pass->service->nonce && pass_is_current(pass, &replica->now) &&
-	       !content_has_newer(pass, replica);
+	       !content_has_newer(pass->world, replica) &&
+	       !content_must_rerun(pass->world, pass->service, replica);
 }
 
 /* Compare digests only with digests and ids with ids: a pulled image has both. */
@@ -66,7 +115,7 @@ void content_begin(struct plan_pass *pass)
 /* A replica placed after the pin is not replaced again, even if its node lacks the image. */
 bool content_is_rebuilt(const struct plan_pass *pass, const struct world_replica *replica)
 {
-	if (content_has_newer(pass, replica))
+	if (content_has_newer(pass->world, replica) || content_is_rerun_due(pass, replica))
 		return true;
 	if (!pass->pinned || replica->now.placed_ms >= pass->pinned->placed_ms)
 		return false;
@@ -95,7 +144,7 @@ const char *content_next(struct plan_pass *pass, size_t i, const char *host)
 {
 	const struct world_replica *self = &pass->work[i];
 
-	if (pass_is_current(pass, &self->now) && content_has_newer(pass, self) &&
+	if (pass_is_current(pass, &self->now) && content_has_newer(pass->world, self) &&
 	    strcmp(self->now.host, host) == 0)
 		return world_seen(pass->world, self)->newer;
 	if (!pass->image)

@@ -338,7 +338,8 @@ static void fill_observed(struct world *world, const struct jaco_view *view,
 			struct world_observed *out = &world->observed[world->n_observed++];
 
 			*out = record_observed(replica, gen);
-			if (gen->newer && is_outdated(view, replica, gen))
+			out->is_unchecked = is_outdated(view, replica, gen);
+			if (out->is_unchecked)
 				out->newer = "";
 			world->has_newer |= *out->newer != '\0';
 		}

@@ -58,8 +58,14 @@ bool pass_is_current(const struct plan_pass *pass, const struct world_shape *sha
 /* Call first in each pass. */
 void content_begin(struct plan_pass *pass);
 
-/* Did the last apply resolve the image name to a different image, either on this replica's node or
- * for another replica that was already replaced? */
+/* Did the last apply resolve the image name to a different image on this replica's node? */
+bool content_has_newer(const struct world *world, const struct world_replica *replica);
+
+/* Is @replica a migration that last ran before that happened to a service that waits for it? */
+bool content_must_rerun(const struct world *world, const struct world_service *service,
+			const struct world_replica *replica);
+
+/* Is it to be replaced for one of these reasons, or because another replica has a new image? */
 bool content_is_rebuilt(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* The image for the next generation of @pass->work[i] on @host; "": resolve the name. */

@@ -109,6 +109,14 @@ static bool is_change(const struct plan_pass *pass)
 	return false;
 }
 
+static bool rollout_has_new_image(const struct plan_pass *pass)
+{
+	for (size_t i = 0; i < pass->n_work; i++)
+		if (content_has_newer(pass->world, &pass->work[i]))
+			return true;
+	return false;
+}
+
 /* What did not run before is nothing to return to. */
 static bool has_run(const struct plan_pass *pass)
 {
@@ -228,14 +236,15 @@ static void begin_steps(struct plan_pass *pass, unsigned in_flight)
 	bool *is_tried = jaco_arena_alloc_n(pass->plan->arena, pass->n_work + 1, sizeof(bool));
 	int64_t due =
 		progress_is_active(pass) ? pass->rollout.since_ms + pass->service->delay_ms : 0;
+	bool is_release = is_change(pass) || rollout_has_new_image(pass);
 	const char *why = NULL;
 
 	if (!plan_is_due(pass->plan, pass->world, due))
 		return;
-	if (is_change(pass) || rollout_follows_restart(pass)) {
+	if (is_release || rollout_follows_restart(pass)) {
 		const char *what = rollout_has_replaced_data(pass)
 					   ? NULL
-					   : order_waits_for(pass, is_change(pass));
+					   : order_waits_for(pass, is_release);
 
 		(void)progress_wait(
 			pass, "depends_on_unmet",

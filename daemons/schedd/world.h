@@ -78,6 +78,7 @@ struct world_service {
 	uint64_t revision;
 	uint64_t born;   /* older replicas are of a deployment that was deleted */
 	bool is_deleted; /* with its deployment */
+	int64_t applied_ms; /* last apply of its deployment */
 	bool is_stopped; /* with its deployment, or alone while it is asleep */
 	bool is_asleep;  /* for want of requests */
 	int64_t sleep_ms;    /* without requests before that; 0: never */
@@ -185,6 +186,7 @@ struct world_observed {
 	bool keeps_data; /* on its node, in volumes that nobody named */
 	const char *content; /* its image by digest or id; "" unknown */
 	const char *newer;   /* its name meant this one there at the last apply; "": the same */
+	bool is_unchecked;   /* its node has not compared its image since that apply */
 	int exit_code;       /* of the last run */
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */

@@ -271,6 +271,8 @@ static void service_option(struct world_service *service, char *word)
 		service->network_of = jaco_arena_strdup(&scene.store, value);
 	} else if (strcmp(word, "needs") == 0) {
 		needs_option(service, value);
+	} else if (strcmp(word, "applied") == 0) {
+		service->applied_ms = scene.world.now_ms;
 	} else if (strcmp(word, "nonce") == 0) {
 		service->nonce = words_number(value);
 	} else if (!job_option(service, word, value)) {
