@@ -114,15 +114,15 @@ services:
     image: jaco/test:1
     restart: always
     environment: {MODE: "${MODE:-none}"}
-    volumes: ["data:/data", "cache:/cache"]
-  tool: {image: "jaco/test:1", profiles: [tools]}
+    volumes: ["data:/data", "cache:/cache", "/listed", "/empty"]
+  tool: {image: "jaco/store:1", profiles: [tools]}
   trial: {image: "jaco/test:1", profiles: [trials]}
 volumes: {data: {name: "${DATA:-dev}"}, cache: {}}
 """
 
 
 def test_a_running_project_is_imported(cluster, tmp_path):
-    """As it runs: with its env file, which names the volume, and its profile."""
+    """As it runs: with its env file, which names the volume, its profile, and its anonymous volumes."""
     n1 = cluster.n1
     (tmp_path / "docker-compose.yml").write_text(PROJECT)
     (tmp_path / "prod.env").write_text("DATA=prod\nMODE=a\n")
@@ -133,7 +133,8 @@ def test_a_running_project_is_imported(cluster, tmp_path):
 
     up = inside("/usr/bin/docker-compose", "-p", "my_old", "--env-file", "prod.env", "--profile", "tools", "up", "-d")
     assert up.returncode == 0, up.stderr
-    assert inside("docker", "exec", "my_old_db_1", "sh", "-c", "echo kept | tee /data/note /cache/note").returncode == 0
+    for name, paths in (("db", "/data/note /cache/note /listed/note"), ("tool", "/data/note")):
+        assert inside("docker", "exec", "my_old_%s_1" % name, "sh", "-c", "echo kept | tee " + paths).returncode == 0
     jaco = (JACO, "--root", n1.root, "import")
     assert "my_old in %s: jaco import my_old" % tmp_path in inside(*jaco).stdout
 
@@ -152,6 +153,19 @@ def test_a_running_project_is_imported(cluster, tmp_path):
     assert n1.do("exec", "my-old/db", "--", "cat", "/data/note", "/cache/note") == "kept\nkept\n"
     assert {r["service"] for r in n1.replicas("my-old")} == {"db", "tool"}
     assert "my_old_db_1" not in inside("docker", "ps").stdout
+
+    def read_anonymous():
+        return [n1.do("exec", "my-old/" + service, "--", "cat", path)
+                for service, path in (("db", "/listed/note"), ("tool", "/data/note"))]
+
+    assert read_anonymous() == ["kept\n"] * 2
+    names = dict(re.findall(r"anonymous volume at (\S+) of \w+ becomes the volume (\S+)", done.stdout))
+    assert sorted(names) == ["/data", "/listed"], done.stdout
+    (tmp_path / "docker-compose.yml").write_text(PROJECT.replace("profiles: [tools]", "profiles: [tools], user: '0'"))
+    n1.do("apply", str(tmp_path), "--env-file", str(tmp_path / "prod.env"), "--profile", "tools", "--wait")
+    assert read_anonymous() == ["kept\n"] * 2
+    n1.do("volume", "move", "my-old/" + names["/data"], "n2", "--yes")
+    assert [r["node"] for r in n1.replicas("my-old/tool")] == ["n2"] and read_anonymous() == ["kept\n"] * 2
     n1.delete("my-old")
 
 
