@@ -578,3 +578,32 @@ def test_stale_acme_records_are_removed(lab):
     wait(lambda: [node.get(key) for key in list(puts)[:3]] == [None] * 3)
     assert node.get("/cert/b.example.com") and node.get("/acme/challenge/jaco")
     assert node.get("/acme/domain/limited.example.com"), "an authority's limit outlives the route"
+
+
+# --- certificates for containers ---
+
+def mail_files(deployment, domain=None, routes=(), **more):
+    mounts = [{"domain": domain, "target": "/run/tls"}] if domain else []
+    jaco = {"deployment": deployment, "services": [{"name": "web", "certificates": mounts}],
+            "routes": [{"domain": name, "service": "web", "port": 80} for name in routes], **more}
+    return {"jaco": json.dumps(jaco).encode(), "compose": COMPOSE}
+
+
+@lab_of(n=1)
+def test_mounted_domain_without_a_route_is_certified_and_renewal_restarts_the_service(lab):
+    node, mail = lab.nodes[0], "mail.example.com"
+
+    def record():
+        return node.get("/deployment/mail")
+
+    lab.deploy("a.example.com", SHOP)
+    node.call("deploy.apply", **mail_files("mail", mail))
+    first = wait(lambda: record()["certificates"][0].get("digest"), 60)
+    assert lab.certs()[mail]["state"] == "valid" and not record()["services"][0].get("restart_nonce")
+    for name in ("a.example.com", SHOP):
+        lab.wait_served(name)
+    assert lab.serial(node.ip, mail) is None, "the ingress has no route for it"
+    wait(lambda: node.get("/acme/domain/" + mail) is None)
+    node.call("cert.renew", domain=mail)
+    wait(lambda: record()["certificates"][0]["digest"] != first, 60)
+    assert record()["services"][0]["restart_nonce"] == 1

@@ -611,3 +611,36 @@ def test_a_scoped_token_acts_on_its_deployments_only(three):
     weak = Remote(node, issue(node, "weak"))
     fails("permission_denied", "right", weak.call, "token.issue", identity="z", allow_privileged=True)
     fails("permission_denied", "runs on nodes", weak.call, "registry.login", registry="r", user="u", command="id")
+
+
+# --- certificates for containers --------------------------------------------------------------
+
+
+def mounting(deployment, domain=None, route=None):
+    mounts = "[{domain: '%s', target: /run/tls}]" % domain if domain else "[]"
+    routes = "[{domain: '%s', service: web, port: 80}]" % route if route else "[]"
+    jaco = "deployment: %s\nroutes: %s\nservices: [{name: web, certificates: %s}]\n" % (deployment, routes, mounts)
+    return {"jaco": jaco.encode(), "compose": b"services: {web: {image: 'busybox:1'}}"}
+
+
+def test_key_of_a_domain_goes_to_one_deployment(three):
+    node = three.nodes[0]
+    apply = node.rpc().call
+    apply("deploy.apply", **mounting("site", route="www.key.example"))
+    apply("deploy.apply", **mounting("mail", "mail.key.example"))
+    fails("route_conflict", 'deployment "site"', apply, "deploy.apply", **mounting("third", "www.key.example"))
+    fails("route_conflict", 'deployment "mail"', apply, "deploy.apply", **mounting("third", "mail.key.example"))
+    fails("route_conflict", 'deployment "mail"', apply, "deploy.apply", **mounting("third", route="mail.key.example"))
+    apply("deploy.delete", deployment="mail")
+    apply("deploy.apply", **mounting("third", "mail.key.example"))
+
+
+def test_confined_token_keeps_a_certificate_and_cannot_add_one(three):
+    node, own = three.nodes[0], "mx.own.example"
+    apply = Remote(node, issue(node, "postmaster", deployments=["mx", "mx2"])).call
+    apply("deploy.apply", **mounting("mx", route=own))
+    fails("permission_denied", "cannot add the certificate", apply, "deploy.apply", **mounting("mx", own, own))
+    node.rpc().call("deploy.apply", **mounting("mx", own))
+    apply("deploy.apply", **mounting("mx", own, own))
+    apply("deploy.apply", **mounting("mx", own))
+    fails("route_conflict", 'deployment "mx"', apply, "deploy.apply", **mounting("mx2", route="*.own.example"))

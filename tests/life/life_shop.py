@@ -10,6 +10,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 IMAGE = "life/app:1"
 RESTIC_IMAGE = "restic/restic:0.18.1"
 SHOP, DOCS, BLOG, PREVIEW = "shop.test", "docs.test", "blog.test", "shop-pr-1.preview.test"
+MAIL = "mail.test"
 SCHEMA = "create table if not exists orders(id text primary key); create table if not exists beats(who text, at text)"
 
 COMPOSE = """x-app: &app
@@ -63,7 +64,7 @@ routes:
 services:
   - {name: web, replicas: 3, rollout: {monitor: 1s}}
   - {name: docs, idle: 1m, rollout: {monitor: 1s}}
-  - {name: worker, rollout: {monitor: 1s}}
+  - {name: worker, rollout: {monitor: 1s}, certificates: [{domain: mail.test, target: /run/tls}]}
   - {name: front, rollout: {monitor: 1s}}
   - {name: files, rollout: {monitor: 1s}}
   - {name: db, rollout: {monitor: 1s}}
@@ -106,6 +107,14 @@ def write_files(directory, files):
         with open("%s/%s" % (directory, name), "w") as f:
             f.write(text)
     return directory
+
+
+def write_certificate(directory, domain):
+    """Returns the arguments with which jaco imports it."""
+    path = "%s/%s" % (directory, domain)
+    sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "300",
+       "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain, "-keyout", path + ".key", "-out", path + ".crt")
+    return "cert import {0} --cert {0}.crt --key {0}.key".format(domain)
 
 
 def write_shop(directory, release, traits=()):

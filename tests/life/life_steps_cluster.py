@@ -232,12 +232,11 @@ def log_in_and_out(act):
 
 @step(weight=0.5)
 def import_certificate(act):
-    home, domain = act.company.home, "c%d.test" % next(act.company.release_numbers)
-    sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "300",
-       "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain,
-       "-keyout", "%s/%s.key" % (home, domain), "-out", "%s/%s.crt" % (home, domain))
-    if act.attempt("jaco cert import {0} --cert {0}.crt --key {0}.key".format(domain)):
-        act.expect("the certificate", lambda: domain in act.company.do("cert list"))
+    """The worker mounts it."""
+    company = act.company
+    if act.attempt("jaco " + life_shop.write_certificate(company.home, life_shop.MAIL)) and is_running(company):
+        chain = sh("cat", "%s/%s.crt" % (company.home, life_shop.MAIL))
+        act.expect("the new certificate", lambda: company.do("exec shop/worker -- cat /run/tls/fullchain.pem") == chain)
 
 
 @step(ALONE, weight=0.5, has_choice=True)
