@@ -21,6 +21,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/manifest/differences.h"
 #include "libjaco/model/manifest/client/interpolate.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
@@ -542,8 +543,24 @@ static void manifest_print_valid(struct cli *cli, const struct jaco_manifest *ma
 		manifest->n_routes, OUT_S(manifest->n_routes), n_warnings, OUT_S(n_warnings));
 }
 
+/* Every file has some, so without --verbose they take one line. */
+static void manifest_print_notes(struct cli *cli, struct jaco_findings *notes)
+{
+	const char *names = "";
+
+	for (size_t i = 0; i < notes->n; i++) {
+		if (cli_opt(cli, "verbose"))
+			out_say(cli, "note: %s", jaco_finding_text(notes, &notes->items[i]));
+		names = jaco_arena_printf(&cli->arena, "%s%s%s", names, i ? ", " : "",
+					  notes->items[i].detail_value);
+	}
+	if (notes->n > 0 && !cli_opt(cli, "verbose"))
+		out_say(cli, "note: differences from docker compose (jaco validate -v): %s", names);
+}
+
 int deploy_validate(struct cli *cli, struct jaco_err *err)
 {
+	struct jaco_findings notes = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
 	struct manifest_request request = manifest_request_parse(cli);
@@ -553,16 +570,18 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 		return manifest_refuse(cli, &findings, "not valid", err);
 	if (count_nodes(cli) > 1)
 		jaco_manifest_tell_addresses(resolved.manifest, &findings);
+	jaco_differences_add(resolved.manifest, &notes);
 	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
 		out_json(cli,
-			 json_pack("{s:b, s:o}", "valid", true, "findings",
-				   findings_json(&findings)),
+			 json_pack("{s:b, s:o, s:o}", "valid", true, "findings",
+				   findings_json(&findings), "notes", findings_json(&notes)),
 			 false);
 		return 0;
 	}
 	manifest_print(cli, &findings);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
+	manifest_print_notes(cli, &notes);
 	manifest_print_valid(cli, resolved.manifest, findings.n_warnings);
 	return 0;
 }

@@ -89,7 +89,8 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(WATCH, RESYNC, "resync")
 #define JACO_WORDS_difference(W)                                                                   \
 	W(DIFF, ADDED, "added") W(DIFF, CHANGED, "changed")     W(DIFF, REMOVED, "removed")
-#define JACO_WORDS_severity(W) W(SEVERITY, ERROR, "error") W(SEVERITY, WARNING, "warning")
+#define JACO_WORDS_severity(W) \
+	W(SEVERITY, ERROR, "error") W(SEVERITY, WARNING, "warning") W(SEVERITY, NOTE, "note")
 #define JACO_WORDS_overlap(W)                                                                      \
 	W(OVERLAP, SKIP, "skip") W(OVERLAP, WAIT, "wait") W(OVERLAP, REPLACE, "replace")
 #define JACO_WORDS_run_state(W)                                                                    \

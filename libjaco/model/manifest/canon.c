@@ -501,8 +501,6 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 	add(&canon, "restart", restarts[s->restart.kind]);
 	if (s->restart.max_attempts)
 		add_number(&canon, "restart.max_attempts", s->restart.max_attempts);
-	add_opt(&canon, "restart.delay", s->restart.delay_ms);
-	add_opt(&canon, "restart.window", s->restart.window_ms);
 	add_flag(&canon, "one_shot", s->is_one_shot);
 	add_job(&canon, s->job);
 	add(&canon, "pull_policy", pulls[s->pull_policy]);

@@ -255,7 +255,6 @@ struct jaco_restart {
 	enum jaco_restart_kind kind;
 	bool is_set;           /* written in compose */
 	uint32_t max_attempts; /* 0: without end */
-	struct jaco_opt_i64 delay_ms, window_ms;
 };
 
 enum jaco_pull_policy { JACO_PULL_MISSING, JACO_PULL_ALWAYS, JACO_PULL_NEVER };
@@ -441,6 +440,7 @@ struct jaco_service {
 	struct jaco_strings dns, dns_search, dns_opt;
 	/* besides the service name, all networks: container_name, links */
 	struct jaco_strings dns_names;
+	bool has_link_alias; /* its links: give another service such a name */
 
 	/* health and order */
 	struct jaco_healthcheck healthcheck;

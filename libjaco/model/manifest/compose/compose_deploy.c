@@ -344,15 +344,11 @@ static void fill_attempts(struct jaco_read *read, const struct jaco_yaml_node *n
 		*(uint32_t *)out = (uint32_t)value;
 }
 
-#define NO_TIMING "has no effect, as with docker compose: the pause grows with each restart"
-
 static const struct jaco_key_row policy_rows[] = {
 	{"condition", JACO_HONOURED, fill_condition},
-	{"delay", JACO_DIFFERENCE, jaco_fill_duration, offsetof(struct jaco_restart, delay_ms),
-	 NO_TIMING},
+	{"delay", JACO_IGNORED, NULL}, /* as by docker compose */
 	{"max_attempts", JACO_HONOURED, fill_attempts, offsetof(struct jaco_restart, max_attempts)},
-	{"window", JACO_DIFFERENCE, jaco_fill_duration, offsetof(struct jaco_restart, window_ms),
-	 NO_TIMING},
+	{"window", JACO_IGNORED, NULL},
 	{NULL},
 };
 

@@ -43,6 +43,8 @@ void jaco_resolve_names(struct resolve *resolve)
 						  "\"%.63s\" is not a DNS name, so \"%.63s\" "
 						  "cannot be found by it",
 						  link->alias, link->service);
+			service->s.has_link_alias |=
+				link->alias && strcmp(link->alias, link->service) != 0;
 		}
 	}
 	for (size_t i = 0; i < doc->n_services; i++)
