@@ -77,8 +77,8 @@ static void anonymous_add(struct cli *cli, const struct import_project *project,
 	volume->name = anonymous_name(&cli->arena, service, volume->mount);
 	volume->engine_name = jaco_arena_strdup(&cli->arena, import_text(mount, "Name"));
 	if (is_verbose)
-		out_say(cli, "the anonymous volume at %s of %s becomes the volume %s", path, service,
-			volume->name);
+		out_say(cli, "the anonymous volume at %s of %s becomes the volume %s", path,
+			service, volume->name);
 }
 
 /* Nodes do not list anonymous volumes, so query each one. */
@@ -94,7 +94,8 @@ static int anonymous_find_node(struct cli *cli, struct adopt_anonymous *out, str
 		struct jaco_err ignored = JACO_ERR_INIT; /* another node may be down */
 		struct inventory_users users;
 
-		if (inventory_users(cli, node, out->v[0].engine_name, false, &users, &ignored) < 0 ||
+		if (inventory_users(cli, node, out->v[0].engine_name, false, &users, &ignored) <
+			    0 ||
 		    !users.exists)
 			continue;
 		out->node = jaco_arena_strdup(&cli->arena, node);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * anonymous.h - finds the anonymous volumes of a compose project, and names them for the cluster. */
+ * anonymous.h - finds and names the anonymous volumes of a compose project. */
 #pragma once
 
 #include "cli/deploy/adopt.h"

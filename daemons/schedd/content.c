@@ -29,7 +29,7 @@ bool content_has_newer(const struct world *world, const struct world_replica *re
 	return seen && seen->newer && seen->newer[0];
 }
 
-/* Does @service wait for @migration to complete, and has the last apply found a new image for it? */
+/* Does @service wait for @migration to complete, and have a new image since the last apply? */
 static bool content_needs_migration(const struct world *world, const struct world_service *service,
 				    const struct world_service *migration)
 {

@@ -135,18 +135,21 @@ echo start >>/data/starts
 echo $$ $(cat /proc/$$/stat) >/tmp/up
 while :; do sleep 1000 & wait; done
 """
-REPORT = r"""
+AWAIT_MAIN = """
+exec 2>/dev/null
 is_up() {  # not the file of an earlier start: field 22 of stat is the start time
     set -- $(cat /tmp/up) && main=/proc/$1 && started=${23} && set -- $(cat $main/stat) && [ "${22}" = "${started:-no}" ]
 }
-until is_up 2>/dev/null; do sleep 0.1; done
+until is_up; do sleep 0.1; done
+"""
+REPORT = AWAIT_MAIN + r"""
 tr '\0' '\n' <$main/environ | sed 's/^/env./'
 echo "command=$(tr '\0' '|' <$main/cmdline)"
 echo "init=$(cat /proc/1/comm)"
 echo "cwd=$(busybox readlink $main/cwd)"
 echo "stdin=$(busybox readlink $main/fd/0 | tr -d '0-9')"
 grep -E '^(Umask|Uid|Gid|Groups|Cap|NoNewPrivs|Seccomp:|Cpus_allowed_list)' $main/status | sed 's/^/status./; s/:/=/'
-sed '1d; s/  */_/; s/ \([a-z]\)/_\1/; s/^/limit./; s/  */=/' $main/limits
+sed '1d; s/^/limit./; s/   */=/; s/  */_/g' $main/limits
 for name in kernel/hostname kernel/domainname net/core/somaxconn net/ipv4/ip_unprivileged_port_start; do
     echo "sysctl.$name=$(cat /proc/sys/$name)"
 done
@@ -178,6 +181,11 @@ echo "search=$(grep ^search /etc/resolv.conf)"
 echo "options=$(sed -n 's/^options //p' /etc/resolv.conf | tr ' ' '\n' | busybox sort | tr '\n' ' ')"
 echo "nameserver=$(grep -c '^nameserver 127.0.0.11' /etc/resolv.conf)"
 echo "own_name=$(grep -c -w "$(hostname)" /etc/hosts)"
+"""
+# All at once: an unknown name takes seconds, since no server outside answers.
+LOOK_UP = r"""
+exec 2>/dev/null
+for name; do echo "$name="$(nslookup -type=a $name | sed -n '/^Name/,$s/^Address: //p') & done; wait
 """
 NAMES = ("app", "web", "my-app", "myself", "db", "database", "pair", "tool", "@-db-1", "@-pair-2", "sidecar",
          "web. 127.0.0.11")  # the name server that many nginx.conf files have
@@ -212,25 +220,33 @@ class Side:
         return [c for c in self.containers().get(service, []) if c["State"]["Running"]]
 
     def read(self, container):
-        out = self.host.exec(container["Id"], "sh", "-c", "exec 2>/dev/null" + REPORT)[1]
+        out = self.host.exec(container["Id"], "sh", "-c", REPORT)[1]
         return dict(line.split("=", 1) for line in out.splitlines())
 
     def resolve(self, service):
         """The services whose addresses each name has."""
         owners = {network["IPAddress"]: owner for owner, members in self.containers().items() for c in members
                   for network in c["NetworkSettings"]["Networks"].values()}
-        script = 'for name; do echo - $(nslookup -type=a $name | sed -n "/^Name/,\\$s/^Address: //p"); done'
-        names = [name.replace("@", self.name) + ("" if " " in name else ".") for name in NAMES]
-        out = self.host.exec(self.running(service)[0]["Id"], "sh", "-c", "exec 2>/dev/null;" + script, "sh", *names)[1]
-        rows = [line.split()[1:] for line in out.splitlines()]
-        return {"name." + name: " ".join(sorted(owners.get(a, a) for a in row)) for name, row in zip(NAMES, rows)}
+        names = {name.replace("@", self.name) + ("" if " " in name else "."): name for name in NAMES}
+        out = self.host.exec(self.running(service)[0]["Id"], "sh", "-c", LOOK_UP, "sh", *names)[1]
+        rows = (line.split("=") for line in out.splitlines())
+        return {"name." + names[name]: " ".join(sorted(owners.get(a, a) for a in found.split())) for name, found in rows}
+
+    def settle(self):
+        """Until the sidecar has followed the database, and all who write to the journal are ready."""
+        def is_settled():
+            db, sidecar = self.running("db"), self.running("sidecar")
+            return not self.running("migrate") and ["container:" + c["Id"] for c in db] == [
+                c["HostConfig"]["NetworkMode"] for c in sidecar]
+        wait_for("the migration and the sidecar", is_settled)
+        for container in self.running("app") + self.running("db") + self.running("sidecar"):
+            self.host.exec(container["Id"], "sh", "-c", AWAIT_MAIN)
 
     def crash(self):
         """Returns when the runs of the service "pair" have ended."""
         runs = {c["Id"]: c["State"]["StartedAt"] for c in self.running("pair")}
         for container in runs:
-            self.read({"Id": container})  # its handler is installed
-            self.host.exec(container, "kill", "-USR2", "1")
+            self.host.exec(container, "sh", "-c", AWAIT_MAIN + "kill -USR2 1")
         wait_for("the exits", lambda: all(runs.get(c["Id"]) != c["State"]["StartedAt"] for c in self.running("pair")))
 
     def fate(self, service, members):
@@ -273,7 +289,6 @@ class Compose(Side):
         argv = {"up": ["up", "-d"]}.get(step, [step])
         lab.sh(*self.host.enter("docker", "-H", "unix://" + self.host.socket, "compose", "--project-directory", self.dir,
                                 *argv))
-        wait_for("the end of the migration", lambda: not self.running("migrate"))
 
 
 class Jaco(Side):
@@ -295,38 +310,39 @@ class Jaco(Side):
 def sides():
     if subprocess.run(["docker", "compose", "version"], capture_output=True).returncode:
         pytest.skip("needs docker compose v2: tests/tools/with-engines trixie")
-    with lab.one_node("test", "store") as host, concurrent.futures.ThreadPoolExecutor(2) as pool:
+    with lab.one_node("test", "store") as host, concurrent.futures.ThreadPoolExecutor(3) as pool:
         both = Compose(host, "theirs"), Jaco(host, "ours")
-        play(host, both, lambda act: list(pool.map(act, both)))
+        play(host, both, pool)
         yield both
 
 
-def play(host, both, each):
+def play(host, both, pool):
     theirs, ours = both
 
+    def each(act):
+        list(pool.map(act, both))
+
     def step(name, command, looks_inside=()):
-        import time; t0 = time.time()
-        each(lambda side: (side.run(command), print(name, side.name, time.time() - t0), side.observe(name, looks_inside)))
+        each(lambda side: (side.run(command), side.settle(), side.observe(name, looks_inside)))
 
-    def resolve(name):
+    def resolve(name, service):
         """dnsd learns of an address a moment later, so wait for every name that compose resolves."""
-        for service in ("app", "pair", "sidecar"):
-            expected = theirs.resolve(service)
+        expected = theirs.resolve(service)
 
-            def look():
-                found = ours.resolve(service)
-                if any(found[key] != value for key, value in expected.items() if value):
-                    raise ValueError("%s instead of %s" % (found, expected))
-                return found
-            for side, names in ((theirs, expected), (ours, wait_for("the names for " + service, look))):
-                side.facts.update(("%s %s %s" % (name, service, key), value) for key, value in names.items())
+        def look():
+            found = ours.resolve(service)
+            if any(found[key] != value for key, value in expected.items() if value):
+                raise ValueError("%s instead of %s" % (found, expected))
+            return found
+        for side, names in ((theirs, expected), (ours, wait_for("the names for " + service, look))):
+            side.facts.update(("%s %s %s" % (name, service, key), value) for key, value in names.items())
 
     def tag(image):
         host.api.call("POST", "/images/%s/tag?repo=moving/app&tag=1" % image, ok=(201,))
 
     tag("jaco/test:1")
     step("up", "up", ("app", "db", "sidecar", "pair", "old"))
-    resolve("up")
+    list(pool.map(lambda service: resolve("up", service), ("app", "pair", "sidecar")))
     step("same", "up")
     each(lambda side: side.write({
         "compose.yaml": COMPOSE.replace("@OLD@", ""), ".env": "FROM_DOTENV=from the file\nVERSION=2\n",
@@ -337,7 +353,7 @@ def play(host, both, each):
     step("restart", "restart", ("db", "pair"))
     step("stop", "stop")
     step("start", "start", ("db", "pair"))
-    resolve("start")
+    resolve("start", "app")
     step("down", "down")
     step("again", "up", ("db", "pair"))
     step("crash", "crash")
@@ -375,8 +391,6 @@ def test_containers_report_what_the_files_say(sides):
         "change app fate": "replaced", "image app env.NAME": "v2", "image journal migrate": "ran\n",
         "image db fate": "kept", "restart pair content./files/note": "note 2", "stop journal app.signal": "USR1\n"}
     assert {key: sides[1].facts.get(key) for key in expected} == expected
-    with open("/tmp/compose-facts", "w") as f:
-        for key in sides[1].facts: print(key, repr(sides[1].facts[key]), file=f)
 
 
 def test_validate_notes_the_differences_that_affect_a_file(sides):

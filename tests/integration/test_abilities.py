@@ -189,3 +189,14 @@ def test_an_upgrade_report_cannot_forge_other_audit_events(cluster):  # noqa: F8
     rpc = cluster.grow(1).nodes[0].rpc()
     fails("validation_failed", "use upgrade_succeeded", rpc.call, "node.software", type="apply", to="2",
           **{"from": "1"})
+
+
+def test_certificates_and_anonymous_volumes_wait_for_all_members(cluster):  # noqa: F811
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    cluster.add(env={"JACO_FAULT": "set20:abilities"}).join(one.token())
+    call, compose = one.rpc().call, b"services: {s: {image: 'x:1'}}"
+    fails("unavailable", "certificates: the version of JACO on n2", call, "deploy.apply", compose=compose,
+          jaco=b"deployment: a\nservices: [{name: s, certificates: [{domain: a.example.com, target: /tls}]}]\n")
+    fails("unavailable", "anonymous volumes: the version of JACO on n2", call, "deploy.apply", compose=compose,
+          jaco=b"deployment: a\n", volumes={"s-data": "a" * 64}, anonymous={"s-data": "s:/data"})

@@ -202,7 +202,7 @@ class Company:
         self.say("servers are installed")
         self.do("backup setup rest:http://%s/ --recovery recovery" % STORAGE)
         self.do("apply --no-wait", life_shop.write_site(self.home + "/blog", "blog", "blog"))
-        self.do(life_shop.write_certificate(self.home, life_shop.MAIL))
+        self.do("cert import " + life_shop.write_certificate(self.home, life_shop.MAIL))
         self.do("apply --wait", life_shop.write_shop(self.home + "/r0", "r0"))
         rows = "insert into orders select 'w' || lpad(n::text, 6, '0') || 'w' from generate_series(1, %d) n" % SEED_ROWS
         self.do("exec shop/db -- psql -qc " + shlex.quote(life_shop.SCHEMA + "; " + rows))

@@ -110,11 +110,11 @@ def write_files(directory, files):
 
 
 def write_certificate(directory, domain):
-    """Returns the arguments with which jaco imports it."""
+    """Returns the arguments of jaco cert import."""
     path = "%s/%s" % (directory, domain)
     sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "300",
        "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain, "-keyout", path + ".key", "-out", path + ".crt")
-    return "cert import {0} --cert {0}.crt --key {0}.key".format(domain)
+    return "{0} --cert {0}.crt --key {0}.key".format(domain)
 
 
 def write_shop(directory, release, traits=()):

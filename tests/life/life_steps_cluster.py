@@ -234,7 +234,8 @@ def log_in_and_out(act):
 def import_certificate(act):
     """The worker mounts it."""
     company = act.company
-    if act.attempt("jaco " + life_shop.write_certificate(company.home, life_shop.MAIL)) and is_running(company):
+    arguments = life_shop.write_certificate(company.home, life_shop.MAIL)
+    if act.attempt("jaco cert import " + arguments) and is_running(company):
         chain = sh("cat", "%s/%s.crt" % (company.home, life_shop.MAIL))
         act.expect("the new certificate", lambda: company.do("exec shop/worker -- cat /run/tls/fullchain.pem") == chain)
 

@@ -58,7 +58,8 @@ static void certificate_refuse_taken(const struct admission *admission,
 			jaco_findings_error(admission->findings, JACO_ROUTE_CONFLICT,
 					    certificate_find_pos(manifest, own), "certificates",
 					    "choose a domain that only this deployment uses",
-					    "%.120s belongs to deployment \"%.40s\"", domain, owner);
+					    "%.120s belongs to deployment \"%.40s\"", domain,
+					    owner);
 	}
 }
 
@@ -148,7 +149,7 @@ int certificate_admit(struct raftd *raftd, const struct jaco_call *call,
 void certificate_put(struct draft *txn, struct wire_deployment *now,
 		     const struct wire_deployment *old)
 {
-	struct wire_counter mark = {.next = 0}; /* only its revision counts */
+	struct wire_counter mark = {.next = 0};  /* only its revision counts */
 	struct jaco_err ignored = JACO_ERR_INIT; /* the comparison fails then */
 	uint64_t revision = 0;
 	bool has_new = false;
@@ -162,8 +163,8 @@ void certificate_put(struct draft *txn, struct wire_deployment *now,
 	}
 	if (!has_new)
 		return;
-	(void)store_get(&txn->raftd->node.store, CERTIFICATE_MARKER, &wire_counter_desc, txn->arena, &mark,
-			&revision, &ignored);
+	(void)store_get(&txn->raftd->node.store, CERTIFICATE_MARKER, &wire_counter_desc, txn->arena,
+			&mark, &revision, &ignored);
 	draft_replace(txn, CERTIFICATE_MARKER, revision, &wire_counter_desc, &mark);
 }
 

@@ -319,7 +319,7 @@ static void plan_report_pull_error(const struct plan_facts *f, struct plan_decis
 			   "%s", f->pull_error ? f->pull_error : "the pull failed");
 }
 
-/* The time limit of a rollout excludes this wait, so the reason stays until the container exists. */
+/* A rollout does not count this wait, so its reason stays until the container exists. */
 static void plan_create(const struct replica *r, const struct plan_facts *f,
 			struct plan_decision *d, enum jaco_replica_state state)
 {

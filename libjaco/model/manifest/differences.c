@@ -113,17 +113,16 @@ void jaco_differences_add(const struct jaco_manifest *manifest, struct jaco_find
 			if (s->job || !differences[i].affects(manifest, s))
 				continue;
 			jaco_findings_add(
-				notes,
-				&(struct jaco_finding){
-					.severity = JACO_SEVERITY_NOTE,
-					.pos = s->pos,
-					.path = jaco_arena_printf(notes->arena, "services.%s",
-								  s->name),
-					.message = jaco_arena_printf(notes->arena, "%s: %s",
-								     differences[i].name,
-								     differences[i].text),
-					.detail_key = "difference",
-					.detail_value = differences[i].name});
+				notes, &(struct jaco_finding){
+					       .severity = JACO_SEVERITY_NOTE,
+					       .pos = s->pos,
+					       .path = jaco_arena_printf(notes->arena,
+									 "services.%s", s->name),
+					       .message = jaco_arena_printf(notes->arena, "%s: %s",
+									    differences[i].name,
+									    differences[i].text),
+					       .detail_key = "difference",
+					       .detail_value = differences[i].name});
 			break;
 		}
 }

@@ -148,6 +148,8 @@ foreach t : [
     '220-customers-domains', '221-customers-domains-mistakes', '222-customers-domains-scoped',
     '161-route-weight', '223-idle', '224-idle-too-short',
     '212-ipv6-networks', '213-ipv6-addresses-of-several-nodes',
+    '260-certificates', '261-certificate-mistakes', '262-imported-anonymous-volumes',
+    '263-imported-anonymous-volume-without-a-path',
     '230-port-of-sshd', '231-confined-refused', '232-confined-allowed',
     '240-too-many-includes', '241-saved-by-people',
     '140-jobs', '141-job-mistakes', '142-jobs-as-mapping', '143-job-names',

@@ -80,8 +80,8 @@ static void anonymous_read_entry(struct jaco_read *read, struct compose_doc *doc
 				entry->key);
 		return;
 	}
-	service = anonymous_find_service(
-		doc, jaco_arena_strndup(read->arena, at, (size_t)(colon - at)));
+	service = anonymous_find_service(doc,
+					 jaco_arena_strndup(read->arena, at, (size_t)(colon - at)));
 	mount = service ? anonymous_take_mount(read->arena, service,
 					       jaco_compose_clean_path(read->arena, colon + 1))
 			: NULL;
