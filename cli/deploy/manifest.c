@@ -581,8 +581,8 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 	manifest_print(cli, &findings);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
-	manifest_print_notes(cli, &notes);
 	manifest_print_valid(cli, resolved.manifest, findings.n_warnings);
+	manifest_print_notes(cli, &notes);
 	return 0;
 }
 

@@ -404,3 +404,4 @@ def test_validate_notes_the_differences_that_affect_a_file(sides):
                                "deployment: plain\n")
     assert notes(plain) == {"orphans", "restart"}
     assert "differences from docker compose (jaco validate -v): orphans, restart\n" in host.do("validate", plain)
+    assert "services.a: restart: jaco restart and jaco start create" in host.do("validate", "-v", plain)
