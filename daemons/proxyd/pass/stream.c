@@ -8,11 +8,12 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "daemons/proxyd/decide/cors.h"
 #include "daemons/proxyd/decide/page.h"
 #include "daemons/proxyd/pass/access.h"
+#include "daemons/proxyd/pass/attempt.h"
 #include "daemons/proxyd/pass/choice.h"
 #include "daemons/proxyd/pass/compress.h"
+#include "daemons/proxyd/pass/failure.h"
 #include "daemons/proxyd/pass/result.h"
 #include "daemons/proxyd/pass/stats.h"
 #include "daemons/proxyd/pass/upload.h"
@@ -24,16 +25,10 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 
-#define CHECK_MS    1000 /* interval for checking on a silent replica */
-#define OWNER_BYTES 256  /* how much of the owner's struct to prefetch */
+#define OWNER_BYTES 256 /* how much of the owner's struct to prefetch */
 
-static const struct answer bad_gateway = {502, "Bad Gateway", NULL, NULL};
-static const struct answer unavailable = {503, "Service Unavailable", "Retry-After: 1\r\n",
-						 NULL};
-static const struct answer gateway_timeout = {504, "Gateway Timeout", NULL, NULL};
 static const struct answer too_large = {413, "Content Too Large", NULL, NULL};
 static const struct answer bad_request = {400, "Bad Request", NULL, NULL};
-static const struct answer request_timeout = {408, "Request Timeout", NULL, NULL};
 
 static void stream_attempt(struct stream *s);
 static void stream_advance(struct stream *s);
@@ -43,24 +38,6 @@ static void stream_advance(struct stream *s);
 static struct stream *stream_of(struct part *part)
 {
 	return JACO_CONTAINER_OF(part, struct stream, part);
-}
-
-static void stream_drop_uconn(struct stream *s, bool keep)
-{
-	struct uconn *u = s->uconn;
-
-	if (JACO_UNLIKELY(s->route_gauge))
-		result_stop_waiting(s);
-	if (!u)
-		return;
-	JACO_ASSERT(s->upstream); /* the connection belongs to it */
-	s->uconn = NULL;
-	s->upstream->peer.in_flight--;
-	s->upstream->peer.websockets -= s->is_websocket;
-	if (keep)
-		uconn_release(u);
-	else
-		uconn_end(u);
 }
 
 static void stream_report(struct stream *s)
@@ -90,8 +67,8 @@ void stream_end(struct stream *s, bool is_ok)
 		return;
 	stream_report(s);
 	queue_leave(&s->waiter);
-	stream_drop_uconn(s, is_ok && s->keep_uconn && !s->is_tunnel && s->up.is_done &&
-				     s->down.is_done && !s->is_upload_broken);
+	attempt_end(s, is_ok && s->keep_uconn && !s->is_tunnel && s->up.is_done &&
+			       s->down.is_done && !s->is_upload_broken);
 	WORKER_COUNT_DOWN(w, open_streams);
 	part_end(&s->part);
 }
@@ -164,65 +141,7 @@ void stream_cancel(struct stream *s)
 	stream_end(s, false);
 }
 
-/* --- failures and retries --- */
-
-/* Most requests finish before the first check. */
-static void stream_set_deadline(struct stream *s, int64_t ms)
-{
-	s->deadline_ms = s->part.worker->now_ms + ms;
-	part_time(&s->part, JACO_MIN(ms, (int64_t)CHECK_MS));
-}
-
-static void stream_respond(struct stream *s, const struct answer *a)
-{
-	char fields[CORS_FIELDS_BYTES];
-	struct answer shared = *a;
-
-	stream_drop_uconn(s, false);
-	s->status = a->status;
-	result_own_response(s);
-	page_use(&shared, s->pages, false);
-	if (s->route->n_cors)
-		cors_share(&shared, s->origin, fields, sizeof(fields));
-	s->ops->answer(s, &shared);
-}
-
-static void stream_count_ejection(struct stream *s, int64_t ms)
-{
-	if (ms <= 0 || s->waiter.line) /* queued requests retry many times a second */
-		return;
-	WORKER_COUNT(s->part.worker, ejections);
-	if (s->route->stats)
-		stats_ejection(s->route->stats, s->part.worker->index);
-}
-
-/* The replica failed: respond with @a, or abort a response that has begun. */
-static void stream_fail(struct stream *s, const struct answer *a)
-{
-	WORKER_COUNT(s->part.worker, bad_gateway);
-	stream_count_ejection(s, balance_failed(&s->upstream->peer, s->part.worker->now_ms));
-	if (s->is_started) {
-		result_broken_off(s);
-		s->ops->finished(s, false);
-		return;
-	}
-	result_attempt_failed(s, a == &gateway_timeout ? OUTCOME_TIMED_OUT : OUTCOME_BROKEN,
-			      a->status);
-	stream_respond(s, a);
-}
-
-static bool stream_may_retry(const struct stream *s)
-{
-	return s->tries <= STREAM_RETRIES &&
-	       s->part.worker->now_ms - s->start_ms < STREAM_RETRY_MS && s->up.bytes == 0 &&
-	       !s->is_started;
-}
-
-/* Could the request be retried on another replica if this one fails? */
-static bool stream_has_fallback(const struct stream *s)
-{
-	return stream_may_retry(s) && s->route->n_targets > s->n_tried + 1;
-}
+/* --- retries --- */
 
 /* Send the request again from its first byte. */
 static void stream_resend(struct stream *s)
@@ -241,125 +160,38 @@ static void stream_retry(struct stream *s)
 	WORKER_COUNT(s->part.worker, retries);
 	if (s->route->stats)
 		stats_retry(s->route->stats, s->part.worker->index);
-	stream_drop_uconn(s, false);
+	attempt_end(s, false);
 	choice_refresh(s);
 	s->only_new = true;
 	stream_resend(s);
 }
 
-/* --- without a replica --- */
-
-static bool stream_wait_for_replica(struct stream *s)
-{
-	int64_t ms = queue_join(&s->waiter, s->part.worker, s->route->queue, s->route->hold_ms);
-
-	if (ms <= 0)
-		return false;
-	stream_drop_uconn(s, false);
-	result_wait(s);
-	stream_set_deadline(s, ms);
-	return true;
-}
-
-static void stream_give_up(struct stream *s, const struct answer *a)
-{
-	WORKER_COUNT(s->part.worker, unavailable);
-	stream_respond(s, a);
-}
-
-/* The queue lets this request try again; treat it as newly arrived. */
 static void stream_on_dequeue(struct waiter *waiter)
 {
 	struct stream *s = JACO_CONTAINER_OF(waiter, struct stream, waiter);
 
-	s->start_ms = s->body_since_ms = s->part.worker->now_ms;
-	s->tries = 0;
-	s->n_tried = 0;
-	s->only_new = false;
-	result_stop_waiting(s);
-	choice_refresh(s);
-	if (s->hold != s->part.worker->hold || s->route->maintenance)
-		stream_give_up(s, &unavailable); /* its route was removed or changed */
-	else
+	if (failure_resume(s))
 		stream_resend(s);
-}
-
-static void stream_connect_failed(struct stream *s, bool at_once, const struct answer *a)
-{
-	result_attempt_failed(s, OUTCOME_REFUSED, 0);
-	stream_count_ejection(s,
-			      balance_refused(&s->upstream->peer, s->part.worker->now_ms, at_once));
-	if (s->n_tried < BALANCE_TRIED_MAX)
-		s->tried[s->n_tried++] = s->upstream->peer.id;
-	if (stream_may_retry(s))
-		stream_retry(s);
-	else if (!stream_wait_for_replica(s))
-		stream_give_up(s, a);
-}
-
-/* Is the request safe to repeat even if the replica has already processed it? */
-static bool stream_is_repeatable(const struct stream *s)
-{
-	return http1_is_idempotent(s->method) && s->up.in == HTTP1_NO_BODY;
-}
-
-/* The replica's node has stopped responding. */
-static void stream_node_lost(struct stream *s)
-{
-	if (s->is_started)
-		s->ops->finished(s, false);
-	else if (stream_is_repeatable(s))
-		stream_connect_failed(s, false, &gateway_timeout);
-	else
-		stream_fail(s, &gateway_timeout);
-}
-
-/* The replica closed or reset before a complete response head; @error is 0 or an errno. */
-static void stream_uconn_lost(struct stream *s, int error)
-{
-	struct uconn *u = s->uconn;
-	bool untouched = !u->in || u->in->n == 0;
-
-	if (error == ETIMEDOUT || error == EHOSTUNREACH) {
-		stream_node_lost(s);
-	} else if (u->is_reused && untouched && stream_is_repeatable(s) && stream_may_retry(s)) {
-		/* The replica had already closed this idle connection (RFC 9112 section 9.3.1).
-		 * That is not a failure, so the attempt does not count. */
-		s->tries--;
-		stream_retry(s);
-	} else {
-		stream_fail(s, &bad_gateway);
-	}
-}
-
-static void stream_time_out(struct stream *s)
-{
-	WORKER_COUNT(s->part.worker, timeouts);
-	if (s->is_started || (s->n_interims && !s->ops->flush(s))) /* the client is at fault */
-		s->ops->finished(s, false);
-	else if (s->uconn && s->uconn->is_connecting)
-		stream_connect_failed(s, false, &gateway_timeout);
-	else if (!s->up.is_done && !s->is_upload_broken && s->uconn && s->uconn->writable)
-		stream_respond(s, &request_timeout);
-	else
-		stream_fail(s, &gateway_timeout);
 }
 
 static void stream_on_timer(struct part *part)
 {
 	struct stream *s = stream_of(part);
 	int64_t left_ms = s->deadline_ms - part->worker->now_ms;
+	bool is_retried = false;
 
 	result_wait(s);
 	if (left_ms <= 0 && queue_is_waiting(&s->waiter))
-		stream_give_up(s, &unavailable);
+		failure_unavailable(s);
 	else if (left_ms <= 0)
-		stream_time_out(s);
+		is_retried = failure_timed_out(s);
 	else if (s->uconn && !s->uconn->is_connecting &&
-		 uconn_has_vanished(s->uconn, stream_is_repeatable(s) && stream_has_fallback(s)))
-		stream_node_lost(s);
+		 uconn_has_vanished(s->uconn, attempt_is_repeatable(s) && attempt_has_fallback(s)))
+		is_retried = failure_node_lost(s);
 	else
-		part_time(part, JACO_MIN(left_ms, (int64_t)CHECK_MS));
+		part_time(part, JACO_MIN(left_ms, (int64_t)ATTEMPT_CHECK_MS));
+	if (is_retried)
+		stream_retry(s);
 }
 
 /* --- the response --- */
@@ -376,7 +208,7 @@ static void stream_start_tunnel(struct stream *s)
 static bool stream_pass_interim(struct stream *s, const struct http1_head *head, size_t bytes)
 {
 	if (++s->n_interims > STREAM_INTERIMS) {
-		stream_fail(s, &bad_gateway);
+		failure_bad_gateway(s);
 		return false;
 	}
 	if (s->client_minor > 0)
@@ -393,13 +225,13 @@ static bool stream_process_head(struct stream *s, int bytes)
 	struct http1_head *head = &s->part.worker->head;
 
 	if (http1_parse_response(head, iobuf_head(u->in), (size_t)bytes, s->method) != 0) {
-		stream_fail(s, &bad_gateway);
+		failure_bad_gateway(s);
 		return false;
 	}
 	if (head->status < 200 && head->status != 101)
 		return stream_pass_interim(s, head, (size_t)bytes);
 	if (head->status == 101 && (!s->wants_upgrade || !head->wants_upgrade)) {
-		stream_fail(s, &bad_gateway);
+		failure_bad_gateway(s);
 		return false;
 	}
 	balance_succeeded(&s->upstream->peer);
@@ -445,7 +277,7 @@ static bool stream_read_head(struct stream *s)
 		if (u->in && u->in->n)
 			bytes = http1_scan(&s->scan, iobuf_head(u->in), u->in->n);
 		if (bytes < 0) {
-			stream_fail(s, &bad_gateway);
+			failure_bad_gateway(s);
 			return false;
 		}
 		if (bytes > 0) {
@@ -457,7 +289,8 @@ static bool stream_read_head(struct stream *s)
 			iobuf_enlarge(&s->part.worker->bufs, &u->in, IOBUF_LARGE_BYTES);
 		got = uconn_fill(u);
 		if (got < 0 || (got == 0 && u->eof)) {
-			stream_uconn_lost(s, got < 0 ? errno : 0);
+			if (failure_closed(s, got < 0 ? errno : 0))
+				stream_retry(s);
 			return false;
 		}
 		if (got == 0) {
@@ -556,15 +389,15 @@ static void stream_advance(struct stream *s)
 			if (s->is_started)
 				s->ops->finished(s, false);
 			else if (s->route->max_body && s->up.bytes > s->route->max_body)
-				stream_respond(s, &too_large);
+				failure_respond(s, &too_large);
 			else
-				stream_respond(s, &bad_request);
+				failure_respond(s, &bad_request);
 			return;
 		}
 		if (!s->is_started && io == STREAM_DONE)
-			stream_set_deadline(s, route_response_ms(s->route, s->is_stream));
+			attempt_set_deadline(s, route_response_ms(s->route, s->is_stream));
 		else if (!s->is_started)
-			stream_set_deadline(s, upload_timeout_ms(s));
+			attempt_set_deadline(s, upload_timeout_ms(s));
 	}
 	if (!s->is_started && !stream_read_head(s))
 		return;
@@ -578,11 +411,11 @@ static void stream_advance(struct stream *s)
 		result_broken_off(s);
 	if (io == STREAM_INVALID) {
 		s->is_started = false;
-		stream_fail(s, &bad_gateway);
+		failure_bad_gateway(s);
 	} else if (io == STREAM_BROKEN || (io == STREAM_DONE && (!s->is_tunnel || s->up.is_done)))
 		s->ops->finished(s, io == STREAM_DONE);
 	else
-		stream_set_deadline(s, route_idle_ms(s->route, s->is_stream));
+		attempt_set_deadline(s, route_idle_ms(s->route, s->is_stream));
 }
 
 /* With hundreds of requests in flight, a stream has left the CPU cache by the time its response
@@ -604,14 +437,15 @@ static void stream_on_upstream(struct uconn *u, void *user)
 		struct jaco_err err = JACO_ERR_INIT;
 
 		if (jaco_sock_error(u->fd, &err) < 0) {
-			stream_connect_failed(s, err.sys_errno == ECONNREFUSED, &unavailable);
+			if (failure_not_connected(s, err.sys_errno == ECONNREFUSED))
+				stream_retry(s);
 			return;
 		}
 		if (!u->writable)
 			return;
 		u->is_connecting = false;
 		queue_connected(s->route->queue, &s->waiter);
-		stream_set_deadline(s, route_response_ms(s->route, s->is_stream));
+		attempt_set_deadline(s, route_response_ms(s->route, s->is_stream));
 	}
 	stream_advance(s);
 }
@@ -643,23 +477,25 @@ static void stream_attempt(struct stream *s)
 		upstream_unref(s->upstream);
 	s->upstream = NULL;
 	if (!chosen) {
-		if (!stream_wait_for_replica(s))
-			stream_give_up(s, &unavailable);
+		if (!failure_wait(s))
+			failure_unavailable(s);
 		return;
 	}
 	s->upstream = chosen;
 	s->upstream->refs++;
-	opts.once = !stream_is_repeatable(s);
+	opts.once = !attempt_is_repeatable(s);
 	s->uconn = uconn_take(s->upstream, &opts);
 	if (!s->uconn) {
-		stream_connect_failed(s, true, &unavailable);
+		if (failure_not_connected(s, true))
+			stream_retry(s);
 		return;
 	}
 	s->upstream->peer.in_flight++;
 	if (s->uconn->is_connecting)
-		stream_set_deadline(s, stream_has_fallback(s) || s->waiter.line
-					       ? JACO_MIN(s->route->connect_ms, UPSTREAM_CONNECT_MS)
-					       : s->route->connect_ms);
+		attempt_set_deadline(s,
+				     attempt_has_fallback(s) || s->waiter.line
+					     ? JACO_MIN(s->route->connect_ms, UPSTREAM_CONNECT_MS)
+					     : s->route->connect_ms);
 	else if (s->waiter.line)
 		queue_connected(s->route->queue, &s->waiter);
 	stream_advance(s);
@@ -717,7 +553,6 @@ void stream_start(struct worker *worker, const struct stream_start *start)
 		s->waiter.gauge = stats_waiting(s->route->stats, worker->index);
 	if (s->route->sleep != ROUTE_STAYS_UP)
 		queue_note_use(s->route->queue);
-	if (!worker->n_queues || !queue_is_busy(worker, s->route->queue) ||
-	    !stream_wait_for_replica(s))
+	if (!worker->n_queues || !queue_is_busy(worker, s->route->queue) || !failure_wait(s))
 		stream_attempt(s);
 }

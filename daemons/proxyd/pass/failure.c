@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * failure.c - see failure.h. */
+#include "daemons/proxyd/pass/failure.h"
+
+#include <errno.h>
+
+#include "daemons/proxyd/decide/cors.h"
+#include "daemons/proxyd/decide/page.h"
+#include "daemons/proxyd/pass/attempt.h"
+#include "daemons/proxyd/pass/choice.h"
+#include "daemons/proxyd/pass/stats.h"
+
+static const struct answer bad_gateway = {502, "Bad Gateway", NULL, NULL};
+static const struct answer unavailable = {503, "Service Unavailable", "Retry-After: 1\r\n", NULL};
+static const struct answer gateway_timeout = {504, "Gateway Timeout", NULL, NULL};
+static const struct answer request_timeout = {408, "Request Timeout", NULL, NULL};
+
+/* --- responses --- */
+
+void failure_respond(struct stream *s, const struct answer *a)
+{
+	char fields[CORS_FIELDS_BYTES];
+	struct answer shared = *a;
+
+	attempt_end(s, false);
+	s->status = a->status;
+	result_own_response(s);
+	page_use(&shared, s->pages, false);
+	if (s->route->n_cors)
+		cors_share(&shared, s->origin, fields, sizeof(fields));
+	s->ops->answer(s, &shared);
+}
+
+static void failure_count_ejection(struct stream *s, int64_t ms)
+{
+	if (ms <= 0 || s->waiter.line) /* queued requests retry many times a second */
+		return;
+	WORKER_COUNT(s->part.worker, ejections);
+	if (s->route->stats)
+		stats_ejection(s->route->stats, s->part.worker->index);
+}
+
+/* The replica failed: respond with @a, or abort a response that has begun. */
+static void failure_of_replica(struct stream *s, const struct answer *a)
+{
+	WORKER_COUNT(s->part.worker, bad_gateway);
+	failure_count_ejection(s, balance_failed(&s->upstream->peer, s->part.worker->now_ms));
+	if (s->is_started) {
+		result_broken_off(s);
+		s->ops->finished(s, false);
+		return;
+	}
+	result_attempt_failed(s, a == &gateway_timeout ? OUTCOME_TIMED_OUT : OUTCOME_BROKEN,
+			      a->status);
+	failure_respond(s, a);
+}
+
+void failure_bad_gateway(struct stream *s)
+{
+	failure_of_replica(s, &bad_gateway);
+}
+
+static void failure_give_up(struct stream *s, const struct answer *a)
+{
+	WORKER_COUNT(s->part.worker, unavailable);
+	failure_respond(s, a);
+}
+
+void failure_unavailable(struct stream *s)
+{
+	failure_give_up(s, &unavailable);
+}
+
+/* --- without a replica --- */
+
+bool failure_wait(struct stream *s)
+{
+	int64_t ms = queue_join(&s->waiter, s->part.worker, s->route->queue, s->route->hold_ms);
+
+	if (ms <= 0)
+		return false;
+	attempt_end(s, false);
+	result_wait(s);
+	attempt_set_deadline(s, ms);
+	return true;
+}
+
+bool failure_resume(struct stream *s)
+{
+	attempt_reset(s);
+	result_stop_waiting(s);
+	choice_refresh(s);
+	if (s->hold != s->part.worker->hold || s->route->maintenance)
+		failure_unavailable(s); /* its route was removed or changed */
+	else
+		return true;
+	return false;
+}
+
+static bool failure_try_elsewhere(struct stream *s, bool at_once, const struct answer *a)
+{
+	result_attempt_failed(s, OUTCOME_REFUSED, 0);
+	failure_count_ejection(
+		s, balance_refused(&s->upstream->peer, s->part.worker->now_ms, at_once));
+	if (s->n_tried < BALANCE_TRIED_MAX)
+		s->tried[s->n_tried++] = s->upstream->peer.id;
+	if (attempt_may_retry(s))
+		return true;
+	if (!failure_wait(s))
+		failure_give_up(s, a);
+	return false;
+}
+
+bool failure_not_connected(struct stream *s, bool at_once)
+{
+	return failure_try_elsewhere(s, at_once, &unavailable);
+}
+
+bool failure_node_lost(struct stream *s)
+{
+	if (s->is_started)
+		s->ops->finished(s, false);
+	else if (attempt_is_repeatable(s))
+		return failure_try_elsewhere(s, false, &gateway_timeout);
+	else
+		failure_of_replica(s, &gateway_timeout);
+	return false;
+}
+
+bool failure_closed(struct stream *s, int error)
+{
+	struct uconn *u = s->uconn;
+	bool untouched = !u->in || u->in->n == 0;
+
+	if (error == ETIMEDOUT || error == EHOSTUNREACH)
+		return failure_node_lost(s);
+	if (u->is_reused && untouched && attempt_is_repeatable(s) && attempt_may_retry(s)) {
+		/* The replica had already closed this idle connection (RFC 9112 section 9.3.1).
+		 * That is not a failure, so the attempt does not count. */
+		s->tries--;
+		return true;
+	}
+	failure_bad_gateway(s);
+	return false;
+}
+
+bool failure_timed_out(struct stream *s)
+{
+	WORKER_COUNT(s->part.worker, timeouts);
+	if (s->is_started || (s->n_interims && !s->ops->flush(s))) /* the client is at fault */
+		s->ops->finished(s, false);
+	else if (s->uconn && s->uconn->is_connecting)
+		return failure_try_elsewhere(s, false, &gateway_timeout);
+	else if (!s->up.is_done && !s->is_upload_broken && s->uconn && s->uconn->writable)
+		failure_respond(s, &request_timeout);
+	else
+		failure_of_replica(s, &gateway_timeout);
+	return false;
+}
