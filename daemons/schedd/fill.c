@@ -230,6 +230,10 @@ static bool is_routed(const struct jaco_view *view, const struct world_replica *
 		    (jaco_str_eq(route->service, replica->service) ||
 		     jaco_str_eq(route->canary_service, replica->service)))
 			return true;
+		if (route->forward_auth &&
+		    jaco_str_eq(route->forward_auth->deployment, replica->deployment) &&
+		    jaco_str_eq(route->forward_auth->service, replica->service))
+			return true;
 	}
 	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
 		const struct wire_tcproute *route = entry->msg;

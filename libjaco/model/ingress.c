@@ -83,6 +83,33 @@ bool jaco_ingress_is_framing(const char *header)
 	return false;
 }
 
+bool jaco_ingress_may_copy(const char *header)
+{
+	static const char *const names[] = {
+		"Expect",
+		"Forwarded",
+		"Host",
+		"Via",
+		"X-Forwarded-For",
+		"X-Forwarded-Host",
+		"X-Forwarded-Port",
+		"X-Forwarded-Prefix",
+		"X-Forwarded-Proto",
+		"X-Real-IP",
+		"X-Request-Id",
+	};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(names); i++)
+		if (jaco_str_eq_nocase(header, names[i]))
+			return false;
+	return !jaco_ingress_is_framing(header);
+}
+
+bool jaco_ingress_is_credential(const char *header)
+{
+	return jaco_str_eq_nocase(header, "Authorization") || jaco_str_eq_nocase(header, "Cookie");
+}
+
 /* RFC 3986 section 3.1, in lower case. */
 static size_t scheme_bytes(const char *text)
 {

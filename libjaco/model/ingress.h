@@ -30,3 +30,11 @@ bool jaco_ingress_is_origin(const char *text);
  * section 7.6.1)?  No route may set it: two that contradict each other are read differently by
  * different peers. */
 bool jaco_ingress_is_framing(const char *header);
+
+/* May a login service set @header for the application?  Not if the ingress writes it itself. */
+bool jaco_ingress_may_copy(const char *header);
+
+/* Do clients log in with @header?  Then the login service must receive it. */
+bool jaco_ingress_is_credential(const char *header);
+
+#define JACO_INGRESS_COPIED_MAX 64 /* such headers in one deployment */

@@ -496,6 +496,23 @@ const char *jaco_records_next_image(const struct wire_deployment *deployment, si
 	return NULL;
 }
 
+/* A proxyd that ignores forward_auth, for example one that still finishes connections after an
+ * upgrade, asks for the password of this user.  No password has this hash. */
+static void set_forward_auth(struct wire_route *out, const struct jaco_forward_auth *auth,
+			     struct jaco_arena *arena)
+{
+	struct wire_route_auth record = {.deployment = auth->deployment,
+					 .service = auth->service,
+					 .port = auth->port,
+					 .path = auth->path,
+					 .https = auth->https,
+					 .headers = to_strs(&auth->headers, arena)};
+
+	out->forward_auth = jaco_arena_memdup(arena, &record, sizeof(record));
+	out->basic_auth.v[0] = (struct wire_basic_user){.user = "nobody", .password_hash = "$1$x$"};
+	out->basic_auth.n = 1;
+}
+
 struct wire_route *jaco_records_route(const struct jaco_manifest *manifest, size_t index,
 				      uint64_t revision, struct jaco_arena *arena)
 {
@@ -525,7 +542,12 @@ struct wire_route *jaco_records_route(const struct jaco_manifest *manifest, size
 				   .idle_ms = to_ms(&route->idle_ms),
 				   .sticky_cookie = route->sticky_cookie,
 				   .sticky_ttl_s = (uint32_t)(route->sticky_ttl_ms / 1000),
+				   .sticky_same_site = route->sticky_same_site,
+				   .sticky_secure = route->sticky_secure,
+				   .identity_headers = to_strs(&route->identity_headers, arena),
 				   .h2c = route->h2c,
+				   .https = route->https,
+				   .passive = route->wake == JACO_TRI_FALSE,
 				   .compress = route->compress,
 				   .rate = route->rate,
 				   .ask_service = route->ask_service,
@@ -552,6 +574,8 @@ struct wire_route *jaco_records_route(const struct jaco_manifest *manifest, size
 		out->basic_auth.v[out->basic_auth.n++] = (struct wire_basic_user){
 			.user = route->basic_auth[i].user,
 			.password_hash = route->basic_auth[i].password_hash};
+	if (route->forward_auth.host)
+		set_forward_auth(out, &route->forward_auth, arena);
 	if (route->has_health) {
 		out->health_path = route->health.path;
 		out->health_interval_ms = (uint32_t)route->health.interval_ms;

@@ -46,6 +46,11 @@ def test_new_features_are_refused_until_older_members_are_upgraded(cluster):  # 
     fails("unavailable", "allow with IPv6 addresses: the version of JACO on n2 does not", rpc.call, "deploy.apply",
           jaco=b"{deployment: new, routes: [{domain: a.test, service: s, port: 70, allow: ['2001:db8::/32']}]}",
           compose=PLAIN)
+    for key, more in (("forward_auth", b"forward_auth: 'http://s/'"), ("https", b"https: on"), ("wake", b"wake: off"),
+                      ("same_site", b"sticky: {same_site: none}"), ("network_mode: host", b"")):
+        fails("unavailable", key + ": the version of JACO on n2 does not", rpc.call, "deploy.apply",
+              jaco=b"{deployment: new, routes: [{domain: a.test, service: s, port: 70, %s}]}" % more,
+              compose=PLAIN if more else b"services: {s: {image: 'x:1', network_mode: host}}")
     assert one.status()["state_hash"] == before
     apply(b"new", PLAIN)
     apply(b"new", NAMED)

@@ -290,6 +290,36 @@ routes:
 """
 
 
+LOGIN = """deployment: %s
+routes: [{domain: %s.example.com, service: web, port: 80, forward_auth: {url: "http://%s", headers: [%s]}}]
+"""
+
+
+def test_confined_token_uses_only_the_foreign_login_that_an_administrator_chose(three):
+    def apply(rpc, url, headers="Remote-User", name="wiki", more=""):
+        return rpc.call("deploy.apply", jaco=(LOGIN % (name, name, url, headers) + more).encode(),
+                        compose=COMPOSE.encode())
+
+    node, chosen, refusal = three.nodes[0], "web.sso:80/check?key=hunter4", ("permission_denied", "forward_auth")
+    ci = Remote(node, issue(node, "wiki-ci", deployments=["wiki", "wiki-pr-*", "notes", "lan"]))
+    apply(ci, "web:80/own")
+    apply(ci, "web.notes:80/in-scope")
+    fails(*refusal, apply, ci, chosen)
+    node.rpc().call("deploy.apply", jaco=b"deployment: lan\n", compose=(COMPOSE + "    network_mode: host\n").encode())
+    fails(*refusal, apply, ci, "web.lan:2375/")
+    assert "sso/web does not exist" in str(apply(node.rpc(), chosen, "Remote-User, Remote-Name"))
+    apply(ci, chosen)
+    apply(ci, chosen, name="wiki-pr-1", more="preview: {of: wiki}\n")
+    fails(*refusal, apply, ci, chosen, name="notes")
+    fails(*refusal, apply, ci, chosen, "Authorization")
+    for other in ("web.sso:80/private", "web.sso:81/check?key=hunter4", "db.sso:80/check?key=hunter4"):
+        fails(*refusal, apply, ci, other)
+    reader = Remote(node, issue(node, "wiki-reader", read_only=True))
+    stored = msgpack.unpackb(reader.call("kv.get", key="/route/wiki.example.com/")["entry"]["value"])
+    assert stored["forward_auth"]["path"] == "/check"
+    assert stored["basic_auth"], "a proxyd that ignores forward_auth must refuse all requests"
+
+
 def test_what_is_secret_in_a_route_is_its_owners(three):
     node = three.nodes[0]
     for name in ("ours", "yours"):

@@ -101,6 +101,7 @@ int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct 
 {
 	struct wire_route route;
 	struct wire_basic_user *users;
+	struct wire_route_auth auth;
 
 	if (jaco_unpack(&wire_route_desc, packed, n, arena, &route, err) < 0)
 		return -(int)err->code;
@@ -111,6 +112,11 @@ int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct 
 		users[i] = (struct wire_basic_user){.user = route.basic_auth.v[i].user,
 						    .password_hash = REDACTED};
 	route.basic_auth.v = users;
+	if (route.forward_auth) { /* its query may contain a key */
+		auth = *route.forward_auth;
+		auth.path = jaco_arena_strndup(arena, auth.path, strcspn(auth.path, "?"));
+		route.forward_auth = &auth;
+	}
 	return jaco_pack(out, &wire_route_desc, &route, err);
 }
 

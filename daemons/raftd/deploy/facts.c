@@ -251,6 +251,53 @@ static const char *fallback_owner(void *ctx, const char *domain, bool *out_is_cu
 	return route.deployment;
 }
 
+static bool auth_is_within(const struct jaco_forward_auth *auth, const struct wire_route_auth *used)
+{
+	for (size_t i = 0; i < auth->headers.n; i++)
+		if (!jaco_str_is_in(auth->headers.items[i], used->headers.v, used->headers.n))
+			return false;
+	return jaco_str_eq(auth->deployment, used->deployment) &&
+	       jaco_str_eq(auth->service, used->service) && auth->port == used->port &&
+	       jaco_str_eq(auth->path, used->path) && auth->https == used->https;
+}
+
+/* On the host's network, a port may belong to any program of the node. */
+static bool auth_is_in_scope(const struct facts *facts, const struct jaco_forward_auth *auth)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct wire_service *service = NULL;
+	struct wire_deployment owner;
+
+	if (!scope_covers(facts->call, auth->deployment))
+		return false;
+	if (store_get(&facts->raftd->node.store,
+		      jaco_keys_deployment(facts->arena, auth->deployment), &wire_deployment_desc,
+		      facts->arena, &owner, NULL, &ignored) > 0)
+		service = jaco_records_service(&owner, auth->service);
+	return !service || !jaco_str_eq(service->network_mode, "host");
+}
+
+/* A stored route proves that someone with the right has chosen this URL and these headers. */
+static bool allows_forward_auth(void *ctx, const struct jaco_manifest *manifest,
+				const struct jaco_forward_auth *auth)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct facts *facts = ctx;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+
+	if (auth_is_in_scope(facts, auth))
+		return true;
+	while (store_next(&facts->raftd->node.store, "/route/", key, &wire_route_desc, &arena,
+			  &route, NULL, &ignored) > 0)
+		if (route.forward_auth && auth_is_within(auth, route.forward_auth) &&
+		    (jaco_str_eq(route.deployment, manifest->deployment) ||
+		     jaco_str_eq(route.deployment, manifest->preview_of)))
+			return true;
+	return false;
+}
+
 static bool is_in_subnet(const char *cidr, const struct jaco_netmatch_ip *ip)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
@@ -447,6 +494,7 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 		.domain_owner = domain_owner,
 		.fallback_owner = fallback_owner,
 		.address_owner = address_owner,
+		.allows_forward_auth = allows_forward_auth,
 		.without_ipv6 = without_ipv6,
 		.ctx = facts,
 		.may_privileged = call->allow_privileged,

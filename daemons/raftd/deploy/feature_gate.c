@@ -68,6 +68,7 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_NETWORKS},
 	{ability_checked_elsewhere, "certificates"},
 	{ability_checked_elsewhere, ABILITY_ANONYMOUS},
+	{ability_checked_elsewhere, "forward_auth"},
 };
 
 uint32_t ability_count(void)

@@ -348,6 +348,41 @@ static void check_ports(struct admit *admit)
 	}
 }
 
+/* A warning: deployments are applied and restored in any order. */
+static void check_login_service(struct admit *admit, const struct jaco_route *route)
+{
+	const struct jaco_forward_auth *auth = &route->forward_auth;
+	const struct jaco_cluster_facts *facts = admit->facts;
+
+	if (!auth->host || !facts->hosts ||
+	    jaco_str_eq(auth->deployment, admit->manifest->deployment))
+		return;
+	for (size_t i = 0; facts->others && i < facts->other_services; i++)
+		if (jaco_str_eq(facts->others[i].deployment, auth->deployment) &&
+		    jaco_str_eq(facts->others[i].service, auth->service))
+			return;
+	jaco_findings_warn(admit->findings, route->pos, "routes",
+			   "apply that deployment, or correct forward_auth",
+			   "the login service %s/%s does not exist, so %.120s refuses all requests",
+			   auth->deployment, auth->service, route->domain);
+}
+
+/* On the host's network, such a port leads to JACO itself, and the ingress would call itself. */
+static void check_host_target(struct admit *admit, const struct jaco_route *route, const char *name,
+			      uint16_t port)
+{
+	const struct jaco_service *s = name ? jaco_manifest_service(admit->manifest, name) : NULL;
+
+	for (size_t i = 0;
+	     s && s->network_mode == JACO_NETMODE_HOST && i < admit->facts->n_node_ports; i++)
+		if (admit->facts->node_ports[i] == port)
+			jaco_findings_error(admit->findings, JACO_RESERVED_PORT, route->pos,
+					    "routes", "make the service listen on another port",
+					    "service \"%.63s\" uses the host's network, where "
+					    "port %u belongs to JACO itself",
+					    name, port);
+}
+
 static void check_routes(struct admit *admit)
 {
 	const struct jaco_cluster_facts *facts = admit->facts;
@@ -358,6 +393,12 @@ static void check_routes(struct admit *admit)
 			facts->domain_tls ? facts->domain_tls(facts->ctx, route->domain) : NULL;
 		const char *owner;
 
+		check_login_service(admit, route);
+		check_host_target(admit, route, route->service, route->port);
+		check_host_target(admit, route, route->canary_service, route->canary_port);
+		if (jaco_str_eq(route->forward_auth.deployment, admit->manifest->deployment))
+			check_host_target(admit, route, route->forward_auth.service,
+					  route->forward_auth.port);
 		owner = facts->route_owner
 				? facts->route_owner(facts->ctx, route->domain, route->path)
 				: NULL;

@@ -100,6 +100,24 @@ static void confined_check_tls(const struct confined *confined, const struct jac
 						  route->domain));
 }
 
+/* The ingress reaches every service, and passes its response to the client. */
+static void confined_check_forward_auth(const struct confined *confined,
+					const struct jaco_route *route)
+{
+	const struct jaco_forward_auth *auth = &route->forward_auth;
+	const struct jaco_cluster_facts *facts = confined->facts;
+
+	if (!auth->host || jaco_str_eq(auth->deployment, confined->manifest->deployment) ||
+	    (facts->allows_forward_auth &&
+	     facts->allows_forward_auth(facts->ctx, confined->manifest, auth)))
+		return;
+	jaco_findings_error(confined->findings, JACO_PERMISSION_DENIED, route->pos, "routes",
+			    "have an administrator apply this forward_auth once; the token may "
+			    "then keep it",
+			    "forward_auth has a new URL or header of %s/%s, " NOT_ALLOWED,
+			    auth->deployment, auth->service);
+}
+
 /* A port of the ingress would receive all domains without a route. */
 static void confined_check_port(const struct confined *confined, const struct jaco_published *p)
 {
@@ -209,6 +227,7 @@ void jaco_admit_confined(const struct jaco_manifest *manifest,
 	for (size_t i = 0; i < manifest->n_routes; i++) {
 		confined_check_domain(&confined, &manifest->routes[i]);
 		confined_check_tls(&confined, &manifest->routes[i]);
+		confined_check_forward_auth(&confined, &manifest->routes[i]);
 	}
 	for (size_t i = 0; i < manifest->n_published; i++)
 		confined_check_port(&confined, &manifest->published[i]);

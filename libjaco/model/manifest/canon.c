@@ -543,6 +543,8 @@ static void add_edit(struct canon *canon, const char *key, const struct jaco_hea
 
 static void add_access(struct canon *canon, const struct jaco_route *route)
 {
+	const struct jaco_forward_auth *auth = &route->forward_auth;
+
 	for (size_t i = 0; i < route->n_basic_auth; i++)
 		add(canon, joined(canon, "basic_auth", route->basic_auth[i].user),
 		    route->basic_auth[i].password_hash);
@@ -559,6 +561,13 @@ static void add_access(struct canon *canon, const struct jaco_route *route)
 		add(canon, "sticky",
 		    jaco_arena_printf(canon->arena, "%s %" PRId64, route->sticky_cookie,
 				      route->sticky_ttl_ms));
+	add(canon, "sticky.same_site", route->sticky_same_site);
+	add_flag(canon, "sticky.secure", route->sticky_secure);
+	if (auth->host)
+		add(canon, "forward_auth",
+		    jaco_arena_printf(canon->arena, "%s://%s:%u%s", auth->https ? "https" : "http",
+				      auth->host, auth->port, auth->path));
+	add_set(canon, "forward_auth.headers", &auth->headers);
 }
 
 struct jaco_pairs jaco_route_canon(const struct jaco_route *route, struct jaco_arena *arena)
@@ -597,6 +606,8 @@ struct jaco_pairs jaco_route_canon(const struct jaco_route *route, struct jaco_a
 	    : route->maintenance    ? "on"
 				    : NULL);
 	add_flag(&canon, "h2c", route->h2c);
+	add_flag(&canon, "https", route->https);
+	add(&canon, "wake", route->wake == JACO_TRI_FALSE ? "false" : NULL);
 	add_flag(&canon, "compress", route->compress);
 	add_access(&canon, route);
 	jaco_pairs_sort(&canon.pairs);

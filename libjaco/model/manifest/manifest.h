@@ -52,6 +52,20 @@ struct jaco_basic_user {
 	const char *password_hash; /* crypt(3) text; secret: never logged */
 };
 
+/* Members with this many abilities know forward_auth, https, wake, the attributes of the sticky
+ * cookie, and routes to the host's network (feature_gate.h). */
+#define JACO_FORWARD_AUTH_SINCE 24
+
+/* The login service of a route. */
+struct jaco_forward_auth {
+	const char *host;                 /* as in the URL; NULL: the route has none */
+	const char *deployment, *service; /* what @host means */
+	const char *path;                 /* with its query */
+	uint16_t port;
+	bool https;
+	struct jaco_strings headers; /* in lower case, sorted */
+};
+
 struct jaco_route {
 	const char *domain;             /* folded; may begin with "*."; "*": any, with ask */
 	const char *path;               /* "/" when not written; no trailing slash otherwise */
@@ -71,6 +85,9 @@ struct jaco_route {
 	struct jaco_header_edit request_headers, response_headers;
 	struct jaco_basic_user *basic_auth;
 	size_t n_basic_auth;
+	struct jaco_forward_auth forward_auth;
+	struct jaco_strings
+		identity_headers;  /* of all routes to its services; no client sets them */
 	struct jaco_strings allow; /* networks of clients, as jaco_netmatch_render() writes them */
 	struct jaco_strings cors; /* origins whose pages may call it; "*": any */
 	struct jaco_opt_i64 max_body_bytes;
@@ -81,12 +98,16 @@ struct jaco_route {
 	const char *balance_header; /* hash(<name>) */
 	const char *sticky_cookie;  /* NULL: off */
 	int64_t sticky_ttl_ms;
+	const char *sticky_same_site; /* "Strict" or "None"; NULL: Lax */
+	bool sticky_secure;
 	bool has_health;
 	struct jaco_probe health; /* active check by proxyd (JACO_PROBE_HTTP) */
 	bool maintenance;
 	const char *maintenance_text; /* HTML; NULL: the default */
 	bool compress; /* responses */
 	bool h2c; /* HTTP/2 cleartext to the replica */
+	bool https;         /* TLS to the replica */
+	enum jaco_tri wake; /* false: its requests do not count for idle */
 	struct jaco_pos pos;
 };
 
@@ -334,6 +355,9 @@ struct jaco_cluster_facts {
 	const char *(*fallback_owner)(void *ctx, const char *domain, bool *out_is_customer);
 	/* another deployment in whose network @address lies, or NULL */
 	const char *(*address_owner)(void *ctx, const char *address);
+	/* may a caller with @scope use @auth, a service of another deployment? */
+	bool (*allows_forward_auth)(void *ctx, const struct jaco_manifest *manifest,
+				    const struct jaco_forward_auth *auth);
 	/* TLS mode another deployment uses for @domain, or NULL */
 	const enum jaco_tls_mode *(*domain_tls)(void *ctx, const char *domain);
 	/* a node where @network keeps running without the IPv6 that it now asks for, or NULL */

@@ -152,6 +152,7 @@ foreach t : [
     '263-imported-anonymous-volume-without-a-path',
     '230-port-of-sshd', '231-confined-refused', '232-confined-allowed',
     '240-too-many-includes', '241-saved-by-people',
+    '250-forward-auth', '251-forward-auth-mistakes', '252-routes-against-the-cluster',
     '140-jobs', '141-job-mistakes', '142-jobs-as-mapping', '143-job-names',
 ]
     test('manifest ' + t, find_program('../compare'), suite: 'golden',

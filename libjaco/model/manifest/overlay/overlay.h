@@ -100,6 +100,7 @@ const char *jaco_misplaced_in_compose(struct jaco_read *read, const struct jaco_
  * overlay_backup.c, overlay_certificate.c). */
 jaco_fill_fn jaco_overlay_fill_certificates;
 jaco_fill_fn jaco_overlay_fill_routes;
+jaco_fill_fn jaco_overlay_fill_forward_auth; /* a struct jaco_forward_auth */
 jaco_fill_fn jaco_overlay_fill_jobs;
 jaco_fill_fn jaco_overlay_fill_backup;
 

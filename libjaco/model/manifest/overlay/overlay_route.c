@@ -359,10 +359,31 @@ static void fill_balance(struct jaco_read *read, const struct jaco_yaml_node *no
 struct sticky_form {
 	const char *cookie;
 	struct jaco_opt_i64 ttl;
+	const char *same_site;
+	bool is_secure;
 };
+
+static void fill_same_site(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct sticky_form *form = out;
+	const char *text = NULL;
+
+	if (!jaco_read_text(read, node, &text) || !text || jaco_str_eq_nocase(text, "lax"))
+		return;
+	if (jaco_str_eq_nocase(text, "strict"))
+		form->same_site = "Strict";
+	else if (jaco_str_eq_nocase(text, "none"))
+		form->same_site = "None";
+	else
+		jaco_read_error(read, node->pos, "use lax, strict or none",
+				"\"%.40s\" is not a value of SameSite", text);
+}
 
 static const struct jaco_key_row sticky_rows[] = {
 	{"cookie", JACO_HONOURED, jaco_fill_text, offsetof(struct sticky_form, cookie)},
+	{"same_site", JACO_HONOURED, fill_same_site, .since = JACO_FORWARD_AUTH_SINCE},
+	{"secure", JACO_HONOURED, jaco_fill_bool, offsetof(struct sticky_form, is_secure),
+	 .since = JACO_FORWARD_AUTH_SINCE},
 	{"ttl", JACO_HONOURED, jaco_fill_duration, offsetof(struct sticky_form, ttl)},
 	{NULL},
 };
@@ -380,6 +401,9 @@ static void fill_sticky(struct jaco_read *read, const struct jaco_yaml_node *nod
 				"\"%.60s\" is not a cookie name", form.cookie);
 	route->sticky_cookie = form.cookie ? form.cookie : "JACOID";
 	route->sticky_ttl_ms = form.ttl.is_set ? form.ttl.value : 3600000;
+	route->sticky_same_site = form.same_site;
+	/* Browsers reject SameSite=None without Secure. */
+	route->sticky_secure = form.is_secure || jaco_str_eq(form.same_site, "None");
 }
 
 static void fill_health(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -435,9 +459,12 @@ const struct jaco_key_row jaco_overlay_route_rows[] = {
 	{"compress", JACO_HONOURED, jaco_fill_bool, T(compress), .since = 4},
 	{"cors", JACO_HONOURED, fill_cors, T(cors), .since = 4},
 	{"domain", JACO_HONOURED, fill_domain},
+	{"forward_auth", JACO_HONOURED, jaco_overlay_fill_forward_auth, T(forward_auth),
+	 .since = JACO_FORWARD_AUTH_SINCE},
 	{"h2c", JACO_HONOURED, jaco_fill_bool, T(h2c)},
 	{"headers", JACO_HONOURED, .rows = headers_rows, .text = "headers"},
 	{"health", JACO_HONOURED, fill_health},
+	{"https", JACO_HONOURED, jaco_fill_bool, T(https), .since = JACO_FORWARD_AUTH_SINCE},
 	{"maintenance", JACO_HONOURED, fill_maintenance},
 	{"max_body", JACO_HONOURED, jaco_fill_size, T(max_body_bytes)},
 	{"path", JACO_HONOURED, fill_path},
@@ -449,6 +476,7 @@ const struct jaco_key_row jaco_overlay_route_rows[] = {
 	{"strip_path", JACO_HONOURED, jaco_fill_bool, T(strip_path)},
 	{"timeouts", JACO_HONOURED, .rows = timeout_rows, .text = "timeouts"},
 	{"tls", JACO_HONOURED, fill_tls},
+	{"wake", JACO_HONOURED, jaco_fill_tri, T(wake), .since = JACO_FORWARD_AUTH_SINCE},
 	{"weight", JACO_HONOURED, fill_weight, .since = 1},
 	{NULL},
 };
@@ -457,11 +485,34 @@ const struct jaco_key_row jaco_overlay_route_rows[] = {
 static void check_cors(struct jaco_read *read, const struct jaco_yaml_node *item,
 		       const struct jaco_route *route)
 {
+	const char *login = route->n_basic_auth        ? "basic_auth"
+			    : route->forward_auth.host ? "forward_auth"
+						       : NULL;
+
 	for (size_t i = 0; i < route->cors.n; i++)
-		if (strcmp(route->cors.items[i], "*") == 0 && route->n_basic_auth)
+		if (strcmp(route->cors.items[i], "*") == 0 && login)
 			jaco_read_error(read, jaco_yaml_get(item, "cors")->pos,
 					"list the allowed origins: cors: [https://app.example.com]",
-					"a route with basic_auth cannot allow all origins");
+					"a route with %s cannot allow all origins", login);
+}
+
+static void check_combinations(struct jaco_read *read, const struct jaco_yaml_node *item,
+			       const struct jaco_route *route)
+{
+	const char *for_service = route->forward_auth.host        ? "forward_auth"
+				  : route->https                  ? "https"
+				  : route->wake == JACO_TRI_FALSE ? "wake"
+								  : NULL;
+
+	if (route->redirect_to && for_service)
+		jaco_read_error(read, item->pos, "remove one of them",
+				"a route has a redirect or %s, not both", for_service);
+	if (route->forward_auth.host && route->n_basic_auth)
+		jaco_read_error(read, item->pos, "remove one of them",
+				"a route has basic_auth or forward_auth, not both");
+	if (route->https && route->h2c)
+		jaco_read_error(read, item->pos, "remove one of them",
+				"a route has h2c or https, not both");
 }
 
 static void check_ask(struct jaco_read *read, const struct jaco_yaml_node *item,
@@ -507,6 +558,7 @@ static void check_route(struct jaco_read *read, const struct jaco_yaml_node *ite
 		jaco_read_error(read, item->pos, "add port: with the container's port",
 				"a route needs a port");
 	check_cors(read, item, route);
+	check_combinations(read, item, route);
 	check_ask(read, item, form);
 	if (!has_redirect && service && !route->service)
 		jaco_read_mistake(read, service->pos, "name a service of the compose file",

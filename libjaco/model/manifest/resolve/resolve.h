@@ -75,6 +75,11 @@ void jaco_resolve_certificates(struct resolve *resolve, struct jaco_service *s,
 /* dns: of one service, once its network mode is known (compose_dns.c). */
 void jaco_resolve_dns(struct resolve *resolve, struct compose_service *service);
 
+/* Set the deployment and service of @auth; then, once all routes are known, their identity_headers
+ * (resolve_forward_auth.c). */
+void jaco_resolve_forward_auth(const struct resolve *resolve, struct jaco_forward_auth *auth);
+void jaco_resolve_identity_headers(struct resolve *resolve);
+
 /* Privileged keys of one service (resolve_gate.c). */
 void jaco_resolve_gates(struct resolve *resolve, struct compose_service *compose);
 

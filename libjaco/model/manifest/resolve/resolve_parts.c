@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "libjaco/base/str.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 static const char *resolve_key_path(struct resolve *resolve, const char *service, const char *key)
@@ -72,4 +73,9 @@ struct jaco_volume *jaco_resolve_volume(const struct resolve *resolve, const cha
 	return doc->n_volumes ? bsearch(name, doc->volumes, doc->n_volumes, sizeof(*doc->volumes),
 					resolve_compare_volume)
 			      : NULL;
+}
+
+bool jaco_route_has(const struct jaco_route *route, const char *service)
+{
+	return jaco_str_eq(route->service, service) || jaco_str_eq(route->canary_service, service);
 }

@@ -14,25 +14,55 @@ static const char *route_path(struct resolve *resolve, size_t index, const char 
 }
 
 /* @key says where in the route the service is named. */
-static void check_target(struct resolve *resolve, size_t index, const char *key, const char *name)
+static void check_target(struct resolve *resolve, size_t index, const char *key, const char *name,
+			 uint16_t port)
 {
-	const struct jaco_route *route = &resolve->overlay->routes[index];
-	struct compose_service *service;
+	struct jaco_findings *findings = resolve->read->findings;
+	struct jaco_pos pos = resolve->overlay->routes[index].pos;
+	const struct compose_service *service = name ? jaco_resolve_find(resolve, name) : NULL;
 
-	if (!name)
+	if (!name || (service && service->s.network_mode == JACO_NETMODE_NETWORKS))
 		return;
-	service = jaco_resolve_find(resolve, name);
 	if (!service)
-		jaco_findings_error(resolve->read->findings, JACO_UNKNOWN_SERVICE, route->pos,
+		jaco_findings_error(findings, JACO_UNKNOWN_SERVICE, pos,
 				    route_path(resolve, index, key),
-				    "name a service of the compose file",
+				    strcmp(key, "forward_auth") == 0
+					    ? "for a service of another deployment, write "
+					      "SERVICE.DEPLOYMENT"
+					    : "name a service of the compose file",
 				    "service \"%.63s\" is not in the compose file", name);
-	else if (service->s.network_mode != JACO_NETMODE_NETWORKS)
-		jaco_findings_error(resolve->read->findings, JACO_VALIDATION_FAILED, route->pos,
+	else if (service->s.network_mode != JACO_NETMODE_HOST)
+		jaco_findings_error(findings, JACO_VALIDATION_FAILED, pos,
 				    route_path(resolve, index, key),
-				    "route to a service with networks",
+				    service->s.network_mode == JACO_NETMODE_SERVICE
+					    ? "route to the service whose network it shares"
+					    : "route to a service with networks",
 				    "service \"%.63s\" has no address of its own (network_mode %s)",
 				    name, service->network_mode);
+	else if (port == 80 || port == 443)
+		jaco_findings_error(findings, JACO_RESERVED_PORT, pos,
+				    route_path(resolve, index, key),
+				    "make the service listen on another port",
+				    "service \"%.63s\" uses the host's network, where port %u "
+				    "belongs to JACO's ingress",
+				    name, port);
+	else
+		jaco_read_since(resolve->read, JACO_FORWARD_AUTH_SINCE,
+				"a route to a service with network_mode: host");
+}
+
+static void check_targets(struct resolve *resolve, size_t index, struct jaco_route *route)
+{
+	struct jaco_forward_auth *auth = &route->forward_auth;
+
+	check_target(resolve, index, "service", route->service, route->port);
+	check_target(resolve, index, "ask", route->ask_service, route->ask_port);
+	if (!auth->host)
+		return;
+	jaco_resolve_forward_auth(resolve, auth);
+	if (auth->service == auth->host ||
+	    jaco_str_eq(auth->deployment, resolve->manifest->deployment))
+		check_target(resolve, index, "forward_auth", auth->service, auth->port);
 }
 
 static int compare_routes(const void *a, const void *b)
@@ -45,11 +75,6 @@ static int compare_routes(const void *a, const void *b)
 	if (by_domain || by_path)
 		return by_domain ? by_domain : by_path;
 	return (left->weight != 0) - (right->weight != 0);
-}
-
-bool jaco_route_has(const struct jaco_route *route, const char *service)
-{
-	return jaco_str_eq(route->service, service) || jaco_str_eq(route->canary_service, service);
 }
 
 /* It says where its share goes, and nothing else. */
@@ -154,8 +179,7 @@ void jaco_resolve_routes(struct resolve *resolve)
 	for (size_t i = 0; i < overlay->n_routes; i++) {
 		struct jaco_route route = overlay->routes[i];
 
-		check_target(resolve, i, "service", route.service);
-		check_target(resolve, i, "ask", route.ask_service);
+		check_targets(resolve, i, &route);
 		if (!overlay->tls_is_set[i] && !overlay->acme)
 			route.tls = JACO_TLS_OFF;
 		else if (!overlay->tls_is_set[i] && jaco_str_starts(route.domain, "*."))
@@ -167,6 +191,7 @@ void jaco_resolve_routes(struct resolve *resolve)
 		      compare_routes);
 	join_canaries(resolve);
 	check_pairs(resolve);
+	jaco_resolve_identity_headers(resolve);
 }
 
 /* -- ports -------------------------------------------------------------------------------- */

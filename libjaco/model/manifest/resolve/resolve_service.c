@@ -96,9 +96,14 @@ static void resolve_follow(struct resolve *resolve, struct jaco_service *s,
 /* Only the ingress sees requests, and so wakes the service. */
 static bool has_way_in(const struct resolve *resolve, const struct jaco_service *s)
 {
-	for (size_t i = 0; i < resolve->overlay->n_routes; i++)
-		if (jaco_str_eq(resolve->overlay->routes[i].service, s->name))
+	for (size_t i = 0; i < resolve->overlay->n_routes; i++) {
+		const struct jaco_route *route = &resolve->overlay->routes[i];
+
+		if (route->wake != JACO_TRI_FALSE &&
+		    (jaco_str_eq(route->service, s->name) ||
+		     jaco_str_eq(route->forward_auth.host, s->name)))
 			return true;
+	}
 	for (size_t i = 0; i < s->n_ports; i++)
 		if (s->ports[i].mode == JACO_PORT_CLUSTER && s->ports[i].proto == JACO_PROTO_TCP)
 			return true;
