@@ -26,6 +26,8 @@
 #define KEPT_BYTES (4 * 1024 * 1024)
 
 static const char *const proxyd_topics[] = {"/cluster/meta",
+					    "/node/",
+					    "/deployment/",
 					    "/route/",
 					    "/domain/",
 					    "/sleep/",

@@ -23,6 +23,7 @@ default_backend: on
 services: [%s]
 routes:
   - {domain: nap.localhost, service: web, port: 8080}
+  - {domain: nap.localhost, path: /up, strip_path: true, service: web, port: 8080, wake: false}
   - {domain: chat.localhost, service: chat, port: 9101}
 """ % ", ".join("{name: %s, idle: 1m}" % name for name in ("web", "game", "wiki", "chat", "main"))
 DOZE = "services: {web: &web {image: 'jaco/test:1', expose: ['8080']%s}, once: *web}\n"
@@ -53,13 +54,19 @@ def up(host):
 
 
 def test_idle_services_stop_and_start_on_demand(alone):
-    """By a request, by a connection to a port and by restart.  An open connection keeps its service up."""
+    """By a request, by a connection to a port and by restart.  An open connection keeps its service up, and
+    a monitor's route does not."""
+    def is_asleep_under_monitor():
+        assert alone.http("nap.localhost", "/up")[0] == 200
+        return up(alone) == {"wiki", "chat", "db"}
+
     with subprocess.Popen(alone.enter(sys.executable, "-c", HOLD), stdout=subprocess.PIPE) as client:
         assert b" 101 " in client.stdout.readline()
         assert alone.http("nap.localhost")[0] == 200
         alone.exec("nap-web-0", "/bin/sh", "-c", "echo kept >/data/f")
-        lab.wait_for("the sleep of three", lambda: up(alone) == {"wiki", "chat", "db"}, seconds=180)
+        lab.wait_for("the sleep of three", is_asleep_under_monitor, seconds=180)
         client.kill()
+    assert alone.http("nap.localhost", "/up") == (200, "asleep\n")
     said = alone.jaco("status").stdout
     assert "nap/web is stopped until the next request" in said and "nap/chat" not in said, said
     assert "nap/web is stopped until" in alone.jaco("explain", "nap/web").stdout

@@ -306,3 +306,30 @@ def test_restarts_of_dnsd_lose_no_query(cluster):
     result = load.end()
     print("four restarts of dnsd:", result)
     assert result["lost"] == 0 and result["answered"] > 100
+
+
+# --- routes across nodes ---
+
+def test_host_network_and_login_service_are_reached_from_every_node(cluster):
+    """The application is on the network of n2, and the login service of another deployment on n3."""
+    n1, login = cluster.n1, "forward_auth: 'http://login.sso:8080/status?code=%d'"
+    n1.apply(write_manifest(n1, "sso", "services: {login: {image: 'jaco/test:1', expose: ['8080']}}", """deployment: sso
+services: [{name: login, placement: hosts, hosts: [n3], rollout: {monitor: 0s}}]
+"""))
+    n1.apply(write_manifest(n1, "home", """services:
+  home: {image: "jaco/test:1", network_mode: host, environment: {PORT: "18423"}}
+""", """deployment: home
+acme: off
+services: [{name: home, placement: hosts, hosts: [n2], rollout: {monitor: 0s}}]
+routes:
+  - {domain: home.test, service: home, port: 18423, %s}
+  - {domain: home.test, path: /admin, service: home, port: 18423, %s}
+""" % (login % 200, login % 401)))
+    for host in cluster:
+        wait_for("the application", lambda: "body_sha256" in host.http("home.test")[1])
+        wait_for("the refusal", lambda: host.http("home.test", "/admin")[0] == 401)
+    n1.do("stop", "sso", "--wait")
+    wait_for("the error", lambda: n1.http("home.test")[0] == 503)
+    wait_for("its explanation", lambda: "jaco start sso" in n1.jaco("explain", "home.test").stdout)
+    n1.delete("home")
+    n1.delete("sso")

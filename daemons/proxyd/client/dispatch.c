@@ -9,6 +9,7 @@
 #include "daemons/proxyd/pass/ondemand.h"
 #include "daemons/proxyd/client/tls.h"
 #include "daemons/proxyd/pass/access.h"
+#include "daemons/proxyd/pass/forward_auth.h"
 #include "daemons/proxyd/pass/proxy_header.h"
 #include "daemons/proxyd/pass/throttle.h"
 #include "daemons/proxyd/worker/worker.h"
@@ -185,5 +186,8 @@ void dispatch_begin(struct worker *w, const struct dispatch_request *req,
 	start->match = &verdict->match;
 	start->client = &client;
 	start->take_log_entry = dispatch_begin_log(w, req, &client);
-	stream_start(w, start);
+	if (JACO_UNLIKELY(route->auth))
+		forward_auth_start(w, start);
+	else
+		stream_send(stream_open(w, start));
 }

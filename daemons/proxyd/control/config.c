@@ -299,6 +299,44 @@ static int config_read_sticky(struct reader *r, const struct wire_file_sticky *s
 	return 0;
 }
 
+static int config_read_auth(struct reader *r, const struct wire_file_auth *file,
+			    struct route *route)
+{
+	struct jaco_arena *arena = &r->config->arena;
+	struct route_header *copied;
+	struct route_auth *auth;
+	struct route *login;
+
+	if (!file)
+		return 0;
+	if (!route_health_path(file->path))
+		return config_invalid(r, "forward_auth.path", "must be an absolute path");
+	copied = jaco_arena_alloc_n(arena, file->headers.n + 1, sizeof(*copied));
+	for (size_t i = 0; i < file->headers.n; i++) {
+		copied[i].name = file->headers.v[i];
+		if (!grammar_is_token(copied[i].name, strlen(copied[i].name)) ||
+		    !jaco_ingress_may_copy(copied[i].name))
+			return config_invalid(r, "forward_auth.headers",
+					      "must name headers that the proxy does not set");
+	}
+	login = jaco_arena_alloc(arena, sizeof(*login));
+	*login = (struct route){.service = file->service,
+				.port = (uint16_t)file->port,
+				.https = file->https,
+				.hold_ms = route->hold_ms};
+	if (config_check_port(r, JACO_HAS(file, file_auth, port), file->port) < 0 ||
+	    config_targets(r, file->service, file->port, &login->targets, &login->n_targets) < 0)
+		return jaco_err_wrap(r->err, "forward_auth");
+	login->has_healthy = login->n_targets > 0;
+	route->auth = auth = jaco_arena_alloc(arena, sizeof(*auth));
+	*auth = (struct route_auth){.login = login,
+				    .host = "localhost",
+				    .path = file->path,
+				    .copied = copied,
+				    .n_copied = (uint16_t)file->headers.n};
+	return 0;
+}
+
 static int config_read_route(struct reader *r, const struct wire_file_route *file)
 {
 	static const enum route_tls modes[] = {[JACO_TLS_AUTO] = ROUTE_TLS_AUTO,
@@ -312,11 +350,14 @@ static int config_read_route(struct reader *r, const struct wire_file_route *fil
 			      .tls = modes[file->tls],
 			      .strip_path = file->strip_path,
 			      .h2c = file->h2c,
+			      .https = file->https,
 			      .compress = file->compress,
 			      .maintenance = file->maintenance};
 
 	if (!file->service == !file->redirect)
 		return config_invalid(r, "a route", "needs either service or redirect");
+	if (file->h2c && file->https)
+		return config_invalid(r, "a route", "has h2c or https, not both");
 	if (file->max_body && !jaco_str_to_bytes(file->max_body, &route.max_body))
 		return config_invalid(r, "max_body", "must be a size such as \"64m\"");
 	if (!route_rate(&route.rate, file->rate))
@@ -325,6 +366,7 @@ static int config_read_route(struct reader *r, const struct wire_file_route *fil
 	    config_read_redirect(r, file->redirect, &route) < 0 ||
 	    config_read_access(r, file, &route) < 0 ||
 	    config_read_timeouts(r, file->timeouts, &route) < 0 ||
+	    config_read_auth(r, file->forward_auth, &route) < 0 ||
 	    config_read_sticky(r, file->sticky, &route) < 0 ||
 	    config_read_health(r, file->health, &route) < 0 ||
 	    (headers && (config_read_header_ops(r, headers->request, &route.request) < 0 ||

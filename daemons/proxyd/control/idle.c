@@ -78,7 +78,7 @@ static bool idle_has_connections(const struct idle *idle, const struct idle_row 
 
 		if (strcmp(r->deployment, row->deployment) == 0 &&
 		    strcmp(r->service, row->service) == 0 &&
-		    proxy_in_flight(idle->proxy, &r->ip, PROXY_ALL) > 0)
+		    proxy_in_flight(idle->proxy, &r->ip, r->host_service, PROXY_WAKING) > 0)
 			return true;
 	}
 	return false;

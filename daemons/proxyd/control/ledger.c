@@ -90,6 +90,7 @@ static struct ledger_entry *ledger_attach_replica(struct attach *a, struct route
 		ledger_get(a, LEDGER_REPLICA, endpoint->service, endpoint->name,
 			   jaco_arena_printf(&a->arena, "%u %llx", endpoint->generation,
 					     (unsigned long long)endpoint->id));
+	struct jaco_netmatch_ip ip = route_endpoint_ip(endpoint);
 
 	if (!entry->table || entry->table != a->previous ||
 	    (endpoint->is_healthy && !entry->is_healthy))
@@ -100,14 +101,12 @@ static struct ledger_entry *ledger_attach_replica(struct attach *a, struct route
 	entry->revision = endpoint->revision;
 	entry->is_healthy = endpoint->is_healthy;
 	entry->is_checked = false;
-	entry->knock.addr = upstream_addr(&endpoint->ip, endpoint->port);
+	entry->knock.addr = upstream_addr(&ip, endpoint->port);
 	endpoint->outcome = entry->outcome;
 	return entry;
 }
 
-/* Failures of other replicas say nothing about those that serve now. */
-static void ledger_set_targets(struct attach *a, struct ledger_entry *entry,
-			       const uint32_t *targets, uint32_t n)
+static uint64_t ledger_hash_targets(const struct attach *a, const uint32_t *targets, uint32_t n)
 {
 	uint64_t hash = 0;
 
@@ -117,6 +116,12 @@ static void ledger_set_targets(struct attach *a, struct ledger_entry *entry,
 		if (replica && replica->is_healthy)
 			hash += jaco_hash_text((uint64_t)replica->since_ms, replica->key);
 	}
+	return hash;
+}
+
+/* Failures of other replicas say nothing about those that serve now. */
+static void ledger_set_targets(struct attach *a, struct ledger_entry *entry, uint64_t hash)
+{
 	if (hash && hash != entry->targets) {
 		(void)ledger_collect(entry, a->now_ms);
 		tally_forgive(&entry->tally);
@@ -129,10 +134,14 @@ static void ledger_attach_route(struct attach *a, struct route *route)
 {
 	struct ledger_entry *entry =
 		ledger_get(a, LEDGER_ROUTE, route->service, route->domain, route->path);
+	const struct route *login = route_login(route);
+	uint64_t hash = ledger_hash_targets(a, route->targets, route->n_targets);
 
 	if (!entry->path && route->path[0])
 		entry->path = jaco_strdup(route->path);
-	ledger_set_targets(a, entry, route->targets, route->n_targets);
+	if (login)
+		hash += ledger_hash_targets(a, login->targets, login->n_targets);
+	ledger_set_targets(a, entry, hash);
 	route->outcome = entry->outcome;
 	for (uint32_t i = 0; i < route->n_targets && !route->maintenance; i++) {
 		const struct route_endpoint *endpoint = &a->table->endpoints[route->targets[i]];
@@ -152,7 +161,7 @@ static void ledger_attach_port(struct attach *a, struct route_l4 *l4)
 			   jaco_arena_printf(&a->arena, "%u", l4->reported_port));
 
 	entry->port = l4->reported_port;
-	ledger_set_targets(a, entry, l4->targets, l4->n_targets);
+	ledger_set_targets(a, entry, ledger_hash_targets(a, l4->targets, l4->n_targets));
 	l4->outcome = entry->outcome;
 }
 

@@ -285,6 +285,8 @@ static void live_attach_stats(struct live *live, struct route_table *table)
 
 		route->stats = stats_route(live->proxy.stats, route->domain, route->path,
 					   table->generation);
+		if (route_login(route))
+			route_login(route)->stats = route->stats;
 	}
 	stats_prune(live->proxy.stats, oldest);
 	pages_prune(&live->pages, oldest);
@@ -443,7 +445,7 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 		draining[i].generation = r->generation;
 		draining[i].in_flight =
 			r->has_ip ? (uint32_t)proxy_in_flight(
-					    &live->proxy, &r->ip,
+					    &live->proxy, &r->ip, r->host_service,
 					    !r->has_own_drain &&
 							    !tables_is_served(tables, r->deployment,
 									      r->service)

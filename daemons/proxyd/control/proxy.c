@@ -232,6 +232,7 @@ void proxy_sync(struct proxy *proxy)
 
 struct flight_ask {
 	const struct jaco_netmatch_ip *ip;
+	uint64_t host_service;
 	enum proxy_flight which;
 	uint64_t sum;
 };
@@ -243,17 +244,19 @@ static void task_in_flight(struct worker *worker, void *arg)
 	for (size_t i = 0; i < worker->n_upstream_slots; i++) {
 		const struct upstream *u = worker->upstream_slots[i];
 
-		if (u && memcmp(&u->endpoint.ip, ask->ip, sizeof(*ask->ip)) == 0)
+		if (u && memcmp(&u->endpoint.ip, ask->ip, sizeof(*ask->ip)) == 0 &&
+		    u->endpoint.host_service == ask->host_service)
 			ask->sum += u->peer.in_flight -
-				    (ask->which != PROXY_ALL ? u->peer.websockets : 0) -
+				    (ask->which == PROXY_WAKING ? u->peer.passive
+								: u->peer.websockets) -
 				    (ask->which == PROXY_DRAINING_ALONE ? u->peer.published : 0);
 	}
 }
 
 uint64_t proxy_in_flight(struct proxy *proxy, const struct jaco_netmatch_ip *ip,
-			 enum proxy_flight which)
+			 uint64_t host_service, enum proxy_flight which)
 {
-	struct flight_ask ask = {.ip = ip, .which = which};
+	struct flight_ask ask = {.ip = ip, .host_service = host_service, .which = which};
 
 	for (unsigned i = 0; i < proxy->n_workers; i++)
 		worker_call(&proxy->workers[i], task_in_flight, &ask);

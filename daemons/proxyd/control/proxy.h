@@ -64,12 +64,13 @@ void proxy_sync(struct proxy *proxy);
 
 /* A drain waits for no WebSocket.  While a replica is alone nobody takes new connections to
  * published ports, and those that are open, as of brokers and databases, may last for ever: to wait
- * for them would only lengthen the gap. */
-enum proxy_flight { PROXY_ALL, PROXY_DRAINING, PROXY_DRAINING_ALONE };
+ * for them would only lengthen the gap.  PROXY_WAKING is all that keeps a service awake. */
+enum proxy_flight { PROXY_WAKING, PROXY_DRAINING, PROXY_DRAINING_ALONE };
 
-/* Requests and connections in flight to one address, over all workers and ports. */
+/* Requests and connections in flight to one address, over all workers and ports.  @host_service is
+ * as in struct route_endpoint. */
 uint64_t proxy_in_flight(struct proxy *proxy, const struct jaco_netmatch_ip *ip,
-			 enum proxy_flight which);
+			 uint64_t host_service, enum proxy_flight which);
 
 /* The oldest table some request still uses. */
 uint64_t proxy_oldest_generation(struct proxy *proxy);

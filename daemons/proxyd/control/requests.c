@@ -96,7 +96,10 @@ static struct wire_request_counts requests_fill_counts(const struct requests *r,
 					     .recovered = sum->is_recovered};
 
 	if (counts.failed) {
-		counts.status = atomic_load(&entry->outcome->status);
+		uint32_t status = atomic_load(&entry->outcome->status);
+
+		counts.status = status & ~(uint32_t)OUTCOME_BY_LOGIN;
+		counts.by_login = status & OUTCOME_BY_LOGIN;
 		counts.first_failed = requests_wall_time(r, sum->first_failed_ms);
 		counts.last_failed = requests_wall_time(r, sum->last_failed_ms);
 	}

@@ -66,6 +66,7 @@ static const uint32_t *routing_targets(struct builder *b, const char *deployment
 		endpoint->ip6 = list[i].ip6;
 		endpoint->sees_clients = list[i].sees_clients;
 		endpoint->is_near = is_near;
+		endpoint->host_service = list[i].host_service;
 		endpoint->is_healthy = list[i].is_healthy;
 		endpoint->generation = list[i].generation;
 		endpoint->revision = list[i].revision;
@@ -142,7 +143,8 @@ static int routing_copy_rules(struct builder *b, const struct wire_route *r, str
 {
 	struct jaco_netmatch *allow = jaco_arena_alloc_n(&b->arena, r->allow.n + 1, sizeof(*allow));
 
-	routing_copy_users(b, r, out);
+	if (!r->forward_auth) /* then its user exists only for older versions */
+		routing_copy_users(b, r, out);
 	for (size_t i = 0; i < r->allow.n; i++)
 		if (jaco_netmatch_parse(r->allow.v[i], &allow[i], err) < 0)
 			return -(int)err->code;
@@ -254,24 +256,82 @@ static void routing_add_ask(struct builder *b, const struct wire_route *r, struc
 {
 	struct wire_route asked = {
 		.deployment = r->deployment, .service = r->ask_service, .port = r->ask_port};
+	bool is_same = r->port == r->ask_port && strcmp(r->service, r->ask_service) == 0;
 
 	route->ask_path = r->ask_path;
 	route->ask_service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->ask_service);
 	route->ask_targets = routing_targets(b, r->deployment, r->ask_service,
 					     (uint16_t)r->ask_port, false, &route->n_ask_targets);
-	route->ask_h2c =
-		r->h2c && r->port == r->ask_port && strcmp(r->service, r->ask_service) == 0;
+	route->ask_h2c = r->h2c && is_same;
+	route->ask_https = r->https && is_same;
 	route->ask_send_proxy = routing_expects_proxy(b->tables, &asked);
+}
+
+/* Set the fields of @route that describe the service and port of @r. */
+static void routing_set_service(struct builder *b, const struct wire_route *r, uint32_t hold_ms,
+				struct route *route)
+{
+	route->service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service);
+	route->port = (uint16_t)r->port;
+	route->targets = routing_targets(b, r->deployment, r->service, route->port, false,
+					 &route->n_targets);
+	route->has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
+	route->hold_ms = routing_hold_ms(b->view, r->deployment, r->service, hold_ms);
+	route->send_proxy = routing_expects_proxy(b->tables, r);
+}
+
+static const struct route_header *
+routing_header_names(struct builder *b, const struct wire_strs *names, uint16_t *out_n)
+{
+	struct route_header *list = jaco_arena_alloc_n(&b->arena, names->n + 1, sizeof(*list));
+
+	*out_n = 0;
+	for (size_t i = 0; i < names->n; i++)
+		if (jaco_ingress_may_copy(names->v[i]))
+			list[(*out_n)++].name = names->v[i];
+	return list;
+}
+
+/* A malformed login leaves the route without one that could answer.  Dropping the route instead
+ * would give its requests to one with a shorter path. */
+static void routing_add_auth(struct builder *b, const struct wire_route *r, uint32_t hold_ms,
+			     struct route *route)
+{
+	const struct wire_route_auth *stored = r->forward_auth;
+	struct route_auth *auth = jaco_arena_alloc(&b->arena, sizeof(*auth));
+	struct wire_route target;
+
+	route->auth = auth;
+	auth->identity = routing_header_names(b, &r->identity_headers, &auth->n_identity);
+	if (!stored)
+		return;
+	target = (struct wire_route){
+		.deployment = stored->deployment, .service = stored->service, .port = stored->port};
+	auth->host = jaco_arena_printf(&b->arena, "%s:%u", stored->service, stored->port);
+	auth->path = stored->path;
+	auth->copied = routing_header_names(b, &stored->headers, &auth->n_copied);
+	auth->login = jaco_arena_alloc(&b->arena, sizeof(*auth->login));
+	auth->login->https = stored->https;
+	routing_set_service(b, &target, hold_ms, auth->login);
+	if (route_health_path(auth->path) && grammar_is_value(auth->host, strlen(auth->host)))
+		return;
+	auth->login->n_targets = auth->login->hold_ms = 0;
+	(void)jaco_err_set(b->err, JACO_VALIDATION_FAILED, "forward_auth is malformed");
+	routing_reject_part(b, r);
 }
 
 static int routing_add_route(struct builder *b, const struct wire_route *r, struct jaco_err *err)
 {
+	uint32_t hold_ms = JACO_HAS(r, route, hold_ms) ? r->hold_ms : ROUTE_HOLD_MS;
 	struct route route = {
 		.domain = r->domain,
 		.path = r->path,
 		.port = (uint16_t)r->port,
 		.strip_path = r->strip_path,
 		.h2c = r->h2c,
+		.https = r->https && !r->h2c,
+		.is_passive = r->passive,
 		.compress = r->compress,
 		.tls = routing_tls_mode(r),
 		.health = routing_health_check(r),
@@ -283,6 +343,10 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 		.idle_ms = r->idle_ms,
 		.sticky_cookie = r->sticky_cookie,
 		.sticky_ttl_s = r->sticky_ttl_s ? r->sticky_ttl_s : ROUTE_STICKY_TTL_S,
+		.sticky_same_site = jaco_str_eq(r->sticky_same_site, "None")     ? "None"
+				    : jaco_str_eq(r->sticky_same_site, "Strict") ? "Strict"
+										 : NULL,
+		.sticky_secure = r->sticky_secure,
 		.maintenance = !r->maintenance       ? NULL
 			       : r->maintenance_text ? r->maintenance_text
 						     : "",
@@ -292,20 +356,14 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 	if (jaco_str_eq(r->deployment, JACO_RECORDS_DASHBOARD))
 		routing_target_dashboard(b, &route);
 	if (r->service && !r->redirect_to) {
-		route.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service);
-		route.targets = routing_targets(b, r->deployment, r->service, route.port, false,
-						&route.n_targets);
-		route.has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
-		route.sleep = routing_sleep_state(b->view, r->deployment, r->service);
-		route.hold_ms =
-			routing_hold_ms(b->view, r->deployment, r->service,
-					JACO_HAS(r, route, hold_ms) ? r->hold_ms : ROUTE_HOLD_MS);
-		route.send_proxy = routing_expects_proxy(b->tables, r);
+		routing_set_service(b, r, hold_ms, &route);
 		route.is_reported = true;
 		if (r->ask_service && b->tables->has_ask)
 			routing_add_ask(b, r, &route);
 		routing_add_canaries(b, r, &route);
 	}
+	if (r->forward_auth || r->identity_headers.n)
+		routing_add_auth(b, r, hold_ms, &route);
 	(void)route_rate(&route.rate, r->rate); /* validated by `jaco apply` */
 	if (routing_copy_rules(b, r, &route, err) < 0 || route_table_add(b->table, &route, err) < 0)
 		return jaco_err_wrap(err, "route %s%s", r->domain, r->path);

@@ -14,6 +14,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/wire/records.h"
 #include "libjaco/wire/wire.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -65,7 +66,25 @@ static bool tables_is_shadowed(const struct tables *tables, const char *address)
 	       jaco_nets_conflict(tables->foreign, one, tables->range);
 }
 
-static struct tables_replica tables_replica_of(const struct tables *tables, const char *host,
+/* Other nodes reach a replica on the host's network through the mesh.  The current revision must
+ * say so, not only the container: who may not use that network may still write routes. */
+static void tables_use_host_network(const struct jaco_view *view, const char *host,
+				    struct tables_replica *r)
+{
+	const struct wire_service *service =
+		jaco_records_service(jaco_keys_find_deployment(view, r->deployment), r->service);
+	const struct wire_node *node = jaco_keys_find_node(view, r->host);
+
+	if (!service || !jaco_str_eq(service->network_mode, "host"))
+		return;
+	r->host_service =
+		jaco_hash_text(jaco_hash_text(JACO_HASH_START, r->deployment), r->service) | 1;
+	r->has_ip = (node && node->mesh_addr && jaco_netmatch_ip_parse(node->mesh_addr, &r->ip)) ||
+		    (strcmp(r->host, host) == 0 && jaco_netmatch_ip_parse("127.0.0.1", &r->ip));
+}
+
+static struct tables_replica tables_replica_of(const struct jaco_view *view,
+					       const struct tables *tables, const char *host,
 					       const struct wire_obs_replica *obs,
 					       const struct wire_obs_gen *gen, bool is_reachable)
 {
@@ -81,6 +100,8 @@ static struct tables_replica tables_replica_of(const struct tables *tables, cons
 			    !tables_is_shadowed(tables, at->address)) &&
 			   jaco_netmatch_ip_parse(at->address, &r.ip);
 	}
+	if (gen->addresses.n == 0)
+		tables_use_host_network(view, host, &r);
 	r.ip4 = r.ip6 = r.ip;
 	return r;
 }
@@ -234,7 +255,7 @@ static void tables_read_replicas(const struct jaco_view *view, const char *host,
 			const struct wire_replica_gen *want =
 				tables_desired_gen(desired, obs->host, gen->generation);
 			struct tables_replica r = tables_replica_of(
-				out, host, obs, gen, tables_is_reachable(view, obs->host));
+				view, out, host, obs, gen, tables_is_reachable(view, obs->host));
 
 			if (want && want->intent == JACO_INTENT_DRAIN) {
 				r.has_own_drain = tables_has_own_drain(desired, want);

@@ -24,6 +24,7 @@ struct tables_replica {
 	uint32_t generation;
 	uint64_t revision;
 	struct jaco_netmatch_ip ip, ip4, ip6; /* as in struct route_endpoint */
+	uint64_t host_service;                /* the same */
 	bool has_ip;
 	bool is_healthy;
 	bool sees_clients;  /* as in struct route_endpoint */

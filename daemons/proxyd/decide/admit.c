@@ -166,6 +166,9 @@ static void admit_authenticated(const struct admit_request *req, struct admit_ve
 	} else if (route->max_body && head->framing == HTTP1_LENGTH &&
 		   head->length > route->max_body) {
 		admit_respond(v, 413, "Content Too Large", NULL);
+	} else if (route->is_passive && route_is_asleep(route)) {
+		v->step = ADMIT_ANSWER;
+		v->answer = answer_asleep;
 	}
 }
 

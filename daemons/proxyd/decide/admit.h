@@ -4,8 +4,9 @@
  *
  * Pure.  The checks, in order: ACME challenge (200), unknown host or path (404), HTTPS redirect
  * (308), client networks (403), rate limit (429), CORS preflight (200), credentials (401, or 429 if
- * too many checks wait for one address), maintenance (503), redirect, body size (413).  Password
- * checks are slow, so the caller runs them and passes the result to admit_login(). */
+ * too many checks wait for one address), maintenance (503), redirect, body size (413), a sleeping
+ * service that the route may not wake (200).  Password checks are slow, so the caller runs them and
+ * passes the result to admit_login(). */
 #pragma once
 
 #include <stdbool.h>

@@ -10,6 +10,8 @@
 #define TEXT_BYTES     64  /* "<status> <reason>\n" */
 #define OVERHEAD_BYTES 256 /* everything except the caller's reason, fields and body */
 
+const struct answer answer_asleep = {200, "OK", "Cache-Control: no-store\r\n", "asleep\n"};
+
 size_t answer_bound(const struct answer *a)
 {
 	return OVERHEAD_BYTES + strlen(a->reason) + (a->fields ? strlen(a->fields) : 0) +

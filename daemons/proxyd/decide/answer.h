@@ -25,6 +25,9 @@ struct answer_form {
 	bool is_head; /* HEAD request: omit the body */
 };
 
+/* The response of a route with `wake: false` while its service sleeps. */
+extern const struct answer answer_asleep;
+
 /* Write @answer as HTTP/1.1 text. */
 void answer_write(struct forward_out *out, const struct answer *answer,
 		  const struct answer_form *form);

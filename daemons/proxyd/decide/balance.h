@@ -32,6 +32,7 @@ struct balance_peer {
 	uint32_t in_flight;
 	uint32_t websockets;   /* of these: open until one end goes */
 	uint32_t published;    /* of these: connections and flows of published ports */
+	uint32_t passive;      /* of these: requests that do not keep a service awake */
 	uint8_t failures;      /* consecutive */
 	uint8_t ejections;     /* consecutive */
 	bool is_silent;        /* the last failure was a connection that nobody took */

@@ -131,6 +131,12 @@ uint32_t route_table_endpoint(struct route_table *table, const struct jaco_netma
 	return table->n_endpoints++;
 }
 
+struct jaco_netmatch_ip route_endpoint_ip(const struct route_endpoint *endpoint)
+{
+	return endpoint->host_service && endpoint->is_near ? jaco_netmatch_ip_of_v4(0x7f000001)
+							   : endpoint->ip;
+}
+
 /* --- normal forms --- */
 
 size_t route_host_normalise(struct http1_span authority, char out[static ROUTE_HOST_BYTES])
@@ -352,6 +358,84 @@ static unsigned segments(const char *path, size_t n)
 	return count;
 }
 
+/* Servers such as Apache reject a request whose Host differs from the name in the handshake. */
+static const char *route_server_name(struct route_table *table, const struct route *route)
+{
+	const char *name = route->domain;
+	struct jaco_netmatch_ip ip;
+
+	if (!route->https)
+		return NULL;
+	for (size_t i = 0; i < route->request.n_set; i++)
+		if (jaco_str_eq_nocase(route->request.set[i].name, "host"))
+			name = route->request.set[i].value;
+	name = jaco_arena_strndup(&table->arena, name, strcspn(name, ":[*"));
+	return jaco_netmatch_ip_parse(name, &ip) ? "" : name; /* RFC 6066 section 3 */
+}
+
+/* The login service gets none of the route's request rules: with them, the route's author could
+ * tell it another domain.  Its refusals get the route's response rules. */
+static struct route *route_copy_login(struct route_table *table, const struct route *guarded,
+				      const struct route_auth *auth)
+{
+	const struct route *spec = auth->login;
+	const struct route_header host = {.name = "Host", .value = auth->host};
+	struct route *login = jaco_arena_alloc(&table->arena, sizeof(*login));
+
+	*login = (struct route){
+		.index = guarded->index,
+		.domain = guarded->domain,
+		.path = guarded->path,
+		.path_n = guarded->path_n,
+		.service = copy(table, spec->service),
+		.port = spec->port,
+		.https = spec->https,
+		.is_passive = guarded->is_passive,
+		.send_proxy = spec->send_proxy,
+		.request = {.set = copy_headers(table, &host, 1), .n_set = 1},
+		.response = guarded->response,
+		.cors = guarded->cors,
+		.n_cors = guarded->n_cors,
+		.connect_ms = guarded->connect_ms,
+		.hold_ms = spec->hold_ms,
+		.response_ms = JACO_MIN(route_response_ms(guarded, false), (uint32_t)ROUTE_AUTH_MS),
+		.idle_ms = ROUTE_AUTH_MS,
+		.balance = BALANCE_LEAST,
+		.n_targets = spec->n_targets,
+		.has_healthy = spec->has_healthy,
+		.is_reported = guarded->is_reported,
+		.sleep = spec->sleep,
+		.pages = guarded->pages,
+		.guarded = guarded,
+	};
+	if (spec->n_targets)
+		login->targets = jaco_arena_memdup(&table->arena, spec->targets,
+						   spec->n_targets * sizeof(*spec->targets));
+	login->server_name = route_server_name(table, login);
+	return login;
+}
+
+static const struct route_auth *route_copy_auth(struct route_table *table,
+						const struct route *route)
+{
+	struct route_auth *auth = jaco_arena_memdup(&table->arena, route->auth, sizeof(*auth));
+
+	auth->host = copy(table, auth->host);
+	auth->path = copy(table, auth->path);
+	auth->copied = copy_headers(table, auth->copied, auth->n_copied);
+	auth->identity = copy_headers(table, auth->identity, auth->n_identity);
+	auth->id = JACO_HASH_START;
+	for (size_t i = 0; i < auth->n_identity; i++)
+		auth->id = jaco_hash_text(auth->id, auth->identity[i].name);
+	if (!auth->login)
+		return auth;
+	auth->login = route_copy_login(table, route, auth);
+	for (size_t i = 0; i < auth->n_copied; i++)
+		auth->id = jaco_hash_text(auth->id, auth->copied[i].name);
+	auth->id = jaco_hash_text(jaco_hash_text(auth->id, auth->login->service), auth->path);
+	return auth;
+}
+
 int route_table_add(struct route_table *table, const struct route *spec, struct jaco_err *err)
 {
 	struct route *route = jaco_arena_memdup(&table->arena, spec, sizeof(*spec));
@@ -380,6 +464,7 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	route->redirect_to = copy(table, spec->redirect_to);
 	route->hash_header = copy(table, spec->hash_header);
 	route->sticky_cookie = copy(table, spec->sticky_cookie);
+	route->sticky_same_site = copy(table, spec->sticky_same_site);
 	route->maintenance = copy(table, spec->maintenance);
 	copy_ops(table, &route->request);
 	copy_ops(table, &route->response);
@@ -423,6 +508,9 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	route->index = table->n_routes;
 	table->routes = jaco_grow(table->routes, &table->cap_routes, table->n_routes + 1,
 				  sizeof(*table->routes));
+	route->server_name = route_server_name(table, route);
+	if (spec->auth)
+		route->auth = route_copy_auth(table, route);
 	table->routes[table->n_routes] = route;
 	slots_add(&table->by_path, hash, table->n_routes++);
 	return 0;

@@ -31,6 +31,7 @@
 #define ROUTE_IDLE_MS            300000  /* silence within a response */
 #define ROUTE_STREAM_MS          UINT32_MAX /* replaces both for streaming responses: seven weeks */
 #define ROUTE_L4_IDLE_MS   3600000 /* of a published TCP port */
+#define ROUTE_AUTH_MS            10000   /* for the response of a login service */
 #define ROUTE_STICKY_TTL_S 3600
 #define ROUTE_HEALTH_INTERVAL_MS 5000
 #define ROUTE_HEALTH_TIMEOUT_MS  2000
@@ -51,11 +52,15 @@ struct route_endpoint {
 	bool sees_clients; /* supports transparent connections (transparent.h) */
 	bool is_near;      /* on this node */
 	bool is_healthy;
+	uint64_t host_service; /* on the host's network: identifies its service; else 0 */
 	const char *service; /* "deployment/service"; NULL without a cluster */
 	uint32_t generation;
 	uint64_t revision;
 	struct outcome *outcome; /* borrowed from the daemon; may be NULL */
 };
+
+/* The address to connect to: loopback for a replica on the network of this host, else its `ip`. */
+struct jaco_netmatch_ip route_endpoint_ip(const struct route_endpoint *endpoint);
 
 enum route_tls { ROUTE_TLS_OFF, ROUTE_TLS_AUTO, ROUTE_TLS_CERT };
 
@@ -95,6 +100,19 @@ struct pages;
 struct queue;
 struct route_stats;
 
+/* What forward_auth does to the requests of a route. */
+struct route_auth {
+	/* The route to the login service: it is in no lookup.  NULL: this route has no login, but
+	 * another one to its service has. */
+	struct route *login;
+	const char *host;                    /* for the Host field */
+	const char *path;                    /* with its query */
+	const struct route_header *copied;   /* from the login service's response; values unused */
+	const struct route_header *identity; /* removed from what clients send; values unused */
+	uint16_t n_copied, n_identity;
+	uint64_t id; /* equal in two tables if all of this is; set by route_table_add() */
+};
+
 struct route {
 	uint32_t index;      /* in table->routes */
 	const char *domain;  /* lower case */
@@ -104,6 +122,8 @@ struct route {
 	uint16_t port;
 	bool strip_path;
 	bool h2c;        /* use HTTP/2 to the replicas */
+	bool https;      /* use TLS to the replicas */
+	bool is_passive; /* its requests neither wake the service nor keep it awake */
 	bool compress;   /* compress responses if the client accepts it */
 	bool send_proxy; /* send a PROXY header on each replica connection */
 	enum route_tls tls;
@@ -125,6 +145,8 @@ struct route {
 	const char *hash_header;   /* NULL: by client address */
 	const char *sticky_cookie; /* NULL: off */
 	uint32_t sticky_ttl_s;
+	const char *sticky_same_site; /* NULL: Lax */
+	bool sticky_secure;
 	const char *maintenance;   /* page text, "": the default one; NULL: off */
 	const uint32_t *targets;   /* eligible endpoints */
 	uint32_t n_targets;
@@ -134,7 +156,7 @@ struct route {
 	const uint32_t *ask_targets; /* the replicas that serve ask_path */
 	uint32_t n_ask_targets;
 	const char *ask_service;      /* "deployment/service" */
-	bool ask_h2c, ask_send_proxy; /* like h2c and send_proxy */
+	bool ask_h2c, ask_https, ask_send_proxy; /* like h2c, https and send_proxy */
 	struct route_health health;
 	atomic_bool *unhealthy; /* check results by target; NULL without health */
 	bool has_healthy;       /* the service has a healthy replica */
@@ -144,7 +166,24 @@ struct route {
 	struct outcome *outcome;   /* the same */
 	struct queue *queue;       /* the service's queue; borrowed */
 	const struct pages *pages; /* error pages; borrowed; NULL: none */
+	const char *server_name;   /* for TLS; "": none; NULL without https */
+	const struct route_auth *auth; /* NULL: none */
+	const struct route *guarded;   /* of an auth->login: the route that it decides about */
 };
+
+/* The route to the login service of @route, or NULL. */
+static inline struct route *route_login(const struct route *route)
+{
+	return route->auth ? route->auth->login : NULL;
+}
+
+/* Would a request for @route have to wake a service? */
+static inline bool route_is_asleep(const struct route *route)
+{
+	const struct route *login = route_login(route);
+
+	return route->sleep == ROUTE_ASLEEP || (login && login->sleep == ROUTE_ASLEEP);
+}
 
 /* Timeout for the response head; @is_stream is from http1_is_stream(). */
 static inline uint32_t route_response_ms(const struct route *route, bool is_stream)
@@ -220,6 +259,7 @@ uint32_t route_table_endpoint(struct route_table *table, const struct jaco_netma
 
 /*
  * Add a copy of @spec; its strings are copied, `path` and `domain` are normalised, `index` is set.
+ * Of spec->auth->login, only the fields that describe its service are read.
  * Errors: VALIDATION_FAILED - domain or path malformed; ROUTE_CONFLICT - (domain, path) exists.
  */
 int route_table_add(struct route_table *table, const struct route *spec, struct jaco_err *err);

@@ -26,6 +26,10 @@ static inline void attempt_end(struct stream *s, bool keep)
 	s->uconn = NULL;
 	s->upstream->peer.in_flight--;
 	s->upstream->peer.websockets -= s->is_websocket;
+	if (JACO_UNLIKELY(s->is_passive)) {
+		s->is_passive = false;
+		s->upstream->peer.passive--;
+	}
 	if (keep)
 		uconn_release(u);
 	else

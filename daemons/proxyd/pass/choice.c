@@ -96,18 +96,34 @@ struct upstream *choice_of(struct stream *s)
 	return peer ? JACO_CONTAINER_OF(peer, struct upstream, peer) : NULL;
 }
 
+/* The route of @table that can take over a request of @old, or NULL.  The request must not skip a
+ * login that is new. */
+static const struct route *choice_find_successor(const struct route_table *table,
+						 const struct route *old)
+{
+	const struct route *was = old->guarded ? old->guarded : old;
+	const struct route *route = route_find_same(table, was);
+
+	if (!route || !route->service || route->h2c != was->h2c ||
+	    (route->auth && (!was->auth || route->auth->id != was->auth->id)))
+		return NULL;
+	return old->guarded ? route_login(route) : route;
+}
+
 void choice_refresh(struct stream *s)
 {
 	struct hold *now = s->part.worker->hold;
 	const struct route *route =
-		now == s->hold ? NULL : route_find_same(now->table, s->route);
+		now == s->hold ? NULL : choice_find_successor(now->table, s->route);
 
-	if (!route || !route->service || route->h2c != s->route->h2c)
+	if (!route)
 		return;
 	if (route->queue != s->route->queue) /* the route now leads to another service */
 		queue_leave(&s->waiter);
 	if (s->origin)
 		s->origin = cors_find(route, s->origin, strlen(s->origin));
+	if (s->pages) /* the old ones may be freed with their table */
+		s->pages = route->pages;
 	hold_unref(s->hold);
 	s->hold = hold_ref(now);
 	s->route = route;
@@ -195,10 +211,10 @@ const char *choice_cookie(const struct stream *s, char out[static CHOICE_COOKIE_
 	if (!r->sticky_cookie || s->sticky_id == s->upstream->peer.id)
 		return NULL;
 	if (!jaco_str_format(out, CHOICE_COOKIE_BYTES,
-			     "%s=%016llx; Path=/; HttpOnly; SameSite=Lax; "
-			     "Max-Age=%u",
+			     "%s=%016llx; Path=/; HttpOnly; SameSite=%s; Max-Age=%u%s",
 			     r->sticky_cookie, (unsigned long long)s->upstream->peer.id,
-			     r->sticky_ttl_s))
+			     r->sticky_same_site ? r->sticky_same_site : "Lax", r->sticky_ttl_s,
+			     r->sticky_secure ? "; Secure" : ""))
 		return NULL;
 	return out;
 }

@@ -76,8 +76,10 @@ void failure_unavailable(struct stream *s)
 
 bool failure_wait(struct stream *s)
 {
-	int64_t ms = queue_join(&s->waiter, s->part.worker, s->route->queue, s->route->hold_ms);
+	int64_t ms;
 
+	s->waiter.is_passive = s->route->is_passive;
+	ms = queue_join(&s->waiter, s->part.worker, s->route->queue, s->route->hold_ms);
 	if (ms <= 0)
 		return false;
 	attempt_end(s, false);
@@ -93,6 +95,8 @@ bool failure_resume(struct stream *s)
 	choice_refresh(s);
 	if (s->hold != s->part.worker->hold || s->route->maintenance)
 		failure_unavailable(s); /* its route was removed or changed */
+	else if (s->route->is_passive && route_is_asleep(s->route))
+		failure_respond(s, &answer_asleep);
 	else
 		return true;
 	return false;

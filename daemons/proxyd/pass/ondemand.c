@@ -177,6 +177,7 @@ static void ondemand_query_begin(struct worker *w, const struct route *route, co
 	query->probe = (struct probe){.on_status = ondemand_on_answer,
 				      .host = "localhost",
 				      .path = query->path,
+				      .server_name = route->ask_https ? "" : NULL,
 				      .h2c = route->ask_h2c,
 				      .send_proxy = route->ask_send_proxy};
 	part_time(&query->part, ANSWER_MS);

@@ -68,6 +68,8 @@ static bool finish_with_trailers(struct relay *relay, const char *lines, size_t 
 
 	if (http1_parse_trailers(&head, lines, n) != 0)
 		return false;
+	if (relay->drops_trailers)
+		head.n_fields = 0;
 	if (relay->out != HTTP1_CHUNKED && !relay->has_apart) {
 		relay->is_done = true;
 		return true;

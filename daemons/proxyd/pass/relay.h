@@ -34,6 +34,7 @@ struct relay {
 	struct iobuf *trailers; /* final chunk with trailer fields, while it is being sent */
 	bool has_apart;      /* @out carries trailers beside the body: their lines are left in
 			      * @trailers once it is done, with an empty one */
+	bool drops_trailers;
 	const char *ending;  /* UNTIL_CLOSE: lines of trailer fields that came beside the body */
 	size_t ending_n;
 	size_t payload;      /* bytes at the front of the input buffer announced for sending */

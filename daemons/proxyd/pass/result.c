@@ -60,6 +60,21 @@ void result_response(struct stream *s)
 	}
 }
 
+/* A failure at the login service counts for the route that it guards. */
+static void result_route_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
+{
+	const struct route *guarded = s->route->guarded;
+
+	outcome_count(guarded ? guarded->outcome : s->route->outcome, s->part.worker->index, kind,
+		      guarded ? status | OUTCOME_BY_LOGIN : status);
+}
+
+void result_login_response(const struct stream *s)
+{
+	if (result_is_server_error(s->status))
+		result_route_failed(s, OUTCOME_ERROR, s->status);
+}
+
 void result_attempt_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
 {
 	if (kind == OUTCOME_REFUSED && s->waiter.line) /* it retries many times a second */
@@ -79,11 +94,11 @@ void result_own_response(const struct stream *s)
 {
 	if (s->status < 500) /* the client's own error */
 		return;
-	outcome_count(s->route->outcome, s->part.worker->index,
-		      s->status == 503   ? OUTCOME_REFUSED
-		      : s->status == 504 ? OUTCOME_TIMED_OUT
-					 : OUTCOME_BROKEN,
-		      s->status);
+	result_route_failed(s,
+			    s->status == 503   ? OUTCOME_REFUSED
+			    : s->status == 504 ? OUTCOME_TIMED_OUT
+					       : OUTCOME_BROKEN,
+			    s->status);
 }
 
 /* Clients also leave long polls and slow pages.  But the replica then serves other requests, or
@@ -99,14 +114,12 @@ static bool result_is_overdue(const struct stream *s)
 
 void result_abandoned(const struct stream *s)
 {
-	unsigned worker = s->part.worker->index;
-
 	if (!result_is_late(s))
 		return;
 	if (!s->uconn || s->uconn->is_connecting) {
-		outcome_count(s->route->outcome, worker, OUTCOME_REFUSED, 0);
+		result_route_failed(s, OUTCOME_REFUSED, 0);
 	} else if (outcome_is_hung(s->upstream->endpoint.outcome) || result_is_overdue(s)) {
-		outcome_count(s->route->outcome, worker, OUTCOME_TIMED_OUT, 0);
+		result_route_failed(s, OUTCOME_TIMED_OUT, 0);
 		result_attempt_failed(s, OUTCOME_TIMED_OUT, 0);
 	}
 }

@@ -11,6 +11,10 @@
 /* The replica's response has begun, with stream->status. */
 void result_response(struct stream *stream);
 
+/* The same for a refusal by the login service.  Only a server error counts for the route: the
+ * application has not seen the request. */
+void result_login_response(const struct stream *stream);
+
 /* The attempt at stream->upstream has failed. */
 void result_attempt_failed(const struct stream *stream, enum outcome_kind kind, unsigned status);
 

@@ -78,6 +78,8 @@ static void stream_fini(struct part *part)
 	struct stream *s = stream_of(part);
 	struct worker *w = part->worker;
 
+	if (JACO_UNLIKELY(s->ops->fini))
+		s->ops->fini(s);
 	relay_fini(&s->up);
 	relay_fini(&s->down);
 	compress_end(s->compress);
@@ -434,14 +436,13 @@ static void stream_on_upstream(struct uconn *u, void *user)
 	stream_prefetch(s->owner, OWNER_BYTES);
 	stream_prefetch(s->out, 1);
 	if (u->is_connecting) {
-		struct jaco_err err = JACO_ERR_INIT;
+		int error = uconn_connect_error(u);
 
-		if (jaco_sock_error(u->fd, &err) < 0) {
-			if (failure_not_connected(s, err.sys_errno == ECONNREFUSED))
-				stream_retry(s);
-			return;
-		}
-		if (!u->writable)
+		if (error == EPROTO) /* the replica does not speak TLS */
+			failure_bad_gateway(s);
+		else if (error && failure_not_connected(s, error == ECONNREFUSED))
+			stream_retry(s);
+		if (error || !u->writable)
 			return;
 		u->is_connecting = false;
 		queue_connected(s->route->queue, &s->waiter);
@@ -468,6 +469,7 @@ static void stream_attempt(struct stream *s)
 				     .user = s,
 				     .only_new = s->only_new,
 				     .h2c = s->route->h2c,
+				     .server_name = s->route->server_name,
 				     .preface = s->preface,
 				     .preface_n = s->preface_n};
 	struct upstream *chosen = choice_of(s);
@@ -491,6 +493,10 @@ static void stream_attempt(struct stream *s)
 		return;
 	}
 	s->upstream->peer.in_flight++;
+	if (JACO_UNLIKELY(s->route->is_passive)) {
+		s->is_passive = true;
+		s->upstream->peer.passive++;
+	}
 	if (s->uconn->is_connecting)
 		attempt_set_deadline(s,
 				     attempt_has_fallback(s) || s->waiter.line
@@ -516,7 +522,7 @@ static void stream_build_head(struct stream *s, const struct stream_start *start
 	s->out->n = s->head_n;
 }
 
-void stream_start(struct worker *worker, const struct stream_start *start)
+struct stream *stream_open(struct worker *worker, const struct stream_start *start)
 {
 	struct stream *s = stream_new(worker);
 	const struct http1_head *head = start->head;
@@ -551,7 +557,14 @@ void stream_start(struct worker *worker, const struct stream_start *start)
 	s->waiter.retry = stream_on_dequeue;
 	if (s->route->stats)
 		s->waiter.gauge = stats_waiting(s->route->stats, worker->index);
-	if (s->route->sleep != ROUTE_STAYS_UP)
+	return s;
+}
+
+void stream_send(struct stream *s)
+{
+	struct worker *worker = s->part.worker;
+
+	if (s->route->sleep != ROUTE_STAYS_UP && !s->route->is_passive)
 		queue_note_use(s->route->queue);
 	if (!worker->n_queues || !queue_is_busy(worker, s->route->queue) || !failure_wait(s))
 		stream_attempt(s);

@@ -61,6 +61,8 @@ struct stream_ops {
 	void (*answer)(struct stream *stream, const struct answer *answer);
 	/* The response is complete (@is_ok) or cannot be completed; the callee ends the stream. */
 	void (*finished)(struct stream *stream, bool is_ok);
+	/* The stream is about to be freed; may be NULL. */
+	void (*fini)(struct stream *stream);
 };
 
 struct stream {
@@ -77,6 +79,7 @@ struct stream {
 	uint8_t client_minor;
 	bool wants_upgrade;
 	bool is_websocket;
+	bool is_passive; /* counted in peer.passive */
 	bool is_tunnel;
 	bool is_cut_off;         /* the replica has not completed its response */
 	bool is_stream;          /* may be silent for long: event stream, gRPC or tunnel */
@@ -132,8 +135,11 @@ struct stream_start {
 	bool is_delimited; /* the owner, not the head, marks the end of the body */
 };
 
-/* Start proxying a request; the stream may end before this returns. */
-void stream_start(struct worker *worker, const struct stream_start *start);
+/* Prepare a request for the replica; call stream_send() next. */
+struct stream *stream_open(struct worker *worker, const struct stream_start *start);
+
+/* Send the request to a replica of stream->route; the stream may end before this returns. */
+void stream_send(struct stream *stream);
 
 /* Resume: the client has become writable or has sent more body. */
 void stream_on_client(struct stream *stream);

@@ -127,7 +127,7 @@ static uint64_t check_hash(uint64_t hash, const char *text)
 
 static uint64_t check_key(const struct route *route)
 {
-	uint64_t way = route->h2c + 2U * route->send_proxy;
+	uint64_t way = route->h2c + 2U * route->send_proxy + 4U * route->https;
 
 	return check_hash(check_hash(check_hash(way, route->domain), route->path),
 			  route->health.path);
@@ -151,6 +151,7 @@ static void check_follow_target(struct worker *w, const struct route *route, uin
 	c->probe.on_status = check_on_status;
 	c->probe.host = route->domain[0] == '*' ? "localhost" : route->domain;
 	c->probe.path = route->health.path;
+	c->probe.server_name = route->server_name;
 	c->probe.h2c = route->h2c;
 	c->probe.send_proxy = route->send_proxy;
 	check_publish(c);

@@ -20,7 +20,7 @@ struct hang {
 	struct part part;
 	struct upstream *upstream;
 	struct probe probe;
-	char *host, *path;
+	char *host, *path, *server_name;
 	enum hang_phase phase;
 	int64_t patience_ms;
 	uint32_t n_responses; /* of the replica, at the start */
@@ -49,6 +49,7 @@ static void hang_fini(struct part *part)
 	upstream_unref(hang->upstream);
 	jaco_free(hang->host);
 	jaco_free(hang->path);
+	jaco_free(hang->server_name);
 	jaco_free(hang);
 }
 
@@ -134,9 +135,11 @@ void hang_suspect(struct upstream *upstream, const struct route *route)
 	upstream->refs++;
 	hang->host = jaco_strdup(route->domain[0] == '*' ? "localhost" : route->domain);
 	hang->path = jaco_strdup(route->health.path ? route->health.path : "/");
+	hang->server_name = route->https ? jaco_strdup(route->server_name) : NULL;
 	hang->probe = (struct probe){.on_status = hang_on_status,
 				     .host = hang->host,
 				     .path = hang->path,
+				     .server_name = hang->server_name,
 				     .h2c = route->h2c,
 				     .send_proxy = route->send_proxy};
 	hang->patience_ms =

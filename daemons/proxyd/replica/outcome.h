@@ -20,6 +20,8 @@ enum outcome_kind {
 	OUTCOME_KINDS,
 };
 
+#define OUTCOME_BY_LOGIN 0x10000 /* added to a status: the route's login service has failed */
+
 struct outcome_lane {
 	_Atomic uint64_t waiting;
 	_Atomic int64_t ok_ms; /* monotonic: the last successful response of a replica */

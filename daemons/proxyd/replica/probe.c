@@ -67,7 +67,7 @@ static void probe_on_uconn(struct uconn *u, void *user)
 	int status;
 
 	if (u->is_connecting) {
-		if (jaco_sock_error(u->fd, NULL) < 0) {
+		if (uconn_connect_error(u) != 0) {
 			probe_end(p, 0);
 			return;
 		}
@@ -90,6 +90,7 @@ void probe_start(struct probe *p, struct upstream *upstream)
 				     .user = p,
 				     .only_new = true,
 				     .h2c = p->h2c,
+				     .server_name = p->server_name,
 				     .preface = p->send_proxy ? JACO_INGRESS_LOCAL : NULL,
 				     .preface_n = JACO_INGRESS_LOCAL_BYTES};
 

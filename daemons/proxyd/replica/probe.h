@@ -18,6 +18,7 @@ struct probe {
 	void (*on_status)(struct probe *probe, int status);
 	const char *host;    /* for the Host field */
 	const char *path;    /* including the query */
+	const char *server_name; /* as in struct route */
 	bool h2c;            /* the replica speaks HTTP/2 */
 	bool send_proxy;     /* the replica expects a PROXY header */
 	struct uconn *uconn; /* NULL unless a request is in flight */

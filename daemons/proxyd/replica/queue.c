@@ -115,6 +115,15 @@ static void queue_update_sleep(struct queues *queues, struct queue *queue, enum 
 	queues->watched = queue;
 }
 
+static void queues_attach_route(struct queues *queues, struct route *r, int64_t now_ms)
+{
+	if (!r || !r->service)
+		return;
+	r->queue = queues_get(queues, r->service, r->port);
+	queue_update_health(r->queue, r->has_healthy, r->n_targets > 0, now_ms);
+	queue_update_sleep(queues, r->queue, r->sleep);
+}
+
 void queues_attach(struct queues *queues, struct route_table *table, int64_t now_ms)
 {
 	queues->generation = table->generation;
@@ -122,11 +131,8 @@ void queues_attach(struct queues *queues, struct route_table *table, int64_t now
 	for (uint32_t i = 0; i < table->n_routes; i++) {
 		struct route *r = (struct route *)table->routes[i]; /* not published yet */
 
-		if (!r->service)
-			continue;
-		r->queue = queues_get(queues, r->service, r->port);
-		queue_update_health(r->queue, r->has_healthy, r->n_targets > 0, now_ms);
-		queue_update_sleep(queues, r->queue, r->sleep);
+		queues_attach_route(queues, r, now_ms);
+		queues_attach_route(queues, route_login(r), now_ms);
 	}
 	for (uint32_t i = 0; i < table->n_l4; i++) {
 		struct route_l4 *l4 = &table->l4[i];
@@ -318,7 +324,8 @@ int64_t queue_join(struct waiter *waiter, struct worker *worker, struct queue *q
 {
 	int64_t left_ms;
 
-	queue_report_use(queue);
+	if (!waiter->is_passive)
+		queue_report_use(queue);
 	if (waiter->line)
 		return queue_rejoin(waiter, hold_ms, worker->now_ms);
 	left_ms = queue_time_left(queue, hold_ms, worker->now_ms);

@@ -27,6 +27,7 @@ struct waiter {
 	void (*retry)(struct waiter *waiter); /* must lead to queue_join() or queue_leave() */
 	_Atomic uint64_t *gauge;              /* incremented while it waits; NULL: none */
 	int64_t until_ms;
+	bool is_passive;         /* it does not wake the service */
 	bool is_trying;          /* an attempt is in progress */
 	struct queue_line *line; /* NULL: not queued */
 };

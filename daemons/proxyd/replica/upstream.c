@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemons/proxyd/replica/h2c.h"
+#include "daemons/proxyd/replica/tls_client.h"
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
@@ -63,6 +64,7 @@ struct jaco_addr upstream_addr(const struct jaco_netmatch_ip *ip, uint16_t port)
 
 struct upstream *upstream_get(struct worker *worker, const struct route_endpoint *endpoint)
 {
+	struct jaco_netmatch_ip ip = route_endpoint_ip(endpoint);
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct upstream *u;
 	size_t at;
@@ -74,6 +76,7 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 		u = worker->upstream_slots[at];
 		if (u->peer.id == endpoint->id) {
 			u->endpoint.outcome = endpoint->outcome; /* the address may be reused */
+			u->endpoint.host_service = endpoint->host_service;
 			u->refs++;
 			return u;
 		}
@@ -85,7 +88,7 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 	if (endpoint->port == ROUTE_PORT_UNIX) /* if the path is too long, connecting fails */
 		(void)jaco_addr_unix(&u->addr, endpoint->name, &ignored);
 	else
-		u->addr = upstream_addr(&endpoint->ip, endpoint->port);
+		u->addr = upstream_addr(&ip, endpoint->port);
 	u->peer.id = endpoint->id;
 	u->peer.since_ms = worker->now_ms;
 	u->peer.is_near = endpoint->is_near;
@@ -189,6 +192,7 @@ static void uconn_fini(struct part *part)
 	struct uconn *u = uconn_of(part);
 
 	h2c_free(u->h2c);
+	tls_client_free(u->tls);
 	jaco_free(u->preface);
 	jaco_fd_close(&u->fd);
 	iobuf_put(&part->worker->bufs, &u->in);
@@ -209,6 +213,58 @@ static void uconn_poll_h2c(struct uconn *u)
 	u->eof = h2c_is_answered(u->h2c, &u->trailers);
 }
 
+/* The preface always fits in the send buffer of a new connection. */
+static bool uconn_send_preface(struct uconn *u)
+{
+	ssize_t n = send(u->fd, u->preface, u->preface_n, MSG_NOSIGNAL);
+
+	jaco_free(u->preface);
+	u->preface = NULL;
+	if (n == (ssize_t)u->preface_n)
+		return true;
+	errno = EPIPE; /* a partial preface makes the connection unusable */
+	return false;
+}
+
+int uconn_connect_error(struct uconn *u)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (u->tls)
+		return u->tls_error;
+	if (jaco_sock_error(u->fd, &err) == 0)
+		return 0;
+	return err.sys_errno ? err.sys_errno : EIO;
+}
+
+/* Returns false while the handshake is in progress. */
+static bool uconn_shake_hands(struct uconn *u)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (jaco_sock_error(u->fd, &err) < 0)
+		u->tls_error = err.sys_errno ? err.sys_errno : EIO;
+	else if (!u->writable)
+		return false;
+	else if (u->preface && !uconn_send_preface(u))
+		u->tls_error = EPIPE;
+	else
+		u->tls_error = tls_client_handshake(u->tls);
+	return u->tls_error != EAGAIN;
+}
+
+/* A readable socket may hold only messages of TLS itself, and a read may wait for a write. */
+static void uconn_on_tls_event(struct uconn *u)
+{
+	u->readable = true;
+	if (u->tls_error == EAGAIN && !uconn_shake_hands(u))
+		return;
+	if (u->user)
+		u->fn(u, u->user);
+	else if (!tls_client_is_idle(u->tls))
+		uconn_end(u);
+}
+
 static void uconn_on_event(struct jaco_io *io, unsigned events, void *ctx)
 {
 	struct uconn *u = ctx;
@@ -222,7 +278,9 @@ static void uconn_on_event(struct jaco_io *io, unsigned events, void *ctx)
 		u->writable = true;
 	if (u->h2c && !u->is_connecting)
 		uconn_poll_h2c(u);
-	if (u->user)
+	if (JACO_UNLIKELY(u->tls))
+		uconn_on_tls_event(u);
+	else if (u->user)
 		u->fn(u, u->user);
 	else if (u->h2c ? !h2c_reset(u->h2c) : u->readable)
 		uconn_end(u); /* closed by the replica, or unexpected data */
@@ -232,18 +290,28 @@ static bool uconn_is_alive(struct uconn *u)
 {
 	char byte;
 
+	if (u->tls)
+		return tls_client_is_idle(u->tls);
 	return recv(u->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
 }
 
-/* The newest idle connection; with @once, only one that is certainly open.  A doubtful one is
- * closed, to make room for the new connection that replaces it. */
-static struct uconn *uconn_take_idle(struct upstream *upstream, bool once, bool h2c)
+static bool uconn_suits(const struct uconn *u, const struct uconn_options *opts)
 {
+	if (JACO_UNLIKELY(u->tls))
+		return opts->server_name && tls_client_is_for(u->tls, opts->server_name);
+	return !opts->server_name && !u->h2c == !opts->h2c;
+}
+
+/* The newest idle connection; with `once`, only one that is certainly open.  A doubtful one is
+ * closed, to make room for the new connection that replaces it. */
+static struct uconn *uconn_take_idle(struct upstream *upstream, const struct uconn_options *opts)
+{
+	bool once = opts->once;
 	struct uconn *u;
 
 	for (;;) {
 		LIST_FOREACH(u, &upstream->idle, idle)
-			if (!u->h2c == !h2c)
+			if (uconn_suits(u, opts))
 				break;
 		if (!u)
 			return NULL;
@@ -288,14 +356,17 @@ static struct uconn *uconn_open(struct upstream *upstream)
 
 struct uconn *uconn_take(struct upstream *upstream, const struct uconn_options *opts)
 {
-	struct uconn *u = opts->only_new || opts->preface
-				  ? NULL
-				  : uconn_take_idle(upstream, opts->once, opts->h2c);
+	struct uconn *u = opts->only_new || opts->preface ? NULL : uconn_take_idle(upstream, opts);
 
 	if (!u) {
 		u = uconn_open(upstream);
 		if (u && opts->h2c)
 			u->h2c = h2c_new(&upstream->worker->bufs, u->fd, &u->in);
+		if (u && opts->server_name) { /* the first event starts the handshake */
+			u->tls = tls_client_new(u->fd, opts->server_name);
+			u->tls_error = EAGAIN;
+			u->is_connecting = true;
+		}
 		if (u && opts->preface) {
 			u->preface = jaco_memdup(opts->preface, opts->preface_n);
 			u->preface_n = opts->preface_n;
@@ -326,6 +397,8 @@ void uconn_release(struct uconn *take_uconn)
 	if (u->h2c) {
 		u->eof = !h2c_reset(u->h2c);
 		u->trailers = NULL;
+	} else if (JACO_UNLIKELY(u->tls) && !u->eof) { /* it may have buffered more input */
+		u->eof = !tls_client_is_idle(u->tls);
 	}
 	if (u->eof || u->hangup || (u->in && u->in->n) || w->is_draining || u->upstream->is_gone ||
 	    idle_ms == 0 || u->upstream->n_idle > UPSTREAM_IDLE_MAX) {
@@ -348,19 +421,6 @@ bool uconn_has_vanished(struct uconn *u, bool can_retry)
 	       info.tcpi_retransmits >= (can_retry ? 3 : 4);
 }
 
-/* The preface always fits in the send buffer of a new connection. */
-static bool uconn_send_preface(struct uconn *u)
-{
-	ssize_t n = send(u->fd, u->preface, u->preface_n, MSG_NOSIGNAL);
-
-	jaco_free(u->preface);
-	u->preface = NULL;
-	if (n == (ssize_t)u->preface_n)
-		return true;
-	errno = EPIPE; /* a partial preface makes the connection unusable */
-	return false;
-}
-
 ssize_t uconn_send(struct uconn *u, struct iovec *iov, int n)
 {
 	struct msghdr msg = {.msg_iov = iov, .msg_iovlen = (size_t)n};
@@ -370,6 +430,8 @@ ssize_t uconn_send(struct uconn *u, struct iovec *iov, int n)
 		return -1;
 	if (u->h2c)
 		sent = h2c_send(u->h2c, iov, n);
+	else if (JACO_UNLIKELY(u->tls))
+		sent = tls_client_write(u->tls, iov, n);
 	else if (n == 1)
 		sent = send(u->fd, iov[0].iov_base, iov[0].iov_len, MSG_NOSIGNAL);
 	else
@@ -402,7 +464,8 @@ int uconn_fill(struct uconn *u)
 	room = iobuf_room(u->in);
 	if (room == 0)
 		return 0;
-	n = recv(u->fd, iobuf_head(u->in) + u->in->n, room, 0);
+	n = JACO_UNLIKELY(u->tls) ? tls_client_read(u->tls, iobuf_head(u->in) + u->in->n, room)
+				  : recv(u->fd, iobuf_head(u->in) + u->in->n, room, 0);
 	if (n < 0) {
 		if (errno == EAGAIN || errno == EINTR) {
 			u->readable = errno == EINTR;
@@ -414,7 +477,7 @@ int uconn_fill(struct uconn *u)
 		u->eof = true;
 		return 0;
 	}
-	if ((size_t)n < room && !u->hangup)
+	if ((size_t)n < room && !u->hangup && !u->tls) /* TLS returns one record at a time */
 		u->readable = false;
 	u->in->n += (uint32_t)n;
 	return (int)n;

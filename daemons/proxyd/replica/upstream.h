@@ -25,6 +25,7 @@
 #define UPSTREAM_SAFE_MS    500   /* no replica closes an idle connection this soon */
 
 struct h2c;
+struct tls_client;
 struct worker;
 struct uconn;
 
@@ -41,12 +42,14 @@ struct uconn {
 	void *user;             /* NULL: idle */
 	struct iobuf *in;
 	struct h2c *h2c; /* NULL for HTTP/1.1 */
+	struct tls_client *tls; /* NULL: plain */
+	int tls_error;          /* of the handshake; EAGAIN: it is in progress */
 	char *preface;   /* PROXY header to send first, or NULL */
 	size_t preface_n;
 	const struct iobuf *trailers; /* h2c: trailer lines, valid once eof is set */
 	int64_t keep_ms;              /* the replica's Keep-Alive timeout; -1: unknown */
 	int64_t safe_until_ms;        /* while idle: the replica will not close it before this */
-	bool is_connecting;
+	bool is_connecting;           /* this includes the TLS handshake */
 	bool is_reused;         /* has carried a request before */
 	bool readable, writable, hangup, eof;
 };
@@ -82,12 +85,16 @@ struct uconn_options {
 	bool once;           /* not repeatable: avoid connections the replica may be closing */
 	bool only_new;       /* do not use the pool */
 	bool h2c;            /* use HTTP/2 */
+	const char *server_name; /* use TLS, with this name or ""; NULL: plain */
 	const char *preface; /* open a new connection and send this first; or NULL */
 	size_t preface_n;
 };
 
 /* Take an idle connection or open one (is_connecting may be set).  NULL: refused immediately. */
 struct uconn *uconn_take(struct upstream *upstream, const struct uconn_options *opts);
+
+/* While is_connecting: 0, or the errno of the failure.  EPROTO: the replica does not speak TLS. */
+int uconn_connect_error(struct uconn *uconn);
 
 /* Return the connection to the pool, or end it if it cannot be reused. */
 void uconn_release(struct uconn *take_uconn);
