@@ -256,7 +256,11 @@ static const char *allowed_clients(const struct wire_route *route, struct jaco_a
 	for (size_t i = 0; i < route->allow.n; i++)
 		text = i ? jaco_arena_printf(arena, "%s, %s", text, route->allow.v[i])
 			 : route->allow.v[0];
-	if (route->basic_auth.n)
+	if (route->forward_auth)
+		text = jaco_arena_printf(arena, "%s with a login at %s/%s", text,
+					 route->forward_auth->deployment,
+					 route->forward_auth->service);
+	else if (route->basic_auth.n)
 		text = jaco_arena_printf(arena, "%s with a password", text);
 	return text;
 }

@@ -384,6 +384,10 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		jaco_keys_find_deployment(chain->view, fault->deployment);
 
 	chain_add(chain, fault->since, "%s", fault->text);
+	if (fault->login) {
+		chain_login_fault(chain, fault->login);
+		return;
+	}
 	if (cause_try(chain, fault, cause_listens_elsewhere) ||
 	    cause_service_down(chain, fault,
 			       chain_find_service(chain->view, record->name, fault->service)))

@@ -72,6 +72,10 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
  * NULL.  False: there is none. */
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,
 		    const struct wire_route *route);
+/* explain_login.c: end the chain if the login service @auth has no replica.  False: it has one. */
+bool chain_login_down(struct chain *chain, const struct wire_route_auth *auth);
+/* End the chain with the reason why requests fail at @auth. */
+void chain_login_fault(struct chain *chain, const struct wire_route_auth *auth);
 /* explain_cert.c */
 bool chain_cert(struct chain *chain, const char *domain);
 

@@ -67,6 +67,10 @@ struct wire_explanation explain_route(struct chain *chain, const struct wire_rou
 			: jaco_arena_printf(chain->arena, "%s redirects to %s", name,
 					    route->redirect_to);
 
+	if (route->forward_auth)
+		well = jaco_arena_printf(chain->arena, "%s, after a login at %s/%s", well,
+					 route->forward_auth->deployment,
+					 route->forward_auth->service);
 	chain->deployment = route->deployment;
 	if (route->maintenance) {
 		chain_add(chain, 0, "%s serves its maintenance page", name);
@@ -75,6 +79,7 @@ struct wire_explanation explain_route(struct chain *chain, const struct wire_rou
 			"remove maintenance: from the route in jaco.yaml, then run `jaco apply`");
 	} else if (!(route->service &&
 		     chain_requests(chain, route->deployment, route->service, route)) &&
+		   !(route->forward_auth && chain_login_down(chain, route->forward_auth)) &&
 		   !chain_no_backend(chain, route) && !chain_blocked_ingress(chain, route) &&
 		   route->tls != JACO_TLS_OFF) {
 		(void)chain_cert(chain, route->domain);

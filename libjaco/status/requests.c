@@ -224,21 +224,22 @@ static bool requests_is_fault(const struct total *total)
 		(failed >= FEW_FAILURES && failed * 100 >= all * FEW_PERCENT));
 }
 
-static bool requests_is_in_maintenance(const struct jaco_view *view,
-				       const struct wire_route_requests *counted)
+static const struct wire_route *requests_find_record(const struct jaco_view *view,
+						     const struct wire_route_requests *counted)
 {
-	const struct wire_route *route =
-		counted->domain ? jaco_view_getf(view, "/route/%s%s", counted->domain,
-						 counted->path ? counted->path : "/")
-				: NULL;
-
-	return route && route->maintenance;
+	return counted->domain ? jaco_view_getf(view, "/route/%s%s", counted->domain,
+						counted->path ? counted->path : "/")
+			       : NULL;
 }
 
 /* The counts do not tell a broken connection from a 502 that the program sent. */
 static const char *requests_describe_failure(const struct wire_request_counts *counts,
 					     struct jaco_arena *arena)
 {
+	if (counts->by_login && counts->status)
+		return jaco_arena_printf(arena, "%u, at the login service", counts->status);
+	if (counts->by_login)
+		return "no response from the login service";
 	if (counts->status == 502)
 		return "502, the replica closed the connection or sent this status";
 	if (counts->status == 504 && counts->timed_out)
@@ -294,10 +295,10 @@ static void requests_find_routes(struct faults *faults)
 
 	for (size_t i = 0; i < faults->n_totals; i++) {
 		const struct wire_route_requests *route = totals[i].route;
+		const struct wire_route *record = requests_find_record(faults->view, route);
 		struct jaco_requests_fault *fault;
 
-		if (!requests_is_fault(&totals[i]) ||
-		    requests_is_in_maintenance(faults->view, route) ||
+		if (!requests_is_fault(&totals[i]) || (record && record->maintenance) ||
 		    !(fault = requests_add_fault(faults, route->service)))
 			continue;
 		fault->name = route->domain
@@ -307,6 +308,7 @@ static void requests_find_routes(struct faults *faults)
 		fault->text = requests_describe(&totals[i], fault->name, faults->arena);
 		fault->domain = route->domain;
 		fault->path = route->path;
+		fault->login = record && totals[i].latest->by_login ? record->forward_auth : NULL;
 		fault->is_note = !route->domain && !totals[i].has_accepted &&
 				 requests_is_listening(faults, route->service);
 	}

@@ -17,6 +17,7 @@ struct jaco_requests_fault {
 	uint64_t since;   /* 0: unknown */
 	const char *domain, *path; /* of a route, as in route_requests; else NULL */
 	const char *replica;       /* NULL unless it is the fault of one replica */
+	const struct wire_route_auth *login; /* the login service that fails; else NULL */
 	bool is_note;              /* a published port that the service does not use */
 };
 

@@ -405,6 +405,24 @@ JT_CASE(needed_service_that_is_scaled_to_zero_is_the_cause)
 	end(&shop.world);
 }
 
+JT_CASE(failures_at_the_login_service_are_blamed_on_it)
+{
+	struct wire_route_auth auth = {
+		.deployment = "sso", .service = "db", .port = 9091, .path = "/"};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.route.forward_auth = &auth;
+	expect(&shop, "requests_failing", "`jaco logs shop/web`");
+	shop.counts.by_login = true;
+	expect(&shop, "login_failing", "its login service sso/db does not exist");
+	auth.deployment = "shop";
+	expect(&shop, "scaled_to_zero", "run `jaco scale shop/db 1`");
+	auth.service = "web";
+	expect(&shop, "login_failing", "shop/web fails on port 9091");
+	end(&shop.world);
+}
+
 JT_CASE(resets_and_timeouts_are_described_in_words)
 {
 	struct shop shop;
@@ -421,6 +439,7 @@ JT_CASE(resets_and_timeouts_are_described_in_words)
 
 JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(needed_service_that_is_scaled_to_zero_is_the_cause),
+	JT_RUN(failures_at_the_login_service_are_blamed_on_it),
 	JT_RUN(resets_and_timeouts_are_described_in_words),
 	JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(failures_after_a_stateless_release_suggest_a_rollback),
