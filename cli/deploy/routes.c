@@ -14,6 +14,7 @@
 #include "cli/deploy/manifest.h"
 #include "cli/deploy/routes_insert.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/manifest/labels/label_routes.h"
 
@@ -65,6 +66,7 @@ static void routes_print_notes(struct cli *cli, const struct jaco_label_routes *
 }
 
 struct routes {
+	const struct manifest_request *files;
 	const char *path;
 	struct jaco_document jaco; /* the unmodified file */
 	struct jaco_label_routes found;
@@ -107,6 +109,7 @@ static int routes_read(struct cli *cli, const struct manifest_request *files, st
 	const struct jaco_yaml_node *old = NULL;
 	struct jaco_resolved resolved;
 
+	out->files = files;
 	out->path = files->path;
 	if (routes_read_jaco(cli, out, &old, err) < 0)
 		return jaco_err_pass(err);
@@ -114,6 +117,43 @@ static int routes_read(struct cli *cli, const struct manifest_request *files, st
 		return manifest_refuse(cli, &findings, "not valid", err);
 	out->found = jaco_label_routes(resolved.manifest, resolved.tree, old, &cli->arena);
 	return 0;
+}
+
+/* Is @finding about a proxy that the user is told to remove? */
+static bool routes_is_about_proxy(struct cli *cli, const struct routes *routes,
+				  const struct jaco_finding *finding)
+{
+	for (size_t i = 0; i < routes->found.proxies.n; i++)
+		if (jaco_str_starts(finding->path,
+				    jaco_arena_printf(&cli->arena, "services.%s.",
+						      routes->found.proxies.items[i])))
+			return true;
+	return false;
+}
+
+/* Each route is valid alone.  Check them together with the rest of both files: with routes, for
+ * example, no service may publish port 80 without one. */
+static int routes_check(struct cli *cli, const struct routes *routes, const struct jaco_buf *text,
+			struct jaco_err *err)
+{
+	struct jaco_findings all = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_findings errors = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_resolved resolved;
+
+	(void)manifest_keep(cli, routes->path, text);
+	if (manifest_resolve_fitting(cli, routes->files, &all, &resolved, err) == 0)
+		return 0;
+	for (size_t i = 0; i < all.n; i++)
+		if (all.items[i].severity == JACO_SEVERITY_ERROR &&
+		    !routes_is_about_proxy(cli, routes, &all.items[i]))
+			jaco_findings_add(&errors, &all.items[i]);
+	if (all.n_errors && !errors.n)
+		return 0;
+	manifest_print(cli, &errors);
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s is unchanged: jaco apply would refuse it with the new routes. To "
+			    "see them, run jaco routes without --write",
+			    routes->path);
 }
 
 /* Preserves the file's owner and mode, and follows a symbolic link. */
@@ -125,12 +165,12 @@ static int routes_save(struct cli *cli, const struct routes *routes, struct jaco
 	bool is_new = !realpath(routes->path, real) || stat(real, &st) < 0;
 
 	if (routes_insert(&routes->jaco, routes->found.routes, &cli->arena, &text, err) < 0 ||
+	    routes_check(cli, routes, &text, err) < 0 ||
 	    jaco_fs_replace(is_new ? routes->path : real, jaco_buf_str(&text), text.n,
 			    st.st_mode & 0777, err) < 0)
 		return jaco_err_pass(err);
 	if (!is_new && chown(real, st.st_uid, st.st_gid) < 0)
 		return jaco_err_errno(err, "%s", routes->path);
-	(void)manifest_keep(cli, routes->path, &text);
 	return 0;
 }
 

@@ -25,8 +25,13 @@ void routes_add_flow(struct jaco_buf *out, const struct jaco_yaml_node *node)
 	for (size_t i = 0; i < node->n; i++) {
 		if (i)
 			jaco_buf_add_str(out, ", ");
-		if (node->kind == JACO_YAML_MAP)
-			jaco_buf_printf(out, "%s: ", node->entries[i].key);
+		if (node->kind == JACO_YAML_MAP) { /* a header's name may need quotes */
+			jaco_yaml_render(out,
+					 &(struct jaco_yaml_node){.kind = JACO_YAML_SCALAR,
+								  .text = node->entries[i].key});
+			out->n--;
+			jaco_buf_add_str(out, ": ");
+		}
 		routes_add_flow(out, node->entries[i].value);
 	}
 	jaco_buf_add_char(out, node->kind == JACO_YAML_MAP ? '}' : ']');

@@ -598,6 +598,16 @@ def test_a_compose_file_alone_gets_its_jaco_yaml_with_routes(work):
     assert r.returncode == 65 and "remove this proxy" in r.stderr
 
 
+def test_routes_are_not_written_if_apply_would_refuse_the_result(work):
+    """Without routes, web gets port 80 as the default backend."""
+    (work / "jaco.yaml").write_text("deployment: shop\n")
+    (work / "compose.yaml").write_text("services:\n  web: {image: x, ports: ['80:80']}\n"
+                                       "  api: {image: x, expose: [81], environment: [VIRTUAL_HOST=a.example.com]}\n")
+    r = jaco(work, "routes", "--write")
+    assert r.returncode == 65 and "port 80 belongs to" in r.stderr and "jaco.yaml is unchanged" in r.stderr, r
+    assert (work / "jaco.yaml").read_text() == "deployment: shop\n"
+
+
 def test_error_pages_have_a_bound(work):
     (work / "jaco.yaml").write_text("deployment: shop\nerror_pages: pages\n"
                                     "routes: [{domain: a.example.com, service: web, port: 80}]\n")

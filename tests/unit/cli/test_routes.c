@@ -24,7 +24,13 @@
 #define USES(name, option) ROUTER(name ".middlewares: m") MIDDLEWARE("m." option)
 #define PASSWORD(name)     ROUTER(name ".middlewares: p") MIDDLEWARE("p.basicauth.users: u:$1$a")
 #define REDIRECT(name)     USES(name, "redirectscheme.scheme: https")
+#define LOGIN(url)         USES("a", "forwardauth.address: " url)
+#define STICKY(option)     SERVICE("a.loadbalancer.sticky.cookie." option)
+#define CADDY(directive)                                                                           \
+	WEB "      caddy: a.com\n      caddy.reverse_proxy: '{{upstreams 9000}}'\n"                \
+	    "      caddy." directive "\n"
 
+#define WITH_LOGIN      ", forward_auth: {url: http://api:7000/}}"
 #define TO_WEB          "{domain: a.com, service: web, port: 9000"
 #define TO_WEB_AT(path) "{domain: a.com, path: " path ", service: web, port: 9000"
 #define WITH_PASSWORD   ", basic_auth: [{user: u, password_hash: \"$1$a\"}]}"
@@ -103,7 +109,13 @@ static const struct {
 	{WEB ROOT("a") PORT("b", "81") PORT("c", "82"), "[]", "names none"},
 	{WEB ROOT("a") PORT("b", "http"), "[]", "not a port"},
 	{WEB ROOT("a") PORT("b", "9000") API PORT("b", "9000"), "[" TO_WEB "}]", "one compose service"},
-	{WEB ROOT("a") SERVICE("a.loadbalancer.server.scheme: https"), "[]", "server.scheme"},
+	{WEB ROOT("a") SERVICE("a.loadbalancer.server.scheme: https"), "[" TO_WEB ", https: true}]", NULL},
+	{WEB ROOT("a") SERVICE("a.loadbalancer.server.scheme: ftp"), "[]", "server.scheme"},
+	{WEB ROOT("a") STICKY("name: lb") STICKY("sameSite: None") STICKY("secure: true")
+	 STICKY("maxage: 60") STICKY("httponly: true"),
+	 "[" TO_WEB ", sticky: {cookie: lb, same_site: none, secure: true, ttl: 60s}}]", NULL},
+	{WEB ROOT("a") STICKY("domain: a.com"), "[" TO_WEB ", sticky: {cookie: JACOID}}]", "cookie.domain"},
+	{WEB ROOT("a") SERVICE("a.loadbalancer.sticky.cookie: false"), "[" TO_WEB "}]", NULL},
 	{WEB ROOT("a") SERVICE("a.loadbalancer.passhostheader: false"), "[" TO_WEB "}]", "passhost"},
 
 	/* Traefik: routers that it ignores, or serves on another port */
@@ -193,7 +205,62 @@ static const struct {
 	{WEB BELOW("a", "/x") USES("a", "stripprefix.prefixes: /y"), "[" TO_WEB_AT("/x") "}]", NULL},
 	{WEB BELOW("a", "/x/y") USES("a", "stripprefix.prefixes: /x, /x/y"), "[]", "whole path"},
 
+	/* Traefik: login services */
+	{WEB ROOT("a") LOGIN("http://api:7000/v?rd=x") MIDDLEWARE("m.forwardauth.trustForwardHeader: true")
+	 MIDDLEWARE("m.forwardauth.authResponseHeaders: Remote-User, Remote-Name") API,
+	 "[" TO_WEB ", forward_auth: {url: \"http://api:7000/v?rd=x\", headers: [Remote-User, Remote-Name]}}]", NULL},
+	{WEB ROOT("a") LOGIN("http://sso:7000/") API "    container_name: sso\n", "[" TO_WEB WITH_LOGIN "]", NULL},
+	{WEB ROOT("a") ROUTER("a.middlewares: c") MIDDLEWARE("c.chain.middlewares: m@docker")
+	 MIDDLEWARE("m.forwardauth.address: http://api:7000/") API, "[" TO_WEB WITH_LOGIN "]", NULL},
+	{WEB ROOT("a") USES("a", "chain.middlewares: m"), "[]", "too many middlewares"},
+	{WEB ROOT("a") LOGIN("http://sso:9091/v"), "[]", "http://sso.DEPLOYMENT:9091/v"},
+	{WEB ROOT("a") LOGIN("https://api.example.com/v") API, "[]", "no service api.example.com"},
+	{WEB ROOT("a") LOGIN("http://api:7000/") MIDDLEWARE("m.forwardauth.authResponseHeadersRegex: ^X-") API,
+	 "[]", "authresponseheadersregex"},
+	{WEB ROOT("a") USES("a", "forwardauth.authResponseHeaders: Remote-User"), "[]", "needs the URL"},
+	{WEB ROOT("a") ROUTER("a.middlewares: m, n") MIDDLEWARE("m.forwardauth.address: http://api/a")
+	 MIDDLEWARE("n.forwardauth.address: http://api/b") API, "[]", "two of these"},
+	{WEB ROOT("a") BELOW("b", "/x/") USES("b", "forwardauth.address: http://api:0/") API,
+	 "[]", "not the URL"},
+
+	/* what jaco apply would refuse */
+	{WEB ROOT("a") "    network_mode: host\n", "[" TO_WEB "}]", NULL},
+	{WEB ROOT("a") PORT("a", "80") "    network_mode: host\n", "[]", "belongs to JACO"},
+	{WEB ROOT("a") "    network_mode: none\n", "[]", "no address of its own"},
+	{WEB ROOT("a") PORT("a", "81") "    network_mode: service:api\n" API,
+	 "[{domain: a.com, service: api, port: 81}]", NULL},
+	{WEB ROOT("a") STICKY("name: a b"), "[]", "not a cookie name"},
+	{WEB BELOW("a", "/x//y"), "[]", "not a path prefix"},
+	{WEB ROOT("a") USES("a", "headers.customresponseheaders.X-A*: a, b"),
+	 "[" TO_WEB ", headers: {response: {set: {\"x-a*\": \"a, b\"}}}}]", NULL},
+	{WEB ROUTER("a.rule: Host(`had.example.com`) && PathPrefix(`/x`)"),
+	 "[{domain: had.example.com, path: /x, service: web, port: 9000, tls: off}]", "one tls mode"},
+
+	/* settings that no route has */
+	{WEB ROOT("a") ROUTER("a.tls.certresolver: le"), "[" TO_WEB "}]", NULL},
+	{WEB ROOT("a") ROUTER("a.observability.accesslogs: false"), "[" TO_WEB "}]", "accesslogs"},
+	{WEB ROOT("a") ROUTER("typo.middlewares: p"), "[" TO_WEB "}]", "has no rule"},
+	{WEB ROOT("a") "      traefik.frontend.auth.basic: u\n", "[" TO_WEB "}]", "auth.basic"},
+	{WEB ROOT("a") REDIRECT("a") MIDDLEWARE("m.redirectscheme.port: 8443"), "[" TO_WEB "}]", "scheme.port"},
+	{CADDY("reverse_proxy.header_up: X-A b"), "[" TO_WEB "}]", "header_up"},
+	{CADDY("tls: internal"), "[" TO_WEB "}]", "caddy.tls"},
+	{WEB "      caddy: a.com:8443\n      caddy.reverse_proxy: '{{upstreams 9000}}'\n", "[" TO_WEB "}]", "80 and 443"},
+	{WEB "      caddy: a.com/x\n      caddy.reverse_proxy: '{{upstreams 9000}}'\n", "[]", "site's path"},
+	{NGINX("HSTS: 'off'"), "[" TO_WEB "}]", "hsts"},
+	{NGINX("") "    labels: [com.github.nginx-proxy.nginx-proxy.ssl_verify_client=on]\n", "[]", "verify"},
+
+	/* Caddy */
+	{CADDY("forward_auth: api:7000") "      caddy.forward_auth.uri: /\n"
+	 "      caddy.forward_auth.copy_headers: A B\n" API,
+	 "[" TO_WEB ", forward_auth: {url: http://api:7000/, headers: [A, B]}}]", NULL},
+	{CADDY("forward_auth: /admin/* api:7000") "      caddy.forward_auth.uri: /\n" API, "[]", "forward_auth"},
+	{CADDY("forward_auth: api:7000") "      caddy.forward_auth.uri: /\n"
+	 "      caddy.forward_auth.copy_headers: A>B\n" API, "[]", "not a header"},
+	{WEB "      caddy: a.com\n      caddy.reverse_proxy: '{{upstreams https}}'\n",
+	 "[{domain: a.com, service: web, https: true, port: 443}]", NULL},
+
 	/* nginx-proxy */
+	{NGINX("VIRTUAL_PROTO: https"), "[" TO_WEB ", https: true}]", NULL},
 	{"services:\n  web: {image: x, expose: [81, 82], environment: [VIRTUAL_HOST=a.com]}\n",
 	 "[{domain: a.com, service: web, port: 80}]", NULL},
 	{NGINX("VIRTUAL_PORT: ''"), "[" TO_WEB "}]", NULL},
@@ -238,7 +305,7 @@ static struct jaco_label_routes translate(const char *text, struct jaco_arena *a
 
 	JT_OK(jaco_manifest_load(&jaco, &compose, &findings, &manifest, &err), &err);
 	return jaco_label_routes(manifest, parse(text, arena),
-				 parse("[{domain: HAD.example.com, service: web}]", arena), arena);
+				 parse("[{domain: HAD.example.com, tls: off}]", arena), arena);
 }
 
 JT_CASE(labels_become_routes_or_are_left_out_with_a_reason)

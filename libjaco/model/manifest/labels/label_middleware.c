@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
+#include "libjaco/model/manifest/labels/label_login.h"
 #include "libjaco/model/netmatch.h"
 
 #define MIDDLEWARE      "traefik.http.middlewares."
@@ -27,6 +28,10 @@ static const char *const middleware_harmless[] = {"redirectscheme.",
 						  "basicauth.realm",
 						  "basicauth.removeheader",
 						  "stripprefix.forceslash",
+						  "forwardauth.authrequestheaders",
+						  "forwardauth.headerfield",
+						  "forwardauth.maxresponsebodysize",
+						  "chain.middlewares",
 						  NULL};
 static const char *const middleware_rewrites[] = {"stripprefix", "addprefix.", "replacepath", NULL};
 
@@ -151,6 +156,22 @@ static const char *middleware_apply_single(struct label_reader *reader,
 	return middleware_strip(reader, route, value);
 }
 
+/* Does the ingress do this anyway?  It trusts the forwarding headers of ingress.trusted_proxies. */
+static bool middleware_is_default(const char *option, const char *value)
+{
+	static const char *const if_true[] = {"forwardauth.preservelocationheader",
+					      "forwardauth.tls.insecureskipverify"};
+	static const char *const always[] = {"chain.middlewares", "redirectscheme.permanent",
+					     "forwardauth.addauthcookiestoresponse",
+					     "forwardauth.trustforwardheader"};
+
+	return jaco_str_is_in(option, always, JACO_ARRAY_SIZE(always)) ||
+	       (jaco_str_is_in(option, if_true, JACO_ARRAY_SIZE(if_true)) &&
+		jaco_str_eq_nocase(value, "true")) ||
+	       (strcmp(option, "redirectscheme.scheme") == 0 && strcmp(value, "https") == 0) ||
+	       (strcmp(option, "redirectscheme.port") == 0 && strcmp(value, "443") == 0);
+}
+
 /* Apply one middleware option to @route.  Returns why it cannot be translated, or NULL. */
 static const char *middleware_apply_option(struct label_reader *reader,
 					   struct middleware_route *route, const char *option,
@@ -161,8 +182,14 @@ static const char *middleware_apply_option(struct label_reader *reader,
 
 	if (single)
 		return middleware_apply_single(reader, route, single, value);
-	if (jaco_str_starts(option, "redirectscheme."))
-		return NULL; /* automatic */
+	if (middleware_is_default(option, value))
+		return NULL;
+	if (strcmp(option, "forwardauth.address") == 0)
+		return label_login_set_url(reader, route->node, value);
+	if (strcmp(option, "forwardauth.authresponseheaders") == 0) {
+		label_login_add_headers(reader, route->node, value);
+		return NULL;
+	}
 	if (is_request || jaco_str_starts(option, "headers.customresponseheaders.")) {
 		if (jaco_ingress_is_framing(strrchr(option, '.') + 1))
 			return "the ingress sets this header itself";
@@ -227,6 +254,7 @@ void label_middleware_add(struct label_reader *reader, struct label_middlewares 
 	while (list && middlewares->names.n <= MIDDLEWARES_MAX &&
 	       (name = label_next(reader->arena, &list, ","))) {
 		bool is_known = false, is_guard = middlewares->names.n == MIDDLEWARES_MAX;
+		const char *chain = NULL;
 
 		name = label_reference(reader, name);
 		for (size_t i = 0; i < reader->n_labels; i++) {
@@ -237,6 +265,8 @@ void label_middleware_add(struct label_reader *reader, struct label_middlewares 
 			is_known = true;
 			is_guard |= !label_starts_any(option, middleware_harmless) &&
 				    !label_starts_any(option, middleware_rewrites);
+			if (strcmp(option, "chain.middlewares") == 0)
+				chain = reader->labels[i].value;
 			middlewares->redirects_to_https |=
 				jaco_str_starts(option, "redirectscheme.");
 			middlewares->redirects_by_pattern |=
@@ -245,5 +275,7 @@ void label_middleware_add(struct label_reader *reader, struct label_middlewares 
 		jaco_strings_add(reader->arena, &middlewares->names, name);
 		if (is_guard || !is_known)
 			jaco_strings_add(reader->arena, &middlewares->guards, name);
+		if (chain) /* its members come next; the limit ends a cycle */
+			list = jaco_arena_printf(reader->arena, "%s,%s", chain, list);
 	}
 }

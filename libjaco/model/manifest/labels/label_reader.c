@@ -117,10 +117,18 @@ struct jaco_yaml_node *label_child(struct label_reader *reader, struct jaco_yaml
 	return child;
 }
 
+const char *label_network_owner(const struct label_reader *reader, const char *service)
+{
+	const struct jaco_service *s = jaco_manifest_service(reader->manifest, service);
+
+	return s && s->network_mode == JACO_NETMODE_SERVICE ? s->network_service : service;
+}
+
 struct jaco_yaml_node *label_route(struct label_reader *reader, const struct label *label,
 				   const char *domain, const char *path)
 {
 	struct jaco_yaml_node *routes = reader->out->routes;
+	const char *target = label_network_owner(reader, label->service);
 	struct jaco_yaml_node *route;
 	char *folded = jaco_arena_strdup(reader->arena, domain);
 	struct jaco_err err = JACO_ERR_INIT;
@@ -142,12 +150,12 @@ struct jaco_yaml_node *label_route(struct label_reader *reader, const struct lab
 		if (strcmp(label_text(route, "domain"), folded) != 0 ||
 		    strcmp(label_text(route, "path"), path) != 0)
 			continue;
-		if (strcmp(label_text(route, "service"), label->service) == 0)
+		if (strcmp(label_text(route, "service"), target) == 0)
 			return route;
 		label_leave_out(reader, label, "another service has the same domain and path");
 		return NULL;
 	}
-	if (routes->n == JACO_ROUTES_PER_DEPLOYMENT) {
+	if (routes->n + (reader->routes ? reader->routes->n : 0) >= JACO_ROUTES_PER_DEPLOYMENT) {
 		label_leave_out(reader, label, "a deployment cannot have more routes");
 		return NULL;
 	}
@@ -157,14 +165,14 @@ struct jaco_yaml_node *label_route(struct label_reader *reader, const struct lab
 	label_set(reader, route, "domain", folded);
 	if (strcmp(path, "/") != 0)
 		label_set(reader, route, "path", path);
-	label_set(reader, route, "service", label->service);
+	label_set(reader, route, "service", target);
 	return route;
 }
 
 void label_shut(struct label_reader *reader, struct jaco_yaml_node *route)
 {
 	label_set(reader, route, DROP_MARK,
-		  "would be open to everyone. Write it with basic_auth: or allow:");
+		  "would be open to everyone. Write it with forward_auth:, basic_auth: or allow:");
 }
 
 void label_drop(struct label_reader *reader, struct jaco_yaml_node *route)
@@ -205,9 +213,9 @@ void label_remove_dropped(struct label_reader *reader)
 	routes->n = sources->n = n;
 }
 
-void label_set_port(struct label_reader *reader, struct jaco_yaml_node *route, const char *text)
+void label_set_port(struct label_reader *reader, struct jaco_yaml_node *route, const char *name,
+		    const char *text)
 {
-	const char *name = label_text(route, "service");
 	const struct jaco_service *service = jaco_manifest_service(reader->manifest, name);
 	uint64_t port = service && service->n_expose ? service->expose[0] : 80;
 

@@ -48,6 +48,9 @@ bool label_starts_any(const char *text, const char *const *prefixes);
 struct jaco_yaml_node *label_route(struct label_reader *reader, const struct label *label,
 				   const char *domain, const char *path);
 
+/* The service at whose address @service listens: itself, unless it shares another's network. */
+const char *label_network_owner(const struct label_reader *reader, const char *service);
+
 /* Returns the value of @key in @route, or "/" if it is missing. */
 const char *label_text(const struct jaco_yaml_node *route, const char *key);
 
@@ -58,9 +61,10 @@ void label_set(struct label_reader *reader, struct jaco_yaml_node *route, const 
 struct jaco_yaml_node *label_child(struct label_reader *reader, struct jaco_yaml_node *parent,
 				   const char *key, enum jaco_yaml_kind kind);
 
-/* Set the port of @route.  If @text is NULL or empty, use the service's lowest exposed port, or 80.
- * If it is not a port, drop the route. */
-void label_set_port(struct label_reader *reader, struct jaco_yaml_node *route, const char *text);
+/* Set the port of @route.  If @text is NULL or empty, use the lowest port that the service @name
+ * exposes, or 80.  If it is not a port, drop the route. */
+void label_set_port(struct label_reader *reader, struct jaco_yaml_node *route, const char *name,
+		    const char *text);
 
 /* Mark @route to be dropped: the other proxy restricts access in a way that cannot be translated,
  * so the route would be open to everyone. */

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/labels/label_check.h"
 
 #define ENTRY_POINT "--entrypoints."
+#define STICKY      "loadbalancer.sticky"
 
 static const char *router_get(struct label_reader *reader, const struct label_router *router,
 			      const char *option)
@@ -166,6 +168,45 @@ struct label_router label_router_read(struct label_reader *reader, const struct 
 	return router;
 }
 
+/* @option is what follows STICKY, such as ".cookie.name".  False: it cannot be translated. */
+static bool router_apply_sticky(struct label_reader *reader, struct jaco_yaml_node *route,
+				const char *option, const char *value)
+{
+	bool is_switch = !*option || strcmp(option, ".cookie") == 0;
+	bool is_true = jaco_str_eq_nocase(value, "true");
+	struct jaco_yaml_node *sticky;
+	uint64_t seconds;
+
+	if (is_switch && jaco_str_eq_nocase(value, "false"))
+		return true;
+	sticky = label_child(reader, route, "sticky", JACO_YAML_MAP);
+	if (!jaco_yaml_get(sticky, "cookie"))
+		label_set(reader, sticky, "cookie", "JACOID");
+	if (strcmp(option, ".cookie.name") == 0)
+		label_set(reader, sticky, "cookie", value);
+	else if (strcmp(option, ".cookie.samesite") == 0 && *value)
+		label_set(reader, sticky, "same_site", label_reference(reader, value));
+	else if (strcmp(option, ".cookie.secure") == 0)
+		label_set(reader, sticky, "secure", is_true ? "true" : "false");
+	else if (strcmp(option, ".cookie.maxage") == 0 &&
+		 jaco_str_to_u64(value, INT32_MAX, &seconds) && seconds > 0)
+		label_set(reader, sticky, "ttl", jaco_arena_printf(reader->arena, "%ss", value));
+	else
+		return is_switch || (strcmp(option, ".cookie.httponly") == 0 && is_true) ||
+		       (strcmp(option, ".cookie.path") == 0 && strcmp(value, "/") == 0);
+	return true;
+}
+
+/* Is @option of a router one that label_router_read() uses, or that the ingress makes needless? */
+static bool router_is_translated(const char *option)
+{
+	static const char *const options[] = {"rule",        "entrypoints",     "service",
+					      "middlewares", "priority",        "tls",
+					      "tls.options", "tls.certresolver"};
+
+	return jaco_str_is_in(option, options, JACO_ARRAY_SIZE(options));
+}
+
 /* Apply one option of a Traefik service.  False: it cannot be translated. */
 static bool router_apply_option(struct label_reader *reader, struct jaco_yaml_node *route,
 				const char *option, const char *value)
@@ -177,36 +218,36 @@ static bool router_apply_option(struct label_reader *reader, struct jaco_yaml_no
 		return true;
 	if (strcmp(option, "loadbalancer.passhostheader") == 0)
 		return !jaco_str_eq_nocase(value, "false");
-	if (is_scheme && strcmp(value, "h2c") == 0) {
-		label_set(reader, route, "h2c", "true");
+	if (is_scheme && (strcmp(value, "h2c") == 0 || strcmp(value, "https") == 0)) {
+		label_set(reader, route, value, "true");
 		return true;
 	}
-	if (jaco_str_starts(option, "loadbalancer.sticky")) {
-		bool is_name = strcmp(option, "loadbalancer.sticky.cookie.name") == 0;
-
-		if (is_name || !jaco_yaml_get(route, "sticky"))
-			label_set(reader, label_child(reader, route, "sticky", JACO_YAML_MAP),
-				  "cookie", is_name ? value : "JACOID");
-		return true;
-	}
+	if (jaco_str_starts(option, STICKY))
+		return router_apply_sticky(reader, route, option + strlen(STICKY), value);
 	if (jaco_str_starts(option, "loadbalancer.server.") ||
 	    !jaco_str_starts(option, "loadbalancer."))
-		label_drop(reader, route); /* HTTPS, or another server */
+		label_drop(reader, route); /* another server or protocol */
 	return false;
 }
 
 void label_router_apply(struct label_reader *reader, const struct label_router *router,
 			const char *prefix, struct jaco_yaml_node *route)
 {
-	label_set_port(reader, route, router->port);
+	label_set_port(reader, route, router->target, router->port);
 	for (size_t i = 0; i < reader->n_labels; i++) {
 		const struct label *label = &reader->labels[i];
 		const char *option = label_option(label->key, LABEL_SERVICE, router->service);
+		const char *own = label_option(label->key, LABEL_ROUTER, router->name);
 
-		if (option && strcmp(label->service, router->target) != 0)
+		if (own && strcmp(label->service, router->rule.service) != 0)
+			label_leave_out(reader, label, "a router is read from one service only");
+		else if (own && !router_is_translated(own))
+			label_leave_out(reader, label, LABEL_UNKNOWN);
+		else if (option && strcmp(label->service, router->target) != 0)
 			label_leave_out(reader, label, "a route leads to one compose service only");
 		else if (option && !router_apply_option(reader, route, option, label->value))
 			label_leave_out(reader, label, LABEL_UNKNOWN);
 	}
 	label_middleware_apply(reader, &router->middlewares, &router->rule, prefix, route);
+	label_check_route(reader, route);
 }

@@ -7,10 +7,13 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/labels/label_check.h"
 
 /* The readers take quadratic time in the number of labels. */
 #define LABELS_MAX      1024
 #define LABEL_BYTES_MAX 65536
+
+#define NGINX_LABEL "com.github.nginx-proxy.nginx-proxy."
 
 /* --- nginx-proxy --- */
 
@@ -56,6 +59,27 @@ static bool label_nginx_is_internal(const struct label_reader *reader, const str
 	return false;
 }
 
+/* Report the other settings of the service of @label.  One of them restricts access. */
+static void label_nginx_report_rest(struct label_reader *reader, const struct label *label,
+				    struct jaco_yaml_node *route)
+{
+	static const char *const unknown[] = {NGINX_LABEL, "https_method", "hsts", "ssl_policy",
+					      "cert_name", "virtual_root", NULL};
+
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *other = &reader->labels[i];
+
+		if (strcmp(other->service, label->service) != 0 ||
+		    !label_starts_any(other->key, unknown) ||
+		    (strcmp(other->key, "https_method") == 0 &&
+		     strcmp(other->value, "redirect") == 0))
+			continue;
+		label_leave_out(reader, other, LABEL_UNKNOWN);
+		if (jaco_str_ends(other->key, ".ssl_verify_client"))
+			label_shut(reader, route);
+	}
+}
+
 static void label_nginx_add_route(struct label_reader *reader, const struct label *label,
 				  const char *domain, const char *path)
 {
@@ -67,7 +91,10 @@ static void label_nginx_add_route(struct label_reader *reader, const struct labe
 
 	if (!route)
 		return;
-	label_set_port(reader, route, !port && service->n_expose > 1 ? "80" : port);
+	label_set_port(reader, route, label->service, !port && service->n_expose > 1 ? "80" : port);
+	if (jaco_str_eq(label_nginx_get(reader, label, "virtual_proto"), "https"))
+		label_set(reader, route, "https", "true");
+	label_nginx_report_rest(reader, label, route);
 	if (jaco_str_eq(dest, "/") && jaco_yaml_get(route, "path")) {
 		label_set(reader, route, "strip_path", "true");
 	} else if (dest && strcmp(dest, path) != 0) {
@@ -91,8 +118,8 @@ static void label_read_nginx(struct label_reader *reader, const struct label *la
 	if (label_nginx_get(reader, label, "virtual_host_multiports"))
 		return; /* it overrides VIRTUAL_HOST */
 	while ((domain = label_next(reader->arena, &list, ",")))
-		if (proto && strcmp(proto, "http") != 0)
-			label_leave_out(reader, label, "VIRTUAL_PROTO is not http");
+		if (proto && strcmp(proto, "http") != 0 && strcmp(proto, "https") != 0)
+			label_leave_out(reader, label, "VIRTUAL_PROTO is not http or https");
 		else if (*domain == '~' || jaco_str_ends(domain, ".*"))
 			label_leave_out(reader, label, "JACO has no patterns for domains");
 		else if (path && *path != '/')
@@ -106,10 +133,11 @@ static void label_read_nginx(struct label_reader *reader, const struct label *la
 
 /* --- all proxies --- */
 
-static const char *const label_keys[] = {"traefik.", "caddy", NULL};
+static const char *const label_keys[] = {"traefik.", "caddy", NGINX_LABEL, NULL};
 static const char *const label_flags[] = {"--entrypoints.", "--providers.", NULL};
-static const char *const label_variables[] = {"virtual_",       "network_access", "external_http",
-					      "--entrypoints.", "--providers.",   NULL};
+static const char *const label_variables[] = {
+	"virtual_",   "network_access", "external_http",  "https_method", "hsts",
+	"ssl_policy", "cert_name",      "--entrypoints.", "--providers.", NULL};
 
 /* Returns the first @n bytes of @key in lower case.  TRAEFIK_A_B is the same setting as --a.b. */
 static const char *label_key(struct jaco_arena *arena, const char *key, size_t n)
@@ -207,7 +235,10 @@ struct jaco_label_routes jaco_label_routes(const struct jaco_manifest *manifest,
 			label_read_nginx(&reader, &labels[i]);
 		else if (strcmp(labels[i].key, "virtual_host_multiports") == 0)
 			label_leave_out(&reader, &labels[i], "write one route for each port");
+	for (size_t i = 0; i < out.routes->n; i++)
+		label_check_route(&reader, out.routes->entries[i].value);
 	label_remove_dropped(&reader);
+	label_check_tls(&reader);
 	return out;
 }
 

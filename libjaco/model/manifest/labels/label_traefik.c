@@ -276,6 +276,43 @@ static void traefik_read_rules(struct traefik *all)
 			traefik_report_default_rule(all, &reader->labels[i]);
 }
 
+/* Does the service of @label have a rule for the router that @label belongs to? */
+static bool traefik_has_rule(struct label_reader *reader, const struct label *label)
+{
+	const char *name = label->key + strlen(LABEL_ROUTER);
+
+	return label_get(reader, label->service,
+			 jaco_arena_printf(reader->arena, LABEL_ROUTER "%.*s.rule",
+					   (int)strcspn(name, "."), name)) != NULL;
+}
+
+/* Report the labels that no router leads to, such as misspelled ones and those of Traefik 1. */
+static void traefik_report_unread(const struct traefik *all)
+{
+	static const char *const read[] = {"traefik.enable",
+					   "traefik.docker.",
+					   "traefik.swarm.",
+					   "traefik.constraint-label",
+					   "traefik.http.middlewares.",
+					   LABEL_SERVICE,
+					   NULL};
+	struct label_reader *reader = all->reader;
+
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+		const char *enabled = label_get(reader, label->service, "traefik.enable");
+
+		if (!jaco_str_starts(label->key, "traefik.") ||
+		    label_starts_any(label->key, read) || jaco_str_ends(label->key, ".rule") ||
+		    (enabled && jaco_str_eq_nocase(enabled, "false")))
+			continue;
+		if (!jaco_str_starts(label->key, LABEL_ROUTER))
+			label_leave_out(reader, label, LABEL_UNKNOWN);
+		else if (!traefik_has_rule(reader, label))
+			label_leave_out(reader, label, "this router has no rule");
+	}
+}
+
 void label_read_traefik(struct label_reader *reader)
 {
 	struct traefik all = {
@@ -293,4 +330,6 @@ void label_read_traefik(struct label_reader *reader)
 		for (size_t i = 0; i < all.n; i++)
 			has_dropped |= traefik_drop_bypass(&all, &all.matches[i]);
 	}
+	if (!reader->is_incomplete)
+		traefik_report_unread(&all);
 }
