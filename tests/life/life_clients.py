@@ -45,10 +45,10 @@ class Clients:
         self.thread.start()
 
     @staticmethod
-    def exchange(server, domain, path, method="GET", body=None, timeout=TIMEOUT_S):
+    def exchange(server, domain, path, method="GET", body=None, timeout=TIMEOUT_S, session="staff"):
         link = http.client.HTTPConnection(server.address, 80, timeout=timeout)
         try:
-            link.request(method, path, body, {"Host": domain})
+            link.request(method, path, body, {"Host": domain, "Cookie": "session=" + session})
             response = link.getresponse()
             return response.status, response.read().decode(errors="replace").strip()
         except (OSError, http.client.HTTPException) as e:
@@ -62,6 +62,9 @@ class Clients:
         if not 200 <= status < 300:
             raise ValueError("%s%s: %s %s" % (domain, path, status or "no response", body[:100]))
         return body
+
+    def is_refused_without_login(self, domain):
+        return self.pool.submit(self.exchange, self.entries()[0], domain, "/", session="none").result()[0] == 401
 
     def new_name(self):
         return "w%dw" % next(self.numbers)

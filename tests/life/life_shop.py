@@ -60,7 +60,7 @@ preview: {domain: preview.test}
 routes:
   - {domain: shop.test, service: front, port: 8080}
   - {domain: shop.test, path: /uploads, service: files, port: 8080}
-  - {domain: docs.test, service: docs, port: 8080}
+  - {domain: docs.test, service: docs, port: 8080, forward_auth: "http://web:8080/cgi-bin/login"}
 services:
   - {name: web, replicas: 3, rollout: {monitor: 1s}}
   - {name: docs, idle: 1m, rollout: {monitor: 1s}}

@@ -144,6 +144,7 @@ def sleep(act):
 
 @step(applies=is_running, has_command=False)
 def wake(act):
+    act.expect("the login of the docs", lambda: act.company.clients.is_refused_without_login(life_shop.DOCS))
     act.expect("an answer of the docs", lambda: act.company.clients.fetch(life_shop.DOCS) in
                {release for release, _ in act.company.serving()})
 
