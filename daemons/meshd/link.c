@@ -2,7 +2,6 @@
 #include "daemons/meshd/link.h"
 
 #include <errno.h>
-#include <netlink/route/addr.h>
 #include <netlink/route/link.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/auto.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/address.h"
 #include "libjaco/io/nl.h"
 #include "libjaco/io/route.h"
 
@@ -93,70 +93,26 @@ int link_set(unsigned index, uint32_t mtu, struct jaco_err *err)
 
 /* --- addresses --- */
 
-static int change_address(unsigned index, const struct jaco_netmatch *net, bool is_add,
-			  struct jaco_err *err)
-{
-	jaco_auto(jaco_nl_addr) struct nl_addr *local = jaco_nl_addr(net);
-	struct rtnl_addr *addr = rtnl_addr_alloc();
-	struct nl_msg *request = NULL;
-
-	JACO_ASSERT(addr && rtnl_addr_set_local(addr, local) == 0);
-	rtnl_addr_set_ifindex(addr, (int)index);
-	/* deprecated from the start, so that only our routes use it as source (RFC 6724, rule 3) */
-	if (nl_addr_get_family(local) == AF_INET6) {
-		rtnl_addr_set_flags(addr, IFA_F_NODAD);
-		rtnl_addr_set_valid_lifetime(addr, UINT32_MAX);
-		rtnl_addr_set_preferred_lifetime(addr, 0);
-	}
-	JACO_ASSERT((is_add ? rtnl_addr_build_add_request(addr, NLM_F_REPLACE, &request)
-			    : rtnl_addr_build_delete_request(addr, 0, &request)) == 0);
-	rtnl_addr_put(addr);
-	if (jaco_nl_ask(NETLINK_ROUTE, request, NULL, NULL) < 0 && errno != EADDRNOTAVAIL)
-		return jaco_err_errno(err, "mesh address");
-	return 0;
-}
-
-struct addresses {
-	unsigned index;
-	uint8_t family;
-	size_t n;
-	struct jaco_netmatch v[24]; /* fits JACO_NL_CTX_MAX; the next pass removes any others */
-};
-
-static bool take_address(struct nlmsghdr *answer, void *ctx)
-{
-	struct rtnl_addr *addr = jaco_nl_parse(answer);
-	struct addresses *have = ctx;
-
-	if (addr && rtnl_addr_get_ifindex(addr) == (int)have->index &&
-	    rtnl_addr_get_family(addr) == have->family && have->n < JACO_ARRAY_SIZE(have->v) &&
-	    (have->family == AF_INET || rtnl_addr_get_scope(addr) != RT_SCOPE_LINK))
-		have->n += jaco_nl_read_addr(rtnl_addr_get_local(addr), &have->v[have->n]);
-	rtnl_addr_put(addr);
-	return true;
-}
-
 int link_set_address(unsigned index, uint8_t family, const struct jaco_netmatch *addr,
 		     struct jaco_err *err)
 {
-	struct ifaddrmsg head = {.ifa_family = family, .ifa_index = index};
-	struct addresses have = {.index = index, .family = family};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_addresses have = {.arena = &arena};
 	bool is_there = false;
-	int rc = 0;
 
-	if (jaco_nl_dump(NETLINK_ROUTE, jaco_nl_request(RTM_GETADDR, 0, &head, sizeof(head)),
-			 take_address, &have, sizeof(have)) < 0)
+	if (jaco_address_list(&have, family, index) < 0)
 		return jaco_err_errno(err, "addresses of the mesh interface");
-	for (size_t i = 0; i < have.n && rc >= 0; i++) {
-		if (addr && memcmp(&have.v[i], addr, sizeof(*addr)) == 0)
+	for (size_t i = 0; i < have.n; i++) {
+		if (addr && memcmp(&have.v[i].net, addr, sizeof(*addr)) == 0)
 			is_there = true;
-		else
-			rc = change_address(index, &have.v[i], false, err);
+		else if (jaco_address_change(&have.v[i], false) < 0)
+			return jaco_err_errno(err, "mesh address");
 	}
-	if (rc < 0 || is_there || !addr)
-		return rc;
-	rc = change_address(index, addr, true, err);
-	return rc < 0 ? rc : 1;
+	if (is_there || !addr)
+		return 0;
+	if (jaco_address_change(&(struct jaco_address){*addr, index}, true) < 0)
+		return jaco_err_errno(err, "mesh address");
+	return 1;
 }
 
 /* --- routes --- */
