@@ -154,7 +154,7 @@ static void put_set(struct batch *batch, const struct ruleset_set *set, uint32_t
 	nftnl_set_set_u32(nset, NFTNL_SET_KEY_LEN, set->key_bytes);
 	if (set->is_map) {
 		nftnl_set_set_u32(nset, NFTNL_SET_DATA_TYPE, ruleset_data_type(set));
-		nftnl_set_set_u32(nset, NFTNL_SET_DATA_LEN, set->field_bytes[1]);
+		nftnl_set_set_u32(nset, NFTNL_SET_DATA_LEN, ruleset_data_bytes(set));
 	}
 	if (set->size)
 		nftnl_set_set_u32(nset, NFTNL_SET_DESC_SIZE, set->size);
@@ -225,7 +225,8 @@ static void add_elem(struct elems *elems, const struct ruleset_elem *elem)
 	if (elems->set->is_map && elems->type == NFT_MSG_NEWSETELEM) {
 		struct nlattr *data = mnl_attr_nest_start(elems->msg, NFTA_SET_ELEM_DATA);
 
-		mnl_attr_put(elems->msg, NFTA_DATA_VALUE, elems->set->field_bytes[1], elem->data);
+		mnl_attr_put(elems->msg, NFTA_DATA_VALUE, ruleset_data_bytes(elems->set),
+			     elem->data);
 		mnl_attr_nest_end(elems->msg, data);
 	}
 	if (elem->comment && elems->type == NFT_MSG_NEWSETELEM)
@@ -274,7 +275,8 @@ static const char *expr_name(const struct ruleset_expr *expr)
 	case RULESET_PATH_MSS: return "rt";
 	case RULESET_SWAP16: return "byteorder";
 	case RULESET_SET_MSS: return "exthdr";
-	case RULESET_SNAT: return "nat";
+	case RULESET_SNAT:
+	case RULESET_DNAT: return "nat";
 	case RULESET_COUNTER: return "counter";
 	case RULESET_VERDICT: return "immediate";
 	case RULESET_MASQUERADE: return "masq";
@@ -334,9 +336,10 @@ static void fill_mss(struct nftnl_expr *nexpr, const struct ruleset_expr *expr)
 	nftnl_expr_set_u32(nexpr, NFTNL_EXPR_EXTHDR_LEN, 2);
 }
 
-static void fill_snat(struct nftnl_expr *nexpr, const struct ruleset_expr *expr)
+static void fill_nat(struct nftnl_expr *nexpr, const struct ruleset_expr *expr)
 {
-	nftnl_expr_set_u32(nexpr, NFTNL_EXPR_NAT_TYPE, NFT_NAT_SNAT);
+	nftnl_expr_set_u32(nexpr, NFTNL_EXPR_NAT_TYPE,
+			   expr->op == RULESET_SNAT ? NFT_NAT_SNAT : NFT_NAT_DNAT);
 	nftnl_expr_set_u32(nexpr, NFTNL_EXPR_NAT_FAMILY,
 			   expr->len == 4 ? NFPROTO_IPV4 : NFPROTO_IPV6);
 	nftnl_expr_set_u32(nexpr, NFTNL_EXPR_NAT_REG_ADDR_MIN, batch_reg_number(expr->reg));
@@ -381,7 +384,8 @@ static void fill_expr(struct nftnl_expr *nexpr, const struct ruleset_expr *expr,
 		fill_mss(nexpr, expr);
 		break;
 	case RULESET_SNAT:
-		fill_snat(nexpr, expr);
+	case RULESET_DNAT:
+		fill_nat(nexpr, expr);
 		break;
 	case RULESET_VERDICT:
 		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_IMM_DREG, NFT_REG_VERDICT);

@@ -404,6 +404,19 @@ static void build_add_reach(const struct family_state *fam, const struct jaco_ne
 	build_put_ip(fam, elem->data, own);
 }
 
+/* Is @subnet the target of a redirect from elsewhere?  Clients use their default route then. */
+static bool build_is_redirect_target(const struct family_state *fam,
+				     const struct ruleset_subnet *subnet)
+{
+	struct jaco_netmatch net = build_subnet_net(fam, subnet);
+
+	for (size_t i = 0; i < fam->input->n_redirects; i++)
+		if (jaco_netmatch_contains(&net, &fam->input->redirects[i].to) &&
+		    !jaco_netmatch_contains(&net, &fam->input->redirects[i].from))
+			return true;
+	return false;
+}
+
 static void build_add_multihomed(const struct family_state *fam, const struct ruleset_home *home)
 {
 	const struct ruleset_subnet *subnets[JACO_ARRAY_SIZE(home->addresses)];
@@ -421,6 +434,9 @@ static void build_add_multihomed(const struct family_state *fam, const struct ru
 			elem = ruleset_add_elem(build_find_length_set(fam, "homes", 0));
 			memcpy(elem->key, subnets[from]->bridge, strlen(subnets[from]->bridge));
 			build_put_ip(fam, elem->key + IFNAMSIZ, &home->addresses[own]);
+			if (build_is_redirect_target(fam, subnets[own]))
+				build_add_reach(fam, &home->addresses[from], &home->addresses[own],
+						subnets[own]);
 			scope = scopes->of[subnets[own] - fam->input->subnets];
 			for (size_t k = scopes->start[scope]; k < scopes->start[scope + 1]; k++)
 				if (scopes->members[k] != subnets[own] &&
@@ -448,6 +464,24 @@ static void build_multihomed(const struct family_state *fam)
 		build_sort_unique(&fam->ruleset->sets[i]);
 }
 
+static void build_redirects(const struct family_state *fam)
+{
+	struct ruleset_set *map = build_add_length_set(fam, "remembered", 0, ADDRESS);
+
+	map->is_map = true;
+	for (size_t i = 0; i < fam->input->n_redirects; i++) {
+		const struct ruleset_redirect *redirect = &fam->input->redirects[i];
+		struct ruleset_elem *elem;
+
+		if (jaco_netmatch_ip_is_v4(&redirect->from) != (fam->lengths.family == &rules_ipv4))
+			continue;
+		elem = ruleset_add_elem(map);
+		build_put_ip(fam, elem->key, &redirect->from);
+		build_put_ip(fam, elem->data, &redirect->to);
+	}
+	build_sort_unique(map);
+}
+
 static void build_family_sets(const struct family_state *fam)
 {
 	build_scopes(fam);
@@ -457,6 +491,7 @@ static void build_family_sets(const struct family_state *fam)
 	if (fam->lengths.family == &rules_ipv4)
 		build_hosts(fam);
 	build_multihomed(fam);
+	build_redirects(fam);
 }
 
 /* Leave room for each set to double, since growing a set means replacing the table.  A declared

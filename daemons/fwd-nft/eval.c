@@ -101,7 +101,7 @@ static enum step step_map(struct machine *machine, const struct ruleset_expr *ex
 {
 	const struct ruleset_set *map = ruleset_find_set(machine->ruleset, expr->set);
 	const uint8_t *key = map && map->is_map ? reg_at(machine, expr->reg, map->key_bytes) : NULL;
-	uint8_t *to = map ? reg_at(machine, expr->dreg, map->field_bytes[1]) : NULL;
+	uint8_t *to = map ? reg_at(machine, expr->dreg, ruleset_data_bytes(map)) : NULL;
 	const struct ruleset_elem *elem;
 
 	if (!key || !to || map->key_bytes == 0)
@@ -109,7 +109,7 @@ static enum step step_map(struct machine *machine, const struct ruleset_expr *ex
 	elem = ruleset_find_elem(map, key, map->key_bytes);
 	if (!elem)
 		return STEP_BREAK;
-	memcpy(to, elem->data, map->field_bytes[1]);
+	memcpy(to, elem->data, ruleset_data_bytes(map));
 	return STEP_NEXT;
 }
 
@@ -165,6 +165,7 @@ static enum step step(struct machine *machine, const struct ruleset_expr *expr,
 						       EVAL_UNKNOWN;
 		return STEP_STOP;
 	case RULESET_SNAT:
+	case RULESET_DNAT:
 	case RULESET_MASQUERADE:
 		*out_result = EVAL_MASQUERADED;
 		return STEP_STOP;

@@ -56,13 +56,13 @@ static const struct nlattr *find_nested(const struct nlattr *outer, uint16_t typ
 	return NULL;
 }
 
+/* The sources of the two directions are the real ends, also if an address was translated. */
 static bool tuple_mentions(const struct search *search, const struct nlattr *tuple)
 {
 	const struct nlattr *ip = find_nested(tuple, CTA_TUPLE_IP);
 	bool is_v4 = search->family == AF_INET;
 
-	return ip && (is_wanted(search, find_nested(ip, is_v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC)) ||
-		      is_wanted(search, find_nested(ip, is_v4 ? CTA_IP_V4_DST : CTA_IP_V6_DST)));
+	return ip && is_wanted(search, find_nested(ip, is_v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC));
 }
 
 static void keep_request(struct search *search, const struct nlmsghdr *request)

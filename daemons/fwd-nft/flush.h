@@ -16,7 +16,8 @@ struct flush_count {
 	size_t neighbours;
 };
 
-/* Delete the conntrack and neighbour entries that mention one of the @n addresses.
+/* Delete the conntrack and neighbour entries of the @n addresses, but not connections that were
+ * redirected from one of them.
  * What vanishes by itself meanwhile is no failure. */
 int flush_addresses(const struct jaco_netmatch_ip *addresses, size_t n,
 		    struct flush_count *out_count, struct jaco_err *err);

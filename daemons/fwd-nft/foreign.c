@@ -116,7 +116,7 @@ static void foreign_make_bridges_rule(struct ruleset_rule *rule, const struct pl
 		foreign_match_pool(rule, family,
 				   place->kind == KIND_RAW ? family->destination : family->source,
 				   foreign_pool(want, family));
-	foreign_end_rule(rule, FOREIGN_SHARED);
+	foreign_end_rule(rule, FOREIGN_BRIDGES);
 }
 
 /* -i jaco-+ -d <pool> -p udp --dport 53; table inet also sees IPv6, whose header differs. */
@@ -139,7 +139,7 @@ static bool foreign_is_jaco_rule(const struct ruleset_rule *rule)
 {
 	return jaco_str_eq(rule->comment, FOREIGN_MESH) ||
 	       jaco_str_eq(rule->comment, FOREIGN_NAMES) ||
-	       jaco_str_eq(rule->comment, FOREIGN_SHARED);
+	       jaco_str_eq(rule->comment, FOREIGN_BRIDGES);
 }
 
 static bool foreign_rule_eq(const struct ruleset_rule *a, const struct ruleset_rule *b)
@@ -272,7 +272,8 @@ static size_t foreign_make_rules(struct ruleset_rule rules[static RULES_MAX],
 		    (place->family != families[f]->protocol && place->family != NFPROTO_INET))
 			continue;
 		for (int i = 0; i < N_RULE_TYPES; i++) {
-			if ((i == BETWEEN_BRIDGES && !want->has_neighbours) ||
+			if ((i == BETWEEN_BRIDGES && !want->crosses_bridges &&
+			     place->kind != KIND_FORWARD) ||
 			    !foreign_needs_rule(place, i, chain, pool))
 				continue;
 			JACO_ASSERT(n < RULES_MAX);

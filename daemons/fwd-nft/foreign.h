@@ -28,8 +28,9 @@
  * What such a host does not forward it drops as well: there, and where no engine's chain has them,
  * the two rules about the mesh stand at the head of its forward chains.
  *
- * Only while two bridges of this host are in one shared network, every chain with a rule about the
- * mesh also has one for packets between our bridges, which our table alone then judges:
+ * Only while a shared network or a redirect needs it, every chain with a rule about the mesh also
+ * has one for packets between our bridges, which our table alone then judges.  The host's forward
+ * chains always have it, since they may also see the frames within a bridge (redirect.h):
  *
  *   iifname jaco-* oifname jaco-* accept        in raw and nat: the pool for the unknown end
  *
@@ -45,14 +46,14 @@
 #include "daemons/fwd-nft/ruleset.h"
 #include "libjaco/io/netlink.h"
 
-#define FOREIGN_MESH   "jaco: mesh"
-#define FOREIGN_NAMES  "jaco: names"
-#define FOREIGN_SHARED "jaco: shared networks"
+#define FOREIGN_MESH    "jaco: mesh"
+#define FOREIGN_NAMES   "jaco: names"
+#define FOREIGN_BRIDGES "jaco: bridges"
 
 struct foreign_want {
 	struct jaco_netmatch pool;  /* in mapped form */
 	struct jaco_netmatch pool6; /* bits 0: no subnet has IPv6 */
-	bool has_neighbours; /* two bridges of this host are in the same shared network */
+	bool crosses_bridges; /* packets must pass between two bridges of this host */
 	const char *mesh; /* interface name; NULL: our rules are to be removed everywhere */
 };
 

@@ -209,7 +209,7 @@ static void keep_foreign(struct fwd *fwd, const struct input *input)
 	struct foreign_want want = {
 		.pool = jaco_netmatch_of_cidr(jaco_cidr_network(input->ruleset.pool)),
 		.pool6 = input->ruleset.pool6,
-		.has_neighbours = input->has_neighbours,
+		.crosses_bridges = input->crosses_bridges,
 		.mesh = fwd->daemon->config.wg_interface};
 	struct jaco_err err = JACO_ERR_INIT;
 	unsigned changed = 0;
@@ -404,6 +404,8 @@ static void pass(struct fwd *fwd, bool look)
 	keep_foreign(fwd, &input);
 	keep_clients(fwd);
 	forget_lost(fwd, &input);
+	if (redirect_sync(&fwd->redirects, &input, &arena, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot redirect remembered addresses", &err);
 	look_at_host(fwd);
 	succeeded(fwd, revision);
 }
@@ -487,6 +489,7 @@ void fwd_cleanup(struct fwd *fwd)
 	jaco_timer_fini(&fwd->keep);
 	jaco_timer_fini(&fwd->again);
 	chains_fini(&fwd->chains);
+	redirect_fini(&fwd->redirects);
 	port_monitor_close(&fwd->monitor);
 	watch_close(&fwd->watch);
 	nft_close(&fwd->nft);

@@ -10,6 +10,7 @@
 #include "daemons/fwd-nft/input.h"
 #include "daemons/fwd-nft/nft.h"
 #include "daemons/fwd-nft/port_monitor.h"
+#include "daemons/fwd-nft/redirect.h"
 #include "daemons/fwd-nft/unmanaged.h"
 #include "daemons/fwd-nft/watch.h"
 #include "libjaco/daemon/daemon.h"
@@ -20,6 +21,7 @@ struct fwd {
 	struct port_monitor monitor;
 	struct chains chains;
 	struct unmanaged unmanaged;
+	struct redirects redirects;
 	struct watch watch;
 	struct jaco_io watch_io;
 	struct jaco_timer retry; /* after a failure: look and apply again */

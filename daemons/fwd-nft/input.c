@@ -13,7 +13,8 @@
 #include "libjaco/wire/records.h"
 
 const char *const input_topics[] = {"/cluster/meta", "/node/",  "/deployment/", "/subnet/",
-				    "/obs/replica/", "/route/", "/tcproute/",   NULL};
+				    "/obs/replica/", "/route/", "/tcproute/",   "/remembered/",
+				    NULL};
 
 /* What the compose file says now; the subnet record keeps what it said when it was claimed. */
 static bool is_internal(const struct jaco_view *view, const struct wire_subnet *subnet)
@@ -200,6 +201,64 @@ static void collect_containers(struct input *out, const struct jaco_view *view, 
 	out->n_addresses = kept;
 }
 
+bool input_has(const struct jaco_netmatch_ip *sorted, size_t n, const struct jaco_netmatch_ip *ip)
+{
+	return n > 0 && bsearch(ip, sorted, n, sizeof(*ip), ip_cmp);
+}
+
+static void add_redirect(struct input *out, struct ruleset_redirect **all, const char *from,
+			 const char *to, bool is_gone, struct jaco_arena *arena)
+{
+	struct ruleset_redirect one;
+
+	if (!from || !to || !jaco_netmatch_ip_parse(from, &one.from) ||
+	    !jaco_netmatch_ip_parse(to, &one.to) ||
+	    jaco_netmatch_ip_is_v4(&one.from) != jaco_netmatch_ip_is_v4(&one.to))
+		return;
+	/* this node knows better, for example when it returns from a partition */
+	if (is_gone && input_has(out->addresses, out->n_addresses, &one.from))
+		return;
+	*all = jaco_arena_append(arena, *all, out->ruleset.n_redirects, sizeof(one));
+	(*all)[out->ruleset.n_redirects++] = one;
+	if (!is_gone)
+		return;
+	out->gone = jaco_arena_append(arena, out->gone, out->n_gone, sizeof(one.from));
+	out->gone[out->n_gone++] = one.from;
+}
+
+static void collect_redirects(struct input *out, const struct jaco_view *view,
+			      struct jaco_arena *arena)
+{
+	const struct jaco_view_entry *entry;
+	struct ruleset_redirect *all = NULL;
+
+	JACO_VIEW_FOREACH(view, "/remembered/", entry) {
+		const struct wire_remembered *record = entry->msg;
+
+		for (size_t i = 0; i < record->addresses.n; i++) {
+			const struct wire_remembered_address *old = &record->addresses.v[i];
+
+			add_redirect(out, &all, old->address, old->to, old->gone, arena);
+			add_redirect(out, &all, old->address6, old->to6, old->gone, arena);
+		}
+	}
+	out->ruleset.redirects = all;
+	if (out->n_gone)
+		qsort(out->gone, out->n_gone, sizeof(out->gone[0]), ip_cmp);
+}
+
+/* Does a container of several networks reach a local replica by an address of another subnet? */
+static bool has_redirect_between_bridges(const struct ruleset_input *input)
+{
+	for (size_t i = 0; input->n_homes > 0 && i < input->n_redirects; i++) {
+		const struct ruleset_subnet *to = input_find(input, &input->redirects[i].to);
+
+		if (to && to->bridge && to != input_find(input, &input->redirects[i].from))
+			return true;
+	}
+	return false;
+}
+
 int input_collect(struct input *out, const struct jaco_view *view, const char *host,
 		  const struct jaco_config *config, struct jaco_arena *arena, struct jaco_err *err)
 {
@@ -209,9 +268,11 @@ int input_collect(struct input *out, const struct jaco_view *view, const char *h
 	if (collect_subnets(out, view, host, config->wg_interface, arena, err) < 0 ||
 	    find_ipv6_nets(out, view, err) < 0)
 		return -(int)err->code;
-	out->has_neighbours = has_local_neighbours(&out->ruleset);
 	collect_nodes(out, view, arena);
 	collect_containers(out, view, host, arena);
+	collect_redirects(out, view, arena);
+	out->crosses_bridges =
+		has_local_neighbours(&out->ruleset) || has_redirect_between_bridges(&out->ruleset);
 	out->ruleset.mesh = config->wg_interface;
 	return 0;
 }

@@ -16,8 +16,10 @@ struct input {
 	struct ruleset_input ruleset;
 	struct jaco_netmatch_ip *addresses; /* of this host's containers, sorted, each once */
 	size_t n_addresses;
+	struct jaco_netmatch_ip *gone; /* redirected, and no container has them; sorted */
+	size_t n_gone;
 	size_t n_local;      /* subnets of this host */
-	bool has_neighbours; /* two of them are in the same shared network */
+	bool crosses_bridges; /* a shared network or a redirect sends packets between two of them */
 };
 
 /* Everything in *@out lives in @arena or is borrowed from @view.
@@ -28,6 +30,9 @@ int input_collect(struct input *out, const struct jaco_view *view, const char *h
 /* The subnet @address lies in, or NULL. */
 const struct ruleset_subnet *input_find(const struct ruleset_input *input,
 					const struct jaco_netmatch_ip *address);
+
+/* Is @ip among the @n addresses of @sorted? */
+bool input_has(const struct jaco_netmatch_ip *sorted, size_t n, const struct jaco_netmatch_ip *ip);
 
 /* Addresses of @before that are not in @after, both sorted; at most @cap are written to @out.
  * Returns how many. */

@@ -6,7 +6,7 @@
  *   answers  cli, runtimed on /run/jaco/fwd-nft/fwd-nft.sock
  *   touches  nftables: table inet jaco, the few rules of foreign.h in other people's chains, and
  *            an engine's chains that were flushed (chains.h); conntrack and neighbours of
- *            released addresses                                    needs CAP_NET_ADMIN
+ *            released addresses; bridges (redirect.h)              needs CAP_NET_ADMIN
  *   keeps    what it has seen of an engine's chains, until the machine's end (chains.h); the
  *            kernel's table outlives it and is adopted
  *   decides  in build.c and rules.c                  start reading there

@@ -314,11 +314,10 @@ static bool take_mss(struct ruleset_expr *expr, const struct attrs *attrs)
 static bool take_nat(struct ruleset_expr *expr, const struct attrs *attrs)
 {
 	uint32_t family = get_u32(attrs, NFTA_NAT_FAMILY);
-	bool ok = get_u32(attrs, NFTA_NAT_TYPE) == NFT_NAT_SNAT &&
-		  (family == NFPROTO_IPV4 || family == NFPROTO_IPV6) &&
+	bool ok = (family == NFPROTO_IPV4 || family == NFPROTO_IPV6) &&
 		  !attrs->v[NFTA_NAT_REG_PROTO_MIN];
 
-	expr->op = RULESET_SNAT;
+	expr->op = get_u32(attrs, NFTA_NAT_TYPE) == NFT_NAT_SNAT ? RULESET_SNAT : RULESET_DNAT;
 	expr->len = family == NFPROTO_IPV4 ? 4 : 16;
 	expr->reg = get_reg(attrs, NFTA_NAT_REG_ADDR_MIN, &ok);
 	return ok;
@@ -424,8 +423,8 @@ static void take_fields(struct ruleset_set *set, const struct nlattr *list)
 static bool maps_to_addresses(const struct ruleset_set *map, const struct attrs *attrs)
 {
 	return get_u32(attrs, NFTA_SET_DATA_TYPE) == ruleset_data_type(map) &&
-	       get_u32(attrs, NFTA_SET_DATA_LEN) == map->field_bytes[1] &&
-	       map->field_bytes[1] <= sizeof(map->elems->data);
+	       get_u32(attrs, NFTA_SET_DATA_LEN) == ruleset_data_bytes(map) &&
+	       ruleset_data_bytes(map) <= sizeof(map->elems->data);
 }
 
 static int take_set(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
@@ -450,8 +449,9 @@ static int take_set(struct ruleset *out, const struct nlmsghdr *msg, struct jaco
 		take_fields(set, desc.v[NFTA_SET_DESC_CONCAT]);
 	/* another map, or a key we cannot hold, is none of ours: the shape then differs */
 	set->is_map = flags & NFT_SET_MAP;
-	if (key_bytes <= RULESET_KEY_MAX && (!set->is_map || maps_to_addresses(set, &attrs)))
-		set->key_bytes = (uint8_t)key_bytes;
+	set->key_bytes = key_bytes <= RULESET_KEY_MAX ? (uint8_t)key_bytes : 0;
+	if (set->is_map && !maps_to_addresses(set, &attrs))
+		set->key_bytes = 0;
 	return 0;
 }
 

@@ -41,6 +41,8 @@ static void priority_text(char out[static 32], const struct ruleset_chain *chain
 		(void)jaco_str_copy(out, 32, "mangle");
 	else if (chain->priority == 100 && chain->hook == NF_INET_POST_ROUTING)
 		(void)jaco_str_copy(out, 32, "srcnat");
+	else if (chain->priority >= -110 && chain->priority < -100)
+		(void)jaco_str_format(out, 32, "dstnat - %d", -100 - chain->priority);
 	else if (chain->priority >= -10 && chain->priority < 0)
 		(void)jaco_str_format(out, 32, "filter - %d", -chain->priority);
 	else
@@ -154,7 +156,7 @@ static void render_cmp(struct jaco_buf *out, struct regs *regs, const struct rul
 		return;
 	}
 	if (jaco_str_eq(text, "tcp flags")) { /* one byte, masked before */
-		jaco_buf_add_str(out, "tcp flags syn / syn,rst ");
+		jaco_buf_printf(out, "tcp flags %ssyn / syn,rst ", expr->invert ? "!= " : "");
 		return;
 	}
 	if (jaco_str_eq(text, "meta l4proto"))
@@ -239,8 +241,9 @@ static void render_expr(struct jaco_buf *out, struct regs *regs, const struct ru
 		jaco_buf_printf(out, "tcp option maxseg size set %s ", regs->text[expr->reg]);
 		break;
 	case RULESET_SNAT:
-		jaco_buf_printf(out, "snat %s to %s ", expr->len == 4 ? "ip" : "ip6",
-				regs->text[expr->reg]);
+	case RULESET_DNAT:
+		jaco_buf_printf(out, "%s %s to %s ", expr->op == RULESET_SNAT ? "snat" : "dnat",
+				expr->len == 4 ? "ip" : "ip6", regs->text[expr->reg]);
 		break;
 	case RULESET_COUNTER:
 		jaco_buf_add_str(out, "counter ");

@@ -23,6 +23,7 @@
 
 #define PRIORITY_FILTER (-5) /* filter - 5: before the engine's and the host's filters */
 #define PRIORITY_RAW    (-300)
+#define PRIORITY_DSTNAT (-105) /* before the ports that an engine publishes on all addresses */
 #define PRIORITY_SRCNAT 100
 #define PRIORITY_MANGLE (-150)
 
@@ -409,19 +410,51 @@ static void add_relay_source(struct ruleset_chain *chain, const char *mesh)
 	set_comment(rule, "between other nodes");
 }
 
+/* A TCP segment that opens a connection, or with @invert any other one. */
+static void add_is_syn(struct ruleset_rule *rule, bool invert)
+{
+	static const uint8_t flags = TCP_FLAG_SYN | TCP_FLAG_RST, syn = TCP_FLAG_SYN,
+			     tcp = IPPROTO_TCP;
+
+	ruleset_add_match(rule, RULESET_META, NFT_META_L4PROTO, &tcp, 1);
+	ruleset_add_expr(rule, RULESET_TRANSPORT, TCP_FLAGS, 1);
+	add_mask(rule, 0, &flags, 1);
+	add_cmp(rule, 0, invert, &syn, 1);
+}
+
+/* A bridge that has just begun to use conntrack has connections that look new. */
+static void add_redirects(struct ruleset *ruleset, const struct rules_lengths *const *families,
+			  size_t n)
+{
+	struct ruleset_chain *chain = ruleset_add_base(ruleset, "remembered_addresses", "nat",
+						       NF_INET_PRE_ROUTING, PRIORITY_DSTNAT);
+	struct ruleset_rule *rule = ruleset_add_rule(chain);
+
+	add_is_syn(rule, true);
+	add_verdict(rule, NF_ACCEPT);
+	set_comment(rule, "an open connection stays where it is");
+	for (size_t f = 0; f < n; f++) {
+		const struct rules_family *family = families[f]->family;
+
+		rule = ruleset_add_rule(chain);
+		add_family(rule, family);
+		add_from_bridge(rule);
+		add_whole(rule, family, family->destination, 0);
+		add_nth_lookup(rule, "remembered", families[f], 0, false);
+		rule->exprs[rule->n_exprs - 1].op = RULESET_MAP;
+		ruleset_add_expr(rule, RULESET_DNAT, 0, family->bytes);
+		set_comment(rule, "address of a replaced replica");
+	}
+}
+
 /* RFC 9293 section 3.7.1: the path through a tunnel is narrower than the container's interface.
  * @way: NFT_META_OIFNAME or NFT_META_IIFNAME. */
 static void add_clamp(struct ruleset_chain *chain, uint32_t way, const char *mesh)
 {
-	static const uint8_t flags = TCP_FLAG_SYN | TCP_FLAG_RST, syn = TCP_FLAG_SYN,
-			     tcp = IPPROTO_TCP;
 	struct ruleset_rule *rule = ruleset_add_rule(chain);
 
 	add_is_mesh(rule, way, mesh);
-	ruleset_add_match(rule, RULESET_META, NFT_META_L4PROTO, &tcp, 1);
-	ruleset_add_expr(rule, RULESET_TRANSPORT, TCP_FLAGS, 1);
-	add_mask(rule, 0, &flags, 1);
-	add_cmp(rule, 0, false, &syn, 1);
+	add_is_syn(rule, false);
 	ruleset_add_expr(rule, RULESET_PATH_MSS, 0, 0);
 	ruleset_add_expr(rule, RULESET_SWAP16, 0, 0);
 	ruleset_add_expr(rule, RULESET_SET_MSS, 0, 0);
@@ -463,6 +496,7 @@ void rules_add_chains(struct ruleset *ruleset, const struct rules_lengths *ipv4,
 		add_link_local(chain, ipv6);
 	if (input->nodes6.bits)
 		add_management_antispoof(chain, input);
+	add_redirects(ruleset, families, n);
 	chain = ruleset_add_base(ruleset, "postrouting", "nat", NF_INET_POST_ROUTING,
 				 PRIORITY_SRCNAT);
 	for (size_t f = 0; f < n; f++) {

@@ -32,9 +32,14 @@ struct ruleset_chain *ruleset_find_chain(const struct ruleset *ruleset, const ch
 	return NULL;
 }
 
+uint8_t ruleset_data_bytes(const struct ruleset_set *map)
+{
+	return map->field_bytes[1] ? map->field_bytes[1] : map->key_bytes;
+}
+
 uint32_t ruleset_data_type(const struct ruleset_set *map)
 {
-	return map->field_bytes[1] == 4 ? RULESET_TYPE_IPV4 : RULESET_TYPE_IPV6;
+	return ruleset_data_bytes(map) == 4 ? RULESET_TYPE_IPV4 : RULESET_TYPE_IPV6;
 }
 
 struct ruleset_set *ruleset_add_set(struct ruleset *ruleset, const char *name)

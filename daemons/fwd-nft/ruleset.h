@@ -73,6 +73,11 @@ struct ruleset_home {
 	size_t n;
 };
 
+/* New connections of containers to @from go to @to; both are of one family. */
+struct ruleset_redirect {
+	struct jaco_netmatch_ip from, to;
+};
+
 struct ruleset_input {
 	struct jaco_cidr pool;                /* ipam_pool */
 	struct jaco_netmatch pool6;           /* the same in IPv6; bits 0: no subnet has it */
@@ -84,6 +89,8 @@ struct ruleset_input {
 	struct jaco_netmatch nodes6; /* the network of their management addresses; bits 0: none */
 	const struct ruleset_home *homes;
 	size_t n_homes;
+	const struct ruleset_redirect *redirects; /* remembered addresses */
+	size_t n_redirects;
 	const char *mesh; /* interface to the other nodes, or NULL */
 };
 
@@ -103,6 +110,7 @@ enum ruleset_op {
 	RULESET_COUNTER,    /* counts; the values are not compared */
 	RULESET_VERDICT,    /* @key is NF_ACCEPT or NF_DROP */
 	RULESET_SNAT,       /* source becomes reg, an address of @len bytes */
+	RULESET_DNAT,       /* the same for the destination */
 	RULESET_MASQUERADE, /* source becomes the outgoing interface's address */
 	RULESET_OTHER,      /* read back, and nothing of ours; @set names it */
 };
@@ -150,7 +158,7 @@ struct ruleset_set {
 	uint8_t key_bytes;
 	uint8_t field_bytes[2]; /* of a concatenated key; 0, 0 otherwise */
 	bool is_interval;
-	bool is_map;   /* of addresses, as long as the key's second field */
+	bool is_map;   /* of addresses, as long as the key's last field */
 	uint32_t size; /* declared; 0 = none */
 	struct ruleset_elem *elems; /* sorted by key, ends before starts */
 	size_t n_elems;
@@ -181,7 +189,8 @@ void ruleset_fini(struct ruleset *ruleset);
 struct ruleset_set *ruleset_find_set(const struct ruleset *ruleset, const char *name);
 struct ruleset_chain *ruleset_find_chain(const struct ruleset *ruleset, const char *name);
 
-/* Of a map's data: nft(8)'s number for addresses as long as the key's second field. */
+/* Of a map's data: the length of the key's last field, and nft(8)'s number for such addresses. */
+uint8_t ruleset_data_bytes(const struct ruleset_set *map);
 uint32_t ruleset_data_type(const struct ruleset_set *map);
 
 /* Append; the result is borrowed and valid until the next append of its kind. */

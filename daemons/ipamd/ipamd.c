@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemons/ipamd/ipv6.h"
+#include "daemons/ipamd/remembered.h"
 #include "daemons/ipamd/route.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -31,6 +32,8 @@ static void ipamd_refill(struct ipamd *ipamd)
 	const struct jaco_view_entry *entry;
 
 	pool_reset(&ipamd->pool);
+	jaco_arena_reset(&ipamd->avoided);
+	ipamd->pool.avoided = remembered_list(&ipamd->daemon->view, NULL, &ipamd->avoided);
 	JACO_VIEW_FOREACH(&ipamd->daemon->view, "/subnet/", entry) {
 		const struct wire_subnet *subnet = entry->msg;
 		struct jaco_err ignored = JACO_ERR_INIT;
@@ -214,7 +217,8 @@ static int lease_one(struct ipamd *ipamd, struct jaco_call *call,
 				  .generation = req->generation,
 				  .address = written.own,
 				  .others = written.others,
-				  .n_others = written.n_others};
+				  .n_others = written.n_others,
+				  .avoided = remembered_list(view, req->deployment, call->arena)};
 	char text[JACO_IPV4_TEXT_BYTES];
 	uint32_t addr;
 	int rc;
@@ -479,6 +483,7 @@ void ipamd_cleanup(struct ipamd *ipamd)
 	lease_fini(&ipamd->leases);
 	pool_fini(&ipamd->pool);
 	jaco_arena_fini(&ipamd->routes);
+	jaco_arena_fini(&ipamd->avoided);
 	jaco_arena_fini(&ipamd->scratch);
 	*ipamd = IPAMD_INIT;
 }

@@ -48,6 +48,7 @@ struct ipamd {
 	struct jaco_timer patience;    /* of the waiting calls */
 	char overlap[512];             /* "" or why ipam_pool collides with this host's routes */
 	struct jaco_arena routes;      /* of pool.foreign and pool.routes */
+	struct jaco_arena avoided;     /* of pool.avoided */
 	struct jaco_arena scratch;
 	char clash[JACO_ERR_TEXT_MAX]; /* what is published of it; "": nothing */
 	bool has_told;                 /* since it started */

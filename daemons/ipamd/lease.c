@@ -58,6 +58,7 @@ static int64_t wait_ms(const struct lease *lease, int64_t now_ms)
 /* Which addresses of one subnet are taken, and by what. */
 struct occupancy {
 	bool is_used[ADDRESSES_MAX];
+	uint8_t harm[ADDRESSES_MAX]; /* of giving it away: 0 none, 1 avoided, 2 needed */
 	unsigned n_held, n_quarantined;
 	int64_t soonest_ms; /* until the first quarantine ends */
 };
@@ -71,6 +72,10 @@ static void survey(struct occupancy *occ, const struct lease_table *table,
 	for (size_t i = 0; i < want->n_others; i++)
 		if (jaco_cidr_contains(subnet, want->others[i]))
 			occ->is_used[want->others[i] - subnet.addr] = true;
+	for (size_t i = 0; i < want->avoided.n; i++)
+		if (jaco_cidr_contains(subnet, want->avoided.v[i].addr))
+			occ->harm[want->avoided.v[i].addr - subnet.addr] =
+				want->avoided.v[i].is_needed ? 2 : 1;
 	for (size_t i = 0; i < table->n; i++) {
 		const struct lease *lease = &table->leases[i];
 
@@ -137,15 +142,16 @@ static int find_free(const struct lease_table *table, const struct lease_want *w
 {
 	unsigned n_usable = (1u << (32 - want->subnet.bits)) - 3;
 	struct occupancy occ;
-	uint32_t addr;
+	unsigned best = 0;
 
 	survey(&occ, table, want, now_ms);
-	for (addr = lease_gateway(want->subnet) + 1; addr < jaco_cidr_last(want->subnet); addr++)
-		if (!occ.is_used[addr - want->subnet.addr])
-			break;
-	if (addr == jaco_cidr_last(want->subnet))
+	/* skip the network and the gateway; among avoided addresses, the last is the newest */
+	for (unsigned i = 2; i < n_usable + 2; i++)
+		if (!occ.is_used[i] && (!best || (occ.harm[best] && occ.harm[i] <= occ.harm[best])))
+			best = i;
+	if (!best)
 		return exhausted(&occ, want->subnet, n_usable, err);
-	*out_addr = addr;
+	*out_addr = want->subnet.addr + best;
 	return 0;
 }
 

@@ -37,6 +37,17 @@ struct lease_table {
 
 #define LEASE_TABLE_INIT ((struct lease_table){.leases = NULL})
 
+/* An address that clients of another container may remember. */
+struct lease_avoid {
+	uint32_t addr;
+	bool is_needed; /* a client probably does */
+};
+
+struct lease_avoided {
+	struct lease_avoid *v;
+	size_t n;
+};
+
 /* Who asks, and where. */
 struct lease_want {
 	const char *replica, *deployment, *network;
@@ -45,6 +56,7 @@ struct lease_want {
 	uint32_t address;       /* that it is to keep; 0: any */
 	const uint32_t *others; /* that are kept for others */
 	size_t n_others;
+	struct lease_avoided avoided; /* given only when no other is free, the needed ones last */
 };
 
 /* Called for each lease that changed: @is_gone means it left the table.  May not touch the

@@ -11,7 +11,8 @@
 #include "daemons/ipamd/ipamd.h"
 
 static const char *const ipamd_topics[] = {
-	"/subnet/", "/scope/", "/deployment/", "/replica/", "/node/", "/cluster/meta", NULL};
+	"/subnet/", "/scope/",       "/deployment/", "/replica/",
+	"/node/",   "/cluster/meta", "/remembered/", NULL};
 
 static const struct jaco_daemon_spec ipamd_spec = {
 	.name = "ipamd",

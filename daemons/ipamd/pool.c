@@ -130,7 +130,8 @@ static uint64_t step_over(uint64_t at, uint64_t size, struct jaco_cidr taken)
 }
 
 /* The lowest free block of @size, or one that ends behind @end. */
-static uint64_t find_gap(const struct pool *pool, uint64_t size, uint64_t end, size_t n_foreign)
+static uint64_t find_gap(const struct pool *pool, uint64_t size, uint64_t end, size_t n_foreign,
+			 size_t n_avoided)
 {
 	uint64_t at = align_up(jaco_cidr_first(pool->range), size), before;
 
@@ -140,6 +141,8 @@ static uint64_t find_gap(const struct pool *pool, uint64_t size, uint64_t end, s
 			at = step_over(at, size, pool->claims[i].cidr);
 		for (size_t i = 0; i < n_foreign; i++)
 			at = step_over(at, size, pool->foreign[i].cidr);
+		for (size_t i = 0; i < n_avoided; i++)
+			at = step_over(at, size, (struct jaco_cidr){pool->avoided.v[i].addr, 32});
 	} while (at != before && at + size <= end);
 	return at;
 }
@@ -156,9 +159,11 @@ int pool_pick(struct pool *pool, const char *deployment, const char *network, co
 		return 0;
 	}
 	sort_claims(pool);
-	at = find_gap(pool, size, end, pool->n_foreign);
+	at = find_gap(pool, size, end, pool->n_foreign, pool->avoided.n);
 	if (at + size > end)
-		at = find_gap(pool, size, end, 0);
+		at = find_gap(pool, size, end, pool->n_foreign, 0);
+	if (at + size > end)
+		at = find_gap(pool, size, end, 0, 0);
 	if (at + size > end)
 		return exhausted(pool, bits, end, err);
 	*out_net = (struct jaco_cidr){.addr = (uint32_t)at, .bits = (uint8_t)bits};

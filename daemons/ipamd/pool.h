@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "daemons/ipamd/lease.h"
 #include "libjaco/base/err.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/model/cidr.h"
@@ -46,6 +47,7 @@ struct pool {
 	size_t n_foreign;
 	const struct pool_route *routes; /* borrowed: networks of others, wherever they are */
 	size_t n_routes;
+	struct lease_avoided avoided; /* borrowed: they outlive the subnet that they were in */
 };
 
 /* @range is /8 to /20 and @bits 20 to 28 and longer than @range.
@@ -76,8 +78,8 @@ const struct pool_claim *pool_find(const struct pool *pool, const char *deployme
  * @out_net  set on success only; host bits are zero
  *
  * An owner that already holds a subnet gets the same one again, whatever its size: a change of
- * ipam_prefix does not renumber what runs.  Networks of others on this host are left out as long as
- * there is room beside them.
+ * ipam_prefix does not renumber what runs.  Networks of others on this host, and avoided
+ * addresses, are left out as long as there is room beside them.
  * Errors: SUBNET_POOL_EXHAUSTED - no aligned gap of that size, with the counts.
  * Private ranges: RFC 1918 section 3.  Alignment: RFC 4632 section 3.1.
  */

@@ -6,6 +6,7 @@
 #include "daemons/schedd/expected.h"
 #include "daemons/schedd/operation_record.h"
 #include "daemons/schedd/record.h"
+#include "daemons/schedd/remembered.h"
 #include "daemons/schedd/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/shortage.h"
@@ -24,6 +25,7 @@ const char *const fill_prefixes[] = {
 	"/tcproute/",
 	"/volume/",
 	"/expected/",
+	"/remembered/",
 	"/obs/replica/",
 	"/obs/node/*/liveness",
 	"/obs/node/*/volumes",
@@ -293,6 +295,8 @@ static void count_acks(struct world_replica *replica, const struct world *world,
 		dns = jaco_view_getf(view, "/obs/node/%s/dns", host);
 		for (size_t j = 0; j < n; j++)
 			count_ack(replica, ingress, dns, draining[j]);
+		if (n > 0 && remembered_is_pending(view, host, replica->deployment, replica->service))
+			replica->acks_missing++;
 		if (must_serve && ingress &&
 		    !find_ack(ingress->serving.v, ingress->serving.n, replica->id,
 			      replica->now.generation))

@@ -9,6 +9,7 @@
 #include "daemons/schedd/commit.h"
 #include "daemons/schedd/expected.h"
 #include "daemons/schedd/fill.h"
+#include "daemons/schedd/remembered.h"
 #include "daemons/schedd/without.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
@@ -314,13 +315,15 @@ static void set_wake(struct schedd *schedd)
 			       JACO_MAX(schedd->plan.next_ms - jaco_time_wall_ms(), 1));
 }
 
-/* Write the records of expected data in place of the plan, which the next pass makes again. */
+/* Write the records of expected data and of remembered addresses in place of the plan, which the
+ * next pass makes again. */
 static bool schedd_record_data(struct schedd *schedd)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
 	struct wire_txn txn;
 
-	if (!expected_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena))
+	if (!expected_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena) &&
+	    !remembered_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena))
 		return false;
 	schedd->plan.n = schedd->n_done = 0;
 	schedd->world.refusal.revision = 0; /* not written by this transaction */

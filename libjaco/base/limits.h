@@ -26,6 +26,7 @@
 #define JACO_ROUTES_PER_DEPLOYMENT  200
 #define JACO_CERTIFICATES_MAX       16 /* domains that a deployment mounts */
 #define JACO_NETWORKS_PER_SERVICE   32
+#define JACO_REMEMBERED_MAX 256 /* earlier addresses of one service */
 #define JACO_PORTS_PER_SERVICE      256
 #define JACO_DNS_PER_SERVICE        16
 #define JACO_NETWORKS_PER_DEPLOYMENT 64 /* each costs a subnet on every node */

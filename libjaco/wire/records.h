@@ -30,6 +30,9 @@ const struct wire_network *jaco_records_membership(const struct wire_deployment 
 /* A member with this many abilities (node.knows) maintains job.data and /expected/. */
 #define JACO_RECORDS_DATA_SINCE 15
 
+/* A member with this many abilities follows /remembered/. */
+#define JACO_RECORDS_REMEMBERED_SINCE 19
+
 /* Does @service, if it is no job, use @name from the data of the backup job @job? */
 bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
 			    const char *name);

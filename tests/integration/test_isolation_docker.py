@@ -198,9 +198,9 @@ def test_members_of_a_shared_network_pass_the_engines_isolation_until_one_leaves
                for name, field, network in (("shop", "networks", "web"), ("blog", "former_networks", "default"))}
     rig.n1.raftd.txn(members)
     wait_until(lambda: answers() == [True, True], rig.n1)
-    assert '-i jaco-+ -o jaco-+ -m comment --comment "jaco: shared networks" -j ACCEPT' in user_chain(rig.n1)
+    assert '-i jaco-+ -o jaco-+ -m comment --comment "jaco: bridges" -j ACCEPT' in user_chain(rig.n1)
     rig.n1.raftd.txn(dict.fromkeys(members))
-    wait_until(lambda: "jaco: shared" not in rig.n1.ns.do("nft", "list", "ruleset"), rig.n1)
+    wait_until(lambda: "jaco: bridges" not in user_chain(rig.n1), rig.n1)
     assert answers() == [False, False]
 
 

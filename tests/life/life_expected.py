@@ -11,11 +11,7 @@ from life_history import show
 # @pattern matches the end of every history that meets the fault; by default, its own steps in order.
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
-EXPECTED = [
-    # Behaviour of docker compose
-    Expected("release_plain_nginx release", 5, "the address of a replaced replica leads nowhere",
-             r"release_plain_nginx\S*( .*)?"),
-]
+EXPECTED = []
 
 
 def pattern_of(expected):

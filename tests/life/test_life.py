@@ -20,6 +20,7 @@ FIXED = {
     "killed_restore_completes_despite_an_init_script": "release_init_script restore_db!2",
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
+    "nginx_that_resolves_once_survives_a_release": "release_plain_nginx release",
 }
 SEED, SEED_STEPS = 15, 4
 

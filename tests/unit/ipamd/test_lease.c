@@ -225,7 +225,26 @@ JT_CASE(a_subnet_claimed_anew_renumbers)
 	lease_fini(&table);
 }
 
+JT_CASE(remembered_addresses_are_given_last_and_needed_ones_last_of_all)
+{
+	struct lease_want w = want("shop-web-0", 0, "10.244.3.0/28");
+	struct lease_avoid avoided[] = {{w.subnet.addr + 2, true}, {w.subnet.addr + 3, false}};
+	struct lease_table table = LEASE_TABLE_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct told told = {0};
+	uint32_t addr;
+
+	w.avoided = (struct lease_avoided){avoided, JACO_ARRAY_SIZE(avoided)};
+	for (unsigned i = 0; i < 13; i++) {
+		w.generation++;
+		JT_OK(lease_take(&table, &w, T0, tell, &told, &addr, &err), &err);
+		JT_EQ(addr - w.subnet.addr, i < 11 ? i + 4 : 14 - i);
+	}
+	lease_fini(&table);
+}
+
 JT_MAIN(JT_RUN(the_first_container_is_next_to_the_gateway),
+	JT_RUN(remembered_addresses_are_given_last_and_needed_ones_last_of_all),
 	JT_RUN(asking_again_gives_the_same_address_and_writes_nothing),
 	JT_RUN(two_generations_of_one_replica_have_two_addresses),
 	JT_RUN(a_released_address_waits_sixty_seconds),

@@ -259,7 +259,19 @@ JT_CASE(impossible_sizes_are_refused)
 		      &err);
 }
 
+JT_CASE(a_freed_subnet_with_a_remembered_address_is_claimed_last)
+{
+	struct lease_avoid remembered = {.addr = cidr("10.244.0.0/24").addr + 2};
+	jaco_auto(pool) struct pool pool;
+
+	pool_init(&pool, cidr("10.244.0.0/19"));
+	pool.avoided = (struct lease_avoided){&remembered, 1};
+	picks(&pool, "front", 24, "10.244.1.0/24");
+	picks(&pool, "front", 20, "10.244.0.0/20"); /* the other half has the mesh */
+}
+
 JT_MAIN(JT_RUN(the_first_claim_is_the_first_block),
+	JT_RUN(a_freed_subnet_with_a_remembered_address_is_claimed_last),
 	JT_RUN(pick_takes_the_lowest_gap_whatever_the_order_of_claims),
 	JT_RUN(pick_is_stable_for_an_owner_even_with_another_prefix),
 	JT_RUN(blocks_of_mixed_sizes_stay_aligned_and_apart),
