@@ -10,6 +10,7 @@
 #include "daemons/schedd/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/shortage.h"
+#include "libjaco/wire/records.h"
 
 const char *const fill_prefixes[] = {
 	"/node/",
@@ -167,18 +168,48 @@ static int64_t find_use(const struct world *world, const struct jaco_view *view,
 	return used_ms;
 }
 
-static void take_sleep(const struct world *world, const struct jaco_view *view,
-		       struct world_service *service, uint64_t written_at)
+/* Is @service in a shared network with another deployment? */
+static bool has_neighbours(const struct jaco_view *view, const struct wire_deployment *deployment,
+			   const struct wire_service *service)
 {
+	const struct jaco_view_entry *entry;
+
+	for (size_t i = 0; i < service->networks.n; i++) {
+		const struct wire_network *own =
+			jaco_records_membership(deployment, service->networks.v[i].name);
+
+		if (!own)
+			continue;
+		JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+			const struct wire_deployment *other = entry->msg;
+
+			for (size_t k = 0; other != deployment && k < other->networks.n; k++)
+				if (jaco_str_eq(other->networks.v[k].shared, own->shared))
+					return true;
+		}
+	}
+	return false;
+}
+
+/* `jaco run` changes the record of the deployment, but neither of these times.  Earlier versions
+ * stored the record's revision. */
+static void take_sleep(const struct world *world, const struct jaco_view *view,
+		       struct world_service *service, const struct jaco_view_entry *entry,
+		       const struct wire_service *record)
+{
+	const struct wire_deployment *deployment = entry->msg;
 	const struct wire_sleep *sleep;
 
+	if (record->sleeps_with_dependents && has_neighbours(view, deployment, record))
+		service->sleep_ms = 0; /* they could not wake it */
 	if (!service->sleep_ms)
 		return;
 	sleep = jaco_view_getf(view, "/sleep/%s/%s", service->deployment, service->name);
-	service->written_at = written_at;
-	service->is_asleep = sleep && sleep->since && sleep->of == written_at;
+	service->written_at = deployment->updated + deployment->asked;
+	service->is_asleep = sleep && sleep->since &&
+			     (sleep->of == service->written_at || sleep->of == entry->revision);
 	service->is_stopped |= service->is_asleep;
-	service->used_ms = find_use(world, view, service);
+	service->used_ms = record->sleeps_with_dependents ? 1 : find_use(world, view, service);
 }
 
 static void fill_services(struct world *world, const struct jaco_view *view,
@@ -211,7 +242,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 			find_data(view, deployment->name, service, arena);
 			service->lacks_data =
 				expected_is_missing(view, deployment->name, service->name);
-			take_sleep(world, view, service, entry->revision);
+			take_sleep(world, view, service, entry, &deployment->services.v[i]);
 		}
 		for (size_t i = 0; i < deployment->retired.n; i++) {
 			world->services[world->n_services] =
@@ -295,7 +326,8 @@ static void count_acks(struct world_replica *replica, const struct world *world,
 		dns = jaco_view_getf(view, "/obs/node/%s/dns", host);
 		for (size_t j = 0; j < n; j++)
 			count_ack(replica, ingress, dns, draining[j]);
-		if (n > 0 && remembered_is_pending(view, host, replica->deployment, replica->service))
+		if (n > 0 &&
+		    remembered_is_pending(view, host, replica->deployment, replica->service))
 			replica->acks_missing++;
 		if (must_serve && ingress &&
 		    !find_ack(ingress->serving.v, ingress->serving.n, replica->id,

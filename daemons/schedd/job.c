@@ -464,7 +464,8 @@ void job_pass(struct plan_pass *pass)
 		if (!pass->is_dropped[i])
 			job_update_run(&jobs, i);
 	job_fail_lost_runs(&jobs);
-	if (!operation_delays_job(pass->world, pass->service))
+	if (!operation_delays_job(pass->world, pass->service) &&
+	    !sleep_delays_job(pass->world, pass->service))
 		job_start_due_runs(&jobs);
 	job_prune_containers(&jobs);
 	if (jobs.has_changed)

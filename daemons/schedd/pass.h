@@ -205,6 +205,9 @@ void scale_place(struct plan_pass *pass, size_t i);
 /* sleep.c: services that stop without requests. */
 void sleep_pass(struct plan *plan, const struct world *world);
 
+/* Is a run of @job due, while a service with idle that it needs is not running yet? */
+bool sleep_delays_job(const struct world *world, const struct world_service *job);
+
 /* If the service wakes to a new release, give the replicas that were just placed the release that
  * ran last.  Call between scale_pass() and rollout_pass(). */
 void sleep_resume(struct plan_pass *pass);

@@ -103,6 +103,8 @@ static const struct world_job *job_of(const struct wire_job *job, uint64_t appli
 		.asked = job->asked,
 		.is_backup = job->backup,
 		.applied_ms = record_ms(applied),
+		.needs = job->needs.v,
+		.n_needs = job->needs.n,
 	};
 	return out;
 }

@@ -71,6 +71,8 @@ struct world_job {
 	uint64_t asked; /* moves with `jaco run` */
 	bool is_backup;
 	int64_t applied_ms; /* last apply of its deployment */
+	const char *const *needs; /* services that a run wakes, and waits for if they have idle */
+	size_t n_needs;
 };
 
 struct world_service {
@@ -83,7 +85,7 @@ struct world_service {
 	bool is_asleep;  /* for want of requests */
 	int64_t sleep_ms;    /* without requests before that; 0: never */
 	int64_t used_ms;     /* its last request; 0: it may have some now */
-	uint64_t written_at; /* revision of the deployment's record */
+	uint64_t written_at; /* identifies the last change of its deployment */
 	bool is_retired; /* no longer part of its deployment */
 	const char *spec_hash, *image;
 	uint64_t nonce; /* moves with `jaco restart` */

@@ -258,6 +258,24 @@ bool jaco_records_uses_data(const struct wire_service *job, const struct wire_se
 						: wire_strs_has(&service->volumes, name));
 }
 
+/* A dump runs in the container of its database. */
+static struct wire_strs to_needs(const struct jaco_manifest *manifest,
+				 const struct jaco_service *service, struct jaco_arena *arena)
+{
+	const struct jaco_backup *backup = service->backup;
+	struct jaco_strings needs = {
+		.items = jaco_arena_alloc_n(arena, service->job->n_needs + 1, sizeof(char *))};
+	bool has_idle = false;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		has_idle |= manifest->services[i].sleep_ms != 0;
+	for (size_t i = 0; has_idle && i < service->job->n_needs; i++)
+		needs.items[needs.n++] = service->job->needs[i].service;
+	if (has_idle && backup && backup->service && !backup->is_drill)
+		needs.items[needs.n++] = backup->service;
+	return to_strs(&needs, arena);
+}
+
 static struct wire_job *to_job(const struct jaco_manifest *manifest,
 			       const struct jaco_service *service, struct jaco_arena *arena)
 {
@@ -273,6 +291,7 @@ static struct wire_job *to_job(const struct jaco_manifest *manifest,
 				 .skip_missed = job->skips_missed,
 				 .timeout_ms = (uint64_t)job->timeout_ms,
 				 .retries = job->retries,
+				 .needs = to_needs(manifest, service, arena),
 				 .backup = service->backup && !service->backup->is_drill};
 	if (out->backup)
 		out->data = to_data(manifest, service, arena);
@@ -315,6 +334,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .rollout = to_rollout(service, arena),
 				     .built = service->build.is_set,
 				     .sleep_ms = (uint64_t)service->sleep_ms,
+				     .sleeps_with_dependents = service->sleeps_with_dependents,
 				     .job = to_job(manifest, service, arena)};
 	JACO_SET(out, service, max_restarts, to_max_restarts(service));
 	set_volumes(out, service, arena);

@@ -51,16 +51,26 @@ void idle_close(struct idle *idle)
 /* --- requests --- */
 
 /* @name is "deployment/service". */
-static struct idle_row *idle_get_row(struct idle *idle, const char *name)
+static struct idle_row *idle_find_row(const struct idle *idle, const char *name)
 {
 	const char *slash = strchr(name, '/');
 	size_t n = (size_t)(slash - name);
-	struct idle_row *row;
 
 	for (size_t i = 0; i < idle->n; i++)
 		if (strncmp(idle->rows[i].deployment, name, n) == 0 &&
 		    !idle->rows[i].deployment[n] && strcmp(idle->rows[i].service, slash + 1) == 0)
 			return &idle->rows[i];
+	return NULL;
+}
+
+static struct idle_row *idle_get_row(struct idle *idle, const char *name)
+{
+	const char *slash = strchr(name, '/');
+	size_t n = (size_t)(slash - name);
+	struct idle_row *row = idle_find_row(idle, name);
+
+	if (row)
+		return row;
 	idle->rows = jaco_grow(idle->rows, &idle->cap, idle->n + 1, sizeof(*idle->rows));
 	row = &idle->rows[idle->n++];
 	*row = (struct idle_row){.used_ms = jaco_time_wall_ms()};
@@ -167,6 +177,26 @@ static void idle_wake(struct idle *idle, struct idle_row *row, struct jaco_arena
 				     idle_on_woken, idle);
 }
 
+/* `jaco status` reads from the ingress who sleeps.  Add the services that have no route or port. */
+static size_t idle_add_unrouted(const struct idle *idle, struct jaco_arena *arena,
+				struct wire_quiet *all, size_t n)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(&idle->daemon->view, "/sleep/", entry) {
+		const char *name = entry->key + strlen("/sleep/"), *slash = strchr(name, '/');
+		uint64_t since = ((const struct wire_sleep *)entry->msg)->since;
+
+		if (since && slash && n < QUIET_MAX && !idle_find_row(idle, name))
+			all[n++] = (struct wire_quiet){.deployment = jaco_arena_strndup(
+							       arena, name, (size_t)(slash - name)),
+						       .service = slash + 1,
+						       .since = since,
+						       .asleep = true};
+	}
+	return n;
+}
+
 size_t idle_follow(struct idle *idle, const struct tables *tables, struct jaco_arena *arena,
 		   struct wire_quiet **out)
 {
@@ -174,7 +204,7 @@ size_t idle_follow(struct idle *idle, const struct tables *tables, struct jaco_a
 
 	idle_update_rows(idle, tables);
 	idle->is_waking = false;
-	*out = jaco_arena_alloc_n(arena, JACO_MIN(idle->n, (size_t)QUIET_MAX) + 1, sizeof(**out));
+	*out = jaco_arena_alloc_n(arena, QUIET_MAX, sizeof(**out));
 	for (size_t i = 0; i < idle->n; i++) {
 		struct idle_row *row = &idle->rows[i];
 
@@ -188,5 +218,5 @@ size_t idle_follow(struct idle *idle, const struct tables *tables, struct jaco_a
 						    .since = (uint64_t)row->used_ms,
 						    .asleep = idle_find_sleep(idle, row) != NULL};
 	}
-	return n;
+	return idle_add_unrouted(idle, arena, *out, n);
 }

@@ -171,7 +171,8 @@ static void sharing_warn_services(const struct candidate *c)
 				     "network \"%s\" is internal in %s, but %s can connect to the "
 				     "outside",
 				     c->name, c->others.declarer, service->name);
-		if (service->sleep_ms && network_members_exist(&c->others))
+		if (service->sleep_ms && !service->sleeps_with_dependents &&
+		    network_members_exist(&c->others))
 			SHARING_WARN(c, "if they need it, remove idle",
 				     "other members of network \"%s\" neither start %s nor keep it "
 				     "running",

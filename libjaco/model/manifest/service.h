@@ -336,6 +336,8 @@ struct jaco_job {
 	int64_t timeout_ms; /* 0: none */
 	uint32_t retries;
 	struct jaco_pos pos, timezone_pos;
+	const struct jaco_dependency *needs; /* depends_on of its service; a run wakes these */
+	size_t n_needs;
 };
 
 /* What a backup job saves: a volume, mounted at JACO_BACKUP_DATA, or data from runtimed. */
@@ -377,6 +379,7 @@ struct jaco_service {
 	const char *platform; /* "linux/arm64" */
 	bool is_followed;     /* image ends in the digest that the cluster found for its tag */
 	int64_t sleep_ms;     /* it stops after so long without requests; 0: never */
+	bool sleeps_with_dependents; /* with sleep_ms: the ingress has no requests for it */
 	int64_t follow_ms;    /* how often the registry is checked for a new one; 0: never */
 	enum jaco_pull_policy pull_policy;
 	struct jaco_build build;

@@ -146,7 +146,7 @@ foreach t : [
     '233-backup-recipes', '234-backup-recipe-mistakes', '235-backup-recipe-drill',
     '208-follow-tag', '209-follow-tag-too-often', '210-images-by-platform', '211-wrong-images-by-platform',
     '220-customers-domains', '221-customers-domains-mistakes', '222-customers-domains-scoped',
-    '161-route-weight', '223-idle', '224-idle-too-short',
+    '161-route-weight', '223-idle', '225-idle-of-dependencies', '226-preview-domains', '227-job-user', '224-idle-too-short',
     '212-ipv6-networks', '213-ipv6-addresses-of-several-nodes',
     '260-certificates', '261-certificate-mistakes', '262-imported-anonymous-volumes',
     '263-imported-anonymous-volume-without-a-path',

@@ -58,8 +58,10 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '118-one-long-request',
              '119-settled-replica-begins-to-fail',
              '120-restart-follows-dependency',
-    '140-migration-for-a-new-image',
-    '121-first-request-after-the-drain']
+             '121-first-request-after-the-drain',
+             '122-job-wakes-its-database',
+             '123-database-sleeps-behind-a-migration',
+             '140-migration-for-a-new-image']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

@@ -187,6 +187,8 @@ static bool job_option(struct world_service *service, const char *word, const ch
 		job->is_backup = true;
 	} else if (strcmp(word, "retries") == 0) {
 		job->retries = (unsigned)words_number(value);
+	} else if (strcmp(word, "wakes") == 0) {
+		job->needs = list(jaco_arena_strdup(&scene.store, value), &job->n_needs);
 	} else if (strcmp(word, "asked") == 0) {
 		job->asked = words_number(value);
 	} else if (service->job && strcmp(word, "timeout") == 0) {

@@ -60,6 +60,16 @@ static void set_defaults(struct jaco_client *client, struct layers *layers,
 		jaco_vars_set(&layers->defaults, "HOME", home);
 }
 
+/* After the domains have their final names: a preview must not inherit a live one. */
+static void set_domains(struct jaco_client *client, struct layers *layers,
+			const struct jaco_yaml_node *jaco)
+{
+	struct jaco_pairs domains = jaco_client_list_domains(client->arena, jaco);
+
+	for (size_t i = 0; i < domains.n; i++)
+		jaco_vars_set(&layers->defaults, domains.items[i].key, domains.items[i].value);
+}
+
 static void fill_layers(struct jaco_client *client, struct layers *layers,
 			const struct jaco_yaml_node *jaco)
 {
@@ -363,11 +373,13 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 			       findings->arena, findings);
 	client.jaco = jaco;
 	prepare_jaco(&client, &layers, jaco, &resolved);
+	set_domains(&client, &layers, jaco);
 	client.deployment = jaco_load_deployment(jaco);
 	root = load_documents(&client);
 	if (root && root->kind == JACO_YAML_MAP) {
 		use_built(&client, root);
 		jaco_client_fold(&client, root);
+		jaco_client_warn_live_domains(&client, root);
 		jaco_client_fold_pages(&client, root);
 		if (options->checkout && options->place)
 			jaco_client_place_mounts(&client, root);

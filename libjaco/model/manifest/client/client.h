@@ -25,6 +25,7 @@ struct jaco_client {
 	struct jaco_strings profiles; /* chosen: --profile, else COMPOSE_PROFILES */
 	struct jaco_strings inactive; /* services left out for want of a profile */
 	struct jaco_strings profiles_of; /* jaco_resolved.profiles */
+	struct jaco_pairs live_domains;  /* of the deployment that is previewed; else none */
 	struct jaco_vars warned;
 	struct jaco_vars shell;           /* the caller's environment */
 	struct jaco_vars_beside used;     /* what the compose file takes from it, */
@@ -57,6 +58,13 @@ void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node 
 
 /* The domain of the first route of @jaco that is not a redirect or a wildcard, or NULL. */
 const char *jaco_client_domain(const struct jaco_yaml_node *jaco);
+
+/* The domains of the services in @jaco, by the names of their variables (client_domains.c). */
+struct jaco_pairs jaco_client_list_domains(struct jaco_arena *arena,
+					   const struct jaco_yaml_node *jaco);
+
+/* Warn of variables and build arguments in @root that contain one of client->live_domains. */
+void jaco_client_warn_live_domains(struct jaco_client *client, const struct jaco_yaml_node *root);
 
 /* "dir/path", or @path when absolute or @dir is empty. */
 const char *jaco_client_join(struct jaco_arena *arena, const char *dir, const char *path);

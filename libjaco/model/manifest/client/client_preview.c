@@ -101,6 +101,7 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 	if (!first)
 		jaco_findings_warn(client->findings, jaco->pos, "routes", "add routes with domains",
 				   "the preview has no domain");
+	client->live_domains = jaco_client_list_domains(arena, jaco);
 	name = jaco_arena_printf(arena, "%s-%s", of, client->options->preview);
 	preview_set(arena, jaco, "deployment", name);
 	preview_set(arena, preview, "of", of);

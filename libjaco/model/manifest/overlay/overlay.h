@@ -43,6 +43,7 @@ struct overlay_job {
 	const char *name, *service; /* service NULL: the one of that name */
 	struct jaco_pos pos, service_pos;
 	struct jaco_argv command; /* not set: the service's own */
+	const char *user;         /* NULL: the service's own */
 	struct jaco_job job;
 };
 

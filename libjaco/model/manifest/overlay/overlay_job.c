@@ -125,6 +125,7 @@ static const struct jaco_key_row jaco_overlay_job_rows[] = {
 	{"service", JACO_HONOURED, job_fill_service},
 	{"timeout", JACO_HONOURED, job_fill_timeout},
 	{"timezone", JACO_HONOURED, jaco_overlay_fill_timezone},
+	{"user", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay_job, user), .since = 20},
 	{NULL},
 };
 

@@ -95,4 +95,5 @@ void jaco_resolve_run(struct resolve *resolve)
 	if (manifest->preview_of)
 		jaco_preview_drop_jobs(manifest);
 	jaco_resolve_backups(resolve);
+	jaco_resolve_idle(resolve);
 }

@@ -51,7 +51,12 @@ static void job_clear_names(struct jobs *jobs, struct jaco_service *s)
 
 static void job_convert(struct jobs *jobs, struct jaco_service *s, const struct overlay_job *job)
 {
-	s->job = &job->job;
+	struct jaco_job *own =
+		jaco_arena_memdup(jobs->resolve->read->arena, &job->job, sizeof(*own));
+
+	own->needs = s->job ? s->job->needs : s->depends_on;
+	own->n_needs = s->job ? s->job->n_needs : s->n_depends_on;
+	s->job = own;
 	job_clear_names(jobs, s);
 	s->n_ports = s->n_expose = s->n_depends_on = 0;
 	s->default_probe_port = 0;
@@ -67,6 +72,8 @@ static void job_convert(struct jobs *jobs, struct jaco_service *s, const struct 
 		s->placement = JACO_PLACE_SPREAD;
 	if (job->command.is_set)
 		s->command = job->command;
+	if (job->user)
+		s->user = job->user;
 }
 
 /* Does a dependency, route or published port need the service @name to keep running? */

@@ -93,37 +93,6 @@ static void resolve_follow(struct resolve *resolve, struct jaco_service *s,
 		s->follow_ms = overlay->follow_ms;
 }
 
-/* Only the ingress sees requests, and so wakes the service. */
-static bool has_way_in(const struct resolve *resolve, const struct jaco_service *s)
-{
-	for (size_t i = 0; i < resolve->overlay->n_routes; i++) {
-		const struct jaco_route *route = &resolve->overlay->routes[i];
-
-		if (route->wake != JACO_TRI_FALSE &&
-		    (jaco_str_eq(route->service, s->name) ||
-		     jaco_str_eq(route->forward_auth.host, s->name)))
-			return true;
-	}
-	for (size_t i = 0; i < s->n_ports; i++)
-		if (s->ports[i].mode == JACO_PORT_CLUSTER && s->ports[i].proto == JACO_PROTO_TCP)
-			return true;
-	return false;
-}
-
-static void resolve_idle(struct resolve *resolve, struct jaco_service *s,
-			 const struct overlay_service *overlay)
-{
-	if (!overlay || !overlay->sleep_ms)
-		return;
-	if (has_way_in(resolve, s))
-		s->sleep_ms = overlay->sleep_ms;
-	else
-		jaco_resolve_warn(
-			resolve, overlay->sleep_pos, s->name, "idle",
-			"idle is ignored: only requests through a route or a published TCP "
-			"port can start the service again");
-}
-
 static void prefer(struct jaco_opt_i64 *base, const struct jaco_opt_i64 *winner)
 {
 	if (winner->is_set)
@@ -523,7 +492,6 @@ void jaco_resolve_service(struct resolve *resolve, struct compose_service *servi
 
 	resolve_image(resolve, service);
 	resolve_follow(resolve, s, overlay);
-	resolve_idle(resolve, s, overlay);
 	resolve_resources(service);
 	resolve_placement(resolve, service, overlay);
 	resolve_constraints(resolve, s, overlay);
