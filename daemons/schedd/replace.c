@@ -30,6 +30,7 @@
 #include "daemons/schedd/data.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/assert.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/model/ids.h"
 
 /* How long a replica that serves in no reachable table yet holds up its predecessor's drain. */
@@ -42,8 +43,11 @@
 
 enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
 
+/* The wait for a certificate does not count. */
 static enum gate gate_deadline(const struct plan_pass *pass, int64_t from_ms)
 {
+	if (!jaco_skew_is_future(pass->service->certified_ms, pass->world->now_ms))
+		from_ms = JACO_MAX(from_ms, pass->service->certified_ms);
 	return plan_is_due(pass->plan, pass->world, from_ms + pass->service->timeout_ms)
 		       ? GATE_FAILED
 		       : GATE_WAITING;

@@ -81,6 +81,7 @@ struct world_service {
 	uint64_t born;   /* older replicas are of a deployment that was deleted */
 	bool is_deleted; /* with its deployment */
 	int64_t applied_ms; /* last apply of its deployment */
+	int64_t certified_ms; /* its deployment's certificates arrived no later; 0: it has none */
 	bool is_stopped; /* with its deployment, or alone while it is asleep */
 	bool is_asleep;  /* for want of requests */
 	int64_t sleep_ms;    /* without requests before that; 0: never */

@@ -267,8 +267,7 @@ static bool certificate_update_use(struct store *store, struct jaco_arena *arena
 	for (size_t i = 0; use->digest && i < deployment->services.n; i++)
 		deployment->services.v[i].restart_nonce +=
 			wire_strs_has(&deployment->services.v[i].restarts_for, use->domain);
-	if (use->digest)
-		deployment->updated = (uint64_t)jaco_time_wall_ms();
+	deployment->updated = (uint64_t)jaco_time_wall_ms(); /* schedd's timeouts count from it */
 	use->digest = jaco_arena_strdup(arena, digest);
 	return true;
 }

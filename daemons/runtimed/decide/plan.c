@@ -319,19 +319,16 @@ static void plan_report_pull_error(const struct plan_facts *f, struct plan_decis
 			   "%s", f->pull_error ? f->pull_error : "the pull failed");
 }
 
-/* A rollout does not count this wait, so its reason stays until the container exists. */
-static void plan_create(const struct replica *r, const struct plan_facts *f,
-			struct plan_decision *d, enum jaco_replica_state state)
+static void plan_create(const struct plan_facts *f, struct plan_decision *d,
+			enum jaco_replica_state state)
 {
-	if (f->missing_certificate) {
-		plan_wait(d, JACO_REPLICA_PENDING, 0, f->missing_certificate);
-		replica_reason_set(&d->reason, JACO_REPLICA_CERTIFICATE_MISSING,
-				   "waits for the certificate of %s", f->missing_certificate);
+	if (!f->missing_certificate) {
+		plan_set(d, PLAN_CREATE, state);
 		return;
 	}
-	plan_set(d, PLAN_CREATE, state);
-	if (jaco_str_eq(r->reason.code, JACO_REPLICA_CERTIFICATE_MISSING))
-		d->reason = r->reason;
+	plan_wait(d, JACO_REPLICA_PENDING, 0, f->missing_certificate);
+	replica_reason_set(&d->reason, JACO_REPLICA_CERTIFICATE_MISSING,
+			   "waits for the certificate of %s", f->missing_certificate);
 }
 
 static void plan_image(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
@@ -355,7 +352,7 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 		return;
 	}
 	if (f->image == PLAN_IMAGE_PRESENT && !wants_pull) {
-		plan_create(r, f, d, state);
+		plan_create(f, d, state);
 		return;
 	}
 	if (f->is_room_made) {

@@ -273,6 +273,8 @@ static void service_option(struct world_service *service, char *word)
 		service->network_of = jaco_arena_strdup(&scene.store, value);
 	} else if (strcmp(word, "needs") == 0) {
 		needs_option(service, value);
+	} else if (strcmp(word, "certified") == 0) {
+		service->certified_ms = scene.world.now_ms;
 	} else if (strcmp(word, "applied") == 0) {
 		service->applied_ms = scene.world.now_ms;
 	} else if (strcmp(word, "nonce") == 0) {
