@@ -4,7 +4,6 @@
 After each step, both sides report what their containers see and which of them were replaced.  Every difference must
 belong to an entry under "Differences from docker compose" in jaco.yaml(5), and every entry there must occur."""
 import concurrent.futures
-import json
 import os
 import re
 import subprocess
@@ -138,7 +137,8 @@ while :; do sleep 1000 & wait; done
 AWAIT_MAIN = """
 exec 2>/dev/null
 is_up() {  # not the file of an earlier start: field 22 of stat is the start time
-    set -- $(cat /tmp/up) && main=/proc/$1 && started=${23} && set -- $(cat $main/stat) && [ "${22}" = "${started:-no}" ]
+    set -- $(cat /tmp/up) && main=/proc/$1 && started=${23} &&
+        set -- $(cat $main/stat) && [ "${22}" = "${started:-no}" ]
 }
 until is_up; do sleep 0.1; done
 """
@@ -230,7 +230,8 @@ class Side:
         names = {name.replace("@", self.name) + ("" if " " in name else "."): name for name in NAMES}
         out = self.host.exec(self.running(service)[0]["Id"], "sh", "-c", LOOK_UP, "sh", *names)[1]
         rows = (line.split("=") for line in out.splitlines())
-        return {"name." + names[name]: " ".join(sorted(owners.get(a, a) for a in found.split())) for name, found in rows}
+        return {"name." + names[name]: " ".join(sorted(owners.get(a, a) for a in found.split()))
+                for name, found in rows}
 
     def settle(self):
         """Until the sidecar has followed the database, and all who write to the journal are ready."""
@@ -287,8 +288,8 @@ class Compose(Side):
             self.crash()
             return
         argv = {"up": ["up", "-d"]}.get(step, [step])
-        lab.sh(*self.host.enter("docker", "-H", "unix://" + self.host.socket, "compose", "--project-directory", self.dir,
-                                *argv))
+        lab.sh(*self.host.enter("docker", "-H", "unix://" + self.host.socket, "compose",
+                                "--project-directory", self.dir, *argv))
 
 
 class Jaco(Side):
@@ -378,7 +379,8 @@ def test_every_difference_is_in_the_manual(sides):
 
 
 def test_every_entry_of_the_manual_is_a_difference(sides):
-    found = {name for name, pattern in EXPLAINS.items() if any(re.fullmatch(pattern, key) for key in differences(sides))}
+    found = {name for name, pattern in EXPLAINS.items()
+             if any(re.fullmatch(pattern, key) for key in differences(sides))}
     assert found | SHOWN_ELSEWHERE == listed_in_the_manual()
 
 

@@ -113,7 +113,8 @@ def write_certificate(directory, domain):
     """Returns the arguments of jaco cert import."""
     path = "%s/%s" % (directory, domain)
     sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "300",
-       "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain, "-keyout", path + ".key", "-out", path + ".crt")
+       "-subj", "/CN=" + domain, "-addext", "subjectAltName=DNS:" + domain,
+       "-keyout", path + ".key", "-out", path + ".crt")
     return "{0} --cert {0}.crt --key {0}.key".format(domain)
 
 
