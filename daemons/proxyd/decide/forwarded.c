@@ -306,16 +306,17 @@ static void forwarded_put_real_ip(struct forward_out *out, const struct http1_he
 	FORWARD_LIT(out, "\r\n");
 }
 
-/* True unless the route's header rules set or remove this field. */
+/* True unless the route's header rules set or remove this field.  @ops is NULL without rules. */
 static bool forwarded_has_no_rule(const struct route_header_ops *ops, const char *name)
 {
-	return ops->n_set + ops->n_remove == 0 || !route_has_rule(ops, name, strlen(name));
+	return !ops || !route_has_rule(ops, name, strlen(name));
 }
 
 void forwarded_put(struct forward_out *out, const struct http1_head *head,
 		   const struct forward_client *client, const struct route *route)
 {
-	const struct route_header_ops *ops = &route->request;
+	const struct route_header_ops *ops =
+		route->request.n_set + route->request.n_remove ? &route->request : NULL;
 	const struct http1_span peer = {client->ip, (uint32_t)client->ip_n};
 	struct forwarded f = {.host = head->authority, .port = no_span, .prefix = no_span,
 			      .is_https = client->is_tls};

@@ -93,6 +93,24 @@ static bool same_but_underscore(const char *text, const char *lower, size_t n)
 	return true;
 }
 
+static bool same_word(const char *text, const char *lower)
+{
+	uint64_t a, b;
+
+	memcpy(&a, text, sizeof(a));
+	memcpy(&b, lower, sizeof(b));
+	return (a | 0x2020202020202020) == b;
+}
+
+/* grammar_same_nocase() for two names of @n bytes, at most 24, in words that may overlap. */
+static bool same_name(const char *text, const char *lower, size_t n)
+{
+	if (n < 8)
+		return grammar_same_nocase(text, lower, n);
+	return same_word(text, lower) && same_word(text + n - 8, lower + n - 8) &&
+	       (n <= 16 || same_word(text + 8, lower + 8));
+}
+
 enum http1_field_id http1_field_id(const char *name, size_t n)
 {
 	if (n > OWNED_NAME_MAX)
@@ -100,8 +118,7 @@ enum http1_field_id http1_field_id(const char *name, size_t n)
 	for (uint8_t i = first[n]; i < first[n + 1]; i++) {
 		uint8_t id = by_length[i];
 
-		if ((name[0] | 0x20) == owned[id].name[0] &&
-		    grammar_same_nocase(name, owned[id].name, n))
+		if ((name[0] | 0x20) == owned[id].name[0] && same_name(name, owned[id].name, n))
 			return id;
 	}
 	if ((dashed >> n & 1) && memchr(name, '_', n))
