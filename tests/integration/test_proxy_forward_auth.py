@@ -134,8 +134,8 @@ def test_connection_to_the_login_service_is_reused_after_a_small_body(guarded, g
 
 
 def test_large_tokens_and_cookies_pass(guarded):
-    p = guarded(always(ok(b"", "Remote-User: {0}\r\nRemote-Groups: {0}\r\nSet-Cookie: {0}\r\nSet-Cookie: {0}\r\n".format(
-        "t" * 12000))))
+    names = ("Remote-User", "Remote-Groups", "Set-Cookie", "Set-Cookie")
+    p = guarded(always(ok(b"", "".join("%s: %s\r\n" % (name, "t" * 12000) for name in names))))
     _, head, body = p.ask(request(fields="Cookie: %s\r\n" % ("c" * 12000)))
     assert head.count("t" * 12000) == body.count(b"t" * 12000) == 2
 

@@ -17,7 +17,9 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.append(TESTS + "/e2e")
 from browser import Browser  # noqa: E402
 
-POST = "return fetch('/x', {method: 'POST', body: 'note', headers: {'X-Auth-Request-Email': 'root'}}).then(r => r.text())"
+POST = """
+return fetch('/x', {method: 'POST', body: 'note', headers: {'X-Auth-Request-Email': 'root'}}).then(r => r.text())
+"""
 
 
 def provide_identity(peer, n):

@@ -10,8 +10,10 @@
 /* The service of the compose file that other containers reach as @host, or NULL. */
 static const char *login_find_service(const struct jaco_manifest *manifest, const char *host)
 {
-	if (jaco_manifest_service(manifest, host))
-		return host;
+	const struct jaco_service *named = jaco_manifest_service(manifest, host);
+
+	if (named)
+		return named->name;
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
 		bool is_named = jaco_strings_has(&service->dns_names, host);

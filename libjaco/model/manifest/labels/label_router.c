@@ -241,11 +241,10 @@ void label_router_apply(struct label_reader *reader, const struct label_router *
 
 		if (own && strcmp(label->service, router->rule.service) != 0)
 			label_leave_out(reader, label, "a router is read from one service only");
-		else if (own && !router_is_translated(own))
-			label_leave_out(reader, label, LABEL_UNKNOWN);
 		else if (option && strcmp(label->service, router->target) != 0)
 			label_leave_out(reader, label, "a route leads to one compose service only");
-		else if (option && !router_apply_option(reader, route, option, label->value))
+		else if (own ? !router_is_translated(own)
+			     : option && !router_apply_option(reader, route, option, label->value))
 			label_leave_out(reader, label, LABEL_UNKNOWN);
 	}
 	label_middleware_apply(reader, &router->middlewares, &router->rule, prefix, route);
