@@ -56,12 +56,16 @@ static void advise_add_service(struct advice *advice, const struct jaco_service 
 		advice->notes = jaco_arena_printf(advice->arena,
 						  "%s\n  # %s stops briefly for each backup: %s",
 						  advice->notes, service->name, obstacle);
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (service->mounts[i].type == JACO_MOUNT_VOLUME && service->mounts[i].source &&
-		    !service->mounts[i].read_only)
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+		const char *name = mount->directory                   ? mount->directory->source
+				   : mount->type == JACO_MOUNT_VOLUME ? mount->source
+								      : NULL;
+
+		if (name && !mount->read_only)
 			jaco_strings_add(advice->arena,
-					 is_database ? &advice->stopped : &advice->volumes,
-					 service->mounts[i].source);
+					 is_database ? &advice->stopped : &advice->volumes, name);
+	}
 }
 
 /* "\n  volumes: [data, uploads]", or "" if there are no @items. */

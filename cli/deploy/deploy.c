@@ -255,6 +255,22 @@ static int resolve(struct cli *cli, struct manifest_request *files, struct jaco_
 	return manifest_resolve_fitting(cli, files, findings, out, err);
 }
 
+/* Mounted files are sent only once the rest is known to be valid. */
+static int deploy_resolve(struct cli *cli, struct manifest_request *files, bool dry_run,
+			  struct jaco_findings *findings, struct jaco_resolved *out,
+			  struct jaco_err *err)
+{
+	int rc;
+
+	files->parcels = PARCEL_NAME;
+	rc = resolve(cli, files, findings, out, err);
+	if (rc < 0 || dry_run || !parcel_is_any_unsent(cli))
+		return rc;
+	files->parcels = PARCEL_SEND;
+	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
+	return manifest_resolve_fitting(cli, files, findings, out, err);
+}
+
 /* @traffic is measured from when the files are sent; NULL: only plan. */
 static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
 		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
@@ -266,7 +282,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	struct adoption adoption;
 	struct wire_apply req = {
 		.message = request->message, .dry_run = dry_run, .plan = request->plan};
-	int rc = resolve(cli, &request->files, &findings, &resolved, err);
+	int rc = deploy_resolve(cli, &request->files, dry_run, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);

@@ -123,6 +123,15 @@ static int list(void *ctx, const char *path, struct jaco_arena *arena,
 	return entry ? -1 : 0;
 }
 
+static int manifest_pack(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
+			 struct jaco_err *err)
+{
+	struct cli *cli = ctx;
+
+	return parcel_pack(cli, (enum parcel_mode)cli->parcel_mode,
+			   mounted_deployed(cli, parcel->deployment), parcel, out, err);
+}
+
 static struct jaco_strings collect(struct cli *cli, const char *name)
 {
 	const char **v = jaco_arena_alloc_n(&cli->arena, CLI_OPTIONS_MAX, sizeof(*v));
@@ -334,12 +343,16 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.read = read_file,
 		.read_ctx = cli,
 		.mounted = mounted_at,
+		.deployed = mounted_deployed,
+		.pack = getenv("JACO_NO_FILES") ? NULL : manifest_pack,
 		.look = look,
 		.list = list,
 		.checkout = pushed_checkout(cli),
 		.place = request->is_building ? NULL : pushed_place,
 	};
 
+	options.is_remote = cli->is_remote;
+	cli->parcel_mode = (int)request->parcels;
 	if (check_path(cli, options.jaco_path, findings, err) < 0)
 		return -(int)err->code;
 	if (options.n_compose_paths == 1 && jaco_str_eq(options.compose_paths[0], "-")) {

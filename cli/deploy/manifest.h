@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "cli/command/cli.h"
+#include "cli/image/parcel.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* Which files to read, and how. */
@@ -14,6 +15,7 @@ struct manifest_request {
 	const char *name, *preview; /* may be NULL */
 	struct jaco_strings compose_paths, env_files, set, profiles;
 	bool is_strict, has_host_env;
+	enum parcel_mode parcels;
 	bool is_building;                /* only to see what there is to build, or was */
 	const struct jaco_builts *built; /* after that: each service and its image */
 };

@@ -31,28 +31,37 @@ static bool path_is_at_or_below(const char *path, const char *dir)
 
 static enum jaco_mounted mounted_in_service(const struct jaco_service *service, const char *target)
 {
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (service->mounts[i].type == JACO_MOUNT_BIND &&
-		    strcmp(service->mounts[i].target, target) == 0)
-			return JACO_MOUNTED_PATH;
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if ((mount->type == JACO_MOUNT_BIND || mount->is_sent) &&
+		    strcmp(mount->target, target) == 0)
+			return mount->is_sent ? JACO_MOUNTED_COPY : JACO_MOUNTED_PATH;
+	}
 	for (size_t i = 0; i < service->n_files; i++)
 		if (path_is_at_or_below(service->files[i].target, target))
 			return JACO_MOUNTED_COPY;
 	return JACO_MOUNTED_NOTHING;
 }
 
-enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *service,
-			     const char *target)
+const struct jaco_manifest *mounted_deployed(void *ctx, const char *deployment)
 {
 	struct cli *cli = ctx;
 
 	if (!cli->has_read_deployed)
 		cli->deployed = mounted_read_deployed(cli, deployment);
-	cli->has_read_deployed = true;
-	for (size_t i = 0; cli->deployed && i < cli->deployed->n_services; i++)
-		if (strcmp(cli->deployed->services[i].name, service) == 0)
-			return mounted_in_service(&cli->deployed->services[i], target);
-	return JACO_MOUNTED_NOTHING;
+	cli->has_read_deployed = !cli->is_remote || cli->is_connected || cli->deployed;
+	return cli->deployed;
+}
+
+enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *service,
+			     const char *target)
+{
+	const struct jaco_manifest *deployed = mounted_deployed(ctx, deployment);
+	const struct jaco_service *found =
+		deployed ? jaco_manifest_service(deployed, service) : NULL;
+
+	return found ? mounted_in_service(found, target) : JACO_MOUNTED_NOTHING;
 }
 
 /* The volume or directory that @mount can write to; NULL for none, and for the system's files. */

@@ -11,7 +11,8 @@
  * that its jaco.yaml names.  Errors: CONFLICT. */
 int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err);
 
-/* Callback for struct jaco_manifest_options; @cli is a struct cli.  A remote cluster is queried
+/* Callbacks for struct jaco_manifest_options; @cli is a struct cli.  A remote cluster is queried
  * only if the command is already connected to it. */
 enum jaco_mounted mounted_at(void *cli, const char *deployment, const char *service,
 			     const char *target);
+const struct jaco_manifest *mounted_deployed(void *cli, const char *deployment);

@@ -134,7 +134,8 @@ static void pushed_read_places(struct cli *cli, char *text, const char *host,
 						  line + is_device + 1),
 			.source = tab + 1,
 			.host = jaco_str_starts(tab + 1, pushed_path(cli, "files/")) ? host : NULL,
-			.is_device = is_device};
+			.is_device = is_device,
+			.is_data = !jaco_str_starts(tab + 1, pushed_path(cli, "files/"))};
 	}
 }
 

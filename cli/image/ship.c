@@ -31,7 +31,7 @@ struct ship {
 	int fd;
 	struct jaco_io io;
 	bool is_watched, is_done;
-	bool is_relayed; /* relaying the archive from image->from */
+	bool is_relayed; /* relaying the archive from image->from or image->write */
 	unsigned n_in_flight;
 	uint64_t bytes, bytes_shown;
 	size_t n_layers;               /* number of layers that the local engine reports */
@@ -223,10 +223,14 @@ static void ship_on_put_event(void *ctx, const void *event)
 		return;
 	jaco_image_filter_begin(&ship->thin, row->layers.v, row->layers.n,
 				row->layers.n == ship->n_layers, ship_on_filtered, ship);
-	if (ship->image->from)
+	if (ship->image->write && row->layers.n + 1 < ship->n_layers) {
+		jaco_err_set(ship->err, JACO_IMAGE_NOT_FOUND, "the node lacks earlier layers");
+		ship_finish(ship, NULL);
+	} else if (ship->image->from || ship->image->write) {
 		ship->is_relayed = true;
-	else
+	} else {
 		ship_start_save(ship);
+	}
 }
 
 /* Relay one chunk.  The read runs the event loop. */
@@ -245,6 +249,34 @@ static void ship_relay_chunk(struct ship *ship)
 		ship_send_chunk(ship, data, (size_t)n, n == 0);
 }
 
+/* Collect small writes into chunks.  The event loop runs while the node is behind. */
+static int ship_on_written(void *ctx, const void *data, size_t n, struct jaco_err *err)
+{
+	struct ship *ship = ctx;
+
+	jaco_buf_add(&ship->ready, data, n);
+	while (ship->ready.n >= CHUNK_BYTES && !ship->is_done) {
+		if (ship->n_in_flight >= CHUNKS_MAX) {
+			jaco_loop_once(&ship->cli->loop, 1000);
+			continue;
+		}
+		ship_send_chunk(ship, ship->ready.data, CHUNK_BYTES, false);
+		jaco_buf_consume(&ship->ready, CHUNK_BYTES);
+	}
+	return ship->is_done ? jaco_err_set(err, JACO_UNAVAILABLE, "the upload has ended") : 0;
+}
+
+static void ship_write_archive(struct ship *ship)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	ship->is_relayed = false;
+	if (ship->image->write(ship->image->ctx, ship_on_written, ship, &err) < 0)
+		ship_finish(ship, &err);
+	else
+		ship_send_chunk(ship, ship->ready.data, ship->ready.n, true);
+}
+
 static void ship_on_put_end(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	ship_finish(ctx, err);
@@ -261,6 +293,8 @@ static struct wire_strs ship_list_layers(struct cli *cli, const struct ship_imag
 	     *save = NULL;
 	struct wire_strs layers = {.v = v};
 
+	if (image->write)
+		return image->layers;
 	if (image->from || !program_first_line(argv, text, JACO_IMAGE_FILTER_MAX * SHIP_ID_BYTES))
 		return layers;
 	for (char *word = strtok_r(text, " \n", &save); word && layers.n < JACO_IMAGE_FILTER_MAX;
@@ -290,7 +324,7 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 				 ship_on_put_end, &ship);
 	while (!ship.is_done || (err->code == JACO_OK && ship.n_in_flight))
 		if (ship.is_relayed && !ship.is_done && ship.n_in_flight < CHUNKS_MAX)
-			ship_relay_chunk(&ship);
+			(image->write ? ship_write_archive : ship_relay_chunk)(&ship);
 		else
 			jaco_loop_once(&cli->loop, 1000);
 	if (ship.is_watched)
@@ -308,6 +342,8 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 		cli->is_connected = false;
 		return jaco_err_wrap(err, "%s", image->what);
 	}
+	if (image->write)
+		return 1;
 	if (ship.bytes)
 		out_say(cli, "%s: sent to node %s, %llu MiB%s", image->what, ship.node,
 			(unsigned long long)((ship.bytes + MIB - 1) / MIB),

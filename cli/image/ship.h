@@ -6,12 +6,17 @@
 #pragma once
 
 #include "cli/command/cli.h"
+#include "cli/stream/tar.h"
 
 #define SHIP_ID_BYTES 128
 
 struct ship_image {
 	const char *engine;   /* the local engine: docker or podman */
 	struct channel *from; /* if not NULL, read the archive from this session instead */
+	/* If not NULL, this writes the archive instead.  It has only the last of @layers. */
+	int (*write)(void *ctx, tar_write_fn *write, void *to, struct jaco_err *err);
+	void *ctx;
+	struct wire_strs layers;
 	char id[SHIP_ID_BYTES];
 	const char *name; /* the image's name in the cluster */
 	const char *what; /* the name to show in messages */
@@ -28,5 +33,6 @@ bool ship_exists(struct cli *cli, const char *name);
 /* True if an image called @name is newer than all images called @than. */
 bool ship_is_newer(struct cli *cli, const char *name, const char *than);
 
-/* Send and tag the image.  Returns 1 if it was sent, 0 if the node already had its content. */
+/* Send and tag the image.  Returns 1 if it was sent, 0 if the node already had its content.
+ * Errors: IMAGE_NOT_FOUND - the node lacks layers that image->write omits. */
 int ship_send(struct cli *cli, const struct ship_image *image, struct jaco_err *err);

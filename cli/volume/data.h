@@ -12,6 +12,7 @@
 struct data_volume {
 	const char *deployment, *name; /* as in the compose file */
 	const char *engine_name;
+	const struct jaco_directory *directory; /* instead of @engine_name */
 	const char *node; /* the node that has it, or the node of a replica that uses it */
 	bool exists;
 	size_t n_nodes;                       /* nodes with a separate volume of this name */
@@ -22,6 +23,10 @@ struct data_volume {
 /* Look up @ref, such as "shop/data".  Errors: DEPLOYMENT_NOT_FOUND, PATH_NOT_FOUND; UNAVAILABLE -
  * no node has or needs it; CONFLICT - several nodes have it, and --node does not select one. */
 int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err);
+
+/* The same, but @ref may also be a directory next to the compose file. */
+int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
+		      struct jaco_err *err);
 
 /* A new, timestamped engine name for a volume that replaces @volume. */
 const char *data_next_name(struct cli *cli, const struct data_volume *volume);

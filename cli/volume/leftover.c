@@ -17,7 +17,8 @@ static bool leftover_can_move(const struct wire_deployment *record, const char *
 	for (size_t i = 0; i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
 
-		if (wire_strs_has(&service->volumes, engine_name) &&
+		if ((wire_strs_has(&service->volumes, engine_name) ||
+		     wire_strs_has(&service->directories, engine_name)) &&
 		    (service->placement == JACO_PLACE_GLOBAL || service->replicas > 1 ||
 		     service->per_host > 1 || (service->per_host && service->hosts.n > 1)))
 			return false;
@@ -53,6 +54,9 @@ static const char *leftover_compose_name(struct cli *cli, const char *deployment
 	for (size_t i = 0; i < manifest->n_volumes; i++)
 		if (jaco_str_eq(manifest->volumes[i].engine_name, engine_name))
 			return manifest->volumes[i].name;
+	for (size_t i = 0; i < manifest->n_directories; i++)
+		if (jaco_str_eq(manifest->directories[i].path, engine_name))
+			return manifest->directories[i].name;
 	return NULL;
 }
 

@@ -26,8 +26,9 @@ static bool move_is_writer(const struct move *move, const char *name)
 	if (!service || service->job || !wire_strs_has(&move->record.services, name))
 		return false;
 	for (size_t i = 0; i < service->n_mounts; i++)
-		if (service->mounts[i].type == JACO_MOUNT_VOLUME && service->mounts[i].source &&
-		    !service->mounts[i].read_only)
+		if (!service->mounts[i].read_only &&
+		    (service->mounts[i].directory ||
+		     (service->mounts[i].type == JACO_MOUNT_VOLUME && service->mounts[i].source)))
 			return true;
 	return false;
 }
@@ -61,6 +62,11 @@ static int move_revert(const struct move *move, struct jaco_err *why)
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err err = JACO_ERR_INIT;
 
+	if (record->volumes.v[record->volumes.n - 1].from[0] == '/') { /* directories come last */
+		jaco_err_detail(why, "hint", "to move it back, run: jaco volume move %s/%s %s",
+				record->deployment, record->part, record->from_node);
+		return jaco_err_wrap(why, "the data is on %s", record->node);
+	}
 	if (cli_view_report(move->cli, &view, &err) < 0 || move_has_writer_on_target(move, &view))
 		return jaco_err_wrap(why, "the data is on %s and stays there", record->node);
 	for (size_t i = 0; i < change.n; i++)
@@ -156,7 +162,7 @@ int volume_move(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (cli_opt(cli, "cancel"))
 		return operation_cancel(cli, JACO_OPERATION_MOVE, ref, err);
-	if (data_find(cli, ref, &move.asked, err) < 0)
+	if (data_find_movable(cli, ref, &move.asked, err) < 0)
 		return -(int)err->code;
 	if (!move.asked.exists)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "no node has data of %s yet", ref);

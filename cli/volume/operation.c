@@ -319,6 +319,11 @@ void operation_say_previous(struct cli *cli, const struct wire_operation *operat
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
 		const char *kept = jaco_operation_previous(operation, one, &cli->arena);
 
+		if (!is_directory && one->from[0] == '/') {
+			out_say(cli, "the previous data is kept in %s on %s", one->from,
+				operation->from_node);
+			continue;
+		}
 		if (!is_directory && operation_lacks_volume(cli, operation->from_node, kept))
 			continue;
 		if (!is_directory)

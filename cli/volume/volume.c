@@ -37,10 +37,14 @@ static const char *volume_list_names(struct cli *cli, const struct data_volume *
 		text = jaco_arena_printf(&cli->arena, "%s%s%s/%s", text,
 					 *text ? ", " : "; available: ", asked->deployment,
 					 manifest->volumes[i].name);
+	for (size_t i = 0; i < manifest->n_directories; i++)
+		text = jaco_arena_printf(&cli->arena, "%s%s%s/%s", text,
+					 *text ? ", " : "; available: ", asked->deployment,
+					 manifest->directories[i].name);
 	return text;
 }
 
-/* A hint if the name is that of a host directory, as "data" is for ./data; else "". */
+/* A hint if the name is that of a host directory, as "data" is for /srv/data; else "". */
 static const char *volume_hint_directory(struct cli *cli, const struct data_volume *asked)
 {
 	const char *ending = jaco_arena_printf(&cli->arena, "/%s", asked->name);
@@ -77,6 +81,11 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 			  err) < 0)
 		return -(int)err->code;
 	volume = jaco_manifest_volume(out->manifest, out->name);
+	out->directory = jaco_manifest_directory(out->manifest, out->name);
+	if (out->directory) {
+		out->name = out->directory->name;
+		return 0;
+	}
 	if (!volume)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s%s%s",
 				    out->deployment, out->name, volume_list_names(cli, out),
@@ -153,7 +162,28 @@ static int volume_find_node(struct cli *cli, const struct jaco_view *view, struc
 					out->deployment, out->name);
 }
 
-int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err)
+static int volume_find_directory(struct cli *cli, const struct jaco_view *view,
+				 struct data_volume *out, struct jaco_err *err)
+{
+	size_t n;
+	const struct wire_volume_row *rows =
+		jaco_report_directories(view, out->deployment, &cli->arena, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!jaco_str_eq(rows[i].volume, out->directory->path))
+			continue;
+		if (!out->node || rows[i].used_by)
+			out->node = jaco_arena_strdup(&cli->arena, rows[i].node);
+		out->n_nodes++;
+	}
+	out->exists = out->node != NULL;
+	return out->exists ? 0
+			   : jaco_err_set(err, JACO_PATH_NOT_FOUND, "no node has data of %s/%s yet",
+					  out->deployment, out->name);
+}
+
+int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
+		      struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
@@ -163,10 +193,21 @@ int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct 
 	if (!out->name)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not DEPLOYMENT/VOLUME",
 				    ref);
-	if (cli_view_report(cli, &view, err) < 0 ||
+	if (cli_view(cli, &view, jaco_report_data_prefixes, NULL, NULL, err) < 0 ||
 	    volume_find_engine_name(cli, &view, out, err) < 0)
 		return -(int)err->code;
-	return volume_find_node(cli, &view, out, err);
+	return (out->directory ? volume_find_directory : volume_find_node)(cli, &view, out, err);
+}
+
+int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct jaco_err *err)
+{
+	if (data_find_movable(cli, ref, out, err) < 0)
+		return -(int)err->code;
+	if (!out->directory)
+		return 0;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s is the directory %s on %s. Copy its files with jaco cp", ref,
+			    out->directory->path, out->node);
 }
 
 /* --- export and import --- */

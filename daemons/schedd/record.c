@@ -39,20 +39,34 @@ static void take_policy(struct world_service *out, const struct wire_service *se
 
 static bool has_volume(const struct wire_service *service, const char *name)
 {
+	return wire_strs_has(&service->volumes, name) || wire_strs_has(&service->directories, name);
+}
+
+/* Placement treats directories like volumes. */
+static struct wire_strs record_list_data(const struct wire_service *service,
+					 struct jaco_arena *arena)
+{
+	struct wire_strs all = {.n = 0};
+
+	if (service->directories.n == 0)
+		return service->volumes;
+	all.v = jaco_arena_alloc_n(arena, service->volumes.n + service->directories.n,
+				   sizeof(*all.v));
 	for (size_t i = 0; i < service->volumes.n; i++)
-		if (strcmp(service->volumes.v[i], name) == 0)
-			return true;
-	return false;
+		all.v[all.n++] = service->volumes.v[i];
+	for (size_t i = 0; i < service->directories.n; i++)
+		all.v[all.n++] = service->directories.v[i];
+	return all;
 }
 
 static bool shares_data(const struct wire_deployment *deployment,
-			const struct wire_service *service)
+			const struct wire_service *service, const struct wire_strs *data)
 {
 	for (size_t i = 0; i < deployment->services.n; i++)
-		for (size_t v = 0; v < service->volumes.n; v++)
+		for (size_t v = 0; v < data->n; v++)
 			if (&deployment->services.v[i] != service &&
 			    !deployment->services.v[i].job && /* it goes where the data is */
-			    has_volume(&deployment->services.v[i], service->volumes.v[v]))
+			    has_volume(&deployment->services.v[i], data->v[v]))
 				return true;
 	return false;
 }
@@ -123,6 +137,7 @@ static const char *platforms_of(const struct wire_service *service, struct jaco_
 struct world_service record_service(const struct wire_deployment *deployment,
 				    const struct wire_service *service, struct jaco_arena *arena)
 {
+	struct wire_strs data = record_list_data(service, arena);
 	struct world_service out = {
 		.deployment = deployment->name,
 		.name = service->name,
@@ -158,9 +173,9 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.is_single = service->single || service->job,
 		.is_one_shot = service->one_shot,
 		.is_job = is_job(deployment, service->name),
-		.volumes = service->volumes.v,
-		.n_volumes = service->volumes.n,
-		.shares_data = shares_data(deployment, service),
+		.volumes = data.v,
+		.n_volumes = data.n,
+		.shares_data = shares_data(deployment, service, &data),
 		.job = job_of(service->job, deployment->asked, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};

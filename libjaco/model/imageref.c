@@ -197,3 +197,34 @@ bool jaco_imageref_is_same_tag(const char *a, const char *b)
 	       memcmp(x.tag, y.tag, x.n_tag) == 0 && jaco_imageref_repository(a, repository_a) &&
 	       jaco_imageref_repository(b, repository_b) && strcmp(repository_a, repository_b) == 0;
 }
+
+enum jaco_sent jaco_imageref_sent(const char *image)
+{
+	static const char hex[] = "0123456789abcdef";
+	const char *at = jaco_str_starts(image, JACO_BUILT) ? image + strlen(JACO_BUILT) : "";
+	size_t n = strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789-");
+	bool is_file = jaco_str_starts(at + n, "/file/");
+
+	if (n == 0 || n > JACO_DEPLOYMENT_MAX || (!is_file && !jaco_str_starts(at + n, "/files/")))
+		return JACO_SENT_NOTHING;
+	at += n + strlen(is_file ? "/file/" : "/files/");
+	if (strspn(at, hex) != JACO_SENT_DIGITS || at[JACO_SENT_DIGITS] != ':')
+		return JACO_SENT_NOTHING;
+	at += JACO_SENT_DIGITS + 1;
+	if (strspn(at, hex) != JACO_BUILT_DIGITS || at[JACO_BUILT_DIGITS])
+		return JACO_SENT_NOTHING;
+	return is_file ? JACO_SENT_ONE_FILE : JACO_SENT_DIRECTORY;
+}
+
+const char *jaco_imageref_content(const char *image)
+{
+	const char *slash = strrchr(image, '/');
+
+	return slash ? slash + 1 : image;
+}
+
+bool jaco_imageref_is_same_content(const char *a, const char *b)
+{
+	return a && b &&
+	       strncmp(jaco_imageref_content(a), jaco_imageref_content(b), JACO_SENT_DIGITS) == 0;
+}

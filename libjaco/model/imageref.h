@@ -19,6 +19,24 @@
 #define JACO_BUILT       "jaco.local/"
 #define JACO_BUILT_DIGITS 24 /* of the id of the image */
 
+/* The client sends mounted files as an image, JACO_BUILT DEPLOYMENT/KIND/CONTENT:DIGEST.
+ * KIND is "files" for a directory and "file" for one file.  CONTENT depends only on the files, and
+ * DIGEST also on the layers that they were sent in. */
+#define JACO_SENT_DIGITS 16      /* of CONTENT */
+#define JACO_SENT_ROOT   "files" /* the directory of the image that has them */
+#define JACO_SENT_FILE   "file"  /* the name of a single file in it */
+#define JACO_SENT_SEED   "seed"  /* the name of a directory's first files in it */
+
+enum jaco_sent { JACO_SENT_NOTHING, JACO_SENT_DIRECTORY, JACO_SENT_ONE_FILE };
+
+enum jaco_sent jaco_imageref_sent(const char *image);
+
+/* "CONTENT:DIGEST" of an image with mounted files; borrowed. */
+const char *jaco_imageref_content(const char *image);
+
+/* Do two images with mounted files have the same files?  NULL has none. */
+bool jaco_imageref_is_same_content(const char *a, const char *b);
+
 /* Could an engine accept @image? */
 bool jaco_imageref_is_valid(const char *image);
 

@@ -95,3 +95,11 @@ struct jaco_report_progress jaco_report_service(const struct jaco_view *view,
 						const char *deployment,
 						const struct wire_service *service,
 						struct jaco_arena *arena);
+
+/* A view of these also shows where services without replicas have their directories. */
+extern const char *const jaco_report_data_prefixes[];
+
+/* The rows of jaco_report_volumes() for the directories next to compose files. */
+struct wire_volume_row *jaco_report_directories(const struct jaco_view *view,
+						const char *deployment, struct jaco_arena *arena,
+						size_t *out_n);

@@ -9,6 +9,10 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
+const char *const jaco_report_data_prefixes[] = {"/deployment/", "/replica/", "/obs/replica/",
+						 "/obs/node/",   "/node/",    "/counter/",
+						 "/volume/",     NULL};
+
 /* A finished job run is kept only for its log and no longer writes. */
 static bool volume_is_written_by(const struct jaco_view *view, const struct wire_replica *replica,
 				 const struct wire_replica_gen *gen, const char *volume)
@@ -17,7 +21,8 @@ static bool volume_is_written_by(const struct jaco_view *view, const struct wire
 		jaco_keys_find_deployment(view, replica->deployment), replica->service);
 
 	return service && !(service->job && gen->intent == JACO_INTENT_DRAIN) &&
-	       wire_strs_has(&service->volumes, volume);
+	       (wire_strs_has(&service->volumes, volume) ||
+		wire_strs_has(&service->directories, volume));
 }
 
 static const char *volume_find_user(const struct jaco_view *view, const struct wire_volume_row *row,
@@ -53,13 +58,95 @@ static const char *volume_find_owner(const struct jaco_view *view, const char *v
 	return NULL;
 }
 
+struct volume_rows {
+	const struct jaco_view *view;
+	struct jaco_arena *arena;
+	struct wire_volume_row *v;
+	size_t n;
+};
+
+static void volume_add_directory(struct volume_rows *rows, struct wire_volume_row row)
+{
+	for (size_t i = 0; i < rows->n; i++)
+		if (jaco_str_eq(rows->v[i].volume, row.volume) &&
+		    jaco_str_eq(rows->v[i].deployment, row.deployment) &&
+		    jaco_str_eq(rows->v[i].node, row.node))
+			return;
+	row.used_by = volume_find_user(rows->view, &row, rows->arena);
+	rows->v = jaco_arena_append(rows->arena, rows->v, rows->n, sizeof(*rows->v));
+	rows->v[rows->n++] = row;
+}
+
+/* Where a service without replicas has the directory @path: it was moved there, or last used. */
+static const char *volume_find_home(const struct volume_rows *rows, const char *deployment,
+				    const char *service, const char *path)
+{
+	const char *prefix = jaco_arena_printf(rows->arena, "/volume/%s/", deployment);
+	const struct wire_counter *counter =
+		jaco_view_getf(rows->view, "/counter/%s/%s", deployment, service);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(rows->view, prefix, entry) {
+		const struct wire_kept_volume *kept = entry->msg;
+
+		if (jaco_str_eq(kept->engine_name, path))
+			return kept->node;
+	}
+	return counter ? counter->home : NULL;
+}
+
+/* Nodes do not list directories, so these rows come from the services that mount them. */
+static void volume_add_directories(struct volume_rows *rows, const char *deployment,
+				   const struct wire_service *service)
+{
+	const char *prefix =
+		jaco_arena_printf(rows->arena, "/replica/%s/%s/", deployment, service->name);
+
+	for (size_t i = 0; !service->job && i < service->directories.n; i++) {
+		struct wire_volume_row row = {.volume = service->directories.v[i],
+					      .deployment = deployment};
+		const struct jaco_view_entry *entry;
+
+		JACO_VIEW_FOREACH(rows->view, prefix, entry) {
+			const struct wire_replica *replica = entry->msg;
+
+			if (replica->generations.n == 0)
+				continue;
+			row.node = replica->generations.v[replica->generations.n - 1].host;
+			volume_add_directory(rows, row);
+		}
+		if (row.node)
+			continue;
+		row.node = volume_find_home(rows, deployment, service->name, row.volume);
+		if (row.node)
+			volume_add_directory(rows, row);
+	}
+}
+
+struct wire_volume_row *jaco_report_directories(const struct jaco_view *view,
+						const char *deployment, struct jaco_arena *arena,
+						size_t *out_n)
+{
+	struct volume_rows rows = {.view = view, .arena = arena};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+
+		for (size_t i = 0; i < record->services.n; i++)
+			if (!deployment || jaco_str_eq(record->name, deployment))
+				volume_add_directories(&rows, record->name, &record->services.v[i]);
+	}
+	*out_n = rows.n;
+	return rows.v;
+}
+
 struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const char *deployment,
 					    struct jaco_arena *arena, size_t *out_n)
 {
-	struct wire_volume_row *rows = NULL;
+	struct wire_volume_row *rows = jaco_report_directories(view, deployment, arena, out_n);
 	const struct jaco_view_entry *entry;
 
-	*out_n = 0;
 	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
 		const struct wire_obs_volumes *seen = entry->msg;
 		const char *node = entry->key + strlen("/obs/node/");

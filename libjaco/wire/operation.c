@@ -17,7 +17,8 @@ bool jaco_operation_is_pending(const struct wire_operation *operation)
 
 bool jaco_operation_is_directory(const struct wire_operation *operation)
 {
-	return operation->volumes.n > 0 && operation->volumes.v[0].from[0] == '/';
+	return operation->source != JACO_SOURCE_NODE && operation->volumes.n > 0 &&
+	       operation->volumes.v[0].from[0] == '/';
 }
 
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host)
@@ -34,7 +35,7 @@ const char *jaco_operation_previous(const struct wire_operation *operation,
 				    const struct wire_operation_volume *volume,
 				    struct jaco_arena *arena)
 {
-	return jaco_operation_is_directory(operation)
+	return volume->from[0] == '/'
 		       ? jaco_arena_printf(arena, "%s.before-%" PRIu64 "-%" PRIu64, volume->from,
 					   operation->id, operation->started / 1000)
 		       : volume->from;

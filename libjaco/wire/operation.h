@@ -14,14 +14,15 @@ const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_
 /* Has it neither switched nor failed?  Other operations on its data wait for that. */
 bool jaco_operation_is_pending(const struct wire_operation *operation);
 
-/* Does it replace host directories instead of volumes? */
+/* Does it restore host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
 /* Must the containers on @host that write to its old data be stopped?  That is so for the last
  * copy of a move, and while the directories of a database are exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
-/* The name under which the previous data of @volume is kept after the switch. */
+/* The name under which the previous data of @volume is kept after the switch.  For a directory,
+ * that is the data which the operation's node had at its path. */
 const char *jaco_operation_previous(const struct wire_operation *operation,
 				    const struct wire_operation_volume *volume,
 				    struct jaco_arena *arena);

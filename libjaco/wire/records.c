@@ -9,6 +9,7 @@
 #include "libjaco/model/manifest/mounts.h"
 
 #define NANO_PER_MILLI 1000000
+#define FILES_MAX      256
 #define VOLUMES_MAX    64 /* of one service's record */
 #define DATA_NAME_MAX  255 /* of expected_data.name */
 
@@ -205,6 +206,29 @@ static void set_volumes(struct wire_service *out, const struct jaco_service *ser
 	}
 }
 
+static void records_add_once(struct wire_strs *list, const char *text, size_t max)
+{
+	if (text && list->n < max && !wire_strs_has(list, text))
+		list->v[list->n++] = text;
+}
+
+static void records_set_files(struct wire_service *out, const struct jaco_service *service,
+			      struct jaco_arena *arena)
+{
+	out->directories.v = jaco_arena_alloc_n(arena, service->n_mounts + 1, sizeof(char *));
+	out->files.v = jaco_arena_alloc_n(arena, service->n_mounts + 1, sizeof(char *));
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (mount->is_sent)
+			records_add_once(&out->files, mount->source, FILES_MAX);
+		if (!mount->directory)
+			continue;
+		records_add_once(&out->directories, mount->directory->path, VOLUMES_MAX);
+		records_add_once(&out->files, mount->directory->seed, FILES_MAX);
+	}
+}
+
 static const char *data_name(const struct jaco_mount *mount)
 {
 	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
@@ -339,6 +363,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 	JACO_SET(out, service, max_restarts, to_max_restarts(service));
 	set_volumes(out, service, arena);
 	set_restarts_for(out, manifest, service, arena);
+	records_set_files(out, service, arena);
 	out->constraints.v =
 		jaco_arena_alloc_n(arena, service->n_constraints + 1, sizeof(*out->constraints.v));
 	for (size_t i = 0; i < service->n_constraints; i++)
@@ -467,6 +492,9 @@ static const char *records_image(const struct wire_deployment *deployment, size_
 		if (at < n)
 			return service->image ? service->image : "";
 		at -= n;
+		if (at < service->files.n)
+			return service->files.v[at];
+		at -= service->files.n;
 	}
 	return NULL;
 }

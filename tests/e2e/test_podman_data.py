@@ -13,7 +13,8 @@ from lab import Host, wait_for, write_manifest
 from trees import describe, plant, write
 
 COMPOSE = """services:
-  db: {image: "jaco/test:1", stop_signal: KILL, volumes: ["data:/data"]}
+  db: {image: "jaco/test:1", stop_signal: KILL,
+       volumes: ["data:/data", "./own:/own", "./site:/site:ro", "./geo:/geo:ro"]}
 volumes: {data: {}}
 """
 
@@ -46,9 +47,17 @@ def cluster(monkeypatch):
             yield c
 
 
-def test_file_attributes_survive_moves_between_docker_and_podman(cluster):
-    cluster.n1.apply(write_manifest(cluster.n1, "shop", COMPOSE,
-                                    "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"))
+def test_file_attributes_survive_moves_between_docker_and_podman(cluster, monkeypatch):
+    overlay = write_manifest(cluster.n1, "shop", COMPOSE,
+                             "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
+    project = os.path.dirname(overlay)
+    monkeypatch.setenv("XDG_CACHE_HOME", cluster.n1.dir)
+    os.mkdir(project + "/site")
+    for name in "site/large", "geo":
+        write("%s/%s" % (project, name), bytes(200000))
+    cluster.n2.apply(overlay)
+    write(project + "/site/new", b"new")
+    assert "site: sent 2 files" in cluster.n2.apply(overlay)    # Podman takes no image without its lower layers
     home, path = cluster.mounted("shop-db-0", "/data")
     plant(path)
     write(path + "/big", os.urandom(20 << 20))
@@ -57,6 +66,8 @@ def test_file_attributes_survive_moves_between_docker_and_podman(cluster):
         cluster.n1.do("volume", "move", "shop/data", target.name)
         host, path = cluster.mounted("shop-db-0", "/data")
         assert host is target and describe(path) == original
+        assert sorted(os.listdir(cluster.mounted("shop-db-0", "/site")[1])) == ["large", "new"]
+        assert os.path.getsize(cluster.mounted("shop-db-0", "/geo")[1]) == 200000
     cluster.n1.delete("shop")
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Files beside a manifest: which ones jaco sends along as copies, and which stay on their node."""
 import json
+import os
 import subprocess
 
 from lab_manifest import jaco, run, work    # noqa: F401
@@ -18,10 +19,7 @@ def test_only_small_readable_files_are_inlined(work):
         (work / "many" / str(n)).write_text("")
     assert kept("./small:/a:ro") == (True, "")
     assert kept("{type: bind, source: ./small, target: /a, read_only: true}") == (True, "")
-    for volumes, remedy in (("./large:/a:ro", "copy the file"), ("./many:/a:ro", "named"),
-                            ("./nowhere.conf:/a:ro", "copy the file")):
-        is_sent, said = kept(volumes)
-        assert not is_sent and remedy in said, (volumes, said)
+    assert kept("./large:/a:ro") == kept("./many:/a:ro") == (False, "")    # they are sent as images
     (work / "many" / "0").unlink()
     assert kept("./many:/a:ro") == (True, "")
     # another mount inside hides what is there
@@ -31,6 +29,43 @@ def test_only_small_readable_files_are_inlined(work):
     assert kept("./small:/a:ro")[0] is False
     (work / "many" / "0").symlink_to("/etc/passwd")
     assert kept("./many:/a:ro")[0] is False
+
+
+def validate(work, volumes, overlay="deployment: shop\n"):
+    (work / "jaco.yaml").write_text(overlay)
+    (work / "compose.yaml").write_text("services: {web: {image: x, volumes: [%s]}}\n" % volumes)
+    return jaco(work, "validate", "-v")
+
+
+def test_source_that_cannot_be_sent_is_explained(work):
+    for name in "empty", "pipes":
+        (work / name).mkdir()
+    os.mkfifo(work / "pipes" / "log")
+    for name, why in ("nowhere.conf", "it is missing here"), ("empty", "it has no files"), ("pipes", "log is a socket"):
+        r = validate(work, "./%s:/a:ro" % name)
+        assert r.returncode == 0 and "it is not sent, because" in r.stderr and why in r.stderr, r
+
+
+def test_directory_over_the_limit_is_an_error_unless_the_service_is_pinned(work):
+    (work / "media").mkdir()
+    with open(work / "media" / "film", "wb") as f:
+        f.truncate(1 << 30)
+        assert validate(work, "./media:/a:ro").stderr == ""
+        f.truncate((1 << 30) + 1)
+    r = validate(work, "./media:/a:ro")
+    assert r.returncode and "media is larger than the limit of 1 GB" in r.stderr, r
+    r = validate(work, "./media:/a:ro", "deployment: a\nservices: [{name: web, placement: hosts, hosts: [n1]}]\n")
+    assert r.returncode == 0 and "on the node where the replica runs" in r.stderr, r
+
+
+def test_writable_directory_causes_a_warning_only_if_git_tracks_none_of_its_files(work):
+    (work / "data").mkdir()
+    (work / "data" / ".gitkeep").write_text("")
+    assert validate(work, "./data:/a, ./missing:/b").stderr == ""
+    (work / "data" / "index.html").write_text("a")
+    assert "the files in ./data are not sent" in validate(work, "./data:/a").stderr
+    subprocess.run("git init -q && git add data", shell=True, cwd=work, check=True)
+    assert validate(work, "./data:/a").stderr == ""
 
 
 def test_text_files_are_inlined_even_for_writable_mounts(work):
@@ -54,8 +89,6 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     as_file = "if the container only reads the file, add :ro"
     for volumes, more, remedy in (
             ("./app.db:/app.db", "", as_file), ("./log:/log", "", as_file),
-            ("./conf.d:/etc/conf.d", "", "use a named volume for data; if the container only reads the files, add :ro"),
-            ("./conf.d:/var/lib/postgresql/data", "", "a named volume or placement: hosts keeps the data"),
             ("'data:/data', './nginx.conf:/data/redis.conf'", "", as_file),
             ("./nginx.conf:/run/a", ", tmpfs: '/run:size=1m'", as_file),
             ("./nginx.conf:/a", ", read_only: true", as_file)):
@@ -73,9 +106,10 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     assert n == 3 and "on the node" in said and "loses its changes" not in said, said
     # nor from the rest of the document, which has a bound
     (work / "big").write_text("a" * 400000)
-    for target in "/a", "/docker-entrypoint-initdb.d/a.sql":
-        n, said = config("./long:" + target, ", configs: [big]}}\nconfigs: {big: {file: ./big")
-        assert n == 1 and "on the node where the replica runs; copy the file" in said, said
+    big = ", configs: [big]}}\nconfigs: {big: {file: ./big"
+    n, said = config("./long:/a", big)
+    assert n == 1 and "on the node where the replica runs; copy the file" in said, said
+    assert config("./long:/docker-entrypoint-initdb.d/a.sql", big) == (1, "")    # it is sent as an image
 
 
 def test_path_written_by_another_service_is_not_inlined(work):
@@ -90,12 +124,14 @@ def test_path_written_by_another_service_is_not_inlined(work):
     assert "content:" in jaco(work, "config").stdout
 
 
-def test_shared_host_directory_causes_a_warning(work):
-    (work / "compose.yaml").write_text("services:\n  web: {image: x, volumes: ['./media:/media', './own:/own']}\n"
-                                       "  worker: {image: x, volumes: ['./media:/media']}\n")
-    said = jaco(work, "validate", "-v").stderr.splitlines()
-    assert len(said) == 2 and "web and worker share it; a named volume" in said[0], said
-    assert "own on the node where the replica runs; a named volume" in said[1], said
+def test_outermost_writable_directories_get_unique_names(work):
+    (work / "compose.yaml").write_text(
+        "services:\n  web: {image: x, volumes: ['./Media/new:/new', './data:/a', '../up:/b', './db/data:/c']}\n"
+        "  worker: {image: x, volumes: ['./Media:/media', 'data:/data']}\nvolumes: {data: }\n")
+    listed = json.loads(jaco(work, "config", "-o", "json").stdout)["x-jaco-directories"]
+    assert {name: one["source"] for name, one in listed.items()} == {
+        "media": "./Media", "data-2": "./data", "up": "../up", "db-data": "./db/data"}
+    assert listed["up"]["path"] == str(work.parent / "up")
 
 
 def test_files_are_inlined_with_volumes_from(work):

@@ -79,7 +79,7 @@ def test_relative_sources_are_those_of_compose_wherever_one_stands(work):
         assert all(path in out for path in wanted), (argv, out)
     assert "%s/e:/e" % work in config(work, "-f", "-", stdin="services: {web: {image: x, volumes: ['./e:/e']}}")
     r = jaco(work, "validate")
-    assert r.returncode == 0 and "compose.yaml:1:38: services.web.volumes: the relative source is" in r.stderr
+    assert r.returncode == 0 and "compose.yaml:1:60: services.web.volumes: the source is" in r.stderr
 
 
 def test_the_resolved_document_as_json(work):

@@ -33,6 +33,24 @@ static bool ability_uses_hold(const struct jaco_manifest *manifest)
 	return false;
 }
 
+static bool ability_uses_directories(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_directories; i++)
+		if (manifest->directories[i].seed)
+			return true;
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+		const struct jaco_backup *backup = service->backup;
+
+		if (backup && backup->path && (backup->is_relative || backup->is_still))
+			return true;
+		for (size_t k = 0; k < service->n_mounts; k++)
+			if (service->mounts[k].is_sent)
+				return true;
+	}
+	return false;
+}
+
 /* For abilities that are checked per request or through jaco_key_row.since. */
 static bool ability_checked_elsewhere(const struct jaco_manifest *manifest)
 {
@@ -69,6 +87,7 @@ static const struct {
 	{ability_checked_elsewhere, "certificates"},
 	{ability_checked_elsewhere, ABILITY_ANONYMOUS},
 	{ability_checked_elsewhere, "forward_auth"},
+	{ability_uses_directories, ABILITY_DIRECTORIES},
 };
 
 uint32_t ability_count(void)

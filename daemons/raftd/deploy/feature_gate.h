@@ -21,6 +21,7 @@
 #define ABILITY_RERUN         "running migrations again"
 #define ABILITY_NETWORKS      "shared networks"
 #define ABILITY_ANONYMOUS     "importing anonymous volumes"
+#define ABILITY_DIRECTORIES   "sending and moving directories"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

@@ -36,18 +36,21 @@ static void move_ask(const struct move *move, const char *question)
 
 /* --- volumes that move together --- */
 
-static bool move_is_named_volume(const struct jaco_mount *mount)
+/* The name of the volume or directory that moves with @mount; NULL if there is none. */
+static const char *move_data_name(const struct jaco_mount *mount)
 {
-	return mount->type == JACO_MOUNT_VOLUME && mount->source;
+	if (mount->directory)
+		return mount->directory->name;
+	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
 }
 
 static bool move_is_user(const struct move *move, const struct jaco_service *service,
 			 bool must_write)
 {
 	for (size_t i = 0; i < service->n_mounts; i++)
-		if (move_is_named_volume(&service->mounts[i]) &&
+		if (move_data_name(&service->mounts[i]) &&
 		    !(must_write && service->mounts[i].read_only) &&
-		    wire_strs_has(&move->together, service->mounts[i].source))
+		    wire_strs_has(&move->together, move_data_name(&service->mounts[i])))
 			return true;
 	return false;
 }
@@ -56,8 +59,8 @@ static void move_add_volumes(const struct move *move, struct wire_strs *list,
 			     const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->n_mounts; i++)
-		if (move_is_named_volume(&service->mounts[i]))
-			move_add(move->arena, list, service->mounts[i].source);
+		if (move_data_name(&service->mounts[i]))
+			move_add(move->arena, list, move_data_name(&service->mounts[i]));
 }
 
 /* A service moves with all its volumes, and so does every service that shares one of them. */
@@ -152,7 +155,7 @@ static const char *move_find_local_data(const struct move *move, const struct ja
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
 
-		if (mount->type == JACO_MOUNT_BIND && !mount->read_only)
+		if (mount->type == JACO_MOUNT_BIND && !mount->read_only && !mount->directory)
 			return jaco_arena_printf(move->arena, "%.200s of %s", mount->source,
 						 move->asked->from_node);
 		if (mount->type == JACO_MOUNT_VOLUME && !mount->source)
@@ -237,7 +240,8 @@ static void move_ask_about_deployment(const struct move *move, const struct wire
 		const struct wire_service *service = &other->services.v[i];
 		struct wire_strs hosts;
 
-		if (!wire_strs_has(&service->volumes, engine_name))
+		if (!wire_strs_has(&service->volumes, engine_name) &&
+		    !wire_strs_has(&service->directories, engine_name))
 			continue;
 		hosts = move_list_hosts(move, other->name, service->name);
 		if (hosts.n == 0 || wire_strs_has(&hosts, from))
@@ -272,11 +276,51 @@ static int move_ask_about_others(const struct move *move, const struct jaco_volu
 	return rc;
 }
 
+/* The copy takes the place of the directory that the new node has at that path. */
+static int move_check_directory_users(const struct move *move, const struct wire_deployment *other,
+				      const char *path, struct jaco_err *err)
+{
+	for (size_t i = 0; i < other->services.n; i++) {
+		const struct wire_service *service = &other->services.v[i];
+		struct wire_strs hosts;
+
+		if (service->job || !wire_strs_has(&service->directories, path))
+			continue;
+		hosts = move_list_hosts(move, other->name, service->name);
+		if (wire_strs_has(&hosts, move->asked->node))
+			return jaco_err_set(err, JACO_CONFLICT, "%s/%s has its own %s on %s",
+					    other->name, service->name, path, move->asked->node);
+	}
+	return 0;
+}
+
+static int move_check_directory(const struct move *move, const struct jaco_directory *directory,
+				struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment other;
+	int rc;
+
+	while ((rc = store_next(&move->raftd->node.store, "/deployment/", key,
+				&wire_deployment_desc, move->arena, &other, NULL, err)) > 0) {
+		if (jaco_str_eq(other.name, move->deployment->name))
+			continue;
+		if (move_check_directory_users(move, &other, directory->path, err) < 0)
+			return -(int)err->code;
+		move_ask_about_deployment(move, &other, directory->path);
+	}
+	move_add(move->arena, &move->out->volumes, directory->name);
+	return rc;
+}
+
 static int move_check_volume(const struct move *move, const char *name, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = move->manifest;
 	const struct jaco_volume *volume = jaco_manifest_volume(manifest, name);
+	const struct jaco_directory *directory = jaco_manifest_directory(manifest, name);
 
+	if (directory)
+		return move_check_directory(move, directory, err);
 	if (!volume)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s",
 				    move->deployment->name, name);

@@ -40,7 +40,8 @@ static bool operation_overlaps(const struct wire_operation *a, const struct wire
 {
 	for (size_t i = 0; i < a->volumes.n; i++)
 		for (size_t k = 0; k < b->volumes.n; k++)
-			if (jaco_str_eq(a->volumes.v[i].name, b->volumes.v[k].name))
+			if (jaco_str_eq(a->volumes.v[i].name, b->volumes.v[k].name) ||
+			    jaco_str_eq(a->volumes.v[i].from, b->volumes.v[k].from))
 				return true;
 	return false;
 }
@@ -241,6 +242,9 @@ static int operation_switch_directories(struct draft *txn, const struct wire_dep
 			       &(struct wire_strs){.v = paths, .n = operation->volumes.n},
 			       operation->node, err) < 0)
 		return -(int)err->code;
+	if (!operation->from_node && volume_rehome(txn, deployment->name, paths,
+						   operation->volumes.n, operation->node, err) < 0)
+		return -(int)err->code;
 	for (size_t i = 0; !operation->from_node && i < operation->services.n; i++)
 		if (operation_rehome(txn, deployment, operation, operation->services.v[i], err) < 0)
 			return -(int)err->code;
@@ -271,7 +275,9 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 		jaco_arena_alloc_n(call->arena, operation->volumes.n + 1, sizeof(*pairs));
 	struct volume_switch change = {
 		.deployment = deployment->name,
-		.volumes = {.v = pairs, .n = operation->volumes.n},
+		.volumes = {.v = pairs},
+		.directories.v = jaco_arena_alloc_n(call->arena, operation->volumes.n + 1,
+						    sizeof(*change.directories.v)),
 		.node = operation_is_per_node(deployment, operation) ? NULL : operation->node,
 		.who = call->identity,
 		.why = operation->kind == JACO_OPERATION_MOVE ? "volume move" : "backup restore"};
@@ -282,11 +288,15 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 		const struct wire_operation_volume *one = &operation->volumes.v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, one->name);
 
+		if (one->from[0] == '/' && jaco_manifest_directory(manifest, one->from)) {
+			change.directories.v[change.directories.n++] = one->from;
+			continue;
+		}
 		if (!volume || !jaco_str_eq(volume->engine_name, one->from))
 			return jaco_err_set(err, JACO_CONFLICT,
 					    "volume %s was replaced or removed in the meantime",
 					    one->name);
-		pairs[i] = (struct wire_pair){one->name, one->to};
+		pairs[change.volumes.n++] = (struct wire_pair){one->name, one->to};
 	}
 	if (operation->kind == JACO_OPERATION_MOVE &&
 	    move_recheck(txn->raftd, call->arena, operation, deployment, manifest, err) < 0)

@@ -6,6 +6,7 @@
 
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/move.h"
 #include "daemons/raftd/deploy/storage.h"
 #include "daemons/raftd/request/deployment.h"
@@ -78,8 +79,8 @@ static int draft_add_volume(const struct operation_draft *draft, const char *nam
 }
 
 /* The new directory is next to the old one, so that a rename can exchange them. */
-static int draft_add_directory(const struct operation_draft *draft, const char *path,
-			       struct jaco_err *err)
+static int draft_add_directory(const struct operation_draft *draft, const char *name,
+			       const char *path, struct jaco_err *err)
 {
 	const char *base = strrchr(path, '/');
 	const struct wire_operation *out = draft->out;
@@ -91,11 +92,12 @@ static int draft_add_directory(const struct operation_draft *draft, const char *
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s does not cover directory %s",
 				    draft->call->identity, path);
-	return draft_add(
-		draft, path, path,
-		jaco_arena_printf(draft->call->arena, "%.*s/.%s.restore-%" PRIu64 "-%" PRIu64,
-				  (int)(base - path), path, base + 1, out->id, out->started / 1000),
-		err);
+	return draft_add(draft, name, path,
+			 jaco_arena_printf(draft->call->arena, "%.*s/.%s.%s-%" PRIu64 "-%" PRIu64,
+					   (int)(base - path), path, base + 1,
+					   jaco_enum_word(&jaco_operation_kind_enum, out->kind),
+					   out->id, out->started / 1000),
+			 err);
 }
 
 /* Another service that has its own data in @volume: it mounts it, or backs it up.  NULL: none. */
@@ -157,7 +159,7 @@ static int draft_add_database(const struct operation_draft *draft, const struct 
 
 		if (jaco_mounts_role(service, mount) == JACO_MOUNTS_DATA)
 			rc = mount->type == JACO_MOUNT_BIND
-				     ? draft_add_directory(draft, mount->source, err)
+				     ? draft_add_directory(draft, mount->source, mount->source, err)
 				     : draft_add_volume(draft, mount->source, err);
 	}
 	draft_ask_about_shared(draft, service);
@@ -214,7 +216,7 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 		backup->kind == JACO_BACKUP_DUMP ? JACO_SOURCE_DUMP : JACO_SOURCE_FILES;
 	if (backup->kind == JACO_BACKUP_DUMP)
 		return draft_add_database(draft, backup, err);
-	return backup->path ? draft_add_directory(draft, backup->path, err)
+	return backup->path ? draft_add_directory(draft, backup->path, backup->path, err)
 			    : draft_add_volume(draft, backup->part, err);
 }
 
@@ -227,6 +229,21 @@ static int draft_check_node(const struct operation_draft *draft, const char *hos
 			   arena, &node, NULL, err);
 
 	return rc ? rc : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
+}
+
+static int draft_move_directories(const struct operation_draft *draft,
+				  const struct wire_strs *names, struct jaco_err *err)
+{
+	for (size_t i = 0; i < names->n; i++) {
+		const struct jaco_directory *one =
+			jaco_manifest_directory(draft->manifest, names->v[i]);
+
+		if (one && (ability_check_request(draft->raftd, draft->call->arena,
+						  ABILITY_DIRECTORIES, err) < 0 ||
+			    draft_add_directory(draft, one->name, one->path, err) < 0))
+			return -(int)err->code;
+	}
+	return 0;
 }
 
 static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
@@ -246,23 +263,30 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 		return -(int)err->code;
 	*draft->questions = plan.questions;
 	for (size_t i = 0; i < plan.volumes.n; i++)
-		if (draft_add_volume(draft, plan.volumes.v[i], err) < 0)
+		if (!jaco_manifest_directory(draft->manifest, plan.volumes.v[i]) &&
+		    draft_add_volume(draft, plan.volumes.v[i], err) < 0)
 			return -(int)err->code;
 	for (size_t i = 0; draft->call->scope && i < out->volumes.n; i++)
 		if (!jaco_str_starts(out->volumes.v[i].from, own))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "the token of %s does not cover volume %s",
 					    draft->call->identity, out->volumes.v[i].from);
+	if (draft_move_directories(draft, &plan.volumes, err) < 0)
+		return -(int)err->code;
 	return draft_check_node(draft, req->from_node, err);
 }
 
 static bool draft_is_mounted_by(const struct wire_operation *operation,
 				const struct jaco_service *service)
 {
-	for (size_t i = 0; service && i < service->n_mounts; i++)
-		if (service->mounts[i].source && service->mounts[i].type != JACO_MOUNT_IMAGE &&
-		    draft_has(operation, service->mounts[i].source))
+	for (size_t i = 0; service && i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if ((mount->source && mount->type != JACO_MOUNT_IMAGE &&
+		     draft_has(operation, mount->source)) ||
+		    (mount->directory && draft_has(operation, mount->directory->name)))
 			return true;
+	}
 	return false;
 }
 
@@ -275,7 +299,8 @@ static bool draft_is_used_by(const struct operation_draft *draft,
 	if (!backup)
 		return draft_is_mounted_by(draft->out, service);
 	if (backup->kind == JACO_BACKUP_VOLUME)
-		return draft_has(draft->out, backup->path ? backup->path : backup->part);
+		return draft_has(draft->out, backup->path ? backup->path : backup->part) ||
+		       draft_is_mounted_by(draft->out, service);
 	return backup->kind == JACO_BACKUP_DUMP &&
 	       draft_is_mounted_by(draft->out,
 				   jaco_manifest_service(draft->manifest, backup->service));

@@ -298,6 +298,24 @@ int volume_put(struct draft *txn, const struct wire_deployment *now,
 	return expected_accept(txn, now, &(struct wire_strs){.v = names, .n = volumes->n}, err);
 }
 
+int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
+		  const char *node, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, JACO_DIRECTORY_MARK);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	uint64_t stored;
+	int rc;
+
+	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
+				txn->arena, &kept, &stored, err)) > 0) {
+		kept.node = node;
+		if (jaco_str_is_in(kept.engine_name, paths, n))
+			draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+	}
+	return rc;
+}
+
 int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, KEY, deployment, "");

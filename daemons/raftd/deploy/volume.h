@@ -18,6 +18,7 @@
 struct volume_switch {
 	const char *deployment;
 	struct wire_dict volumes; /* name in the compose file -> name in the engine */
+	struct wire_strs directories; /* paths that were moved to @node */
 	const char *node;         /* has them, and their services move there; NULL: they stay */
 	const char *who;          /* identity, for the history and the audit log */
 	const char *why;          /* message of the new revision, such as "backup restore" */
@@ -82,6 +83,11 @@ bool volume_is_replaced(const struct jaco_manifest *manifest);
 int volume_put(struct draft *txn, const struct wire_deployment *now,
 	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
 	       const char *node, struct jaco_err *err);
+
+/* The directories @paths were restored on @node, so earlier moves of them no longer count.
+ * Errors: INTERNAL. */
+int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
+		  const char *node, struct jaco_err *err);
 
 /* For a new deployment, which may count its revisions from 1 again: clear the revisions in the
  * records that an earlier one left.  Call this before volume_put().  Errors: INTERNAL. */

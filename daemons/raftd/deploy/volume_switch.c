@@ -6,6 +6,7 @@
  * not fail because of a route or a node that has nothing to do with the data. */
 #include "daemons/raftd/deploy/volume.h"
 
+#include "daemons/raftd/deploy/expected.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
@@ -83,6 +84,39 @@ static bool switch_is_same_list(const struct wire_strs *a, const struct wire_str
 	return a->n == b->n;
 }
 
+static bool switch_moves_directory(const struct switching *sw, const struct wire_service *service)
+{
+	for (size_t i = 0; i < service->directories.n; i++)
+		if (wire_strs_has(&sw->change->directories, service->directories.v[i]))
+			return true;
+	return false;
+}
+
+static int switch_put_directories(const struct switching *sw, struct jaco_err *err)
+{
+	const struct volume_switch *change = sw->change;
+	const char *name = sw->deployment.name;
+
+	if (change->directories.n == 0)
+		return 0;
+	for (size_t i = 0; i < change->directories.n; i++) {
+		const struct jaco_directory *one =
+			jaco_manifest_directory(sw->manifest, change->directories.v[i]);
+
+		draft_put(sw->txn,
+			  jaco_arena_printf(sw->txn->arena, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
+					    name, one->name),
+			  &wire_kept_volume_desc,
+			  &(struct wire_kept_volume){.deployment = name,
+						     .volume = one->name,
+						     .engine_name = one->path,
+						     .node = change->node,
+						     .revision = sw->deployment.revision});
+	}
+	return expected_accept_on(sw->txn, &sw->deployment, &change->directories, change->node,
+				  err);
+}
+
 /* Only services with other volumes get another spec, so no other container is replaced. */
 static void switch_update_services(struct switching *sw)
 {
@@ -105,6 +139,8 @@ static void switch_update_services(struct switching *sw)
 			service->volumes = now->volumes;
 			service->spec_hash = now->spec_hash;
 		}
+		if (!service->job && switch_moves_directory(sw, service))
+			service->restart_nonce++; /* its spec stays the same */
 		if (has_specs)
 			rerun_list_hash(sw->manifest, service, &sw->revision.specs, arena);
 	}
@@ -169,12 +205,13 @@ int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_
 	is_common = ability_is_common(txn->raftd, txn->arena, ABILITY_VOLUMES, err);
 	if (is_common < 0)
 		return is_common;
-	if (change->volumes.n > 0) {
+	if (change->volumes.n + change->directories.n > 0) {
 		switch_update_services(&sw);
 		switch_write(&sw, is_common);
 		switch_audit(&sw);
 	}
-	if (volume_put(txn, &sw.deployment, sw.manifest, &change->volumes, change->node, err) < 0)
+	if (volume_put(txn, &sw.deployment, sw.manifest, &change->volumes, change->node, err) < 0 ||
+	    switch_put_directories(&sw, err) < 0)
 		return -(int)err->code;
 	if (out_revision)
 		*out_revision = sw.deployment.revision;

@@ -6,8 +6,12 @@
  *                           w - passes while the writers run, until little is left to copy
  *                           l - the last pass, after the writers have stopped
  *   jaco-copy receive DIR   applies the records on stdin, and reports its progress on stdout
+ *   jaco-copy seed DIR      gives a directory its first files, see place.h
+ *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
+ *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
  *
- * DIR has one subdirectory per volume.  Both exit when stdin ends.  The program may use no library
+ * The last three print "placed" when they have finished.
+ * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
  * but the C library, which is all that its container has. */
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,6 +19,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/place.h"
 #include "daemons/runtimed/copy/receive.h"
 #include "daemons/runtimed/copy/send.h"
 #include "libjaco/base/str.h"
@@ -65,23 +70,59 @@ static int main_send(int base, struct jaco_err *err)
 	return rc;
 }
 
-static int main_run(const char *role, const char *path, struct jaco_err *err)
+static int main_place(int base, bool is_discarded, char **names, size_t n, struct jaco_err *err)
 {
-	jaco_auto(names_fd) int base = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	for (size_t i = 0; i < n; i++, names += 3) {
+		jaco_auto(names_fd) int parent = -1;
+		char number[24];
 
-	if (base < 0)
-		return jaco_err_errno(err, "cannot open %s", path);
-	return jaco_str_eq(role, "send") ? main_send(base, err)
-					 : receive_all(base, STDIN_FILENO, STDOUT_FILENO, err);
+		(void)jaco_str_format(number, sizeof(number), "%zu", i);
+		parent = openat(base, number, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		if (parent < 0)
+			return jaco_err_errno(err, "cannot open the parent of %.200s", names[0]);
+		if ((is_discarded ? receive_remove(parent, names[1], err)
+				  : place_exchange(parent, names[0], names[1], names[2], err)) < 0)
+			return -(int)err->code;
+	}
+	return 0;
+}
+
+static int main_report(int rc, struct jaco_err *err)
+{
+	char ignored;
+
+	if (rc < 0)
+		return rc;
+	if (dprintf(STDOUT_FILENO, "placed\n") < 0 || read(STDIN_FILENO, &ignored, 1) < 0)
+		return jaco_err_errno(err, "cannot report the result");
+	return 0;
+}
+
+static int main_run(char **args, size_t n, struct jaco_err *err)
+{
+	jaco_auto(names_fd) int base = n < 2 ? -1 : open(args[1], O_PATH | O_DIRECTORY | O_CLOEXEC);
+	const char *role = n < 2 ? "" : args[0];
+	bool is_discarded = jaco_str_eq(role, "discard");
+
+	if (n >= 2 && base < 0)
+		return jaco_err_errno(err, "cannot open %s", args[1]);
+	if (n == 2 && jaco_str_eq(role, "send"))
+		return main_send(base, err);
+	if (n == 2 && jaco_str_eq(role, "receive"))
+		return receive_all(base, STDIN_FILENO, STDOUT_FILENO, err);
+	if (n == 2 && jaco_str_eq(role, "seed"))
+		return main_report(place_seed(base, err), err);
+	if (n % 3 == 2 && (is_discarded || jaco_str_eq(role, "place")))
+		return main_report(main_place(base, is_discarded, args + 2, n / 3, err), err);
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "usage: jaco-copy send|receive|seed|place|discard DIR ...");
 }
 
 int main(int argc, char **argv)
 {
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (argc != 3 || !(jaco_str_eq(argv[1], "send") || jaco_str_eq(argv[1], "receive")))
-		jaco_err_set(&err, JACO_VALIDATION_FAILED, "usage: jaco-copy send|receive DIR");
-	else if (main_run(argv[1], argv[2], &err) >= 0)
+	if (main_run(argv + 1, argc > 0 ? (size_t)argc - 1 : 0, &err) >= 0)
 		return 0;
 	(void)fprintf(stderr, "%s\n", err.text);
 	return jaco_code_exit(err.code);

@@ -65,9 +65,7 @@ static int receive_open(const struct receiver *receiver, const char *path, struc
 
 /* --- names --- */
 
-static int receive_remove(int dir, const char *name, struct jaco_err *err);
-
-static int receive_empty_directory(int parent, const char *name, struct jaco_err *err)
+int receive_empty_directory(int parent, const char *name, struct jaco_err *err)
 {
 	jaco_auto(names_fd) int dir =
 		openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -83,7 +81,7 @@ static int receive_empty_directory(int parent, const char *name, struct jaco_err
 	return 0;
 }
 
-static int receive_remove(int dir, const char *name, struct jaco_err *err)
+int receive_remove(int dir, const char *name, struct jaco_err *err)
 {
 	if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
 		return 0;

@@ -16,11 +16,14 @@
 const char *plan_step_name(enum plan_step step)
 {
 	static const char *const names[] = {
-		[PLAN_NOTHING] = "nothing", [PLAN_LEASE] = "lease",   [PLAN_NETWORKS] = "networks",
-		[PLAN_LOOK] = "look",       [PLAN_PULL] = "pull",     [PLAN_CREATE] = "create",
-		[PLAN_START] = "start",     [PLAN_JOIN] = "join",     [PLAN_RESTART] = "restart",
-		[PLAN_STOP] = "stop",       [PLAN_DELETE] = "delete", [PLAN_FORGET] = "forget",
-		[PLAN_RELOAD] = "reload",   [PLAN_FIND_DATA] = "find data",
+		[PLAN_NOTHING] = "nothing",   [PLAN_LEASE] = "lease",
+		[PLAN_NETWORKS] = "networks", [PLAN_LOOK] = "look",
+		[PLAN_PULL] = "pull",         [PLAN_CREATE] = "create",
+		[PLAN_START] = "start",       [PLAN_JOIN] = "join",
+		[PLAN_RESTART] = "restart",   [PLAN_STOP] = "stop",
+		[PLAN_DELETE] = "delete",     [PLAN_FORGET] = "forget",
+		[PLAN_RELOAD] = "reload",     [PLAN_FIND_DATA] = "find data",
+		[PLAN_UNPACK] = "unpack",
 	};
 
 	JACO_ASSERT(step < PLAN_STEP_END);
@@ -331,6 +334,22 @@ static void plan_create(const struct plan_facts *f, struct plan_decision *d,
 			   "waits for the certificate of %s", f->missing_certificate);
 }
 
+/* Like a pull, this does not count against the timeout of a rollout. */
+static void plan_files(const struct plan_facts *f, struct plan_decision *d)
+{
+	bool has_failed = f->files_error && !f->files_progress;
+
+	plan_set(d, PLAN_UNPACK, has_failed ? JACO_REPLICA_PENDING : JACO_REPLICA_PULLING);
+	d->reason.retry_ms = f->files_retry_ms;
+	if (has_failed)
+		replica_reason_set(&d->reason, jaco_code_name(JACO_IMAGE_PULL_FAILED), "%s",
+				   f->files_error);
+	else
+		replica_reason_set(&d->reason, "", "mounted files%s%s",
+				   f->files_progress ? " " : "",
+				   f->files_progress ? f->files_progress : "");
+}
+
 static void plan_image(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
 		       struct plan_decision *d)
 {
@@ -352,7 +371,10 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 		return;
 	}
 	if (f->image == PLAN_IMAGE_PRESENT && !wants_pull) {
-		plan_create(f, d, state);
+		if (f->needs_files)
+			plan_files(f, d);
+		else
+			plan_create(f, d, state);
 		return;
 	}
 	if (f->is_room_made) {

@@ -67,6 +67,10 @@ struct plan_facts {
 	const char *pull_progress;
 	const char *disk_full; /* nothing new fits on the engine's disk */
 
+	bool needs_files; /* files that the client sent for its mounts are not in place yet */
+	const char *files_error, *files_progress;
+	int64_t files_retry_ms; /* monotonic; 0: an event follows */
+
 	uint64_t gate_revision;     /* of the newest subnet record it uses; 0: no gate */
 	uint64_t firewall_revision; /* applied on this node */
 	uint64_t dns_revision;
@@ -98,12 +102,13 @@ struct plan_facts {
 };
 
 enum plan_step {
-	PLAN_NOTHING,  /* wait */
+	PLAN_NOTHING,   /* wait */
 	PLAN_FIND_DATA, /* that is expected */
-	PLAN_LEASE,    /* addresses from ipamd */
-	PLAN_NETWORKS, /* engine networks */
-	PLAN_LOOK,     /* is the image here? */
+	PLAN_LEASE,     /* addresses from ipamd */
+	PLAN_NETWORKS,  /* engine networks */
+	PLAN_LOOK,      /* is the image here? */
 	PLAN_PULL,
+	PLAN_UNPACK, /* the files that the client sent for its mounts */
 	PLAN_CREATE,
 	PLAN_START,
 	PLAN_JOIN,    /* the networks that a running container has lost */

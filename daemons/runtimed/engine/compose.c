@@ -88,7 +88,8 @@ static void compose_report_mounts(struct engine_call *call, const json_t *contai
 		return;
 	json_array_foreach(json_object_get(container, "Mounts"), i, mount)
 	{
-		const char *mounted = json_string_value(json_object_get(mount, "Name"));
+		const char *mounted = json_string_value(
+			json_object_get(mount, *volume == '/' ? "Source" : "Name"));
 
 		if (mounted && (!*volume || jaco_str_eq(volume, mounted)))
 			call->each.user(call->ctx, mounted, name + (*name == '/'));

@@ -230,6 +230,10 @@ void engine_pause(struct engine_call *call, bool on);
 struct engine_call *engine_volume_find(struct engine *engine, const char *name,
 				       engine_done_fn *done, void *ctx);
 
+/* @done gets the volume's directory on the node instead of an id.  Errors: PATH_NOT_FOUND. */
+struct engine_call *engine_volume_path(struct engine *engine, const char *name, engine_id_fn *done,
+				       void *ctx);
+
 /* If the volume's data is not stored on this node, call @each with "nfs" or with the name of the
  * volume plugin, which may store it anywhere.  Errors: PATH_NOT_FOUND. */
 struct engine_call *engine_volume_remote(struct engine *engine, const char *name,

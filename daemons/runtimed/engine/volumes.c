@@ -130,6 +130,32 @@ struct engine_call *engine_volume_find(struct engine *engine, const char *name,
 	return volume_query(engine, name, finish_find, done, ctx);
 }
 
+static void volume_finish_path(struct engine_call *call, const struct jaco_http_reply *reply,
+			       struct jaco_err *err)
+{
+	jaco_auto(json_ref) json_t *root =
+		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
+				     : NULL;
+	const char *path = json_string_value(json_object_get(root, "Mountpoint"));
+
+	if (reply && reply->status == 404)
+		err->code = JACO_PATH_NOT_FOUND;
+	else if (root && !path)
+		jaco_err_set(err, JACO_DOCKER_ERROR, "the engine reports no path of the volume");
+	if (engine_call_end(call))
+		call->done.id(call->ctx, path, err->code ? err : NULL);
+}
+
+struct engine_call *engine_volume_path(struct engine *engine, const char *name, engine_id_fn *done,
+				       void *ctx)
+{
+	struct engine_call *call = engine_call_new(engine, volume_finish_path, ctx);
+
+	call->done.id = done;
+	engine_call_get(call, "/volumes/", name, "", ENGINE_SLOW_MS);
+	return call;
+}
+
 struct engine_call *engine_volume_remote(struct engine *engine, const char *name,
 					 void (*each)(void *ctx, const char *remote),
 					 engine_done_fn *done, void *ctx)

@@ -39,7 +39,7 @@ struct image *content_next_needed(const struct slot *slot)
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		struct image *image;
 
-		if (service->mounts[i].type != JACO_MOUNT_IMAGE)
+		if (service->mounts[i].type != JACO_MOUNT_IMAGE || service->mounts[i].is_sent)
 			continue;
 		image = content_get_image(slot, service->mounts[i].source);
 		if (image->presence != PLAN_IMAGE_PRESENT)

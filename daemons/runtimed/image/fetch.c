@@ -17,6 +17,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/imageref.h"
 
 #define LIST_MS         10000
 #define QUICK_LIST_MS   2000       /* replaces LIST_MS if a usable image is present */
@@ -471,6 +472,8 @@ struct image_fetch *image_fetch(struct runtimed *rt, const struct image_fetch_sp
 	jaco_str_copy(fetch->image, sizeof(fetch->image), spec->image);
 	jaco_str_copy(fetch->platform, sizeof(fetch->platform),
 		      *spec->platform ? spec->platform : engine_info(rt->engine)->platform);
+	if (jaco_imageref_sent(spec->image)) /* files fit every platform */
+		fetch->platform[0] = '\0';
 	fetch->only_built = spec->only_built;
 	fetch->newer_than_ms = (uint64_t)JACO_MAX(spec->newer_than_ms, 0);
 	fetch->on_progress = on_progress;

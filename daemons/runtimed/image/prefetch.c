@@ -2,6 +2,7 @@
 #include "daemons/runtimed/image/prefetch.h"
 
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/image/sent.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -26,6 +27,21 @@ static int prefetch_image(struct runtimed *rt, const struct jaco_service *servic
 	else
 		image_pull(image, service->pull_policy);
 	return 0;
+}
+
+/* Likewise for the files that it mounts. */
+static int prefetch_files(struct runtimed *rt, const struct jaco_service *service,
+			  struct jaco_err *err)
+{
+	struct sent_wait wait;
+
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].is_sent &&
+		    !sent_obtain(rt, service->mounts[i].source, true, &wait))
+			return wait.error && !wait.progress
+				       ? jaco_err_set(err, JACO_IMAGE_NOT_FOUND, "%s", wait.error)
+				       : 0;
+	return 1;
 }
 
 /* The service of @seen if it runs on the old node of @move and uses its volumes, else NULL. */
@@ -60,6 +76,8 @@ int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
 		const struct jaco_service *service = prefetch_find_service(rt, move, entry->msg);
 		int rc = service ? prefetch_image(rt, service, err) : 1;
 
+		if (service && rc > 0)
+			rc = prefetch_files(rt, service, err);
 		if (rc < 0)
 			return jaco_err_wrap(err, "%s could not start on %s", service->name,
 					     move->node);

@@ -16,6 +16,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
+#include "libjaco/model/imageref.h"
 
 #define CREDENTIALS_DEADLINE_MS 3000
 #define LOGIN_MS                5000
@@ -84,7 +85,8 @@ static void image_check_platform(struct image *image)
 	const char *made = image->info.platform;
 
 	image->foreign[0] = '\0';
-	if (!image->platform[0] && !platform_fits(made, runs) && !platform_is_emulated(made))
+	if (!image->platform[0] && !jaco_imageref_sent(image->name) && !platform_fits(made, runs) &&
+	    !platform_is_emulated(made))
 		jaco_str_format(image->foreign, sizeof(image->foreign),
 				"%.120s is built for %.30s, and this node runs %.30s", image->name,
 				made, runs);
@@ -105,7 +107,7 @@ static bool image_is_compare_due(const struct image *image)
 	return image->presence == PLAN_IMAGE_PRESENT && !image->info.is_from_registry &&
 	       image->info.created_ms > 0 && image_is_tag(image) && image->compared < applied &&
 	       jaco_time_wall_ms() - (int64_t)applied < APPLY_MS &&
-	       image_fetch_is_possible(image->rt);
+	       !jaco_imageref_sent(image->name) && image_fetch_is_possible(image->rt);
 }
 
 static bool image_is_tag_check_due(struct image *image)
@@ -230,6 +232,10 @@ static void pull_format_error(struct image *image, const struct jaco_err *err)
 	if (image->lacks_room)
 		jaco_str_format(image->error, sizeof(image->error), "no room for image %.180s: %s",
 				image->name, only);
+	else if (jaco_imageref_sent(image->name))
+		jaco_str_format(image->error, sizeof(image->error),
+				"the mounted files %.180s are not on this node: %s", image->name,
+				only);
 	else if (image->refusal.code)
 		jaco_str_format(image->error, sizeof(image->error),
 				"cannot pull %.100s: %s (credential: %.40s)%s%s", image->name,
@@ -461,7 +467,9 @@ void image_pull(struct image *image, enum jaco_pull_policy policy)
 	} else if (has_members) {
 		pull_from_nodes(image, image->may_ask_registry);
 	} else {
-		jaco_err_set(&alone, JACO_IMAGE_NOT_FOUND, "pull_policy is never");
+		jaco_err_set(&alone, JACO_IMAGE_NOT_FOUND, "%s",
+			     jaco_imageref_sent(image->name) ? "they were removed"
+							     : "pull_policy is never");
 		pull_finish(image, &alone, true);
 	}
 }

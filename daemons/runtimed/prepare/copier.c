@@ -124,7 +124,7 @@ static void copier_on_started(void *ctx, const struct jaco_err *err)
 	copier->call = NULL;
 	if (err || !copier->attach)
 		copier_on_exit(copier, 0, err);
-	else
+	else if (copier->ops->on_start)
 		copier->ops->on_start(copier->ctx);
 }
 
@@ -294,35 +294,51 @@ static json_t *copier_list_capabilities(bool is_sender)
 				     "FSETID", "MKNOD", "SETFCAP");
 }
 
-/* The volumes are marked as external: otherwise the engine would create a missing one. */
+/* Volumes are marked as external: otherwise the engine would create a missing one.  It does create
+ * a missing directory.  SELinux would keep the container from one, whose labels must not change. */
+static void copier_add_mount(struct copier *copier, json_t *host, const char *place, size_t index,
+			     bool is_read_only)
+{
+	const char *target = jaco_arena_printf(&copier->arena, "/volumes/%zu", index);
+
+	if (*place == '/') {
+		json_array_append_new(
+			json_object_get(host, "Binds"),
+			json_sprintf("%s:%s:%s", place, target, is_read_only ? "ro" : "rw"));
+		json_object_set_new(host, "SecurityOpt", json_pack("[s]", "label=disable"));
+		return;
+	}
+	copier->service.mounts[copier->service.n_mounts++] =
+		(struct jaco_mount){.type = JACO_MOUNT_VOLUME,
+				    .engine_name = jaco_arena_strdup(&copier->arena, place),
+				    .is_external = true};
+	json_array_append_new(json_object_get(host, "Mounts"),
+			      json_pack("{s:s, s:s, s:s, s:b, s:{s:b}}", "Type", "volume", "Source",
+					place, "Target", target, "ReadOnly", is_read_only,
+					"VolumeOptions", "NoCopy", true));
+}
+
 static void copier_write_request(struct copier *copier, const struct copier_spec *spec)
 {
-	struct jaco_mount *mounts =
-		jaco_arena_alloc_n(&copier->arena, spec->n_volumes + 1, sizeof(*mounts));
-	json_t *list = json_array(), *host, *root;
+	const char *role = spec->task ? spec->task : spec->is_sender ? "send" : "receive";
+	json_t *command = json_pack("[ssssss]", "/ld.so", "--library-path", "/", "/jaco-copy", role,
+				    "/volumes");
+	json_t *host =
+		json_pack("{s:s, s:[], s:[], s:[s], s:o, s:{s:s}}", "NetworkMode", "none", "Mounts",
+			  "Binds", "CapDrop", "ALL", "CapAdd",
+			  copier_list_capabilities(spec->is_sender), "LogConfig", "Type", "none");
+	json_t *root;
 
-	for (size_t i = 0; i < spec->n_volumes; i++) {
-		mounts[i] = (struct jaco_mount){
-			.type = JACO_MOUNT_VOLUME,
-			.engine_name = jaco_arena_strdup(&copier->arena, spec->volumes[i]),
-			.is_external = true};
-		json_array_append_new(
-			list,
-			json_pack("{s:s, s:s, s:s, s:b, s:{s:b}}", "Type", "volume", "Source",
-				  spec->volumes[i], "Target",
-				  jaco_arena_printf(&copier->arena, "/volumes/%zu", i), "ReadOnly",
-				  spec->is_sender, "VolumeOptions", "NoCopy", true));
-	}
-	copier->service = (struct jaco_service){.mounts = mounts, .n_mounts = spec->n_volumes};
-	host = json_pack("{s:s, s:o, s:[s], s:o, s:{s:s}}", "NetworkMode", "none", "Mounts", list,
-			 "CapDrop", "ALL", "CapAdd", copier_list_capabilities(spec->is_sender),
-			 "LogConfig", "Type", "none");
-	root = json_pack("{s:s, s:[ssssss], s:{s:s}, s:b, s:b, s:b, s:b, s:o}", "Image",
-			 ENGINE_EMPTY_IMAGE, "Cmd", "/ld.so", "--library-path", "/", "/jaco-copy",
-			 spec->is_sender ? "send" : "receive", "/volumes", "Labels",
-			 "jaco.cluster_id", copier->rt->cluster_id, "NetworkDisabled", true,
-			 "OpenStdin", true, "StdinOnce", true, "AttachStdin", true, "HostConfig",
-			 host);
+	copier->service.mounts = jaco_arena_alloc_n(&copier->arena, spec->n_volumes + 1,
+						    sizeof(*copier->service.mounts));
+	for (size_t i = 0; i < spec->n_volumes; i++)
+		copier_add_mount(copier, host, spec->volumes[i], i, spec->is_sender);
+	for (size_t i = 0; i < spec->args.n; i++)
+		json_array_append_new(command, json_string(spec->args.items[i]));
+	root = json_pack("{s:s, s:o, s:{s:s}, s:b, s:b, s:b, s:b, s:o}", "Image",
+			 ENGINE_EMPTY_IMAGE, "Cmd", command, "Labels", "jaco.cluster_id",
+			 copier->rt->cluster_id, "NetworkDisabled", true, "OpenStdin", true,
+			 "StdinOnce", true, "AttachStdin", true, "HostConfig", host);
 	json_out_dump(root, false, &copier->body);
 	json_decref(root);
 }

@@ -14,12 +14,14 @@ struct runtimed;
 
 struct copier_spec {
 	bool is_sender;             /* the volumes are read-only then */
-	const char *const *volumes; /* engine names; they must exist */
+	const char *const *volumes; /* engine names, which must exist; or paths of the node */
 	size_t n_volumes;           /* in the same order on both nodes */
+	const char *task;           /* instead of send or receive, see copy/main.c; may be NULL */
+	struct jaco_strings args;   /* of @task */
 };
 
 struct copier_ops {
-	/* copier_write() may be called from now on. */
+	/* copier_write() may be called from now on.  May be NULL. */
 	void (*on_start)(void *ctx);
 	void (*on_output)(void *ctx, const void *data, size_t n);
 	/* The program never ends by itself, except by an error.  Call copier_end() then. */

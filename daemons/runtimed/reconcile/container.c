@@ -16,6 +16,7 @@
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
 
@@ -212,6 +213,7 @@ static void container_on_created(void *ctx, const char *id, const struct jaco_er
 	if (err->code == JACO_IMAGE_NOT_FOUND)
 		image_is_gone(slot->rt, slot->service ? image_reference(content_choose(slot)) : "");
 	slot->at = 0; /* the cause may be a missing network */
+	unpack_doubt(slot->rt);
 	net_forget_ready(slot->rt);
 	outcome_bad(slot, err);
 }
@@ -247,6 +249,11 @@ static void container_send_create(struct slot *slot, bool with_generation)
 	}
 	if (slot->service->backup)
 		in.service = backup_mounted(slot, &arena);
+	in.service = unpack_mounted(slot->rt, in.service, &arena);
+	if (!in.service) {
+		outcome_none(slot);
+		return;
+	}
 	files_dir(slot, files);
 	in.files_dir = files;
 	in.resolv_conf = files_resolv(slot, resolv) ? resolv : NULL;
@@ -256,8 +263,8 @@ static void container_send_create(struct slot *slot, bool with_generation)
 	}
 	(void)jaco_container_name_render(slot->made_name, slot->id, slot->generation,
 					 with_generation || container_has_sibling(slot));
-	slot->call = engine_container_create(slot->rt->engine, slot->made_name, slot->service,
-					     &body, container_on_created, slot);
+	slot->call = engine_container_create(slot->rt->engine, slot->made_name, in.service, &body,
+					     container_on_created, slot);
 }
 
 static void container_on_prepared(struct slot *slot, const struct jaco_err *err)

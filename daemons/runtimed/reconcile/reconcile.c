@@ -17,6 +17,8 @@
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/volume_users.h"
+#include "daemons/runtimed/volume/seed.h"
+#include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
@@ -260,6 +262,18 @@ static void add_image_facts(struct slot *slot, int64_t now, struct plan_facts *f
 		slot->fetched_wall_ms = jaco_time_wall_ms();
 }
 
+static void reconcile_add_file_facts(const struct slot *slot, struct plan_facts *f)
+{
+	struct sent_wait wait = {.error = NULL};
+
+	if (slot->has_container || slot->intent != PLAN_RUN)
+		return;
+	f->needs_files = !unpack_is_ready(slot, false, &wait) || !seed_is_ready(slot, false, &wait);
+	f->files_error = wait.error;
+	f->files_progress = wait.progress;
+	f->files_retry_ms = wait.retry_ms;
+}
+
 static bool is_half_made(const struct slot *slot)
 {
 	return slot->c.state == ENGINE_CREATED && !slot->is_made_here;
@@ -385,6 +399,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	f->is_data_copied = transfer_blocks(slot) || operation_blocks(slot);
 	f->is_data_taken = volume_users_block(slot);
 	add_image_facts(slot, now, f);
+	reconcile_add_file_facts(slot, f);
 	expected_add_facts(slot, f);
 	if (slot->intent == PLAN_RUN)
 		add_namespace_facts(slot, f);
@@ -527,6 +542,10 @@ void reconcile(struct runtimed *rt)
 	publish_all(rt, now);
 	wake = JACO_MIN(wake, net_sweep(rt, rt->view->is_current, now));
 	wake = JACO_MIN(wake, volumes_sweep(rt, now));
+	due = sent_keep_copies(rt);
+	wake = JACO_MIN(wake, due);
+	seed_sweep(rt, false);
+	unpack_sweep(rt);
 	image_sweep(rt);
 	files_sweep(rt);
 	feed_sweep(rt, false);

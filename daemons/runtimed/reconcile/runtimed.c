@@ -18,6 +18,8 @@
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/volume_users.h"
 #include "daemons/runtimed/telemetry/usage.h"
+#include "daemons/runtimed/volume/seed.h"
+#include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "daemons/runtimed/prepare/copier.h"
 #include "daemons/runtimed/prepare/gate.h"
@@ -117,6 +119,8 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->filled);
 	TAILQ_INIT(&rt->volume_users);
 	TAILQ_INIT(&rt->copiers);
+	TAILQ_INIT(&rt->unpacks);
+	TAILQ_INIT(&rt->seeds);
 	TAILQ_INIT(&rt->move_sends);
 	TAILQ_INIT(&rt->exports);
 	TAILQ_INIT(&rt->uploads);
@@ -148,6 +152,8 @@ void runtimed_cleanup(struct runtimed *rt)
 	prune_close(rt);
 	end_sessions(rt, &why);
 	transfer_fini(rt);
+	seed_sweep(rt, true);
+	unpack_fini(rt);
 	copier_fini(rt);
 	volumes_close(rt, &why);
 	disk_fini(rt);

@@ -19,6 +19,8 @@
 #include "daemons/runtimed/slot/probe.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/telemetry/log_archive.h"
+#include "daemons/runtimed/volume/seed.h"
+#include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 
@@ -127,6 +129,17 @@ static void step_networks(struct slot *slot)
 			return;
 	}
 	runtimed_poke(slot->rt);
+}
+
+/* --- mounted files --- */
+
+/* Replicas share this work, which triggers a pass when it ends. */
+static void step_unpack(const struct slot *slot)
+{
+	struct sent_wait ignored;
+
+	if (unpack_is_ready(slot, true, &ignored))
+		(void)seed_is_ready(slot, true, &ignored);
 }
 
 /* --- start --- */
@@ -338,6 +351,10 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 	case PLAN_PULL:
 		slot->busy = PLAN_NOTHING;
 		image_pull(content_next_needed(slot), slot->service->pull_policy);
+		break;
+	case PLAN_UNPACK:
+		slot->busy = PLAN_NOTHING;
+		step_unpack(slot);
 		break;
 	case PLAN_CREATE:
 		container_create(slot);

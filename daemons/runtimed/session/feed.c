@@ -300,7 +300,10 @@ static void feed_on_stopped(void *ctx, const char *container, const struct jaco_
 static void feed_stop_writers(struct feed *feed)
 {
 	const struct slot *slot = feed->slot;
-	const char *volume = slot->service->n_mounts ? slot->service->mounts[0].engine_name : "";
+	const char *path = slot->service->backup->path;
+	const char *volume = path                      ? path
+			     : slot->service->n_mounts ? slot->service->mounts[0].engine_name
+						       : "";
 
 	if (transfer_is_active(slot->rt, volume))
 		feed_close(feed, "the volume is being copied");
@@ -310,6 +313,7 @@ static void feed_stop_writers(struct feed *feed)
 		feed->transfer =
 			transfer_begin(slot->rt,
 				       &(struct transfer_spec){.volume = volume,
+							       .is_directory = path != NULL,
 							       .deployment = slot->deployment,
 							       .name = slot->service->backup->part},
 				       feed_on_stopped, feed);

@@ -148,6 +148,17 @@ static bool data_is_own_volume(const struct slot *slot, const struct jaco_mount 
 	return volume && jaco_str_eq(volume->engine_name, mount->engine_name);
 }
 
+/* A directory keeps its path, so only the node tells the copy from the original. */
+static bool data_has_left_node(const struct slot *slot, const struct jaco_directory *directory)
+{
+	const struct wire_kept_volume *kept =
+		jaco_view_getf(slot->rt->view, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
+			       slot->deployment, directory->name);
+
+	return kept && jaco_str_eq(kept->engine_name, directory->path) &&
+	       slot->revision < kept->revision && !jaco_str_eq(kept->node, slot->rt->daemon->host);
+}
+
 /* True if a copy on any node has replaced its volume: writes to the old one would be lost. */
 static bool data_has_moved(const struct slot *slot)
 {
@@ -159,6 +170,8 @@ static bool data_has_moved(const struct slot *slot)
 						 mount->source)
 				: NULL;
 
+		if (mount->directory && data_has_left_node(slot, mount->directory))
+			return true;
 		if (kept && !jaco_str_eq(kept->engine_name, mount->engine_name) &&
 		    data_is_current_volume(slot, kept->engine_name))
 			return true;

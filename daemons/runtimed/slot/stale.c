@@ -67,7 +67,8 @@ bool stale_blocks(const struct slot *slot)
 	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++) {
 		const struct jaco_mount *mount = &slot->service->mounts[i];
 
-		if (mount->type == JACO_MOUNT_VOLUME && mount->source && !mount->read_only)
+		if (!mount->read_only &&
+		    (mount->directory || (mount->type == JACO_MOUNT_VOLUME && mount->source)))
 			return true;
 	}
 	return false;

@@ -26,5 +26,5 @@ void stale_open(struct runtimed *rt);
 /* Store on disk that views before @revision must not start writers. */
 int stale_set(struct runtimed *rt, uint64_t revision, struct jaco_err *err);
 
-/* True if @slot must not start: it writes to a named volume, and the view is too old. */
+/* True if @slot must not start: it writes to data that can move, and the view is too old. */
 bool stale_blocks(const struct slot *slot);

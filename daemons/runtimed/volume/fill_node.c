@@ -8,6 +8,8 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/wire/operation.h"
 
 #define POLL_MS      1
 #define RETRY_MS     500
@@ -143,26 +145,69 @@ static void fill_node_open_stream(void *ctx)
 
 /* --- the copier --- */
 
-/* The line is "STATE BYTES TOTAL", see copy/receive.h. */
+static void fill_node_on_output(void *ctx, const void *data, size_t n);
+static void fill_node_on_copier_failure(void *ctx, const struct jaco_err *err);
+
+static void fill_node_on_placed(struct fill_node *node)
+{
+	bool is_awaited = node->stage == NODE_HOLDING; /* the other node may see the hold first */
+
+	node->stage = NODE_COPIED;
+	fill_node_stop(node);
+	if (is_awaited)
+		node->fill->done(node->fill, NULL);
+}
+
+/* A directory is filled next to its path, where this node may have older data.  @task renames the
+ * filled directories, or removes them. */
+static void fill_node_place(struct fill_node *node, const char *task)
+{
+	static const struct copier_ops ops = {.on_output = fill_node_on_output,
+					      .on_failure = fill_node_on_copier_failure};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_operation *record = node->fill->record;
+	struct copier_spec spec = {.task = task};
+	struct jaco_strings parents = {.n = 0};
+
+	fill_node_stop(node);
+	for (size_t i = 0; i < record->volumes.n; i++) {
+		const struct wire_operation_volume *one = &record->volumes.v[i];
+		const char *slash = strrchr(one->from, '/');
+		size_t n = slash ? (size_t)(slash + 1 - one->from) : 0;
+
+		if (!slash)
+			continue;
+		jaco_strings_add(&arena, &parents, jaco_arena_strndup(&arena, one->from, n));
+		jaco_strings_add(&arena, &spec.args, one->from + n);
+		jaco_strings_add(&arena, &spec.args, one->to + n);
+		jaco_strings_add(&arena, &spec.args,
+				 jaco_operation_previous(record, one, &arena) + n);
+	}
+	spec.volumes = parents.items;
+	spec.n_volumes = parents.n;
+	if (parents.n > 0)
+		node->copier = copier_begin(node->fill->rt, &spec, &ops, node);
+	else
+		fill_node_on_placed(node);
+}
+
+/* The line is "placed", or "STATE BYTES TOTAL", see copy/receive.h. */
 static void fill_node_on_line(struct fill_node *node)
 {
 	struct fill *fill = node->fill;
 	char *rest = node->line;
 	const char *state = strsep(&rest, " "), *bytes = strsep(&rest, " ");
 
+	if (jaco_str_eq(state, "placed"))
+		fill_node_on_placed(node);
 	if (!rest || !jaco_str_to_u64(bytes, INT64_MAX, &fill->bytes) ||
 	    !jaco_str_to_u64(rest, INT64_MAX, &fill->total))
 		return;
 	if (jaco_str_eq(state, "warm") && node->stage == NODE_COPYING) {
 		node->stage = NODE_WARM;
 		fill->done(fill, NULL);
-	} else if (jaco_str_eq(state, "done")) { /* the other node may see the hold first */
-		bool is_awaited = node->stage == NODE_HOLDING;
-
-		node->stage = NODE_COPIED;
-		fill_node_stop(node);
-		if (is_awaited)
-			fill->done(fill, NULL);
+	} else if (jaco_str_eq(state, "done")) {
+		fill_node_place(node, "place");
 	}
 }
 
@@ -260,7 +305,18 @@ static void fill_node_hold(struct fill *fill)
 		node->stage = NODE_HOLDING;
 }
 
+static void fill_node_discard(struct fill *fill)
+{
+	struct fill_node *node;
+
+	fill_node_fill(fill);
+	node = fill->state;
+	node->stage = NODE_HOLDING;
+	fill_node_place(node, "discard");
+}
+
 const struct fill_source fill_node_source = {.fill = fill_node_fill,
+					     .discard = fill_node_discard,
 					     .hold = fill_node_hold,
 					     .check = fill_node_check,
 					     .end = fill_node_end};

@@ -166,7 +166,7 @@ static void move_send_check_next(struct move_send *send)
 {
 	if (send->at == send->n_volumes)
 		move_send_proceed(send);
-	else if (send->stage == SEND_RECHECKING)
+	else if (send->stage == SEND_RECHECKING || send->volumes[send->at][0] == '/')
 		move_send_check_users(send, NULL);
 	else
 		send->engine =

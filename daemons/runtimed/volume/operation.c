@@ -69,7 +69,9 @@ static bool operation_is_used_by(const struct wire_operation *record, const stru
 								   : mount->engine_name;
 
 		for (size_t k = 0; k < record->volumes.n; k++)
-			if (jaco_str_eq(place, record->volumes.v[k].from))
+			if (jaco_str_eq(place, record->volumes.v[k].from) ||
+			    (mount->directory &&
+			     jaco_str_eq(mount->directory->path, record->volumes.v[k].from)))
 				return !slot->is_filling;
 	}
 	return false;
@@ -203,11 +205,12 @@ static void operation_create_volume(struct operation *operation,
 static void operation_next_volume(struct operation *operation)
 {
 	const struct wire_operation *record = operation->fill.record;
-	bool is_directory = jaco_operation_is_directory(record);
 	bool is_failed = operation->phase == JACO_PHASE_FAILED;
-	size_t n = is_directory ? 0 : record->volumes.n;
 	struct runtimed *rt = operation->fill.rt;
+	size_t n = 0;
 
+	while (n < record->volumes.n && record->volumes.v[n].to[0] != '/') /* volumes come first */
+		n++;
 	operation->stage = STAGE_VOLUMES;
 	if ((is_failed || operation->attempt > 1) && operation->n_removed < n) {
 		operation->call =
@@ -217,9 +220,9 @@ static void operation_next_volume(struct operation *operation)
 		operation_create_volume(operation, &record->volumes.v[operation->n_created]);
 	} else {
 		volumes_refresh(rt);
-		operation_run(operation, !is_failed     ? operation->source->fill
-					 : is_directory ? operation->source->discard
-							: NULL);
+		operation_run(operation, !is_failed              ? operation->source->fill
+					 : n < record->volumes.n ? operation->source->discard
+								 : NULL);
 	}
 }
 

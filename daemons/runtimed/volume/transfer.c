@@ -29,6 +29,7 @@ struct transfer {
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char name[JACO_NAME_MAX + 1];
 	bool is_new, is_live;
+	bool is_directory; /* of the node: its writers are stopped, and there is no helper */
 	bool is_leaving; /* the check for remote storage is pending; writers keep running */
 	bool is_moving;  /* the volume may have moved before this node's view shows it */
 	unsigned n_retries;
@@ -54,11 +55,16 @@ static void transfer_on_over(struct jaco_life *life)
 
 bool transfer_is_writer(const struct slot *slot, const char *volume)
 {
-	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++)
-		if (slot->service->mounts[i].type == JACO_MOUNT_VOLUME &&
-		    !slot->service->mounts[i].read_only &&
-		    jaco_str_eq(slot->service->mounts[i].engine_name, volume))
+	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+
+		if (!mount->read_only &&
+		    (mount->type == JACO_MOUNT_BIND
+			     ? jaco_str_starts(mount->source, volume) &&
+				       strchr("/", mount->source[strlen(volume)])
+			     : jaco_str_eq(mount->engine_name, volume)))
 			return true;
+	}
 	return false;
 }
 
@@ -230,7 +236,9 @@ static void transfer_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct transfer *transfer = ctx;
 
-	if (transfer->is_over && transfer->is_new)
+	if (transfer->is_over && transfer->is_directory)
+		transfer_finish(transfer);
+	else if (transfer->is_over && transfer->is_new)
 		transfer_remove_volume(transfer);
 	else if (transfer->is_over)
 		transfer_await_view(transfer);
@@ -243,6 +251,8 @@ static void transfer_on_timer(struct jaco_timer *timer, void *ctx)
 						    transfer_on_volume_found, transfer);
 	else if (!transfer->is_live && transfer_has_writers(transfer))
 		jaco_timer_arm(timer, POLL_MS);
+	else if (transfer->is_directory)
+		transfer->ready(transfer->ctx, NULL, NULL);
 	else
 		transfer_create_helper(transfer);
 }
@@ -268,6 +278,7 @@ struct transfer *transfer_begin(struct runtimed *rt, const struct transfer_spec 
 	struct transfer *transfer = transfer_new(rt, spec->volume, spec->is_new);
 
 	transfer->is_live = spec->is_live;
+	transfer->is_directory = spec->is_directory;
 	transfer->is_leaving = transfer->is_moving = spec->is_leaving;
 	transfer->ready = ready;
 	transfer->ctx = ctx;
@@ -395,7 +406,10 @@ void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *c
 	if (transfer->is_creating) /* the engine would complete it after our removal */
 		return;
 	engine_cancel(transfer->call);
-	transfer_remove_helper(transfer);
+	if (transfer->is_directory)
+		jaco_timer_arm(&transfer->poll, 0);
+	else
+		transfer_remove_helper(transfer);
 }
 
 /* --- leftovers of a previous runtimed --- */

@@ -25,6 +25,7 @@ struct transfer_spec {
 	const char *name;       /* name in the compose file; NULL: unknown */
 	/* create it, and remove it unless the transfer completes; CONFLICT if it exists */
 	bool is_new;
+	bool is_directory; /* @volume is a path of the node: only stop its writers */
 	bool is_live; /* writers keep running */
 	/* for a move: CONFLICT if the data is on a server; no writer is stopped then */
 	bool is_leaving;

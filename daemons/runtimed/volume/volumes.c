@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -78,6 +79,10 @@ static void volumes_on_compose_volume(void *ctx, const char *name, const char *p
 	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
 	struct wire_obs_volumes *found = &volumes->found;
 
+	if (jaco_str_starts(name, UNPACK_PREFIX)) {
+		unpack_on_listed(ctx, name);
+		return;
+	}
 	if (!project) {
 		if (volumes_is_reported(ctx, name))
 			volumes_add_named(volumes, name);

@@ -210,7 +210,7 @@ static void check_image_mount(struct admit *admit, const struct jaco_service *s,
 static void check_engines(struct admit *admit, const struct jaco_service *s)
 {
 	for (size_t i = 0; i < s->n_mounts; i++)
-		if (s->mounts[i].type == JACO_MOUNT_IMAGE) {
+		if (s->mounts[i].type == JACO_MOUNT_IMAGE && !s->mounts[i].is_sent) {
 			check_image_mount(admit, s, &s->mounts[i]);
 			break;
 		}

@@ -13,6 +13,7 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/model/manifest/spec_hash.h"
 #include "libjaco/model/manifest/yaml/read.h"
@@ -99,6 +100,9 @@ static void add_mounts(struct canon *canon, const struct jaco_service *s)
 		const struct jaco_mount *mount = &s->mounts[i];
 		const char *source = mount->engine_name ? mount->engine_name : mount->source;
 
+		if (mount->is_sent) /* the same files may be sent in other layers */
+			source = jaco_arena_printf(canon->arena, "files %.*s", JACO_SENT_DIGITS,
+						   jaco_imageref_content(source));
 		add(canon, joined(canon, "volumes", mount->target),
 		    jaco_arena_printf(
 			    canon->arena, "%s %s%s%s%s%s%s%s%s%s size=%lld mode=%lld%s",

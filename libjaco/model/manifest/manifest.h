@@ -26,6 +26,8 @@
 /* Where the cluster mounts anonymous volumes that were imported: name -> "<service>:<path>". */
 #define JACO_ANONYMOUS_KEY    "x-jaco-anonymous"
 #define JACO_IMAGES_KEY       "x-jaco-platforms" /* images of a service, by platform */
+#define JACO_DIRECTORIES_KEY  "x-jaco-directories" /* struct jaco_directory, by name */
+#define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
 #define JACO_SEALED           "sealed"          /* a secret as raftd stores it */
 #define JACO_PRIVILEGED_LABEL "jaco.io/allow-privileged"
@@ -164,6 +166,8 @@ struct jaco_manifest {
 	size_t n_networks;
 	struct jaco_volume *volumes; /* all declared, sorted by name */
 	size_t n_volumes;
+	struct jaco_directory *directories; /* all that some service writes to */
+	size_t n_directories;
 	struct jaco_published *published; /* sorted by published port, protocol */
 	size_t n_published;
 	bool has_backup;    /* backup: is written, also as off */
@@ -229,11 +233,28 @@ struct jaco_place {
 	const char *path, *source;
 	const char *host; /* the only node that has @source; NULL: any node may create it */
 	bool is_device;   /* of a volume, not of a bind mount */
+	bool is_data;     /* all revisions share @source */
 };
 
 struct jaco_places {
 	struct jaco_place *items;
 	size_t n;
+};
+
+/* Files of the client that are sent to the nodes as an image. */
+struct jaco_parcel {
+	const char *deployment;
+	const char *path; /* a directory or a file */
+	bool is_seed; /* only the files that Git tracks, for a directory that starts with them */
+	/* Mount points below @path, relative to it.  They are sent empty, also if they are missing;
+	 * "name/" is a directory. */
+	struct jaco_strings holes;
+};
+
+struct jaco_packed {
+	const char *image;    /* NULL: nothing is sent, or the command needs no name */
+	const char *obstacle; /* why it cannot be sent: "it is empty"; NULL: it can */
+	bool has_untracked;   /* of a seed: it has files, and Git tracks none of them */
 };
 
 struct jaco_manifest_options {
@@ -259,6 +280,7 @@ struct jaco_manifest_options {
 	const char *preview; /* --preview: "pr-42"; NULL: the deployment itself */
 	bool is_strict;   /* warnings are errors */
 	bool is_at_home;  /* the only node has the caller's files */
+	bool is_remote;   /* no node has them */
 	const struct jaco_builts *built;
 	jaco_manifest_read_fn read;
 	void *read_ctx; /* of all of these */
@@ -271,6 +293,11 @@ struct jaco_manifest_options {
 	 * NULL: directories stay where they are. */
 	int (*list)(void *ctx, const char *path, struct jaco_arena *arena,
 		    struct jaco_strings *out_names);
+	/* The deployed revision, or NULL.  The callback may be NULL too. */
+	const struct jaco_manifest *(*deployed)(void *ctx, const char *deployment);
+	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
+	int (*pack)(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
+		    struct jaco_err *err);
 	/* A temporary directory that containers must not mount; may be NULL.  @place returns a
 	 * place for each of its paths in @binds and @devices, and may add places below them. */
 	const char *checkout;
@@ -314,6 +341,10 @@ const struct jaco_network *jaco_manifest_network(const struct jaco_manifest *man
 						 const char *name);
 const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manifest,
 					       const char *name);
+
+/* @name may also be its path, or its source. */
+const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,
+						     const char *name);
 
 /* A member's engine, as far as its node has told. */
 struct jaco_engine_fact {

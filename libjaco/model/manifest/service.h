@@ -85,6 +85,19 @@ enum jaco_mount_type {
 	JACO_MOUNT_TMPFS,
 	JACO_MOUNT_IMAGE, /* the files of another image, read-only */
 };
+
+/* A directory next to the compose file that containers write to.  It is data, like a volume. */
+struct jaco_directory {
+	const char *name;   /* for commands: "db-data" */
+	const char *source; /* relative to jaco.yaml: "./db/data" */
+	const char *path;   /* on the node */
+	const char *seed;   /* the image with the files that it starts with; NULL: none */
+	struct jaco_pos pos;
+};
+
+/* Precedes its name in the key of the record of its move, since a volume may get that name. */
+#define JACO_DIRECTORY_MARK "_"
+
 struct jaco_mount {
 	enum jaco_mount_type type;
 	const char *source; /* bind: absolute host path; volume: compose key; NULL: anonymous;
@@ -92,6 +105,8 @@ struct jaco_mount {
 	const char *engine_name; /* volume: the engine's name ("jaco_shop_data"); else NULL */
 	const char *target;      /* absolute path in the container, cleaned */
 	bool is_external;        /* volume: must exist already */
+	bool is_sent;            /* image: it has files that the client sent (imageref.h) */
+	const struct jaco_directory *directory; /* bind: the one that contains the source */
 	bool read_only;
 	bool no_copy;            /* volume.nocopy */
 	const char *subpath;     /* volume.subpath, image.subpath */
@@ -346,6 +361,7 @@ struct jaco_backup {
 	enum jaco_backup_kind kind;
 	bool is_drill; /* test the newest backup instead */
 	bool is_still; /* the containers that write to the volume stop while changes are copied */
+	bool is_relative;    /* @path is a directory next to the compose file */
 	const char *part;    /* name of the volume or service, unique in the deployment */
 	const char *path;    /* host directory instead of a volume; or NULL */
 	const char *service; /* in whose container @dump runs; or NULL */

@@ -15,6 +15,13 @@ struct jaco_client_file {
 	struct jaco_client_file *next;
 };
 
+/* A directory next to the compose file that a service writes to. */
+struct jaco_client_directory {
+	struct jaco_directory d; /* its seed is "" if the command needs no name for it */
+	const char *service;
+	bool is_deployed; /* the deployed revision mounts a path of the node there */
+};
+
 struct jaco_client {
 	const struct jaco_manifest_options *options;
 	struct jaco_arena *arena;
@@ -40,6 +47,8 @@ struct jaco_client {
 	size_t n_bytes;                 /* read from files so far, bounded */
 	size_t n_nodes;                 /* of the documents read so far, bounded */
 	size_t n_shipped;               /* bytes of files that containers read, bounded */
+	struct jaco_client_directory *directories; /* none contains another */
+	size_t n_directories;
 };
 
 /* Make @jaco that of the preview that the options name (client_preview.c). */
@@ -113,6 +122,24 @@ void jaco_client_fold_hooks(struct jaco_client *client, struct jaco_yaml_node *s
 
 /* Bind mounts of what lies on the client: shipped, or told to be a path of the nodes. */
 void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services);
+
+/* --- client_directories.c --- */
+
+void jaco_client_add_directory(struct jaco_client *client, const char *path, const char *service,
+			       struct jaco_pos pos, bool is_deployed);
+
+/* After the last one was added: find the files that each starts with. */
+void jaco_client_seed_directories(struct jaco_client *client);
+
+/* Is @path in such a directory, so that its node has it or a service creates it? */
+bool jaco_client_is_data(const struct jaco_client *client, const char *path, bool is_directory);
+
+/* Write them into the document, once all mounts have their places. */
+void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* Report that jaco_manifest_options.pack has failed with @err. */
+void jaco_client_refuse_parcel(struct jaco_client *client, struct jaco_pos pos, const char *service,
+			       const struct jaco_err *err);
 
 /* content: of a config, secret or mount; in base64, which is said, when YAML cannot carry it. */
 void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *blob,

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * client_mounts.c - bind mounts of what lies beside the compose file.  A replica may run on a node
- * that has no such file: what it only reads travels with the manifest, and so does a text that it
- * might write, of which each container has a copy, unless the file itself is on every node that may
- * run it, or the containers of the last revision wrote to it.  The rest stays a path of the node.
- * Both are said. */
+ * that has no such file.  What it only reads is sent: in the document if it is small, else as an
+ * image.  So is a text that it might write, of which each container has a copy, unless the file
+ * itself is on every node that may run it, or the containers of the last revision wrote to it.  A
+ * writable directory is data (client_directories.c).  The rest stays a path of the node, with a
+ * warning. */
 #include <stdio.h>
 #include <string.h>
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define SHIPPED_BYTES_MAX (128 * 1024)
@@ -168,10 +170,12 @@ static struct jaco_yaml_node *mount(struct jaco_client *client, struct jaco_pos 
 
 static const char *target_of(struct jaco_client *client, const struct jaco_yaml_node *item)
 {
-	const char *target = item->kind == JACO_YAML_SCALAR ? read_short(client, item->text).target
-							    : jaco_yaml_text(item, "target");
+	struct source source =
+		item->kind == JACO_YAML_SCALAR ? read_short(client, item->text) : read_long(item);
 
-	return target ? target : "";
+	/* an anonymous volume has only a target: "/app/cache" or "/app/cache:ro" */
+	return item->kind == JACO_YAML_SCALAR && *source.target != '/' ? source.path
+								       : source.target;
 }
 
 /* Does another mount, below the directory that is sent, hide @path of it? */
@@ -281,15 +285,8 @@ static bool is_named_like_file(const char *path)
 	       !jaco_ascii_is_digit(dot[1]);
 }
 
-/* Directories of databases and the like, which stop when they cannot write there. */
-static bool is_state(const struct source *source)
-{
-	return is_below(source->target, "/var/lib") || is_below(source->target, "/data");
-}
-
-/* @sharers: "web and worker" have it together; or NULL. */
 static const char *remedy_of(struct jaco_client *client, const struct source *source,
-			     bool is_beside, const char *sharers)
+			     bool is_beside)
 {
 	const struct jaco_manifest_options *options = client->options;
 	struct jaco_file_info info;
@@ -297,17 +294,9 @@ static const char *remedy_of(struct jaco_client *client, const struct source *so
 	int found = options->look ? options->look(options->read_ctx, source->path, &info) : -1;
 	bool is_file = found < 0 ? is_named_like_file(source->path) : found;
 
-	if (sharers && !is_file)
-		return jaco_arena_printf(
-			client->arena,
-			"%s share it; a named volume or placement: hosts keeps them on one node",
-			sharers);
-	if (is_beside && !source->is_read_only && (is_file || !is_state(source)) &&
-	    collect(client, source, &parcel))
-		return is_file ? "if the container only reads the file, add :ro, and apply sends "
-				 "it to the nodes"
-			       : "use a named volume for data; if the container only reads the "
-				 "files, add :ro, and apply sends them to the nodes";
+	if (is_beside && is_file && !source->is_read_only && collect(client, source, &parcel))
+		return "if the container only reads the file, add :ro, and apply sends it to the "
+		       "nodes";
 	return is_file ? "copy the file to that node, or use configs:"
 		       : "a named volume or placement: hosts keeps the data with the service";
 }
@@ -374,20 +363,37 @@ static bool is_pinned(const struct jaco_client *client, const char *service)
 	return false;
 }
 
+static enum jaco_mounted mounted_before(const struct jaco_client *client, const char *service,
+					const char *target)
+{
+	const struct jaco_manifest_options *options = client->options;
+
+	return options->mounted && !options->preview
+		       ? options->mounted(options->read_ctx, client->deployment, service,
+					  jaco_compose_clean_path(client->arena, target))
+		       : JACO_MOUNTED_NOTHING;
+}
+
 /* Is what a container may write the node's own file? */
 static bool is_of_node(const struct jaco_client *client, const char *service,
 		       const struct source *source)
 {
 	const struct jaco_manifest_options *options = client->options;
-	enum jaco_mounted before = options->mounted && !options->preview
-					   ? options->mounted(options->read_ctx, client->deployment,
-							      service, source->target)
-					   : JACO_MOUNTED_NOTHING;
+	enum jaco_mounted before = mounted_before(client, service, source->target);
 
 	if (before != JACO_MOUNTED_NOTHING)
 		return before == JACO_MOUNTED_PATH;
 	return !source->is_script && !options->preview &&
 	       (options->is_at_home || is_pinned(client, service));
+}
+
+static bool is_directory(const struct jaco_client *client, const char *path)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_file_info info;
+	int found = options->look ? options->look(options->read_ctx, path, &info) : -1;
+
+	return found < 0 ? !is_named_like_file(path) : found == 0;
 }
 
 /* Directories beside the compose file that some service writes to: who only reads there wants what
@@ -397,24 +403,21 @@ static struct jaco_strings list_written(struct jaco_client *client,
 {
 	struct jaco_strings out = {0};
 
-	for (size_t i = 0; client->options->look && i < services->n; i++) {
+	for (size_t i = 0; i < services->n; i++) {
 		const struct jaco_yaml_node *volumes =
 			jaco_yaml_get(services->entries[i].value, "volumes");
 
 		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n;
 		     j++) {
 			struct jaco_yaml_node *item = volumes->entries[j].value;
-			struct jaco_file_info info;
 			struct source source;
 
 			if (!source_of(item))
 				continue;
 			source = read_source(client, item);
-			if (source.is_read_only || source.is_script ||
-			    client->options->look(client->options->read_ctx, source.path, &info) >
-				    0)
-				continue;
-			jaco_strings_add(client->arena, &out, source.path);
+			if (!source.is_read_only && !source.is_script &&
+			    is_directory(client, source.path))
+				jaco_strings_add(client->arena, &out, source.path);
 		}
 	}
 	return out;
@@ -428,86 +431,189 @@ static bool is_written(const struct jaco_strings *written, const char *path)
 	return false;
 }
 
-/* Sources that two services mount, and who: on different nodes each would have files of its own. */
-static void find_shared(struct jaco_client *client, const struct jaco_yaml_node *services,
-			struct jaco_vars *out_shared)
+/* -- files that travel as an image ---------------------------------------------------------- */
+
+struct folding {
+	struct jaco_client *client;
+	struct jaco_strings written;
+	struct jaco_vars told;
+	struct jaco_vars obstacles; /* why a path cannot be sent */
+};
+
+/* Other mounts need a mount point in the read-only directory. */
+static void add_mount_points(struct jaco_client *client, const struct jaco_yaml_node *volumes,
+			     const struct source *source, struct jaco_strings *holes)
 {
-	jaco_auto(jaco_vars) struct jaco_vars first = JACO_VARS_INIT(client->arena);
+	for (size_t i = 0; i < volumes->n; i++) {
+		const struct jaco_yaml_node *item = volumes->entries[i].value;
+		const char *other = jaco_compose_clean_path(client->arena, target_of(client, item));
+		const char *rest = other + strlen(source->target);
+		bool is_file;
 
-	for (size_t i = 0; i < services->n; i++) {
-		const struct jaco_yaml_entry *service = &services->entries[i];
-		const struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
-
-		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n;
-		     j++) {
-			struct jaco_yaml_node *item = volumes->entries[j].value;
-			const char *path = source_of(item) ? read_source(client, item).path : NULL;
-			const char *other = path ? jaco_vars_get(&first, path) : NULL;
-
-			if (path && !other)
-				jaco_vars_set(&first, path, service->key);
-			else if (path && strcmp(other, service->key) != 0 &&
-				 !jaco_vars_get(out_shared, path))
-				jaco_vars_set(out_shared, path,
-					      jaco_arena_printf(client->arena, "%.63s and %.63s",
-								other, service->key));
-		}
+		if (!is_below(other, source->target) || !*rest)
+			continue;
+		is_file = jaco_yaml_get(item, "content") ||
+			  !is_directory(client, jaco_arena_printf(client->arena, "%s%s",
+								  source->path, rest));
+		jaco_strings_add(
+			client->arena, holes,
+			jaco_arena_printf(client->arena, "%s%s", rest + 1, is_file ? "" : "/"));
 	}
 }
 
-static void fold_mount(struct jaco_client *client, const struct jaco_yaml_entry *service, size_t at,
-		       const struct jaco_vars *shared, struct jaco_vars *told)
+/* What other services write below the directory is not sent, but mounted into it. */
+static void add_written_below(struct folding *folding, struct jaco_yaml_node *volumes,
+			      const struct source *source, struct jaco_pos pos)
+{
+	struct jaco_client *client = folding->client;
+
+	for (size_t i = 0; i < folding->written.n; i++) {
+		const char *path = folding->written.items[i], *target;
+		struct jaco_yaml_node *bind;
+
+		if (!is_below(path, source->path))
+			continue;
+		target = jaco_arena_printf(client->arena, "%s%s", source->target,
+					   path + strlen(source->path));
+		if (is_hidden(client, volumes, source->target, target))
+			continue;
+		bind = jaco_yaml_new_text(
+			client->arena, jaco_arena_printf(client->arena, "%s:%s:ro", path, target),
+			pos);
+		bind->path = JACO_YAML_PATH_BESIDE;
+		jaco_yaml_append(client->arena, volumes, NULL, pos, bind);
+	}
+}
+
+/* Where the node's own directory is mounted on purpose, it may be of any size. */
+static bool may_stay(const struct jaco_client *client, const char *service)
+{
+	return client->options->is_at_home || is_pinned(client, service);
+}
+
+static void send_as_image(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
+	struct jaco_yaml_node *item = volumes->entries[at].value;
+	struct source source = read_source(client, item);
+	struct jaco_parcel parcel = {.deployment = client->deployment, .path = source.path};
+	bool was_path = mounted_before(client, service->key, source.target) == JACO_MOUNTED_PATH;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_packed packed = {0};
+	size_t n_before = volumes->n;
+
+	if (!client->options->pack || *source.target != '/' ||
+	    (was_path && may_stay(client, service->key)))
+		return;
+	source.target = jaco_compose_clean_path(client->arena, source.target);
+	add_written_below(folding, volumes, &source, item->pos);
+	add_mount_points(client, volumes, &source, &parcel.holes);
+	if (client->options->pack(client->options->read_ctx, &parcel, &packed, &err) < 0)
+		packed.obstacle = err.text;
+	if (!packed.image)
+		volumes->n = n_before;
+	if (err.code &&
+	    (err.code != JACO_LIMIT_EXCEEDED || !(was_path || may_stay(client, service->key)))) {
+		jaco_client_refuse_parcel(client, item->pos, service->key, &err);
+	} else if (packed.obstacle) {
+		jaco_vars_set(&folding->obstacles, source.path, packed.obstacle);
+		return;
+	}
+	source_of(item)->path = JACO_YAML_PATH_WRITTEN;
+	if (!packed.image)
+		return;
+	*item = *mount(client, item->pos, JACO_SENT_TYPE, source.target);
+	set_text(client, item, "source", packed.image);
+}
+
+/* -- one mount after another ---------------------------------------------------------------- */
+
+static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
 {
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
-	const struct jaco_yaml_node *node = source_of(item);
-	bool is_beside = node->path == JACO_YAML_PATH_BESIDE;
-	struct source source = read_source(client, item);
+	struct source source = read_source(folding->client, item);
 
-	if (is_beside && !source.is_read_only && !is_of_node(client, service->key, &source) &&
-	    ship(client, service->value, at, false)) {
+	if (source_of(item)->path == JACO_YAML_PATH_BESIDE && source.is_read_only &&
+	    !is_written(&folding->written, source.path) &&
+	    !ship(folding->client, service->value, at, true))
+		send_as_image(folding, service, at);
+}
+
+static void fold_writer(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
+	struct source source = read_source(client, item);
+	struct jaco_pos pos = item->pos;
+
+	if (source_of(item)->path != JACO_YAML_PATH_BESIDE || source.is_read_only)
+		return;
+	if (!source.is_script && is_directory(client, source.path)) {
+		jaco_client_add_directory(client, source.path, service->key, pos,
+					  mounted_before(client, service->key, source.target) ==
+						  JACO_MOUNTED_PATH);
+	} else if (is_of_node(client, service->key, &source)) {
+		return;
+	} else if (!ship(client, service->value, at, false)) {
 		if (source.is_script)
-			return;
-		tell(client, item->pos, service->key,
+			send_as_image(folding, service, at);
+	} else if (!source.is_script) {
+		tell(client, pos, service->key,
 		     "add :ro if the container only reads it, or write an absolute path of the "
 		     "node",
-		     told,
+		     &folding->told,
 		     "apply sends %.200s to the nodes: each new container starts with this copy, "
 		     "and loses its changes to it",
 		     source.path);
-	} else if (!is_as_written(client, &source) && !jaco_client_is_placed(client, source.path) &&
-		   (source.is_read_only || !client->options->preview)) { /* it is left out there */
-		tell(client, item->pos, service->key,
-		     remedy_of(client, &source, is_beside, jaco_vars_get(shared, source.path)),
-		     told, "the %ssource is %.200s on the node where the replica runs",
-		     is_beside ? "relative " : "", source.path);
+	}
+}
+
+/* Warn of a path that the node may not have. */
+static void fold_rest(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
+	bool is_beside = source_of(item)->path == JACO_YAML_PATH_BESIDE;
+	struct source source = read_source(client, item);
+	const char *obstacle = jaco_vars_get(&folding->obstacles, source.path);
+
+	if (is_as_written(client, &source) || jaco_client_is_placed(client, source.path) ||
+	    (!source.is_read_only && client->options->preview) || /* it is left out there */
+	    jaco_client_is_data(client, source.path, is_directory(client, source.path)))
+		return;
+	tell(client, item->pos, service->key,
+	     obstacle ? jaco_arena_printf(client->arena, "it is not sent, because %s", obstacle)
+		      : remedy_of(client, &source, is_beside),
+	     &folding->told, "the %ssource is %.200s on the node where the replica runs",
+	     is_beside ? "relative " : "", source.path);
+}
+
+static void fold_all(struct folding *folding, const struct jaco_yaml_node *services,
+		     void (*fold)(struct folding *, const struct jaco_yaml_entry *, size_t))
+{
+	for (size_t i = 0; i < services->n; i++) {
+		const struct jaco_yaml_node *volumes =
+			jaco_yaml_get(services->entries[i].value, "volumes");
+
+		for (size_t j = 0; volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n; j++)
+			if (source_of(volumes->entries[j].value))
+				fold(folding, &services->entries[i], j);
 	}
 }
 
 /* What is only read comes first: there is a bound for all. */
 void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services)
 {
-	jaco_auto(jaco_vars) struct jaco_vars told = JACO_VARS_INIT(client->arena);
-	jaco_auto(jaco_vars) struct jaco_vars shared = JACO_VARS_INIT(client->arena);
-	struct jaco_strings written = list_written(client, services);
+	struct folding folding = {.client = client,
+				  .written = list_written(client, services),
+				  .told = JACO_VARS_INIT(client->arena),
+				  .obstacles = JACO_VARS_INIT(client->arena)};
 
-	find_shared(client, services, &shared);
-	for (int is_rest = 0; is_rest < 2; is_rest++)
-		for (size_t i = 0; i < services->n; i++) {
-			const struct jaco_yaml_entry *service = &services->entries[i];
-			struct jaco_yaml_node *volumes = jaco_yaml_get(service->value, "volumes");
-
-			for (size_t j = 0;
-			     volumes && volumes->kind == JACO_YAML_SEQ && j < volumes->n; j++) {
-				const struct jaco_yaml_node *source =
-					source_of(volumes->entries[j].value);
-
-				if (source && is_rest)
-					fold_mount(client, service, j, &shared, &told);
-				else if (source && source->path == JACO_YAML_PATH_BESIDE &&
-					 !is_written(&written,
-						     read_source(client, volumes->entries[j].value)
-							     .path))
-					(void)ship(client, service->value, j, true);
-			}
-		}
+	fold_all(&folding, services, fold_reader);
+	fold_all(&folding, services, fold_writer);
+	jaco_client_seed_directories(client);
+	fold_all(&folding, services, fold_rest);
+	jaco_vars_fini(&folding.told);
+	jaco_vars_fini(&folding.obstacles);
 }

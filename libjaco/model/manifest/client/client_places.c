@@ -176,6 +176,19 @@ static void places_collect(struct jaco_client *client, const struct jaco_yaml_no
 	}
 }
 
+/* A directory with committed files has a new place after each change, so it is not data. */
+static void places_move_directories(struct jaco_client *client, const struct jaco_places *places)
+{
+	for (size_t i = 0; i < client->n_directories; i++) {
+		struct jaco_directory *one = &client->directories[i].d;
+
+		for (size_t k = 0; k < places->n; k++)
+			if (places->items[k].is_data && !places->items[k].is_device &&
+			    jaco_str_eq(places->items[k].path, one->path))
+				one->path = places->items[k].source;
+	}
+}
+
 void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node *root)
 {
 	const struct jaco_manifest_options *options = client->options;
@@ -192,6 +205,7 @@ void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node 
 				    "%.400s", err.text);
 		return;
 	}
+	places_move_directories(client, &places);
 	for (size_t i = 0; services && i < services->n; i++)
 		places_rewrite_service(client->arena, services->entries[i].value, &places);
 	for (size_t i = 0; volumes && i < volumes->n; i++) {

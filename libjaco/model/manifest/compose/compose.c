@@ -417,6 +417,7 @@ static const struct jaco_key_row document_rows[] = {
 	{"version", JACO_SILENT, NULL},
 	{"volumes", JACO_HONOURED, fill_volumes},
 	{JACO_ANONYMOUS_KEY, JACO_HONOURED, jaco_compose_fill_anonymous, .since = 23},
+	{JACO_DIRECTORIES_KEY, JACO_HONOURED, jaco_compose_fill_directories},
 	{JACO_FOLLOWED_KEY, JACO_HONOURED, fill_followed, 0, NULL},
 	{JACO_PAGES_KEY, JACO_HONOURED, jaco_compose_fill_pages,
 	 offsetof(struct compose_doc, error_pages), NULL},

@@ -85,6 +85,8 @@ struct compose_doc {
 	size_t n_networks;
 	struct jaco_volume *volumes; /* sorted, room for COMPOSE_VOLUMES_MAX once any exists */
 	size_t n_volumes;
+	struct jaco_directory *directories;
+	size_t n_directories;
 	struct compose_blob *blobs;
 	size_t n_blobs;
 	struct jaco_pairs error_pages;
@@ -111,6 +113,10 @@ jaco_fill_fn jaco_compose_fill_volumes_from;
 jaco_fill_fn jaco_compose_fill_tmpfs;
 jaco_fill_fn jaco_compose_fill_devices;
 jaco_fill_fn jaco_compose_fill_pages;
+
+#define COMPOSE_DIRECTORIES_MAX    64
+#define COMPOSE_DIRECTORY_PATH_MAX 255
+jaco_fill_fn jaco_compose_fill_directories; /* @out is the compose_doc */
 jaco_fill_fn jaco_compose_fill_configs;
 jaco_fill_fn jaco_compose_fill_secrets;
 jaco_fill_fn jaco_compose_fill_networks;

@@ -142,13 +142,14 @@ static void fill_type(struct jaco_read *read, const struct jaco_yaml_node *node,
 
 	if (!jaco_read_text(read, node, &form->type) || !form->type)
 		return;
+	form->mount.is_sent = strcmp(form->type, JACO_SENT_TYPE) == 0;
 	if (strcmp(form->type, "bind") == 0)
 		form->mount.type = JACO_MOUNT_BIND;
 	else if (strcmp(form->type, "volume") == 0)
 		form->mount.type = JACO_MOUNT_VOLUME;
 	else if (strcmp(form->type, "tmpfs") == 0)
 		form->mount.type = JACO_MOUNT_TMPFS;
-	else if (strcmp(form->type, "image") == 0)
+	else if (strcmp(form->type, "image") == 0 || form->mount.is_sent)
 		form->mount.type = JACO_MOUNT_IMAGE;
 	else
 		jaco_read_error(read, node->pos, "use bind, volume, tmpfs or image",
@@ -291,6 +292,11 @@ static void read_long(struct jaco_read *read, struct jaco_service *service,
 		jaco_read_error_empty(read, source ? source : node,
 				      "write one such as registry.example.com/assets:1.2",
 				      "the source of an image mount must be an image");
+		return;
+	}
+	if (form.mount.is_sent && (!jaco_imageref_sent(form.mount.source) || form.mount.subpath)) {
+		jaco_read_error(read, node->pos, "mount a relative path with :ro instead",
+				"only the jaco command writes mounts of type " JACO_SENT_TYPE);
 		return;
 	}
 	form.mount.read_only |= form.mount.type == JACO_MOUNT_IMAGE;

@@ -80,10 +80,6 @@ static bool backup_name_directory(struct jaco_read *read, struct jaco_backup *pa
 	char *name;
 
 	part->path = jaco_compose_clean_path(read->arena, part->part);
-	if (part->is_still)
-		return jaco_read_error(read, part->pos, "remove stop: true",
-				       "stop: true is for volumes, and %s is a host directory",
-				       part->path);
 	if (!part->path[1] || strchr(part->path, ':'))
 		return jaco_read_error(read, part->pos,
 				       "back up a directory below it, or rename it",

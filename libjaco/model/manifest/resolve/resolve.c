@@ -81,6 +81,7 @@ void jaco_resolve_run(struct resolve *resolve)
 	for (size_t i = 0; i < resolve->compose->n_services; i++)
 		jaco_resolve_service(resolve, resolve->compose->services[i], matched[i]);
 	jaco_resolve_volumes_from_place(resolve);
+	jaco_resolve_directories(resolve);
 	jaco_resolve_names(resolve);
 	jaco_resolve_dependencies(resolve);
 	jaco_resolve_sockets(resolve);

@@ -116,3 +116,6 @@ void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
 /* Published ports of @s that are the ingress's own: left to its routes, or refused
  * (resolve_ingress.c).  Needs the manifest's routes. */
 void jaco_resolve_ingress_ports(struct resolve *resolve, struct jaco_service *s);
+
+/* Fill manifest->directories and jaco_mount.directory, once the mounts are resolved. */
+void jaco_resolve_directories(struct resolve *resolve);

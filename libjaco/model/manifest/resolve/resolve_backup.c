@@ -67,6 +67,25 @@ static struct jaco_yaml_node *backup_make_service(const struct backups *backups,
 	return map;
 }
 
+/* If @part is the name or the source of a directory next to the compose file, give it its path. */
+static void backup_find_directory(const struct jaco_yaml_node *compose, struct jaco_backup *part)
+{
+	const struct jaco_yaml_node *all = jaco_yaml_get(compose, JACO_DIRECTORIES_KEY);
+
+	if (part->kind != JACO_BACKUP_VOLUME || part->path || !all || all->kind != JACO_YAML_MAP)
+		return;
+	for (size_t i = 0; i < all->n && !part->path; i++) {
+		const struct jaco_yaml_entry *one = &all->entries[i];
+
+		if (!jaco_str_eq(one->key, part->part) &&
+		    !jaco_str_eq(jaco_yaml_text(one->value, "source"), part->part))
+			continue;
+		part->part = one->key;
+		part->path = jaco_yaml_text(one->value, "path");
+		part->is_relative = true;
+	}
+}
+
 /* Check that the compose file has the volume or service. */
 static bool backup_check_part(const struct backups *backups, const struct jaco_backup *part)
 {
@@ -82,7 +101,8 @@ static bool backup_check_part(const struct backups *backups, const struct jaco_b
 	jaco_findings_error(backups->read->findings,
 			    is_volume ? JACO_VALIDATION_FAILED : JACO_UNKNOWN_SERVICE, part->pos,
 			    is_volume ? "backup.volumes" : "backup.databases",
-			    is_volume ? "name a volume that the compose file has under volumes:"
+			    is_volume ? "name a volume that the compose file has under volumes:, "
+					"or a directory that a service writes to"
 				      : "name a service of the compose file",
 			    "%s \"%.63s\" is not in the compose file",
 			    is_volume ? "volume" : "service", part->part);
@@ -120,6 +140,8 @@ const struct jaco_yaml_node *jaco_backup_add_jobs(struct jaco_read *read, struct
 
 	if (backup->n_parts == 0 || compose->kind != JACO_YAML_MAP)
 		return compose;
+	for (size_t i = 0; i < backup->n_parts; i++)
+		backup_find_directory(compose, &backup->parts[i]);
 	jaco_resolve_recipes(read, backup, compose);
 	backup_add_drills(read, backup);
 	backups.compose = jaco_yaml_copy(read->arena, compose);

@@ -139,7 +139,8 @@ static bool copy_mounts(struct copying *copying, struct compose_service *service
 			n_anonymous++;
 			continue;
 		}
-		n_shared += mount->type != JACO_MOUNT_TMPFS;
+		n_files += mount->is_sent;
+		n_shared += mount->type != JACO_MOUNT_TMPFS && !mount->is_sent;
 		if (!jaco_strmap_find(own, mount->target))
 			add_mount(copying->resolve, &service->s, *mount, from->is_read_only);
 	}

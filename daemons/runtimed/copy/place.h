@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * place.h - puts files into directories of the node: their first files, and those of a move. */
+#pragma once
+
+#include "libjaco/base/err.h"
+
+#define PLACE_SEEDING ".jaco-seeding" /* exists in a directory until its first files are complete */
+
+/* Copy @base/0/seed to @base/1, unless that has data. */
+int place_seed(int base, struct jaco_err *err);
+
+/* In @parent, rename @name to @kept if it has data, and then @fresh to @name. */
+int place_exchange(int parent, const char *name, const char *fresh, const char *kept,
+		   struct jaco_err *err);

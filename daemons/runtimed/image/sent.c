@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/image/sent.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/slot/state.h"
+#include "libjaco/base/strmap.h"
+
+#define COPIES 3
+
+bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out)
+{
+	struct image *image = image_get(rt, name, "");
+	bool is_due = backoff_is_due(&image->backoff, runtimed_now(rt));
+
+	if (image->presence == PLAN_IMAGE_PRESENT)
+		return true;
+	*out = (struct sent_wait){.error = image->error[0] ? image->error : disk_full(rt),
+				  .progress = image->progress[0] ? image->progress : NULL,
+				  .retry_ms = is_due ? 0 : image->backoff.next_ms};
+	if (may_start && image->presence == PLAN_IMAGE_UNKNOWN)
+		image_inspect(image);
+	else if (may_start && is_due && !disk_full(rt))
+		image_pull(image, JACO_PULL_NEVER);
+	return false;
+}
+
+static uint64_t sent_rank(const char *deployment, const char *host)
+{
+	uint64_t seed[2] = {0};
+
+	seed[0] = jaco_siphash(seed, deployment, strlen(deployment));
+	return jaco_siphash(seed, host, strlen(host));
+}
+
+/* The same nodes keep all revisions of a deployment, so they need only the changed layers. */
+static bool sent_is_keeper(const struct runtimed *rt, const char *deployment)
+{
+	uint64_t own = sent_rank(deployment, rt->daemon->host);
+	const struct jaco_view_entry *entry;
+	size_t n_before = 0;
+
+	JACO_VIEW_FOREACH(rt->view, "/node/", entry) {
+		const char *host = ((const struct wire_node *)entry->msg)->host;
+		const struct wire_obs_liveness *live =
+			jaco_view_getf(rt->view, "/obs/node/%s/liveness", host);
+
+		n_before += sent_rank(deployment, host) < own &&
+			    !(live && live->state == JACO_LIVENESS_UNREACHABLE);
+	}
+	return n_before < COPIES;
+}
+
+static int64_t sent_keep_files(struct runtimed *rt, const struct wire_strs *files)
+{
+	int64_t wake_ms = INT64_MAX;
+
+	for (size_t i = 0; i < files->n; i++) {
+		struct sent_wait wait;
+
+		if (!sent_obtain(rt, files->v[i], true, &wait) && wait.retry_ms)
+			wake_ms = JACO_MIN(wake_ms, wait.retry_ms);
+	}
+	return wake_ms;
+}
+
+int64_t sent_keep_copies(struct runtimed *rt)
+{
+	const struct jaco_view_entry *entry;
+	int64_t wake_ms = INT64_MAX;
+
+	if (!rt->is_engine_up || rt->is_evicted)
+		return wake_ms;
+	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		for (size_t i = 0; !deployment->deleting && i < deployment->services.n; i++) {
+			const struct wire_strs *files = &deployment->services.v[i].files;
+			int64_t due_ms = files->n > 0 && sent_is_keeper(rt, deployment->name)
+						 ? sent_keep_files(rt, files)
+						 : INT64_MAX;
+
+			wake_ms = JACO_MIN(wake_ms, due_ms);
+		}
+	}
+	return wake_ms;
+}

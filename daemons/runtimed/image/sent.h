@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * sent.h - obtains the images that carry mounted files, and keeps spare copies of them.
+ *
+ * The client sends such an image to one node, and no registry has it. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct runtimed;
+
+/* Why mounted files are not ready.  The texts are borrowed until the next event. */
+struct sent_wait {
+	const char *error;    /* of the last attempt; NULL: none has failed */
+	const char *progress; /* NULL: nothing is in progress */
+	int64_t retry_ms;     /* monotonic; 0: a pass follows anyway */
+};
+
+/* True if @name is present.  Otherwise fill @out and, if @may_start, copy it from another node.
+ * Call this in every pass until then. */
+bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out);
+
+/* Make three reachable nodes have the files of each deployment, wherever its replicas run.  Returns
+ * when to call again, monotonic. */
+int64_t sent_keep_copies(struct runtimed *rt);

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * seed.c - runs jaco-copy for each directory, since this daemon may not write there. */
+#include "daemons/runtimed/volume/seed.h"
+
+#include <dirent.h>
+
+#include "daemons/runtimed/copy/place.h"
+#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/volume/unpack.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+
+struct seed {
+	TAILQ_ENTRY(seed) entry;
+	struct runtimed *rt;
+	char path[JACO_PATH_MAX + 1];
+	struct copier *copier;
+	bool is_done;
+	struct backoff backoff;
+	char error[JACO_ERR_TEXT_MAX];
+};
+
+/* False also if the sandbox of this daemon hides the directory; the helper then decides. */
+static bool seed_sees_data(const char *path)
+{
+	DIR *dir = opendir(path);
+	const struct dirent *file;
+	bool has_data = false, is_partial = false;
+
+	if (!dir)
+		return false;
+	while (!is_partial && (file = readdir(dir))) {
+		is_partial = jaco_str_eq(file->d_name, PLACE_SEEDING);
+		has_data |= !jaco_str_eq(file->d_name, ".") && !jaco_str_eq(file->d_name, "..") &&
+			    !jaco_str_eq(file->d_name, "lost+found");
+	}
+	(void)closedir(dir);
+	return has_data && !is_partial;
+}
+
+static struct seed *seed_get(struct runtimed *rt, const char *path)
+{
+	struct seed *seed;
+
+	TAILQ_FOREACH(seed, &rt->seeds, entry)
+		if (jaco_str_eq(seed->path, path))
+			return seed;
+	seed = jaco_alloc(sizeof(*seed));
+	seed->rt = rt;
+	seed->is_done = seed_sees_data(path);
+	(void)jaco_str_copy(seed->path, sizeof(seed->path), path);
+	TAILQ_INSERT_TAIL(&rt->seeds, seed, entry);
+	return seed;
+}
+
+static void seed_stop(struct seed *seed)
+{
+	copier_end(seed->copier);
+	seed->copier = NULL;
+	runtimed_poke(seed->rt);
+}
+
+static void seed_on_done(void *ctx, const void *data, size_t n)
+{
+	struct seed *seed = ctx;
+
+	seed->is_done = true;
+	seed_stop(seed);
+}
+
+static void seed_on_failure(void *ctx, const struct jaco_err *err)
+{
+	struct seed *seed = ctx;
+
+	(void)jaco_str_format(seed->error, sizeof(seed->error),
+			      "cannot write the first files of %.200s: %s", seed->path, err->text);
+	backoff_fail(&seed->backoff, runtimed_now(seed->rt), BACKOFF_RESTART_MAX_MS);
+	unpack_doubt(seed->rt);
+	seed_stop(seed);
+}
+
+static bool seed_directory(struct runtimed *rt, const struct jaco_directory *directory,
+			   bool may_start, struct sent_wait *out)
+{
+	static const struct copier_ops ops = {.on_output = seed_on_done,
+					      .on_failure = seed_on_failure};
+	struct seed *seed = seed_get(rt, directory->path);
+	bool is_due = backoff_is_due(&seed->backoff, runtimed_now(rt));
+	const char *volumes[2] = {NULL, directory->path};
+	struct copier_spec spec = {.task = "seed", .volumes = volumes, .n_volumes = 2};
+
+	if (seed->is_done)
+		return true;
+	volumes[0] = unpack_volume(rt, directory->seed, may_start, out);
+	if (!volumes[0])
+		return false;
+	*out = (struct sent_wait){.error = seed->error[0] ? seed->error : NULL,
+				  .retry_ms = is_due ? 0 : seed->backoff.next_ms};
+	if (may_start && is_due && !seed->copier)
+		seed->copier = copier_begin(rt, &spec, &ops, seed);
+	return false;
+}
+
+/* Restores and backups must see the directory as it is. */
+static const struct jaco_directory *seed_of_mount(const struct slot *slot, size_t index)
+{
+	const struct jaco_directory *directory = slot->service->mounts[index].directory;
+
+	return directory && directory->seed && !slot->is_filling && !slot->service->backup
+		       ? directory
+		       : NULL;
+}
+
+bool seed_is_ready(const struct slot *slot, bool may_start, struct sent_wait *out)
+{
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_directory *directory = seed_of_mount(slot, i);
+
+		if (directory && !seed_directory(slot->rt, directory, may_start, out))
+			return false;
+	}
+	return true;
+}
+
+static bool seed_is_awaited(const struct seed *seed)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &seed->rt->slots, entry)
+		for (size_t i = 0; slot->service && !slot->has_container &&
+				   slot->intent == PLAN_RUN && i < slot->service->n_mounts;
+		     i++) {
+			const struct jaco_directory *directory = seed_of_mount(slot, i);
+
+			if (directory && jaco_str_eq(directory->path, seed->path))
+				return true;
+		}
+	return false;
+}
+
+void seed_sweep(struct runtimed *rt, bool is_all)
+{
+	for (struct seed *seed = TAILQ_FIRST(&rt->seeds), *next; seed; seed = next) {
+		next = TAILQ_NEXT(seed, entry);
+		if (!is_all && (seed->copier || seed_is_awaited(seed)))
+			continue;
+		copier_end(seed->copier);
+		TAILQ_REMOVE(&rt->seeds, seed, entry);
+		jaco_free(seed);
+	}
+}

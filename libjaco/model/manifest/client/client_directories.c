@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * client_directories.c - lists the writable directories next to the compose file, which the cluster
+ * treats like volumes, and finds the files that they start with. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/compose/compose.h"
+
+#define NAME_CHARS 32 /* leaves room for the names of backup jobs */
+
+static bool directories_contains(const char *dir, const char *path)
+{
+	return jaco_str_starts(path, dir) && strchr("/:", path[strlen(dir)]);
+}
+
+/* @path as seen from the directory of jaco.yaml: "./data", "../shared" or ".". */
+static const char *directories_relative(const struct jaco_client *client, const char *path)
+{
+	const struct jaco_manifest_options *options = client->options;
+	struct jaco_arena *arena = client->arena;
+	const char *dir = jaco_client_dir(arena, options->jaco_path), *up = ".";
+	char *base = jaco_arena_strdup(
+		arena,
+		jaco_compose_clean_path(
+			arena, *dir == '/' || !options->cwd
+				       ? dir
+				       : jaco_arena_printf(arena, "%s/%s", options->cwd, dir)));
+
+	while (!directories_contains(base, path) && strchr(base, '/')) {
+		if (base[1])
+			up = up[1] ? jaco_arena_printf(arena, "%s/..", up) : "..";
+		*strrchr(base, '/') = '\0';
+	}
+	return jaco_arena_printf(arena, "%s%s", up,
+				 directories_contains(base, path) ? path + strlen(base) : path);
+}
+
+void jaco_client_add_directory(struct jaco_client *client, const char *path, const char *service,
+			       struct jaco_pos pos, bool is_deployed)
+{
+	size_t kept = 0;
+
+	if (!path[1] || strchr(path, ':') || strlen(path) > COMPOSE_DIRECTORY_PATH_MAX ||
+	    jaco_client_is_data(client, path, true) ||
+	    client->n_directories == COMPOSE_DIRECTORIES_MAX)
+		return;
+	for (size_t i = 0; i < client->n_directories; i++)
+		if (!directories_contains(path, client->directories[i].d.path))
+			client->directories[kept++] = client->directories[i];
+	if (!client->directories)
+		client->directories = jaco_arena_alloc_n(client->arena, COMPOSE_DIRECTORIES_MAX,
+							 sizeof(*client->directories));
+	client->directories[kept] = (struct jaco_client_directory){
+		.d = {.source = directories_relative(client, path), .path = path, .pos = pos},
+		.service = service,
+		.is_deployed = is_deployed};
+	client->n_directories = kept + 1;
+}
+
+bool jaco_client_is_data(const struct jaco_client *client, const char *path, bool is_directory)
+{
+	for (size_t i = 0; i < client->n_directories; i++)
+		if (directories_contains(client->directories[i].d.path, path))
+			return is_directory || client->directories[i].d.seed;
+	return false;
+}
+
+/* --- the first files --- */
+
+static const char *directories_key(const struct jaco_client *client, const char *service)
+{
+	return jaco_arena_printf(client->arena, "services.%.63s.volumes", service);
+}
+
+void jaco_client_refuse_parcel(struct jaco_client *client, struct jaco_pos pos, const char *service,
+			       const struct jaco_err *err)
+{
+	jaco_findings_error(client->findings, err->code, pos, directories_key(client, service),
+			    err->code == JACO_LIMIT_EXCEEDED
+				    ? "copy it to the nodes and mount it by its absolute path, or "
+				      "put it into an image"
+				    : NULL,
+			    "cannot send the mounted files: %.400s", err->text);
+}
+
+static const struct jaco_directory *directories_find_deployed(const struct jaco_client *client,
+							      const char *source)
+{
+	const struct jaco_manifest_options *options = client->options;
+	const struct jaco_manifest *deployed =
+		options->deployed ? options->deployed(options->read_ctx, client->deployment) : NULL;
+
+	return deployed ? jaco_manifest_directory(deployed, source) : NULL;
+}
+
+static void directories_seed(struct jaco_client *client, struct jaco_client_directory *one)
+{
+	const struct jaco_directory *before = directories_find_deployed(client, one->d.source);
+	struct jaco_parcel parcel = {
+		.deployment = client->deployment, .path = one->d.path, .is_seed = true};
+	const char *key = directories_key(client, one->service);
+	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_packed packed = {0};
+
+	if (client->options->pack(client->options->read_ctx, &parcel, &packed, &err) < 0) {
+		if (!one->is_deployed) /* otherwise the node has the directory */
+			jaco_client_refuse_parcel(client, one->d.pos, one->service, &err);
+		return;
+	}
+	one->d.seed = packed.image ? packed.image : packed.obstacle ? NULL : "";
+	if (packed.has_untracked && !one->is_deployed)
+		jaco_findings_warn(client->findings, one->d.pos, key,
+				   "add :ro if the container only reads them, or add them to Git",
+				   "the files in %.200s are not sent to the node of the replica",
+				   one->d.source);
+	if (packed.image && before && before->seed &&
+	    !jaco_imageref_is_same_content(before->seed, packed.image))
+		jaco_findings_warn(client->findings, one->d.pos, key,
+				   "add :ro if the container only reads them, or use jaco cp",
+				   "files in %.200s have changed here, but the node keeps its own",
+				   one->d.source);
+}
+
+/* On the only node, the directory is the one that the caller sees.  A push fills its own. */
+void jaco_client_seed_directories(struct jaco_client *client)
+{
+	const struct jaco_manifest_options *options = client->options;
+
+	if (!options->pack || options->is_at_home || options->preview)
+		return;
+	for (size_t i = 0; i < client->n_directories; i++)
+		if (!jaco_client_is_placed(client, client->directories[i].d.path))
+			directories_seed(client, &client->directories[i]);
+}
+
+/* --- the document --- */
+
+static void directories_move_mounts(struct jaco_client *client,
+				    const struct jaco_yaml_node *volumes, const char *from,
+				    const char *to)
+{
+	for (size_t i = 0; volumes && volumes->kind == JACO_YAML_SEQ && i < volumes->n; i++) {
+		struct jaco_yaml_node *item = volumes->entries[i].value;
+		struct jaco_yaml_node *source =
+			item->kind == JACO_YAML_MAP ? jaco_yaml_get(item, "source") : item;
+
+		if (!source || source->path != JACO_YAML_PATH_BESIDE ||
+		    !directories_contains(from, source->text))
+			continue;
+		source->text =
+			jaco_arena_printf(client->arena, "%s%s", to, source->text + strlen(from));
+		source->path = JACO_YAML_PATH_WRITTEN;
+	}
+}
+
+/* Another laptop, or a CI job, has the project at another path.  That must not lose the data. */
+static void directories_keep_path(struct jaco_client *client, struct jaco_yaml_node *root,
+				  struct jaco_directory *one)
+{
+	const struct jaco_yaml_node *services = jaco_yaml_get(root, "services");
+	const struct jaco_directory *before =
+		client->options->is_remote ? directories_find_deployed(client, one->source) : NULL;
+
+	if (!before)
+		return;
+	for (size_t i = 0; i < services->n; i++)
+		directories_move_mounts(client,
+					jaco_yaml_get(services->entries[i].value, "volumes"),
+					one->path, before->path);
+	one->path = before->path;
+}
+
+/* "./db/data" is called "db-data". */
+static const char *directories_name(struct jaco_client *client, const struct jaco_yaml_node *root,
+				    const char *source)
+{
+	char *base = jaco_arena_alloc(client->arena, NAME_CHARS + 2);
+	const char *name, *stem;
+	size_t n = 0;
+
+	for (const char *at = source; *at && n < NAME_CHARS; at++)
+		if (jaco_ascii_is_alnum(*at))
+			base[n++] = jaco_ascii_lower(*at);
+		else if (n > 0 && base[n - 1] != '-')
+			base[n++] = '-';
+	base[n > 0 && base[n - 1] == '-' ? n - 1 : n] = '\0';
+	name = stem = *base ? base : "project";
+	for (unsigned i = 2; jaco_yaml_get(jaco_yaml_get(root, "volumes"), name) ||
+			     jaco_yaml_get(jaco_yaml_get(root, JACO_DIRECTORIES_KEY), name);
+	     i++)
+		name = jaco_arena_printf(client->arena, "%s-%u", stem, i);
+	return name;
+}
+
+static void directories_write(struct jaco_client *client, struct jaco_yaml_node *root,
+			      const struct jaco_directory *one)
+{
+	struct jaco_arena *arena = client->arena;
+	struct jaco_yaml_node *all = jaco_yaml_get(root, JACO_DIRECTORIES_KEY);
+	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
+	const struct jaco_pair keys[] = {
+		{"source", one->source}, {"path", one->path}, {"seed", one->seed}};
+
+	if (!all || all->kind != JACO_YAML_MAP) {
+		all = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
+		jaco_yaml_set(arena, root, JACO_DIRECTORIES_KEY, one->pos, all);
+	}
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i++)
+		if (keys[i].value && *keys[i].value)
+			jaco_yaml_append(arena, map, keys[i].key, one->pos,
+					 jaco_yaml_new_text(arena, keys[i].value, one->pos));
+	jaco_yaml_append(arena, all, directories_name(client, root, one->source), one->pos, map);
+}
+
+void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_node *root)
+{
+	for (size_t i = 0; i < client->n_directories && !client->options->preview; i++) {
+		struct jaco_directory *one = &client->directories[i].d;
+
+		if (jaco_client_is_placed(client, one->path))
+			continue;
+		directories_keep_path(client, root, one);
+		directories_write(client, root, one);
+	}
+}

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/manifest.h"
+
+#include "tests/lib/test.h"
+
+#define FILES(digit) "jaco.local/d/files/" digit "123456789abcdef:0123456789abcdef01234567"
+#define DATA         "services: {a: {image: x, volumes: ['./data:/data', './data/x:/x:ro']}}\n"
+#define SITE         "services: {a: {image: x, volumes: ['./site:/site:ro']}}\n"
+
+/* A project on which every path is a large directory. */
+struct project {
+	const char *compose, *cwd;
+	struct jaco_packed packed;
+	bool is_too_large, is_remote;
+	const struct jaco_manifest *deployed;
+	const char *holes; /* of the last parcel that had any */
+	const char *said;  /* the first finding */
+	struct jaco_arena *arena;
+};
+
+static int project_read(void *ctx, const char *path, struct jaco_arena *arena,
+			struct jaco_document *out, struct jaco_err *err)
+{
+	const char *text = jaco_str_eq(path, "jaco.yaml") ? "deployment: d\n"
+							  : ((struct project *)ctx)->compose;
+
+	if (!jaco_str_eq(path, "jaco.yaml") && !jaco_str_eq(path, "compose.yaml"))
+		return jaco_err_set(err, JACO_UNAVAILABLE, "no such file");
+	*out = (struct jaco_document){path, text, strlen(text)};
+	return 0;
+}
+
+static int project_pack(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
+			struct jaco_err *err)
+{
+	struct project *project = ctx;
+
+	*out = project->packed;
+	for (size_t i = 0; i < parcel->holes.n; i++)
+		project->holes = jaco_arena_printf(project->arena, "%s %s", i ? project->holes : "",
+						   parcel->holes.items[i]);
+	return project->is_too_large ? jaco_err_set(err, JACO_LIMIT_EXCEEDED, "too large") : 0;
+}
+
+static const struct jaco_manifest *project_deployed(void *ctx, const char *deployment)
+{
+	return ((struct project *)ctx)->deployed;
+}
+
+static const struct jaco_manifest *project_resolve(struct project *project)
+{
+	struct jaco_findings findings = JACO_FINDINGS_INIT(project->arena);
+	struct jaco_manifest_options options = {.jaco_path = "jaco.yaml",
+						.cwd = project->cwd ? project->cwd : "/home/ann",
+						.is_remote = project->is_remote,
+						.read = project_read,
+						.pack = project_pack,
+						.deployed = project_deployed,
+						.read_ctx = project};
+	struct jaco_resolved resolved = {.manifest = NULL};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	(void)jaco_manifest_resolve(&options, &findings, &resolved, &err);
+	project->said =
+		findings.n ? jaco_arena_printf(project->arena, "%s; %s", findings.items[0].message,
+					       findings.items[0].remedy)
+			   : "";
+	return resolved.manifest;
+}
+
+JT_CASE(directory_keeps_its_deployed_path_only_for_a_remote_client)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = DATA, .packed.obstacle = "missing"};
+	const struct jaco_manifest *next;
+
+	project.deployed = project_resolve(&project);
+	project.cwd = "/home/bob";
+	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/bob/data");
+	project.is_remote = true;
+	next = project_resolve(&project);
+	assert_string_equal(next->services[0].mounts[1].source, "/home/ann/data/x");
+	assert_string_equal(next->services[0].spec_hash, project.deployed->services[0].spec_hash);
+	assert_string_equal(project.said, "");
+}
+
+JT_CASE(changed_seed_causes_a_warning_and_replaces_no_container)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = DATA, .packed.image = FILES("0")};
+
+	project.deployed = project_resolve(&project);
+	assert_string_equal(project_resolve(&project)->directories[0].seed, FILES("0"));
+	assert_string_equal(project.said, "");
+	project.packed.image = FILES("1");
+	assert_string_equal(project_resolve(&project)->services[0].spec_hash,
+			    project.deployed->services[0].spec_hash);
+	assert_string_equal(project.said,
+			    "files in ./data have changed here, but the node keeps its own; "
+			    "add :ro if the container only reads them, or use jaco cp");
+}
+
+JT_CASE(untracked_files_cause_a_warning)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena,
+				  .compose = DATA,
+				  .packed = {.obstacle = "untracked", .has_untracked = true}};
+
+	assert_null(project_resolve(&project)->directories[0].seed);
+	assert_string_equal(project.said,
+			    "the files in ./data are not sent to the node of the replica; "
+			    "add :ro if the container only reads them, or add them to Git");
+}
+
+JT_CASE(directory_over_the_limit_is_refused)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = SITE, .is_too_large = true};
+
+	assert_null(project_resolve(&project));
+	assert_string_equal(project.said,
+			    "cannot send the mounted files: too large; copy it to the nodes and "
+			    "mount it by its absolute path, or put it into an image");
+}
+
+JT_CASE(only_the_content_of_sent_files_decides_the_spec)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = SITE, .packed.image = FILES("0")};
+	const char *first = project_resolve(&project)->services[0].spec_hash;
+
+	project.packed.image = "jaco.local/d/files/0123456789abcdef:ffffffffffffffffffffffff";
+	assert_string_equal(project_resolve(&project)->services[0].spec_hash, first);
+	project.packed.image = FILES("1");
+	assert_string_not_equal(project_resolve(&project)->services[0].spec_hash, first);
+}
+
+JT_CASE(data_below_a_sent_directory_is_mounted_into_it)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena,
+				  .packed.image = FILES("0"),
+				  .compose =
+					  "services:\n"
+					  "  a: {image: x, volumes: ['./site:/www:ro', /www/tmp]}\n"
+					  "  b: {image: x, volumes: ['./site/up:/up']}\n"};
+	const struct jaco_service *reader = &project_resolve(&project)->services[0];
+
+	assert_string_equal(project.holes, " tmp/ up/");
+	assert_true(reader->mounts[0].is_sent && reader->mounts[2].read_only);
+	assert_string_equal(reader->mounts[2].target, "/www/up");
+	assert_string_equal(reader->mounts[2].directory->name, "site-up");
+}
+
+JT_MAIN(JT_RUN(directory_keeps_its_deployed_path_only_for_a_remote_client),
+	JT_RUN(changed_seed_causes_a_warning_and_replaces_no_container),
+	JT_RUN(untracked_files_cause_a_warning), JT_RUN(directory_over_the_limit_is_refused),
+	JT_RUN(only_the_content_of_sent_files_decides_the_spec),
+	JT_RUN(data_below_a_sent_directory_is_mounted_into_it))
