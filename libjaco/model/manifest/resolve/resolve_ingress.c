@@ -166,7 +166,8 @@ static void share(struct resolve *resolve, const struct jaco_service *s, struct 
 				      : "TLS connections for names without a route are passed "
 					"through to the service",
 		wider_than(resolve, port));
-	jaco_findings_add(resolve->read->findings, &finding);
+	if (port->mode == JACO_PORT_HOST) /* otherwise it is reached as the file says */
+		jaco_findings_add(resolve->read->findings, &finding);
 	port->mode = JACO_PORT_CLUSTER;
 }
 
