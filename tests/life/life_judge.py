@@ -167,7 +167,8 @@ def nothing_is_left(company, first_seen):
         containers = containers.split()
         return ([(server.name, "container", name) for name in containers
                  if (server.name, name) not in replicas or containers.count(name) > 1] +
-                [(server.name, "volume", name) for name in found.split() if (server.name, name) not in volumes] +
+                [(server.name, "volume", name) for name in found.split() if (server.name, name) not in volumes and
+                 not any(name.startswith("jaco-files.%s." % deployment) for deployment in deployments)] +
                 [(server.name, "network", name) for name in networks.split()
                  if not any(name.startswith("jaco_%s_" % deployment) for deployment in deployments)])
     left, now = sum(each(left_on, company.connected()), []), time.monotonic()

@@ -35,6 +35,7 @@ services:
     <<: *app
     command: [sh, -c, "%(web)s"]
     secrets: [key]
+    volumes: ["./site:/www/site:ro"]
     expose: ["8080"]%(web_check)s
   front:
     image: %(image)s
@@ -131,6 +132,7 @@ def write_shop(directory, release, traits=()):
         "work": SCHEMA + "; " + beat if migrates else beat, "work_pause": "0.2" if migrates else "5",
         "db_networks": "\n    networks: [default, databases]" if "shared_database" in traits else "",
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
+    write_files(directory + "/site", {"release": release, "large": "x" * 200000})    # too large for the revision
     return write_files(directory, {
         "compose.yaml": compose, "jaco.yaml": OVERLAY, "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
         "front.conf": NGINX % (PLAIN_FRONT if "plain_nginx" in traits else FRONT)})

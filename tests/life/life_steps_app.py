@@ -25,6 +25,12 @@ def is_asleep(company):
     return any("shop/docs is stopped until" in note for note in company.get("status shop").get("notes", ()))
 
 
+def expect_own_site(act):
+    company = act.company
+    act.expect("the mounted directory of the running release", lambda: {
+        company.clients.fetch(life_shop.SHOP, "/site/release")} == {release for release, _ in company.serving()})
+
+
 def deploy(act, habit=None):
     company, start = act.company, time.monotonic()
     company.habits |= {habit} - {None}
@@ -33,6 +39,7 @@ def deploy(act, habit=None):
         act.expect("an answer of release " + name, lambda: any(
             is_good(a) and a.body.split()[0] == name for a in company.clients.since(start, "db")), always=True)
         act.expect("the end of other releases", lambda: {release for release, _ in company.serving()} == {name})
+        expect_own_site(act)
 
 
 def deploy_broken(act, fault):
@@ -98,6 +105,7 @@ def rollback(act):
     before = act.expect("answers of the shop", company.serving)
     if act.attempt("jaco rollback shop" + WAIT):
         act.expect("a change from %s" % before, lambda: not company.serving() & before)
+        expect_own_site(act)
 
 
 @step(applies=is_running)
