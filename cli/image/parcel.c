@@ -55,7 +55,8 @@ static const char *parcel_name(struct cli *cli, const struct jaco_parcel *parcel
 
 static bool parcel_is_reusable(struct cli *cli, const char *image, const char *placeholder)
 {
-	return image && strncmp(image, placeholder, strlen(placeholder) - JACO_BUILT_DIGITS) == 0 &&
+	return image && placeholder &&
+	       strncmp(image, placeholder, strlen(placeholder) - JACO_BUILT_DIGITS) == 0 &&
 	       ship_exists(cli, image);
 }
 

@@ -201,6 +201,7 @@ static void directories_write(struct jaco_client *client, struct jaco_yaml_node 
 	struct jaco_arena *arena = client->arena;
 	struct jaco_yaml_node *all = jaco_yaml_get(root, JACO_DIRECTORIES_KEY);
 	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
+	const char *name = directories_name(client, root, one->source);
 	const struct jaco_pair keys[] = {
 		{"source", one->source}, {"path", one->path}, {"seed", one->seed}};
 
@@ -212,7 +213,7 @@ static void directories_write(struct jaco_client *client, struct jaco_yaml_node 
 		if (keys[i].value && *keys[i].value)
 			jaco_yaml_append(arena, map, keys[i].key, one->pos,
 					 jaco_yaml_new_text(arena, keys[i].value, one->pos));
-	jaco_yaml_append(arena, all, directories_name(client, root, one->source), one->pos, map);
+	jaco_yaml_append(arena, all, name, one->pos, map);
 }
 
 void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_node *root)
