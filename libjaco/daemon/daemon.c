@@ -31,7 +31,7 @@ struct jaco_publication {
 	size_t n;
 	bool is_sent;
 	unsigned in_flight;
-	struct jaco_publication *next;
+	LIST_ENTRY(jaco_publication) link;
 };
 
 static void free_publication(struct jaco_publication *pub)
@@ -316,6 +316,7 @@ static void send_publication(struct jaco_daemon *daemon, struct jaco_publication
 static void on_raftd(struct jaco_client *client, bool is_up, void *ctx)
 {
 	struct jaco_daemon *daemon = ctx;
+	struct jaco_publication *pub;
 
 	if (is_up)
 		jaco_log_debug("connected to raftd");
@@ -323,7 +324,7 @@ static void on_raftd(struct jaco_client *client, bool is_up, void *ctx)
 		jaco_log_notice("raftd is not responding; continuing with the saved state");
 	if (daemon->has_view)
 		jaco_view_connected(&daemon->view, is_up);
-	for (struct jaco_publication *pub = daemon->publications; pub; pub = pub->next) {
+	LIST_FOREACH(pub, &daemon->publications, link) {
 		pub->is_sent = false;
 		if (is_up)
 			send_publication(daemon, pub);
@@ -334,8 +335,9 @@ static void on_raftd(struct jaco_client *client, bool is_up, void *ctx)
 static void on_republish(struct jaco_timer *timer, void *ctx)
 {
 	struct jaco_daemon *daemon = ctx;
+	struct jaco_publication *pub;
 
-	for (struct jaco_publication *pub = daemon->publications; pub; pub = pub->next)
+	LIST_FOREACH(pub, &daemon->publications, link)
 		if (!pub->is_sent)
 			send_publication(daemon, pub);
 }
@@ -358,6 +360,9 @@ int jaco_daemon_subscribe(struct jaco_daemon *daemon, jaco_view_fn *on_view, voi
 	if (daemon->spec->topics) {
 		jaco_view_open(&daemon->view, &daemon->loop, &daemon->raftd, daemon->spec->topics,
 			       daemon->spec->debounce_ms, cache, on_view, ctx);
+		daemon->view.sift = daemon->spec->sift;
+		daemon->view.keep = daemon->spec->keep;
+		daemon->view.host = daemon->host;
 		daemon->has_view = true;
 	}
 	if (!daemon->raftd.is_up)
@@ -432,12 +437,13 @@ void jaco_daemon_cleanup(struct jaco_daemon *daemon)
 		jaco_view_close(&daemon->view);
 	if (daemon->has_client)
 		jaco_client_close(&daemon->raftd);
-	while (daemon->publications) {
-		struct jaco_publication *pub = daemon->publications;
-
-		daemon->publications = pub->next;
+	for (struct jaco_publication *pub = LIST_FIRST(&daemon->publications), *next; pub;
+	     pub = next) {
+		next = LIST_NEXT(pub, link);
 		free_publication(pub);
 	}
+	LIST_INIT(&daemon->publications);
+	jaco_strmap_fini(&daemon->publication_keys);
 	jaco_timer_fini(&daemon->watchdog);
 	jaco_timer_fini(&daemon->tidy.timer);
 	jaco_timer_fini(&daemon->republish);
@@ -472,11 +478,8 @@ void jaco_daemon_peer_path(const struct jaco_daemon *daemon, const char *name, c
 
 static void forget_publication(struct jaco_publication *pub)
 {
-	struct jaco_publication **at = &pub->daemon->publications;
-
-	while (*at != pub)
-		at = &(*at)->next;
-	*at = pub->next;
+	LIST_REMOVE(pub, link);
+	(void)jaco_strmap_remove(&pub->daemon->publication_keys, pub->key);
 	free_publication(pub);
 }
 
@@ -509,11 +512,7 @@ static void send_publication(struct jaco_daemon *daemon, struct jaco_publication
 
 static struct jaco_publication *find_publication(struct jaco_daemon *daemon, const char *key)
 {
-	struct jaco_publication *pub = daemon->publications;
-
-	while (pub && strcmp(pub->key, key) != 0)
-		pub = pub->next;
-	return pub;
+	return jaco_strmap_find(&daemon->publication_keys, key);
 }
 
 static struct jaco_publication *add_publication(struct jaco_daemon *daemon, const char *key)
@@ -522,8 +521,8 @@ static struct jaco_publication *add_publication(struct jaco_daemon *daemon, cons
 
 	pub->daemon = daemon;
 	pub->key = jaco_strdup(key);
-	pub->next = daemon->publications;
-	daemon->publications = pub;
+	LIST_INSERT_HEAD(&daemon->publications, pub, link);
+	jaco_strmap_put(&daemon->publication_keys, pub->key, pub);
 	return pub;
 }
 
@@ -558,8 +557,10 @@ int jaco_daemon_publish_topic(struct jaco_daemon *daemon, const char *topic,
 
 bool jaco_daemon_mute(struct jaco_daemon *daemon)
 {
+	const struct jaco_publication *pub;
+
 	daemon->is_muted = true;
-	for (const struct jaco_publication *pub = daemon->publications; pub; pub = pub->next)
+	LIST_FOREACH(pub, &daemon->publications, link)
 		if (pub->in_flight > 0)
 			return false;
 	return true;

@@ -28,9 +28,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "libjaco/base/err.h"
 #include "libjaco/base/log.h"
+#include "libjaco/base/strmap.h"
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/metrics.h"
 #include "libjaco/daemon/tidy.h"
@@ -62,6 +64,8 @@ struct jaco_daemon_spec {
 	uint32_t role;                          /* ROLE_ bit; its socket of raftd */
 	const struct jaco_service_row *methods; /* NULL: only the common ones */
 	const char *const *topics;              /* key prefixes, NULL-terminated; NULL: no view */
+	jaco_view_sift_fn *sift;                /* view.h; may be NULL */
+	jaco_view_keep_fn *keep;                /* view.h; may be NULL */
 	int64_t debounce_ms;                    /* between passes over the view */
 	unsigned caps;
 	unsigned sandbox;
@@ -107,7 +111,8 @@ struct jaco_daemon {
 	bool has_server;
 	bool has_loop;
 	void *self;
-	struct jaco_publication *publications;
+	LIST_HEAD(, jaco_publication) publications;
+	struct jaco_strmap publication_keys;
 	bool is_muted; /* a successor publishes */
 	struct jaco_timer republish;
 	struct jaco_timer watchdog;

@@ -18,13 +18,116 @@
 #define SAVE_MAX_MS    30000
 #define SAVE_BYTES_MS  32 /* per millisecond: a large view that changes all the time */
 #define RESUBSCRIBE_MS 500
-#define CACHE_MAX      (256u * 1024 * 1024)
+#define UNSAVED_SPARE  1024 /* keys beyond those of the view */
 #define CARRY_MAX_MS   60000u
 #define OBSERVED       "/obs/"
 #define NODES          "/obs/node/"
 #define OF_ANY_NODE    NODES "*/"
 
-static const char cache_magic[] = "JACOVIEW1\n";
+const char *const jaco_view_owned_spaces[] = {
+	"/counter/",   "/cron/",       "/deployment/", "/expected/", "/obs/replica/",
+	"/operation/", "/remembered/", "/replica/",    "/revision/", "/rollout/",
+	"/sleep/",     "/subnet/",     "/volume/",     NULL};
+
+/* --- what has changed --- */
+
+const char *jaco_view_owner(const struct jaco_view_entry *entry,
+			    char buffer[static JACO_DEPLOYMENT_MAX + 1])
+{
+	if (entry->desc == &wire_obs_replica_desc)
+		return ((const struct wire_obs_replica *)entry->msg)->deployment;
+	if (entry->desc == &wire_route_desc)
+		return ((const struct wire_route *)entry->msg)->deployment;
+	if (entry->desc == &wire_tcproute_desc)
+		return ((const struct wire_tcproute *)entry->msg)->deployment;
+	for (const char *const *space = jaco_view_owned_spaces; *space; space++) {
+		const char *name;
+		size_t n;
+
+		if (!jaco_str_starts(entry->key, *space))
+			continue;
+		name = entry->key + strlen(*space);
+		n = strcspn(name, "/");
+		if (n > JACO_DEPLOYMENT_MAX)
+			break;
+		memcpy(buffer, name, n);
+		buffer[n] = '\0';
+		return buffer;
+	}
+	return NULL;
+}
+
+bool jaco_view_is_shared(const struct wire_deployment *deployment)
+{
+	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
+		if (deployment->networks.v[i].shared)
+			return true;
+	return false;
+}
+
+static void view_sift_one(struct jaco_view *view, const struct jaco_view_entry *entry)
+{
+	char buffer[JACO_DEPLOYMENT_MAX + 1];
+	const char *owner = jaco_view_owner(entry, buffer);
+
+	if (owner && !(entry->desc == &wire_deployment_desc && jaco_view_is_shared(entry->msg)))
+		jaco_changes_add(&view->changes, owner);
+	else
+		jaco_changes_add_all(&view->changes);
+}
+
+static bool view_is_same_verdict(const struct wire_obs_liveness *a,
+				 const struct wire_obs_liveness *b)
+{
+	return a->state == b->state && a->since == b->since;
+}
+
+void jaco_view_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+		    const struct jaco_view_entry *after)
+{
+	if (before && after && after->desc == &wire_obs_liveness_desc &&
+	    view_is_same_verdict(before->msg, after->msg))
+		return;
+	if (before)
+		view_sift_one(view, before);
+	if (after)
+		view_sift_one(view, after);
+}
+
+static void view_clear_unsaved(struct jaco_view *view)
+{
+	for (size_t i = 0; i < view->n_unsaved; i++)
+		jaco_free(view->unsaved[i]);
+	jaco_free(view->unsaved);
+	view->unsaved = NULL;
+	view->n_unsaved = view->cap_unsaved = 0;
+}
+
+/* The next save replaces the file. */
+static void view_save_all(struct jaco_view *view)
+{
+	view->file.whole_bytes = 0;
+	view_clear_unsaved(view);
+}
+
+static void view_note_change(struct jaco_view *view, const struct jaco_view_entry *before,
+			     struct jaco_view_entry *after)
+{
+	if (!view->loop) /* a snapshot that is being received */
+		return;
+	(view->sift ? view->sift : jaco_view_sift)(view, before, after);
+	if (view->n_unsaved > view->n + UNSAVED_SPARE)
+		view_save_all(view);
+	if (!view->file.whole_bytes)
+		return;
+	if (after)
+		after->is_unsaved = true;
+	if (before && before->is_unsaved)
+		return;
+	view->unsaved = jaco_grow(view->unsaved, &view->cap_unsaved, view->n_unsaved + 1,
+				  sizeof(*view->unsaved));
+	view->unsaved[view->n_unsaved++] = jaco_strdup(before ? before->key : after->key);
+}
 
 /* --- the table --- */
 
@@ -95,12 +198,13 @@ const void *jaco_view_getf(const struct jaco_view *view, const char *fmt, ...)
 	return n > 0 && (size_t)n < sizeof(key) ? jaco_view_get(view, key) : NULL;
 }
 
-static void remove_key(struct jaco_view *view, const char *key)
+void jaco_view_remove(struct jaco_view *view, const char *key)
 {
 	size_t i = jaco_view_lower(view, key);
 
 	if (i == view->n || strcmp(view->v[i]->key, key) != 0)
 		return;
+	view_note_change(view, view->v[i], NULL);
 	free_entry(view->v[i]);
 	memmove(view->v + i, view->v + i + 1, (view->n - i - 1) * sizeof(*view->v));
 	view->n--;
@@ -155,83 +259,98 @@ int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, co
 		view->n_undecodable++;
 		return -(int)err->code;
 	}
+	if (view->keep && !view->keep(entry, view->host)) {
+		free_entry(entry);
+		jaco_view_remove(view, key);
+		return 0;
+	}
 	if (i < view->n && strcmp(view->v[i]->key, key) == 0) {
+		view_note_change(view, view->v[i], entry);
 		free_entry(view->v[i]);
 		view->v[i] = entry;
 		return 0;
 	}
+	view_note_change(view, NULL, entry);
 	insert(view, i, entry);
 	return 0;
 }
 
 /* --- the cache --- */
 
+static struct wire_entry view_export(struct jaco_view_entry *entry)
+{
+	entry->is_unsaved = false;
+	return (struct wire_entry){.key = entry->key,
+				   .value = {entry->raw, entry->raw_bytes},
+				   .revision = entry->revision};
+}
+
+static bool view_save_changes(struct jaco_view *view)
+{
+	jaco_auto(jaco_ptr) struct wire_entry *entries =
+		jaco_alloc_n(view->n_unsaved + 1, sizeof(*entries));
+	size_t before = view->file.bytes;
+
+	for (size_t i = 0; i < view->n_unsaved; i++) {
+		const char *key = view->unsaved[i];
+		size_t at = jaco_view_lower(view, key);
+
+		entries[i] = at < view->n && strcmp(view->v[at]->key, key) == 0
+				     ? view_export(view->v[at])
+				     : (struct wire_entry){.key = key};
+	}
+	if (!jaco_view_file_append(&view->file, view->revision, entries, view->n_unsaved))
+		return false;
+	view->saved_bytes = view->file.bytes - before;
+	return true;
+}
+
+static void view_save_whole(struct jaco_view *view)
+{
+	jaco_auto(jaco_ptr) struct wire_entry *entries =
+		jaco_alloc_n(view->n + 1, sizeof(*entries));
+	struct jaco_err err = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < view->n; i++)
+		entries[i] = view_export(view->v[i]);
+	if (jaco_view_file_write(&view->file, view->revision, entries, view->n, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the view", &err,
+				 KV_STR(path, view->file.path));
+	view->saved_bytes = view->file.bytes;
+}
+
 static void save_now(struct jaco_timer *timer, void *ctx)
 {
 	struct jaco_view *view = ctx;
-	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_BOUND(CACHE_MAX);
-	struct jaco_err err = JACO_ERR_INIT;
 
-	jaco_buf_add(&out, cache_magic, sizeof(cache_magic) - 1);
-	jaco_pack_u64(&out, view->revision);
-	jaco_pack_array(&out, view->n);
-	for (size_t i = 0; i < view->n; i++) {
-		struct wire_entry entry = {
-			.key = view->v[i]->key,
-			.value = {view->v[i]->raw, view->v[i]->raw_bytes},
-			.revision = view->v[i]->revision,
-		};
-		(void)jaco_pack(&out, &wire_entry_desc, &entry, &err);
-	}
-	view->saved_bytes = out.n;
-	if (out.overflow ||
-	    jaco_fs_replace_cache(view->cache_path, out.data, out.n, 0600, &err) < 0)
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the view", &err,
-				 KV_STR(path, view->cache_path));
+	if (!view_save_changes(view))
+		view_save_whole(view);
+	view_clear_unsaved(view);
 }
 
-static int load_entries(struct jaco_view *view, struct jaco_cursor *cursor, struct jaco_err *err)
+static void view_on_saved_entry(void *ctx, const struct wire_entry *entry)
 {
-	uint32_t n = jaco_cursor_array(cursor);
+	struct jaco_err ignored = JACO_ERR_INIT; /* of a newer version: served without it */
 
-	for (uint32_t i = 0; i < n; i++) {
-		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-		struct wire_entry entry;
-
-		if (jaco_unpack_at(&wire_entry_desc, cursor, &arena, &entry, err) < 0)
-			return -(int)err->code;
-		if (jaco_view_put(view, entry.key, entry.revision, entry.value.data, entry.value.n,
-				  err) < 0)
-			jaco_err_clear(err); /* of a newer version: served without it */
-	}
-	return cursor->state == JACO_CURSOR_OK
-		       ? 0
-		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "the saved view is malformed");
+	if (entry->value.data)
+		(void)jaco_view_put(ctx, entry->key, entry->revision, entry->value.data,
+				    entry->value.n, &ignored);
+	else
+		jaco_view_remove(ctx, entry->key);
 }
 
 static void load_cache(struct jaco_view *view)
 {
-	jaco_auto(jaco_buf) struct jaco_buf data = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
-	struct jaco_cursor cursor;
-	size_t head = sizeof(cache_magic) - 1;
+	int rc = jaco_view_file_read(&view->file, view_on_saved_entry, view, &view->revision, &err);
 
-	if (!view->cache_path[0] || !jaco_fs_exists(view->cache_path))
-		return;
-	if (jaco_fs_read(view->cache_path, CACHE_MAX, &data, &err) < 0) {
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot read the saved view", &err);
-		return;
-	}
-	if (data.n < head || memcmp(data.data, cache_magic, head) != 0)
-		return; /* of another version */
-	cursor = jaco_cursor_over(data.data + head, data.n - head);
-	view->revision = jaco_cursor_u64(&cursor, UINT64_MAX);
-	if (load_entries(view, &cursor, &err) < 0) {
+	if (rc < 0) {
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "saved view ignored", &err);
 		clear(view);
 		view->revision = 0;
-		return;
 	}
+	if (rc <= 0)
+		return;
 	view->generation = view->revision;
 	view->is_loaded = true;
 	jaco_timer_arm(&view->debounce, 0);
@@ -239,10 +358,16 @@ static void load_cache(struct jaco_view *view)
 
 /* --- the watch --- */
 
+static void view_schedule_pass(struct jaco_view *view)
+{
+	jaco_timer_arm_if_idle(&view->debounce,
+			       jaco_pace_wait_ms(&view->pace, jaco_loop_now(view->loop)));
+}
+
 static void touched(struct jaco_view *view)
 {
-	jaco_view_poke(view);
-	if (view->cache_path[0])
+	view_schedule_pass(view);
+	if (view->file.path[0])
 		jaco_timer_arm_if_idle(&view->save,
 				       JACO_MIN(JACO_MAX((int64_t)view->saved_bytes / SAVE_BYTES_MS,
 							 SAVE_AFTER_MS),
@@ -254,6 +379,8 @@ static void begin_snapshot(struct jaco_view *view)
 	if (!view->next)
 		view->next = jaco_alloc(sizeof(*view->next));
 	clear(view->next);
+	view->next->keep = view->keep;
+	view->next->host = view->host;
 }
 
 static void take_entries(struct jaco_view *table, const struct wire_watch_event *event)
@@ -263,7 +390,7 @@ static void take_entries(struct jaco_view *table, const struct wire_watch_event 
 		struct jaco_err err = JACO_ERR_INIT;
 
 		if (!entry->value.data)
-			remove_key(table, entry->key);
+			jaco_view_remove(table, entry->key);
 		else if (jaco_view_put(table, entry->key, entry->revision, entry->value.data,
 				       entry->value.n, &err) < 0)
 			JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot decode record", &err);
@@ -298,6 +425,8 @@ static void uncarry(struct jaco_timer *timer, void *ctx)
 	if (n == view->n)
 		return;
 	view->n = n;
+	jaco_changes_add_all(&view->changes);
+	view_save_all(view);
 	touched(view);
 }
 
@@ -324,6 +453,8 @@ static void adopt_snapshot(struct jaco_view *view, const struct wire_watch_event
 	view->is_live = true;
 	view->is_loaded = true;
 	view->n_snapshots++;
+	jaco_changes_add_all(&view->changes);
+	view_save_all(view);
 }
 
 /* Each node that joins makes changes below /node/.  Were they awaited, every daemon of every node
@@ -430,11 +561,16 @@ static void run_pass(struct jaco_timer *timer, void *ctx)
 {
 	struct jaco_view *view = ctx;
 
-	jaco_timer_arm(&view->safety, SAFETY_MS);
 	jaco_pace_begin(&view->pace, jaco_loop_now(view->loop));
 	if (view->is_loaded)
 		view->on_change(view, view->ctx);
 	jaco_pace_end(&view->pace, jaco_loop_now(view->loop));
+}
+
+static void view_on_safety(struct jaco_timer *timer, void *ctx)
+{
+	jaco_timer_arm(timer, SAFETY_MS);
+	jaco_view_poke(ctx);
 }
 
 void jaco_view_await(struct jaco_view *view, uint64_t revision)
@@ -449,8 +585,8 @@ bool jaco_view_is_behind(const struct jaco_view *view)
 
 void jaco_view_poke(struct jaco_view *view)
 {
-	jaco_timer_arm_if_idle(&view->debounce,
-			       jaco_pace_wait_ms(&view->pace, jaco_loop_now(view->loop)));
+	jaco_changes_add_all(&view->changes);
+	view_schedule_pass(view);
 }
 
 void jaco_view_open(struct jaco_view *view, struct jaco_loop *loop, struct jaco_client *client,
@@ -460,13 +596,13 @@ void jaco_view_open(struct jaco_view *view, struct jaco_loop *loop, struct jaco_
 	*view = (struct jaco_view){.loop = loop,
 				   .client = client,
 				   .prefixes = prefixes,
+				   .changes = {.is_all = true},
 				   .pace = {.distance_ms = debounce_ms},
 				   .on_change = on_change,
 				   .ctx = ctx};
-	(void)jaco_str_copy(view->cache_path, sizeof(view->cache_path),
-			    cache_path ? cache_path : "");
+	(void)jaco_str_copy(view->file.path, sizeof(view->file.path), cache_path ? cache_path : "");
 	jaco_timer_init(loop, &view->debounce, run_pass, view);
-	jaco_timer_init(loop, &view->safety, run_pass, view);
+	jaco_timer_init(loop, &view->safety, view_on_safety, view);
 	jaco_timer_init(loop, &view->save, save_now, view);
 	jaco_timer_init(loop, &view->resubscribe, subscribe, view);
 	jaco_timer_init(loop, &view->uncarry, uncarry, view);
@@ -479,8 +615,13 @@ void jaco_view_close(struct jaco_view *view)
 {
 	jaco_client_cancel(view->watch);
 	view->watch = NULL;
-	if (view->save.is_armed)
-		save_now(&view->save, view);
+	/* the next to read it may be an earlier version, which ignores appended changes */
+	if (view->save.is_armed ||
+	    (view->file.bytes > view->file.whole_bytes && jaco_fs_exists(view->file.path)))
+		view_save_whole(view);
+	view->file = (struct jaco_view_file){.bytes = 0};
+	view_clear_unsaved(view);
+	jaco_changes_fini(&view->changes);
 	jaco_timer_fini(&view->debounce);
 	jaco_timer_fini(&view->safety);
 	jaco_timer_fini(&view->save);

@@ -6,6 +6,8 @@
  * keyspace, and calls back soon after a change, no more often than its pace allows, and
  * every 30 s regardless: level-triggered.  Of what all nodes tell it takes single topics where it
  * is asked for "/obs/node/" and then "*", "/" and the topic: with many nodes the rest is much.
+ * It collects what has changed, by deployment, so that a pass need not look at the rest.  Whatever
+ * belongs to no deployment, a snapshot and the pass every 30 s count as a change of everything.
  * It is saved to a cache file, and a daemon that starts while raftd is down serves from that and
  * says so.
  * A raftd that was restarted hears again what was observed only when those who observed it are
@@ -19,7 +21,9 @@
 
 #include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
+#include "libjaco/daemon/changes.h"
 #include "libjaco/daemon/pace.h"
+#include "libjaco/daemon/view_file.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/wire/rpc.h"
 
@@ -32,16 +36,28 @@ struct jaco_view_entry {
 	const void *raw;               /* packed, for the cache */
 	size_t raw_bytes;
 	bool is_carried;               /* not told by this run of raftd yet */
+	bool is_unsaved;               /* its key is in the view's list of those */
 };
 
 struct jaco_view;
 typedef void jaco_view_fn(struct jaco_view *view, void *ctx);
 
+/* Add to @view->changes what is affected when a record changes, if the daemon knows better than
+ * jaco_view_sift().  @before is NULL for a new record, and @after for a deleted one. */
+typedef void jaco_view_sift_fn(struct jaco_view *view, const struct jaco_view_entry *before,
+			       const struct jaco_view_entry *after);
+
+/* Does the daemon on node @host need this record?  One that it does not counts as deleted. */
+typedef bool jaco_view_keep_fn(const struct jaco_view_entry *entry, const char *host);
+
 struct jaco_view {
 	struct jaco_loop *loop;
 	struct jaco_client *client;
 	const char *const *prefixes;   /* NULL-terminated, kept by reference */
-	char cache_path[512];          /* "": none */
+	jaco_view_sift_fn *sift;       /* NULL: jaco_view_sift() */
+	jaco_view_keep_fn *keep;       /* NULL: all records */
+	const char *host;              /* for @keep */
+	struct jaco_changes changes;   /* since the daemon last took them */
 	struct jaco_view_entry **v;    /* sorted by key */
 	size_t n;
 	size_t cap;
@@ -60,7 +76,10 @@ struct jaco_view {
 	struct jaco_timer debounce;
 	struct jaco_timer safety;
 	struct jaco_timer save;
-	size_t saved_bytes; /* the last time */
+	struct jaco_view_file file;
+	size_t saved_bytes; /* written the last time */
+	char **unsaved;     /* keys that have changed since */
+	size_t n_unsaved, cap_unsaved;
 	struct jaco_timer resubscribe;
 	struct jaco_timer uncarry;     /* the end of entries that are carried */
 	uint64_t n_undecodable;        /* values of a newer version: kept out, counted */
@@ -77,7 +96,7 @@ void jaco_view_open(struct jaco_view *view, struct jaco_loop *loop, struct jaco_
 /* The client's connection came up or went away. */
 void jaco_view_connected(struct jaco_view *view, bool is_up);
 
-/* Ask for a pass soon, as if something had changed. */
+/* Ask for a pass soon, as if everything had changed. */
 void jaco_view_poke(struct jaco_view *view);
 
 /* Harmless for a zeroed view, and when repeated. */
@@ -104,6 +123,23 @@ bool jaco_view_below(const struct jaco_view *view, size_t i, const char *prefix)
 	     jaco_view_below(view, view_i_, prefix) && ((entry) = (view)->v[view_i_], true);       \
 	     view_i_++)
 
-/* Replace the tables by hand: tests and fixtures. */
+/* The prefixes below which a key names a deployment, sorted and NULL-terminated. */
+extern const char *const jaco_view_owned_spaces[];
+
+/* The deployment that @entry belongs to, possibly copied to @buffer; NULL: none. */
+const char *jaco_view_owner(const struct jaco_view_entry *entry,
+			    char buffer[static JACO_DEPLOYMENT_MAX + 1]);
+
+/* Is @deployment, which may be NULL, a member of a shared network? */
+bool jaco_view_is_shared(const struct wire_deployment *deployment);
+
+/* The change of a record affects its owner.  It affects everything if it has none, or if it is the
+ * record of a deployment that is or was in a shared network.  A node's liveness affects nothing
+ * while only its measurements change. */
+void jaco_view_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+		    const struct jaco_view_entry *after);
+
+/* Change the tables by hand: tests and fixtures. */
+void jaco_view_remove(struct jaco_view *view, const char *key);
 int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, const void *raw,
 		  size_t raw_bytes, struct jaco_err *err);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/daemon/view.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/subview.h"
 
 #include "tests/lib/test.h"
 
@@ -366,7 +368,147 @@ JT_CASE(a_refused_watch_says_why_and_is_tried_again)
 	tear_down(&fx);
 }
 
-JT_MAIN(JT_RUN(nothing_is_shown_before_the_snapshot_is_complete),
+static void change(struct fixture *fx, const char *key, uint64_t value)
+{
+	uint64_t revision = fx->view.revision + 1;
+
+	send_event(fx, JACO_WATCH_CHANGE, revision, key, value);
+	while (fx->view.revision < revision)
+		jaco_loop_once(&fx->loop, 50);
+}
+
+static void set_up_synced(struct fixture *fx)
+{
+	set_up(fx);
+	until_watched(fx);
+	send_event(fx, JACO_WATCH_SYNCED, 1, "/counter/a/x", 1);
+	until_pass(fx);
+}
+
+/* Returns the size of the file. */
+static off_t save(struct fixture *fx)
+{
+	struct stat st;
+
+	jaco_timer_arm(&fx->view.save, 0);
+	while (fx->view.save.is_armed)
+		jaco_loop_once(&fx->loop, 50);
+	JT_EQ(stat(fx->cache, &st), 0);
+	return st.st_size;
+}
+
+/* What a start after a crash would find. */
+static uint64_t saved_value(struct fixture *fx, const char *key)
+{
+	struct jaco_client down = {.is_up = false};
+	const struct wire_counter *counter;
+	struct jaco_view other;
+	uint64_t value;
+
+	jaco_view_open(&other, &fx->loop, &down, prefixes, 5, fx->cache, on_change, fx);
+	counter = jaco_view_get(&other, key);
+	value = counter ? counter->next : 0;
+	jaco_view_close(&other);
+	return value;
+}
+
+JT_CASE(changes_name_their_deployments_or_else_everything)
+{
+	struct fixture fx;
+
+	set_up_synced(&fx);
+	JT_TRUE(fx.view.changes.is_all);
+	jaco_changes_fini(&fx.view.changes);
+	change(&fx, "/counter/b/x", 2);
+	change(&fx, "/counter/b/y", 2);
+	change(&fx, "/counter/a/x", 0);
+	JT_EQ(fx.view.changes.n, 2);
+	JT_TRUE(jaco_changes_has(&fx.view.changes, "a") && jaco_changes_has(&fx.view.changes, "b"));
+	JT_FALSE(jaco_changes_has(&fx.view.changes, "c"));
+	send_observed(&fx, JACO_WATCH_CHANGE, "/obs/node/a/engine", 0);
+	while (!jaco_view_get(&fx.view, "/obs/node/a/engine"))
+		jaco_loop_once(&fx.loop, 50);
+	JT_TRUE(fx.view.changes.is_all);
+	tear_down(&fx);
+}
+
+JT_CASE(a_save_writes_only_what_changed_and_a_torn_one_is_ignored)
+{
+	struct fixture fx;
+	off_t whole, first;
+	char key[32];
+
+	set_up_synced(&fx);
+	for (int i = 0; i < 100; i++) {
+		(void)jaco_str_format(key, sizeof(key), "/counter/many/%d", i);
+		change(&fx, key, 1);
+	}
+	whole = save(&fx);
+	change(&fx, "/counter/a/x", 0);
+	change(&fx, "/counter/b/x", 2);
+	first = save(&fx);
+	JT_TRUE(first > whole && first < whole + 128);
+	change(&fx, "/counter/b/x", 3);
+	JT_TRUE(save(&fx) > first);
+	JT_EQ(saved_value(&fx, "/counter/a/x"), 0);
+	JT_EQ(saved_value(&fx, "/counter/b/x"), 3);
+	JT_EQ(truncate(fx.cache, (off_t)fx.view.file.bytes - 1), 0);
+	JT_EQ(saved_value(&fx, "/counter/b/x"), 2);
+	change(&fx, "/counter/c/x", 4); /* it must not follow the torn one */
+	(void)save(&fx);
+	JT_EQ(saved_value(&fx, "/counter/b/x"), 3);
+	JT_EQ(saved_value(&fx, "/counter/c/x"), 4);
+	tear_down(&fx);
+}
+
+static bool keeps_odd(const struct jaco_view_entry *entry, const char *host)
+{
+	return ((const struct wire_counter *)entry->msg)->next % 2;
+}
+
+JT_CASE(a_record_that_is_not_kept_counts_as_deleted)
+{
+	struct fixture fx;
+
+	set_up_synced(&fx);
+	fx.view.keep = keeps_odd;
+	jaco_changes_fini(&fx.view.changes);
+	change(&fx, "/counter/b/x", 2);
+	JT_TRUE(jaco_changes_is_empty(&fx.view.changes));
+	change(&fx, "/counter/a/x", 4);
+	JT_TRUE(jaco_changes_has(&fx.view.changes, "a"));
+	JT_EQ(fx.view.n, 0);
+	tear_down(&fx);
+}
+
+JT_CASE(a_subview_has_the_chosen_deployments_in_key_order)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_changes) struct jaco_changes chosen = {.n = 0};
+	struct jaco_view part;
+	struct fixture fx;
+
+	for (const char *const *space = jaco_view_owned_spaces; space[1]; space++)
+		JT_TRUE(strcmp(space[0], space[1]) < 0);
+	set_up_synced(&fx);
+	change(&fx, "/counter/a-b/x", 2);
+	change(&fx, "/counter/ab/x", 3);
+	change(&fx, "/serial/ab", 4);
+	jaco_changes_add(&chosen, "a");
+	jaco_changes_add(&chosen, "a-b");
+	JT_TRUE(jaco_subview_select(&part, &fx.view, &chosen, &arena));
+	JT_EQ(part.n, 3);
+	JT_STR(part.v[0]->key, "/counter/a-b/x");
+	JT_STR(part.v[1]->key, "/counter/a/x");
+	JT_STR(part.v[2]->key, "/serial/ab");
+	tear_down(&fx);
+}
+
+JT_MAIN(JT_RUN(changes_name_their_deployments_or_else_everything),
+	JT_RUN(a_save_writes_only_what_changed_and_a_torn_one_is_ignored),
+	JT_RUN(a_record_that_is_not_kept_counts_as_deleted),
+	JT_RUN(a_subview_has_the_chosen_deployments_in_key_order),
+	JT_RUN(nothing_is_shown_before_the_snapshot_is_complete),
 	JT_RUN(a_refused_watch_says_why_and_is_tried_again),
 	JT_RUN(single_topics_of_all_nodes_are_asked_for),
 	JT_RUN(members_and_what_is_observed_are_no_generation),
