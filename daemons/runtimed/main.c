@@ -10,6 +10,7 @@
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
+#include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
 
 #define DEBOUNCE_MS 20
@@ -20,6 +21,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.role = ROLE_RUNTIMED,
 	.methods = runtimed_methods,
 	.topics = runtimed_topics,
+	.sift = agenda_sift,
 	.debounce_ms = DEBOUNCE_MS,
 	.caps = JACO_CAP_CHOWN,
 	.sandbox = JACO_SANDBOX_PLAIN,

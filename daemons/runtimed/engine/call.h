@@ -21,7 +21,7 @@
 /* For creating or starting a container.  If the engine takes longer, the retry finds the result. */
 #define ENGINE_CREATE_MS      CHAOS_NUMBER(engine_make_ms, ENGINE_SLOW_MS)
 #define ENGINE_STOP_MARGIN_MS 60000       /* beyond the grace period */
-#define ENGINE_LIST_MAX       (16u << 20) /* ENGINE_CONTAINERS_MAX with their labels */
+#define ENGINE_LIST_MAX       (32u << 20) /* ENGINE_CONTAINERS_MAX with their labels */
 #define ENGINE_INSPECT_MAX    (4u << 20)
 #define ENGINE_LINE_MAX_BYTES (1u << 20) /* an event carries all labels of its container */
 

@@ -19,7 +19,7 @@
 #define ENGINE_TEXT_BYTES     400 /* one sentence of the engine's, shortened */
 #define ENGINE_SIGNAL_BYTES   24
 #define ENGINE_NETWORKS_MAX   JACO_NETWORKS_PER_SERVICE
-#define ENGINE_CONTAINERS_MAX 4096 /* more on one node is refused, not truncated */
+#define ENGINE_CONTAINERS_MAX 8192 /* more on one node is refused, not truncated */
 #define ENGINE_CLUSTER_BYTES  72
 #define ENGINE_LAYERS_MAX     128 /* of an image; engines have 127 */
 #define ENGINE_TAGS_MAX       16  /* of an image; those beyond are not told */

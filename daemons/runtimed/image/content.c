@@ -124,7 +124,7 @@ void content_set_apply(struct slot *slot, uint64_t asked)
 static void content_set_newer(struct slot *slot, const char *newer)
 {
 	if (slot->answered != slot->asked || !jaco_str_eq(slot->newer, newer))
-		memory_poke(slot->rt);
+		memory_note(slot);
 	slot->answered = slot->asked;
 	jaco_str_copy(slot->newer, sizeof(slot->newer), newer);
 }

@@ -74,6 +74,9 @@ static void disk_set_info_error(struct runtimed *rt, const struct jaco_err *err)
 	rt->is_engine_dirty = true;
 }
 
+static void disk_check_paths(struct runtimed *rt);
+
+/* An engine that names no directory is asked again with the next listing. */
 static void disk_on_data_dir(void *ctx, const char *path, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
@@ -84,7 +87,7 @@ static void disk_on_data_dir(void *ctx, const char *path, const struct jaco_err 
 	if (err)
 		return;
 	jaco_str_copy(rt->disk->path, sizeof(rt->disk->path), path);
-	disk_check(rt);
+	disk_check_paths(rt);
 }
 
 /* Check the free space at @path, and update @message when the disk becomes full or recovers. */
@@ -117,21 +120,28 @@ static void disk_check_path(struct runtimed *rt, const char *whose, const char *
 	runtimed_poke(rt);
 }
 
-void disk_check(struct runtimed *rt)
+static void disk_check_paths(struct runtimed *rt)
 {
-	struct disk *disk = rt->disk ? rt->disk : jaco_alloc(sizeof(*disk));
+	struct disk *disk = rt->disk;
 	const char *store = engine_info(rt->engine)->image_dir;
 
-	rt->disk = disk;
 	disk->is_tight = false;
-	if (!disk->call && (!disk->path[0] || engine_info(rt->engine)->is_remap_unknown))
-		disk->call = engine_data_dir(rt->engine, disk_on_data_dir, rt);
 	disk_check_path(rt, "JACO's own", rt->daemon->config.data_dir, -1, disk->ours);
 	if (disk->path[0])
 		disk_check_path(rt, "the engine's", disk->path, CHAOS_NUMBER(engine_free_bytes, -1),
 				disk->full);
 	if (*store)
 		disk_check_path(rt, "containerd's", store, -1, disk->store);
+}
+
+void disk_check(struct runtimed *rt)
+{
+	struct disk *disk = rt->disk ? rt->disk : jaco_alloc(sizeof(*disk));
+
+	rt->disk = disk;
+	if (!disk->call && (!disk->path[0] || engine_info(rt->engine)->is_remap_unknown))
+		disk->call = engine_data_dir(rt->engine, disk_on_data_dir, rt);
+	disk_check_paths(rt);
 }
 
 const char *disk_full(const struct runtimed *rt)

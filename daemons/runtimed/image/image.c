@@ -1,12 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/image.h"
 
-#include "daemons/runtimed/slot/state.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 
 const char *image_reference(const struct image *image)
 {
 	return image->here[0] ? image->here : image->name;
+}
+
+/* The fields that content_check() and content_fill() read for a running container. */
+static uint64_t image_hash_reported(const struct image *image)
+{
+	uint64_t hash = jaco_hash(JACO_HASH_START, &image->has_moved, sizeof(image->has_moved));
+
+	hash = jaco_hash_text(jaco_hash_text(hash, image->info.id), image->info.digest);
+	return jaco_hash_text(hash, image->error);
+}
+
+void image_poke(struct image *image)
+{
+	uint64_t reported = image_hash_reported(image);
+	struct slot *slot;
+
+	runtimed_poke_awake(image->rt);
+	if (reported == image->reported)
+		return;
+	image->reported = reported;
+	TAILQ_FOREACH(slot, &image->rt->slots, entry)
+		if (slot->service && jaco_str_eq(slot->service->image, image->name))
+			slot_wake(slot);
 }
 
 bool image_is_busy(const struct image *image)
@@ -86,5 +110,5 @@ void image_recheck_missing(struct runtimed *rt)
 		if ((image->presence == PLAN_IMAGE_ABSENT || image->foreign[0]) &&
 		    !image->is_pulling)
 			image->presence = PLAN_IMAGE_UNKNOWN;
-	runtimed_poke(rt);
+	runtimed_poke_awake(rt);
 }

@@ -36,6 +36,8 @@ struct image {
 	struct runtimed *rt;
 	char name[JACO_IMAGE_MAX + 1];
 	char platform[64]; /* "": the engine's own */
+	char key[JACO_IMAGE_MAX + 66]; /* both */
+	uint64_t reported;             /* hash of what running replicas report about it */
 	enum plan_image presence;
 	struct engine_image info;        /* while PRESENT */
 	char foreign[ENGINE_TEXT_BYTES]; /* message if it is built for another platform */
@@ -69,6 +71,9 @@ struct image {
 	char progress[128];
 	uint64_t done_bytes, total_bytes;
 };
+
+/* Ask for a pass after a change of @image.  It wakes only the slots that the change affects. */
+void image_poke(struct image *image);
 
 /* True while the image is being inspected, pulled or copied. */
 bool image_is_busy(const struct image *image);

@@ -52,12 +52,14 @@ static void pull_on_login_timer(struct jaco_timer *timer, void *ctx);
 struct image *image_get(struct runtimed *rt, const char *name, const char *platform)
 {
 	struct image *image;
+	char key[sizeof(image->key)];
 
-	TAILQ_FOREACH(image, &rt->images, entry)
-		if (jaco_str_eq(image->name, name) && jaco_str_eq(image->platform, platform)) {
-			image->is_used = true;
-			return image;
-		}
+	(void)jaco_str_format(key, sizeof(key), "%s %s", name, platform);
+	image = jaco_strmap_find(&rt->images_by_name, key);
+	if (image) {
+		image->is_used = true;
+		return image;
+	}
 	image = jaco_alloc(sizeof(*image));
 	jaco_life_begin(&image->life, rt->loop, on_image_over);
 	jaco_life_timer(&image->life, &image->login, pull_on_login_timer, image);
@@ -67,6 +69,8 @@ struct image *image_get(struct runtimed *rt, const char *name, const char *platf
 	if (!jaco_str_eq(prune_local_name(rt, name), name))
 		jaco_str_copy(image->here, sizeof(image->here), prune_local_name(rt, name));
 	jaco_str_copy(image->platform, sizeof(image->platform), platform);
+	memcpy(image->key, key, sizeof(key));
+	jaco_strmap_put(&rt->images_by_name, image->key, image);
 	TAILQ_INSERT_TAIL(&rt->images, image, entry);
 	return image;
 }
@@ -74,6 +78,7 @@ struct image *image_get(struct runtimed *rt, const char *name, const char *platf
 static void image_drop(struct image *image)
 {
 	image_cancel_all(image);
+	(void)jaco_strmap_remove(&image->rt->images_by_name, image->key);
 	TAILQ_REMOVE(&image->rt->images, image, entry);
 	jaco_life_end(&image->life);
 }
@@ -125,7 +130,7 @@ static void image_on_tag(void *ctx, const char *digest, const char *id, const st
 
 	image->tag = NULL;
 	image->has_moved = !err && !jaco_str_eq(id, image->info.id);
-	runtimed_poke(image->rt);
+	image_poke(image);
 }
 
 static void image_compare(struct image *image);
@@ -156,7 +161,7 @@ static void image_on_inspected(void *ctx, const struct engine_image *info,
 	else if (image_is_tag_check_due(image))
 		image->tag = tag_resolve(image->rt, image->name, image_on_tag, image);
 	else
-		runtimed_poke(image->rt);
+		image_poke(image);
 }
 
 /* Inspect by name: the tag may have moved since the image was copied from another node. */
@@ -175,7 +180,7 @@ static void pull_report_progress(struct image *image, const char *text)
 	if (jaco_str_eq(text, image->progress))
 		return;
 	jaco_str_copy(image->progress, sizeof(image->progress), text);
-	jaco_timer_arm_if_idle(&image->rt->pass, 200); /* rate-limit progress updates */
+	jaco_timer_arm_if_idle(&image->rt->later, 200); /* rate-limit progress updates */
 }
 
 static void pull_finish(struct image *image, const struct jaco_err *err, bool is_local);
@@ -283,7 +288,7 @@ static void pull_finish(struct image *image, const struct jaco_err *err, bool is
 		jaco_log_info("image pulled", KV_STR(image, image->name));
 	}
 	image->is_retry_wanted = false;
-	runtimed_poke(rt);
+	image_poke(image);
 }
 
 static void pull_from_registry(struct image *image);
@@ -305,7 +310,7 @@ static void image_on_compared(struct image *image, const char *id, const struct 
 			    err && disk_is_no_space_error(err) && id ? id : "");
 	if (image->missed[0])
 		prune_make_room(image->rt);
-	runtimed_poke(image->rt);
+	image_poke(image);
 }
 
 static void pull_on_fetched(void *ctx, const char *id, const struct jaco_err *err)
@@ -397,7 +402,7 @@ static void pull_on_login(void *ctx, const void *reply, const struct jaco_err *e
 
 	image->rpc = NULL;
 	jaco_timer_arm(&image->login, LOGIN_MS);
-	runtimed_poke(image->rt); /* a due pull may have been waiting for this reply */
+	image_poke(image); /* a due pull may have been waiting for this reply */
 	if (err)
 		return;
 	(void)pull_choose_credential(reply, image, &auth);
@@ -495,4 +500,5 @@ void image_fini(struct runtimed *rt)
 
 	while ((image = TAILQ_FIRST(&rt->images)))
 		image_drop(image);
+	jaco_strmap_fini(&rt->images_by_name);
 }

@@ -59,7 +59,7 @@ void once_end(struct once *once)
 	if (slot->service) /* our copy is about to be freed; engine calls may be pending */
 		slot->service = once->from;
 	slot->drain_until_wall_ms = 1; /* no traffic to drain */
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 	once->slot = NULL;
 	jaco_life_release(&slot->life);
 	jaco_life_end(&once->life);
@@ -87,7 +87,7 @@ static void once_on_start(void *ctx)
 	struct once *once = ctx;
 
 	once->is_attached = true;
-	runtimed_poke(once->slot->rt);
+	slot_poke(once->slot);
 	once->ops->on_start(once->ctx);
 }
 
@@ -236,7 +236,7 @@ struct once *once_begin(const struct slot *of, const struct engine_attach_spec *
 	once->slot->once = once;
 	once->slot->is_filling = once->is_copy;
 	jaco_life_hold(&once->slot->life);
-	runtimed_poke(of->rt);
+	slot_poke(once->slot);
 	return once;
 }
 

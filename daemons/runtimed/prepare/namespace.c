@@ -62,6 +62,14 @@ static const char *namespace_service(const struct jaco_service *service, enum en
 	return mode && jaco_str_starts(mode, other) ? mode + strlen(other) : NULL;
 }
 
+bool namespace_is_guest(const struct jaco_service *service)
+{
+	for (size_t i = 0; i < ENGINE_SHARE_END; i++)
+		if (namespace_service(service, (enum engine_share)i))
+			return true;
+	return false;
+}
+
 static enum namespace_state namespace_check_one(const struct slot *slot, const char *service,
 						const char *owner_id)
 {

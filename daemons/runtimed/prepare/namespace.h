@@ -20,5 +20,8 @@ enum namespace_state {
  * meant to keep running, then one with the same index.  NULL: none. */
 struct slot *namespace_owner(const struct slot *slot, const char *service);
 
+/* Does @service share the namespaces of another one? */
+bool namespace_is_guest(const struct jaco_service *service);
+
 /* @out_service: the owner's service, unless the result is NAMESPACE_OK; borrowed. */
 enum namespace_state namespace_check(const struct slot *slot, const char **out_service);

@@ -5,6 +5,8 @@
 #include "libjaco/base/str.h"
 
 #define LINGER_MS (60 * 1000)
+#define BUSY_MS   1000 /* until an unused network is looked at again, if a call is pending */
+#define KEY_BYTES (JACO_DEPLOYMENT_MAX + JACO_NAME_MAX + 2)
 
 struct net {
 	struct jaco_life life;
@@ -12,6 +14,7 @@ struct net {
 	struct runtimed *rt;
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char network[JACO_NAME_MAX + 1];
+	char key[KEY_BYTES]; /* both */
 	char engine_name[JACO_ENGINE_NAME_BYTES];
 	char bridge[JACO_BRIDGE_NAME_BYTES];
 	struct jaco_cidr subnet;
@@ -21,7 +24,7 @@ struct net {
 	bool has_spec;         /* subnet and gateway are known */
 	bool is_coming;        /* the engine makes it as meant */
 	bool is_ready;         /* the engine has it as meant */
-	bool is_used;          /* by a slot in this pass */
+	bool is_used;          /* by a slot, since the last sweep */
 	int64_t idle_since_ms; /* 0: in use */
 	bool is_stuck;         /* the engine did not remove it when asked */
 	struct engine_call *call;
@@ -30,12 +33,10 @@ struct net {
 
 static struct net *find(struct runtimed *rt, const char *deployment, const char *network)
 {
-	struct net *net;
+	char key[KEY_BYTES];
 
-	TAILQ_FOREACH(net, &rt->nets, entry)
-		if (jaco_str_eq(net->deployment, deployment) && jaco_str_eq(net->network, network))
-			return net;
-	return NULL;
+	(void)jaco_str_format(key, sizeof(key), "%s/%s", deployment, network);
+	return jaco_strmap_find(&rt->nets_by_name, key);
 }
 
 static void on_net_over(struct jaco_life *life)
@@ -59,6 +60,8 @@ static struct net *get(struct runtimed *rt, const char *deployment, const char *
 	jaco_str_copy(net->deployment, sizeof(net->deployment), deployment);
 	jaco_str_copy(net->network, sizeof(net->network), network);
 	jaco_str_copy(net->engine_name, sizeof(net->engine_name), engine_name);
+	(void)jaco_str_format(net->key, sizeof(net->key), "%s/%s", deployment, network);
+	jaco_strmap_put(&rt->nets_by_name, net->key, net);
 	TAILQ_INSERT_TAIL(&rt->nets, net, entry);
 	return net;
 }
@@ -67,6 +70,7 @@ static void drop(struct net *net)
 {
 	engine_cancel(net->call);
 	net->call = NULL;
+	(void)jaco_strmap_remove(&net->rt->nets_by_name, net->key);
 	TAILQ_REMOVE(&net->rt->nets, net, entry);
 	jaco_life_end(&net->life);
 }
@@ -91,7 +95,7 @@ static struct engine_network_spec spec_of(const struct net *net)
 static void give_up(struct net *net, const struct jaco_err *err)
 {
 	jaco_str_copy(net->error, sizeof(net->error), err->text);
-	runtimed_poke(net->rt);
+	runtimed_poke_awake(net->rt);
 }
 
 static void on_created(void *ctx, const struct jaco_err *err)
@@ -107,7 +111,7 @@ static void on_created(void *ctx, const struct jaco_err *err)
 	jaco_log_info("network created", KV_STR(network, net->engine_name),
 		      KV_STR(iface, net->bridge));
 	net->is_ready = true;
-	runtimed_poke(net->rt);
+	runtimed_poke_awake(net->rt);
 }
 
 static void create(struct net *net)
@@ -116,7 +120,7 @@ static void create(struct net *net)
 
 	net->call = engine_network_create(net->rt->engine, &spec, on_created, net);
 	net->is_coming = true;
-	runtimed_poke(net->rt);
+	runtimed_poke_awake(net->rt);
 }
 
 static void remove_wrong(struct net *net);
@@ -201,7 +205,7 @@ static void on_inspected(void *ctx, const struct engine_network *found, const st
 	if (is_same || ((lacks_ipv6 || jaco_str_eq(what, "mtu")) && found->n_containers > 0)) {
 		net->is_ipv4_only = lacks_ipv6;
 		net->is_ready = true;
-		runtimed_poke(net->rt);
+		runtimed_poke_awake(net->rt);
 		return;
 	}
 	replace(net, found, what);
@@ -350,6 +354,8 @@ int64_t net_sweep(struct runtimed *rt, bool view_is_current, int64_t now_ms)
 		int64_t due;
 
 		next = TAILQ_NEXT(net, entry);
+		if (net->call && !net->is_used)
+			wake = JACO_MIN(wake, now_ms + BUSY_MS);
 		if (net->is_used || net->call)
 			net->idle_since_ms = 0;
 		else if (net->idle_since_ms == 0)
@@ -375,4 +381,5 @@ void net_fini(struct runtimed *rt)
 
 	while ((net = TAILQ_FIRST(&rt->nets)))
 		drop(net);
+	jaco_strmap_fini(&rt->nets_by_name);
 }

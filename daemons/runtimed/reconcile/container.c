@@ -220,10 +220,8 @@ static void container_on_created(void *ctx, const char *id, const struct jaco_er
 
 static bool container_has_sibling(struct slot *slot)
 {
-	struct slot *other;
-
-	TAILQ_FOREACH(other, &slot->rt->slots, entry)
-		if (other != slot && other->has_container && jaco_str_eq(other->id, slot->id))
+	for (struct slot *other = slot_first(slot->rt, slot->id); other; other = other->sibling)
+		if (other != slot && other->has_container)
 			return true;
 	return false;
 }

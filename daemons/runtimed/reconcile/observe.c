@@ -208,7 +208,7 @@ static void on_event(void *ctx, const struct engine_event *event)
 		/* Not ours yet: one that we make is known by its create call, any other by the
 		 * list. */
 		if (event->what == ENGINE_EVENT_START || event->what == ENGINE_EVENT_DESTROY)
-			runtimed_poke(rt);
+			runtimed_poke_awake(rt);
 		return;
 	}
 	if (event->what == ENGINE_EVENT_KILL) {
@@ -223,13 +223,13 @@ static void on_event(void *ctx, const struct engine_event *event)
 	case ENGINE_EVENT_HEALTH:
 		if (slot->has_health_begun && engine_info(rt->engine)->is_podman) {
 			slot->r.health.inspect_ms = runtimed_now(rt) + LATE_VERDICT_MS;
-			runtimed_poke(rt);
+			slot_poke(slot);
 			return;
 		}
 		if (slot->has_health_begun && (event->health == ENGINE_HEALTH_GOOD ||
 					       event->health == ENGINE_HEALTH_STARTING)) {
 			slot_on_engine_health(slot, event->health, "");
-			runtimed_poke(rt);
+			slot_poke(slot);
 			return;
 		}
 		slot_inspect(slot); /* what the check said is only there, or even the verdict */
@@ -249,7 +249,7 @@ static void on_event(void *ctx, const struct engine_event *event)
 		slot->has_health_begun = false;
 		slot->r.health.verdict = HEALTH_UNKNOWN;
 		slot_inspect(slot);
-		runtimed_poke(rt);
+		slot_poke(slot);
 		return;
 	case ENGINE_EVENT_DESTROY:
 		if (slot->busy != PLAN_DELETE)

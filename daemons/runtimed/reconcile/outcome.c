@@ -10,7 +10,7 @@ void outcome_none(struct slot *slot)
 	slot_step_over(slot);
 	slot->call = NULL;
 	slot->rpc = NULL;
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 void outcome_good(struct slot *slot)

@@ -105,7 +105,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		JACO_SET(gen, obs_gen, exit_code, slot->c.exit_code);
 }
 
-static void set_status(struct runtimed *rt)
+void publish_status(struct runtimed *rt)
 {
 	const struct engine_info *info = engine_info(rt->engine);
 
@@ -125,15 +125,13 @@ void publish_replica(struct runtimed *rt, const char *id)
 	struct wire_obs_replica record = {.id = id, .host = rt->daemon->host};
 	struct jaco_err err = JACO_ERR_INIT;
 	char key[JACO_KEY_MAX];
-	const struct slot *slot;
 
-	set_status(rt);
 	record.generations.v = gens;
-	TAILQ_FOREACH(slot, &rt->slots, entry) {
+	for (const struct slot *slot = slot_first(rt, id); slot; slot = slot->sibling) {
 		size_t n = record.generations.n;
 
-		if (!jaco_str_eq(slot->id, id) || n == GENERATIONS_MAX)
-			continue;
+		if (n == GENERATIONS_MAX)
+			break;
 		if (slot->is_once || !slot->is_planned)
 			return; /* its container is being inspected: what was told still stands */
 		record.deployment = slot->deployment;
@@ -184,24 +182,18 @@ void publish_engine(struct runtimed *rt)
 	if (jaco_daemon_publish_topic(rt->daemon, "engine", &wire_obs_engine_desc, &record, &err) <
 	    0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot publish record", &err);
-	set_status(rt);
+	publish_status(rt);
 }
 
 /* Records of replicas that went while we were away. */
 void publish_sweep(struct runtimed *rt)
 {
 	const struct jaco_view_entry *seen;
-	const struct slot *slot;
 
 	JACO_VIEW_FOREACH(rt->view, "/obs/replica/", seen) {
 		const struct wire_obs_replica *record = seen->msg;
-		bool is_known = false;
 
-		if (!jaco_str_eq(record->host, rt->daemon->host))
-			continue;
-		TAILQ_FOREACH(slot, &rt->slots, entry)
-			is_known |= jaco_str_eq(slot->id, record->id);
-		if (!is_known)
+		if (jaco_str_eq(record->host, rt->daemon->host) && !slot_first(rt, record->id))
 			jaco_daemon_withdraw(rt->daemon, seen->key);
 	}
 }

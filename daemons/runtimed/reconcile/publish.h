@@ -10,3 +10,6 @@ void publish_engine(struct runtimed *rt);
 
 /* Withdraw the records of replicas that were removed while runtimed was down. */
 void publish_sweep(struct runtimed *rt);
+
+/* Update the daemon's status line. */
+void publish_status(struct runtimed *rt);

@@ -34,6 +34,7 @@
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/observe.h"
 #include "daemons/runtimed/reconcile/publish.h"
@@ -44,6 +45,8 @@
 
 #define DRAIN_DEFAULT_MS 10000
 #define SILENCE_MS       30000 /* an engine away for that long after our start is told */
+#define VISITS_PER_MS    32    /* of the pause after a pass, in which events can gather */
+#define SWEEP_SLOT_MS    2     /* for each slot, before a full pass that only cleans up */
 
 static bool is_behind(const struct wire_deployment *deployment, const struct wire_replica *replica,
 		      const struct wire_replica_gen *gen)
@@ -74,6 +77,7 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 		image_retry_now(rt, gen->image);
 	if (!slot)
 		slot = slot_new(rt, replica->id, gen->generation);
+	slot_wake(slot);
 	if (applied != slot->asked) /* the cause may have been fixed outside the container */
 		slot->r.crashes = (struct jaco_repeat){.count = 0};
 	content_set_apply(slot, applied);
@@ -106,20 +110,11 @@ static bool is_evicted(const struct runtimed *rt)
 	       jaco_view_getf(rt->view, "/obs/node/%s/membership", rt->daemon->host);
 }
 
-static void read_wanted(struct runtimed *rt)
+static void read_replicas(struct runtimed *rt, const char *prefix)
 {
 	const struct jaco_view_entry *entry;
-	struct slot *slot;
 
-	TAILQ_FOREACH(slot, &rt->slots, entry) {
-		slot->intent = slot->once ? PLAN_RUN : PLAN_REMOVE;
-		if (slot->once)
-			slot->is_held = !once_is_ready(slot->once);
-	}
-	rt->is_evicted = is_evicted(rt);
-	if (rt->is_evicted)
-		return;
-	JACO_VIEW_FOREACH(rt->view, "/replica/", entry) {
+	JACO_VIEW_FOREACH(rt->view, prefix, entry) {
 		const struct wire_replica *replica = entry->msg;
 
 		for (size_t i = 0; i < replica->generations.n; i++)
@@ -128,9 +123,33 @@ static void read_wanted(struct runtimed *rt)
 	}
 }
 
+/* The slots of the deployments in @changes are awake, and so are one-off containers. */
+static void read_wanted(struct runtimed *rt, const struct jaco_changes *changes)
+{
+	char prefix[JACO_KEY_MAX];
+	struct slot *slot;
+
+	TAILQ_FOREACH(slot, &rt->awake, awake) {
+		if (slot->is_once || jaco_changes_has(changes, slot->deployment))
+			slot->intent = slot->once ? PLAN_RUN : PLAN_REMOVE;
+		if (slot->once)
+			slot->is_held = !once_is_ready(slot->once);
+	}
+	rt->is_evicted = is_evicted(rt);
+	if (rt->is_evicted)
+		return;
+	if (changes->is_all)
+		read_replicas(rt, "/replica/");
+	for (size_t i = 0; i < changes->n; i++) {
+		(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", changes->v[i]);
+		read_replicas(rt, prefix);
+	}
+}
+
 static void read_spec(struct slot *slot)
 {
-	slot->spec = spec_get(&slot->rt->specs, slot->rt->view, slot->deployment, slot->revision);
+	slot->spec = spec_refresh(&slot->rt->specs, slot->rt->view, slot->spec, slot->deployment,
+				  slot->revision);
 	slot->service = slot->spec && slot->spec->manifest
 				? jaco_manifest_service(slot->spec->manifest, slot->service_name)
 				: NULL;
@@ -207,7 +226,7 @@ static void watch_health(struct slot *slot, int64_t now)
 		if (health->verdict == HEALTH_GOOD &&
 		    backoff_forgive(&slot->r.restart, slot->up_since_ms, now)) {
 			slot->r.is_exhausted = false;
-			memory_poke(slot->rt);
+			memory_note(slot);
 		}
 		return;
 	}
@@ -285,6 +304,8 @@ static bool may_engine_end(const struct runtimed *rt, int64_t now)
 {
 	const struct slot *slot;
 
+	if (!rt->killed_ms || now - rt->killed_ms >= ENGINE_END_MS)
+		return false;
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (slot->killed_ms && now - slot->killed_ms < ENGINE_END_MS &&
 		    !slot->is_exit_expected && slot->has_container &&
@@ -394,7 +415,9 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 		world_gate_revision(rt->view, slot->deployment, service, rt->daemon->host);
 	for (size_t i = 0; i < slot->n_leases; i++)
 		f->gate_revision = JACO_MAX(f->gate_revision, slot->leases[i].revision);
-	f->is_data_in_use = slot->intent == PLAN_RUN &&
+	/* It only delays a start, and may take a look at all other slots. */
+	f->is_data_in_use = slot->intent == PLAN_RUN && slot->has_container &&
+			    !engine_container_is_up(&slot->c) &&
 			    (data_is_in_use(slot) || stale_blocks(slot) || operation_blocks(slot));
 	f->is_data_copied = transfer_blocks(slot) || operation_blocks(slot);
 	f->is_data_taken = volume_users_block(slot);
@@ -427,7 +450,6 @@ static void use_networks(struct slot *slot)
 
 static void enter(struct slot *slot, const struct plan_decision *d)
 {
-	struct runtimed *rt = slot->rt;
 	enum jaco_replica_state before = slot->r.state;
 	const char *code_before = slot->r.reason.code;
 
@@ -442,7 +464,6 @@ static void enter(struct slot *slot, const struct plan_decision *d)
 	jaco_log_info("replica", KV_STR(replica, slot->id), KV_INT(generation, slot->generation),
 		      KV_STR(state, jaco_enum_word(&jaco_replica_state_enum, d->state)),
 		      KV_STR(code, d->reason.code), KV_STR(reason, d->reason.message));
-	memory_poke(rt);
 }
 
 /* Until the engine was heard once, what we told in an earlier life still stands: an adopted
@@ -479,7 +500,6 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 		(void)content_choose(slot); /* in use, whatever step is under way */
 	content_check(slot);
 	cgroup_locate(slot);
-	oom_check(slot, now);
 	feed_check(slot);
 	if (slot->busy != PLAN_NOTHING)
 		return false;
@@ -494,24 +514,78 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	enter(slot, &d);
 	if (d.reason.retry_ms > 0)
 		*wake = JACO_MIN(*wake, d.reason.retry_ms);
+	slot->is_idle = d.step == PLAN_NOTHING && d.reason.retry_ms == 0;
 	return d.step != PLAN_NOTHING && steps_begin(slot, d.step);
 }
 
-static void publish_all(struct runtimed *rt, int64_t now)
+static void reconcile_arm(struct jaco_timer *timer, int64_t due, int64_t now)
 {
-	struct slot *slot;
+	if (due != INT64_MAX)
+		jaco_timer_arm(timer, JACO_MAX(due - now, 1));
+	else
+		jaco_timer_disarm(timer);
+}
 
-	if (!may_publish(rt, now))
-		return;
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		publish_replica(rt, slot->id);
+static void reconcile_visit(struct slot *slot, const struct gate_state *gate, int64_t now)
+{
+	int64_t wake = INT64_MAX, due;
+
+	slot->rt->n_visits++;
+	slot->is_visited = true;
+	slot->is_woken = slot->is_idle = slot->is_queued = false;
+	if (advance(slot, gate, now, &wake))
+		return; /* @slot has ended */
+	wake = JACO_MIN(wake, fence_check(slot, now));
+	wake = JACO_MIN(wake, diagnose_check(slot, now));
+	wake = JACO_MIN(wake, follow_check(slot, now));
+	due = health_wake_ms(&slot->r.health, slot->probe != NULL);
+	if (slot->has_health_begun && due > now)
+		wake = JACO_MIN(wake, due);
+	reconcile_arm(&slot->timer, wake, now);
+}
+
+/* Records are published after all visits, since each covers all generations of a replica. */
+static void reconcile_slots(struct runtimed *rt, int64_t now)
+{
+	struct gate_state gate = gate_read(rt);
+	uint64_t before = rt->n_visits;
+	struct slot *slot, *next;
+
+	rt->may_engine_end = may_engine_end(rt, now);
+	for (slot = TAILQ_FIRST(&rt->awake); slot; slot = next) {
+		next = TAILQ_NEXT(slot, awake);
+		if (slot->is_woken || !slot->is_queued || slot_may_begin_start(rt))
+			reconcile_visit(slot, &gate, now);
+	}
+	for (slot = TAILQ_FIRST(&rt->awake); slot; slot = next) {
+		next = TAILQ_NEXT(slot, awake);
+		if (!slot->is_visited)
+			continue;
+		slot->is_visited = false;
+		memory_note(slot);
+		if (may_publish(rt, now))
+			publish_replica(rt, slot->id);
+		if (slot->is_idle)
+			agenda_try_rest(slot);
+	}
+	if (may_publish(rt, now))
+		publish_status(rt);
+	rt->pause_ms = (int64_t)(rt->n_visits - before) / VISITS_PER_MS;
+}
+
+/* Release what no slot has used since the last time, which only a full pass can tell. */
+static void reconcile_sweep(struct runtimed *rt, int64_t now)
+{
+	rt->sweep_ms = net_sweep(rt, rt->view->is_current, now);
+	image_sweep(rt);
+	spec_sweep(&rt->specs);
+	rt->n_sweeps_due -= rt->n_sweeps_due > 0;
 }
 
 void reconcile(struct runtimed *rt)
 {
-	int64_t now = runtimed_now(rt), wake = INT64_MAX, due;
-	struct slot *slot, *next;
-	struct gate_state gate;
+	int64_t now = runtimed_now(rt), wake, due;
+	jaco_auto(jaco_changes) struct jaco_changes changes = {.n = 0};
 
 	if (!rt->view->is_loaded || !rt->cluster_id[0])
 		return;
@@ -524,37 +598,26 @@ void reconcile(struct runtimed *rt)
 	if (rt->needs_relisting)
 		observe_soon(rt);
 	rt->needs_relisting = false;
-	read_wanted(rt);
+	changes = agenda_begin(rt, now);
+	read_wanted(rt, &changes);
 	image_check_uploads(rt);
-	gate = gate_read(rt);
-	rt->may_engine_end = may_engine_end(rt, now);
-	for (slot = TAILQ_FIRST(&rt->slots); slot; slot = next) {
-		next = TAILQ_NEXT(slot, entry);
-		if (advance(slot, &gate, now, &wake))
-			continue; /* @slot may be gone */
-		wake = JACO_MIN(wake, fence_check(slot, now));
-		wake = JACO_MIN(wake, diagnose_check(slot, now));
-		wake = JACO_MIN(wake, follow_check(slot, now));
-		due = health_wake_ms(&slot->r.health, slot->probe != NULL);
-		if (slot->has_health_begun && due > now)
-			wake = JACO_MIN(wake, due);
-	}
-	publish_all(rt, now);
-	wake = JACO_MIN(wake, net_sweep(rt, rt->view->is_current, now));
-	wake = JACO_MIN(wake, volumes_sweep(rt, now));
+	wake = oom_check(rt, now);
+	reconcile_slots(rt, now);
+	due = volumes_sweep(rt, now);
+	wake = JACO_MIN(wake, due);
 	due = sent_keep_copies(rt);
 	wake = JACO_MIN(wake, due);
 	seed_sweep(rt, false);
 	unpack_sweep(rt);
-	image_sweep(rt);
 	files_sweep(rt);
 	feed_sweep(rt, false);
 	operation_sweep(rt);
 	move_send_sweep(rt);
-	log_export_update(rt);
-	spec_sweep(&rt->specs);
-	if (wake != INT64_MAX)
-		jaco_timer_arm(&rt->wake, JACO_MAX(wake - now, 1));
-	else
-		jaco_timer_disarm(&rt->wake);
+	if (changes.is_all || rt->log_export)
+		log_export_update(rt);
+	if (changes.is_all)
+		reconcile_sweep(rt, now);
+	if (rt->n_sweeps_due > 0)
+		rt->sweep_ms = JACO_MIN(rt->sweep_ms, now + (int64_t)rt->n_slots * SWEEP_SLOT_MS);
+	reconcile_arm(&rt->wake, JACO_MIN(wake, rt->sweep_ms), now);
 }

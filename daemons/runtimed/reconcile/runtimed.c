@@ -96,6 +96,7 @@ void runtimed_on_view(struct jaco_view *view, void *ctx)
 		forget_cluster(rt);
 		jaco_str_copy(rt->cluster_id, sizeof(rt->cluster_id), meta->id);
 		observe_start(rt);
+		rt->needs_full_pass = true;
 	}
 	reconcile(rt);
 }
@@ -108,7 +109,9 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	rt->loop = &daemon->loop;
 	rt->view = &daemon->view;
 	rt->opened_ms = runtimed_now(rt);
+	rt->sweep_ms = INT64_MAX;
 	TAILQ_INIT(&rt->slots);
+	TAILQ_INIT(&rt->awake);
 	TAILQ_INIT(&rt->nets);
 	TAILQ_INIT(&rt->feeds);
 	TAILQ_INIT(&rt->images);
@@ -127,6 +130,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	volumes_open(rt);
 	jaco_timer_init(rt->loop, &rt->pass, on_pass, rt);
 	jaco_timer_init(rt->loop, &rt->wake, on_pass, rt);
+	jaco_timer_init(rt->loop, &rt->later, on_pass, rt);
 	rt->engine = engine_new(rt->loop, sockets_path(&daemon->config));
 	rt->http = jaco_http_new(rt->loop);
 	jaco_daemon_peer_path(daemon, "ipamd", path);
@@ -173,6 +177,8 @@ void runtimed_cleanup(struct runtimed *rt)
 	engine_free(rt->engine);
 	jaco_timer_fini(&rt->pass);
 	jaco_timer_fini(&rt->wake);
+	jaco_timer_fini(&rt->later);
+	jaco_strmap_fini(&rt->slots_by_id);
 	rt->daemon = NULL;
 }
 
@@ -228,6 +234,9 @@ void runtimed_metrics(void *self, struct jaco_buf *out)
 			   "Containers restarted after they had exited.", (double)rt->n_restarts);
 	jaco_metrics_value(out, "jaco_runtimed_pulls_total", "counter",
 			   "Image pulls, including failed ones.", (double)rt->n_pulls);
+	jaco_metrics_value(out, "jaco_runtimed_visits_total", "counter",
+			   "Times that a replica was compared with its desired state.",
+			   (double)rt->n_visits);
 	log_export_metrics(rt, out);
 	usage_render(rt, out);
 }

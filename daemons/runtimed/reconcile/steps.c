@@ -25,6 +25,7 @@
 #include "libjaco/base/str.h"
 
 #define LEASE_DEADLINE_MS 5000
+#define SWEEPS            2 /* the first one still finds the marks of a slot that has ended */
 
 /* --- addresses --- */
 
@@ -128,7 +129,7 @@ static void step_networks(struct slot *slot)
 		if (rc == 0)
 			return;
 	}
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 /* --- mounted files --- */
@@ -273,7 +274,7 @@ static void step_stop(struct slot *slot)
 {
 	slot->is_exit_expected = true;
 	slot->is_cut_short = slot->intent == PLAN_RUN;
-	memory_poke(slot->rt);
+	memory_note(slot);
 	probe_cancel(slot);
 	hooks_before_stop(slot, step_send_stop);
 }
@@ -321,7 +322,7 @@ static void step_forget(struct slot *slot)
 		      KV_INT(generation, slot->generation));
 	slot_end(slot);
 	publish_replica(rt, slot->id);
-	memory_poke(rt);
+	rt->n_sweeps_due = SWEEPS;
 }
 
 bool steps_begin(struct slot *slot, enum plan_step step)

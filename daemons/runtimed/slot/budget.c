@@ -20,5 +20,5 @@ void budget_spend(struct slot *slot)
 		jaco_repeat_add(&slot->r.crashes, crash_rule, runtimed_now(slot->rt));
 	backoff_restart(&slot->r.restart, runtimed_now(slot->rt));
 	slot->r.is_exhausted = backoff_is_exhausted(&slot->r.restart, budget);
-	memory_poke(slot->rt);
+	memory_note(slot);
 }

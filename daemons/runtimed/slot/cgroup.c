@@ -134,7 +134,7 @@ void cgroup_locate(struct slot *slot)
 	slot->is_group_sought = true;
 	slot->group[0] = '\0';
 	if (cgroup_search_siblings(slot) || cgroup_find(cgroup_root(), slot->c.id, slot->group))
-		memory_poke(slot->rt);
+		memory_note(slot);
 }
 
 void cgroup_reset(struct slot *slot)
@@ -142,7 +142,7 @@ void cgroup_reset(struct slot *slot)
 	slot->is_begun = true;
 	slot->is_group_sought = false;
 	slot->group[0] = '\0';
-	memory_flush(slot->rt);
+	memory_flush(slot);
 }
 
 bool cgroup_proves_stopped(const struct slot *slot)

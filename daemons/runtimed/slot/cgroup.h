@@ -9,7 +9,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call in every pass; locates and saves the cgroup of a running container. */
+/* Call at every visit; locates and saves the cgroup of a running container. */
 void cgroup_locate(struct slot *slot);
 
 /* Forget the cgroup; call it before asking the engine to start the container. */

@@ -69,10 +69,9 @@ static bool data_is_service_deleted(const struct slot *slot)
 /* True if the next generation of its replica is to run on this node. */
 static bool data_has_successor(const struct slot *slot)
 {
-	const struct slot *other;
-
-	TAILQ_FOREACH(other, &slot->rt->slots, entry)
-		if (other != slot && other->intent == PLAN_RUN && jaco_str_eq(other->id, slot->id))
+	for (const struct slot *other = slot_first(slot->rt, slot->id); other;
+	     other = other->sibling)
+		if (other != slot && other->intent == PLAN_RUN)
 			return true;
 	return false;
 }
@@ -179,6 +178,14 @@ static bool data_has_moved(const struct slot *slot)
 	return false;
 }
 
+/* Test rare conditions first, and view lookups last. */
+static bool data_is_held_by(const struct slot *slot, const struct slot *other)
+{
+	return other != slot && slot_may_run(other) &&
+	       (data_is_exclusive_with(slot, other) || data_takes_over_from(slot, other)) &&
+	       (other->intent != PLAN_RUN || data_is_service_deleted(other));
+}
+
 bool data_is_in_use(const struct slot *slot)
 {
 	const struct slot *other;
@@ -187,11 +194,13 @@ bool data_is_in_use(const struct slot *slot)
 		return false;
 	if (data_has_moved(slot))
 		return true;
-	/* this runs for every pair of slots: test rare conditions first, and view lookups last */
+	for (other = slot_first(slot->rt, slot->id); other; other = other->sibling)
+		if (data_is_held_by(slot, other))
+			return true;
+	if (slot->service->n_mounts == 0) /* it shares nothing with other replicas */
+		return false;
 	TAILQ_FOREACH(other, &slot->rt->slots, entry)
-		if (other != slot && slot_may_run(other) &&
-		    (data_is_exclusive_with(slot, other) || data_takes_over_from(slot, other)) &&
-		    (other->intent != PLAN_RUN || data_is_service_deleted(other)))
+		if (data_is_held_by(slot, other))
 			return true;
 	return false;
 }

@@ -147,7 +147,7 @@ static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)
 	d->logs = NULL;
 	(void)jaco_str_copy(d->errors, sizeof(d->errors), d->new_errors);
 	d->found.errors = d->errors[0] ? d->errors : NULL;
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 static void diagnose_run(struct slot *slot, struct diagnose *d)

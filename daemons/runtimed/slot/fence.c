@@ -33,7 +33,7 @@ static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *er
 	slot->fence.call = NULL; /* an error just means no confirmation */
 	if (fence_is_confirmed(slot, out))
 		slot->fence.confirmed_ms = slot->fence.sent_ms;
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 static void fence_query(struct slot *slot, int64_t now_ms, int64_t deadline_ms)

@@ -34,7 +34,7 @@ static void hooks_finish(struct slot *slot)
 	if (then)
 		then(slot);
 	else
-		runtimed_poke(slot->rt);
+		slot_poke(slot);
 }
 
 static void hooks_run_next(struct slot *slot);

@@ -1,26 +1,39 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * A JSON list of small objects, replaced whole; damage of any kind means remembering nothing. */
+ * A JSON list of small objects; damage of any kind means remembering nothing.  A short list is
+ * replaced whole.  Changes to a long one go to a log, one object per line, until that is as long as
+ * the list.  Its first line is the hash of the list that it continues. */
 #include "daemons/runtimed/slot/memory.h"
 
+#include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
 #include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/sock.h"
 
 #define SAVE_MS   500
-#define FILE_MAX  (4u << 20)
+#define FILE_MAX  (16u << 20)
+#define SHORT_MAX 8192 /* bytes */
+#define HEAD_BYTES 18
 
 struct memory {
 	struct memory_item *items; /* as loaded; owned */
-	size_t n;
-	char path[512];
+	size_t n, cap;
+	char path[512], log_path[512];
 	struct jaco_timer save;
-	char *saved; /* text last written */
+	LIST_HEAD(, slot) unsaved;
+	struct jaco_buf lines; /* for the log, not written yet */
+	size_t list_bytes;     /* as this process wrote it; 0: the list must be replaced */
+	size_t log_bytes;
+	char head[HEAD_BYTES]; /* first line of the log */
 };
 
 static bool read_item(const json_t *entry, struct memory_item *out)
@@ -48,12 +61,70 @@ static bool read_item(const json_t *entry, struct memory_item *out)
 	       jaco_str_copy(out->container, sizeof(out->container), container);
 }
 
+static struct memory_item *memory_search(const struct memory *memory, const char *id,
+					 uint32_t generation)
+{
+	for (size_t i = 0; i < memory->n; i++)
+		if (memory->items[i].generation == generation &&
+		    jaco_str_eq(memory->items[i].id, id))
+			return &memory->items[i];
+	return NULL;
+}
+
+static void memory_add(struct memory *memory, const struct memory_item *item)
+{
+	if (memory->n >= ENGINE_CONTAINERS_MAX)
+		return;
+	memory->items = jaco_grow(memory->items, &memory->cap, memory->n + 1, sizeof(*item));
+	memory->items[memory->n++] = *item;
+}
+
+static void memory_render_head(char out[static HEAD_BYTES], const struct jaco_buf *list)
+{
+	(void)jaco_str_format(out, HEAD_BYTES, "%016" PRIx64 "\n",
+			      jaco_hash(JACO_HASH_START, list->data, list->n));
+}
+
+static bool memory_replay_line(struct memory *memory, const char *line, size_t n)
+{
+	json_t *entry = json_loadb(line, n, 0, NULL);
+	bool is_gone = json_is_true(json_object_get(entry, "gone"));
+	struct memory_item item, *known;
+	bool is_valid = read_item(entry, &item);
+
+	json_decref(entry);
+	if (!is_valid)
+		return false;
+	known = memory_search(memory, item.id, item.generation);
+	if (known)
+		*known = memory->items[--memory->n];
+	if (!is_gone)
+		memory_add(memory, &item);
+	return true;
+}
+
+static void memory_replay(struct memory *memory, const struct jaco_buf *list)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char head[HEAD_BYTES];
+	const char *line, *end;
+
+	memory_render_head(head, list);
+	if (jaco_fs_read(memory->log_path, FILE_MAX, &text, &ignored) < 0 ||
+	    !jaco_str_starts(jaco_buf_str(&text), head))
+		return;
+	for (line = text.data + strlen(head); (end = strchr(line, '\n')); line = end + 1)
+		if (!memory_replay_line(memory, line, (size_t)(end - line)))
+			return;
+}
+
 static void load(struct memory *memory)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	json_t *root, *entry;
-	size_t i, cap = 0;
+	size_t i;
 
 	if (jaco_fs_read(memory->path, FILE_MAX, &text, &err) < 0)
 		return; /* the first start, or a cleaned cache */
@@ -62,12 +133,11 @@ static void load(struct memory *memory)
 	{
 		struct memory_item item;
 
-		if (i >= ENGINE_CONTAINERS_MAX || !read_item(entry, &item))
-			continue;
-		memory->items = jaco_grow(memory->items, &cap, memory->n + 1, sizeof(item));
-		memory->items[memory->n++] = item;
+		if (read_item(entry, &item))
+			memory_add(memory, &item);
 	}
 	json_decref(root);
+	memory_replay(memory, &text);
 }
 
 static json_t *item_json(const struct memory_item *item)
@@ -85,9 +155,10 @@ static json_t *item_json(const struct memory_item *item)
 
 /* Of a container that the engine has not described to us yet we know what an earlier life knew:
  * this one may end before it learns more. */
-static json_t *slot_json(const struct runtimed *rt, const struct slot *slot)
+static struct memory_item memory_item_of(const struct slot *slot)
 {
-	const struct memory_item *known = memory_find(rt, slot->id, slot->generation);
+	const struct memory_item *known =
+		slot->is_listed ? memory_find(slot->rt, slot->id, slot->generation) : NULL;
 	struct memory_item item = {.generation = slot->generation,
 				   .started_ms = slot->c.started_ms,
 				   .is_good = slot->r.health.verdict == HEALTH_GOOD &&
@@ -101,16 +172,69 @@ static json_t *slot_json(const struct runtimed *rt, const struct slot *slot)
 				   /* what was built anew is found again */
 				   .answered = slot->newer[0] ? 0 : slot->answered};
 
-	if (slot->is_listed && known && jaco_str_eq(known->container, slot->c.id))
-		return item_json(known);
+	if (known && jaco_str_eq(known->container, slot->c.id))
+		return *known;
 	jaco_str_copy(item.id, sizeof(item.id), slot->id);
 	jaco_str_copy(item.container, sizeof(item.container),
 		      slot->has_container ? slot->c.id : "");
 	jaco_str_copy(item.group, sizeof(item.group), slot->group);
+	return item;
+}
+
+static uint64_t memory_hash(const struct memory_item *item)
+{
+	const uint64_t numbers[] = {(uint64_t)item->started_ms,
+				    item->is_good,
+				    item->is_exhausted,
+				    item->has_ended,
+				    item->is_cut_short,
+				    item->restarts,
+				    item->backoff_count,
+				    item->answered,
+				    item->logged_ns};
+	uint64_t hash = jaco_hash(JACO_HASH_START, numbers, sizeof(numbers));
+
+	return jaco_hash_text(jaco_hash_text(hash, item->container), item->group);
+}
+
+static json_t *memory_export(struct slot *slot)
+{
+	struct memory_item item = memory_item_of(slot);
+
+	slot->saved_hash = memory_hash(&item);
+	memory_detach(slot);
 	return item_json(&item);
 }
 
-static void save(struct runtimed *rt)
+static void memory_add_line(struct memory *memory, json_t *take_entry)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	json_out_dump(take_entry, false, &text);
+	json_decref(take_entry);
+	jaco_buf_printf(&memory->lines, "%s\n", jaco_buf_str(&text));
+}
+
+/* False: the list must be replaced instead. */
+static bool memory_append(struct memory *memory)
+{
+	jaco_auto(jaco_fd) int fd = -1;
+	bool is_new = memory->log_bytes == 0;
+
+	if (memory->list_bytes <= SHORT_MAX || memory->log_bytes > memory->list_bytes)
+		return false;
+	while (!LIST_EMPTY(&memory->unsaved))
+		memory_add_line(memory, memory_export(LIST_FIRST(&memory->unsaved)));
+	fd = open(memory->log_path,
+		  O_WRONLY | O_APPEND | O_CLOEXEC | (is_new ? O_CREAT | O_TRUNC : 0), 0600);
+	if (fd < 0 || (is_new && write(fd, memory->head, HEAD_BYTES - 1) != HEAD_BYTES - 1) ||
+	    write(fd, memory->lines.data, memory->lines.n) != (ssize_t)memory->lines.n)
+		return false;
+	memory->log_bytes += memory->lines.n;
+	return true;
+}
+
+static void memory_replace(struct runtimed *rt)
 {
 	struct memory *memory = rt->memory;
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -119,17 +243,32 @@ static void save(struct runtimed *rt)
 	struct slot *slot;
 
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		json_array_append_new(root, slot_json(rt, slot));
+		json_array_append_new(root, memory_export(slot));
 	json_out_dump(root, false, &text);
 	json_decref(root);
-	if (jaco_str_eq(memory->saved, jaco_buf_str(&text)))
-		return;
+	memory->list_bytes = memory->log_bytes = 0;
 	if (jaco_fs_replace_cache(memory->path, text.data, text.n, 0600, &err) < 0) {
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save health state", &err);
 		return;
 	}
-	jaco_free(memory->saved);
-	memory->saved = jaco_buf_take(&text);
+	(void)unlink(memory->log_path);
+	memory_render_head(memory->head, &text);
+	memory->list_bytes = text.n;
+}
+
+static void save(struct runtimed *rt)
+{
+	jaco_timer_disarm(&rt->memory->save);
+	if (!memory_append(rt->memory))
+		memory_replace(rt);
+	jaco_buf_fini(&rt->memory->lines);
+}
+
+/* Before the first listing there is nothing to say, and saying it would lose what is known. */
+static void memory_poke(struct runtimed *rt)
+{
+	if (rt->is_engine_up)
+		jaco_timer_arm_if_idle(&rt->memory->save, SAVE_MS);
 }
 
 static void on_save(struct jaco_timer *timer, void *ctx)
@@ -142,6 +281,8 @@ void memory_open(struct runtimed *rt)
 	rt->memory = jaco_alloc(sizeof(*rt->memory));
 	jaco_str_format(rt->memory->path, sizeof(rt->memory->path), "%.490s/replicas.json",
 			rt->daemon->cache_dir);
+	jaco_str_format(rt->memory->log_path, sizeof(rt->memory->log_path), "%.490s/replicas.log",
+			rt->daemon->cache_dir);
 	jaco_timer_init(rt->loop, &rt->memory->save, on_save, rt);
 	load(rt->memory);
 }
@@ -149,50 +290,70 @@ void memory_open(struct runtimed *rt)
 const struct memory_item *memory_find(const struct runtimed *rt, const char *id,
 				      uint32_t generation)
 {
-	for (size_t i = 0; i < rt->memory->n; i++)
-		if (rt->memory->items[i].generation == generation &&
-		    jaco_str_eq(rt->memory->items[i].id, id))
-			return &rt->memory->items[i];
-	return NULL;
+	return memory_search(rt->memory, id, generation);
 }
 
 void memory_forget(struct runtimed *rt, const char *id, uint32_t generation)
 {
 	struct memory *memory = rt->memory;
-	struct memory_item *item = (struct memory_item *)memory_find(rt, id, generation);
+	struct memory_item *item = memory_search(memory, id, generation);
 
 	if (item)
 		*item = memory->items[--memory->n];
+	memory_add_line(memory, json_pack("{s:s, s:I, s:s, s:b}", "id", id, "generation",
+					  (json_int_t)generation, "container", "", "gone", true));
 	memory_poke(rt);
 }
 
 void memory_clear(struct runtimed *rt)
 {
 	rt->memory->n = 0;
+	rt->memory->list_bytes = 0;
 	memory_poke(rt);
 }
 
-void memory_poke(struct runtimed *rt)
+void memory_note(struct slot *slot)
 {
-	/* Before the first listing there is nothing to say, and saying it would lose what is
-	 * known. */
-	if (rt->is_engine_up)
-		jaco_timer_arm_if_idle(&rt->memory->save, SAVE_MS);
+	struct memory *memory = slot->rt->memory;
+	struct memory_item item;
+
+	if (!memory || jaco_life_is_over(&slot->life))
+		return;
+	item = memory_item_of(slot);
+	if (!slot->is_unsaved && memory_hash(&item) != slot->saved_hash) {
+		LIST_INSERT_HEAD(&memory->unsaved, slot, unsaved);
+		slot->is_unsaved = true;
+	}
+	if (slot->is_unsaved)
+		memory_poke(slot->rt);
 }
 
-void memory_flush(struct runtimed *rt)
+void memory_flush(struct slot *slot)
 {
-	if (rt->is_engine_up)
-		save(rt);
+	memory_note(slot);
+	if (slot->rt->is_engine_up && slot->is_unsaved)
+		save(slot->rt);
 }
 
+void memory_detach(struct slot *slot)
+{
+	if (slot->is_unsaved)
+		LIST_REMOVE(slot, unsaved);
+	slot->is_unsaved = false;
+}
+
+/* The next to read the list may be an earlier version, which ignores the log. */
 void memory_close(struct runtimed *rt)
 {
-	if (rt->memory->save.is_armed)
-		save(rt);
-	jaco_timer_fini(&rt->memory->save);
-	jaco_free(rt->memory->items);
-	jaco_free(rt->memory->saved);
-	jaco_free(rt->memory);
+	struct memory *memory = rt->memory;
+
+	if (memory->save.is_armed || memory->log_bytes > 0)
+		memory_replace(rt);
+	while (!LIST_EMPTY(&memory->unsaved))
+		memory_detach(LIST_FIRST(&memory->unsaved));
+	jaco_timer_fini(&memory->save);
+	jaco_buf_fini(&memory->lines);
+	jaco_free(memory->items);
+	jaco_free(memory);
 	rt->memory = NULL;
 }

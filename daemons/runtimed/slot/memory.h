@@ -39,9 +39,12 @@ void memory_forget(struct runtimed *rt, const char *id, uint32_t generation);
 /* Of all generations: another cluster's replicas may have the same names. */
 void memory_clear(struct runtimed *rt);
 
-/* Something worth remembering changed. */
-void memory_poke(struct runtimed *rt);
+/* Save @slot soon, if anything worth remembering has changed. */
+void memory_note(struct slot *slot);
 
 /* The same, before anything else happens. */
-void memory_flush(struct runtimed *rt);
+void memory_flush(struct slot *slot);
+
+/* @slot is ending. */
+void memory_detach(struct slot *slot);
 void memory_close(struct runtimed *rt);

@@ -45,21 +45,33 @@ bool oom_read(const char *group, uint64_t *out_kills)
 	       oom_parse_kills(jaco_buf_str(&text), out_kills);
 }
 
-void oom_check(struct slot *slot, int64_t now_ms)
+static void oom_check_slot(struct slot *slot)
 {
 	struct slot_oom *oom = &slot->oom;
 	uint64_t kills;
 
-	if (!slot->group[0] || now_ms - oom->read_ms < POLL_MS)
-		return;
-	oom->read_ms = now_ms;
-	if (!oom_read(slot->group, &kills))
+	if (!slot->group[0] || !oom_read(slot->group, &kills))
 		return;
 	/* a previous process of this daemon may have counted them already */
 	if (kills > oom->seen && (oom->is_read || slot->is_begun)) {
 		oom->kills += (uint32_t)(kills - oom->seen);
 		oom->wall_ms = jaco_time_wall_ms();
+		slot_wake(slot);
 	}
 	oom->seen = kills; /* may decrease: each run has a new cgroup */
 	oom->is_read = true;
+}
+
+int64_t oom_check(struct runtimed *rt, int64_t now_ms)
+{
+	struct slot *slot;
+
+	if (rt->n_slots == 0)
+		return INT64_MAX;
+	if (now_ms < rt->oom_ms)
+		return rt->oom_ms;
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		oom_check_slot(slot);
+	rt->oom_ms = now_ms + POLL_MS;
+	return rt->oom_ms;
 }

@@ -6,8 +6,9 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call in every pass; reads the counter of the control group every few seconds. */
-void oom_check(struct slot *slot, int64_t now_ms);
+/* Call in every pass.  Every few seconds, reads the counters of all control groups, and wakes the
+ * slots that have new kills.  Returns when it is due next; INT64_MAX: not without another pass. */
+int64_t oom_check(struct runtimed *rt, int64_t now_ms);
 
 /* Read the kill counter of @group, of cgroup v1 or v2; false: unknown. */
 bool oom_read(const char *group, uint64_t *out_kills);

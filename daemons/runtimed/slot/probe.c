@@ -24,6 +24,8 @@
 #define EXTRA_PART 4    /* one check may be extended by excuse_ms / EXTRA_PART */
 #define TIMER_MS   1000 /* margin, so that our own timer fires before the HTTP client's */
 #define START_MS   2000 /* a closed port is not examined earlier: most programs are starting */
+#define BATCH_MS   250  /* probes of healthy containers are sent together, to wake up less often */
+#define STALL_MS   100  /* a reading of the stall time serves all probes that begin this soon */
 
 struct probe {
 	struct jaco_life life;
@@ -72,6 +74,26 @@ static int64_t probe_timeout_ms(const struct probe *probe)
 	return probe->slot->rule.timeout_ms + JACO_MIN(extra_ms, probe_max_extra_ms(probe));
 }
 
+static void probe_schedule(struct slot *slot)
+{
+	struct health *health = &slot->r.health;
+
+	if (health->next_ms == INT64_MAX)
+		return;
+	if (!slot->is_awake && health->fails == 0 && slot->rule.interval_ms >= HEALTH_INTERVAL_MS)
+		health->next_ms -= health->next_ms % BATCH_MS;
+	jaco_timer_arm(&slot->probe_timer, JACO_MAX(health->next_ms - runtimed_now(slot->rt), 1));
+}
+
+static int64_t probe_read_stall_ms(struct runtimed *rt, int64_t now_ms)
+{
+	if (now_ms - rt->stalled_read_ms >= STALL_MS) {
+		rt->stalled_ms = pressure_waited_ms();
+		rt->stalled_read_ms = now_ms;
+	}
+	return rt->stalled_ms;
+}
+
 /* @is_late: the probe timed out. */
 static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char *output)
 {
@@ -94,13 +116,11 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 		slot->needs_inspect = true;
 	if (slot->needs_inspect || before != slot->r.health.verdict ||
 	    !jaco_str_eq(was, slot->r.health.output)) {
-		runtimed_poke(slot->rt);
-		memory_poke(slot->rt);
+		slot_poke(slot);
+		memory_note(slot);
 		return;
 	}
-	/* Nothing changed: just schedule a pass for the next probe. */
-	jaco_timer_arm_if_idle(&slot->rt->pass,
-			       JACO_MAX(slot->r.health.next_ms - runtimed_now(slot->rt), 1));
+	probe_schedule(slot);
 }
 
 static void probe_on_connected(struct jaco_io *io, unsigned events, void *ctx)
@@ -241,7 +261,7 @@ void probe_send(struct slot *slot)
 	jaco_life_timer(&probe->life, &probe->timer, probe_on_timeout, probe);
 	slot->probe = probe;
 	probe->sent_ms = runtimed_now(slot->rt);
-	probe->waited_ms = pressure_waited_ms();
+	probe->waited_ms = probe_read_stall_ms(slot->rt, probe->sent_ms);
 	if (slot->rule.kind != HEALTH_ENGINE)
 		jaco_timer_arm(&probe->timer, slot->rule.timeout_ms);
 	if (slot->rule.kind == HEALTH_ENGINE)
@@ -251,4 +271,16 @@ void probe_send(struct slot *slot)
 		probe_send_http(probe, address);
 	else
 		probe_send_tcp(probe, address);
+}
+
+/* A slot that rests is unchanged since its last visit, so its next probe needs no pass. */
+void probe_on_due(struct jaco_timer *timer, void *ctx)
+{
+	struct slot *slot = ctx;
+
+	if (!slot->is_awake && slot->has_health_begun &&
+	    health_is_probe_due(&slot->r.health, &slot->rule, runtimed_now(slot->rt)))
+		probe_send(slot);
+	else
+		slot_poke(slot);
 }

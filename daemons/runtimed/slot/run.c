@@ -32,10 +32,16 @@ static bool slot_is_start_step(enum plan_step step)
 	return step == PLAN_CREATE || step == PLAN_START;
 }
 
+bool slot_may_begin_start(const struct runtimed *rt)
+{
+	return rt->n_starting < STARTS_MAX;
+}
+
 bool slot_step_begins(struct slot *slot, enum plan_step step)
 {
 	if (slot_is_start_step(step)) {
-		if (slot->rt->n_starting >= STARTS_MAX)
+		slot->is_queued = !slot_may_begin_start(slot->rt);
+		if (slot->is_queued)
 			return false;
 		slot->rt->n_starting++;
 	}
@@ -76,12 +82,51 @@ static void on_slot_over(struct jaco_life *life)
 	jaco_free(slot);
 }
 
+static void slot_on_timer(struct jaco_timer *timer, void *ctx)
+{
+	slot_poke(ctx);
+}
+
+static void slot_link(struct slot *slot)
+{
+	struct runtimed *rt = slot->rt;
+	struct slot *last = slot_first(rt, slot->id);
+
+	while (last && last->sibling)
+		last = last->sibling;
+	if (last)
+		last->sibling = slot;
+	else
+		jaco_strmap_put(&rt->slots_by_id, slot->id, slot);
+	TAILQ_INSERT_TAIL(&rt->slots, slot, entry);
+	rt->n_slots++;
+}
+
+static void slot_unlink(struct slot *slot)
+{
+	struct runtimed *rt = slot->rt;
+	struct slot *first = jaco_strmap_remove(&rt->slots_by_id, slot->id), **at = &first;
+
+	while (*at != slot)
+		at = &(*at)->sibling;
+	*at = slot->sibling;
+	if (first)
+		jaco_strmap_put(&rt->slots_by_id, first->id, first);
+	if (slot->is_awake)
+		TAILQ_REMOVE(&rt->awake, slot, awake);
+	slot->is_awake = false;
+	TAILQ_REMOVE(&rt->slots, slot, entry);
+	rt->n_slots--;
+}
+
 struct slot *slot_new(struct runtimed *rt, const char *id, uint32_t generation)
 {
 	struct slot *slot = jaco_alloc(sizeof(*slot));
 	const struct memory_item *item = memory_find(rt, id, generation);
 
 	jaco_life_begin(&slot->life, rt->loop, on_slot_over);
+	jaco_life_timer(&slot->life, &slot->timer, slot_on_timer, slot);
+	jaco_life_timer(&slot->life, &slot->probe_timer, probe_on_due, slot);
 	slot->rt = rt;
 	slot->generation = generation;
 	slot->intent = PLAN_REMOVE; /* until a record says otherwise */
@@ -97,21 +142,19 @@ struct slot *slot_new(struct runtimed *rt, const char *id, uint32_t generation)
 		if (!rt->was_engine_up) /* else the engine's own report is newer */
 			(void)jaco_str_copy(slot->group, sizeof(slot->group), item->group);
 	}
-	TAILQ_INSERT_TAIL(&rt->slots, slot, entry);
-	rt->n_slots++;
+	slot_link(slot);
+	slot_wake(slot);
 	return slot;
 }
 
 void slot_end(struct slot *slot)
 {
-	struct runtimed *rt = slot->rt;
-
 	if (jaco_life_is_over(&slot->life))
 		return;
 	slot_cancel_all(slot);
 	slot_step_over(slot);
-	TAILQ_REMOVE(&rt->slots, slot, entry);
-	rt->n_slots--;
+	memory_detach(slot);
+	slot_unlink(slot);
 	jaco_life_end(&slot->life);
 }
 
@@ -132,18 +175,18 @@ void slot_on_engine_lost(struct slot *slot)
 	if (!slot->has_ended || runtimed_now(slot->rt) - slot->ended_ms > ENGINE_END_MS)
 		return;
 	slot->has_ended = false;
-	memory_poke(slot->rt);
+	memory_note(slot);
 }
 
 void slot_was_killed(struct slot *slot)
 {
-	slot->killed_ms = runtimed_now(slot->rt);
+	slot->killed_ms = slot->rt->killed_ms = runtimed_now(slot->rt);
 	if (!slot->has_ended)
 		return;
 	slot->has_ended = false;
 	slot->is_cut_short = slot->service && slot->service->job;
-	memory_poke(slot->rt);
-	runtimed_poke(slot->rt);
+	memory_note(slot);
+	slot_poke(slot);
 }
 
 static void run_begin(struct slot *slot, const struct engine_container *c, bool is_adopted)
@@ -218,7 +261,7 @@ static void run_on_log_end(void *ctx, const struct jaco_err *err)
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_DEBUG, "cannot read the last log lines", err,
 				 KV_STR(replica, slot->id));
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 static void run_fetch_last_lines(struct slot *slot)
@@ -247,7 +290,7 @@ static void run_handle_exit(struct slot *slot, const struct engine_container *c)
 	slot->has_ended = ending_is_own(&run);
 	slot->is_cut_short = ending_is_cut_short(&run);
 	slot->ended_ms = runtimed_now(slot->rt);
-	memory_poke(slot->rt);
+	memory_note(slot);
 	ending = ending_of(&run);
 	if (ending == ENDING_EXTERNAL) {
 		slot->r.restart.wait_ms = EXTERNAL_STOP_MS;
@@ -295,6 +338,7 @@ void slot_listed(struct slot *slot, const char *container_id)
 		slot_cancel_inspect(slot);
 	slot->has_container = slot->is_made_here = false;
 	slot->is_listed = true;
+	slot_wake(slot);
 	jaco_str_copy(slot->c.id, sizeof(slot->c.id), container_id);
 }
 
@@ -326,7 +370,7 @@ void slot_observe(struct slot *slot, const struct engine_container *c)
 	slot->is_listed = false;
 	if (is_up && slot->has_health_begun)
 		slot_on_engine_health(slot, c->health, c->health_output);
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 void slot_lost(struct slot *slot)
@@ -340,7 +384,7 @@ void slot_lost(struct slot *slot)
 	slot->c = (struct engine_container){.state = ENGINE_DEAD};
 	if (was_up && slot->intent == PLAN_RUN && !slot->is_exit_expected)
 		run_count_failure(slot, 0); /* removed externally: recreate it, with backoff */
-	runtimed_poke(slot->rt);
+	slot_poke(slot);
 }
 
 static void slot_on_inspected(void *ctx, const struct engine_container *c,
@@ -354,7 +398,7 @@ static void slot_on_inspected(void *ctx, const struct engine_container *c,
 	if (err) {
 		JACO_LOG_FAILURE(JACO_LOG_DEBUG, "cannot inspect", err, KV_STR(replica, slot->id));
 		slot->rt->needs_relisting = true;
-		jaco_timer_arm_if_idle(&slot->rt->pass, LIST_MS);
+		jaco_timer_arm_if_idle(&slot->rt->later, LIST_MS);
 	} else if (c) {
 		slot_observe(slot, c);
 	} else {

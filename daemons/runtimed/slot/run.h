@@ -41,4 +41,5 @@ void slot_inspect(struct slot *slot);
 
 /* A slot runs one step at a time.  False: too many containers are already starting. */
 bool slot_step_begins(struct slot *slot, enum plan_step step);
+bool slot_may_begin_start(const struct runtimed *rt);
 void slot_step_over(struct slot *slot);

@@ -6,14 +6,34 @@
 #include "daemons/runtimed/decide/ending.h"
 #include "libjaco/base/str.h"
 
+void slot_wake(struct slot *slot)
+{
+	if (jaco_life_is_over(&slot->life))
+		return;
+	slot->is_woken = true;
+	if (!slot->is_awake)
+		TAILQ_INSERT_TAIL(&slot->rt->awake, slot, awake);
+	slot->is_awake = true;
+}
+
+void slot_poke(struct slot *slot)
+{
+	slot_wake(slot);
+	runtimed_poke_awake(slot->rt);
+}
+
+struct slot *slot_first(const struct runtimed *rt, const char *id)
+{
+	return jaco_strmap_find(&rt->slots_by_id, id);
+}
+
 struct slot *slot_find(struct runtimed *rt, const char *id, uint32_t generation)
 {
-	struct slot *slot;
+	struct slot *slot = slot_first(rt, id);
 
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (slot->generation == generation && jaco_str_eq(slot->id, id))
-			return slot;
-	return NULL;
+	while (slot && slot->generation != generation)
+		slot = slot->sibling;
+	return slot;
 }
 
 struct slot *slot_find_container(struct runtimed *rt, const char *container_id)

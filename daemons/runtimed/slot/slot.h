@@ -67,7 +67,6 @@ struct slot_oom {
 	uint64_t seen;   /* last value of the current cgroup's counter */
 	uint32_t kills;  /* while the container kept running */
 	int64_t wall_ms; /* time of the last kill; 0: never */
-	int64_t read_ms; /* monotonic */
 	bool is_read;
 };
 
@@ -75,6 +74,21 @@ struct slot {
 	struct jaco_life life;
 	TAILQ_ENTRY(slot) entry;
 	struct runtimed *rt;
+	struct slot *sibling; /* the next generation of the same replica on this node */
+
+	/* reconcile/agenda.h */
+	TAILQ_ENTRY(slot) awake;
+	bool is_awake;           /* it is in that list */
+	bool is_woken;           /* since its last visit began */
+	bool is_visited;         /* in the current pass */
+	bool is_idle;            /* that visit found nothing to do or to wait for */
+	bool is_queued;          /* it waits only because too many containers are starting */
+	struct jaco_timer timer; /* its next deadline */
+
+	/* memory.h */
+	LIST_ENTRY(slot) unsaved;
+	bool is_unsaved;
+	uint64_t saved_hash;
 
 	/* identity */
 	char id[JACO_REPLICA_ID_BYTES];
@@ -109,7 +123,7 @@ struct slot {
 	bool is_begun;                /* this process asked the engine to start it */
 	uint64_t drain_until_wall_ms; /* 0: use the service's drain time */
 	int64_t drain_since_ms;       /* monotonic; 0: not draining */
-	const struct spec *spec;      /* refreshed in every pass */
+	const struct spec *spec;      /* refreshed at every visit */
 	const struct jaco_service *service;
 
 	/* observed state */
@@ -149,6 +163,7 @@ struct slot {
 	int64_t fetched_wall_ms; /* when the image became available */
 	int64_t created_wall_ms; /* when this process created the container; 0: it did not */
 	struct probe *probe;
+	struct jaco_timer probe_timer;
 	struct diagnose *diagnose; /* diagnose.h; NULL: its requests do not fail */
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
@@ -174,6 +189,15 @@ struct slot {
 
 	struct replica r;
 };
+
+/* Have the next pass visit @slot. */
+void slot_wake(struct slot *slot);
+
+/* The same, and ask for that pass: something has happened to this slot. */
+void slot_poke(struct slot *slot);
+
+/* The first slot of replica @id, which leads to its siblings; NULL: none. */
+struct slot *slot_first(const struct runtimed *rt, const char *id);
 
 struct slot *slot_find(struct runtimed *rt, const char *id, uint32_t generation);
 /* Find a slot by the id of its container, inspected or only listed. */

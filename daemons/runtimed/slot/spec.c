@@ -46,15 +46,21 @@ static void parse(struct spec *spec, const struct wire_revision *record)
 		choose_images(spec->manifest);
 }
 
+static const struct jaco_view_entry *spec_find_record(const struct jaco_view *view,
+						      const char *deployment, uint64_t revision)
+{
+	char key[JACO_KEY_MAX];
+
+	jaco_str_format(key, sizeof(key), "/revision/%s/%" PRIu64, deployment, revision);
+	return jaco_view_entry(view, key);
+}
+
 const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *view,
 			    const char *deployment, uint64_t revision)
 {
-	char key[JACO_KEY_MAX];
-	const struct jaco_view_entry *record;
+	const struct jaco_view_entry *record = spec_find_record(view, deployment, revision);
 	struct spec *spec;
 
-	jaco_str_format(key, sizeof(key), "/revision/%s/%" PRIu64, deployment, revision);
-	record = jaco_view_entry(view, key);
 	TAILQ_FOREACH(spec, cache, entry) {
 		if (spec->is_stale || spec->revision != revision ||
 		    !jaco_str_eq(spec->deployment, deployment))
@@ -76,6 +82,19 @@ const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *vi
 	parse(spec, record->msg);
 	TAILQ_INSERT_TAIL(cache, spec, entry);
 	return spec;
+}
+
+const struct spec *spec_refresh(struct spec_cache *cache, const struct jaco_view *view,
+				const struct spec *last, const char *deployment, uint64_t revision)
+{
+	const struct jaco_view_entry *record = spec_find_record(view, deployment, revision);
+
+	if (!last || last->is_stale || last->revision != revision ||
+	    !jaco_str_eq(last->deployment, deployment) ||
+	    (record && record->revision != last->stored))
+		return spec_get(cache, view, deployment, revision);
+	((struct spec *)last)->is_used = true; /* it is the cache's own */
+	return last;
 }
 
 static void drop(struct spec_cache *cache, struct spec *spec)

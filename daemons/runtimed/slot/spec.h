@@ -30,6 +30,11 @@ TAILQ_HEAD(spec_cache, spec);
 const struct spec *spec_get(struct spec_cache *cache, const struct jaco_view *view,
 			    const char *deployment, uint64_t revision);
 
+/* The same, without a search if that is still @last, which may be NULL. */
+const struct spec *spec_refresh(struct spec_cache *cache, const struct jaco_view *view,
+				const struct spec *last, const char *deployment,
+				uint64_t revision);
+
 /* Forget what was not asked for since the last sweep. */
 void spec_sweep(struct spec_cache *cache);
 void spec_fini(struct spec_cache *cache);

@@ -40,16 +40,26 @@ struct runtimed {
 
 	struct slot_list slots;
 	size_t n_slots;
+	struct jaco_strmap slots_by_id; /* the first slot of each replica */
+	struct slot_list awake;         /* visited by every pass, reconcile/agenda.h */
+	int64_t killed_ms;              /* monotonic: last signal to any container; 0: none */
 	unsigned n_starting;
 	struct spec_cache specs;
 
 	struct jaco_timer pass; /* a reconciliation is due */
-	struct jaco_timer wake; /* the next deadline */
+	struct jaco_timer wake; /* the next deadline that belongs to no slot */
+	struct jaco_timer later; /* a pass that is not urgent */
+	int64_t pause_ms;        /* before the next pass, after a large one */
+	int64_t sweep_ms;        /* monotonic: a full pass, which releases what is unused, is due */
+	unsigned n_sweeps_due;
+	int64_t oom_ms; /* monotonic: when the containers' counters are read next */
 	/* for the next pass: */
+	bool needs_full_pass;
 	bool needs_relisting; /* an inspection failed: list containers again soon */
 	bool is_engine_dirty; /* the engine record must be published */
 
 	struct jaco_http *http; /* probes */
+	int64_t stalled_ms, stalled_read_ms; /* pressure_waited_ms(), and when it was read */
 	struct jaco_client ipamd;
 	bool has_ipamd;
 
@@ -57,11 +67,13 @@ struct runtimed {
 	struct memory *memory;
 	struct gate_poller *gate_poller; /* while fwd-nft and dnsd are polled directly */
 	struct net_list nets;
+	struct jaco_strmap nets_by_name;
 	bool is_files_swept;
 	TAILQ_HEAD(, feed) feeds;
 	char backup_repository[JACO_PATH_MAX]; /* last known; a path means a local directory */
 
 	struct image_list images;
+	struct jaco_strmap images_by_name;
 	struct disk *disk;
 	struct shortage shortage;
 	struct prune *prune;
@@ -87,7 +99,7 @@ struct runtimed {
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
 
-	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped;
+	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped, n_visits;
 };
 
 /* Monotonic milliseconds. */
@@ -96,10 +108,17 @@ static inline int64_t runtimed_now(const struct runtimed *rt)
 	return jaco_loop_now(rt->loop).ns / JACO_MS;
 }
 
-/* Reconcile in the next pass of the loop. */
+/* Reconcile the slots that are awake: for events that cannot matter to one that rests. */
+static inline void runtimed_poke_awake(struct runtimed *rt)
+{
+	jaco_timer_arm_if_idle(&rt->pass, rt->pause_ms);
+}
+
+/* Reconcile all slots.  Always correct; slot_poke() is cheaper. */
 static inline void runtimed_poke(struct runtimed *rt)
 {
-	jaco_timer_arm(&rt->pass, 0);
+	rt->needs_full_pass = true;
+	runtimed_poke_awake(rt);
 }
 
 /* Returns 0 if the engine is up.  Errors: UNAVAILABLE, with the reason. */

@@ -196,11 +196,12 @@ static void export_settle(struct log_export *export)
 	TAILQ_FOREACH(source, &export->sources, entry) {
 		slot = source->posted_ns ? slot_find_container(export->rt, source->container)
 					 : NULL;
-		if (slot)
+		if (slot) {
 			slot->logged_ns = source->posted_ns;
+			memory_note(slot);
+		}
 		source->posted_ns = 0;
 	}
-	memory_poke(export->rt);
 	export->n_posted = 0;
 	export->n_attempts = 0;
 	if (export->waiting_bytes >= REQUEST_BYTES)
@@ -358,7 +359,7 @@ static struct export_source *source_new(struct log_export *export, struct slot *
 							  .cluster = meta ? meta->name : ""});
 	if (!slot->logged_ns) {
 		slot->logged_ns = export->began_ns;
-		memory_poke(export->rt);
+		memory_note(slot);
 	}
 	source->read_ns = slot->logged_ns;
 	TAILQ_INSERT_TAIL(&export->sources, source, entry);
@@ -436,9 +437,8 @@ void log_export_update(struct runtimed *rt)
 	if (!export_is_on(rt)) {
 		log_export_stop(rt);
 		TAILQ_FOREACH(slot, &rt->slots, entry) {
-			if (slot->logged_ns)
-				memory_poke(rt);
 			slot->logged_ns = 0;
+			memory_note(slot);
 		}
 		return;
 	}

@@ -18,50 +18,42 @@
 struct usage_sampler {
 	struct engine_call *call; /* NULL: idle */
 	char id[ENGINE_ID_BYTES]; /* the container being sampled */
+	char replica[JACO_REPLICA_ID_BYTES];
 	uint64_t round;
 	int64_t begun_ms;
 };
 
-static struct slot *usage_next_slot(struct runtimed *rt)
-{
-	struct slot *slot;
-
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (slot->usage.round != rt->usage->round && slot->has_container &&
-		    slot->c.state == ENGINE_RUNNING)
-			return slot;
-	return NULL;
-}
-
-static void usage_sample_next(struct runtimed *rt);
+static void usage_sample_next(struct runtimed *rt, struct slot *slot);
 
 static void usage_on_sample(void *ctx, const struct engine_usage *seen, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	struct slot *slot;
+	struct slot *slot = slot_first(rt, rt->usage->replica);
 
 	rt->usage->call = NULL;
-	TAILQ_FOREACH(slot, &rt->slots, entry) {
-		if (!slot->has_container || !jaco_str_eq(slot->c.id, rt->usage->id))
-			continue;
+	while (slot && !(slot->has_container && jaco_str_eq(slot->c.id, rt->usage->id)))
+		slot = slot->sibling;
+	if (slot)
 		slot->usage.is_known = !err;
-		if (seen) {
-			slot->usage.cpu_ns = seen->cpu_ns;
-			slot->usage.memory_bytes = seen->memory_bytes;
-			slot->usage.seen_ms = runtimed_now(rt);
-		}
+	if (slot && seen) {
+		slot->usage.cpu_ns = seen->cpu_ns;
+		slot->usage.memory_bytes = seen->memory_bytes;
+		slot->usage.seen_ms = runtimed_now(rt);
 	}
-	usage_sample_next(rt);
+	usage_sample_next(rt, slot ? slot : TAILQ_FIRST(&rt->slots));
 }
 
-static void usage_sample_next(struct runtimed *rt)
+/* Sample the first running container from @slot on that this round has not had. */
+static void usage_sample_next(struct runtimed *rt, struct slot *slot)
 {
-	struct slot *slot = usage_next_slot(rt);
-
+	while (slot && (slot->usage.round == rt->usage->round || !slot->has_container ||
+			slot->c.state != ENGINE_RUNNING))
+		slot = TAILQ_NEXT(slot, entry);
 	if (!slot)
 		return;
 	slot->usage.round = rt->usage->round;
 	jaco_str_copy(rt->usage->id, sizeof(rt->usage->id), slot->c.id);
+	jaco_str_copy(rt->usage->replica, sizeof(rt->usage->replica), slot->id);
 	rt->usage->call = engine_container_usage(rt->engine, slot->c.id, usage_on_sample, rt);
 }
 
@@ -75,7 +67,7 @@ static void usage_begin_round(struct runtimed *rt)
 		return;
 	rt->usage->begun_ms = now;
 	rt->usage->round++;
-	usage_sample_next(rt);
+	usage_sample_next(rt, TAILQ_FIRST(&rt->slots));
 }
 
 void usage_fini(struct runtimed *rt)

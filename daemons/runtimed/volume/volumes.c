@@ -179,7 +179,7 @@ static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 	if (found->named.n > 1)
 		qsort(found->named.v, found->named.n, sizeof(*found->named.v),
 		      volumes_compare_names);
-	runtimed_poke(rt); /* a replica may be waiting for a volume */
+	runtimed_poke_awake(rt); /* a replica may be waiting for a volume */
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot list volumes", err);
 	else if (jaco_daemon_publish_topic(rt->daemon, "volumes", &wire_obs_volumes_desc, found,
@@ -367,10 +367,12 @@ static bool volumes_is_orphan(const struct runtimed *rt, const char *deployment,
 {
 	const struct slot *slot;
 
+	if (!is_preview || jaco_keys_find_deployment(rt->view, deployment))
+		return false;
 	TAILQ_FOREACH(slot, &rt->slots, entry)
 		if (jaco_str_eq(slot->deployment, deployment))
 			return false;
-	return is_preview && !jaco_keys_find_deployment(rt->view, deployment);
+	return true;
 }
 
 static void removal_on_volume(void *ctx, const char *name, const char *deployment,
