@@ -110,7 +110,8 @@ static void job_correct_due_times(struct jobs *jobs)
 		cron->retry_ms = now_ms;
 		jobs->has_changed = true;
 	}
-	if (!jaco_skew_is_future(cron->next_ms, now_ms))
+	if (!jaco_skew_is_future(cron->next_ms, now_ms) ||
+	    (cron->mod && cron->mod <= jobs->pass->world->checked_revision))
 		return;
 	latest_ms = job_next_after(jobs, now_ms + JACO_SKEW_MS);
 	cron->problem = problem;

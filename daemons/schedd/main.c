@@ -17,6 +17,7 @@ static const struct jaco_daemon_spec schedd_spec = {
 	.role = ROLE_SCHEDD,
 	.methods = schedd_methods,
 	.topics = fill_prefixes,
+	.sift = schedd_sift,
 	.debounce_ms = 50,
 	.caps = JACO_CAP_NONE,
 	.sandbox = JACO_SANDBOX_PLAIN,

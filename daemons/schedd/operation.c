@@ -20,7 +20,7 @@ struct step {
 	const char *why; /* it has changed; NULL: it has not */
 };
 
-static bool operation_has_ended(const struct world_operation *operation)
+bool operation_has_ended(const struct world_operation *operation)
 {
 	return operation->phase == JACO_PHASE_DONE || operation->phase == JACO_PHASE_FAILED;
 }

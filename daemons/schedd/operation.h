@@ -29,3 +29,6 @@ void operation_pass(struct plan *plan, const struct world *world);
 
 /* Is @job a backup or drill of data that an operation works on?  It must not start then. */
 bool operation_delays_job(const struct world *world, const struct world_service *job);
+
+/* Is it done, or has it failed? */
+bool operation_has_ended(const struct world_operation *operation);

@@ -232,6 +232,8 @@ static void prepare(struct placement *p)
 	if (p->is_prepared)
 		return;
 	p->is_prepared = true;
+	p->has_read_others |= p->service->cpu_milli || p->service->memory_bytes ||
+			      p->service->n_host_ports || p->service->shares_data;
 	p->n_homes = 0;
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
 		const struct world_node *node = &p->world->nodes[i];
@@ -377,6 +379,7 @@ size_t placement_choose(struct placement *p, uint64_t index, struct placement_re
 	size_t best = PLACEMENT_NONE;
 
 	prepare(p);
+	p->has_read_others = true;
 	p->overload = overload_of(p);
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
 		uint64_t r = rank(p, i), t;

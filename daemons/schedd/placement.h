@@ -81,6 +81,7 @@ struct placement {
 	const struct world_replica *replicas;
 	size_t n_replicas;
 	bool is_prepared;
+	bool has_read_others;         /* an answer depended on the replicas of other deployments */
 	size_t n_homes;               /* nodes with replicas of it */
 	uint64_t overload;            /* added to the rank of overloaded nodes */
 	enum placement_rule *verdict; /* static rules, per node; N_RULES: eligible so far */

@@ -147,6 +147,13 @@ static void end_service(struct plan_pass *pass)
 								   : "service retired");
 }
 
+static void plan_add_contender(struct plan *plan, const char *deployment)
+{
+	plan->contenders = jaco_arena_append(plan->arena, plan->contenders, plan->n_contenders,
+					     sizeof(*plan->contenders));
+	plan->contenders[plan->n_contenders++] = deployment;
+}
+
 static void plan_service(struct plan *plan, struct placement *placement, const struct world *world,
 			 const struct world_service *service, const struct world_replica *replicas,
 			 size_t n)
@@ -182,6 +189,9 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 		rollout_leaving(&pass);
 	}
 	end_pass(&pass);
+	if (placement->has_read_others)
+		plan_add_contender(plan, pass.deployment);
+	placement->has_read_others = false;
 }
 
 static int order(const struct world_service *service, const struct world_replica *replica)

@@ -60,6 +60,8 @@ struct plan {
 	struct plan_op *ops; /* in the arena */
 	size_t n;
 	int64_t next_ms; /* when time alone changes the plan; INT64_MAX: never */
+	const char **contenders; /* deployments whose plan depends on the replicas of others */
+	size_t n_contenders;
 	struct jaco_arena *arena;
 };
 

@@ -46,7 +46,9 @@ static void say_status(struct schedd *schedd)
 		jaco_daemon_set_status(daemon, "ready", "another node is the leader");
 	else
 		jaco_daemon_set_status(daemon, "ready", "leading: %zu replicas, %zu pending",
-				       schedd->world.n_replicas, schedd->n_pending);
+				       jaco_view_lower(&daemon->view, "/replica0") -
+					       jaco_view_lower(&daemon->view, "/replica/"),
+				       schedd->n_pending);
 }
 
 /* --- following the leader --- */
@@ -266,29 +268,46 @@ static void on_committed(void *ctx, const void *out, const struct jaco_err *err)
 
 /* --- one pass --- */
 
-static void schedd_fill_world(struct schedd *schedd, struct world *world, struct jaco_arena *arena)
+static int64_t schedd_read_clock(struct schedd *schedd)
 {
-	struct jaco_daemon *daemon = schedd->daemon;
 	int64_t now_ms = jaco_time_wall_ms();
+	bool is_first = !schedd->clock.steady_ms;
 	int64_t step_ms = clock_observe(&schedd->clock, now_ms, jaco_time_now().ns / JACO_MS);
 
 	if (step_ms)
 		jaco_log_notice("the clock was stepped", KV_INT(ms, step_ms));
-	fill_world(world, &daemon->view, daemon->host, now_ms, daemon->config.reschedule_after,
-		   arena);
+	schedd->is_clock_new |= is_first || step_ms;
+	return now_ms;
+}
+
+static void schedd_fill_world(struct schedd *schedd, struct world *world, struct jaco_arena *arena)
+{
+	struct jaco_daemon *daemon = schedd->daemon;
+
+	fill_world(world, &daemon->view, daemon->host, schedd_read_clock(schedd),
+		   daemon->config.reschedule_after, arena);
 	clock_correct_world(&schedd->clock, world);
 }
 
 static void make_plan(struct schedd *schedd)
 {
+	struct jaco_daemon *daemon = schedd->daemon;
 	struct jaco_time before = jaco_time_now();
+	struct focus_input in = {.self = daemon->host,
+				 .now_ms = schedd_read_clock(schedd),
+				 .reschedule_after_ms = daemon->config.reschedule_after,
+				 .clock = &schedd->clock,
+				 .refusal = schedd->rollback_refused};
 
+	in.is_clock_new = schedd->is_clock_new;
+	schedd->is_clock_new = false;
 	jaco_arena_reset(&schedd->arena);
-	schedd_fill_world(schedd, &schedd->world, &schedd->arena);
-	schedd->world.refusal = schedd->rollback_refused;
-	plan_make(&schedd->plan, &schedd->world, &schedd->arena);
+	schedd->planned = focus_plan(&schedd->focus, &daemon->view, &in, &schedd->world,
+				     &schedd->plan, &schedd->arena);
 	jaco_histogram_add(&schedd->plan_us,
 			   (uint64_t)(jaco_time_now().ns - before.ns) / 1000);
+	if (schedd->planned != &daemon->view)
+		return;
 	schedd->n_pending = 0;
 	for (size_t i = 0; i < schedd->world.n_replicas; i++)
 		schedd->n_pending += schedd->world.replicas[i].phase == WORLD_PENDING;
@@ -322,9 +341,10 @@ static bool schedd_record_data(struct schedd *schedd)
 	struct jaco_daemon *daemon = schedd->daemon;
 	struct wire_txn txn;
 
-	if (!expected_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena) &&
-	    !remembered_build(&txn, &daemon->view, schedd->world.now_ms, &schedd->arena))
+	if (!expected_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena) &&
+	    !remembered_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena))
 		return false;
+	focus_keep(&schedd->focus, schedd->planned);
 	schedd->plan.n = schedd->n_done = 0;
 	schedd->world.refusal.revision = 0; /* not written by this transaction */
 	schedd->txn = jaco_client_call(&daemon->raftd, &wire_raftd_kv_txn, &txn, TXN_DEADLINE_MS,
@@ -357,6 +377,12 @@ static void pass(struct schedd *schedd)
 	commit_keep(&schedd->plan, &schedd->arena);
 	schedd->txn = jaco_client_call(&daemon->raftd, &wire_raftd_kv_txn, &txn, TXN_DEADLINE_MS,
 				       on_committed, schedd);
+}
+
+void schedd_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+		 const struct jaco_view_entry *after)
+{
+	focus_sift(&((struct schedd *)view->ctx)->focus, view, before, after);
 }
 
 void schedd_on_view(struct jaco_view *view, void *ctx)
@@ -449,6 +475,7 @@ void schedd_cleanup(struct schedd *schedd)
 	jaco_timer_fini(&schedd->wake);
 	jaco_timer_fini(&schedd->retry);
 	jaco_timer_fini(&schedd->resubscribe);
+	focus_fini(&schedd->focus);
 	jaco_arena_fini(&schedd->arena);
 	*schedd = SCHEDD_INIT;
 }
@@ -484,6 +511,10 @@ void schedd_metrics(void *self, struct jaco_buf *out)
 			      &schedd->plan_us);
 	jaco_metrics_value(out, "jaco_schedd_leader", "gauge", "1 on the node that schedules.",
 			   schedd->is_leader);
+	jaco_metrics_value(out, "jaco_schedd_full_plans_total", "counter",
+			   "Plans for all deployments.", (double)schedd->focus.n_full);
+	jaco_metrics_value(out, "jaco_schedd_planned_services_total", "counter",
+			   "Services in all plans.", (double)schedd->focus.n_services);
 	jaco_metrics_value(out, "jaco_schedd_operations_total", "counter",
 			   "Operations written to the store.", (double)schedd->n_ops);
 	jaco_metrics_value(out, "jaco_schedd_conflicts_total", "counter",

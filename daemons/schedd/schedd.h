@@ -6,6 +6,7 @@
 #pragma once
 
 #include "daemons/schedd/clock.h"
+#include "daemons/schedd/focus.h"
 #include "daemons/schedd/plan.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -13,6 +14,9 @@ struct schedd {
 	struct jaco_daemon *daemon;
 	struct jaco_arena arena;     /* of the pass whose plan is being committed */
 	struct clock clock;
+	bool is_clock_new; /* since the last plan */
+	struct focus focus;
+	const struct jaco_view *planned; /* the part of the view that @world was made from */
 	struct world world;
 	struct plan plan;
 	bool is_leader;
@@ -32,7 +36,7 @@ struct schedd {
 	struct jaco_timer resubscribe;
 	struct jaco_histogram plan_us;
 	uint64_t n_ops, n_conflicts, n_failures;
-	size_t n_pending;            /* replicas without a node in the last world */
+	size_t n_pending;            /* replicas without a node in the last plan for all */
 };
 
 #define SCHEDD_INIT ((struct schedd){.daemon = NULL})
@@ -44,6 +48,8 @@ void schedd_cleanup(struct schedd *schedd);
 
 /* Follow who leads; after jaco_daemon_subscribe(). */
 int schedd_follow_leader(struct schedd *schedd, struct jaco_err *err);
+
+jaco_view_sift_fn schedd_sift;
 
 /* The view changed, or 30 s went by. */
 void schedd_on_view(struct jaco_view *view, void *ctx);

@@ -346,6 +346,7 @@ struct world {
 	size_t n_previews;
 	const char **deleted; /* deployments that are being deleted */
 	size_t n_deleted;
+	uint64_t checked_revision; /* due times stored up to it are known to fit the clock */
 	struct world_refusal refusal; /* the last */
 };
 
