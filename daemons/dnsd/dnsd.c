@@ -50,7 +50,7 @@ void dnsd_close(struct dnsd *dnsd)
 	jaco_timer_fini(&dnsd->retry);
 	listen_free(dnsd->listen);
 	forward_free(dnsd->forward);
-	zone_table_free(dnsd->table);
+	zone_table_free(dnsd->owned);
 	*dnsd = (struct dnsd){.loop = NULL};
 }
 
@@ -139,23 +139,29 @@ static void set_resolvers(struct dnsd *dnsd, const struct zone_table *table,
 	forward_set_resolvers(dnsd->forward, resolvers, n);
 }
 
-void dnsd_apply(struct dnsd *dnsd, struct zone_table *take_table, const struct listen_want *wants,
+void dnsd_serve(struct dnsd *dnsd, const struct zone_table *table, const struct listen_want *wants,
 		size_t n)
 {
-	struct zone_table *old = dnsd->table;
 	size_t n_closed = listen_apply(dnsd->listen, wants, n, &dnsd->closed);
 
 	if (n_closed > 0 && n_closed != dnsd->n_closed)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot open listeners, trying again",
 				 &dnsd->closed, KV_INT(count, n_closed));
 	dnsd->n_closed = n_closed;
-	set_resolvers(dnsd, take_table, wants, n);
-	dnsd->table = take_table;
-	zone_table_free(old);
+	set_resolvers(dnsd, table, wants, n);
+	dnsd->table = table;
 	if (n_closed > 0)
 		jaco_timer_arm_if_idle(&dnsd->retry, DNSD_RETRY_MS);
 	else
 		jaco_timer_disarm(&dnsd->retry);
+}
+
+void dnsd_apply(struct dnsd *dnsd, struct zone_table *take_table, const struct listen_want *wants,
+		size_t n)
+{
+	dnsd_serve(dnsd, take_table, wants, n);
+	zone_table_free(dnsd->owned);
+	dnsd->owned = take_table;
 }
 
 void dnsd_set_upstreams(struct dnsd *dnsd, const char *const *texts, size_t n_texts,

@@ -20,7 +20,8 @@
 struct dnsd {
 	struct jaco_loop *loop;
 	struct stats stats;
-	struct zone_table *table;
+	const struct zone_table *table; /* NULL: none yet */
+	struct zone_table *owned;       /* the same, if it came from dnsd_apply() */
 	struct forward *forward;
 	struct listen_set *listen;
 	struct jaco_timer retry;
@@ -44,6 +45,11 @@ void dnsd_drain(struct dnsd *dnsd);
  * service must not have us ask where its containers may not.  When none is left, its names of the
  * outside fail. */
 void dnsd_apply(struct dnsd *dnsd, struct zone_table *take_table, const struct listen_want *wants,
+		size_t n);
+
+/* The same with tables that the caller owns.  @table has the DNS servers of services, and stays
+ * valid until the next call has returned. */
+void dnsd_serve(struct dnsd *dnsd, const struct zone_table *table, const struct listen_want *wants,
 		size_t n);
 
 /* Upstreams from texts ("10.0.0.1", "10.0.0.1:5300", "[::1]"), loops and nonsense left out with a

@@ -340,32 +340,33 @@ static void listener_close(struct listener *listener, bool is_unwanted)
 	jaco_free(listener);
 }
 
-static struct listener *listener_find(struct listen_set *set, const char *name)
+static struct listener *listener_find(struct listen_set *set, const struct jaco_addr *addr)
 {
 	struct listener *listener;
 
 	TAILQ_FOREACH(listener, &set->listeners, link)
-		if (jaco_str_eq(listener->name, name))
+		if (listener->addr.n == addr->n &&
+		    memcmp(&listener->addr.sa, &addr->sa, addr->n) == 0)
 			return listener;
 	return NULL;
 }
 
+/* It moves to the end, so that the same wants find each listener at the front next time. */
 static void want_listener(struct listen_set *set, const struct listen_want *want)
 {
-	char name[JACO_ADDR_TEXT_BYTES];
-	struct listener *listener;
+	struct listener *listener = listener_find(set, &want->addr);
 
-	jaco_addr_render(name, &want->addr);
-	listener = listener_find(set, name);
-	if (!listener) {
+	if (listener) {
+		TAILQ_REMOVE(&set->listeners, listener, link);
+	} else {
 		listener = jaco_alloc(sizeof(*listener));
 		listener->set = set;
 		listener->addr = want->addr;
 		listener->udp = listener->tcp = -1;
 		LIST_INIT(&listener->pendings);
-		(void)jaco_str_copy(listener->name, sizeof(listener->name), name);
-		TAILQ_INSERT_TAIL(&set->listeners, listener, link);
+		jaco_addr_render(listener->name, &want->addr);
 	}
+	TAILQ_INSERT_TAIL(&set->listeners, listener, link);
 	listener->zone = want->zone;
 	listener->is_wanted = true;
 }

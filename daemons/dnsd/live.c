@@ -85,6 +85,13 @@ static void on_hold(struct jaco_timer *timer, void *ctx)
 	jaco_view_poke(&live->daemon->view);
 }
 
+static void live_on_unknown_due(struct jaco_timer *timer, void *ctx)
+{
+	struct live *live = ctx;
+
+	live_on_view(&live->daemon->view, live);
+}
+
 static void live_on_unknown(void *ctx)
 {
 	struct live *live = ctx;
@@ -103,7 +110,7 @@ int live_open(struct live *live, struct jaco_daemon *daemon, struct jaco_err *er
 	live->daemon = daemon;
 	dnsd_open(&live->dnsd, &daemon->loop);
 	jaco_timer_init(&daemon->loop, &live->hold, on_hold, live);
-	jaco_timer_init(&daemon->loop, &live->unknown, on_hold, live);
+	jaco_timer_init(&daemon->loop, &live->unknown, live_on_unknown_due, live);
 	live->dnsd.stats.on_unknown = live_on_unknown;
 	live->dnsd.stats.ctx = live;
 	listen_configure(live->dnsd.listen, TCP_CONNECTIONS, TCP_IDLE_MS);
@@ -118,43 +125,78 @@ void live_close(struct live *live)
 	dnsd_close(&live->dnsd);
 	jaco_timer_fini(&live->hold);
 	jaco_timer_fini(&live->unknown);
-	scopes_memory_fini(&live->memory);
+	parts_fini(&live->parts);
 	jaco_arena_fini(&live->arena);
 	*live = LIVE_INIT;
 }
 
-static void apply(struct live *live, const struct scopes *scopes)
+static void live_serve(struct live *live)
 {
+	struct listen_want *wants = NULL;
+	const struct part *part;
+	size_t n = 0;
+
+	LIST_FOREACH(part, &live->parts.list, link)
+		for (size_t i = 0; i < part->n_listeners; i++) {
+			const struct scopes_listener *listener = &part->listeners[i];
+			const struct zone *zone =
+				parts_find_zone(&live->parts, part, listener->network);
+
+			if (!zone)
+				continue;
+			wants = jaco_arena_append(&live->arena, wants, n, sizeof(*wants));
+			wants[n++] = (struct listen_want){
+				.addr = jaco_addr_ipv4(listener->gateway, live->port),
+				.zone = zone};
+		}
+	dnsd_serve(&live->dnsd, live->parts.common, wants, n);
+	jaco_log_debug("names applied", KV_INT(count, n),
+		       KV_INT(revision, live->daemon->view.revision));
+}
+
+static void apply(struct live *live, struct jaco_view *view, int64_t now_ms)
+{
+	jaco_auto(jaco_changes) struct jaco_changes changes = jaco_changes_take(&view->changes);
 	const struct jaco_config *config = &live->daemon->config;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct jaco_netmatch pool[DNSD_POOL_MAX];
-	struct zone_table_spec spec = {
-		.scopes = scopes->scopes,
-		.n_scopes = scopes->n_scopes,
+	struct parts_input in = {
+		.view = view,
+		.host = live->daemon->host,
+		.now_ms = now_ms,
 		.alias_zone = *config->dns_alias_zone ? config->dns_alias_zone : NULL,
 		.pool = pool,
 		.n_pool = read_pool(live, pool),
-		.serial = ++live->serial,
-	};
-	struct listen_want *wants =
-		jaco_arena_alloc_n(&live->arena, scopes->n_listeners + 1, sizeof(*wants));
-	struct zone_table *table;
+		.is_forced = !live->has_table || live->n_snapshots != view->n_snapshots};
+	int rc = parts_update(&live->parts, &changes, &in, &err);
 
-	if (zone_table_build(&spec, &table, &err) < 0) {
+	if (rc < 0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot apply names", &err);
-		return;
-	}
-	for (size_t i = 0; i < scopes->n_listeners; i++) {
-		const struct scopes_listener *listener = &scopes->listeners[i];
+	live->has_table = rc >= 0;
+	live->n_snapshots = view->n_snapshots;
+	if (rc != 0 && live->parts.common)
+		live_serve(live);
+}
 
-		wants[i].addr = jaco_addr_ipv4(listener->gateway, live->port);
-		wants[i].zone = zone_table_find(table, listener->deployment, listener->network);
+/* The listeners, the draining replicas and the hold of all deployments. */
+static struct scopes live_sum_parts(struct live *live, int64_t now_ms)
+{
+	struct scopes sum = {.n_scopes = 0};
+	const struct part *part;
+
+	LIST_FOREACH(part, &live->parts.list, link) {
+		int64_t hold_ms = JACO_MAX(part->hold_until_ms - now_ms, 1);
+
+		sum.n_listeners += part->n_listeners;
+		if (part->hold_until_ms && (!sum.hold_ms || hold_ms < sum.hold_ms))
+			sum.hold_ms = hold_ms;
+		for (size_t i = 0; i < part->n_draining; i++) {
+			sum.draining = jaco_arena_append(&live->arena, sum.draining, sum.n_draining,
+							 sizeof(*sum.draining));
+			sum.draining[sum.n_draining++] = part->draining[i];
+		}
 	}
-	dnsd_apply(&live->dnsd, table, wants, scopes->n_listeners);
-	memcpy(live->digest, scopes->digest, sizeof(live->digest));
-	live->has_table = true;
-	jaco_log_debug("names applied", KV_INT(count, scopes->n_scopes),
-		       KV_INT(revision, live->daemon->view.revision));
+	return sum;
 }
 
 /* As "what; remedy".  A server that listens on all addresses has those of our bridges, too. */
@@ -244,9 +286,8 @@ void live_on_view(struct jaco_view *view, void *ctx)
 		set_upstreams(live);
 	forward_set_ipv6_only(live->dnsd.forward, jaco_nets_are_ipv6_only());
 	jaco_arena_reset(&live->arena);
-	scopes_read(view, live->daemon->host, now_ms, &live->memory, &live->arena, &scopes);
-	if (!live->has_table || memcmp(live->digest, scopes.digest, sizeof(live->digest)) != 0)
-		apply(live, &scopes);
+	apply(live, view, now_ms);
+	scopes = live_sum_parts(live, now_ms);
 	publish(live, view, &scopes);
 	if (live->dnsd.n_closed > 0)
 		jaco_timer_arm(&live->hold, DNSD_RETRY_MS);
@@ -259,6 +300,8 @@ void live_metrics(void *self, struct jaco_buf *out)
 	struct live *live = self;
 
 	stats_render(&live->dnsd.stats, out);
+	jaco_metrics_value(out, "jaco_dnsd_tables_built_total", "counter",
+			   "Tables of names that were built.", (double)live->parts.n_built);
 }
 
 void live_reloaded(void *self)
@@ -285,6 +328,16 @@ const char *live_fault(void *self, struct jaco_arena *arena)
 		live->daemon->host);
 }
 
+static size_t live_count_scopes(const struct live *live)
+{
+	size_t n = live->parts.common ? zone_table_scopes(live->parts.common) : 0;
+	const struct part *part;
+
+	LIST_FOREACH(part, &live->parts.list, link)
+		n += part->table ? zone_table_scopes(part->table) : 0;
+	return n;
+}
+
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)
 {
 	struct live *live = self;
@@ -292,10 +345,8 @@ void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status 
 
 	pairs[0] = (struct wire_pair){
 		"gateways", jaco_arena_printf(arena, "%zu", listen_open_count(live->dnsd.listen))};
-	pairs[1] = (struct wire_pair){
-		"scopes",
-		jaco_arena_printf(arena, "%zu",
-				  live->dnsd.table ? zone_table_scopes(live->dnsd.table) : 0)};
+	pairs[1] = (struct wire_pair){"scopes",
+				      jaco_arena_printf(arena, "%zu", live_count_scopes(live))};
 	pairs[2] = (struct wire_pair){
 		"waiting", jaco_arena_printf(arena, "%zu", forward_waiting(live->dnsd.forward))};
 	status->facts = (struct wire_dict){pairs, 3};

@@ -5,19 +5,18 @@
 #pragma once
 
 #include "daemons/dnsd/dnsd.h"
-#include "daemons/dnsd/scopes.h"
+#include "daemons/dnsd/parts.h"
 #include "libjaco/daemon/daemon.h"
 
 struct live {
 	struct jaco_daemon *daemon;
 	struct dnsd dnsd;
-	struct scopes_memory memory;
+	struct parts parts;
 	struct jaco_timer hold; /* until a held replica must go */
 	struct jaco_timer unknown; /* until new unknown names are published */
 	struct jaco_arena arena;
-	bool has_table;
-	uint8_t digest[JACO_SHA256_BYTES]; /* of what the table was made from */
-	uint32_t serial;
+	bool has_table; /* false: all tables must be built again */
+	uint32_t n_snapshots; /* of the view; a new one may be of another cluster, with its pool */
 	uint64_t generation;    /* the last revision that was served whole */
 	int64_t resolv_mtime_ns; /* of the resolv.conf in force */
 	uint16_t port;

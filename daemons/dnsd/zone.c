@@ -131,14 +131,43 @@ static bool reverse_ipv6(const uint8_t *name, size_t name_n, struct jaco_netmatc
 	return jaco_hex_decode(digits, out->b, sizeof(*out));
 }
 
+/* Only the common table has subnets outside the pool. */
+static const struct zone_table *zone_common_table(const struct zone *zone)
+{
+	const struct zone_directory *directory = zone->table->directory;
+
+	return directory && directory->common ? directory->common : zone->table;
+}
+
+/* The last label of such a name is its deployment. */
+static bool zone_is_foreign(const struct zone *zone, const uint8_t *name, size_t name_n)
+{
+	const struct zone_table *table;
+	char label[UINT8_MAX + 1];
+	size_t at = 0;
+
+	if (names_find(&zone_common_table(zone)->foreign, name, name_n))
+		return true;
+	if (!zone->table->directory || name_n < 2)
+		return false;
+	while (at + name[at] + 2u < name_n)
+		at += name[at] + 1u;
+	for (size_t i = 0; i < name[at]; i++)
+		label[i] = jaco_ascii_lower((char)name[at + 1 + i]);
+	label[name[at]] = '\0';
+	table = jaco_strmap_find(&zone->table->directory->tables, label);
+	return table && names_find(&table->foreign, name, name_n);
+}
+
 static bool is_our_reverse(const struct zone *zone, const uint8_t *name, size_t name_n,
 			   unsigned n_labels)
 {
+	const struct zone_table *table = zone_common_table(zone);
 	struct jaco_netmatch_ip ip;
 
 	return ((n_labels == REVERSE_LABELS && reverse_ipv4(name, name_n, &ip)) ||
 		(n_labels == REVERSE6_LABELS && reverse_ipv6(name, name_n, &ip))) &&
-	       jaco_netmatch_any(zone->table->ranges, zone->table->n_ranges, &ip);
+	       jaco_netmatch_any(table->ranges, table->n_ranges, &ip);
 }
 
 enum zone_kind zone_classify(const struct zone *zone, const uint8_t *name, size_t name_n,
@@ -146,8 +175,7 @@ enum zone_kind zone_classify(const struct zone *zone, const uint8_t *name, size_
 {
 	if (n_labels == 1)
 		return ZONE_REFUSED;
-	if (zone_owner_offset(zone, name, name_n) > 0 ||
-	    names_find(&zone->table->foreign, name, name_n))
+	if (zone_owner_offset(zone, name, name_n) > 0 || zone_is_foreign(zone, name, name_n))
 		return ZONE_REFUSED;
 	if (is_our_reverse(zone, name, name_n, n_labels))
 		return ZONE_REFUSED;

@@ -25,6 +25,7 @@
 
 #include "daemons/dnsd/packet.h"
 #include "daemons/dnsd/resolvers.h"
+#include "libjaco/base/strmap.h"
 #include "libjaco/base/err.h"
 #include "libjaco/model/netmatch.h"
 
@@ -75,6 +76,12 @@ struct zone_spec {
 	bool has_ipv6;      /* on this node */
 };
 
+/* The tables of one server, if it has several.  Each refuses the names of the others. */
+struct zone_directory {
+	struct jaco_strmap tables;       /* of one deployment each, by its name */
+	const struct zone_table *common; /* of all other deployments; may be NULL */
+};
+
 struct zone_table_spec {
 	const struct zone_spec *scopes;
 	size_t n_scopes;
@@ -82,6 +89,7 @@ struct zone_table_spec {
 	const struct jaco_netmatch *pool; /* addresses that are ours whether leased or not */
 	size_t n_pool;
 	uint32_t serial; /* of the SOA */
+	const struct zone_directory *directory; /* outlives the table; NULL: it is the only one */
 };
 
 /* --- snapshot --- */
@@ -130,6 +138,9 @@ struct zone_table;
 int zone_table_build(const struct zone_table_spec *spec, struct zone_table **out_table,
 		     struct jaco_err *err);
 void zone_table_free(struct zone_table *table);
+
+/* May these scopes of one deployment have a table of their own in a directory? */
+bool zone_table_is_separable(const struct zone_table_spec *spec);
 
 /* NULL when no served scope has those names.  Borrowed from the table. */
 const struct zone *zone_table_find(const struct zone_table *table, const char *deployment,

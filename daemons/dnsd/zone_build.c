@@ -552,6 +552,15 @@ static void zone_add_foreign_scope(struct zone_table *table, const struct zone_s
 	}
 }
 
+static bool zone_is_in_pool(const struct zone_table_spec *spec, const struct jaco_netmatch *net)
+{
+	for (size_t i = 0; i < spec->n_pool; i++)
+		if (spec->pool[i].bits <= net->bits &&
+		    jaco_netmatch_contains(&spec->pool[i], &net->ip))
+			return true;
+	return false;
+}
+
 static void zone_add_ranges(struct zone_table *table, const struct zone_table_spec *spec)
 {
 	size_t n = spec->n_pool;
@@ -561,18 +570,10 @@ static void zone_add_ranges(struct zone_table *table, const struct zone_table_sp
 	table->ranges = jaco_arena_alloc_n(&table->arena, n + 1, sizeof(*table->ranges));
 	for (size_t i = 0; i < spec->n_pool; i++)
 		table->ranges[table->n_ranges++] = spec->pool[i];
-	for (size_t i = 0; i < spec->n_scopes; i++) {
-		for (size_t j = 0; j < spec->scopes[i].n_subnets; j++) {
-			struct jaco_netmatch net = spec->scopes[i].subnets[j];
-			bool is_covered = false;
-
-			for (size_t k = 0; k < spec->n_pool && !is_covered; k++)
-				is_covered = spec->pool[k].bits <= net.bits &&
-					     jaco_netmatch_contains(&spec->pool[k], &net.ip);
-			if (!is_covered)
-				table->ranges[table->n_ranges++] = net;
-		}
-	}
+	for (size_t i = 0; i < spec->n_scopes; i++)
+		for (size_t j = 0; j < spec->scopes[i].n_subnets; j++)
+			if (!zone_is_in_pool(spec, &spec->scopes[i].subnets[j]))
+				table->ranges[table->n_ranges++] = spec->scopes[i].subnets[j];
 }
 
 /* Append the address of every replica in one served scope to @specs. */
@@ -641,6 +642,18 @@ static void zone_build_resolvers(struct zone_table *table, const struct zone_tab
 	resolvers_build(&table->resolvers, &table->arena, specs, n);
 }
 
+bool zone_table_is_separable(const struct zone_table_spec *spec)
+{
+	for (size_t i = 0; i < spec->n_scopes; i++) {
+		if (spec->scopes[i].shared)
+			return false;
+		for (size_t j = 0; j < spec->scopes[i].n_subnets; j++)
+			if (!zone_is_in_pool(spec, &spec->scopes[i].subnets[j]))
+				return false;
+	}
+	return !zone_spec_has_resolvers(spec);
+}
+
 static int zone_check_spec(const struct zone_table_spec *spec, struct jaco_err *err)
 {
 	uint8_t name[PACKET_NAME_MAX + PACKET_SLACK];
@@ -668,6 +681,7 @@ int zone_table_build(const struct zone_table_spec *spec, struct zone_table **out
 		return -(int)err->code;
 	table = jaco_alloc(sizeof(*table));
 	table->serial = spec->serial;
+	table->directory = spec->directory;
 	table->domain_n = packet_name_from_text(ZONE_DOMAIN, table->domain);
 	if (spec->alias_zone)
 		table->alias_zone_n = packet_name_from_text(spec->alias_zone, table->alias_zone);

@@ -20,6 +20,7 @@ struct zone {
 
 struct zone_table {
 	struct jaco_arena arena;
+	const struct zone_directory *directory;
 	struct zone *zones;
 	size_t n_zones;
 	struct names foreign; /* <service>.<deployment> of every scope */
