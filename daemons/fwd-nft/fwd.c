@@ -414,7 +414,14 @@ void fwd_on_view(struct jaco_view *view, void *ctx)
 {
 	struct fwd *fwd = ctx;
 	struct jaco_time now = jaco_loop_now(&fwd->daemon->loop);
+	bool is_unchanged = jaco_changes_is_empty(&view->changes);
 
+	jaco_changes_fini(&view->changes);
+	/* A retry has the last change yet to apply, and redirects follow the engine's bridges. */
+	if (is_unchanged && fwd->is_applied && !fwd->retry.is_armed && fwd->redirects.is_clean) {
+		succeeded(fwd, view->revision);
+		return;
+	}
 	pass(fwd, jaco_time_diff_ms(now, fwd->checked) >= FULL_CHECK_MS);
 	port_monitor_on_view(&fwd->monitor, view);
 }

@@ -16,6 +16,41 @@ const char *const input_topics[] = {"/cluster/meta", "/node/",  "/deployment/", 
 				    "/obs/replica/", "/route/", "/tcproute/",   "/remembered/",
 				    NULL};
 
+bool input_keeps(const struct jaco_view_entry *entry, const char *host)
+{
+	return entry->desc != &wire_obs_replica_desc ||
+	       jaco_str_eq(((const struct wire_obs_replica *)entry->msg)->host, host);
+}
+
+static void input_render_addresses(const struct jaco_view_entry *entry, struct jaco_buf *out)
+{
+	const struct wire_obs_replica *replica = entry ? entry->msg : NULL;
+
+	for (size_t g = 0; replica && g < replica->generations.n; g++) {
+		const struct wire_obs_gen *gen = &replica->generations.v[g];
+
+		for (size_t i = 0; i < gen->addresses.n; i++)
+			jaco_buf_printf(out, "%zu %s %s\n", g, gen->addresses.v[i].address,
+					gen->addresses.v[i].address6 ? gen->addresses.v[i].address6
+								     : "");
+	}
+}
+
+void input_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+		const struct jaco_view_entry *after)
+{
+	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf new = JACO_BUF_INIT;
+
+	if ((after ? after : before)->desc == &wire_obs_replica_desc) {
+		input_render_addresses(before, &old);
+		input_render_addresses(after, &new);
+		if (jaco_str_eq(jaco_buf_str(&old), jaco_buf_str(&new)))
+			return;
+	}
+	jaco_view_sift(view, before, after);
+}
+
 /* What the compose file says now; the subnet record keeps what it said when it was claimed. */
 static bool is_internal(const struct jaco_view *view, const struct wire_subnet *subnet)
 {

@@ -12,6 +12,10 @@
 /* Everything the firewall follows. */
 extern const char *const input_topics[];
 
+/* For the view: of the replicas' reports, only the addresses on this host matter. */
+jaco_view_keep_fn input_keeps;
+jaco_view_sift_fn input_sift;
+
 struct input {
 	struct ruleset_input ruleset;
 	struct jaco_netmatch_ip *addresses; /* of this host's containers, sorted, each once */

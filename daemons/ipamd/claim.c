@@ -354,8 +354,8 @@ static bool may_free(struct ipamd *ipamd, const char *key, const struct wire_sub
 
 	if (!is_ours) /* a member that is gone cannot free its own */
 		return !jaco_view_getf(&ipamd->daemon->view, "/node/%s", subnet->host);
-	if (lease_count(&ipamd->leases, subnet->deployment, subnet->network) > 0 ||
-	    is_used_here(ipamd, subnet))
+	if (is_used_here(ipamd, subnet) ||
+	    lease_count(&ipamd->leases, subnet->deployment, subnet->network) > 0)
 		return false;
 	if (idle_ms(ipamd, key) >= IPAMD_IDLE_MS)
 		return true;
