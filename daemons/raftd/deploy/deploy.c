@@ -112,6 +112,9 @@ static int load(struct apply *apply, struct jaco_err *err)
 	    facts_gather(apply->raftd, apply->call, apply->manifest->deployment, &facts, err) < 0)
 		return -(int)err->code;
 	facts.is_pooled = apply->cause->is_pooled;
+	if (facts.other_services + apply->manifest->n_services > JACO_SERVICES_MAX &&
+	    ability_check_request(apply->raftd, apply->call->arena, ABILITY_MANY_SERVICES, err) < 0)
+		return jaco_err_pass(err);
 	if (jaco_manifest_admit(apply->manifest, &facts, &apply->findings, err) == 0)
 		return 0;
 	add_findings(&apply->findings, err);

@@ -88,6 +88,7 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_ANONYMOUS},
 	{ability_checked_elsewhere, "forward_auth"},
 	{ability_uses_directories, ABILITY_DIRECTORIES},
+	{ability_checked_elsewhere, ABILITY_MANY_SERVICES},
 };
 
 uint32_t ability_count(void)

@@ -22,6 +22,7 @@
 #define ABILITY_NETWORKS      "shared networks"
 #define ABILITY_ANONYMOUS     "importing anonymous volumes"
 #define ABILITY_DIRECTORIES   "sending and moving directories"
+#define ABILITY_MANY_SERVICES "a cluster of more than 500 services"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

@@ -10,6 +10,8 @@
 #include "libjaco/model/manifest/admit_confined.h"
 #include "libjaco/model/manifest/manifest.h"
 
+#define CLUSTER_SERVICES_MAX 5000
+
 struct admit {
 	const struct jaco_manifest *manifest;
 	const struct jaco_cluster_facts *facts;
@@ -475,11 +477,17 @@ static void check_limits(struct admit *admit)
 		replicas += manifest->services[i].placement == JACO_PLACE_GLOBAL
 				    ? admit->facts->n_hosts
 				    : manifest->services[i].replicas;
-	if (services > JACO_SERVICES_MAX)
+	if (manifest->n_services > JACO_SERVICES_MAX)
+		report(admit, JACO_LIMIT_EXCEEDED, pos, "services",
+		       jaco_arena_printf(admit->findings->arena,
+					 "the deployment has %zu services and jobs, at most %d fit",
+					 manifest->n_services, JACO_SERVICES_MAX),
+		       "split it into several deployments", NULL, NULL);
+	else if (services > CLUSTER_SERVICES_MAX)
 		report(admit, JACO_LIMIT_EXCEEDED, pos, "services",
 		       jaco_arena_printf(admit->findings->arena,
 					 "the cluster would have %zu services, at most %d fit",
-					 services, JACO_SERVICES_MAX),
+					 services, CLUSTER_SERVICES_MAX),
 		       "remove another deployment first", NULL, NULL);
 	if (replicas > JACO_REPLICAS_MAX)
 		report(admit, JACO_LIMIT_EXCEEDED, pos, "services",

@@ -172,9 +172,25 @@ JT_CASE(admission_names_the_owner_of_a_route)
 	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), RESERVED_PORT,
 		      "port 5000 belongs to JACO itself", &err);
 	findings = JACO_FINDINGS_INIT(&arena);
-	facts = (struct jaco_cluster_facts){.other_services = 498, .other_replicas = 1};
+	facts = (struct jaco_cluster_facts){.other_services = 4998, .other_replicas = 1};
 	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), LIMIT_EXCEEDED,
-		      "would have 501 services", &err);
+		      "would have 5001 services", &err);
+	findings = JACO_FINDINGS_INIT(&arena);
+	{
+		struct jaco_manifest large = *manifest;
+
+		large.n_services = JACO_SERVICES_MAX + 1;
+		large.services =
+			jaco_arena_alloc_n(&arena, large.n_services, sizeof(*large.services));
+		for (size_t i = 0; i < large.n_services; i++)
+			large.services[i] = (struct jaco_service){
+				.name = jaco_arena_printf(&arena, "s%zu", i), .image = "x"};
+		large.n_routes = 0;
+		facts = (struct jaco_cluster_facts){.other_services = 0};
+		JT_FAILS_WITH(jaco_manifest_admit(&large, &facts, &findings, &err), LIMIT_EXCEEDED,
+			      "the deployment has 501 services and jobs, at most 500 fit", &err);
+		JT_STR(findings.items[0].remedy, "split it into several deployments");
+	}
 	findings = JACO_FINDINGS_INIT(&arena);
 	facts = (struct jaco_cluster_facts){.other_replicas = 9999};
 	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), LIMIT_EXCEEDED,
