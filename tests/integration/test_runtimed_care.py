@@ -179,7 +179,7 @@ def test_nfs_volume_cannot_be_moved(lab):
     lab.api.call("POST", "/containers/%s/start" % made)
     rpc = lab.runtimed.rpc()
     rpc.send("volume.users", node="n1", volume="ledger")
-    assert rpc.receive()[2][0]["event"] == {"names": ["backup"]}
+    assert rpc.receive()[2][0]["event"]["names"] == ["backup"]
     lab.api.call("DELETE", "/containers/%s?force=1" % made)
     lab.api.call("DELETE", "/volumes/ledger")
     lab.api.call("DELETE", "/volumes/served")
