@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "daemons/ipamd/ipamd.h"
+#include "daemons/ipamd/demand.h"
 #include "daemons/ipamd/ipv6.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/fault.h"
@@ -149,11 +150,15 @@ static int pick_subnet(struct ipamd *ipamd, const struct compose_ipam *written,
 		       const char *deployment, const struct wire_service_network *network,
 		       struct jaco_cidr *out, struct jaco_err *err)
 {
+	const char *host = ipamd->daemon->host;
+	struct pool_need need;
+
 	if (pool_pick_written(&ipamd->pool, &written->wish, ipamd->bits, out) ||
 	    pick_present(ipamd, network, out))
 		return 0;
-	return pool_pick(&ipamd->pool, deployment, network->name, ipamd->daemon->host, ipamd->bits,
-			 out, err);
+	need = demand_estimate(&ipamd->daemon->view, deployment, network->name, host, ipamd->bits);
+	return pool_pick(&ipamd->pool, deployment, network->name, host,
+			 pool_choose_bits(&ipamd->pool, &need), out, err);
 }
 
 static int claim_one(struct ipamd *ipamd, struct builder *b, const struct wire_lease_request *req,
@@ -206,21 +211,31 @@ static int claim_one(struct ipamd *ipamd, struct builder *b, const struct wire_l
 	return 0;
 }
 
-bool claim_is_outdated(const struct ipamd *ipamd, const struct wire_lease_request *req,
-		       const char *network, struct jaco_arena *arena)
+static bool claim_is_outgrown(struct ipamd *ipamd, const struct pool_claim *claim)
+{
+	struct pool_need need = demand_estimate(&ipamd->daemon->view, claim->deployment,
+						claim->network, claim->host, ipamd->bits);
+
+	return pool_is_outgrown(&ipamd->pool, claim->cidr, &need);
+}
+
+bool claim_is_outdated(struct ipamd *ipamd, const struct wire_lease_request *req,
+		       const struct wire_service_network *network, struct jaco_arena *arena)
 {
 	const struct jaco_view *view = &ipamd->daemon->view;
 	const struct pool_claim *claim =
-		pool_find(&ipamd->pool, req->deployment, network, ipamd->daemon->host);
+		pool_find(&ipamd->pool, req->deployment, network->name, ipamd->daemon->host);
 	struct compose_ipam written;
 	struct jaco_cidr net;
 
-	if (!claim || !view->is_live || lease_is_held(&ipamd->leases, req->deployment, network))
+	if (!claim || !view->is_live ||
+	    lease_is_held(&ipamd->leases, req->deployment, network->name))
 		return false;
-	written = compose_ipam_read(view, req->deployment, network, req->replica, arena);
+	written = compose_ipam_read(view, req->deployment, network->name, req->replica, arena);
 	return ipv6_is_outdated(ipamd, &written, claim) ||
 	       (!pool_is_written(&written.wish, ipamd->bits, claim->cidr) &&
-		pool_pick_written(&ipamd->pool, &written.wish, ipamd->bits, &net));
+		(pool_pick_written(&ipamd->pool, &written.wish, ipamd->bits, &net) ||
+		 (!network->address && claim_is_outgrown(ipamd, claim))));
 }
 
 /* Claims for one waiting call; a subnet another call wants too is in the pool by then. */
@@ -231,7 +246,7 @@ static int claim_for(struct ipamd *ipamd, struct builder *b, const struct wire_l
 		const char *network = req->networks.v[i].name;
 		int rc = 0;
 
-		if (claim_is_outdated(ipamd, req, network, &b->arena))
+		if (claim_is_outdated(ipamd, req, &req->networks.v[i], &b->arena))
 			pool_drop(&ipamd->pool, req->deployment, network, ipamd->daemon->host);
 		if (!pool_find(&ipamd->pool, req->deployment, network, ipamd->daemon->host))
 			rc = claim_one(ipamd, b, req, &req->networks.v[i], next, err);

@@ -185,15 +185,29 @@ static int enqueue(struct ipamd *ipamd, struct jaco_call *call,
 
 /* --- leases --- */
 
-static bool has_subnets(const struct ipamd *ipamd, const struct jaco_call *call,
+/* The view still has the old subnet while its replacement is being claimed. */
+static bool ipamd_is_committed(const struct ipamd *ipamd, const char *deployment,
+			       const char *network)
+{
+	const char *host = ipamd->daemon->host;
+	const struct wire_subnet *subnet =
+		jaco_view_getf(&ipamd->daemon->view, "/subnet/%s/%s/%s", deployment, network, host);
+	const struct pool_claim *claim = pool_find(&ipamd->pool, deployment, network, host);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_cidr cidr;
+
+	return subnet && (!claim || jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0 ||
+			  jaco_cidr_eq(cidr, claim->cidr));
+}
+
+static bool has_subnets(struct ipamd *ipamd, const struct jaco_call *call,
 			const struct wire_lease_request *req)
 {
 	if (ipamd->is_freeing)
 		return false;
 	for (size_t i = 0; i < req->networks.n; i++)
-		if (!jaco_view_getf(&ipamd->daemon->view, "/subnet/%s/%s/%s", req->deployment,
-				    req->networks.v[i].name, ipamd->daemon->host) ||
-		    claim_is_outdated(ipamd, req, req->networks.v[i].name, call->arena))
+		if (!ipamd_is_committed(ipamd, req->deployment, req->networks.v[i].name) ||
+		    claim_is_outdated(ipamd, req, &req->networks.v[i], call->arena))
 			return false;
 	return true;
 }

@@ -71,10 +71,10 @@ void ipamd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status
 
 /* --- claim.c --- */
 
-/* Is the subnet of @network another one than the compose file says by now, and can it have that?
- * Not while a container has an address in it. */
-bool claim_is_outdated(const struct ipamd *ipamd, const struct wire_lease_request *req,
-		       const char *network, struct jaco_arena *arena);
+/* Does @network need another subnet, and can it have that?  The compose file may name another one
+ * by now, or it may have become too small.  Not while a container has an address in it. */
+bool claim_is_outdated(struct ipamd *ipamd, const struct wire_lease_request *req,
+		       const struct wire_service_network *network, struct jaco_arena *arena);
 
 /* Take @waiter off the list; its call is the caller's to answer. */
 void claim_forget(struct ipamd *ipamd, struct ipamd_waiter *waiter);

@@ -13,6 +13,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/meshaddr.h"
 
+#define NOT_LEASED    3 /* network, gateway, broadcast */
+#define PER_CONTAINER 3 /* addresses of a small subnet, see pool_choose_bits() */
+
 int pool_check(struct jaco_cidr range, unsigned bits, struct jaco_err *err)
 {
 	char text[JACO_CIDR_TEXT_BYTES];
@@ -168,6 +171,50 @@ int pool_pick(struct pool *pool, const char *deployment, const char *network, co
 		return exhausted(pool, bits, end, err);
 	*out_net = (struct jaco_cidr){.addr = (uint32_t)at, .bits = (uint8_t)bits};
 	return 0;
+}
+
+/* --- the size of a subnet --- */
+
+static bool pool_is_low(const struct pool *pool, const struct pool_need *need)
+{
+	uint64_t total = 1ull << (32 - pool->range.bits), used = 1ull << (32 - need->bits);
+
+	for (size_t i = 0; i < pool->n; i++)
+		if (jaco_cidr_covers(pool->range, pool->claims[i].cidr))
+			used += 1ull << (32 - pool->claims[i].cidr.bits);
+	return used + total / 16 * JACO_MIN(need->n_members, (size_t)14) > total;
+}
+
+static unsigned pool_needed_bits(const struct pool_need *need)
+{
+	unsigned bits = POOL_BITS_MAX;
+
+	while (bits > need->bits &&
+	       (1ull << (32 - bits)) < PER_CONTAINER * need->containers + NOT_LEASED)
+		bits--;
+	return bits;
+}
+
+unsigned pool_choose_bits(struct pool *pool, const struct pool_need *need)
+{
+	uint64_t end = jaco_meshaddr_block(pool->range).addr;
+	unsigned bits = need->bits;
+
+	sort_claims(pool);
+	for (bool is_first = true; bits < POOL_BITS_MAX; is_first = false) {
+		uint64_t size = 1ull << (32 - bits);
+
+		if (!(is_first && pool_is_low(pool, need)) &&
+		    find_gap(pool, size, end, 0, 0) + size <= end)
+			break;
+		bits = is_first ? pool_needed_bits(need) : bits + 1;
+	}
+	return bits;
+}
+
+bool pool_is_outgrown(struct pool *pool, struct jaco_cidr claim, const struct pool_need *need)
+{
+	return pool_needed_bits(need) < claim.bits && pool_choose_bits(pool, need) < claim.bits;
 }
 
 /* --- written subnets --- */

@@ -86,6 +86,26 @@ const struct pool_claim *pool_find(const struct pool *pool, const char *deployme
 int pool_pick(struct pool *pool, const char *deployment, const char *network, const char *host,
 	      unsigned bits, struct jaco_cidr *out_net, struct jaco_err *err);
 
+/* What a network needs on one host. */
+struct pool_need {
+	unsigned bits;     /* ipam_prefix */
+	size_t containers; /* that the host is expected to run */
+	size_t n_members;
+};
+
+/*
+ * The prefix length of a new subnet.
+ *
+ * It is need->bits until the pool runs low, which is when a sixteenth of it per member is left, at
+ * most seven eighths.  Then the subnet has three addresses per container: its own, one for its
+ * replacement, and one in quarantine.  If there is no such gap, the subnet is smaller, down to
+ * POOL_BITS_MAX.
+ */
+unsigned pool_choose_bits(struct pool *pool, const struct pool_need *need);
+
+/* Is @claim smaller than @need asks for, and is a larger subnet free? */
+bool pool_is_outgrown(struct pool *pool, struct jaco_cidr claim, const struct pool_need *need);
+
 /* What a compose file says of the addresses of a network. */
 struct pool_wish {
 	struct jaco_cidr subnet;   /* bits 0: not written */

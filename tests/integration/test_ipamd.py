@@ -291,13 +291,35 @@ def test_exhaustion_has_its_code_and_counts(lab):
     assert e.value.details["leased"] == "12"
 
 
-def test_pool_exhaustion_is_told_to_the_caller(lab):
-    lab.deployment("shop", ["a", "b"])
+def test_a_small_subnet_is_replaced_when_it_is_too_small_and_empty(lab):
+    def deploy(replicas):
+        lab.store.put("/deployment/shop", {"name": "shop", "revision": 1, "updated": 1, "services": [
+            {"name": "web", "spec_hash": "a", "replicas": replicas, "placement": "spread",
+             "networks": [{"name": "large"}, {"name": "small"}]}]})
+
+    deploy(2)
+    lab.deployment("blog", ["other"])
     n1 = lab.host("n1", "node_name: %s\nipam_pool: 10.203.0.0/20\nipam_prefix: 21\n")
-    lease(n1, "shop-web-0", ["a"])
+    assert [one["cidr"] for one in lease(n1, "shop-web-0", ["large", "small"])] == [
+        "10.203.0.0/21", "10.203.8.0/28"]
+    deploy(20)
+    lease(n1, "shop-web-1", ["other"], deployment="blog")   # its view has the claim, and so the change before it
+    assert lease(n1, "shop-web-2", ["small"])[0]["cidr"] == "10.203.8.0/28"
+    for replica in ("shop-web-0", "shop-web-2"):
+        n1.call("ipamd.release", replica=replica, generation=1)
+    assert lease(n1, "shop-web-0", ["small"], generation=2)[0]["cidr"] == "10.203.8.64/26"
+    assert lab.store.get("/subnet/shop/small/n1")["cidr"] == "10.203.8.64/26"
+
+
+def test_pool_exhaustion_is_told_to_the_caller(lab):
+    names = ["net%d" % i for i in range(114)]
+    lab.deployment("shop", names[:32])
+    n1 = lab.host("n1", "node_name: %s\nipam_pool: 10.203.0.0/20\nipam_prefix: 21\n")
+    for at in range(0, 113, 16):    # one /21, then 112 /28 below the addresses of the mesh
+        lease(n1, "shop-web-%d" % at, names[at:min(at + 16, 113)])
     with pytest.raises(RpcError) as e:
-        lease(n1, "shop-web-0", ["b"])
-    assert e.value.code == "subnet_pool_exhausted" and "no free /21" in e.value.message
+        lease(n1, "shop-web-0", names[113:])
+    assert e.value.code == "subnet_pool_exhausted" and "no free /28" in e.value.message
 
 
 def test_a_deleted_deployment_frees_its_subnets_once_quarantine_allows(lab):

@@ -150,7 +150,7 @@ static const struct fault faults[] = {
 	{"no free subnet", {WEB(STUCK("subnet_pool_exhausted", "no free subnet is left"))}, "shop",
 	 "subnet_pool_exhausted", "shop-web-0 is pending: no free subnet is left", "delete a deployment that is not needed, or enlarge ipam_pool in jacod.yaml"},
 	{"no free address", {WEB(STUCK("address_pool_exhausted", "no free address is left"))}, "shop",
-	 "address_pool_exhausted", "shop-web-0 is pending: no free address is left", "run fewer replicas of web (`jaco scale shop/web N`), or add a node (`jaco server add HOST`)"},
+	 "address_pool_exhausted", "shop-web-0 is pending: no free address is left", "run fewer replicas of web (`jaco scale shop/web N`), or add a node (`jaco server add HOST`); a small subnet is replaced with a larger one after `jaco stop shop --wait` and `jaco start shop`"},
 	/* health */
 	{"health check fails", {WEB(DOWN("health_gate_failed", "unhealthy: HTTP 500"))}, "shop",
 	 "health_gate_failed", "shop-web-0 is degraded: unhealthy: HTTP 500", "fix what the healthcheck of web reports, or fix the healthcheck itself, then run `jaco apply` in the directory of shop"},

@@ -270,7 +270,82 @@ JT_CASE(a_freed_subnet_with_a_remembered_address_is_claimed_last)
 	picks(&pool, "front", 20, "10.244.0.0/20"); /* the other half has the mesh */
 }
 
-JT_MAIN(JT_RUN(the_first_claim_is_the_first_block),
+/* Claim as ipamd does; returns the prefix length, or 0 if the pool is exhausted. */
+static unsigned claim_for(struct pool *pool, size_t containers, size_t n_members)
+{
+	struct pool_need need = {.bits = 24, .containers = containers, .n_members = n_members};
+	struct pool_claim new = {.deployment = "other"};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (pool_pick(pool, "shop", "front", "n1", pool_choose_bits(pool, &need), &new.cidr, &err) <
+	    0)
+		return 0;
+	pool_add(pool, &new);
+	pool->is_sorted = pool->n < 2 || pool->claims[pool->n - 2].cidr.addr < new.cidr.addr;
+	return new.cidr.bits;
+}
+
+JT_CASE(the_default_pool_holds_what_the_manual_says)
+{
+	static const size_t table[][3] = {{1, 240, 240}, {3, 208, 752}, {50, 32, 3568}};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(table); i++) {
+		jaco_auto(pool) struct pool pool;
+		size_t n[POOL_BITS_MAX + 1] = {0};
+		unsigned bits;
+
+		pool_init(&pool, cidr("10.244.0.0/16"));
+		while ((bits = claim_for(&pool, 4, table[i][0])))
+			n[bits]++;
+		JT_EQ(n[24], table[i][1]);
+		JT_EQ(n[28], table[i][2]);
+		JT_EQ(pool.n, n[24] + n[28]);
+	}
+}
+
+/* Each has two networks on 6 nodes.  Every 10th is crowded, and every 20th runs on all nodes. */
+JT_CASE(fifty_nodes_with_200_deployments_fit_the_default_pool)
+{
+	jaco_auto(pool) struct pool pool;
+
+	pool_init(&pool, cidr("10.244.0.0/16"));
+	for (size_t deployment = 0; deployment < 200; deployment++) {
+		size_t containers = deployment % 10 == 5 ? 9 : 1 + deployment % 4;
+
+		for (size_t i = 0; i < (deployment % 20 ? 12 : 56); i++) {
+			unsigned bits = claim_for(&pool, containers, 50);
+
+			JT_EQ(bits > 0 && (1u << (32 - bits)) - 3 >= 3 * containers, true);
+		}
+	}
+	for (size_t i = 0; i < pool.n; i++)
+		for (size_t k = 0; k < i; k++)
+			if (jaco_cidr_overlaps(pool.claims[i].cidr, pool.claims[k].cidr))
+				fail();
+}
+
+JT_CASE(a_small_subnet_is_outgrown_only_if_a_larger_one_is_free)
+{
+	struct pool_need need = {.bits = 24, .containers = 4, .n_members = 50};
+	struct jaco_cidr small = cidr("10.244.8.0/28");
+	jaco_auto(pool) struct pool pool;
+
+	pool_init(&pool, cidr("10.244.0.0/20"));
+	claim(&pool, "blog", "front", "n1", "10.244.0.0/21", 1);
+	claim(&pool, "shop", "back", "n1", "10.244.8.0/28", 2);
+	JT_EQ(pool_is_outgrown(&pool, small, &need), false);
+	need.containers = 20;
+	JT_EQ(pool_is_outgrown(&pool, small, &need), true);
+	JT_EQ(pool_choose_bits(&pool, &need), 26);
+	while (claim_for(&pool, 500, 50))
+		;
+	JT_EQ(pool_is_outgrown(&pool, small, &need), false);
+}
+
+JT_MAIN(JT_RUN(the_default_pool_holds_what_the_manual_says),
+	JT_RUN(fifty_nodes_with_200_deployments_fit_the_default_pool),
+	JT_RUN(a_small_subnet_is_outgrown_only_if_a_larger_one_is_free),
+	JT_RUN(the_first_claim_is_the_first_block),
 	JT_RUN(a_freed_subnet_with_a_remembered_address_is_claimed_last),
 	JT_RUN(pick_takes_the_lowest_gap_whatever_the_order_of_claims),
 	JT_RUN(pick_is_stable_for_an_owner_even_with_another_prefix),
