@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
@@ -94,7 +95,8 @@ int pick_container(struct cli *cli, const char *ref, bool may_be_down, struct wi
 	struct wanted wanted = {.deployment = NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
-	if (pick_parse_ref(cli, ref, &wanted, err) < 0 || cli_view_report(cli, &view, err) < 0)
+	if (pick_parse_ref(cli, ref, &wanted, err) < 0 ||
+	    deployment_view_open(cli, &view, wanted.deployment, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	return pick_best(cli, &view, &wanted, ref, may_be_down, out, err);
 }

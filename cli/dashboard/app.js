@@ -5,6 +5,7 @@ import { deployment } from "./deployment.js";
 import { button, h, show } from "./dom.js";
 import { forgetLoad, takeLoad } from "./graph.js";
 import { overview } from "./overview.js";
+import { patched } from "./patch.js";
 import { post } from "./run.js";
 import { duration } from "./words.js";
 
@@ -18,6 +19,7 @@ let heard = 0; // time of the last update from the cluster
 let isUp = true; // the cluster is responding
 let isServed = true; // jaco dashboard is responding
 let news = null;
+let state = null; // as the server last sent it; patches refer to positions in its lists
 let retry = 0;
 
 function place() {
@@ -47,6 +49,15 @@ function drawAge() {
   document.body.classList.toggle("old", heard > 0 && isOld);
 }
 
+function takeState(next) {
+  state = next;
+  Object.assign(model, state);
+  heard = Date.now();
+  isUp = isServed = true;
+  draw();
+  drawAge();
+}
+
 // A hidden page disconnects: browsers allow only six connections per host, across all tabs.
 function follow() {
   news?.close();
@@ -55,14 +66,9 @@ function follow() {
     document.title = "JACO";
     return;
   }
-  news = new EventSource("news");
-  news.addEventListener("state", (event) => {
-    Object.assign(model, JSON.parse(event.data));
-    heard = Date.now();
-    isUp = isServed = true;
-    draw();
-    drawAge();
-  });
+  news = new EventSource("news?patches");
+  news.addEventListener("state", (event) => takeState(JSON.parse(event.data)));
+  news.addEventListener("state-patch", (event) => takeState(patched(state, JSON.parse(event.data))));
   news.addEventListener("history", (event) => {
     forgetLoad();
     for (const { at, top } of JSON.parse(event.data)) takeLoad(top, model, at);

@@ -23,6 +23,7 @@ static const struct {
 	SCRIPT(logs),
 	SCRIPT(manifest),
 	SCRIPT(overview),
+	SCRIPT(patch),
 	SCRIPT(run),
 	SCRIPT(shell),
 	SCRIPT(sign_in),

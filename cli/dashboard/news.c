@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "cli/dashboard/patch.h"
 #include "cli/dashboard/state.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/print.h"
 
@@ -18,6 +20,8 @@ struct news_stream {
 	TAILQ_ENTRY(news_stream) link;
 	struct news *news;
 	struct jaco_httpd_call *http;
+	bool takes_patches;
+	bool is_current; /* it was sent news->state */
 };
 
 static void news_send_event(const struct news_stream *stream, const char *name, const char *json)
@@ -42,22 +46,34 @@ static void news_broadcast(const struct news *news, const char *name, const char
 
 /* --- state --- */
 
-/* Rebuild the state; true if it has changed. */
-static bool news_update_state(struct news *news)
+static void news_send_state(struct news_stream *stream, const char *name, const json_t *json)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	stream->is_current = jaco_httpd_queued(stream->http) <= QUEUE_MAX;
+	if (!stream->is_current)
+		return;
+	jaco_json_print_compact(&text, json);
+	news_send_event(stream, name, jaco_buf_str(&text));
+}
+
+/* Rebuild the state, and send each page what it lacks. */
+static void news_update_state(struct news *news)
 {
 	const struct jaco_facts facts = {.alarms = news->doubts.alarms};
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	json_t *state = state_make(&news->view, &facts);
-	bool is_same;
+	json_t *patch = patch_make(news->state, state);
+	struct news_stream *stream;
 
-	jaco_json_print_compact(&text, state);
-	json_decref(state);
-	is_same = text.n == news->last_state.n &&
-		  memcmp(text.data, news->last_state.data, text.n) == 0;
-	jaco_buf_fini(&news->last_state);
-	news->last_state = text;
-	text = JACO_BUF_INIT;
-	return !is_same;
+	TAILQ_FOREACH(stream, &news->streams, link) {
+		if (!stream->is_current || (patch && !stream->takes_patches))
+			news_send_state(stream, "state", state);
+		else if (patch)
+			news_send_state(stream, "state-patch", patch);
+	}
+	json_decref(patch);
+	json_decref(news->state);
+	news->state = state;
 }
 
 static void news_on_change_timer(struct jaco_timer *timer, void *ctx)
@@ -65,8 +81,8 @@ static void news_on_change_timer(struct jaco_timer *timer, void *ctx)
 	struct news *news = ctx;
 
 	jaco_doubts_ask(&news->doubts);
-	if (!TAILQ_EMPTY(&news->streams) && news_update_state(news))
-		news_broadcast(news, "state", jaco_buf_str(&news->last_state));
+	if (!TAILQ_EMPTY(&news->streams))
+		news_update_state(news);
 }
 
 static void news_on_doubts(void *ctx)
@@ -219,15 +235,13 @@ void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fi
 
 	stream->news = news;
 	stream->http = http;
+	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches");
 	if (TAILQ_EMPTY(&news->streams))
 		jaco_timer_arm(&news->tick, 0);
 	TAILQ_INSERT_TAIL(&news->streams, stream, link);
 	jaco_httpd_on_gone(http, news_on_disconnect, stream);
 	jaco_httpd_begin(http, fields);
-	if (news_update_state(news))
-		news_broadcast(news, "state", jaco_buf_str(&news->last_state));
-	else
-		news_send_event(stream, "state", jaco_buf_str(&news->last_state));
+	news_update_state(news);
 	news_send_history(news, stream);
 }
 
@@ -276,7 +290,7 @@ void news_close(struct news *news)
 	top_scrape_fini(&news->scrapes[1]);
 	for (size_t i = 0; i < NEWS_KEPT; i++)
 		jaco_buf_fini(&news->kept[i]);
-	jaco_buf_fini(&news->last_state);
+	json_decref(news->state);
 	jaco_buf_fini(&news->certs);
 	jaco_view_close(&news->view);
 }

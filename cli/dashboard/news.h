@@ -3,6 +3,8 @@
  * news.h - serves /news, which streams changes in cluster state and load to open pages. */
 #pragma once
 
+#include <jansson.h>
+
 #include "cli/command/cli.h"
 #include "cli/inspect/top.h"
 #include "libjaco/daemon/httpd.h"
@@ -18,7 +20,7 @@ struct news {
 	struct jaco_doubts doubts;
 	TAILQ_HEAD(, news_stream) streams;
 	struct jaco_timer change;   /* armed when the state has changed */
-	struct jaco_buf last_state; /* the last state that was sent */
+	json_t *state;              /* the last state that was sent */
 	struct jaco_timer tick;
 	struct top_scrape scrapes[2]; /* the latest scrape and the previous one */
 	bool is_odd;                  /* the latest is scrapes[1] */
@@ -38,6 +40,7 @@ void news_close(struct news *news);
 void news_check_connection(struct news *news);
 
 /* Reply to @http with server-sent events: "state" (state.h) on every change, "history" with up to
- * an hour of load since the command started, and "load" every ten seconds.  @fields: complete
- * response header lines. */
+ * an hour of load since the command started, and "load" every ten seconds.  With the query
+ * "patches", changes after the first state are sent as "state-patch" (patch.h); a page of an older
+ * version may still be open.  @fields: complete response header lines. */
 void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fields);

@@ -7,6 +7,7 @@
  * it has settled since. */
 #include "cli/follow/restart.h"
 
+#include "cli/command/deployment_view.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -138,7 +139,7 @@ int restart_wait(struct cli *cli, const struct wire_deployment_ref *what, uint64
 	size_t n_told = 0;
 	int rc;
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (deployment_view_open(cli, &view, what->deployment, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
 	for (;;) {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/follow/outcome.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
@@ -591,7 +592,8 @@ static int follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *er
 
 	waiter->started_ms = (uint64_t)jaco_time_wall_ms();
 	progress_begin(&waiter->progress, waiter->cli);
-	if (cli_view(waiter->cli, &view, jaco_report_prefixes, on_change, waiter, err) < 0)
+	if (deployment_view_open(waiter->cli, &view, waiter->deployment, on_change, waiter, err) <
+	    0)
 		return -(int)err->code;
 	rc = run(waiter, &view, timeout_ms, err);
 	jaco_view_close(&view);
@@ -676,7 +678,7 @@ int wait_gone(struct cli *cli, const char *deployment, int64_t timeout_ms, struc
 	struct jaco_time deadline;
 	struct jaco_view view;
 
-	if (cli_view(cli, &view, jaco_report_prefixes, on_gone_change, &gone, err) < 0)
+	if (deployment_view_open(cli, &view, deployment, on_gone_change, &gone, err) < 0)
 		return -(int)err->code;
 	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
 	on_gone_change(&view, &gone);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "cli/command/when.h"
@@ -186,11 +187,14 @@ static int check_query(struct cli *cli, struct wire_logs_query *req, const char 
 	bool is_known;
 	size_t n;
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (deployment_view_open(cli, &view, req->deployment, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	rows = jaco_report_replicas(&view, req->deployment, req->service, &cli->arena, &n);
 	is_known = n > 0 || jaco_report_find(&view, req->deployment, req->service, err) == 0;
 	if (!is_known && !req->service) {
+		jaco_view_close(&view);
+		if (cli_view_report(cli, &view, err) < 0)
+			return jaco_err_pass(err);
 		rows = jaco_report_replicas(&view, NULL, NULL, &cli->arena, &n);
 		for (size_t i = 0; i < n && !is_known; i++)
 			is_known = jaco_str_eq(rows[i].id, ref);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/inspect/dead_server.h"
 #include "cli/inspect/get.h"
@@ -47,8 +48,9 @@ static void status_on_change(struct jaco_view *view, void *ctx)
 
 static int status_open_view(struct status *status, struct jaco_err *err)
 {
-	if (!status->has_view && cli_view(status->cli, &status->view, jaco_report_prefixes,
-					  status_on_change, status, err) < 0)
+	if (!status->has_view &&
+	    deployment_view_open(status->cli, &status->view, status->query.deployment,
+				 status_on_change, status, err) < 0)
 		return -(int)err->code;
 	status->has_view = true;
 	return 0;

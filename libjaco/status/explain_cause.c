@@ -176,6 +176,15 @@ static bool cause_is_neighbour(const struct chain *chain, const struct wire_repl
 	return false;
 }
 
+/* A command about one deployment may not have loaded the others. */
+static bool cause_sees_all_deployments(const struct jaco_view *view)
+{
+	for (size_t i = 0; view->prefixes[i]; i++)
+		if (jaco_str_eq(view->prefixes[i], "/deployment/"))
+			return true;
+	return false;
+}
+
 /* @name is "db" or "db.shop". */
 static bool cause_explain_name(struct chain *chain, const struct wire_replica_row *row,
 			       const char *name)
@@ -185,7 +194,13 @@ static bool cause_explain_name(struct chain *chain, const struct wire_replica_ro
 	const struct wire_service *other = chain_find_service(
 		chain->view, deployment, jaco_arena_strndup(chain->arena, name, n));
 
-	if (!other) {
+	if (!other && !jaco_str_eq(deployment, row->deployment) &&
+	    !cause_sees_all_deployments(chain->view)) {
+		chain_add(chain, 0, "%s asked for the name %s, which is not in its networks",
+			  row->id, name);
+		chain_remedy(chain, "unknown_name", "run `jaco explain %s` to see why",
+			     row->deployment);
+	} else if (!other) {
 		chain_add(chain, 0, "%s asked for the name %s, which does not exist", row->id,
 			  name);
 		chain_remedy(chain, "unknown_name",

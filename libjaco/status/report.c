@@ -266,12 +266,13 @@ uint64_t jaco_report_asleep(const struct jaco_view *view, const char *deployment
 	JACO_VIEW_FOREACH(view, "/obs/node/", entry) {
 		const struct wire_obs_ingress *ingress = entry->msg;
 
-		if (entry->desc != &wire_obs_ingress_desc || !report_is_current(view, entry))
+		if (entry->desc != &wire_obs_ingress_desc)
 			continue;
 		for (size_t i = 0; i < ingress->quiet.n; i++)
 			if (ingress->quiet.v[i].asleep &&
 			    jaco_str_eq(ingress->quiet.v[i].deployment, deployment) &&
-			    jaco_str_eq(ingress->quiet.v[i].service, service))
+			    jaco_str_eq(ingress->quiet.v[i].service, service) &&
+			    report_is_current(view, entry))
 				return ingress->quiet.v[i].since;
 	}
 	return 0;

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * deployment_view.h - loads the part of the cluster's state that is about one deployment. */
+#pragma once
+
+#include "cli/command/cli.h"
+
+/*
+ * Like cli_view() with jaco_report_prefixes, for reports about @deployment only (NULL: all).
+ *
+ * The view also has all nodes, routes and ports, whose keys do not name a deployment.  It has
+ * everything if @deployment depends on another one, through a shared network or a login service.
+ */
+int deployment_view_open(struct cli *cli, struct jaco_view *view, const char *deployment,
+			 jaco_view_fn *on_change, void *ctx, struct jaco_err *err);
