@@ -386,7 +386,7 @@ REFUSED = [
     ("replicas_exceed_pinned_hosts", "deployment: d\nservices: [{name: a, placement: hosts, hosts: [n1], "
      "replicas: 2}]\n", "services: {a: {image: x}}"),
     ("limit_exceeded", "deployment: d\n",
-     "services: {" + ",".join("s%d: {image: x}" % i for i in range(500)) + "}"),
+     "services: {" + ",".join("s%d: {image: x}" % i for i in range(501)) + "}"),
     ("limit_exceeded", "deployment: d\nservices: [{name: a, replicas: 10000}]\n", "services: {a: {image: x}}"),
     ("limit_exceeded", "deployment: d\nroutes: [{domain: b.test, service: a, port: 1, path: /%s}]\n" % ("p" * 600),
      "services: {a: {image: x}}"),

@@ -188,11 +188,8 @@ static void read_line(struct cluster *cluster, const struct line *line, struct j
 			strcmp(line->c, "global") == 0};
 	else if (strcmp(line->verb, "fenced") == 0)
 		facts->require_privileged_label = true;
-	else if (strcmp(line->verb, "others") == 0) {
+	else if (strcmp(line->verb, "others") == 0)
 		facts->other_services = number;
-		(void)jaco_str_to_u64(line->b, UINT32_MAX, &number);
-		facts->other_replicas = number;
-	}
 }
 
 int mani_admit(const struct jaco_manifest *manifest, const char *text,

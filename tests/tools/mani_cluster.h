@@ -4,7 +4,7 @@
  *
  *   host NAME            a member            reserve PORT           a port of the nodes' own
  *   port OWNER PORT/PROTO  published already  route OWNER DOMAIN PATH  routed already
- *   tls DOMAIN MODE      used elsewhere      others SERVICES REPLICAS  of other deployments
+ *   tls DOMAIN MODE      used elsewhere      others SERVICES           of other deployments
  *   unprivileged         the caller may not  fenced                 the label is required
  *   scoped               the caller acts on some deployments only
  *   covers NAME          one more of them    ingress PORT           another than 80

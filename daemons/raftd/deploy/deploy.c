@@ -34,6 +34,8 @@
 
 #define PREVIEWS_MAX 20 /* of one deployment */
 
+#define FIRST_ANCHOR "- &env1\n" /* of variables that services share, see yaml_render.c */
+
 #define RETIRED_MAX 64 /* of its list in the record */
 
 #define PORTS_NAMED_MAX 1024 /* each takes up to three of JACO_TXN_OPS_MAX conditions */
@@ -300,6 +302,11 @@ static int seal_secrets(struct apply *apply, struct jaco_err *err)
 	if (secret_seal(apply->raftd->seal_key, apply->manifest->deployment, &apply->stored,
 			apply->call->arena, err) < 0)
 		return -(int)err->code;
+	/* an older member writes out the aliases when it decrypts, and cannot read the result */
+	if (apply->stored.data != apply->req->compose.data && !apply->cause->restored &&
+	    memmem(apply->stored.data, apply->stored.n, FIRST_ANCHOR, strlen(FIRST_ANCHOR)) &&
+	    ability_check_request(apply->raftd, apply->call->arena, ABILITY_SHARED_ENV, err) < 0)
+		return jaco_err_pass(err);
 	if (apply->stored.data == apply->req->compose.data ||
 	    apply->stored.n + apply->req->jaco.n <= JACO_DOCUMENTS_MAX)
 		return 0;
@@ -739,6 +746,25 @@ static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_
 	return api_commit(&txn, apply->call, apply->cause->req, on_applied, answer, err);
 }
 
+/* With the numbers of `jaco scale`.  An automatic rollback returns to what still runs. */
+static int check_room(struct apply *apply, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+	struct wire_deployment *after = jaco_records_deployment(manifest, apply->call->arena);
+
+	if (apply->cause->undoes)
+		return 0;
+	if (apply->had_old && !apply->is_born)
+		keep_overrides(apply, after);
+	if (foresee_change(apply->raftd, after, manifest, err) == 0)
+		return 0;
+	if (err->code != JACO_LIMIT_EXCEEDED || manifest->n_services == 0)
+		return jaco_err_pass(err);
+	jaco_findings_error(&apply->findings, err->code, manifest->services[0].pos, "services",
+			    NULL, "%s", err->text);
+	return jaco_findings_to_err(&apply->findings, err);
+}
+
 int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_apply *req,
 	       const struct deploy_cause *cause, struct jaco_err *err)
 {
@@ -757,8 +783,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	    /* what was in force before may come back, whoever has joined or stayed old since */
 	    (!cause->restored &&
 	     ability_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
-	    foresee_apply(raftd, call, jaco_records_deployment(apply->manifest, call->arena), err) <
-		    0)
+	    check_room(apply, err) < 0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);
 	/* an older leader would take the derived hashes for changes */

@@ -470,7 +470,6 @@ static int gather_others(struct raftd *raftd, struct facts *facts, struct jaco_c
 
 			others[out->other_services++] = (struct jaco_replica_names){
 				deployment.name, service->name, is_global};
-			out->other_replicas += is_global ? out->n_hosts : service->replicas;
 		}
 	}
 	out->others = others;

@@ -89,6 +89,7 @@ static const struct {
 	{ability_checked_elsewhere, "forward_auth"},
 	{ability_uses_directories, ABILITY_DIRECTORIES},
 	{ability_checked_elsewhere, ABILITY_MANY_SERVICES},
+	{ability_checked_elsewhere, ABILITY_SHARED_ENV},
 };
 
 uint32_t ability_count(void)

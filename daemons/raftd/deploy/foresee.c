@@ -3,136 +3,295 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/resource.h>
 
-#include "daemons/raftd/request/api.h"
-#include "libjaco/base/str.h"
+#include "daemons/raftd/store/read.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/wire/records.h"
 
-#define MESH_BITS  24 /* the last /24 belongs to the nodes, libjaco/model/meshaddr.h */
-#define NOT_LEASED 3  /* network, gateway, broadcast */
+#define MESH_ADDRESSES 256 /* the last /24 belongs to the nodes, libjaco/model/meshaddr.h */
+#define NOT_LEASED     3   /* network, gateway, broadcast */
+#define SMALLEST       16  /* addresses of a /28, which ipamd claims when the pool runs low */
+#define CONNECTIONS    UINT64_C(2048) /* descriptors that proxyd keeps free of ports */
+
+static uint64_t foresee_size(unsigned bits)
+{
+	return UINT64_C(1) << (32 - bits);
+}
+
+static bool foresee_grows(struct foresee_use use)
+{
+	return use.after > use.before;
+}
+
+static uint64_t foresee_excess(uint64_t wanted, uint64_t present)
+{
+	return wanted > present ? wanted - present : 0;
+}
+
+static int foresee_check_network(const struct foresee *foresee,
+				 const struct foresee_network *network, struct jaco_err *err)
+{
+	uint64_t each = foresee_size(foresee->bits) - NOT_LEASED;
+	uint64_t room =
+		network->room + each * foresee_excess(foresee->n_members, network->n_claimed);
+
+	if (!foresee_grows(network->replicas) || network->replicas.after <= room)
+		return 0;
+	if (network->replicas.after <= each * foresee->n_members)
+		return jaco_err_set(err, JACO_ADDRESS_POOL_EXHAUSTED,
+				    "network %s/%s: %" PRIu64
+				    " replicas, but its subnets have room for %" PRIu64
+				    ". To get larger subnets, run jaco stop %s --wait, then apply "
+				    "it with that many replicas",
+				    foresee->deployment, network->name, network->replicas.after,
+				    room, foresee->deployment);
+	return jaco_err_set(err, JACO_ADDRESS_POOL_EXHAUSTED,
+			    "network %s/%s: %" PRIu64 " replicas, but a /%u has room for %" PRIu64
+			    " containers and there are %zu nodes",
+			    foresee->deployment, network->name, network->replicas.after,
+			    foresee->bits, each, foresee->n_members);
+}
+
+static int foresee_check_addresses(const struct foresee *foresee, struct jaco_err *err)
+{
+	uint64_t total = foresee_size(foresee->pool.bits) - MESH_ADDRESSES;
+	uint64_t n_free = foresee_excess(total, foresee->n_used), wanted = 0;
+	char pool[JACO_CIDR_TEXT_BYTES];
+
+	for (size_t i = 0; i < foresee->n_networks; i++) {
+		const struct foresee_network *network = &foresee->networks[i];
+		uint64_t subnets = foresee_excess(network->hosts.after, network->n_claimed);
+		uint64_t containers = foresee_excess(network->replicas.after, network->room);
+
+		if (foresee_check_network(foresee, network, err) < 0)
+			return jaco_err_pass(err);
+		if (foresee_grows(network->hosts) || foresee_grows(network->replicas))
+			wanted += JACO_MAX(subnets * SMALLEST, subnets * NOT_LEASED + containers);
+	}
+	if (wanted <= n_free)
+		return 0;
+	jaco_cidr_render(pool, foresee->pool);
+	return jaco_err_set(err, JACO_SUBNET_POOL_EXHAUSTED,
+			    "deployment %s needs %" PRIu64
+			    " more addresses for its subnets, but ipam_pool %s has %" PRIu64
+			    " free. Delete another deployment, or enlarge ipam_pool in jacod.yaml",
+			    foresee->deployment, wanted, pool, n_free);
+}
 
 int foresee_check(const struct foresee *foresee, struct jaco_err *err)
 {
-	uint64_t reserved = foresee->bits > MESH_BITS ? 1ull << (foresee->bits - MESH_BITS) : 1;
-	uint64_t blocks = (1ull << (foresee->bits - foresee->pool.bits)) - reserved;
-	uint64_t addresses = (1ull << (32 - foresee->bits)) - NOT_LEASED;
-	char pool[JACO_CIDR_TEXT_BYTES];
-	uint64_t wanted = 0;
+	uint64_t replicas = foresee->other_replicas + foresee->replicas.after;
+	uint64_t ports = foresee->other_ports + foresee->ports.after;
+	uint64_t ports_max = foresee->descriptors - JACO_MIN(foresee->descriptors / 2, CONNECTIONS);
 
-	jaco_cidr_render(pool, foresee->pool);
-	for (size_t i = 0; i < foresee->n_networks; i++) {
-		const struct foresee_network *network = &foresee->networks[i];
-
-		if (network->n_hosts > network->n_claimed)
-			wanted += network->n_hosts - network->n_claimed;
-		if (network->replicas > addresses * foresee->n_members)
-			return jaco_err_set(err, JACO_ADDRESS_POOL_EXHAUSTED,
-					    "network %s/%s: %" PRIu64
-					    " replicas, but a /%u has room for %" PRIu64
-					    " containers and there are %zu nodes",
-					    foresee->deployment, network->name, network->replicas,
-					    foresee->bits, addresses, foresee->n_members);
-	}
-	if (wanted == 0 || foresee->n_used + wanted <= blocks)
-		return 0;
-	return jaco_err_set(
-		err, JACO_SUBNET_POOL_EXHAUSTED,
-		"deployment %s needs %" PRIu64 " more subnets of /%u; ipam_pool %s holds %" PRIu64
-		", %" PRIu64 " are in use",
-		foresee->deployment, wanted, foresee->bits, pool, blocks, foresee->n_used);
+	if (foresee_grows(foresee->replicas) && replicas > JACO_REPLICAS_MAX)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+				    "the cluster would have %" PRIu64
+				    " replicas, at most %d fit. Use fewer replicas",
+				    replicas, JACO_REPLICAS_MAX);
+	if (foresee_grows(foresee->ports) && ports > ports_max)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+				    "the cluster would publish %" PRIu64 " ports, at most %" PRIu64
+				    " fit into %" PRIu64
+				    " file descriptors. Publish fewer ports, or raise the limit of "
+				    "jaco-raftd and jaco-proxyd (LimitNOFILE, ulimit -n)",
+				    ports, ports_max, foresee->descriptors);
+	/* ipamd refuses a prefix that is not longer than the pool's */
+	return foresee->bits > foresee->pool.bits ? foresee_check_addresses(foresee, err) : 0;
 }
 
-static int count_members(struct raftd *raftd, struct jaco_call *call, size_t *out,
-			 struct jaco_err *err)
+/* --- what a deployment uses --- */
+
+static uint64_t foresee_replicas(const struct wire_service *service, size_t n_members)
+{
+	return service->placement == JACO_PLACE_GLOBAL ? n_members : service->replicas;
+}
+
+static uint64_t foresee_all_replicas(const struct wire_deployment *deployment, size_t n_members)
+{
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < deployment->services.n; i++)
+		n += foresee_replicas(&deployment->services.v[i], n_members);
+	return n;
+}
+
+/* One node, where the scheduler may put all replicas on one. */
+static uint64_t foresee_hosts(const struct wire_service *service, size_t n_members)
+{
+	uint64_t n = service->placement == JACO_PLACE_HOSTS ? service->hosts.n : n_members;
+
+	if (service->placement == JACO_PLACE_PACK || service->constraints.n || service->stateful ||
+	    service->beside)
+		n = 1;
+	return JACO_MIN(n, foresee_replicas(service, n_members));
+}
+
+static struct foresee_network *foresee_find(const struct foresee *foresee, const char *name)
+{
+	for (size_t i = 0; i < foresee->n_networks; i++)
+		if (strcmp(foresee->networks[i].name, name) == 0)
+			return &foresee->networks[i];
+	return NULL;
+}
+
+static void foresee_list_networks(struct foresee *foresee, const struct wire_deployment *after,
+				  struct jaco_arena *arena)
+{
+	for (size_t i = 0; i < after->services.n; i++)
+		for (size_t k = 0; k < after->services.v[i].networks.n; k++) {
+			const char *name = after->services.v[i].networks.v[k].name;
+
+			if (foresee_find(foresee, name))
+				continue;
+			foresee->networks =
+				jaco_arena_append(arena, foresee->networks, foresee->n_networks,
+						  sizeof(*foresee->networks));
+			foresee->networks[foresee->n_networks++] =
+				(struct foresee_network){.name = name};
+		}
+}
+
+static void foresee_add_service(struct foresee *foresee, const struct wire_service *service,
+				bool is_after)
+{
+	for (size_t i = 0; i < service->networks.n; i++) {
+		struct foresee_network *network =
+			foresee_find(foresee, service->networks.v[i].name);
+		uint64_t *hosts;
+
+		if (!network)
+			continue;
+		hosts = is_after ? &network->hosts.after : &network->hosts.before;
+		*hosts = JACO_MAX(*hosts, foresee_hosts(service, foresee->n_members));
+		*(is_after ? &network->replicas.after : &network->replicas.before) +=
+			foresee_replicas(service, foresee->n_members);
+	}
+}
+
+/* --- what the cluster uses --- */
+
+static int foresee_count_members(struct store *store, struct jaco_arena *arena,
+				 struct foresee *foresee, struct jaco_err *err)
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_node node;
 	int rc;
 
-	*out = 0;
-	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, call->arena,
-				&node, NULL, err)) > 0)
-		++*out;
+	while ((rc = store_next(store, "/node/", key, &wire_node_desc, arena, &node, NULL, err)) >
+	       0)
+		foresee->n_members++;
 	return rc;
 }
 
-/* Blocks in use, and which of them are of the networks asked for. */
-static int count_subnets(struct raftd *raftd, struct jaco_call *call, struct foresee *foresee,
-			 struct foresee_network *networks, struct jaco_err *err)
+static int foresee_count_replicas(struct store *store, struct jaco_arena *arena,
+				  struct foresee *foresee, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment other;
+	int rc;
+
+	while ((rc = store_next(store, "/deployment/", key, &wire_deployment_desc, arena, &other,
+				NULL, err)) > 0)
+		if (strcmp(other.name, foresee->deployment) != 0)
+			foresee->other_replicas += foresee_all_replicas(&other, foresee->n_members);
+	return rc;
+}
+
+/* Ports of others in host mode may be on other nodes. */
+static int foresee_count_ports(struct store *store, struct jaco_arena *arena,
+			       struct foresee *foresee, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_tcproute route;
+	struct jaco_port port;
+	int rc;
+
+	while ((rc = store_next(store, "/tcproute/", key, &wire_tcproute_desc, arena, &route, NULL,
+				err)) > 0) {
+		if (!jaco_records_ports(&route, &port))
+			continue;
+		if (strcmp(route.deployment, foresee->deployment) == 0)
+			foresee->ports.before += port.more + 1u;
+		else if (!route.host_mode)
+			foresee->other_ports += port.more + 1u;
+	}
+	return rc;
+}
+
+/* @is_running false: ipamd replaces the subnets of the deployment that are too small. */
+static int foresee_count_subnets(struct store *store, struct jaco_arena *arena,
+				 struct foresee *foresee, bool is_running, struct jaco_err *err)
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_subnet subnet;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/subnet/", key, &wire_subnet_desc, call->arena,
-				&subnet, NULL, err)) > 0) {
+	while ((rc = store_next(store, "/subnet/", key, &wire_subnet_desc, arena, &subnet, NULL,
+				err)) > 0) {
 		struct jaco_err ignored = JACO_ERR_INIT;
+		struct foresee_network *network =
+			strcmp(subnet.deployment, foresee->deployment) == 0
+				? foresee_find(foresee, subnet.network)
+				: NULL;
 		struct jaco_cidr cidr;
 
 		if (jaco_cidr_parse(subnet.cidr, &cidr, &ignored) < 0)
 			continue;
-		foresee->n_used +=
-			cidr.bits < foresee->bits ? 1ull << (foresee->bits - cidr.bits) : 1;
-		for (size_t i = 0; i < foresee->n_networks; i++)
-			networks[i].n_claimed +=
-				strcmp(subnet.deployment, foresee->deployment) == 0 &&
-				strcmp(subnet.network, networks[i].name) == 0;
+		if (jaco_cidr_covers(foresee->pool, cidr))
+			foresee->n_used += foresee_size(cidr.bits);
+		if (!network)
+			continue;
+		network->n_claimed++;
+		network->room += foresee_excess(
+			foresee_size(is_running ? cidr.bits : JACO_MIN(cidr.bits, foresee->bits)),
+			NOT_LEASED);
 	}
 	return rc;
 }
 
-static struct foresee_network *find(struct foresee_network *networks, size_t *n, const char *name)
+/* The units of raftd and proxyd have the same limit, and `jaco supervise` passes on its own. */
+static uint64_t foresee_descriptors(void)
 {
-	for (size_t i = 0; i < *n; i++)
-		if (strcmp(networks[i].name, name) == 0)
-			return &networks[i];
-	networks[*n] = (struct foresee_network){.name = name};
-	return &networks[(*n)++];
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_NOFILE, &limit) < 0 ? UINT64_MAX : limit.rlim_max;
 }
 
-static void add_service(const struct wire_service *service, size_t n_members,
-			struct foresee_network *networks, size_t *n)
+int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
+		   const struct jaco_manifest *manifest, struct jaco_err *err)
 {
-	uint64_t replicas = service->replicas;
-	size_t n_hosts = replicas > 0;
-
-	if (service->placement == JACO_PLACE_GLOBAL) {
-		replicas = n_members;
-		n_hosts = service->constraints.n ? 1 : n_members;
-	} else if (service->placement == JACO_PLACE_HOSTS) {
-		n_hosts = service->hosts.n;
-	}
-	for (size_t i = 0; i < service->networks.n; i++) {
-		struct foresee_network *network = find(networks, n, service->networks.v[i].name);
-
-		network->n_hosts = JACO_MAX(network->n_hosts, n_hosts);
-		network->replicas += replicas;
-	}
-}
-
-int foresee_apply(struct raftd *raftd, struct jaco_call *call,
-		  const struct wire_deployment *deployment, struct jaco_err *err)
-{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_config *config = &raftd->node.daemon->config;
+	struct store *store = &raftd->node.store;
 	struct foresee foresee = {.bits = (unsigned)config->ipam_prefix,
-				  .deployment = deployment->name};
-	struct foresee_network *networks;
-	size_t n_max = 1;
+				  .deployment = after->name,
+				  .descriptors = foresee_descriptors()};
+	struct wire_deployment before;
+	int rc = store_get(store, jaco_keys_deployment(&arena, after->name), &wire_deployment_desc,
+			   &arena, &before, NULL, err);
+	bool is_running = rc > 0 && !before.stopped && !before.deleting;
 
-	for (size_t i = 0; i < deployment->services.n; i++)
-		n_max += deployment->services.v[i].networks.n;
-	networks = jaco_arena_alloc_n(call->arena, n_max, sizeof(*networks));
+	if (rc < 0 || foresee_count_members(store, &arena, &foresee, err) < 0)
+		return jaco_err_pass(err);
 	if (jaco_cidr_parse(config->ipam_pool, &foresee.pool, err) < 0)
 		return jaco_err_wrap(err, "ipam_pool");
-	if (foresee.bits <= foresee.pool.bits)
-		return 0; /* ipamd refuses such a configuration by itself */
-	if (count_members(raftd, call, &foresee.n_members, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < deployment->services.n; i++)
-		add_service(&deployment->services.v[i], foresee.n_members, networks,
-			    &foresee.n_networks);
-	foresee.networks = networks;
-	if (count_subnets(raftd, call, &foresee, networks, err) < 0)
-		return -(int)err->code;
+	/* a stopped deployment keeps its replicas and ports reserved, but releases its subnets */
+	foresee.replicas.before = rc > 0 ? foresee_all_replicas(&before, foresee.n_members) : 0;
+	foresee.replicas.after = foresee_all_replicas(after, foresee.n_members);
+	foresee_list_networks(&foresee, after, &arena);
+	for (size_t i = 0; i < after->services.n; i++)
+		foresee_add_service(&foresee, &after->services.v[i], true);
+	for (size_t i = 0; is_running && i < before.services.n; i++)
+		foresee_add_service(&foresee, &before.services.v[i], false);
+	for (size_t i = 0; manifest && i < manifest->n_published; i++)
+		foresee.ports.after += manifest->published[i].port.more + 1u;
+	if ((foresee_grows(foresee.replicas) &&
+	     foresee_count_replicas(store, &arena, &foresee, err) < 0) ||
+	    (foresee.ports.after && foresee_count_ports(store, &arena, &foresee, err) < 0) ||
+	    foresee_count_subnets(store, &arena, &foresee, is_running, err) < 0)
+		return jaco_err_pass(err);
 	return foresee_check(&foresee, err);
 }

@@ -1,35 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * foresee.h - an apply that cannot get its addresses is refused when it is made, not when its last
- * container fails.
+ * foresee.h - refuses a change that needs more replicas, addresses or ports than the cluster has.
  *
- * Only what is certain counts: a service that may go anywhere needs one subnet, wherever that
- * is. */
+ * Apply, rollback, scale and start all ask here.  Only what grows is checked, so a cluster that is
+ * above a limit can still be updated and reduced. */
 #pragma once
 
 #include "daemons/raftd/raftd.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* An amount that the deployment uses, before and after the change. */
+struct foresee_use {
+	uint64_t before, after;
+};
 
 struct foresee_network {
 	const char *name;
-	size_t n_hosts;    /* it will be on at least that many */
-	size_t n_claimed;  /* on as many it is already */
-	uint64_t replicas; /* addresses wanted in the whole cluster */
+	struct foresee_use hosts;    /* nodes that it spans */
+	struct foresee_use replicas; /* addresses in the whole cluster */
+	size_t n_claimed;            /* its subnets */
+	uint64_t room;               /* for containers, in these */
 };
 
 struct foresee {
 	struct jaco_cidr pool;
-	unsigned bits;       /* ipam_prefix */
-	uint64_t n_used;     /* blocks of that size that are taken */
+	unsigned bits;   /* ipam_prefix */
+	uint64_t n_used; /* addresses of the pool that are in subnets */
 	size_t n_members;
 	const char *deployment;
-	const struct foresee_network *networks;
+	struct foresee_network *networks;
 	size_t n_networks;
+	struct foresee_use replicas, ports;
+	uint64_t other_replicas, other_ports; /* of the other deployments */
+	uint64_t descriptors;                 /* that the ingress may open */
 };
 
-/* Pure.  Errors: SUBNET_POOL_EXHAUSTED, ADDRESS_POOL_EXHAUSTED - with the numbers. */
+/* Pure.  Errors: LIMIT_EXCEEDED, SUBNET_POOL_EXHAUSTED, ADDRESS_POOL_EXHAUSTED - with the
+ * numbers. */
 int foresee_check(const struct foresee *foresee, struct jaco_err *err);
 
-/* The same for @deployment as it would be stored, in the present state of the cluster. */
-int foresee_apply(struct raftd *raftd, struct jaco_call *call,
-		  const struct wire_deployment *deployment, struct jaco_err *err);
+/* The same for replacing the stored record of a deployment, if there is one, with @after.
+ * @manifest has its new ports; NULL: they do not change. */
+int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
+		   const struct jaco_manifest *manifest, struct jaco_err *err);

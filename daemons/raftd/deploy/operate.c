@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/foresee.h"
 #include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/storage.h"
 #include "daemons/raftd/request/api.h"
@@ -134,9 +135,6 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 
 	if (!req->reset && !JACO_HAS(req, scale, replicas))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "replicas or reset is required");
-	if (replicas > JACO_REPLICAS_MAX)
-		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "a cluster runs at most %d replicas",
-				    JACO_REPLICAS_MAX);
 	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	service = need_service(&deployment, req->service, err);
@@ -149,6 +147,8 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 		return -(int)err->code;
 	JACO_SET(service, service, replicas, replicas);
 	JACO_SET(service, service, scaled, !req->reset);
+	if (foresee_change(raftd, &deployment, NULL, err) < 0)
+		return jaco_err_pass(err);
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,
 		      &wire_deployment_desc, &deployment);
@@ -211,6 +211,8 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
 	}
+	if (!is_stopped && foresee_change(raftd, &deployment, NULL, err) < 0)
+		return jaco_err_pass(err);
 	deployment.stopped = is_stopped;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	draft_replace(&txn, deploy_key(call->arena, req->deployment), revision,

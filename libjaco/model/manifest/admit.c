@@ -471,12 +471,7 @@ static void check_limits(struct admit *admit)
 	struct jaco_pos pos =
 		manifest->n_services ? manifest->services[0].pos : (struct jaco_pos){0};
 	size_t services = admit->facts->other_services + manifest->n_services;
-	uint64_t replicas = admit->facts->other_replicas;
 
-	for (size_t i = 0; i < manifest->n_services; i++)
-		replicas += manifest->services[i].placement == JACO_PLACE_GLOBAL
-				    ? admit->facts->n_hosts
-				    : manifest->services[i].replicas;
 	if (manifest->n_services > JACO_SERVICES_MAX)
 		report(admit, JACO_LIMIT_EXCEEDED, pos, "services",
 		       jaco_arena_printf(admit->findings->arena,
@@ -489,12 +484,6 @@ static void check_limits(struct admit *admit)
 					 "the cluster would have %zu services, at most %d fit",
 					 services, CLUSTER_SERVICES_MAX),
 		       "remove another deployment first", NULL, NULL);
-	if (replicas > JACO_REPLICAS_MAX)
-		report(admit, JACO_LIMIT_EXCEEDED, pos, "services",
-		       jaco_arena_printf(admit->findings->arena,
-					 "the cluster would have %llu replicas, at most %d fit",
-					 (unsigned long long)replicas, JACO_REPLICAS_MAX),
-		       "use fewer replicas", NULL, NULL);
 }
 
 static void forget_addresses(const struct jaco_manifest *manifest, const char *network)

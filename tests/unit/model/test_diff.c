@@ -172,7 +172,7 @@ JT_CASE(admission_names_the_owner_of_a_route)
 	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), RESERVED_PORT,
 		      "port 5000 belongs to JACO itself", &err);
 	findings = JACO_FINDINGS_INIT(&arena);
-	facts = (struct jaco_cluster_facts){.other_services = 4998, .other_replicas = 1};
+	facts = (struct jaco_cluster_facts){.other_services = 4998};
 	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), LIMIT_EXCEEDED,
 		      "would have 5001 services", &err);
 	findings = JACO_FINDINGS_INIT(&arena);
@@ -191,10 +191,6 @@ JT_CASE(admission_names_the_owner_of_a_route)
 			      "the deployment has 501 services and jobs, at most 500 fit", &err);
 		JT_STR(findings.items[0].remedy, "split it into several deployments");
 	}
-	findings = JACO_FINDINGS_INIT(&arena);
-	facts = (struct jaco_cluster_facts){.other_replicas = 9999};
-	JT_FAILS_WITH(jaco_manifest_admit(manifest, &facts, &findings, &err), LIMIT_EXCEEDED,
-		      "would have 10002 replicas", &err);
 }
 
 JT_MAIN(JT_RUN(a_diff_names_what_a_person_would_call_a_change),
