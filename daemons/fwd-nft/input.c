@@ -261,6 +261,21 @@ static void add_redirect(struct input *out, struct ruleset_redirect **all, const
 	out->gone[out->n_gone++] = one.from;
 }
 
+/* When the pool is short, a released subnet may go to another network after all. */
+static bool is_in_other_network(const struct ruleset_input *input, const char *key,
+				const struct wire_remembered_address *old)
+{
+	const struct ruleset_subnet *subnet = NULL;
+	const char *owner = key + strlen("/remembered/");
+	struct jaco_netmatch_ip address;
+
+	if (old->gone && jaco_netmatch_ip_parse(old->address, &address))
+		subnet = input_find(input, &address);
+	return subnet && !(jaco_str_starts(owner, subnet->deployment) &&
+			   owner[strlen(subnet->deployment)] == '/' &&
+			   jaco_str_eq(subnet->network, old->network));
+}
+
 static void collect_redirects(struct input *out, const struct jaco_view *view,
 			      struct jaco_arena *arena)
 {
@@ -273,6 +288,8 @@ static void collect_redirects(struct input *out, const struct jaco_view *view,
 		for (size_t i = 0; i < record->addresses.n; i++) {
 			const struct wire_remembered_address *old = &record->addresses.v[i];
 
+			if (is_in_other_network(&out->ruleset, entry->key, old))
+				continue;
 			add_redirect(out, &all, old->address, old->to, old->gone, arena);
 			add_redirect(out, &all, old->address6, old->to6, old->gone, arena);
 		}

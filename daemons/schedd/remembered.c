@@ -103,6 +103,29 @@ static const struct container *remembered_find_holder(const struct update *u,
 	return found;
 }
 
+/* ipamd gives the address away when its subnet has no other. */
+static bool remembered_is_reused(const struct update *u, const struct wire_remembered_address *old)
+{
+	const char *prefix = jaco_arena_printf(u->arena, "/obs/replica/%s-", u->deployment->name);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(u->view, prefix, entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+
+		if (jaco_str_eq(seen->service, u->service->name))
+			continue;
+		for (size_t i = 0; i < seen->generations.n; i++) {
+			struct container other = {.seen = &seen->generations.v[i]};
+			const struct wire_replica_address *address =
+				remembered_address_in(&other, old->network);
+
+			if (address && jaco_str_eq(address->address, old->address))
+				return true;
+		}
+	}
+	return false;
+}
+
 static void remembered_append(struct update *u, const struct wire_remembered_address *old)
 {
 	for (size_t i = 0; i < u->n; i++)
@@ -275,7 +298,7 @@ static void remembered_review(struct update *u, const char *network)
 			.until = old->until,
 			.needed = remembered_is_needed(&clients, old),
 			.gone = !holder};
-		if ((holder && holder->is_wanted) ||
+		if ((holder ? holder->is_wanted : remembered_is_reused(u, old)) ||
 		    clients.oldest_ms > old->until + REMEMBERED_SLACK_MS ||
 		    (!old->needed && !holder && n_spare == 0)) {
 			old->address = NULL;

@@ -150,6 +150,15 @@ JT_CASE(a_static_address_is_not_redirected_once_it_is_in_use_again)
 	end();
 }
 
+JT_CASE(an_address_that_another_service_was_given_is_forgotten)
+{
+	begin(1, false);
+	JT_TRUE(replace(2, 3, 2 * HOUR));
+	run("front", 1, 1, 2, 2 * HOUR);
+	JT_TRUE(!pass(2 * HOUR));
+	end();
+}
+
 JT_CASE(only_a_replica_without_its_own_data_stands_in_for_another)
 {
 	for (int is_stateful = 0; is_stateful < 2; is_stateful++) {
@@ -191,6 +200,7 @@ JT_MAIN(JT_RUN(a_replaced_address_leads_to_the_new_container),
 	JT_RUN(the_address_that_a_client_started_with_outlives_many_releases),
 	JT_RUN(addresses_are_forgotten_when_all_clients_are_newer),
 	JT_RUN(a_static_address_is_not_redirected_once_it_is_in_use_again),
+	JT_RUN(an_address_that_another_service_was_given_is_forgotten),
 	JT_RUN(only_a_replica_without_its_own_data_stands_in_for_another),
 	JT_RUN(nothing_is_recorded_while_a_member_is_too_old),
 	JT_RUN(a_drain_waits_for_a_firewall_that_lacks_the_record))
