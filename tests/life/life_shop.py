@@ -90,6 +90,32 @@ ACCOUNTING = """services:
     networks: [databases, metrics]
 networks: {databases: {external: true}, metrics: {external: true}}
 """
+WIKI = """x-app: &app {image: "%(image)s", init: true, expose: ["8080"]}
+services:
+  store: {<<: *app, command: [httpd, -f, -p, "8080", -h, /www/data], volumes: ["./data:/www/data"]}
+  web:
+    <<: *app
+    command: [nginx, -e, stderr, -c, /etc/nginx/web.conf]
+    expose: ["8443"]
+    depends_on: [store]
+    volumes: ["./web.conf:/etc/nginx/web.conf:ro", "./wiki.test.crt:/crt:ro", "./wiki.test.key:/key:ro"]
+  agent:
+    <<: *app
+    network_mode: host
+    command: [sh, -c, "echo ${JACO_DOMAIN_AGENT} >/www/index.html; exec httpd -f -p 18080 -h /www"]
+    expose: ["18080"]
+"""
+WIKI_OVERLAY = """deployment: wiki
+acme: off
+backup: off
+routes:
+  - {domain: wiki.test, service: web, port: 8443, https: true}
+  - {domain: wiki.test, path: /up, service: web, port: 8443, https: true, wake: false}
+  - {domain: agent.test, service: agent, port: 18080}
+services: [{name: web, idle: 1m}, {name: store, idle: 1m}]
+jobs: [{name: sign, schedule: "@yearly", service: store, user: postgres, command: "id -un"}]
+"""
+WIKI_WEB = "listen 8443 ssl; ssl_certificate /crt; ssl_certificate_key /key; location / { proxy_pass http://store:8080; }"
 NGINX = """daemon off; user root; pid /tmp/pid; events {}
 http { access_log off; server { listen 8080; %s } }
 """
@@ -151,6 +177,14 @@ def write_accounting(directory, order):
     """A deployment without a database of its own, which adds @order to that of the shop."""
     return write_files(directory, {"compose.yaml": ACCOUNTING % (IMAGE, order),
                                    "jaco.yaml": "deployment: accounting\nbackup: off\n"})
+
+
+def write_wiki(directory):
+    """A small application that sleeps, with its data in a directory, and an agent on the host's network."""
+    write_files(directory, {"compose.yaml": WIKI % {"image": IMAGE}, "jaco.yaml": WIKI_OVERLAY,
+                            "web.conf": NGINX % WIKI_WEB})
+    write_certificate(directory, "wiki.test")
+    return directory
 
 
 def make_image(server, archive):

@@ -245,6 +245,22 @@ def share_database(act):
     act.insist("jaco net remove metrics", lambda: "there is no shared network" in act.output)
 
 
+@step(ALONE, weight=0.3)
+def run_wiki(act):
+    """Another deployment saves a page, sleeps with its store while a monitor watches, wakes, and is deleted."""
+    company, fetch = act.company, act.company.clients.fetch
+    page = company.clients.new_name()
+    act.insist("jaco apply" + WAIT, cwd=life_shop.write_wiki(company.home + "/wiki"))
+    act.expect("the agent's own domain", lambda: fetch("agent.test") == "agent.test")
+    act.insist("jaco exec wiki/store -- sh -c 'echo %s | tee /www/data/up /www/data/page'" % page)
+    act.insist("jaco run wiki/sign")
+    act.expect("the job's user", lambda: "postgres" in act.output)
+    act.expect("the sleep of the wiki and its store",
+               lambda: fetch("wiki.test", "/up") == "asleep" and not replicas(company, "wiki/store"), 240)
+    act.expect("the saved page", lambda: fetch("wiki.test", "/page") == page)
+    act.insist("jaco delete wiki --yes --wait", act.finds_nothing)
+
+
 @step(applies=is_running)
 def copy_file(act):
     name = act.company.clients.new_name()
