@@ -396,7 +396,6 @@ struct jaco_cluster_facts {
 	void *ctx;
 	const struct jaco_replica_names *others; /* services of other deployments */
 	size_t other_services;			 /* how many, also for the cluster's limits */
-	size_t other_replicas;
 	bool may_privileged;           /* caller's token allows it, or the caller is local */
 	const struct jaco_strings *scope; /* the caller's deployments; NULL: all */
 	bool is_pooled; /* the files came from a caller that may not choose addresses */
