@@ -106,52 +106,109 @@ bool data_is_replaced(const struct world_service *service, const struct world_sh
 	       strcmp(shape->spec_hash, service->spec_hash) != 0;
 }
 
+static bool data_has_directory(const struct world_service *service)
+{
+	return service->n_volumes > 0 && service->volumes[service->n_volumes - 1][0] == '/';
+}
+
+static bool data_writes_directory_of(const struct world_service *writer,
+				     const struct world_service *service)
+{
+	if (!writer->is_stateful || writer->job || writer->is_retired ||
+	    writer->placement == JACO_PLACE_GLOBAL ||
+	    strcmp(writer->deployment, service->deployment) != 0)
+		return false;
+	for (size_t i = 0; i < service->n_volumes; i++)
+		if (service->volumes[i][0] == '/' && data_is_mounted(writer, service->volumes[i]))
+			return true;
+	return false;
+}
+
+/* Nodes do not report directories, so they are where their writer last ran.  NULL: that is unknown,
+ * or a writer is placed, and draws the others to its node. */
+static const char *data_find_directories(const struct world *world,
+					 const struct world_service *service)
+{
+	const char *home = service->left_on;
+
+	for (size_t i = 0; i < world->n_services; i++) {
+		const struct world_service *writer = &world->services[i];
+		const struct world_replica *replicas;
+		const struct world_counter *counter;
+		const struct world_node *node;
+		size_t n;
+
+		if (!data_writes_directory_of(writer, service))
+			continue;
+		replicas = world_replicas(world, writer->deployment, writer->name, &n);
+		for (size_t k = 0; k < n; k++)
+			if (replicas[k].now.generation)
+				return NULL;
+		counter = world_counter(world, writer->deployment, writer->name);
+		node = counter ? world_node(world, counter->home) : NULL;
+		if (node && constraint_allows(writer, node))
+			home = node->name;
+	}
+	return home;
+}
+
+static const char *data_find_home(const struct placement *p)
+{
+	if (p->service->is_stateful && p->home && p->home[0])
+		return p->home;
+	return data_has_directory(p->service) ? data_find_directories(p->world, p->service) : NULL;
+}
+
 /* Fall back to the last replica's node.  Volumes that users created are not reported, nor are those
  * of a node that has been down since the other nodes started. */
-static bool data_mark_home(struct placement *p)
+static bool data_mark_home(struct placement *p, const char *home)
 {
-	const struct world_node *node =
-		p->service->is_stateful && p->home ? world_node(p->world, p->home) : NULL;
+	const struct world_node *node = home ? world_node(p->world, home) : NULL;
 	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
 
-	if (!node || data_is_in_use(p, i) || !constraint_allows(p->service, node))
+	if (!node || data_is_in_use(p, i) || !constraint_allows(p->service, node) ||
+	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
 		return false;
 	return p->has_data[i] = true;
 }
 
-static bool data_mark_unused(struct placement *p)
+static bool data_mark_unused(struct placement *p, const char *last)
 {
 	size_t home = PLACEMENT_NONE, n = 0;
 
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
 		p->has_data[i] = !data_is_in_use(p, i) && data_is_on_node(p, i);
 		n += p->has_data[i];
-		if (p->has_data[i] && p->home && strcmp(p->home, p->world->nodes[i].name) == 0)
+		if (p->has_data[i] && last && strcmp(last, p->world->nodes[i].name) == 0)
 			home = i;
 	}
 	if (home != PLACEMENT_NONE) {
 		memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
 		p->has_data[home] = true;
 	}
-	return n > 0 || data_mark_home(p);
+	return n > 0 || data_mark_home(p, last);
 }
 
 void data_select(struct placement *p)
 {
 	const struct world_service *service = p->service;
 	bool has_own = service->n_volumes || (service->is_stateful && p->home && p->home[0]);
-	bool is_moved;
+	const char *home;
+	bool is_fixed;
 
 	p->data = DATA_ANYWHERE;
 	if (!has_own || service->placement == JACO_PLACE_GLOBAL || service->per_host)
 		return;
 	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
-	is_moved = data_mark_moved(p);
-	if (!is_moved && service->shares_data && service->placement != JACO_PLACE_HOSTS &&
+	home = data_find_home(p);
+	/* a reader that had to start elsewhere must not draw the writer to an empty directory */
+	is_fixed = data_mark_moved(p) || (home && data_has_directory(service) &&
+					  !data_may_move(service) && data_mark_unused(p, home));
+	if (!is_fixed && service->shares_data && service->placement != JACO_PLACE_HOSTS &&
 	    (data_mark_shared(p, false) || data_mark_shared(p, true)))
 		p->data = DATA_SHARED;
-	else if (is_moved ||
-		 (!(service->is_stateful && service->is_rescheduled) && data_mark_unused(p)))
+	else if (is_fixed ||
+		 (!(service->is_stateful && service->is_rescheduled) && data_mark_unused(p, home)))
 		p->data = DATA_LEFT;
 }
 

@@ -135,6 +135,12 @@ static void find_data(const struct jaco_view *view, const char *deployment,
 		for (size_t i = 0; i < service->n_volumes; i++) {
 			if (!jaco_str_eq(service->volumes[i], kept->engine_name))
 				continue;
+			if (kept->engine_name[0] == '/' && since == 0) {
+				/* the record of a deletion is newer than that of a move */
+				if (!service->left_on || kept->volume[0] == JACO_DIRECTORY_MARK[0])
+					service->left_on = kept->node;
+				continue;
+			}
 			service->switched_in = JACO_MAX(service->switched_in, since);
 			if (!kept->node || (service->data_on && since <= service->data_since))
 				continue;

@@ -89,7 +89,8 @@ static const char *volume_find_home(const struct volume_rows *rows, const char *
 	JACO_VIEW_FOREACH(rows->view, prefix, entry) {
 		const struct wire_kept_volume *kept = entry->msg;
 
-		if (jaco_str_eq(kept->engine_name, path))
+		if (jaco_str_eq(kept->engine_name, path) &&
+		    (kept->revision || !counter || !counter->home))
 			return kept->node;
 	}
 	return counter ? counter->home : NULL;

@@ -10,6 +10,7 @@
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/deploy/certificate.h"
+#include "daemons/raftd/deploy/directory.h"
 #include "daemons/raftd/deploy/facts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/followed.h"
@@ -690,6 +691,10 @@ static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
 	put_revision(&txn, apply, deployment);
 	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
+		return -(int)err->code;
+	if ((apply->had_old && directory_keep(&txn, &apply->old, deployment, err) < 0) ||
+	    directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
+			    apply->req->volumes_at, err) < 0)
 		return -(int)err->code;
 	if (volume_put(&txn, deployment, apply->manifest, &apply->req->volumes,
 		       apply->req->volumes_at, err) < 0 ||

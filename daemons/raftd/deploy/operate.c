@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemons/raftd/deploy/directory.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/foresee.h"
 #include "daemons/raftd/deploy/rerun.h"
@@ -82,6 +83,8 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			    (const char *const[]){
 				    "deployment", req->deployment, "volumes",
 				    req->volumes || deployment.expires ? "true" : "false", NULL});
+	if (!deployment.expires && directory_keep(&txn, &deployment, NULL, err) < 0)
+		return -(int)err->code;
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
 	if (runs)

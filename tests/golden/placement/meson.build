@@ -62,7 +62,9 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '122-job-wakes-its-database',
              '123-database-sleeps-behind-a-migration',
              '140-migration-for-a-new-image',
-             '141-waiting-for-a-certificate']
+             '141-waiting-for-a-certificate',
+             '142-directory-is-found-again',
+             '143-directory-of-earlier-services']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach
