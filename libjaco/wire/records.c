@@ -282,7 +282,7 @@ bool jaco_records_uses_data(const struct wire_service *job, const struct wire_se
 						: wire_strs_has(&service->volumes, name));
 }
 
-/* A dump runs in the container of its database. */
+/* A dump runs in the container of its database, and a directory's backup next to its user. */
 static struct wire_strs to_needs(const struct jaco_manifest *manifest,
 				 const struct jaco_service *service, struct jaco_arena *arena)
 {
@@ -295,8 +295,8 @@ static struct wire_strs to_needs(const struct jaco_manifest *manifest,
 		has_idle |= manifest->services[i].sleep_ms != 0;
 	for (size_t i = 0; has_idle && i < service->job->n_needs; i++)
 		needs.items[needs.n++] = service->job->needs[i].service;
-	if (has_idle && backup && backup->service && !backup->is_drill)
-		needs.items[needs.n++] = backup->service;
+	if (has_idle && backup && service->beside && !backup->is_drill)
+		needs.items[needs.n++] = service->beside;
 	return to_strs(&needs, arena);
 }
 

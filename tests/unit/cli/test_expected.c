@@ -373,12 +373,38 @@ JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 	end(&world);
 }
 
+JT_CASE(backup_of_a_directory_wakes_its_service)
+{
+	static const char jaco[] = "{deployment: shop, services: [{name: db, idle: 10m}], "
+				   "routes: [{domain: a.example.com, service: db, port: 80}], "
+				   "backup: {volumes: [/srv/db]}}";
+	static const char compose[] = "services: {db: {image: 'x:1', volumes: ['/srv/db:/data']}}";
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_revision files = {.jaco = {jaco, strlen(jaco)},
+				      .compose = {compose, strlen(compose)}};
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&arena);
+	const struct jaco_manifest *manifest;
+	struct jaco_err err = JACO_ERR_INIT;
+	const struct wire_deployment *record;
+	size_t n_waking = 0;
+
+	JT_OK(jaco_records_manifest(&files, &findings, &manifest, &err), &err);
+	record = jaco_records_deployment(manifest, &arena);
+	for (size_t i = 0; i < record->services.n; i++) {
+		const struct wire_job *job = record->services.v[i].job;
+
+		n_waking += job && wire_strs_has(&job->needs, "db");
+	}
+	JT_EQ(n_waking, 1);
+}
+
 JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(another_replica_starts_empty_while_some_node_has_the_data),
 	JT_RUN(data_is_expected_only_with_a_backup_and_once_it_was_seen),
 	JT_RUN(disposable_or_remote_data_is_not_expected),
 	JT_RUN(directory_must_be_verified_on_a_different_server),
 	JT_RUN(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected),
+	JT_RUN(backup_of_a_directory_wakes_its_service),
 	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
 	JT_RUN(an_old_listing_does_not_bring_back_data_that_was_given_up),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
