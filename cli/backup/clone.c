@@ -70,6 +70,34 @@ static void clone_replace_volumes(struct cli *cli, const struct jaco_service *se
 	}
 }
 
+/* The stored file mounts the imported anonymous volumes through a list that the clone lacks. */
+static void clone_add_imported(struct cli *cli, const struct jaco_service *service,
+			       const struct jaco_yaml_node *old, struct jaco_yaml_node *own)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+		struct jaco_yaml_node *list = jaco_yaml_get(own, "volumes");
+		bool is_listed = false;
+
+		if (mount->type != JACO_MOUNT_VOLUME || !mount->source ||
+		    !jaco_yaml_get(jaco_yaml_get(old, JACO_ANONYMOUS_KEY), mount->source))
+			continue;
+		if (!list || list->kind != JACO_YAML_SEQ) {
+			list = jaco_yaml_new(&cli->arena, JACO_YAML_SEQ, own->pos);
+			jaco_yaml_set(&cli->arena, own, "volumes", own->pos, list);
+		}
+		for (size_t k = 0; k < list->n; k++) {
+			const char *target = clone_mount_target(cli, list->entries[k].value);
+
+			is_listed |= jaco_str_eq(jaco_compose_clean_path(&cli->arena, target),
+						 mount->target);
+		}
+		if (!is_listed)
+			jaco_yaml_append(&cli->arena, list, NULL, own->pos,
+					 jaco_yaml_new_text(&cli->arena, mount->target, own->pos));
+	}
+}
+
 /* Reduce the service to a single standalone replica. */
 static void clone_drop_keys(struct jaco_yaml_node *own)
 {
@@ -105,6 +133,7 @@ static int clone_write_compose(struct cli *cli, const struct jaco_service *servi
 	services = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 	volumes = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 	clone_drop_keys(own);
+	clone_add_imported(cli, service, old, own);
 	clone_replace_volumes(cli, service, own, volumes);
 	jaco_yaml_set(arena, own, "image", pos, jaco_yaml_new_text(arena, service->image, pos));
 	jaco_yaml_append(arena, services, service->name, pos, own);
