@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/deploy/mounted.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "cli/volume/leftover.h"
@@ -253,4 +254,16 @@ void adopt_add_anonymous(struct cli *cli, const struct adopt_anonymous *anonymou
 		volumes[req->volumes.n++] = (struct wire_pair){one->name, one->engine_name};
 		req->anonymous.v[req->anonymous.n++] = (struct wire_pair){one->name, one->mount};
 	}
+}
+
+void adopt_add_directories(struct cli *cli, const struct jaco_manifest *manifest,
+			   const struct adoption *adoption, struct wire_apply *req)
+{
+	const char *node = req->volumes_at ? NULL : mounted_find_data_node(cli, manifest);
+
+	for (size_t i = 0; i < adoption->n; i++)
+		if (!jaco_str_eq(adoption->offers[i].node, node))
+			return;
+	if (node && !mounted_find_old_node(cli))
+		req->volumes_at = node;
 }

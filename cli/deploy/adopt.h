@@ -49,3 +49,8 @@ int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wi
  * @req.  In these cases nothing was stopped. */
 int adopt_stop_users(struct cli *cli, const struct adoption *adoption, const struct wire_apply *req,
 		     struct jaco_err *err);
+
+/* Name this node in @req if it has files in a writable directory of @manifest, so that their
+ * services start here.  A request names one node, so adopted volumes on another take precedence. */
+void adopt_add_directories(struct cli *cli, const struct jaco_manifest *manifest,
+			   const struct adoption *adoption, struct wire_apply *req);

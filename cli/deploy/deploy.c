@@ -292,11 +292,13 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	req.renamed = resolved.original != NULL;
 	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
 	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
-	if (mounted_check_copy(cli, &resolved, err) < 0 ||
+	if (mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
+	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
 	adopt_add_anonymous(cli, &request->anonymous, &req);
+	adopt_add_directories(cli, resolved.manifest, &adoption, &req);
 	rc = request->files.is_strict ? check_strict(cli, req, &resolved, &findings, err) : 0;
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);

@@ -123,13 +123,39 @@ static int list(void *ctx, const char *path, struct jaco_arena *arena,
 	return entry ? -1 : 0;
 }
 
+static bool manifest_has_parcels(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; manifest && i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_mount *mount = &manifest->services[i].mounts[k];
+
+			if (mount->is_sent || (mount->directory && mount->directory->seed))
+				return true;
+		}
+	return false;
+}
+
+/* While a member is too old to receive files, their mounts stay paths of the node. */
 static int manifest_pack(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
 			 struct jaco_err *err)
 {
 	struct cli *cli = ctx;
+	const struct jaco_manifest *deployed = mounted_deployed(cli, parcel->deployment);
+	const char *old = manifest_has_parcels(deployed) ? NULL : mounted_find_old_node(cli);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	int rc = 0;
 
-	return parcel_pack(cli, (enum parcel_mode)cli->parcel_mode,
-			   mounted_deployed(cli, parcel->deployment), parcel, out, err);
+	if (old)
+		(void)parcel_pack(cli, PARCEL_CHECK, deployed, parcel, out, &ignored);
+	else
+		rc = parcel_pack(cli, (enum parcel_mode)cli->parcel_mode, deployed, parcel, out,
+				 err);
+	if (old && !out->obstacle)
+		out->obstacle =
+			jaco_arena_printf(&cli->arena, "%s runs an older version of JACO", old);
+	if (!old && parcel->is_seed && out->obstacle && mounted_find_own_node(cli))
+		out->obstacle = ""; /* the service stays on this node, which has the files */
+	return rc;
 }
 
 static struct jaco_strings collect(struct cli *cli, const char *name)

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/deploy/mounted.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/connect/target.h"
 #include "cli/follow/revision.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+
+#define KNOWS_DIRECTORIES 25 /* the place of ABILITY_DIRECTORIES in raftd's feature_gate.c */
 
 /* NULL if nothing is deployed or the revision cannot be read. */
 static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const char *deployment)
@@ -62,6 +68,76 @@ enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *serv
 		deployed ? jaco_manifest_service(deployed, service) : NULL;
 
 	return found ? mounted_in_service(found, target) : JACO_MOUNTED_NOTHING;
+}
+
+int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest, bool is_latest,
+			   struct jaco_err *err)
+{
+	struct wire_get req = {.key = jaco_keys_deployment(&cli->arena, manifest->deployment),
+			       .linearizable = is_latest};
+	struct wire_got stored;
+
+	if (manifest->n_directories == 0 || cli->deployed)
+		return 0;
+	if (cli_call(cli, &wire_raftd_kv_get, &req, &stored, err) < 0)
+		return jaco_err_pass(err);
+	if (!stored.entry || stored.entry->value.n == 0)
+		return 0;
+	return jaco_err_set(err, JACO_UNAVAILABLE,
+			    "cannot read the current revision of %s, which has the path of %.200s. "
+			    "Try again",
+			    manifest->deployment, manifest->directories[0].source);
+}
+
+const char *mounted_find_old_node(struct cli *cli)
+{
+	static const char *const prefixes[] = {"/node/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+
+	if (!cli->is_connected || cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
+		return NULL;
+	JACO_VIEW_FOREACH(&view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (node->knows < KNOWS_DIRECTORIES)
+			return jaco_arena_strdup(&cli->arena, node->host);
+	}
+	return NULL;
+}
+
+const char *mounted_find_own_node(struct cli *cli)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_cluster_info info;
+
+	if (!cli->is_connected || cli->is_remote || getenv("JACO_NO_FILES") ||
+	    cli_call(cli, &wire_raftd_cluster_status, NULL, &info, &ignored) < 0)
+		return NULL;
+	return info.initialised ? info.host : NULL;
+}
+
+/* A database's directory is often closed to the caller. */
+static bool mounted_has_files(const char *path)
+{
+	DIR *dir = opendir(path);
+	size_t n = 0;
+
+	if (!dir)
+		return errno == EACCES;
+	while (n < 3 && readdir(dir))
+		n++;
+	(void)closedir(dir);
+	return n == 3; /* more than "." and ".." */
+}
+
+const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; !cli->is_remote && i < manifest->n_directories; i++)
+		if (mounted_has_files(manifest->directories[i].path))
+			return mounted_find_own_node(cli);
+	return NULL;
 }
 
 /* The volume or directory that @mount can write to; NULL for none, and for the system's files. */

@@ -11,6 +11,20 @@
  * that its jaco.yaml names.  Errors: CONFLICT. */
 int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err);
 
+/* Fail if the directories of @manifest got their paths without the deployed revision, because it
+ * could not be read.  @is_latest: query the leader. */
+int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest, bool is_latest,
+			   struct jaco_err *err);
+
+/* A member that cannot receive directories; NULL if there is none, or if that is unknown. */
+const char *mounted_find_old_node(struct cli *cli);
+
+/* The node that this command runs on; NULL for a remote cluster, or without one. */
+const char *mounted_find_own_node(struct cli *cli);
+
+/* That node, if it has files in a writable directory of @manifest; else NULL. */
+const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest);
+
 /* Callbacks for struct jaco_manifest_options; @cli is a struct cli.  A remote cluster is queried
  * only if the command is already connected to it. */
 enum jaco_mounted mounted_at(void *cli, const char *deployment, const char *service,

@@ -44,11 +44,14 @@ static void tree_list_tracked(struct scan *scan)
 		"git", "-C", scan->parcel->path, "ls-files", "-z", "--recurse-submodules", NULL};
 	jaco_auto(jaco_fd) int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(TRACKED_MAX);
+	bool is_any = false; /* placeholders alone do not count as tracked files */
 
 	if (jaco_proc_run(&(struct jaco_proc_options){.argv = argv, .err_fd = null}, &names,
 			  NULL) != 0)
 		return;
-	for (size_t at = 0; at < names.n; at += strlen(names.data + at) + 1) {
+	for (size_t at = 0; at < names.n; at += strlen(names.data + at) + 1)
+		is_any |= !tree_is_placeholder(names.data + at);
+	for (size_t at = 0; is_any && at < names.n; at += strlen(names.data + at) + 1) {
 		const char *name = names.data + at;
 
 		for (size_t n = strlen(name); n > 0; n--)
@@ -215,13 +218,15 @@ int tree_scan(const struct jaco_parcel *parcel, struct jaco_arena *arena, struct
 	      struct jaco_packed *packed, struct jaco_err *err)
 {
 	struct scan scan = {.parcel = parcel, .arena = arena, .tree = out};
+	const char *missing = parcel->is_seed ? "" : "it is missing here";
+	const char *empty = parcel->is_seed ? "" : "it has no files";
 	struct stat st;
 	size_t root;
 	int rc;
 
 	*out = (struct tree){.n = 0};
 	if (stat(parcel->path, &st) < 0 || access(parcel->path, R_OK) < 0) {
-		packed->obstacle = errno == ENOENT ? "it is missing here" : "it cannot be read";
+		packed->obstacle = errno == ENOENT ? missing : "it cannot be read";
 		return 0;
 	}
 	if (!S_ISDIR(st.st_mode) && !S_ISREG(st.st_mode)) {
@@ -236,7 +241,7 @@ int tree_scan(const struct jaco_parcel *parcel, struct jaco_arena *arena, struct
 	packed->has_untracked = parcel->is_seed && scan.tracked.n == 0 && scan.has_content;
 	packed->obstacle = scan.obstacle           ? scan.obstacle
 			   : packed->has_untracked ? "Git tracks none of its files"
-			   : !scan.has_content     ? "it has no files"
+			   : !scan.has_content     ? empty
 						   : NULL;
 	jaco_strmap_fini(&scan.tracked);
 	return rc;

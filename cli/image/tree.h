@@ -31,8 +31,9 @@ struct tree {
 	char digest[JACO_SHA256_TEXT_BYTES];
 };
 
-/* List the files of @parcel in @out, or say in @packed why they are not sent.  All memory belongs
- * to @arena.  Errors: LIMIT_EXCEEDED. */
+/* List the files of @parcel in @out, or say in @packed why they are not sent.  The reason is ""
+ * for a seed without files, which is no fault.  All memory belongs to @arena.
+ * Errors: LIMIT_EXCEEDED. */
 int tree_scan(const struct jaco_parcel *parcel, struct jaco_arena *arena, struct tree *out,
 	      struct jaco_packed *packed, struct jaco_err *err);
 

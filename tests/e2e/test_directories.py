@@ -196,3 +196,42 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
     cluster.n1.do("stop", "wiki", "--wait")
     assert (data, target.name) in [(row["volume"], row["node"]) for row in cluster.n1.get("get", "volumes", "wiki")]
     cluster.n1.delete("wiki")
+
+
+def test_directory_keeps_its_node_through_stop_rename_and_delete(cluster):
+    """Each time, placement would prefer another node."""
+    laptop, home = Laptop(cluster.n1, "shop", "--allow-privileged"), cluster.n3
+    ballast = Laptop(cluster.n1, "ballast")
+    ballast.describe({"idle": []})
+    ballast.write({"jaco.yaml": "deployment: ballast\nservices: [{name: idle, placement: hosts, hosts: [n3], "
+                                "rollout: {monitor: 0s}}]\n"})
+    ballast.apply()
+
+    def expect(*services):
+        wanted = {"shop-%s-0" % name: home.name for name in services}
+        wait_for("the replicas on " + home.name, lambda: cluster.where("shop") == wanted)
+
+    laptop.write({"data/rows": "from docker compose"})
+    laptop.describe({"nginx": ["./data:/data:ro"], "php": ["./data:/data"]})
+    r = home.try_apply(laptop.project)      # on the node that has the files
+    assert r.returncode == 0 and "not sent" not in r.stderr, r
+    expect("nginx", "php")
+    cluster.n1.do("stop", "shop", "--wait")
+    cluster.n1.do("start", "shop", "--wait")
+    expect("nginx", "php")
+    cluster.n1.delete("shop")
+
+    laptop.describe({"old": ["./other:/data"]})
+    try:
+        for host in cluster.n1, cluster.n2:
+            cluster.n1.do("node", "cordon", host.name)
+        laptop.apply()
+    finally:
+        for host in cluster.n1, cluster.n2:
+            cluster.n1.do("node", "uncordon", host.name)
+    laptop.describe({"new": ["./other:/data"]})
+    laptop.apply()
+    expect("new")
+    cluster.n1.delete("shop")
+    laptop.apply()
+    expect("new")

@@ -6,7 +6,7 @@ import subprocess
 import msgpack
 
 from lab_daemon import BUILD
-from lab_raftds import cluster, fails, wait  # noqa: F401 - one is a fixture
+from lab_raftds import cluster, fails, jaco, wait  # noqa: F401 - one is a fixture
 
 PLAIN = b"services: {s: {image: 'x:1', ports: ['7070:70']}}"
 RANGE = b"services: {s: {image: 'x:1', ports: ['40000-40999:40000-40999']}}"
@@ -205,3 +205,19 @@ def test_certificates_and_anonymous_volumes_wait_for_all_members(cluster):  # no
           jaco=b"deployment: a\nservices: [{name: s, certificates: [{domain: a.example.com, target: /tls}]}]\n")
     fails("unavailable", "anonymous volumes: the version of JACO on n2", call, "deploy.apply", compose=compose,
           jaco=b"deployment: a\n", volumes={"s-data": "a" * 64}, anonymous={"s-data": "s:/data"})
+
+
+def test_directories_stay_paths_of_the_node_while_a_member_is_old(cluster, tmp_path):  # noqa: F811
+    project = tmp_path / "project"
+    for name in "data", "site":
+        (project / name).mkdir(parents=True)
+        (project / name / "large").write_text("x" * 200000)
+    (project / "jaco.yaml").write_text("deployment: a\n")
+    (project / "compose.yaml").write_text("services: {s: {image: 'x:1', volumes: ['./data:/a', './site:/b:ro']}}")
+    subprocess.run("git init -q && git add data", shell=True, cwd=project, check=True)
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    cluster.add(env={"JACO_FAULT": "set24:abilities"}).join(one.token())
+    jaco(one, "apply", str(project), "--no-wait")
+    stored = one.rpc().call("kv.get", key="/revision/a/1")["entry"]["value"]
+    assert b"jaco.local" not in stored and b"%s/site:/b:ro" % bytes(project) in stored

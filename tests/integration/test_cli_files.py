@@ -64,8 +64,14 @@ def test_writable_directory_causes_a_warning_only_if_git_tracks_none_of_its_file
     assert validate(work, "./data:/a, ./missing:/b").stderr == ""
     (work / "data" / "index.html").write_text("a")
     assert "the files in ./data are not sent" in validate(work, "./data:/a").stderr
-    subprocess.run("git init -q && git add data", shell=True, cwd=work, check=True)
+    subprocess.run("git init -q && git add data/.gitkeep", shell=True, cwd=work, check=True)
+    assert "the files in ./data are not sent" in validate(work, "./data:/a").stderr
+    subprocess.run("git add data", shell=True, cwd=work, check=True)
     assert validate(work, "./data:/a").stderr == ""
+    (work / "data" / "index.html").unlink()
+    os.mkfifo(work / "data" / "index.html")
+    said = validate(work, "./data:/a").stderr
+    assert "the files in ./data are not sent" in said and "index.html is a socket, a pipe" in said, said
 
 
 def test_text_files_are_inlined_even_for_writable_mounts(work):

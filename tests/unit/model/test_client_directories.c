@@ -13,6 +13,7 @@ struct project {
 	const char *compose, *cwd;
 	struct jaco_packed packed;
 	bool is_too_large, is_remote;
+	const char *at_home; /* what exists on the only node; NULL: the caller is elsewhere */
 	const struct jaco_manifest *deployed;
 	const char *holes; /* of the last parcel that had any */
 	const char *said;  /* the first finding */
@@ -48,12 +49,19 @@ static const struct jaco_manifest *project_deployed(void *ctx, const char *deplo
 	return ((struct project *)ctx)->deployed;
 }
 
+static int project_look(void *ctx, const char *path, struct jaco_file_info *out_info)
+{
+	return jaco_str_starts(path, ((struct project *)ctx)->at_home) ? 0 : -1;
+}
+
 static const struct jaco_manifest *project_resolve(struct project *project)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(project->arena);
 	struct jaco_manifest_options options = {.jaco_path = "jaco.yaml",
 						.cwd = project->cwd ? project->cwd : "/home/ann",
 						.is_remote = project->is_remote,
+						.is_at_home = project->at_home != NULL,
+						.look = project->at_home ? project_look : NULL,
 						.read = project_read,
 						.pack = project_pack,
 						.deployed = project_deployed,
@@ -69,20 +77,52 @@ static const struct jaco_manifest *project_resolve(struct project *project)
 	return resolved.manifest;
 }
 
-JT_CASE(directory_keeps_its_deployed_path_only_for_a_remote_client)
+JT_CASE(directory_keeps_its_deployed_path)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct project project = {.arena = &arena, .compose = DATA, .packed.obstacle = "missing"};
+	struct project project = {.arena = &arena, .compose = DATA, .packed.obstacle = ""};
 	const struct jaco_manifest *next;
 
 	project.deployed = project_resolve(&project);
 	project.cwd = "/home/bob";
-	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/bob/data");
+	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/ann/data");
+	assert_string_equal(project.said, "./data stays at /home/ann/data, where it is deployed; "
+					  "to use another directory, write its absolute path");
 	project.is_remote = true;
 	next = project_resolve(&project);
 	assert_string_equal(next->services[0].mounts[1].source, "/home/ann/data/x");
 	assert_string_equal(next->services[0].spec_hash, project.deployed->services[0].spec_hash);
 	assert_string_equal(project.said, "");
+}
+
+JT_CASE(narrowed_or_widened_directory_keeps_its_deployed_path)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = DATA, .is_remote = true};
+
+	project.deployed = project_resolve(&project);
+	project.cwd = "/home/bob";
+	project.compose = "services: {a: {image: x, volumes: ['./data/db:/db', './data2:/e']}}\n";
+	project.deployed = project_resolve(&project);
+	assert_string_equal(project.deployed->services[0].mounts[0].source, "/home/ann/data/db");
+	assert_string_equal(project.deployed->services[0].mounts[1].source, "/home/bob/data2");
+	project.compose = DATA;
+	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/ann/data");
+}
+
+JT_CASE(directory_follows_a_project_that_moved_on_the_only_node)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct project project = {.arena = &arena, .compose = DATA, .at_home = "/home/"};
+
+	project.deployed = project_resolve(&project);
+	project.cwd = "/home/bob";
+	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/ann/data");
+	project.at_home = "/home/bob/";
+	assert_string_equal(project_resolve(&project)->directories[0].path, "/home/bob/data");
+	assert_string_equal(project.said,
+			    "./data is now /home/bob/data, because /home/ann/data was not found; "
+			    "to keep the old directory, write its absolute path");
 }
 
 JT_CASE(changed_seed_causes_a_warning_and_replaces_no_container)
@@ -154,7 +194,9 @@ JT_CASE(data_below_a_sent_directory_is_mounted_into_it)
 	assert_string_equal(reader->mounts[2].directory->name, "site-up");
 }
 
-JT_MAIN(JT_RUN(directory_keeps_its_deployed_path_only_for_a_remote_client),
+JT_MAIN(JT_RUN(directory_keeps_its_deployed_path),
+	JT_RUN(narrowed_or_widened_directory_keeps_its_deployed_path),
+	JT_RUN(directory_follows_a_project_that_moved_on_the_only_node),
 	JT_RUN(changed_seed_causes_a_warning_and_replaces_no_container),
 	JT_RUN(untracked_files_cause_a_warning), JT_RUN(directory_over_the_limit_is_refused),
 	JT_RUN(only_the_content_of_sent_files_decides_the_spec),

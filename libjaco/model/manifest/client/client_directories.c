@@ -86,19 +86,18 @@ void jaco_client_refuse_parcel(struct jaco_client *client, struct jaco_pos pos, 
 			    "cannot send the mounted files: %.400s", err->text);
 }
 
-static const struct jaco_directory *directories_find_deployed(const struct jaco_client *client,
-							      const char *source)
+static const struct jaco_manifest *directories_read_deployed(const struct jaco_client *client)
 {
 	const struct jaco_manifest_options *options = client->options;
-	const struct jaco_manifest *deployed =
-		options->deployed ? options->deployed(options->read_ctx, client->deployment) : NULL;
 
-	return deployed ? jaco_manifest_directory(deployed, source) : NULL;
+	return options->deployed ? options->deployed(options->read_ctx, client->deployment) : NULL;
 }
 
 static void directories_seed(struct jaco_client *client, struct jaco_client_directory *one)
 {
-	const struct jaco_directory *before = directories_find_deployed(client, one->d.source);
+	const struct jaco_manifest *deployed = directories_read_deployed(client);
+	const struct jaco_directory *before =
+		deployed ? jaco_manifest_directory(deployed, one->d.source) : NULL;
 	struct jaco_parcel parcel = {
 		.deployment = client->deployment, .path = one->d.path, .is_seed = true};
 	const char *key = directories_key(client, one->service);
@@ -111,11 +110,14 @@ static void directories_seed(struct jaco_client *client, struct jaco_client_dire
 		return;
 	}
 	one->d.seed = packed.image ? packed.image : packed.obstacle ? NULL : "";
-	if (packed.has_untracked && !one->is_deployed)
-		jaco_findings_warn(client->findings, one->d.pos, key,
-				   "add :ro if the container only reads them, or add them to Git",
-				   "the files in %.200s are not sent to the node of the replica",
-				   one->d.source);
+	if (packed.obstacle && *packed.obstacle && !one->is_deployed)
+		jaco_findings_warn(
+			client->findings, one->d.pos, key,
+			packed.has_untracked
+				? "add :ro if the container only reads them, or add them to Git"
+				: packed.obstacle,
+			"the files in %.200s are not sent to the node of the replica",
+			one->d.source);
 	if (packed.image && before && before->seed &&
 	    !jaco_imageref_is_same_content(before->seed, packed.image))
 		jaco_findings_warn(client->findings, one->d.pos, key,
@@ -156,21 +158,76 @@ static void directories_move_mounts(struct jaco_client *client,
 	}
 }
 
+/* What follows the source @outer in the source @inner; NULL if that is not at or below it. */
+static const char *directories_below(const char *outer, const char *inner)
+{
+	const char *rest = directories_contains(outer, inner) ? inner + strlen(outer) : NULL;
+
+	return rest && !directories_contains("/..", rest) ? rest : NULL;
+}
+
+/* The path that @source has next to the deployed directory @before, if one contains the other. */
+static const char *directories_derive_path(struct jaco_arena *arena,
+					   const struct jaco_directory *before, const char *source)
+{
+	const char *rest = directories_below(before->source, source);
+	size_t n = strlen(before->path);
+
+	if (rest)
+		return jaco_arena_printf(arena, "%s%s", before->path, rest);
+	rest = directories_below(source, before->source);
+	return rest && n > strlen(rest) && jaco_str_eq(before->path + n - strlen(rest), rest)
+		       ? jaco_arena_strndup(arena, before->path, n - strlen(rest))
+		       : NULL;
+}
+
+/* NULL if @source is new. */
+static const char *directories_find_deployed_path(struct jaco_client *client, const char *source)
+{
+	const struct jaco_manifest *deployed = directories_read_deployed(client);
+
+	for (size_t i = 0; deployed && i < deployed->n_directories; i++) {
+		const struct jaco_directory *before = &deployed->directories[i];
+		const char *path = directories_derive_path(client->arena, before, source);
+
+		if (path)
+			return path;
+	}
+	return NULL;
+}
+
 /* Another laptop, or a CI job, has the project at another path.  That must not lose the data. */
 static void directories_keep_path(struct jaco_client *client, struct jaco_yaml_node *root,
-				  struct jaco_directory *one)
+				  struct jaco_client_directory *directory)
 {
+	const struct jaco_manifest_options *options = client->options;
 	const struct jaco_yaml_node *services = jaco_yaml_get(root, "services");
-	const struct jaco_directory *before =
-		client->options->is_remote ? directories_find_deployed(client, one->source) : NULL;
+	struct jaco_directory *one = &directory->d;
+	const char *path = directories_find_deployed_path(client, one->source);
+	const char *key = directories_key(client, directory->service);
+	struct jaco_file_info info;
 
-	if (!before)
+	if (!path || jaco_str_eq(path, one->path))
 		return;
+	if (options->is_at_home && options->look &&
+	    options->look(options->read_ctx, path, &info) < 0 &&
+	    options->look(options->read_ctx, one->path, &info) == 0) { /* the project was moved */
+		jaco_findings_warn(client->findings, one->pos, key,
+				   "to keep the old directory, write its absolute path",
+				   "%.100s is now %.150s, because %.150s was not found",
+				   one->source, one->path, path);
+		return;
+	}
+	if (!options->is_remote)
+		jaco_findings_warn(client->findings, one->pos, key,
+				   "to use another directory, write its absolute path",
+				   "%.200s stays at %.200s, where it is deployed", one->source,
+				   path);
 	for (size_t i = 0; i < services->n; i++)
 		directories_move_mounts(client,
 					jaco_yaml_get(services->entries[i].value, "volumes"),
-					one->path, before->path);
-	one->path = before->path;
+					one->path, path);
+	one->path = path;
 }
 
 /* "./db/data" is called "db-data". */
@@ -223,7 +280,7 @@ void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_n
 
 		if (jaco_client_is_placed(client, one->path))
 			continue;
-		directories_keep_path(client, root, one);
+		directories_keep_path(client, root, &client->directories[i]);
 		directories_write(client, root, one);
 	}
 }
