@@ -98,7 +98,9 @@ static void try_name(struct year *year, struct name *name, size_t site)
 
 static void live(struct year *year, int64_t life_ms)
 {
-	*year = (struct year){.now_ms = BEGIN, .life_ms = life_ms, .seed = 7};
+	year->now_ms = BEGIN;
+	year->life_ms = life_ms;
+	year->seed = 7;
 	for (size_t i = 0; i < NAMES; i++) {
 		struct name *name = &year->names[i];
 
