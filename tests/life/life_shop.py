@@ -115,7 +115,8 @@ routes:
 services: [{name: web, idle: 1m}, {name: store, idle: 1m}]
 jobs: [{name: sign, schedule: "@yearly", service: store, user: postgres, command: "id -un"}]
 """
-WIKI_WEB = "listen 8443 ssl; ssl_certificate /crt; ssl_certificate_key /key; location / { proxy_pass http://store:8080; }"
+WIKI_WEB = ("listen 8443 ssl; ssl_certificate /crt; ssl_certificate_key /key; "
+            "location / { proxy_pass http://store:8080; }")
 NGINX = """daemon off; user root; pid /tmp/pid; events {}
 http { access_log off; server { listen 8080; %s } }
 """
