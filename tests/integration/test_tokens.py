@@ -503,6 +503,19 @@ def test_a_scoped_token_takes_no_domain_from_a_deployment_that_serves_all(three)
     assert apply(far, "kiosk-1", "new.example.org")["revision"] == 2
 
 
+def test_a_scoped_token_keeps_its_route_on_a_domain_that_an_administrator_shared(three):
+    node = three.nodes[0]
+    far = Remote(node, issue(node, "portal", deployments=["portal"]))
+
+    def apply(rpc, name, path, image="x"):
+        jaco = "deployment: %s\nroutes: [{domain: portal.test, path: %s, service: web, port: 80}]\n" % (name, path)
+        return rpc.call("deploy.apply", jaco=jaco.encode(), compose=b"services: {web: {image: %s}}" % image.encode())
+    apply(far, "portal", "/")
+    apply(node.rpc(), "signin", "/oauth2")
+    assert apply(far, "portal", "/", "y")["revision"] == 2
+    fails("permission_denied", 'belongs to deployment "signin"', apply, far, "portal", "/oauth2/callback")
+
+
 def test_a_subnet_that_a_token_may_not_choose_stays_unused_after_a_rollback(three):
     node = three.nodes[0]
     far = Remote(node, issue(node, "router", deployments=["routed"]))

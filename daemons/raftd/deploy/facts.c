@@ -176,7 +176,7 @@ static const char *route_owner(void *ctx, const char *domain, const char *path)
 			      jaco_records_route_key(domain, paths[i], facts->arena),
 			      &wire_route_desc, facts->arena, &route, NULL, &err) > 0 &&
 		    (i > 0 || jaco_str_eq(route.deployment, JACO_RECORDS_DASHBOARD)))
-			return other(facts, route.deployment);
+			return route.deployment;
 	return NULL;
 }
 

@@ -37,7 +37,8 @@ static void confined_refuse(const struct confined *confined, struct jaco_pos pos
 			    JACO_PRIVILEGED_REMEDY, "%s", message);
 }
 
-/* Routes of one domain share its cookies.  --allow-privileged does not lift this rule. */
+/* Routes of one domain share its cookies.  --allow-privileged does not lift this rule.  A route
+ * that exists already stays: only an administrator can have shared its domain. */
 static void confined_check_sharing(const struct confined *confined, const struct jaco_route *route)
 {
 	const struct jaco_cluster_facts *facts = confined->facts;
@@ -50,7 +51,9 @@ static void confined_check_sharing(const struct confined *confined, const struct
 				       .remedy = "choose another domain",
 				       .detail_key = "owner"};
 
-	if (!owner)
+	if (!owner || (facts->route_owner &&
+		       jaco_str_eq(facts->route_owner(facts->ctx, route->domain, route->path),
+				   confined->manifest->deployment)))
 		return;
 	finding.message = jaco_arena_printf(confined->arena,
 					    "%.120s belongs to deployment \"%.40s\", and a token "
