@@ -25,6 +25,9 @@
 #define RETRY_MS     10000
 #define RETRY_MAX_MS 600000
 
+/* A run fails when it has waited this long since the engine last refused to start it. */
+#define REFUSED_MS 30000
+
 /* Number of runs whose containers are kept for their logs, plus the last failed run. */
 #define LOGS_KEPT 5
 
@@ -201,6 +204,14 @@ static bool job_has_timed_out(struct jobs *jobs, const struct world_replica *rep
 			   run->started_ms + jobs->job->timeout_ms);
 }
 
+/* A node tries for ever, but a run keeps the settings that it began with, such as a wrong user. */
+static bool job_cannot_start(const struct plan_pass *pass, const struct world_observed *seen)
+{
+	return seen && seen->state == JACO_REPLICA_PENDING &&
+	       strcmp(seen->code, jaco_code_name(JACO_DOCKER_ERROR)) == 0 &&
+	       plan_is_due(pass->plan, pass->world, seen->since_ms + REFUSED_MS);
+}
+
 static bool job_has_replica(const struct plan_pass *pass, const char *replica)
 {
 	for (size_t i = 0; i < pass->n_work; i++)
@@ -259,6 +270,8 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	} else if (data_is_replaced(pass->service, &replica->now)) {
 		job_end_run(jobs, i, JACO_RUN_STOPPED, -1, "its data was replaced: it runs again");
 		jobs->cron.retry_ms = pass->world->now_ms;
+	} else if (job_cannot_start(pass, seen)) {
+		job_end_run(jobs, i, JACO_RUN_FAILED, -1, seen->message);
 	} else if (job_has_timed_out(jobs, replica)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, "it took longer than its timeout");
 	} else if (replica->now.generation == 0) {

@@ -61,6 +61,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '121-first-request-after-the-drain',
              '122-job-wakes-its-database',
              '123-database-sleeps-behind-a-migration',
+             '124-job-that-cannot-start',
              '140-migration-for-a-new-image',
              '141-waiting-for-a-certificate',
              '142-directory-is-found-again',
