@@ -57,7 +57,7 @@ static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const
 		      &wire_deployment_desc, arena, &deployment, NULL, &err) <= 0)
 		return NULL;
 	service = deploy_service(&deployment, replica->service);
-	if (!service || service->placement == JACO_PLACE_GLOBAL)
+	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
 		return NULL;
 	if (service->stateful && !service->reschedule)
 		return "its data is on that node";
