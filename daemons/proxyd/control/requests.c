@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "libjaco/base/log.h"
+#include "libjaco/base/str.h"
 
 #define FIRST_MS          100 /* after a new table */
 #define URGENT_TICK_MS    1000
@@ -54,6 +55,20 @@ static void requests_check_port(struct requests *r, struct ledger_entry *entry,
 		knock_start(knock, &r->daemon->loop, now_ms);
 }
 
+/* A new replica without a route is judged by the requests of the services in front of it. */
+static bool requests_are_awaited(const struct jaco_view *view)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/replica/", entry) {
+		const char *phase = ((const struct wire_replica *)entry->msg)->phase;
+
+		if (jaco_str_eq(phase, "yielding") || jaco_str_eq(phase, "monitoring"))
+			return true;
+	}
+	return false;
+}
+
 /* Returns true if a replica is new, or something fails seriously. */
 static bool requests_update(struct requests *r, int64_t now_ms)
 {
@@ -74,7 +89,7 @@ static bool requests_update(struct requests *r, int64_t now_ms)
 			     outcome_is_hung(entry->outcome) ||
 			     (entry->kind == LEDGER_REPLICA && now_ms - entry->since_ms < NEW_MS);
 	}
-	return is_urgent;
+	return is_urgent || (r->ledger->n && requests_are_awaited(&r->daemon->view));
 }
 
 /* --- the record --- */
