@@ -18,7 +18,7 @@ class Load:
     """Small writes to be found again and large ones that turn the log's files over."""
 
     def __init__(self, cluster):
-        self.cluster, self.acknowledged, self.ending = cluster, [], threading.Event()
+        self.cluster, self.acknowledged, self.ending = cluster, [], threading.Event()     # (revision, key)
         self.threads = [threading.Thread(target=self.run, args=(n, number))
                         for number, n in enumerate(cluster.nodes)]
         for thread in self.threads:
@@ -34,9 +34,9 @@ class Load:
                 while not self.ending.is_set():
                     i += 1
                     key = "/counter/c%d/%d" % (number, i)
-                    rpc.call("kv.txn", puts=[{"key": key, "value": msgpack.packb({"next": i})}] +
-                             (fat if i % 4 == 0 else []))
-                    self.acknowledged.append(key)
+                    done = rpc.call("kv.txn", puts=[{"key": key, "value": msgpack.packb({"next": i})}] +
+                                    (fat if i % 4 == 0 else []))
+                    self.acknowledged.append((done["revision"], key))
             except RpcError as error:
                 assert error.code in ("no_leader", "quorum_lost", "unavailable"), error
             except DOWN:
@@ -94,11 +94,10 @@ def test_a_death_there_loses_nothing(loaded, point, passes):
     assert victim.process.returncode == 99
     told = list(load.acknowledged)
     victim.start()
-    leader = cluster.leader()
-    goal = leader.status()["revision"]
+    goal = max(told, default=(0,))[0]      # a leader that was just elected may not have applied it yet
     for node in cluster.nodes:
         wait(lambda: node.status()["revision"] >= goal, 120)
-        lost = set(told) - set(entries(node, "/counter/"))
+        lost = {key for _, key in told} - set(entries(node, "/counter/"))
         assert not lost, "%s: %s" % (node.name, sorted(lost)[:5])
 
 
