@@ -143,7 +143,7 @@ def test_unknown_names_are_rate_limited_per_client(lab):
     with concurrent.futures.ThreadPoolExecutor(50) as visitors:
         got = visitors.map(lambda i: lab.serial(lab.node.ip, "n%d.strangers.net" % i), range(200))
     assert set(got) == {None}
-    assert 60 <= len(lab.app.asked) < 200
+    assert 50 <= len(lab.app.asked) < 200     # a burst of 60, of which the fixture may have used some
     lab.tls(lab.node.ip, CUSTOMER, source="127.0.0.77").close()
 
 
