@@ -119,7 +119,7 @@ static int routes_read(struct cli *cli, const struct manifest_request *files, st
 	return 0;
 }
 
-/* Is @finding about a proxy that the user is told to remove? */
+/* Is @finding about the old proxy, which the user must remove anyway? */
 static bool routes_is_about_proxy(struct cli *cli, const struct routes *routes,
 				  const struct jaco_finding *finding)
 {

@@ -250,7 +250,7 @@ static void add_redirect(struct input *out, struct ruleset_redirect **all, const
 	    !jaco_netmatch_ip_parse(to, &one.to) ||
 	    jaco_netmatch_ip_is_v4(&one.from) != jaco_netmatch_ip_is_v4(&one.to))
 		return;
-	/* this node knows better, for example when it returns from a partition */
+	/* a local container still has the address, for example after a partition */
 	if (is_gone && input_has(out->addresses, out->n_addresses, &one.from))
 		return;
 	*all = jaco_arena_append(arena, *all, out->ruleset.n_redirects, sizeof(one));

@@ -204,7 +204,7 @@ static bool job_has_timed_out(struct jobs *jobs, const struct world_replica *rep
 			   run->started_ms + jobs->job->timeout_ms);
 }
 
-/* A node tries for ever, but a run keeps the settings that it began with, such as a wrong user. */
+/* A node never stops retrying, and an apply does not correct a run that has begun. */
 static bool job_cannot_start(const struct plan_pass *pass, const struct world_observed *seen)
 {
 	return seen && seen->state == JACO_REPLICA_PENDING &&

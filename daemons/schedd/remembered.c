@@ -353,7 +353,7 @@ static void remembered_write(struct wire_txn *txn, struct update *u)
 			   &next, NULL);
 }
 
-/* Nobody connects to a job or a migration, and a deployment that is being deleted has no future. */
+/* Jobs, migrations and deployments that are being deleted have no clients to serve. */
 static bool remembered_applies(const struct wire_deployment *deployment,
 			       const struct wire_service *service)
 {

@@ -4,7 +4,7 @@
  *
  * Programs such as nginx resolve a name once.  So an address stays with its service for as long as
  * a container that is older than the replacement shares its network.  fwd-nft redirects new
- * connections to the address, and ipamd does not give it to another container.
+ * connections to the address, and ipamd reuses it only when no other is free.
  *
  * Reads the view and allocates in an arena; it has no other effect. */
 #pragma once
