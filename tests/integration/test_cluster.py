@@ -309,6 +309,24 @@ def test_a_completed_replica_does_not_block_the_removal_of_its_node(cluster):
     assert list(one.members()) == ["n1"]
 
 
+def test_a_job_with_data_blocks_a_drain_only_while_it_runs(cluster):
+    cluster.grow(2)
+    one = cluster.nodes[0]
+    one.rpc().call("deploy.apply", jaco=b"deployment: shop\njobs: [{name: tidy, schedule: '@yearly'}]\n",
+                   compose=b"services: {tidy: {image: x, volumes: ['data:/data']}}\nvolumes: {data: {}}\n")
+
+    def place(done):
+        one.rpc("schedd").call("kv.txn", puts=[{"key": "/replica/shop/tidy/0", "value": msgpack.packb(
+            {"id": "shop-tidy-0", "deployment": "shop", "service": "tidy", "done": done, "generations": [
+                {"generation": 1, "host": "n2", "revision": 1, "spec_hash": "x", "intent": "run"}]})}])
+    place(done=False)
+    fails("conflict", "shop-tidy-0 (its data is on that node)", one.rpc().call, "node.drain", host="n2")
+    place(done=True)
+    one.rpc().call("node.drain", host="n2")
+    record = one.rpc().call("kv.get", key="/node/n2")["entry"]["value"]
+    assert msgpack.unpackb(record)["intent"] == "draining"
+
+
 def test_a_member_is_removed_and_stays_out(cluster):
     cluster.grow(3)
     wait(lambda: voters(cluster.nodes[0]) == ["n1", "n2", "n3"])
