@@ -114,7 +114,7 @@ class Stranger(http.server.ThreadingHTTPServer):
 @lab_of(n=1, pebble={"resolver": "127.0.0.1:%d" % PORT})
 def test_name_with_a_wrong_aaaa_record_is_not_ordered(lab):
     """Also when the A record is right: authorities prefer IPv6.  BIND answers certd and pebble."""
-    lab.net.ip("addr", "add", "fd00::99/128", "dev", "lo")
+    lab.net.ip("addr", "add", "fd00::99/128", "dev", "lo", "nodad")
     with lab.entering, lab.net:
         server = Stranger(("fd00::99", 80), http.server.SimpleHTTPRequestHandler)
     lab.servers.append(server)
