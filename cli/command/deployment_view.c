@@ -13,6 +13,7 @@ static const struct {
 } owned[] = {
 	{"/deployment/", ""}, {"/replica/", "/"}, {"/rollout/", "/"},   {"/obs/replica/", "-"},
 	{"/subnet/", "/"},    {"/cron/", "/"},    {"/operation/", "/"}, {"/expected/", "/"},
+	{"/standby/", "/"},
 };
 
 static const char *const *deployment_view_prefixes(const char *deployment, struct jaco_arena *arena)

@@ -357,6 +357,7 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 	add_op(restore, TXN_DELETE_PREFIX, "/node/", (struct kv_bytes){.n = 0});
 	/* they may have been completed since, and must neither switch nor remove anything now */
 	add_op(restore, TXN_DELETE_PREFIX, "/operation/", (struct kv_bytes){.n = 0});
+	add_op(restore, TXN_DELETE_PREFIX, "/standby/", (struct kv_bytes){.n = 0});
 	add_op(restore, TXN_PUT, key, pack(restore, &wire_node_desc, &node));
 	txn.ops = restore->ops;
 	txn.n_ops = restore->n_ops;

@@ -27,7 +27,7 @@
 const char *const jaco_view_owned_spaces[] = {
 	"/counter/",   "/cron/",       "/deployment/", "/expected/", "/obs/replica/",
 	"/operation/", "/remembered/", "/replica/",    "/revision/", "/rollout/",
-	"/sleep/",     "/subnet/",     "/volume/",     NULL};
+	"/sleep/",     "/standby/",    "/subnet/",     "/volume/",   NULL};
 
 /* --- what has changed --- */
 

@@ -41,6 +41,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(operation_kind, OPERATION)                                                               \
 	X(operation_source, SOURCE)                                                                \
 	X(operation_phase, PHASE)                                                                  \
+	X(standby_kind, STANDBY)                                                                   \
 	X(audit_type, AUDIT)
 
 /* W(SET, CONSTANT, word) */
@@ -96,9 +97,13 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 #define JACO_WORDS_run_state(W)                                                                    \
 	W(RUN, RUNNING, "running") W(RUN, SUCCEEDED, "succeeded") W(RUN, FAILED, "failed")         \
 	W(RUN, STOPPED, "stopped") W(RUN, SKIPPED, "skipped")
-#define JACO_WORDS_operation_kind(W) W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")
+#define JACO_WORDS_operation_kind(W)                                                               \
+	W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")                                \
+	W(OPERATION, PROMOTE, "promotion")
+#define JACO_WORDS_standby_kind(W) W(STANDBY, COPY, "copy") W(STANDBY, POSTGRES, "postgres")
 #define JACO_WORDS_operation_source(W)                                                             \
-	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")
+	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")                  \
+	W(SOURCE, STANDBY, "standby")
 #define JACO_WORDS_operation_phase(W)                                                              \
 	W(PHASE, FILL, "fill") W(PHASE, HOLD, "hold") W(PHASE, CHECK, "check")                     \
 	W(PHASE, SWITCH, "switch") W(PHASE, WATCH, "watch") W(PHASE, DONE, "done")                 \

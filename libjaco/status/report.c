@@ -49,7 +49,7 @@ const char *const jaco_report_prefixes[] = {
 	"/expected/",
 	"/cluster/meta", "/deployment/", "/replica/", "/rollout/", "/route/", "/tcproute/",
 	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", "/operation/",
-	NULL};
+	"/standby/",     NULL};
 
 const struct wire_obs_gen *jaco_report_seen(const struct jaco_view *view, const char *id,
 					    const struct wire_replica_gen *gen)

@@ -14,11 +14,14 @@ const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_
 /* Has it neither switched nor failed?  Other operations on its data wait for that. */
 bool jaco_operation_is_pending(const struct wire_operation *operation);
 
+/* Is this the source of a move or a promotion, which take the services to another node? */
+bool jaco_operation_is_from_node(enum jaco_operation_source source);
+
 /* Does it restore host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
 /* Must the containers on @host that write to its old data be stopped?  That is so for the last
- * copy of a move, and while the directories of a database are exchanged. */
+ * copy of a move or a promotion, and while the directories of a database are exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
 /* The name under which the previous data of @volume is kept after the switch.  For a directory,

@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/wire/standby.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256
@@ -353,7 +354,9 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .stateful = service->is_stateful,
 				     .one_shot = jaco_service_may_complete(service),
 				     .reschedule = !service->failover_stay,
-				     .single = service->is_single,
+				     .single = service->is_single || service->standby_of,
+				     .standby = jaco_standby_policy(manifest, service, arena),
+				     .standby_of = service->standby_of,
 				     .max_per_node = service->max_replicas_per_node,
 				     .rollout = to_rollout(service, arena),
 				     .built = service->build.is_set,

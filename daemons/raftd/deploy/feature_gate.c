@@ -90,6 +90,7 @@ static const struct {
 	{ability_uses_directories, ABILITY_DIRECTORIES},
 	{ability_checked_elsewhere, ABILITY_MANY_SERVICES},
 	{ability_checked_elsewhere, ABILITY_SHARED_ENV},
+	{ability_checked_elsewhere, "standby"},
 };
 
 uint32_t ability_count(void)

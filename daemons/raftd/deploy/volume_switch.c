@@ -133,6 +133,8 @@ static void switch_update_services(struct switching *sw)
 		struct wire_service *service = &sw->deployment.services.v[i];
 		const struct wire_service *now = deploy_service(fresh, service->name);
 
+		if (now)
+			service->standby = now->standby;
 		if (now && now->job && service->job)
 			service->job->data = now->job->data;
 		if (now && !switch_is_same_list(&service->volumes, &now->volumes)) {

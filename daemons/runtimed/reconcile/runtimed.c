@@ -46,7 +46,7 @@ const struct jaco_service_row runtimed_methods[] = {
 const char *const runtimed_topics[] = {
 	"/cluster/meta", "/node/",   "/deployment/", "/revision/",    "/replica/",
 	"/volume/",      "/subnet/", "/obs/node/",   "/obs/replica/", "/operation/",
-	"/expected/",    NULL,
+	"/expected/",    "/standby/", NULL,
 };
 
 static void on_pass(struct jaco_timer *timer, void *ctx)

@@ -500,6 +500,9 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 	add_rollout(&canon, &s->rollout);
 	add(&canon, "failover", s->failover_stay ? "stay" : "reschedule");
 	add_flag(&canon, "single", s->is_single);
+	if (s->standby)
+		add(&canon, "standby", jaco_enum_word(&jaco_standby_kind_enum, s->standby->kind));
+	add_flag(&canon, "standby.failover", s->standby && s->standby->fails_over);
 	add_flag(&canon, "proxy_protocol", s->proxy_protocol);
 	add_reload(&canon, s);
 	add(&canon, "restart", restarts[s->restart.kind]);

@@ -381,6 +381,15 @@ struct jaco_backup {
 #define JACO_BACKUP_IMAGE "restic/restic:0.18.1"
 #define JACO_BACKUP_DEPLOYMENT "jaco-backup" /* saves the cluster's state */
 
+/* standby: of jaco.yaml.  Services that share data have one standby, which one of them owns. */
+struct jaco_standby {
+	enum jaco_standby_kind kind;
+	bool fails_over;              /* failover: reschedule */
+	struct jaco_strings data;     /* names of volumes, then of directories */
+	struct jaco_strings services; /* and jobs that mount any of them */
+};
+#define JACO_STANDBY_DATA_MAX 64
+
 struct jaco_service {
 	const char *name;
 	struct jaco_pos pos;
@@ -483,6 +492,8 @@ struct jaco_service {
 	struct jaco_rollout rollout;
 	bool failover_stay; /* resolved: stateful services stay unless written */
 	bool is_single;      /* single: true */
+	const struct jaco_standby *standby; /* that it owns; or NULL */
+	const char *standby_of; /* the owner of the standby whose data it writes; or NULL */
 	bool proxy_protocol; /* of its published TCP ports */
 	const char *reload_signal; /* new contents of secrets replace no container; NULL: they do */
 	bool is_stateful;   /* writable named volume or bind */

@@ -202,6 +202,7 @@ const struct jaco_key_row jaco_overlay_service_rows[] = {
 	{"replicas", JACO_HONOURED, fill_replicas},
 	{"rollout", JACO_HONOURED, .rows = jaco_overlay_rollout_rows, .text = "rollout"},
 	{"single", JACO_HONOURED, jaco_fill_bool, O(is_single)},
+	{"standby", JACO_HONOURED, jaco_fill_bool, O(has_standby), .since = 28},
 	{NULL},
 };
 

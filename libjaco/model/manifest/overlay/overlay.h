@@ -29,6 +29,7 @@ struct overlay_service {
 	bool failover_is_set;
 	bool failover_stay;
 	bool is_single;
+	bool has_standby;
 	bool proxy_protocol;
 	const char *reload_signal;
 	struct jaco_file *certificates; /* the target of each is its directory */

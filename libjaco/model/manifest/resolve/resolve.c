@@ -97,4 +97,5 @@ void jaco_resolve_run(struct resolve *resolve)
 		jaco_preview_drop_jobs(manifest);
 	jaco_resolve_backups(resolve);
 	jaco_resolve_idle(resolve);
+	jaco_resolve_standbys(resolve);
 }

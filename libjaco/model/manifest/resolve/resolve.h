@@ -101,6 +101,9 @@ void jaco_resolve_jobs(struct resolve *resolve);
 /* idle:, once the jobs are known (resolve_idle.c). */
 void jaco_resolve_idle(struct resolve *resolve);
 
+/* standby:, once all services and jobs are known (resolve_standby.c). */
+void jaco_resolve_standbys(struct resolve *resolve);
+
 /* backup: becomes a job for each part (resolve_backup.c).  The first function adds the jobs to
  * @overlay before anything is resolved, and returns a copy of @compose with their services.  The
  * second one is called at the end and sets what each job backs up. */

@@ -13,7 +13,7 @@ void jaco_preview_reduce(struct overlay *overlay)
 		struct overlay_service *service = &overlay->services[i];
 
 		service->replicas = service->per_host = (struct jaco_opt_i64){.is_set = false};
-		service->placement_is_set = false;
+		service->placement_is_set = service->has_standby = false;
 		service->hosts = (struct jaco_strings){.n = 0};
 	}
 }

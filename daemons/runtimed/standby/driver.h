@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * driver.h - the interface between the executor of standbys (standby.h) and their two kinds.
+ *
+ * The executor has one struct standby for each record that names this node, as from_node or as
+ * node.  It works only from a current view.  A driver keeps on disk all that must survive a restart
+ * or a power cut, and never damages a complete copy unless the record is retired. */
+#pragma once
+
+#include "daemons/runtimed/slot/state.h"
+
+struct standby {
+	struct runtimed *rt;
+	const struct wire_standby *record; /* the executor's copy, replaced between calls */
+	/* The promotion that uses it, while that is in phase hold or switch; else NULL.  Valid
+	 * during a call of the driver only. */
+	const struct wire_operation *promotion;
+	void *state; /* the driver's; NULL at first */
+
+	/* The driver updates these at any time, and then calls standby_changed(). */
+	struct wire_obs_standby report; /* except deployment, id, problem, cleaned and exchanged */
+	char problem[JACO_TEXT_MAX + 1];
+};
+
+/* The steps are called in every pass, and at least once a second.  They start what is due, and
+ * retry what has failed. */
+struct standby_driver {
+	/* On from_node.  May be NULL. */
+	void (*serve)(struct standby *standby);
+	/* On node, without a promotion.  The volumes exist; directories are left to the driver. */
+	void (*follow)(struct standby *standby);
+	/* On node, in phase hold: get the last changes once the writers of from_node have stopped,
+	 * unless promotion->abandons, which may become true meanwhile.  Then stop using the copy,
+	 * leave it so that the service can start on it, and set report.sealed or report.failed.
+	 * The promotion may still fail: follow() or another seal() then finds a complete copy. */
+	void (*seal)(struct standby *standby);
+	/* On both nodes, for a retired record: true once nothing of the driver is left, except the
+	 * volumes and directories of the copy, which the executor then removes. */
+	bool (*retire)(struct standby *standby);
+	/* Stop all work and release standby->state, which may be NULL.  No callback follows. */
+	void (*end)(struct standby *standby);
+};
+
+/* Publish the report, and call the driver's step again soon. */
+void standby_changed(struct standby *standby);

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * resolve_standby.c - applies standby: finds the data that a standby covers, its kind, and the
+ * services that move with it. */
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/recipe/recipe.h"
+
+struct group {
+	struct resolve *resolve;
+	struct jaco_service *owner;
+	struct jaco_pos pos;
+	struct jaco_standby standby;
+};
+
+/* The name of the volume or directory of @mount; NULL if a standby cannot cover it. */
+static const char *standby_data_name(const struct jaco_mount *mount)
+{
+	if (mount->directory)
+		return mount->directory->name;
+	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
+}
+
+static bool standby_has(const struct jaco_strings *list, const char *name)
+{
+	return name && jaco_str_is_in(name, list->items, list->n);
+}
+
+static void standby_add(const struct group *group, struct jaco_strings *list, const char *name)
+{
+	if (!name || standby_has(list, name))
+		return;
+	list->items = jaco_arena_append(group->resolve->read->arena, list->items, list->n,
+					sizeof(*list->items));
+	list->items[list->n++] = name;
+}
+
+static bool standby_is_user(const struct jaco_strings *data, const struct jaco_service *s,
+			    bool must_write)
+{
+	for (size_t i = 0; i < s->n_mounts; i++)
+		if (!(must_write && s->mounts[i].read_only) &&
+		    standby_has(data, standby_data_name(&s->mounts[i])))
+			return true;
+	return false;
+}
+
+static void standby_add_mounts(struct group *group, const struct jaco_service *s)
+{
+	for (size_t i = 0; i < s->n_mounts; i++)
+		standby_add(group, &group->standby.data, standby_data_name(&s->mounts[i]));
+}
+
+/* Why replication cannot cover the data of this PostgreSQL; NULL if it can, with @out_name. */
+static const char *standby_find_obstacle(const struct group *group, const char **out_name)
+{
+	const struct jaco_manifest *manifest = group->resolve->manifest;
+	const struct jaco_service *owner = group->owner;
+
+	*out_name = NULL;
+	for (size_t i = 0; i < owner->n_mounts; i++) {
+		if (jaco_mounts_role(owner, &owner->mounts[i]) != JACO_MOUNTS_DATA)
+			continue;
+		if (*out_name)
+			return "it has several volumes";
+		*out_name = standby_data_name(&owner->mounts[i]);
+	}
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *other = &manifest->services[i];
+
+		if (other != owner && !other->job &&
+		    standby_is_user(&group->standby.data, other, false))
+			return jaco_arena_printf(group->resolve->read->arena,
+						 "it shares a volume with %s", other->name);
+	}
+	if (owner->network_mode != JACO_NETMODE_NETWORKS)
+		return "it has a network_mode";
+	return *out_name ? NULL : "its data is not in a volume";
+}
+
+static bool standby_choose_postgres(struct group *group)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(group->owner);
+	const char *obstacle, *name;
+
+	if (!recipe || !jaco_str_eq(recipe->type, "postgres"))
+		return false;
+	obstacle = standby_find_obstacle(group, &name);
+	if (obstacle) {
+		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
+				  "PostgreSQL's replication is not used, because %s. The files are "
+				  "copied every minute instead, so a failover can lose rows",
+				  obstacle);
+		return false;
+	}
+	group->standby.kind = JACO_STANDBY_POSTGRES;
+	group->standby.data.items[0] = name;
+	group->standby.data.n = 1;
+	return true;
+}
+
+/* A service moves with all its volumes, and so does every service that shares one of them. */
+static void standby_collect(struct group *group)
+{
+	const struct jaco_manifest *manifest = group->resolve->manifest;
+	struct jaco_strings *data = &group->standby.data;
+
+	for (size_t n = 0; n < data->n && data->n <= JACO_STANDBY_DATA_MAX;) {
+		n = data->n;
+		for (size_t i = 0; i < manifest->n_services; i++)
+			if (standby_is_user(data, &manifest->services[i], false))
+				standby_add_mounts(group, &manifest->services[i]);
+	}
+}
+
+static void standby_put_volumes_first(struct group *group)
+{
+	const struct jaco_manifest *manifest = group->resolve->manifest;
+	struct jaco_strings *data = &group->standby.data, sorted = {.n = 0};
+
+	jaco_strings_sort(data, true);
+	for (size_t i = 0; i < data->n; i++)
+		if (!jaco_manifest_directory(manifest, data->items[i]))
+			standby_add(group, &sorted, data->items[i]);
+	for (size_t i = 0; i < data->n; i++)
+		standby_add(group, &sorted, data->items[i]);
+	*data = sorted;
+}
+
+static void standby_check_mounts(const struct group *group, const struct jaco_service *s)
+{
+	for (size_t i = 0; i < s->n_mounts; i++) {
+		const struct jaco_mount *mount = &s->mounts[i];
+		enum jaco_mounts_role role = jaco_mounts_role(s, mount);
+
+		if (standby_data_name(mount) || role == JACO_MOUNTS_INPUT ||
+		    role == JACO_MOUNTS_SCRATCH)
+			continue;
+		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
+				  "the standby does not have what %s writes to %s. It covers only "
+				  "named volumes, and directories next to the compose file",
+				  s->name, mount->target);
+	}
+}
+
+/* Two containers of a member never run at once, and none starts without the data. */
+static void standby_add_member(struct group *group, struct jaco_service *s)
+{
+	if (s->placement == JACO_PLACE_GLOBAL || s->replicas > 1 || s->per_host > 1 ||
+	    (s->per_host && s->hosts.n > 1))
+		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
+				   group->owner->name, "standby", "give it one replica",
+				   "%s has several replicas, and each may have its own data",
+				   s->name);
+	else if (s->placement == JACO_PLACE_HOSTS && s->hosts.n == 1)
+		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
+				   group->owner->name, "standby", "add a node to its hosts",
+				   "%s may run only on %s, so no node can have the standby",
+				   s->name, s->hosts.items[0]);
+	standby_add(group, &group->standby.services, s->name);
+	if (!standby_is_user(&group->standby.data, s, true))
+		return;
+	if (!s->job)
+		standby_check_mounts(group, s);
+	group->standby.fails_over |= !s->job && !s->failover_stay;
+	s->failover_stay = true;
+	s->rollout.order = JACO_ORDER_STOP_FIRST;
+	s->standby_of = group->owner->name;
+}
+
+static void standby_resolve(struct group *group)
+{
+	const struct jaco_manifest *manifest = group->resolve->manifest;
+	struct jaco_standby *standby = &group->standby;
+
+	standby_add_mounts(group, group->owner);
+	if (!standby_is_user(&standby->data, group->owner, true) || group->owner->job) {
+		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
+				   group->owner->name, "standby",
+				   "mount a named volume, or a directory next to the compose file",
+				   "the service writes to no data that a standby can cover");
+		return;
+	}
+	if (!standby_choose_postgres(group))
+		standby_collect(group);
+	if (standby->data.n > JACO_STANDBY_DATA_MAX) {
+		jaco_resolve_error(group->resolve, JACO_LIMIT_EXCEEDED, group->pos,
+				   group->owner->name, "standby", NULL,
+				   "a standby covers at most %d volumes and directories",
+				   JACO_STANDBY_DATA_MAX);
+		return;
+	}
+	standby_put_volumes_first(group);
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (standby_is_user(&standby->data, &manifest->services[i], false))
+			standby_add_member(group, &manifest->services[i]);
+	group->owner->standby =
+		jaco_arena_memdup(group->resolve->read->arena, standby, sizeof(*standby));
+}
+
+void jaco_resolve_standbys(struct resolve *resolve)
+{
+	const struct jaco_manifest *manifest = resolve->manifest;
+
+	for (size_t i = 0; i < resolve->overlay->n_services; i++) {
+		const struct overlay_service *entry = &resolve->overlay->services[i];
+
+		for (size_t k = 0; entry->has_standby && k < manifest->n_services; k++) {
+			struct jaco_service *s = &manifest->services[k];
+
+			if (jaco_str_eq(s->name, entry->name) && !s->standby_of)
+				standby_resolve(&(struct group){
+					.resolve = resolve, .owner = s, .pos = entry->pos});
+		}
+	}
+}

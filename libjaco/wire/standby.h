@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * standby.h - interprets the records of standbys.  Pure.
+ *
+ * schedd writes the record (schedd/standby.h), the runtimed of its two nodes keep the copy current
+ * (runtimed/standby/driver.h), and an operation promotes it (raftd/deploy/promotion.h). */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/model/manifest/manifest.h"
+#include "libjaco/wire/wire.h"
+
+const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
+
+/* The standby that @service owns, for the record of its deployment; NULL if it has none. */
+struct wire_standby_policy *jaco_standby_policy(const struct jaco_manifest *manifest,
+						const struct jaco_service *service,
+						struct jaco_arena *arena);
+
+/* Is @standby of the kind, and of the very data, that @policy names?  @policy may be NULL. */
+bool jaco_standby_matches(const struct wire_standby *standby,
+			  const struct wire_standby_policy *policy);
+
+/* The entry for @standby in the report of a node, which may be NULL; NULL if it has none. */
+const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
+							const struct wire_obs_standbys *seen);
