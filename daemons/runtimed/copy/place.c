@@ -162,6 +162,9 @@ int place_exchange(int parent, const char *name, const char *fresh, const char *
 {
 	struct stat st;
 
+	if (fstatat(parent, fresh, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT &&
+	    fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+		return fsync(parent) < 0 ? jaco_err_errno(err, "cannot replace %.200s", name) : 0;
 	if (fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(st.st_mode))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%.200s is a symbolic link there. Remove it first", name);

@@ -10,6 +10,7 @@
 /* Copy @base/0/seed to @base/1, unless that has data. */
 int place_seed(int base, struct jaco_err *err);
 
-/* In @parent, rename @name to @kept if it has data, and then @fresh to @name. */
+/* In @parent, rename @name to @kept if it has data, and then @fresh to @name.  Succeeds if that
+ * has been done already. */
 int place_exchange(int parent, const char *name, const char *fresh, const char *kept,
 		   struct jaco_err *err);

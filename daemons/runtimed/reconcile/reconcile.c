@@ -12,6 +12,7 @@
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/standby/standby.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/move_send.h"
 #include "daemons/runtimed/oneoff/once.h"
@@ -613,6 +614,7 @@ void reconcile(struct runtimed *rt)
 	feed_sweep(rt, false);
 	operation_sweep(rt);
 	move_send_sweep(rt);
+	standby_sweep(rt);
 	if (changes.is_all || rt->log_export)
 		log_export_update(rt);
 	if (changes.is_all)

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/put.h"
 #include "daemons/runtimed/session/exec.h"
+#include "daemons/runtimed/standby/standby.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
@@ -59,6 +60,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
 	operation_fini(rt);
+	standby_stop_all(rt);
 	move_send_stop_all(rt, why);
 	logs_stop_all(rt, why);
 	log_export_stop(rt);
@@ -138,6 +140,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	rt->has_ipamd = true;
 	memory_open(rt);
 	stale_open(rt);
+	standby_open(rt);
 	prune_open(rt);
 	jaco_str_copy(rt->engine_error, sizeof(rt->engine_error),
 		      "JACO is still connecting to it. Try again in a few seconds");
@@ -155,6 +158,7 @@ void runtimed_cleanup(struct runtimed *rt)
 	memory_close(rt);
 	prune_close(rt);
 	end_sessions(rt, &why);
+	standby_close(rt);
 	transfer_fini(rt);
 	seed_sweep(rt, true);
 	unpack_fini(rt);

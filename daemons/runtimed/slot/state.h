@@ -22,6 +22,15 @@ TAILQ_HEAD(image_list, image);
 TAILQ_HEAD(transfer_list, transfer);
 TAILQ_HEAD(volume_users_list, volume_users);
 
+/* standby/standby.h */
+struct standbys {
+	TAILQ_HEAD(, standby) list;
+	struct jaco_timer step;
+	bool is_dirty;     /* the report may have changed */
+	bool is_published; /* by this process */
+	bool is_swept;     /* no files of former standbys are left */
+};
+
 struct runtimed {
 	struct jaco_daemon *daemon;
 	struct jaco_loop *loop;
@@ -98,6 +107,7 @@ struct runtimed {
 	TAILQ_HEAD(, seed) seeds;
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
+	struct standbys standbys;
 
 	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped, n_visits;
 };

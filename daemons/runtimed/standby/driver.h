@@ -7,9 +7,14 @@
  * or a power cut, and never damages a complete copy unless the record is retired. */
 #pragma once
 
+#include <limits.h>
+
 #include "daemons/runtimed/slot/state.h"
 
+#define STANDBY_DIR "standbys" /* in the state directory */
+
 struct standby {
+	TAILQ_ENTRY(standby) entry;
 	struct runtimed *rt;
 	const struct wire_standby *record; /* the executor's copy, replaced between calls */
 	/* The promotion that uses it, while that is in phase hold or switch; else NULL.  Valid
@@ -43,3 +48,10 @@ struct standby_driver {
 
 /* Publish the report, and call the driver's step again soon. */
 void standby_changed(struct standby *standby);
+
+/* The standby of that record, if it names this node; else NULL. */
+struct standby *standby_find(const struct runtimed *rt, const char *deployment, uint64_t id);
+
+/* The path of a file in which a driver may keep state on the node with the copy.  The executor
+ * deletes it once the record is gone. */
+void standby_path(const struct standby *standby, const char *suffix, char out[static PATH_MAX]);

@@ -4,12 +4,10 @@
 #include <string.h>
 
 #include "daemons/runtimed/image/prefetch.h"
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/volume/directories.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
-#include "libjaco/model/manifest/yaml/read.h"
-#include "libjaco/wire/operation.h"
 
 #define POLL_MS      1
 #define RETRY_MS     500
@@ -158,36 +156,14 @@ static void fill_node_on_placed(struct fill_node *node)
 		node->fill->done(node->fill, NULL);
 }
 
-/* A directory is filled next to its path, where this node may have older data.  @task renames the
- * filled directories, or removes them. */
 static void fill_node_place(struct fill_node *node, const char *task)
 {
 	static const struct copier_ops ops = {.on_output = fill_node_on_output,
 					      .on_failure = fill_node_on_copier_failure};
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct wire_operation *record = node->fill->record;
-	struct copier_spec spec = {.task = task};
-	struct jaco_strings parents = {.n = 0};
 
 	fill_node_stop(node);
-	for (size_t i = 0; i < record->volumes.n; i++) {
-		const struct wire_operation_volume *one = &record->volumes.v[i];
-		const char *slash = strrchr(one->from, '/');
-		size_t n = slash ? (size_t)(slash + 1 - one->from) : 0;
-
-		if (!slash)
-			continue;
-		jaco_strings_add(&arena, &parents, jaco_arena_strndup(&arena, one->from, n));
-		jaco_strings_add(&arena, &spec.args, one->from + n);
-		jaco_strings_add(&arena, &spec.args, one->to + n);
-		jaco_strings_add(&arena, &spec.args,
-				 jaco_operation_previous(record, one, &arena) + n);
-	}
-	spec.volumes = parents.items;
-	spec.n_volumes = parents.n;
-	if (parents.n > 0)
-		node->copier = copier_begin(node->fill->rt, &spec, &ops, node);
-	else
+	node->copier = directories_begin(node->fill->rt, node->fill->record, task, &ops, node);
+	if (!node->copier)
 		fill_node_on_placed(node);
 }
 

@@ -329,6 +329,23 @@ static const char *removal_find_owner(const struct removal *removal, const char 
 	return NULL;
 }
 
+/* The standby whose copy is @volume; NULL: none.  Its record says when to remove the copy. */
+static const struct wire_standby *removal_find_standby(const struct runtimed *rt,
+						       const char *volume)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(rt->view, "/standby/", entry) {
+		const struct wire_standby *standby = entry->msg;
+
+		for (size_t i = 0; i < standby->volumes.n; i++)
+			if (jaco_str_eq(standby->volumes.v[i].to, volume) &&
+			    jaco_str_eq(standby->node, rt->daemon->host))
+				return standby;
+	}
+	return NULL;
+}
+
 static void removal_on_removed(void *ctx, const struct jaco_err *err);
 
 static void removal_next(struct removal *removal)
@@ -382,7 +399,8 @@ static void removal_on_volume(void *ctx, const char *name, const char *deploymen
 
 	if (!(*removal->deployment ? jaco_str_eq(deployment, removal->deployment)
 				   : volumes_is_orphan(removal->rt, deployment, is_preview)) ||
-	    (removal->only && !jaco_str_eq(name, removal->only)))
+	    (removal->only ? !jaco_str_eq(name, removal->only)
+			   : removal_find_standby(removal->rt, name) != NULL))
 		return;
 	removal->names =
 		jaco_grow(removal->names, &removal->cap, removal->n + 1, sizeof(*removal->names));
@@ -435,8 +453,14 @@ static int removal_begin(struct runtimed *rt, struct jaco_call *call, const char
 int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
 			      const struct wire_volume_remove *req, struct jaco_err *err)
 {
+	const struct wire_standby *standby = removal_find_standby(rt, req->volume);
 	const struct jaco_view_entry *entry;
 
+	if (standby && !standby->retired)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "volume %.200s is the standby of %s/%s. To remove it, delete "
+				    "standby: from jaco.yaml and run jaco apply",
+				    req->volume, standby->deployment, standby->service);
 	JACO_VIEW_FOREACH(rt->view, "/operation/", entry) {
 		const struct wire_operation *operation = entry->msg;
 
