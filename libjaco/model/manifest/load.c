@@ -111,21 +111,3 @@ const struct jaco_service *jaco_manifest_service(const struct jaco_manifest *man
 					      sizeof(*manifest->services), compare_service)
 				    : NULL;
 }
-
-const struct jaco_network *jaco_manifest_network(const struct jaco_manifest *manifest,
-						 const char *name)
-{
-	for (size_t i = 0; i < manifest->n_networks; i++)
-		if (strcmp(manifest->networks[i].name, name) == 0)
-			return &manifest->networks[i];
-	return NULL;
-}
-
-const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manifest,
-					       const char *name)
-{
-	for (size_t i = 0; i < manifest->n_volumes; i++)
-		if (strcmp(manifest->volumes[i].name, name) == 0)
-			return &manifest->volumes[i];
-	return NULL;
-}

@@ -46,16 +46,3 @@ void jaco_resolve_directories(struct resolve *resolve)
 		for (size_t k = 0; k < doc->services[i]->s.n_mounts; k++)
 			directories_link(manifest, &doc->services[i]->s.mounts[k]);
 }
-
-const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,
-						     const char *name)
-{
-	for (size_t i = 0; i < manifest->n_directories; i++) {
-		const struct jaco_directory *one = &manifest->directories[i];
-
-		if (jaco_str_eq(one->name, name) || jaco_str_eq(one->path, name) ||
-		    jaco_str_eq(one->source, name))
-			return one;
-	}
-	return NULL;
-}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * lookup.c - finds the networks, volumes and directories of a manifest by name. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/manifest.h"
+
+const struct jaco_network *jaco_manifest_network(const struct jaco_manifest *manifest,
+						 const char *name)
+{
+	for (size_t i = 0; i < manifest->n_networks; i++)
+		if (strcmp(manifest->networks[i].name, name) == 0)
+			return &manifest->networks[i];
+	return NULL;
+}
+
+const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manifest,
+					       const char *name)
+{
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (strcmp(manifest->volumes[i].name, name) == 0)
+			return &manifest->volumes[i];
+	return NULL;
+}
+
+const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,
+						     const char *name)
+{
+	for (size_t i = 0; i < manifest->n_directories; i++) {
+		const struct jaco_directory *one = &manifest->directories[i];
+
+		if (jaco_str_eq(one->name, name) || jaco_str_eq(one->path, name) ||
+		    jaco_str_eq(one->source, name))
+			return one;
+	}
+	return NULL;
+}
