@@ -35,7 +35,7 @@ const struct out_column get_route_columns[] = {
 static const struct out_column volume_columns[] = {
 	{"VOLUME", "volume"}, {"DEPLOYMENT", "deployment"},
 	{"NODE", "node"},     {"USED BY", "used_by"},
-	{NULL, NULL},
+	{"STANDBY OF", "standby_of"}, {NULL, NULL},
 };
 const struct out_column get_port_columns[] = {
 	{"PORT", "port", "last"},

@@ -26,6 +26,11 @@
 static const struct out_column backup_columns[] = {
 	{"BACKUP", "part"}, {"LAST COMPLETE", "complete"}, {"NEXT IN", "next"}, {NULL, NULL}};
 
+static const struct out_column standby_columns[] = {
+	{"DEPLOYMENT", "deployment"}, {"SERVICE", "service"}, {"PRIMARY", "primary"},
+	{"STANDBY", "node"},          {"STATE", "state"},     {"LAG", "copied"},
+	{NULL, NULL}};
+
 struct status {
 	struct cli *cli;
 	struct wire_status_query query;
@@ -195,6 +200,8 @@ static void status_print(struct status *status, bool is_watching)
 			 report->deployments.n, get_deployment_columns);
 	if (status->query.deployment)
 		status_add_details(&out, cli, report);
+	status_add_table(&out, cli, &wire_standby_row_desc, report->standbys.v, report->standbys.n,
+			 standby_columns);
 	if (!cli->is_quiet) {
 		status_add_hint(&out, report);
 		status_add_notes(&out, status);

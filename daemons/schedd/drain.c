@@ -39,6 +39,13 @@ static bool host_is_lost(const struct plan_pass *pass, const char *host)
 	return is_lost(pass->plan, pass->world, node_of(pass, host));
 }
 
+/* A standby takes over without waiting for reschedule_after. */
+static bool drain_has_lost(const struct plan_pass *pass, const struct world_shape *shape)
+{
+	return host_is_lost(pass, shape->host) ||
+	       (!node_of(pass, shape->host)->is_reachable && replica_find_takeover(pass, shape));
+}
+
 /* Do the replicas stay where their data is, come what may? */
 static bool is_at_home(const struct plan_pass *pass)
 {
@@ -161,12 +168,12 @@ static void lose_one(struct plan_pass *pass, size_t i)
 	    !replica_is_outdated(pass, replica))
 		return; /* nobody misses a job that is done */
 
-	if (has_beside && host_is_lost(pass, replica->old.host)) {
+	if (has_beside && drain_has_lost(pass, &replica->old)) {
 		replica->old = (struct world_shape){.host = ""};
 		pass_enter(pass, i, WORLD_SETTLED, "the old one's node is lost");
 		has_beside = false;
 	}
-	if (!host_is_lost(pass, replica->now.host)) {
+	if (!drain_has_lost(pass, &replica->now)) {
 		if (replica->phase == WORLD_PENDING ||
 		    (replica->phase == WORLD_STOPPING && pass->service->job))
 			pass_enter(pass, i, WORLD_SETTLED, "its data node is back");
@@ -294,7 +301,7 @@ static bool is_bound(const struct world *world, const struct world_replica *repl
 	if (!service)
 		return false;
 	if (service->is_stateful && !service->is_rescheduled)
-		return true;
+		return !service->is_promotable;
 	for (size_t i = 0; i < service->n_hosts; i++)
 		if (strcmp(service->hosts[i], replica->now.host) != 0 &&
 		    world_node(world, service->hosts[i]))

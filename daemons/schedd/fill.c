@@ -10,6 +10,7 @@
 #include "daemons/schedd/requests.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/shortage.h"
+#include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
 
 const char *const fill_prefixes[] = {
@@ -21,6 +22,7 @@ const char *const fill_prefixes[] = {
 	"/restart/",
 	"/cron/",
 	"/operation/",
+	"/standby/",
 	"/sleep/",
 	"/route/",
 	"/tcproute/",
@@ -38,6 +40,7 @@ const char *const fill_prefixes[] = {
 	"/obs/node/*/dns",
 	"/obs/node/*/daemons",
 	"/obs/node/*/operations",
+	"/obs/node/*/standbys",
 	NULL,
 };
 
@@ -218,6 +221,17 @@ static void take_sleep(const struct world *world, const struct jaco_view *view,
 	service->used_ms = record->sleeps_with_dependents ? 1 : find_use(world, view, service);
 }
 
+static bool fill_is_promotable(const struct jaco_view *view,
+			       const struct wire_deployment *deployment,
+			       const struct world_service *service)
+{
+	struct jaco_standby_seen seen = {.record = NULL};
+
+	if (service->has_standby)
+		seen = jaco_standby_find(view, deployment, service->name);
+	return seen.record && seen.record->complete && !seen.is_copy_away;
+}
+
 static void fill_services(struct world *world, const struct jaco_view *view,
 			  struct jaco_arena *arena)
 {
@@ -246,6 +260,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 
 			*service = record_service(deployment, &deployment->services.v[i], arena);
 			find_data(view, deployment->name, service, arena);
+			service->is_promotable = fill_is_promotable(view, deployment, service);
 			service->lacks_data =
 				expected_is_missing(view, deployment->name, service->name);
 			take_sleep(world, view, service, entry, &deployment->services.v[i]);

@@ -4,6 +4,7 @@
 #include "daemons/schedd/fill.h"
 #include "daemons/schedd/operation.h"
 #include "daemons/schedd/record.h"
+#include "daemons/schedd/standby.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/subview.h"
@@ -22,6 +23,8 @@ static bool focus_is_routine(const struct jaco_view_entry *before,
 	if (desc == &wire_obs_ingress_desc || desc == &wire_obs_dns_desc ||
 	    desc == &wire_obs_requests_desc || desc == &wire_obs_pressure_desc)
 		return true;
+	if (before && after && desc == &wire_obs_standbys_desc)
+		return standby_is_routine(before->msg, after->msg);
 	if (before && after && desc == &wire_obs_firewall_desc) {
 		const struct wire_obs_firewall *a = before->msg, *b = after->msg;
 

@@ -79,8 +79,9 @@ static const char *step_find_trouble(const struct step *step, const struct world
 		return "is unreachable";
 	if (!node->has_engine)
 		return "has no responding container engine";
-	return is_target && (one->silent_ms || !one->worker) ? "has no responding jaco-runtimed"
-							     : NULL;
+	return is_target && (one->silent_ms || (!one->worker && one->source != JACO_SOURCE_STANDBY))
+		       ? "has no responding jaco-runtimed"
+		       : NULL;
 }
 
 /* Fail if @host stays away.  While directories are exchanged, only its removal ends the wait: the
@@ -89,12 +90,16 @@ static void step_check_node(struct step *step, const char *host)
 {
 	const struct world_operation *one = step->one;
 	const struct world_node *node = world_node(step->world, host);
-	bool is_holding = one->source == JACO_SOURCE_NODE && one->phase != JACO_PHASE_FILL;
+	bool is_promotion = one->source == JACO_SOURCE_STANDBY;
+	bool is_holding =
+		is_promotion || (one->source == JACO_SOURCE_NODE && one->phase != JACO_PHASE_FILL);
+	bool has_directory = is_promotion ? one->volumes[one->n_volumes - 1][0] == '/'
+					  : one->is_directory;
 	int64_t since_ms = 0;
 	const char *trouble =
 		node ? step_find_trouble(step, node, &since_ms) : "is no longer a member";
 
-	if (!trouble || (node && one->is_directory && one->phase == JACO_PHASE_SWITCH))
+	if (!trouble || (node && has_directory && one->phase == JACO_PHASE_SWITCH))
 		return;
 	if (!node || step_is_due(step, JACO_MAX(since_ms, one->since_ms),
 				 is_holding ? OPERATION_HOLD_AWAY_MS : OPERATION_AWAY_MS))
@@ -256,6 +261,42 @@ static void step_pending(struct step *step)
 		step_fill(step);
 }
 
+/* A synchronous standby has all that a primary acknowledged before it died. */
+static void step_check_primary(struct step *step)
+{
+	struct world_operation *one = step->one;
+	const struct world_node *node = world_node(step->world, one->from_node);
+
+	if (!one->is_synchronous || (node && node->is_reachable)) {
+		step_check_node(step, one->from_node);
+	} else if (!node || step_is_due(step, node->unreachable_since_ms, OPERATION_TAKEOVER_MS)) {
+		one->abandons = one->is_lossless = true;
+		step->why = "its primary is gone";
+	}
+}
+
+static void step_promote(struct step *step)
+{
+	struct world_operation *one = step->one;
+	const struct world_node *node = world_node(step->world, one->node);
+
+	step_check_node(step, one->node);
+	if (operation_has_ended(one))
+		return;
+	if (one->work.error) {
+		step_fail(step, one->work.error);
+	} else if (one->phase == JACO_PHASE_SWITCH) {
+		if (one->is_exchanged && node && node->is_reachable)
+			plan_op(step->plan, PLAN_SWITCH, "its node has the data")->operation = *one;
+	} else if (one->work.is_finished) {
+		step_enter(step, JACO_PHASE_SWITCH, "its standby is ready");
+	} else if (step_is_due(step, one->since_ms, OPERATION_HOLD_MS)) {
+		step_fail(step, "the standby was not ready within 15 minutes");
+	} else if (!one->abandons) {
+		step_check_primary(step);
+	}
+}
+
 /* --- after the switch --- */
 
 enum outcome { OUTCOME_UP, OUTCOME_STARTING, OUTCOME_DOWN };
@@ -394,7 +435,8 @@ static void step_ended(struct step *step)
 		step->why = "its failure no longer matters";
 	}
 	if (is_failed && !one->switched && !one->is_cleaned) {
-		one->is_cleaned = one->attempt == 0 || !world_node(step->world, one->node) ||
+		one->is_cleaned = one->attempt == 0 || one->source == JACO_SOURCE_STANDBY ||
+				  !world_node(step->world, one->node) ||
 				  (one->work.worker && one->work.phase == JACO_PHASE_FAILED &&
 				   one->work.is_finished);
 		if (one->is_cleaned)
@@ -418,6 +460,8 @@ static void step_take(struct step *step)
 		step_fail(step, "the deployment was deleted");
 	else if (one->phase == JACO_PHASE_WATCH)
 		step_watch(step);
+	else if (one->source == JACO_SOURCE_STANDBY)
+		step_promote(step);
 	else
 		step_pending(step);
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.h - advances restores and moves, one phase at a time.  Pure.
+ * operation.h - advances restores, moves and promotions, one phase at a time.  Pure.
  *
  *   fill     the node fills new volumes and checks them; the services keep running
  *   hold     a move only: the writers are stopped, and the node copies what has changed
  *   switch   raftd makes the deployment use the new volumes; the node exchanges directories first
  *   watch    the services start on the new data
+ *
+ * A promotion has its data already (standby.h), and begins with hold.
  *
  * Then it is done.  If it fails before the switch, the services keep their data and the node
  * removes the new volumes.  It never switches back, since the new data may have been written to.
@@ -22,6 +24,7 @@
 #define OPERATION_AWAY_MS      INT64_C(300000) /* until a missing node fails it */
 #define OPERATION_HOLD_AWAY_MS INT64_C(30000)  /* the same while writers are stopped */
 #define OPERATION_HOLD_MS      INT64_C(900000) /* how long writers stay stopped */
+#define OPERATION_TAKEOVER_MS  INT64_C(10000)  /* until a synchronous standby takes over */
 #define OPERATION_BACKUP_MS    INT64_C(600000) /* how long the switch waits for a backup */
 #define OPERATION_WATCH_MS     INT64_C(300000)
 

@@ -4,7 +4,9 @@
 #include "daemons/schedd/record.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/conditions.h"
+#include "libjaco/status/standby.h"
 #include "libjaco/wire/operation.h"
+#include "libjaco/wire/standby.h"
 
 static void operation_record_add_work(struct world_operation *out, const struct jaco_view *view,
 				      const struct wire_operation *record)
@@ -23,6 +25,31 @@ static void operation_record_add_work(struct world_operation *out, const struct 
 						.snapshot = work->snapshot,
 						.result = work->result,
 						.error = work->error};
+}
+
+/* The node of a promotion reports on its standby instead. */
+static void operation_record_add_standby(struct world_operation *out, const struct jaco_view *view,
+					 const struct wire_operation *record,
+					 struct jaco_arena *arena)
+{
+	const struct wire_standby *standby =
+		jaco_view_get(view, jaco_standby_key(record->deployment, record->standby, arena));
+	struct jaco_standby_seen seen;
+
+	out->abandons = record->abandons;
+	out->is_lossless = record->lossless;
+	if (!standby || standby->operation != record->id) {
+		out->work.error = "its standby no longer exists";
+		return;
+	}
+	seen = jaco_standby_see(view, standby);
+	out->is_synchronous = standby->synchronous && !seen.copy.foreign;
+	out->is_exchanged =
+		seen.copy.exchanged == record->id || !jaco_standby_has_directory(standby);
+	out->work.is_finished = seen.copy.sealed == record->id;
+	if (seen.copy.failed == record->id)
+		out->work.error =
+			seen.copy.problem ? seen.copy.problem : "the standby is not usable";
 }
 
 static struct world_operation operation_record_read(const struct jaco_view *view,
@@ -65,6 +92,8 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 	}
 	if (record->node)
 		operation_record_add_work(&out, view, record);
+	if (record->source == JACO_SOURCE_STANDBY)
+		operation_record_add_standby(&out, view, record, arena);
 	return out;
 }
 
@@ -99,5 +128,7 @@ struct wire_operation operation_record_update(const struct wire_operation *store
 	out.message = operation->message;
 	out.cleaned = operation->is_cleaned;
 	out.dismissed = operation->is_dismissed;
+	out.abandons = operation->abandons;
+	out.lossless = operation->is_lossless;
 	return out;
 }

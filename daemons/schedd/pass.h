@@ -88,6 +88,10 @@ int64_t replica_fence_ms(const struct plan_pass *pass);
  * node confirms it, because a disconnected node never sees the change. */
 void replica_update_fence(struct plan_pass *pass, size_t i);
 
+/* The promotion that has replaced the data of @shape without waiting for its node; or NULL. */
+const struct world_operation *replica_find_takeover(const struct plan_pass *pass,
+						    const struct world_shape *shape);
+
 /* Could a member run the container of @shape indefinitely, because it has not seen the fence? */
 bool replica_is_unfenced(const struct plan_pass *pass, const struct world_shape *shape);
 

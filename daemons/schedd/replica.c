@@ -4,9 +4,13 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/str.h"
 
 /* Safety margin: the record that revokes a container is timestamped with this node's clock. */
 #define FENCE_SLACK_MS 5000
+
+/* A disconnected primary has stopped by the time that its synchronous standby serves. */
+#define STANDBY_FENCE_MS INT64_C(30000)
 
 bool replica_is_outdated(const struct plan_pass *pass, const struct world_replica *replica)
 {
@@ -33,9 +37,12 @@ int64_t replica_fence_ms(const struct plan_pass *pass)
 {
 	const struct world_service *service = pass->service;
 	bool may_move = !service->is_stateful || service->is_rescheduled;
+	int64_t after_ms = pass->world->reschedule_after_ms;
 
+	if (service->has_standby && pass->world->n_nodes > 1)
+		return after_ms < 0 ? STANDBY_FENCE_MS : JACO_MIN(after_ms, STANDBY_FENCE_MS);
 	return service->is_single && may_move && service->placement != JACO_PLACE_GLOBAL
-		       ? JACO_MAX(pass->world->reschedule_after_ms, 0)
+		       ? JACO_MAX(after_ms, 0)
 		       : 0;
 }
 
@@ -67,10 +74,33 @@ void replica_update_fence(struct plan_pass *pass, size_t i)
 	}
 }
 
+const struct world_operation *replica_find_takeover(const struct plan_pass *pass,
+						    const struct world_shape *shape)
+{
+	for (size_t i = 0; i < pass->world->n_operations; i++) {
+		const struct world_operation *one = &pass->world->operations[i];
+
+		if (one->abandons && !one->is_orphan && shape->revision < one->switched &&
+		    jaco_str_eq(one->deployment, pass->deployment) &&
+		    jaco_str_eq(one->from_node, shape->host) &&
+		    jaco_str_is_in(pass->name, one->services, one->n_services))
+			return one;
+	}
+	return NULL;
+}
+
+/* Without its synchronous standby, a primary cannot commit, whether or not it still runs. */
+static bool replica_is_disarmed(const struct plan_pass *pass, const struct world_shape *shape)
+{
+	const struct world_operation *takeover = replica_find_takeover(pass, shape);
+
+	return takeover && takeover->is_lossless;
+}
+
 bool replica_is_unfenced(const struct plan_pass *pass, const struct world_shape *shape)
 {
 	return shape->fence_ms && replica_known_fence(shape) < 0 &&
-	       world_node(pass->world, shape->host);
+	       world_node(pass->world, shape->host) && !replica_is_disarmed(pass, shape);
 }
 
 bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_replica *replica,
@@ -81,7 +111,7 @@ bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_repl
 
 	if (!shape->fence_ms || replica_is_unfenced(pass, shape))
 		return false;
-	return plan_is_due(pass->plan, pass->world, due);
+	return replica_is_disarmed(pass, shape) || plan_is_due(pass->plan, pass->world, due);
 }
 
 void replica_place(struct plan_pass *pass, size_t i, size_t node)

@@ -10,11 +10,13 @@
 #include "daemons/schedd/expected.h"
 #include "daemons/schedd/fill.h"
 #include "daemons/schedd/remembered.h"
+#include "daemons/schedd/standby.h"
 #include "daemons/schedd/without.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
 
 #define TXN_DEADLINE_MS      5000
 #define RETRY_MS             50
@@ -334,14 +336,46 @@ static void set_wake(struct schedd *schedd)
 			       JACO_MAX(schedd->plan.next_ms - jaco_time_wall_ms(), 1));
 }
 
-/* Write the records of expected data and of remembered addresses in place of the plan, which the
- * next pass makes again. */
+static void schedd_on_promoted(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct schedd *schedd = ctx;
+
+	schedd->promoting = NULL;
+	if (!out)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot promote a standby", err);
+}
+
+/* A request that raftd refuses is repeated by the next plan for all. */
+static bool schedd_plan_standbys(struct schedd *schedd, struct wire_txn *out)
+{
+	struct jaco_daemon *daemon = schedd->daemon;
+	struct standby_plan plan;
+	bool has_changes =
+		standby_plan(&plan, &daemon->view, schedd->planned, &schedd->world, &schedd->arena);
+
+	if (plan.promotion.deployment) {
+		plan.next_ms = JACO_MIN(plan.next_ms, schedd->world.now_ms + FAILED_RETRY_MS);
+		if (!schedd->promoting)
+			schedd->promoting = jaco_client_call(
+				&daemon->raftd, &wire_raftd_operation_submit, &plan.promotion,
+				TXN_DEADLINE_MS, schedd_on_promoted, schedd);
+	}
+	schedd->focus.full_ms = JACO_MIN(schedd->focus.full_ms, plan.next_ms);
+	schedd->plan.next_ms = JACO_MIN(schedd->plan.next_ms, plan.next_ms);
+	set_wake(schedd);
+	*out = plan.txn;
+	return has_changes;
+}
+
+/* Write the records of standbys, expected data and remembered addresses in place of the plan, which
+ * the next pass makes again. */
 static bool schedd_record_data(struct schedd *schedd)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
 	struct wire_txn txn;
 
-	if (!expected_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena) &&
+	if (!schedd_plan_standbys(schedd, &txn) &&
+	    !expected_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena) &&
 	    !remembered_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena))
 		return false;
 	focus_keep(&schedd->focus, schedd->planned);
@@ -364,7 +398,6 @@ static void pass(struct schedd *schedd)
 	    jaco_view_is_behind(&daemon->view))
 		return;
 	make_plan(schedd);
-	set_wake(schedd);
 	say_status(schedd);
 	if (schedd_record_data(schedd) || schedd->plan.n == 0)
 		return;
@@ -448,6 +481,9 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 								 .to = rows[i].to,
 								 .code = rows[i].code,
 								 .message = rows[i].message};
+	for (size_t i = 0; i < answer.replicas.n; i++)
+		standby_predict(&answer.replicas.v[i], &daemon->view, world.reschedule_after_ms,
+				call->arena);
 	jaco_call_reply(call, schedd_without, &answer);
 	return 0;
 }
@@ -472,6 +508,7 @@ void schedd_cleanup(struct schedd *schedd)
 	jaco_client_cancel(schedd->rollback);
 	jaco_client_cancel(schedd->deletion);
 	jaco_client_cancel(schedd->switching);
+	jaco_client_cancel(schedd->promoting);
 	jaco_timer_fini(&schedd->wake);
 	jaco_timer_fini(&schedd->retry);
 	jaco_timer_fini(&schedd->resubscribe);
@@ -503,6 +540,30 @@ static void render_backups(const struct schedd *schedd, struct jaco_buf *out)
 	}
 }
 
+static void schedd_render_standbys(const struct schedd *schedd, struct jaco_buf *out)
+{
+	static const char name[] = "jaco_schedd_standby_lag_seconds";
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	size_t n;
+	const struct wire_standby_row *rows =
+		jaco_standby_rows(&schedd->daemon->view, NULL, &arena, &n);
+
+	if (n > 0)
+		jaco_metrics_family(out, name, "gauge", "Age of the data of a standby.");
+	for (size_t i = 0; i < n; i++) {
+		int64_t age_ms = JACO_MAX(jaco_time_wall_ms() - (int64_t)rows[i].copied, 0);
+		bool is_live = jaco_str_eq(rows[i].state, "synchronous") ||
+			       jaco_str_eq(rows[i].state, "current");
+
+		jaco_metrics_sample(out, name,
+				    jaco_arena_printf(&arena, "deployment=\"%s\",service=\"%s\"",
+						      rows[i].deployment, rows[i].service),
+				    rows[i].copied ? (double)age_ms / 1000
+				    : is_live      ? 0
+						   : INFINITY);
+	}
+}
+
 void schedd_metrics(void *self, struct jaco_buf *out)
 {
 	const struct schedd *schedd = self;
@@ -525,6 +586,7 @@ void schedd_metrics(void *self, struct jaco_buf *out)
 	jaco_metrics_value(out, "jaco_schedd_pending_replicas", "gauge", "Replicas without a node.",
 			   (double)schedd->n_pending);
 	render_backups(schedd, out);
+	schedd_render_standbys(schedd, out);
 }
 
 void schedd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)

@@ -25,6 +25,7 @@ struct schedd {
 	struct jaco_pending *rollback;
 	struct jaco_pending *deletion;
 	struct jaco_pending *switching;
+	struct jaco_pending *promoting;
 	struct jaco_time rollback_hold; /* no call before */
 	struct jaco_pending *marking; /* what jaco rebalance moves */
 	struct jaco_call *asker;      /* of that; NULL: it has gone */

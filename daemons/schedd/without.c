@@ -76,7 +76,7 @@ struct without_row *without_node(struct world *world, const char *host, struct j
 	world->services = jaco_arena_memdup(arena, world->services,
 					    world->n_services * sizeof(*world->services));
 	for (size_t i = 0; i < world->n_services; i++)
-		world->services[i].is_single = false;
+		world->services[i].is_single = world->services[i].has_standby = false;
 	node->is_reachable = false;
 	node->unreachable_since_ms = world->now_ms - world->reschedule_after_ms - 1;
 	plan_make(&plan, world, arena);

@@ -104,6 +104,8 @@ struct world_service {
 	size_t n_host_ports;
 	bool is_stateful;
 	bool is_single;      /* never two containers at once */
+	bool has_standby;    /* its data may be promoted on another node */
+	bool is_promotable;  /* and that copy is complete */
 	bool is_rescheduled; /* failover: a stateful one may lose its home and data */
 	/* rollout */
 	bool is_stop_first;
@@ -292,7 +294,7 @@ struct world_work {
 	const char *snapshot, *result, *error; /* NULL: none */
 };
 
-/* A restore or a move; operation.h.  Texts are NULL where the record has none. */
+/* A restore, a move or a promotion; operation.h.  Texts are NULL where the record has none. */
 struct world_operation {
 	const char *deployment;
 	uint64_t id;
@@ -313,6 +315,9 @@ struct world_operation {
 	uint64_t bytes, switched;
 	const char *snapshot, *result, *message;
 	bool is_cleaned, is_dismissed;
+	bool abandons, is_lossless; /* of a promotion, as in its record */
+	bool is_synchronous;        /* its standby */
+	bool is_exchanged;          /* its directories are in place, or it has none */
 	struct world_work work;
 	uint64_t mod;
 };

@@ -132,6 +132,11 @@ void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deplo
 				 const char *service);
 /* Add the notes about data on unreachable nodes. */
 void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_deployment *record);
+void jaco_conditions_standby_add(struct jaco_conditions *list,
+				 const struct wire_deployment *record);
+/* Add only that the standby of @service should take over.  False: it should not, or has none. */
+bool jaco_conditions_takeover_add(struct jaco_conditions *list,
+				  const struct wire_deployment *record, const char *service);
 void jaco_conditions_deployment_add(struct jaco_conditions *list,
 				    const struct wire_deployment *record);
 void jaco_conditions_operation_add(struct jaco_conditions *list,

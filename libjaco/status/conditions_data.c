@@ -6,6 +6,7 @@
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/expected.h"
 #include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
 
 static bool data_is_used_by(const struct jaco_expected *one, const struct wire_service *service)
@@ -102,6 +103,16 @@ static bool data_has_backup(const struct jaco_conditions *list,
 	return false;
 }
 
+/* A standby is newer than any backup, so it is advised instead. */
+static bool data_has_standby(const struct jaco_conditions *list,
+			     const struct wire_deployment *record,
+			     const struct wire_service *service)
+{
+	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
+
+	return seen.record && seen.record->complete && !seen.is_copy_away;
+}
+
 /* The node that @one waits for, or NULL.  Until it has a record, its services tell. */
 static const char *data_find_away(const struct jaco_conditions *list,
 				  const struct jaco_expected *one)
@@ -109,6 +120,10 @@ static const char *data_find_away(const struct jaco_conditions *list,
 	const struct wire_deployment *record = one->deployment;
 	const char *node;
 
+	for (size_t i = 0; i < record->services.n; i++)
+		if (data_is_used_by(one, &record->services.v[i]) &&
+		    data_has_standby(list, record, &record->services.v[i]))
+			return NULL;
 	if (jaco_expected_check(one, &node) == JACO_EXPECTED_AWAY)
 		return node;
 	node = NULL;
@@ -139,7 +154,8 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 		const struct wire_service *service = &record->services.v[i];
 		const char *node = data_find_lost_home(list, record->name, service);
 
-		if (node && !data_has_backup(list, record, service))
+		if (node && !data_has_backup(list, record, service) &&
+		    !data_has_standby(list, record, service))
 			data_add(list, JACO_CONDITIONS_DATA_ONLY_COPY, node, record->name,
 				 service->name, NULL)
 				->remedy = jaco_arena_printf(

@@ -142,13 +142,15 @@ static bool chain_pending_move(struct chain *chain, const struct wire_replica_ro
 	return true;
 }
 
-/* End the chain if @row has no container because its data is missing. */
+/* End the chain if @row has no container because its data is missing, or only on a standby. */
 static bool chain_missing_data(struct chain *chain, const struct wire_replica_row *row)
 {
 	struct jaco_conditions list = {
 		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
 
-	jaco_conditions_missing_add(&list, row->deployment, row->service);
+	if (!jaco_conditions_takeover_add(
+		    &list, jaco_keys_find_deployment(chain->view, row->deployment), row->service))
+		jaco_conditions_missing_add(&list, row->deployment, row->service);
 	if (list.n > 0)
 		chain_condition(chain, &list.v[0]);
 	return list.n > 0;

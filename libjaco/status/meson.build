@@ -8,6 +8,6 @@ libjaco_status = static_library('jaco-status',
           'explain_placement.c', 'explain_replica.c', 'explain_route.c', 'integrity_alarms.c', 'remedy.c',
           'report.c', 'report_backups.c', 'report_event.c', 'report_ingress.c', 'report_operation.c',
           'report_status.c', 'report_volumes.c', 'shortage.c', 'shown.c'),
-    files('conditions_requests.c', 'explain_cause.c', 'requests.c'),
+    files('conditions_requests.c', 'conditions_standby.c', 'explain_cause.c', 'requests.c', 'standby.c'),
     dependencies: dep_jaco)
 dep_status = declare_dependency(link_with: libjaco_status, dependencies: dep_jaco)

@@ -68,6 +68,11 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 		return report_operation_is_idle(view, operation)
 			       ? "its services will use the new data when they start"
 			       : "its services are starting on the new data";
+	if (operation->source == JACO_SOURCE_STANDBY)
+		return jaco_arena_printf(arena,
+					 operation->abandons ? "preparing the standby on %s"
+							     : "sending the last changes to %s",
+					 operation->node);
 	if (operation->phase == JACO_PHASE_FAILED)
 		return "removing the incomplete data";
 	if (!work)
@@ -85,7 +90,8 @@ const char *jaco_report_operation_cancel(const struct wire_operation *operation,
 					 struct jaco_arena *arena)
 {
 	return jaco_arena_printf(arena, "jaco %s %s/%s --cancel",
-				 operation->kind == JACO_OPERATION_MOVE ? "volume move"
-									: "backup restore",
+				 operation->kind == JACO_OPERATION_MOVE      ? "volume move"
+				 : operation->kind == JACO_OPERATION_PROMOTE ? "promote"
+									     : "backup restore",
 				 operation->deployment, operation->part);
 }

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
 
 /* Cut @text to what a field of a message holds. */
 static const char *status_fit(const char *text, struct jaco_arena *arena)
@@ -148,7 +149,7 @@ static const char *status_summary(const struct wire_status_report *report, struc
 }
 
 /* Fill the alarms and notes.  A deployment's faults appear in its own row instead, except for
- * failing requests and missing data, which come before all others. */
+ * failing requests, missing data and standbys. */
 static void status_add_conditions(const struct jaco_conditions *list,
 				  struct wire_status_report *report)
 {
@@ -164,7 +165,8 @@ static void status_add_conditions(const struct jaco_conditions *list,
 				jaco_conditions_item_text(one, list->arena);
 		else if (needs_action &&
 			 (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
-			  one->id == JACO_CONDITIONS_DATA_MISSING))
+			  one->id == JACO_CONDITIONS_DATA_MISSING ||
+			  jaco_str_starts(one->code, "standby_")))
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}
@@ -173,7 +175,7 @@ static void status_add_conditions(const struct jaco_conditions *list,
 /* Remove the rows of deployments that the reader may not see. */
 static void status_hide_foreign(struct wire_status_report *report, const struct jaco_facts *facts)
 {
-	size_t n_replicas = 0, n_routes = 0, n_ports = 0;
+	size_t n_replicas = 0, n_routes = 0, n_ports = 0, n_standbys = 0;
 
 	for (size_t i = 0; i < report->replicas.n; i++)
 		if (jaco_conditions_item_is_visible(facts, report->replicas.v[i].deployment))
@@ -184,6 +186,10 @@ static void status_hide_foreign(struct wire_status_report *report, const struct 
 	for (size_t i = 0; i < report->ports.n; i++)
 		if (jaco_conditions_item_is_visible(facts, report->ports.v[i].deployment))
 			report->ports.v[n_ports++] = report->ports.v[i];
+	for (size_t i = 0; i < report->standbys.n; i++)
+		if (jaco_conditions_item_is_visible(facts, report->standbys.v[i].deployment))
+			report->standbys.v[n_standbys++] = report->standbys.v[i];
+	report->standbys.n = n_standbys;
 	report->replicas.n = n_replicas;
 	report->routes.n = n_routes;
 	report->ports.n = n_ports;
@@ -216,6 +222,7 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 	if (deployment)
 		report.backups.v =
 			jaco_report_backups(view, deployment, arena, &report.backups.n);
+	report.standbys.v = jaco_standby_rows(view, deployment, arena, &report.standbys.n);
 	status_hide_foreign(&report, facts);
 	report.summary = status_fit(status_summary(&report, arena), arena);
 	return report;

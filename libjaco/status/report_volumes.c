@@ -11,7 +11,7 @@
 
 const char *const jaco_report_data_prefixes[] = {"/deployment/", "/replica/", "/obs/replica/",
 						 "/obs/node/",   "/node/",    "/counter/",
-						 "/volume/",     NULL};
+						 "/volume/",     "/standby/", NULL};
 
 /* A finished job run is kept only for its log and no longer writes. */
 static bool volume_is_written_by(const struct jaco_view *view, const struct wire_replica *replica,
@@ -54,6 +54,23 @@ static const char *volume_find_owner(const struct jaco_view *view, const char *v
 		for (size_t i = 0; i < deployment->services.n; i++)
 			if (wire_strs_has(&deployment->services.v[i].volumes, volume))
 				return deployment->name;
+	}
+	return NULL;
+}
+
+/* The service whose standby has the volume of @row, or NULL. */
+static const char *volume_find_standby(const struct jaco_view *view,
+				       const struct wire_volume_row *row, struct jaco_arena *arena)
+{
+	const char *prefix = jaco_arena_printf(arena, "/standby/%s/", row->deployment);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_standby *standby = entry->msg;
+
+		for (size_t i = 0; i < standby->volumes.n; i++)
+			if (jaco_str_eq(standby->volumes.v[i].to, row->volume))
+				return standby->service;
 	}
 	return NULL;
 }
@@ -171,6 +188,7 @@ struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const 
 				.deployment = owner,
 				.node = jaco_arena_strndup(arena, node, strcspn(node, "/"))};
 			row->used_by = volume_find_user(view, row, arena);
+			row->standby_of = volume_find_standby(view, row, arena);
 		}
 	}
 	return rows;

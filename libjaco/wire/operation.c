@@ -15,20 +15,21 @@ bool jaco_operation_is_pending(const struct wire_operation *operation)
 	return !operation->switched && operation->phase != JACO_PHASE_FAILED;
 }
 
-bool jaco_operation_is_from_node(enum jaco_operation_source source)
+/* A move and a promotion take the services to another node. */
+static bool operation_is_from_node(enum jaco_operation_source source)
 {
 	return source == JACO_SOURCE_NODE || source == JACO_SOURCE_STANDBY;
 }
 
 bool jaco_operation_is_directory(const struct wire_operation *operation)
 {
-	return !jaco_operation_is_from_node(operation->source) && operation->volumes.n > 0 &&
+	return !operation_is_from_node(operation->source) && operation->volumes.n > 0 &&
 	       operation->volumes.v[0].from[0] == '/';
 }
 
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host)
 {
-	if (jaco_operation_is_from_node(operation->source))
+	if (operation_is_from_node(operation->source))
 		return jaco_str_eq(operation->from_node, host) &&
 		       (operation->phase == JACO_PHASE_HOLD ||
 			operation->phase == JACO_PHASE_SWITCH);

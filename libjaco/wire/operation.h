@@ -14,9 +14,6 @@ const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_
 /* Has it neither switched nor failed?  Other operations on its data wait for that. */
 bool jaco_operation_is_pending(const struct wire_operation *operation);
 
-/* Is this the source of a move or a promotion, which take the services to another node? */
-bool jaco_operation_is_from_node(enum jaco_operation_source source);
-
 /* Does it restore host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 

@@ -36,6 +36,13 @@ struct wire_standby_policy *jaco_standby_policy(const struct jaco_manifest *mani
 	return out;
 }
 
+bool jaco_standby_is_of(const struct wire_standby *standby,
+			const struct wire_deployment *deployment, const char *service)
+{
+	return !standby->retired && standby->created == deployment->created &&
+	       jaco_str_eq(standby->service, service);
+}
+
 bool jaco_standby_matches(const struct wire_standby *standby,
 			  const struct wire_standby_policy *policy)
 {
@@ -46,6 +53,11 @@ bool jaco_standby_matches(const struct wire_standby *standby,
 				 standby->volumes.v[i].from))
 			return false;
 	return true;
+}
+
+bool jaco_standby_has_directory(const struct wire_standby *standby)
+{
+	return standby->volumes.n > 0 && standby->volumes.v[standby->volumes.n - 1].from[0] == '/';
 }
 
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,

@@ -17,9 +17,15 @@ struct wire_standby_policy *jaco_standby_policy(const struct jaco_manifest *mani
 						const struct jaco_service *service,
 						struct jaco_arena *arena);
 
+/* Is @standby that of @service in this life of @deployment, and not retired? */
+bool jaco_standby_is_of(const struct wire_standby *standby,
+			const struct wire_deployment *deployment, const char *service);
+
 /* Is @standby of the kind, and of the very data, that @policy names?  @policy may be NULL. */
 bool jaco_standby_matches(const struct wire_standby *standby,
 			  const struct wire_standby_policy *policy);
+
+bool jaco_standby_has_directory(const struct wire_standby *standby);
 
 /* The entry for @standby in the report of a node, which may be NULL; NULL if it has none. */
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,

@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_standby.c - when a standby is made, trusted, replaced and promoted, and what status says. */
+#include "daemons/schedd/standby.h"
+
+#include <string.h>
+
+#include "daemons/schedd/fill.h"
+#include "daemons/schedd/plan.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
+#include "libjaco/wire/records.h"
+#include "libjaco/wire/standby.h"
+#include "tests/lib/test.h"
+
+#define RESCHEDULE_MS INT64_C(60000)
+#define POSTGRES      "postgres"
+#define TEXT(...)     jaco_arena_printf(&the.arena, __VA_ARGS__)
+
+/* shop/db runs on n1, of three nodes. */
+static struct {
+	struct jaco_loop loop;
+	struct jaco_client client;
+	struct jaco_view view;
+	struct jaco_arena arena;
+	struct world world;
+	struct standby_plan plan;
+	int64_t now_ms, reschedule_ms;
+	uint64_t id; /* of the first standby */
+} the;
+
+static void put_raw(const char *key, const void *raw, size_t n)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	JT_OK(jaco_view_put(&the.view, key, ++the.view.revision, raw, n, &err), &err);
+}
+
+static void put(const char *key, const struct jaco_desc *desc, const void *msg)
+{
+	jaco_auto(jaco_buf) struct jaco_buf raw = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	JT_OK(jaco_pack(&raw, desc, msg, &err), &err);
+	put_raw(key, raw.data, raw.n);
+}
+
+static void set_intent(const char *host, enum jaco_node_intent intent)
+{
+	put(TEXT("/node/%s", host), &wire_node_desc,
+	    &(struct wire_node){.host = host, .intent = intent});
+}
+
+static void set_liveness(const char *host, enum jaco_liveness state)
+{
+	put(TEXT("/obs/node/%s/liveness", host), &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = state, .since = (uint64_t)the.now_ms});
+}
+
+/* @keys: those of db in jaco.yaml; @volume: those of its volume in the compose file. */
+static void deploy(const char *image, const char *keys, const char *volume)
+{
+	const char *jaco = TEXT("{deployment: shop, services: [{name: db, %s}]}", keys);
+	const char *compose = TEXT("{services: {db: {image: %s, volumes: ['data:/var/lib/x']}}, "
+				   "volumes: {data: {%s}}}",
+				   image, volume);
+	struct wire_revision files = {.jaco = {jaco, strlen(jaco)},
+				      .compose = {compose, strlen(compose)}};
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&the.arena);
+	const struct jaco_manifest *manifest;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_deployment *record;
+
+	JT_OK(jaco_records_manifest(&files, &findings, &manifest, &err), &err);
+	record = jaco_records_deployment(manifest, &the.arena);
+	record->revision = *volume ? 2 : 1;
+	record->created = record->updated = 1;
+	record->services.v[0].spec_hash = *volume ? "b" : "a";
+	put("/deployment/shop", &wire_deployment_desc, record);
+}
+
+static void run_replica(const char *phase)
+{
+	struct wire_replica_gen gen = {.generation = 1,
+				       .host = "n1",
+				       .revision = 1,
+				       .spec_hash = "a",
+				       .fence_ms = 30000};
+	struct wire_replica replica = {.id = "shop-db-0",
+				       .deployment = "shop",
+				       .service = "db",
+				       .phase = phase,
+				       .since = (uint64_t)the.now_ms,
+				       .generations = {&gen, 1}};
+	struct wire_obs_gen seen = {.generation = 1, .state = JACO_REPLICA_RUNNING, .since = 1};
+
+	JACO_SET(&replica, replica, index, 0);
+	put("/replica/shop/db/0", &wire_replica_desc, &replica);
+	put("/obs/replica/shop-db-0@n1", &wire_obs_replica_desc,
+	    &(struct wire_obs_replica){.id = "shop-db-0",
+				       .deployment = "shop",
+				       .service = "db",
+				       .host = "n1",
+				       .generations = {&seen, 1}});
+}
+
+static void report(const char *host, struct wire_obs_standby one)
+{
+	one.deployment = "shop";
+	one.id = the.id;
+	put(TEXT("/obs/node/%s/standbys", host), &wire_obs_standbys_desc,
+	    &(struct wire_obs_standbys){.standbys = {&one, 1}});
+}
+
+/* Plan and commit until nothing changes. */
+static void settle(void)
+{
+	for (int i = 0;; i++) {
+		JT_TRUE(i < 5);
+		fill_world(&the.world, &the.view, "leader", the.now_ms, the.reschedule_ms,
+			   &the.arena);
+		if (!standby_plan(&the.plan, &the.view, &the.view, &the.world, &the.arena))
+			return;
+		for (size_t k = 0; k < the.plan.txn.puts.n; k++)
+			put_raw(the.plan.txn.puts.v[k].key, the.plan.txn.puts.v[k].value.data,
+				the.plan.txn.puts.v[k].value.n);
+		for (size_t k = 0; k < the.plan.txn.deletes.n; k++)
+			jaco_view_remove(&the.view, the.plan.txn.deletes.v[k]);
+	}
+}
+
+static void wait_for(int64_t ms)
+{
+	the.now_ms += ms;
+	settle();
+}
+
+static const struct wire_standby *first(void)
+{
+	return jaco_view_get(&the.view, jaco_standby_key("shop", the.id, &the.arena));
+}
+
+static const struct wire_standby *current(void)
+{
+	return jaco_standby_find(&the.view, jaco_view_get(&the.view, "/deployment/shop"), "db")
+		.record;
+}
+
+/* With a complete copy on n2, which is synchronous if the image is PostgreSQL's. */
+static void begin(const char *image, const char *keys)
+{
+	static const char *const hosts[] = {"n1", "n2", "n3"};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	memset(&the, 0, sizeof(the));
+	the.now_ms = jaco_time_wall_ms() - 3600000; /* status compares with the real clock */
+	the.reschedule_ms = RESCHEDULE_MS;
+	JT_OK(jaco_loop_open(&the.loop, &err), &err);
+	jaco_view_open(&the.view, &the.loop, &the.client, fill_prefixes, 20, "", NULL, NULL);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(hosts); i++) {
+		set_intent(hosts[i], JACO_NODE_INTENT_ACTIVE);
+		set_liveness(hosts[i], JACO_LIVENESS_ALIVE);
+		put(TEXT("/obs/node/%s/engine", hosts[i]), &wire_obs_engine_desc,
+		    &(struct wire_obs_engine){.state = "ready"});
+		put(TEXT("/obs/node/%s/firewall", hosts[i]), &wire_obs_firewall_desc,
+		    &(struct wire_obs_firewall){.ready = true});
+	}
+	deploy(image, TEXT("standby: true, %s", keys), "");
+	settle();
+	JT_TRUE(current() == NULL);
+	run_replica("settled");
+	settle();
+	JT_STR(current()->from_node, "n1");
+	JT_FALSE(current()->complete);
+	the.id = current()->id;
+	report(current()->node,
+	       (struct wire_obs_standby){
+		       .checked = true, .complete = true, .copied = (uint64_t)the.now_ms});
+	report("n1", (struct wire_obs_standby){.in_sync = jaco_str_eq(image, POSTGRES)});
+	settle();
+}
+
+static void end(void)
+{
+	jaco_view_close(&the.view);
+	jaco_loop_close(&the.loop);
+	jaco_arena_fini(&the.arena);
+}
+
+static void lose(const char *host)
+{
+	set_liveness(host, JACO_LIVENESS_UNREACHABLE);
+	settle();
+}
+
+static const char *first_alarm(void)
+{
+	struct wire_status_report status =
+		jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena);
+
+	return status.alarms.n ? status.alarms.v[0] : "";
+}
+
+JT_CASE(a_standby_goes_to_a_node_that_the_service_may_use)
+{
+	begin("app", "placement: hosts, hosts: [n1, n3]");
+	JT_STR(current()->node, "n3");
+	JT_STR(current()->volumes.v[0].from, "jaco_shop_data");
+	JT_TRUE(current()->complete && !current()->synchronous);
+	end();
+}
+
+JT_CASE(a_report_of_an_earlier_round_does_not_make_it_synchronous)
+{
+	begin(POSTGRES, "");
+	JT_TRUE(current()->synchronous);
+	report("n1", (struct wire_obs_standby){.in_sync = 1, .stalled = 1});
+	settle();
+	JT_TRUE(!current()->synchronous && current()->round == 2);
+	report("n1", (struct wire_obs_standby){.in_sync = 1});
+	settle();
+	JT_FALSE(current()->synchronous);
+	report("n1", (struct wire_obs_standby){.in_sync = 2, .stalled = 1});
+	settle();
+	JT_TRUE(current()->synchronous && current()->round == 2);
+	end();
+}
+
+JT_CASE(a_standby_that_lost_its_copy_is_not_promoted)
+{
+	begin(POSTGRES, "failover: reschedule");
+	report("n2", (struct wire_obs_standby){.checked = false});
+	settle();
+	JT_TRUE(current()->synchronous);
+	report("n2", (struct wire_obs_standby){.checked = true});
+	lose("n1");
+	wait_for(2 * RESCHEDULE_MS);
+	JT_TRUE(!current()->synchronous && !the.plan.promotion.deployment);
+	end();
+}
+
+JT_CASE(a_synchronous_standby_takes_over_after_ten_seconds)
+{
+	begin(POSTGRES, "");
+	lose("n1");
+	JT_TRUE(!the.plan.promotion.deployment && the.plan.next_ms == the.now_ms + 10000);
+	wait_for(10000);
+	JT_STR(the.plan.promotion.part, "db");
+	JT_FALSE(the.plan.promotion.confirmed);
+	the.reschedule_ms = -1;
+	settle();
+	JT_TRUE(the.plan.promotion.deployment == NULL);
+	end();
+}
+
+JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
+{
+	begin("app", "");
+	lose("n1");
+	wait_for(10 * RESCHEDULE_MS);
+	JT_TRUE(the.plan.promotion.deployment == NULL);
+	JT_STR(first_alarm(),
+	       "the data of shop/db is on n1, which is not available: its standby on n2 can take "
+	       "over, and loses the changes of the last 60m; unless n1 returns, run `jaco promote "
+	       "shop/db`");
+	end();
+	begin("app", "failover: reschedule");
+	lose("n1");
+	wait_for(RESCHEDULE_MS - 1);
+	JT_TRUE(the.plan.promotion.deployment == NULL);
+	wait_for(1);
+	JT_TRUE(the.plan.promotion.confirmed);
+	end();
+}
+
+JT_CASE(a_round_does_not_end_during_a_promotion)
+{
+	struct wire_operation operation = {.deployment = "shop",
+					   .id = 7,
+					   .part = "db",
+					   .phase = JACO_PHASE_HOLD,
+					   .created = 1};
+	struct wire_standby claimed;
+
+	begin(POSTGRES, "");
+	claimed = *current();
+	claimed.operation = 7;
+	put(jaco_standby_key("shop", the.id, &the.arena), &wire_standby_desc, &claimed);
+	put("/operation/shop/7", &wire_operation_desc, &operation);
+	report("n1", (struct wire_obs_standby){.stalled = 1});
+	settle();
+	JT_TRUE(current()->synchronous && current()->round == 1);
+	operation.phase = JACO_PHASE_FAILED;
+	put("/operation/shop/7", &wire_operation_desc, &operation);
+	settle();
+	JT_TRUE(!current()->synchronous && current()->round == 2 && !current()->operation);
+	end();
+}
+
+JT_CASE(a_drain_promotes_a_primary_and_moves_a_standby)
+{
+	begin("app", "");
+	set_intent("n1", JACO_NODE_INTENT_DRAINING);
+	settle();
+	JT_TRUE(the.plan.promotion.deployment && !the.plan.promotion.confirmed);
+	set_intent("n1", JACO_NODE_INTENT_ACTIVE);
+	set_intent("n2", JACO_NODE_INTENT_DRAINING);
+	settle();
+	JT_TRUE(first()->retired);
+	JT_STR(current()->node, "n3");
+	end();
+}
+
+JT_CASE(a_retired_record_stays_until_both_nodes_have_cleaned_up)
+{
+	begin(POSTGRES, "");
+	lose("n2");
+	wait_for(STANDBY_PATIENCE * RESCHEDULE_MS - 1);
+	JT_FALSE(first()->retired);
+	wait_for(1);
+	JT_TRUE(first()->retired && !first()->synchronous);
+	JT_STR(current()->node, "n3");
+	report("n1", (struct wire_obs_standby){.cleaned = true});
+	settle();
+	JT_TRUE(first() != NULL);
+	report("n2", (struct wire_obs_standby){.cleaned = true});
+	settle();
+	JT_TRUE(first() == NULL);
+	end();
+}
+
+JT_CASE(the_last_copy_is_never_removed)
+{
+	begin("app", "");
+	lose("n1");
+	set_intent("n2", JACO_NODE_INTENT_DRAINING);
+	settle();
+	deploy("app", "", "");
+	settle();
+	JT_FALSE(first()->retired);
+	deploy("app", "standby: true", "name: restored");
+	settle();
+	JT_TRUE(first() == NULL); /* dropped without being retired, so its volume stays */
+	end();
+}
+
+JT_CASE(a_copy_whose_original_was_replaced_is_kept_and_advised)
+{
+	begin("app", "");
+	report("n2", (struct wire_obs_standby){
+			     .checked = true, .complete = true, .foreign = true, .broken = true});
+	wait_for(10 * RESCHEDULE_MS);
+	JT_FALSE(first()->retired);
+	JT_TRUE(strstr(first_alarm(), "on n1 was deleted or replaced") != NULL);
+	end();
+}
+
+JT_CASE(an_old_copy_is_a_fault)
+{
+	begin("app", "");
+	report("n1", (struct wire_obs_standby){.problem = "the disk is full"});
+	JT_TRUE(jaco_str_starts(first_alarm(), "the standby of shop/db is behind: it lacks the "
+					       "changes of the last 60m: the disk is full;"));
+	end();
+}
+
+/* The node of the replica after a promotion to n2 has switched, @ms after it was told to stop. */
+static const char *host_after_switch(bool is_lossless, int64_t ms)
+{
+	const char *services[] = {"db"}, *host = "n1";
+	struct wire_operation_volume volume = {
+		.name = "data", .from = "jaco_shop_data", .to = "copy"};
+	struct plan plan;
+
+	begin(POSTGRES, "");
+	lose("n1");
+	run_replica("stopping");
+	deploy(POSTGRES, "standby: true", "name: copy");
+	put("/volume/shop/data", &wire_kept_volume_desc,
+	    &(struct wire_kept_volume){.deployment = "shop",
+				       .volume = "data",
+				       .engine_name = "copy",
+				       .node = "n2",
+				       .revision = 2});
+	put("/operation/shop/7", &wire_operation_desc,
+	    &(struct wire_operation){.deployment = "shop",
+				     .id = 7,
+				     .source = JACO_SOURCE_STANDBY,
+				     .part = "db",
+				     .phase = JACO_PHASE_WATCH,
+				     .volumes = {&volume, 1},
+				     .services = {services, 1},
+				     .from_node = "n1",
+				     .node = "n2",
+				     .created = 1,
+				     .switched = 2,
+				     .abandons = true,
+				     .lossless = is_lossless});
+	fill_world(&the.world, &the.view, "leader", the.now_ms + ms, RESCHEDULE_MS, &the.arena);
+	plan_make(&plan, &the.world, &the.arena);
+	for (size_t i = 0; i < plan.n; i++)
+		if (plan.ops[i].what == PLAN_PUT_REPLICA &&
+		    jaco_str_eq(plan.ops[i].replica.now.host, "n2"))
+			host = "n2";
+	end();
+	return host;
+}
+
+JT_CASE(a_promotion_that_loses_changes_waits_for_the_fence)
+{
+	JT_STR(host_after_switch(true, 0), "n2");
+	JT_STR(host_after_switch(false, 34999), "n1");
+	JT_STR(host_after_switch(false, 35000), "n2");
+}
+
+JT_MAIN(JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
+	JT_RUN(a_report_of_an_earlier_round_does_not_make_it_synchronous),
+	JT_RUN(a_standby_that_lost_its_copy_is_not_promoted),
+	JT_RUN(a_synchronous_standby_takes_over_after_ten_seconds),
+	JT_RUN(a_copy_takes_over_only_if_the_loss_is_allowed),
+	JT_RUN(a_round_does_not_end_during_a_promotion),
+	JT_RUN(a_drain_promotes_a_primary_and_moves_a_standby),
+	JT_RUN(a_retired_record_stays_until_both_nodes_have_cleaned_up),
+	JT_RUN(the_last_copy_is_never_removed),
+	JT_RUN(a_copy_whose_original_was_replaced_is_kept_and_advised),
+	JT_RUN(an_old_copy_is_a_fault), JT_RUN(a_promotion_that_loses_changes_waits_for_the_fence))
