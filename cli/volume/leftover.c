@@ -8,18 +8,23 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
 
 /* --- volumes that can move --- */
 
-/* jaco volume move refuses a service whose replicas each have their own data. */
-static bool leftover_can_move(const struct wire_deployment *record, const char *engine_name)
+/* jaco volume move refuses a service whose replicas each have their own data.  One with a standby
+ * needs no move. */
+static bool leftover_can_move(const struct jaco_view *view, const struct wire_deployment *record,
+			      const char *engine_name)
 {
 	for (size_t i = 0; i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
+		struct jaco_standby_seen seen = jaco_standby_find(view, record, service->name);
 
 		if ((wire_strs_has(&service->volumes, engine_name) ||
 		     wire_strs_has(&service->directories, engine_name)) &&
-		    (service->placement == JACO_PLACE_GLOBAL || service->replicas > 1 ||
+		    ((seen.record && seen.record->complete && !seen.is_copy_away) ||
+		     service->placement == JACO_PLACE_GLOBAL || service->replicas > 1 ||
 		     service->per_host > 1 || (service->per_host && service->hosts.n > 1)))
 			return false;
 	}
@@ -73,7 +78,7 @@ const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view
 			jaco_keys_find_deployment(view, rows[i].deployment);
 
 		if (!rows[i].used_by || !jaco_str_eq(rows[i].node, node) || !record ||
-		    !leftover_can_move(record, rows[i].volume))
+		    !leftover_can_move(view, record, rows[i].volume))
 			continue;
 		revisions[kept] = record->revision;
 		rows[kept].volume = jaco_arena_strdup(&cli->arena, rows[i].volume);

@@ -274,7 +274,10 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
 			    operation->deployment, operation->part,
 			    operation->switched ? "" : "not ",
-			    operation->kind == JACO_OPERATION_MOVE ? "moved" : "restored", state,
+			    operation->kind == JACO_OPERATION_MOVE ? "moved"
+			    : operation->standby                   ? "promoted"
+								   : "restored",
+			    state,
 			    operation->message ? operation->message : "no reason is known");
 }
 

@@ -67,8 +67,8 @@ services:
   - {name: docs, idle: 1m, rollout: {monitor: 1s}}
   - {name: worker, rollout: {monitor: 1s}, certificates: [{domain: mail.test, target: /run/tls}]}
   - {name: front, rollout: {monitor: 1s}}
-  - {name: files, rollout: {monitor: 1s}}
-  - {name: db, rollout: {monitor: 1s}}
+  - {name: files%(standby)s, rollout: {monitor: 1s}}
+  - {name: db%(standby)s, rollout: {monitor: 1s}}
 jobs:
   - name: report
     schedule: "* * * * *"
@@ -147,8 +147,8 @@ def write_certificate(directory, domain):
 
 
 def write_shop(directory, release, traits=()):
-    """Traits are habits of an application (plain_nginx, self_migrating, init_script, shared_database), or faults of
-    one release."""
+    """Traits are habits of an application (plain_nginx, self_migrating, init_script, shared_database, standbys), or
+    faults of one release."""
     beat = "insert into beats values ('worker', now())"
     migrates = "self_migrating" in traits
     compose = COMPOSE % {
@@ -161,7 +161,8 @@ def write_shop(directory, release, traits=()):
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
     write_files(directory + "/site", {"release": release, "large": "x" * 200000})    # too large for the revision
     return write_files(directory, {
-        "compose.yaml": compose, "jaco.yaml": OVERLAY, "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
+        "compose.yaml": compose, "jaco.yaml": OVERLAY % {"standby": ", standby: true" * ("standbys" in traits)},
+        "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
         "front.conf": NGINX % (PLAIN_FRONT if "plain_nginx" in traits else FRONT)})
 
 

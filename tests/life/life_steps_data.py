@@ -52,7 +52,7 @@ def check_backup(act, part, content, start):
 def await_operations(act):
     """The cluster continues a restore or move whose command was killed."""
     act.expect("the end of the operation", lambda: not re.search(
-        r"(restore|move)\s+of\s+\S+\s+is\s+in\s+progress", act.company.do("status shop")), 180, always=True)
+        r"(restore|move|promotion)\s+of\s+\S+\s+is\s+in\s+progress", act.company.do("status shop")), 180, always=True)
 
 
 def replace_data(act, contents, line, until_done=False):
@@ -158,7 +158,7 @@ def export_and_import(act):
 
 
 def old_volumes(company):
-    return [row for row in company.get("volume list shop") if not row.get("used_by")]
+    return [row for row in company.get("volume list shop") if not row.get("used_by") and not row.get("standby_of")]
 
 
 @step(ALONE, applies=lambda company: is_running(company) and old_volumes(company), weight=2, has_choice=True)

@@ -3,6 +3,7 @@
  * node.c - what the administrator wants of a member: cordon, drain, labels. */
 #include <string.h>
 
+#include "daemons/raftd/deploy/promotion.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/buf.h"
@@ -59,7 +60,8 @@ static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const
 	service = deploy_service(&deployment, replica->service);
 	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
 		return NULL;
-	if (service->stateful && !service->reschedule)
+	if (service->stateful && !service->reschedule &&
+	    !promotion_is_possible(raftd, arena, &deployment, service))
 		return "its data is on that node";
 	for (size_t i = 0; i < service->hosts.n; i++)
 		if (strcmp(service->hosts.v[i], host) != 0 &&

@@ -8,6 +8,7 @@
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/move.h"
 #include "daemons/raftd/deploy/operation_draft.h"
+#include "daemons/raftd/deploy/promotion.h"
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -49,7 +50,7 @@ static bool operation_overlaps(const struct wire_operation *a, const struct wire
 /* A move takes its services away, so it also excludes work on their other volumes. */
 static bool operation_conflicts(const struct wire_operation *a, const struct wire_operation *b)
 {
-	bool is_move = a->kind == JACO_OPERATION_MOVE || b->kind == JACO_OPERATION_MOVE;
+	bool is_move = a->kind != JACO_OPERATION_RESTORE || b->kind != JACO_OPERATION_RESTORE;
 
 	for (size_t i = 0; is_move && i < a->services.n; i++)
 		if (wire_strs_has(&b->services, a->services.v[i]))
@@ -112,6 +113,9 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	struct wire_operation operation;
 	int rc;
 
+	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "schedd may only promote standbys");
 	if (ability_check_request(raftd, call->arena, ABILITY_OPERATIONS, err) < 0 ||
 	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
 	    store_get(&raftd->node.store, SERIAL, &wire_counter_desc, call->arena, &serial,
@@ -128,6 +132,8 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 		operation_on_submitted(raftd, call, 0, answer);
 	if (rc != 0)
 		return JACO_MIN(rc, 0);
+	if (operation.standby && promotion_claim(&txn, &operation, err) < 0)
+		return -(int)err->code;
 	answer->id = serial.next++;
 	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
 	draft_replace(&txn, SERIAL, serial_revision, &wire_counter_desc, &serial);
@@ -181,7 +187,8 @@ int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
 		return -(int)err->code;
 	if (operation.phase != JACO_PHASE_FAILED &&
 	    (operation.switched ||
-	     (operation.phase == JACO_PHASE_SWITCH && jaco_operation_is_directory(&operation))))
+	     (operation.phase == JACO_PHASE_SWITCH &&
+	      (operation.standby || jaco_operation_is_directory(&operation)))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "the %s of %s/%s cannot be cancelled: it has switched to the "
 				    "new data",
@@ -280,7 +287,9 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 						    sizeof(*change.directories.v)),
 		.node = operation_is_per_node(deployment, operation) ? NULL : operation->node,
 		.who = call->identity,
-		.why = operation->kind == JACO_OPERATION_MOVE ? "volume move" : "backup restore"};
+		.why = operation->kind == JACO_OPERATION_MOVE ? "volume move"
+		       : operation->standby                   ? "standby promoted"
+							      : "backup restore"};
 
 	if (!manifest)
 		return -(int)err->code;
@@ -300,6 +309,8 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 	}
 	if (operation->kind == JACO_OPERATION_MOVE &&
 	    move_recheck(txn->raftd, call->arena, operation, deployment, manifest, err) < 0)
+		return -(int)err->code;
+	if (operation->standby && promotion_finish(txn, deployment, operation, err) < 0)
 		return -(int)err->code;
 	return volume_switch(txn, &change, &operation->switched, err);
 }

@@ -8,6 +8,7 @@
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/move.h"
+#include "daemons/raftd/deploy/promotion.h"
 #include "daemons/raftd/deploy/storage.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -276,6 +277,19 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 	return draft_check_node(draft, req->from_node, err);
 }
 
+static int draft_promotion(const struct operation_draft *draft, struct jaco_err *err)
+{
+	struct jaco_arena *arena = draft->call->arena;
+	struct wire_strs *questions = draft->questions;
+
+	questions->v = jaco_arena_alloc(arena, sizeof(*questions->v));
+	if (promotion_draft(draft->raftd, arena, draft->deployment, draft->out, questions->v, err) <
+	    0)
+		return -(int)err->code;
+	questions->n = questions->v[0] != NULL;
+	return 0;
+}
+
 static bool draft_is_mounted_by(const struct wire_operation *operation,
 				const struct jaco_service *service)
 {
@@ -319,6 +333,9 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 
 		if (!draft_is_used_by(draft, service))
 			continue;
+		names->v[names->n++] = service->name;
+		if (draft->out->kind == JACO_OPERATION_PROMOTE) /* the data stays the same */
+			continue;
 		if (!call->allow_privileged && !service->backup &&
 		    exec_is_privileged(call, manifest, service->name))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
@@ -327,7 +344,6 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 					    manifest->deployment, service->name, call->identity);
 		if (exec_check_networks(draft->raftd, call, manifest, service->name, err) < 0)
 			return jaco_err_pass(err);
-		names->v[names->n++] = service->name;
 	}
 	return 0;
 }
@@ -358,7 +374,9 @@ int operation_draft(struct raftd *raftd, struct jaco_call *call,
 	out->volumes.v = jaco_arena_alloc_n(call->arena, VOLUMES_MAX, sizeof(*out->volumes.v));
 	draft.manifest = operation_draft_manifest(raftd, call, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
-	    (req->kind == JACO_OPERATION_MOVE ? draft_move : draft_restore)(&draft, err) < 0)
+	    (req->kind == JACO_OPERATION_MOVE      ? draft_move
+	     : req->kind == JACO_OPERATION_PROMOTE ? draft_promotion
+						   : draft_restore)(&draft, err) < 0)
 		return -(int)err->code;
 	return draft_add_services(&draft, err);
 }
