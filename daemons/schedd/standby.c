@@ -339,6 +339,8 @@ static void keeper_check_takeover(const struct keeper *keeper, const struct jaco
 	    keeper_find_operation(keeper, record, standby_is_pending))
 		return;
 	last = keeper_find_operation(keeper, record, standby_is_promoted_by);
+	if (last && !last->abandons && !is_drained)
+		last = NULL; /* it failed with its primary, so this is no repetition */
 	if (!last || keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
 		keeper->out->promotion =
 			(struct wire_operation_submit){.deployment = record->deployment,

@@ -198,7 +198,11 @@ bool promotion_is_possible(struct raftd *raftd, struct jaco_arena *arena,
 		service->standby_of ? deploy_service(deployment, service->standby_of) : NULL;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_standby standby;
+	struct wire_node node;
 
 	return owner && promotion_find(raftd, arena, deployment, owner, &standby, &ignored) > 0 &&
-	       standby.complete && !promotion_find_trouble(raftd, arena, standby.node);
+	       standby.complete && !promotion_find_trouble(raftd, arena, standby.node) &&
+	       store_get(&raftd->node.store, jaco_keys_node(arena, standby.node), &wire_node_desc,
+			 arena, &node, NULL, &ignored) > 0 &&
+	       node.intent == JACO_NODE_INTENT_ACTIVE;
 }

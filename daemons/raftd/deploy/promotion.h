@@ -20,7 +20,7 @@ int promotion_claim(struct draft *txn, const struct wire_operation *operation,
 int promotion_finish(struct draft *txn, const struct wire_deployment *deployment,
 		     const struct wire_operation *operation, struct jaco_err *err);
 
-/* Does @service have a complete standby, so that a drain can take it along? */
+/* Does @service have a complete standby on an active node, so that a drain can move it? */
 bool promotion_is_possible(struct raftd *raftd, struct jaco_arena *arena,
 			   const struct wire_deployment *deployment,
 			   const struct wire_service *service);

@@ -173,7 +173,8 @@ int deploy_may_scale(const struct wire_deployment *deployment, const struct wire
 				    "%s is global: one replica runs on every node", service->name);
 	if (service->single && replicas > 1)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s has single: true, so it cannot have more than one replica",
-				    service->name);
+				    "%s has %s, so it cannot have more than one replica",
+				    service->name,
+				    service->standby_of ? "a standby" : "single: true");
 	return 0;
 }
