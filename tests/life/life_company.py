@@ -45,6 +45,8 @@ def each(function, items):
 
 
 class Company:
+    image_script = life_shop.HERE + "/app/image"
+
     def __init__(self, deb=None, say=lambda line, output="": print(line, output)):
         """@deb: the package to install; by default one of the build JACO_BUILD."""
         self.say = say
@@ -121,7 +123,7 @@ class Company:
         each(lambda server: (server.power_on(), server.prepare()), new)
         archive = self.laptop.dir + "/image.tar"
         if not os.path.exists(archive):
-            life_shop.make_image(new[0], archive)
+            life_shop.make_image(new[0], archive, self.image_script)
         each(lambda server: server.run("docker image inspect %s || docker load" % life_shop.IMAGE, archive), new)
         return new
 

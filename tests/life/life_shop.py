@@ -189,10 +189,10 @@ def write_wiki(directory):
     return directory
 
 
-def make_image(server, archive):
+def make_image(server, archive, script):
     """Builds the image on @server, and saves it for the others."""
     with tempfile.TemporaryDirectory() as root:
-        sh(HERE + "/app/image", root)
+        sh(script, root)
         sh("tar", "-C", root, "-cf", archive, ".")
     server.run("docker import -c 'ENV PATH=/bin' - {0} && docker tag {0} {1}".format(IMAGE, RESTIC_IMAGE), archive)
     with open(archive, "wb") as f:

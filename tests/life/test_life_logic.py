@@ -11,6 +11,7 @@ from life_advice import Advice, first_command
 from life_history import Coverage, choose, parse, show, shrink
 from life_judge import names
 from life_ledger import Ledger, Write
+from life_losses_judge import Ack, find_fault
 from life_step import STEPS
 
 
@@ -117,3 +118,20 @@ def test_advice_runs_on_the_server_that_it_names():
 def test_a_row_without_a_reason_does_not_name_its_deployment():
     report = {"deployments": [{"name": "shop"}, {"name": "blog", "reason": "down"}], "alarms": ["m1 is unreachable"]}
     assert names(report, "blog") and not names(report, "shop")
+
+
+def acks(*writers):
+    """One write a second, called w0, w1, ..."""
+    return [Ack("w%d" % n, n, n + 0.5, writer) for n, writer in enumerate(writers)]
+
+
+def test_a_takeover_may_lose_only_the_last_writes_of_the_old_server():
+    assert find_fault(acks(*"aaab"), {"w0", "w3"}, 2) is None
+    assert "2 writes" in find_fault(acks(*"aaab"), {"w0", "w3"}, 1)
+    assert "1 writes" in find_fault(acks(*"aaab"), {"w0", "w1", "w3"}, 0)
+    assert "not of one moment" in find_fault(acks(*"aaab"), {"w0", "w2", "w3"}, 2)
+    assert "damaged" in find_fault(acks("a"), {"w0", "damaged"}, 2)
+
+
+def test_a_write_to_the_old_server_after_one_to_the_new_is_a_fault():
+    assert "both acknowledged" in find_fault(acks(*"aba"), {"w0", "w1"}, 2)

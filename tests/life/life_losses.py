@@ -1,0 +1,190 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A company whose PostgreSQL, MariaDB, SQLite and uploads have standbys, and the loss of a node with their data."""
+import collections
+import concurrent.futures
+import contextlib
+import glob
+import itertools
+import subprocess
+import threading
+import time
+
+import life_shop
+from life_clients import Clients, enter_namespace
+from life_company import FIRST_SERVERS, Company, each
+from life_judge import check_daemons, must_hold
+from life_losses_judge import Ack, find_fault, lost_seconds
+from life_step import Violation
+
+# The service that has the data, and the seconds of writes that it may lose.
+STORES = {"postgres": 0, "mariadb": 120, "sqlite": 120, "uploads": 120}
+COMPOSE = """x-app: &app {image: "%(image)s", init: true, command: [serve], expose: ["8080"]}
+services:
+  postgres:
+    image: "%(image)s"
+    entrypoint: [start-database]
+    command: [postgres, -c, shared_buffers=8MB]
+    environment: {PGDATA: /var/lib/postgresql/data, PGUSER: postgres}
+    stop_signal: SIGINT
+    expose: ["5432"]
+    volumes: ["postgres:/var/lib/postgresql/data"]
+  web: {<<: *app, environment: {STORE: postgres, PGHOST: postgres, PGUSER: postgres, PGCONNECT_TIMEOUT: "3"}}
+  mariadb: {<<: *app, environment: {STORE: mariadb}, volumes: ["mariadb:/data"]}
+  sqlite: {<<: *app, environment: {STORE: sqlite}, volumes: ["./sqlite:/data"]}
+  uploads: {<<: *app, environment: {STORE: uploads}, volumes: ["uploads:/data", "index:/index"]}
+volumes: {postgres: {}, mariadb: {}, uploads: {}, index: {}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+backup: off
+routes:
+  - {domain: postgres.test, service: web, port: 8080}
+  - {domain: mariadb.test, service: mariadb, port: 8080}
+  - {domain: sqlite.test, service: sqlite, port: 8080}
+  - {domain: uploads.test, service: uploads, port: 8080}
+services:
+  - {name: web, placement: global}
+  - {name: postgres, standby: true}
+  - {name: mariadb, standby: true, failover: reschedule}
+  - {name: sqlite, standby: true, failover: reschedule}
+  - {name: uploads, standby: true, failover: reschedule}
+"""
+PATH = "/cgi-bin/store"
+RECOVERY_S = 300
+Loss = collections.namedtuple("Loss", "how when store delay")
+
+
+class Writers:
+    """Each writes to one store through one server, also while that server is cut off from the others."""
+
+    def __init__(self, ns, servers):
+        self.acks, self.numbers, self.over = {store: [] for store in STORES}, itertools.count(), threading.Event()
+        self.pool = concurrent.futures.ThreadPoolExecutor(64, initializer=enter_namespace, initargs=(ns,))
+        for store, server in itertools.product(STORES, servers):
+            self.pool.submit(self.write, store, server)
+
+    def write(self, store, server):
+        while not self.over.wait(1):
+            name, start = "w%d" % next(self.numbers), time.monotonic()
+            status, writer = Clients.exchange(server, store + ".test", PATH + "?" + name, timeout=5)
+            if status == 200:
+                self.acks[store].append(Ack(name, start, time.monotonic(), writer))
+
+    def read(self, store, server):
+        status, body = self.pool.submit(Clients.exchange, server, store + ".test", PATH).result()
+        if status != 200:
+            raise ValueError("%s: %s %s" % (store, status, body[:100]))
+        return set(body.split())
+
+    def stop(self):
+        self.over.set()
+        self.pool.shutdown()
+
+
+class Stores(Company):
+    image_script = life_shop.HERE + "/store/image"
+
+    def __init__(self, settings, faults, say):
+        """@settings are lines of jacod.yaml, and @faults is JACO_FAULT of runtimed."""
+        self.settings, self.faults = settings, faults
+        super().__init__(say=say)
+
+    def found(self):
+        self.founders = self.rent(FIRST_SERVERS)
+        self.do("server add --package %s %s" % (self.dist, " ".join(server.target for server in self.founders)))
+        each(lambda server: server.run(
+            "printf '%s' >>/etc/jaco/jacod.yaml; sed -i 's/keep_entries/&%s/' /etc/systemd/system/jaco-*/life.conf; "
+            "systemctl daemon-reload; systemctl restart jaco-schedd jaco-runtimed" % (self.settings, self.faults)),
+            self.founders)
+        self.away.clear()
+        self.do("apply --wait", life_shop.write_files(self.home + "/shop", {
+            "compose.yaml": COMPOSE % {"image": life_shop.IMAGE}, "jaco.yaml": OVERLAY}))
+        self.clients = Writers(self.laptop.ns, self.founders)
+
+    def standbys(self):
+        """{store: its row of status}, once all can take over and nothing is left to do."""
+        code, report = self.connected()[0].ask("status --exit-code")
+        rows = {row["service"]: row for row in report.get("standbys", ())}
+        if code or any(rows[store]["state"] != ("current" if most else "synchronous") for store, most in STORES.items()):
+            raise ValueError(report.get("alarms"), report.get("notes"), rows)
+        return rows
+
+    def await_freeze(self, server):
+        """Returns whether a container of @server was seen frozen."""
+        end = time.monotonic() + 70
+        ids = server.run("docker ps -q --no-trunc").split()
+        files = [path for one in ids for pattern in ("freezer/**/*%s*/freezer.state", "**/*%s*/cgroup.freeze")
+                 for path in glob.glob("/sys/fs/cgroup/" + pattern % one, recursive=True)]
+        while files and time.monotonic() < end:
+            for path in files:
+                with contextlib.suppress(OSError), open(path) as f:
+                    if f.read().strip() in ("FROZEN", "FREEZING", "1"):
+                        return True
+            time.sleep(0.002)
+        return False
+
+    def choose_moment(self, loss, server):
+        """Returns what is going on when the fault begins, and the command that runs."""
+        if loss.when == "pass":
+            return "during a freeze" if self.await_freeze(server) else "between passes", None
+        if loss.when == "any time":
+            time.sleep(loss.delay * 5)
+            return "at any time", None
+        other = next(one for one in self.founders if one is not server)
+        command = subprocess.Popen(other.enter("timeout", "20", "jaco", "promote", "shop/" + loss.store),
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        time.sleep(loss.delay)
+        return "during a promotion", command
+
+    def await_writes(self, store, since, old_writers):
+        """Seconds until a new server acknowledges a write."""
+        return must_hold(2, "the takeover of " + store, lambda: [
+            ack.end - since for ack in self.clients.acks[store] if ack.end > since and ack.writer not in old_writers],
+            RECOVERY_S)[0]
+
+    def judge(self, store):
+        """Returns the seconds of writes that are lost."""
+        acks = self.clients.acks[store]
+        before = list(acks)
+        found = must_hold(1, "reading " + store, lambda: self.clients.read(store, self.founders[0]))
+        fault = find_fault(before, found, STORES[store])
+        if fault:
+            raise Violation(1, "%s: %s" % (store, fault))
+        acks[:len(before)] = [ack for ack in before if ack.name in found]
+        return lost_seconds(before, found)
+
+    def remove_old_volumes(self):
+        for row in self.get("volume list shop"):
+            if not row.get("used_by") and not row.get("standby_of") and not row["volume"].startswith("/"):
+                self.connected()[0].run("jaco volume remove %s --node %s; true" % (row["volume"], row["node"]))
+
+    def lose(self, loss):
+        """Returns the moment, and {store: (seconds without writes, seconds of lost writes)}.  Raises Violation."""
+        rows = must_hold(2, "all standbys", self.standbys, RECOVERY_S)
+        server, = (one for one in self.founders if one.name == rows[loss.store]["primary"])
+        hit = [store for store in STORES if rows[store]["primary"] == server.name]
+        for store in STORES:
+            self.await_writes(store, time.monotonic(), ())
+        old_writers = {ack.writer for store in hit for ack in self.clients.acks[store]}
+        moment, command = self.choose_moment(loss, server)
+        self.away.add(server)
+        if loss.how == "power cut":
+            server.power_cut()
+        else:
+            self.wire.split([server.name], [one.name for one in self.connected()])
+        start = time.monotonic()
+        pauses = {store: self.await_writes(store, start, old_writers) for store in hit}
+        if command:
+            command.wait()
+        self.wire.mend()
+        if loss.how == "power cut":
+            server.power_on()
+        self.away.clear()
+        must_hold(2, "new standbys", self.standbys, RECOVERY_S)
+        lost = {store: self.judge(store) for store in STORES}
+        for store in set(STORES) - set(hit):
+            if lost[store]:
+                raise Violation(1, "%s lost writes, although its node was not hit" % store)
+        check_daemons(self)
+        self.remove_old_volumes()
+        return moment, {store: (pauses[store], lost[store]) for store in hit}
