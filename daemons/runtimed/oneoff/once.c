@@ -23,7 +23,7 @@ struct once {
 	struct jaco_argv command;
 	struct jaco_pairs env;
 	const char *user, *workdir;
-	bool has_terminal, is_patient;
+	bool has_terminal, is_patient, is_idle;
 	bool is_copy;                    /* an isolated copy of the service */
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
@@ -273,6 +273,13 @@ void once_replace_mounts(struct once *once, const struct jaco_pairs *places)
 					   jaco_arena_strdup(arena, places->items[i].value)};
 }
 
+void once_be_idle(struct once *once)
+{
+	once->is_idle = true;
+	once->user = "0:0";
+	once->workdir = "/";
+}
+
 void once_be_patient(struct once *once)
 {
 	once->is_patient = true;
@@ -393,6 +400,7 @@ static struct jaco_mount once_isolate_mount(const struct once *once, const struc
 		out = (struct jaco_mount){.type = JACO_MOUNT_VOLUME, .target = mount->target};
 	} else if (mount->type == JACO_MOUNT_BIND) {
 		out.source = place;
+		out.create_host_path |= once->is_idle;
 	} else {
 		out.engine_name = place;
 		out.is_external = true;
@@ -400,7 +408,30 @@ static struct jaco_mount once_isolate_mount(const struct once *once, const struc
 	return out;
 }
 
-/* Cut the copy off from the data of the service and from all other containers. */
+/* Root may have to create the directories of a service that runs as another user.  The engine
+ * grants these capabilities by default.  Labels could make other tools send it traffic. */
+static void once_make_idle(struct once *once)
+{
+	static const char *idle[] = {"/bin/sh", "-c", "while sleep 86400; do :; done"};
+	static const char *rights[] = {"CHOWN", "DAC_OVERRIDE", "FOWNER"}, *all[] = {"ALL"};
+	struct jaco_service *own = &once->service;
+	struct jaco_attachment *attachments =
+		jaco_arena_alloc_n(&once->arena, own->n_attachments + 1, sizeof(*attachments));
+
+	for (size_t i = 0; i < own->n_attachments; i++)
+		attachments[i].network = own->attachments[i].network;
+	own->attachments = attachments;
+	own->entrypoint = (struct jaco_argv){.is_set = true, .items = idle, .n = 1};
+	own->command = (struct jaco_argv){.is_set = true, .items = idle + 1, .n = 2};
+	own->stop_signal = "SIGKILL";
+	own->privileged = false;
+	own->cap_drop = (struct jaco_strings){.items = all, .n = JACO_ARRAY_SIZE(all)};
+	own->cap_add = (struct jaco_strings){.items = rights, .n = JACO_ARRAY_SIZE(rights)};
+	own->labels = (struct jaco_pairs){.n = 0};
+	own->logging = (struct jaco_logging){.driver = "none"};
+}
+
+/* Cut the copy off from the data of the service and, unless it is idle, from other containers. */
 static void once_isolate(struct once *once)
 {
 	struct jaco_service *own = &once->service;
@@ -410,9 +441,14 @@ static void once_isolate(struct once *once)
 	for (size_t i = 0; i < own->n_mounts; i++)
 		mounts[i] = once_isolate_mount(once, &own->mounts[i]);
 	own->mounts = mounts;
-	own->network_mode = JACO_NETMODE_NONE;
 	own->network_service = own->ipc = own->pid = own->mac_address = NULL;
-	own->n_attachments = own->n_ports = own->n_expose = 0;
+	own->n_ports = own->n_expose = 0;
+	if (once->is_idle) {
+		once_make_idle(once);
+	} else {
+		own->network_mode = JACO_NETMODE_NONE;
+		own->n_attachments = 0;
+	}
 }
 
 const struct jaco_service *once_service(struct once *once, const struct jaco_service *service)

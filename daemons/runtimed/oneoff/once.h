@@ -35,6 +35,10 @@ void once_mount_target(struct once *once, const char *name, const char *place);
  * to engine names or paths, or to "" for a file.  Only right after once_begin(). */
 void once_replace_mounts(struct once *once, const struct jaco_pairs *places);
 
+/* Make a copy run nothing itself, so that commands can be run in it.  It keeps the networks of the
+ * service, where it has an address but no name.  Only right after once_begin(). */
+void once_be_idle(struct once *once);
+
 /* What a copy does with @mount of @service, given its places and what is on this host. */
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,
 				      const struct jaco_mount *mount);
