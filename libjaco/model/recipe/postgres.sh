@@ -52,8 +52,8 @@ for_each_database() {
 dump_roles() {
 	if command -v pg_dumpall >/dev/null; then
 		pg_dumpall -w --globals-only -l template1
-	elif [ "$(sql -c 'select count(*) from (select oid from pg_roles union all select oid from pg_tablespace) own
-		where oid >= 16384')" != 0 ]; then
+	elif [ "$(sql -c "select count(*) from (select oid from pg_roles where rolname <> 'jaco_standby'
+		union all select oid from pg_tablespace) own where oid >= 16384")" != 0 ]; then
 		fail "the image has no pg_dumpall, so the roles cannot be saved"
 	fi
 }
@@ -81,10 +81,11 @@ clear_server() {
 }
 
 # Copy the roles from the dump.  The superuser exists already, and keeps the password that the service sets now.
+# The role of a standby belongs to the data that was dumped.
 copy_roles() {
 	while IFS= read -r line && [ "$line" != "$end_of_roles" ]; do
 		case $line in
-		"CREATE ROLE $1;") continue ;;
+		"CREATE ROLE $1;" | "CREATE ROLE jaco_standby;" | "ALTER ROLE jaco_standby "*) continue ;;
 		"ALTER ROLE $1 WITH "*" PASSWORD '"*) [ -z "$password" ] || line="${line%% PASSWORD \'*};" ;;
 		esac
 		printf '%s\n' "$line"
