@@ -29,6 +29,7 @@ fuzz_deps = {
     'copy_record': [dep_copy_record],
     'owners': [dep_runtimed],
     'procfs': [dep_runtimed],
+    'pg_decide': [dep_runtimed],
     'proxy_config': [dep_proxyd],
     'standalone': [dep_dnsd],
     'texts': [dep_model],

@@ -637,6 +637,7 @@ def test_a_scoped_token_acts_on_its_deployments_only(three):
                                             "volume": "jaco_theirs_data"}),
                            ("volume.users", {"node": "n3", "volume": "jaco_mine_data"}),
                            ("volume.send", {"node": "n3", "deployment": "mine", "id": 1, "attempt": 1}),
+                           ("standby.source", {"node": "n3", "deployment": "mine", "id": 1, "started": 1}),
                            ("image.put", {"session": "s", "image": "x", "id": "sha256:0"}),
                            ("image.get", {"node": "n3", "image": "x"}), ("image.list", {}), ("image.prune", {}),
                            ("logs.stream", {"deployment": "theirs"}),

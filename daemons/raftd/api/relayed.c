@@ -143,6 +143,10 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "%s may not call %s: it is for nodes. Use volume.open",
 				    call->identity, call->method_name);
+	if (method == &wire_runtimed_standby_source && !(call->role & ROLE_RUNTIMED))
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "%s may not call %s: it is for nodes", call->identity,
+				    call->method_name);
 	if (relayed_limit_query(call, method, err) < 0)
 		return -(int)err->code;
 	if (jaco_str_eq(call->method_name, wire_runtimed_exec_open.name))

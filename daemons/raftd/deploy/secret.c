@@ -457,6 +457,25 @@ static bool secret_is_restored_here(struct raftd *raftd, struct jaco_arena *aren
 	return false;
 }
 
+/* Does a PostgreSQL standby of the service run on this node? */
+static bool secret_has_standby_here(struct raftd *raftd, struct jaco_arena *arena,
+				    const struct wire_secrets_query *req)
+{
+	const char *prefix = jaco_arena_printf(arena, "/standby/%s/", req->deployment);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_standby one;
+
+	while (store_next(&raftd->node.store, prefix, key, &wire_standby_desc, arena, &one, NULL,
+			  &ignored) > 0)
+		if (one.kind == JACO_STANDBY_POSTGRES && !one.retired &&
+		    jaco_str_eq(one.service, req->service) &&
+		    (jaco_str_eq(one.node, raftd->node.host) ||
+		     jaco_str_eq(one.from_node, raftd->node.host)))
+			return true;
+	return false;
+}
+
 static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 			     const struct wire_secrets_query *req, struct jaco_err *err)
 {
@@ -466,7 +485,8 @@ static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 	struct wire_replica replica;
 	int rc;
 
-	if (secret_is_restored_here(raftd, call->arena, req))
+	if (secret_is_restored_here(raftd, call->arena, req) ||
+	    secret_has_standby_here(raftd, call->arena, req))
 		return 0;
 	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
 				&replica, NULL, err)) > 0)

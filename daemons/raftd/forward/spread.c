@@ -71,6 +71,7 @@ static const struct {
 	       {"exec.send", "runtimed", SPREAD_ONE, 0},
 	       {"volume.open", "runtimed", SPREAD_ONE, 0},
 	       {"volume.send", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW},
+	       {"standby.source", "runtimed", SPREAD_ONE, 0},
 	       {"backup.open", "runtimed", SPREAD_ONE, 0},
 	       {"volume.users", "runtimed", SPREAD_ONE, 0},
 	       {"volume.remove", "runtimed", SPREAD_ONE, 0},

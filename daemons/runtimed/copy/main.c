@@ -9,8 +9,9 @@
  *   jaco-copy seed DIR      gives a directory its first files, see place.h
  *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
  *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
+ *   jaco-copy release DIR PATH STANDBY      ends PostgreSQL's waiting for a standby, see release.h
  *
- * The last three print "placed" when they have finished.
+ * The last four print "placed" when they have finished.
  * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
  * but the C library, which is all that its container has. */
 #include <fcntl.h>
@@ -21,6 +22,7 @@
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/place.h"
 #include "daemons/runtimed/copy/receive.h"
+#include "daemons/runtimed/copy/release.h"
 #include "daemons/runtimed/copy/send.h"
 #include "libjaco/base/str.h"
 
@@ -112,10 +114,12 @@ static int main_run(char **args, size_t n, struct jaco_err *err)
 		return receive_all(base, STDIN_FILENO, STDOUT_FILENO, err);
 	if (n == 2 && jaco_str_eq(role, "seed"))
 		return main_report(place_seed(base, err), err);
+	if (n == 4 && jaco_str_eq(role, "release"))
+		return main_report(release_data(base, args[2], args[3], err), err);
 	if (n % 3 == 2 && (is_discarded || jaco_str_eq(role, "place")))
 		return main_report(main_place(base, is_discarded, args + 2, n / 3, err), err);
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
-			    "usage: jaco-copy send|receive|seed|place|discard DIR ...");
+			    "usage: jaco-copy send|receive|seed|place|discard|release DIR ...");
 }
 
 int main(int argc, char **argv)

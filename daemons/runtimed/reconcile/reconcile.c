@@ -12,6 +12,7 @@
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/standby.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/move_send.h"
@@ -502,6 +503,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	content_check(slot);
 	cgroup_locate(slot);
 	feed_check(slot);
+	pg_cleanup_check(slot);
 	if (slot->busy != PLAN_NOTHING)
 		return false;
 	if (slot->is_listed)

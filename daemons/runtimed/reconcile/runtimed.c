@@ -11,6 +11,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/put.h"
 #include "daemons/runtimed/session/exec.h"
+#include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/standby.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/telemetry/log_export.h"
@@ -61,6 +62,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	feed_sweep(rt, true);
 	operation_fini(rt);
 	standby_stop_all(rt);
+	pg_cleanup_stop_all(rt);
 	move_send_stop_all(rt, why);
 	logs_stop_all(rt, why);
 	log_export_stop(rt);

@@ -25,6 +25,7 @@ TAILQ_HEAD(volume_users_list, volume_users);
 /* standby/standby.h */
 struct standbys {
 	TAILQ_HEAD(, standby) list;
+	LIST_HEAD(, pg_cleanup) cleanups;
 	struct jaco_timer step;
 	bool is_dirty;     /* the report may have changed */
 	bool is_published; /* by this process */

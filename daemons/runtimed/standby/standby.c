@@ -7,6 +7,7 @@
 
 #include "daemons/runtimed/image/prefetch.h"
 #include "daemons/runtimed/standby/driver.h"
+#include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/directories.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
@@ -27,6 +28,7 @@
 
 static const struct standby_driver *const drivers[JACO_STANDBY_END] = {
 	[JACO_STANDBY_COPY] = NULL,
+	[JACO_STANDBY_POSTGRES] = &postgres_driver,
 };
 
 /* A standby, with what only the executor needs. */

@@ -1,0 +1,235 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh
+# Runs in the helper container of a standby, which has the copy where the service has its data.
+# usage: sh -c SCRIPT sh ACTION MOUNT NAME [ARGUMENT]
+#
+# The standby's own files are in jaco_standby, in the data directory.  There, the file NAME has the state of the copy:
+# prepared, following, promoting or sealed, then the system identifier and the id of the promotion.  The server reads
+# none of the service's configuration, so it cannot archive, run jobs or serve clients.
+set -eu
+action=$1 mount=$2 name=$3 argument=${4:-}
+for variable in $(env | sed -n 's/^\(PG[A-Z_]*\)=.*/\1/p'); do
+	unset "$variable"
+done
+export LC_ALL=C HOME=/nonexistent
+umask 077
+
+fail() {
+	printf 'error: %s\n' "$*" >&2
+	exit 1
+}
+
+# Set data to the first directory that has the file $1.
+find_data() {
+	for data in "$mount" "$mount"/* "$mount"/*/*; do
+		own=$data/jaco_standby
+		[ ! -e "$data/$1" ] || return 0
+	done
+	return 1
+}
+
+read_state() {
+	state=none system=0 promotion=0
+	! find_data "jaco_standby/$name" || read -r state system promotion <"$own/$name"
+}
+
+# Replace the file $1 with stdin, durably.
+store() {
+	cat >"$own/next"
+	cmp -s "$own/next" "$1" || { sync "$own/next" && mv "$own/next" "$1" && sync "${1%/*}"; }
+}
+
+set_state() {
+	state=$1
+	echo "$state $system $promotion" | store "$own/$name"
+}
+
+# The line that pg_copy_parse() reads.  The last write to the WAL tells how old the copy is.
+print_state() {
+	owner=0:0 written=0
+	[ "$state" = none ] || owner=$(stat -c %u:%g "$own")
+	[ "$state" = none ] || written=$(stat -c %Y "$data"/pg_wal/0* 2>/dev/null | sort -n | tail -n 1)
+	echo "copy $state $system $promotion $owner ${written:-0}"
+}
+
+read_control() {
+	pg_controldata "$data" | sed -n "s/^$1: *//p"
+}
+
+# Line $1 of the server's lock file; nothing if it is not running.
+read_lock() {
+	sed -n "$1s/ *\$//p" "$data/postmaster.pid" 2>/dev/null || true
+}
+
+# The values of the key $1 in the primary's offer.
+offered() {
+	sed -n "s/^$1 //p" <<-EOF
+		$offer
+	EOF
+}
+
+print_login() {
+	echo "host=$argument port=$(offered port) user=jaco_standby passfile=''$own/password'' connect_timeout=5" \
+		keepalives_idle=10 keepalives_interval=5 keepalives_count=3
+}
+
+print_settings() {
+	offered setting
+	cat <<-EOF
+		hba_file = '$own/hba.conf'
+		ident_file = '/dev/null'
+		listen_addresses = '127.0.0.1'
+		unix_socket_directories = ''
+		hot_standby = off
+		autovacuum = off
+		max_worker_processes = 0
+		max_wal_senders = 0
+		log_line_prefix = ''
+		wal_receiver_status_interval = 1s
+		wal_receiver_timeout = 10s
+		wal_retrieve_retry_interval = 500ms
+		primary_slot_name = '$name'
+		# Without a command, this only marks the files of the promotion for the service to archive.
+		archive_mode = on
+	EOF
+	[ -z "$argument" ] ||
+		echo "primary_conninfo = '$(print_login) application_name=$name options=''-c wal_sender_timeout=10s'''"
+}
+
+store_password() {
+	store "$own/password" <<-EOF
+		*:*:*:jaco_standby:$(offered password)
+	EOF
+}
+
+store_overrides() {
+	sed "/^synchronous_standby_names = 'jaco_/d" | store "$own/postgresql.auto.conf"
+}
+
+# Give the copy back its own configuration.
+finish() {
+	[ ! -e "$own/postgresql.auto.conf" ] || mv "$own/postgresql.auto.conf" "$data"
+	rm -f "$data/promote" "$own/password" "$own/server.conf" "$own/hba.conf" "$own/next"
+	sync "$data"
+}
+
+# --- as root ---
+
+# The first command in each container.  The process that the lock file names ended with the previous one.
+inspect() {
+	[ "$state" != prepared ] || state=none
+	[ "$state" = none ] || rm -f "$data/postmaster.pid"
+	[ "$state" != sealed ] || finish
+}
+
+# Empty the copy, and create the directories.  The service's read-only mounts may be inside.
+prepare() {
+	case $state in none | prepared) ;; *) return 0 ;; esac
+	offer=$(cat)
+	[ "$(offered machine)" = "$(uname -m)" ] ||
+		fail "the database runs on $(offered machine), and cannot have a standby on $(uname -m)." \
+			"Limit its hosts in jaco.yaml to nodes of one architecture"
+	for program in postgres psql pg_basebackup pg_controldata; do
+		command -v $program >/dev/null || fail "the image has no $program, which a standby needs"
+	done
+	rm -rf "${mount:?}"/* "$mount"/.[!.]* 2>/dev/null || true
+	data=$(offered data)
+	own=$data/jaco_standby
+	mkdir -p "$own"
+	offered directory | while read -r owner mode path; do
+		chown "$owner" "$path"
+		chmod "$mode" "$path"
+	done
+	set_state prepared
+	chown -R "$(offered owner)" "$own"
+}
+
+# On the original, after its server has stopped: the position of the last commit, or else of the last checkpoint.
+measure() {
+	find_data global/pg_control || fail "the volume of the database is empty"
+	timeline=$(read_control "Latest checkpoint's TimeLineID") start=$(read_control 'Latest checkpoint location')
+	command -v pg_waldump >/dev/null || fail "the image has no pg_waldump"
+	last=$(pg_waldump -p "$data/pg_wal" -t "$timeline" -s "$start" -r Transaction 2>/dev/null |
+		sed -n '$s/.*, lsn: \([0-9A-F/]*\),.*/\1/p')
+	echo "$(read_control 'Database system identifier') $timeline ${last:-$start}"
+	exit
+}
+
+# --- as the owner of the data ---
+
+# The argument is the address of the primary.  The slot is created anew, so it starts where this copy does.
+copy() {
+	offer=$(cat)
+	store_password
+	login=$(print_login | sed "s/''/'/g")
+	psql -X -w -d "$login replication=true" -c "DROP_REPLICATION_SLOT $name WAIT" >/dev/null 2>&1 || true
+	pg_basebackup -w -d "$login" -D "$own/new" --create-slot --slot "$name" --checkpoint fast --progress --no-manifest
+	[ ! -e "$own/new/postgresql.auto.conf" ] || store_overrides <"$own/new/postgresql.auto.conf"
+	rm -f "$own/new/postgresql.auto.conf"
+	for path in "$own"/new/* "$own"/new/.[!.]*; do
+		[ ! -e "$path" ] || [ -e "$data/${path##*/}" ] || mv "$path" "$data"
+	done
+	rm -rf "$own/new"
+	echo 'local all all reject' | store "$own/hba.conf"
+	print_settings | store "$own/server.conf"
+	store "$data/standby.signal" </dev/null
+	system=$(read_control 'Database system identifier')
+	[ "$system" ] || fail "the copy has no valid control file"
+	set_state following
+}
+
+# The argument is the address of the primary, or empty.  A file that the service mounts cannot be replaced.
+configure() {
+	offer=$(cat)
+	store_password
+	print_settings | store "$own/server.conf"
+	offered file | while read -r file content; do
+		printf %s "$content" | base64 -d >"$own/decoded"
+		case $file in
+		postgresql.auto.conf) store_overrides <"$own/decoded" ;;
+		postgresql.conf | pg_hba.conf | pg_ident.conf) store "$data/$file" <"$own/decoded" 2>/dev/null || true ;;
+		esac
+	done
+	rm -f "$own/decoded"
+	kill -HUP "$(read_lock 1)" 2>/dev/null || true
+}
+
+run() {
+	exec postgres -D "$data" -c config_file="$own/server.conf"
+}
+
+# The argument is what measure has printed.
+verify() {
+	# shellcheck disable=SC2086
+	set -- $argument
+	[ "$1" = "$system" ] || fail "the database was replaced, and the standby has the previous one"
+	pg_waldump -p "$data/pg_wal" -t "$2" -s "$3" -n 1 2>/dev/null | grep -q '^rmgr: ' ||
+		fail "the standby has not received the last changes. Try again when it is streaming"
+}
+
+# The argument is the id of the promotion.  The server replays all the WAL that it has, and starts a new timeline.  It
+# is then shut down, so the service starts without recovery.  runtimed ends this command if the server fails.
+promote() {
+	promotion=$argument
+	set_state promoting
+	until [ "$(read_lock 8)" = ready ]; do
+		if [ "$(read_lock 8)" = standby ]; then
+			: >"$data/promote"
+			kill -USR1 "$(read_lock 1)"
+		fi
+		sleep 0.05 2>/dev/null || sleep 1
+	done
+	kill -INT "$(read_lock 1)"
+	while [ -e "$data/postmaster.pid" ]; do
+		sleep 0.05 2>/dev/null || sleep 1
+	done
+	[ ! -e "$data/standby.signal" ] || fail "the standby has not left recovery"
+	set_state sealed
+	finish
+}
+
+read_state
+case $action in
+inspect | prepare | measure | copy | configure | run | verify | promote) "$action" ;;
+esac
+print_state

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/standby/pg_helper.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/standby/pg_script.h"
+#include "libjaco/base/str.h"
+
+#define PAUSE_MAX_MS 10000
+
+static void pg_helper_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+{
+}
+
+static void pg_helper_on_start(void *ctx)
+{
+}
+
+static void pg_helper_on_end(void *ctx, int status, const struct jaco_err *err)
+{
+	struct pg_container *container = ctx;
+	struct pg_helper *helper = container->helper;
+
+	container->once = NULL;
+	(void)jaco_str_copy(helper->problem, sizeof(helper->problem), err ? err->text : "");
+	backoff_fail(&helper->backoff, runtimed_now(helper->standby->rt), PAUSE_MAX_MS);
+	standby_changed(helper->standby);
+}
+
+/* The primary's container, if it is healthy: the image of a failing rollout is not followed. */
+static const struct wire_obs_gen *pg_helper_find_primary(const struct standby *standby)
+{
+	const struct wire_standby *record = standby->record;
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", record->deployment,
+			      record->service);
+	JACO_VIEW_FOREACH(standby->rt->view, prefix, entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+
+		if (!jaco_str_eq(seen->host, record->from_node) ||
+		    !jaco_str_eq(seen->deployment, record->deployment) ||
+		    !jaco_str_eq(seen->service, record->service))
+			continue;
+		for (size_t i = 0; i < seen->generations.n; i++)
+			if (seen->generations.v[i].state == JACO_REPLICA_RUNNING &&
+			    seen->generations.v[i].spec_hash)
+				return &seen->generations.v[i];
+	}
+	return NULL;
+}
+
+/* Find the data in the revision of @of, and give it the place that this helper uses. */
+static bool pg_helper_place_data(struct pg_container *container, const struct slot *of,
+				 struct jaco_arena *arena, struct jaco_pair *out)
+{
+	const struct wire_standby *record = container->helper->standby->record;
+	const struct spec *spec =
+		spec_get(&of->rt->specs, of->rt->view, of->deployment, of->revision);
+	const struct jaco_mount *mount = pg_script_find_mount(
+		spec && spec->manifest ? jaco_manifest_service(spec->manifest, record->service)
+				       : NULL,
+		record);
+	const struct wire_operation_volume *volume = record->volumes.v;
+
+	if (!mount || (mount->directory && !jaco_str_starts(mount->source, volume->from)))
+		return false;
+	out->key = mount->source;
+	out->value = jaco_arena_printf(
+		arena, "%s%s", container->helper->has_original ? volume->from : volume->to,
+		mount->directory ? mount->source + strlen(volume->from) : "");
+	return jaco_str_copy(container->mount, sizeof(container->mount), mount->target);
+}
+
+/* Without @primary, it gets the service as it is in the current revision. */
+static void pg_helper_begin(struct pg_helper *helper, struct pg_container *container,
+			    const struct wire_obs_gen *primary)
+{
+	static const struct engine_attach_ops ops = {.on_output = pg_helper_on_output,
+						     .on_start = pg_helper_on_start,
+						     .on_end = pg_helper_on_end};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_standby *record = helper->standby->record;
+	const struct slot *found =
+		once_find_service(helper->standby->rt, record->deployment, record->service, &arena);
+	struct slot *of = found ? jaco_arena_memdup(&arena, found, sizeof(*found)) : NULL;
+	struct jaco_pair place;
+
+	if (!of || !backoff_is_due(&helper->backoff, runtimed_now(of->rt)))
+		return;
+	if (primary && !jaco_str_eq(primary->spec_hash, of->spec_hash)) {
+		of->revision = primary->revision;
+		(void)jaco_str_copy(of->spec_hash, sizeof(of->spec_hash), primary->spec_hash);
+		(void)jaco_str_copy(of->image, sizeof(of->image),
+				    primary->image ? primary->image : "");
+	}
+	(void)jaco_str_copy(of->content, sizeof(of->content),
+			    primary && primary->content ? primary->content : "");
+	(void)jaco_str_format(of->id, sizeof(of->id), "%s-%s-standby", record->deployment,
+			      record->service);
+	container->helper = helper;
+	if (!pg_helper_place_data(container, of, &arena, &place))
+		return;
+	(void)jaco_str_copy(container->spec_hash, sizeof(container->spec_hash), of->spec_hash);
+	(void)jaco_str_copy(container->content, sizeof(container->content), of->content);
+	container->once =
+		once_begin(of, &(struct engine_attach_spec){.command = NULL}, &ops, container);
+	once_replace_mounts(container->once, &(struct jaco_pairs){.items = &place, .n = 1});
+	once_be_idle(container->once);
+	once_be_patient(container->once);
+}
+
+static void pg_helper_remove(struct pg_container *container)
+{
+	once_end(container->once);
+	container->once = NULL;
+}
+
+static bool pg_helper_is_like(const struct pg_container *container,
+			      const struct wire_obs_gen *primary)
+{
+	return jaco_str_eq(container->spec_hash, primary->spec_hash) &&
+	       (!primary->content || jaco_str_eq(container->content, primary->content));
+}
+
+/* The id of its image once it runs; else NULL. */
+static const char *pg_helper_find_image(struct pg_container *container)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	const char *image;
+
+	if (!container->once)
+		return NULL;
+	if (once_is_stuck(container->once, &err))
+		(void)jaco_str_copy(container->helper->problem, sizeof(container->helper->problem),
+				    err.text);
+	image = once_slot(container->once)->c.image_id;
+	return once_container(container->once) && *image ? image : NULL;
+}
+
+static void pg_helper_update(struct pg_helper *helper, const struct wire_obs_gen *primary)
+{
+	struct pg_container *now = &helper->containers[helper->current];
+	struct pg_container *next = &helper->containers[!helper->current];
+	const char *image;
+
+	if (!primary || pg_helper_is_like(now, primary) || !pg_helper_is_like(next, primary))
+		pg_helper_remove(next);
+	if (primary && !pg_helper_is_like(now, primary) && !next->once)
+		pg_helper_begin(helper, next, primary);
+	image = pg_helper_find_image(next);
+	if (!image)
+		return;
+	helper->problem[0] = '\0';
+	if (jaco_str_eq(image, pg_helper_find_image(now)) &&
+	    jaco_str_eq(next->spec_hash, now->spec_hash)) { /* another name for the same image */
+		(void)jaco_str_copy(now->content, sizeof(now->content), next->content);
+		pg_helper_remove(next);
+		return;
+	}
+	pg_helper_remove(now);
+	helper->current = !helper->current;
+	helper->is_alone = false;
+}
+
+const char *pg_helper_keep(struct pg_helper *helper, bool may_update)
+{
+	const struct wire_obs_gen *primary = pg_helper_find_primary(helper->standby);
+	struct pg_container *now = &helper->containers[helper->current];
+
+	if (now->once) {
+		pg_helper_update(helper, may_update ? primary : NULL);
+		now = &helper->containers[helper->current];
+	} else {
+		pg_helper_stop(helper);
+		pg_helper_begin(helper, now, primary);
+	}
+	if (!pg_helper_find_image(now))
+		return NULL;
+	if (!helper->is_alone && !pg_helper_has_leftovers(helper->standby)) {
+		helper->is_alone = true;
+		helper->problem[0] = '\0';
+		helper->backoff = BACKOFF_INIT;
+	}
+	return helper->is_alone ? once_container(now->once) : NULL;
+}
+
+const char *pg_helper_mount(const struct pg_helper *helper)
+{
+	return helper->containers[helper->current].mount;
+}
+
+void pg_helper_stop(struct pg_helper *helper)
+{
+	pg_helper_remove(&helper->containers[0]);
+	pg_helper_remove(&helper->containers[1]);
+	helper->is_alone = false;
+}
+
+bool pg_helper_has_leftovers(const struct standby *standby)
+{
+	const struct slot *slot;
+
+	TAILQ_FOREACH(slot, &standby->rt->slots, entry)
+		if (slot->is_listed ||
+		    (!slot->once && slot_may_run(slot) && strstr(slot->id, "-run-") &&
+		     slot->intent == PLAN_REMOVE &&
+		     jaco_str_eq(slot->deployment, standby->record->deployment) &&
+		     jaco_str_eq(slot->service_name, standby->record->service)))
+			return true;
+	return !standby->rt->is_engine_up;
+}

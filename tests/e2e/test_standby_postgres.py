@@ -1,0 +1,225 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`standby: true` for a real PostgreSQL.  The tests share one database, and each leaves it with a synchronous standby.
+
+A client on every node inserts rows all the time, and appends each acknowledged one to a file."""
+import base64
+import glob
+import json
+import os
+import signal
+import subprocess
+
+import msgpack
+import pytest
+
+import lab_databases
+from lab import Refused, sh, wait_for, write_manifest
+from lab_cluster import Cluster
+
+pytestmark = pytest.mark.newer_engine
+
+# As little as possible is at its default.  The database has 1 MB segments, and its data in a subdirectory.
+COMPOSE = """services:
+  db:
+    image: postgres:test
+    command: [postgres, -c, port=5433, -c, archive_mode=on, -c, "archive_command=touch $$PGDATA/archived.%%f"]
+    environment:
+      POSTGRES_USER: shop
+      POSTGRES_PASSWORD_FILE: /run/secrets/password
+      POSTGRES_INITDB_ARGS: --auth=scram-sha-256
+      DATA: /var/lib/postgresql/data/pg
+      PGDATA: /var/lib/postgresql/data/pg
+    secrets: [password]
+    volumes: ["data:/var/lib/postgresql/data"]
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1s, retries: 60}
+  client:
+    image: postgres:test
+    deploy: {mode: global}
+    stop_signal: SIGKILL
+    environment: {PGPASSWORD: tiger}
+    volumes: ["%s:/acks"]
+    entrypoint:
+      - sh
+      - -c
+      - |
+        while sleep 0.2; do
+          printf '%%s\\n' "insert into rows default values returning server, token \\watch 0.1" |
+            psql -qAt -F ' ' "host=db port=5433 user=shop connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1
+              keepalives_interval=1" >>/acks/$$(hostname)
+        done 2>/dev/null
+secrets: {password: {file: ./password}}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+services: [{name: db, standby: %s, rollout: {monitor: 0s}}, {name: client, rollout: {monitor: 0s}}]
+"""
+PSQL = ("env", "PGPASSWORD=tiger", "psql", "-qAt", "-v", "ON_ERROR_STOP=1", "-p", "5433", "-U", "shop")
+
+
+class Shop:
+    def __init__(self, cluster):
+        self.cluster, self.acks = cluster, cluster.n1.dir + "/acks"
+        self.by = cluster.n1    # a node that has a majority
+        os.mkdir(self.acks)
+
+    def apply(self, standby):
+        path = write_manifest(self.by, "shop", COMPOSE % self.acks, OVERLAY % standby)
+        with open(os.path.dirname(path) + "/password", "w") as f:
+            f.write("tiger")
+        self.by.apply(path)
+
+    def records(self):
+        found = self.by.get("rpc", "kv.range", json.dumps({"prefix": "/standby/shop/"}))
+        return [msgpack.unpackb(base64.b64decode(entry["value"]["base64"])) for entry in found.get("entries", [])]
+
+    def wait_record(self, what, holds):
+        def look():
+            records = [record for record in self.records() if not record.get("retired")]
+            if len(records) != 1 or not holds(records[0]):
+                raise ValueError(records, self.by.jaco("status").stdout)
+            return records[0]
+        return wait_for(what, look)
+
+    def wait_synchronous(self, primary=None):
+        """(the node of the primary, that of the standby)"""
+        record = self.wait_record("a synchronous standby", lambda r: r.get("synchronous") and not r.get("operation")
+                                  and (not primary or r["from_node"] == primary.name))
+        return getattr(self.cluster, record["from_node"]), getattr(self.cluster, record["node"])
+
+    def container(self, host, is_standby=False):
+        return [c for c in host.containers(jaco__service="db")
+                if c["State"] == "running" and ("-standby-" in c["Labels"]["jaco.replica_id"]) == is_standby][0]["Id"]
+
+    def run(self, host, *argv):
+        def attempt():
+            code, out = host.exec(self.container(host), *argv)
+            if code != 0:
+                raise Refused(out)
+            return [out]
+        return wait_for(" ".join(argv), attempt)[0]
+
+    def sql(self, host, *statements):
+        return self.run(host, *PSQL, *(word for statement in statements for word in ("-c", statement))).strip()
+
+    def acknowledged(self):
+        """Token -> address of the server, of every row that a client was told of."""
+        rows = {}
+        for path in glob.glob(self.acks + "/*"):
+            with open(path) as f:
+                rows.update(line.split()[::-1] for line in f if line.endswith("\n") and len(line.split()) == 2)
+        return rows
+
+    def wait_commits(self, host):
+        """Rows that are inserted from now on are acknowledged by the database on @host."""
+        earlier = set(self.sql(host, "select token from rows").split())
+        networks = host.api.call("GET", "/containers/%s/json" % self.container(host))["NetworkSettings"]["Networks"]
+        address = next(iter(networks.values()))["IPAddress"]
+        wait_for("commits", lambda: [token for token, server in self.acknowledged().items()
+                                     if server == address and token not in earlier])
+
+    def assert_nothing_lost(self, host):
+        self.wait_commits(host)
+        acknowledged = set(self.acknowledged())
+        assert not acknowledged - set(self.sql(host, "select token from rows").split())
+
+
+@pytest.fixture(scope="module")
+def shop():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with Cluster() as cluster:
+        lab_databases.make_image(cluster.n1.socket, "postgres")
+        shop = Shop(cluster)
+        shop.apply("true")
+        shop.sql(getattr(cluster, cluster.where("shop/db")["shop-db-0"]),
+                 "create table if not exists rows(token uuid default gen_random_uuid(),"
+                 "server text default host(inet_server_addr()))")
+        yield shop
+
+
+def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.wait_commits(primary)
+    assert shop.sql(primary, "select sync_state from pg_stat_replication") == "sync"
+    assert not shop.by.replicas("shop/db")[0].get("restarts")
+    helper = shop.container(standby, is_standby=True)
+    password = standby.exec(helper, "sh", "-c", "cat $PGDATA/jaco_standby/password")[1].strip().split(":")[-1]
+    assert len(password) == 64
+    shown = [sh("ps", "axeww"), json.dumps(standby.api.inspected()), standby.log("runtimed"), primary.log("runtimed"),
+             shop.by.do("rpc", "kv.range", '{"prefix": "/obs/"}'), json.dumps(shop.records())]
+    assert password not in "".join(shown)
+    asked = shop.by.jaco("rpc", "standby.source",
+                         json.dumps({"node": primary.name, "deployment": "shop", "id": 1, "started": 1}))
+    assert "it is for nodes" in asked.stderr
+
+
+def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
+    primary, standby = shop.wait_synchronous()
+    before = shop.wait_record("the record", lambda r: True)
+    helper = shop.container(standby, is_standby=True)
+    runtimed = standby.pause("runtimed")
+    try:
+        standby.api.call("POST", "/containers/%s/kill" % helper)
+        shop.wait_record("a new round", lambda r: r["round"] > before["round"] and not r.get("synchronous"))
+        shop.wait_commits(primary)
+    finally:
+        os.kill(runtimed, signal.SIGKILL)
+    shop.wait_record("the same standby", lambda r: r.get("synchronous") and r["id"] == before["id"])
+
+
+def test_planned_promotion_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.sql(primary, "alter system set work_mem = '7MB'", "select pg_reload_conf()")
+    wait_for("the setting on the standby", lambda: standby.exec(
+        shop.container(standby, is_standby=True), "sh", "-c", "grep -r 7MB $PGDATA/jaco_standby")[0] == 0)
+    assert "shop/db is now on " + standby.name in shop.by.do("promote", "shop/db")
+    shop.assert_nothing_lost(standby)
+    assert shop.sql(standby, "show work_mem") == "7MB"
+    shop.run(standby, "sh", "-c", "ls $PGDATA/archived.00000002.history")
+
+
+def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    primary.power_cut()
+    try:
+        shop.assert_nothing_lost(standby)
+    finally:
+        primary.power_on()
+
+
+def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    # Without its runtimed, no fence stops the old primary.
+    runtimed = primary.pause("runtimed")
+    shop.cluster.wire.cut(primary.name)
+    try:
+        shop.wait_commits(standby)
+        command = ["docker", "-H", "unix://" + primary.socket, "exec", shop.container(primary), *PSQL, "-c",
+                   "/* late */ insert into rows default values"]
+        late = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        wait_for("the commit to wait", lambda: shop.sql(
+            primary, "select pid from pg_stat_activity where wait_event = 'SyncRep' and query like '/* late%'"))
+    finally:
+        shop.cluster.wire.mend()
+        os.kill(runtimed, signal.SIGCONT)
+    assert late.wait(120) != 0
+    shop.assert_nothing_lost(standby)
+
+
+def test_removed_standby_leaves_nothing_in_the_database(shop):
+    primary, standby = shop.wait_synchronous()
+    copy = shop.wait_record("the record", lambda r: True)["volumes"][0]["to"]
+    shop.apply("false")
+    wait_for("the end of the records", lambda: not shop.records())
+    shop.assert_nothing_lost(primary)
+    assert shop.sql(primary, "select current_setting('synchronous_standby_names'),"
+                    "(select count(*) from pg_replication_slots),"
+                    "(select count(*) from pg_roles where rolname ~ 'jaco'),"
+                    "(select count(*) from pg_hba_file_rules where user_name::text ~ 'jaco')") == "|0|0|0"
+    assert not standby.containers(jaco__service="db")
+    assert copy not in json.dumps(standby.api.call("GET", "/volumes"))
