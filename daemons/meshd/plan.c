@@ -31,12 +31,19 @@ static int by_net(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct jaco_netmatch));
 }
 
-static bool has_net(const struct jaco_netmatch *nets, size_t n, const struct jaco_netmatch *net)
+static const struct jaco_netmatch *plan_sort_allowed(const struct mesh_peer *peer,
+						     struct jaco_arena *arena)
 {
-	for (size_t i = 0; i < n; i++)
-		if (by_net(&nets[i], net) == 0)
-			return true;
-	return false;
+	struct jaco_netmatch *nets =
+		jaco_arena_memdup(arena, peer->allowed, peer->n_allowed * sizeof(*nets));
+
+	qsort(nets, peer->n_allowed, sizeof(*nets), by_net);
+	return nets;
+}
+
+static bool has_net(const struct jaco_netmatch *sorted, size_t n, const struct jaco_netmatch *net)
+{
+	return bsearch(net, sorted, n, sizeof(*sorted), by_net) != NULL;
 }
 
 /* Additions are sent alone: replacing the whole list would leave the peer without routes for a
@@ -46,17 +53,19 @@ static bool diff_allowed(struct mesh_step *step, const struct mesh_peer *want,
 {
 	struct jaco_netmatch *added =
 		jaco_arena_alloc_n(arena, want->n_allowed + 1, sizeof(*added));
+	const struct jaco_netmatch *wanted = plan_sort_allowed(want, arena);
+	const struct jaco_netmatch *present = plan_sort_allowed(have, arena);
 	size_t n_added = 0;
 
 	for (size_t i = 0; i < have->n_allowed; i++)
-		if (!has_net(want->allowed, want->n_allowed, &have->allowed[i])) {
+		if (!has_net(wanted, want->n_allowed, &have->allowed[i])) {
 			step->replace_allowed = true;
 			step->allowed = want->allowed;
 			step->n_allowed = want->n_allowed;
 			return true;
 		}
 	for (size_t i = 0; i < want->n_allowed; i++)
-		if (!has_net(have->allowed, have->n_allowed, &want->allowed[i]))
+		if (!has_net(present, have->n_allowed, &want->allowed[i]))
 			added[n_added++] = want->allowed[i];
 	step->allowed = added;
 	step->n_allowed = n_added;
@@ -137,21 +146,23 @@ static void fill_allowed(struct mesh_peer *peer, const struct mesh_subnet *subne
 {
 	size_t n = 0;
 
+	peer->n_allowed = 0;
 	if (peer->mesh_addr) {
 		peer->allowed = jaco_arena_append(arena, NULL, 0, sizeof(*peer->allowed));
 		peer->allowed[n++] = jaco_netmatch_of_cidr(
 			(struct jaco_cidr){.addr = peer->mesh_addr, .bits = 32});
 	}
 	for (size_t i = 0; i < n_subnets; i++) {
-		if (strcmp(subnets[i].host, peer->host) != 0 ||
-		    has_net(peer->allowed, n, &subnets[i].net))
+		if (strcmp(subnets[i].host, peer->host) != 0)
 			continue;
 		peer->allowed = jaco_arena_append(arena, peer->allowed, n, sizeof(*peer->allowed));
 		peer->allowed[n++] = subnets[i].net;
 	}
 	if (n > 1)
 		qsort(peer->allowed, n, sizeof(*peer->allowed), by_net);
-	peer->n_allowed = n;
+	for (size_t i = 0; i < n; i++)
+		if (i == 0 || by_net(&peer->allowed[i], &peer->allowed[peer->n_allowed - 1]) != 0)
+			peer->allowed[peer->n_allowed++] = peer->allowed[i];
 }
 
 /* WireGuard tells peers apart by their key alone, and takes none with its own: of members with one
