@@ -109,6 +109,20 @@ static void focus_fill(const struct focus *focus, const struct jaco_view *view,
 	world->checked_revision = focus->checked_revision;
 }
 
+static void focus_count_unplanned(const struct focus *focus, const struct jaco_view *view,
+				  struct world *world)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/replica/", entry) {
+		const struct wire_replica *replica = entry->msg;
+		struct world_node *node = world_node(world, record_replica(replica, 0).now.host);
+
+		if (node && !jaco_changes_has(&focus->due, replica->deployment))
+			node->n_unplanned++;
+	}
+}
+
 /* False: it takes a plan for all.  Times in the future are corrected for all or for none. */
 static bool focus_plan_some(struct focus *focus, const struct jaco_view *view,
 			    const struct focus_input *in, struct world *world, struct plan *plan,
@@ -123,7 +137,11 @@ static bool focus_plan_some(struct focus *focus, const struct jaco_view *view,
 	focus_drop_other_restarts(world);
 	plan_make(plan, world, arena);
 	focus->n_services += world->n_services;
-	return plan->n_contenders == 0;
+	if (plan->n_contenders > 0 && !plan->has_read_others) {
+		focus_count_unplanned(focus, view, world);
+		plan_make(plan, world, arena);
+	}
+	return !plan->has_read_others;
 }
 
 /* --- what to plan next time --- */
@@ -170,13 +188,14 @@ static const char *focus_owner_of(const struct plan_op *op)
 		return op->sleep.deployment;
 	case PLAN_FORGET:
 		return op->forgotten;
+	case PLAN_AUDIT:
+		return jaco_str_eq(op->audit.deployment, "-") ? NULL : op->audit.deployment;
 	case PLAN_PUT_RESTART:
 	case PLAN_DROP_RESTART:
 	case PLAN_PUT_OPERATION:
 	case PLAN_DROP_OPERATION:
 	case PLAN_SWITCH:
 	case PLAN_PUT_NODE:
-	case PLAN_AUDIT:
 		break;
 	}
 	return NULL;
@@ -207,8 +226,10 @@ static void focus_end_some(struct focus *focus, struct plan *plan, int64_t now_m
 	}
 	(void)focus_note_ops(focus, plan);
 	plan->next_ms = JACO_MIN(plan->next_ms, focus->full_ms);
-	if (focus->has_new_desired) /* they were planned too, and no longer contend */
+	if (focus->has_new_desired) /* they were planned too */
 		jaco_changes_fini(&focus->contenders);
+	for (size_t i = 0; i < plan->n_contenders; i++)
+		jaco_changes_add(&focus->contenders, plan->contenders[i]);
 }
 
 static void focus_end_all(struct focus *focus, const struct plan *plan, uint64_t revision)

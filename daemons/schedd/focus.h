@@ -3,8 +3,9 @@
  * focus.h - plans only the deployments that may need it, with the result of a plan for all.
  *
  * These are the deployments that have changed, and those that wait for the reports of nodes.  The
- * planner gets a world of only them.  If it then needs to know of others, to choose a node for
- * example, its plan is discarded and the whole cluster is planned. */
+ * planner gets a world of only them, and to choose a node, the number of other replicas on each.
+ * If it needs to know more of those, such as their reservations, its plan is discarded and the
+ * whole cluster is planned. */
 #pragma once
 
 #include "daemons/schedd/clock.h"

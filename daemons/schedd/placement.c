@@ -122,8 +122,10 @@ void placement_init(struct placement *p, const struct world *world, struct jaco_
 	p->verdict = jaco_arena_alloc_n(arena, n + 1, sizeof(*p->verdict));
 	p->has_data = jaco_arena_alloc_n(arena, n + 1, sizeof(*p->has_data));
 	p->has_owner = jaco_arena_alloc_n(arena, n + 1, sizeof(*p->has_owner));
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		p->name_hash[i] = hash_text(JACO_HASH_START, world->nodes[i].name);
+		p->loads[i].n_replicas = world->nodes[i].n_unplanned;
+	}
 	for (size_t i = 0; i < world->n_replicas; i++) {
 		const struct world_replica *replica = &world->replicas[i];
 		size_t node = index_of(p, replica->now.host);
@@ -379,7 +381,7 @@ size_t placement_choose(struct placement *p, uint64_t index, struct placement_re
 	size_t best = PLACEMENT_NONE;
 
 	prepare(p);
-	p->has_read_others = true;
+	p->has_read_counts = true;
 	p->overload = overload_of(p);
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
 		uint64_t r = rank(p, i), t;

@@ -82,6 +82,7 @@ struct placement {
 	size_t n_replicas;
 	bool is_prepared;
 	bool has_read_others;         /* an answer depended on the replicas of other deployments */
+	bool has_read_counts;         /* or only on how many of them each node has */
 	size_t n_homes;               /* nodes with replicas of it */
 	uint64_t overload;            /* added to the rank of overloaded nodes */
 	enum placement_rule *verdict; /* static rules, per node; N_RULES: eligible so far */

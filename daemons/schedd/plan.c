@@ -189,9 +189,10 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 		rollout_leaving(&pass);
 	}
 	end_pass(&pass);
-	if (placement->has_read_others)
+	if (placement->has_read_others || placement->has_read_counts)
 		plan_add_contender(plan, pass.deployment);
-	placement->has_read_others = false;
+	plan->has_read_others |= placement->has_read_others;
+	placement->has_read_others = placement->has_read_counts = false;
 }
 
 static int order(const struct world_service *service, const struct world_replica *replica)

@@ -62,6 +62,7 @@ struct plan {
 	int64_t next_ms; /* when time alone changes the plan; INT64_MAX: never */
 	const char **contenders; /* deployments whose plan depends on the replicas of others */
 	size_t n_contenders;
+	bool has_read_others; /* for one of them, on more than their number on each node */
 	struct jaco_arena *arena;
 };
 

@@ -52,6 +52,7 @@ struct world_node {
 	uint64_t cpu_milli, memory_bytes; /* capacity; 0 unknown: reservations are not checked */
 	const char **volumes;             /* of deployments that are or were */
 	size_t n_volumes;
+	unsigned n_unplanned; /* its replicas of deployments that are not in this world */
 };
 
 /* An edge of depends_on. */

@@ -303,5 +303,19 @@ JT_CASE(a_report_plans_only_its_own_deployment)
 	sim_end();
 }
 
+JT_CASE(scaling_up_plans_only_its_own_deployment)
+{
+	uint64_t n_full;
+
+	sim_begin(30, 1);
+	n_full = sim.focus.n_full;
+	apply(0, 7, false, false);
+	JT_TRUE(plan_once(true) >= 5);
+	JT_EQ(plan_once(true), 0);
+	JT_EQ(sim.focus.n_full, n_full);
+	sim_end();
+}
+
 JT_MAIN(JT_RUN(a_plan_for_what_changed_equals_the_plan_for_all),
-	JT_RUN(a_report_plans_only_its_own_deployment))
+	JT_RUN(a_report_plans_only_its_own_deployment),
+	JT_RUN(scaling_up_plans_only_its_own_deployment))
