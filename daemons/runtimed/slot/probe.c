@@ -7,6 +7,10 @@
  * keeps running its own checks. */
 #include "daemons/runtimed/slot/probe.h"
 
+#include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -123,19 +127,23 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 	probe_schedule(slot);
 }
 
-static void probe_on_connected(struct jaco_io *io, unsigned events, void *ctx)
+static void probe_finish_tcp(struct probe *probe, int error)
 {
-	struct probe *probe = ctx;
-	struct jaco_err err = JACO_ERR_INIT;
-	bool is_ok = jaco_sock_error(io->fd, &err) == 0;
 	char text[ENGINE_TEXT_BYTES] = "";
 
-	if (is_ok && probe->slot->rule.expects_proxy) /* a failed send does not fail the probe */
-		(void)send(io->fd, JACO_INGRESS_LOCAL, JACO_INGRESS_LOCAL_BYTES, MSG_NOSIGNAL);
-	if (!is_ok)
+	if (!error && probe->slot->rule.expects_proxy) /* a failed send does not fail the probe */
+		(void)send(probe->fd, JACO_INGRESS_LOCAL, JACO_INGRESS_LOCAL_BYTES, MSG_NOSIGNAL);
+	if (error)
 		jaco_str_format(text, sizeof(text), "port %u: %s", probe->slot->rule.port,
-				strerror(err.sys_errno));
-	probe_finish(probe->slot, is_ok, false, text);
+				strerror(error));
+	probe_finish(probe->slot, !error, false, text);
+}
+
+static void probe_on_connected(struct jaco_io *io, unsigned events, void *ctx)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	probe_finish_tcp(ctx, jaco_sock_error(io->fd, &err) == 0 ? 0 : err.sys_errno);
 }
 
 static void probe_on_timeout(struct jaco_timer *timer, void *ctx)
@@ -154,20 +162,26 @@ static void probe_on_timeout(struct jaco_timer *timer, void *ctx)
 	probe_finish(probe->slot, false, true, text);
 }
 
+/* The handshake with a local container is usually over when connect(2) returns, which spares the
+ * watch and the timer.  Without quick ACKs, its last packet is also the one that closes. */
 static void probe_send_tcp(struct probe *probe, uint32_t address)
 {
-	struct slot *slot = probe->slot;
-	struct jaco_addr addr = jaco_addr_ipv4(address, slot->rule.port);
-	struct jaco_err err = JACO_ERR_INIT;
-	bool pending = false;
+	struct jaco_addr addr = jaco_addr_ipv4(address, probe->slot->rule.port);
+	struct pollfd state = {.events = POLLOUT};
+	const int off = 0;
 
-	probe->fd = jaco_sock_connect(&addr, &pending, &err);
-	if (probe->fd < 0) {
-		probe_finish(slot, false, false, err.text);
-		return;
+	state.fd = probe->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (probe->fd >= 0)
+		(void)setsockopt(probe->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof(off));
+	if (probe->fd < 0 || (connect(probe->fd, &addr.sa, addr.n) < 0 && errno != EINPROGRESS)) {
+		probe_finish_tcp(probe, errno);
+	} else if (poll(&state, 1, 0) == 1 && state.revents == POLLOUT) {
+		probe_finish_tcp(probe, 0);
+	} else {
+		jaco_timer_arm(&probe->timer, probe->slot->rule.timeout_ms);
+		jaco_life_watch(&probe->life, &probe->io, probe->fd, JACO_IO_WRITE,
+				probe_on_connected, probe);
 	}
-	jaco_life_watch(&probe->life, &probe->io, probe->fd, JACO_IO_WRITE, probe_on_connected,
-			probe);
 }
 
 static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
@@ -262,7 +276,7 @@ void probe_send(struct slot *slot)
 	slot->probe = probe;
 	probe->sent_ms = runtimed_now(slot->rt);
 	probe->waited_ms = probe_read_stall_ms(slot->rt, probe->sent_ms);
-	if (slot->rule.kind != HEALTH_ENGINE)
+	if (slot->rule.kind == HEALTH_HTTP)
 		jaco_timer_arm(&probe->timer, slot->rule.timeout_ms);
 	if (slot->rule.kind == HEALTH_ENGINE)
 		probe->check = engine_check(slot->rt->engine, slot->c.id, probe_on_line,
