@@ -29,6 +29,12 @@ void tally_add(struct tally *tally, const struct tally_counts *counts, int64_t n
 	int64_t number = JACO_MAX(now_ms / TALLY_SLOT_MS, tally->newest);
 	struct tally_slot *slot = &tally->slots[number % TALLY_SLOTS];
 
+	if (counts->ok || counts->failed || counts->refused || counts->timed_out) {
+		tally->empty_from = number + TALLY_SLOTS;
+	} else if (tally->newest >= tally->empty_from) {
+		tally->newest = number;
+		return;
+	}
 	for (int64_t i = JACO_MAX(tally->newest, number - TALLY_SLOTS) + 1; i <= number; i++)
 		tally->slots[i % TALLY_SLOTS] = (struct tally_slot){.first_failed_ms = 0};
 	tally->newest = number;
@@ -55,7 +61,7 @@ struct tally_sum tally_sum(const struct tally *tally)
 				.last_failed_ms = tally->last_failed_ms};
 	uint64_t before;
 
-	for (int i = 0; i < TALLY_SLOTS; i++) {
+	for (int i = 0; i < TALLY_SLOTS && tally->newest < tally->empty_from; i++) {
 		const struct tally_slot *slot = &tally->slots[i];
 
 		tally_add_counts(&sum.counts, &slot->counts);

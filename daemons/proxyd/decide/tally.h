@@ -26,6 +26,7 @@ struct tally_slot {
 struct tally {
 	struct tally_slot slots[TALLY_SLOTS];
 	int64_t newest; /* number of the newest slot since the clock began */
+	int64_t empty_from; /* the number from which all slots are empty */
 	int64_t last_failed_ms;
 	uint32_t streak; /* successes since then */
 	bool is_forgiven;
