@@ -17,8 +17,8 @@ bool jaco_compose_check_services(struct jaco_read *read, const struct jaco_yaml_
 	if (node->n <= JACO_SERVICES_MAX)
 		return true;
 	return jaco_read_error_code(read, JACO_LIMIT_EXCEEDED, node->pos, "split the deployment",
-				    "%zu services, at most %d fit into a cluster", node->n,
-				    JACO_SERVICES_MAX);
+				    "%zu services, at most %d fit into a deployment",
+				    node->n, JACO_SERVICES_MAX);
 }
 
 static int compare_services(const void *a, const void *b)

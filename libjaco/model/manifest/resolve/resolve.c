@@ -57,7 +57,7 @@ static void collect_services(struct resolve *resolve)
 	if (replicas > JACO_REPLICAS_MAX)
 		jaco_findings_error(resolve->read->findings, JACO_LIMIT_EXCEEDED,
 				    manifest->services[0].pos, "services", "use fewer replicas",
-				    "%llu replicas, at most %d fit into a cluster",
+				    "%llu replicas, at most %d fit into a deployment",
 				    (unsigned long long)replicas, JACO_REPLICAS_MAX);
 }
 
