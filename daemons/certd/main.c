@@ -22,11 +22,26 @@ static const char *const certd_topics[] = {"/route/",
 					   "/obs/node/*/ingress",
 					   NULL};
 
+static enum jaco_view_need certd_trim(const struct jaco_desc *desc, void *msg, const char *host)
+{
+	const struct wire_deployment *deployment = msg;
+	struct wire_obs_ingress *ingress = msg;
+
+	if (desc == &wire_deployment_desc && !deployment->acme_email &&
+	    deployment->certificates.n == 0)
+		return JACO_VIEW_NOTHING;
+	if (desc != &wire_obs_ingress_desc)
+		return JACO_VIEW_WHOLE;
+	*ingress = (struct wire_obs_ingress){.generation = ingress->generation};
+	return JACO_VIEW_TRIMMED;
+}
+
 static const struct jaco_daemon_spec certd_spec = {
 	.name = "certd",
 	.summary = "Requests and renews the certificates of the ingress over ACME.",
 	.role = ROLE_CERTD,
 	.topics = certd_topics,
+	.trim = certd_trim,
 	.debounce_ms = 20,
 	.caps = JACO_CAP_NONE,
 	.sandbox = JACO_SANDBOX_PLAIN,

@@ -12,10 +12,19 @@
 #include "daemons/dnsd/alone.h"
 #include "daemons/dnsd/live.h"
 #include "libjaco/daemon/daemon.h"
+#include "libjaco/daemon/trim.h"
 
 static const char *const dnsd_topics[] = {
 	"/cluster/meta", "/subnet/", "/deployment/", "/replica/", "/obs/node/*/liveness",
 	"/obs/replica/", NULL};
+
+static enum jaco_view_need dnsd_trim(const struct jaco_desc *desc, void *msg, const char *host)
+{
+	return desc == &wire_deployment_desc    ? jaco_trim_deployment(msg)
+	       : desc == &wire_replica_desc     ? jaco_trim_replica(msg)
+	       : desc == &wire_obs_replica_desc ? jaco_trim_observed(msg)
+						: JACO_VIEW_WHOLE;
+}
 
 static const struct jaco_option dnsd_options[] = {
 	{"check", NULL, "with --standalone: check the file, print any errors and exit"},
@@ -28,6 +37,7 @@ static const struct jaco_daemon_spec dnsd_spec = {
 	.summary = "Answers names inside each network and forwards all others.",
 	.role = ROLE_DNSD,
 	.topics = dnsd_topics,
+	.trim = dnsd_trim,
 	.debounce_ms = 20,
 	.caps = JACO_CAP_NET_BIND_SERVICE,
 	.sandbox = JACO_SANDBOX_PLAIN,

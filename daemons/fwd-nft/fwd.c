@@ -314,7 +314,13 @@ static int apply(struct fwd *fwd, const struct input *input, uint64_t revision, 
 {
 	jaco_auto(ruleset) struct ruleset desired = RULESET_INIT;
 	bool was_known = fwd->nft.has_table;
+	uint8_t digest[JACO_SHA256_BYTES];
 
+	input_digest(&input->ruleset, digest);
+	if (!look && was_known && fwd->is_applied && !fwd->retry.is_armed &&
+	    memcmp(digest, fwd->digest, sizeof(digest)) == 0)
+		return 0;
+	memcpy(fwd->digest, digest, sizeof(digest));
 	if (!was_known && nft_refresh(&fwd->nft, err) < 0)
 		return -(int)err->code;
 	if (build_ruleset(&desired, &input->ruleset, fwd->nft.has_table ? &fwd->nft.present : NULL,

@@ -36,6 +36,7 @@ struct fwd {
 	bool is_flushed;          /* unmanaged.h: containers of others are without their rules */
 	bool serves_clients;      /* clients.h is in force */
 	bool is_test_due;         /* packets are to be sent before anything is published */
+	uint8_t digest[JACO_SHA256_BYTES]; /* of the input of the rules that were last applied */
 	uint64_t generation;
 	uint64_t told;       /* jaco_view.generation of then: what others wait for */
 	struct jaco_netmatch_ip *addresses; /* of local containers at the last pass, sorted */

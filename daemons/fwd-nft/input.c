@@ -16,47 +16,40 @@ const char *const input_topics[] = {"/cluster/meta", "/node/",  "/deployment/", 
 				    "/obs/replica/", "/route/", "/tcproute/",   "/remembered/",
 				    NULL};
 
-bool input_keeps(const struct jaco_view_entry *entry, const char *host)
+static enum jaco_view_need input_trim_replica(struct wire_obs_replica *replica, const char *host)
 {
-	return entry->desc != &wire_obs_replica_desc ||
-	       jaco_str_eq(((const struct wire_obs_replica *)entry->msg)->host, host);
+	if (!jaco_str_eq(replica->host, host))
+		return JACO_VIEW_NOTHING;
+	for (size_t i = 0; i < replica->generations.n; i++) {
+		struct wire_obs_gen *gen = &replica->generations.v[i];
+
+		*gen = (struct wire_obs_gen){.addresses = gen->addresses};
+	}
+	return JACO_VIEW_TRIMMED;
 }
 
-static void input_render_addresses(const struct jaco_view_entry *entry, struct jaco_buf *out)
+enum jaco_view_need input_trim(const struct jaco_desc *desc, void *msg, const char *host)
 {
-	const struct wire_obs_replica *replica = entry ? entry->msg : NULL;
+	struct wire_deployment *deployment = msg;
+	struct wire_route *route = msg;
 
-	for (size_t g = 0; replica && g < replica->generations.n; g++) {
-		const struct wire_obs_gen *gen = &replica->generations.v[g];
-
-		for (size_t i = 0; i < gen->addresses.n; i++)
-			jaco_buf_printf(out, "%zu %s %s\n", g, gen->addresses.v[i].address,
-					gen->addresses.v[i].address6 ? gen->addresses.v[i].address6
-								     : "");
-	}
-}
-
-void input_sift(struct jaco_view *view, const struct jaco_view_entry *before,
-		const struct jaco_view_entry *after)
-{
-	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_INIT;
-	jaco_auto(jaco_buf) struct jaco_buf new = JACO_BUF_INIT;
-
-	if ((after ? after : before)->desc == &wire_obs_replica_desc) {
-		input_render_addresses(before, &old);
-		input_render_addresses(after, &new);
-		if (jaco_str_eq(jaco_buf_str(&old), jaco_buf_str(&new)))
-			return;
-	}
-	jaco_view_sift(view, before, after);
+	if (desc == &wire_obs_replica_desc)
+		return input_trim_replica(msg, host);
+	if (desc == &wire_deployment_desc)
+		*deployment =
+			(struct wire_deployment){.name = deployment->name,
+						 .networks = deployment->networks,
+						 .former_networks = deployment->former_networks};
+	else if (desc == &wire_route_desc)
+		*route = (struct wire_route){.deployment = route->deployment};
+	else
+		return JACO_VIEW_WHOLE;
+	return JACO_VIEW_TRIMMED;
 }
 
 /* What the compose file says now; the subnet record keeps what it said when it was claimed. */
-static bool is_internal(const struct jaco_view *view, const struct wire_subnet *subnet)
+static bool is_internal(const struct wire_deployment *deployment, const struct wire_subnet *subnet)
 {
-	const struct wire_deployment *deployment =
-		jaco_view_getf(view, "/deployment/%s", subnet->deployment);
-
 	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
 		if (jaco_str_eq(deployment->networks.v[i].name, subnet->network))
 			return deployment->networks.v[i].internal;
@@ -67,8 +60,8 @@ static int add_subnet(struct ruleset_subnet *out, const struct jaco_view *view,
 		      const struct jaco_view_entry *entry, const char *host, struct jaco_err *err)
 {
 	const struct wire_subnet *subnet = entry->msg;
-	const struct wire_network *membership = jaco_records_membership(
-		jaco_keys_find_deployment(view, subnet->deployment), subnet->network);
+	const struct wire_deployment *owner = jaco_keys_find_deployment(view, subnet->deployment);
+	const struct wire_network *membership = jaco_records_membership(owner, subnet->network);
 
 	if (jaco_cidr_parse(subnet->cidr, &out->cidr, err) < 0 ||
 	    (subnet->cidr6 && jaco_netmatch_parse(subnet->cidr6, &out->cidr6, err) < 0))
@@ -78,7 +71,7 @@ static int add_subnet(struct ruleset_subnet *out, const struct jaco_view *view,
 	out->shared = membership ? membership->shared : NULL;
 	out->host = subnet->host;
 	out->bridge = jaco_str_eq(subnet->host, host) ? subnet->bridge : NULL;
-	out->is_internal = out->bridge && is_internal(view, subnet);
+	out->is_internal = out->bridge && is_internal(owner, subnet);
 	return 0;
 }
 
@@ -327,6 +320,61 @@ int input_collect(struct input *out, const struct jaco_view *view, const char *h
 		has_local_neighbours(&out->ruleset) || has_redirect_between_bridges(&out->ruleset);
 	out->ruleset.mesh = config->wg_interface;
 	return 0;
+}
+
+static void input_add_text(struct jaco_buf *buf, const char *text)
+{
+	jaco_buf_add(buf, text ? text : "", text ? strlen(text) + 1 : 1);
+}
+
+static void input_add_number(struct jaco_buf *buf, uint64_t number)
+{
+	jaco_buf_add(buf, &number, sizeof(number));
+}
+
+static void input_add_net(struct jaco_buf *buf, const struct jaco_netmatch *net)
+{
+	jaco_buf_add(buf, &net->ip, sizeof(net->ip));
+	input_add_number(buf, net->bits);
+}
+
+static void input_add_subnet(struct jaco_buf *buf, const struct ruleset_subnet *subnet)
+{
+	input_add_number(buf, (uint64_t)subnet->cidr.addr << 16 | (uint64_t)subnet->cidr.bits << 8 |
+				      subnet->is_internal);
+	input_add_net(buf, &subnet->cidr6);
+	input_add_text(buf, subnet->deployment);
+	input_add_text(buf, subnet->network);
+	input_add_text(buf, subnet->host);
+	input_add_text(buf, subnet->bridge);
+	input_add_text(buf, subnet->shared);
+}
+
+void input_digest(const struct ruleset_input *input, uint8_t out[static JACO_SHA256_BYTES])
+{
+	jaco_auto(jaco_buf) struct jaco_buf buf = JACO_BUF_INIT;
+
+	input_add_number(&buf, (uint64_t)input->pool.addr << 16 | (uint64_t)input->pool.bits << 8 |
+				       input->prefix);
+	input_add_net(&buf, &input->pool6);
+	input_add_net(&buf, &input->nodes6);
+	input_add_text(&buf, input->mesh);
+	input_add_number(&buf, input->n_subnets);
+	for (size_t i = 0; i < input->n_subnets; i++)
+		input_add_subnet(&buf, &input->subnets[i]);
+	input_add_number(&buf, input->n_nodes);
+	for (size_t i = 0; i < input->n_nodes; i++)
+		input_add_number(&buf, input->nodes[i]);
+	input_add_number(&buf, input->n_homes);
+	for (size_t i = 0; i < input->n_homes; i++) {
+		const struct ruleset_home *home = &input->homes[i];
+
+		input_add_number(&buf, home->n);
+		jaco_buf_add(&buf, home->addresses, home->n * sizeof(home->addresses[0]));
+	}
+	for (size_t i = 0; i < input->n_redirects; i++)
+		jaco_buf_add(&buf, &input->redirects[i], sizeof(input->redirects[i]));
+	jaco_sha256(buf.data, buf.n, out);
 }
 
 const struct ruleset_subnet *input_find(const struct ruleset_input *input,

@@ -6,15 +6,19 @@
 #pragma once
 
 #include "daemons/fwd-nft/ruleset.h"
+#include "libjaco/base/digest.h"
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/view.h"
 
 /* Everything the firewall follows. */
 extern const char *const input_topics[];
 
-/* For the view: of the replicas' reports, only the addresses on this host matter. */
-jaco_view_keep_fn input_keeps;
-jaco_view_sift_fn input_sift;
+/* For the view: only the networks of deployments matter, the addresses of replicas on this host,
+ * and that a route exists. */
+jaco_view_trim_fn input_trim;
+
+/* Inputs with equal digests give equal rules. */
+void input_digest(const struct ruleset_input *input, uint8_t out[static JACO_SHA256_BYTES]);
 
 struct input {
 	struct ruleset_input ruleset;

@@ -24,7 +24,8 @@ static int status_pack(const struct status_call *one, const struct wire_cluster_
 	const struct jaco_view *view = &one->daemon->view;
 	struct jaco_arena *arena = one->call->arena;
 	const struct jaco_facts facts = {.alarms = jaco_report_alarms(info, arena),
-					 .scope = query->deployments};
+					 .scope = query->deployments,
+					 .is_overview = query->overview};
 	struct wire_status_report report;
 
 	if (query->deployment && jaco_report_find(view, query->deployment, query->service, err) < 0)

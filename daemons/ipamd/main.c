@@ -9,10 +9,27 @@
  *   decides  in pool.c and lease.c                          start reading there
  */
 #include "daemons/ipamd/ipamd.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/trim.h"
 
 static const char *const ipamd_topics[] = {
 	"/subnet/", "/scope/",       "/deployment/", "/replica/",
 	"/node/",   "/cluster/meta", "/remembered/", NULL};
+
+/* Only the replicas of this node need its addresses. */
+static enum jaco_view_need ipamd_trim(const struct jaco_desc *desc, void *msg, const char *host)
+{
+	const struct wire_replica *replica = msg;
+
+	if (desc == &wire_deployment_desc)
+		return jaco_trim_deployment(msg);
+	if (desc != &wire_replica_desc)
+		return JACO_VIEW_WHOLE;
+	for (size_t i = 0; i < replica->generations.n; i++)
+		if (jaco_str_eq(replica->generations.v[i].host, host))
+			return jaco_trim_replica(msg);
+	return JACO_VIEW_NOTHING;
+}
 
 static const struct jaco_daemon_spec ipamd_spec = {
 	.name = "ipamd",
@@ -20,6 +37,7 @@ static const struct jaco_daemon_spec ipamd_spec = {
 	.role = ROLE_IPAMD,
 	.methods = ipamd_methods,
 	.topics = ipamd_topics,
+	.trim = ipamd_trim,
 	.debounce_ms = 2,
 	.caps = JACO_CAP_NONE,
 	.sandbox = JACO_SANDBOX_PLAIN,

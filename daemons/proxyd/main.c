@@ -51,12 +51,14 @@ static const struct jaco_daemon_spec proxyd_spec = {
 	.summary = "Passes requests and connections to healthy replicas.",
 	.role = ROLE_PROXYD,
 	.topics = proxyd_topics,
+	.trim = tables_trim,
 	.debounce_ms = 20,
 	.caps = JACO_CAP_NET_BIND_SERVICE | JACO_CAP_NET_RAW,
 	.sandbox = JACO_SANDBOX_PLAIN,
 	.has_standalone = true,
 	.options = proxyd_options,
 	.metrics = live_metrics,
+	.route_metrics = live_route_metrics,
 	.facts = live_facts,
 };
 

@@ -24,6 +24,7 @@ static void follow_on_change(void *ctx, const struct machine_change *change)
 	struct raftd *raftd = ctx;
 
 	watch_note(&raftd->node.hub, change);
+	census_note(&raftd->node.store.census, change);
 	raftd->members_changed |= change->key.n > 6 && memcmp(change->key.data, "/node/", 6) == 0;
 	raftd->meta_changed |=
 		change->key.n == 13 && memcmp(change->key.data, "/cluster/meta", 13) == 0;
@@ -124,6 +125,7 @@ static void follow_on_replaced(void *ctx)
 	struct raftd *raftd = ctx;
 
 	raftd->members_changed = raftd->remote.tokens_changed = true;
+	census_clear(&raftd->node.store.census);
 	watch_reset(&raftd->node.hub);
 	follow_on_applied(raftd);
 }

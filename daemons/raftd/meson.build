@@ -12,10 +12,10 @@ dep_raftd_disk = declare_dependency(link_with: [raftd_disk, raftd_pure],
     dependencies: [dep_base, dep_lmdb, dep_openssl])
 libraftd_store = static_library('raftd-store',
     files('kv/access.c', 'store/base.c', 'store/draft.c', 'store/open.c', 'store/read.c', 'store/restore.c', 'store/save.c', 'store/snapshot.c', 'store/store.c',
-          'store/watch.c'),
-    dependencies: [dep_wire, dep_raftd_core, dep_raftd_disk])
+          'store/census.c', 'store/watch.c'),
+    dependencies: [dep_jaco, dep_raftd_core, dep_raftd_disk])
 dep_raftd_store = declare_dependency(link_with: libraftd_store,
-    dependencies: [dep_wire, dep_raftd_core, dep_raftd_disk])
+    dependencies: [dep_jaco, dep_raftd_core, dep_raftd_disk])
 libraftd = static_library('raftd',
     files('follow.c', 'raftd.c', 'restore.c'),
     files('access/audit.c', 'access/exec.c', 'access/redact.c', 'access/scope.c', 'access/session.c',

@@ -22,6 +22,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.methods = runtimed_methods,
 	.topics = runtimed_topics,
 	.sift = agenda_sift,
+	.trim = agenda_trim,
 	.debounce_ms = DEBOUNCE_MS,
 	.caps = JACO_CAP_CHOWN,
 	.sandbox = JACO_SANDBOX_PLAIN,

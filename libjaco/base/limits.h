@@ -22,7 +22,8 @@
 #define JACO_NODES_MAX              64
 #define JACO_DRAIN_LIMIT_MS         300000 /* per replica; --drain-timeout overrides */
 #define JACO_SERVICES_MAX           500
-#define JACO_REPLICAS_MAX           10000
+#define JACO_REPLICAS_MAX           10000 /* of one service */
+#define JACO_CLUSTER_REPLICAS_MAX   50000
 #define JACO_ROUTES_PER_DEPLOYMENT  200
 #define JACO_CERTIFICATES_MAX       16 /* domains that a deployment mounts */
 #define JACO_NETWORKS_PER_SERVICE   32

@@ -124,12 +124,15 @@ void daemon_render_metrics(struct jaco_daemon *daemon, struct jaco_buf *out)
 }
 
 int daemon_on_metrics(struct jaco_daemon *daemon, struct jaco_call *call,
-		      const struct wire_nothing *req, struct jaco_err *err)
+		      const struct wire_metrics_filter *req, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_metrics_text out;
 
-	daemon_render_metrics(daemon, &text);
+	if (!req->routes_of)
+		daemon_render_metrics(daemon, &text);
+	else if (daemon->spec->route_metrics && daemon->self)
+		daemon->spec->route_metrics(daemon->self, req->routes_of, &text);
 	/* much is better than nothing, by which a daemon counts as down */
 	jaco_metrics_cut(&text, wire_metrics_text_desc.fields[0].max);
 	out = (struct wire_metrics_text){.text = jaco_buf_str(&text)};

@@ -361,7 +361,7 @@ int jaco_daemon_subscribe(struct jaco_daemon *daemon, jaco_view_fn *on_view, voi
 		jaco_view_open(&daemon->view, &daemon->loop, &daemon->raftd, daemon->spec->topics,
 			       daemon->spec->debounce_ms, cache, on_view, ctx);
 		daemon->view.sift = daemon->spec->sift;
-		daemon->view.keep = daemon->spec->keep;
+		daemon->view.trim = daemon->spec->trim;
 		daemon->view.host = daemon->host;
 		daemon->has_view = true;
 	}

@@ -65,7 +65,7 @@ struct jaco_daemon_spec {
 	const struct jaco_service_row *methods; /* NULL: only the common ones */
 	const char *const *topics;              /* key prefixes, NULL-terminated; NULL: no view */
 	jaco_view_sift_fn *sift;                /* view.h; may be NULL */
-	jaco_view_keep_fn *keep;                /* view.h; may be NULL */
+	jaco_view_trim_fn *trim;                /* view.h; may be NULL */
 	int64_t debounce_ms;                    /* between passes over the view */
 	unsigned caps;
 	unsigned sandbox;
@@ -74,6 +74,8 @@ struct jaco_daemon_spec {
 	const struct jaco_option *options;      /* more options; ends with name NULL */
 	/* Append Prometheus lines (metrics.h).  May be NULL. */
 	void (*metrics)(void *self, struct jaco_buf *out);
+	/* Append only those about the routes of @deployment.  May be NULL. */
+	void (*route_metrics)(void *self, const char *deployment, struct jaco_buf *out);
 	/* Configuration was reloaded (SIGHUP).  May be NULL. */
 	void (*reloaded)(void *self);
 	/* Add facts to `status`.  May be NULL. */

@@ -97,8 +97,9 @@ static void gather_on_state(struct jaco_client *client, bool is_up, void *ctx)
 {
 }
 
-static void gather_query(struct jaco_gather *gather, size_t i)
+static void gather_query(struct jaco_gather *gather, size_t i, const char *routes_of)
 {
+	const struct wire_metrics_filter filter = {.routes_of = routes_of};
 	struct part *part = &gather->parts[i];
 	char path[108];
 
@@ -111,12 +112,12 @@ static void gather_query(struct jaco_gather *gather, size_t i)
 	if (!part->client.is_up)
 		return;
 	gather->n_awaited++;
-	(void)jaco_client_call(&part->client, &wire_daemon_metrics, NULL, ANSWER_MS,
+	(void)jaco_client_call(&part->client, &wire_daemon_metrics, &filter, ANSWER_MS,
 			       gather_on_reply, part);
 }
 
-struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, jaco_gathered_fn *done,
-					void *ctx)
+struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, const char *routes_of,
+					jaco_gathered_fn *done, void *ctx)
 {
 	struct jaco_gather *gather = jaco_alloc(sizeof(*gather));
 
@@ -126,11 +127,12 @@ struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, jaco_gathere
 	gather->text = JACO_BUF_BOUND(TEXT_MAX);
 	jaco_life_begin(&gather->life, &daemon->loop, gather_free);
 	jaco_life_timer(&gather->life, &gather->none, gather_on_empty, gather);
-	daemon_render_metrics(daemon, &gather->text);
+	if (!routes_of)
+		daemon_render_metrics(daemon, &gather->text);
 	for (size_t i = 0; i < N_DAEMONS; i++) {
 		gather->parts[i].is_up = jaco_str_eq(daemon_names[i], daemon->spec->name);
 		if (!gather->parts[i].is_up)
-			gather_query(gather, i);
+			gather_query(gather, i, routes_of);
 	}
 	if (gather->n_awaited == 0)
 		jaco_timer_arm(&gather->none, 0);
@@ -190,8 +192,9 @@ static void metrics_on_request(struct jaco_httpd_call *http, void *ctx)
 		jaco_httpd_reply(http, 403, "Content-Type: text/plain\r\n", refusal,
 				 strlen(refusal));
 	else if (jaco_str_eq(jaco_httpd_path(http), "/metrics"))
-		jaco_httpd_on_gone(http, metrics_on_disconnect,
-				   jaco_metrics_gather(server->daemon, metrics_on_gathered, http));
+		jaco_httpd_on_gone(
+			http, metrics_on_disconnect,
+			jaco_metrics_gather(server->daemon, NULL, metrics_on_gathered, http));
 	else
 		jaco_httpd_reply(http, 404, "Content-Type: text/plain\r\n", hint, strlen(hint));
 }

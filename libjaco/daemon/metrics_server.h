@@ -12,10 +12,11 @@ struct jaco_metrics_server;
 struct jaco_gather;
 
 /* Collect the metrics of all daemons of this node.  @done is called once, never from inside this
- * function, unless jaco_metrics_forget() cancels it first.  @text is borrowed. */
+ * function, unless jaco_metrics_forget() cancels it first.  @text is borrowed.  @routes_of is as
+ * in metrics_query; NULL: all metrics. */
 typedef void jaco_gathered_fn(void *ctx, const struct jaco_buf *text);
-struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, jaco_gathered_fn *done,
-					void *ctx);
+struct jaco_gather *jaco_metrics_gather(struct jaco_daemon *daemon, const char *routes_of,
+					jaco_gathered_fn *done, void *ctx);
 void jaco_metrics_forget(struct jaco_gather *gather);
 
 /* Listen on metrics_addr; returns NULL if it is off.  If the address is in use, this is logged and

@@ -3,6 +3,7 @@
  * view.c - a sorted array of decoded records, fed by kv.watch, saved beside. */
 #include "libjaco/daemon/view.h"
 
+#include <stdalign.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -115,6 +116,7 @@ static void view_note_change(struct jaco_view *view, const struct jaco_view_entr
 {
 	if (!view->loop) /* a snapshot that is being received */
 		return;
+	view->n_changes++;
 	(view->sift ? view->sift : jaco_view_sift)(view, before, after);
 	if (view->n_unsaved > view->n + UNSAVED_SPARE)
 		view_save_all(view);
@@ -210,33 +212,70 @@ void jaco_view_remove(struct jaco_view *view, const char *key)
 	view->n--;
 }
 
-static struct jaco_view_entry *decode(const char *key, uint64_t revision, const void *raw,
-				      size_t raw_bytes, struct jaco_err *err)
-{
-	const struct jaco_keyspace *space = jaco_keyspace_find(key);
-	struct jaco_view_entry *entry;
+/* A record that was decoded once, to check, trim and measure it. */
+struct view_draft {
+	const struct jaco_desc *desc;
 	struct jaco_arena arena;
-	void *msg;
+	struct wire_bin raw;
+	size_t msg_bytes;
+	enum jaco_view_need need;
+};
 
-	if (!space) {
-		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s: no such keyspace", key);
-		return NULL;
-	}
-	/* itself, and its texts unpacked, which take a little more; what is longer has room too */
-	arena = jaco_arena_sized(sizeof(*entry) + space->desc->size + 2 * raw_bytes + 256);
-	entry = jaco_arena_alloc(&arena, sizeof(*entry));
-	msg = jaco_arena_alloc(&arena, space->desc->size);
-	if (jaco_unpack(space->desc, raw, raw_bytes, &arena, msg, err) < 0) {
-		jaco_err_wrap(err, "%s", key);
-		jaco_arena_fini(&arena);
-		return NULL;
-	}
+static void *view_unpack(const struct view_draft *draft, struct jaco_arena *arena,
+			 struct jaco_err *err)
+{
+	void *msg = jaco_arena_alloc(arena, draft->desc->size);
+
+	return jaco_unpack(draft->desc, draft->raw.data, draft->raw.n, arena, msg, err) < 0 ? NULL
+											    : msg;
+}
+
+static int view_measure(const struct jaco_view *view, struct view_draft *draft,
+			struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	void *msg = view_unpack(draft, &draft->arena, err);
+	size_t before;
+
+	if (!msg)
+		return jaco_err_pass(err);
+	draft->msg_bytes = draft->arena.used_bytes;
+	draft->need = view->trim ? view->trim(draft->desc, msg, view->host) : JACO_VIEW_WHOLE;
+	if (draft->need != JACO_VIEW_TRIMMED)
+		return 0;
+	if (jaco_pack(&packed, draft->desc, msg, err) < 0)
+		return jaco_err_pass(err);
+	draft->raw = (struct wire_bin){jaco_arena_memdup(&draft->arena, packed.data, packed.n),
+				       packed.n};
+	before = draft->arena.used_bytes;
+	if (!view_unpack(draft, &draft->arena, err))
+		return jaco_err_pass(err);
+	draft->msg_bytes = draft->arena.used_bytes - before;
+	return 0;
+}
+
+static size_t view_aligned(size_t bytes)
+{
+	return (bytes + alignof(max_align_t) - 1) & ~(alignof(max_align_t) - 1);
+}
+
+/* Several daemons hold each record, so it takes one block of exactly its size. */
+static struct jaco_view_entry *view_new_entry(const struct view_draft *draft, const char *key,
+					      uint64_t revision)
+{
+	struct jaco_arena arena = jaco_arena_sized(
+		view_aligned(sizeof(struct jaco_view_entry)) + draft->msg_bytes +
+		view_aligned(strlen(key) + 1) + view_aligned(draft->raw.n));
+	struct jaco_view_entry *entry = jaco_arena_alloc(&arena, sizeof(*entry));
+	struct jaco_err err = JACO_ERR_INIT;
+
 	entry->key = jaco_arena_strdup(&arena, key);
 	entry->revision = revision;
-	entry->desc = space->desc;
-	entry->msg = msg;
-	entry->raw = jaco_arena_memdup(&arena, raw, raw_bytes);
-	entry->raw_bytes = raw_bytes;
+	entry->desc = draft->desc;
+	entry->msg = view_unpack(draft, &arena, &err);
+	JACO_ASSERT(entry->msg);
+	entry->raw = jaco_arena_memdup(&arena, draft->raw.data, draft->raw.n);
+	entry->raw_bytes = draft->raw.n;
 	entry->arena = arena;
 	return entry;
 }
@@ -249,30 +288,47 @@ static void insert(struct jaco_view *view, size_t i, struct jaco_view_entry *ent
 	view->n++;
 }
 
+static void view_store(struct jaco_view *view, const struct view_draft *draft, const char *key,
+		       uint64_t revision)
+{
+	size_t i = jaco_view_lower(view, key);
+	struct jaco_view_entry *old =
+		i < view->n && strcmp(view->v[i]->key, key) == 0 ? view->v[i] : NULL;
+	struct jaco_view_entry *entry;
+
+	if (old && draft->need == JACO_VIEW_TRIMMED && old->raw_bytes == draft->raw.n &&
+	    memcmp(old->raw, draft->raw.data, draft->raw.n) == 0) {
+		old->revision = revision;
+		old->is_carried = false;
+		return;
+	}
+	entry = view_new_entry(draft, key, revision);
+	view_note_change(view, old, entry);
+	if (old)
+		view->v[i] = entry;
+	else
+		insert(view, i, entry);
+	free_entry(old);
+}
+
 int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, const void *raw,
 		  size_t raw_bytes, struct jaco_err *err)
 {
-	struct jaco_view_entry *entry = decode(key, revision, raw, raw_bytes, err);
-	size_t i = jaco_view_lower(view, key);
+	const struct jaco_keyspace *space = jaco_keyspace_find(key);
+	struct view_draft draft = {.desc = space ? space->desc : NULL, .raw = {raw, raw_bytes}};
+	int rc = space ? view_measure(view, &draft, err)
+		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "no such keyspace");
 
-	if (!entry) {
+	if (rc < 0) {
 		view->n_undecodable++;
-		return -(int)err->code;
-	}
-	if (view->keep && !view->keep(entry, view->host)) {
-		free_entry(entry);
+		rc = jaco_err_wrap(err, "%s", key);
+	} else if (draft.need == JACO_VIEW_NOTHING) {
 		jaco_view_remove(view, key);
-		return 0;
+	} else {
+		view_store(view, &draft, key, revision);
 	}
-	if (i < view->n && strcmp(view->v[i]->key, key) == 0) {
-		view_note_change(view, view->v[i], entry);
-		free_entry(view->v[i]);
-		view->v[i] = entry;
-		return 0;
-	}
-	view_note_change(view, NULL, entry);
-	insert(view, i, entry);
-	return 0;
+	jaco_arena_fini(&draft.arena);
+	return rc;
 }
 
 /* --- the cache --- */
@@ -358,7 +414,7 @@ static void load_cache(struct jaco_view *view)
 
 /* --- the watch --- */
 
-static void view_schedule_pass(struct jaco_view *view)
+void jaco_view_schedule_pass(struct jaco_view *view)
 {
 	jaco_timer_arm_if_idle(&view->debounce,
 			       jaco_pace_wait_ms(&view->pace, jaco_loop_now(view->loop)));
@@ -366,7 +422,7 @@ static void view_schedule_pass(struct jaco_view *view)
 
 static void touched(struct jaco_view *view)
 {
-	view_schedule_pass(view);
+	jaco_view_schedule_pass(view);
 	if (view->file.path[0])
 		jaco_timer_arm_if_idle(&view->save,
 				       JACO_MIN(JACO_MAX((int64_t)view->saved_bytes / SAVE_BYTES_MS,
@@ -379,7 +435,7 @@ static void begin_snapshot(struct jaco_view *view)
 	if (!view->next)
 		view->next = jaco_alloc(sizeof(*view->next));
 	clear(view->next);
-	view->next->keep = view->keep;
+	view->next->trim = view->trim;
 	view->next->host = view->host;
 }
 
@@ -472,6 +528,8 @@ static void on_event(void *ctx, const void *msg)
 {
 	struct jaco_view *view = ctx;
 	const struct wire_watch_event *event = msg;
+	uint64_t n_changes = view->n_changes;
+	bool is_idle = false; /* all that has changed was trimmed */
 
 	/* A part of a snapshot nobody announced (another version of raftd) begins one. */
 	if (!view->next && (event->kind == JACO_WATCH_SNAPSHOT || event->kind == JACO_WATCH_SYNCED))
@@ -488,6 +546,8 @@ static void on_event(void *ctx, const void *msg)
 		take_entries(view, event);
 		if (is_awaited(event))
 			view->generation = JACO_MAX(view->generation, event->revision);
+		else if (view->n_changes == n_changes && !jaco_view_is_behind(view))
+			is_idle = true;
 		break;
 	case JACO_WATCH_RESYNC:
 		begin_snapshot(view);
@@ -497,7 +557,8 @@ static void on_event(void *ctx, const void *msg)
 	}
 	if (event->revision > view->revision)
 		view->revision = event->revision;
-	touched(view);
+	if (!is_idle)
+		touched(view);
 }
 
 /* What a start, an election or a join resolves is no refusal. */
@@ -527,7 +588,8 @@ static void subscribe(struct jaco_timer *timer, void *ctx)
 {
 	struct jaco_view *view = ctx;
 	const char *prefixes[32], *topics[32];
-	struct wire_watch req = {.prefixes.v = prefixes, .topics.v = topics};
+	struct wire_watch req = {
+		.prefixes.v = prefixes, .topics.v = topics, .routes_of = view->routes_of};
 
 	if (view->watch || !view->client->is_up)
 		return;
@@ -586,7 +648,7 @@ bool jaco_view_is_behind(const struct jaco_view *view)
 void jaco_view_poke(struct jaco_view *view)
 {
 	jaco_changes_add_all(&view->changes);
-	view_schedule_pass(view);
+	jaco_view_schedule_pass(view);
 }
 
 void jaco_view_open(struct jaco_view *view, struct jaco_loop *loop, struct jaco_client *client,

@@ -47,16 +47,25 @@ typedef void jaco_view_fn(struct jaco_view *view, void *ctx);
 typedef void jaco_view_sift_fn(struct jaco_view *view, const struct jaco_view_entry *before,
 			       const struct jaco_view_entry *after);
 
-/* Does the daemon on node @host need this record?  One that it does not counts as deleted. */
-typedef bool jaco_view_keep_fn(const struct jaco_view_entry *entry, const char *host);
+enum jaco_view_need {
+	JACO_VIEW_WHOLE,
+	JACO_VIEW_TRIMMED, /* a change of only the fields that were cleared is no change */
+	JACO_VIEW_NOTHING, /* the record counts as deleted */
+};
+
+/* What does the daemon on node @host need of the record @msg?  It may clear fields of it. */
+typedef enum jaco_view_need jaco_view_trim_fn(const struct jaco_desc *desc, void *msg,
+					      const char *host);
 
 struct jaco_view {
 	struct jaco_loop *loop;
 	struct jaco_client *client;
 	const char *const *prefixes;   /* NULL-terminated, kept by reference */
 	jaco_view_sift_fn *sift;       /* NULL: jaco_view_sift() */
-	jaco_view_keep_fn *keep;       /* NULL: all records */
-	const char *host;              /* for @keep */
+	jaco_view_trim_fn *trim;       /* NULL: whole records */
+	const char *host;              /* for @trim */
+	const char *routes_of;         /* raftd may leave out the routes of other deployments */
+	uint64_t n_changes;            /* of its records */
 	struct jaco_changes changes;   /* since the daemon last took them */
 	struct jaco_view_entry **v;    /* sorted by key */
 	size_t n;
@@ -99,6 +108,9 @@ void jaco_view_connected(struct jaco_view *view, bool is_up);
 /* Ask for a pass soon, as if everything had changed. */
 void jaco_view_poke(struct jaco_view *view);
 
+/* Ask for a pass soon, over only what has changed. */
+void jaco_view_schedule_pass(struct jaco_view *view);
+
 /* Harmless for a zeroed view, and when repeated. */
 void jaco_view_close(struct jaco_view *view);
 #define jaco_view_cleanup jaco_view_close
@@ -139,7 +151,7 @@ bool jaco_view_is_shared(const struct wire_deployment *deployment);
 void jaco_view_sift(struct jaco_view *view, const struct jaco_view_entry *before,
 		    const struct jaco_view_entry *after);
 
-/* Change the tables by hand: tests and fixtures. */
+/* Change the tables by hand, also those of a view that was only zeroed. */
 void jaco_view_remove(struct jaco_view *view, const char *key);
 int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, const void *raw,
 		  size_t raw_bytes, struct jaco_err *err);

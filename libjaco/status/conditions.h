@@ -57,6 +57,7 @@ struct jaco_facts {
 	const struct wire_cert_list *certs; /* NULL: unknown */
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
 	struct wire_strs scope;             /* deployments that the reader may see; empty: all */
+	bool is_overview;                   /* it needs no rows of replicas, routes and ports */
 };
 
 struct jaco_conditions {

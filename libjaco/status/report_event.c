@@ -176,7 +176,8 @@ static const char *say_dns(const void *msg, struct jaco_arena *arena)
 static const char *say_ingress(const void *msg, struct jaco_arena *arena)
 {
 	const struct wire_obs_ingress *ingress = msg;
-	const char *text = jaco_arena_printf(arena, "serves %zu replicas", ingress->serving.n);
+	size_t n = JACO_MAX(ingress->serving.n, (size_t)ingress->n_serving);
+	const char *text = jaco_arena_printf(arena, "serves %zu replicas", n);
 
 	for (size_t i = 0; i < ingress->problems.n && i < 4; i++) {
 		const struct wire_port_problem *problem = &ingress->problems.v[i];

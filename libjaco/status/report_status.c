@@ -215,10 +215,12 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 
 	status_add_conditions(&list, &report);
 	report.deployments.v = status_list_deployments(&list, deployment, &report.deployments.n);
-	report.replicas.v =
-		jaco_report_replicas(view, deployment, service, arena, &report.replicas.n);
-	report.routes.v = jaco_report_routes(view, deployment, arena, &report.routes.n);
-	report.ports.v = jaco_report_ports(view, deployment, arena, &report.ports.n);
+	if (!facts || !facts->is_overview) {
+		report.replicas.v =
+			jaco_report_replicas(view, deployment, service, arena, &report.replicas.n);
+		report.routes.v = jaco_report_routes(view, deployment, arena, &report.routes.n);
+		report.ports.v = jaco_report_ports(view, deployment, arena, &report.ports.n);
+	}
 	if (deployment)
 		report.backups.v =
 			jaco_report_backups(view, deployment, arena, &report.backups.n);

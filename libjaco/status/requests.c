@@ -58,6 +58,11 @@ static bool requests_are_failing(const struct wire_request_counts *counts)
 	return counts->failed && !counts->recovered;
 }
 
+static bool requests_is_failing_replica(const struct wire_replica_requests *one)
+{
+	return one->unreachable || one->hung || requests_are_failing(one->counts);
+}
+
 /* The lists have the failing entries first, so a healthy cluster costs one step for each node. */
 bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			   const char *service)
@@ -81,7 +86,7 @@ bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
 			const struct wire_replica_requests *one = &report->replicas.v[i];
 
-			if (!one->unreachable && !one->hung && !requests_are_failing(one->counts))
+			if (!requests_is_failing_replica(one))
 				break;
 			if (one->unreachable && jaco_str_eq(one->deployment, deployment) &&
 			    jaco_str_eq(one->service, service))
@@ -410,7 +415,9 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 	JACO_VIEW_FOREACH(view, "/node/", node) {
 		const struct wire_obs_requests *report = requests_of_node(view, node);
 
-		for (size_t i = 0; report && i < report->replicas.n; i++)
+		for (size_t i = 0; report && i < report->replicas.n &&
+				   requests_is_failing_replica(&report->replicas.v[i]);
+		     i++)
 			requests_check_replica(&faults, &report->replicas.v[i]);
 	}
 	*out_n = faults.n;

@@ -33,6 +33,9 @@ const struct wire_network *jaco_records_membership(const struct wire_deployment 
 /* A member with this many abilities follows /remembered/. */
 #define JACO_RECORDS_REMEMBERED_SINCE 19
 
+/* The node.knows from which a member understands obs_ingress.n_serving. */
+#define JACO_RECORDS_BRIEF_SINCE 29
+
 /* Does @service, if it is no job, use @name from the data of the backup job @job? */
 bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
 			    const char *name);

@@ -21,13 +21,15 @@ def apply(rpc, name, replicas=1, more=b"", image=b"x:1"):
 
 def test_scale_and_rollback_meet_the_limit_of_replicas(node):  # noqa: F811
     rpc, alone = node.rpc(), b"network_mode: none"
+    for i in range(4):
+        apply(rpc, b"full%d" % i, 10000, alone)
     apply(rpc, b"a", 6000, alone)
     apply(rpc, b"a", 10, alone)
     apply(rpc, b"b", 1, alone)
-    fails("limit_exceeded", "10001 replicas", rpc.call, "deploy.scale", deployment="b", service="s", replicas=9991)
+    fails("limit_exceeded", "50001 replicas", rpc.call, "deploy.scale", deployment="b", service="s", replicas=9991)
     rpc.call("deploy.scale", deployment="b", service="s", replicas=9990)
-    fails("limit_exceeded", "15990 replicas", rpc.call, "deploy.rollback", deployment="a", to=1)
-    fails("limit_exceeded", "10001 replicas", apply, rpc, b"c", 1, alone)
+    fails("limit_exceeded", "55990 replicas", rpc.call, "deploy.rollback", deployment="a", to=1)
+    fails("limit_exceeded", "50001 replicas", apply, rpc, b"c", 1, alone)
 
     record = msgpack.unpackb(rpc.call("kv.get", key="/deployment/b")["entry"]["value"])
     record["services"][0]["replicas"] = 10000   # as an older version allowed

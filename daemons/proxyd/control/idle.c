@@ -28,7 +28,7 @@ static void idle_on_wanted(struct jaco_io *io, JACO_UNUSED unsigned events, void
 	uint64_t count;
 
 	(void)!read(io->fd, &count, sizeof(count)); /* only a wake-up */
-	jaco_view_poke(&idle->daemon->view);
+	jaco_view_schedule_pass(&idle->daemon->view);
 }
 
 void idle_open(struct idle *idle, struct jaco_daemon *daemon, struct proxy *proxy)
@@ -83,12 +83,13 @@ static struct idle_row *idle_get_row(struct idle *idle, const char *name)
 static bool idle_has_connections(const struct idle *idle, const struct idle_row *row,
 				 const struct tables *tables)
 {
-	for (size_t i = 0; i < tables->n_serving; i++) {
-		const struct tables_replica *r = &tables->serving[i];
+	const struct backends_service *service =
+		backends_get(tables->backends, row->deployment, row->service);
 
-		if (strcmp(r->deployment, row->deployment) == 0 &&
-		    strcmp(r->service, row->service) == 0 &&
-		    proxy_in_flight(idle->proxy, &r->ip, r->host_service, PROXY_WAKING) > 0)
+	for (size_t i = 0; i < service->n_serving; i++) {
+		const struct backend *r = &service->serving[i];
+
+		if (proxy_in_flight(idle->proxy, &r->ip, r->host_service, PROXY_WAKING) > 0)
 			return true;
 	}
 	return false;
@@ -141,7 +142,7 @@ static void idle_on_woken(void *ctx, const void *out, const struct jaco_err *err
 
 	idle->txn = NULL;
 	if (out) /* another service may be waiting */
-		jaco_view_poke(&idle->daemon->view);
+		jaco_view_schedule_pass(&idle->daemon->view);
 	else /* the next check retries */
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot start idle service", err);
 }

@@ -14,6 +14,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/wire/records.h"
 
 #define RETRY_MS        2000
 #define DRAIN_POLL_MS   200
@@ -24,7 +25,6 @@
 #define STOP_MAX_MS     5000
 #define STOP_POLL_US    20000
 #define ACKS_MAX        1024  /* limit of obs_ingress.draining */
-#define SERVING_MAX     10000 /* limit of obs_ingress.serving */
 #define SEAL_MS         5000
 #define SEAL_PATH_BYTES 560
 #define LISTENERS_MAX   64 /* limit of obs_ingress.listeners */
@@ -33,7 +33,7 @@ static void live_on_poll(struct jaco_timer *timer, void *ctx)
 {
 	struct live *live = ctx;
 
-	jaco_view_poke(&live->daemon->view);
+	jaco_view_schedule_pass(&live->daemon->view);
 }
 
 /* --- the seal key, which decrypts the private keys that certd stored --- */
@@ -175,7 +175,7 @@ int live_start(struct live *live, struct jaco_err *err)
 		return -(int)err->code;
 	live->is_started = true;
 	idle_open(&live->idle, live->daemon, &live->proxy);
-	requests_open(&live->requests, live->daemon, &live->proxy.ledger);
+	requests_open(&live->requests, live->daemon, &live->proxy.ledger, &live->backends);
 	domains_open(&live->domains, live->daemon, live->proxy.ondemand, &live->proxy.workers[0]);
 	live->daemon->server.leaves_paths = live->handover.fd >= 0;
 	/* If a previous server is running, the view that it saved is up to date. */
@@ -211,6 +211,7 @@ void live_close(struct live *live)
 	idle_close(&live->idle);
 	requests_close(&live->requests);
 	proxy_close(&live->proxy);
+	backends_fini(&live->backends);
 	certs_fini(&live->certs);
 	pages_prune(&live->pages, UINT64_MAX);
 	jaco_timer_fini(&live->again);
@@ -418,16 +419,74 @@ static bool live_send_report(struct live *live, struct wire_obs_ingress *out)
 	return true;
 }
 
+static uint32_t live_count_in_flight(struct live *live, const struct backend *r)
+{
+	bool is_alone = !r->has_own_drain &&
+			!backends_get(&live->backends, r->deployment, r->service)->n_serving;
+
+	return r->has_ip ? (uint32_t)proxy_in_flight(&live->proxy, &r->ip, r->host_service,
+						     is_alone ? PROXY_DRAINING_ALONE
+							      : PROXY_DRAINING)
+			 : 0;
+}
+
+static void live_add_ack(struct live *live, struct wire_drain_ack ack, struct wire_obs_ingress *out)
+{
+	out->draining.v =
+		jaco_arena_append(&live->arena, out->draining.v, out->draining.n, sizeof(ack));
+	out->draining.v[out->draining.n++] = ack;
+}
+
+/* Returns true if requests are still in flight. */
+static bool live_list_draining(struct live *live, struct wire_obs_ingress *out)
+{
+	bool is_draining = false;
+
+	for (size_t i = 0; i < live->backends.n; i++) {
+		const struct backends_part *part = live->backends.v[i];
+
+		for (size_t k = 0; k < part->n_draining && out->draining.n < ACKS_MAX; k++) {
+			const struct backend *r = &part->draining[k];
+			struct wire_drain_ack ack = {.replica = r->id,
+						     .generation = r->generation,
+						     .in_flight = live_count_in_flight(live, r)};
+
+			ack.in_flight += handover_in_flight(&live->handover, &ack, out->generation);
+			is_draining |= ack.in_flight > 0;
+			live_add_ack(live, ack, out);
+		}
+	}
+	return is_draining;
+}
+
+/* An older member takes a replica that is not listed for one that is not in use. */
+static bool live_may_abridge(const struct jaco_view *view)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry)
+		if (((const struct wire_node *)entry->msg)->knows < JACO_RECORDS_BRIEF_SINCE)
+			return false;
+	return true;
+}
+
+static void live_list_serving(struct live *live, struct wire_obs_ingress *out)
+{
+	if (!backends_list_serving(&live->backends, live_may_abridge(&live->daemon->view),
+				   jaco_time_now().ns / JACO_MS, &live->arena, out))
+		return;
+	for (size_t i = 0; i < live->backends.n; i++) {
+		const struct backends_part *part = live->backends.v[i];
+
+		for (size_t k = 0; k < part->n_undesired && out->draining.n < ACKS_MAX; k++)
+			live_add_ack(live, part->undesired[k], out);
+	}
+}
+
 /* Tasks run in order, so the workers have the table after proxy_sync().  True: call again soon. */
 static bool live_publish(struct live *live, const struct jaco_view *view,
 			 const struct tables *tables)
 {
-	size_t n_draining = JACO_MIN(tables->n_draining, (size_t)ACKS_MAX);
-	size_t n_serving = JACO_MIN(tables->n_serving, (size_t)SERVING_MAX), n_healthy = 0;
-	struct wire_drain_ack *draining =
-		jaco_arena_alloc_n(&live->arena, n_draining + 1, sizeof(*draining));
-	struct wire_drain_ack *serving =
-		jaco_arena_alloc_n(&live->arena, n_serving + 1, sizeof(*serving));
 	struct wire_port_problem *problems = jaco_arena_alloc_n(
 		&live->arena, JACO_MIN(live->proxy.ports.n_problems, (size_t)ACKS_MAX) + 1,
 		sizeof(*problems));
@@ -435,37 +494,11 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 		jaco_arena_alloc_n(&live->arena, LISTENERS_MAX, sizeof(*listeners));
 	struct wire_obs_ingress out = {.generation = view->generation};
 	struct wire_quiet *quiet;
-	bool is_draining = false;
+	bool is_draining;
 
 	proxy_sync(&live->proxy);
-	for (size_t i = 0; i < n_draining; i++) {
-		const struct tables_replica *r = &tables->draining[i];
-
-		draining[i].replica = r->id;
-		draining[i].generation = r->generation;
-		draining[i].in_flight =
-			r->has_ip ? (uint32_t)proxy_in_flight(
-					    &live->proxy, &r->ip, r->host_service,
-					    !r->has_own_drain &&
-							    !tables_is_served(tables, r->deployment,
-									      r->service)
-						    ? PROXY_DRAINING_ALONE
-						    : PROXY_DRAINING)
-				  : 0;
-		draining[i].in_flight += handover_in_flight(&live->handover, &draining[i],
-							    view->generation);
-		is_draining |= draining[i].in_flight > 0;
-	}
-	/* Omit unhealthy replicas: they serve only as a fallback, until a healthy one appears. */
-	for (size_t i = 0; i < n_serving; i++)
-		if (tables->serving[i].is_healthy)
-			serving[n_healthy++] = (struct wire_drain_ack){
-				.replica = tables->serving[i].id,
-				.generation = tables->serving[i].generation};
-	out.draining.v = draining;
-	out.draining.n = n_draining;
-	out.serving.v = serving;
-	out.serving.n = n_healthy;
+	is_draining = live_list_draining(live, &out);
+	live_list_serving(live, &out);
 	out.sshd = live_list_sshd(live);
 	out.problems.v = problems;
 	out.problems.n = live_list_problems(live, problems);
@@ -484,6 +517,22 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 	return !live_send_report(live, &out) || is_draining;
 }
 
+static void live_read_tables(struct live *live, struct jaco_view *view, struct tables *out)
+{
+	jaco_auto(jaco_changes) struct jaco_changes changes = jaco_changes_take(&view->changes);
+	const struct jaco_config *config = &live->daemon->config;
+	struct backends_input in = {
+		.view = view,
+		.host = live->daemon->host,
+		.foreign = jaco_nets_of_others(config->wg_interface, &live->arena),
+		.now_ms = jaco_time_now().ns / JACO_MS};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	(void)jaco_cidr_parse(config->ipam_pool, &in.range, &ignored);
+	backends_update(&live->backends, &changes, &in);
+	tables_read(&live->backends, &in, config, &live->arena, out);
+}
+
 void live_on_view(struct jaco_view *view, void *ctx)
 {
 	struct live *live = ctx;
@@ -493,7 +542,7 @@ void live_on_view(struct jaco_view *view, void *ctx)
 		return;
 	live_fetch_seal_key(live, view);
 	jaco_arena_reset(&live->arena);
-	tables_read(view, &live->daemon->config, live->daemon->host, &live->arena, &tables);
+	live_read_tables(live, view, &tables);
 	tables.pages = &live->pages;
 	tables.dashboard =
 		jaco_arena_printf(&live->arena, "%s/dashboard.sock", live->daemon->run_dir);
@@ -524,6 +573,23 @@ void live_metrics(void *self, struct jaco_buf *out)
 	for (size_t i = handover_list(&live->handover, finishing); i > 0; i--)
 		n += finishing[i - 1].connections;
 	jaco_buf_printf(out, "jaco_proxyd_finishing_connections %u\n", n);
+}
+
+void live_route_metrics(void *self, const char *deployment, struct jaco_buf *out)
+{
+	struct live *live = self;
+	const struct jaco_view_entry *entry;
+	const char *last = NULL;
+
+	JACO_VIEW_FOREACH(&live->daemon->view, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (!live->is_started || !jaco_str_eq(route->deployment, deployment) ||
+		    jaco_str_eq(route->domain, last))
+			continue;
+		last = route->domain;
+		stats_render(live->proxy.stats, route->domain, out);
+	}
 }
 
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status)

@@ -25,6 +25,7 @@ struct live {
 	uint64_t finish_until;     /* the same on the wall clock */
 	unsigned n_finish_polls;
 	struct jaco_arena arena;
+	struct backends backends;
 	bool has_table;
 	uint8_t digest[JACO_SHA256_BYTES];
 	uint64_t generation;       /* of our own tables */
@@ -60,4 +61,5 @@ void live_on_view(struct jaco_view *view, void *ctx);
 
 /* Hooks of the daemon's specification. */
 void live_metrics(void *self, struct jaco_buf *out);
+void live_route_metrics(void *self, const char *deployment, struct jaco_buf *out);
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);

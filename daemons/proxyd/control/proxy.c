@@ -319,5 +319,5 @@ void proxy_metrics(struct proxy *proxy, struct jaco_buf *out)
 			(unsigned long long)hasher_count(proxy->hasher));
 	jaco_buf_printf(out, "jaco_proxyd_table_generation %llu\n",
 			(unsigned long long)proxy->generation);
-	stats_render(proxy->stats, out);
+	stats_render(proxy->stats, NULL, out);
 }

@@ -108,12 +108,11 @@ static bool published_share_ingress(struct reader *reader, const struct wire_tcp
 
 static bool published_is_here(const struct reader *reader, const struct wire_tcproute *route)
 {
-	const struct tables *out = reader->out;
+	const struct backends_service *service =
+		backends_get(reader->out->backends, route->deployment, route->service);
 
-	for (size_t i = 0; i < out->n_serving && route->host_mode; i++)
-		if (strcmp(out->serving[i].host, reader->host) == 0 &&
-		    strcmp(out->serving[i].service, route->service) == 0 &&
-		    strcmp(out->serving[i].deployment, route->deployment) == 0)
+	for (size_t i = 0; i < service->n_serving && route->host_mode; i++)
+		if (strcmp(service->serving[i].host, reader->host) == 0)
 			return true;
 	return !route->host_mode;
 }

@@ -19,6 +19,7 @@
 #define KNOCK_TIMEOUT_MS  2500 /* allows one lost packet */
 #define ROUTES_MAX        256  /* limits of obs_requests */
 #define REPLICAS_MAX      1024
+#define QUIET_MAX         64 /* replicas without traffic are listed up to this number */
 
 static bool requests_is_reported(const struct requests *r, const struct ledger_entry *entry)
 {
@@ -56,16 +57,11 @@ static void requests_check_port(struct requests *r, struct ledger_entry *entry,
 }
 
 /* A new replica without a route is judged by the requests of the services in front of it. */
-static bool requests_are_awaited(const struct jaco_view *view)
+static bool requests_are_awaited(const struct backends *backends)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/replica/", entry) {
-		const char *phase = ((const struct wire_replica *)entry->msg)->phase;
-
-		if (jaco_str_eq(phase, "yielding") || jaco_str_eq(phase, "monitoring"))
+	for (size_t i = 0; i < backends->n; i++)
+		if (backends->v[i]->is_judged)
 			return true;
-	}
 	return false;
 }
 
@@ -89,7 +85,7 @@ static bool requests_update(struct requests *r, int64_t now_ms)
 			     outcome_is_hung(entry->outcome) ||
 			     (entry->kind == LEDGER_REPLICA && now_ms - entry->since_ms < NEW_MS);
 	}
-	return is_urgent || (r->ledger->n && requests_are_awaited(&r->daemon->view));
+	return is_urgent || (r->ledger->n && requests_are_awaited(r->backends));
 }
 
 /* --- the record --- */
@@ -122,8 +118,12 @@ static struct wire_request_counts requests_fill_counts(const struct requests *r,
 }
 
 static void requests_add(const struct requests *r, const struct ledger_entry *entry,
-			 struct wire_request_counts *counts, struct wire_obs_requests *out)
+			 struct jaco_arena *arena, struct wire_obs_requests *out)
 {
+	struct wire_request_counts *counts = jaco_arena_alloc(arena, sizeof(*counts));
+	struct tally_sum sum = tally_sum(&entry->tally);
+
+	*counts = requests_fill_counts(r, entry, &sum);
 	if (entry->kind != LEDGER_REPLICA && out->routes.n < ROUTES_MAX)
 		out->routes.v[out->routes.n++] =
 			(struct wire_route_requests){.deployment = entry->deployment,
@@ -146,22 +146,46 @@ static void requests_add(const struct requests *r, const struct ledger_entry *en
 			.hung = requests_wall_time(r, atomic_load(&entry->outcome->hung_ms))};
 }
 
-/* Add the entries that fail, or the others that have something to report. */
-static void requests_add_all(const struct requests *r, bool are_failing, struct jaco_arena *arena,
+/* The lists are bounded, so the entries that matter most come first. */
+enum requests_rank { RANK_FAILING, RANK_AWAITED, RANK_USED, RANK_QUIET, RANK_NONE };
+
+/* A rollout waits for a connect check, and `jaco status` judges a published port by it. */
+static enum requests_rank requests_rank(const struct requests *r, const struct ledger_entry *entry,
+					const struct jaco_changes *with_ports)
+{
+	struct tally_sum sum = tally_sum(&entry->tally);
+	bool is_used = sum.counts.ok || sum.counts.failed ||
+		       requests_count_waiting(entry->outcome) ||
+		       (entry->kind == LEDGER_PORT && entry->has_served);
+	const struct backends_part *part;
+
+	if (!requests_is_reported(r, entry))
+		return RANK_NONE;
+	if (requests_is_failing(entry, &sum))
+		return RANK_FAILING;
+	if (!is_used && !entry->knock.is_open)
+		return RANK_NONE;
+	part = backends_find_part(r->backends, entry->deployment);
+	if (part && part->is_busy)
+		return RANK_AWAITED;
+	return is_used || jaco_changes_has(with_ports, entry->deployment) ? RANK_USED : RANK_QUIET;
+}
+
+static void requests_add_all(const struct requests *r, struct jaco_arena *arena,
 			     struct wire_obs_requests *out)
 {
-	for (size_t i = 0; i < r->ledger->n; i++) {
-		const struct ledger_entry *entry = r->ledger->v[i];
-		struct tally_sum sum = tally_sum(&entry->tally);
-		struct wire_request_counts counts = requests_fill_counts(r, entry, &sum);
+	jaco_auto(jaco_changes) struct jaco_changes with_ports = {.n = 0};
+	enum requests_rank *ranks = jaco_arena_alloc_n(arena, r->ledger->n + 1, sizeof(*ranks));
 
-		if (requests_is_reported(r, entry) &&
-		    requests_is_failing(entry, &sum) == are_failing &&
-		    (are_failing || counts.ok || counts.failed || counts.waiting ||
-		     entry->knock.is_open || (entry->kind == LEDGER_PORT && entry->has_served)))
-			requests_add(r, entry, jaco_arena_memdup(arena, &counts, sizeof(counts)),
-				     out);
-	}
+	for (size_t i = 0; i < r->ledger->n; i++)
+		if (r->ledger->v[i]->kind == LEDGER_PORT && r->ledger->v[i]->deployment)
+			jaco_changes_add(&with_ports, r->ledger->v[i]->deployment);
+	for (size_t i = 0; i < r->ledger->n; i++)
+		ranks[i] = requests_rank(r, r->ledger->v[i], &with_ports);
+	for (enum requests_rank rank = RANK_FAILING; rank < RANK_NONE; rank++)
+		for (size_t i = 0; i < r->ledger->n; i++)
+			if (ranks[i] == rank && (rank != RANK_QUIET || out->replicas.n < QUIET_MAX))
+				requests_add(r, r->ledger->v[i], arena, out);
 }
 
 static void requests_publish(struct requests *r, int64_t now_ms)
@@ -177,8 +201,7 @@ static void requests_publish(struct requests *r, int64_t now_ms)
 					  sizeof(*out.routes.v));
 	out.replicas.v = jaco_arena_alloc_n(
 		&arena, JACO_MIN(r->ledger->n, (size_t)REPLICAS_MAX) + 1, sizeof(*out.replicas.v));
-	requests_add_all(r, true, &arena, &out);
-	requests_add_all(r, false, &arena, &out);
+	requests_add_all(r, &arena, &out);
 	r->published_ms = now_ms;
 	if (jaco_daemon_publish_topic(r->daemon, "requests", &wire_obs_requests_desc, &out, &err) <
 	    0)
@@ -199,9 +222,10 @@ static void requests_on_tick(struct jaco_timer *timer, void *ctx)
 		jaco_timer_arm(timer, is_urgent ? URGENT_TICK_MS : CALM_TICK_MS);
 }
 
-void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger)
+void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger,
+		   const struct backends *backends)
 {
-	*requests = (struct requests){.daemon = daemon, .ledger = ledger};
+	*requests = (struct requests){.daemon = daemon, .ledger = ledger, .backends = backends};
 	jaco_timer_init(&daemon->loop, &requests->tick, requests_on_tick, requests);
 }
 

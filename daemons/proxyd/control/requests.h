@@ -6,12 +6,14 @@
  * something fails, and within fifteen otherwise.  Without traffic it does not change. */
 #pragma once
 
+#include "daemons/proxyd/control/backends.h"
 #include "daemons/proxyd/control/ledger.h"
 #include "libjaco/daemon/daemon.h"
 
 struct requests {
 	struct jaco_daemon *daemon; /* NULL: not open */
 	struct ledger *ledger;
+	const struct backends *backends;
 	struct jaco_timer tick;
 	uint64_t table;       /* generation at the last requests_follow() */
 	int64_t published_ms; /* monotonic */
@@ -19,7 +21,8 @@ struct requests {
 	bool was_urgent;      /* at the last publication */
 };
 
-void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger);
+void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger,
+		   const struct backends *backends);
 void requests_close(struct requests *requests);
 
 /* Call after each pass over the view, once this process is the one that publishes. */

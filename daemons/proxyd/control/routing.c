@@ -19,22 +19,6 @@ static enum route_sleep routing_sleep_state(const struct jaco_view *view, const 
 	return !sleep ? ROUTE_STAYS_UP : sleep->since ? ROUTE_ASLEEP : ROUTE_AWAKE;
 }
 
-/* How long requests wait for a replica: @hold_ms, or 0 if the service is meant to have none. */
-static uint32_t routing_hold_ms(const struct jaco_view *view, const char *deployment,
-				const char *service, uint32_t hold_ms)
-{
-	char prefix[JACO_KEY_MAX + 1];
-	const struct jaco_view_entry *entry;
-
-	if (routing_sleep_state(view, deployment, service) != ROUTE_STAYS_UP)
-		return hold_ms;
-	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", deployment, service);
-	JACO_VIEW_FOREACH(view, prefix, entry)
-		if (tables_is_staying(entry->msg))
-			return hold_ms;
-	return 0;
-}
-
 struct builder {
 	const struct jaco_view *view;
 	const struct tables *tables;
@@ -45,12 +29,24 @@ struct builder {
 	struct jaco_err *err; /* reason for the last rejection */
 };
 
+/* How long requests wait for a replica: @hold_ms, or 0 if the service is meant to have none. */
+static uint32_t routing_hold_ms(const struct builder *b, const char *deployment,
+				const char *service, uint32_t hold_ms)
+{
+	return backends_get(b->tables->backends, deployment, service)->is_staying ||
+			       routing_sleep_state(b->view, deployment, service) != ROUTE_STAYS_UP
+		       ? hold_ms
+		       : 0;
+}
+
 static const uint32_t *routing_targets(struct builder *b, const char *deployment,
 				       const char *service, uint16_t port, bool local_only,
 				       uint32_t *out_n)
 {
-	size_t n;
-	const struct tables_replica *list = tables_replicas(b->tables, deployment, service, &n);
+	const struct backends_service *found =
+		backends_get(b->tables->backends, deployment, service);
+	const struct backend *list = found->serving;
+	size_t n = found->n_serving;
 	uint32_t *to = jaco_arena_alloc_n(&b->arena, n + 1, sizeof(*to));
 
 	*out_n = 0;
@@ -187,10 +183,9 @@ static struct route_health routing_health_check(const struct wire_route *r)
 static bool routing_has_healthy(const struct tables *tables, const char *deployment,
 				const char *service)
 {
-	size_t n;
-	const struct tables_replica *list = tables_replicas(tables, deployment, service, &n);
+	const struct backends_service *found = backends_get(tables->backends, deployment, service);
 
-	return n > 0 && list[0].is_healthy;
+	return found->n_serving > 0 && found->serving[0].is_healthy;
 }
 
 /* If only one group, main or canary, has a healthy replica, that group gets all clients. */
@@ -277,7 +272,7 @@ static void routing_set_service(struct builder *b, const struct wire_route *r, u
 					 &route->n_targets);
 	route->has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
 	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
-	route->hold_ms = routing_hold_ms(b->view, r->deployment, r->service, hold_ms);
+	route->hold_ms = routing_hold_ms(b, r->deployment, r->service, hold_ms);
 	route->send_proxy = routing_expects_proxy(b->tables, r);
 }
 
@@ -381,7 +376,7 @@ static void routing_add_default(struct builder *b, const struct wire_tcproute *r
 		.is_reported = true,
 		.connect_ms = ROUTE_CONNECT_MS,
 		.sleep = routing_sleep_state(b->view, r->deployment, r->service),
-		.hold_ms = routing_hold_ms(b->view, r->deployment, r->service, ROUTE_HOLD_MS),
+		.hold_ms = routing_hold_ms(b, r->deployment, r->service, ROUTE_HOLD_MS),
 		.response_ms = ROUTE_L4_IDLE_MS,
 		.idle_ms = ROUTE_L4_IDLE_MS,
 		.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service),
@@ -409,7 +404,7 @@ static void routing_add_ports(struct builder *b, routing_id_fn *id)
 
 		if (!l4.is_range) /* a replica need not listen on every port of a range */
 			l4.hold_ms =
-				routing_hold_ms(b->view, p->deployment, p->service, ROUTE_HOLD_MS);
+				routing_hold_ms(b, p->deployment, p->service, ROUTE_HOLD_MS);
 		l4.sleep = routing_sleep_state(b->view, p->deployment, p->service);
 		l4.service = jaco_arena_printf(&b->arena, "%s/%s", p->deployment, p->service);
 		l4.targets = routing_targets(b, p->deployment, p->service, p->target_port,

@@ -1,35 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tables.h - extracts the eligible replicas, published ports and certificates from raftd's view.
- * routing.h builds the route table from the result.
+ * tables.h - extracts the published ports and certificates from raftd's view.  routing.h builds the
+ * route table from the result.
  *
- * Pure: only reads the view.  An eligible replica is running, healthy, desired, not draining, and
- * on a reachable node; if a service has none, all its running replicas are eligible.  A port that
- * is published where the ingress listens receives the traffic that no route matches. */
+ * Pure: only reads the view.  A port that is published where the ingress listens receives the
+ * traffic that no route matches. */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
+#include "daemons/proxyd/control/backends.h"
 #include "daemons/proxyd/decide/route.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/daemon/config.h"
-#include "libjaco/daemon/nets.h"
 #include "libjaco/daemon/view.h"
-
-/* One container that is eligible for traffic or is draining. */
-struct tables_replica {
-	const char *id, *deployment, *service, *host;
-	uint32_t generation;
-	uint64_t revision;
-	struct jaco_netmatch_ip ip, ip4, ip6; /* as in struct route_endpoint */
-	uint64_t host_service;                /* the same */
-	bool has_ip;
-	bool is_healthy;
-	bool sees_clients;  /* as in struct route_endpoint */
-	bool has_own_drain; /* draining with an explicitly configured drain time */
-};
 
 enum tables_protocol {
 	TABLES_TCP,
@@ -61,10 +47,7 @@ struct tables_domain {
 };
 
 struct tables {
-	struct tables_replica *serving; /* sorted by (deployment, service) */
-	size_t n_serving;
-	struct tables_replica *draining;
-	size_t n_draining;
+	const struct backends *backends;
 	struct tables_port *ports;       /* one per address: IPv4 and IPv6 */
 	size_t n_ports;
 	const struct wire_tcproute *default_http; /* published on the HTTP port, or NULL */
@@ -80,7 +63,6 @@ struct tables {
 	struct jaco_netmatch *inside; /* loopback, link-local and container networks */
 	size_t n_inside;
 	struct jaco_cidr range;            /* the container address pool */
-	struct jaco_cidrs foreign;         /* this machine's networks that JACO does not manage */
 	const char *dashboard;             /* its unix socket; set by the caller */
 	const struct page_store *pages;    /* set by the caller; NULL: none */
 	uint8_t digest[JACO_SHA256_BYTES]; /* changes with the tables, except the gateways */
@@ -88,16 +70,9 @@ struct tables {
 
 #define TABLES_CHALLENGES "/acme/challenge/"
 
-/* Will the replica serve again? */
-bool tables_is_staying(const struct wire_replica *replica);
-
-/* The *@out_n consecutive serving replicas of a service; NULL if it has none. */
-const struct tables_replica *tables_replicas(const struct tables *tables, const char *deployment,
-					     const char *service, size_t *out_n);
-
-/* Does the service have a replica that accepts new requests and connections? */
-bool tables_is_served(const struct tables *tables, const char *deployment, const char *service);
+/* The trim of the view (view.h). */
+enum jaco_view_need tables_trim(const struct jaco_desc *desc, void *msg, const char *host);
 
 /* Everything in @out lives in @arena and borrows from the view. */
-void tables_read(const struct jaco_view *view, const struct jaco_config *config, const char *host,
-		 struct jaco_arena *arena, struct tables *out);
+void tables_read(const struct backends *backends, const struct backends_input *in,
+		 const struct jaco_config *config, struct jaco_arena *arena, struct tables *out);

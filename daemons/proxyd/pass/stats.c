@@ -213,9 +213,10 @@ static void render_route(const struct stats *stats, const struct route_stats *ro
 	line(out, route, "requests_waiting", sum.waiting);
 }
 
-void stats_render(const struct stats *stats, struct jaco_buf *out)
+void stats_render(const struct stats *stats, const char *domain, struct jaco_buf *out)
 {
 	for (size_t i = 0; i < stats->n_slots; i++)
 		for (const struct route_stats *r = stats->slots[i]; r; r = r->next)
-			render_route(stats, r, out);
+			if (!domain || jaco_str_eq(r->domain, domain))
+				render_route(stats, r, out);
 }

@@ -40,7 +40,8 @@ struct route_stats *stats_route(struct stats *stats, const char *domain, const c
 void stats_prune(struct stats *stats, uint64_t generation);
 
 /* Prometheus text (exposition format 0.0.4). */
-void stats_render(const struct stats *stats, struct jaco_buf *out);
+/* Only the routes of @domain; NULL: all. */
+void stats_render(const struct stats *stats, const char *domain, struct jaco_buf *out);
 
 /* On a worker's thread. */
 void stats_request(struct route_stats *route, unsigned worker, unsigned status, uint64_t ns,

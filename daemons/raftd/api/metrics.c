@@ -54,15 +54,15 @@ int raftd_on_metrics_stream(struct raftd *raftd, struct jaco_call *call,
 			    const struct wire_metrics_query *req, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct wire_metrics_query own = {.own = true};
+	struct wire_metrics_query own = {.own = true, .routes_of = req->routes_of};
 
 	if (req->own || TAILQ_EMPTY(&raftd->link.peers)) {
 		struct request *request = jaco_arena_alloc(call->arena, sizeof(*request));
 
 		*request = (struct request){call, raftd->node.host};
-		jaco_call_on_cancel(
-			call, metrics_on_cancel,
-			jaco_metrics_gather(raftd->node.daemon, metrics_on_gathered, request));
+		jaco_call_on_cancel(call, metrics_on_cancel,
+				    jaco_metrics_gather(raftd->node.daemon, req->routes_of,
+							metrics_on_gathered, request));
 		return 0;
 	}
 	if (jaco_pack(&packed, &wire_metrics_query_desc, &own, err) < 0)

@@ -367,22 +367,6 @@ static void add_majority_alarm(struct jaco_arena *arena, struct wire_cluster_inf
 		(int)lost.n, (const char *)lost.data, info->host);
 }
 
-/* Of all members in one go: their replicas are many. */
-static void count_replicas(struct raftd *raftd, struct jaco_arena *arena,
-			   struct wire_cluster_info *info)
-{
-	char key[JACO_KEY_MAX + 1] = "";
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_replica replica;
-
-	while (store_next(&raftd->node.store, "/replica/", key, &wire_replica_desc, arena, &replica,
-			  NULL, &ignored) > 0)
-		for (size_t i = 0; replica.generations.n > 0 && i < info->members.n; i++)
-			info->members.v[i].replicas +=
-				jaco_str_eq(replica.generations.v[replica.generations.n - 1].host,
-					    info->members.v[i].host);
-}
-
 static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_cluster_info *info,
 		       struct jaco_err *err)
 {
@@ -410,6 +394,8 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 					    .version = node.version,
 					    .labels = node.labels,
 					    .mesh_addr = node.mesh_addr};
+		out->replicas = census_count_replicas(&raftd->node.store.census,
+						      &raftd->node.store.machine, node.host);
 		if (out->leader)
 			info->leader = node.host;
 		if (node.intent == JACO_NODE_INTENT_DRAINING)
@@ -423,7 +409,6 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 		if (out->state == JACO_NODE_UNREACHABLE && node.lost)
 			out->message = "it is not responding; movable replicas run on other nodes";
 	}
-	count_replicas(raftd, call->arena, info);
 	return rc < 0 ? rc : 0;
 }
 

@@ -80,25 +80,24 @@ static void certificate_refuse_routes(const struct admission *admission, const c
 static int certificate_check_uses(const struct admission *admission,
 				  const struct wire_deployment *old, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
+	const struct jaco_view *census = store_census(admission->store, err);
+	const struct jaco_view_entry *entry;
 
-	for (;;) {
-		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-		struct wire_deployment other;
-		int rc = store_next(admission->store, "/deployment/", key, &wire_deployment_desc,
-				    &arena, &other, NULL, err);
+	if (!census)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH(census, "/deployment/", entry) {
+		const struct wire_deployment *other = entry->msg;
 
-		if (rc <= 0)
-			return rc;
-		if (other.deleting || jaco_str_eq(other.name, admission->manifest->deployment))
+		if (other->deleting || jaco_str_eq(other->name, admission->manifest->deployment))
 			continue;
-		for (size_t i = 0; i < other.certificates.n; i++) {
-			const char *domain = other.certificates.v[i].domain;
+		for (size_t i = 0; i < other->certificates.n; i++) {
+			const char *domain = other->certificates.v[i].domain;
 
-			certificate_refuse_taken(admission, old, domain, other.name);
-			certificate_refuse_routes(admission, domain, other.name);
+			certificate_refuse_taken(admission, old, domain, other->name);
+			certificate_refuse_routes(admission, domain, other->name);
 		}
 	}
+	return 0;
 }
 
 static int certificate_check_served(const struct admission *admission,

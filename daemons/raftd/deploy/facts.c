@@ -35,6 +35,7 @@ struct facts {
 	struct jaco_arena *arena;
 	const struct jaco_call *call;
 	const char *deployment;
+	const struct jaco_view *census;
 	enum jaco_tls_mode tls; /* last answer of domain_tls() */
 	uint16_t reserved[RESERVED_MAX];
 	struct jaco_cidr pool;
@@ -200,16 +201,16 @@ static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
 
 static const char *domain_owner(void *ctx, const char *domain)
 {
-	struct facts *facts = ctx;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_route route;
-	struct jaco_err err = JACO_ERR_INIT;
+	const struct facts *facts = ctx;
+	const struct jaco_view_entry *entry;
 
-	while (store_next(&facts->raftd->node.store, "/route/", key, &wire_route_desc, facts->arena,
-			  &route, NULL, &err) > 0)
-		if (other(facts, route.deployment) &&
-		    jaco_name_domains_overlap(route.domain, domain))
-			return route.deployment;
+	JACO_VIEW_FOREACH(facts->census, "/route/", entry) {
+		const struct wire_route *route = entry->msg;
+
+		if (other(facts, route->deployment) &&
+		    jaco_name_domains_overlap(route->domain, domain))
+			return jaco_arena_strdup(facts->arena, route->deployment);
+	}
 	return NULL;
 }
 
@@ -448,32 +449,29 @@ static void gather_engines(struct raftd *raftd, struct jaco_arena *arena,
 	out->engines = engines;
 }
 
-static int gather_others(struct raftd *raftd, struct facts *facts, struct jaco_cluster_facts *out,
-			 struct jaco_err *err)
+static void gather_others(const struct facts *facts, struct jaco_cluster_facts *out)
 {
 	struct jaco_replica_names *others = NULL;
+	const struct jaco_view_entry *entry;
 	size_t cap = 0;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment deployment;
-	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
-				facts->arena, &deployment, NULL, err)) > 0) {
-		if (!other(facts, deployment.name))
+	JACO_VIEW_FOREACH(facts->census, "/deployment/", entry) {
+		const struct wire_deployment *deployment = entry->msg;
+
+		if (!other(facts, deployment->name))
 			continue;
 		others = jaco_arena_grow(facts->arena, others, &cap,
-					 out->other_services + deployment.services.n,
+					 out->other_services + deployment->services.n,
 					 sizeof(*others));
-		for (size_t i = 0; i < deployment.services.n; i++) {
-			const struct wire_service *service = &deployment.services.v[i];
+		for (size_t i = 0; i < deployment->services.n; i++) {
+			const struct wire_service *service = &deployment->services.v[i];
 			bool is_global = service->placement == JACO_PLACE_GLOBAL;
 
 			others[out->other_services++] = (struct jaco_replica_names){
-				deployment.name, service->name, is_global};
+				deployment->name, service->name, is_global};
 		}
 	}
 	out->others = others;
-	return rc;
 }
 
 int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deployment,
@@ -507,9 +505,11 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	add_port(out_facts, facts, config->listen_addr);
 	add_port(out_facts, facts, config->cluster_addr);
 	facts->reserved[out_facts->n_reserved_ports++] = (uint16_t)config->wg_port;
-	if (gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
-	    gather_others(raftd, facts, out_facts, err) < 0 || gather_ports(raftd, facts, err) < 0)
+	facts->census = store_census(&raftd->node.store, err);
+	if (!facts->census || gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
+	    gather_ports(raftd, facts, err) < 0)
 		return -(int)err->code;
+	gather_others(facts, out_facts);
 	gather_engines(raftd, call->arena, out_facts);
 	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */
 		gather_sshds(facts, out_facts);

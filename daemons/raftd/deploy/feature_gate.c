@@ -91,6 +91,7 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_MANY_SERVICES},
 	{ability_checked_elsewhere, ABILITY_SHARED_ENV},
 	{ability_checked_elsewhere, "standby"},
+	{ability_checked_elsewhere, ABILITY_MANY_REPLICAS},
 };
 
 uint32_t ability_count(void)

@@ -23,6 +23,7 @@
 #define ABILITY_ANONYMOUS     "importing anonymous volumes"
 #define ABILITY_DIRECTORIES   "sending and moving directories"
 #define ABILITY_MANY_SERVICES "a cluster of more than 500 services"
+#define ABILITY_MANY_REPLICAS "a cluster of more than 10,000 replicas"
 #define ABILITY_SHARED_ENV    "secrets in a deployment with a large shared env_file"
 
 /* The number of abilities that this version supports. */

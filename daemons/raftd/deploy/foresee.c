@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
@@ -86,11 +87,11 @@ int foresee_check(const struct foresee *foresee, struct jaco_err *err)
 	uint64_t ports = foresee->other_ports + foresee->ports.after;
 	uint64_t ports_max = foresee->descriptors - JACO_MIN(foresee->descriptors / 2, CONNECTIONS);
 
-	if (foresee_grows(foresee->replicas) && replicas > JACO_REPLICAS_MAX)
+	if (foresee_grows(foresee->replicas) && replicas > JACO_CLUSTER_REPLICAS_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 				    "the cluster would have %" PRIu64
 				    " replicas, at most %d fit. Use fewer replicas",
-				    replicas, JACO_REPLICAS_MAX);
+				    replicas, JACO_CLUSTER_REPLICAS_MAX);
 	if (foresee_grows(foresee->ports) && ports > ports_max)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 				    "the cluster would publish %" PRIu64 " ports, at most %" PRIu64
@@ -186,18 +187,16 @@ static int foresee_count_members(struct store *store, struct jaco_arena *arena,
 	return rc;
 }
 
-static int foresee_count_replicas(struct store *store, struct jaco_arena *arena,
-				  struct foresee *foresee, struct jaco_err *err)
+static void foresee_count_replicas(const struct jaco_view *census, struct foresee *foresee)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment other;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(store, "/deployment/", key, &wire_deployment_desc, arena, &other,
-				NULL, err)) > 0)
-		if (strcmp(other.name, foresee->deployment) != 0)
-			foresee->other_replicas += foresee_all_replicas(&other, foresee->n_members);
-	return rc;
+	JACO_VIEW_FOREACH(census, "/deployment/", entry) {
+		const struct wire_deployment *other = entry->msg;
+
+		if (strcmp(other->name, foresee->deployment) != 0)
+			foresee->other_replicas += foresee_all_replicas(other, foresee->n_members);
+	}
 }
 
 /* Ports of others in host mode may be on other nodes. */
@@ -222,23 +221,21 @@ static int foresee_count_ports(struct store *store, struct jaco_arena *arena,
 }
 
 /* @is_running false: ipamd replaces the subnets of the deployment that are too small. */
-static int foresee_count_subnets(struct store *store, struct jaco_arena *arena,
-				 struct foresee *foresee, bool is_running, struct jaco_err *err)
+static void foresee_count_subnets(const struct jaco_view *census, struct foresee *foresee,
+				  bool is_running)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_subnet subnet;
-	int rc;
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(store, "/subnet/", key, &wire_subnet_desc, arena, &subnet, NULL,
-				err)) > 0) {
+	JACO_VIEW_FOREACH(census, "/subnet/", entry) {
+		const struct wire_subnet *subnet = entry->msg;
 		struct jaco_err ignored = JACO_ERR_INIT;
 		struct foresee_network *network =
-			strcmp(subnet.deployment, foresee->deployment) == 0
-				? foresee_find(foresee, subnet.network)
+			strcmp(subnet->deployment, foresee->deployment) == 0
+				? foresee_find(foresee, subnet->network)
 				: NULL;
 		struct jaco_cidr cidr;
 
-		if (jaco_cidr_parse(subnet.cidr, &cidr, &ignored) < 0)
+		if (jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0)
 			continue;
 		if (jaco_cidr_covers(foresee->pool, cidr))
 			foresee->n_used += foresee_size(cidr.bits);
@@ -249,7 +246,6 @@ static int foresee_count_subnets(struct store *store, struct jaco_arena *arena,
 			foresee_size(is_running ? cidr.bits : JACO_MIN(cidr.bits, foresee->bits)),
 			NOT_LEASED);
 	}
-	return rc;
 }
 
 /* The units of raftd and proxyd have the same limit, and `jaco supervise` passes on its own. */
@@ -273,8 +269,9 @@ int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
 	int rc = store_get(store, jaco_keys_deployment(&arena, after->name), &wire_deployment_desc,
 			   &arena, &before, NULL, err);
 	bool is_running = rc > 0 && !before.stopped && !before.deleting;
+	const struct jaco_view *census = rc < 0 ? NULL : store_census(store, err);
 
-	if (rc < 0 || foresee_count_members(store, &arena, &foresee, err) < 0)
+	if (!census || foresee_count_members(store, &arena, &foresee, err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_cidr_parse(config->ipam_pool, &foresee.pool, err) < 0)
 		return jaco_err_wrap(err, "ipam_pool");
@@ -288,10 +285,13 @@ int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
 		foresee_add_service(&foresee, &before.services.v[i], false);
 	for (size_t i = 0; manifest && i < manifest->n_published; i++)
 		foresee.ports.after += manifest->published[i].port.more + 1u;
-	if ((foresee_grows(foresee.replicas) &&
-	     foresee_count_replicas(store, &arena, &foresee, err) < 0) ||
-	    (foresee.ports.after && foresee_count_ports(store, &arena, &foresee, err) < 0) ||
-	    foresee_count_subnets(store, &arena, &foresee, is_running, err) < 0)
+	if (foresee.ports.after && foresee_count_ports(store, &arena, &foresee, err) < 0)
+		return jaco_err_pass(err);
+	foresee_count_replicas(census, &foresee);
+	foresee_count_subnets(census, &foresee, is_running);
+	if (foresee_grows(foresee.replicas) &&
+	    foresee.other_replicas + foresee.replicas.after > JACO_REPLICAS_MAX &&
+	    ability_check_request(raftd, &arena, ABILITY_MANY_REPLICAS, err) < 0)
 		return jaco_err_pass(err);
 	return foresee_check(&foresee, err);
 }

@@ -253,9 +253,12 @@ static bool has_one(struct node *node, struct jaco_arena *arena,
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct jaco_err err = JACO_ERR_INIT;
+	const char *prefix = query->deployment && !query->replica
+				     ? jaco_arena_printf(arena, "/replica/%s/", query->deployment)
+				     : "/replica/";
 	struct wire_replica replica;
 
-	while (store_next(&node->store, "/replica/", key, &wire_replica_desc, arena, &replica, NULL,
+	while (store_next(&node->store, prefix, key, &wire_replica_desc, arena, &replica, NULL,
 			  &err) > 0) {
 		if (query->replica ? !jaco_str_eq(replica.id, query->replica)
 				   : !jaco_str_eq(replica.deployment, query->deployment) ||

@@ -19,8 +19,8 @@
 #include "daemons/raftd/kv/space.h"
 #include "libjaco/base/limits.h"
 
-/* Replicas of a full node several times over, and its topics. */
-#define RECORDS_MAX 40000
+/* Replicas of a full cluster several times over, and the topics of its nodes. */
+#define RECORDS_MAX ((size_t)4 * JACO_CLUSTER_REPLICAS_MAX)
 
 /* Numbers from here on are not taken from others: an owner has to be able to go above theirs. */
 #define RECORDS_NUMBER_MAX (UINT64_C(1) << 62)

@@ -66,30 +66,23 @@ struct wire_service *deploy_service(const struct wire_deployment *deployment, co
 int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *deployment,
 			const char *const *keep, size_t n_keep, struct jaco_err *err)
 {
-	static const char *const prefixes[] = {"/route/", "/tcproute/"};
+	const struct jaco_view *census = store_census(&raftd->node.store, err);
+	const struct jaco_view_entry *entry;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_tcproute port;
+	int rc;
 
-	for (size_t p = 0; p < JACO_ARRAY_SIZE(prefixes); p++) {
-		char key[JACO_KEY_MAX + 1] = "";
-		struct wire_route route;
-		struct wire_tcproute port;
-		int rc;
-
-		while ((rc = store_next(&raftd->node.store, prefixes[p], key,
-					p == 0 ? &wire_route_desc : &wire_tcproute_desc, txn->arena,
-					p == 0 ? (void *)&route : (void *)&port, NULL, err)) > 0) {
-			bool is_kept = false;
-
-			if (strcmp(p == 0 ? route.deployment : port.deployment, deployment) != 0)
-				continue;
-			for (size_t i = 0; i < n_keep && !is_kept; i++)
-				is_kept = strcmp(keep[i], key) == 0;
-			if (!is_kept)
-				draft_delete(txn, key);
-		}
-		if (rc < 0)
-			return rc;
-	}
-	return 0;
+	if (!census)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH(census, "/route/", entry)
+		if (jaco_str_eq(((const struct wire_route *)entry->msg)->deployment, deployment) &&
+		    !jaco_str_is_in(entry->key, keep, n_keep))
+			draft_delete(txn, entry->key);
+	while ((rc = store_next(&raftd->node.store, "/tcproute/", key, &wire_tcproute_desc,
+				txn->arena, &port, NULL, err)) > 0)
+		if (jaco_str_eq(port.deployment, deployment) && !jaco_str_is_in(key, keep, n_keep))
+			draft_delete(txn, key);
+	return rc;
 }
 
 static bool deploy_is_rollback_pending(const struct wire_deployment *deployment,
@@ -130,9 +123,10 @@ bool deploy_waits_for_image(struct raftd *raftd, struct jaco_call *call, const c
 	struct jaco_arena *arena = call->arena;
 	const struct record *record = NULL;
 	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-", deployment);
 	struct wire_obs_replica seen;
 
-	while ((record = records_next(records, "/obs/replica/", record ? record->key : NULL))) {
+	while ((record = records_next(records, prefix, record ? record->key : NULL))) {
 		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
 				&seen, &ignored) < 0 ||
 		    strcmp(seen.deployment, deployment) != 0)

@@ -230,6 +230,7 @@ void store_close(struct store *store)
 	store_save_fini(store);
 	store_drop_offer(store);
 	core_free(store->core);
+	census_clear(&store->census);
 	machine_fini(&store->machine);
 	state_close(&store->state);
 	wal_close(&store->wal);

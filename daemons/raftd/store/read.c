@@ -41,6 +41,11 @@ int store_next(struct store *store, const char *prefix, char *key, const struct 
 	return 1;
 }
 
+const struct jaco_view *store_census(struct store *store, struct jaco_err *err)
+{
+	return census_view(&store->census, &store->machine, err);
+}
+
 bool read_observed(const struct records *records, const char *host, const char *topic,
 		   const struct jaco_desc *desc, struct jaco_arena *arena, void *out_msg)
 {

@@ -24,6 +24,7 @@
 #include "daemons/raftd/disk/state.h"
 #include "daemons/raftd/disk/wal.h"
 #include "daemons/raftd/kv/machine.h"
+#include "daemons/raftd/store/census.h"
 #include "libjaco/io/loop.h"
 
 #define STORE_COMMIT_MS      1000
@@ -71,6 +72,7 @@ struct store {
 	struct wal wal;
 	struct state state;
 	struct machine machine;
+	struct census census;
 	struct jaco_arena arena;   /* of one entry */
 	struct jaco_buf packed;    /* a proposal while it is built */
 	char dir[512];

@@ -95,6 +95,15 @@ static bool wants(const struct watch_reader *reader, const char *key)
 	return false;
 }
 
+/* A route that does not even contain the name belongs to another deployment.  The few that contain
+ * it by chance do no harm. */
+static bool watch_is_foreign_route(const struct watch_reader *reader, const char *key,
+				   const void *value, size_t n)
+{
+	return reader->routes_of && jaco_str_starts(key, "/route/") &&
+	       !memmem(value, n, reader->routes_of, strlen(reader->routes_of));
+}
+
 static bool is_observed_prefix(const char *prefix)
 {
 	return jaco_str_starts(prefix, "/obs/");
@@ -199,6 +208,9 @@ static int send_snapshot(struct watch_reader *reader, struct jaco_err *err)
 			reader->after[0] = '\0';
 			continue;
 		}
+		if (watch_is_foreign_route(reader, entries[n].key, entries[n].value.data,
+					   entries[n].value.n))
+			continue;
 		veil(reader, &entries[n]);
 		bytes += strlen(entries[n].key) + entries[n].value.n + 16;
 		n++;
@@ -232,7 +244,10 @@ static bool send_changes(struct watch_reader *reader)
 		if (!wants(reader, change->bytes))
 			continue;
 		*entry = (struct wire_entry){.key = change->bytes, .revision = change->revision};
-		if (!change->is_deleted)
+		/* another deployment may have taken over the route */
+		if (!change->is_deleted &&
+		    !watch_is_foreign_route(reader, change->bytes,
+					    change->bytes + change->key_n + 1, change->value_n))
 			JACO_SET(entry, entry, value,
 				 ((struct wire_bin){change->bytes + change->key_n + 1,
 						    change->value_n}));
@@ -306,6 +321,7 @@ static void reader_free(struct watch_reader *reader)
 		jaco_free(reader->prefixes[i]);
 	for (size_t i = 0; i < reader->n_topics; i++)
 		jaco_free(reader->topics[i]);
+	jaco_free(reader->routes_of);
 	jaco_free(reader);
 }
 
@@ -427,6 +443,7 @@ void watch_serve(struct watch_hub *hub, struct jaco_call *call, const struct wir
 		reader->prefixes[reader->n_prefixes++] = jaco_strdup(req->prefixes.v[i]);
 	for (size_t i = 0; i < req->topics.n; i++)
 		reader->topics[reader->n_topics++] = jaco_strdup(req->topics.v[i]);
+	reader->routes_of = req->routes_of ? jaco_strdup(req->routes_of) : NULL;
 	TAILQ_INSERT_TAIL(&hub->readers, reader, link);
 	hub->n_readers++;
 	begin_snapshot(reader);

@@ -38,6 +38,7 @@ struct watch_reader {
 	size_t n_prefixes;
 	char *topics[WATCH_TOPICS_MAX]; /* of nodes; none: all */
 	size_t n_topics;
+	char *routes_of;      /* NULL: the routes of all deployments */
 	bool is_snapshot;     /* still sending one */
 	bool is_synced;       /* has been told so */
 	size_t at_prefix;     /* of the snapshot */

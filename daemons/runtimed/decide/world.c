@@ -160,8 +160,9 @@ static bool world_ingress_is_drained(const struct wire_obs_ingress *ingress, con
 	const struct wire_drain_ack *ack =
 		world_find_ack(ingress->draining.v, ingress->draining.n, replica, generation);
 
-	return ack ? ack->in_flight == 0
-		   : !world_find_ack(ingress->serving.v, ingress->serving.n, replica, generation);
+	if (ack || JACO_HAS(ingress, obs_ingress, n_serving))
+		return ack && ack->in_flight == 0;
+	return !world_find_ack(ingress->serving.v, ingress->serving.n, replica, generation);
 }
 
 bool world_is_drained(const struct jaco_view *view, const char *replica, uint32_t generation)

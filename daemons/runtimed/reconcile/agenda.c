@@ -22,18 +22,34 @@ static bool agenda_is_for_awake(const struct jaco_view_entry *entry)
 	return false;
 }
 
-/* Containers whose requests fail are examined, slot/diagnose.h. */
-static void agenda_sift_requests(struct jaco_view *view, const struct wire_obs_requests *report)
+/* Only containers whose requests fail are examined, slot/diagnose.h. */
+enum jaco_view_need agenda_trim(const struct jaco_desc *desc, void *msg, const char *host)
 {
+	struct wire_obs_requests *report = msg;
+	size_t n_routes = 0, n_replicas = 0;
+
+	if (desc != &wire_obs_requests_desc)
+		return JACO_VIEW_WHOLE;
 	for (size_t i = 0; i < report->routes.n; i++)
 		if (report->routes.v[i].counts->failed)
-			jaco_changes_add(&view->changes, report->routes.v[i].deployment);
+			report->routes.v[n_routes++] = report->routes.v[i];
 	for (size_t i = 0; i < report->replicas.n; i++) {
 		const struct wire_replica_requests *one = &report->replicas.v[i];
 
 		if (one->counts->failed || one->unreachable || one->hung)
-			jaco_changes_add(&view->changes, one->deployment);
+			report->replicas.v[n_replicas++] = *one;
 	}
+	*report = (struct wire_obs_requests){.routes = {report->routes.v, n_routes},
+					     .replicas = {report->replicas.v, n_replicas}};
+	return JACO_VIEW_TRIMMED;
+}
+
+static void agenda_sift_requests(struct jaco_view *view, const struct wire_obs_requests *report)
+{
+	for (size_t i = 0; i < report->routes.n; i++)
+		jaco_changes_add(&view->changes, report->routes.v[i].deployment);
+	for (size_t i = 0; i < report->replicas.n; i++)
+		jaco_changes_add(&view->changes, report->replicas.v[i].deployment);
 }
 
 void agenda_sift(struct jaco_view *view, const struct jaco_view_entry *before,

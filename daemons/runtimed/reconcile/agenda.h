@@ -10,7 +10,8 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* The sift of the view (view.h). */
+/* The trim and the sift of the view (view.h). */
+jaco_view_trim_fn agenda_trim;
 void agenda_sift(struct jaco_view *view, const struct jaco_view_entry *before,
 		 const struct jaco_view_entry *after);
 

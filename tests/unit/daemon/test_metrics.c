@@ -26,7 +26,7 @@ JT_CASE(oversized_metrics_are_truncated_at_a_line_end)
 {
 	static const struct jaco_daemon_spec spec = {.name = "proxyd", .metrics = count_much};
 	static struct jaco_daemon daemon = {.spec = &spec, .self = &daemon};
-	static const struct wire_nothing nothing;
+	static const struct wire_metrics_filter all;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_metrics_text told;
@@ -39,7 +39,7 @@ JT_CASE(oversized_metrics_are_truncated_at_a_line_end)
 	jaco_server_add(&daemon.server, jaco_common_methods, &daemon);
 	JT_OK(jaco_server_listen(&daemon.server, path, 0600, NULL, ROLE_ADMIN, &err), &err);
 	jaco_client_open(&client, &daemon.loop, path, NULL, NULL);
-	JT_OK(jaco_client_sync(&client, &wire_daemon_metrics, &nothing, 0, &arena, &told, &err),
+	JT_OK(jaco_client_sync(&client, &wire_daemon_metrics, &all, 0, &arena, &told, &err),
 	      &err);
 	JT_TRUE(strstr(told.text, "\njaco_proxyd_open_fds ") != NULL);
 	JT_TRUE(strstr(told.text, "shop-9999.example.com\"} 9999\n") != NULL);

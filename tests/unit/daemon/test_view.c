@@ -461,9 +461,29 @@ JT_CASE(a_save_writes_only_what_changed_and_a_torn_one_is_ignored)
 	tear_down(&fx);
 }
 
-static bool keeps_odd(const struct jaco_view_entry *entry, const char *host)
+/* Keeps odd counters, without their tens. */
+static enum jaco_view_need trim_counter(const struct jaco_desc *desc, void *msg, const char *host)
 {
-	return ((const struct wire_counter *)entry->msg)->next % 2;
+	struct wire_counter *counter = msg;
+
+	counter->next %= 10;
+	return counter->next % 2 ? JACO_VIEW_TRIMMED : JACO_VIEW_NOTHING;
+}
+
+JT_CASE(a_change_of_what_was_trimmed_is_no_change)
+{
+	struct fixture fx;
+
+	set_up_synced(&fx);
+	fx.view.trim = trim_counter;
+	change(&fx, "/counter/b/x", 13);
+	JT_EQ(((const struct wire_counter *)jaco_view_get(&fx.view, "/counter/b/x"))->next, 3);
+	jaco_changes_fini(&fx.view.changes);
+	change(&fx, "/counter/b/x", 23);
+	JT_TRUE(jaco_changes_is_empty(&fx.view.changes));
+	change(&fx, "/counter/b/x", 25);
+	JT_TRUE(jaco_changes_has(&fx.view.changes, "b"));
+	tear_down(&fx);
 }
 
 JT_CASE(a_record_that_is_not_kept_counts_as_deleted)
@@ -471,7 +491,7 @@ JT_CASE(a_record_that_is_not_kept_counts_as_deleted)
 	struct fixture fx;
 
 	set_up_synced(&fx);
-	fx.view.keep = keeps_odd;
+	fx.view.trim = trim_counter;
 	jaco_changes_fini(&fx.view.changes);
 	change(&fx, "/counter/b/x", 2);
 	JT_TRUE(jaco_changes_is_empty(&fx.view.changes));
@@ -507,6 +527,7 @@ JT_CASE(a_subview_has_the_chosen_deployments_in_key_order)
 JT_MAIN(JT_RUN(changes_name_their_deployments_or_else_everything),
 	JT_RUN(a_save_writes_only_what_changed_and_a_torn_one_is_ignored),
 	JT_RUN(a_record_that_is_not_kept_counts_as_deleted),
+	JT_RUN(a_change_of_what_was_trimmed_is_no_change),
 	JT_RUN(a_subview_has_the_chosen_deployments_in_key_order),
 	JT_RUN(nothing_is_shown_before_the_snapshot_is_complete),
 	JT_RUN(a_refused_watch_says_why_and_is_tried_again),

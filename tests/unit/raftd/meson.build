@@ -7,7 +7,7 @@ foreach t : ['hard', 'machine', 'record', 'segment', 'sink', 'state', 'trail', '
     test('raftd ' + t, executable('test_raftd_' + t, 'test_' + t + '.c', link_args: wrapped.get(t, []),
          dependencies: [dep_raftd_disk, dep_memspace, dep_cmocka]), suite: 'unit')
 endforeach
-foreach t : ['access', 'store', 'watch']
+foreach t : ['access', 'census', 'store', 'watch']
     test('raftd ' + t, executable('test_raftd_' + t, 'test_' + t + '.c',
          dependencies: [dep_raftd_store, dep_memspace, dep_cmocka]), suite: 'unit')
 endforeach

@@ -70,6 +70,7 @@ static void set_up(void)
 	JT_OK(jaco_loop_open(&host.loop, &err), &err);
 	jaco_view_open(&host.view, &host.loop, &host.raftd, prefixes, 20, "", NULL, NULL);
 	host.view.sift = agenda_sift;
+	host.view.trim = agenda_trim;
 	host.view.is_current = true;
 	rt = (struct runtimed){.daemon = &host,
 			       .loop = &host.loop,

@@ -213,6 +213,22 @@ JT_CASE(drained_means_every_live_node_has_let_go)
 	jaco_view_close(&view);
 }
 
+JT_CASE(an_abridged_report_must_confirm_the_drain)
+{
+	struct wire_drain_ack mine = {.replica = "shop-web-0", .generation = 1};
+	struct wire_obs_ingress ingress = {.generation = 1, .n_serving = 500};
+
+	view = (struct jaco_view){.loop = NULL};
+	put("/node/n1", 1, &wire_node_desc, &(struct wire_node){.host = "n1", .raft_id = 1});
+	put("/obs/node/n1/ingress", 1, &wire_obs_ingress_desc, &ingress);
+	JT_FALSE(world_is_drained(&view, "shop-web-0", 1));
+	ingress.draining.v = &mine;
+	ingress.draining.n = 1;
+	put("/obs/node/n1/ingress", 1, &wire_obs_ingress_desc, &ingress);
+	JT_TRUE(world_is_drained(&view, "shop-web-0", 1));
+	jaco_view_close(&view);
+}
+
 static struct turn turn_at(int64_t now_ms)
 {
 	struct jaco_service web = {.name = "web",
@@ -247,4 +263,5 @@ JT_MAIN(JT_RUN(conditions_ask_for_what_they_say),
 	JT_RUN(an_optional_dependency_that_nobody_wants_is_no_obstacle),
 	JT_RUN(the_gate_is_the_newest_subnet_of_this_host),
 	JT_RUN(drained_means_every_live_node_has_let_go),
+	JT_RUN(an_abridged_report_must_confirm_the_drain),
 	JT_RUN(one_that_fails_its_check_waits_for_the_restart_of_another))

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/store/census.h"
+
+#include <string.h>
+
+#include "libjaco/wire/codec.h"
+#include "libjaco/wire/wire.h"
+#include "tests/lib/memspace.h"
+#include "tests/lib/test.h"
+
+static struct {
+	struct memspace mem;
+	struct machine machine;
+	struct jaco_arena arena;
+	struct census census;
+} world;
+
+static void on_change(void *ctx, const struct machine_change *change)
+{
+	census_note(&world.census, change);
+}
+
+static void world_begin(void)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	memset(&world, 0, sizeof(world));
+	memspace_init(&world.mem);
+	JT_OK(machine_open(&world.machine, &world.mem.space, &err), &err);
+	world.machine.on_change = on_change;
+}
+
+static void world_end(void)
+{
+	census_clear(&world.census);
+	machine_fini(&world.machine);
+	memspace_fini(&world.mem);
+	jaco_arena_fini(&world.arena);
+}
+
+static void apply(struct txn_op op)
+{
+	jaco_auto(jaco_buf) struct jaco_buf buf = JACO_BUF_INIT;
+	struct machine_result result = {.revision = 0};
+	struct jaco_err err = JACO_ERR_INIT;
+
+	txn_pack(&(struct txn){.ops = &op, .n_ops = 1}, &buf);
+	JT_OK(machine_apply(&world.machine, world.machine.applied + 1,
+			    (struct kv_bytes){buf.data, buf.n}, &world.arena, &result, &err),
+	      &err);
+}
+
+static void put(const char *key, const struct jaco_desc *desc, const void *msg)
+{
+	jaco_auto(jaco_buf) struct jaco_buf raw = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	JT_OK(jaco_pack(&raw, desc, msg, &err), &err);
+	apply((struct txn_op){.kind = TXN_PUT, .key = KV_TEXT(key), .value = {raw.data, raw.n}});
+}
+
+static void put_route(const char *key, const char *deployment)
+{
+	put(key, &wire_route_desc, &(struct wire_route){.deployment = deployment, .domain = "a"});
+}
+
+static void put_replica(const char *key, const char *host)
+{
+	struct wire_replica_gen gens[] = {{.host = "old"}, {.host = host}};
+
+	put(key, &wire_replica_desc, &(struct wire_replica){.generations = {gens, 2}});
+}
+
+static void expect_filled_anew(size_t n)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct census fresh = {.has_counts = false};
+	const struct jaco_view *kept = census_view(&world.census, &world.machine, &err);
+	const struct jaco_view *read = census_view(&fresh, &world.machine, &err);
+
+	JT_EQ(kept->n, n);
+	JT_EQ(read->n, n);
+	for (size_t i = 0; i < n; i++) {
+		JT_STR(kept->v[i]->key, read->v[i]->key);
+		JT_EQ(kept->v[i]->raw_bytes, read->v[i]->raw_bytes);
+		JT_EQ(memcmp(kept->v[i]->raw, read->v[i]->raw, read->v[i]->raw_bytes), 0);
+	}
+	census_clear(&fresh);
+}
+
+JT_CASE(a_census_that_followed_the_changes_equals_a_new_one)
+{
+	world_begin();
+	put_route("/route/a/", "shop");
+	expect_filled_anew(1);
+	put_route("/route/a/", "blog");
+	put_route("/route/b/", "shop");
+	put("/deployment/shop", &wire_deployment_desc, &(struct wire_deployment){.name = "shop"});
+	put("/subnet/shop/a/n1", &wire_subnet_desc, &(struct wire_subnet){.cidr = "10.0.0.0/24"});
+	put_replica("/replica/shop/web/0", "n1");
+	expect_filled_anew(4);
+	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/route/")});
+	expect_filled_anew(2);
+	world_end();
+}
+
+JT_CASE(an_unreadable_record_is_an_error_until_it_is_replaced)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	world_begin();
+	expect_filled_anew(0);
+	apply((struct txn_op){.kind = TXN_PUT, .key = KV_TEXT("/route/a/"), .value = KV_TEXT("x")});
+	JT_TRUE(census_view(&world.census, &world.machine, &err) == NULL);
+	put_route("/route/a/", "shop");
+	expect_filled_anew(1);
+	world_end();
+}
+
+JT_CASE(replicas_count_for_the_node_of_their_newest_generation)
+{
+	world_begin();
+	put_replica("/replica/shop/web/0", "n1");
+	put_replica("/replica/shop/web/1", "n1");
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 2);
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "old"), 0);
+	put_replica("/replica/shop/web/1", "n2");
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 1);
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "n2"), 1);
+	world_end();
+}
+
+JT_MAIN(JT_RUN(a_census_that_followed_the_changes_equals_a_new_one),
+	JT_RUN(an_unreadable_record_is_an_error_until_it_is_replaced),
+	JT_RUN(replicas_count_for_the_node_of_their_newest_generation))
