@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/backup/storage.h"
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/job.h"
 #include "cli/terminal/out.h"
@@ -97,7 +98,7 @@ int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *ou
 
 	*out = (struct backup_parts){.n = 0};
 	if ((ref && cli_split_ref(cli, ref, &deployment, &only, err) < 0) ||
-	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+	    deployment_view_load(cli, &view, prefixes, deployment, err) < 0)
 		return -(int)err->code;
 	node = backups_pick_node(&view);
 	out->node = node ? jaco_arena_strdup(&cli->arena, node) : "";
@@ -154,13 +155,14 @@ static uint64_t backups_last_start(const struct wire_cron *cron)
 static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
 {
 	static const char *const keys[] = {"/deployment/", "/cron/", NULL};
+	const char *const names[] = {part->deployment, STORAGE_DEPLOYMENT};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT; /* the backup reports it */
 	const struct wire_deployment *record;
 	const struct wire_cron *state, *own;
 
 	if (jaco_str_eq(part->deployment, STORAGE_DEPLOYMENT) ||
-	    cli_view(cli, &view, keys, NULL, NULL, &ignored) < 0)
+	    deployment_view_select(cli, &view, keys, names, JACO_ARRAY_SIZE(names), &ignored) < 0)
 		return false;
 	record = jaco_keys_find_deployment(&view, part->deployment);
 	state = jaco_view_getf(&view, "/cron/" STORAGE_STATE_JOB);
@@ -329,7 +331,7 @@ static void backups_add_deleted(struct cli *cli, const char *ref, struct backup_
 	const struct jaco_view_entry *entry;
 
 	if ((ref && cli_split_ref(cli, ref, &deployment, &only, &ignored) < 0) ||
-	    cli_view(cli, &view, records, NULL, NULL, &ignored) < 0)
+	    deployment_view_load(cli, &view, records, deployment, &ignored) < 0)
 		return;
 	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
 		const struct wire_expected *record = entry->msg;

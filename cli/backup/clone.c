@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -157,7 +158,7 @@ int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
 	if (deploy_find(cli, name) != DEPLOY_ABSENT)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "deployment %s already exists. Choose another name", name);
-	if (cli_view_report(cli, &view, err) < 0)
+	if (deployment_view_open(cli, &view, name, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	(void)jaco_report_volumes(&view, name, &cli->arena, &n);
 	return n ? jaco_err_set(

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
@@ -189,6 +190,15 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	return known.saved > 0;
 }
 
+/* NULL unless all parts belong to one deployment. */
+static const char *missing_find_owner(const struct backup_parts *parts)
+{
+	for (size_t i = 1; i < parts->n; i++)
+		if (!jaco_str_eq(parts->items[i].deployment, parts->items[0].deployment))
+			return NULL;
+	return parts->n ? parts->items[0].deployment : NULL;
+}
+
 int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
 		   struct jaco_err *err)
 {
@@ -197,7 +207,7 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 	struct inventory seen;
 	size_t n = 0;
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (deployment_view_open(cli, &view, missing_find_owner(parts), NULL, NULL, err) < 0)
 		return -(int)err->code;
 	*out_left = (struct missing_left){.n_away = 0};
 	seen = inventory_query(cli, &view);
@@ -229,7 +239,7 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct missing known;
 
-	if (cli_view_report(cli, &view, &ignored) < 0)
+	if (deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0)
 		return;
 	known = missing_read(cli, &view, part->deployment, part->name);
 	missing_offer_earlier(cli, node, part, &known);
@@ -240,7 +250,7 @@ bool missing_is_lost(struct cli *cli, const struct backup_part *part)
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return cli_view_report(cli, &view, &ignored) >= 0 &&
+	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) >= 0 &&
 	       missing_read(cli, &view, part->deployment, part->name).state ==
 		       JACO_EXPECTED_MISSING;
 }
@@ -297,7 +307,8 @@ int missing_start_empty(struct cli *cli, const char *deployment, const char *par
 	struct missing *known;
 	size_t n = 0;
 
-	if (backups_find_parts(cli, ref, &parts, err) < 0 || cli_view_report(cli, &view, err) < 0)
+	if (backups_find_parts(cli, ref, &parts, err) < 0 ||
+	    deployment_view_open(cli, &view, deployment, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	known = jaco_arena_alloc_n(&cli->arena, parts.n + 1, sizeof(*known));
 	for (size_t i = 0; i < parts.n; i++) {

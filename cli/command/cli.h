@@ -136,6 +136,10 @@ int cli_stream(struct cli *cli, const struct jaco_method *method, const void *re
 int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
 	     jaco_view_fn *on_change, void *ctx, struct jaco_err *err);
 
+/* The same; the routes of deployments other than @routes_of may be missing. */
+int cli_view_routes_of(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+		       const char *routes_of, struct jaco_err *err);
+
 /* The same for a report (jaco_report_prefixes) that is made once. */
 int cli_view_report(struct cli *cli, struct jaco_view *view, struct jaco_err *err);
 

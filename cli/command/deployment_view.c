@@ -5,33 +5,55 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/status/report.h"
 
-/* Keyspaces whose keys continue with the name of a deployment, and what follows that name. */
-static const struct {
-	const char *prefix, *after;
-} owned[] = {
-	{"/deployment/", ""}, {"/replica/", "/"}, {"/rollout/", "/"},   {"/obs/replica/", "-"},
-	{"/subnet/", "/"},    {"/cron/", "/"},    {"/operation/", "/"}, {"/expected/", "/"},
-	{"/standby/", "/"},
-};
-
-static const char *const *deployment_view_prefixes(const char *deployment, struct jaco_arena *arena)
+/* What follows the name of a deployment in the keys below @prefix; NULL: they have none. */
+static const char *deployment_view_separator(const char *prefix)
 {
-	const char **prefixes;
-	size_t n = 0;
+	for (const char *const *space = jaco_view_owned_spaces; *space; space++)
+		if (jaco_str_eq(*space, prefix))
+			return jaco_str_eq(prefix, "/deployment/")    ? ""
+			       : jaco_str_eq(prefix, "/obs/replica/") ? "-"
+								      : "/";
+	return NULL;
+}
 
-	while (jaco_report_prefixes[n])
-		n++;
-	prefixes = jaco_arena_alloc_n(arena, n + 1, sizeof(*prefixes));
-	for (size_t i = 0; i < n; i++) {
-		prefixes[i] = jaco_report_prefixes[i];
-		for (size_t k = 0; k < JACO_ARRAY_SIZE(owned); k++)
-			if (jaco_str_eq(jaco_report_prefixes[i], owned[k].prefix))
-				prefixes[i] = jaco_arena_printf(arena, "%s%s%s", owned[k].prefix,
-								deployment, owned[k].after);
+static const char *const *deployment_view_narrow(const char *const *prefixes,
+						 const char *const *names, size_t n_names,
+						 struct jaco_arena *arena)
+{
+	struct jaco_strings narrow = {.n = 0};
+
+	for (; *prefixes; prefixes++) {
+		const char *after = deployment_view_separator(*prefixes);
+
+		if (!after)
+			jaco_strings_add(arena, &narrow, *prefixes);
+		for (size_t i = 0; after && i < n_names; i++)
+			jaco_strings_add(
+				arena, &narrow,
+				jaco_arena_printf(arena, "%s%s%s", *prefixes, names[i], after));
 	}
-	return prefixes;
+	jaco_strings_add(arena, &narrow, NULL);
+	return narrow.items;
+}
+
+int deployment_view_select(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+			   const char *const *names, size_t n_names, struct jaco_err *err)
+{
+	for (size_t i = 0; i < n_names; i++)
+		if (!names[i] || strlen(names[i]) > JACO_DEPLOYMENT_MAX)
+			return cli_view(cli, view, prefixes, NULL, NULL, err);
+	return cli_view_routes_of(cli, view,
+				  deployment_view_narrow(prefixes, names, n_names, &cli->arena),
+				  n_names == 1 ? names[0] : NULL, err);
+}
+
+int deployment_view_load(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+			 const char *deployment, struct jaco_err *err)
+{
+	return deployment_view_select(cli, view, prefixes, &deployment, 1, err);
 }
 
 static bool deployment_view_needs_others(const struct jaco_view *view, const char *deployment)
@@ -57,8 +79,7 @@ int deployment_view_open(struct cli *cli, struct jaco_view *view, const char *de
 	if (!deployment || strlen(deployment) > JACO_DEPLOYMENT_MAX)
 		return cli_view(cli, view, jaco_report_prefixes, on_change, ctx, err);
 	/* @on_change must not see a view that lacks something */
-	if (cli_view(cli, view, deployment_view_prefixes(deployment, &cli->arena), NULL, NULL,
-		     err) < 0)
+	if (deployment_view_load(cli, view, jaco_report_prefixes, deployment, err) < 0)
 		return jaco_err_pass(err);
 	if (deployment_view_needs_others(view, deployment)) {
 		jaco_view_close(view);

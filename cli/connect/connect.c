@@ -242,8 +242,9 @@ static const char *const *view_drop_unknown(struct cli *cli, const char *const *
 	return n_kept > 0 && n_kept < n ? kept : NULL;
 }
 
-int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
-	     jaco_view_fn *on_change, void *ctx, struct jaco_err *err)
+static int connect_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+			const char *routes_of, jaco_view_fn *on_change, void *ctx,
+			struct jaco_err *err)
 {
 	struct wire_get probe = {.key = "/cluster/meta"};
 	struct wire_got got;
@@ -255,6 +256,7 @@ int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixe
 		jaco_err_clear(err);
 		jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
 			       on_change ? on_change : view_ignore_change, ctx);
+		view->routes_of = routes_of;
 		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK)
 			jaco_loop_once(&cli->loop, 1000);
 		if (view->is_current)
@@ -264,6 +266,18 @@ int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixe
 		prefixes = view_drop_unknown(cli, prefixes, err);
 	}
 	return err->code != JACO_OK ? -(int)err->code : cli_lost(cli, err);
+}
+
+int cli_view(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+	     jaco_view_fn *on_change, void *ctx, struct jaco_err *err)
+{
+	return connect_view(cli, view, prefixes, NULL, on_change, ctx, err);
+}
+
+int cli_view_routes_of(struct cli *cli, struct jaco_view *view, const char *const *prefixes,
+		       const char *routes_of, struct jaco_err *err)
+{
+	return connect_view(cli, view, prefixes, routes_of, NULL, NULL, err);
 }
 
 int cli_view_report(struct cli *cli, struct jaco_view *view, struct jaco_err *err)

@@ -99,21 +99,25 @@ static int adopt_find_offers(struct cli *cli, const struct jaco_manifest *manife
 {
 	struct inventory seen;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	jaco_auto(jaco_view) struct jaco_view whole = {.n = 0};
 	int n = 0;
 
 	if (manifest->n_volumes == 0)
 		return 0;
-	if (cli_view_report(cli, &view, err) < 0)
+	if (cli_view(cli, &view, inventory_prefixes, NULL, NULL, err) < 0)
 		return jaco_err_pass(err);
 	seen = adopt_list_volumes(cli, &view, manifest);
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		offers[n].volume = &manifest->volumes[i];
 		if (!adopt_is_new_volume(cli, &seen, manifest, &manifest->volumes[i]))
 			continue;
-		if (adopt_find_offer(cli, &seen, manifest->deployment, &offers[n]))
+		if (adopt_find_offer(cli, &seen, manifest->deployment, &offers[n])) {
 			n++;
-		else
-			leftover_print(cli, &view, &seen, &manifest->volumes[i]);
+			continue;
+		}
+		if (!whole.is_loaded && cli_view_report(cli, &whole, err) < 0)
+			return jaco_err_pass(err);
+		leftover_print(cli, &whole, &seen, &manifest->volumes[i]);
 	}
 	return n;
 }

@@ -303,7 +303,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (rc == 0 && traffic && traffic->is_wanted)
-		traffic_begin(cli, traffic);
+		traffic_begin(cli, traffic, resolved.manifest->deployment);
 	if (rc == 0)
 		rc = cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
 	if (rc >= 0 && out->same)
@@ -433,10 +433,11 @@ static const char *say_choice(struct cli *cli, const struct wire_applied *got)
 
 /* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
 static int change(struct cli *cli, const struct jaco_method *method, const void *req,
-		  struct wire_applied *got, struct traffic *traffic, struct jaco_err *err)
+		  const char *deployment, struct wire_applied *got, struct traffic *traffic,
+		  struct jaco_err *err)
 {
 	if (traffic)
-		traffic_begin(cli, traffic);
+		traffic_begin(cli, traffic, deployment);
 	if (cli_call(cli, method, req, got, err) < 0) {
 		if (traffic)
 			traffic_fini(traffic);
@@ -458,8 +459,8 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
-	if (change(cli, &wire_raftd_deploy_rollback, &req, &got, ms >= 0 ? &traffic : NULL, err) <
-	    0)
+	if (change(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
+		   ms >= 0 ? &traffic : NULL, err) < 0)
 		return -(int)err->code;
 	choice = say_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
@@ -513,7 +514,8 @@ int deploy_secret(struct cli *cli, struct jaco_err *err)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "the value is larger than %d bytes",
 				    JACO_DOCUMENT_MAX);
 	req.value = (struct wire_bin){value.data, value.n};
-	if (change(cli, &wire_raftd_secret_set, &req, &got, ms >= 0 ? &traffic : NULL, err) < 0)
+	if (change(cli, &wire_raftd_secret_set, &req, req.deployment, &got,
+		   ms >= 0 ? &traffic : NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		got.changed ? "applied" : "already has this value");

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -57,7 +58,7 @@ int job_list(struct cli *cli, struct jaco_err *err)
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	size_t n = 0;
 
-	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+	if (deployment_view_load(cli, &view, prefixes, only, err) < 0)
 		return -(int)err->code;
 	if (only && !jaco_keys_find_deployment(&view, only))
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
@@ -137,7 +138,7 @@ int job_history(struct cli *cli, struct jaco_err *err)
 	size_t n;
 
 	if (cli_split_ref(cli, cli_arg(cli, 0), &deployment, &name, err) < 0 ||
-	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0 ||
+	    deployment_view_load(cli, &view, prefixes, deployment, err) < 0 ||
 	    !job_find(&view, deployment, name, err))
 		return -(int)err->code;
 	cron = jaco_view_getf(&view, "/cron/%s/%s", deployment, name);
@@ -299,7 +300,7 @@ int job_run(struct cli *cli, const char *ref, struct jaco_err *err)
 	int rc = -1;
 
 	if (cli_split_ref(cli, ref, &manual.deployment, &manual.name, err) < 0 ||
-	    cli_view(cli, &manual.view, prefixes, NULL, NULL, err) < 0)
+	    deployment_view_load(cli, &manual.view, prefixes, manual.deployment, err) < 0)
 		return -(int)err->code;
 	job = job_find(&manual.view, manual.deployment, manual.name, err);
 	req = (struct wire_deployment_ref){.deployment = manual.deployment, .service = manual.name};

@@ -7,11 +7,28 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
-void traffic_begin(struct cli *cli, struct traffic *traffic)
+static void traffic_on_metrics(void *ctx, const void *event)
+{
+	const struct wire_node_metrics *metrics = event;
+
+	top_parse(ctx, metrics->host, metrics->text);
+}
+
+static int traffic_collect(struct cli *cli, const char *deployment, struct top_scrape *out,
+			   struct jaco_err *err)
+{
+	struct wire_metrics_query query = {.routes_of = deployment};
+
+	top_scrape_fini(out);
+	out->at_ms = jaco_time_now().ns / JACO_MS;
+	return cli_stream(cli, &wire_raftd_metrics_stream, &query, traffic_on_metrics, out, err);
+}
+
+void traffic_begin(struct cli *cli, struct traffic *traffic, const char *deployment)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (top_collect(cli, &traffic->before, &ignored) < 0)
+	if (traffic_collect(cli, deployment, &traffic->before, &ignored) < 0)
 		traffic_fini(traffic);
 }
 
@@ -29,7 +46,7 @@ static struct jaco_strings traffic_list_routes(struct cli *cli, const char *depl
 	const struct jaco_view_entry *entry;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
-	if (cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
+	if (cli_view_routes_of(cli, &view, prefixes, deployment, &ignored) < 0)
 		return names;
 	JACO_VIEW_FOREACH(&view, "/route/", entry) {
 		const struct wire_route *route = entry->msg;
@@ -72,7 +89,7 @@ void traffic_report(struct cli *cli, struct traffic *traffic, const struct wire_
 
 	if (traffic->before.at_ms && got->changed)
 		names = traffic_list_routes(cli, got->deployment);
-	if (names.n && top_collect(cli, &now, &ignored) >= 0) {
+	if (names.n && traffic_collect(cli, got->deployment, &now, &ignored) >= 0) {
 		seen = top_traffic(&traffic->before, &now, &names);
 		if (seen.requests || seen.waiting) {
 			out_say(cli, "%s: %s during the rollout", got->deployment,

@@ -12,7 +12,7 @@ struct traffic {
 };
 
 /* Take the baseline; call this before applying the change. */
-void traffic_begin(struct cli *cli, struct traffic *traffic);
+void traffic_begin(struct cli *cli, struct traffic *traffic, const char *deployment);
 
 /* Print and store the requests since the baseline, if the deployment has routes and received any.
  * Errors are ignored: the rollout itself has succeeded. */

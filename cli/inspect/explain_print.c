@@ -4,6 +4,7 @@
  * fix. */
 #include <stdio.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/report.h"
@@ -37,14 +38,14 @@ static void explain_on_metrics_end(void *ctx, const void *out, const struct jaco
 	((struct gathered *)ctx)->is_done = true;
 }
 
-/* Wait at most TOP_MS for metrics, since the cluster may be unhealthy. */
+/* Find the daemons that do not respond.  Wait at most TOP_MS: the cluster may be unhealthy. */
 static void explain_read_metrics(struct cli *cli, struct gathered *gathered)
 {
 	static const struct top_scrape before;
-	struct wire_metrics_query all = {.has = 0};
+	struct wire_metrics_query query = {.routes_of = ""};
 	struct jaco_time end = jaco_time_add_ms(jaco_loop_now(&cli->loop), TOP_MS);
 	struct jaco_pending *pending =
-		jaco_client_stream(&cli->client, &wire_raftd_metrics_stream, &all,
+		jaco_client_stream(&cli->client, &wire_raftd_metrics_stream, &query,
 				   explain_on_metrics, explain_on_metrics_end, gathered);
 
 	while (!gathered->is_done && jaco_time_before(jaco_loop_now(&cli->loop), end))
@@ -56,13 +57,14 @@ static void explain_read_metrics(struct cli *cli, struct gathered *gathered)
 }
 
 /* Facts that the caller's token may not read are omitted. */
-static void explain_read_facts(struct cli *cli, struct gathered *gathered)
+static void explain_read_facts(struct cli *cli, bool needs_certs, struct gathered *gathered)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &gathered->cluster, &ignored) >= 0)
 		gathered->facts.alarms = gathered->cluster.alarms;
-	if (cli_call(cli, &wire_raftd_cert_list, NULL, &gathered->certs, &ignored) >= 0)
+	if (needs_certs &&
+	    cli_call(cli, &wire_raftd_cert_list, NULL, &gathered->certs, &ignored) >= 0)
 		gathered->facts.certs = &gathered->certs;
 	explain_read_metrics(cli, gathered);
 }
@@ -111,6 +113,25 @@ static void explain_print_all(struct cli *cli, const struct wire_cluster_info *c
 	}
 }
 
+/* Returns 1 if @name is a deployment or one of its services, and @view has only what is about it;
+ * else 0, and it has everything. */
+static int explain_open_view(struct cli *cli, enum jaco_explain_kind kind, const char *name,
+			     struct jaco_view *view, struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *deployment, *service;
+
+	if (name && (kind == JACO_EXPLAIN_ANY || kind == JACO_EXPLAIN_DEPLOYMENT) &&
+	    cli_split_ref(cli, name, &deployment, &service, &ignored) >= 0) {
+		if (deployment_view_open(cli, view, deployment, NULL, NULL, err) < 0)
+			return jaco_err_pass(err);
+		if (jaco_report_find(view, deployment, service, &ignored) == 0)
+			return 1;
+		jaco_view_close(view);
+	}
+	return cli_view_report(cli, view, err);
+}
+
 int explain_run(struct cli *cli, struct jaco_err *err)
 {
 	const char *name = cli_arg(cli, cli->n_args - 1);
@@ -118,7 +139,7 @@ int explain_run(struct cli *cli, struct jaco_err *err)
 	struct wire_explanation explanation;
 	struct gathered gathered = {.is_done = false};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	int rc = 0;
+	int rc = 0, is_deployment;
 
 	if (cli->n_args == 2) {
 		kind = jaco_explain_kind_find(cli_arg(cli, 0));
@@ -128,9 +149,10 @@ int explain_run(struct cli *cli, struct jaco_err *err)
 				"%s is not one of deployment, replica, node, route, cert",
 				cli_arg(cli, 0));
 	}
-	if (cli_view_report(cli, &view, err) < 0)
-		return -(int)err->code;
-	explain_read_facts(cli, &gathered);
+	is_deployment = explain_open_view(cli, kind, name, &view, err);
+	if (is_deployment < 0)
+		return jaco_err_pass(err);
+	explain_read_facts(cli, !is_deployment, &gathered);
 	if (!cli->n_args) {
 		size_t n;
 		struct wire_explanation *all =

@@ -147,7 +147,7 @@ int get_volumes(struct cli *cli, struct jaco_err *err)
 	struct wire_volume_row *rows;
 	size_t n;
 
-	if (cli_view(cli, &view, jaco_report_data_prefixes, NULL, NULL, err) < 0)
+	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, cli_arg(cli, 0), err) < 0)
 		return -(int)err->code;
 	rows = jaco_report_volumes(&view, cli_arg(cli, 0), &cli->arena, &n);
 	out_rows(cli, &wire_volume_row_desc, rows, n, volume_columns);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/inspect/report_net.h"
 #include "cli/terminal/out.h"
@@ -36,11 +37,12 @@ static const struct out_column exposure_columns[] = {
 
 int net_mesh(struct cli *cli, struct jaco_err *err)
 {
+	static const char *const prefixes[] = {"/node/", "/obs/node/", NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_mesh_row *rows;
 	size_t n;
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	rows = report_mesh(&view, &cli->arena, &n);
 	if (n == 0 && cli->format == CLI_TABLE)
@@ -227,6 +229,27 @@ static int ask_pairs(struct cli *cli, const struct report_end *from, size_t n_fr
 	return n_no ? EXIT_NO : 0;
 }
 
+/* An address needs no deployment.  The id of a replica does not tell which one it belongs to. */
+static int net_open_ends(struct cli *cli, struct jaco_view *view, const char *from, const char *to,
+			 struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/deployment/", "/replica/", "/obs/replica/",
+					       "/obs/node/*/liveness", NULL};
+	const char *ends[] = {from, to}, *names[JACO_ARRAY_SIZE(ends)];
+	struct jaco_netmatch_ip ip;
+	size_t n = 0;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(ends); i++) {
+		size_t length = strcspn(ends[i], "/");
+
+		if (!jaco_netmatch_ip_parse(ends[i], &ip))
+			names[n++] = ends[i][length]
+					     ? jaco_arena_strndup(&cli->arena, ends[i], length)
+					     : NULL;
+	}
+	return deployment_view_select(cli, view, prefixes, names, n, err);
+}
+
 int net_can(struct cli *cli, struct jaco_err *err)
 {
 	struct report_end *from, *to;
@@ -236,7 +259,7 @@ int net_can(struct cli *cli, struct jaco_err *err)
 	uint32_t port;
 
 	if (split_port(cli, cli_arg(cli, 1), &name, &port, err) < 0 ||
-	    cli_view_report(cli, &view, err) < 0 ||
+	    net_open_ends(cli, &view, cli_arg(cli, 0), name, err) < 0 ||
 	    report_ends(&view, cli_arg(cli, 0), &cli->arena, &from, &n_from, err) < 0 ||
 	    report_ends(&view, name, &cli->arena, &to, &n_to, err) < 0)
 		return -(int)err->code;

@@ -65,7 +65,8 @@ static int status_compute(struct status *status, struct jaco_err *err)
 {
 	const struct wire_status_query *query = &status->query;
 	const struct jaco_facts facts = {
-		.alarms = jaco_report_alarms(&status->cluster, &status->arena)};
+		.alarms = jaco_report_alarms(&status->cluster, &status->arena),
+		.is_overview = query->overview};
 
 	if (status_open_view(status, err) < 0)
 		return -(int)err->code;
@@ -261,6 +262,7 @@ static int status_show(struct status *status, struct jaco_err *err)
 	struct wire_status_query *query = &status->query;
 	bool is_watching = cli_opt(cli, "watch") != NULL;
 
+	query->overview = cli->n_args == 0 && cli->format == CLI_TABLE;
 	if (get_filter(cli, &query->deployment, &query->service, err) < 0 ||
 	    cli_call(cli, &wire_raftd_cluster_status, NULL, &status->cluster, err) < 0 ||
 	    (is_watching && status_open_view(status, err) < 0) || status_fetch(status, err) < 0)

@@ -31,6 +31,3 @@ void top_sort(struct wire_top_report *report, enum top_order order);
 /* Requests between @before and @now to the routes @names, spelled as in a report. */
 struct wire_traffic top_traffic(const struct top_scrape *before, const struct top_scrape *now,
 				const struct jaco_strings *names);
-
-/* Scrape all nodes (top_show.c). */
-int top_collect(struct cli *cli, struct top_scrape *out, struct jaco_err *err);

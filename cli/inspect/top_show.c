@@ -60,7 +60,7 @@ static int top_add_unresponsive(struct cli *cli, struct top_scrape *scrape, stru
 	return 0;
 }
 
-int top_collect(struct cli *cli, struct top_scrape *out, struct jaco_err *err)
+static int top_collect(struct cli *cli, struct top_scrape *out, struct jaco_err *err)
 {
 	struct wire_metrics_query all = {.has = 0};
 

@@ -68,6 +68,8 @@ static void inventory_add_published(struct scan *scan, const struct jaco_view *v
 	}
 }
 
+const char *const inventory_prefixes[] = {"/obs/node/*/volumes", NULL};
+
 struct inventory inventory_cached(struct cli *cli, const struct jaco_view *view)
 {
 	struct scan scan = inventory_begin(cli);

@@ -22,6 +22,9 @@ struct inventory {
 /* Query the nodes in @view.  The result is copied to the arena of @cli. */
 struct inventory inventory_query(struct cli *cli, const struct jaco_view *view);
 
+/* What the next two need in their view. */
+extern const char *const inventory_prefixes[];
+
 /* The last published listings of all nodes, without querying them. */
 struct inventory inventory_cached(struct cli *cli, const struct jaco_view *view);
 

@@ -4,6 +4,7 @@
  *
  * raftd decides what moves along and whether it may (api/move.h), and the nodes copy the data.  The
  * cluster never switches back by itself.  This command does, if the service does not start. */
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
@@ -67,7 +68,8 @@ static int move_revert(const struct move *move, struct jaco_err *why)
 				record->deployment, record->part, record->from_node);
 		return jaco_err_wrap(why, "the data is on %s", record->node);
 	}
-	if (cli_view_report(move->cli, &view, &err) < 0 || move_has_writer_on_target(move, &view))
+	if (deployment_view_open(move->cli, &view, record->deployment, NULL, NULL, &err) < 0 ||
+	    move_has_writer_on_target(move, &view))
 		return jaco_err_wrap(why, "the data is on %s and stays there", record->node);
 	for (size_t i = 0; i < change.n; i++)
 		change.pairs[i] =
@@ -106,9 +108,10 @@ static int move_follow(struct move *move, int64_t ms, struct jaco_err *err)
 /* The cluster would wait minutes for that node. */
 static int move_check_reachable(struct cli *cli, const char *node, struct jaco_err *err)
 {
+	static const char *const prefixes[] = {"/node/", "/obs/node/", NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	if (jaco_keys_find_node(&view, node) && jaco_conditions_item_is_lost(&view, node))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", node);

@@ -289,7 +289,7 @@ static bool operation_lacks_volume(struct cli *cli, const char *node, const char
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct inventory seen;
 
-	if (cli_view_report(cli, &view, &ignored) < 0)
+	if (cli_view(cli, &view, inventory_prefixes, NULL, NULL, &ignored) < 0)
 		return false;
 	seen = inventory_query(cli, &view);
 	for (size_t i = 0; i < seen.n; i++)

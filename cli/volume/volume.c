@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
@@ -193,7 +194,7 @@ int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
 	if (!out->name)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not DEPLOYMENT/VOLUME",
 				    ref);
-	if (cli_view(cli, &view, jaco_report_data_prefixes, NULL, NULL, err) < 0 ||
+	if (deployment_view_load(cli, &view, jaco_report_data_prefixes, out->deployment, err) < 0 ||
 	    volume_find_engine_name(cli, &view, out, err) < 0)
 		return -(int)err->code;
 	return (out->directory ? volume_find_directory : volume_find_node)(cli, &view, out, err);
@@ -391,7 +392,7 @@ static bool volume_has_failed_user(struct cli *cli, const char *deployment, cons
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct wire_deployment *record =
-		cli_view_report(cli, &view, &ignored) < 0
+		deployment_view_open(cli, &view, deployment, NULL, NULL, &ignored) < 0
 			? NULL
 			: jaco_keys_find_deployment(&view, deployment);
 
