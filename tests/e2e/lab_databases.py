@@ -95,7 +95,9 @@ def make_image(socket, name):
     """Imports NAME:test into the engine at @socket."""
     image = IMAGES[name]
     changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (image.volumes[0], image.volumes[0]), 'ENTRYPOINT ["entrypoint"]',
-               'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes), "STOPSIGNAL " + image.stop_signal]
+               'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes)]
+    if image.stop_signal != "SIGTERM":  # the default; Debian 12's Docker cannot import another one
+        changes.append("STOPSIGNAL " + image.stop_signal)
     with tempfile.TemporaryDirectory() as root:
         fill_root(root, name)
         lab.sh("sh", "-c", 'tar -C "$0" -c . | docker "$@"', root, "-H", "unix://" + socket, "import",

@@ -71,6 +71,23 @@ def test_file_attributes_survive_moves_between_docker_and_podman(cluster, monkey
     cluster.n1.delete("shop")
 
 
+def test_busy_volume_is_frozen_and_promoted_between_docker_and_podman(cluster):
+    script = "trap exit TERM; while sleep 0.1; do cat /proc/uptime >>/data/log; done"
+    compose = {"volumes": {"data": {}}, "services": {
+        "db": {"image": "jaco/test:1", "entrypoint": ["sh", "-c", script], "volumes": ["data:/data"]}}}
+    cluster.n1.apply(write_manifest(cluster.n1, "busy", json.dumps(compose), json.dumps(
+        {"deployment": "busy", "acme": "off", "services": [{"name": "db", "standby": True, "rollout": {"monitor": "0s"}}]})))
+    for _ in cluster:
+        home, old = cluster.mounted("busy-db-0", "/data")
+        wait_for("a copy", lambda: any((row["state"], row.get("primary")) == ("current", home.name) for row in json.loads(
+            cluster.n1.jaco("status", "busy", "-o", "json").stdout)["standbys"]))
+        cluster.n1.do("promote", "busy/db", "--yes")
+        host, new = cluster.mounted("busy-db-0", "/data")
+        with open(old + "/log") as before, open(new + "/log") as after:
+            assert host is not home and after.read().startswith(before.read())
+    cluster.n1.delete("busy")
+
+
 @pytest.mark.newer_engine
 def test_volumes_and_databases_are_restored_on_podman(cluster):
     host, names = cluster.n2, ("files", "db", "dir")

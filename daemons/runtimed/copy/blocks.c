@@ -2,10 +2,18 @@
 #include "daemons/runtimed/copy/blocks.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <sched.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "libjaco/base/le.h"
 #include "libjaco/base/mem.h"
+
+#define HASH_BYTES   16
+#define THREADS_MAX  16
+#define BATCH_BLOCKS 64 /* that a thread compares at a time */
 
 /* Data without a hole that does not cross a multiple of BLOCKS_BYTES. */
 struct block {
@@ -18,9 +26,10 @@ struct blocks_scan {
 	size_t at; /* the first old block that may end after @done */
 	struct blocks new;
 	uint64_t done; /* the file has been compared up to this offset */
-	const struct blocks_key *key;
-	blocks_emit_fn *emit;
-	void *ctx;
+	const struct blocks_reader *reader;
+	int fd;
+	bool *is_same;         /* for each old block: the file still has it; NULL: not compared */
+	atomic_size_t n_taken; /* old blocks that threads have begun to compare */
 };
 
 /* NH, the hash of UMAC (Black, Halevi, Krawczyk, Krovetz and Rogaway, 1999), with 64-bit words. Two
@@ -38,6 +47,55 @@ static unsigned __int128 blocks_hash(const struct blocks_key *key, uint64_t *wor
 	return sum;
 }
 
+/* --- comparing in parallel --- */
+
+static void *blocks_compare_some(void *ctx)
+{
+	uint64_t words[BLOCKS_BYTES / sizeof(uint64_t)];
+	struct blocks_scan *scan = ctx;
+	size_t first;
+
+	while ((first = atomic_fetch_add(&scan->n_taken, BATCH_BLOCKS)) < scan->old->n) {
+		for (size_t i = first; i < JACO_MIN(first + BATCH_BLOCKS, scan->old->n); i++) {
+			const struct block *old = &scan->old->items[i];
+			size_t n = old->end - old->start;
+
+			scan->is_same[i] =
+				pread(scan->fd, words, n, (off_t)old->start) == (ssize_t)n &&
+				blocks_hash(scan->reader->key, words, n) == old->hash;
+		}
+	}
+	return NULL;
+}
+
+/* Errors are left to the scan, which reads the blocks that differ again. */
+static void blocks_compare_all(struct blocks_scan *scan)
+{
+	pthread_t threads[THREADS_MAX - 1];
+	size_t n = 0, wanted = 1;
+	cpu_set_t processors;
+
+	if (sched_getaffinity(0, sizeof(processors), &processors) == 0)
+		wanted = JACO_MIN((size_t)CPU_COUNT(&processors), (size_t)THREADS_MAX);
+	scan->is_same = jaco_alloc_n(scan->old->n, sizeof(*scan->is_same));
+	while (n + 1 < wanted && pthread_create(&threads[n], NULL, blocks_compare_some, scan) == 0)
+		n++;
+	(void)blocks_compare_some(scan);
+	while (n > 0)
+		(void)pthread_join(threads[--n], NULL);
+}
+
+/* --- the scan --- */
+
+static void blocks_add(struct blocks *blocks, const struct block *block)
+{
+	if (blocks->n == blocks->cap) { /* most files have one block */
+		blocks->cap = JACO_MAX(2 * blocks->n, 1U);
+		blocks->items = jaco_realloc(blocks->items, blocks->cap * sizeof(*block));
+	}
+	blocks->items[blocks->n++] = *block;
+}
+
 /* The first old block that ends after the part that has been compared, or NULL. */
 static const struct block *blocks_find_old(struct blocks_scan *scan)
 {
@@ -52,7 +110,30 @@ static int blocks_pass_hole(struct blocks_scan *scan, uint64_t end, struct jaco_
 	struct record hole = {.type = RECORD_HOLE, .a = scan->done, .b = end - scan->done};
 
 	scan->done = end;
-	return hole.b > 0 && old && old->start < end ? scan->emit(scan->ctx, &hole, err) : 0;
+	return hole.b > 0 && old && old->start < end
+		       ? scan->reader->emit(scan->reader->ctx, &hole, err)
+		       : 0;
+}
+
+static int blocks_emit(const struct blocks_reader *reader, const struct block *block,
+		       const void *data, struct jaco_err *err)
+{
+	struct record record = {.type = RECORD_DATA,
+				.a = block->start,
+				.data = data,
+				.n = block->end - block->start};
+	uint8_t hash[HASH_BYTES];
+
+	if (reader->is_describing) {
+		jaco_le_put(hash, (uint64_t)block->hash, 8);
+		jaco_le_put(hash + 8, (uint64_t)(block->hash >> 64), 8);
+		record = (struct record){.type = RECORD_HASH,
+					 .a = block->start,
+					 .b = block->end,
+					 .data = hash,
+					 .n = sizeof(hash)};
+	}
+	return reader->emit(reader->ctx, &record, err);
 }
 
 /* Returns 0 if the file ends before @end. */
@@ -63,20 +144,23 @@ static int blocks_pass_data(struct blocks_scan *scan, int fd, uint64_t end, stru
 	while (scan->done < end) {
 		const struct block *old = blocks_find_old(scan);
 		size_t room = JACO_MIN(end - scan->done, BLOCKS_BYTES - scan->done % BLOCKS_BYTES);
-		ssize_t n = pread(fd, words, room, (off_t)scan->done);
-		struct record data = {
-			.type = RECORD_DATA, .a = scan->done, .data = words, .n = (size_t)n};
-		struct block block = {.start = scan->done, .end = scan->done + data.n};
+		struct block block = {.start = scan->done, .end = scan->done + room};
 
-		if (n <= 0)
-			return n < 0 ? jaco_err_errno(err, "cannot read it") : 0;
-		block.hash = blocks_hash(scan->key, words, data.n);
-		if ((!old || memcmp(old, &block, sizeof(block)) != 0) &&
-		    scan->emit(scan->ctx, &data, err) < 0)
-			return -(int)err->code;
-		scan->new.items =
-			jaco_grow(scan->new.items, &scan->new.cap, scan->new.n + 1, sizeof(block));
-		scan->new.items[scan->new.n++] = block;
+		if (old && scan->is_same && scan->is_same[scan->at] && old->start == block.start &&
+		    old->end == block.end) {
+			block.hash = old->hash;
+		} else {
+			ssize_t n = pread(fd, words, room, (off_t)scan->done);
+
+			if (n <= 0)
+				return n < 0 ? jaco_err_errno(err, "cannot read it") : 0;
+			block.end = block.start + (size_t)n;
+			block.hash = blocks_hash(scan->reader->key, words, (size_t)n);
+			if ((!old || memcmp(old, &block, sizeof(block)) != 0) &&
+			    blocks_emit(scan->reader, &block, words, err) < 0)
+				return -(int)err->code;
+		}
+		blocks_add(&scan->new, &block);
 		scan->done = block.end;
 	}
 	return 1;
@@ -108,19 +192,37 @@ static int blocks_scan_file(struct blocks_scan *scan, int fd, uint64_t size, str
 	return rc < 0 ? rc : blocks_pass_hole(scan, size, err);
 }
 
-int blocks_update(struct blocks *blocks, const struct blocks_key *key, int fd, uint64_t size,
-		  blocks_emit_fn *emit, void *ctx, struct jaco_err *err)
+int blocks_update(struct blocks *blocks, const struct blocks_reader *reader, int fd, uint64_t size,
+		  struct jaco_err *err)
 {
-	struct blocks_scan scan = {.old = blocks, .key = key, .emit = emit, .ctx = ctx};
-	int rc = blocks_scan_file(&scan, fd, size, err);
+	struct blocks_scan scan = {.old = blocks, .reader = reader, .fd = fd};
+	int rc;
 
+	if (reader->is_urgent && blocks->n > 2UL * BATCH_BLOCKS)
+		blocks_compare_all(&scan);
+	rc = blocks_scan_file(&scan, fd, size, err);
+	jaco_free(scan.is_same);
 	blocks_fini(blocks);
 	*blocks = scan.new;
-	if (blocks->n) { /* most files have one block */
+	if (blocks->n < blocks->cap) {
 		blocks->items = jaco_realloc(blocks->items, blocks->n * sizeof(*blocks->items));
 		blocks->cap = blocks->n;
 	}
 	return rc;
+}
+
+bool blocks_load(struct blocks *blocks, const struct record *record)
+{
+	const uint8_t *hash = record->data;
+	struct block block = {.start = record->a, .end = record->b};
+
+	if (record->n != HASH_BYTES || block.start >= block.end || block.end > INT64_MAX ||
+	    block.start / BLOCKS_BYTES != (block.end - 1) / BLOCKS_BYTES ||
+	    (blocks->n > 0 && blocks->items[blocks->n - 1].end > block.start))
+		return false;
+	block.hash = (unsigned __int128)jaco_le_get(hash + 8, 8) << 64 | jaco_le_get(hash, 8);
+	blocks_add(blocks, &block);
+	return true;
 }
 
 void blocks_fini(struct blocks *blocks)

@@ -2,8 +2,8 @@
  *
  * blocks.h - finds the parts of a file that changed since it was last read.
  *
- * The sender remembers a hash of each block that it sent, so the receiver never has to read its
- * copy, and nothing flows back. */
+ * The sender remembers a hash of each block that it sent, so the receiver need not read its copy,
+ * and nothing flows back. */
 #pragma once
 
 #include <stdint.h>
@@ -12,7 +12,7 @@
 
 #define BLOCKS_BYTES (64U << 10)
 
-/* Random, and never sent: whoever writes the files cannot make two blocks collide. */
+/* Random, and known only to the nodes: whoever writes the files cannot make two blocks collide. */
 struct blocks_key {
 	uint64_t words[BLOCKS_BYTES / sizeof(uint64_t)];
 };
@@ -23,12 +23,23 @@ struct blocks {
 	size_t n, cap;
 };
 
-/* Gets a RECORD_DATA or a RECORD_HOLE without a path. */
+/* Gets a RECORD_DATA, a RECORD_HOLE or a RECORD_HASH without a path. */
 typedef int blocks_emit_fn(void *ctx, const struct record *record, struct jaco_err *err);
+
+struct blocks_reader {
+	const struct blocks_key *key;
+	bool is_describing; /* emit the hashes of blocks instead of their data */
+	bool is_urgent;     /* the writers wait: compare a large file on several processors */
+	blocks_emit_fn *emit;
+	void *ctx;
+};
 
 /* Read the first @size bytes of @fd, emit what differs from @blocks, and update @blocks.  The file
  * may change meanwhile: @blocks always describes what was emitted. */
-int blocks_update(struct blocks *blocks, const struct blocks_key *key, int fd, uint64_t size,
-		  blocks_emit_fn *emit, void *ctx, struct jaco_err *err);
+int blocks_update(struct blocks *blocks, const struct blocks_reader *reader, int fd, uint64_t size,
+		  struct jaco_err *err);
+
+/* Append the block of a RECORD_HASH.  False if it is invalid, or not after the last one. */
+bool blocks_load(struct blocks *blocks, const struct record *record);
 
 void blocks_fini(struct blocks *blocks);

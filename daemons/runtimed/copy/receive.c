@@ -11,21 +11,12 @@
 
 #include "daemons/runtimed/copy/attrs.h"
 #include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/roots.h"
+#include "daemons/runtimed/copy/stream.h"
 #include "libjaco/base/str.h"
 
-#define READ_BYTES      (256U << 10)
 #define REPORT_BYTES    (1U << 20)
 #define WRITEBACK_BYTES (8U << 20)
-
-struct receiver {
-	int base, report;
-	int file;                  /* open for writing; -1: none */
-	struct jaco_buf file_path; /* of @file */
-	uint64_t unflushed;        /* bytes written to @file since its writeback began */
-	uint64_t stream_bytes;     /* of all records so far */
-	uint64_t bytes, total;     /* of data */
-	uint64_t reported;         /* @bytes at the last report */
-};
 
 /* Open the directory that contains @path, and point @name at the last component. */
 static int receive_open_parent(const struct receiver *receiver, const char *path, const char **name,
@@ -203,6 +194,8 @@ static int receive_attrs(const struct receiver *receiver, const struct record *r
 
 static int receive_report(struct receiver *receiver, const char *state, struct jaco_err *err)
 {
+	if (receiver->report < 0)
+		return 0;
 	receiver->reported = receiver->bytes;
 	receiver->total = JACO_MAX(receiver->total, receiver->bytes);
 	return dprintf(receiver->report, "%s %llu %llu\n", state,
@@ -213,26 +206,13 @@ static int receive_report(struct receiver *receiver, const char *state, struct j
 
 static int receive_end(struct receiver *receiver, const struct record *record, struct jaco_err *err)
 {
-	jaco_auto(names) struct names volumes = {.n = 0};
-
-	if (record->b != receiver->stream_bytes)
-		return jaco_err_set(err, JACO_PARSE_FAILED,
-				    "a part of the data was lost in transit");
-	if (names_read(&volumes, receiver->base, err) < 0)
+	if (roots_flush(receiver->base, err) < 0)
 		return -(int)err->code;
-	for (size_t i = 0; i < volumes.n; i++) {
-		jaco_auto(names_fd) int fd = openat(receiver->base, volumes.items[i],
-						    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-		if (fd < 0 || syncfs(fd) < 0)
-			return jaco_err_errno(err, "cannot flush %s to disk", volumes.items[i]);
-	}
 	receiver->total = receiver->bytes;
 	return receive_report(receiver, record->a == RECORD_END_LAST ? "done" : "warm", err);
 }
 
-static int receive_record(struct receiver *receiver, const struct record *record,
-			  struct jaco_err *err)
+int receive_apply(struct receiver *receiver, const struct record *record, struct jaco_err *err)
 {
 	if (record->type != RECORD_DATA && record->type != RECORD_HOLE)
 		receive_close_file(receiver);
@@ -248,51 +228,51 @@ static int receive_record(struct receiver *receiver, const struct record *record
 		return receive_replace(receiver, record, err);
 	case RECORD_DATA:
 	case RECORD_HOLE:
-		return receive_contents(receiver, record, err);
+		if (receive_contents(receiver, record, err) < 0)
+			return -(int)err->code;
+		return receiver->bytes - receiver->reported >= REPORT_BYTES
+			       ? receive_report(receiver, "copying", err)
+			       : 0;
 	case RECORD_ATTRS:
+		return receive_attrs(receiver, record, err);
+	case RECORD_KEY:
+	case RECORD_HASH:
+	case RECORD_NOTE:
 		break;
 	}
-	return receive_attrs(receiver, record, err);
+	return jaco_err_set(err, JACO_PARSE_FAILED, "received an unexpected record");
 }
 
-/* Apply and consume the complete records of @input. */
-static int receive_input(struct receiver *receiver, struct jaco_buf *input, struct jaco_err *err)
+int receive_count(struct receiver *receiver, const struct record *record, size_t n,
+		  struct jaco_err *err)
 {
-	struct record record;
-	size_t used = 0;
-	int n;
+	if (record->type == RECORD_END && record->b != receiver->stream_bytes)
+		return jaco_err_set(err, JACO_PARSE_FAILED,
+				    "a part of the data was lost in transit");
+	receiver->stream_bytes += n;
+	return 0;
+}
 
-	while ((n = record_parse(input->data + used, input->n - used, &record, err)) > 0) {
-		if (receive_record(receiver, &record, err) < 0)
-			return *record.path ? jaco_err_wrap(err, "%.200s", record.path)
-					    : -(int)err->code;
-		used += (size_t)n;
-		receiver->stream_bytes += (size_t)n;
-	}
-	if (n < 0)
-		return n;
-	jaco_buf_consume(input, used);
-	return receiver->bytes - receiver->reported >= REPORT_BYTES
-		       ? receive_report(receiver, "copying", err)
-		       : 0;
+void receive_fini(struct receiver *receiver)
+{
+	receive_close_file(receiver);
+	jaco_buf_fini(&receiver->file_path);
+}
+
+static int receive_on_record(void *ctx, const struct record *record, const void *raw, size_t n,
+			     struct jaco_err *err)
+{
+	return receive_count(ctx, record, n, err) < 0 ? -(int)err->code
+						      : receive_apply(ctx, record, err);
 }
 
 int receive_all(int base, int in, int report, struct jaco_err *err)
 {
-	struct receiver receiver = {.base = base, .report = report, .file = -1};
-	jaco_auto(jaco_buf) struct jaco_buf input = JACO_BUF_INIT;
-	ssize_t n;
-	int rc = 0;
+	struct receiver receiver = RECEIVER_INIT(base);
+	int rc;
 
-	while (rc >= 0 && (n = read(in, jaco_buf_reserve(&input, READ_BYTES), READ_BYTES)) != 0) {
-		if (n < 0) {
-			rc = jaco_err_errno(err, "cannot receive");
-			break;
-		}
-		input.n += (size_t)n;
-		rc = receive_input(&receiver, &input, err);
-	}
-	receive_close_file(&receiver);
-	jaco_buf_fini(&receiver.file_path);
+	receiver.report = report;
+	rc = stream_read(in, receive_on_record, &receiver, err);
+	receive_fini(&receiver);
 	return rc;
 }

@@ -44,7 +44,10 @@ static bool record_is_path(const char *path, size_t n)
 
 static bool record_is_valid(const struct record *record, size_t path_bytes)
 {
-	if (record->type == RECORD_TOTAL || record->type == RECORD_END)
+	if (record->type == RECORD_NOTE && !record_is_text(record->data, record->n))
+		return false;
+	if (record->type == RECORD_TOTAL || record->type == RECORD_END ||
+	    record->type == RECORD_KEY || record->type == RECORD_NOTE)
 		return path_bytes == 1 && !record->path[0];
 	if (record->type == RECORD_LINK && !record_is_path(record->data, record->n))
 		return false;
@@ -66,7 +69,7 @@ int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *
 			       .a = jaco_le_get(header + 7, 8),
 			       .b = jaco_le_get(header + 15, 8),
 			       .path = (const char *)header + RECORD_HEADER_BYTES};
-	if (header[0] < RECORD_TOTAL || header[0] > RECORD_ATTRS || out->n > RECORD_DATA_MAX)
+	if (header[0] < RECORD_TOTAL || header[0] > RECORD_NOTE || out->n > RECORD_DATA_MAX)
 		return jaco_err_set(err, JACO_PARSE_FAILED, "received a record of an unknown form");
 	length = RECORD_HEADER_BYTES + path_bytes + out->n;
 	if (n < length)
@@ -75,4 +78,9 @@ int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *
 	if (!record_is_valid(out, path_bytes))
 		return jaco_err_set(err, JACO_PARSE_FAILED, "received an invalid path");
 	return (int)length;
+}
+
+bool record_is_journal(const char *path)
+{
+	return strcmp(path, "0/" RECORD_JOURNAL) == 0;
 }

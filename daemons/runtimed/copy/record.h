@@ -7,6 +7,7 @@
  * the meaning of a type.  A path is relative, and its first component names the volume. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "libjaco/base/buf.h"
@@ -15,6 +16,9 @@
 #define RECORD_HEADER_BYTES 23
 #define RECORD_PATH_MAX     16383
 #define RECORD_DATA_MAX     (1U << 20)
+
+#define RECORD_IDENTITY_BYTES 17              /* roots.h */
+#define RECORD_JOURNAL        ".jaco-journal" /* in volume 0 of a standby; never copied */
 
 enum record_type {
 	RECORD_TOTAL = 1, /* a: estimated bytes of data in the first pass; no path */
@@ -25,6 +29,22 @@ enum record_type {
 	RECORD_DATA,   /* a: offset */
 	RECORD_HOLE,   /* a: offset; b: length */
 	RECORD_ATTRS,  /* a: size; data: see attrs.h */
+	/* only for standbys: */
+	RECORD_KEY,  /* data: the key of the hashes that follow; no path */
+	RECORD_HASH, /* a, b: start and end of a block of the copy; data: its hash */
+	RECORD_NOTE, /* a: enum record_note; data: a text; no path */
+};
+
+/* What the sender of a standby tells runtimed, passes.h. */
+enum record_note {
+	RECORD_NOTE_ORIGIN,    /* the text is the identity of the original */
+	RECORD_NOTE_LOADED,    /* it knows what the copy has */
+	RECORD_NOTE_WARM,      /* the copy is close to the original */
+	RECORD_NOTE_QUIET,     /* two walks found the same, which is thus the state of one moment */
+	RECORD_NOTE_STILL,     /* nothing changed during the walk */
+	RECORD_NOTE_DISTURBED, /* the text is the path of a file that did */
+	RECORD_NOTE_OVERFLOW,  /* the changes do not fit into memory */
+	RECORD_NOTE_DROPPED,   /* the pass has ended without a commit */
 };
 
 enum record_end {
@@ -46,3 +66,6 @@ void record_write(struct jaco_buf *out, const struct record *record);
 /* Parse the record at the start of @in; @out borrows from it.  Returns the record's length, or 0 if
  * it is incomplete.  Errors: PARSE_FAILED - also for a path that could leave its volume. */
 int record_parse(const void *in, size_t n, struct record *out, struct jaco_err *err);
+
+/* True for the path of a standby's journal. */
+bool record_is_journal(const char *path);

@@ -14,8 +14,9 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/attrs.h"
-#include "daemons/runtimed/copy/blocks.h"
 #include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/stream.h"
+#include "daemons/runtimed/copy/tree.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -24,24 +25,10 @@
 
 #define DEPTH_MAX   900 /* each level keeps a descriptor open */
 #define FLUSH_BYTES (32U << 10)
+#define HOLD_BYTES  (256U << 20)
 /* A timestamp is trusted only if it was this old when the file was read.  A later write could
  * otherwise get the same one: some file systems store whole seconds. */
 #define SETTLE_MS 2000
-
-/* A name as the receiver has it.  Of the names of one file, the first in the walk owns the file,
- * and the others are links to it. */
-struct entry {
-	char *name;
-	uint64_t file; /* counts the files that the receiver has created; 0: it has none here */
-	bool is_link;
-	bool is_settled; /* any later change to the file changes its ctime */
-	mode_t type;
-	ino_t inode;
-	struct timespec ctime;
-	struct blocks blocks;
-	struct entry *children; /* sorted by name */
-	size_t n_children;
-};
 
 /* The owner of a file with several names. */
 struct owner {
@@ -51,41 +38,55 @@ struct owner {
 
 struct sender {
 	int base, out;
-	struct entry root;
+	struct tree tree;
+	struct blocks_reader reader;
 	struct jaco_buf path; /* of the current entry */
 	unsigned depth;
 	struct jaco_buf queue;
-	uint64_t bytes; /* of all records so far */
-	uint64_t n_files;
+	uint64_t bytes;            /* of all records so far */
 	struct jaco_strmap owners; /* of this pass and volume, by device and inode */
 	struct jaco_arena arena;   /* for @owners */
-	struct blocks_key key;
-};
+	bool is_standby;
+	bool is_quiet;
 
-static void send_forget(struct entry *entry)
-{
-	for (size_t i = 0; i < entry->n_children; i++) {
-		send_forget(&entry->children[i]);
-		jaco_free(entry->children[i].name);
-	}
-	jaco_free(entry->children);
-	blocks_fini(&entry->blocks);
-	*entry = (struct entry){.name = entry->name};
-}
+	/* send_snapshot() */
+	bool is_checking;
+	bool is_holding; /* nothing is flushed */
+	struct timespec since;
+	struct jaco_buf disturbed; /* the first path that changed after @since */
+};
 
 /* --- output --- */
 
 static int send_flush(struct sender *sender, struct jaco_err *err)
 {
-	for (size_t done = 0; done < sender->queue.n;) {
-		ssize_t n = write(sender->out, sender->queue.data + done, sender->queue.n - done);
-
-		if (n < 0)
-			return jaco_err_errno(err, "cannot send");
-		done += (size_t)n;
-	}
+	if (stream_write(sender->out, sender->queue.data, sender->queue.n) < 0)
+		return jaco_err_errno(err, "cannot send");
+	if (sender->queue.cap > RECORD_DATA_MAX)
+		jaco_buf_fini(&sender->queue);
 	jaco_buf_reset(&sender->queue);
 	return 0;
+}
+
+/* It overtakes the records that are held. */
+int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+
+	record_write(&out,
+		     &(struct record){
+			     .type = RECORD_NOTE, .a = note, .data = text, .n = strlen(text) + 1});
+	sender->bytes += out.n;
+	return stream_write(sender->out, out.data, out.n) < 0 ? jaco_err_errno(err, "cannot send")
+							      : 0;
+}
+
+/* The rest of the snapshot becomes an ordinary pass. */
+static int send_overflow(struct sender *sender, struct jaco_err *err)
+{
+	sender->is_holding = sender->is_checking = sender->reader.is_urgent = false;
+	return send_note(sender, RECORD_NOTE_OVERFLOW, "", err) < 0 ? -(int)err->code
+								    : send_flush(sender, err);
 }
 
 /* Send @record for the current path. */
@@ -98,6 +99,9 @@ static int send_record(void *ctx, const struct record *record, struct jaco_err *
 	whole.path = jaco_buf_str(&sender->path);
 	record_write(&sender->queue, &whole);
 	sender->bytes += sender->queue.n - before;
+	sender->is_quiet = false;
+	if (sender->is_holding)
+		return sender->queue.n > HOLD_BYTES ? send_overflow(sender, err) : 0;
 	return sender->queue.n >= FLUSH_BYTES ? send_flush(sender, err) : 0;
 }
 
@@ -107,7 +111,7 @@ static int send_removal(struct sender *sender, struct entry *entry, struct jaco_
 {
 	bool exists = entry->file != 0;
 
-	send_forget(entry);
+	tree_forget(entry);
 	return exists ? send_record(sender, &(struct record){.type = RECORD_REMOVE}, err) : 0;
 }
 
@@ -128,8 +132,8 @@ static int send_creation(struct sender *sender, struct entry *entry, int fd, con
 		target[n] = '\0';
 		record.n = (size_t)n + 1;
 	}
-	send_forget(entry);
-	entry->file = ++sender->n_files;
+	tree_forget(entry);
+	entry->file = ++sender->tree.n_files;
 	entry->type = st->st_mode & S_IFMT;
 	return send_record(sender, &record, err);
 }
@@ -138,6 +142,8 @@ static int send_attrs(struct sender *sender, int fd, const struct stat *st, stru
 {
 	jaco_auto(jaco_buf) struct jaco_buf attrs = JACO_BUF_BOUND(RECORD_DATA_MAX);
 
+	if (sender->reader.is_describing)
+		return 0;
 	if (attrs_read(fd, st, &attrs, err) < 0)
 		return -(int)err->code;
 	return send_record(sender,
@@ -148,15 +154,21 @@ static int send_attrs(struct sender *sender, int fd, const struct stat *st, stru
 			   err);
 }
 
-/* A write through mmap(2) changes the ctime only if the page was clean, so write the dirty pages
- * back.  Returns false if that does not help: tmpfs, for one, never updates the ctime. */
-static bool send_clean_pages(int fd)
+/* On these file systems, a write through mmap(2) changes the ctime if the page was clean.  tmpfs,
+ * for one, never updates it. */
+static bool send_has_reliable_times(int fd)
 {
 	struct statfs fs;
 
 	return fstatfs(fd, &fs) == 0 &&
 	       (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
-		fs.f_type == BTRFS_SUPER_MAGIC) &&
+		fs.f_type == BTRFS_SUPER_MAGIC);
+}
+
+/* Write the dirty pages back, unless that would keep the writers waiting. */
+static bool send_clean_pages(const struct sender *sender, int fd)
+{
+	return !sender->is_holding && send_has_reliable_times(fd) &&
 	       sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0;
 }
 
@@ -167,15 +179,15 @@ static int send_contents(struct sender *sender, struct entry *entry, int path_fd
 
 	if (fd < 0)
 		return jaco_err_errno(err, "cannot open it");
-	entry->is_settled = entry->is_settled && send_clean_pages(fd);
-	return blocks_update(&entry->blocks, &sender->key, fd, (uint64_t)st->st_size, send_record,
-			     sender, err);
+	entry->is_settled = entry->is_settled && send_clean_pages(sender, fd);
+	return blocks_update(&entry->blocks, &sender->reader, fd, (uint64_t)st->st_size, err);
 }
 
 static bool send_is_unchanged(const struct entry *entry, const struct stat *st)
 {
 	return entry->is_settled && entry->type == (st->st_mode & S_IFMT) &&
-	       entry->inode == st->st_ino && entry->ctime.tv_sec == st->st_ctim.tv_sec &&
+	       entry->inode == st->st_ino && entry->size == st->st_size &&
+	       entry->ctime.tv_sec == st->st_ctim.tv_sec &&
 	       entry->ctime.tv_nsec == st->st_ctim.tv_nsec;
 }
 
@@ -186,11 +198,31 @@ static void send_remember(struct entry *entry, const struct stat *st, const stru
 			(double)(now->tv_nsec - st->st_ctim.tv_nsec) / 1e6;
 
 	entry->inode = st->st_ino;
+	entry->size = st->st_size;
 	entry->ctime = st->st_ctim;
 	entry->is_settled = age_ms > SETTLE_MS;
 }
 
-static int send_children(struct sender *sender, struct entry *dir, int fd, struct jaco_err *err);
+static bool send_is_later(const struct timespec *a, const struct timespec *b)
+{
+	return a->tv_sec != b->tv_sec ? a->tv_sec > b->tv_sec : a->tv_nsec > b->tv_nsec;
+}
+
+/* Call this after @fd was read.  A time in the future is from before the clock was set back. */
+static void send_check_still(struct sender *sender, int fd)
+{
+	struct timespec now;
+	struct stat st;
+
+	if (!sender->is_checking || sender->disturbed.n > 0)
+		return;
+	if (fstat(fd, &st) < 0 || clock_gettime(CLOCK_REALTIME, &now) < 0 ||
+	    (send_is_later(&st.st_ctim, &sender->since) && !send_is_later(&st.st_ctim, &now)))
+		jaco_buf_add_str(&sender->disturbed, jaco_buf_str(&sender->path));
+}
+
+static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_same_names,
+			 struct jaco_err *err);
 
 /* Only files and directories change in place.  A directory gets its attributes last, because
  * changes to its entries alter its times. */
@@ -206,11 +238,16 @@ static int send_file(struct sender *sender, struct entry *entry, int fd, const s
 		return 0;
 	if (!is_kept && send_creation(sender, entry, fd, st, err) < 0)
 		return -(int)err->code;
+	sender->is_quiet &= is_unchanged;
 	send_remember(entry, st, now);
 	if ((S_ISREG(st->st_mode) && send_contents(sender, entry, fd, st, err) < 0) ||
-	    (S_ISDIR(st->st_mode) && send_children(sender, entry, fd, err) < 0))
+	    (S_ISDIR(st->st_mode) &&
+	     send_children(sender, entry, fd, is_unchanged && send_has_reliable_times(fd), err) <
+		     0) ||
+	    ((!is_unchanged || sender->bytes != before) && send_attrs(sender, fd, st, err) < 0))
 		return -(int)err->code;
-	return is_unchanged && sender->bytes == before ? 0 : send_attrs(sender, fd, st, err);
+	send_check_still(sender, fd);
+	return 0;
 }
 
 static int send_link(struct sender *sender, struct entry *entry, const struct owner *owner,
@@ -218,7 +255,7 @@ static int send_link(struct sender *sender, struct entry *entry, const struct ow
 {
 	if (entry->is_link && entry->file == owner->file)
 		return 0;
-	send_forget(entry);
+	tree_forget(entry);
 	entry->is_link = true;
 	entry->file = owner->file;
 	return send_record(sender,
@@ -274,14 +311,27 @@ static void send_forget_owners(struct sender *sender)
 	sender->arena = JACO_ARENA_INIT;
 }
 
+/* The common case, with one system call: the time of a freeze depends on it. */
+static bool send_may_skip(const struct entry *child, int dir)
+{
+	struct stat st;
+
+	return child->is_settled && !S_ISDIR(child->type) &&
+	       fstatat(dir, child->name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_nlink == 1 &&
+	       send_is_unchanged(child, &st);
+}
+
 /* After an error, the path remains that of the entry that failed. */
 static int send_child(struct sender *sender, struct entry *child, int dir, struct jaco_err *err)
 {
 	size_t n = sender->path.n;
 
+	if (send_may_skip(child, dir))
+		return 0;
 	jaco_buf_printf(&sender->path, "%s%s", n ? "/" : "", child->name);
 	sender->depth++;
-	if (send_entry(sender, child, dir, err) < 0)
+	if (!(sender->is_standby && record_is_journal(sender->path.data)) &&
+	    send_entry(sender, child, dir, err) < 0)
 		return -(int)err->code;
 	sender->depth--;
 	sender->path.n = n;
@@ -316,24 +366,38 @@ static void send_merge_names(struct entry *dir, const struct names *names)
 	dir->n_children = n;
 }
 
-static int send_children(struct sender *sender, struct entry *dir, int fd, struct jaco_err *err)
+static int send_children(struct sender *sender, struct entry *dir, int fd, bool has_same_names,
+			 struct jaco_err *err)
 {
 	jaco_auto(names) struct names names = {.n = 0};
 
-	if (names_read(&names, fd, err) < 0)
-		return -(int)err->code;
-	send_merge_names(dir, &names);
+	if (!has_same_names) {
+		if (names_read(&names, fd, err) < 0)
+			return -(int)err->code;
+		send_merge_names(dir, &names);
+	}
 	for (size_t i = 0; i < dir->n_children; i++)
 		if (send_child(sender, &dir->children[i], fd, err) < 0)
 			return -(int)err->code;
 	return 0;
 }
 
+static int send_walk(struct sender *sender, struct jaco_err *err)
+{
+	sender->is_quiet = true;
+	if (send_children(sender, &sender->tree.root, sender->base, false, err) < 0)
+		return jaco_err_wrap(err, "%.200s", jaco_buf_str(&sender->path));
+	return 0;
+}
+
 int send_pass(struct sender *sender, struct jaco_err *err)
 {
-	if (send_children(sender, &sender->root, sender->base, err) < 0)
-		return jaco_err_wrap(err, "%.200s", jaco_buf_str(&sender->path));
-	return send_flush(sender, err);
+	return send_walk(sender, err) < 0 ? -(int)err->code : send_flush(sender, err);
+}
+
+bool send_was_quiet(const struct sender *sender)
+{
+	return sender->is_quiet;
 }
 
 /* An estimate, so errors are left to the pass. */
@@ -368,9 +432,80 @@ int send_total(struct sender *sender, struct jaco_err *err)
 
 int send_end(struct sender *sender, enum record_end end, struct jaco_err *err)
 {
-	struct record record = {.type = RECORD_END, .a = end, .b = sender->bytes};
+	size_t before = sender->queue.n;
 
-	return send_record(sender, &record, err) < 0 ? -(int)err->code : send_flush(sender, err);
+	record_write(&sender->queue,
+		     &(struct record){.type = RECORD_END, .a = end, .b = sender->bytes});
+	sender->bytes += sender->queue.n - before;
+	return send_flush(sender, err);
+}
+
+/* --- standbys --- */
+
+/* Files get their times from a clock that ticks every few milliseconds.  After its next tick, every
+ * change gets a time after @since. */
+static void send_await_tick(struct timespec *since)
+{
+	struct timespec coarse;
+
+	(void)clock_gettime(CLOCK_REALTIME, since);
+	for (int i = 0; i < 100 && clock_gettime(CLOCK_REALTIME_COARSE, &coarse) == 0 &&
+			!send_is_later(&coarse, since);
+	     i++)
+		(void)usleep(500);
+}
+
+int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err)
+{
+	bool has_result;
+
+	jaco_buf_reset(&sender->disturbed);
+	sender->is_checking = sender->reader.is_urgent = true;
+	sender->is_holding = is_frozen;
+	send_await_tick(&sender->since);
+	if (send_walk(sender, err) < 0)
+		return -(int)err->code;
+	has_result = sender->is_checking;
+	sender->is_holding = sender->is_checking = sender->reader.is_urgent = false;
+	if (has_result &&
+	    send_note(sender, sender->disturbed.n ? RECORD_NOTE_DISTURBED : RECORD_NOTE_STILL,
+		      jaco_buf_str(&sender->disturbed), err) < 0)
+		return -(int)err->code;
+	return send_end(sender, RECORD_END_WARM, err);
+}
+
+int send_describe(struct sender *sender, struct jaco_err *err)
+{
+	struct record key = {
+		.type = RECORD_KEY, .data = &sender->tree.key, .n = sizeof(sender->tree.key)};
+
+	sender->is_standby = sender->reader.is_describing = true;
+	if (send_record(sender, &key, err) < 0 || send_walk(sender, err) < 0)
+		return -(int)err->code;
+	return send_end(sender, RECORD_END_LAST, err);
+}
+
+struct send_loading {
+	struct tree *tree;
+	uint64_t bytes;
+};
+
+static int send_on_described(void *ctx, const struct record *record, const void *raw, size_t n,
+			     struct jaco_err *err)
+{
+	struct send_loading *loading = ctx;
+
+	if (record->type == RECORD_END && record->b == loading->bytes)
+		return 1;
+	loading->bytes += n;
+	return tree_load(loading->tree, record, err);
+}
+
+int send_load(struct sender *sender, int in, struct jaco_err *err)
+{
+	sender->is_standby = true;
+	return stream_read(in, send_on_described, &(struct send_loading){.tree = &sender->tree},
+			   err);
 }
 
 struct sender *send_new(int base, int out)
@@ -379,15 +514,18 @@ struct sender *send_new(int base, int out)
 
 	sender->base = base;
 	sender->out = out;
-	jaco_random_bytes(&sender->key, sizeof(sender->key));
+	sender->reader = (struct blocks_reader){
+		.key = &sender->tree.key, .emit = send_record, .ctx = sender};
+	jaco_random_bytes(&sender->tree.key, sizeof(sender->tree.key));
 	return sender;
 }
 
 void send_free(struct sender *sender)
 {
-	send_forget(&sender->root);
+	tree_forget(&sender->tree.root);
 	send_forget_owners(sender);
 	jaco_buf_fini(&sender->path);
+	jaco_buf_fini(&sender->disturbed);
 	jaco_buf_fini(&sender->queue);
 	jaco_free(sender);
 }

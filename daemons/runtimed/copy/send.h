@@ -23,3 +23,20 @@ int send_pass(struct sender *sender, struct jaco_err *err);
 
 /* Make the receiver flush the copy to its disk and report @end. */
 int send_end(struct sender *sender, enum record_end end, struct jaco_err *err);
+
+/* True if the last pass found every file as the one before it did, and had to read none. */
+bool send_was_quiet(const struct sender *sender);
+
+/* --- for standbys --- */
+
+/* Instead of a copy, send what a sender needs to continue this one: its names and hashes. */
+int send_describe(struct sender *sender, struct jaco_err *err);
+
+/* Read such a description from @in, before the first pass.  Returns 1, or 0 if @in has ended. */
+int send_load(struct sender *sender, int in, struct jaco_err *err);
+
+int send_note(struct sender *sender, enum record_note note, const char *text, struct jaco_err *err);
+
+/* A pass that checks that no file changes meanwhile, and sends the result as a note.  If
+ * @is_frozen, the changes stay in memory until that note, so a slow reader cannot delay it. */
+int send_snapshot(struct sender *sender, bool is_frozen, struct jaco_err *err);

@@ -37,6 +37,8 @@ struct copier {
 	bool has_image;   /* the empty image was just created */
 	bool is_creating; /* @call creates the container */
 	struct jaco_buf errors;
+	char line[256];
+	size_t n_line;
 	const struct copier_ops *ops; /* NULL: ended; only the removal is pending */
 	void *ctx;
 };
@@ -89,12 +91,27 @@ void copier_end(struct copier *copier)
 
 /* --- the running program --- */
 
+static void copier_split_lines(struct copier *copier, const char *text, size_t n)
+{
+	for (size_t i = 0; i < n && copier->ops; i++) {
+		if (text[i] == '\n') {
+			copier->line[copier->n_line] = '\0';
+			copier->n_line = 0;
+			copier->ops->on_line(copier->ctx, copier->line);
+		} else if (copier->n_line + 1 < sizeof(copier->line)) {
+			copier->line[copier->n_line++] = text[i];
+		}
+	}
+}
+
 static void copier_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
 {
 	struct copier *copier = ctx;
 
 	if (is_stderr)
 		jaco_buf_add(&copier->errors, data, n);
+	else if (copier->ops->on_line)
+		copier_split_lines(copier, data, n);
 	else
 		copier->ops->on_output(copier->ctx, data, n);
 }
@@ -287,11 +304,22 @@ static void copier_on_poll(struct jaco_timer *timer, void *ctx)
 }
 
 /* Without SYS_ADMIN, the kernel hides the attributes named trusted.*. */
-static json_t *copier_list_capabilities(bool is_sender)
+static json_t *copier_list_capabilities(const struct copier_spec *spec)
 {
-	return is_sender ? json_pack("[ss]", "DAC_OVERRIDE", "SYS_ADMIN")
-			 : json_pack("[sssssss]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN", "FOWNER",
-				     "FSETID", "MKNOD", "SETFCAP");
+	if (spec->is_freezer)
+		return json_pack("[ss]", "DAC_OVERRIDE", "SYS_PTRACE");
+	return spec->is_sender ? json_pack("[ss]", "DAC_OVERRIDE", "SYS_ADMIN")
+			       : json_pack("[sssssss]", "DAC_OVERRIDE", "SYS_ADMIN", "CHOWN",
+					   "FOWNER", "FSETID", "MKNOD", "SETFCAP");
+}
+
+/* The default profiles of AppArmor and SELinux allow no tracing of containers with other ones. */
+static void copier_allow_tracing(json_t *host)
+{
+	json_out_str(host, "PidMode", "host");
+	json_out_str(host, "UsernsMode", "host");
+	json_object_set_new(host, "SecurityOpt",
+			    json_pack("[ss]", "label=disable", "apparmor=unconfined"));
 }
 
 /* Volumes are marked as external: otherwise the engine would create a missing one.  It does create
@@ -323,10 +351,9 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 	const char *role = spec->task ? spec->task : spec->is_sender ? "send" : "receive";
 	json_t *command = json_pack("[ssssss]", "/ld.so", "--library-path", "/", "/jaco-copy", role,
 				    "/volumes");
-	json_t *host =
-		json_pack("{s:s, s:[], s:[], s:[s], s:o, s:{s:s}}", "NetworkMode", "none", "Mounts",
-			  "Binds", "CapDrop", "ALL", "CapAdd",
-			  copier_list_capabilities(spec->is_sender), "LogConfig", "Type", "none");
+	json_t *host = json_pack("{s:s, s:[], s:[], s:[s], s:o, s:{s:s}}", "NetworkMode", "none",
+				 "Mounts", "Binds", "CapDrop", "ALL", "CapAdd",
+				 copier_list_capabilities(spec), "LogConfig", "Type", "none");
 	json_t *root;
 
 	copier->service.mounts = jaco_arena_alloc_n(&copier->arena, spec->n_volumes + 1,
@@ -339,6 +366,9 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 			 ENGINE_EMPTY_IMAGE, "Cmd", command, "Labels", "jaco.cluster_id",
 			 copier->rt->cluster_id, "NetworkDisabled", true, "OpenStdin", true,
 			 "StdinOnce", true, "AttachStdin", true, "HostConfig", host);
+	json_out_str(root, "StopSignal", "SIGKILL"); /* or it would delay the engine's shutdown */
+	if (spec->is_freezer)
+		copier_allow_tracing(host);
 	json_out_dump(root, false, &copier->body);
 	json_decref(root);
 }
@@ -368,6 +398,32 @@ struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
 	copier_write_request(copier, spec);
 	jaco_timer_arm(&copier->poll, 0);
 	return copier;
+}
+
+bool copier_has_volume(const struct runtimed *rt, const char *name)
+{
+	const struct copier *copier;
+
+	TAILQ_FOREACH(copier, &rt->copiers, entry)
+		for (size_t i = 0; i < copier->service.n_mounts; i++)
+			if (jaco_str_eq(copier->service.mounts[i].engine_name, name))
+				return true;
+	return false;
+}
+
+void copier_name_volume(struct jaco_err *err, const struct wire_operation_volume *volumes, size_t n)
+{
+	char text[sizeof(err->text)], number[4];
+	size_t digits = strspn(err->text, "0123456789");
+	uint64_t index;
+
+	if (!strchr("/: ", err->text[digits]) ||
+	    !jaco_str_format(number, sizeof(number), "%.*s", (int)digits, err->text) ||
+	    !jaco_str_to_u64(number, UINT8_MAX, &index) || index >= n)
+		return;
+	(void)jaco_str_format(text, sizeof(text), "%s%s", volumes[index].name, err->text + digits);
+	memcpy(err->text, text, sizeof(text));
+	jaco_str_make_utf8(err->text);
 }
 
 void copier_on_listed(struct runtimed *rt, const struct engine_container *c)

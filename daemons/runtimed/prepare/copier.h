@@ -11,9 +11,11 @@
 
 struct copier;
 struct runtimed;
+struct wire_operation_volume;
 
 struct copier_spec {
 	bool is_sender;             /* the volumes are read-only then */
+	bool is_freezer;            /* it has no volumes, and may trace the node's processes */
 	const char *const *volumes; /* engine names, which must exist; or paths of the node */
 	size_t n_volumes;           /* in the same order on both nodes */
 	const char *task;           /* instead of send or receive, see copy/main.c; may be NULL */
@@ -24,6 +26,8 @@ struct copier_ops {
 	/* copier_write() may be called from now on.  May be NULL. */
 	void (*on_start)(void *ctx);
 	void (*on_output)(void *ctx, const void *data, size_t n);
+	/* Instead of on_output: each line, without its end.  Long ones are cut. */
+	void (*on_line)(void *ctx, char *line);
 	/* The program never ends by itself, except by an error.  Call copier_end() then. */
 	void (*on_failure)(void *ctx, const struct jaco_err *err);
 };
@@ -41,6 +45,13 @@ void copier_pause(struct copier *copier, bool on);
 
 /* Remove the container; no callback follows.  Accepts NULL. */
 void copier_end(struct copier *copier);
+
+/* True while a helper has mounted the engine's volume @name, which then cannot be removed. */
+bool copier_has_volume(const struct runtimed *rt, const char *name);
+
+/* If @err begins with a path of a copier, replace its number with the name from @volumes. */
+void copier_name_volume(struct jaco_err *err, const struct wire_operation_volume *volumes,
+			size_t n);
 
 /* Remove a listed container if it is a helper that a previous runtimed left. */
 void copier_on_listed(struct runtimed *rt, const struct engine_container *c);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/image/prefetch.h"
-#include "daemons/runtimed/standby/driver.h"
+#include "daemons/runtimed/standby/copy.h"
 #include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/directories.h"
 #include "daemons/runtimed/volume/volumes.h"
@@ -27,7 +27,7 @@
 #define CREATED "created"
 
 static const struct standby_driver *const drivers[JACO_STANDBY_END] = {
-	[JACO_STANDBY_COPY] = NULL,
+	[JACO_STANDBY_COPY] = &copy_driver,
 	[JACO_STANDBY_POSTGRES] = &postgres_driver,
 };
 
@@ -438,9 +438,8 @@ static void standby_track(struct runtimed *rt, const struct jaco_view_entry *ent
 
 static bool standby_is_for_node(const struct runtimed *rt, const struct wire_standby *record)
 {
-	return !rt->is_evicted && drivers[record->kind] &&
-	       (jaco_str_eq(record->node, rt->daemon->host) ||
-		jaco_str_eq(record->from_node, rt->daemon->host));
+	return !rt->is_evicted && (jaco_str_eq(record->node, rt->daemon->host) ||
+				   jaco_str_eq(record->from_node, rt->daemon->host));
 }
 
 static bool standby_owns_file(const struct runtimed *rt, const char *name)

@@ -5,11 +5,11 @@
 
 #include "daemons/runtimed/image/prefetch.h"
 #include "daemons/runtimed/volume/directories.h"
+#include "daemons/runtimed/volume/relay.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
 
-#define POLL_MS      1
 #define RETRY_MS     500
 #define AWAY_MS      300000 /* without data, until the move fails */
 #define RESTARTS_MAX 5
@@ -23,32 +23,24 @@ struct fill_node {
 	struct jaco_err failure; /* it came between two steps */
 	struct copier *copier;
 	bool has_fed; /* @copier has got a part of a stream */
-	char line[64];
-	size_t n_line;
-	struct jaco_client client; /* dedicated: it is paused while the copier is slow */
-	struct jaco_pending *rpc;
-	struct jaco_timer poll, retry;
+	struct relay_in *stream;
+	struct jaco_timer retry;
 	int64_t fed_ms; /* when data last arrived */
 	unsigned n_restarts;
 };
 
 static void fill_node_on_over(struct jaco_life *life)
 {
-	struct fill_node *node = JACO_CONTAINER_OF(life, struct fill_node, life);
-
-	jaco_client_close(&node->client);
-	jaco_free(node);
+	jaco_free(JACO_CONTAINER_OF(life, struct fill_node, life));
 }
 
 static void fill_node_stop(struct fill_node *node)
 {
-	jaco_client_cancel(node->rpc);
-	node->rpc = NULL;
+	relay_in_end(node->stream);
+	node->stream = NULL;
 	copier_end(node->copier);
 	node->copier = NULL;
 	node->has_fed = false;
-	node->n_line = 0;
-	jaco_timer_disarm(&node->poll);
 	jaco_timer_disarm(&node->retry);
 }
 
@@ -73,38 +65,23 @@ static void fill_node_fail(struct fill_node *node, const struct jaco_err *err)
 
 /* --- the stream --- */
 
-static void fill_node_on_poll(struct jaco_timer *timer, void *ctx)
+static void fill_node_on_data(void *ctx, size_t n)
 {
-	struct fill_node *node = ctx;
-
-	if (copier_has_room(node->copier))
-		jaco_client_listen(&node->client, true);
-	else
-		jaco_timer_arm(timer, POLL_MS);
-}
-
-static void fill_node_on_piece(void *ctx, const void *event)
-{
-	const struct wire_volume_piece *piece = event;
 	struct fill_node *node = ctx;
 
 	node->has_fed = true;
 	node->fed_ms = runtimed_now(node->fill->rt);
 	node->fill->waits_for[0] = '\0';
-	copier_write(node->copier, piece->data.data, piece->data.n);
-	if (copier_has_room(node->copier))
-		return;
-	jaco_client_listen(&node->client, false);
-	jaco_timer_arm_if_idle(&node->poll, POLL_MS);
 }
 
-static void fill_node_on_stream_end(void *ctx, const void *reply, const struct jaco_err *err)
+static void fill_node_on_stream_end(void *ctx, const struct jaco_err *err)
 {
 	struct fill_node *node = ctx;
 	struct fill *fill = node->fill;
 	struct jaco_err why = JACO_ERR_INIT;
 
-	node->rpc = NULL;
+	relay_in_end(node->stream);
+	node->stream = NULL;
 	if (err && err->code != JACO_UNAVAILABLE) {
 		fill_node_fail(node, err);
 		return;
@@ -125,25 +102,21 @@ static void fill_node_on_stream_end(void *ctx, const void *reply, const struct j
 
 static void fill_node_open_stream(void *ctx)
 {
+	static const struct relay_in_ops ops = {.on_data = fill_node_on_data,
+						.on_end = fill_node_on_stream_end};
 	struct fill_node *node = ctx;
-	const struct runtimed *rt = node->fill->rt;
 	const struct wire_operation *record = node->fill->record;
 	struct wire_volume_send req = {.node = record->from_node,
 				       .deployment = record->deployment,
 				       .id = record->id,
 				       .attempt = record->attempt};
 
-	jaco_client_close(&node->client);
-	jaco_client_open(&node->client, rt->loop, rt->daemon->raftd.path, NULL, NULL);
-	node->client.once = true;
-	jaco_timer_disarm(&node->client.retry);
-	node->rpc = jaco_client_stream(&node->client, &wire_runtimed_volume_send, &req,
-				       fill_node_on_piece, fill_node_on_stream_end, node);
+	node->stream = relay_in_begin(node->fill->rt, &req, node->copier, &ops, node);
 }
 
 /* --- the copier --- */
 
-static void fill_node_on_output(void *ctx, const void *data, size_t n);
+static void fill_node_on_line(void *ctx, char *rest);
 static void fill_node_on_copier_failure(void *ctx, const struct jaco_err *err);
 
 static void fill_node_on_placed(struct fill_node *node)
@@ -158,7 +131,7 @@ static void fill_node_on_placed(struct fill_node *node)
 
 static void fill_node_place(struct fill_node *node, const char *task)
 {
-	static const struct copier_ops ops = {.on_output = fill_node_on_output,
+	static const struct copier_ops ops = {.on_line = fill_node_on_line,
 					      .on_failure = fill_node_on_copier_failure};
 
 	fill_node_stop(node);
@@ -168,10 +141,10 @@ static void fill_node_place(struct fill_node *node, const char *task)
 }
 
 /* The line is "placed", or "STATE BYTES TOTAL", see copy/receive.h. */
-static void fill_node_on_line(struct fill_node *node)
+static void fill_node_on_line(void *ctx, char *rest)
 {
+	struct fill_node *node = ctx;
 	struct fill *fill = node->fill;
-	char *rest = node->line;
 	const char *state = strsep(&rest, " "), *bytes = strsep(&rest, " ");
 
 	if (jaco_str_eq(state, "placed"))
@@ -187,22 +160,6 @@ static void fill_node_on_line(struct fill_node *node)
 	}
 }
 
-static void fill_node_on_output(void *ctx, const void *data, size_t n)
-{
-	struct fill_node *node = ctx;
-	const char *text = data;
-
-	for (size_t i = 0; i < n && node->copier; i++) {
-		if (text[i] == '\n') {
-			node->line[node->n_line] = '\0';
-			node->n_line = 0;
-			fill_node_on_line(node);
-		} else if (node->n_line + 1 < sizeof(node->line)) {
-			node->line[node->n_line++] = text[i];
-		}
-	}
-}
-
 static void fill_node_on_copier_failure(void *ctx, const struct jaco_err *err)
 {
 	struct fill_node *node = ctx;
@@ -215,7 +172,7 @@ static void fill_node_on_copier_failure(void *ctx, const struct jaco_err *err)
 static void fill_node_on_retry(struct jaco_timer *timer, void *ctx)
 {
 	static const struct copier_ops ops = {.on_start = fill_node_open_stream,
-					      .on_output = fill_node_on_output,
+					      .on_line = fill_node_on_line,
 					      .on_failure = fill_node_on_copier_failure};
 	struct fill_node *node = ctx;
 	const struct wire_operation *record = node->fill->record;
@@ -240,7 +197,6 @@ static void fill_node_fill(struct fill *fill)
 	fill->state = node;
 	node->fill = fill;
 	jaco_life_begin(&node->life, fill->rt->loop, fill_node_on_over);
-	jaco_life_timer(&node->life, &node->poll, fill_node_on_poll, node);
 	jaco_life_timer(&node->life, &node->retry, fill_node_on_retry, node);
 	runtimed_poke(fill->rt);
 }

@@ -3,17 +3,13 @@
 
 #include <inttypes.h>
 
-#include "daemons/runtimed/prepare/copier.h"
 #include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/volume/relay.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/operation.h"
-
-#define WATER_HIGH (1U << 20)
-#define WATER_LOW  (512U << 10)
-#define POLL_MS    2
 
 enum send_stage {
 	SEND_CHECKING,
@@ -27,7 +23,7 @@ struct move_send {
 	struct jaco_life life;
 	TAILQ_ENTRY(move_send) entry;
 	struct runtimed *rt;
-	struct jaco_call *call;
+	struct relay_out out;
 	const struct wire_volume_send *req; /* owned by the call, like @volumes and @names */
 	const char **volumes, **names;      /* in the engine, and in the compose file */
 	size_t n_volumes;
@@ -35,8 +31,6 @@ struct move_send {
 	size_t at; /* the volume that is being checked */
 	struct engine_call *engine;
 	struct jaco_err refusal; /* the result of that check */
-	struct copier *copier;
-	struct jaco_timer poll; /* armed while a slow reader pauses the copier */
 };
 
 static void move_send_on_over(struct jaco_life *life)
@@ -50,7 +44,7 @@ static void move_send_on_cancel(struct jaco_call *call, void *ctx)
 	struct move_send *send = ctx;
 
 	engine_cancel(send->engine);
-	copier_end(send->copier);
+	copier_end(send->out.copier);
 	TAILQ_REMOVE(&send->rt->move_sends, send, entry);
 	jaco_life_end(&send->life);
 }
@@ -59,35 +53,19 @@ static void move_send_fail(void *ctx, const struct jaco_err *err)
 {
 	struct move_send *send = ctx;
 
-	jaco_call_on_cancel(send->call, NULL, NULL);
-	jaco_call_fail(send->call, err);
+	relay_out_finish(&send->out, err);
 	move_send_on_cancel(NULL, send);
 }
 
 /* --- the stream --- */
 
-static void move_send_on_poll(struct jaco_timer *timer, void *ctx)
-{
-	struct move_send *send = ctx;
-
-	if (jaco_call_queued(send->call) > WATER_LOW)
-		jaco_timer_arm(timer, POLL_MS);
-	else
-		copier_pause(send->copier, false);
-}
-
 static void move_send_on_output(void *ctx, const void *data, size_t n)
 {
 	struct move_send *send = ctx;
-	struct wire_volume_piece piece = {.data = {data, n}};
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (jaco_call_event(send->call, runtimed_volume_send, &piece, &err) < 0) {
+	if (relay_out_send(&send->out, data, n, &err) < 0)
 		move_send_fail(send, &err);
-	} else if (jaco_call_queued(send->call) > WATER_HIGH) {
-		copier_pause(send->copier, true);
-		jaco_timer_arm_if_idle(&send->poll, POLL_MS);
-	}
 }
 
 static void move_send_on_start(void *ctx)
@@ -95,7 +73,7 @@ static void move_send_on_start(void *ctx)
 	struct move_send *send = ctx;
 
 	send->stage = SEND_WARM;
-	copier_write(send->copier, "w", 1);
+	copier_write(send->out.copier, "w", 1);
 }
 
 static void move_send_proceed(struct move_send *send)
@@ -108,10 +86,10 @@ static void move_send_proceed(struct move_send *send)
 
 	if (send->stage == SEND_CHECKING) {
 		send->stage = SEND_STARTING;
-		send->copier = copier_begin(send->rt, &spec, &ops, send);
+		send->out.copier = copier_begin(send->rt, &spec, &ops, send);
 	} else {
 		send->stage = SEND_LAST;
-		copier_write(send->copier, "l", 1);
+		copier_write(send->out.copier, "l", 1);
 	}
 }
 
@@ -254,7 +232,7 @@ static void move_send_begin(struct runtimed *rt, struct jaco_call *call,
 
 	*send = (struct move_send){
 		.rt = rt,
-		.call = call,
+		.out = {.call = call},
 		.req = req,
 		.volumes = jaco_arena_alloc_n(call->arena, record->volumes.n + 1, sizeof(char *)),
 		.names = jaco_arena_alloc_n(call->arena, record->volumes.n + 1, sizeof(char *)),
@@ -265,13 +243,13 @@ static void move_send_begin(struct runtimed *rt, struct jaco_call *call,
 	}
 	TAILQ_INSERT_TAIL(&rt->move_sends, send, entry);
 	jaco_life_begin(&send->life, rt->loop, move_send_on_over);
-	jaco_life_timer(&send->life, &send->poll, move_send_on_poll, send);
+	relay_out_init(&send->out, &send->life);
 	jaco_call_on_cancel(call, move_send_on_cancel, send);
 	move_send_check_next(send);
 }
 
-int runtimed_on_volume_send(struct runtimed *rt, struct jaco_call *call,
-			    const struct wire_volume_send *req, struct jaco_err *err)
+int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wire_volume_send *req,
+		   struct jaco_err *err)
 {
 	const struct jaco_view_entry *entry = move_send_find_record(rt, req);
 	const struct wire_operation *record = entry ? entry->msg : NULL;

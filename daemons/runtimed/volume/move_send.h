@@ -6,8 +6,13 @@
  * the last pass once the record holds the writers and all of them have stopped. */
 #pragma once
 
+struct jaco_call;
 struct jaco_err;
 struct runtimed;
+struct wire_volume_send;
+
+int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wire_volume_send *req,
+		   struct jaco_err *err);
 
 /* Call this in every pass. */
 void move_send_sweep(struct runtimed *rt);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemons/runtimed/prepare/copier.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
@@ -15,6 +16,8 @@
 
 #define REPORTED_MAX 1000  /* limit in state.def */
 #define SWEEP_MS     10000 /* before a failed removal is retried */
+#define WAIT_MS      100   /* for a helper to release a volume */
+#define WAITS_MAX    100
 
 struct volumes {
 	TAILQ_HEAD(, volumes_request) requests; /* volume.list calls waiting for a listing */
@@ -267,6 +270,8 @@ struct removal {
 	char *only;                               /* remove only this unused volume; NULL: all */
 	char **names;
 	size_t n, cap;
+	struct jaco_timer wait;
+	unsigned n_waits;
 	struct jaco_err err; /* first failure; the remaining volumes are still removed */
 };
 
@@ -348,8 +353,26 @@ static const struct wire_standby *removal_find_standby(const struct runtimed *rt
 
 static void removal_on_removed(void *ctx, const struct jaco_err *err);
 
+/* The sender of a standby has the volumes until shortly after their deployment is deleted. */
+static bool removal_waits_for_helper(struct removal *removal)
+{
+	const char *service;
+
+	for (size_t i = 0; i < removal->n && removal->n_waits < WAITS_MAX; i++) {
+		if (!copier_has_volume(removal->rt, removal->names[i]) ||
+		    removal_find_owner(removal, removal->names[i], &service))
+			continue;
+		removal->n_waits++;
+		jaco_timer_arm(&removal->wait, WAIT_MS);
+		return true;
+	}
+	return false;
+}
+
 static void removal_next(struct removal *removal)
 {
+	if (removal_waits_for_helper(removal))
+		return;
 	while (removal->n > 0) {
 		jaco_auto(jaco_ptr) char *name = removal->names[--removal->n];
 		const char *service, *owner = removal_find_owner(removal, name, &service);
@@ -377,6 +400,11 @@ static void removal_on_removed(void *ctx, const struct jaco_err *err)
 	if (err && !removal->err.code)
 		removal->err = *err;
 	removal_next(removal);
+}
+
+static void removal_on_wait(struct jaco_timer *timer, void *ctx)
+{
+	removal_next(ctx);
 }
 
 /* True if the volume belongs to a deleted preview. */
@@ -435,6 +463,7 @@ static int removal_begin(struct runtimed *rt, struct jaco_call *call, const char
 				    rt->daemon->host);
 	removal = jaco_alloc(sizeof(*removal));
 	jaco_life_begin(&removal->life, rt->loop, on_removal_over);
+	jaco_life_timer(&removal->life, &removal->wait, removal_on_wait, removal);
 	removal->call = call;
 	removal->rt = rt;
 	removal->only = only ? jaco_strdup(only) : NULL;

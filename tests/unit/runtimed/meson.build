@@ -3,3 +3,7 @@ foreach t : ['agenda', 'backoff', 'challenge', 'pressure', 'create', 'credential
     test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
          dependencies: [dep_runtimed, dep_cmocka]), suite: 'unit')
 endforeach
+foreach t : ['copy_tree']
+    test('runtimed ' + t, executable('test_runtimed_' + t, 'test_' + t + '.c',
+         dependencies: [dep_copy_record, dep_cmocka]), suite: 'unit')
+endforeach

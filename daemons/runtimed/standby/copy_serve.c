@@ -1,0 +1,489 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copy_serve.c - gives letters to the sender (copy/passes.h), and acts on the notes in its output.
+ * The freezer is another container: only it needs the node's processes, and it reads no volume. */
+#include "daemons/runtimed/standby/copy_serve.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/copy/record.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/standby/writers.h"
+#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/volume/relay.h"
+#include "libjaco/base/fault.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+
+#define TRIES_MAX 3 /* snapshots, or checks of the origin, in one pass */
+
+enum serve_stage {
+	SERVE_IDLE,
+	SERVE_STARTING, /* the sender, until it has the description */
+	SERVE_CHECKING, /* whether the sender still has the volumes that the writers have */
+	SERVE_WAITING,  /* for the writers to stop, in a promotion */
+	SERVE_WARM,
+	SERVE_FREEZING,
+	SERVE_SNAPSHOT,
+	SERVE_THAWING,
+	SERVE_ENDING,
+};
+
+struct copy_serve {
+	struct jaco_life life;
+	struct standby *standby;
+	enum serve_stage stage;
+
+	/* the session */
+	uint64_t session, offset;
+	struct relay_out out;  /* the call of the pass, and the sender */
+	struct jaco_buf input; /* an incomplete record of the sender */
+	char origin[RECORD_IDENTITY_BYTES];
+	struct engine_call *engine;
+	size_t n_found; /* volumes */
+	struct relay_in *description;
+	struct copier *checker, *freezer;
+	bool has_freezer_started;
+	uint64_t seen_runs; /* of the writers, at the last look */
+	bool is_doubted;    /* one has started since the origin was read */
+
+	/* the pass */
+	uint64_t promotion;
+	unsigned n_tries, n_checks;
+	uint64_t runs; /* of the writers, when the snapshot began */
+	bool is_frozen;
+	int64_t frozen_ms;
+	struct jaco_err flaw; /* why the snapshot is useless; JACO_OK: none so far */
+	bool may_retry;       /* another snapshot may not have that flaw */
+};
+
+static void serve_on_over(struct jaco_life *life)
+{
+	struct copy_serve *serve = JACO_CONTAINER_OF(life, struct copy_serve, life);
+
+	jaco_buf_fini(&serve->input);
+	jaco_free(serve);
+}
+
+/* End the session.  The writers resume when the freezer is killed. */
+static void serve_fail(void *ctx, const struct jaco_err *err)
+{
+	struct copy_serve *serve = ctx;
+
+	relay_out_finish(&serve->out, err);
+	engine_cancel(serve->engine);
+	relay_in_end(serve->description);
+	copier_end(serve->checker);
+	copier_end(serve->freezer);
+	copier_end(serve->out.copier);
+	serve->standby->state = NULL;
+	jaco_life_end(&serve->life);
+}
+
+static void serve_on_cancel(struct jaco_call *call, void *ctx)
+{
+	struct copy_serve *serve = ctx;
+
+	serve->out.call = NULL;
+	serve_fail(serve, NULL);
+}
+
+static void serve_on_copier_failure(void *ctx, const struct jaco_err *err)
+{
+	struct copy_serve *serve = ctx;
+	struct jaco_err why = *err;
+
+	copier_name_volume(&why, serve->standby->record->volumes.v,
+			   serve->standby->record->volumes.n);
+	serve_fail(serve, &why);
+}
+
+static struct copier *serve_begin_reader(struct copy_serve *serve, const char *task,
+					 const struct copier_ops *ops)
+{
+	const struct wire_standby *record = serve->standby->record;
+	jaco_auto(jaco_ptr) const char **volumes =
+		jaco_alloc_n(record->volumes.n + 1, sizeof(*volumes));
+	struct copier_spec spec = {.is_sender = true,
+				   .task = task,
+				   .volumes = volumes,
+				   .n_volumes = record->volumes.n};
+
+	for (size_t i = 0; i < record->volumes.n; i++)
+		volumes[i] = record->volumes.v[i].from;
+	return copier_begin(serve->standby->rt, &spec, ops, serve);
+}
+
+static void serve_command(struct copy_serve *serve, enum serve_stage stage, char letter)
+{
+	serve->stage = stage;
+	copier_write(serve->out.copier, &letter, 1);
+}
+
+static uint64_t serve_watch_writers(struct copy_serve *serve)
+{
+	jaco_auto(writers) struct writers writers = writers_find(serve->standby);
+
+	serve->is_doubted |= writers.runs != 0 && writers.runs != serve->seen_runs;
+	serve->seen_runs = writers.runs;
+	return writers.runs;
+}
+
+/* --- the snapshot --- */
+
+static void serve_blame_writers(struct copy_serve *serve)
+{
+	jaco_err_set(&serve->flaw, JACO_TIMEOUT,
+		     "containers that write to the data started or stopped in each attempt");
+	serve->may_retry = true;
+}
+
+static void serve_judge(struct copy_serve *serve)
+{
+	if (serve->flaw.code == JACO_OK &&
+	    (serve_watch_writers(serve) != serve->runs || serve->is_doubted))
+		serve_blame_writers(serve);
+	if (serve->flaw.code == JACO_OK) {
+		serve_command(serve, SERVE_ENDING, 'c');
+	} else if (serve->may_retry && ++serve->n_tries < TRIES_MAX) {
+		serve->flaw = JACO_ERR_INIT;
+		serve_command(serve, SERVE_WARM, 'w');
+	} else {
+		serve_command(serve, SERVE_ENDING, 'n');
+	}
+}
+
+static void serve_on_freezer_line(void *ctx, char *line)
+{
+	struct copy_serve *serve = ctx;
+
+	if (jaco_str_eq(line, "frozen")) {
+		CHAOS(standby_frozen);
+		relay_out_resume(&serve->out); /* the note must not wait for the network */
+		serve_command(serve, SERVE_SNAPSHOT, 'f');
+		return;
+	}
+	serve->is_frozen = false;
+	jaco_log_debug("writers resumed", KV_STR(deployment, serve->standby->record->deployment),
+		       KV_INT(ms, runtimed_now(serve->standby->rt) - serve->frozen_ms));
+	if (jaco_str_starts(line, "failed ")) {
+		jaco_err_set(&serve->flaw, JACO_INTERNAL, "cannot freeze the writers: %s",
+			     line + strlen("failed "));
+		serve->may_retry = true;
+	} else if (!jaco_str_eq(line, "thawed")) {
+		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
+			     "the changes could not be read within a freeze of one second");
+		serve->may_retry = false;
+	}
+	if (serve->stage != SERVE_SNAPSHOT)
+		serve_judge(serve);
+}
+
+/* The changes of the meantime are sent first. */
+static void serve_on_freezer_start(void *ctx)
+{
+	struct copy_serve *serve = ctx;
+
+	serve->has_freezer_started = true;
+	serve_command(serve, SERVE_WARM, 'w');
+}
+
+static void serve_begin_snapshot(struct copy_serve *serve)
+{
+	static const struct copier_ops ops = {.on_start = serve_on_freezer_start,
+					      .on_line = serve_on_freezer_line,
+					      .on_failure = serve_fail};
+	jaco_auto(writers) struct writers writers = writers_find(serve->standby);
+
+	serve->runs = writers.runs;
+	serve->stage = SERVE_FREEZING;
+	if (writers.ids.n == 0) {
+		serve_command(serve, SERVE_SNAPSHOT, 'l');
+	} else if (!serve->has_freezer_started) {
+		serve->freezer = copier_begin(
+			serve->standby->rt,
+			&(struct copier_spec){.task = "freeze", .is_freezer = true}, &ops, serve);
+	} else {
+		serve->is_frozen = true;
+		serve->frozen_ms = runtimed_now(serve->standby->rt);
+		jaco_buf_add_char(&writers.ids, '\n');
+		copier_write(serve->freezer, writers.ids.data, writers.ids.n);
+	}
+}
+
+static void serve_on_snapshot(struct copy_serve *serve, const struct record *note)
+{
+	const struct wire_standby *record = serve->standby->record;
+
+	if (serve->flaw.code == JACO_OK && note->a == RECORD_NOTE_DISTURBED) {
+		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
+			     "%.200s was changed by a process that JACO does not manage",
+			     (const char *)note->data);
+		copier_name_volume(&serve->flaw, record->volumes.v, record->volumes.n);
+		serve->may_retry = true;
+	} else if (serve->flaw.code == JACO_OK && note->a == RECORD_NOTE_OVERFLOW) {
+		jaco_err_set(&serve->flaw, JACO_LIMIT_EXCEEDED,
+			     "the data changes faster than it can be sent");
+		serve->may_retry = true;
+	}
+	if (!serve->is_frozen) {
+		serve_judge(serve);
+		return;
+	}
+	serve->stage = SERVE_THAWING;
+	copier_write(serve->freezer, "\n", 1);
+}
+
+/* --- the start of a pass --- */
+
+static void serve_walk(struct copy_serve *serve)
+{
+	if (!serve->promotion) {
+		serve_command(serve, SERVE_WARM, 'w');
+		return;
+	}
+	serve->stage = SERVE_WAITING;
+	standby_changed(serve->standby);
+}
+
+static int serve_lose_session(struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_CONFLICT, "the copy must be compared again");
+}
+
+static void serve_on_checked(void *ctx, char *origin)
+{
+	struct copy_serve *serve = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	copier_end(serve->checker);
+	serve->checker = NULL;
+	if (jaco_str_eq(origin, serve->origin))
+		serve_walk(serve);
+	else if (serve_lose_session(&err) < 0)
+		serve_fail(serve, &err);
+}
+
+/* A container keeps the directory that it has mounted.  If somebody has put another one in its
+ * place, a new writer has that one, and the sender would find the old one unchanged for ever. */
+static void serve_check_origin(struct copy_serve *serve)
+{
+	static const struct copier_ops ops = {.on_line = serve_on_checked,
+					      .on_failure = serve_on_copier_failure};
+
+	serve->is_doubted = false;
+	serve->stage = SERVE_CHECKING;
+	serve->checker = serve_begin_reader(serve, "identify", &ops);
+}
+
+/* The copy is close to the original, or equals it if @is_quiet. */
+static void serve_conclude(struct copy_serve *serve, bool is_quiet)
+{
+	(void)serve_watch_writers(serve);
+	if (serve->is_doubted && ++serve->n_checks > TRIES_MAX) {
+		serve_blame_writers(serve);
+		serve_command(serve, SERVE_ENDING, 'n');
+	} else if (serve->is_doubted) {
+		serve_check_origin(serve);
+	} else if (is_quiet) {
+		serve_command(serve, SERVE_ENDING, 'c');
+	} else {
+		serve_begin_snapshot(serve);
+	}
+}
+
+/* --- the sender --- */
+
+static void serve_on_description_end(void *ctx, const struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+
+	jaco_err_set(&why, JACO_UNAVAILABLE, "cannot read the copy: %s",
+		     err ? err->text : "the stream ended");
+	serve_fail(ctx, &why);
+}
+
+static void serve_load_description(struct copy_serve *serve)
+{
+	static const struct relay_in_ops ops = {.on_end = serve_on_description_end};
+	const struct wire_standby *record = serve->standby->record;
+	struct wire_standby_pass pass = {.session = serve->session, .describe = true};
+	struct wire_volume_send req = {.node = record->node,
+				       .deployment = record->deployment,
+				       .id = record->id,
+				       .standby = &pass};
+
+	serve->description =
+		relay_in_begin(serve->standby->rt, &req, serve->out.copier, &ops, serve);
+}
+
+static void serve_end_pass(struct copy_serve *serve)
+{
+	serve->stage = SERVE_IDLE;
+	relay_out_finish(&serve->out, serve->flaw.code == JACO_OK ? NULL : &serve->flaw);
+}
+
+static void serve_on_note(struct copy_serve *serve, const struct record *note)
+{
+	switch ((enum record_note)note->a) {
+	case RECORD_NOTE_ORIGIN:
+		(void)jaco_str_copy(serve->origin, sizeof(serve->origin), note->data);
+		serve_load_description(serve);
+		break;
+	case RECORD_NOTE_LOADED:
+		relay_in_end(serve->description);
+		serve->description = NULL;
+		serve_walk(serve);
+		break;
+	case RECORD_NOTE_WARM:
+	case RECORD_NOTE_QUIET:
+		serve_conclude(serve, note->a == RECORD_NOTE_QUIET);
+		break;
+	case RECORD_NOTE_STILL:
+	case RECORD_NOTE_DISTURBED:
+	case RECORD_NOTE_OVERFLOW:
+		serve_on_snapshot(serve, note);
+		break;
+	case RECORD_NOTE_DROPPED:
+		serve_end_pass(serve);
+		break;
+	}
+}
+
+static void serve_on_output(void *ctx, const void *data, size_t n)
+{
+	struct copy_serve *serve = ctx;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct record record;
+	size_t used = 0;
+	int length = serve->out.call ? relay_out_send(&serve->out, data, n, &err)
+				     : serve_lose_session(&err);
+
+	serve->offset += n;
+	jaco_buf_add(&serve->input, data, n);
+	while (length >= 0 && (length = record_parse(serve->input.data + used,
+						     serve->input.n - used, &record, &err)) > 0) {
+		used += (size_t)length;
+		if (record.type == RECORD_NOTE)
+			serve_on_note(serve, &record);
+		else if (record.type == RECORD_END && record.a == RECORD_END_LAST)
+			serve_end_pass(serve);
+	}
+	jaco_buf_consume(&serve->input, used);
+	if (length < 0)
+		serve_fail(serve, &err);
+}
+
+static void serve_find_volumes(void *ctx, const struct jaco_err *err)
+{
+	static const struct copier_ops ops = {.on_output = serve_on_output,
+					      .on_failure = serve_on_copier_failure};
+	struct copy_serve *serve = ctx;
+	const struct wire_standby *record = serve->standby->record;
+
+	serve->engine = NULL;
+	if (err) {
+		serve_fail(serve, err);
+	} else if (serve->n_found < record->volumes.n &&
+		   record->volumes.v[serve->n_found].from[0] != '/') {
+		serve->engine = engine_volume_find(serve->standby->rt->engine,
+						   record->volumes.v[serve->n_found++].from,
+						   serve_find_volumes, serve);
+	} else {
+		(void)serve_watch_writers(serve);
+		serve->is_doubted = false;
+		serve->out.copier = serve_begin_reader(serve, "serve", &ops);
+	}
+}
+
+/* --- the steps --- */
+
+/* The sender would keep the volumes of a deleted deployment from being removed. */
+static int serve_need_deployment(const struct standby *standby, struct jaco_err *err)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(standby->rt->view, standby->record->deployment);
+
+	return deployment && !deployment->deleting
+		       ? 0
+		       : jaco_err_set(err, JACO_UNAVAILABLE, "the deployment is being deleted");
+}
+
+static struct copy_serve *serve_new(struct standby *standby, uint64_t session)
+{
+	struct copy_serve *serve = jaco_alloc(sizeof(*serve));
+
+	serve->standby = standby;
+	serve->session = session;
+	serve->stage = SERVE_STARTING;
+	jaco_life_begin(&serve->life, standby->rt->loop, serve_on_over);
+	relay_out_init(&serve->out, &serve->life);
+	standby->state = serve;
+	return serve;
+}
+
+int copy_serve_open(struct standby *standby, struct jaco_call *call,
+		    const struct wire_standby_pass *req, struct jaco_err *err)
+{
+	struct copy_serve *serve = standby->state;
+	bool continues = serve && serve->stage == SERVE_IDLE && serve->session == req->session &&
+			 serve->offset == req->offset;
+
+	if (serve_need_deployment(standby, err) < 0)
+		return jaco_err_pass(err);
+	if (!continues) {
+		copy_serve_end(standby);
+		if (req->offset > 0)
+			return serve_lose_session(err);
+		serve = serve_new(standby, req->session);
+	}
+	serve->out.call = call;
+	serve->promotion = req->promotion;
+	serve->n_tries = serve->n_checks = 0;
+	serve->flaw = JACO_ERR_INIT;
+	if (continues)
+		serve_walk(serve);
+	else
+		serve_find_volumes(serve, NULL);
+	jaco_call_on_cancel(call, serve_on_cancel, serve);
+	return 0;
+}
+
+static void serve_await_writers(struct copy_serve *serve)
+{
+	const struct standby *standby = serve->standby;
+	jaco_auto(writers) struct writers writers = writers_find(standby);
+
+	if (writers.paused) { /* the hold leaves it alone */
+		jaco_err_set(&serve->flaw, JACO_VALIDATION_FAILED,
+			     "the container of %s is paused. Unpause it first", writers.paused->id);
+		serve_command(serve, SERVE_ENDING, 'n');
+	} else if (writers.runs == 0 && !operation_has_writers(standby->rt, standby->promotion)) {
+		serve_conclude(serve, false);
+	}
+}
+
+void copy_serve_step(struct standby *standby)
+{
+	struct copy_serve *serve = standby->state;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (!serve)
+		return;
+	(void)serve_watch_writers(serve);
+	if (serve_need_deployment(standby, &err) < 0)
+		serve_fail(serve, &err);
+	else if (serve->stage == SERVE_WAITING && standby->promotion &&
+		 standby->promotion->id == serve->promotion)
+		serve_await_writers(serve);
+}
+
+void copy_serve_end(struct standby *standby)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	jaco_err_set(&err, JACO_UNAVAILABLE, "the pass was interrupted");
+	if (standby->state)
+		serve_fail(standby->state, &err);
+}

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A standby of the kind copy, for a busy SQLite file and its uploads.  The tests continue from each other."""
+import contextlib
+import json
+import os
+import shutil
+import signal
+import sqlite3
+
+import pytest
+
+import lab_databases
+from lab import at_end_of_test, wait_for, write_manifest
+from lab_cluster import Cluster
+
+# A freeze of 100 ms more is long enough for a test to see it.
+FAULTS = "set1000:standby_interval_ms,sleep100:standby_frozen"
+SQL = "sqlite3 -cmd '.timeout 60000' /srv/db"
+# An upload is written before its row, and numbered by the rows.
+ORDERS = f"""trap exit TERM
+{SQL} "create table if not exists uploads(n integer primary key);
+       create table if not exists accounts as with recursive i(n) as (select 0 union select n + 1 from i limit 2000)
+       select n, 0 as balance, randomblob(2000) as pad from i"
+while n=$({SQL} 'select count(*) from uploads'); do
+    echo $n >/uploads/$n && {SQL} "insert into uploads values ($n)"
+    sleep 0.05
+done"""
+# Another service rewrites many pages in each transaction, and keeps the sum of the balances at 0.
+TRANSFERS = f"""trap exit TERM
+while sleep 0.05; do
+    {SQL} "update accounts set balance = balance + n / 100 % 2 * 2 - 1 where n % 100 = $((RANDOM % 100))"
+done"""
+
+
+def service(script, *volumes):
+    return {"image": "sqlite:test", "entrypoint": ["sh", "-c", script.replace("$", "$$")], "volumes": volumes,
+            "healthcheck": {"test": ["CMD", "true"], "interval": "1s", "timeout": "2m", "retries": 1}}
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("JACO_FAULT", FAULTS)
+        with Cluster() as c:
+            c.each(lambda host: lab_databases.make_image(host.socket, "sqlite"))
+            compose = {"services": {"db": service(ORDERS, "data:/srv", "./uploads:/uploads"),
+                                    "bank": service(TRANSFERS, "data:/srv")}, "volumes": {"data": {}}}
+            overlay = {"deployment": "shop", "acme": "off", "services": [
+                {"name": "db", "standby": True, "rollout": {"monitor": "0s"}},
+                {"name": "bank", "rollout": {"monitor": "0s"}}]}
+            c.n1.apply(write_manifest(c.n1, "shop", json.dumps(compose), json.dumps(overlay)))
+            yield c
+
+
+def standby(cluster):
+    return json.loads(cluster.alive()[0].jaco("status", "shop", "-o", "json").stdout)["standbys"][0]
+
+
+def await_pass(cluster):
+    """Until a pass that began after this call is on the standby's disk: (the primary's host, the standby's)."""
+    seen = set()
+
+    def look():
+        row = standby(cluster)
+        seen.update([row["copied"]] if row["state"] == "current" else [])
+        return len(seen) > 2 and row
+    row = wait_for("a pass", look)
+    return getattr(cluster, row["primary"]), getattr(cluster, row["node"])
+
+
+def copy_of_data(host):
+    """The newest volume: a node that has been the primary also keeps its old data."""
+    volumes = host.api.call("GET", "/volumes")["Volumes"]
+    return max((v["Name"], v["Mountpoint"]) for v in volumes if v["Name"].startswith("jaco_shop_data.0."))[1]
+
+
+def judge(data, tmp_path):
+    """Checks a database that nothing writes to, and returns its number of rows."""
+    scratch = shutil.copytree(data, tmp_path / "judged")
+    with contextlib.closing(sqlite3.connect(scratch / "db")) as db:
+        assert db.execute("pragma integrity_check").fetchall() == [("ok",)]
+        assert db.execute("select sum(balance), max(balance) > 0 from accounts").fetchall() == [(0, 1)]
+        rows = db.execute("select count(*) from uploads").fetchone()[0]
+    shutil.rmtree(scratch)
+    return rows
+
+
+def uploads(cluster):
+    """All hosts share one file system."""
+    return cluster.n1.dir + "/app-shop/uploads"
+
+
+def query(cluster, sql):
+    return cluster.alive()[0].do("exec", "shop/db", "--", "sh", "-c", '%s "%s"' % (SQL, sql)).split()
+
+
+def await_upload(cluster):
+    n = len(os.listdir(uploads(cluster)))
+    wait_for("an upload", lambda: len(os.listdir(uploads(cluster))) > n)
+
+
+def containers(host):
+    return {c["Id"]: c["State"] for c in host.api.inspected() if "jaco.replica_id" in c["Config"]["Labels"]}
+
+
+def stop_during(what, pid, is_due):
+    """Stops the process @pid at a moment when @is_due() holds."""
+    def attempt():
+        if not is_due():
+            return False
+        os.kill(pid, signal.SIGSTOP)
+        return is_due() or os.kill(pid, signal.SIGCONT)
+
+    def resume():
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGCONT)
+    at_end_of_test.append(resume)
+    wait_for(what, attempt, is_brief=True)
+
+
+def stop_runtimed_in_freeze(host):
+    """Both services are frozen at once."""
+    def is_traced(pid):
+        with open("/proc/%d/status" % pid) as file:
+            return "TracerPid:\t0\n" not in file.read()
+    pids, runtimed = [state["Pid"] for state in containers(host).values()], host.pid("runtimed")
+    assert len(pids) == 2
+    stop_during("a freeze", runtimed, lambda: all(is_traced(pid) for pid in pids))
+    return runtimed
+
+
+def test_freeze_ends_although_runtimed_is_stopped_or_killed(cluster):
+    primary, other = await_pass(cluster)
+    before = {name: state["StartedAt"] for name, state in containers(primary).items()}
+    runtimed = stop_runtimed_in_freeze(primary)
+    await_upload(cluster)
+    os.kill(runtimed, signal.SIGCONT)
+    wait_for("the pass to fail", lambda: "within a freeze of one second" in other.log("runtimed"))
+    stop_runtimed_in_freeze(primary)
+    primary.kill("runtimed")
+    await_upload(cluster)
+    await_pass(cluster)
+    assert {name: state["StartedAt"] for name, state in containers(primary).items()} == before
+    assert "paused" not in primary.log("runtimed") and "degraded" not in primary.log("runtimed")
+
+
+def test_volume_of_a_standby_cannot_be_removed(cluster):
+    _, other = await_pass(cluster)
+    name = copy_of_data(other).split("/")[-2]
+    refused = other.jaco("rpc", "volume.remove", json.dumps({"node": other.name, "deployment": "shop", "volume": name}))
+    assert refused.returncode != 0 and "is the standby of shop/db" in refused.stderr, refused.stderr
+
+
+def test_replaced_directory_is_not_copied_until_the_original_is_back(cluster, tmp_path):
+    cluster.n1.do("stop", "shop", "--wait")
+    primary, other = await_pass(cluster)
+    rows = judge(copy_of_data(other), tmp_path)
+    assert len(os.listdir(uploads(cluster))) in (rows, rows + 1)
+    os.rename(uploads(cluster), uploads(cluster) + ".away")
+    cluster.n1.do("start", "shop", "--wait")
+    wait_for("the standby to detach", lambda: standby(cluster)["state"] == "detached")
+    assert judge(copy_of_data(other), tmp_path) == rows
+    cluster.n1.do("stop", "shop", "--wait")
+    shutil.copytree(uploads(cluster), uploads(cluster) + ".away", dirs_exist_ok=True)
+    shutil.rmtree(uploads(cluster))
+    os.rename(uploads(cluster) + ".away", uploads(cluster))
+    cluster.n1.do("start", "shop", "--wait")
+
+
+def test_power_cut_of_the_standby_in_a_pass_then_promotion_loses_nothing(cluster, tmp_path):
+    primary, other = await_pass(cluster)
+    journal = copy_of_data(other) + "/.jaco-journal"
+    stop_during("a pass", other.pid("runtimed"), lambda: os.path.exists(journal))
+    other.power_cut()
+    other.power_on()
+    await_pass(cluster)
+    old = cluster.mounted("shop-db-0", "/srv")[1]
+    other.do("promote", "shop/db", "--yes")
+    assert cluster.container("shop-db-0")[0] is other
+    rows = judge(old, tmp_path)
+    # a row that the copy lacked would be written again, with its upload
+    kept = next(entry.path for entry in os.scandir(os.path.dirname(uploads(cluster))) if ".before-" in entry.name)
+    assert all(os.stat("%s/%d" % (uploads(cluster), n)).st_mtime_ns == os.stat("%s/%d" % (kept, n)).st_mtime_ns
+               for n in range(rows))
+    assert query(cluster, "select count(*) >= %d from uploads; pragma integrity_check" % rows) == ["1", "ok"]
+
+
+def test_power_cut_of_the_primary_in_a_pass_leaves_the_previous_copy(cluster):
+    acknowledged = int(query(cluster, "select count(*) from uploads")[0])
+    primary, other = await_pass(cluster)
+    journal = copy_of_data(other) + "/.jaco-journal"
+    stop_during("a pass", primary.pid("runtimed"), lambda: os.path.exists(journal))
+    primary.power_cut()
+    cluster.wait_state(primary.name, "unreachable", by=other)
+    other.do("promote", "shop/db", "--yes")
+    assert cluster.container("shop-db-0")[0] is other and not os.path.exists(journal)
+    rows, *checks = query(cluster, "select count(*) from uploads; select sum(balance) from accounts; "
+                                   "pragma integrity_check")
+    assert int(rows) >= acknowledged and checks == ["0", "ok"]
+    assert set(os.listdir(uploads(cluster))) >= {str(n) for n in range(int(rows))}
+    primary.power_on()
+
+
+def test_deletion_removes_the_original_and_the_copy(cluster):
+    primary, other = await_pass(cluster)
+    data = [cluster.mounted("shop-db-0", "/srv")[1], copy_of_data(other)]
+    hidden = [entry.path for entry in os.scandir(os.path.dirname(uploads(cluster))) if ".standby-" in entry.name]
+    for host in cluster:
+        cluster.wait_state(host.name, "ready", by=primary)
+        wait_for("its engine", lambda: host.get("rpc", "status", "--daemon", "runtimed")["facts"]["engine"][:6] == "docker")
+    primary.do("delete", "shop", "--volumes", "--yes")
+    wait_for("the copy to be removed", lambda: not any(os.path.exists(path) for path in data + hidden))
+    for host in cluster:
+        wait_for("the helpers to end", lambda: not host.api.call("GET", "/containers/json?all=1"))
+    assert len(hidden) == 1

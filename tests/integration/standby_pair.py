@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The two jaco-copy programs of a standby, with the test in the place of both runtimed."""
+import os
+import struct
+import subprocess
+
+PROGRAM = os.path.join(os.environ.get("JACO_BUILD", "build"), "daemons/runtimed/jaco-copy")
+END, DATA, NOTE = 2, 6, 11
+NOTES = "origin loaded warm quiet still disturbed overflow dropped".split()
+
+
+def start(*argv, through=()):
+    return subprocess.Popen([*through, PROGRAM, *map(str, argv)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                            stderr=subprocess.PIPE)
+
+
+def tell(process, data):
+    process.stdin.write(data)
+    process.stdin.flush()
+
+
+def finish(process):
+    """Returns what it wrote to stderr."""
+    return process.communicate(timeout=120)[1].decode()
+
+
+def read_record(process):
+    """(type, a, data, all its bytes)"""
+    header = process.stdout.read(23)
+    if not header:
+        raise EOFError(process.stderr.read().decode())
+    kind, path_bytes, n, a, _ = struct.unpack("<BHIQQ", header)
+    rest = process.stdout.read(path_bytes + 1 + n)
+    return kind, a, rest[path_bytes + 1:], header + rest
+
+
+def identify(top):
+    return subprocess.run([PROGRAM, "identify", top], input="", capture_output=True, text=True, check=True).stdout.strip()
+
+
+class Sender:
+    """Of the volumes in @source, which has read the description of those in @target.  It collects its stream."""
+
+    def __init__(self, source, target):
+        self.process, self.stream, self.data_bytes = start("serve", source), bytearray(), 0
+        self.origin = self.read()[1]
+        describer, kind = start("describe", target), None
+        while kind != END:
+            kind, _, _, raw = read_record(describer)
+            tell(self.process, raw)
+        assert finish(describer) == ""
+        assert self.read()[0] == "loaded"
+
+    def read(self):
+        """Up to the next note, or the commit: (name, text)."""
+        while True:
+            kind, a, data, raw = read_record(self.process)
+            self.stream += raw
+            self.data_bytes += len(data) if kind == DATA else 0
+            if kind == NOTE:
+                return NOTES[a], data[:-1].decode()
+            if (kind, a) == (END, 1):
+                return "commit", ""
+
+    def ask(self, letter):
+        tell(self.process, letter.encode())
+        return self.read()[0]
+
+    def take(self):
+        stream, self.stream = bytes(self.stream), bytearray()
+        return stream
+
+    def whole_pass(self):
+        """The stream of a pass while nothing writes."""
+        assert self.ask("w") == "quiet" or self.ask("f") == "still"
+        assert self.ask("c") == "commit"
+        return self.take()
+
+    def bytes_read(self):
+        with open("/proc/%d/io" % self.process.pid) as file:
+            return int(file.readline().split()[1])
+
+    def close(self):
+        assert finish(self.process) == ""
+
+
+def follow(target, stream, origin=None, through=()):
+    """Runs a receiver to the end of @stream: (the first words of its lines, stderr)."""
+    done = subprocess.run([*through, PROGRAM, "follow", target, *([origin] if origin else [])], input=stream,
+                          capture_output=True, timeout=600)
+    return [line.split()[0] for line in done.stdout.decode().splitlines() if "copying" not in line], done.stderr.decode()
