@@ -407,6 +407,13 @@ int hookd_on_events_list(struct hookd *hookd, struct jaco_call *call,
 	return 0;
 }
 
+int hookd_on_load_history(struct hookd *hookd, struct jaco_call *call,
+			  const struct wire_load_query *req, struct jaco_err *err)
+{
+	load_record_refresh(&hookd->recorder);
+	return load_query_start(&hookd->queries, hookd->daemon, call, req, err);
+}
+
 int hookd_on_status_report(struct hookd *hookd, struct jaco_call *call,
 			   const struct wire_status_query *req, struct jaco_err *err)
 {
@@ -425,6 +432,8 @@ int hookd_open(struct hookd *hookd, struct jaco_daemon *daemon, struct jaco_err 
 	traces_open(&hookd->traces, daemon, hookd->http);
 	meter_open(&hookd->meter, daemon, hookd->http);
 	journal_open(&hookd->journal, daemon);
+	load_record_open(&hookd->recorder, daemon);
+	LIST_INIT(&hookd->queries);
 	login_open(&hookd->login, daemon);
 	hookd_set_status(hookd);
 	return 0;
@@ -451,6 +460,8 @@ void hookd_cleanup(struct hookd *hookd)
 	traces_close(&hookd->traces);
 	meter_close(&hookd->meter);
 	journal_close(&hookd->journal);
+	load_record_close(&hookd->recorder);
+	load_query_end_all(&hookd->queries);
 	login_close(&hookd->login);
 	jaco_life_settle(&hookd->daemon->loop);
 	jaco_http_free(hookd->http);

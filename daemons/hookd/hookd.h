@@ -11,6 +11,8 @@
 #include "daemons/hookd/decide.h"
 #include "daemons/hookd/deliver.h"
 #include "daemons/hookd/journal.h"
+#include "daemons/hookd/load_query.h"
+#include "daemons/hookd/load_record.h"
 #include "daemons/hookd/login.h"
 #include "daemons/hookd/meter.h"
 #include "daemons/hookd/traces.h"
@@ -55,6 +57,8 @@ struct hookd {
 	struct traces traces;
 	struct meter meter;
 	struct journal journal;
+	struct load_recorder recorder;
+	struct load_queries queries;
 	struct login login;
 	struct jaco_time last_check; /* last check triggered by a view change */
 	uint64_t n_sent, n_failures;

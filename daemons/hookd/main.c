@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* jaco-hookd - notifies administrators when the cluster needs their attention.
  *
- *   asks     raftd: everything that jaco status shows (watch)
- *   answers  `status.report`, `hooks.test`, `events.list` on /run/jaco/hookd/hookd.sock
+ *   asks     raftd: everything that jaco status shows (watch); runtimed and proxyd: their load
+ *   answers  `status.report`, `hooks.test`, `events.list`, `load.history` on
+ *            /run/jaco/hookd/hookd.sock
  *   touches  the URLs and the command under hooks: in jacod.yaml      needs no capability
- *   keeps    recent state changes (journal.c); sent notifications are on the observed plane
+ *   keeps    recent state changes (journal.c) and a week of load (load_file.h); sent
+ *            notifications are on the observed plane
  *   decides  in decide.c                                              start reading there
  */
 #include "daemons/hookd/hookd.h"

@@ -3,8 +3,8 @@
  * jaco-proxyd - which replica gets a request or a connection.
  *
  *   asks     raftd: routes, published ports, replicas, bridges and what nodes observe (watch)
- *   answers  the world, on TCP 80 and 443 and every published port; `status` on
- *            /run/jaco/proxyd/proxyd.sock
+ *   answers  the world, on TCP 80 and 443 and every published port; `status` and
+ *            `load.requests` on /run/jaco/proxyd/proxyd.sock
  *   touches  nothing but its sockets            needs CAP_NET_BIND_SERVICE, and CAP_NET_RAW to
  *            call replicas from their client's address
  *   keeps    nothing; works from its saved view without raftd
@@ -20,6 +20,7 @@
 
 #include "daemons/proxyd/control/alone.h"
 #include "daemons/proxyd/control/live.h"
+#include "daemons/proxyd/control/load.h"
 #include "daemons/proxyd/control/parent.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -50,6 +51,7 @@ static const struct jaco_daemon_spec proxyd_spec = {
 	.name = "proxyd",
 	.summary = "Passes requests and connections to healthy replicas.",
 	.role = ROLE_PROXYD,
+	.methods = load_methods,
 	.topics = proxyd_topics,
 	.trim = tables_trim,
 	.debounce_ms = 20,

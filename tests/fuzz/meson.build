@@ -9,6 +9,7 @@ fuzz_deps = {
     'acme': [dep_certd],
     'dns_update': [dep_certd],
     'exposition': [dep_hookd],
+    'load_file': [dep_hookd],
     'log_record': [dep_runtimed],
     'engine_json': [dep_runtimed],
     'http1': [dep_proxyd_pure],

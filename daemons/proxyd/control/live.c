@@ -286,6 +286,7 @@ static void live_attach_stats(struct live *live, struct route_table *table)
 
 		route->stats = stats_route(live->proxy.stats, route->domain, route->path,
 					   table->generation);
+		stats_set_service(live->proxy.stats, route->stats, route->service);
 		if (route_login(route))
 			route_login(route)->stats = route->stats;
 	}

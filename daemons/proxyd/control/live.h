@@ -40,6 +40,7 @@ struct live {
 	struct domains domains;
 	struct idle idle;
 	struct requests requests;
+	struct jaco_time load_taken; /* load.h */
 	char unlogged[JACO_TEXT_MAX]; /* why there is no access log; "": all is as wanted */
 };
 

@@ -16,7 +16,9 @@ const uint64_t stats_bounds_us[STATS_BUCKETS - 1] = {
 struct route_stats {
 	struct route_stats *next;
 	char *domain, *path;
+	char *service; /* NULL: none */
 	uint64_t generation;
+	uint64_t taken_errors, taken[STATS_BUCKETS]; /* totals at the last stats_take() */
 	struct stats_lane lanes[];
 };
 
@@ -40,6 +42,7 @@ static void free_route(struct route_stats *route)
 {
 	jaco_free(route->domain);
 	jaco_free(route->path);
+	jaco_free(route->service);
 	jaco_free(route);
 }
 
@@ -219,4 +222,58 @@ void stats_render(const struct stats *stats, const char *domain, struct jaco_buf
 		for (const struct route_stats *r = stats->slots[i]; r; r = r->next)
 			if (!domain || jaco_str_eq(r->domain, domain))
 				render_route(stats, r, out);
+}
+
+/* --- load --- */
+
+/* Interpolates within the bucket.  The last one has no upper bound, so it gives its lower one. */
+static uint32_t stats_quantile_us(const uint64_t counts[static STATS_BUCKETS], double rank)
+{
+	for (int i = 0; i < STATS_BUCKETS - 1; i++) {
+		double low = i ? (double)stats_bounds_us[i - 1] : 0;
+
+		if (counts[i] && rank <= (double)counts[i])
+			return (uint32_t)(low + ((double)stats_bounds_us[i] - low) * rank /
+							(double)counts[i]);
+		rank -= (double)counts[i];
+	}
+	return (uint32_t)stats_bounds_us[STATS_BUCKETS - 2];
+}
+
+static struct stats_load stats_take_route(const struct stats *stats, struct route_stats *route)
+{
+	struct sum sum = sum_lanes(stats, route);
+	struct stats_load out = {.service = route->service,
+				 .errors = sum.status[5] - route->taken_errors};
+	uint64_t counts[STATS_BUCKETS];
+
+	route->taken_errors = sum.status[5];
+	for (int i = 0; i < STATS_BUCKETS; i++) {
+		counts[i] = sum.latency[i] - route->taken[i];
+		route->taken[i] = sum.latency[i];
+		out.requests += counts[i];
+	}
+	out.median_us = stats_quantile_us(counts, 0.5 * (double)out.requests);
+	out.slow_us = stats_quantile_us(counts, 0.95 * (double)out.requests);
+	return out;
+}
+
+void stats_set_service(struct stats *stats, struct route_stats *route, const char *service)
+{
+	if (jaco_str_eq(route->service, service))
+		return;
+	(void)stats_take_route(stats, route); /* they were another service's requests */
+	jaco_free(route->service);
+	route->service = service ? jaco_strdup(service) : NULL;
+}
+
+void stats_take(struct stats *stats, stats_load_fn *each, void *ctx)
+{
+	for (size_t i = 0; i < stats->n_slots; i++)
+		for (struct route_stats *route = stats->slots[i]; route; route = route->next) {
+			struct stats_load more = stats_take_route(stats, route);
+
+			if (more.requests || more.errors)
+				each(ctx, &more);
+		}
 }

@@ -43,6 +43,19 @@ void stats_prune(struct stats *stats, uint64_t generation);
 /* Only the routes of @domain; NULL: all. */
 void stats_render(const struct stats *stats, const char *domain, struct jaco_buf *out);
 
+struct stats_load {
+	const char *service; /* "deployment/service"; NULL: the route has none */
+	uint64_t requests, errors;
+	uint32_t median_us, slow_us; /* the 50th and 95th percentile */
+};
+typedef void stats_load_fn(void *ctx, const struct stats_load *load);
+
+/* From now on, the requests of @route count for @service, which may be NULL. */
+void stats_set_service(struct stats *stats, struct route_stats *route, const char *service);
+
+/* Pass on the requests since the last call, for each route that had some. */
+void stats_take(struct stats *stats, stats_load_fn *each, void *ctx);
+
 /* On a worker's thread. */
 void stats_request(struct route_stats *route, unsigned worker, unsigned status, uint64_t ns,
 		   uint64_t bytes_in, uint64_t bytes_out);

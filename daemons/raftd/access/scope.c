@@ -283,6 +283,9 @@ static int check_reading(const struct jaco_call *call, const struct jaco_method 
 		return check_key(call, ((const struct wire_range *)req)->prefix, err);
 	if (method == &wire_raftd_kv_watch)
 		return check_watch(call, req, err);
+	if (method == &wire_hookd_load_history && call->scope &&
+	    ((const struct wire_load_query *)req)->nodes)
+		return denied(call, err, "read the load of nodes");
 	return 0;
 }
 
@@ -296,7 +299,8 @@ static bool is_for_every_token(const struct jaco_method *method)
 		&wire_ipamd_preflight,    &wire_meshd_status,         &wire_raftd_audit_list,
 		&wire_raftd_auth,         &wire_raftd_cert_list,      &wire_raftd_cluster_status,
 		&wire_raftd_kv_get,       &wire_raftd_kv_range,       &wire_raftd_kv_watch,
-		&wire_raftd_leader_watch, &wire_runtimed_volume_list, &wire_hookd_status_report};
+		&wire_raftd_leader_watch, &wire_runtimed_volume_list, &wire_hookd_status_report,
+		&wire_hookd_load_history, &wire_raftd_token_self,     &wire_runtimed_volume_sizes};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
 		if (method == allowed[i])

@@ -201,3 +201,16 @@ int raftd_on_token_list(struct raftd *raftd, struct jaco_call *call, const struc
 	jaco_call_reply(call, raftd_token_list, &list);
 	return 0;
 }
+
+int raftd_on_token_self(struct raftd *raftd, struct jaco_call *call, const struct wire_nothing *req,
+			struct jaco_err *err)
+{
+	struct wire_caller caller = {.identity = call->identity,
+				     .read_only = call->read_only,
+				     .allow_privileged = call->allow_privileged};
+
+	if (call->scope)
+		caller.deployments = *call->scope;
+	jaco_call_reply(call, raftd_token_self, &caller);
+	return 0;
+}

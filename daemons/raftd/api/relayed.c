@@ -100,7 +100,8 @@ static int relayed_audit_image(struct raftd *raftd, struct jaco_call *call, stru
 	return api_commit(&txn, call, NULL, relayed_on_audited, NULL, err);
 }
 
-/* hookd filters events and reports itself, so pass it the deployments of a confined token. */
+/* These methods filter their answers themselves, so pass them the deployments of a confined token.
+ * daemon.call does not get here: it refuses streams, and scope.c refuses the others. */
 static int relayed_limit_query(struct jaco_call *call, const struct jaco_method *method,
 			       struct jaco_err *err)
 {
@@ -108,18 +109,25 @@ static int relayed_limit_query(struct jaco_call *call, const struct jaco_method 
 	union {
 		struct wire_past_query events;
 		struct wire_status_query status;
+		struct wire_load_query load;
+		struct wire_sizes_query sizes;
 	} query;
+	struct wire_strs *scope = NULL;
 
-	if (!call->scope ||
-	    (method != &wire_hookd_events_list && method != &wire_hookd_status_report))
+	if (method == &wire_hookd_events_list)
+		scope = &query.events.deployments;
+	else if (method == &wire_hookd_status_report)
+		scope = &query.status.deployments;
+	else if (method == &wire_hookd_load_history)
+		scope = &query.load.deployments;
+	else if (method == &wire_runtimed_volume_sizes)
+		scope = &query.sizes.deployments;
+	if (!call->scope || !scope)
 		return 0;
 	if (jaco_unpack(method->in, call->raw_params, call->raw_params_bytes, call->arena, &query,
 			err) < 0)
 		return -(int)err->code;
-	if (method == &wire_hookd_events_list)
-		query.events.deployments = *call->scope;
-	else
-		query.status.deployments = *call->scope;
+	*scope = *call->scope;
 	if (jaco_pack(&packed, method->in, &query, err) < 0)
 		return -(int)err->code;
 	call->raw_params = jaco_arena_memdup(call->arena, packed.data, packed.n);

@@ -76,6 +76,8 @@ static const struct {
 	       {"volume.users", "runtimed", SPREAD_ONE, 0},
 	       {"volume.remove", "runtimed", SPREAD_ONE, 0},
 	       {"volume.list", "runtimed", SPREAD_ROWS, 0},
+	       {"volume.sizes", "runtimed", SPREAD_ROWS, 0},
+	       {"load.history", "hookd", SPREAD_ROWS, 0},
 	       {"image.list", "runtimed", SPREAD_ROWS, 0},
 	       {"image.prune", "runtimed", SPREAD_ROWS, 0},
 	       {"image.get", "runtimed", SPREAD_ONE, SPREAD_BULK_WINDOW}};
@@ -495,7 +497,11 @@ void spread_on_ask(struct spread *spread, struct link_peer *peer, struct link_co
 	link_asker_begin(&errand->asker, conn, on_asker_gone, errand);
 	jaco_life_begin(&errand->life, &spread->node->daemon->loop, on_errand_over);
 	if (!open_client(spread->node, &errand->client, spreads[which].daemon, errand)) {
-		refusal.error = "its runtimed is not running";
+		char text[64];
+
+		(void)jaco_str_format(text, sizeof(text), "its %s is not running",
+				      spreads[which].daemon);
+		refusal.error = text;
 		tell(conn, &refusal);
 		jaco_life_end(&errand->life);
 		return;

@@ -276,6 +276,12 @@ struct engine_call *engine_volume_inspect(struct engine *engine, const char *clu
 struct engine_call *engine_volumes_list(struct engine *engine, const char *cluster_id,
 					engine_volume_fn *each, engine_done_fn *done, void *ctx);
 
+/* Measure all volumes; the engine reads their directories, which can take minutes.  @deployment is
+ * NULL for a volume that the cluster did not create. */
+typedef void engine_size_fn(void *ctx, const char *name, const char *deployment, uint64_t bytes);
+struct engine_call *engine_volumes_measure(struct engine *engine, const char *cluster_id,
+					   engine_size_fn *each, engine_done_fn *done, void *ctx);
+
 /* --- compose.c: volumes and containers of docker compose --- */
 
 /* List volumes with their project and their name in it.  Both are NULL for a named volume that

@@ -16,6 +16,7 @@
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
+#include "daemons/runtimed/telemetry/sizes.h"
 #include "daemons/runtimed/volume/move_send.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/volume_users.h"
@@ -81,6 +82,7 @@ static void forget_cluster(struct runtimed *rt)
 		     rt->daemon->host);
 	end_sessions(rt, &why);
 	observe_stop(rt);
+	sizes_end(rt, &why);
 	disk_fini(rt);
 	volumes_forget(rt, &why);
 	while (!TAILQ_EMPTY(&rt->slots))

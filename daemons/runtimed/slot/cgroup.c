@@ -141,6 +141,7 @@ void cgroup_reset(struct slot *slot)
 {
 	slot->is_begun = true;
 	slot->is_group_sought = false;
+	slot->load_cpu_us = 0;
 	slot->group[0] = '\0';
 	memory_flush(slot);
 }

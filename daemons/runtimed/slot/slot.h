@@ -120,6 +120,7 @@ struct slot {
 	char group[SLOT_GROUP_BYTES]; /* of the last run, cgroup.h; "": unknown */
 	bool is_group_sought;
 	struct slot_oom oom;
+	uint64_t load_cpu_us; /* of its cgroup at the last sample, telemetry/load.c; 0: none */
 	bool is_begun;                /* this process asked the engine to start it */
 	uint64_t drain_until_wall_ms; /* 0: use the service's drain time */
 	int64_t drain_since_ms;       /* monotonic; 0: not draining */

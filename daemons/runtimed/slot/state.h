@@ -97,6 +97,9 @@ struct runtimed {
 	struct volumes *volumes;
 	struct operations *operations; /* NULL until the view is current */
 	struct usage_sampler *usage;
+	int64_t load_ms;    /* monotonic: the last sample of telemetry/load.c; 0: none */
+	double load_busy_s; /* of the node, at that time */
+	struct sizes *sizes; /* NULL: volumes are not being measured */
 	TAILQ_HEAD(, log_stream) streams;
 	struct log_export *log_export; /* NULL: log lines are not sent */
 	TAILQ_HEAD(, exec_session) sessions;

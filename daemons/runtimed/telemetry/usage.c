@@ -80,8 +80,7 @@ void usage_fini(struct runtimed *rt)
 
 /* --- the node --- */
 
-/* Busy CPU seconds since boot, from proc_stat(5). */
-static double usage_read_busy(void)
+double usage_read_busy(void)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	unsigned long long user, nice, system, idle, iowait, irq, softirq;

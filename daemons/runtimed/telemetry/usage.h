@@ -12,3 +12,6 @@ struct runtimed;
 /* Append the last samples, and start a new round. */
 void usage_render(struct runtimed *rt, struct jaco_buf *out);
 void usage_fini(struct runtimed *rt);
+
+/* Busy seconds of all processors since boot, from proc_stat(5); 0: not known. */
+double usage_read_busy(void);

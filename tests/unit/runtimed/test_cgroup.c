@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/slot/oom.h"
 #include "daemons/runtimed/slot/cgroup.h"
+#include "daemons/runtimed/slot/cgroup_usage.h"
 
 #include <ftw.h>
 #include <stdio.h>
@@ -39,6 +40,29 @@ static void make_dir(const char *path)
 /* Here a program in the container has made one below its own. */
 static const char *const own[] = {"system.slice/docker-" ID ".scope", "docker/" ID,
 				  "machine.slice/libpod-" ID ".scope", "libpod_parent/libpod-" ID};
+
+JT_CASE(usage_is_read_from_cgroup_v1_and_v2_without_the_page_cache)
+{
+	struct cgroup_usage usage;
+
+	make_dir("usage/v2");
+	write_file("usage/v2/cpu.stat", "usage_usec 1500\nuser_usec 1000\n");
+	write_file("usage/v2/memory.current", "9000\n");
+	write_file("usage/v2/memory.stat", "anon 1\nactive_file 7\ninactive_file 2000\n");
+	JT_TRUE(cgroup_usage_read(at("usage/v2"), &usage));
+	JT_EQ(usage.cpu_us, 1500);
+	JT_EQ(usage.memory_bytes, 7000);
+	make_dir("usage/cpuacct/docker/c");
+	make_dir("usage/memory/docker/c");
+	write_file("usage/cpuacct/docker/c/cpuacct.usage", "2500000\n");
+	write_file("usage/memory/docker/c/memory.usage_in_bytes", "8000\n");
+	write_file("usage/memory/docker/c/memory.stat",
+		   "inactive_file 1\ntotal_inactive_file 3000\n");
+	JT_TRUE(cgroup_usage_read(at("usage/pids/docker/c"), &usage));
+	JT_EQ(usage.cpu_us, 2500);
+	JT_EQ(usage.memory_bytes, 5000);
+	JT_FALSE(cgroup_usage_read(at("usage/pids/docker/gone"), &usage));
+}
 
 JT_CASE(cgroup_is_found_under_each_engine_naming_scheme)
 {
@@ -150,6 +174,7 @@ int main(void)
 	const struct CMUnitTest cases[] = {
 		JT_RUN(cgroup_is_found_under_each_engine_naming_scheme),
 		JT_RUN(unrelated_cgroups_containing_the_id_are_ignored),
+		JT_RUN(usage_is_read_from_cgroup_v1_and_v2_without_the_page_cache),
 		JT_RUN(a_group_without_processes_is_empty),
 		JT_RUN(oom_kills_are_read_from_cgroup_v1_and_v2)};
 

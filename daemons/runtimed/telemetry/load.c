@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * load.c - reports the CPU time and memory of the node and its containers to hookd, which keeps
+ * their history. */
+#include <unistd.h>
+
+#include "daemons/runtimed/slot/cgroup_usage.h"
+#include "daemons/runtimed/slot/pressure.h"
+#include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/telemetry/usage.h"
+
+#define SAMPLES_MAX ((size_t)4096) /* the limit of load_samples */
+
+static struct wire_load_sample load_sample_node(struct runtimed *rt)
+{
+	struct wire_load_sample out = {.service = NULL};
+	double busy_s = usage_read_busy(), total, used;
+
+	if (rt->load_busy_s > 0 && busy_s > rt->load_busy_s)
+		out.cpu_us = (uint64_t)((busy_s - rt->load_busy_s) * 1e6 /
+					(double)JACO_MAX(sysconf(_SC_NPROCESSORS_ONLN), 1L));
+	rt->load_busy_s = busy_s;
+	if (pressure_memory(&total, &used))
+		out.memory_bytes = (uint64_t)used;
+	return out;
+}
+
+static bool load_sample_slot(struct slot *slot, struct jaco_arena *arena,
+			     struct wire_load_sample *out)
+{
+	struct cgroup_usage usage;
+
+	if (!slot->group[0] || !cgroup_usage_read(slot->group, &usage))
+		return false;
+	*out = (struct wire_load_sample){
+		.service = jaco_arena_printf(arena, "%s/%s", slot->deployment, slot->service_name),
+		.memory_bytes = usage.memory_bytes};
+	/* a container from before a restart of this daemon may have run for months */
+	if ((slot->load_cpu_us || slot->is_begun) && usage.cpu_us > slot->load_cpu_us)
+		out->cpu_us = usage.cpu_us - slot->load_cpu_us;
+	slot->load_cpu_us = usage.cpu_us;
+	return true;
+}
+
+int runtimed_on_load_containers(struct runtimed *rt, struct jaco_call *call,
+				const struct wire_nothing *req, struct jaco_err *err)
+{
+	size_t n_max = JACO_MIN(rt->n_slots + 1, SAMPLES_MAX);
+	struct wire_load_samples out = {
+		.ms = rt->load_ms ? (uint64_t)(runtimed_now(rt) - rt->load_ms) : 0,
+		.samples.v = jaco_arena_alloc_n(call->arena, n_max, sizeof(*out.samples.v))};
+	struct slot *slot;
+
+	rt->load_ms = runtimed_now(rt);
+	out.samples.v[out.samples.n++] = load_sample_node(rt);
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (out.samples.n < n_max &&
+		    load_sample_slot(slot, call->arena, &out.samples.v[out.samples.n]))
+			out.samples.n++;
+	jaco_call_reply(call, runtimed_load_containers, &out);
+	return 0;
+}
