@@ -15,6 +15,10 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 
+#define ANONYMOUS_STAYS                                                                            \
+	"%s: data in anonymous volumes stays on %s, and the service starts without it elsewhere"
+#define TO_MOVE "To move the data of %s to another node, run:\n%s"
+
 static int take_limit(struct cli *cli, struct wire_node_ref *req, struct jaco_err *err)
 {
 	const char *text = cli_opt(cli, "drain-timeout");
@@ -144,10 +148,7 @@ static int ask_nameless(struct cli *cli, const struct wire_node_ref *req, struct
 	jaco_view_close(&view);
 	if (!*names)
 		return 1;
-	text = jaco_arena_printf(&cli->arena,
-				 "%s: data in anonymous volumes stays on %s, and the service "
-				 "starts without it elsewhere",
-				 names, req->host);
+	text = jaco_arena_printf(&cli->arena, ANONYMOUS_STAYS, names, req->host);
 	if (!req->force && isatty(STDIN_FILENO) && cli->is_tty)
 		return cli_confirm(cli, jaco_arena_printf(&cli->arena, "%s. Continue?", text),
 				   "force", err);
@@ -170,8 +171,7 @@ static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct 
 	jaco_view_close(&view);
 	rc = cli_call(cli, &wire_raftd_node_drain, req, out, err);
 	if (*moves && (rc >= 0 || err->code == JACO_CONFLICT))
-		fprintf(stderr, "To move the data of %s to another node, run:\n%s", req->host,
-			moves);
+		fprintf(stderr, TO_MOVE, req->host, moves);
 	return rc;
 }
 
@@ -184,6 +184,27 @@ static int drain(struct cli *cli, const struct wire_node_ref *req, struct jaco_e
 	return follow(cli, req->host, err);
 }
 
+/* What a drain would ask and suggest. */
+static int drain_print_plan(struct cli *cli, const char *host, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const char *names, *moves;
+
+	if (cli_view_report(cli, &view, err) < 0)
+		return jaco_err_pass(err);
+	if (!jaco_keys_find_node(&view, host))
+		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
+	names = inventory_anonymous_users(cli, &view, host);
+	moves = leftover_move_commands(cli, &view, host);
+	if (*names)
+		printf("Warning: " ANONYMOUS_STAYS "\n", names, host);
+	if (*moves)
+		printf(TO_MOVE, host, moves);
+	if (!*names && !*moves)
+		out_say(cli, "%s has no data that needs to move first", host);
+	return 0;
+}
+
 int node_drain(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_node_ref req = {.host = cli_arg(cli, 0),
@@ -193,6 +214,8 @@ int node_drain(struct cli *cli, struct jaco_err *err)
 
 	if (take_limit(cli, &req, err) < 0)
 		return -(int)err->code;
+	if (cli_opt(cli, "dry-run"))
+		return drain_print_plan(cli, req.host, err);
 	rc = ask_nameless(cli, &req, err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;

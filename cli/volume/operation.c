@@ -387,6 +387,9 @@ static int operation_request_confirmed(struct cli *cli, const struct wire_operat
 
 	if (operation_request(cli, req, out, err) < 0)
 		return -(int)err->code;
+	/* the error names only the first question, and --yes answers all */
+	for (size_t i = 1; !cli->is_tty && !cli_opt(cli, "yes") && i < out->questions.n; i++)
+		fprintf(stderr, "Warning: %s\n", out->questions.v[i]);
 	for (size_t i = 0; i < out->questions.n; i++) {
 		int rc = cli_confirm(
 			cli, jaco_arena_printf(&cli->arena, "%s Continue?", out->questions.v[i]),
