@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dashboard's actions.  A dialog explains the effect and shows the command before it runs.
-import { button, h, show } from "./dom.js";
+import { button, field, h, show } from "./dom.js";
+import { masked } from "./mask.js";
+import { model, redraw, watch } from "./model.js";
 import { run } from "./run.js";
 import { marked } from "./words.js";
 
-const CAN_RUN = /^jaco (restart|start|stop|rollback|scale|run|cert renew|node (un)?cordon|node drain) [^ -]\S*( --reset)?$/;
+// How a command asks a question when it has no terminal (cli_confirm).
+const QUESTION = /^(?:Error: \w+: )?([^]*?)\s*Cannot\s+ask\s+without\s+a\s+terminal;\s+add\s+(--\w+)[^]*/;
 
 export const line = (words) => "jaco " + words.map((word) => /^[\w./:@=+-]+$/.test(word) ? word :
   "'" + word.replaceAll("'", "'\\''") + "'").join(" ");
@@ -18,81 +21,115 @@ export function open(title, draw) {
   dialog.setAttribute("aria-labelledby", "dialog-title");
   show(dialog, h("h2", { id: "dialog-title" }, title), h("div", { own: (body) => draw({ body, close, signal: stop.signal }) }));
   dialog.addEventListener("keydown", (event) => { // holding Enter down opens the dialog, but must not confirm it
-    if (event.repeat && event.key === "Enter" && event.target.localName === "button") event.preventDefault();
+    if (event.repeat && event.key === "Enter" && event.target.localName !== "textarea") event.preventDefault();
   });
   dialog.addEventListener("close", () => {
     stop.abort();
     dialog.remove();
-    (opener?.isConnected ? opener : document.getElementById("main")).focus();
+    if (!document.querySelector("dialog")) (opener?.isConnected ? opener : document.getElementById("main")).focus();
   });
   document.body.append(dialog);
   dialog.showModal();
   return dialog;
 }
 
-async function perform(words, { body, close, signal }) {
-  let said = "";
-  const draw = (end) => show(body, h("pre", { class: "command" }, line(words)),
-    h("pre", { class: "output", tabindex: "0", "aria-label": "Output" }, said || (end ? "" : "Running …")),
-    h("p", { role: "status", class: end && end.status ? "bad" : "good" }, !end ? "" : end.status ? "This failed." : "Done."),
-    h("div", { class: "buttons" }, button("Close", close, { key: "close", class: "main" })));
-  draw(null);
-  body.querySelector("button").focus();
-  try {
-    const end = await run(words, { signal, onText: (text) => { said += text; draw(null); } });
-    said += end.error;
-    draw(end);
-  } catch (error) {
-    if (signal.aborted) return;
-    said += error.message;
-    draw({ status: 1 });
+// The restores, moves and promotions that are running; with @name, only those of this deployment.
+export const operations = (name) => model.conditions.filter((one) => one.kind === "operation" && (!name || one.deployment === name))
+  .map((one) => {
+    const [, done, total] = /([\d.]+) MB of ([\d.]+) MB/.exec(one.cause) || [];
+    const title = one.effect.replace(/^the (.)(.*) is in progress$/, (all, first, rest) => first.toUpperCase() + rest);
+    return h("p", { key: one.key, class: "progress" }, h("b", null, title),
+      h("progress", { key: total > 0, "aria-label": title, ...total > 0 && { max: total, value: Number(done) } }), one.cause);
+  });
+
+// Runs @commands in turn, until one fails.  A command's question is shown, and its answer runs that command again.
+async function perform(commands, action, dialog, said = "") {
+  const { body, close, signal } = dialog;
+  let end = null;
+  let question = null;
+  let words = commands[0];
+  const again = () => perform([[...words, question[2]], ...commands.slice(commands.indexOf(words) + 1)], action, dialog, said);
+  const draw = () => body.words === commands && show(body, h("pre", { key: "command", class: "command" }, line(words)),
+    end?.status === 0 && action.result ? action.result(said) :
+      h("pre", { key: "output", class: "output", tabindex: "0", "aria-label": "Output" }, said ? masked(said) : !end && "Running …"),
+    !end && action.continues && [operations(words.find((word) => word.includes("/"))?.split("/")[0]),
+      h("p", { key: "continues", class: "muted" }, action.continues)],
+    question ? h("p", { key: "question", role: "alert", class: "notice" }, question[1]) :
+      h("p", { key: "end", role: "status", class: end?.status ? "bad" : "good" }, end && (end.status ? "This failed." : "Done.")),
+    h("div", { key: "buttons", class: "buttons" }, question && button("Continue", again, { key: "yes", class: "danger" }),
+      button(question ? "Cancel" : "Close", close, { key: "close", class: !question && "main" })));
+  body.words = commands;
+  watch(draw, signal);
+  draw();
+  body.lastChild.lastChild.focus();
+  let result;
+  for (words of commands) {
+    const start = said.length;
+    result = await run(words, { signal, merge: true, input: action.input, onText: (text) => { said += text; draw(); } });
+    said += result.error;
+    const error = Math.max(start, said.lastIndexOf("Error: "));
+    question = result.status ? QUESTION.exec(said.slice(error)) : null;
+    if (question) said = said.slice(0, error);
+    if (result.status) break;
   }
+  end = result;
+  model.actions++;
+  if (!end.status) action.done?.();
+  redraw();
 }
 
-// @words: the command's arguments, or a function that builds them from the value of the number field @ask.
-export function confirm({ title, effect, words, ask, label }) {
-  return open(title, (dialog) => {
-    let value = ask?.value;
-    const go = () => /^\d+$/.test(value ?? "0") && perform(ask ? words(value) : words, dialog);
-    const enter = (event) => {
-      if (event.key !== "Enter") return;
-      event.preventDefault(); // otherwise Enter also presses the button that gets the focus next
-      go();
+// @action: title; effect; label of the button; isDangerous; words, the command's arguments, or commands, a list of
+// such; result, which renders the output; continues, a note if closing the dialog does not stop it; done, called on
+// success.  A dialog with controls has update(draw) instead, which returns those members that depend on the input:
+// also fields, input, and isReady.  prepare(signal) runs once, before or while it is shown.
+export function confirm(action) {
+  return open(action.title, (dialog) => {
+    const draw = () => {
+      if (dialog.body.words) return;
+      const now = { isReady: true, ...action, ...action.update?.(draw) };
+      const commands = now.commands || [now.words];
+      const onsubmit = (event) => {
+        event.preventDefault();
+        if (now.isReady) perform(commands, now, dialog);
+      };
+      show(dialog.body, h("form", { key: "form", onsubmit }, h("p", { key: "effect" }, marked(now.effect)), now.fields,
+        now.isReady && h("div", { key: "commands" }, commands.map((words) => h("pre", { class: "command" }, line(words)))),
+        h("div", { key: "buttons", class: "buttons" },
+          h("button", { class: now.isDangerous ? "danger" : "main", disabled: !now.isReady, autofocus: !action.update }, now.label),
+          button("Cancel", dialog.close))));
     };
-    const draw = () => show(dialog.body, h("p", null, marked(effect)),
-      ask && h("p", null, h("label", null, ask.label + " ", h("input", { type: "number", min: 0, max: 1000, value: ask.value,
-        autofocus: true, onfocus: (event) => event.target.select(), onkeydown: enter,
-        oninput: (event) => { value = event.target.value; draw(); } }))),
-      h("pre", { class: "command" }, line(ask ? words(value) : words)),
-      h("div", { class: "buttons" }, button(label || title, go, { class: "main", autofocus: !ask }), button("Cancel", dialog.close)));
     draw();
+    action.prepare?.(dialog.signal).then(() => {
+      draw();
+      if (!dialog.signal.aborted) dialog.body.querySelector("[autofocus]:enabled, button:enabled")?.focus();
+    });
   });
 }
 
-function suggest(command) {
-  const words = command.split(" ").slice(1);
-  confirm({ title: "Run the suggested command?", words: words[1] === "drain" ? [...words, "--no-wait"] : words, label: "Run",
-    effect: "If the advice names a cause to fix first, do that before." });
-}
-
-// Renders a remedy; its `commands` get a Run button, or link to the logs of a replica of @deployment.
-export function remedyOf(text, deployment) {
-  return text.split("`").map((part, i) => {
-    const replica = /^jaco logs ([^ /]+)$/.exec(part);
-    if (i % 2 === 0) return part;
-    if (replica && deployment) return h("a", { href: "#/" + deployment + "/logs/" + replica[1] }, h("code", null, part));
-    return [h("code", null, part), CAN_RUN.test(part) && [" ", button("Run", () => suggest(part), { "aria-label": "Run " + part })]];
-  });
-}
+export const suggest = (words, label) => confirm({ title: "Run the suggested command?", words, label,
+  effect: "If the advice names a cause to fix first, do that before." });
 
 export const restart = (ref) => confirm({ title: "Restart " + ref, words: ["restart", ref], label: "Restart",
   effect: "Replaces the containers of " + ref + " one after the other. Services that start their new container " +
     "first keep serving requests; the others are interrupted for a moment." });
 
-export const scale = (ref, replicas) => confirm({ title: "Scale " + ref, label: "Scale",
-  effect: "Starts or stops replicas until this number runs. It stays until you return to the number in the manifest " +
-    "with `jaco scale " + ref + " --reset`.",
-  ask: { label: "Replicas", value: String(replicas) }, words: (value) => ["scale", ref, value] });
+export function scale({ deployment, service, replicas, is_stateful: hasData }) {
+  const ref = deployment + "/" + service;
+  const values = { replicas: String(replicas) };
+  confirm({ title: "Scale " + ref, label: "Scale",
+    effect: "Starts or stops replicas until this number runs. It stays until you return to the number in the manifest " +
+      "with `jaco scale " + ref + " --reset`.",
+    update: (draw) => {
+      const isRisky = hasData && values.replicas > Math.max(1, replicas);
+      return { words: ["scale", ref, values.replicas], isDangerous: isRisky,
+        isReady: /^\d+$/.test(values.replicas) && (!isRisky || values.isSure),
+        fields: [field("Replicas", values, "replicas", draw, { type: "number", min: 0, max: 1000, autofocus: true,
+          onfocus: (event) => event.target.select() }),
+        isRisky && [h("p", { key: "risk", class: "notice bad", role: "alert" }, service + " stores data, and scaling does not replicate it. " +
+          "Replicas on one node write to the same files, which destroys a database. On other nodes they start with empty volumes."),
+        field("This service is not a database, and can run this way", values, "isSure", draw, { type: "checkbox" })]] };
+    } });
+}
 
 export const stop = (name) => confirm({ title: "Stop " + name, words: ["stop", name], label: "Stop",
   effect: "Stops all containers and jobs of " + name + ". It serves no requests until you start it again. Its data stays." });
@@ -100,20 +137,26 @@ export const stop = (name) => confirm({ title: "Stop " + name, words: ["stop", n
 export const start = (name) => confirm({ title: "Start " + name, words: ["start", name], label: "Start",
   effect: "Starts the containers of " + name + " again, and its jobs run at their times." });
 
+export function remove(name) {
+  const values = {};
+  confirm({ title: "Delete " + name, label: "Delete", isDangerous: true, done: () => { location.hash = "#/"; },
+    effect: "Removes the containers, routes and revisions of " + name + ". Its backups stay.",
+    update: (draw) => ({ words: ["delete", name, "--yes", values.volumes ? "--volumes" : "--wait"], isReady: values.name?.trim() === name,
+      fields: [field("To confirm, type " + name, values, "name", draw, { autofocus: true }),
+        field("Also delete the data in its volumes", values, "volumes", draw, { type: "checkbox",
+          hint: values.volumes ? "This cannot be undone." : "The volumes stay, and a new deployment of this name uses them again." })] }) });
+}
+
 export const rollBack = (name, revision) => confirm({ title: "Roll back " + name + " to revision " + revision,
   words: ["rollback", name, "--to", String(revision)], label: "Roll back",
   effect: "Applies the files of revision " + revision + " as a new revision and replaces the containers that differ. " +
     "Data in volumes stays as it is." });
 
 export const runJob = (ref) => confirm({ title: "Run " + ref + " now", words: ["run", ref], label: "Run",
-  effect: "Runs the job once, now. Its schedule does not change. Closing the dialog does not stop it." });
+  effect: "Runs the job once, now. Its schedule does not change.", continues: "Closing this dialog does not stop the job." });
 
 export const renew = (domain) => confirm({ title: "Renew the certificate of " + domain, words: ["cert", "renew", domain],
   label: "Renew", effect: "Requests a new certificate now. The present one is served until it arrives." });
-
-export const drain = (node) => confirm({ title: "Drain " + node, words: ["node", "drain", node, "--no-wait"], label: "Drain",
-  effect: "Moves the replicas of " + node + " to other nodes, and places no new ones on it. Replicas whose data is " +
-    "on " + node + " cannot move." });
 
 export const cordon = (node) => confirm({ title: "Cordon " + node, words: ["node", "cordon", node], label: "Cordon",
   effect: "Places no new replicas on " + node + ". Those that run there stay." });

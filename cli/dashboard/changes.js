@@ -2,14 +2,12 @@
 // Shows the differences between the files of two revisions.
 import { open } from "./actions.js";
 import { h, show } from "./dom.js";
+import { masked } from "./mask.js";
+import { explain, get } from "./run.js";
 
 const LINES_MAX = 3000;
 
-async function fetchFiles(name, number) {
-  const answer = await fetch("revision?" + name + "/" + number);
-  if (!answer.ok) throw new Error("Revision " + number + " is not available.");
-  return answer.json();
-}
+const fetchFiles = (name, number) => get("revision?" + name + "/" + number, undefined, "Revision " + number + " is not available.");
 
 // Returns the diff as [sign, text] lines, using the longest common subsequence.
 export function difference(before, after) {
@@ -34,7 +32,7 @@ function draw(title, lines) {
   const near = (at) => lines.slice(Math.max(0, at - 2), at + 3).some(([sign]) => sign !== " ");
   const shown = lines.filter((one, at) => near(at));
   return [h("h3", null, title), shown.length ? h("pre", { class: "output", tabindex: "0", "aria-label": title }, shown.map(([sign, text]) =>
-    h(sign === "+" ? "ins" : sign === "-" ? "del" : "span", null, sign + " " + text + "\n"))) : h("p", null, "No change.")];
+    h(sign === "+" ? "ins" : sign === "-" ? "del" : "span", null, masked(sign + " " + text + "\n")))) : h("p", null, "No change.")];
 }
 
 export function changes(name, from, to) {
@@ -45,7 +43,7 @@ export function changes(name, from, to) {
       const [before, after] = await Promise.all([fetchFiles(name, from), fetchFiles(name, to)]);
       show(body, draw("compose.yaml", difference(before.compose, after.compose)), draw("jaco.yaml", difference(before.jaco, after.jaco)), end);
     } catch (error) {
-      show(body, h("p", { class: "bad", role: "alert" }, error.message), end);
+      show(body, h("p", { class: "bad", role: "alert" }, explain(error)), end);
     }
   });
 }

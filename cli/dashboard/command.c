@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/connect/dial.h"
+#include "cli/dashboard/allowlist.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/proc.h"
@@ -21,38 +22,8 @@
 #define QUEUE_MAX 1048576 /* bytes queued for a slow browser before the command blocks */
 #define QUEUE_MS  50
 #define ERROR_MAX 65536
-#define WORD_MAX  4096
 #define IDLE      0x16 /* SYN, which terminals ignore */
 #define SIDE_MAX  1000 /* maximum rows or columns of a terminal */
-
-/* "*" matches any word except an option. */
-static const char *const allowed[] = {
-	"apply --jaco /dev/fd/3 -f - --plan *",
-	"audit --since 24h -o json",
-	"backup list",
-	"backup list *",
-	"cert renew *",
-	"diff --jaco /dev/fd/3 -f - -o json",
-	"exec -t * -- sh",
-	"explain *",
-	"get deployment * -o json",
-	"get volumes * -o json",
-	"history * -o json",
-	"job history * -o json",
-	"job list * -o json",
-	"logs * -f -n 500 -t -o json",
-	"node cordon *",
-	"node drain * --no-wait",
-	"node uncordon *",
-	"restart *",
-	"rollback *",
-	"rollback * --to *",
-	"run *",
-	"scale * *",
-	"scale * --reset",
-	"start *",
-	"stop *",
-};
 
 struct command {
 	TAILQ_ENTRY(command) link;
@@ -68,32 +39,7 @@ struct command {
 	int status;
 };
 
-/* --- allowlist and arguments --- */
-
-static bool command_matches(const json_t *words, const char *pattern)
-{
-	size_t i = 0, n;
-
-	for (; *pattern; pattern += n + (pattern[n] == ' '), i++) {
-		const char *word = json_string_value(json_array_get(words, i));
-
-		n = strcspn(pattern, " ");
-		if (!word || strlen(word) > WORD_MAX)
-			return false;
-		if (n == 1 && *pattern == '*' ? !*word || *word == '-'
-					      : strlen(word) != n || strncmp(word, pattern, n) != 0)
-			return false;
-	}
-	return i == json_array_size(words);
-}
-
-static bool command_is_allowed(const json_t *words)
-{
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
-		if (command_matches(words, allowed[i]))
-			return true;
-	return false;
-}
+/* --- arguments --- */
 
 /* Target the page's cluster, even after `jaco context use`.  An established ssh(1) connection is
  * reused. */
@@ -251,12 +197,13 @@ static int command_start(struct command *command, const json_t *request, struct 
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct cli *cli = command->commands->cli;
 	const json_t *words = json_object_get(request, "words");
-	jaco_auto(jaco_fd) int out = -1, in = -1, file = -1;
+	jaco_auto(jaco_fd) int out = -1, in = -1, file = -1, variables = -1;
 	struct jaco_proc_options options = {.argv = command_make_argv(cli, words, &arena),
 					    .die_with_parent = true,
-					    .fd_names = "manifest"};
+					    .fd_names = "manifest:variables"};
+	bool is_merged = command->has_terminal || json_is_true(json_object_get(request, "merge"));
 	static const char *const env[] = {"TERM=xterm-256color", NULL};
-	int ends[2];
+	int ends[2], files[2];
 
 	if (command->has_terminal) {
 		if (command_open_pty(command, json_object_get(request, "size"), &out, err) < 0)
@@ -271,13 +218,17 @@ static int command_start(struct command *command, const json_t *request, struct 
 		command->err_fd = memfd_create("errors", MFD_CLOEXEC);
 	}
 	file = command_make_memfd(json_object_get(request, "file"));
-	if (file < 0 || (!command->has_terminal && (in < 0 || command->err_fd < 0)))
+	variables = command_make_memfd(json_object_get(request, "variables"));
+	if (file < 0 || variables < 0 ||
+	    (!command->has_terminal && (in < 0 || command->err_fd < 0)))
 		return jaco_err_errno(err, "memfd_create");
 	options.in_fd = command->has_terminal ? out : in;
 	options.out_fd = out;
-	options.err_fd = command->has_terminal ? out : command->err_fd;
-	options.fds = &file;
-	options.n_fds = 1;
+	options.err_fd = is_merged ? out : command->err_fd;
+	files[0] = file;
+	files[1] = variables;
+	options.fds = files;
+	options.n_fds = JACO_ARRAY_SIZE(files);
 	jaco_io_start(&cli->loop, &command->out, command->out_fd, JACO_IO_READ, command_on_output,
 		      command);
 	return jaco_proc_start(&cli->loop, &command->proc, &options, command_on_exit, command, err);
@@ -293,7 +244,7 @@ void command_run(struct commands *commands, struct jaco_httpd_call *http, const 
 	struct command *command;
 	char id[16];
 
-	if (!command_is_allowed(words)) {
+	if (!allowlist_has(words)) {
 		json_decref(request);
 		jaco_httpd_reply(http, 400, fields, NULL, 0);
 		return;

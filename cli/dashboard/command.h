@@ -17,8 +17,9 @@ struct commands {
 	unsigned last_id;
 };
 
-/* Handle a POST of {"words": ["restart", "shop/web"]}.  The optional "input" becomes standard input
- * and "file" becomes /dev/fd/3.  A shell gets a terminal instead, of "size": [rows, columns].
+/* Handle a POST of {"words": ["restart", "shop/web"]}.  "input" becomes standard input,
+ * "file" becomes /dev/fd/3, and "variables" /dev/fd/4.  With "merge": true, standard error is part
+ * of the output.  A shell gets a terminal instead, of "size": [rows, columns].
  *
  * The response is a line with the command's id for command_input(), the command's output, then '\0'
  * and {"status", "error"}.  @fields: complete response header lines.  The command is killed when

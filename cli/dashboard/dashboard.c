@@ -16,6 +16,7 @@
 #include "cli/dashboard/documents.h"
 #include "cli/dashboard/domain.h"
 #include "cli/dashboard/guard.h"
+#include "cli/dashboard/load.h"
 #include "cli/dashboard/news.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/random.h"
@@ -111,6 +112,8 @@ static void dashboard_handle_get(struct dashboard *dashboard, struct jaco_httpd_
 	if (jaco_str_eq(name, "news"))
 		news_stream(&dashboard->news, http,
 			    "Content-Type: text/event-stream\r\n" GUARD_FIELDS);
+	else if (jaco_str_eq(name, "load"))
+		load_send(dashboard->cli, http, JSON);
 	else if (jaco_str_eq(name, "revision"))
 		documents_send(dashboard->cli, http, JSON);
 	else

@@ -1,71 +1,102 @@
 // SPDX-License-Identifier: Apache-2.0
-// Edits the files of a deployment and applies them after showing a plan.
-import { button, h, show, table } from "./dom.js";
-import { read, run } from "./run.js";
+// Shows and edits the files of a deployment, and applies files after showing their plan.
+import { button, field, h, table, whenRead } from "./dom.js";
+import { masked } from "./mask.js";
+import { fetched, mayChange, model, redraw } from "./model.js";
+import { parse, read, run } from "./run.js";
 
-const FILES = ["--jaco", "/dev/fd/3", "-f", "-"];
+export const drafts = new Map(); // unsaved files, by deployment; they contain passwords, so only in memory
 
-// The stored document is already interpolated, so its dollar signs are literal.
-const escape = (compose) => compose.replaceAll("$", "$$$$");
+// The arguments and the input of a command that reads @files: {compose, jaco, variables}.
+export const withFiles = (command, files, ...more) => [
+  [command, "--jaco", "/dev/fd/3", "-f", "-", ...more, ...files.variables ? ["--env-file", "/dev/fd/4"] : []],
+  { input: files.compose, file: files.jaco, variables: files.variables }];
 
-// Errors refer to /dev/fd/3 and -; show the real file names instead.
-function findings(text) {
-  return h("pre", { class: "output", tabindex: "0", role: "alert", "aria-label": "Errors" },
-    text.replaceAll("/dev/fd/3:", "jaco.yaml:").replace(/(^|\s)-:(?=\d)/g, "$1compose.yaml:"));
+// The files of the current revision.  They are already interpolated, so their dollar signs are literal.
+export async function readFiles(name, signal) {
+  const { literal } = await read(["get", "deployment", name], { signal });
+  return { revision: literal.number, jaco: literal.jaco, compose: literal.compose.replaceAll("$", "$$$$") };
 }
 
-export async function manifest(parent, name) {
-  let files;
-  let plan = null;
-  let said = null;
-  let draw;
+const output = (label, text, role) => h("pre", { key: label, class: "output", tabindex: "0", role, "aria-label": label }, masked(text));
 
-  const edit = (which) => (event) => {
-    files[which] = event.target.value;
-    if (!plan && !said) return;
-    plan = null;
-    said = null;
-    draw();
-  };
-  const busy = (text) => {
-    plan = null;
-    said = h("p", { role: "status" }, text);
-    draw();
-  };
-  const makePlan = async () => {
-    busy("Making the plan …");
-    const { text, status, error } = await run(["diff", ...FILES, "-o", "json"], { input: files.compose, file: files.jaco });
-    plan = status ? null : JSON.parse(text);
-    said = error && findings(error);
-    draw();
-    parent.querySelector("#plan")?.focus();
-  };
-  const apply = async () => {
-    const { plan: hash } = plan;
-    busy("Applying …");
-    const { text, status, error } = await run(["apply", ...FILES, "--plan", hash], { input: files.compose, file: files.jaco });
-    said = status ? findings(error) : h("pre", { class: "output", tabindex: "0", role: "status", "aria-label": "Result" }, text);
-    draw();
-  };
-  const area = (id, title, rows) => h("p", { key: id }, h("label", { for: id }, title),
-    h("textarea", { id, rows, spellcheck: "false", autocapitalize: "off", oninput: edit(id),
-      own: (element) => { element.value = files[id]; } }));
-  const plans = () => plan && h("section", { key: "plan", "aria-labelledby": "plan" }, h("h3", { id: "plan", tabindex: "-1" }, "Plan"),
-    plan.changed ? [table("Plan", ["Change", "Object", "Effect", "Fields"], (plan.changes || []).map((one, i) => ({ key: i,
-      cells: [one.kind, one.object, one.effect || "–", (one.fields || []).join(", ") || "–"] }))),
-    plan.deployment !== name && h("p", { class: "bad" }, "These files describe another deployment: " + plan.deployment + "."),
-    h("p", { class: "buttons" }, button("Apply this plan", apply, { class: "main" }))] : h("p", null, "Nothing would change."));
+// Messages refer to the descriptors; show the names of the files instead.
+const findings = (label, text) => output(label, text.replaceAll("/dev/fd/3", "jaco.yaml").replaceAll("/dev/fd/4", "variables")
+  .replace(/(^|\s)-:(?=\d)/g, "$1compose.yaml:"), "alert");
 
-  draw = () => show(parent, h("p", { key: "about" }, "The files of the current revision, with all variables filled in. A later ",
-    h("code", null, "jaco apply"), " from your own files replaces what you change here."),
-  area("compose", "compose.yaml", 18), area("jaco", "jaco.yaml", 12),
-  h("p", { key: "make" }, button("Show plan", makePlan)), plans(), said);
-  show(parent, h("p", { role: "status" }, "Reading …"));
-  try {
-    const { literal } = await read("get", "deployment", name);
-    files = { jaco: literal.jaco, compose: escape(literal.compose) };
-    draw();
-  } catch (error) {
-    show(parent, h("p", { class: "bad", role: "alert" }, error.message));
-  }
+// Call when the files of @draft change.
+export function dropPlan(draft) {
+  draft.step = null;
+  redraw();
+}
+
+async function makePlan(draft, files) {
+  const step = draft.step = { busy: "Making the plan …" };
+  const [words, input] = withFiles("diff", files);
+  redraw();
+  // the table explains errors better than JSON does
+  const { text, status } = await run([...words, "-o", "json"], input);
+  const { error } = await run(words, input);
+  Object.assign(step, { busy: null, plan: status ? null : parse(text), said: error, files });
+  redraw();
+  document.getElementById("plan")?.focus();
+}
+
+async function apply(draft, done) {
+  const { plan, files } = draft.step;
+  const step = draft.step = { busy: "Applying …" };
+  redraw();
+  const { status, error } = await run(...withFiles("apply", files, "--plan", plan.plan));
+  Object.assign(step, { busy: null, said: error });
+  model.actions++;
+  if (!status) done(draft.step !== step);
+  redraw();
+}
+
+// The button that makes the plan for @files, and the plan.  @done is called once it is applied, with true if the files
+// were edited meanwhile.
+export function planner(draft, files, name, done, ...buttons) {
+  const { plan, said, busy } = draft.step || {};
+  return [h("p", { key: "make", class: "buttons" }, button("Show plan", () => busy || makePlan(draft, files), { class: !plan && "main", disabled: !files }),
+    buttons, h("span", { role: "status" }, busy)),
+  draft.step && !busy && h("section", { key: "plan", "aria-labelledby": "plan" }, h("h3", { id: "plan", tabindex: "-1" }, plan ? "Plan" : "Nothing was applied"),
+    said && findings(plan ? "Warnings" : "Errors", said),
+    plan && (plan.deployment !== name ? h("p", { class: "notice bad" }, "These files describe another deployment: " + plan.deployment + ".") :
+      !plan.changed ? h("p", null, "Nothing would change.") : [
+        table("Plan", ["Change", "Object", "Effect", "Fields"], (plan.changes || []).map((one, i) => ({ key: i,
+          cells: [one.kind, one.object, one.effect || "–", (one.fields || []).join(", ") || "–"] }))),
+        h("p", { class: "buttons" }, button("Apply this plan", () => apply(draft, done), { class: "main" }))]))];
+}
+
+function editor({ name, revision }, draft) {
+  const changed = () => dropPlan(draft);
+  const discard = () => {
+    drafts.delete(name);
+    redraw();
+  };
+  const done = (isEdited) => {
+    if (isEdited) return;
+    drafts.delete(name);
+    location.hash = "#/" + name;
+  };
+  return [draft.revision < revision && h("p", { key: "old", class: "notice bad", role: "alert" }, "You are editing revision " + draft.revision +
+      ", but revision " + revision + " was applied since. Applying your files undoes its changes."),
+    h("div", { key: "files", class: "files" }, field("compose.yaml", draft, "compose", changed, { id: "compose", rows: 22 }),
+      field("jaco.yaml", draft, "jaco", changed, { id: "jaco", rows: 22 })),
+    planner(draft, { compose: draft.compose, jaco: draft.jaco }, name, done, button("Discard changes", discard))];
+}
+
+export function manifest(row) {
+  const draft = drafts.get(row.name);
+  const edit = (files) => {
+    drafts.set(row.name, { ...files });
+    redraw();
+    document.getElementById("compose").focus();
+  };
+  const viewer = (files) => [mayChange() && h("p", { key: "edit", class: "buttons" }, button("Edit", () => edit(files)),
+    h("small", null, "The editor shows passwords.")), h("div", { key: "shown", class: "files" }, ["compose", "jaco"].map((which) =>
+    h("div", null, h("h3", null, which + ".yaml"), output(which + ".yaml", files[which]))))];
+  return h("div", { key: "manifest" }, h("p", { key: "about" }, "The files of the current revision, with all variables filled in. ",
+    mayChange() ? ["A later ", h("code", null, "jaco apply"), " from your own files replaces what you change here."] : "Your token does not get their values."),
+  draft ? editor(row, draft) : whenRead(fetched("files " + row.name, row.revision, (signal) => readFiles(row.name, signal)), viewer));
 }

@@ -13,8 +13,6 @@
 #define QUEUE_MAX (4 * 1024 * 1024) /* bytes queued for one slow browser */
 #define CHANGE_MS 250
 #define TICK_MS   10000
-#define KEEP_MS   30000
-#define FIRST_MS  1500 /* nodes sample replicas on one scrape and report on the next */
 
 struct news_stream {
 	TAILQ_ENTRY(news_stream) link;
@@ -60,8 +58,9 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
-	const struct jaco_facts facts = {.alarms = news->doubts.alarms};
-	json_t *state = state_make(&news->view, &facts);
+	const struct jaco_facts facts = {.alarms = news->doubts.alarms,
+					 .scope = news->caller.deployments};
+	json_t *state = state_make(&news->view, &facts, &news->caller);
 	json_t *patch = patch_make(news->state, state);
 	struct news_stream *stream;
 
@@ -97,64 +96,13 @@ static void news_on_change(struct jaco_view *view, void *ctx)
 	news_on_doubts(ctx);
 }
 
-/* --- load --- */
+/* --- the pulse --- */
 
-static struct top_scrape *news_latest_scrape(struct news *news)
-{
-	return &news->scrapes[news->is_odd];
-}
-
-static void news_add_history(struct news *news, const struct jaco_buf *top)
-{
-	struct jaco_buf *kept = &news->kept[news->n_kept % NEWS_KEPT];
-	int64_t now_ms = jaco_loop_now(&news->cli->loop).ns / JACO_MS;
-
-	if (news->n_kept && now_ms - news->kept_ms < KEEP_MS - TICK_MS / 2)
-		return;
-	jaco_buf_reset(kept);
-	jaco_buf_printf(kept, "{\"at\":%lld,\"top\":", (long long)jaco_time_wall_ms());
-	jaco_buf_add(kept, top->data, top->n);
-	jaco_buf_add_char(kept, '}');
-	news->n_kept++;
-	news->kept_ms = now_ms;
-}
-
-static void news_send_history(const struct news *news, const struct news_stream *stream)
+static void news_send_pulse(struct news *news)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	size_t first = news->n_kept > NEWS_KEPT ? news->n_kept - NEWS_KEPT : 0;
-
-	jaco_buf_add_char(&text, '[');
-	for (size_t i = first; i < news->n_kept; i++) {
-		const struct jaco_buf *kept = &news->kept[i % NEWS_KEPT];
-
-		if (i > first)
-			jaco_buf_add_char(&text, ',');
-		jaco_buf_add(&text, kept->data, kept->n);
-	}
-	jaco_buf_add_char(&text, ']');
-	news_send_event(stream, "history", text.data);
-}
-
-/* @has_top: the latest scrape is complete; otherwise only report whether the cluster responds. */
-static void news_send_load(struct news *news, bool has_top)
-{
-	const struct top_scrape *before = &news->scrapes[!news->is_odd],
-				*now = news_latest_scrape(news);
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT, load = JACO_BUF_INIT;
 
 	jaco_buf_printf(&text, "{\"is_up\":%s", news->cli->client.is_up ? "true" : "false");
-	if (has_top && before->at_ms && now->at_ms > before->at_ms) {
-		struct wire_top_report top = top_report(before, now, &arena);
-		json_t *json = jaco_json_from_msg(&wire_top_report_desc, &top);
-
-		jaco_json_print_compact(&load, json);
-		json_decref(json);
-		news_add_history(news, &load);
-		jaco_buf_add_str(&text, ",\"top\":");
-		jaco_buf_add(&text, load.data, load.n);
-	}
 	if (news->certs.n) {
 		jaco_buf_add_str(&text, ",\"certs\":");
 		jaco_buf_add(&text, news->certs.data, news->certs.n);
@@ -176,45 +124,20 @@ static void news_on_certs(void *ctx, const void *out, const struct jaco_err *err
 		jaco_json_print_compact(&news->certs, json);
 		json_decref(json);
 	}
-}
-
-static void news_on_metrics(void *ctx, const void *event)
-{
-	const struct wire_node_metrics *metrics = event;
-	struct news *news = ctx;
-
-	top_parse(news_latest_scrape(news), metrics->host, metrics->text);
-}
-
-static void news_on_scraped(void *ctx, const void *out, const struct jaco_err *err)
-{
-	struct news *news = ctx;
-
-	news->scraping = NULL;
-	if (err)
-		top_scrape_fini(news_latest_scrape(news));
-	news_send_load(news, !err);
+	news_send_pulse(news);
 }
 
 static void news_on_tick(struct jaco_timer *timer, void *ctx)
 {
-	static const struct wire_metrics_query all;
 	struct news *news = ctx;
 	struct jaco_client *client = &news->cli->client;
 
-	jaco_timer_arm(timer, !news->scrapes[!news->is_odd].at_ms ? FIRST_MS
-			      : TAILQ_EMPTY(&news->streams)       ? KEEP_MS
-								  : TICK_MS);
-	if (!client->is_up || news->scraping) {
-		news_send_load(news, false);
+	if (TAILQ_EMPTY(&news->streams))
 		return;
-	}
-	news->is_odd = !news->is_odd;
-	top_scrape_fini(news_latest_scrape(news));
-	news_latest_scrape(news)->at_ms = jaco_loop_now(&news->cli->loop).ns / JACO_MS;
-	news->scraping = jaco_client_stream(client, &wire_raftd_metrics_stream, &all,
-					    news_on_metrics, news_on_scraped, news);
-	if (!news->listing)
+	jaco_timer_arm(timer, TICK_MS);
+	if (!client->is_up || news->listing)
+		news_send_pulse(news);
+	else
 		news->listing = jaco_client_call(client, &wire_raftd_cert_list, NULL, TICK_MS,
 						 news_on_certs, news);
 }
@@ -236,13 +159,11 @@ void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fi
 	stream->news = news;
 	stream->http = http;
 	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches");
-	if (TAILQ_EMPTY(&news->streams))
-		jaco_timer_arm(&news->tick, 0);
+	jaco_timer_arm(&news->tick, 0);
 	TAILQ_INSERT_TAIL(&news->streams, stream, link);
 	jaco_httpd_on_gone(http, news_on_disconnect, stream);
 	jaco_httpd_begin(http, fields);
 	news_update_state(news);
-	news_send_history(news, stream);
 }
 
 void news_check_connection(struct news *news)
@@ -261,9 +182,21 @@ static void news_release(struct news *news)
 	jaco_doubts_fini(&news->doubts);
 }
 
+/* An older cluster does not report the rights.  It still enforces them. */
+static int news_read_caller(struct news *news, struct cli *cli, struct jaco_err *err)
+{
+	int rc = cli_call(cli, &wire_raftd_token_self, NULL, &news->caller, err);
+
+	if (rc != -JACO_UNKNOWN_METHOD)
+		return rc;
+	jaco_err_clear(err);
+	news->caller = (struct wire_caller){.identity = "", .allow_privileged = true};
+	return 0;
+}
+
 int news_open(struct news *news, struct cli *cli, struct jaco_err *err)
 {
-	int rc = cli_connect(cli, err);
+	int rc = news_read_caller(news, cli, err);
 
 	if (rc < 0)
 		return rc;
@@ -276,20 +209,13 @@ int news_open(struct news *news, struct cli *cli, struct jaco_err *err)
 	rc = cli_view(cli, &news->view, jaco_report_prefixes, news_on_change, news, err);
 	if (rc < 0)
 		news_release(news);
-	else
-		jaco_timer_arm(&news->tick, 0);
 	return rc;
 }
 
 void news_close(struct news *news)
 {
-	jaco_client_cancel(news->scraping);
 	jaco_client_cancel(news->listing);
 	news_release(news);
-	top_scrape_fini(&news->scrapes[0]);
-	top_scrape_fini(&news->scrapes[1]);
-	for (size_t i = 0; i < NEWS_KEPT; i++)
-		jaco_buf_fini(&news->kept[i]);
 	json_decref(news->state);
 	jaco_buf_fini(&news->certs);
 	jaco_view_close(&news->view);

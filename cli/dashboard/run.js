@@ -1,22 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs jaco(1) commands through `jaco dashboard`, which checks them against an allowlist (command.c).
+// Runs jaco(1) commands through `jaco dashboard`, which checks them against an allowlist (allowlist.c).
 
 const TOKEN = location.pathname.split("/")[1];
+const LOST = "The connection to the dashboard was lost.";
+
+// An error whose message is meant for the user.
+export class Failure extends Error {}
+
+// The text to show for @error.  That of a bug goes to the console.
+export function explain(error) {
+  if (error instanceof Failure) return error.message;
+  console.error(error);
+  return "This cannot be shown. Reload the page to try again.";
+}
 
 export const post = (path, body, signal) => fetch(path, { method: "POST", body, signal, headers: { "Jaco-Token": TOKEN } });
 
-// Resolves to {text, status, error} when the command exits.  @options: input and file, as strings; signal; onText,
-// which receives output as it arrives; onStart, which receives a function that sends input to the terminal;
-// size, the terminal's size (command.h).
+// Resolves to the JSON at @path.  @missing: the message if there is none.
+export async function get(path, signal, missing = LOST) {
+  const answer = await fetch(path, { signal }).catch(() => null);
+  const value = answer?.ok && await answer.json().catch(() => null);
+  if (!value) throw new Failure(answer?.status === 404 ? missing : LOST);
+  return value;
+}
+
+// Resolves to {text, status, error} when the command exits or the connection ends.  @options: input, file, variables,
+// merge and size (command.h); signal; onText, which receives output as it arrives; onStart, which receives a function
+// that sends input to the terminal.
 export async function run(words, options = {}) {
-  const { input, file, size, signal, onText, onStart } = options;
-  const answer = await post("run", JSON.stringify({ words, input, file, size }), signal);
-  if (!answer.ok) return { text: "", status: 1, error: "jaco dashboard does not run: jaco " + words.join(" ") };
+  const { signal, onText, onStart, ...request } = options;
+  const answer = await post("run", JSON.stringify({ words, ...request }), signal).catch(() => null);
+  if (answer?.status === 400) return { text: "", status: 1, error: "The dashboard does not run: jaco " + words.join(" ") };
+  if (answer?.status === 413) return { text: "", status: 1, error: "The text is too long." };
+  if (!answer?.ok) return { text: "", status: 1, error: LOST };
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  const next = () => reader.read().catch(() => ({ done: true }));
   let text = "";
   let last = "";
   let id = null;
-  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+  for (let part = await next(); !part.done; part = await next()) {
     last += part.value;
     if (id === null) {
       if (!last.includes("\n")) continue;
@@ -31,14 +53,24 @@ export async function run(words, options = {}) {
     if (onText) onText(said);
     else text += said;
   }
-  if (!last) return { text, status: 1, error: "The connection to jaco dashboard was lost." };
-  return { text, ...JSON.parse(last.slice(1)) };
+  return { text, ...parse(last.slice(1)) || { status: 1, error: LOST } };
 }
 
-// Runs a command with -o json and parses its output.
-export async function read(...words) {
-  const { text, status, error } = await run([...words, "-o", "json"]);
-  if (status) throw new Error(error.trim() || "jaco " + words.join(" ") + " failed");
-  return text.trim().startsWith("{") && text.trim().includes("\n{") ? text.trim().split("\n").map((line) =>
-    JSON.parse(line)) : JSON.parse(text || "[]");
+// Returns null for anything but JSON.
+export function parse(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
 }
+
+async function output(words, options) {
+  const { text, status, error } = await run([...words, "-o", "json"], options);
+  if (status) throw new Failure(parse(error || text)?.error?.message || error.trim() || "jaco " + words.join(" ") + " failed.");
+  return text;
+}
+
+// These run a command with -o json.  It prints one value, or one on each line.
+export const read = async (words, options) => JSON.parse(await output(words, options));
+export const readLines = async (words, options) => (await output(words, options)).split("\n").map(parse).filter(Boolean);

@@ -37,7 +37,6 @@ export function shell(ref) {
     };
     const screen = terminal(element, (text) => { typed += text; flush(); }, (now) => { size = now; flush(); });
     run(words, { signal, size: screen.size(), onText: screen.print, onStart: (sending) => { send = sending; flush(); } }).then(
-      () => { send = null; screen.print("\r\nThe shell has ended."); },
-      () => { if (!signal.aborted) screen.print("\r\nThe connection was lost."); });
+      ({ error }) => { send = null; if (!signal.aborted) screen.print("\r\n" + (error || "The shell has ended.")); });
   }
 }

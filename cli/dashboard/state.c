@@ -3,14 +3,25 @@
 
 #include <string.h>
 
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/service.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/print.h"
+#include "libjaco/wire/records.h"
 
 /* The field is omitted if @text is NULL or empty. */
 static void state_add_text(json_t *object, const char *name, const char *text)
 {
 	if (text && *text)
 		json_object_set_new(object, name, json_string(text));
+}
+
+/* The conditions that the page treats specially; NULL for the others. */
+static const char *state_condition_kind(const struct jaco_conditions_item *item)
+{
+	if (item->id == JACO_CONDITIONS_REQUESTS)
+		return "requests";
+	return item->id == JACO_CONDITIONS_OPERATION ? "operation" : NULL;
 }
 
 static json_t *state_conditions(const struct jaco_view *view, const struct jaco_facts *facts,
@@ -27,6 +38,7 @@ static json_t *state_conditions(const struct jaco_view *view, const struct jaco_
 				  item->is_result, "since", (json_int_t)item->since);
 
 		state_add_text(one, "key", item->key);
+		state_add_text(one, "kind", state_condition_kind(item));
 		state_add_text(one, "effect", item->effect);
 		state_add_text(one, "cause", item->cause);
 		state_add_text(one, "remedy", item->remedy);
@@ -60,20 +72,78 @@ static json_t *state_nodes(const struct jaco_view *view)
 }
 
 /* Rollouts that are in progress or did not complete. */
-static json_t *state_rollouts(const struct jaco_view *view)
+static json_t *state_rollouts(const struct jaco_view *view, const struct jaco_facts *facts)
 {
 	json_t *out = json_array();
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/rollout/", entry)
-		if (((const struct wire_rollout *)entry->msg)->state != JACO_ROLLOUT_COMPLETED)
-			json_array_append_new(out,
-					      jaco_json_from_msg(&wire_rollout_desc, entry->msg));
+	JACO_VIEW_FOREACH(view, "/rollout/", entry) {
+		const struct wire_rollout *rollout = entry->msg;
+
+		if (rollout->state != JACO_ROLLOUT_COMPLETED &&
+		    jaco_conditions_item_is_visible(facts, rollout->deployment))
+			json_array_append_new(out, jaco_json_from_msg(&wire_rollout_desc, rollout));
+	}
 	return out;
 }
 
+/* The latest run of a job; NULL: there is none. */
+static json_t *state_last_run(const struct wire_cron *cron)
+{
+	return cron && cron->runs.n
+		       ? jaco_json_from_msg(&wire_job_run_desc, &cron->runs.v[cron->runs.n - 1])
+		       : NULL;
+}
+
+/* The part of @record that @job backs up. */
+static json_t *state_backup(const struct jaco_view *view, const struct wire_deployment *record,
+			    const struct wire_service *job, struct jaco_arena *arena)
+{
+	const char *part = job->name + strlen(JACO_BACKUP_JOB);
+	const char *drill = jaco_arena_printf(arena, JACO_DRILL_JOB "%s", part);
+	const struct wire_cron *cron = jaco_view_getf(view, "/cron/%s/%s", record->name, job->name);
+	json_t *data = json_array();
+
+	for (size_t i = 0; i < job->job->data.n; i++)
+		json_array_append_new(data, json_string(job->job->data.v[i]));
+	return json_pack("{s:s, s:o, s:b, s:b, s:I, s:o*, s:o*}", "part", part, "data", data,
+			 "is_database", !job->volumes.n && jaco_records_service(record, part),
+			 "has_drill", jaco_records_service(record, drill) != NULL, "complete",
+			 (json_int_t)(cron ? cron->succeeded : 0), "run", state_last_run(cron),
+			 "drill",
+			 state_last_run(jaco_view_getf(view, "/cron/%s/%s", record->name, drill)));
+}
+
+/* The volumes and directories that a standby copies. */
+static json_t *state_standby_data(const struct wire_standby_policy *standby)
+{
+	json_t *out = json_array();
+
+	for (size_t i = 0; i < standby->data.n; i++)
+		json_array_append_new(out, json_string(standby->data.v[i].value));
+	return out;
+}
+
+static json_t *state_service(const struct jaco_view *view, const struct wire_deployment *record,
+			     const struct wire_service *service, struct jaco_arena *arena)
+{
+	json_t *one = json_pack("{s:s, s:s, s:I, s:b, s:b, s:b, s:b}", "deployment", record->name,
+				"service", service->name, "replicas", (json_int_t)service->replicas,
+				"is_job", service->job != NULL, "is_stopped", record->stopped,
+				"is_global", service->placement == JACO_PLACE_GLOBAL, "is_stateful",
+				service->stateful);
+
+	state_add_text(one, "image", service->image);
+	if (service->standby)
+		json_object_set_new(one, "standby_data", state_standby_data(service->standby));
+	if (service->job && service->job->backup && jaco_str_starts(service->name, JACO_BACKUP_JOB))
+		json_object_set_new(one, "backup", state_backup(view, record, service, arena));
+	return one;
+}
+
 /* The services of all deployments, in one list. */
-static json_t *state_services(const struct jaco_view *view)
+static json_t *state_services(const struct jaco_view *view, const struct jaco_facts *facts,
+			      struct jaco_arena *arena)
 {
 	json_t *out = json_array();
 	const struct jaco_view_entry *entry;
@@ -81,28 +151,26 @@ static json_t *state_services(const struct jaco_view *view)
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *record = entry->msg;
 
-		for (size_t i = 0; i < record->services.n; i++) {
-			const struct wire_service *service = &record->services.v[i];
-			json_t *one = json_pack(
-				"{s:s, s:s, s:I, s:b, s:b, s:b}", "deployment", record->name,
-				"service", service->name, "replicas", (json_int_t)service->replicas,
-				"is_job", service->job != NULL, "is_stopped", record->stopped,
-				"is_global", service->placement == JACO_PLACE_GLOBAL);
-
-			state_add_text(one, "image", service->image);
-			json_array_append_new(out, one);
-		}
+		if (!jaco_conditions_item_is_visible(facts, record->name))
+			continue;
+		for (size_t i = 0; i < record->services.n; i++)
+			json_array_append_new(
+				out, state_service(view, record, &record->services.v[i], arena));
 	}
 	return out;
 }
 
-json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts)
+json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts,
+		   const struct wire_caller *caller)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_status_report status = jaco_report_status(view, NULL, NULL, facts, &arena);
+	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
 
-	return json_pack("{s:o, s:o, s:o, s:o, s:o}", "status",
+	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", meta ? meta->name : "",
+			 "user", jaco_json_from_msg(&wire_caller_desc, caller), "status",
 			 jaco_json_from_msg(&wire_status_report_desc, &status), "conditions",
 			 state_conditions(view, facts, &arena), "nodes", state_nodes(view),
-			 "rollouts", state_rollouts(view), "services", state_services(view));
+			 "rollouts", state_rollouts(view, facts), "services",
+			 state_services(view, facts, &arena));
 }

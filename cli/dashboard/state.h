@@ -8,6 +8,7 @@
 #include "libjaco/daemon/view.h"
 #include "libjaco/status/conditions.h"
 
-/* Returns a new reference to {status, conditions, nodes, rollouts, services}.  @view must have the
- * prefixes of report.h. */
-json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts);
+/* Returns a new reference to {cluster, user, status, conditions, nodes, rollouts, services}, with
+ * only the deployments in the scope of @facts.  @view must have the prefixes of report.h. */
+json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts,
+		   const struct wire_caller *caller);

@@ -12,24 +12,33 @@ export function duration(ms) {
 
 export function age(time) {
   const date = new Date(time);
-  return h("time", { datetime: date.toISOString(), title: date.toLocaleString() },
-    date > Date.now() ? "in " + duration(date - Date.now()) : duration(Date.now() - date) + " ago");
+  return !(date > 0) ? "–" : h("time", { datetime: date.toISOString(), title: date.toLocaleString() },
+    date > Date.now() + 60000 ? "in " + duration(date - Date.now()) : duration(Date.now() - date) + " ago");
 }
+
+export const day = (time) => new Date(time).toLocaleDateString([], { month: "short", day: "numeric" });
+export const isToday = (time) => new Date(time).toDateString() === new Date().toDateString();
+export const hour = (time, second) => new Date(time).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit", second, hourCycle: "h23" });
+
+// The local time, with the day unless it is today.  @second: "2-digit" to show seconds.
+export const clock = (time, second) => (isToday(time) ? "" : day(time) + " ") + hour(time, second);
+
+const round = (n) => n >= 10 ? Math.round(n) : Number(n.toFixed(1));
 
 export function bytes(n) {
-  if (!n) return "–"; // nothing runs, or there is no measurement yet
   let i = 0;
   for (; n >= 1000 && i < 4; i++) n /= 1024;
-  return (n >= 10 || i === 0 ? Math.round(n) : n.toFixed(1)) + " " + ["B", "KB", "MB", "GB", "TB"][i];
+  return (i ? round(n) : Math.round(n)) + " " + ["B", "KB", "MB", "GB", "TB"][i];
 }
 
-export const rate = (n) => n >= 10 || n === 0 ? String(Math.round(n)) : n < 0.1 ? "<0.1" : n.toFixed(1);
-export const percent = (n) => (n > 0 && n < 1 ? "<1" : Math.round(n)) + " %";
+export const rate = (n) => n > 0 && n < 0.1 ? "<0.1" : n >= 10000 ? round(n / 1000) + "k" : String(round(n));
+export const percent = (n) => rate(n) + " %";
+export const milliseconds = (n) => n >= 1000 ? round(n / 1000) + " s" : rate(n) + " ms";
 export const plural = (n, word) => n + " " + word + (n === 1 ? "" : "s");
 
 const LOOKS = {
-  good: ["active", "running", "completed", "ready", "succeeded", "valid"],
-  bad: ["failed", "unreachable", "aborted", "rolled back", "expired", "paused"],
+  good: ["active", "running", "completed", "ready", "succeeded", "valid", "current", "synchronous"],
+  bad: ["failed", "unreachable", "aborted", "rolled back", "expired", "paused", "missing", "detached"],
   idle: ["stopped", "cordoned", "skipped"],
 };
 

@@ -36,7 +36,8 @@
  * only what came with the command may be read. */
 static bool may_read(const char *path)
 {
-	return !getenv("JACO_NO_FILES") || jaco_str_eq(path, "/dev/fd/3");
+	return !getenv("JACO_NO_FILES") || jaco_str_eq(path, "/dev/fd/3") ||
+	       jaco_str_eq(path, "/dev/fd/4");
 }
 
 /* What was read stays: a pipe is empty the second time, and a command may need all of it twice. */

@@ -14,7 +14,7 @@ import urllib.request
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--window-size=1100,1000"]
 OPEN = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-TAB, ENTER, ESCAPE, SHIFT, CONTROL = "\ue004", "\ue007", "\ue00c", "\ue008", "\ue009"
+TAB, ENTER, ESCAPE, SHIFT, CONTROL, LEFT = "\ue004", "\ue007", "\ue00c", "\ue008", "\ue009", "\ue012"
 
 
 def free_port():
@@ -78,11 +78,10 @@ class Browser:
     def resize(self, width, height):
         self.do("POST", "/window/rect", width=width, height=height)
 
-    def click(self, name, kind="button"):
-        """With the mouse, the element that has this accessible name."""
-        found = self.do("POST", "/element", using="xpath", value="//%s[@aria-label='%s' or normalize-space()='%s']" % (
-            kind, name, name))
-        self.do("POST", "/element/%s/click" % next(iter(found.values())))
+    def script_errors(self):
+        """Those since the last call; Chromium only."""
+        return [entry["message"] for entry in self.do("POST", "/se/log", type="browser")
+                if entry["level"] == "SEVERE" and entry["source"] != "network"]
 
     def screenshot(self, path):
         with open(path, "wb") as f:
@@ -101,7 +100,7 @@ class Browser:
 PREFERENCES = {"network.proxy.type": 1, "network.proxy.http": "127.0.0.1", "network.proxy.http_port": 1,
                "network.proxy.ssl": "127.0.0.1", "network.proxy.ssl_port": 1}
 COMMANDS = {"/url": "Navigate", "/execute/sync": "ExecuteScript", "/actions": "PerformActions",
-            "/element": "FindElement", "/window/rect": "SetWindowRect", "/screenshot": "TakeScreenshot"}
+            "/window/rect": "SetWindowRect", "/screenshot": "TakeScreenshot"}
 
 
 class Firefox(Browser):
@@ -145,8 +144,6 @@ class Firefox(Browser):
         return result.get("value", result) if isinstance(result, dict) else result
 
     def do(self, method, path, **body):
-        if path.endswith("/click"):
-            return self.command("ElementClick", id=path.split("/")[2])
         return self.command(COMMANDS[path], **body)
 
     def close(self):

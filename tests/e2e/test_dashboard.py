@@ -4,14 +4,14 @@ import http.client
 import json
 import os
 import re
-import shutil
-import subprocess
 import urllib.parse
 
 import pytest
 
 import browser
-from lab import JACO, Host, wait_for, write_manifest
+from lab import Host, wait_for, write_manifest
+from lab_dashboard import (chromium, click, dialog, fill, finish, go, labels, open_dashboard, show, text_of,
+                           token_options)
 
 WEB = """services:
   web:
@@ -22,6 +22,23 @@ WEB = """services:
     environment: {NAME: %s}
 """
 LOST = "services:\n  web:\n    image: 127.0.0.1:1/none:1\n    restart: always\n"
+CRASHING = """services:
+  web:
+    image: jaco/test:1
+    restart: always
+    entrypoint: [/bin/sh, -c, 'echo starting; echo "FATAL: password=hunter2"; exit 1']
+"""
+SHOP = "deployment: shop\nacme: off\nroutes: [{domain: shop.localhost, service: web, port: 8080, tls: off}]\n"
+PASTED = """services:
+  cache: {image: "jaco/test:1", volumes: ["data:/data"]}
+  app:
+    image: jaco/test:1
+    expose: [8080]
+    environment: {DB_PASSWORD: "${PASSWORD}"}
+    secrets: [key]
+volumes: {data: {}}
+secrets: {key: {content: first}}
+"""
 OVERLAY = """deployment: hello
 acme: off
 routes: [{domain: hello.localhost, service: web, port: 8080, tls: off}]
@@ -45,11 +62,8 @@ def host():
 
 @pytest.fixture(scope="module")
 def address(host):
-    """The page is served outside of the host's namespace: only the control socket is shared."""
-    process = subprocess.Popen([JACO, "--root", host.root, "dashboard"], stdout=subprocess.PIPE, text=True)
-    yield process.stdout.readline().strip()
-    process.terminate()
-    process.wait(30)
+    with open_dashboard("--root", host.root) as url:
+        yield url
 
 
 @pytest.fixture(autouse=True)
@@ -57,6 +71,7 @@ def shown(page):
     """Print the page at the end of each test; pytest shows it if the test fails."""
     yield
     print(page.text())
+    assert page.script_errors() == []
 
 
 def status(address, path=None, method="GET", body=None, **headers):
@@ -84,6 +99,8 @@ def test_dashboard_requires_secret_url_and_rejects_cross_origin_requests(address
     assert status(address, Sec_Fetch_Site="cross-site") == 403
     assert status(address, urllib.parse.urlsplit(address).path + "revision?../x") == 404
     assert status(address, urllib.parse.urlsplit(address).path + "revision?%00") == 400
+    for query in ("", "1/2/3", "1/0/3/", "1/60000/9999/hello", "x/60000/3/"):
+        assert status(address, urllib.parse.urlsplit(address).path + "load?" + query) == 400, query
 
 
 def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address, host):
@@ -97,7 +114,7 @@ def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address
     assert run("restart", "hello", Jaco_Token=token, Origin="http://evil.example") == 403
     assert run("restart", "hello", Jaco_Token=token, Sec_Fetch_Site="same-site") == 403
     assert status(address, path + "run") == 404
-    for words in (["delete", "hello", "--yes"], ["restart", "--help"], ["restart"], ["restart", "hello", "--wait"],
+    for words in (["node", "remove", "n1"], ["restart", "--help"], ["restart"], ["restart", "hello", "--wait"],
                   ["exec", "-i", "hello/web", "--", "rm"], [], [1]):
         assert run(*words, Jaco_Token=token) == 400, words
     assert status(address, path + "run", "POST", "{", Jaco_Token=token) == 400
@@ -106,27 +123,8 @@ def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address
 
 @pytest.fixture(scope="module")
 def page(address):
-    if not shutil.which("chromedriver") or not shutil.which("chromium"):
-        pytest.skip("needs chromium and chromedriver")
-    b = browser.Browser()
-    yield b
-    b.close()
-
-
-def go(page, address, place, expected):
-    page.open("about:blank")
-    page.open(address + "#/" + place)
-    wait_for(expected, lambda: expected in page.text())
-
-
-def finish(page):
-    """What the command of a dialog printed; closes it."""
-    wait_for("the command to end", lambda: "Done." in page.text() or "This failed." in page.text())
-    said = page.run("return document.querySelector('dialog').innerText")
-    assert "Done." in said, said
-    page.press(browser.ENTER)
-    wait_for("the dialog to close", lambda: page.run("return document.querySelector('dialog') === null"))
-    return said
+    with chromium() as b:
+        yield b
 
 
 def audited(host, kind):
@@ -136,21 +134,32 @@ def audited(host, kind):
 def test_overview_shows_faults_and_supports_keyboard_navigation(page, address, host):
     go(page, address, "", "hello.localhost")
     assert page.run("return document.title") == "JACO: all is well: 1 deployment, 2 replicas"
-    assert "problem" not in page.text() and "Live" in page.text()
-    page.click("Show backups")
-    wait_for("the list", lambda: "There are no backups" in page.text())
-    page.open(address)
-    wait_for("the page", lambda: "hello.localhost" in page.text())
+    assert "problem" not in page.text() and text_of(page, "#user") == "local:root"
+    assert text_of(page, "#cluster") == host.get("cluster", "status")["name"]
     page.press(browser.TAB, browser.ENTER)      # past the head of the page
-    page.press(browser.TAB, "h", "e", "l", browser.TAB, browser.ENTER)
-    wait_for("its page", lambda: "hello-web-1" in page.text())
+    page.press(browser.TAB, "h", "e", "l", browser.TAB, browser.TAB, browser.ENTER)
+    show(page, "hello-web-1")
     host.do("apply", "--no-wait", write_manifest(host, "lost", LOST, "deployment: lost\nacme: off\n"))
-    go(page, address, "", "1 problem")
-    fault = page.run("return document.querySelector('.problems').innerText")
-    assert "lost/web is down: 0 of 1 replicas running" in fault and "To fix it: " in fault
-    assert page.run("return document.querySelector('tbody tr').innerText").startswith("lost")
-    host.delete("lost")
-    wait_for("its end, without a reload", lambda: "problem" not in page.text())
+    host.do("apply", "--no-wait", write_manifest(host, "shop", CRASHING, SHOP))
+    try:
+        go(page, address, "", "2 problems")
+        wait_for("the one with a route to be first", lambda: re.fullmatch(
+            r"shop/web is down: 0 of 1 replicas running\nshop.localhost is down\nLogs\n"
+            r"lost/web is down: 0 of 1 replicas running\nOpen",
+            re.sub(r"\n\d+ \w+ ago", "", text_of(page, ".problems"))))
+        assert text_of(page, "tbody tr").startswith("lost")
+        wait_for("the cause, its output once, and the remedy", lambda: re.search(
+            r"Cause: .*exited with status 1.*starting\nFATAL: password=••••••To fix it: ", page.run(
+                "return document.querySelector('.problems .details').textContent")))
+        go(page, address, "shop", "shop-web-0@n1: ")        # a mark of the graphs
+        go(page, address, "shop/events", "apply by local:root")
+        show(page, "replica shop-web-0@n1")
+        assert "hunter2" not in page.text() and "lost-web-0" not in page.text()
+        go(page, address, "", "2 problems")
+    finally:
+        host.delete("lost")
+        host.delete("shop")
+    wait_for("their end, without a reload", lambda: "problem" not in page.text())
 
 
 def test_log_keeps_colours_without_control_characters_and_domain_links_are_spaced(page, address, host):
@@ -178,32 +187,28 @@ def test_log_keeps_colours_without_control_characters_and_domain_links_are_space
 
 def test_a_suggested_command_runs_from_the_page(page, address, host):
     go(page, address, "", "hello.localhost")
-    page.click("Cordon n1")
-    page.press(browser.ENTER)
-    finish(page)
-    wait_for("the note", lambda: "1 note" in page.text())
-    page.click("1 note", "summary")
-    page.click("Run jaco node uncordon n1")
-    page.press(browser.ENTER)
-    finish(page)
+    click(page, "Cordon n1")
+    finish(page, "Cordon")
+    click(page, "1 note")
+    click(page, "Uncordon: n1 accepts no new replicas")
+    assert "jaco node uncordon n1" in finish(page, "Uncordon")
     wait_for("its end", lambda: "1 note" not in page.text())
-    page.click("Drain n1")
-    assert "jaco node drain n1 --no-wait" in page.text()
-    page.press(browser.ENTER)
-    finish(page)
-    wait_for("the drain", lambda: "draining" in page.text())
-    page.click("Uncordon n1")
-    page.press(browser.ENTER)
-    finish(page)
-    wait_for("its end", lambda: "ready" in page.run("return document.querySelector('[aria-label=Nodes]').innerText"))
+    click(page, "Drain n1")
+    assert "jaco node drain n1 --no-wait" in finish(page, "Drain")
+    show(page, "draining")
+    click(page, "Uncordon n1")
+    finish(page, "Uncordon")
+    wait_for("its end", lambda: "ready" in text_of(page, "table[aria-label=Nodes]"))
 
 
 def test_every_control_and_table_has_an_accessible_name(page, address):
-    for place in ("", "hello", "hello/logs", "hello/revisions", "hello/jobs", "hello/manifest"):
-        go(page, address, place, "hello")
+    go(page, address, "", "local:root")
+    for place in ("", "hello", "hello/logs", "hello/events", "hello/volumes", "hello/revisions", "hello/jobs",
+                  "hello/secrets", "hello/manifest", "-/nodes", "-/tokens", "-/new", "-/none", "%/%"):
+        page.open(address + "#/" + place)
         wait_for("what it reads", lambda: "Reading" not in page.text())
         nameless = page.run("""return [...document.querySelectorAll(
-            'button, table, input, textarea, [role]:not([role=status]), section')].filter(
+            'button, table, input, select, textarea, [role]:not([role=status]), section')].filter(
             e => !(e.getAttribute('aria-label') || e.getAttribute('aria-labelledby') || e.textContent.trim() ||
                    (e.labels && e.labels.length))).map(e => e.outerHTML)""")
         assert nameless == [], place
@@ -220,14 +225,14 @@ def test_rollout_progress_is_shown_and_can_be_rolled_back(page, address, host):
     assert any(re.match(r"Rollout of web in progress \d of 2 replaced hello-web-\d: ", line) for line in seen), seen
     wait_for("its end", lambda: "Rollout" not in page.text())
     go(page, address, "hello/revisions", "2 (current)")
-    page.click("Changes in revision 2")
+    click(page, "Changes in revision 2")
     wait_for("the difference", lambda: "NAME: two" in page.text())
     assert "-       NAME: one" in page.text() or "-       NAME: \"one\"" in page.text(), page.text()
     page.press(browser.ESCAPE)
-    page.click("Roll back to revision 1")
+    wait_for("the dialog to close", lambda: not dialog(page))
+    click(page, "Roll back to revision 1")
     assert "jaco rollback hello --to 1" in page.text()
-    page.press(browser.ENTER)
-    assert "revision 3 applied" in finish(page)
+    assert "revision 3 applied" in finish(page, "Roll back")
     assert audited(host, "rollback")[-1]["identity"] == "local:root"
     wait_for("the new revision", lambda: "3 (current)" in page.text())
 
@@ -235,21 +240,21 @@ def test_rollout_progress_is_shown_and_can_be_rolled_back(page, address, host):
 def test_services_are_restarted_scaled_stopped_and_started(page, address, host):
     host.do("apply", "--wait", write_manifest(host, "hello", WEB % "three", OVERLAY))
     go(page, address, "hello", "hello-web-1")
-    page.click("Scale web")
+    click(page, "Scale web")
     page.press("3", browser.ENTER)
     assert "jaco scale hello/web 3" in finish(page)
     wait_for("the third", lambda: "hello-web-2" in page.text())
-    page.click("Restart web")
+    click(page, "Restart web")
     page.press(browser.ENTER)
     assert "jaco restart hello/web" in finish(page)
-    page.click("Stop")
+    click(page, "Stop")
     page.press(browser.TAB, browser.ENTER)      # Cancel
     wait_for("the focus to return", lambda: page.run("return document.activeElement.textContent") == "Stop")
     page.press(browser.ENTER, browser.ENTER)
     finish(page)
-    wait_for("the stop", lambda: "stopped" in page.text() and "hello-web-0" not in page.text())
+    wait_for("the stop", lambda: "stopped" in page.text() and "hello-web-0" not in text_of(page, ".replicas"))
     go(page, address, "", "stopped")
-    page.click("Start hello")   # the window is too narrow for the column that has it otherwise
+    click(page, "Start hello")
     page.press(browser.ENTER)
     finish(page)
     wait_for("its start", lambda: host.running("hello/web", 3))
@@ -258,20 +263,34 @@ def test_services_are_restarted_scaled_stopped_and_started(page, address, host):
 
 def test_a_job_runs_now_and_its_log_can_be_searched(page, address):
     go(page, address, "hello/jobs", "tidy")
-    page.click("Run now: hello/tidy")
+    click(page, "Run now: hello/tidy")
     page.press(browser.ENTER)
     assert "tidied three" in finish(page)
     wait_for("its result", lambda: "succeeded" in page.text())
     go(page, address, "hello/logs", "tidied three")
-    assert "listening" in page.text()
-    page.click("Search", "label")
-    page.press(*"TIDIED")
-    assert "listening" not in page.text() and "tidied three" in page.text()
+    show(page, "listening")
+    fill(page, "Search", "TIDIED")
+    wait_for("only that line", lambda: "listening" not in page.text() and "tidied three" in page.text())
+    fill(page, "Search", "")
+    click(page, "web")
+    wait_for("only that service", lambda: "listening" in page.text() and "tidied" not in page.text())
+
+
+def test_log_of_a_time_range_has_replaced_containers_and_can_be_downloaded(page, address, host, tmp_path):
+    earlier = len(host.do("logs", "hello/web", "--since", "1h").splitlines())
+    assert earlier > len(host.do("logs", "hello/web").splitlines())
+    page.do("POST", "/goog/cdp/execute", cmd="Browser.setDownloadBehavior",
+            params={"behavior": "allow", "downloadPath": str(tmp_path)})
+    go(page, address, "hello/logs/web", "listening")
+    click(page, "1 h")
+    wait_for("all lines", lambda: text_of(page, ".log").count("\n") + 1 >= earlier)
+    click(page, "Download")
+    wait_for("the file", lambda: (tmp_path / "hello.log").read_text().count(" [hello-web-") >= earlier)
 
 
 def open_shell(page, address, replica):
     go(page, address, "hello", replica)
-    page.click("Shell in " + replica)
+    click(page, "Shell in " + replica)
     wait_for("the prompt", lambda: "#" in screen(page))
 
 
@@ -295,7 +314,7 @@ def test_shell_has_a_terminal_and_ends_when_its_dialog_closes(page, address, hos
     page.press(*":w", browser.ENTER)
     wait_for("the file", lambda: host.do("exec", replica, "--", "cat", "/tmp/new") == "written\n")
     assert "vi /tmp/new" in programs() and "sleep 4002" in programs()
-    page.click("Close")
+    click(page, "Close")
     wait_for("the end of the editor", lambda: "vi /tmp/new" not in programs() and "sleep 4002" not in programs())
     assert "sleep 4001" in programs(), "a daemon is no part of the terminal"
 
@@ -318,7 +337,7 @@ def test_terminal_renders_colours_unicode_and_full_screen_programs(page, address
         assert 10 < int(size[1]) < 25 and 60 < int(size[2]) < 80
     finally:
         page.resize(1100, 1000)
-    page.click("Close")
+    click(page, "Close")
 
 
 def test_a_long_text_is_pasted_whole(page, address, host):
@@ -334,27 +353,118 @@ def test_a_long_text_is_pasted_whole(page, address, host):
     page.press(*"cat > /tmp/pasted", browser.ENTER)
     page.press_with(browser.CONTROL, "v")
     wait_for("all of it", lambda: host.do("exec", replica, "--", "cat", "/tmp/pasted") == text)
-    page.click("Close")
+    click(page, "Close")
 
 
 def test_files_are_edited_planned_and_applied(page, address, host):
     go(page, address, "hello/manifest", "compose.yaml")
-    change = """const area = document.getElementById('compose');
-                area.value = area.value.replace(arguments[0], () => arguments[1]);
-                area.dispatchEvent(new Event('input', {bubbles: true}));"""
-    page.run(change, "image:", "imagine:")
-    page.click("Show plan")
-    wait_for("the error", lambda: "services.web.imagine" in page.text())
-    page.run(change, "imagine:", "image:")
-    page.run(change, "three", "a$$b")
-    page.click("Show plan")
-    wait_for("the plan", lambda: "service web" in page.text())
-    page.click("Apply this plan")
-    wait_for("its end", lambda: "applied" in page.text())
-    record = host.get("get", "deployment", "hello")["literal"]
-    assert "a$b" in record["compose"]
-    go(page, address, "hello/manifest", "compose.yaml")
-    assert "a$$b" in page.run("return document.getElementById('compose').value")
+    click(page, "Edit")
+    compose = page.run("return document.getElementById('compose').value")
+    fill(page, "compose.yaml", compose.replace("image:", "imagine:"))
+    click(page, "Show plan")
+    show(page, "services.web.imagine")
+    fill(page, "compose.yaml", compose.replace("three", "a$$b"))
+    click(page, "Revisions")
+    show(page, "(current)")
+    click(page, "Manifest (unsaved)")
+    click(page, "Show plan")
+    show(page, "service web")
+    click(page, "Apply this plan")
+    show(page, "Requests per second")
+    assert "a$b" in host.get("get", "deployment", "hello")["literal"]["compose"]
+    click(page, "Manifest")
+    show(page, "a$$b")
+
+
+def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address, host):
+    go(page, address, "", "hello.localhost")
+    click(page, "New deployment")
+    fill(page, "Compose file", PASTED.replace("data:/data", "./data:/data"))
+    show(page, "The file mounts ./data, but a pasted file has no directory")
+    fill(page, "Compose file", PASTED)
+    fill(page, "Name", "hello")
+    show(page, "There is already a deployment hello")
+    for label, value in (("Name", "notes"), ("Variables", "PASSWORD=two words"), ("Domain", "notes.localhost")):
+        fill(page, label, value)
+    click(page, "HTTPS, with an automatic certificate")
+    click(page, "Show plan")
+    show(page, "route notes.localhost/")
+    click(page, "Apply this plan")
+    show(page, "2 of 2 replicas ready")
+    wait_for("the route", lambda: host.http("notes.localhost")[0] == 200)
+    assert host.get("get", "routes", "notes")[0]["service"] == "app"
+
+    click(page, "Scale cache")
+    fill(page, "Replicas", "2")
+    assert "scaling does not replicate it" in dialog(page) and "Scale" not in labels(page, "dialog :enabled")
+    click(page, "Cancel")
+    click(page, "Manifest")
+    show(page, 'DB_PASSWORD: "••••••"')
+    click(page, "Show the hidden value")
+    show(page, "two words")
+    click(page, "Secrets")
+    click(page, "Set key")
+    fill(page, "New value", "second")
+    finish(page, "Set")
+    wait_for("the new value", lambda: host.do("exec", "notes/app", "--", "cat", "/run/secrets/key") == "second")
+
+    click(page, "Delete")
+    assert "Delete" not in labels(page, "dialog :enabled")
+    fill(page, "To confirm, type notes", "notes")
+    click(page, "Also delete the data in its volumes")
+    finish(page, "Delete")
+    wait_for("its end", lambda: "notes" not in host.do("get", "deployments") + host.do("volume", "list"))
+
+
+def test_issued_tokens_show_only_what_they_may_use_until_revoked(page, address, host):
+    host.apply(write_manifest(host, "other", "services: {web: {image: 'jaco/test:1', deploy: {replicas: 0}}}",
+                              "deployment: other\n"))
+    tokens = {}
+    go(page, address, "-/tokens", "bootstrap")
+    for name, label, value in (("ann", "Only these deployments", "hello"), ("bob", "Rights", "--read-only")):
+        click(page, "Issue a token")
+        fill(page, "Name", name)
+        fill(page, label, value)
+        click(page, "Issue")
+        click(page, "Show the hidden value")
+        tokens[name] = re.search("[0-9a-f]{64}", finish(page))[0]
+    with token_options(host, tokens["ann"]) as options, open_dashboard(*options) as url:
+        go(page, url, "", "ann (only hello)")
+        assert "other" not in page.text()
+        assert not {"Nodes", "Tokens", "New deployment", "Drain n1"} & labels(page)
+        click(page, "hello")
+        wait_for("its memory", lambda: re.search(r"web [\d.]+ [KM]B", text_of(page, "[aria-label=Memory]")))
+        assert {"Stop", "Scale web", "Secrets"} <= labels(page)
+    with token_options(host, tokens["bob"]) as options, open_dashboard(*options) as url:
+        for place, expected in (("", "other"), ("hello", "hello-web-0"), ("hello/revisions", "(current)"),
+                                ("hello/jobs", "tidy"), ("hello/manifest", "compose.yaml"), ("-/tokens", "ann")):
+            page.open(url + "#/" + place)
+            show(page, expected)
+            assert text_of(page, "#user") == "bob (read-only)"
+            assert not [label for label in labels(page, "button, a.button") if not re.match(
+                r"Open|Logs|Changes|Last runs|Show the hidden|Sign out|\d+ [hd]$|Other", label)], place
+    go(page, address, "-/tokens", "bootstrap")
+    click(page, "Revoke bob")
+    finish(page, "Revoke")
+    show(page, "revoked")
+    assert [token["identity"] for token in host.get("token", "list") if token.get("revoked")] == ["bob"]
+    host.delete("other")
+
+
+def test_page_loads_less_than_250_kb_and_fits_a_phone(page, address):
+    page.do("POST", "/goog/cdp/execute", cmd="Emulation.setDeviceMetricsOverride",
+            params={"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": False})
+    try:
+        go(page, address, "", "hello.localhost")
+        for place, expected in (("", "hello.localhost"), ("hello", "CPU, of one processor"),
+                                ("hello/events", "rollout hello/web")):
+            page.open(address + "#/" + place)
+            show(page, expected)
+            assert page.run("return document.documentElement.scrollWidth") <= 390, place
+    finally:
+        page.do("POST", "/goog/cdp/execute", cmd="Emulation.clearDeviceMetricsOverride", params={})
+    assert 50000 < page.run("return performance.getEntries().filter(e => /\\.(js|css)$/.test(e.name))"
+                            ".reduce((sum, e) => sum + e.decodedBodySize, 0)") < 250000
 
 
 def test_page_reconnects_automatically(page, address, host):
@@ -366,6 +476,6 @@ def test_page_reconnects_automatically(page, address, host):
     finally:
         os.kill(pid, 18)
     host.kill("raftd")
-    wait_for("the connection", lambda: "Live" in page.text())
+    wait_for("the connection", lambda: "not responding" not in text_of(page, "#age"))
     host.do("scale", "hello/web", "1")
     wait_for("a change", lambda: "1 of 1" in page.text())

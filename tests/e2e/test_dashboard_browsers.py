@@ -7,6 +7,7 @@ import pytest
 
 import browser
 from lab import one_node, wait_for, write_manifest
+from lab_dashboard import show
 from test_dashboard import address  # noqa: F401 - the fixture
 
 COMPOSE = """services:
@@ -70,7 +71,7 @@ def act(page, name, *keys):
     wait_for(name, lambda: page.run("return [...document.querySelectorAll('button')].some("
                                     "e => (e.getAttribute('aria-label') || e.innerText) === arguments[0])", name))
     reach(page, name)
-    enter(page, "the dialog", "document.querySelector('dialog') !== null")
+    enter(page, "the dialog", "document.querySelector('dialog .command') !== null")
     page.press(*keys)
     enter(page, "the command", "document.querySelector('dialog [aria-label=Output]') !== null")
     wait_for("the end of " + name, lambda: re.search(r"\n(Done|This failed)\.", page.text()))
@@ -88,6 +89,10 @@ def test_every_action_works_without_a_mouse(page, host):
     act(page, "Drain n1")
     act(page, "Uncordon n1")
     follow(page, "hello", "hello-web-0")
+    wait_for("the graphs", lambda: "Requests per second" in page.text())
+    reach(page, "Memory. The arrow keys choose a time, and Enter zooms in.")
+    page.press(browser.LEFT)
+    enter(page, "Logs of this time")
     act(page, "Restart web")
     act(page, "Scale web", "2")
     act(page, "Stop")
@@ -101,13 +106,16 @@ def test_every_action_works_without_a_mouse(page, host):
     type_in_shell(page, host)
 
 
-def test_held_enter_key_does_not_confirm_a_dialog(address):
-    """In Firefox: chromedriver sends no repeated keys."""
+def test_firefox_draws_every_page_and_a_held_enter_key_does_not_confirm_a_dialog(address):
+    """chromedriver sends no repeated keys."""
     if not shutil.which("firefox-esr"):
         pytest.skip("needs firefox-esr")
     page = browser.Firefox()
     try:
-        page.open(address)
+        for place, expected in (("hello", "Response time"), ("hello/logs", "listening"), ("-/new", "Compose file"),
+                                ("hello/events", "replica hello-web-0"), ("-/nodes", "CPU, of all processors")):
+            page.open(address + "#/" + place)
+            show(page, expected)
         wait_for("the page", lambda: "Cordon" in page.text())
         reach(page, "Cordon n1")
         page.hold(browser.ENTER)
@@ -118,18 +126,18 @@ def test_held_enter_key_does_not_confirm_a_dialog(address):
 
 def edit(page, host):
     follow(page, "Manifest", "compose.yaml")
-    reach(page, "compose.yaml")
+    reach(page, "Edit")
+    enter(page, "the editor", "document.activeElement.id === 'compose'")
     page.press_with(browser.CONTROL, "a")
     page.press(*(COMPOSE % "three").replace("\n", browser.ENTER))
     reach(page, "Show plan")
     enter(page, "service web")
     reach(page, "Apply this plan")
-    enter(page, " applied")
+    enter(page, "Restarts")
     assert "three" in host.get("get", "deployment", "hello")["literal"]["compose"]
 
 
 def type_in_shell(page, host):
-    follow(page, "Overview", "Restarts")
     replica = wait_for("the new ones", lambda: host.running("hello/web", 2))[0]["id"]
     wait_for("its shell", lambda: "Shell" in page.text())
     reach(page, "Shell in " + replica)

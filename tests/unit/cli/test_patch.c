@@ -73,9 +73,9 @@ static size_t bytes_of_a_restart(size_t n_deployments)
 	begin(&world);
 	for (size_t i = 0; i < n_deployments; i++)
 		deploy(&world, jaco_arena_printf(&world.arena, "app%04zu", i));
-	before = state_make(&world.view, NULL);
+	before = state_make(&world.view, NULL, &(struct wire_caller){.identity = "ann"});
 	report(&world, "app0005", false);
-	after = state_make(&world.view, NULL);
+	after = state_make(&world.view, NULL, &(struct wire_caller){.identity = "ann"});
 	patch = patch_make(before, after);
 	assert_non_null(patch);
 	jaco_json_print_compact(&text, patch);

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lists volumes and databases with their backups and standbys, and backs up, restores and promotes them.
+import { confirm, operations } from "./actions.js";
+import { ACTIONS, actions, button, field, h, table, whenRead } from "./dom.js";
+import { fetched, findDeployment, mayChange, mayCreate, model, seesCluster } from "./model.js";
+import { explain, read, readLines, run } from "./run.js";
+import { age, bytes, day, duration, hour, isToday, marked, state } from "./words.js";
+
+const STATE = "jaco-backup"; // the deployment that saves the cluster's state
+const PROMOTABLE = ["current", "synchronous", "behind", "detached"];
+const CONTINUES = "Once it has started, closing this dialog does not stop it.";
+
+export const backUp = (ref) => confirm({ title: "Back up " + ref, words: ["backup", "run", ref], label: "Back up", continues: CONTINUES,
+  effect: "Makes a backup of " + ref + " now. Its schedule does not change." });
+
+const drill = (ref) => confirm({ title: "Test the backup of " + ref, words: ["backup", "drill", ref], label: "Run the drill", continues: CONTINUES,
+  effect: "Restores the latest backup into a temporary copy, checks it, and removes it. The data in use is not touched." });
+
+function describe({ time, bytes: size }) {
+  const date = isToday(time) ? "Today" : isToday(Date.parse(time) + 86400000) ? "Yesterday" : day(time);
+  return date + ", " + hour(time) + " (" + duration(Date.now() - Date.parse(time)) + " ago" + (size ? ", " + bytes(size) : "") + ")";
+}
+
+export function restore(ref) {
+  const values = { where: "here", name: ref.split("/")[0] + "-old" };
+  const saved = {};
+  const prepare = (signal) => read(["backup", "list", ref], { signal }).then((all) => {
+    saved.value = all;
+    values.id = all[0]?.id;
+  }, (error) => { saved.error = explain(error); });
+  const controls = (draw) => !values.id ? h("p", { key: "none", class: "notice" }, "There is no backup of " + ref + " yet.") : [
+    field("Backup", values, "id", draw, { autofocus: true, choices: saved.value.map((one) => [one.id, describe(one)]) }),
+    mayCreate() && field("Restore it", values, "where", draw, { choices: [["here", "In place of the current data"], ["copy", "Into a new deployment, to look at it"]] }),
+    values.where === "copy" ? field("Name of the new deployment", values, "name", draw) :
+      h("p", { key: "risk", class: "notice" }, "The changes since this backup are undone, and its services restart. The current data is kept aside; " +
+        "a directory of the host stays in place instead, and gets the backup next to it.")];
+  confirm({ title: "Restore " + ref, label: "Restore", prepare, continues: CONTINUES,
+    effect: "The backup is loaded next to the current data, which stays in use until that has succeeded.",
+    update: (draw) => ({ fields: whenRead(saved, () => controls(draw)), isDangerous: values.where === "here",
+      isReady: values.id && (values.where === "here" || /^[a-z0-9]/.test(values.name)),
+      words: ["backup", "restore", ref, "--id", values.id, ...values.where === "copy" ? ["--as", values.name.trim()] : ["--yes"]] }) });
+}
+
+// The command asks before it loses anything.
+export function promote(ref) {
+  const plan = {};
+  const prepare = async (signal) => {
+    const { text, status } = await run(["promote", ref, "--dry-run"], { signal, merge: true });
+    plan[status ? "error" : "value"] = text.trim().replace(/^Error: \w+: /, "") || "The cluster is not responding.";
+  };
+  confirm({ title: "Promote the standby of " + ref, label: "Promote", words: ["promote", ref], isDangerous: true, prepare, continues: CONTINUES,
+    effect: "Stops the service, and starts it on the copy of its data. The old data is kept aside, and a new standby is made.",
+    update: () => ({ isReady: Boolean(plan.value), fields: whenRead(plan, (text) => h("p", { key: "plan", class: "notice" }, text + ".")) }) });
+}
+
+function standbyOf({ deployment, backup, volumes }) {
+  const names = [...backup?.data || [], ...volumes.map((one) => one.volume)];
+  const owner = model.services.find((one) => one.deployment === deployment && one.standby_data?.some((volume) => names.includes(volume)));
+  return owner && model.status.standbys?.find((one) => one.deployment === deployment && one.service === owner.service);
+}
+
+function standbyCell(standby) {
+  if (!standby) return "–";
+  const lag = standby.copied ? ["copied ", age(standby.copied)] : standby.lag_bytes && bytes(standby.lag_bytes) + " behind";
+  return [state(standby.state), standby.node && h("small", null, "on " + standby.node, lag ? [", ", lag] : null), standby.problem && h("small", null, standby.problem)];
+}
+
+// One row for each part that is backed up, and one for each other volume.
+function rowsOf(name, volumes) {
+  const rest = new Set(volumes.filter((one) => !one.standby_of && (seesCluster() || findDeployment(one.deployment))));
+  const parts = model.services.filter((one) => one.backup && (!name || one.deployment === name)).map(({ deployment, backup }) => {
+    const own = [...rest].filter((one) => one.deployment === deployment && backup.data.includes(one.volume));
+    const used = own.some((one) => one.used_by) ? own.filter((one) => one.used_by) : own;
+    used.forEach((one) => rest.delete(one));
+    return { deployment, name: backup.part, backup, volumes: used, kind: deployment === STATE ? "the cluster's state" : backup.is_database ? "database" : "files" };
+  });
+  const others = [...rest].map((one) => ({ deployment: one.deployment, name: one.volume.replace("jaco_" + one.deployment + "_", ""), volumes: [one],
+    isUnused: !one.used_by, kind: !findDeployment(one.deployment) ? "its deployment was deleted" : one.used_by ? "files of " + one.used_by : "not in use" }));
+  return [...parts, ...others].sort((a, b) => a.deployment.localeCompare(b.deployment) || Boolean(a.isUnused) - Boolean(b.isUnused) || a.name.localeCompare(b.name));
+}
+
+function lastBackup({ backup, isUnused }) {
+  if (!backup) return isUnused ? "–" : state("not backed up", "soon");
+  const isBusy = backup.run?.state === "running";
+  return [backup.complete ? state(duration(Date.now() - backup.complete) + " ago", "good") : !isBusy && state("none yet", "soon"),
+    isBusy && h("small", null, "running …"), backup.run?.state === "failed" && h("small", { class: "bad" }, "the last one failed ", age(backup.run.ended))];
+}
+
+function lastDrill({ backup }) {
+  if (!backup?.drill) return backup?.has_drill ? "none yet" : "–";
+  return [state(backup.drill.state === "succeeded" ? "passed" : backup.drill.state, backup.drill.state === "succeeded" && "good"),
+    h("small", null, age(backup.drill.ended || backup.drill.started))];
+}
+
+function cells(row, name, sizes) {
+  const ref = row.deployment + "/" + row.name;
+  const measured = row.volumes.map((one) => sizes?.find((size) => size.volume === one.volume && size.node === one.node)).filter(Boolean);
+  const act = (label, start, what = ref) => button(label, () => start(what), { key: label, "aria-label": label + " " + what });
+  const standby = !row.isUnused && standbyOf(row);
+  return [[name ? row.name : findDeployment(row.deployment) ? h("a", { href: "#/" + row.deployment + "/volumes" }, ref) : ref, h("small", null, row.kind)],
+    [...new Set(row.volumes.map((one) => one.node))].join(", ") || "–",
+    measured.length ? bytes(measured.reduce((sum, one) => sum + one.bytes, 0)) : sizes || !row.volumes.length ? "–" : "…",
+    lastBackup(row), lastDrill(row), standbyCell(standby),
+    actions(mayChange() && [PROMOTABLE.includes(standby?.state) && act("Promote", promote, row.deployment + "/" + standby.service),
+      row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.deployment !== STATE && act("Restore", restore)]])];
+}
+
+// @name: the deployment; without it, all.
+export function data(name) {
+  const running = operations(name);
+  const version = running.length + (model.status.deployments || []).filter((row) => !name || row.name === name).map((row) => row.revision + "/" + row.ready).join();
+  const volumes = fetched("volumes " + name, version, (signal) => read(["get", "volumes", ...name ? [name] : []], { signal }), 29000);
+  const sizes = fetched("sizes", volumes.value?.length, (signal) => readLines(["rpc", "volume.sizes"], { signal }), 300000);
+  const silent = sizes.value?.filter((one) => one.problem).map((one) => one.node) || [];
+  return h("div", { key: "data" }, running, whenRead(volumes, (all) => {
+    const rows = rowsOf(name, all);
+    if (!rows.length) return h("p", { key: "none" }, (name ? "This deployment has no" : "No deployment has") + " volumes or databases.");
+    return [table("Data", ["Name", "Node", "Size", "Last backup", "Last drill", "Standby", ACTIONS], rows.map((row) => ({
+      key: [row.deployment, row.name, !row.backup && row.volumes[0].node].join(), cells: cells(row, name, sizes.error ? [] : sizes.value) })), "cards"),
+    silent.length > 0 && h("p", { key: "silent", class: "muted" }, "The sizes on " + silent.join(", ") + " could not be measured."),
+    rows.some((row) => !row.backup && !row.isUnused) && h("p", { key: "advice", class: "muted" }, marked("To back up a volume or database, list it under `backup:` in " +
+      "jaco.yaml" + (findDeployment(STATE) || !seesCluster() ? "." : ", and choose the storage once with `jaco backup setup`.")))];
+  }));
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shows what `jaco events` has recorded, together with the changes in the audit log.
+import { field, h, table, toggles, whenRead } from "./dom.js";
+import { masked } from "./mask.js";
+import { fetched, model, redraw } from "./model.js";
+import { bounds, picker, rangeKey, since, until } from "./range.js";
+import { readLines } from "./run.js";
+import { clock } from "./words.js";
+
+const ROWS_MAX = 300;
+const FAULTS = { // by the first word of the object (report_event.c)
+  replica: /(^|; )(failed|(?!stopped|draining)[^;]*(exited with status [1-9]|ended by signal|out of memory|unhealthy|could not be started))/,
+  rollout: /^(paused|aborted|rolled.back)/,
+  node: /^unreachable|declared lost/,
+};
+
+const view = { kind: "all", search: "" };
+
+export const isFault = ({ object, what }) => FAULTS[object.split(" ")[0]]?.test(what);
+
+// The events of the chosen range, oldest first; with @name, those of this deployment and of the nodes.
+export async function readEvents(name, signal) {
+  const all = await readLines(["events", ...name ? [name] : [], ...since(), ...until()], { signal });
+  // the command takes the replica shop-old-db-0 for one of shop
+  const longer = model.services.filter((one) => name && one.deployment.startsWith(name + "-")).map((one) => "replica " + one.deployment + "-" + one.service + "-");
+  return all.filter((one) => !longer.some((start) => one.object.startsWith(start))).map((one) => ({ ...one, time: Date.parse(one.time) }));
+}
+
+async function readAudit(name, signal) {
+  const end = bounds()[1];
+  return (await readLines(["audit", ...since()], { signal })).map(({ event }) => event).filter((one) => !name || one.payload?.deployment === name)
+    .map(({ time, type, identity, payload }) => ({ time: Date.parse(time), by: identity, object: type.replaceAll("_", " "),
+      what: Object.entries(payload || {}).filter(([key]) => !name || key !== "deployment").map((pair) => pair.join(" ")).join(", ") }))
+    .filter((one) => one.time <= end + 60000);
+}
+
+// @name: the deployment; without it, the whole cluster.
+export function events(name) {
+  const recorded = fetched("events " + name, rangeKey(), (signal) => readEvents(name, signal), 9000);
+  const audited = fetched("audit " + name, rangeKey(), (signal) => readAudit(name, signal), 9000);
+  const search = view.search.trim().toLowerCase();
+  const isRoutine = (one) => name && /^serves \d+ \w+$/.test(one.what); // of a node, after any change of any deployment
+  const isShown = (one) => !isRoutine(one) && ({ all: true, faults: !one.by && isFault(one), people: one.by })[view.kind] &&
+    [one.object, one.what, one.by].join(" ").toLowerCase().includes(search);
+  const list = () => {
+    const all = [...audited.value || [], ...recorded.value || []].filter(isShown).sort((a, b) => a.time - b.time).reverse();
+    return !all.length ? h("p", { key: "none" }, "No events in this time.") : [
+      table("Events", ["Time", "Subject", "What happened"], all.slice(0, ROWS_MAX).map((one) => ({ key: one.time + one.object + one.what, cells: [
+        h("time", null, clock(one.time, "2-digit")), one.by ? [h("b", null, one.object), " by " + one.by] : one.object,
+        { class: !one.by && isFault(one) && "bad", content: masked(one.what) }] })), "events"),
+      all.length > ROWS_MAX && h("p", { key: "more", class: "muted" }, "These are the latest " + ROWS_MAX + " of " + all.length +
+        " events. To see others, search or choose a shorter time.")];
+  };
+  return h("div", { key: "events" }, h("div", { key: "bar", class: "bar" }, picker(),
+    toggles("Kind", [["all", "All"], ["faults", "Faults"], ["people", "Audit log"]], (kind) => kind === view.kind, (kind) => { view.kind = kind; redraw(); }),
+    field("Search", view, "search", redraw, { type: "search" })),
+  whenRead({ value: recorded.value ?? (recorded.error && audited.value), error: recorded.error || audited.error }, list));
+}
