@@ -15,7 +15,8 @@ EXAMPLES = os.path.join(lab.TOP, "contrib", "examples")
 # They take the longest, and begin: a worker that got one at the end would keep the others waiting.
 FIRST = ["test_three_nodes", "test_three_nodes_net", "test_three_nodes_wire", "test_server", "test_moves",
          "test_images", "test_hard_days", "test_one_node", "test_jobs", "test_full_disks", "test_idle", "test_uplinks",
-         "test_data", "test_data_move", "test_stack", "test_recipes", "test_restores", "test_compose_life"]
+         "test_data", "test_data_move", "test_stack", "test_recipes", "test_restores", "test_compose_life",
+         "test_standby_copy"]
 
 
 def pytest_configure(config):

@@ -47,7 +47,29 @@ def cluster(monkeypatch):
             yield c
 
 
-def test_file_attributes_survive_moves_between_docker_and_podman(cluster, monkeypatch):
+def promote_both_ways(cluster):
+    """The volume is busy, so each engine's container is frozen once."""
+    script = "trap exit TERM; while sleep 0.1; do cat /proc/uptime >>/data/log; done"
+    compose = {"volumes": {"data": {}}, "services": {
+        "db": {"image": "jaco/test:1", "entrypoint": ["sh", "-c", script], "volumes": ["data:/data"]}}}
+    overlay = {"deployment": "busy", "acme": "off",
+               "services": [{"name": "db", "standby": True, "rollout": {"monitor": "0s"}}]}
+    cluster.n1.apply(write_manifest(cluster.n1, "busy", json.dumps(compose), json.dumps(overlay)))
+
+    def standbys():
+        rows = json.loads(cluster.n1.jaco("status", "busy", "-o", "json").stdout)["standbys"]
+        return [(row["state"], row.get("primary")) for row in rows]
+    for _ in cluster:
+        home, old = cluster.mounted("busy-db-0", "/data")
+        wait_for("a copy", lambda: standbys() == [("current", home.name)])
+        cluster.n1.do("promote", "busy/db", "--yes")
+        host, new = cluster.mounted("busy-db-0", "/data")
+        with open(old + "/log") as before, open(new + "/log") as after:
+            assert host is not home and after.read().startswith(before.read())
+    cluster.n1.delete("busy")
+
+
+def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, monkeypatch):
     overlay = write_manifest(cluster.n1, "shop", COMPOSE,
                              "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
     project = os.path.dirname(overlay)
@@ -69,23 +91,7 @@ def test_file_attributes_survive_moves_between_docker_and_podman(cluster, monkey
         assert sorted(os.listdir(cluster.mounted("shop-db-0", "/site")[1])) == ["large", "new"]
         assert os.path.getsize(cluster.mounted("shop-db-0", "/geo")[1]) == 200000
     cluster.n1.delete("shop")
-
-
-def test_busy_volume_is_frozen_and_promoted_between_docker_and_podman(cluster):
-    script = "trap exit TERM; while sleep 0.1; do cat /proc/uptime >>/data/log; done"
-    compose = {"volumes": {"data": {}}, "services": {
-        "db": {"image": "jaco/test:1", "entrypoint": ["sh", "-c", script], "volumes": ["data:/data"]}}}
-    cluster.n1.apply(write_manifest(cluster.n1, "busy", json.dumps(compose), json.dumps(
-        {"deployment": "busy", "acme": "off", "services": [{"name": "db", "standby": True, "rollout": {"monitor": "0s"}}]})))
-    for _ in cluster:
-        home, old = cluster.mounted("busy-db-0", "/data")
-        wait_for("a copy", lambda: any((row["state"], row.get("primary")) == ("current", home.name) for row in json.loads(
-            cluster.n1.jaco("status", "busy", "-o", "json").stdout)["standbys"]))
-        cluster.n1.do("promote", "busy/db", "--yes")
-        host, new = cluster.mounted("busy-db-0", "/data")
-        with open(old + "/log") as before, open(new + "/log") as after:
-            assert host is not home and after.read().startswith(before.read())
-    cluster.n1.delete("busy")
+    promote_both_ways(cluster)
 
 
 @pytest.mark.newer_engine

@@ -6,11 +6,12 @@ import os
 import shutil
 import signal
 import sqlite3
+import time
 
 import pytest
 
 import lab_databases
-from lab import at_end_of_test, wait_for, write_manifest
+from lab import COMMAND_S, JACO, at_end_of_test, begin, wait_for, write_manifest
 from lab_cluster import Cluster
 
 # A freeze of 100 ms more is long enough for a test to see it.
@@ -43,10 +44,11 @@ def cluster():
         pytest.skip("needs root: network namespaces and an engine")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("JACO_FAULT", FAULTS)
-        with Cluster() as c:
+        with Cluster(config="unreachable_after: 3s\n") as c:    # a shorter fence would stop the services
             c.each(lambda host: lab_databases.make_image(host.socket, "sqlite"))
             compose = {"services": {"db": service(ORDERS, "data:/srv", "./uploads:/uploads"),
-                                    "bank": service(TRANSFERS, "data:/srv")}, "volumes": {"data": {}}}
+                                    "bank": service(TRANSFERS, "data:/srv", "more:/more")},
+                       "volumes": {"data": {}, "more": {}}}
             overlay = {"deployment": "shop", "acme": "off", "services": [
                 {"name": "db", "standby": True, "rollout": {"monitor": "0s"}},
                 {"name": "bank", "rollout": {"monitor": "0s"}}]}
@@ -70,10 +72,14 @@ def await_pass(cluster):
     return getattr(cluster, row["primary"]), getattr(cluster, row["node"])
 
 
+def volumes(host, prefix="jaco_shop_"):
+    found = host.api.call("GET", "/volumes")["Volumes"] or []
+    return {volume["Name"]: volume["Mountpoint"] for volume in found if volume["Name"].startswith(prefix)}
+
+
 def copy_of_data(host):
     """The newest volume: a node that has been the primary also keeps its old data."""
-    volumes = host.api.call("GET", "/volumes")["Volumes"]
-    return max((v["Name"], v["Mountpoint"]) for v in volumes if v["Name"].startswith("jaco_shop_data.0."))[1]
+    return max(volumes(host, "jaco_shop_data.0.").items())[1]
 
 
 def judge(data, tmp_path):
@@ -90,6 +96,11 @@ def judge(data, tmp_path):
 def uploads(cluster):
     """All hosts share one file system."""
     return cluster.n1.dir + "/app-shop/uploads"
+
+
+def upload_time(directory, n):
+    """The service writes the upload again if its row was lost."""
+    return os.stat("%s/%d" % (directory, n)).st_mtime_ns
 
 
 def query(cluster, sql):
@@ -134,20 +145,25 @@ def stop_runtimed_in_freeze(host):
 def test_freeze_ends_although_runtimed_is_stopped_or_killed(cluster):
     primary, other = await_pass(cluster)
     before = {name: state["StartedAt"] for name, state in containers(primary).items()}
-    runtimed = stop_runtimed_in_freeze(primary)
-    await_upload(cluster)
-    os.kill(runtimed, signal.SIGCONT)
-    wait_for("the pass to fail", lambda: "within a freeze of one second" in other.log("runtimed"))
+
+    def outlast_a_freeze():
+        """The pass succeeds if runtimed had already asked for the thaw."""
+        runtimed = stop_runtimed_in_freeze(primary)
+        await_upload(cluster)
+        os.kill(runtimed, signal.SIGCONT)
+        await_pass(cluster)
+        return "within a freeze of one second" in other.log("runtimed")
+    wait_for("a pass that fails", outlast_a_freeze)
+    assert {name: state["StartedAt"] for name, state in containers(primary).items()} == before
+    assert "paused" not in primary.log("runtimed") and "degraded" not in primary.log("runtimed")
     stop_runtimed_in_freeze(primary)
     primary.kill("runtimed")
     await_upload(cluster)
     await_pass(cluster)
-    assert {name: state["StartedAt"] for name, state in containers(primary).items()} == before
-    assert "paused" not in primary.log("runtimed") and "degraded" not in primary.log("runtimed")
 
 
 def test_volume_of_a_standby_cannot_be_removed(cluster):
-    _, other = await_pass(cluster)
+    other = getattr(cluster, standby(cluster)["node"])
     name = copy_of_data(other).split("/")[-2]
     refused = other.jaco("rpc", "volume.remove", json.dumps({"node": other.name, "deployment": "shop", "volume": name}))
     assert refused.returncode != 0 and "is the standby of shop/db" in refused.stderr, refused.stderr
@@ -180,10 +196,8 @@ def test_power_cut_of_the_standby_in_a_pass_then_promotion_loses_nothing(cluster
     other.do("promote", "shop/db", "--yes")
     assert cluster.container("shop-db-0")[0] is other
     rows = judge(old, tmp_path)
-    # a row that the copy lacked would be written again, with its upload
     kept = next(entry.path for entry in os.scandir(os.path.dirname(uploads(cluster))) if ".before-" in entry.name)
-    assert all(os.stat("%s/%d" % (uploads(cluster), n)).st_mtime_ns == os.stat("%s/%d" % (kept, n)).st_mtime_ns
-               for n in range(rows))
+    assert all(upload_time(uploads(cluster), n) == upload_time(kept, n) for n in range(rows))
     assert query(cluster, "select count(*) >= %d from uploads; pragma integrity_check" % rows) == ["1", "ok"]
 
 
@@ -194,24 +208,42 @@ def test_power_cut_of_the_primary_in_a_pass_leaves_the_previous_copy(cluster):
     stop_during("a pass", primary.pid("runtimed"), lambda: os.path.exists(journal))
     primary.power_cut()
     cluster.wait_state(primary.name, "unreachable", by=other)
-    other.do("promote", "shop/db", "--yes")
+    wait_for("a leader", lambda: any(row.get("leader") and name != primary.name
+                                     for name, row in cluster.members(other).items()))
+    cut_ns = time.time_ns()
+    promotion = begin(*other.enter(JACO, "--root", other.root, "promote", "shop/db", "--yes"))
+    wait_for("the switch", lambda: standby(cluster).get("primary") != primary.name)
+    primary.power_on()      # the service need not wait for the fence then
+    assert promotion.wait(COMMAND_S) == 0
     assert cluster.container("shop-db-0")[0] is other and not os.path.exists(journal)
     rows, *checks = query(cluster, "select count(*) from uploads; select sum(balance) from accounts; "
                                    "pragma integrity_check")
     assert int(rows) >= acknowledged and checks == ["0", "ok"]
+    assert all(upload_time(uploads(cluster), n) < cut_ns for n in range(acknowledged))
     assert set(os.listdir(uploads(cluster))) >= {str(n) for n in range(int(rows))}
-    primary.power_on()
+
+
+def test_copy_that_has_lost_a_volume_is_not_complete(cluster):
+    _, other = await_pass(cluster)
+    rest, lost = copy_of_data(other), max(volumes(other, "jaco_shop_more.0."))
+
+    def remove():
+        for container in other.api.call("GET", "/containers/json?all=1"):
+            other.api.call("DELETE", "/containers/%s?force=1" % container["Id"], ok=(204, 404, 409))
+        other.api.call("DELETE", "/volumes/" + lost, ok=(204, 404, 409))
+        return lost not in volumes(other)
+    other.pause("runtimed")
+    wait_for("the volume to be removed", remove)
+    other.kill("runtimed")
+    wait_for("the report", lambda: standby(cluster)["state"] == "copying" or not os.path.exists(rest))
+    assert lost not in volumes(other)
 
 
 def test_deletion_removes_the_original_and_the_copy(cluster):
-    primary, other = await_pass(cluster)
-    data = [cluster.mounted("shop-db-0", "/srv")[1], copy_of_data(other)]
-    hidden = [entry.path for entry in os.scandir(os.path.dirname(uploads(cluster))) if ".standby-" in entry.name]
     for host in cluster:
-        cluster.wait_state(host.name, "ready", by=primary)
-        wait_for("its engine", lambda: host.get("rpc", "status", "--daemon", "runtimed")["facts"]["engine"][:6] == "docker")
-    primary.do("delete", "shop", "--volumes", "--yes")
-    wait_for("the copy to be removed", lambda: not any(os.path.exists(path) for path in data + hidden))
+        cluster.wait_state(host.name, "ready")
+        wait_for("its engine", lambda: "docker" in host.get("rpc", "status", "--daemon", "runtimed")["facts"]["engine"])
+    cluster.n1.do("delete", "shop", "--volumes", "--yes")
     for host in cluster:
-        wait_for("the helpers to end", lambda: not host.api.call("GET", "/containers/json?all=1"))
-    assert len(hidden) == 1
+        wait_for("the cleanup", lambda: not volumes(host) and not host.api.call("GET", "/containers/json?all=1"))
+    wait_for("no copy", lambda: not any(".standby-" in name for name in os.listdir(os.path.dirname(uploads(cluster)))))

@@ -35,7 +35,7 @@ def read_record(process):
 
 
 def identify(top):
-    return subprocess.run([PROGRAM, "identify", top], input="", capture_output=True, text=True, check=True).stdout.strip()
+    return subprocess.check_output([PROGRAM, "identify", top], input="", text=True).strip()
 
 
 class Sender:
@@ -88,4 +88,5 @@ def follow(target, stream, origin=None, through=()):
     """Runs a receiver to the end of @stream: (the first words of its lines, stderr)."""
     done = subprocess.run([*through, PROGRAM, "follow", target, *([origin] if origin else [])], input=stream,
                           capture_output=True, timeout=600)
-    return [line.split()[0] for line in done.stdout.decode().splitlines() if "copying" not in line], done.stderr.decode()
+    words = [line.split()[0] for line in done.stdout.decode().splitlines()]
+    return [word for word in words if word != "copying"], done.stderr.decode()

@@ -95,6 +95,13 @@ def test_frozen_walk_finds_the_changed_blocks_of_a_large_file(pair):
     assert describe_volumes(pair.target) == describe_volumes(pair.source)
 
 
+def test_frozen_walk_with_too_many_changes_gives_up_and_the_next_one_succeeds(pair):
+    with pair.sender() as sender:
+        write(pair.at("0/db"), bytes(257 << 20))
+        assert [sender.ask(letter) for letter in "ffc"] == ["overflow", "still", "commit"]
+    assert sender.data_bytes == 257 << 20
+
+
 def test_random_changes_between_sessions_and_walks_give_an_exact_copy(pair, tmp_path):
     rng = random.Random(2)
     pair.update()
@@ -137,7 +144,8 @@ def test_pass_without_a_commit_changes_nothing(pair):
     old = describe_volumes(pair.target)
     write(pair.at("0/db"), os.urandom(1 << 20))
     with pair.sender() as sender:
-        assert (sender.ask("w"), sender.ask("n")) == ("warm", "dropped")
+        sender.ask("w")
+        assert sender.ask("n") == "dropped" and sender.data_bytes == 1 << 20
         assert follow(pair.target, sender.take(), pair.origin) == (["ready"], "")
     assert describe_volumes(pair.target) == old
 
