@@ -15,6 +15,7 @@
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/report_operation.h"
+#include "libjaco/status/standby.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
@@ -648,14 +649,31 @@ struct gone {
 	bool is_done;
 };
 
+/* The standby of a deleted deployment has containers until its reachable nodes have removed it. */
+static bool gone_has_standby(const struct jaco_view *view, const char *deployment)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/standby/", entry) {
+		struct jaco_standby_seen seen = jaco_standby_see(view, entry->msg);
+
+		if (jaco_str_eq(seen.record->deployment, deployment) &&
+		    ((!seen.is_primary_away && !seen.primary.cleaned) ||
+		     (seen.record->retired && !seen.is_copy_away && !seen.copy.cleaned)))
+			return true;
+	}
+	return false;
+}
+
 static void on_gone_change(struct jaco_view *view, void *ctx)
 {
 	const struct jaco_view_entry *entry;
 	struct gone *gone = ctx;
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(view, gone->deployment);
-	bool found = (deployment && deployment->deleting) ||
-		     jaco_view_below(view, jaco_view_lower(view, gone->prefix), gone->prefix);
+	bool found =
+		(deployment ? deployment->deleting : gone_has_standby(view, gone->deployment)) ||
+		jaco_view_below(view, jaco_view_lower(view, gone->prefix), gone->prefix);
 
 	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
 		const struct wire_obs_replica *seen = entry->msg;
