@@ -135,7 +135,8 @@ static void on_cancel(struct jaco_call *call, void *ctx)
 
 static bool is_asked(const struct slot *slot, const struct wire_logs_query *req)
 {
-	if (!slot->has_container)
+	if (!slot->has_container ||
+	    (slot->is_once && slot->service && jaco_str_eq(slot->service->logging.driver, "none")))
 		return false;
 	if (req->replica)
 		return jaco_str_eq(slot->id, req->replica);
