@@ -141,7 +141,7 @@ def shop():
 def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(shop):
     primary, standby = shop.wait_synchronous()
     shop.wait_commits(primary)
-    assert shop.sql(primary, "select sync_state from pg_stat_replication") == "sync"
+    wait_for("the replication", lambda: shop.sql(primary, "select sync_state from pg_stat_replication") == "sync")
     assert not shop.by.replicas("shop/db")[0].get("restarts")
     helper = shop.container(standby, is_standby=True)
     password = standby.exec(helper, "sh", "-c", "cat $PGDATA/jaco_standby/password")[1].strip().split(":")[-1]
@@ -152,6 +152,7 @@ def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(sho
     asked = shop.by.jaco("rpc", "standby.source",
                          json.dumps({"node": primary.name, "deployment": "shop", "id": 1, "started": 1}))
     assert "it is for nodes" in asked.stderr
+    assert "standby-run" not in shop.by.do("logs", "shop/db")
 
 
 def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
@@ -179,10 +180,35 @@ def test_planned_promotion_keeps_rows_and_settings_and_archives_a_new_timeline(s
     shop.run(standby, "sh", "-c", "ls $PGDATA/archived.00000002.history")
 
 
+def test_standby_is_not_synchronous_if_commits_do_not_wait_and_is_still_promoted_without_loss(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.sql(primary, "alter database shop set synchronous_commit = off")
+    shop.wait_record("an asynchronous standby", lambda r: not r.get("synchronous"))
+    shop.sql(primary, "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
+    shop.wait_commits(primary)
+    assert not shop.wait_record("the record", lambda r: True).get("synchronous")
+    shop.by.do("promote", "shop/db")
+    shop.assert_nothing_lost(standby)
+    shop.sql(standby, "alter database shop reset synchronous_commit",
+             "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
+
+
+def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):
+    primary, standby = shop.wait_synchronous()
+    original = shop.wait_record("the record", lambda r: True)["volumes"][0]["from"]
+    shop.by.do("stop", "shop", "--wait")
+    primary.api.call("DELETE", "/volumes/" + original)
+    shop.by.do("start", "shop")
+    wait_for("a detached standby", lambda: "detached" in shop.by.jaco("status", "shop").stdout)
+    shop.by.do("promote", "shop/db", "--yes")
+    shop.assert_nothing_lost(standby)
+
+
 def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
     primary, standby = shop.wait_synchronous()
     shop.by = standby
     shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
     primary.power_cut()
     try:
         shop.assert_nothing_lost(standby)
@@ -194,6 +220,7 @@ def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
     primary, standby = shop.wait_synchronous()
     shop.by = standby
     shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
     # Without its runtimed, no fence stops the old primary.
     runtimed = primary.pause("runtimed")
     shop.cluster.wire.cut(primary.name)
@@ -217,9 +244,9 @@ def test_removed_standby_leaves_nothing_in_the_database(shop):
     shop.apply("false")
     wait_for("the end of the records", lambda: not shop.records())
     shop.assert_nothing_lost(primary)
-    assert shop.sql(primary, "select current_setting('synchronous_standby_names'),"
-                    "(select count(*) from pg_replication_slots),"
-                    "(select count(*) from pg_roles where rolname ~ 'jaco'),"
-                    "(select count(*) from pg_hba_file_rules where user_name::text ~ 'jaco')") == "|0|0|0"
-    assert not standby.containers(jaco__service="db")
+    traces = """select current_setting('synchronous_standby_names'), (select count(*) from pg_replication_slots),
+        (select count(*) from pg_roles where rolname ~ 'jaco'),
+        (select count(*) from pg_hba_file_rules where user_name::text ~ 'jaco')"""
+    wait_for("a database without traces", lambda: shop.sql(primary, traces) == "|0|0|0")
+    wait_for("the end of the container", lambda: not standby.containers(jaco__service="db"))
     assert copy not in json.dumps(standby.api.call("GET", "/volumes"))

@@ -168,3 +168,28 @@ def test_the_receiver_rejects_a_damaged_stream_and_follows_no_link(tmp_path, str
 def test_jaco_copy_links_only_to_libc():
     needed = subprocess.check_output(["ldd", PROGRAM], text=True)
     assert [line.split()[0] for line in needed.splitlines() if "=>" in line] == ["libc.so.6"]
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_release_frees_postgres_from_one_standby_and_keeps_the_rest(tmp_path, is_running):
+    data = tmp_path / "0/db/18/docker"
+    for slot in ("jaco_1_2", "jaco_1_23", "mine"):
+        (data / "pg_replslot" / slot).mkdir(parents=True)
+        (data / "pg_replslot" / slot / "state").touch()
+    if is_running:
+        (data / "postmaster.pid").touch()
+    settings = data / "postgresql.auto.conf"
+    text = "# Do not edit\nsynchronous_standby_names = 'jaco_1_2, jaco_round_3'\nwork_mem = '7MB'\n"
+    settings.write_text(text)
+    os.chown(settings, 70, 71)
+
+    def release(path, standby):
+        assert subprocess.check_output([PROGRAM, "release", tmp_path, path, standby], input=b"") == b"placed\n"
+
+    release("missing", "jaco_1_2")
+    release("db", "jaco_1")
+    assert settings.read_text() == text
+    release("db", "jaco_1_2")
+    assert settings.read_text() == "# Do not edit\nwork_mem = '7MB'\n"
+    assert (settings.stat().st_uid, settings.stat().st_gid) == (70, 71)
+    assert sorted(os.listdir(data / "pg_replslot")) == ["jaco_1_2"] * is_running + ["jaco_1_23", "mine"]

@@ -109,8 +109,9 @@ static void pg_follower_take_progress(struct pg_follower *follower,
 	pg_follower_note_since(&source->behind_since_ms, follows && !reply->streaming, now_ms);
 	if (is_idle || (follows && reply->streaming))
 		source->streamed_ms = now_ms;
-	if (follows && reply->streaming && follower->server.attach) {
+	if (follows && reply->streaming && follower->server.attach && !follower->promotion) {
 		follower->n_crashes = 0;
+		follower->backoff = BACKOFF_INIT;
 		follower->server.error[0] = '\0';
 	}
 }
@@ -417,7 +418,7 @@ static void pg_follower_report(struct pg_follower *follower, int64_t now_ms)
 
 	report->checked = state != PG_UNKNOWN;
 	report->complete = state >= PG_FOLLOWING;
-	report->streaming = state == PG_FOLLOWING && source->streamed_ms &&
+	report->streaming = state == PG_FOLLOWING && !report->foreign && source->streamed_ms &&
 			    now_ms - source->streamed_ms < SILENT_MS;
 	if (report->complete)
 		report->bytes = report->total = 0;
@@ -430,10 +431,6 @@ static void pg_follower_report(struct pg_follower *follower, int64_t now_ms)
 	report->broken = !follower->promotion && !report->foreign &&
 			 (state >= PG_PROMOTING || follower->n_crashes > PG_FAILURES_MAX ||
 			  pg_follower_has_lasted(source->lost_since_ms, LOST_MS, now_ms));
-	if (follower->server.attach && source->streamed_ms && source->is_running &&
-	    !source->behind_since_ms && !follower->n_crashes && !follower->promotion &&
-	    follower->backoff.count && now_ms - follower->backoff.next_ms > SILENT_MS)
-		follower->backoff = BACKOFF_INIT;
 	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
 			    pg_follower_find_problem(follower, now_ms));
 }

@@ -188,7 +188,7 @@ clean() {
 		sql -c 'set synchronous_commit = local' -c "drop role if exists $role"
 		! grep -qxF "$rule # JACO" "$hba" || grep -vxF "$rule # JACO" "$hba" | rewrite "$hba"
 	fi
-	rm -rf "$directory/jaco_standby"
+	rm -rf "$directory/jaco_standby" || true # root may lack the right
 }
 
 case $action in
