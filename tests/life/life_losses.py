@@ -109,12 +109,14 @@ class Stores(Company):
             raise ValueError(report.get("alarms"), report.get("notes"), rows)
         return rows
 
-    def await_freeze(self, server):
-        """Returns whether a container of @server was seen frozen."""
+    def await_freeze(self, server, store):
+        """Returns whether @store was seen frozen.  Only data that keeps changing needs a freeze."""
         end = time.monotonic() + 70
-        ids = server.run("docker ps -q --no-trunc").split()
-        files = [path for one in ids for pattern in ("freezer/**/*%s*/freezer.state", "**/*%s*/cgroup.freeze")
-                 for path in glob.glob("/sys/fs/cgroup/" + pattern % one, recursive=True)]
+        container = server.run("docker ps -q --no-trunc -f label=jaco.service=" + store).strip()
+        files = [path for pattern in ("freezer/**/*%s*/freezer.state", "**/*%s*/cgroup.freeze")
+                 for path in glob.glob("/sys/fs/cgroup/" + pattern % container, recursive=True)]
+        server.run("docker exec -d %s timeout 70 sh -c 'while :; do echo $RANDOM >/data/busy; usleep 2000; done'"
+                   % container)
         while files and time.monotonic() < end:
             for path in files:
                 with contextlib.suppress(OSError), open(path) as f:
@@ -125,9 +127,9 @@ class Stores(Company):
 
     def choose_moment(self, loss, server):
         """Returns what is going on when the fault begins, and the command that runs."""
-        if loss.when == "pass":
-            return "during a freeze" if self.await_freeze(server) else "between passes", None
-        if loss.when == "any time":
+        if loss.when == "pass" and loss.store != "postgres":
+            return "during a pass" if self.await_freeze(server, loss.store) else "at any time", None
+        if loss.when != "promotion":
             time.sleep(loss.delay * 5)
             return "at any time", None
         other = next(one for one in self.founders if one is not server)
