@@ -16,6 +16,7 @@ static int promote_describe(struct cli *cli, struct wire_operation_submit *req,
 			    struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_obs_engine *engine;
 	struct jaco_standby_seen seen;
 
 	if (deployment_view_open(cli, &view, req->deployment, NULL, NULL, err) < 0 ||
@@ -31,10 +32,15 @@ static int promote_describe(struct cli *cli, struct wire_operation_submit *req,
 					 req->deployment, req->part, req->deployment)
 			       : 0;
 	req->node = jaco_arena_strdup(&cli->arena, seen.record->node);
+	engine = jaco_view_getf(&view, "/obs/node/%s/engine", seen.record->from_node);
+	req->abandon |= seen.is_original_missing ||
+			(engine && !jaco_str_eq(engine->state, "ready") &&
+			 !jaco_str_eq(engine->state, "disk_full"));
 	out_say(cli, "%s/%s %s from %s to %s, and %s %s", req->deployment, req->part,
 		cli_opt(cli, "dry-run") ? "would move" : "moves", seen.record->from_node, req->node,
 		cli_opt(cli, "dry-run") ? "would lose" : "loses",
-		jaco_standby_is_last(&seen) ? jaco_standby_loss(&seen, &cli->arena) : "nothing");
+		req->abandon || jaco_standby_is_last(&seen) ? jaco_standby_loss(&seen, &cli->arena)
+							    : "nothing");
 	return 0;
 }
 
@@ -57,13 +63,15 @@ static int promote_follow(struct cli *cli, struct wire_operation *record, int64_
 
 int promote_run(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_operation_submit req = {.kind = JACO_OPERATION_PROMOTE};
+	struct wire_operation_submit req = {.kind = JACO_OPERATION_PROMOTE,
+					    .abandon = cli_opt(cli, "force") != NULL};
 	struct wire_operation record;
 	int64_t ms = CLI_WAIT_MS;
 
-	if (cli_opt(cli, "cancel") && (cli_opt(cli, "dry-run") || cli_opt(cli, "timeout")))
+	if (cli_opt(cli, "cancel") &&
+	    (cli_opt(cli, "dry-run") || cli_opt(cli, "timeout") || req.abandon))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--cancel cannot be used with --dry-run or --timeout");
+				    "--cancel cannot be used with --dry-run, --force or --timeout");
 	if (cli_opt(cli, "cancel"))
 		return operation_cancel(cli, req.kind, cli_arg(cli, 0), err);
 	if (cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.part, err) < 0 ||

@@ -345,7 +345,7 @@ static void schedd_on_promoted(void *ctx, const void *out, const struct jaco_err
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot promote a standby", err);
 }
 
-/* A request that raftd refuses is repeated by the next plan for all. */
+/* Promotions take turns, so that one which raftd keeps refusing does not block the others. */
 static bool schedd_plan_standbys(struct schedd *schedd, struct wire_txn *out)
 {
 	struct jaco_daemon *daemon = schedd->daemon;
@@ -353,11 +353,12 @@ static bool schedd_plan_standbys(struct schedd *schedd, struct wire_txn *out)
 	bool has_changes =
 		standby_plan(&plan, &daemon->view, schedd->planned, &schedd->world, &schedd->arena);
 
-	if (plan.promotion.deployment) {
+	if (plan.n_promotions > 0) {
 		plan.next_ms = JACO_MIN(plan.next_ms, schedd->world.now_ms + FAILED_RETRY_MS);
 		if (!schedd->promoting)
 			schedd->promoting = jaco_client_call(
-				&daemon->raftd, &wire_raftd_operation_submit, &plan.promotion,
+				&daemon->raftd, &wire_raftd_operation_submit,
+				&plan.promotions[schedd->n_promotions++ % plan.n_promotions],
 				TXN_DEADLINE_MS, schedd_on_promoted, schedd);
 	}
 	schedd->focus.full_ms = JACO_MIN(schedd->focus.full_ms, plan.next_ms);

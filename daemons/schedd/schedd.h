@@ -26,6 +26,7 @@ struct schedd {
 	struct jaco_pending *deletion;
 	struct jaco_pending *switching;
 	struct jaco_pending *promoting;
+	size_t n_promotions; /* requested so far */
 	struct jaco_time rollback_hold; /* no call before */
 	struct jaco_pending *marking; /* what jaco rebalance moves */
 	struct jaco_call *asker;      /* of that; NULL: it has gone */

@@ -16,7 +16,8 @@
 #include "libjaco/wire/standby.h"
 #include "libjaco/wire/txn.h"
 
-#define CHANGES_MAX 32 /* in one transaction */
+#define CHANGES_MAX 32  /* in one transaction */
+#define REPORTS_MAX 256 /* records that name one node, as in obs_standbys */
 
 struct keeper {
 	struct standby_plan *out;
@@ -112,10 +113,33 @@ static size_t keeper_count_on(const struct keeper *keeper, const char *host)
 	JACO_VIEW_FOREACH(keeper->view, "/standby/", entry) {
 		const struct wire_standby *record = entry->msg;
 
-		n += !record->retired &&
-		     (jaco_str_eq(record->node, host) || jaco_str_eq(record->from_node, host));
+		n += jaco_str_eq(record->node, host) || jaco_str_eq(record->from_node, host);
 	}
 	return n;
+}
+
+/* Does another deployment on @host use a path that a promotion there would take? */
+static bool keeper_has_rival(const struct keeper *keeper, const char *host)
+{
+	const struct wire_dict *data = &keeper->owner->standby->data;
+	const struct jaco_view_entry *entry;
+
+	if (data->n == 0 || data->v[data->n - 1].value[0] != '/')
+		return false;
+	JACO_VIEW_FOREACH(keeper->view, "/replica/", entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_service *service = NULL;
+
+		if (replica->generations.n && jaco_str_eq(replica->generations.v[0].host, host) &&
+		    !jaco_str_eq(replica->deployment, keeper->deployment->name))
+			service = jaco_records_service(
+				jaco_keys_find_deployment(keeper->view, replica->deployment),
+				replica->service);
+		for (size_t i = 0; service && i < data->n; i++)
+			if (wire_strs_has(&service->directories, data->v[i].value))
+				return true;
+	}
+	return false;
 }
 
 /* PostgreSQL's files depend on the architecture. */
@@ -124,8 +148,10 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 {
 	bool needs_arch = keeper->owner->standby->kind == JACO_STANDBY_POSTGRES;
 	const struct world_node *best = NULL;
-	size_t least = SIZE_MAX;
+	size_t least = REPORTS_MAX - keeper->out->txn.puts.n; /* these are not in the view yet */
 
+	if (keeper_count_on(keeper, home->name) >= least)
+		return NULL;
 	for (size_t i = 0; i < keeper->world->n_nodes; i++) {
 		const struct world_node *node = &keeper->world->nodes[i];
 		size_t n;
@@ -133,7 +159,7 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		if (node == home || !node->is_reachable || !node->has_engine || node->is_full ||
 		    !node->has_isolation || node->intent != JACO_NODE_INTENT_ACTIVE ||
 		    (needs_arch && !jaco_str_eq(node->arch, home->arch)) ||
-		    !keeper_allows(keeper, node))
+		    !keeper_allows(keeper, node) || keeper_has_rival(keeper, node->name))
 			continue;
 		n = keeper_count_on(keeper, node->name);
 		if (n < least) {
@@ -176,13 +202,16 @@ static bool standby_is_promoted_by(const struct wire_operation *one,
 	return one->standby == record->id;
 }
 
-/* A directory keeps its path and its node when a dump is restored into it. */
+/* A directory keeps its path when it is moved or restored.  Restored files may go next to it. */
 static bool standby_is_replaced_by(const struct wire_operation *one,
 				   const struct wire_standby *record)
 {
-	return one->switched && one->started >= record->started &&
-	       one->source == JACO_SOURCE_DUMP && jaco_operation_is_directory(one) &&
-	       jaco_str_eq(one->node, record->from_node);
+	if (!one->switched || one->started < record->started)
+		return false;
+	return one->kind == JACO_OPERATION_MOVE ||
+	       (jaco_operation_is_directory(one) &&
+		(!one->from_node ||
+		 (one->source == JACO_SOURCE_DUMP && jaco_str_eq(one->node, one->from_node))));
 }
 
 /* --- a new standby --- */
@@ -276,17 +305,28 @@ static void keeper_retire(const struct keeper *keeper, const struct wire_standby
 	struct wire_standby next = *record;
 
 	next.has = 0; /* what is cleared is left out */
-	next.operation = 0;
 	next.retired = true;
 	next.synchronous = false;
 	keeper_write(keeper, &next, false);
+}
+
+static bool keeper_sees_original(const struct keeper *keeper, const struct wire_standby *record)
+{
+	const struct world_node *node = world_node(keeper->world, record->from_node);
+
+	for (size_t i = 0; node && i < record->volumes.n; i++)
+		if (record->volumes.v[i].from[0] != '/' &&
+		    !jaco_str_is_in(record->volumes.v[i].from, node->volumes, node->n_volumes))
+			return false;
+	return node != NULL;
 }
 
 /* Dropping the record keeps its volumes, as unused data of the deployment. */
 static void keeper_end(const struct keeper *keeper, const struct jaco_standby_seen *seen,
 		       bool is_superseded)
 {
-	if (!jaco_standby_is_last(seen))
+	if (!jaco_standby_is_last(seen) && !(is_superseded && seen->record->complete &&
+					     !keeper_sees_original(keeper, seen->record)))
 		keeper_retire(keeper, seen->record);
 	else if (is_superseded || !seen->is_primary_away ||
 		 !world_node(keeper->world, seen->record->from_node))
@@ -302,7 +342,6 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 	struct wire_standby next = *record;
 
 	next.has = 0; /* what is cleared is left out */
-	next.operation = 0;
 	if (seen->copy.checked)
 		next.complete = seen->copy.complete;
 	if (seen->primary.stalled == record->round || (record->synchronous && !next.complete)) {
@@ -311,8 +350,8 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 	} else if (next.complete && seen->primary.in_sync == record->round) {
 		next.synchronous = true;
 	}
-	if (!record->operation && next.complete == record->complete &&
-	    next.round == record->round && next.synchronous == record->synchronous)
+	if (next.complete == record->complete && next.round == record->round &&
+	    next.synchronous == record->synchronous)
 		return false;
 	keeper_write(keeper, &next, false);
 	return true;
@@ -326,12 +365,13 @@ static void keeper_check_takeover(const struct keeper *keeper, const struct jaco
 	int64_t after_ms = keeper->world->reschedule_after_ms;
 	bool may_lose = keeper->owner->standby->failover && after_ms >= 0 &&
 			keeper_is_gone(keeper, record->from_node, after_ms);
-	bool is_safe = record->synchronous && after_ms >= 0 &&
+	bool is_safe = record->synchronous && !seen->copy.foreign && after_ms >= 0 &&
 		       keeper_is_gone(keeper, record->from_node,
 				      JACO_MIN(after_ms, OPERATION_TAKEOVER_MS));
-	bool is_drained = primary && primary->is_reachable && !seen->copy.foreign &&
+	bool is_drained = primary && primary->is_reachable && !jaco_standby_is_last(seen) &&
 			  primary->intent == JACO_NODE_INTENT_DRAINING && node &&
 			  node->intent == JACO_NODE_INTENT_ACTIVE;
+	struct standby_plan *out = keeper->out;
 	const struct wire_operation *last;
 
 	if (!record->complete || !node || !node->is_reachable || !node->has_engine ||
@@ -341,12 +381,23 @@ static void keeper_check_takeover(const struct keeper *keeper, const struct jaco
 	last = keeper_find_operation(keeper, record, standby_is_promoted_by);
 	if (last && !last->abandons && !is_drained)
 		last = NULL; /* it failed with its primary, so this is no repetition */
-	if (!last || keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
-		keeper->out->promotion =
-			(struct wire_operation_submit){.deployment = record->deployment,
-						       .kind = JACO_OPERATION_PROMOTE,
-						       .part = record->service,
-						       .confirmed = may_lose};
+	if (last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
+		return;
+	out->promotions = jaco_arena_append(keeper->arena, out->promotions, out->n_promotions,
+					    sizeof(*out->promotions));
+	out->promotions[out->n_promotions++] =
+		(struct wire_operation_submit){.deployment = record->deployment,
+					       .kind = JACO_OPERATION_PROMOTE,
+					       .part = record->service,
+					       .confirmed = may_lose};
+}
+
+static void keeper_release(const struct keeper *keeper, const struct wire_standby *record)
+{
+	struct wire_standby next = *record;
+
+	next.has = next.operation = 0;
+	keeper_write(keeper, &next, false);
 }
 
 static void keeper_check(struct keeper *keeper, const struct wire_standby *record)
@@ -365,8 +416,12 @@ static void keeper_check(struct keeper *keeper, const struct wire_standby *recor
 			keeper_write(keeper, record, true);
 		return;
 	}
-	if (record->operation && (!promotion || promotion->phase != JACO_PHASE_FAILED))
-		return; /* a missing one has not reached this view yet */
+	if (record->operation) {
+		/* a missing one has not reached this view yet */
+		if (promotion && promotion->phase == JACO_PHASE_FAILED)
+			keeper_release(keeper, record);
+		return;
+	}
 	keeper->deployment = deployment;
 	keeper->owner =
 		deployment && !deployment->deleting && deployment->created == record->created

@@ -20,7 +20,8 @@
 
 struct standby_plan {
 	struct wire_txn txn;
-	struct wire_operation_submit promotion; /* deployment NULL: none is due */
+	struct wire_operation_submit *promotions; /* that are due */
+	size_t n_promotions;
 	int64_t next_ms; /* when time alone changes the plan; INT64_MAX: never */
 };
 

@@ -60,8 +60,8 @@ static bool standby_add_takeover(const struct standby_check *check)
 	if (!jaco_standby_is_last(seen) || seen->is_copy_away || seen->record->operation)
 		return false;
 	(void)standby_add(check,
-			  seen->copy.foreign ? JACO_CONDITIONS_STANDBY_DETACHED
-					     : JACO_CONDITIONS_STANDBY_NEEDED,
+			  seen->is_primary_away ? JACO_CONDITIONS_STANDBY_NEEDED
+						: JACO_CONDITIONS_STANDBY_DETACHED,
 			  seen->record->from_node,
 			  jaco_arena_printf(arena, "its standby on %s can take over, and loses %s",
 					    seen->record->node, jaco_standby_loss(seen, arena)));

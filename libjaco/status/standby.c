@@ -4,6 +4,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/standby.h"
@@ -23,6 +24,28 @@ static bool standby_is_away(const struct jaco_view *view, const char *host)
 	return !jaco_keys_find_node(view, host) || jaco_conditions_item_is_lost(view, host);
 }
 
+static bool standby_lacks_original(const struct jaco_view *view, const struct wire_standby *record)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", record->deployment,
+			      record->service);
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+
+		for (size_t i = 0; i < replica->generations.n; i++) {
+			const struct wire_replica_gen *gen = &replica->generations.v[i];
+			const struct wire_obs_gen *seen = jaco_report_seen(view, replica->id, gen);
+
+			if (seen && jaco_str_eq(gen->host, record->from_node) &&
+			    jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
+				return true;
+		}
+	}
+	return false;
+}
+
 struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
 					  const struct wire_standby *record)
 {
@@ -31,7 +54,8 @@ struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
 		.primary = standby_report_of(view, record, record->from_node),
 		.copy = standby_report_of(view, record, record->node),
 		.is_primary_away = standby_is_away(view, record->from_node),
-		.is_copy_away = standby_is_away(view, record->node)};
+		.is_copy_away = standby_is_away(view, record->node),
+		.is_original_missing = standby_lacks_original(view, record)};
 }
 
 struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
@@ -54,7 +78,7 @@ struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen)
 {
 	return seen->record && seen->record->complete &&
-	       (seen->is_primary_away || seen->copy.foreign);
+	       (seen->is_primary_away || seen->is_original_missing || seen->copy.foreign);
 }
 
 const char *jaco_standby_loss(const struct jaco_standby_seen *seen, struct jaco_arena *arena)
@@ -79,7 +103,7 @@ static const char *standby_state(const struct jaco_standby_seen *seen)
 		return "unreachable";
 	if (!record->complete)
 		return "copying";
-	if (seen->copy.foreign)
+	if (seen->copy.foreign || seen->is_original_missing)
 		return "detached";
 	if (record->synchronous)
 		return "synchronous";

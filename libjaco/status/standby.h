@@ -13,6 +13,7 @@ struct jaco_standby_seen {
 	/* The last reports of from_node and of node; empty if there is none. */
 	struct wire_obs_standby primary, copy;
 	bool is_primary_away, is_copy_away; /* its node is unreachable, or no longer a member */
+	bool is_original_missing;           /* the service does not start for that reason */
 };
 
 struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,

@@ -313,6 +313,27 @@ static int move_check_directory(const struct move *move, const struct jaco_direc
 	return rc;
 }
 
+int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
+			   const struct wire_operation *operation, struct jaco_err *err)
+{
+	struct move move = {.raftd = raftd, .arena = arena, .asked = operation};
+	struct wire_deployment other;
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < operation->volumes.n; i++) {
+		const char *path = operation->volumes.v[i].from;
+		char key[JACO_KEY_MAX + 1] = "";
+
+		while (path[0] == '/' &&
+		       (rc = store_next(&raftd->node.store, "/deployment/", key,
+					&wire_deployment_desc, arena, &other, NULL, err)) > 0)
+			if (!jaco_str_eq(other.name, operation->deployment) &&
+			    move_check_directory_users(&move, &other, path, err) < 0)
+				return -(int)err->code;
+	}
+	return rc;
+}
+
 static int move_check_volume(const struct move *move, const char *name, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = move->manifest;

@@ -20,6 +20,11 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err);
 
+/* Check that no other deployment uses a path on @operation->node that @operation would put one of
+ * its directories at.  Errors: CONFLICT. */
+int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
+			   const struct wire_operation *operation, struct jaco_err *err);
+
 /* Check that @move may still switch, and leaves no volume behind.  Errors: as move_plan(). */
 int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
 		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,

@@ -247,10 +247,26 @@ static int draft_move_directories(const struct operation_draft *draft,
 	return 0;
 }
 
+/* Taking data to another node stops all its writers, also those of other deployments. */
+static int draft_check_scope(const struct operation_draft *draft, struct jaco_err *err)
+{
+	const struct jaco_call *call = draft->call;
+	const char *own = jaco_arena_printf(call->arena, "jaco_%s_", draft->req->deployment);
+
+	for (size_t i = 0; call->scope && i < draft->out->volumes.n; i++) {
+		const char *from = draft->out->volumes.v[i].from;
+
+		if (from[0] == '/' ? !call->allow_privileged : !jaco_str_starts(from, own))
+			return jaco_err_set(err, JACO_PERMISSION_DENIED,
+					    "the token of %s does not cover %s %s", call->identity,
+					    from[0] == '/' ? "directory" : "volume", from);
+	}
+	return 0;
+}
+
 static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 {
 	const struct wire_operation_submit *req = draft->req;
-	const char *own = jaco_arena_printf(draft->call->arena, "jaco_%s_", req->deployment);
 	struct wire_operation *out = draft->out;
 	struct move_plan plan;
 
@@ -267,12 +283,8 @@ static int draft_move(const struct operation_draft *draft, struct jaco_err *err)
 		if (!jaco_manifest_directory(draft->manifest, plan.volumes.v[i]) &&
 		    draft_add_volume(draft, plan.volumes.v[i], err) < 0)
 			return -(int)err->code;
-	for (size_t i = 0; draft->call->scope && i < out->volumes.n; i++)
-		if (!jaco_str_starts(out->volumes.v[i].from, own))
-			return jaco_err_set(err, JACO_PERMISSION_DENIED,
-					    "the token of %s does not cover volume %s",
-					    draft->call->identity, out->volumes.v[i].from);
-	if (draft_move_directories(draft, &plan.volumes, err) < 0)
+	if (draft_check_scope(draft, err) < 0 ||
+	    draft_move_directories(draft, &plan.volumes, err) < 0)
 		return -(int)err->code;
 	return draft_check_node(draft, req->from_node, err);
 }
@@ -283,8 +295,11 @@ static int draft_promotion(const struct operation_draft *draft, struct jaco_err 
 	struct wire_strs *questions = draft->questions;
 
 	questions->v = jaco_arena_alloc(arena, sizeof(*questions->v));
+	draft->out->abandons = draft->req->abandon;
 	if (promotion_draft(draft->raftd, arena, draft->deployment, draft->out, questions->v, err) <
-	    0)
+		    0 ||
+	    draft_check_scope(draft, err) < 0 ||
+	    move_check_directories(draft->raftd, arena, draft->out, err) < 0)
 		return -(int)err->code;
 	questions->n = questions->v[0] != NULL;
 	return 0;

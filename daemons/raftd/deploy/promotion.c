@@ -69,7 +69,8 @@ static const char *promotion_describe_loss(const struct wire_operation *operatio
 	return jaco_arena_printf(
 		arena,
 		"%s %s. The copy of %s/%s on %s is %s%s. Later changes are lost to the service, "
-		"and stay only on %s.",
+		"and stay only on %s. If JACO's daemons are stopped there, stop its containers "
+		"too.",
 		operation->from_node, trouble, operation->deployment, operation->part,
 		operation->node, operation->copied ? age : "not synchronous",
 		operation->copied ? " old" : "", operation->from_node);
@@ -93,6 +94,8 @@ static int promotion_judge(struct raftd *raftd, struct jaco_arena *arena,
 				    standby->deployment, standby->service, standby->deployment);
 	trouble = report.foreign ? "no longer has the original data"
 				 : promotion_find_trouble(raftd, arena, standby->from_node);
+	if (!trouble && operation->abandons)
+		trouble = "will not send its last changes";
 	operation->abandons = trouble != NULL;
 	operation->lossless = trouble && standby->synchronous && !report.foreign;
 	if (trouble && !operation->lossless) {
@@ -101,9 +104,9 @@ static int promotion_judge(struct raftd *raftd, struct jaco_arena *arena,
 	}
 	if (!trouble && report.broken)
 		return jaco_err_set(err, JACO_CONFLICT,
-				    "the standby of %s/%s cannot catch up, and is being replaced. "
-				    "See: jaco status %s",
-				    standby->deployment, standby->service, standby->deployment);
+				    "the standby of %s/%s cannot catch up, and is replaced once "
+				    "the service runs. To take it as it is, add --force",
+				    standby->deployment, standby->service);
 	return 0;
 }
 

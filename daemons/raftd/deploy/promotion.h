@@ -5,9 +5,9 @@
 
 #include "daemons/raftd/request/api.h"
 
-/* Complete @operation, whose part names a service, from the standby of that service.  @out_question
- * gets the loss that the user must accept, or NULL.  Errors: UNKNOWN_SERVICE, PATH_NOT_FOUND - it
- * has no standby; CONFLICT, UNAVAILABLE - that cannot take over now. */
+/* Complete @operation, whose part and abandons are the user's, from the standby of that service.
+ * @out_question gets the loss that the user must accept, or NULL.  Errors: UNKNOWN_SERVICE,
+ * PATH_NOT_FOUND - it has no standby; CONFLICT, UNAVAILABLE - that cannot take over now. */
 int promotion_draft(struct raftd *raftd, struct jaco_arena *arena,
 		    const struct wire_deployment *deployment, struct wire_operation *operation,
 		    const char **out_question, struct jaco_err *err);

@@ -81,7 +81,8 @@ static void deploy(const char *image, const char *keys, const char *volume)
 	put("/deployment/shop", &wire_deployment_desc, record);
 }
 
-static void run_replica(const char *phase)
+/* @code: why it does not run; or NULL. */
+static void put_replica(const char *phase, const char *code)
 {
 	struct wire_replica_gen gen = {.generation = 1,
 				       .host = "n1",
@@ -94,7 +95,10 @@ static void run_replica(const char *phase)
 				       .phase = phase,
 				       .since = (uint64_t)the.now_ms,
 				       .generations = {&gen, 1}};
-	struct wire_obs_gen seen = {.generation = 1, .state = JACO_REPLICA_RUNNING, .since = 1};
+	struct wire_obs_gen seen = {.generation = 1,
+				    .state = code ? JACO_REPLICA_PENDING : JACO_REPLICA_RUNNING,
+				    .code = code,
+				    .since = 1};
 
 	JACO_SET(&replica, replica, index, 0);
 	put("/replica/shop/db/0", &wire_replica_desc, &replica);
@@ -170,7 +174,7 @@ static void begin(const char *image, const char *keys)
 	deploy(image, TEXT("standby: true, %s", keys), "");
 	settle();
 	JT_TRUE(current() == NULL);
-	run_replica("settled");
+	put_replica("settled", NULL);
 	settle();
 	JT_STR(current()->from_node, "n1");
 	JT_FALSE(current()->complete);
@@ -237,7 +241,7 @@ JT_CASE(a_standby_that_lost_its_copy_is_not_promoted)
 	report("n2", (struct wire_obs_standby){.checked = true});
 	lose("n1");
 	wait_for(2 * RESCHEDULE_MS);
-	JT_TRUE(!current()->synchronous && !the.plan.promotion.deployment);
+	JT_TRUE(!current()->synchronous && !the.plan.n_promotions);
 	end();
 }
 
@@ -245,13 +249,13 @@ JT_CASE(a_synchronous_standby_takes_over_after_ten_seconds)
 {
 	begin(POSTGRES, "");
 	lose("n1");
-	JT_TRUE(!the.plan.promotion.deployment && the.plan.next_ms == the.now_ms + 10000);
+	JT_TRUE(!the.plan.n_promotions && the.plan.next_ms == the.now_ms + 10000);
 	wait_for(10000);
-	JT_STR(the.plan.promotion.part, "db");
-	JT_FALSE(the.plan.promotion.confirmed);
+	JT_STR(the.plan.promotions->part, "db");
+	JT_FALSE(the.plan.promotions->confirmed);
 	the.reschedule_ms = -1;
 	settle();
-	JT_TRUE(the.plan.promotion.deployment == NULL);
+	JT_TRUE(the.plan.n_promotions == 0);
 	end();
 }
 
@@ -260,7 +264,7 @@ JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
 	begin("app", "");
 	lose("n1");
 	wait_for(10 * RESCHEDULE_MS);
-	JT_TRUE(the.plan.promotion.deployment == NULL);
+	JT_TRUE(the.plan.n_promotions == 0);
 	JT_STR(first_alarm(),
 	       "the data of shop/db is on n1, which is not available: its standby on n2 can take "
 	       "over, and loses the changes of the last 60m; unless n1 returns, run `jaco promote "
@@ -269,9 +273,9 @@ JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
 	begin("app", "failover: reschedule");
 	lose("n1");
 	wait_for(RESCHEDULE_MS - 1);
-	JT_TRUE(the.plan.promotion.deployment == NULL);
+	JT_TRUE(the.plan.n_promotions == 0);
 	wait_for(1);
-	JT_TRUE(the.plan.promotion.confirmed);
+	JT_TRUE(the.plan.promotions->confirmed);
 	end();
 }
 
@@ -304,7 +308,7 @@ JT_CASE(a_drain_promotes_a_primary_and_moves_a_standby)
 	begin("app", "");
 	set_intent("n1", JACO_NODE_INTENT_DRAINING);
 	settle();
-	JT_TRUE(the.plan.promotion.deployment && !the.plan.promotion.confirmed);
+	JT_TRUE(the.plan.n_promotions && !the.plan.promotions->confirmed);
 	set_intent("n1", JACO_NODE_INTENT_ACTIVE);
 	set_intent("n2", JACO_NODE_INTENT_DRAINING);
 	settle();
@@ -357,6 +361,38 @@ JT_CASE(a_copy_whose_original_was_replaced_is_kept_and_advised)
 	end();
 }
 
+JT_CASE(a_missing_original_is_replaced_by_the_standby_and_not_by_a_backup)
+{
+	begin(POSTGRES, "");
+	put_replica("settled", "data_missing");
+	JT_TRUE(strstr(first_alarm(), "loses nothing; run `jaco promote shop/db`") != NULL);
+	put_replica("settled", "pulling");
+	deploy(POSTGRES, "standby: true", "name: restored");
+	settle();
+	JT_TRUE(first() == NULL); /* n1 lists no original, so the copy's volume stays */
+	end();
+}
+
+JT_CASE(a_move_ends_the_standby_before_the_service_runs_again)
+{
+	const char *services[] = {"db"};
+
+	begin(POSTGRES, "");
+	put("/obs/node/n1/volumes", &wire_obs_volumes_desc,
+	    &(struct wire_obs_volumes){.named = {(const char *[]){"jaco_shop_data"}, 1}});
+	put("/operation/shop/7", &wire_operation_desc,
+	    &(struct wire_operation){.deployment = "shop",
+				     .kind = JACO_OPERATION_MOVE,
+				     .part = "data",
+				     .services = {services, 1},
+				     .started = (uint64_t)the.now_ms,
+				     .switched = 2});
+	put_replica("stopping", NULL);
+	settle();
+	JT_TRUE(first()->retired);
+	end();
+}
+
 JT_CASE(an_old_copy_is_a_fault)
 {
 	begin("app", "");
@@ -376,7 +412,7 @@ static const char *host_after_switch(bool is_lossless, int64_t ms)
 
 	begin(POSTGRES, "");
 	lose("n1");
-	run_replica("stopping");
+	put_replica("stopping", NULL);
 	deploy(POSTGRES, "standby: true", "name: copy");
 	put("/volume/shop/data", &wire_kept_volume_desc,
 	    &(struct wire_kept_volume){.deployment = "shop",
@@ -424,5 +460,7 @@ JT_MAIN(JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
 	JT_RUN(a_drain_promotes_a_primary_and_moves_a_standby),
 	JT_RUN(a_retired_record_stays_until_both_nodes_have_cleaned_up),
 	JT_RUN(the_last_copy_is_never_removed),
+	JT_RUN(a_missing_original_is_replaced_by_the_standby_and_not_by_a_backup),
+	JT_RUN(a_move_ends_the_standby_before_the_service_runs_again),
 	JT_RUN(a_copy_whose_original_was_replaced_is_kept_and_advised),
 	JT_RUN(an_old_copy_is_a_fault), JT_RUN(a_promotion_that_loses_changes_waits_for_the_fence))
