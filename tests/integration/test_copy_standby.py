@@ -17,7 +17,7 @@ import time
 import pytest
 
 import trees
-from standby_pair import Sender, finish, follow, identify, start, tell
+from standby_pair import PROGRAM, Sender, finish, follow, identify, start, tell
 from test_copy import change, record
 from trees import describe, write
 
@@ -377,3 +377,18 @@ def test_freeze_ends_whatever_happens_to_the_freezer(contain, freezer, fault):
     if fault != "killed":
         freezer.send_signal(signal.SIGCONT)
         assert freezer.stdout.readline() == b"expired\n"
+
+
+def test_a_promotion_replaces_all_directories_or_none(tmp_path):
+    for parent in "01":
+        (tmp_path / parent / "new").mkdir(parents=True)
+    (tmp_path / "1/data").symlink_to("elsewhere")
+
+    def promote():
+        return subprocess.run([PROGRAM, "promote", tmp_path] + ["data", "new", "kept"] * 2, check=True,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
+    assert "data is a symbolic link" in promote()
+    assert os.listdir(tmp_path / "0") == ["new"]
+    (tmp_path / "1/data").unlink()
+    assert promote() == "placed\n"
+    assert os.listdir(tmp_path / "0") == os.listdir(tmp_path / "1") == ["data"]

@@ -15,6 +15,7 @@
  *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
  *   jaco-copy describe DIR         writes the names and hashes of a copy, for serve
  *   jaco-copy identify DIR         prints the identity of the volumes, see roots.h
+ *   jaco-copy promote DIR NAME NEW KEPT...  like place; or changes nothing, and prints why
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
  *
  * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
@@ -77,6 +78,27 @@ static int main_describe(int base, struct jaco_err *err)
 	return main_linger(rc);
 }
 
+static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
+{
+	char text[512];
+
+	for (size_t i = 0; i < n; i++) {
+		jaco_auto(names_fd) int parent = -1;
+		const char *obstacle;
+
+		(void)jaco_str_format(text, sizeof(text), "%zu", i);
+		parent = openat(base, text, O_PATH | O_DIRECTORY | O_CLOEXEC);
+		obstacle = place_find_obstacle(parent, names[3 * i]);
+		if (!obstacle)
+			continue;
+		(void)jaco_str_format(text, sizeof(text),
+				      "the directory %.200s is %s on the standby's node",
+				      names[3 * i], obstacle);
+		return main_report(0, text, err);
+	}
+	return main_report(main_place(base, false, names, n, err), "placed", err);
+}
+
 static int main_run_on(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
 	bool is_discarded = jaco_str_eq(role, "discard");
@@ -92,6 +114,8 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_report(release_data(base, args[0], args[1], err), "placed", err);
 	if (n % 3 == 0 && (is_discarded || jaco_str_eq(role, "place")))
 		return main_report(main_place(base, is_discarded, args, n / 3, err), "placed", err);
+	if (n % 3 == 0 && jaco_str_eq(role, "promote"))
+		return main_promote(base, args, n / 3, err);
 	if (n == 0 && jaco_str_eq(role, "serve"))
 		return passes_serve_standby(base, STDIN_FILENO, STDOUT_FILENO, err);
 	if (n <= 1 && jaco_str_eq(role, "follow"))

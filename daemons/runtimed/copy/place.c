@@ -157,17 +157,29 @@ static int place_set_aside(int parent, const char *name, const char *kept)
 	return renameat(parent, name, parent, other);
 }
 
+const char *place_find_obstacle(int parent, const char *name)
+{
+	struct statx st;
+
+	if (statx(parent, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) < 0)
+		return NULL;
+	return S_ISLNK(st.stx_mode)                        ? "a symbolic link"
+	       : st.stx_attributes & STATX_ATTR_MOUNT_ROOT ? "a mount point"
+							   : NULL;
+}
+
 int place_exchange(int parent, const char *name, const char *fresh, const char *kept,
 		   struct jaco_err *err)
 {
+	const char *obstacle = place_find_obstacle(parent, name);
 	struct stat st;
 
 	if (fstatat(parent, fresh, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT &&
 	    fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
 		return fsync(parent) < 0 ? jaco_err_errno(err, "cannot replace %.200s", name) : 0;
-	if (fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(st.st_mode))
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "%.200s is a symbolic link there. Remove it first", name);
+	if (obstacle)
+		return jaco_err_set(err, JACO_CONFLICT, "%.200s is %s there. Remove it first", name,
+				    obstacle);
 	if (place_set_aside(parent, name, kept) < 0 || renameat(parent, fresh, parent, name) < 0 ||
 	    fsync(parent) < 0)
 		return jaco_err_errno(err, "cannot replace %.200s", name);

@@ -10,6 +10,9 @@
 /* Copy @base/0/seed to @base/1, unless that has data. */
 int place_seed(int base, struct jaco_err *err);
 
+/* What @name in @parent is, if it cannot be replaced; else NULL. */
+const char *place_find_obstacle(int parent, const char *name);
+
 /* In @parent, rename @name to @kept if it has data, and then @fresh to @name.  Succeeds if that
  * has been done already. */
 int place_exchange(int parent, const char *name, const char *fresh, const char *kept,

@@ -274,10 +274,16 @@ static void standby_retire(struct tracked *one)
 
 static void standby_on_exchanged(void *ctx, const void *data, size_t n)
 {
+	struct jaco_err refusal = JACO_ERR_INIT;
 	struct tracked *one = ctx;
 
-	one->exchanged = one->exchanging;
-	standby_end_task(one, NULL);
+	if (n > 0 && memcmp(data, "placed", JACO_MIN(n, strlen("placed"))) != 0) {
+		(void)jaco_err_set(&refusal, JACO_CONFLICT, "%.*s", (int)n - 1, (const char *)data);
+		one->standby.report.failed = one->exchanging;
+	} else {
+		one->exchanged = one->exchanging;
+	}
+	standby_end_task(one, refusal.code ? &refusal : NULL);
 }
 
 static void standby_exchange(struct tracked *one)
@@ -291,11 +297,12 @@ static void standby_exchange(struct tracked *one)
 		one->exchanging = promotion.id;
 		one->due_ms = 0;
 	}
-	if (one->exchanged == promotion.id || !standby_may_start_task(one))
+	if (one->exchanged == promotion.id || one->standby.report.failed == promotion.id ||
+	    !standby_may_start_task(one))
 		return;
 	promotion.volumes.v = one->standby.record->volumes.v;
 	promotion.volumes.n = one->standby.record->volumes.n;
-	one->copier = directories_begin(one->standby.rt, &promotion, "place", &ops, one);
+	one->copier = directories_begin(one->standby.rt, &promotion, "promote", &ops, one);
 	if (!one->copier)
 		standby_on_exchanged(one, NULL, 0);
 }

@@ -8,7 +8,7 @@
 #include "daemons/runtimed/prepare/copier.h"
 #include "libjaco/wire/wire.h"
 
-/* Start a copier whose @task is "place" or "discard".  It prints "placed" when it has finished, and
- * may be repeated.  Returns NULL if @record has no directories. */
+/* Start a copier whose @task is "place", "promote" or "discard" (copy/main.c).  It prints a line
+ * when it has finished, and may be repeated.  Returns NULL if @record has no directories. */
 struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
 				 const char *task, const struct copier_ops *ops, void *ctx);
