@@ -66,13 +66,15 @@ static int64_t sent_keep_files(struct runtimed *rt, const struct wire_strs *file
 	return wake_ms;
 }
 
-int64_t sent_keep_copies(struct runtimed *rt)
+int64_t sent_keep_copies(struct runtimed *rt, bool has_changed)
 {
 	const struct jaco_view_entry *entry;
 	int64_t wake_ms = INT64_MAX;
 
-	if (!rt->is_engine_up || rt->is_evicted)
+	rt->may_have_sent_files |= has_changed;
+	if (!rt->is_engine_up || rt->is_evicted || !rt->may_have_sent_files)
 		return wake_ms;
+	rt->may_have_sent_files = false;
 	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
 		const struct wire_deployment *deployment = entry->msg;
 
@@ -82,6 +84,7 @@ int64_t sent_keep_copies(struct runtimed *rt)
 						 ? sent_keep_files(rt, files)
 						 : INT64_MAX;
 
+			rt->may_have_sent_files |= files->n > 0;
 			wake_ms = JACO_MIN(wake_ms, due_ms);
 		}
 	}

@@ -22,5 +22,5 @@ struct sent_wait {
 bool sent_obtain(struct runtimed *rt, const char *name, bool may_start, struct sent_wait *out);
 
 /* Make three reachable nodes have the files of each deployment, wherever its replicas run.  Returns
- * when to call again, monotonic. */
-int64_t sent_keep_copies(struct runtimed *rt);
+ * when to call again, monotonic.  @has_changed: a deployment may have, since the last call. */
+int64_t sent_keep_copies(struct runtimed *rt, bool has_changed);

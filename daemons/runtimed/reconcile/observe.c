@@ -199,10 +199,20 @@ static void on_relist(struct jaco_timer *timer, void *ctx)
 	volumes_refresh(o->rt);
 }
 
+/* The label of the container spares a search of all slots. */
+static struct slot *observe_find_slot(struct runtimed *rt, const struct engine_event *event)
+{
+	for (struct slot *slot = slot_first(rt, event->replica_id); slot; slot = slot->sibling)
+		if ((slot->has_container || slot->is_listed) &&
+		    jaco_str_eq(slot->c.id, event->container_id))
+			return slot;
+	return slot_find_container(rt, event->container_id);
+}
+
 static void on_event(void *ctx, const struct engine_event *event)
 {
 	struct runtimed *rt = ((struct observation *)ctx)->rt;
-	struct slot *slot = slot_find_container(rt, event->container_id);
+	struct slot *slot = observe_find_slot(rt, event);
 
 	if (!slot) {
 		/* Not ours yet: one that we make is known by its create call, any other by the

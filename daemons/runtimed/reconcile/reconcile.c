@@ -541,7 +541,9 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	wake = JACO_MIN(wake, fence_check(slot, now));
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
-	due = health_wake_ms(&slot->r.health, slot->probe != NULL);
+	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)
+		probe_schedule(slot);
+	due = health_wake_ms(&slot->r.health, slot->probe || slot->probe_timer.is_armed);
 	if (slot->has_health_begun && due > now)
 		wake = JACO_MIN(wake, due);
 	reconcile_arm(&slot->timer, wake, now);
@@ -608,7 +610,7 @@ void reconcile(struct runtimed *rt)
 	reconcile_slots(rt, now);
 	due = volumes_sweep(rt, now);
 	wake = JACO_MIN(wake, due);
-	due = sent_keep_copies(rt);
+	due = sent_keep_copies(rt, !jaco_changes_is_empty(&changes));
 	wake = JACO_MIN(wake, due);
 	seed_sweep(rt, false);
 	unpack_sweep(rt);

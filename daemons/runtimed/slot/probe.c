@@ -78,7 +78,7 @@ static int64_t probe_timeout_ms(const struct probe *probe)
 	return probe->slot->rule.timeout_ms + JACO_MIN(extra_ms, probe_max_extra_ms(probe));
 }
 
-static void probe_schedule(struct slot *slot)
+void probe_schedule(struct slot *slot)
 {
 	struct health *health = &slot->r.health;
 

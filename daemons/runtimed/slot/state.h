@@ -88,6 +88,7 @@ struct runtimed {
 	struct shortage shortage;
 	struct prune *prune;
 	uint64_t applied; /* wall: last apply of a deployment with replicas here */
+	bool may_have_sent_files; /* some deployment, image/sent.h */
 	struct layers_refusals *refusals;
 	int64_t last_upload_ms;    /* wall: last image upload to this node */
 	uint64_t upload_times_sum; /* sum of that time over all nodes, to detect changes */
