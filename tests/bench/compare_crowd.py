@@ -61,7 +61,10 @@ def measure_swarm():
     host = Host(engine={"bridge": ""})
     try:
         docker(host, "swarm", "init", "--advertise-addr", host.address)
-        return measure(host, swarm_apply, list_engine(host))
+        try:
+            return measure(host, swarm_apply, list_engine(host))
+        finally:
+            docker(host, "swarm", "leave", "--force")  # or it replaces the containers that close() removes
     finally:
         host.close()
 
