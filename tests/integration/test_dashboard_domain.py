@@ -142,6 +142,14 @@ def test_dashboard_users_cannot_read_files_of_the_node(site):
         assert got["status"] != 0 and "cannot be read from the dashboard" in got["error"], got
 
 
+def test_pasted_file_gets_its_variables_but_not_the_token_of_the_session(site):
+    cookie = site.sign_in(site.jaco("token", "issue", "--name", "fay"))
+    got = site.run(cookie, "config", "--jaco", "/dev/fd/3", "-f", "-", "--env-file", "/dev/fd/4", "-o", "json",
+                   file="deployment: x\n", variables="TAG=2\n",
+                   input="services: {web: {image: 'x:${TAG}', command: ['-${JACO_TOKEN}']}}\n")
+    assert json.loads(got["text"])["services"]["web"] == {"image": "x:2", "command": ["-"]}
+
+
 def test_deployment_cannot_route_the_dashboard_domain(site, tmp_path):
     (tmp_path / "compose.yaml").write_text(COMPOSE)
     (tmp_path / "jaco.yaml").write_text(
