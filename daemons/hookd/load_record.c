@@ -36,7 +36,7 @@ static void load_record_sum(struct load_sums *sums, const struct wire_load_sampl
 	sums->v[LOAD_SLOW_US] += sample->slow_us * requests;
 }
 
-/* The node's entry is the first.  It gets the requests of all routes. */
+/* The node's entry is the first.  It also gets the requests of all routes. */
 static void load_record_take(struct load_recorder *recorder, const struct wire_load_samples *reply)
 {
 	double ms = (double)recorder->interval_ms;
@@ -48,7 +48,9 @@ static void load_record_take(struct load_recorder *recorder, const struct wire_l
 	for (size_t i = 0; i < reply->samples.n; i++) {
 		const struct wire_load_sample *sample = &reply->samples.v[i];
 
-		if (sample->service && strchr(sample->service, '/')) /* not the dashboard */
+		if (sample->service && !strchr(sample->service, '/'))
+			continue; /* the dashboard, whose streams would look like slow requests */
+		if (sample->service)
 			load_record_sum(load_record_add(recorder, sample->service), sample, share,
 					ms / 1e3);
 		if (!sample->service || sample->requests)
