@@ -10,7 +10,7 @@ import { graphs } from "./graphs.js";
 import { recentLoad } from "./load.js";
 import { closeLogs } from "./logs.js";
 import { drafts } from "./manifest.js";
-import { mayCreate, model, redraw, seesCluster, sweep, watch } from "./model.js";
+import { findDeployment, mayCreate, model, redraw, seesCluster, sweep, watch } from "./model.js";
 import { nodeTable } from "./nodes.js";
 import { overview } from "./overview.js";
 import { patched } from "./patch.js";
@@ -86,6 +86,7 @@ function drawAge() {
 function takeState(next) {
   state = next;
   Object.assign(model, state);
+  for (const [name, draft] of drafts) if (draft.revision && !findDeployment(name)) drafts.delete(name);
   heard = Date.now();
   isUp = isServed = true;
   redraw();

@@ -15,7 +15,7 @@ let anchor = null; // the step where dragging began
 function topOf(most, say) {
   const unit = say === bytes ? 1024 ** Math.floor(Math.log2(most * 1.3) / 10) : 1;
   const power = 10 ** Math.floor(Math.log10(most / unit)) * unit;
-  return [1, 2, 3, 4, 6, 8, 10].find((n) => n * power >= most) * power;
+  return [1, 2, 3, 4, 6, 8, 10].find((n) => n * power * 1.02 >= most) * power;
 }
 
 function timeAxis({ start, step, n }, x) {

@@ -110,7 +110,7 @@ export function data(name) {
   const running = operations(name);
   const version = running.length + (model.status.deployments || []).filter((row) => !name || row.name === name).map((row) => row.revision + "/" + row.ready).join();
   const volumes = fetched("volumes " + name, version, (signal) => read(["get", "volumes", ...name ? [name] : []], { signal }), 29000);
-  const sizes = fetched("sizes", volumes.value?.length, (signal) => readLines(["rpc", "volume.sizes"], { signal }), 300000);
+  const sizes = !volumes.value?.length ? {} : fetched("sizes", volumes.value.length, (signal) => readLines(["rpc", "volume.sizes"], { signal }), 300000);
   const silent = sizes.value?.filter((one) => one.problem).map((one) => one.node) || [];
   return h("div", { key: "data" }, running, whenRead(volumes, (all) => {
     const rows = rowsOf(name, all);

@@ -15,10 +15,10 @@ import { problems } from "./problems.js";
 import { explain, read } from "./run.js";
 import { secrets } from "./secrets.js";
 import { shell } from "./shell.js";
-import { age, state } from "./words.js";
+import { age, distinctLines, state } from "./words.js";
 
 const replicasOf = (name, service) => (model.status.replicas || []).filter((row) => row.deployment === name && row.service === service);
-const reasonOf = (row) => row.message ? [...new Set(row.message.split(" | "))].join(" | ") : row.waits_for && "waits for " + row.waits_for;
+const reasonOf = (row) => row.message ? distinctLines(row.message).join(" | ") : row.waits_for && "waits for " + row.waits_for;
 
 // The replicas that a rollout waits for, and why.
 const waiting = (one) => replicasOf(one.deployment, one.service).filter((row) => !(row.healthy && row.state === "running"))
@@ -81,7 +81,7 @@ const runs = (ref) => open("Last runs of " + ref, async ({ body, close, signal }
   draw(await read(["job", "history", ref], { signal }).then((value) => ({ value }), (error) => ({ error: explain(error) })));
 });
 
-const jobs = ({ name, revision }) => whenRead(fetched("jobs " + name, revision, (signal) => read(["job", "list", name], { signal }), 9000), (all) =>
+const jobs = ({ name, revision }) => whenRead(fetched("jobs " + name, revision, (signal) => read(["job", "list", name], { signal }), 8000), (all) =>
   !all.length ? h("p", { key: "none" }, "This deployment has no jobs.") :
     table("Jobs", ["Job", wide("Schedule"), wide("Next run"), "Last run", ACTIONS], all.map((job) => ({ key: job.job, cells: [
       job.job.split("/")[1], wide(job.schedule + " " + job.timezone), wide(age(job.next)),

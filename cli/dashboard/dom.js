@@ -121,15 +121,15 @@ export const actions = (...content) => ({ class: "actions", content: h("span", {
 export const ACTIONS = { class: "actions", content: h("span", { class: "unseen" }, "Actions") };
 
 // A table whose rows are lists of cells; a cell is content, or {class, content}.  A row with a heading instead of
-// cells spans all columns.
+// cells spans all columns.  With the @look "cards", a phone shows each row as a card.
 export function table(caption, titles, rows, look) {
   const cell = (tag, one, more) => one?.content === undefined ? h(tag, more, one) :
     h(tag, { ...more, class: one.class }, one.content);
-  const labelled = (i) => ({ "data-title": look === "cards" && typeof titles[i] === "string" && titles[i] });
+  const labelled = (one, i) => look === "cards" && { class: one === "–" && "wide-only", "data-title": typeof titles[i] === "string" && titles[i] };
   const name = (one) => h("th", { scope: "row" }, h("div", null, // wrap domains at their dots
     typeof one === "string" ? one.split(/(?<=\.)/).flatMap((part) => [part, h("wbr")]) : one));
   return h("div", { key: caption, class: "wide" }, h("table", { "aria-label": caption, class: look },
     h("thead", null, h("tr", null, titles.map((title) => cell("th", title, { scope: "col" })))),
     h("tbody", null, rows.map(({ key, cells, heading }) => h("tr", { key, class: heading && "heading" },
-      heading ? h("th", { colspan: titles.length }, heading) : cells.map((one, i) => i ? cell("td", one, labelled(i)) : name(one)))))));
+      heading ? h("th", { colspan: titles.length }, heading) : cells.map((one, i) => i ? cell("td", one, labelled(one, i)) : name(one)))))));
 }

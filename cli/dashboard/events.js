@@ -3,7 +3,7 @@
 import { field, h, table, toggles, whenRead } from "./dom.js";
 import { masked } from "./mask.js";
 import { fetched, model, redraw } from "./model.js";
-import { bounds, picker, rangeKey, since, until } from "./range.js";
+import { bounds, picker, rangeKey, refreshMs, since, until } from "./range.js";
 import { readLines } from "./run.js";
 import { clock } from "./words.js";
 
@@ -36,8 +36,8 @@ async function readAudit(name, signal) {
 
 // @name: the deployment; without it, the whole cluster.
 export function events(name) {
-  const recorded = fetched("events " + name, rangeKey(), (signal) => readEvents(name, signal), 9000);
-  const audited = fetched("audit " + name, rangeKey(), (signal) => readAudit(name, signal), 9000);
+  const recorded = fetched("events " + name, rangeKey(), (signal) => readEvents(name, signal), refreshMs());
+  const audited = fetched("audit " + name, rangeKey(), (signal) => readAudit(name, signal), refreshMs());
   const search = view.search.trim().toLowerCase();
   const isRoutine = (one) => name && /^serves \d+ \w+$/.test(one.what); // of a node, after any change of any deployment
   const isShown = (one) => !isRoutine(one) && ({ all: true, faults: !one.by && isFault(one), people: one.by })[view.kind] &&

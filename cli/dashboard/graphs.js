@@ -6,7 +6,7 @@ import { isFault, readEvents } from "./events.js";
 import { gaps, loadOf } from "./load.js";
 import { masked } from "./mask.js";
 import { fetched, findDeployment, model, serviceNames } from "./model.js";
-import { MINUTE, picker, range, rangeKey } from "./range.js";
+import { MINUTE, picker, range, rangeKey, refreshMs } from "./range.js";
 import { read } from "./run.js";
 import { bytes, clock, milliseconds, percent, rate } from "./words.js";
 
@@ -20,15 +20,24 @@ function faultMarks(events) {
     .map(({ time, object, what }) => ({ time, isFault: true, text: object.replace(/^\w+ | liveness$/g, "") + ": " + what.split(" | ")[0] }));
 }
 
+// Events do not record failing requests.  They count from 3 requests and 5 %, as for an alarm (tally.c).
+function errorMarks(all, { start, step }) {
+  return Object.entries(all).flatMap(([name, { requests, errors }]) => {
+    const isFailing = (i) => errors[i] * step >= 3000 && errors[i] >= 0.05 * requests[i];
+    return errors.flatMap((_, i) => !isFailing(i) || [1, 2, 3].some((back) => isFailing(i - back)) ? [] :
+      { time: start + i * step, isFault: true, text: name + ": " + percent(100 * errors[i] / requests[i]) + " of the requests fail" });
+  });
+}
+
 function marksOf(name) {
   const faults = model.conditions.filter((one) => one.is_fault && (name ? one.deployment === name : one.node));
   // events of nodes are listed for any deployment, so this name only keeps out the others
-  const events = fetched("faults " + name, rangeKey() + faults.map((one) => one.key), (signal) => readEvents(name || "node", signal), MINUTE);
+  const events = fetched("faults " + name, rangeKey() + faults.map((one) => one.key), (signal) => readEvents(name || "node", signal),
+    Math.max(MINUTE, refreshMs()));
   const revisions = name && fetched("revisions " + name, findDeployment(name).revision, (signal) => read(["history", name], { signal }));
   return [...faultMarks((events.value || []).filter((one) => name || one.object.startsWith("node "))),
-    ...faults.filter((one) => one.kind === "requests" && one.since).map((one) => ({ time: one.since, isFault: true, text: one.effect })),
     ...(revisions?.value || []).map((one) => ({ time: Date.parse(one.time),
-      text: "Revision " + one.number + " by " + one.author + (one.message ? ": " + one.message : "") }))].sort((a, b) => b.time - a.time);
+      text: "Revision " + one.number + " by " + one.author + (one.message ? ": " + one.message : "") }))];
 }
 
 // @order: the names that come first.
@@ -56,13 +65,15 @@ function charts(all, order, isNodes) {
 export function graphs(name) {
   const load = loadOf(name || "-");
   const { start, step, n } = load.value || {};
-  const marks = marksOf(name).filter(({ time }) => time >= start && time <= start + n * step);
+  const all = load.value?.[name ? "series" : "nodes"];
+  const marks = [...marksOf(name), ...all ? errorMarks(all, load.value) : []].filter(({ time }) => time >= start && time <= start + n * step)
+    .sort((a, b) => b.time - a.time);
   const base = "#/" + (name || "-");
   return h("section", { key: "graphs", "aria-label": "Graphs" },
     h("div", { key: "bar", class: "bar" }, picker(), range.last ? h("small", { class: "wide-only" }, "Drag across a graph to zoom in.") :
       [name && h("a", { href: base + "/logs" }, "Logs of this time"), h("a", { href: base + "/events" }, "Events of this time")]),
     gaps(load), h("div", { key: "charts", class: "charts" },
-      load.value && charts(name ? load.value.series : load.value.nodes, serviceNames(name), !name).map((one) => chart(one, load.value, marks))),
+      all && charts(all, serviceNames(name), !name).map((one) => chart(one, load.value, marks))),
     marks.length > 0 && h("ul", { key: "marks", class: "marks", "aria-label": "Releases and faults" }, marks.slice(0, MARKS_LISTED).map((one) =>
       h("li", { class: one.isFault && "fault" }, h("time", null, clock(one.time)), h("span", null, masked(one.text)))),
     marks.length > MARKS_LISTED && h("li", { class: "more" }, h("a", { href: base + "/events" }, marks.length - MARKS_LISTED + " earlier ones"))));

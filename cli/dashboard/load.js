@@ -2,11 +2,10 @@
 // Reads the history of the load (load.h), and draws its last hour as sparklines.
 import { h } from "./dom.js";
 import { fetched, model } from "./model.js";
-import { HOUR, MINUTE, bounds, rangeKey } from "./range.js";
+import { HOUR, MINUTE, bounds, rangeKey, refreshMs } from "./range.js";
 import { get } from "./run.js";
 
 const STEPS = [1, 2, 5, 10, 30, 60].map((n) => n * MINUTE);
-const EVERY_MS = 9000; // the page is drawn at least every ten seconds
 
 async function readLoad(what, [from, to], step, signal) {
   const start = from - from % step;
@@ -18,14 +17,14 @@ async function readLoad(what, [from, to], step, signal) {
 export function loadOf(what) {
   const [from, to] = bounds();
   const step = STEPS.find((ms) => (to - from) / ms <= 360 && (ms >= 10 * MINUTE || Date.now() - from < 24.5 * HOUR)) || HOUR;
-  return fetched("load " + what, rangeKey(), (signal) => readLoad(what, [from, to], step, signal), step > MINUTE ? MINUTE : EVERY_MS);
+  return fetched("load " + what, rangeKey(), (signal) => readLoad(what, [from, to], step, signal), refreshMs());
 }
 
 // All deployments and nodes during the last hour.
 export function recentLoad() {
   const isLarge = model.services.length > 100;
   return fetched("load", "", (signal) => readLoad("", [Date.now() - HOUR, Date.now()], (isLarge ? 3 : 2) * MINUTE, signal),
-    isLarge ? 3 * EVERY_MS : EVERY_MS);
+    isLarge ? 28000 : 8000);
 }
 
 // The current step may have no sample yet.

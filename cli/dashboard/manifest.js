@@ -9,7 +9,7 @@ export const drafts = new Map(); // unsaved files, by deployment; they contain p
 
 // The arguments and the input of a command that reads @files: {compose, jaco, variables}.
 export const withFiles = (command, files, ...more) => [
-  [command, "--jaco", "/dev/fd/3", "-f", "-", ...more, ...files.variables ? ["--env-file", "/dev/fd/4"] : []],
+  [command, "--jaco", "/dev/fd/3", "-f", "-", ...more, ...files.variables !== undefined ? ["--env-file", "/dev/fd/4"] : []],
   { input: files.compose, file: files.jaco, variables: files.variables }];
 
 // The files of the current revision.  They are already interpolated, so their dollar signs are literal.

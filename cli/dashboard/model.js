@@ -34,10 +34,10 @@ export function fetched(name, version, load, everyMs = Infinity) {
   const slot = slots.get(name);
   const wanted = version + " " + model.actions;
   slot.isUsed = true;
-  if (slot.isBusy || (slot.version === wanted && Date.now() - slot.at < (slot.error ? 9000 : everyMs))) return slot;
-  Object.assign(slot, { isBusy: true, version: wanted, at: Date.now() });
+  if (slot.isBusy || (slot.version === wanted && Date.now() - slot.at < (slot.error ? 8000 : everyMs))) return slot;
+  Object.assign(slot, { isBusy: true, version: wanted });
   load(slot.stop.signal).then((value) => ({ value, error: undefined }), (error) => ({ error: explain(error) })).then((result) => {
-    Object.assign(slot, result, { isBusy: false });
+    Object.assign(slot, result, { isBusy: false, at: Date.now() });
     if (!slot.stop.signal.aborted) redraw();
   });
   return slot;

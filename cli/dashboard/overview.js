@@ -13,7 +13,7 @@ const DEPLOYMENTS_MAX = 25;
 const view = { filter: "", problems: PROBLEMS_MAX, deployments: DEPLOYMENTS_MAX };
 
 const matches = (...texts) => texts.join(" ").toLowerCase().includes(view.filter.trim().toLowerCase());
-const showAll = (which, n) => n > view[which] && h("p", { key: "all" }, button("Show all " + n + " " + which, () => { view[which] = Infinity; redraw(); }));
+const showAll = (which, n) => n > view[which] && h("p", { key: "all", class: "buttons" }, button("Show all " + n + " " + which, () => { view[which] = Infinity; redraw(); }));
 
 // Returns a deployment's state as [label, style, sort rank].
 export function stateOf(row) {

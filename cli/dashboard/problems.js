@@ -6,7 +6,7 @@ import { button, h } from "./dom.js";
 import { drain } from "./drain.js";
 import { masked } from "./mask.js";
 import { mayChange, mayManage, model, routesOf } from "./model.js";
-import { age, marked } from "./words.js";
+import { age, distinctLines, marked } from "./words.js";
 
 // The commands of remedies that get a button: their words before the argument, label, right, and own dialog.
 const BUTTONS = [
@@ -40,7 +40,7 @@ function buttonOf(one, isInside) {
 function details(one, results) {
   const [, cause, output, count] = OUTPUT.exec(one.cause || "") || [null, one.cause];
   return h("div", { class: "details" }, cause && h("p", null, h("b", null, "Cause: "), masked(cause + (count || ""))),
-    output && h("pre", { class: "output" }, masked([...new Set(output.split(" | "))].join("\n"))),
+    output && h("pre", { class: "output" }, masked(distinctLines(output).join("\n"))),
     results.map((result) => h("p", null, h("b", null, "Effect: "), result.effect)),
     one.remedy ? h("p", null, !one.is_note && h("b", null, "To fix it: "), marked(one.remedy)) :
       !one.is_note && !one.is_fault && h("p", null, "No action needed: this resolves on its own."));

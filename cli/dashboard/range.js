@@ -17,6 +17,9 @@ export const bounds = () => range.last ? [Date.now() - range.last, Date.now()] :
 export const since = () => ["--since", range.last ? range.last / 1000 + "s" : new Date(range.from).toISOString()];
 export const until = () => range.last ? [] : ["--until", new Date(range.to).toISOString()];
 
+// How often to read the range again.  The page is drawn at least every ten seconds.
+export const refreshMs = () => range.last <= 3 * HOUR ? 8000 : range.to < Date.now() - 2 * MINUTE ? HOUR : MINUTE;
+
 export function choose(next) {
   range = next;
   redraw();

@@ -67,7 +67,7 @@ export function parse(text) {
 
 async function output(words, options) {
   const { text, status, error } = await run([...words, "-o", "json"], options);
-  if (status) throw new Failure(parse(error || text)?.error?.message || error.trim() || "jaco " + words.join(" ") + " failed.");
+  if (status) throw new Failure(parse(text)?.message || error.trim() || "jaco " + words.join(" ") + " failed.");
   return text;
 }
 

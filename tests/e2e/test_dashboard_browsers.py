@@ -7,7 +7,7 @@ import pytest
 
 import browser
 from lab import one_node, wait_for, write_manifest
-from lab_dashboard import show
+from lab_dashboard import show, text_of
 from test_dashboard import address  # noqa: F401 - the fixture
 
 COMPOSE = """services:
@@ -138,8 +138,10 @@ def edit(page, host):
 
 
 def type_in_shell(page, host):
-    replica = wait_for("the new ones", lambda: host.running("hello/web", 2))[0]["id"]
-    wait_for("its shell", lambda: "Shell" in page.text())
+    revision = host.get("get", "deployment", "hello")["revision"]
+    wait_for("the new ones", lambda: re.findall(r"\t(\w+)\tn1\t(\d+)", text_of(page, ".replicas"))
+             == [("running", str(revision))] * 2 and "Rollout" not in page.text())
+    replica = wait_for("one of them", lambda: host.running("hello/web", 2))[0]["id"]
     reach(page, "Shell in " + replica)
     enter(page, "the terminal", "document.querySelector('.screen') !== null")
     wait_for("the prompt", lambda: "#" in page.run("return document.querySelector('.screen')?.innerText || ''"))

@@ -10,8 +10,7 @@ import pytest
 from lab import JACO, wait_for, write_manifest
 from lab_backup import make_image
 from lab_cluster import Cluster
-from lab_dashboard import (chromium, click, dialog, finish, go, labels, open_dashboard, show, text_of,
-                           token_options)
+from lab_dashboard import chromium, click, dialog, finish, go, open_dashboard, show, text_of, token_options
 
 pytestmark = pytest.mark.newer_engine
 
@@ -85,7 +84,8 @@ def test_requests_and_containers_are_recorded_where_they_happen_and_survive_a_re
     errors = sum(recorded(n1, "n1", "errors"))
     n1.kill("hookd")
     assert sum(recorded(n1, "n1", "errors")) >= errors
-    assert {series["node"] for series in history(n1, nodes=True) if "deployment" not in series} == {"n1", "n2"}
+    wait_for("the nodes", lambda: sorted((series["node"], "points" in series) for series in history(n1, nodes=True))
+             == [("n1", True), ("n2", True)])
 
 
 def test_confined_token_reads_only_the_history_and_sizes_of_its_deployments(cluster):
@@ -98,10 +98,10 @@ def test_confined_token_reads_only_the_history_and_sizes_of_its_deployments(clus
                                   text=True, timeout=300, check=False)
             return done.returncode or {json.loads(line).get(field) for line in done.stdout.splitlines()}
 
-        assert call("load.history", "deployment") == {"shop"}
-        assert call("load.history", "deployment", deployments=["blog"]) == {"shop"}
+        wait_for("only the shop", lambda: call("load.history", "deployment") == {"shop"})
+        wait_for("only the shop", lambda: call("load.history", "deployment", deployments=["blog"]) == {"shop"})
         assert call("load.history", "deployment", deployment="blog") == call("load.history", "node", nodes=True) == 77
-        assert call("volume.sizes", "volume", deployments=["blog"]) == {"jaco_shop_files"}
+        wait_for("only its volume", lambda: call("volume.sizes", "volume", deployments=["blog"]) == {"jaco_shop_files"})
         assert call("load.containers", "samples") == call("load.requests", "samples") == 77
 
 
@@ -110,6 +110,7 @@ def test_volume_is_listed_with_its_size_backed_up_and_restored(cluster, page, ad
         return cluster.n1.do("exec", "shop/web", "--", "sh", "-c", script)
 
     run("head -c 3145728 /dev/zero >/data/zeros; echo saved >/data/note")
+    wait_for("the volumes", lambda: len(cluster.n1.get("volume", "list")) == 2)
     go(page, address, "-/data", "not backed up")
     wait_for("its row", lambda: re.search(r"shop/files\s+files\s+n2\s+3 MB", page.text()))
     click(page, "Back up shop/files")
@@ -122,13 +123,28 @@ def test_volume_is_listed_with_its_size_backed_up_and_restored(cluster, page, ad
     show(page, "not in use")
 
 
+def test_standby_is_listed_and_promoted(cluster, page, address):
+    n1 = cluster.n1
+    overlay = "deployment: blog\nservices: [{name: web, standby: true}]\n"
+    n1.do("apply", "--no-wait", write_manifest(n1, "blog", COMPOSE, overlay))
+    go(page, address, "blog/volumes", "not backed up")
+    wait_for("the standby", lambda: re.search(r"current\s+on n2", page.text()))
+    wait_for("no row for the copy", lambda: page.run("return document.querySelectorAll('tbody tr').length") == 1)
+    click(page, "Promote blog/web")
+    wait_for("the plan", lambda: "would move from n1 to n2, and would lose nothing" in dialog(page))
+    assert "blog/web is now on n2" in finish(page, "Promote")
+    n1.delete("blog")
+
+
 def test_drain_moves_the_data_first_and_the_history_stays(cluster, page, address):
     n1 = cluster.n1
-    assert "jaco volume move shop/files n1" in n1.do("node", "drain", "n2", "--dry-run")
+    wait_for("the plan", lambda: "jaco volume move shop/files n1" in n1.do("node", "drain", "n2", "--dry-run"))
     go(page, address, "-/nodes", "n2")
     click(page, "Drain n2")
     wait_for("the choice", lambda: "Data of shop/files" in dialog(page))
-    assert "Drain" in labels(page, "dialog :enabled") and "jaco volume move shop/files n1" in dialog(page)
+    click(page, "If replicas cannot move")      # a backup of the cluster's state may be running there
+    click(page, "Leave them on n2, and move the others")
+    assert re.search(r"jaco volume move shop/files n1\s+jaco node drain n2 --force", dialog(page))
     finish(page, "Drain")
     wait_for("the move", lambda: cluster.where("shop/web") == {"shop-web-0": "n1"})
     wait_for("its file", lambda: n1.do("exec", "shop/web", "--", "cat", "/data/note") == "saved\n")
