@@ -397,9 +397,9 @@ void backends_update(struct backends *backends, const struct jaco_changes *chang
 	uint64_t foreign = 0;
 
 	for (size_t i = 0; i < in->foreign.n; i++) {
-		const uint32_t net[] = {in->foreign.v[i].addr, in->foreign.v[i].bits};
+		uint64_t net = (uint64_t)in->foreign.v[i].addr << 8 | in->foreign.v[i].bits;
 
-		foreign += jaco_hash(JACO_HASH_START, net, sizeof(net));
+		foreign += jaco_hash(JACO_HASH_START, &net, sizeof(net));
 	}
 	backends->round++;
 	if (changes->is_all || foreign != backends->foreign)
