@@ -341,8 +341,8 @@ JT_CASE(members_and_what_is_observed_are_no_generation)
 	JT_EQ(fx.view.generation, 7);
 	send_event(&fx, JACO_WATCH_CHANGE, 8, "/node/n1", 0);
 	send_event(&fx, JACO_WATCH_CHANGE, 9, "/obs/node/a/engine", 0);
-	while (fx.view.revision < 9)
-		until_pass(&fx);
+	while (fx.view.revision < 9) /* nothing that it has is changed, so no pass follows */
+		jaco_loop_once(&fx.loop, 50);
 	JT_EQ(fx.view.generation, 7);
 	send_event(&fx, JACO_WATCH_CHANGE, 10, "/counter/a/b", 0);
 	while (fx.view.revision < 10)
