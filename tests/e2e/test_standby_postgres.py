@@ -169,6 +169,19 @@ def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
     shop.wait_record("the same standby", lambda r: r.get("synchronous") and r["id"] == before["id"])
 
 
+def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(shop):
+    primary, _ = shop.wait_synchronous()
+    shop.sql(primary, r"\! sed -i '1i local all all reject\nhost all all 127.0.0.1/32 reject' $PGDATA/pg_hba.conf",
+             "select pg_reload_conf(), pg_sleep(1)",
+             "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'jaco'")
+    try:
+        shop.run(primary, "sh", "-c", "! grep jaco_round_ $PGDATA/postgresql.auto.conf")
+        assert not shop.wait_record("the record", lambda r: True).get("synchronous")
+    finally:
+        shop.run(primary, "sh", "-c", "sed -i /reject$/d $PGDATA/pg_hba.conf; "
+                 "kill -HUP $(head -n 1 $PGDATA/postmaster.pid)")
+
+
 def test_planned_promotion_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
     primary, standby = shop.wait_synchronous()
     shop.sql(primary, "alter system set work_mem = '7MB'", "select pg_reload_conf()")

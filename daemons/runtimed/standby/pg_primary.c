@@ -17,6 +17,7 @@
 
 #define SAMPLE_MS      900   /* a little less than the period of the steps */
 #define FRESH_MS       4000  /* older observations are not passed on */
+#define BLIND_MS       10000 /* without a login, until commits stop waiting */
 #define OFFER_MS       60000 /* files may be edited without a reload */
 #define PAUSE_MAX_MS   5000
 #define PASSWORD_BYTES 32
@@ -38,6 +39,11 @@ struct pg_primary {
 	int64_t asked_ms, sampled_ms;
 	struct pg_watch watch;
 	uint32_t checkpoint_round;
+
+	/* a server that accepts no login */
+	uint32_t blind_round; /* in which that began; 0: it does */
+	struct pg_script unblocking;
+	int64_t unblock_due_ms;
 
 	struct pg_script offering;
 	struct jaco_buf offer, next_offer;
@@ -239,6 +245,7 @@ static void pg_primary_on_sample(void *ctx, bool is_stderr, const char *line)
 		return;
 	primary->is_sampling = false;
 	primary->sampled_ms = runtimed_now(primary->standby->rt);
+	primary->blind_round = 0;
 	if (primary->watch.has_last) { /* the session survives its commands */
 		primary->backoff = BACKOFF_INIT;
 		primary->session_problem[0] = '\0';
@@ -276,13 +283,39 @@ static void pg_primary_sample(struct pg_primary *primary, int64_t now_ms)
 						       .is_session = true,
 						       .on_line = pg_primary_on_sample,
 						       .on_end = pg_primary_on_session_end});
-	} else if (primary->is_sampling || (now_ms - primary->asked_ms < SAMPLE_MS && !is_urgent)) {
+	} else if (primary->is_sampling) {
+		if (now_ms - primary->asked_ms > SAMPLE_MS)
+			pg_script_send(&primary->session, "ping");
+		return;
+	} else if (now_ms - primary->asked_ms < SAMPLE_MS && !is_urgent) {
 		return;
 	}
 	primary->is_sampling = true;
 	primary->asked_ms = now_ms;
 	pg_script_send(&primary->session,
 		       watch->last.retained > PG_MEASURE_BYTES ? "measure" : "sample");
+}
+
+/* Blocked commits can take all connections.  Nothing then shows whether the standby is alive. */
+static void pg_primary_unblock(struct pg_primary *primary, int64_t now_ms)
+{
+	struct standby *standby = primary->standby;
+	char round[16];
+
+	if (now_ms - JACO_MAX(primary->sampled_ms, primary->up_since_ms) < BLIND_MS)
+		return;
+	if (!primary->blind_round) {
+		primary->blind_round = standby->report.stalled = standby->record->round;
+		standby->report.in_sync = primary->watch.in_sync = 0;
+		standby_changed(standby);
+	}
+	if (standby->record->round == primary->blind_round || primary->unblocking.attach ||
+	    now_ms < primary->unblock_due_ms)
+		return;
+	primary->unblock_due_ms = now_ms + OFFER_MS;
+	(void)jaco_str_format(round, sizeof(round), "%" PRIu32, standby->record->round);
+	pg_primary_run(primary, &primary->unblocking,
+		       (struct pg_script_spec){.action = "unblock", .argument = round});
 }
 
 /* --- the container --- */
@@ -318,6 +351,8 @@ static void pg_primary_track(struct pg_primary *primary, const struct slot *slot
 	     (slot->up_since_ms == primary->up_since_ms && slot->killed_ms == primary->killed_ms)))
 		return;
 	pg_primary_disconnect(primary);
+	pg_script_stop(&primary->unblocking);
+	primary->unblock_due_ms = 0;
 	primary->backoff = BACKOFF_INIT;
 	primary->n_offers_failed = 0;
 	primary->session_problem[0] = primary->offer_problem[0] = '\0';
@@ -404,6 +439,8 @@ void pg_primary_serve(struct standby *standby)
 	pg_primary_track(primary, slot);
 	if (slot && primary->container[0] && pg_cleanup_is_done(slot, &problem))
 		pg_primary_sample(primary, runtimed_now(standby->rt));
+	if (primary->container[0] && (*problem || primary->session_problem[0]))
+		pg_primary_unblock(primary, runtimed_now(standby->rt));
 	pg_primary_hand_over(primary);
 	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
 			    *problem                      ? problem
@@ -527,6 +564,7 @@ void pg_primary_end(struct standby *standby)
 	if (!primary)
 		return;
 	pg_primary_disconnect(primary);
+	pg_script_stop(&primary->unblocking);
 	pg_primary_forget_promotion(primary);
 	engine_cancel(primary->call);
 	copier_end(primary->copier);

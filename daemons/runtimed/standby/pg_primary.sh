@@ -73,6 +73,7 @@ watch() {
 	sample=$(print_sample 0)
 	while read -r command round; do
 		case $command in
+		ping) echo ;; # ends this loop if psql has exited
 		sample) printf '%s\n' "$sample" ;;
 		measure) print_sample "$(df -Pk "$wal" | awk 'END { printf "%.0f", $(NF - 2) + 1 }')" ;;
 		wait) echo "alter system set synchronous_standby_names = '$name, jaco_round_$round'; select pg_reload_conf();" ;;
@@ -86,6 +87,24 @@ watch() {
 checkpoint() {
 	login jaco
 	sql -c checkpoint
+}
+
+# Like release, for a server that accepts no login, if it waits in a round before the argument.
+unblock() {
+	printf '%s\n' "$volumes" | while IFS= read -r mount; do
+		for data in "$mount" "$mount"/* "$mount"/*/*; do
+			file=$data/postgresql.auto.conf
+			[ -f "$file" ] || continue
+			round=$(sed -n "s/^synchronous_standby_names = '$name, jaco_round_\([0-9]*\)'\$/\1/p" "$file")
+			if [ "$round" ] && [ "$round" -lt "$argument" ]; then
+				cp -p "$file" "$file.jaco"
+				sed '/^synchronous_standby_names = /d' "$file" >"$file.jaco"
+				sync "$file.jaco"
+				mv "$file.jaco" "$file"
+			fi
+			kill -HUP "$(head -n 1 "$data/postmaster.pid")"
+		done
+	done
 }
 
 # --- offer: let the standby log in, and print what it needs to know ---
@@ -192,5 +211,5 @@ clean() {
 }
 
 case $action in
-watch | checkpoint | offer | clean) "$action" ;;
+watch | checkpoint | unblock | offer | clean) "$action" ;;
 esac

@@ -82,7 +82,8 @@ static void pg_script_on_end(void *ctx, int status, const struct jaco_err *err)
 			     status);
 	jaco_str_make_utf8(why.text);
 	pg_script_stop(script);
-	script->spec.on_end(script->spec.ctx, err || status != 0 ? &why : NULL);
+	if (script->spec.on_end)
+		script->spec.on_end(script->spec.ctx, err || status != 0 ? &why : NULL);
 }
 
 void pg_script_begin(struct pg_script *script, struct engine *engine,
