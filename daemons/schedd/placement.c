@@ -303,6 +303,8 @@ static enum placement_rule judge_load(const struct placement *p, size_t i)
 		return PLACEMENT_DATA;
 	if (bound && load->n_of_service >= bound)
 		return PLACEMENT_MAX_PER_NODE;
+	if (load->n_replicas >= PLACEMENT_REPLICAS_MAX)
+		return PLACEMENT_CROWDED;
 	if (service->cpu_milli && node->cpu_milli &&
 	    load->cpu_milli + service->cpu_milli > node->cpu_milli)
 		return PLACEMENT_RESERVATION;
@@ -471,6 +473,7 @@ static bool is_only_hurdle(struct placement *p, size_t i, enum placement_rule ru
 	case PLACEMENT_OWNER:
 	case PLACEMENT_DATA:
 	case PLACEMENT_MAX_PER_NODE:
+	case PLACEMENT_CROWDED:
 	case PLACEMENT_HOST_PORT:
 	case PLACEMENT_N_RULES:
 		return true; /* the last ones judged */

@@ -13,6 +13,9 @@
 #include "daemons/schedd/world.h"
 #include "libjaco/base/arena.h"
 
+/* runtimed can list 8,192 containers, which must include those of rollouts and commands. */
+#define PLACEMENT_REPLICAS_MAX 8000
+
 /* X(NAME, word in the record of a replica, words after "N nodes ") */
 #define PLACEMENT_RULES(X)                                                                         \
 	X(UNREACHABLE, "unreachable", "unreachable")                                               \
@@ -28,6 +31,7 @@
 	X(OWNER, "network_owner", "without the service whose network it shares")                   \
 	X(DATA, "data", "without its data")                                                        \
 	X(MAX_PER_NODE, "max_per_node", "at max_replicas_per_node")                                \
+	X(CROWDED, "crowded", "with 8,000 replicas")                                               \
 	X(HOST_PORT, "host_port", "with the host port taken")
 
 enum placement_rule {

@@ -23,6 +23,8 @@ def test_scale_and_rollback_meet_the_limit_of_replicas(node):  # noqa: F811
     rpc, alone = node.rpc(), b"network_mode: none"
     for i in range(4):
         apply(rpc, b"full%d" % i, 10000, alone)
+    fails("limit_exceeded", "at most 10000 fit into a deployment", rpc.call, "deploy.scale", deployment="full0",
+          service="s", replicas=10001)
     apply(rpc, b"a", 6000, alone)
     apply(rpc, b"a", 10, alone)
     apply(rpc, b"b", 1, alone)

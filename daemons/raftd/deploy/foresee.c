@@ -92,6 +92,11 @@ int foresee_check(const struct foresee *foresee, struct jaco_err *err)
 				    "the cluster would have %" PRIu64
 				    " replicas, at most %d fit. Use fewer replicas",
 				    replicas, JACO_CLUSTER_REPLICAS_MAX);
+	if (foresee_grows(foresee->replicas) && foresee->replicas.after > JACO_REPLICAS_MAX)
+		return jaco_err_set(
+			err, JACO_LIMIT_EXCEEDED,
+			"%s would have %" PRIu64 " replicas, at most %d fit into a deployment",
+			foresee->deployment, foresee->replicas.after, JACO_REPLICAS_MAX);
 	if (foresee_grows(foresee->ports) && ports > ports_max)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 				    "the cluster would publish %" PRIu64 " ports, at most %" PRIu64
