@@ -2,6 +2,8 @@
  *
  * load.c - reports the CPU time and memory of the node and its containers to hookd, which keeps
  * their history. */
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "daemons/runtimed/slot/cgroup_usage.h"
@@ -42,21 +44,44 @@ static bool load_sample_slot(struct slot *slot, struct jaco_arena *arena,
 	return true;
 }
 
+static int load_compare(const void *a, const void *b)
+{
+	return strcmp(((const struct wire_load_sample *)a)->service,
+		      ((const struct wire_load_sample *)b)->service);
+}
+
+/* Leave one sample for each service, and return their number. */
+static size_t load_add_up(struct wire_load_sample *samples, size_t n)
+{
+	size_t last = 0;
+
+	qsort(samples, n, sizeof(*samples), load_compare);
+	for (size_t i = 1; i < n; i++) {
+		if (load_compare(&samples[last], &samples[i]) != 0) {
+			samples[++last] = samples[i];
+			continue;
+		}
+		samples[last].cpu_us += samples[i].cpu_us;
+		samples[last].memory_bytes += samples[i].memory_bytes;
+	}
+	return JACO_MIN(n, last + 1);
+}
+
 int runtimed_on_load_containers(struct runtimed *rt, struct jaco_call *call,
 				const struct wire_nothing *req, struct jaco_err *err)
 {
-	size_t n_max = JACO_MIN(rt->n_slots + 1, SAMPLES_MAX);
 	struct wire_load_samples out = {
 		.ms = rt->load_ms ? (uint64_t)(runtimed_now(rt) - rt->load_ms) : 0,
-		.samples.v = jaco_arena_alloc_n(call->arena, n_max, sizeof(*out.samples.v))};
+		.samples.v = jaco_arena_alloc_n(call->arena, rt->n_slots + 1,
+						sizeof(*out.samples.v))};
 	struct slot *slot;
 
 	rt->load_ms = runtimed_now(rt);
 	out.samples.v[out.samples.n++] = load_sample_node(rt);
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (out.samples.n < n_max &&
-		    load_sample_slot(slot, call->arena, &out.samples.v[out.samples.n]))
-			out.samples.n++;
+		out.samples.n += load_sample_slot(slot, call->arena, &out.samples.v[out.samples.n]);
+	out.samples.n = 1 + JACO_MIN(load_add_up(out.samples.v + 1, out.samples.n - 1),
+				     SAMPLES_MAX - 1);
 	jaco_call_reply(call, runtimed_load_containers, &out);
 	return 0;
 }
