@@ -246,6 +246,7 @@ static int connect_view(struct cli *cli, struct jaco_view *view, const char *con
 			const char *routes_of, jaco_view_fn *on_change, void *ctx,
 			struct jaco_err *err)
 {
+	struct jaco_time deadline = jaco_time_add_ms(jaco_time_now(), 2 * CLI_CALL_MS);
 	struct wire_get probe = {.key = "/cluster/meta"};
 	struct wire_got got;
 
@@ -257,10 +258,17 @@ static int connect_view(struct cli *cli, struct jaco_view *view, const char *con
 		jaco_view_open(view, &cli->loop, &cli->client, prefixes, 20, NULL,
 			       on_change ? on_change : view_ignore_change, ctx);
 		view->routes_of = routes_of;
-		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK)
+		while (!view->is_current && cli->client.is_up && view->refused.code == JACO_OK &&
+		       jaco_time_before(jaco_loop_now(&cli->loop), deadline))
 			jaco_loop_once(&cli->loop, 1000);
 		if (view->is_current)
 			return 0;
+		if (cli->client.is_up && view->refused.code == JACO_OK) {
+			jaco_view_close(view);
+			return jaco_err_set(err, JACO_TIMEOUT,
+					    "this node did not send the cluster's state in time. "
+					    "Run: jaco cluster status");
+		}
 		*err = view->refused;
 		jaco_view_close(view);
 		prefixes = view_drop_unknown(cli, prefixes, err);
