@@ -194,21 +194,21 @@ static int command_open_pty(struct command *command, const json_t *size, int *ou
 
 static int command_start(struct command *command, const json_t *request, struct jaco_err *err)
 {
+	static const char *const env[] = {"TERM=xterm-256color", "JACO_NO_FILES=1", NULL};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct cli *cli = command->commands->cli;
 	const json_t *words = json_object_get(request, "words");
 	jaco_auto(jaco_fd) int out = -1, in = -1, file = -1, variables = -1;
 	struct jaco_proc_options options = {.argv = command_make_argv(cli, words, &arena),
+					    .env = env + !command->has_terminal,
 					    .die_with_parent = true,
 					    .fd_names = "manifest:variables"};
 	bool is_merged = command->has_terminal || json_is_true(json_object_get(request, "merge"));
-	static const char *const env[] = {"TERM=xterm-256color", NULL};
 	int ends[2], files[2];
 
 	if (command->has_terminal) {
 		if (command_open_pty(command, json_object_get(request, "size"), &out, err) < 0)
 			return -(int)err->code;
-		options.env = env;
 	} else {
 		if (pipe2(ends, O_CLOEXEC) < 0)
 			return jaco_err_errno(err, "pipe");

@@ -32,8 +32,8 @@
 #define FILE_BYTES_MAX (4u * 1024 * 1024)
 #define DIR_NAMES_MAX  1000 /* more than is sent along */
 
-/* Commands of the dashboard at dashboard.domain run on a node, whose files are not the visitor's;
- * only what came with the command may be read. */
+/* The files of the dashboard's commands were pasted, or stored by someone else.  So they may read
+ * only what came with the command. */
 static bool may_read(const char *path)
 {
 	return !getenv("JACO_NO_FILES") || jaco_str_eq(path, "/dev/fd/3") ||
@@ -364,6 +364,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		/* then a container that writes a file beside the compose file writes that one, as
 		 * with docker compose */
 		.is_at_home = count_nodes(cli) == 1,
+		.has_no_directory = getenv("JACO_NO_FILES") != NULL,
 		.built = request->built,
 		.host_env = request->has_host_env ? (const char *const *)environ : NULL,
 		/* that of a dashboard session has its token */

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import urllib.parse
+import urllib.request
 
 import pytest
 
@@ -119,6 +120,17 @@ def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address
         assert run(*words, Jaco_Token=token) == 400, words
     assert status(address, path + "run", "POST", "{", Jaco_Token=token) == 400
     assert not [e for e in host.do("audit", "--type", "restart", "-o", "json").splitlines() if e]
+
+
+def test_stored_files_can_be_read_again_but_get_no_variable_of_the_shell(address):
+    request = {"words": ["config", "--jaco", "/dev/fd/3", "-f", "-"],
+               "file": "deployment: x\nenvironment: prod.env\nerror_pages: pages\n",
+               "input": "services: {web: {image: 'x:1', command: ['path=${PATH}.']}}\n"
+                        "x-jaco-pages: {503.html: sorry}\n"}
+    with urllib.request.urlopen(urllib.request.Request(address + "run", json.dumps(request).encode(),
+                                                       {"Jaco-Token": address.split("/")[-2]})) as response:
+        answer = response.read().decode()
+    assert "path=." in answer and "sorry" in answer, answer
 
 
 @pytest.fixture(scope="module")

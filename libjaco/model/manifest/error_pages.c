@@ -68,6 +68,8 @@ void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *r
 	struct jaco_strings names = {0};
 	const char *dir;
 
+	if (node && options->has_no_directory && jaco_yaml_get(root, JACO_PAGES_KEY))
+		return;
 	(void)jaco_yaml_remove(root, JACO_PAGES_KEY);
 	if (!node || node->kind != JACO_YAML_SCALAR || jaco_read_is_unset(node))
 		return;

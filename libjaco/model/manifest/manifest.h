@@ -281,6 +281,9 @@ struct jaco_manifest_options {
 	bool is_strict;   /* warnings are errors */
 	bool is_at_home;  /* the only node has the caller's files */
 	bool is_remote;   /* no node has them */
+	/* The files may be those of a revision.  Its compose file has what environment: and
+	 * error_pages: of jaco.yaml named, so these are not read. */
+	bool has_no_directory;
 	const struct jaco_builts *built;
 	jaco_manifest_read_fn read;
 	void *read_ctx; /* of all of these */

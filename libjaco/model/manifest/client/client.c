@@ -89,7 +89,8 @@ static void fill_layers(struct jaco_client *client, struct layers *layers,
 					    "\"%.80s\" is not NAME=value", options->set[i]);
 	for (const char *const *pair = options->host_env; pair && *pair; pair++)
 		(void)jaco_vars_set_pair(&layers->host, *pair);
-	if (environment && environment->kind == JACO_YAML_SCALAR && *environment->text)
+	if (environment && environment->kind == JACO_YAML_SCALAR && *environment->text &&
+	    !options->has_no_directory)
 		load_env_file(client, layers,
 			      jaco_client_join(client->arena,
 					       jaco_client_dir(client->arena, options->jaco_path),
