@@ -3,6 +3,8 @@
 import collections
 import concurrent.futures
 import contextlib
+import datetime
+import functools
 import glob
 import itertools
 import subprocess
@@ -101,27 +103,28 @@ class Stores(Company):
             "compose.yaml": COMPOSE % {"image": life_shop.IMAGE}, "jaco.yaml": OVERLAY}))
         self.clients = Writers(self.laptop.ns, self.founders)
 
-    def standbys(self):
-        """{store: its row of status}, once all can take over and nothing is left to do."""
+    def standbys(self, since=0):
+        """{store: its row of status}, once all can take over, with a copy from after @since."""
         code, report = self.connected()[0].ask("status --exit-code")
         rows = {row["service"]: row for row in report.get("standbys", ())}
-        if code or any(rows[store]["state"] != ("current" if most else "synchronous") for store, most in STORES.items()):
+        if code or rows["postgres"]["state"] != "synchronous" or not all(
+                row["state"] == "current" and datetime.datetime.fromisoformat(row["copied"]).timestamp() > since
+                for store, row in rows.items() if STORES[store]):
             raise ValueError(report.get("alarms"), report.get("notes"), rows)
         return rows
 
     def await_freeze(self, server, store):
-        """Returns whether @store was seen frozen.  Only data that keeps changing needs a freeze."""
-        end = time.monotonic() + 70
+        """Returns whether @store was seen frozen, which is done with ptrace.  Only changing data needs that."""
         container = server.run("docker ps -q --no-trunc -f label=jaco.service=" + store).strip()
-        files = [path for pattern in ("freezer/**/*%s*/freezer.state", "**/*%s*/cgroup.freeze")
-                 for path in glob.glob("/sys/fs/cgroup/" + pattern % container, recursive=True)]
-        server.run("docker exec -d %s timeout 70 sh -c 'while :; do echo $RANDOM >/data/busy; usleep 2000; done'"
+        with open(next(glob.iglob("/sys/fs/cgroup/**/*%s*/cgroup.procs" % container, recursive=True))) as f:
+            status = "/proc/%s/status" % min(f.read().split(), key=int)
+        server.run("docker exec -d %s timeout 70 sh -c 'while :; do echo $RANDOM >/data/busy; usleep 20000; done'"
                    % container)
-        while files and time.monotonic() < end:
-            for path in files:
-                with contextlib.suppress(OSError), open(path) as f:
-                    if f.read().strip() in ("FROZEN", "FREEZING", "1"):
-                        return True
+        end = time.monotonic() + 70
+        while time.monotonic() < end:
+            with contextlib.suppress(OSError), open(status) as f:
+                if "TracerPid:\t0" not in f.read():
+                    return True
             time.sleep(0.002)
         return False
 
@@ -182,7 +185,7 @@ class Stores(Company):
         if loss.how == "power cut":
             server.power_on()
         self.away.clear()
-        must_hold(2, "new standbys", self.standbys, RECOVERY_S)
+        must_hold(2, "new standbys", functools.partial(self.standbys, time.time()), RECOVERY_S)
         lost = {store: self.judge(store) for store in STORES}
         for store in set(STORES) - set(hit):
             if lost[store]:
