@@ -14,6 +14,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
+#include "libjaco/status/standby.h"
 
 #define ANONYMOUS_STAYS                                                                            \
 	"%s: data in anonymous volumes stays on %s, and the service starts without it elsewhere"
@@ -189,6 +190,8 @@ static int drain_print_plan(struct cli *cli, const char *host, struct jaco_err *
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	const char *names, *moves;
+	const struct wire_standby_row *standbys;
+	size_t n;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return jaco_err_pass(err);
@@ -200,6 +203,11 @@ static int drain_print_plan(struct cli *cli, const char *host, struct jaco_err *
 		printf("Warning: " ANONYMOUS_STAYS "\n", names, host);
 	if (*moves)
 		printf(TO_MOVE, host, moves);
+	standbys = jaco_standby_rows(&view, NULL, &cli->arena, &n);
+	for (size_t i = 0; i < n; i++)
+		if (jaco_str_eq(standbys[i].primary, host))
+			printf("%s/%s is stopped briefly, and its standby on %s takes over.\n",
+			       standbys[i].deployment, standbys[i].service, standbys[i].node);
 	if (!*names && !*moves)
 		out_say(cli, "%s has no data that needs to move first", host);
 	return 0;

@@ -75,7 +75,8 @@ function rowsOf(name, volumes) {
     return { deployment, name: backup.part, backup, volumes: used, kind: deployment === STATE ? "the cluster's state" : backup.is_database ? "database" : "files" };
   });
   const others = [...rest].map((one) => ({ deployment: one.deployment, name: one.volume.replace("jaco_" + one.deployment + "_", ""), volumes: [one],
-    isUnused: !one.used_by, kind: !findDeployment(one.deployment) ? "its deployment was deleted" : one.used_by ? "files of " + one.used_by : "not in use" }));
+    isUnused: !one.used_by && !one.data_of, kind: !findDeployment(one.deployment) ? "its deployment was deleted" :
+      one.used_by || one.data_of ? "files of " + (one.used_by || one.data_of) : "not in use" }));
   return [...parts, ...others].sort((a, b) => a.deployment.localeCompare(b.deployment) || Boolean(a.isUnused) - Boolean(b.isUnused) || a.name.localeCompare(b.name));
 }
 

@@ -35,7 +35,8 @@ const struct out_column get_route_columns[] = {
 static const struct out_column volume_columns[] = {
 	{"VOLUME", "volume"}, {"DEPLOYMENT", "deployment"},
 	{"NODE", "node"},     {"USED BY", "used_by"},
-	{"STANDBY OF", "standby_of"}, {NULL, NULL},
+	{"DATA OF", "data_of"}, {"STANDBY OF", "standby_of"},
+	{NULL, NULL},
 };
 const struct out_column get_port_columns[] = {
 	{"PORT", "port", "last"},

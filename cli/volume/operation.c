@@ -390,6 +390,11 @@ static int operation_request_confirmed(struct cli *cli, const struct wire_operat
 	/* the error names only the first question, and --yes answers all */
 	for (size_t i = 1; !cli->is_tty && !cli_opt(cli, "yes") && i < out->questions.n; i++)
 		fprintf(stderr, "Warning: %s\n", out->questions.v[i]);
+	/* every restore needs --yes, so that does not show that these are known */
+	for (size_t i = 0;
+	     req->kind == JACO_OPERATION_RESTORE && cli_opt(cli, "yes") && i < out->questions.n;
+	     i++)
+		fprintf(stderr, "Warning: %s\n", out->questions.v[i]);
 	for (size_t i = 0; i < out->questions.n; i++) {
 		int rc = cli_confirm(
 			cli, jaco_arena_printf(&cli->arena, "%s Continue?", out->questions.v[i]),

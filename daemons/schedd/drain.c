@@ -367,6 +367,12 @@ static unsigned count_left(const struct world *world, const struct world_node *n
 	for (size_t i = 0; i < world->n_observed; i++)
 		if (is_stopping_on(world, &world->observed[i], node))
 			name_left(out_names, n++, world->observed[i].id, "stopping");
+	for (size_t i = 0; i < world->n_operations; i++)
+		if (world->operations[i].source == JACO_SOURCE_STANDBY &&
+		    world->operations[i].phase <= JACO_PHASE_WATCH &&
+		    strcmp(world->operations[i].from_node, node->name) == 0)
+			name_left(out_names, n++, world->operations[i].deployment,
+				  "its standby is taking over");
 	return n;
 }
 

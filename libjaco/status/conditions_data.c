@@ -54,6 +54,27 @@ static void data_add_missing(struct jaco_conditions *list, const struct jaco_exp
 				  name, name, one->part);
 }
 
+/* A standby is newer than any backup, so it is advised instead. */
+static bool data_has_standby(const struct jaco_conditions *list,
+			     const struct wire_deployment *record,
+			     const struct wire_service *service)
+{
+	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
+
+	return jaco_standby_is_last(&seen) && !seen.is_copy_away;
+}
+
+static bool data_is_on_standby(const struct jaco_conditions *list, const struct jaco_expected *one)
+{
+	const struct wire_deployment *record = one->deployment;
+
+	for (size_t i = 0; i < record->services.n; i++)
+		if (data_is_used_by(one, &record->services.v[i]) &&
+		    data_has_standby(list, record, &record->services.v[i]))
+			return true;
+	return false;
+}
+
 void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deployment,
 				 const char *service)
 {
@@ -64,7 +85,8 @@ void jaco_conditions_missing_add(struct jaco_conditions *list, const char *deplo
 
 	for (size_t at = 0; jaco_expected_next(list->view, record, &at, &one);)
 		if ((!service || (user && data_is_used_by(&one, user))) &&
-		    jaco_expected_check(&one, &node) == JACO_EXPECTED_MISSING)
+		    jaco_expected_check(&one, &node) == JACO_EXPECTED_MISSING &&
+		    !data_is_on_standby(list, &one))
 			data_add_missing(list, &one, node);
 }
 
@@ -103,16 +125,6 @@ static bool data_has_backup(const struct jaco_conditions *list,
 	return false;
 }
 
-/* A standby is newer than any backup, so it is advised instead. */
-static bool data_has_standby(const struct jaco_conditions *list,
-			     const struct wire_deployment *record,
-			     const struct wire_service *service)
-{
-	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
-
-	return seen.record && seen.record->complete && !seen.is_copy_away;
-}
-
 /* The node that @one waits for, or NULL.  Until it has a record, its services tell. */
 static const char *data_find_away(const struct jaco_conditions *list,
 				  const struct jaco_expected *one)
@@ -120,10 +132,8 @@ static const char *data_find_away(const struct jaco_conditions *list,
 	const struct wire_deployment *record = one->deployment;
 	const char *node;
 
-	for (size_t i = 0; i < record->services.n; i++)
-		if (data_is_used_by(one, &record->services.v[i]) &&
-		    data_has_standby(list, record, &record->services.v[i]))
-			return NULL;
+	if (data_is_on_standby(list, one))
+		return NULL;
 	if (jaco_expected_check(one, &node) == JACO_EXPECTED_AWAY)
 		return node;
 	node = NULL;

@@ -166,7 +166,8 @@ static void status_add_conditions(const struct jaco_conditions *list,
 		else if (needs_action &&
 			 (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
 			  one->id == JACO_CONDITIONS_DATA_MISSING ||
-			  jaco_str_starts(one->code, "standby_")))
+			  (one->id != JACO_CONDITIONS_DEPLOYMENT &&
+			   jaco_str_starts(one->code, "standby_"))))
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}

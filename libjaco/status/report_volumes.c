@@ -58,6 +58,24 @@ static const char *volume_find_owner(const struct jaco_view *view, const char *v
 	return NULL;
 }
 
+/* Unlike its user, this is also known while the service is stopped or asleep. */
+static const char *volume_find_service(const struct jaco_view *view,
+				       const struct wire_volume_row *row)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, row->deployment);
+	const char *found = NULL;
+
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+
+		if ((!found || !service->job) &&
+		    (wire_strs_has(&service->volumes, row->volume) ||
+		     wire_strs_has(&service->directories, row->volume)))
+			found = service->name;
+	}
+	return found;
+}
+
 /* The service whose standby has the volume of @row, or NULL. */
 static const char *volume_find_standby(const struct jaco_view *view,
 				       const struct wire_volume_row *row, struct jaco_arena *arena)
@@ -90,6 +108,7 @@ static void volume_add_directory(struct volume_rows *rows, struct wire_volume_ro
 		    jaco_str_eq(rows->v[i].node, row.node))
 			return;
 	row.used_by = volume_find_user(rows->view, &row, rows->arena);
+	row.data_of = volume_find_service(rows->view, &row);
 	rows->v = jaco_arena_append(rows->arena, rows->v, rows->n, sizeof(*rows->v));
 	rows->v[rows->n++] = row;
 }
@@ -188,6 +207,7 @@ struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const 
 				.deployment = owner,
 				.node = jaco_arena_strndup(arena, node, strcspn(node, "/"))};
 			row->used_by = volume_find_user(view, row, arena);
+			row->data_of = volume_find_service(view, row);
 			row->standby_of = volume_find_standby(view, row, arena);
 		}
 	}

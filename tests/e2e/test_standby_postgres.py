@@ -182,12 +182,15 @@ def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(sh
                  "kill -HUP $(head -n 1 $PGDATA/postmaster.pid)")
 
 
-def test_planned_promotion_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
+def test_drain_promotes_and_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
     primary, standby = shop.wait_synchronous()
     shop.sql(primary, "alter system set work_mem = '7MB'", "select pg_reload_conf()")
     wait_for("the setting on the standby", lambda: standby.exec(
         shop.container(standby, is_standby=True), "sh", "-c", "grep -r 7MB $PGDATA/jaco_standby")[0] == 0)
-    assert "shop/db is now on " + standby.name in shop.by.do("promote", "shop/db")
+    assert "standby on %s takes over" % standby.name in shop.by.do("node", "drain", primary.name, "--dry-run")
+    shop.by.do("node", "drain", primary.name)
+    shop.by.do("node", "uncordon", primary.name)
+    assert shop.container(standby)
     shop.assert_nothing_lost(standby)
     assert shop.sql(standby, "show work_mem") == "7MB"
     shop.run(standby, "sh", "-c", "ls $PGDATA/archived.00000002.history")
@@ -200,7 +203,7 @@ def test_standby_is_not_synchronous_if_commits_do_not_wait_and_is_still_promoted
     shop.sql(primary, "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
     shop.wait_commits(primary)
     assert not shop.wait_record("the record", lambda r: True).get("synchronous")
-    shop.by.do("promote", "shop/db")
+    assert "shop/db is now on " + standby.name in shop.by.do("promote", "shop/db")
     shop.assert_nothing_lost(standby)
     shop.sql(standby, "alter database shop reset synchronous_commit",
              "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
@@ -210,6 +213,7 @@ def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):
     primary, standby = shop.wait_synchronous()
     original = shop.wait_record("the record", lambda r: True)["volumes"][0]["from"]
     shop.by.do("stop", "shop", "--wait")
+    assert [row["volume"] for row in shop.by.get("get", "volumes", "shop") if row.get("data_of")] == [original]
     primary.api.call("DELETE", "/volumes/" + original)
     shop.by.do("start", "shop")
     wait_for("a detached standby", lambda: "detached" in shop.by.jaco("status", "shop").stdout)

@@ -194,12 +194,13 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 
 /* --- volumes --- */
 
-static bool move_node_has(const struct move *move, const char *host, const char *engine_name)
+bool move_node_has_volume(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+			  const char *engine_name)
 {
 	struct wire_obs_volumes seen;
 
-	if (!read_observed(&move->raftd->node.records, host, "volumes", &wire_obs_volumes_desc,
-			   move->arena, &seen))
+	if (!read_observed(&raftd->node.records, host, "volumes", &wire_obs_volumes_desc, arena,
+			   &seen))
 		return false;
 	for (size_t i = 0; i < seen.volumes.n; i++)
 		if (jaco_str_eq(seen.volumes.v[i].name, engine_name))
@@ -224,7 +225,7 @@ static int move_check_absent(const struct move *move, const struct jaco_volume *
 				    asked->from_node, asked->deployment, asked->part);
 	while ((rc = store_next(&move->raftd->node.store, "/node/", key, &wire_node_desc,
 				move->arena, &node, NULL, err)) > 0)
-		if (move_node_has(move, node.host, volume->engine_name))
+		if (move_node_has_volume(move->raftd, move->arena, node.host, volume->engine_name))
 			return jaco_err_set(err, JACO_CONFLICT, "%s is on %s, and %s on %s",
 					    asked->part, asked->from_node, volume->name, node.host);
 	return rc;
@@ -353,7 +354,8 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 					    "file. Merge them into one volume first",
 					    name, manifest->volumes[i].name, volume->engine_name);
 	if (!wire_strs_has(&move->in_use, name) &&
-	    !move_node_has(move, move->asked->from_node, volume->engine_name))
+	    !move_node_has_volume(move->raftd, move->arena, move->asked->from_node,
+				  volume->engine_name))
 		return move_check_absent(move, volume, err);
 	move_add(move->arena, &move->out->volumes, name);
 	return move_ask_about_others(move, volume, err);

@@ -363,6 +363,22 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 	return 0;
 }
 
+static void draft_ask_about_standby(const struct operation_draft *draft)
+{
+	struct wire_strs *questions = draft->questions;
+	struct jaco_arena *arena = draft->call->arena;
+	const char *question =
+		promotion_describe_instead(draft->raftd, arena, draft->deployment, draft->out);
+	const char **all = jaco_arena_alloc_n(arena, questions->n + 1, sizeof(*all));
+
+	if (!question)
+		return;
+	for (size_t i = 0; i < questions->n; i++)
+		all[i] = questions->v[i];
+	all[questions->n++] = question;
+	questions->v = all;
+}
+
 int operation_draft(struct raftd *raftd, struct jaco_call *call,
 		    const struct wire_operation_submit *req,
 		    const struct wire_deployment *deployment, uint64_t id,
@@ -393,5 +409,9 @@ int operation_draft(struct raftd *raftd, struct jaco_call *call,
 	     : req->kind == JACO_OPERATION_PROMOTE ? draft_promotion
 						   : draft_restore)(&draft, err) < 0)
 		return -(int)err->code;
-	return draft_add_services(&draft, err);
+	if (draft_add_services(&draft, err) < 0)
+		return -(int)err->code;
+	if (req->kind == JACO_OPERATION_RESTORE)
+		draft_ask_about_standby(&draft);
+	return 0;
 }

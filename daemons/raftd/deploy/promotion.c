@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/promotion.h"
 
+#include "daemons/raftd/deploy/move.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -59,6 +60,18 @@ static struct wire_obs_standby promotion_read_report(struct raftd *raftd, struct
 	return report ? *report : (struct wire_obs_standby){.has = 0};
 }
 
+static bool promotion_has_original(struct raftd *raftd, struct jaco_arena *arena,
+				   const struct wire_standby *standby)
+{
+	for (size_t i = 0; i < standby->volumes.n; i++)
+		if (standby->volumes.v[i].from[0] != '/' &&
+		    !move_node_has_volume(raftd, arena, standby->from_node,
+					  standby->volumes.v[i].from))
+			return false;
+	return !promotion_find_trouble(raftd, arena, standby->from_node) &&
+	       !promotion_read_report(raftd, arena, standby).foreign;
+}
+
 static const char *promotion_describe_loss(const struct wire_operation *operation,
 					   const char *trouble, struct jaco_arena *arena)
 {
@@ -66,14 +79,14 @@ static const char *promotion_describe_loss(const struct wire_operation *operatio
 	char age[JACO_DURATION_TEXT_BYTES];
 
 	jaco_duration_render(age, age_ms / 1000 * 1000);
-	return jaco_arena_printf(
-		arena,
-		"%s %s. The copy of %s/%s on %s is %s%s. Later changes are lost to the service, "
-		"and stay only on %s. If JACO's daemons are stopped there, stop its containers "
-		"too.",
-		operation->from_node, trouble, operation->deployment, operation->part,
-		operation->node, operation->copied ? age : "not synchronous",
-		operation->copied ? " old" : "", operation->from_node);
+	return jaco_arena_printf(arena,
+				 "%s %s. The copy of %s/%s on %s is %s%s, and the service loses "
+				 "any later changes. If containers run on %s without JACO's "
+				 "daemons, stop them first.",
+				 operation->from_node, trouble, operation->deployment,
+				 operation->part, operation->node,
+				 operation->copied ? age : "not synchronous",
+				 operation->copied ? " old" : "", operation->from_node);
 }
 
 static int promotion_judge(struct raftd *raftd, struct jaco_arena *arena,
@@ -125,6 +138,8 @@ int promotion_draft(struct raftd *raftd, struct jaco_arena *arena,
 	if (!service)
 		return jaco_err_set(err, JACO_UNKNOWN_SERVICE, "%s has no service %s",
 				    deployment->name, operation->part);
+	if (deployment->preview_of)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "a preview has no standby");
 	if (!owner)
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
 				    "%s/%s has no standby. Add standby: true to it in jaco.yaml, "
@@ -191,6 +206,31 @@ int promotion_finish(struct draft *txn, const struct wire_deployment *deployment
 	draft_compare(txn, key, revision);
 	draft_delete(txn, key);
 	return 0;
+}
+
+const char *promotion_describe_instead(struct raftd *raftd, struct jaco_arena *arena,
+				       const struct wire_deployment *deployment,
+				       const struct wire_operation *restore)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_standby standby;
+
+	for (size_t i = 0; i < restore->services.n; i++) {
+		const struct wire_service *owner =
+			deploy_service(deployment, restore->services.v[i]);
+
+		if (!owner || !owner->standby ||
+		    promotion_find(raftd, arena, deployment, owner, &standby, &ignored) <= 0 ||
+		    !standby.complete || promotion_has_original(raftd, arena, &standby))
+			continue;
+		return jaco_arena_printf(
+			arena,
+			"The standby of %s/%s is newer than any backup, and `jaco promote %s/%s` "
+			"uses it. After a restore, it is left as unused data in %.200s on %s.",
+			deployment->name, owner->name, deployment->name, owner->name,
+			standby.volumes.v[0].to, standby.node);
+	}
+	return NULL;
 }
 
 bool promotion_is_possible(struct raftd *raftd, struct jaco_arena *arena,

@@ -20,6 +20,11 @@ int promotion_claim(struct draft *txn, const struct wire_operation *operation,
 int promotion_finish(struct draft *txn, const struct wire_deployment *deployment,
 		     const struct wire_operation *operation, struct jaco_err *err);
 
+/* A question for the user if a standby has the data that @restore is to bring back; else NULL. */
+const char *promotion_describe_instead(struct raftd *raftd, struct jaco_arena *arena,
+				       const struct wire_deployment *deployment,
+				       const struct wire_operation *restore);
+
 /* Does @service have a complete standby on an active node, so that a drain can move it? */
 bool promotion_is_possible(struct raftd *raftd, struct jaco_arena *arena,
 			   const struct wire_deployment *deployment,

@@ -366,6 +366,7 @@ JT_CASE(a_missing_original_is_replaced_by_the_standby_and_not_by_a_backup)
 	begin(POSTGRES, "");
 	put_replica("settled", "data_missing");
 	JT_TRUE(strstr(first_alarm(), "loses nothing; run `jaco promote shop/db`") != NULL);
+	JT_EQ(jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena).alarms.n, 1);
 	put_replica("settled", "pulling");
 	deploy(POSTGRES, "standby: true", "name: restored");
 	settle();
