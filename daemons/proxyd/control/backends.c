@@ -272,7 +272,7 @@ static uint64_t backends_hash(uint64_t hash, const struct backend *r)
 /* Move the lists into a block of their size, and point each service at its replicas. */
 static void backends_pack(struct backends_part *part)
 {
-	jaco_auto(jaco_arena) struct jaco_arena scratch = part->arena;
+	struct jaco_arena scratch = part->arena;
 	const size_t bytes[] = {part->n_services * sizeof(*part->services),
 				part->n_serving * sizeof(*part->serving),
 				part->n_draining * sizeof(*part->draining),
@@ -288,6 +288,7 @@ static void backends_pack(struct backends_part *part)
 		part->services[i].serving = at;
 		at += part->services[i].n_serving;
 	}
+	jaco_arena_fini(&scratch);
 }
 
 static void backends_read(const struct backends_input *in, struct backends_part *part)
