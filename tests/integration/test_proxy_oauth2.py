@@ -76,7 +76,7 @@ def test_one_login_opens_two_applications_until_the_logout(lab, oauth2_proxy, tm
     try:
         browser.open(wiki + "/page?id=7")
         assert browser.text() == "Allow" and not app.heads
-        browser.click("Allow", "a")
+        browser.run("document.querySelector('a').click()")
         wait(lambda: browser.run("return location.href") == wiki + "/page?id=7" and "ada@" in browser.text())
         browser.open(grafana)
         seen = browser.run(POST)

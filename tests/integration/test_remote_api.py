@@ -50,7 +50,7 @@ COMMANDS = {
     # those of backups are in test_saved_data.py, and these
     "volume export": None, "volume import": None, "volume move": None, "volume remove": None, "import": None,     # test_exec.py and others of e2e
     "top": ["-o", "json"], "explain": [], "dashboard": None,
-    "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
+    "promote": ["shop/web"], "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
     "image list": [], "image push": None, "image prune": None,
     "server add": None, "server list": None, "server push": None, "server git": None, "server exec": None,
     "server trust": None, "self-upgrade": None,
