@@ -61,8 +61,8 @@ class Life:
             if entries:
                 self.play(entries)
 
-    def play_random(self, random, coverage, is_avoided):
-        steps = [step for step in STEPS.values() if step.applies(self.company)]
+    def play_random(self, random, coverage, is_avoided, without=()):
+        steps = [step for step in STEPS.values() if step.name not in without and step.applies(self.company)]
         entries = [choose(random, steps, self.history, coverage, is_avoided)]
         if entries[0].overlaps:
             second = choose(random, [step for step in steps if may_overlap(entries[0].name, step.name)],

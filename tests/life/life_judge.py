@@ -159,12 +159,14 @@ def nothing_is_left(company, first_seen):
     replicas = {(row["node"], row["id"]) for row in company.get("get replicas")}
     volumes = {(row["node"], row["volume"]) for row in company.get("volume list")}
     deployments = {row["name"] for row in company.get("get deployments")}
+    standbys = {row.get(end) for row in company.get("status").get("standbys", ()) for end in ("primary", "node")}
 
     def left_on(server):
         containers, found, networks = server.run(
             "docker ps --format '{{or (.Label \"jaco.replica_id\") .Names}}'; echo -; docker volume ls -q; echo -; "
             "docker network ls -f type=custom --format '{{.Name}}'").split("-\n")
-        containers = containers.split()
+        containers = [name for name in containers.split()
+                      if server.name not in standbys or not re.search(r"^jaco-copy\.|-standby-run-", name)]
         return ([(server.name, "container", name) for name in containers
                  if (server.name, name) not in replicas or containers.count(name) > 1] +
                 [(server.name, "volume", name) for name in found.split() if (server.name, name) not in volumes and

@@ -21,6 +21,7 @@ FIXED = {
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
     "nginx_that_resolves_once_survives_a_release": "release_plain_nginx release",
+    "standbys_are_made_and_promoted": "release_standbys promote_db promote_uploads",
 }
 SEED, SEED_STEPS = 15, 4
 
@@ -55,7 +56,7 @@ def test_the_history_of_a_fixed_seed_breaks_no_rule(company, lives):
     def play(life):
         dice, coverage = random.Random(SEED), Coverage(STEPS)
         while len(life.history) < SEED_STEPS:
-            life.play_random(dice, coverage, life_expected.find)
+            life.play_random(dice, coverage, life_expected.find, without=["release_standbys"])    # that comes last
     continue_life(company, lives, play)
 
 
