@@ -95,8 +95,8 @@ static bool standby_choose_postgres(struct group *group)
 		return false;
 	}
 	group->standby.kind = JACO_STANDBY_POSTGRES;
-	group->standby.data.items[0] = name;
-	group->standby.data.n = 1;
+	group->standby.data = (struct jaco_strings){.n = 0};
+	standby_add(group, &group->standby.data, name);
 	return true;
 }
 
