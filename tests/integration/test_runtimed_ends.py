@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """What jaco-runtimed is in the middle of may end at any moment: its cluster, a reader, a service, itself."""
 import os
+import signal
 import time
 
 import msgpack
 import pytest
 
 from test_adoption import Adopting
-from lab_runtimed import WEB, engine, sh  # noqa: F401 - the fixture
+from lab_runtimed import ALL_APPLIED, WEB, engine, sh  # noqa: F401 - the fixture
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root for namespaces and an engine")
 
@@ -43,6 +44,22 @@ def test_node_that_joins_another_cluster_resets_its_state(lab, is_running):
     lab.apply("services: {app: {image: jaco/test:1, network_mode: none}}\n", deployment="blog")
     lab.wait_healthy(lab.want("app", deployment="blog"), 40)
     assert lab.api.inspect(before["container_id"])["State"]["Running"], "the first cluster's are left alone"
+
+
+def test_pass_that_precedes_the_news_of_another_cluster_stops_no_container(lab):
+    """The view announces changes after a delay.  A reload starts a pass at once, like an event of the engine."""
+    lab.apply(WEB)
+    before = lab.wait_healthy(lab.want("web"))
+    for _ in range(20):
+        lab.applied(ALL_APPLIED)
+        lab.runtimed.process.send_signal(signal.SIGHUP)
+    join_another(lab, "0e400000-0000-4000-8000-%012d" % os.getpid())
+    for _ in range(100):
+        lab.runtimed.process.send_signal(signal.SIGHUP)
+        time.sleep(0.0005)
+    lab.apply("services: {app: {image: jaco/test:1, network_mode: none}}\n", deployment="blog")
+    lab.wait_healthy(lab.want("app", deployment="blog"), 40)
+    assert lab.api.inspect(before["container_id"])["State"]["Running"]
 
 
 def test_a_removal_of_volumes_fails_when_the_node_joins_another_cluster(lab):

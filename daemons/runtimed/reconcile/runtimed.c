@@ -52,9 +52,12 @@ const char *const runtimed_topics[] = {
 	"/expected/",    "/standby/", NULL,
 };
 
+/* The view may already be that of another cluster, before it has announced the change. */
 static void on_pass(struct jaco_timer *timer, void *ctx)
 {
-	reconcile(ctx);
+	struct runtimed *rt = ctx;
+
+	runtimed_on_view(rt->view, rt);
 }
 
 /* Before what they work on goes. */
