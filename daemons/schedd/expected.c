@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/expected.h"
 #include "libjaco/wire/records.h"
@@ -14,12 +15,7 @@
 /* An older leader would not update the records when volumes are deleted or replaced. */
 static bool expected_is_supported(const struct jaco_view *view)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (((const struct wire_node *)entry->msg)->knows < JACO_RECORDS_DATA_SINCE)
-			return false;
-	return true;
+	return jaco_keys_all_nodes_know(view, JACO_RECORDS_DATA_SINCE);
 }
 
 static bool expected_is_full(const struct wire_txn *txn)

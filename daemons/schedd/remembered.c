@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/txn.h"
@@ -386,12 +387,7 @@ static void remembered_drop_orphans(struct wire_txn *txn, const struct jaco_view
 /* The ipamd of an older member would give the addresses to other containers. */
 static bool remembered_is_supported(const struct jaco_view *view)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (((const struct wire_node *)entry->msg)->knows < JACO_RECORDS_REMEMBERED_SINCE)
-			return false;
-	return true;
+	return jaco_keys_all_nodes_know(view, JACO_RECORDS_REMEMBERED_SINCE);
 }
 
 bool remembered_build(struct wire_txn *out, const struct jaco_view *view, int64_t now_ms,

@@ -82,13 +82,10 @@ static const struct world_node *keeper_find_home(const struct keeper *keeper)
 	const struct world_observed *seen = n == 1 ? world_seen(world, replica) : NULL;
 	const struct world_node *node = seen ? world_node(world, replica->now.host) : NULL;
 
-	return service && node && node->is_reachable && seen->state == JACO_REPLICA_RUNNING &&
-			       replica->now.revision >=
-				       JACO_MAX(service->switched_in, service->born) &&
-			       (replica->phase == WORLD_SETTLED ||
-				replica->phase == WORLD_MONITORING)
-		       ? node
-		       : NULL;
+	if (!service || !node || !node->is_reachable || seen->state != JACO_REPLICA_RUNNING ||
+	    replica->now.revision < JACO_MAX(service->switched_in, service->born))
+		return NULL;
+	return replica->phase == WORLD_SETTLED || replica->phase == WORLD_MONITORING ? node : NULL;
 }
 
 static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)

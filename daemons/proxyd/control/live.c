@@ -13,6 +13,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/wire/records.h"
 
@@ -463,12 +464,7 @@ static bool live_list_draining(struct live *live, struct wire_obs_ingress *out)
 /* An older member takes a replica that is not listed for one that is not in use. */
 static bool live_may_abridge(const struct jaco_view *view)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (((const struct wire_node *)entry->msg)->knows < JACO_RECORDS_BRIEF_SINCE)
-			return false;
-	return true;
+	return jaco_keys_all_nodes_know(view, JACO_RECORDS_BRIEF_SINCE);
 }
 
 static void live_list_serving(struct live *live, struct wire_obs_ingress *out)
