@@ -52,7 +52,7 @@ static int promote_follow(struct cli *cli, struct wire_operation *record, int64_
 	if (!record->switched)
 		return operation_check(record, err);
 	if (record->abandons && !record->lossless)
-		out_say(cli, "%s/%s: waiting until it has certainly stopped on %s",
+		out_say(cli, "%s/%s: waiting for its container on %s to stop",
 			record->deployment, record->part, record->from_node);
 	if (wait_services(cli, record->deployment, record->services, ms, err) < 0)
 		return jaco_err_wrap(err, "the data in use is now that on %s", record->node);
