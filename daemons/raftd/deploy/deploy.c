@@ -1,32 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * deploy.c - admission: what a deployment is to be, checked against all others and written as one
- * transaction.
- *
- * The compares of that transaction name the deployment and every route and port it takes, so two
- * applies that race for one port cannot both win. */
+ * deploy.c - admission: what a deployment is to be, checked against all others.  commit.c writes
+ * it. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/deploy/directory.h"
+#include "daemons/raftd/deploy/commit.h"
 #include "daemons/raftd/deploy/facts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/followed.h"
 #include "daemons/raftd/deploy/foresee.h"
+#include "daemons/raftd/deploy/inherit.h"
 #include "daemons/raftd/deploy/plan_answer.h"
-#include "daemons/raftd/deploy/rerun.h"
-#include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/deploy/sharing.h"
 #include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
-#include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
-#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/rerun.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/records.h"
@@ -36,33 +29,6 @@
 #define PREVIEWS_MAX 20 /* of one deployment */
 
 #define FIRST_ANCHOR "- &env1\n" /* of variables that services share, see yaml_render.c */
-
-#define RETIRED_MAX 64 /* of its list in the record */
-
-#define PORTS_NAMED_MAX 1024 /* each takes up to three of JACO_TXN_OPS_MAX conditions */
-
-struct apply {
-	struct raftd *raftd;
-	struct jaco_call *call;
-	const struct wire_apply *req;
-	const struct deploy_cause *cause;
-	struct jaco_findings findings;
-	const struct jaco_manifest *manifest;
-	struct wire_deployment old; /* when had_old */
-	uint64_t old_revision;      /* of its key; 0 absent */
-	bool had_old;
-	bool is_born; /* the old one is being deleted: only its numbers are gone on from */
-	struct wire_revision old_text, next;      /* next: what others set */
-	const struct jaco_manifest *old_manifest; /* NULL: none, or no longer readable */
-	struct wire_bin stored;                   /* the compose document, with secrets sealed */
-	struct wire_dict volumes;                 /* the engine names chosen for its data */
-	bool may_record;                          /* all members read them from the revision */
-	bool may_seal;                            /* all members can open them */
-	struct wire_strs kept_secrets;
-	struct sharing sharing;
-	struct jaco_diff diff;
-	char plan[JACO_HASH_MAX + 1];
-};
 
 static void add_findings(const struct jaco_findings *findings, struct jaco_err *err)
 {
@@ -317,24 +283,6 @@ static int seal_secrets(struct apply *apply, struct jaco_err *err)
 			    apply->stored.n + apply->req->jaco.n, JACO_DOCUMENTS_MAX);
 }
 
-static bool is_pooled(const struct jaco_manifest *manifest)
-{
-	for (size_t i = 0; i < manifest->n_networks; i++)
-		if (manifest->networks[i].is_pooled)
-			return true;
-	return false;
-}
-
-static bool has_same_files(const struct apply *apply)
-{
-	struct wire_revision files = {.jaco = apply->req->jaco,
-				      .compose = apply->stored,
-				      .pooled = is_pooled(apply->manifest)};
-
-	return apply->old_manifest &&
-	       volume_has_same_files(&apply->old_text, &files, apply->call->arena);
-}
-
 /* Stored files that are applied again join nothing: nobody reads that plan. */
 static int share_networks(struct apply *apply, struct jaco_err *err)
 {
@@ -367,390 +315,6 @@ static bool is_same_text(const struct apply *apply)
 	return true;
 }
 
-/* --- the transaction --- */
-
-/* `jaco scale` holds until an apply changes the number; restart counts go on. */
-static void keep_overrides(const struct apply *apply, struct wire_deployment *deployment)
-{
-	const struct wire_follow *moved = apply->cause->moved;
-	struct jaco_err ignored = JACO_ERR_INIT;
-
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		struct wire_service *service = &deployment->services.v[i];
-		const struct wire_service *old = deploy_service(&apply->old, service->name);
-		const struct jaco_service *before =
-			apply->old_manifest
-				? jaco_manifest_service(apply->old_manifest, service->name)
-				: NULL;
-
-		if (!old)
-			continue;
-		service->restart_nonce = old->restart_nonce;
-		if (service->image && old->image &&
-		    jaco_imageref_is_same_tag(service->image, old->image))
-			service->followed = old->followed;
-		if (moved && service->image && jaco_str_ends(service->image, moved->digest))
-			service->followed = moved->digest;
-		if (service->job && old->job)
-			service->job->asked = old->job->asked;
-		if (old->scaled && before && before->replicas == service->replicas &&
-		    deploy_may_scale(deployment, service, old->replicas, &ignored) >= 0) {
-			JACO_SET(service, service, replicas, old->replicas);
-			service->scaled = true;
-		}
-	}
-}
-
-static void take_key(struct draft *txn, struct raftd *raftd, const char *key)
-{
-	struct jaco_err err = JACO_ERR_INIT;
-	uint64_t revision = 0;
-
-	/* absent, or as admission has found it */
-	(void)machine_get(&raftd->node.store.machine, KV_TEXT(key), NULL, &revision, &err);
-	draft_compare(txn, key, revision);
-}
-
-/* Deployments share no port, not even at different addresses, and each address has a key of its
- * own.  While one of them is ours nobody else gets the port; else there must be none. */
-static int take_port(struct draft *txn, struct raftd *raftd, const struct jaco_port *port,
-		     struct jaco_err *err)
-{
-	const char *whole = jaco_records_tcproute_prefix(port, txn->arena);
-	const char *prefix = jaco_arena_printf(txn->arena, "%s/", whole);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute own;
-	uint64_t revision;
-	int rc = store_next(&raftd->node.store, prefix, key, &wire_tcproute_desc, txn->arena, &own,
-			    &revision, err);
-
-	if (rc < 0)
-		return rc;
-	if (port->host_ip)
-		take_key(txn, raftd, whole);
-	if (rc > 0)
-		draft_compare(txn, key, revision);
-	else
-		draft_compare_empty(txn, prefix);
-	return 0;
-}
-
-/* A range and a port in it have different keys.  So each kind leaves a mark: ports depend on the
- * ranges that were seen, ranges on both.  Ports do not wait for other ports, but where they are too
- * many to name each. */
-static void guard_ranges(struct draft *txn, const struct apply *apply)
-{
-	static const char ports[] = "/publishing/ports", ranges[] = "/publishing/ranges";
-	const struct jaco_manifest *manifest = apply->manifest;
-	const struct wire_counter mark = {.next = 0}; /* its revision is what counts */
-	size_t n_ranges = 0;
-
-	for (size_t i = 0; i < manifest->n_published; i++)
-		n_ranges += manifest->published[i].port.more > 0;
-	if (manifest->n_published > 0)
-		take_key(txn, apply->raftd, ranges);
-	if (n_ranges > 0 || manifest->n_published > PORTS_NAMED_MAX)
-		take_key(txn, apply->raftd, ports);
-	if (n_ranges > 0)
-		draft_put(txn, ranges, &wire_counter_desc, &mark);
-	if (n_ranges < manifest->n_published)
-		draft_put(txn, ports, &wire_counter_desc, &mark);
-}
-
-static int take_ports(struct draft *txn, const struct apply *apply, struct jaco_err *err)
-{
-	const struct jaco_manifest *manifest = apply->manifest;
-
-	guard_ranges(txn, apply);
-	if (manifest->n_published > PORTS_NAMED_MAX)
-		return 0;
-	for (size_t i = 0; i < manifest->n_published; i++)
-		if (manifest->published[i].port.more == 0 &&
-		    take_port(txn, apply->raftd, &manifest->published[i].port, err) < 0)
-			return -(int)err->code;
-	return 0;
-}
-
-static int put_ingress(struct draft *txn, const struct apply *apply, uint64_t revision,
-		       struct jaco_err *err)
-{
-	const struct jaco_manifest *manifest = apply->manifest;
-	struct jaco_arena *arena = txn->arena;
-	const char **keys = jaco_arena_alloc_n(
-		arena, manifest->n_routes + manifest->n_published + 1, sizeof(*keys));
-	size_t n = 0;
-
-	for (size_t i = 0; i < manifest->n_routes; i++)
-		keys[n++] = jaco_records_route_key(manifest->routes[i].domain,
-						   manifest->routes[i].path, arena);
-	for (size_t i = 0; i < manifest->n_published; i++)
-		keys[n++] = jaco_records_tcproute_key(&manifest->published[i].port, arena);
-	if (deploy_drop_ingress(txn, apply->raftd, manifest->deployment, keys, n, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < n; i++)
-		take_key(txn, apply->raftd, keys[i]);
-	if (take_ports(txn, apply, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < manifest->n_routes; i++)
-		draft_put(txn, keys[i], &wire_route_desc,
-			  jaco_records_route(manifest, i, revision, arena));
-	for (size_t i = 0; i < manifest->n_published; i++)
-		draft_put(txn, keys[manifest->n_routes + i], &wire_tcproute_desc,
-			  jaco_records_tcproute(&manifest->published[i], manifest->deployment,
-						arena));
-	return 0;
-}
-
-static void put_revision(struct draft *txn, const struct apply *apply,
-			 const struct wire_deployment *now)
-{
-	const struct wire_apply *req = apply->req;
-	struct wire_revision revision = {.deployment = now->name,
-					 .number = now->revision,
-					 .previous = now->previous,
-					 .skips = apply->next.skips,
-					 .jaco = req->jaco,
-					 .compose = apply->stored,
-					 .volumes = apply->volumes,
-					 .specs = apply->next.specs,
-					 .networks = sharing_names(apply->manifest, txn->arena),
-					 .pooled = is_pooled(apply->manifest),
-					 .author = apply->call->identity,
-					 .time = (uint64_t)jaco_time_wall_ms(),
-					 .message = req->message};
-
-	if (!apply->may_record)
-		volume_append_list(&revision, txn->arena);
-	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
-		  &wire_revision_desc, &revision);
-	revision_prune(txn, apply->had_old ? apply->old.previous : 0, now);
-}
-
-/* Names of services that needed the right to be privileged, for the audit record. */
-static const char *gated_services(const struct apply *apply)
-{
-	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(512);
-
-	for (size_t i = 0; i < apply->manifest->n_services; i++)
-		if (apply->manifest->services[i].is_privileged)
-			jaco_buf_printf(&names, "%s%s", names.n ? "," : "",
-					apply->manifest->services[i].name);
-	return names.n ? jaco_arena_strdup(apply->call->arena, jaco_buf_str(&names)) : NULL;
-}
-
-static void put_audit(struct draft *txn, const struct apply *apply, uint64_t number)
-{
-	struct wire_strs shared = sharing_names(apply->manifest, txn->arena);
-	const char *pairs[11], *networks = NULL;
-	const char *gated = gated_services(apply);
-	size_t n = 0;
-
-	pairs[n++] = "deployment";
-	pairs[n++] = apply->manifest->deployment;
-	pairs[n++] = "revision";
-	pairs[n++] = jaco_arena_printf(txn->arena, "%llu", (unsigned long long)number);
-	if (apply->req->message) {
-		pairs[n++] = "message";
-		pairs[n++] = apply->req->message;
-	}
-	if (gated) {
-		pairs[n++] = "privileged_services";
-		pairs[n++] = gated;
-	}
-	for (size_t i = 0; i < shared.n; i++)
-		networks = i ? jaco_arena_printf(txn->arena, "%s,%s", networks, shared.v[i])
-			     : shared.v[0];
-	if (networks) {
-		pairs[n++] = "shared_networks";
-		pairs[n++] = networks;
-	}
-	pairs[n] = NULL;
-	draft_audit(txn, apply->cause->audit, apply->call->identity, pairs);
-}
-
-/* --- the answer --- */
-
-static void on_applied(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
-{
-	struct wire_applied *answer = ctx;
-
-	jaco_log_notice("applied", KV_STR(deployment, answer->deployment),
-			KV_STR(identity, call->identity), KV_INT(revision, answer->revision));
-	answer->store_revision = revision;
-	jaco_call_reply(call, raftd_deploy_apply, answer);
-}
-
-/* Is one of its replicas still on the books? */
-static int is_ending(struct apply *apply, const char *service, struct jaco_err *err)
-{
-	struct jaco_arena *arena = apply->call->arena;
-	const char *prefix =
-		jaco_arena_printf(arena, "/replica/%s/%s/", apply->old.name, service);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-
-	return store_next(&apply->raftd->node.store, prefix, key, &wire_replica_desc, arena,
-			  &replica, NULL, err);
-}
-
-/* Who is no longer in the manifest is remembered until its containers have ended: what needs others
- * ends first, and those keep their names as long. */
-static int keep_retired(struct apply *apply, struct wire_deployment *deployment,
-			struct jaco_err *err)
-{
-	const struct wire_deployment *old = &apply->old;
-	size_t n = old->services.n + old->retired.n;
-	int rc;
-
-	deployment->retired.v = jaco_arena_alloc_n(apply->call->arena, RETIRED_MAX,
-						   sizeof(*deployment->retired.v));
-	for (size_t i = 0; i < n && deployment->retired.n < RETIRED_MAX; i++) {
-		struct wire_service service = i < old->services.n
-						      ? old->services.v[i]
-						      : old->retired.v[i - old->services.n];
-
-		if (deploy_service(deployment, service.name))
-			continue;
-		rc = is_ending(apply, service.name, err);
-		if (rc < 0)
-			return rc;
-		service.replicas = 0;
-		if (rc > 0)
-			deployment->retired.v[deployment->retired.n++] = service;
-	}
-	return 0;
-}
-
-/* What the revision takes over from the one before. */
-static int inherit(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
-		   struct jaco_err *err)
-{
-	struct jaco_arena *arena = apply->call->arena;
-	const struct wire_deployment *old = &apply->old;
-	const char *name = deployment->name;
-
-	deployment->revision = apply->old.revision + 1;
-	if (apply->is_born) {
-		deployment->born = deployment->revision;
-		draft_delete_prefix(txn, jaco_arena_printf(arena, "/counter/%s/", name));
-		return 0;
-	}
-	deployment->born = apply->old.born;
-	deployment->created = apply->old.created;
-	keep_overrides(apply, deployment);
-	if (keep_retired(apply, deployment, err) < 0)
-		return -(int)err->code;
-	if (revision_previous(apply->raftd, apply->call, &apply->old, apply->cause->restored,
-			      &apply->next, err) < 0)
-		return -(int)err->code;
-	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
-		apply->next.previous = apply->old.previous;
-	deployment->previous = apply->next.previous;
-	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
-		deployment->continues = old->continues ? old->continues : old->revision;
-	return 0;
-}
-
-/* What holds for this apply alone. */
-static void note_apply(const struct apply *apply, struct wire_deployment *deployment)
-{
-	const struct jaco_manifest *manifest = apply->manifest;
-
-	deployment->asked = (uint64_t)jaco_time_wall_ms();
-	deployment->renamed = apply->req->renamed || apply->old.renamed;
-	deployment->expires =
-		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
-}
-
-static int commit(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
-{
-	struct jaco_call *call = apply->call;
-	struct draft txn = api_begin(apply->raftd, call);
-	struct wire_deployment *deployment = jaco_records_deployment(apply->manifest, call->arena);
-	const char *key = deploy_key(call->arena, apply->manifest->deployment);
-
-	note_apply(apply, deployment);
-	if (apply->may_seal) {
-		struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
-						&apply->old, apply->cause->restored};
-
-		secret_hide_hashes(apply->raftd->seal_key, apply->manifest, &apply->old,
-				   apply->cause->restored, deployment, call->arena,
-				   &apply->next.specs);
-		rerun_set_hashes(&release, deployment, &apply->next.specs, call->arena);
-	}
-	deployment->revision = 1;
-	deployment->undoes = apply->cause->undoes;
-	deployment->message = apply->req->message;
-	deployment->created = deployment->updated = deployment->asked;
-	if (apply->had_old && inherit(apply, deployment, &txn, err) < 0)
-		return -(int)err->code;
-	sharing_put(&apply->sharing, deployment, &txn);
-	answer->revision = deployment->revision;
-	certificate_put(&txn, deployment, &apply->old);
-	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
-	put_revision(&txn, apply, deployment);
-	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
-		return -(int)err->code;
-	if ((apply->had_old && directory_keep(&txn, &apply->old, deployment, err) < 0) ||
-	    directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
-			    apply->req->volumes_at, err) < 0)
-		return -(int)err->code;
-	if (volume_put(&txn, deployment, apply->manifest, &apply->req->volumes,
-		       apply->req->volumes_at, err) < 0 ||
-	    put_ingress(&txn, apply, deployment->revision, err) < 0)
-		return -(int)err->code;
-	put_audit(&txn, apply, deployment->revision);
-	api_request_id(&txn, call, apply->req->request_id);
-	if (apply->may_seal && secret_seal_older(&txn, deployment, err) < 0)
-		return -(int)err->code;
-	return api_commit(&txn, call, apply->cause->req, on_applied, answer, err);
-}
-
-/* The same text once more: what stopped on the way to it goes on, since the reason may be gone. */
-static int resume(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
-{
-	struct draft txn = api_begin(apply->raftd, apply->call);
-	const char *key = deploy_key(apply->call->arena, apply->old.name);
-	struct wire_deployment *fresh = jaco_records_deployment(apply->manifest, txn.arena);
-	size_t n = 0;
-
-	for (size_t i = 0; i < apply->old.services.n; i++) {
-		int rc = deploy_resume(&txn, apply->call, &apply->old,
-				       apply->old.services.v[i].name, err);
-
-		if (rc < 0)
-			return rc;
-		n += (size_t)rc;
-	}
-	draft_compare(&txn, key, apply->old_revision);
-	/* Nodes take that for a request: an image that was missing may be there by now, and one
-	 * that was built anew under its name is a change, though the text is the same. */
-	note_apply(apply, &apply->old);
-	/* a later version may read more in the same text */
-	sharing_put(&apply->sharing, fresh, &txn);
-	apply->old.networks = fresh->networks;
-	for (size_t i = 0; i < apply->manifest->n_published; i++) {
-		const struct jaco_published *published = &apply->manifest->published[i];
-
-		if (published->port.is_ipv4_only)
-			draft_put(&txn,
-				  jaco_records_tcproute_key(&published->port, apply->call->arena),
-				  &wire_tcproute_desc,
-				  jaco_records_tcproute(published, apply->old.name,
-							apply->call->arena));
-	}
-	n += apply->old.stopped;
-	apply->old.stopped = false;
-	if (n > 0 || deploy_waits_for_image(apply->raftd, apply->call, apply->old.name)) {
-		JACO_SET(answer, applied, resumed, n > 0);
-		apply->old.updated = apply->old.asked;
-		put_audit(&txn, apply, apply->old.revision);
-	}
-	draft_put(&txn, key, &wire_deployment_desc, &apply->old);
-	return api_commit(&txn, apply->call, apply->cause->req, on_applied, answer, err);
-}
-
 /* With the numbers of `jaco scale`.  An automatic rollback returns to what still runs. */
 static int check_room(struct apply *apply, struct jaco_err *err)
 {
@@ -760,7 +324,7 @@ static int check_room(struct apply *apply, struct jaco_err *err)
 	if (apply->cause->undoes)
 		return 0;
 	if (apply->had_old && !apply->is_born)
-		keep_overrides(apply, after);
+		inherit_overrides(apply, after);
 	if (foresee_change(apply->raftd, after, manifest, err) == 0)
 		return 0;
 	if (err->code != JACO_LIMIT_EXCEEDED || manifest->n_services == 0)
@@ -821,8 +385,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 		return 0;
 	}
 	/* taking one back makes a new one even of the same text: the scheduler waits for it */
-	return is_same_text(apply) && !cause->undoes ? resume(apply, answer, err)
-						     : commit(apply, answer, err);
+	return is_same_text(apply) && !cause->undoes ? commit_resume(apply, answer, err)
+						     : commit_revision(apply, answer, err);
 }
 
 int raftd_on_deploy_apply(struct raftd *raftd, struct jaco_call *call, const struct wire_apply *req,

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/commit.h"
+
+#include "daemons/raftd/deploy/certificate.h"
+#include "daemons/raftd/deploy/claim.h"
+#include "daemons/raftd/deploy/directory.h"
+#include "daemons/raftd/deploy/inherit.h"
+#include "daemons/raftd/deploy/rerun.h"
+#include "daemons/raftd/deploy/revision.h"
+#include "daemons/raftd/deploy/secret.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/time.h"
+#include "libjaco/wire/records.h"
+
+static void put_revision(struct draft *txn, const struct apply *apply,
+			 const struct wire_deployment *now)
+{
+	const struct wire_apply *req = apply->req;
+	struct wire_revision revision = {.deployment = now->name,
+					 .number = now->revision,
+					 .previous = now->previous,
+					 .skips = apply->next.skips,
+					 .jaco = req->jaco,
+					 .compose = apply->stored,
+					 .volumes = apply->volumes,
+					 .specs = apply->next.specs,
+					 .networks = sharing_names(apply->manifest, txn->arena),
+					 .pooled = is_pooled(apply->manifest),
+					 .author = apply->call->identity,
+					 .time = (uint64_t)jaco_time_wall_ms(),
+					 .message = req->message};
+
+	if (!apply->may_record)
+		volume_append_list(&revision, txn->arena);
+	draft_put(txn, deploy_revision_key(txn->arena, now->name, now->revision),
+		  &wire_revision_desc, &revision);
+	revision_prune(txn, apply->had_old ? apply->old.previous : 0, now);
+}
+
+/* Names of services that needed the right to be privileged, for the audit record. */
+static const char *gated_services(const struct apply *apply)
+{
+	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(512);
+
+	for (size_t i = 0; i < apply->manifest->n_services; i++)
+		if (apply->manifest->services[i].is_privileged)
+			jaco_buf_printf(&names, "%s%s", names.n ? "," : "",
+					apply->manifest->services[i].name);
+	return names.n ? jaco_arena_strdup(apply->call->arena, jaco_buf_str(&names)) : NULL;
+}
+
+static void put_audit(struct draft *txn, const struct apply *apply, uint64_t number)
+{
+	struct wire_strs shared = sharing_names(apply->manifest, txn->arena);
+	const char *pairs[11], *networks = NULL;
+	const char *gated = gated_services(apply);
+	size_t n = 0;
+
+	pairs[n++] = "deployment";
+	pairs[n++] = apply->manifest->deployment;
+	pairs[n++] = "revision";
+	pairs[n++] = jaco_arena_printf(txn->arena, "%llu", (unsigned long long)number);
+	if (apply->req->message) {
+		pairs[n++] = "message";
+		pairs[n++] = apply->req->message;
+	}
+	if (gated) {
+		pairs[n++] = "privileged_services";
+		pairs[n++] = gated;
+	}
+	for (size_t i = 0; i < shared.n; i++)
+		networks = i ? jaco_arena_printf(txn->arena, "%s,%s", networks, shared.v[i])
+			     : shared.v[0];
+	if (networks) {
+		pairs[n++] = "shared_networks";
+		pairs[n++] = networks;
+	}
+	pairs[n] = NULL;
+	draft_audit(txn, apply->cause->audit, apply->call->identity, pairs);
+}
+
+static void on_applied(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
+{
+	struct wire_applied *answer = ctx;
+
+	jaco_log_notice("applied", KV_STR(deployment, answer->deployment),
+			KV_STR(identity, call->identity), KV_INT(revision, answer->revision));
+	answer->store_revision = revision;
+	jaco_call_reply(call, raftd_deploy_apply, answer);
+}
+
+/* What holds for this apply alone. */
+static void note_apply(const struct apply *apply, struct wire_deployment *deployment)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+
+	deployment->asked = (uint64_t)jaco_time_wall_ms();
+	deployment->renamed = apply->req->renamed || apply->old.renamed;
+	deployment->expires =
+		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
+}
+
+int commit_revision(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+{
+	struct jaco_call *call = apply->call;
+	struct draft txn = api_begin(apply->raftd, call);
+	struct wire_deployment *deployment = jaco_records_deployment(apply->manifest, call->arena);
+	const char *key = deploy_key(call->arena, apply->manifest->deployment);
+
+	note_apply(apply, deployment);
+	if (apply->may_seal) {
+		struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
+						&apply->old, apply->cause->restored};
+
+		secret_hide_hashes(apply->raftd->seal_key, apply->manifest, &apply->old,
+				   apply->cause->restored, deployment, call->arena,
+				   &apply->next.specs);
+		rerun_set_hashes(&release, deployment, &apply->next.specs, call->arena);
+	}
+	deployment->revision = 1;
+	deployment->undoes = apply->cause->undoes;
+	deployment->message = apply->req->message;
+	deployment->created = deployment->updated = deployment->asked;
+	if (apply->had_old && inherit_revision(apply, deployment, &txn, err) < 0)
+		return -(int)err->code;
+	sharing_put(&apply->sharing, deployment, &txn);
+	answer->revision = deployment->revision;
+	certificate_put(&txn, deployment, &apply->old);
+	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
+	put_revision(&txn, apply, deployment);
+	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
+		return -(int)err->code;
+	if ((apply->had_old && directory_keep(&txn, &apply->old, deployment, err) < 0) ||
+	    directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
+			    apply->req->volumes_at, err) < 0)
+		return -(int)err->code;
+	if (volume_put(&txn, deployment, apply->manifest, &apply->req->volumes,
+		       apply->req->volumes_at, err) < 0 ||
+	    claim_ingress(&txn, apply, deployment->revision, err) < 0)
+		return -(int)err->code;
+	put_audit(&txn, apply, deployment->revision);
+	api_request_id(&txn, call, apply->req->request_id);
+	if (apply->may_seal && secret_seal_older(&txn, deployment, err) < 0)
+		return -(int)err->code;
+	return api_commit(&txn, call, apply->cause->req, on_applied, answer, err);
+}
+
+int commit_resume(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+{
+	struct draft txn = api_begin(apply->raftd, apply->call);
+	const char *key = deploy_key(apply->call->arena, apply->old.name);
+	struct wire_deployment *fresh = jaco_records_deployment(apply->manifest, txn.arena);
+	size_t n = 0;
+
+	for (size_t i = 0; i < apply->old.services.n; i++) {
+		int rc = deploy_resume(&txn, apply->call, &apply->old,
+				       apply->old.services.v[i].name, err);
+
+		if (rc < 0)
+			return rc;
+		n += (size_t)rc;
+	}
+	draft_compare(&txn, key, apply->old_revision);
+	/* Nodes take that for a request: an image that was missing may be there by now, and one
+	 * that was built anew under its name is a change, though the text is the same. */
+	note_apply(apply, &apply->old);
+	/* a later version may read more in the same text */
+	sharing_put(&apply->sharing, fresh, &txn);
+	apply->old.networks = fresh->networks;
+	for (size_t i = 0; i < apply->manifest->n_published; i++) {
+		const struct jaco_published *published = &apply->manifest->published[i];
+
+		if (published->port.is_ipv4_only)
+			draft_put(&txn,
+				  jaco_records_tcproute_key(&published->port, apply->call->arena),
+				  &wire_tcproute_desc,
+				  jaco_records_tcproute(published, apply->old.name,
+							apply->call->arena));
+	}
+	n += apply->old.stopped;
+	apply->old.stopped = false;
+	if (n > 0 || deploy_waits_for_image(apply->raftd, apply->call, apply->old.name)) {
+		JACO_SET(answer, applied, resumed, n > 0);
+		apply->old.updated = apply->old.asked;
+		put_audit(&txn, apply, apply->old.revision);
+	}
+	draft_put(&txn, key, &wire_deployment_desc, &apply->old);
+	return api_commit(&txn, apply->call, apply->cause->req, on_applied, answer, err);
+}

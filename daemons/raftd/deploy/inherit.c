@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/inherit.h"
+
+#include "daemons/raftd/deploy/revision.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+
+#define RETIRED_MAX 64 /* of its list in the record */
+
+void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment)
+{
+	const struct wire_follow *moved = apply->cause->moved;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		struct wire_service *service = &deployment->services.v[i];
+		const struct wire_service *old = deploy_service(&apply->old, service->name);
+		const struct jaco_service *before =
+			apply->old_manifest
+				? jaco_manifest_service(apply->old_manifest, service->name)
+				: NULL;
+
+		if (!old)
+			continue;
+		service->restart_nonce = old->restart_nonce;
+		if (service->image && old->image &&
+		    jaco_imageref_is_same_tag(service->image, old->image))
+			service->followed = old->followed;
+		if (moved && service->image && jaco_str_ends(service->image, moved->digest))
+			service->followed = moved->digest;
+		if (service->job && old->job)
+			service->job->asked = old->job->asked;
+		if (old->scaled && before && before->replicas == service->replicas &&
+		    deploy_may_scale(deployment, service, old->replicas, &ignored) >= 0) {
+			JACO_SET(service, service, replicas, old->replicas);
+			service->scaled = true;
+		}
+	}
+}
+
+/* Is one of its replicas still on the books? */
+static int is_ending(struct apply *apply, const char *service, struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const char *prefix =
+		jaco_arena_printf(arena, "/replica/%s/%s/", apply->old.name, service);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+
+	return store_next(&apply->raftd->node.store, prefix, key, &wire_replica_desc, arena,
+			  &replica, NULL, err);
+}
+
+/* Who is no longer in the manifest is remembered until its containers have ended: what needs others
+ * ends first, and those keep their names as long. */
+static int keep_retired(struct apply *apply, struct wire_deployment *deployment,
+			struct jaco_err *err)
+{
+	const struct wire_deployment *old = &apply->old;
+	size_t n = old->services.n + old->retired.n;
+	int rc;
+
+	deployment->retired.v = jaco_arena_alloc_n(apply->call->arena, RETIRED_MAX,
+						   sizeof(*deployment->retired.v));
+	for (size_t i = 0; i < n && deployment->retired.n < RETIRED_MAX; i++) {
+		struct wire_service service = i < old->services.n
+						      ? old->services.v[i]
+						      : old->retired.v[i - old->services.n];
+
+		if (deploy_service(deployment, service.name))
+			continue;
+		rc = is_ending(apply, service.name, err);
+		if (rc < 0)
+			return rc;
+		service.replicas = 0;
+		if (rc > 0)
+			deployment->retired.v[deployment->retired.n++] = service;
+	}
+	return 0;
+}
+
+int inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
+		     struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const struct wire_deployment *old = &apply->old;
+	const char *name = deployment->name;
+
+	deployment->revision = apply->old.revision + 1;
+	if (apply->is_born) {
+		deployment->born = deployment->revision;
+		draft_delete_prefix(txn, jaco_arena_printf(arena, "/counter/%s/", name));
+		return 0;
+	}
+	deployment->born = apply->old.born;
+	deployment->created = apply->old.created;
+	inherit_overrides(apply, deployment);
+	if (keep_retired(apply, deployment, err) < 0)
+		return -(int)err->code;
+	if (revision_previous(apply->raftd, apply->call, &apply->old, apply->cause->restored,
+			      &apply->next, err) < 0)
+		return -(int)err->code;
+	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
+		apply->next.previous = apply->old.previous;
+	deployment->previous = apply->next.previous;
+	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
+		deployment->continues = old->continues ? old->continues : old->revision;
+	return 0;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * inherit.h - carries the state of a deployment over to its next revision. */
+#pragma once
+
+#include "daemons/raftd/deploy/apply.h"
+
+/* `jaco scale` holds until an apply changes the number; restart counts go on. */
+void inherit_overrides(const struct apply *apply, struct wire_deployment *deployment);
+
+/* What the revision takes over from the one before. */
+int inherit_revision(struct apply *apply, struct wire_deployment *deployment, struct draft *txn,
+		     struct jaco_err *err);
