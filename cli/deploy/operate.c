@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/backup/missing.h"
+#include "cli/follow/gone.h"
 #include "cli/follow/restart.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
@@ -107,7 +108,7 @@ int operate_stop(struct cli *cli, struct jaco_err *err)
 	if (wait_asked(cli, &ms, err) < 0 ||
 	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
 	    cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
-	    (ms >= 0 && wait_gone(cli, req.deployment, ms, err) < 0))
+	    (ms >= 0 && gone_wait(cli, req.deployment, ms, err) < 0))
 		return -(int)err->code;
 	out_say(cli, "%s %s; to start it again, run: jaco start %s", req.deployment,
 		ms >= 0 ? "stopped" : "is stopping", req.deployment);
@@ -156,7 +157,7 @@ static int remove_volumes(struct cli *cli, const char *deployment, struct jaco_e
 int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
 			struct jaco_err *err)
 {
-	if (wait_gone(cli, deployment, CLI_WAIT_MS, err) < 0 ||
+	if (gone_wait(cli, deployment, CLI_WAIT_MS, err) < 0 ||
 	    remove_volumes(cli, deployment, err) < 0)
 		return jaco_err_wrap(err,
 				     "some volumes may remain; run jaco delete %s --volumes again",
@@ -191,7 +192,7 @@ int operate_delete(struct cli *cli, struct jaco_err *err)
 	if (req.volumes)
 		rc = operate_remove_data(cli, req.deployment, rc >= 0, err);
 	else if (cli_opt(cli, "wait"))
-		rc = wait_gone(cli, req.deployment, CLI_WAIT_MS, err);
+		rc = gone_wait(cli, req.deployment, CLI_WAIT_MS, err);
 	if (rc < 0)
 		return rc;
 	(void)out_message(cli, &wire_changed_desc, &got);

@@ -33,9 +33,6 @@ int wait_applied(struct cli *cli, const struct wire_applied *applied, int64_t ti
 int wait_services(struct cli *cli, const char *deployment, struct wire_strs services,
 		  int64_t timeout_ms, struct jaco_err *err);
 
-/* Until no replica of @deployment is left. */
-int wait_gone(struct cli *cli, const char *deployment, int64_t timeout_ms, struct jaco_err *err);
-
 /* One line about a replica, when it says another thing than the last about it in @shown. */
 void wait_tell_replica(const struct cli *cli, struct jaco_shown **shown,
 		       const struct jaco_view *view, const struct wire_replica_row *row,
