@@ -107,7 +107,10 @@ class Stores(Company):
         """{store: its row of status}, once all can take over, with a copy from after @since."""
         code, report = self.connected()[0].ask("status --exit-code")
         rows = {row["service"]: row for row in report.get("standbys", ())}
-        if code or rows["postgres"]["state"] != "synchronous" or not all(
+        # A node that was hit five times in a row keeps its alarm for some minutes.
+        only_flaps = (all("keeps disconnecting" in alarm for alarm in report.get("alarms") or [""]) and
+                      all(row["status"] == "active" for row in report["deployments"]))
+        if (code and not only_flaps) or rows["postgres"]["state"] != "synchronous" or not all(
                 row["state"] == "current" and datetime.datetime.fromisoformat(row["copied"]).timestamp() > since
                 for store, row in rows.items() if STORES[store]):
             raise ValueError(report.get("alarms"), report.get("notes"), rows)
