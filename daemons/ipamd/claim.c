@@ -53,10 +53,10 @@ static void finish(struct ipamd *ipamd, const struct wire_txn_result *result,
 		   const struct jaco_err *err)
 {
 	ipamd->txn = NULL;
-	ipamd->is_freeing = false;
 	if (result && result->succeeded) {
 		jaco_view_await(&ipamd->daemon->view, result->revision);
-		return; /* the view brings it and calls back */
+		jaco_timer_arm(&ipamd->retry, 0); /* the view may have brought it already */
+		return;
 	}
 	if (result) {
 		ipamd->n_conflicts++;

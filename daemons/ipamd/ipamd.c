@@ -194,10 +194,15 @@ static bool ipamd_is_committed(const struct ipamd *ipamd, const char *deployment
 		jaco_view_getf(&ipamd->daemon->view, "/subnet/%s/%s/%s", deployment, network, host);
 	const struct pool_claim *claim = pool_find(&ipamd->pool, deployment, network, host);
 	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_netmatch net6 = {.bits = 0};
 	struct jaco_cidr cidr;
 
-	return subnet && (!claim || jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0 ||
-			  jaco_cidr_eq(cidr, claim->cidr));
+	if (!subnet || !claim || jaco_cidr_parse(subnet->cidr, &cidr, &ignored) < 0)
+		return subnet != NULL;
+	if (subnet->cidr6)
+		(void)jaco_netmatch_parse(subnet->cidr6, &net6, &ignored);
+	return jaco_cidr_eq(cidr, claim->cidr) && net6.bits == claim->net6.bits &&
+	       (!net6.bits || jaco_netmatch_overlaps(&net6, &claim->net6));
 }
 
 static bool has_subnets(struct ipamd *ipamd, const struct jaco_call *call,
@@ -415,6 +420,7 @@ void ipamd_on_view(struct jaco_view *view, void *ctx)
 		serve_waiters(ipamd);
 		return;
 	}
+	ipamd->is_freeing = false;
 	ipamd_refill(ipamd);
 	decide(ipamd);
 }

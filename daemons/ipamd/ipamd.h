@@ -40,7 +40,7 @@ struct ipamd {
 	struct ipamd_waiter *waiters; /* oldest first */
 	size_t n_waiters;
 	struct jaco_pending *txn; /* one write at a time: claim or release */
-	bool is_freeing;          /* the write frees subnets: nobody may lease from them */
+	bool is_freeing;          /* the view may have subnets that a write frees: no leases */
 	struct ipamd_idle *idle;  /* owned */
 	size_t n_idle, cap_idle;
 	struct jaco_timer tick;

@@ -339,6 +339,85 @@ def test_a_deleted_deployment_frees_its_subnets_once_quarantine_allows(lab):
     assert not lab.store.keys("/scope/old/")
 
 
+REPLY, EVENT = 1, 2
+
+
+@pytest.fixture
+def late(monkeypatch):
+    """late(kind): from the next transaction on, raftd's messages of that kind wait for the function returned."""
+    answer, held, kinds, lock = FakeRaftd.answer, [], {"next": None, "now": None}, threading.Lock()
+
+    def delaying(raftd, send, mid, method, req):
+        def send_or_hold(message):
+            with lock:
+                if message[0] == kinds["now"]:
+                    held.append((send, message))
+                else:
+                    send(message)
+        if method == "kv.txn":
+            kinds["now"] = kinds["next"]
+        answer(raftd, send_or_hold, mid, method, req)
+
+    def release():
+        with lock:
+            kinds.update(next=None, now=None)
+            for send, message in held:
+                send(message)
+    monkeypatch.setattr(FakeRaftd, "answer", delaying)
+    return lambda kind: kinds.update(next=kind) or release
+
+
+def test_change_during_a_write_is_handled_when_the_reply_comes_last(lab, late):
+    lab.deployment("shop", ["front"])
+    n1 = lab.host("n1")
+    release = late(REPLY)
+    lease(n1, "shop-web-0", ["front"])
+    lab.store.put("/deployment/shop", {"name": "shop", "revision": 2, "updated": 2,
+                                       "networks": [{"name": "front", "internal": True}]})
+    n1.wait(lambda: n1.call("hello")["revision"] >= lab.store.desired)
+    for _ in range(50):     # each takes a pass of its event loop
+        n1.call("status")
+    release()
+    lab.store.wait(lambda: lab.store.get("/subnet/shop/front/n1").get("internal"), 20, "before the periodic pass")
+
+
+def test_freed_subnet_is_not_leased_while_the_view_still_has_it(lab, late):
+    n1 = lab.host("n1")
+    release = late(EVENT)
+    lab.store.put("/subnet/shop/front/n1", {
+        "deployment": "shop", "network": "front", "host": "n1", "cidr": "10.203.9.0/24",
+        "gateway": "10.203.9.1", "bridge": "jaco-0000-0000", "scope": 77})
+    lab.store.wait(lambda: not lab.store.keys("/subnet/"), why="the unused subnet is freed")
+    rpc = n1.rpc()
+    rpc.call("status")
+    rpc.send("ipamd.lease", deployment="shop", replica="shop-web-0", generation=1, networks=[{"name": "front"}])
+    n1.call("status")
+    release()
+    given, = rpc.receive()[3]["items"]
+    rpc.close()
+    assert given["cidr"] == (lab.store.get("/subnet/shop/front/n1") or {}).get("cidr")
+
+
+def test_subnet_that_is_getting_ipv6_is_not_leased_without_it(lab, late, ipv6_only):
+    lab.store.put("/cluster/meta", {"id": "c1", "name": "t", "ca_cert": "x", "created": 1, "cluster_epoch": 1})
+    lab.store.put("/subnet/shop/front/n1", {
+        "deployment": "shop", "network": "front", "host": "n1", "cidr": "10.203.0.0/24",
+        "gateway": "10.203.0.1", "bridge": "jaco-0000-0000", "scope": 77})
+    ask_ipv6(lab, {"ipv6": True}, web=None)
+    release = late(EVENT)
+    n1 = lab.host("n1", netns=ipv6_only)
+    rpcs = [n1.rpc(), n1.rpc()]
+    for i, rpc in enumerate(rpcs):
+        rpc.send("ipamd.lease", deployment="shop", replica="shop-web-%d" % i, generation=1,
+                 networks=[{"name": "front"}])
+        lab.store.wait(lambda: "cidr6" in lab.store.get("/subnet/shop/front/n1"), why="the claim")
+    n1.call("status")
+    release()
+    for rpc in rpcs:
+        assert "address6" in rpc.receive()[3]["items"][0]
+        rpc.close()
+
+
 def test_subnets_of_a_removed_member_are_freed(lab):
     lab.deployment("shop", ["front"])
     n1, n2 = lab.host("n1"), lab.host("n2")
