@@ -309,18 +309,18 @@ static int look_for_drift(struct fwd *fwd, const struct ruleset *meant, struct j
 	return 0;
 }
 
-static int apply(struct fwd *fwd, const struct input *input, uint64_t revision, bool look,
-		 struct jaco_err *err)
+static int apply(struct fwd *fwd, const struct input *input, bool look, struct jaco_err *err)
 {
 	jaco_auto(ruleset) struct ruleset desired = RULESET_INIT;
-	bool was_known = fwd->nft.has_table;
+	bool was_known = fwd->nft.has_table, is_same;
 	uint8_t digest[JACO_SHA256_BYTES];
 
 	input_digest(&input->ruleset, digest);
-	if (!look && was_known && fwd->is_applied && !fwd->retry.is_armed &&
-	    memcmp(digest, fwd->digest, sizeof(digest)) == 0)
+	is_same = fwd->is_applied && memcmp(digest, fwd->digest, sizeof(digest)) == 0;
+	if (!look && was_known && is_same && !fwd->retry.is_armed)
 		return 0;
-	memcpy(fwd->digest, digest, sizeof(digest));
+	if (!is_same) /* after a failure, the kernel may hold either */
+		memset(fwd->digest, 0, sizeof(fwd->digest));
 	if (!was_known && nft_refresh(&fwd->nft, err) < 0)
 		return -(int)err->code;
 	if (build_ruleset(&desired, &input->ruleset, fwd->nft.has_table ? &fwd->nft.present : NULL,
@@ -328,15 +328,17 @@ static int apply(struct fwd *fwd, const struct input *input, uint64_t revision, 
 		return -(int)err->code;
 	if (look) {
 		fwd->checked = jaco_loop_now(&fwd->daemon->loop);
-		if (fwd->is_applied && fwd->generation == revision &&
-		    fwd->n_subnets == input->ruleset.n_subnets) {
+		if (is_same) {
 			if (look_for_drift(fwd, &desired, err) < 0)
 				return -(int)err->code;
 		} else if (nft_refresh(&fwd->nft, err) < 0) {
 			return -(int)err->code;
 		}
 	}
-	return nft_apply(&fwd->nft, &desired, err);
+	if (nft_apply(&fwd->nft, &desired, err) < 0)
+		return jaco_err_pass(err);
+	memcpy(fwd->digest, digest, sizeof(digest));
+	return 0;
 }
 
 static int load(struct fwd *fwd, const struct ruleset_input *input, struct jaco_err *err)
@@ -392,7 +394,7 @@ static void pass(struct fwd *fwd, bool look)
 		return;
 	if (input_collect(&input, view, fwd->daemon->host, &fwd->daemon->config, &arena, &err) <
 		    0 ||
-	    apply(fwd, &input, revision, look, &err) < 0 ||
+	    apply(fwd, &input, look, &err) < 0 ||
 	    (fwd->is_test_due && test_packets(fwd, &input, &arena, &err) < 0)) {
 		/* an engine that starts containers changes nftables all the time; what is in force
 		 * stays in force, and a new generation is published only once it was read back */

@@ -344,6 +344,17 @@ def test_foreign_changes_are_undone_and_audited(net, command):
     assert passes(net.web1, "10.210.3.2", timeout=FAIL_S) == NO
 
 
+def test_foreign_change_is_audited_after_a_report_that_causes_no_pass(net):
+    n1 = net.n1
+    repairs = n1.firewall().get("repairs", 0)
+    revision = n1.raftd.txn({"/obs/replica/zoo-a-0@n2": {
+        "id": "zoo-a-0", "deployment": "zoo", "service": "a", "host": "n2", "generations": []}})
+    wait_until(lambda: n1.call("hello")[1]["revision"] >= revision, n1)
+    n1.ns.do("nft", "add chain inet jaco extra")
+    n1.raftd.wait(lambda: n1.firewall().get("repairs", 0) > repairs, "a repair")
+    n1.wait_applied(n1.raftd.txn({"/deployment/none": None}))     # later tests count on a generation this new
+
+
 def test_other_tables_are_byte_identical(net):
     n1 = net.n1
     n1.ns.do("nft", "table inet admin { set s { type ipv4_addr; elements = { 192.0.2.77 }; }; "
