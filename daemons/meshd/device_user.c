@@ -26,8 +26,8 @@
 
 #define PROGRAM        "wireguard-go"
 #define SOCKET_DIR     "/var/run/wireguard"
-#define TALK_MS        1000
-#define ANSWER_MS      3000 /* a fresh child gets that long to open its socket */
+#define TALK_MS        10000 /* overload stalls it for seconds, and a restart ends all sessions */
+#define ANSWER_MS      10000 /* a fresh child gets that long to open its socket */
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 10000
 
@@ -81,6 +81,8 @@ static int exchange(int fd, const char *request, size_t n, struct jaco_buf *answ
 		char *at = jaco_buf_reserve(answer, 65536);
 		ssize_t got = at ? recv(fd, at, 65536, 0) : -1;
 
+		if (at && got < 0 && errno == EINTR) /* this process was stopped and continued */
+			continue;
 		if (got <= 0)
 			return jaco_err_set(err, JACO_UNAVAILABLE, "WireGuard is not responding");
 		answer->n += (size_t)got;

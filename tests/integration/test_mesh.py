@@ -307,6 +307,21 @@ def test_a_stopped_child_is_replaced(lab):
     a.reaches(gw_b)
 
 
+@on("userspace")
+def test_a_child_that_stalls_for_two_seconds_is_kept(lab):
+    a, b = lab.pair()
+    a.reaches(b.subnet("10.203.1.0/24"))
+    before = a.wireguard_pid()
+    a.daemon.kill()             # a child that it has just started would get more time
+    a.daemon.start().wait_status("ready")
+    os.kill(before, signal.SIGSTOP)
+    gw_b = b.subnet("10.203.2.0/24")
+    time.sleep(2)
+    os.kill(before, signal.SIGCONT)
+    a.reaches(gw_b)
+    assert a.wireguard_pid() == before
+
+
 def test_restart_adopts_the_device_and_its_sessions(lab):
     a, b = lab.pair()
     gw_b = b.subnet("10.203.1.0/24")
