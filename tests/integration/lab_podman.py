@@ -57,20 +57,22 @@ class Podman:
             self.tidy()
         finally:
             self.stop()
-            end_rest(self.dir)
+            end_rest(self.dir, self.name)
             clean(self.name, self.dir)
             self.lock.close()
 
 
-def end_rest(path):
-    """What holds a container of this engine, and the engine; known by the directory in their arguments."""
+def end_rest(path, name):
+    """What holds a container of this engine, and the engine; known by the directory in their arguments.  Also the
+    wireguard-go of the interface @name, which meshd leaves to its next start."""
     for cmdline in glob.glob("/proc/[0-9]*/cmdline"):
         try:
             with open(cmdline, "rb") as f:
                 words = f.read().split(b"\0")
         except OSError:
             continue
-        if words[0].endswith((b"conmon", b"podman")) and any(w.startswith(path.encode() + b"/") for w in words):
+        if (words[0].endswith((b"conmon", b"podman")) and any(w.startswith(path.encode() + b"/") for w in words) or
+                words[:3] == [b"wireguard-go", b"-f", name.encode()]):
             pid = int(cmdline.split("/")[2])
             os.kill(pid, signal.SIGKILL)
             while running(pid):
@@ -82,5 +84,5 @@ def sweep():
     for path in glob.glob(os.path.join(tempfile.gettempdir(), "jaco-podman-*")):
         pid = os.path.basename(path).split("-")[2]
         if pid.isdigit() and not os.path.exists("/proc/" + pid):
-            end_rest(path)
+            end_rest(path, "jpm" + pid)
             clean("jpm" + pid, path)

@@ -222,7 +222,8 @@ def test_a_project_of_podman_is_imported(engine, tmp_path):
     podman.write_text("#!/bin/sh\nPATH=${PATH#*:}\nexec %s \"$@\"\n" % shlex.join(engine.argv()))
     podman.chmod(0o755)
     (tmp_path / "j").mkdir()
-    (tmp_path / "j" / "jacod.yaml").write_text("node_name: n1\nengine_socket: %s\n" % engine.socket)
+    (tmp_path / "j" / "jacod.yaml").write_text(     # the sockets of wireguard-go are shared by all namespaces
+        "node_name: n1\nengine_socket: %s\nwg_interface: %s\n" % (engine.socket, engine.name))
     (tmp_path / "compose.yaml").write_text(PROJECT)
     env = dict(os.environ, PATH=str(tmp_path / "bin") + ":/usr/sbin:/usr/bin:/sbin:/bin", DOCKER_HOST="unix:///none")
     inside = ("nsenter", "--net=/run/netns/" + engine.name)
