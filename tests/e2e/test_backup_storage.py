@@ -28,7 +28,7 @@ volumes: {uploads: {}}
 """
 OVERLAY = """deployment: shop
 acme: off
-backup: {schedule: "@yearly", retries: 0, volumes: [uploads], drill: off, keep: {last: 1}}
+backup: {schedule: "0 0 29 2 *", retries: 0, volumes: [uploads], drill: off, keep: {last: 1}}
 services: [{name: web, rollout: {monitor: 0s}}]
 """
 SSHD = """Port 2222

@@ -306,7 +306,7 @@ def test_advice_clears_the_note_about_manual_scaling(host):
 
 
 def test_advice_fixes_a_failed_job(host):
-    jobs = "jobs: [{name: tidy, schedule: '0 3 * * *', service: web, command: [exit, '%s', '100']}]\n"
+    jobs = "jobs: [{name: tidy, schedule: '0 0 29 2 *', service: web, command: [exit, '%s', '100']}]\n"
     host.apply(manifest(host, "night", WEB, jobs % 3))
     host.jaco("run", "night/tidy")
     advice = Advice(host, "night", "exiting with 3", "a job fails")

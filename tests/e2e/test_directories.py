@@ -93,7 +93,7 @@ def test_backup_has_the_writable_directory_and_the_sent_files():
         host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
         laptop.write(PAGES)
         laptop.describe({"app": ["./data:/data", "./site:/site:ro"]},
-                        backup={"schedule": "@yearly", "volumes": [{"name": "./data", "stop": True}]})
+                        backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
         laptop.apply()
         laptop.write({"data/post": "hello"})
         host.do("backup", "run", "blog")

@@ -21,7 +21,7 @@ volumes: {data: {}}
 OVERLAY = """deployment: %s
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
-backup: {schedule: "@yearly", retries: 0, drill: off, volumes: [%s]}
+backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, volumes: [%s]}
 """
 
 

@@ -16,7 +16,7 @@ volumes: {data: {}}
 OVERLAY = """deployment: shop
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
-backup: {schedule: "@yearly", retries: 0, drill: off, databases: [{service: db, dump: cat /data/rows}]}
+backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, databases: [{service: db, dump: cat /data/rows}]}
 """
 
 

@@ -277,7 +277,7 @@ def test_locally_built_image_runs_on_the_cluster(cluster):
 def test_a_job_runs_the_image_that_was_built_for_its_service(cluster):
     """The name of the job sorts before that of the service."""
     path = write_manifest(cluster.n1, "nightly", "services: {web: {build: .}}\n", APP % "nightly" +
-                          "jobs: [{name: dump, schedule: '@yearly', service: web, command: 'echo $SAYS'}]\n")
+                          "jobs: [{name: dump, schedule: '0 0 29 2 *', service: web, command: 'echo $SAYS'}]\n")
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
         f.write('FROM jaco/test:1\nENV SAYS=built\nENTRYPOINT []\nCMD ["/bin/kit", "http"]\n')
     build(cluster.n1, path, cluster.n3)

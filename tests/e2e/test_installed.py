@@ -244,7 +244,7 @@ routes: [{domain: full.example.com, service: web, port: 8080}]
 services:
   - {name: web, replicas: 2, rollout: {monitor: 0s}}
   - {name: db, rollout: {monitor: 0s, drain: 0s}}
-jobs: [{name: report, schedule: "@yearly", service: db, command: [exit, "0"]}]
+jobs: [{name: report, schedule: "0 0 29 2 *", service: db, command: [exit, "0"]}]
 """,
     "motd": "welcome",
 }

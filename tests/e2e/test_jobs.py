@@ -19,9 +19,10 @@ volumes: {data: }
 JOBS = """deployment: app
 acme: off
 jobs:
-  - {name: backup, schedule: "@yearly", service: box, command: "echo $NAME; date +%s >> /data/runs; wc -l < /data/runs"}
-  - {name: broken, schedule: "@yearly", service: box, command: "echo no room >&2; exit 3"}
-  - {name: slow, schedule: "@yearly", service: box,
+  - {name: backup, schedule: "0 0 29 2 *", service: box,
+     command: "echo $NAME; date +%s >> /data/runs; wc -l < /data/runs"}
+  - {name: broken, schedule: "0 0 29 2 *", service: box, command: "echo no room >&2; exit 3"}
+  - {name: slow, schedule: "0 0 29 2 *", service: box,
      command: "trap 'exit 0' TERM; echo begun; until test -e /data/end; do sleep 1; done; echo over"}
   - {name: often, schedule: "* * * * *", service: box, command: "echo tick"}
 """

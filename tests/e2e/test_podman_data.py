@@ -105,7 +105,7 @@ def test_volumes_and_databases_are_restored_on_podman(cluster):
     compose = {"volumes": {"uploads": {}, "data": {}}, "services": {
         name: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": [mounts[name] + ":/data"]} for name in names}}
     overlay = {"deployment": "shop", "acme": "off", "backup": {
-        "schedule": "@yearly", "volumes": ["uploads"],
+        "schedule": "0 0 29 2 *", "volumes": ["uploads"],
         "databases": [{"service": name, "dump": "cat /data/rows", "load": "cat >/data/rows"} for name in names[1:]]}}
     host.apply(write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay)))
 

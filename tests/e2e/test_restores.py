@@ -26,7 +26,7 @@ OVERLAY = """deployment: %s
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
 backup:
-  schedule: "@yearly"
+  schedule: "0 0 29 2 *"
   databases:
     - service: db
       dump: cat /data/rows
@@ -201,7 +201,7 @@ volumes: {data: {}}
     host.apply(lab.write_manifest(host, "slow", app, """deployment: slow
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
-backup: {schedule: "@yearly", databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
+backup: {schedule: "0 0 29 2 *", databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
 """))
     host.do("backup", "run", "slow")
     host.do("backup", "restore", "slow", "--yes")

@@ -28,7 +28,7 @@ secrets: {key: {content: hunter2}}
 OVERLAY = """deployment: shop
 acme: off
 backup:
-  schedule: "@yearly"
+  schedule: "0 0 29 2 *"
   retries: 0
   databases:
     - {service: db, dump: "cat /data/dump", load: "cat > /data/dump", check: "grep -v bad /data/dump"}
@@ -96,11 +96,12 @@ def test_a_dump_is_loaded_into_a_new_volume(host):
     assert inside(host, "db", "cat /data/dump") == "new\n"
 
 
-def test_older_dump_is_restored_as_a_separate_deployment(host):
+def test_older_dump_is_restored_as_a_separate_deployment(host, monkeypatch):
+    monkeypatch.setenv("TZ", "NOON%+d" % (time.gmtime().tm_hour - 12))     # so that all backups are of today
     inside(host, "db", "echo old > /data/dump")
     host.do("backup", "run", "shop/db")
     inside(host, "db", "echo new > /data/dump")
-    day = time.strftime("%Y-%m-%d")
+    day = lab.sh("date", "+%F").strip()
     said = host.do("backup", "restore", "shop/db", "--at", day, "--as", "shop-old")
     assert "shop-old/db: restored, check passed" in said and "jaco delete shop-old --volumes" in said
     assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump", "/run/secrets/key") == "old\nhunter2"
@@ -134,7 +135,7 @@ def deploy_directory(host, name):
     os.makedirs(path)
     host.apply(lab.write_manifest(
         host, name, "services: {web: {image: 'jaco/test:1', volumes: ['%s:/srv']}}\n" % path,
-        "deployment: %s\nbackup: {schedule: '@yearly', volumes: [%s]}\n"
+        "deployment: %s\nbackup: {schedule: '0 0 29 2 *', volumes: [%s]}\n"
         "services: [{name: web, rollout: {monitor: 0s}}]\n" % (name, path)))
     return path, name + "/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
 
@@ -268,7 +269,7 @@ WRITER = """services:
 volumes: {files: {}}
 """
 WRITER_OVERLAY = """deployment: writer
-backup: {schedule: "@yearly", retries: 0, volumes: [{name: files, stop: true}]}
+backup: {schedule: "0 0 29 2 *", retries: 0, volumes: [{name: files, stop: true}]}
 services: [{name: web, rollout: {monitor: 0s}}]
 """
 
