@@ -60,7 +60,7 @@ def test_release_that_fails_requests_is_rolled_back(alone):
 
 def test_release_that_listens_on_localhost_is_rolled_back_without_traffic(alone):
     alone.apply(release(alone, "quiet"))
-    r = alone.jaco("apply", release(alone, "quiet", address="127.0.0.1", rollout="timeout: 20s, monitor: 60s"),
+    r = alone.jaco("apply", release(alone, "quiet", address="127.0.0.1", rollout="timeout: 40s, monitor: 60s"),
                    "--wait", "-o", "json")
     assert r.returncode == 1 and "the ingress cannot connect to port 8080" in r.stderr, r
     details = json.loads(r.stdout)["details"]

@@ -318,8 +318,6 @@ def sides():
 
 
 def play(host, both, pool):
-    theirs, ours = both
-
     def each(act):
         list(pool.map(act, both))
 
@@ -327,16 +325,17 @@ def play(host, both, pool):
         each(lambda side: (side.run(command), side.settle(), side.observe(name, looks_inside)))
 
     def resolve(name, service):
-        """dnsd learns of an address a moment later, so wait for every name that compose resolves."""
-        expected = theirs.resolve(service)
-
+        """dnsd learns of an address a moment later, and a busy engine may answer too late."""
         def look():
-            found = ours.resolve(service)
-            if any(found[key] != value for key, value in expected.items() if value):
-                raise ValueError("%s instead of %s" % (found, expected))
-            return found
-        for side, names in ((theirs, expected), (ours, wait_for("the names for " + service, look))):
-            side.facts.update(("%s %s %s" % (name, service, key), value) for key, value in names.items())
+            for side in both:
+                side.facts.update(("%s %s %s" % (name, service, key), value)
+                                  for key, value in side.resolve(service).items())
+            found = {key: values for key, values in differences(both).items()
+                     if key.startswith("%s %s name." % (name, service)) and not re.fullmatch(EXPLAINS["links"], key)}
+            if found:
+                raise ValueError(found)
+            return True
+        wait_for("the same names for " + service, look)
 
     def tag(image):
         host.api.call("POST", "/images/%s/tag?repo=moving/app&tag=1" % image, ok=(201,))
@@ -367,7 +366,7 @@ def listed_in_the_manual():
 
 
 def differences(sides):
-    theirs, ours = (side.facts for side in sides)
+    theirs, ours = (dict(side.facts) for side in sides)     # other threads may add some
     return {key: (theirs.get(key), ours.get(key)) for key in {**theirs, **ours} if theirs.get(key) != ours.get(key)}
 
 

@@ -42,8 +42,8 @@ def first_alarm(host, name):
 def test_failing_route_is_the_first_alarm_and_names_the_unknown_name(host):
     wait_for("its replica", lambda: host.running("typo", 1))
     wait_for("the alarm", lambda: host.http("typo.localhost", "/items") and
-             FAULTS["typo"][1] in first_alarm(host, "typo"))
-    assert "requests failed in the last minute (503)" in first_alarm(host, "typo")
+             FAULTS["typo"][1] in (alarm := first_alarm(host, "typo")) and
+             "requests failed in the last minute (503)" in alarm)
     assert host.jaco("status", "typo", "--exit-code").returncode == 10
 
 

@@ -40,7 +40,7 @@ WIKI = """services:
 WIKI_OVERLAY = """deployment: wiki
 services: [{name: wiki, idle: 1m}, {name: db, idle: 1m}]
 routes: [{domain: wiki.localhost, service: wiki, port: 8080}]
-jobs: [{name: report, schedule: "@yearly", service: wiki, command: [probe, http, db, "8080", /health]}]
+jobs: [{name: report, schedule: "0 0 29 2 *", service: wiki, command: [probe, http, db, "8080", /health]}]
 """
 HOLD = r"""
 import socket, time
@@ -75,12 +75,12 @@ def test_idle_services_stop_and_start_on_demand(alone):
         assert alone.http("nap.localhost", "/up")[0] == 200
         return up(alone) == {"wiki", "chat", "db"}
 
-    with subprocess.Popen(alone.enter(sys.executable, "-c", HOLD), stdout=subprocess.PIPE) as client:
-        assert b" 101 " in client.stdout.readline()
-        assert alone.http("nap.localhost")[0] == 200
-        alone.exec("nap-web-0", "/bin/sh", "-c", "echo kept >/data/f")
-        lab.wait_for("the sleep of three", is_asleep_under_monitor, seconds=180)
-        client.kill()
+    client = lab.begin(*alone.enter(sys.executable, "-c", HOLD), stdout=subprocess.PIPE)
+    assert b" 101 " in client.stdout.readline()
+    assert alone.http("nap.localhost")[0] == 200
+    alone.exec("nap-web-0", "/bin/sh", "-c", "echo kept >/data/f")
+    lab.wait_for("the sleep of three", is_asleep_under_monitor, seconds=180)
+    lab.wait_for("the end of its replica", lambda: not alone.replicas("nap/web"))
     assert alone.http("nap.localhost", "/up") == (200, "asleep\n")
     said = alone.jaco("status").stdout
     assert "nap/web is stopped until the next request" in said and "nap/chat" not in said, said
@@ -92,6 +92,7 @@ def test_idle_services_stop_and_start_on_demand(alone):
     assert alone.http("other.localhost")[0] == 200
     assert "HTTP/1.1" in lab.talk(alone, 9000, "GET / HTTP/1.0\r\n\r\n")
     assert "is stopped until" not in alone.jaco("status", "nap").stdout
+    client.kill()
     lab.wait_for("the sleep of the others", lambda: not {"wiki", "chat"} & up(alone), seconds=180)
     alone.do("restart", "nap/wiki")
     lab.wait_for("its start", lambda: "wiki" in up(alone))

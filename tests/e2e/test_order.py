@@ -137,7 +137,7 @@ def test_stopped_deployment_starts_again_with_its_replicas_and_data(alone, tmp_p
   agent: {image: jaco/hello:1, deploy: {mode: global}}
 volumes: {data: {}}
 """)
-    (tmp_path / "jaco.yaml").write_text("deployment: rests\njobs: [{name: mail, schedule: '0 0 1 1 *', service: db,"
+    (tmp_path / "jaco.yaml").write_text("deployment: rests\njobs: [{name: mail, schedule: '0 0 29 2 *', service: db,"
                                         " command: 'exit 0 1'}]\n")
     alone.do("apply", folder, "--wait")
     before = sorted(r["id"] for r in alone.replicas("rests"))
@@ -230,7 +230,8 @@ def test_a_release_runs_its_migration_again_and_restarts_dependents_that_ask_for
     release(db=1, app=2)
     assert replaced(before) == {"migrate", "app"}
     assert alone.do("exec", "again/app", "--", "cat", "/tmp/seen").split() == ["1", "1", "2"]
-    assert alone.jaco("exec", "again/app", "--", "kit", "probe", "tcp", "again-db-1", "8080").returncode == 0
+    lab.wait_for("compose's name", lambda: alone.do("exec", "again/app", "--", "kit", "probe", "tcp", "again-db-1",
+                                                    "8080"))
 
     before = containers()
     release(db=1, app=2)
@@ -240,7 +241,7 @@ def test_a_release_runs_its_migration_again_and_restarts_dependents_that_ask_for
 
     before = containers()
     alone.do("restart", "again/db", "--wait")
-    lab.wait_for("pool to follow", lambda: replaced(before) == {"db", "pool"})
+    lab.wait_for("pool to follow", lambda: replaced(before) == {"db", "pool"} and alone.running("again/pool", 1))
     assert containers()["pool"][1] > containers()["db"][1]
     alone.delete("again")
 

@@ -83,8 +83,8 @@ def copy_of_data(host):
 
 
 def judge(data, tmp_path):
-    """Checks a database that nothing writes to, and returns its number of rows."""
-    scratch = shutil.copytree(data, tmp_path / "judged")
+    """Checks a database that nothing writes to, and returns its number of rows.  Each pass has a journal."""
+    scratch = shutil.copytree(data, tmp_path / "judged", ignore=shutil.ignore_patterns(".jaco-journal"))
     with contextlib.closing(sqlite3.connect(scratch / "db")) as db:
         assert db.execute("pragma integrity_check").fetchall() == [("ok",)]
         assert db.execute("select sum(balance), max(balance) > 0 from accounts").fetchall() == [(0, 1)]
@@ -104,7 +104,10 @@ def upload_time(directory, n):
 
 
 def query(cluster, sql):
-    return cluster.alive()[0].do("exec", "shop/db", "--", "sh", "-c", '%s "%s"' % (SQL, sql)).split()
+    """That node may hear of a promotion later than the one that ran the command."""
+    host = cluster.alive()[0]
+    wait_for("the replica", lambda: host.do("exec", "shop/db", "--", "echo"))
+    return host.do("exec", "shop/db", "--", "sh", "-c", '%s "%s"' % (SQL, sql)).split()
 
 
 def await_upload(cluster):

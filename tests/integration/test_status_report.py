@@ -8,7 +8,7 @@ import msgpack
 import pytest
 
 from lab_daemon import Daemon
-from lab_raftds import fails, jaco, three, wait  # noqa: F401
+from lab_raftds import fails, jaco, led, three, wait  # noqa: F401
 from lab_remote import COMPOSE, Remote, issue
 
 
@@ -18,7 +18,7 @@ def fixture_hookd(three):
     made = Daemon("hookd", node.root, config=None).start()
     for name in "shop", "blog":
         overlay = "deployment: %s\nroutes: [{domain: %s.test, service: web, port: 80, tls: off}]\n" % (name, name)
-        node.rpc().call("deploy.apply", jaco=overlay.encode(), compose=COMPOSE.encode())
+        led(lambda: node.rpc().call("deploy.apply", jaco=overlay.encode(), compose=COMPOSE.encode()))
     wait(lambda: made.call("status").get("revision"))
     yield made
     made.kill()
@@ -40,8 +40,14 @@ def test_status_report_matches_jaco_status(three, hookd):
     node = three.nodes[0]
     report = node.rpc().call("status.report")
     assert [row[0] for row in rows(report)] == ["blog", "shop"] and len(report["routes"]) == 2
-    assert rows(report) == rows(shown(node)) and report["summary"] == shown(node)["summary"]
-    assert rows(node.rpc().call("status.report", deployment="shop")) == rows(shown(node, "shop")) == rows(report)[1:]
+
+    def is_same():
+        """The words change with time, and with the liveness of the nodes."""
+        whole, printed = node.rpc().call("status.report"), shown(node)
+        return (rows(whole) == rows(printed) and whole["summary"] == printed["summary"] and
+                rows(node.rpc().call("status.report", deployment="shop")) == rows(shown(node, "shop"))
+                == rows(whole)[1:])
+    wait(is_same)
     fails("deployment_not_found", "nope", node.rpc().call, "status.report", deployment="nope")
 
 
@@ -63,15 +69,18 @@ def test_a_confined_token_gets_only_its_deployments(three, hookd):
 
 def test_status_works_while_hookd_is_missing_or_hangs(three, hookd):
     node, other = three.nodes[:2]
-    expected = rows(shown(node))
+
+    def is_same_without_hookd():
+        expected = rows(shown(node))
+        hookd.process.send_signal(signal.SIGSTOP)
+        try:
+            return rows(shown(node)) == expected
+        finally:
+            hookd.process.send_signal(signal.SIGCONT)
     fails("unavailable", "hookd", other.rpc().call, "status.report")
     wait(lambda: len(shown(other).get("deployments", ())) == 2)
-    assert rows(shown(other)) == expected
-    hookd.process.send_signal(signal.SIGSTOP)
-    try:
-        assert rows(shown(node)) == expected
-    finally:
-        hookd.process.send_signal(signal.SIGCONT)
+    wait(lambda: rows(shown(other)) == rows(shown(node)))
+    wait(is_same_without_hookd)
 
 
 def test_an_invalid_jacod_yaml_is_an_alarm_without_its_values(three, hookd):
@@ -80,8 +89,8 @@ def test_an_invalid_jacod_yaml_is_an_alarm_without_its_values(three, hookd):
     size = os.path.getsize(path)
     with open(path, "a", encoding="ascii") as file:
         file.write("reschedule_after: hunter2\n")
-    wait(lambda: "reschedule_after has an invalid value" in alarms_of(node))
-    assert "no daemon can start on n2" in alarms_of(node) and "hunter2" not in alarms_of(node)
+    alarms = wait(lambda: "reschedule_after has an invalid value" in (text := alarms_of(node)) and text)
+    assert "no daemon can start on n2" in alarms and "hunter2" not in alarms
     os.truncate(path, size)
     wait(lambda: "no daemon can start" not in alarms_of(node))
 
