@@ -8,6 +8,7 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/follow/outcome.h"
+#include "cli/follow/rebuilt.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
 #include "libjaco/daemon/keys.h"
@@ -288,19 +289,6 @@ static bool are_ports_open(struct waiter *waiter, const struct jaco_view *view,
 	return false;
 }
 
-/* Does a node have yet to say whether the image was built anew under its name, or has it, and its
- * replica is yet to be replaced? */
-static bool is_image_open(const struct jaco_view *view, const struct wire_deployment *deployment,
-			  const struct wire_replica *replica)
-{
-	const struct wire_replica_gen *gen =
-		replica->generations.n ? &replica->generations.v[replica->generations.n - 1] : NULL;
-	const struct wire_obs_gen *now = gen ? jaco_report_seen(view, replica->id, gen) : NULL;
-
-	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
-	       (now->asked != deployment->asked || now->newer);
-}
-
 static bool are_images_known(struct waiter *waiter, const struct jaco_view *view,
 			     const struct wire_deployment *deployment, struct jaco_arena *arena)
 {
@@ -313,7 +301,7 @@ static bool are_images_known(struct waiter *waiter, const struct jaco_view *view
 		const struct wire_replica *replica = entry->msg;
 
 		if (!is_awaited(waiter, replica->service) ||
-		    !is_image_open(view, deployment, replica))
+		    !rebuilt_is_pending(view, deployment, replica))
 			continue;
 		(void)jaco_str_format(waiter->stuck, sizeof(waiter->stuck),
 				      "checking the image of %s", replica->id);
@@ -461,7 +449,8 @@ static void on_change(struct jaco_view *view, void *ctx)
 		if (wait_is_waking(waiter, view, service->name, &arena))
 			p.wanted = JACO_MAX(service->replicas, 1u);
 		waiter->n_wanted += p.wanted;
-		if (p.failed && p.worst && !waiter->has_failed && !is_of_before(waiter, p.worst))
+		if (p.failed && p.worst && !waiter->has_failed && !is_of_before(waiter, p.worst) &&
+		    !(waiter->applied && rebuilt_may_retry(view, deployment, p.worst, &arena)))
 			note_failure(waiter, p.worst);
 		is_ready = !is_rolling(waiter, view, deployment, service->name, &arena) &&
 			   p.ready >= p.wanted && p.old == 0;

@@ -130,6 +130,25 @@ def test_rebuilt_image_is_used_by_apply_but_not_by_scale(alone, tmp_path):
     alone.delete("built")
 
 
+def test_apply_waits_for_a_repaired_image_of_a_replica_that_gave_up(alone, tmp_path):
+    folder = write(tmp_path, "repaired", """services:
+  app:
+    image: repaired-here
+    restart: on-failure:1
+    deploy: {replicas: 2, update_config: {monitor: 0s}}
+""")
+    made = alone.api.call("POST", "/containers/create", {"Image": "jaco/hello:1", "Cmd": ["exit", "3", "0"]})["Id"]
+    alone.api.call("POST", "/commit?repo=repaired-here&tag=latest&container=" + made)
+    alone.api.call("DELETE", "/containers/" + made)
+    alone.do("apply", folder, "--no-wait")
+    lab.wait_for("both replicas to give up",
+                 lambda: [r.get("code") for r in alone.replicas("repaired")] == ["restart_exhausted"] * 2)
+    assert "restart_exhausted" in alone.jaco("apply", folder, "--wait").stderr, "nothing is repaired yet"
+    alone.api.call("POST", "/images/jaco%2Fhello:1/tag?repo=repaired-here&tag=latest")
+    assert "all replicas are running" in alone.do("apply", folder, "--wait")
+    alone.delete("repaired")
+
+
 def test_stopped_deployment_starts_again_with_its_replicas_and_data(alone, tmp_path):
     folder = write(tmp_path, "rests", """services:
   web: {image: jaco/hello:1, deploy: {replicas: 2}, volumes: [/mine], depends_on: [db]}
