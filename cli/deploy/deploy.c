@@ -324,6 +324,28 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	return rc;
 }
 
+/* The plan is empty, but the files differ, if only in a comment.  An older raftd does not tell. */
+static bool deploy_is_only_edited(const struct wire_applied *got)
+{
+	return !got->changed && JACO_HAS(got, applied, same) && !got->same;
+}
+
+static const char *deploy_describe_plan(const struct wire_applied *got)
+{
+	if (deploy_is_only_edited(got))
+		return "no change, except that apply saves the edited files as a new revision";
+	return got->changed ? "changes" : "no change";
+}
+
+static const char *deploy_describe_result(const struct wire_applied *got)
+{
+	if (deploy_is_only_edited(got))
+		return "saves the edited files; the rest is up to date";
+	return got->changed   ? "applied"
+	       : got->resumed ? "is up to date; its stopped rollout continues"
+			      : "is up to date; rebuilt images are used";
+}
+
 int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
@@ -335,7 +357,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 		return rc;
 	print_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
-	out_say(cli, "%s: %s; plan %.12s", got.deployment, got.changed ? "changes" : "no change",
+	out_say(cli, "%s: %s; plan %.12s", got.deployment, deploy_describe_plan(&got),
 		got.plan ? got.plan : "-");
 	say_overrides(cli, &got, manifest);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
@@ -371,9 +393,7 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	}
 	print_plan(cli, &got);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
-		got.changed   ? "applied"
-		: got.resumed ? "is up to date; its stopped rollout continues"
-			      : "is up to date; rebuilt images are used");
+		deploy_describe_result(&got));
 	say_overrides(cli, &got, manifest);
 	if (got.changed)
 		advise_backup(cli, manifest);

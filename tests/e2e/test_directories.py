@@ -183,6 +183,8 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
     with open(data + "/conf/settings", "w") as f:
         f.write("saved by the application")
     laptop.write({"data/conf/settings": "changed in Git"})
+    plan = laptop.jaco("diff", laptop.project, "--exit-code")
+    assert plan.returncode == 10 and "directory ./data" in plan.stdout, plan
     assert "files in ./data have changed here, but the node keeps its own" in laptop.apply()
     assert mounted(cluster, "wiki-app-0", "/data") == (home, data)
 

@@ -222,6 +222,17 @@ def test_a_plan_is_shown_demanded_and_refused_when_it_changed(work, tmp_path):
         raftd.stop()
 
 
+def test_diff_and_apply_agree_on_a_new_revision_of_edited_files(run):
+    run("apply", "--no-wait")
+    assert "shop: no change; plan" in run("diff").stdout
+    assert "revision 1 is up to date" in run("apply", "--no-wait").stdout
+    with open(run.where / "jaco.yaml", "a") as file:
+        file.write("# a comment\n")
+    said = run("diff", "--exit-code")
+    assert said.returncode == 0 and "apply saves the edited files as a new revision" in said.stdout, said
+    assert "revision 2 saves the edited files" in run("apply", "--no-wait").stdout
+
+
 def test_an_error_is_printed_once_and_then_counted(work):
     (work / "jaco.yaml").write_text("deployment: shop\nfoo: 1\nenvironment: .env\n")
     for command, what in (("apply", "not applied"), ("diff", "not valid"), ("validate", "not valid")):

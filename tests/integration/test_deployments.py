@@ -39,6 +39,24 @@ def test_apply_to_delete(node):
     assert types == ["cluster_init", "apply", "scale", "apply", "scale", "rollback", "delete"]
 
 
+def test_changed_first_files_of_a_directory_are_in_the_plan(node):
+    def apply(content, image="0", **more):
+        return node.rpc().call("deploy.apply", jaco=b"deployment: wiki\n", compose=b"""
+services: {web: {image: x, volumes: ["/srv/wiki/data:/data"]}}
+x-jaco-directories: {data: {source: ./data, path: /srv/wiki/data, seed: "jaco.local/wiki/files/%s:%s"}}
+""" % (content.encode() * 16, image.encode() * 24), **more)
+
+    apply("a")
+    assert not apply("a", dry_run=True)["changed"]
+    plan = apply("b", dry_run=True)
+    assert plan["changed"] and [(c["object"], c["fields"]) for c in plan["changes"]] == [
+        ("directory ./data", ["first files"])]
+    fails("conflict", "not the current plan", apply, "c", plan=plan["plan"])
+    done = apply("b", image="1", plan=plan["plan"])     # the image gets its id only when it is sent
+    assert (done["revision"], done["changes"]) == (2, plan["changes"])
+    node.rpc().call("deploy.delete", deployment="wiki")
+
+
 def test_the_scheduler_finishes_a_deletion_and_deletes_nothing_else(node):
     """An apply that arrives while the last replica goes is not lost."""
     rpc, schedd = node.rpc(), node.rpc("schedd")

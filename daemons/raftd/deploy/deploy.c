@@ -375,7 +375,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	answer->plan = apply->plan;
 	answer->changed = apply->diff.n > 0;
 	answer->dry_run = req->dry_run;
-	answer->same = is_same_text(apply);
+	JACO_SET(answer, applied, same, is_same_text(apply));
 	answer->revision = apply->had_old ? apply->old.revision : 0;
 	answer->store_revision = raftd->node.store.machine.applied;
 	answer->rolled_back = cause->rolled_back;

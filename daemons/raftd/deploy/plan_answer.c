@@ -30,7 +30,8 @@ static const char *object_name(const struct jaco_change_item *item, struct jaco_
 					    [JACO_CHANGE_PORT] = "port",
 					    [JACO_CHANGE_NETWORK] = "network",
 					    [JACO_CHANGE_VOLUME] = "volume",
-					    [JACO_CHANGE_PAGE] = "error page"};
+					    [JACO_CHANGE_PAGE] = "error page",
+					    [JACO_CHANGE_DIRECTORY] = "directory"};
 
 	return jaco_arena_printf(arena, "%s %.200s", words[item->kind], item->name);
 }
@@ -98,6 +99,8 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return item->change == JACO_CHANGE_REMOVED
 			       ? "its data is kept, even if the volume was only renamed"
 			       : "another volume replaces it; the data of the old one is kept";
+	if (item->kind == JACO_CHANGE_DIRECTORY)
+		return "its data is kept; these files are used only if it is empty";
 	if (item->kind == JACO_CHANGE_NETWORK)
 		return effect_on_network(plan, item->name);
 	if (item->kind != JACO_CHANGE_SERVICE)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/model/manifest/spec_hash.h"
 
@@ -302,6 +303,23 @@ static struct named *pages_of(struct differ *differ, const struct jaco_manifest 
 	return list;
 }
 
+/* A directory that is added, removed or moved shows in the mounts of its services. */
+static void diff_compare_seeds(struct differ *differ, const struct jaco_manifest *before,
+			       const struct jaco_manifest *after)
+{
+	for (size_t i = 0; i < after->n_directories; i++) {
+		const struct jaco_directory *new = &after->directories[i];
+		const struct jaco_directory *old = jaco_manifest_directory(before, new->path);
+
+		if (old && (old->seed || new->seed) &&
+		    !jaco_imageref_is_same_content(old->seed, new->seed))
+			add_field(differ->arena,
+				  add(differ, JACO_CHANGE_DIRECTORY, JACO_CHANGE_CHANGED,
+				      new->source),
+				  "first files", old->seed, new->seed);
+	}
+}
+
 static void drop_zeros(struct jaco_diff *diff)
 {
 	for (size_t i = 0; i < diff->n; i++)
@@ -328,6 +346,7 @@ struct jaco_diff jaco_manifest_diff(const struct jaco_manifest *before,
 		      volumes_of(&differ, after), after->n_volumes);
 	compare_named(&differ, JACO_CHANGE_PAGE, pages_of(&differ, before), before->error_pages.n,
 		      pages_of(&differ, after), after->error_pages.n);
+	diff_compare_seeds(&differ, before, after);
 	drop_zeros(&differ.diff);
 	return differ.diff;
 }

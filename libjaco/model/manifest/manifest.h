@@ -429,7 +429,7 @@ struct jaco_pairs jaco_service_canon(const struct jaco_service *service, struct 
 struct jaco_pairs jaco_service_canon_place(const struct jaco_service *service,
 					   struct jaco_arena *arena);
 
-/* SHA-256 in hex over all services, routes, ports, networks and volumes. */
+/* SHA-256 in hex over all services, routes, ports, networks, volumes and seeds. */
 void jaco_manifest_hash(const struct jaco_manifest *manifest, char out[static JACO_HASH_MAX + 1]);
 
 enum jaco_change { JACO_CHANGE_ADDED, JACO_CHANGE_REMOVED, JACO_CHANGE_CHANGED };
@@ -441,6 +441,7 @@ enum jaco_change_kind {
 	JACO_CHANGE_NETWORK,
 	JACO_CHANGE_VOLUME,
 	JACO_CHANGE_PAGE,
+	JACO_CHANGE_DIRECTORY,
 };
 
 /* One line of a semantic diff; fields of a changed service are the keys that differ, a list as one,
@@ -452,7 +453,7 @@ struct jaco_field_change {
 struct jaco_change_item {
 	enum jaco_change_kind kind;
 	enum jaco_change change;
-	const char *name; /* service, job, "domain/path", "5432/tcp", network, volume, page */
+	const char *name; /* service, job, "domain/path", "5432/tcp", network, "./data", ... */
 	bool recreates;   /* service: its containers are replaced */
 	struct jaco_field_change *fields;
 	size_t n_fields;

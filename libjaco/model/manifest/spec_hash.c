@@ -8,6 +8,7 @@
 
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
 
 /* Append @pairs so that no two different lists give the same bytes: lengths before texts. */
 static void jaco_spec_hash_feed(struct jaco_buf *out, const struct jaco_pairs *pairs)
@@ -67,6 +68,13 @@ static void feed_rest(struct jaco_buf *out, const struct jaco_manifest *manifest
 				manifest->volumes[i].engine_name, manifest->volumes[i].is_external);
 		jaco_spec_hash_feed(out, &manifest->volumes[i].driver_opts);
 		jaco_spec_hash_feed(out, &manifest->volumes[i].labels);
+	}
+	for (size_t i = 0; i < manifest->n_directories; i++) {
+		const struct jaco_directory *one = &manifest->directories[i];
+
+		if (one->seed) /* by content: the id of its image is unknown until it is sent */
+			jaco_buf_printf(out, "seed %s %.*s\n", one->name, JACO_SENT_DIGITS,
+					jaco_imageref_content(one->seed));
 	}
 }
 
