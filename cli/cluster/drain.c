@@ -36,6 +36,8 @@ struct drained {
 	struct cli *cli;
 	struct jaco_shown *shown;
 	const char *host;
+	bool is_removal; /* it does not wait for an unreachable node */
+	enum jaco_liveness liveness;
 	bool is_over;
 	bool is_member;
 	enum jaco_node_intent intent;
@@ -75,14 +77,44 @@ static void show_moves(struct drained *drained, struct jaco_view *view, struct j
 	}
 }
 
+/* The node's silence would otherwise look like a slow drain. */
+static void drain_tell_liveness(struct drained *drained, const struct jaco_view *view)
+{
+	const struct wire_obs_liveness *live =
+		jaco_view_getf(view, "/obs/node/%s/liveness", drained->host);
+	enum jaco_liveness now = live && !live->indirect ? live->state : JACO_LIVENESS_ALIVE;
+
+	if (now == drained->liveness)
+		return;
+	drained->liveness = now;
+	if (now == JACO_LIVENESS_ALIVE)
+		out_say(drained->cli, "%s responds again", drained->host);
+	else if (now == JACO_LIVENESS_SUSPECT)
+		out_say(drained->cli,
+			"%s is silent: waiting until it responds or counts as unreachable",
+			drained->host);
+	else if (!drained->is_removal)
+		out_say(drained->cli,
+			"%s is unreachable: waiting until it returns or its replicas run elsewhere",
+			drained->host);
+}
+
+static bool drain_is_cut_short(const struct drained *drained)
+{
+	return drained->is_removal && drained->liveness == JACO_LIVENESS_UNREACHABLE;
+}
+
 static void on_drain_change(struct jaco_view *view, void *ctx)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct drained *drained = ctx;
 	const struct wire_node *node = jaco_keys_find_node(view, drained->host);
 
+	if (drained->is_over)
+		return;
 	show_moves(drained, view, &arena);
-	if (node && node->intent == JACO_NODE_INTENT_DRAINING)
+	drain_tell_liveness(drained, view);
+	if (node && node->intent == JACO_NODE_INTENT_DRAINING && !drain_is_cut_short(drained))
 		return;
 	drained->is_over = true;
 	drained->is_member = node != NULL;
@@ -104,6 +136,11 @@ static int end_of_drain(struct drained *drained, struct jaco_err *err)
 	if (!drained->is_member)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "%s was removed during the drain",
 				    host);
+	if (drain_is_cut_short(drained)) {
+		out_say(drained->cli, "%s became unreachable during the drain; it is cordoned",
+			host);
+		return 0;
+	}
 	if (drained->code)
 		return jaco_err_set(err, JACO_TIMEOUT, "%s: %s; %s stays cordoned", drained->code,
 				    drained->message ? drained->message : "", host);
@@ -115,14 +152,19 @@ static int end_of_drain(struct drained *drained, struct jaco_err *err)
 }
 
 /* Says what moves until the node is empty and cordoned.  The scheduler's limit ends it, so there is
- * none here.
+ * none here.  With @is_removal, it also succeeds when the node becomes unreachable: raftd then
+ * decides as for any unreachable node.
  * Errors: TIMEOUT (given up: drain_timeout), CONFLICT (called off), NODE_NOT_FOUND, UNAVAILABLE. */
-static int follow(struct cli *cli, const char *host, struct jaco_err *err)
+static int follow(struct cli *cli, const char *host, bool is_removal, struct jaco_err *err)
 {
-	struct drained drained = {.cli = cli, .host = host};
+	struct drained drained = {.cli = cli,
+				  .host = host,
+				  .is_removal = is_removal,
+				  .liveness = JACO_LIVENESS_ALIVE};
 	struct jaco_view view;
 	int rc;
 
+	out_say(cli, "waiting for the replicas to leave %s", host);
 	if (cli_view(cli, &view, jaco_report_prefixes, on_drain_change, &drained, err) < 0)
 		return -(int)err->code;
 	on_drain_change(&view, &drained);
@@ -176,13 +218,14 @@ static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct 
 	return rc;
 }
 
-static int drain(struct cli *cli, const struct wire_node_ref *req, struct jaco_err *err)
+static int drain(struct cli *cli, const struct wire_node_ref *req, bool is_removal,
+		 struct jaco_err *err)
 {
 	struct wire_changed got;
 
 	if (begin_drain(cli, req, &got, err) < 0)
 		return -(int)err->code;
-	return follow(cli, req->host, err);
+	return follow(cli, req->host, is_removal, err);
 }
 
 /* What a drain would ask and suggest. */
@@ -228,7 +271,7 @@ int node_drain(struct cli *cli, struct jaco_err *err)
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;
 	if (!cli_opt(cli, "no-wait"))
-		return drain(cli, &req, err);
+		return drain(cli, &req, false, err);
 	if (begin_drain(cli, &req, &got, err) < 0)
 		return -(int)err->code;
 	(void)out_message(cli, &wire_changed_desc, &got);
@@ -284,7 +327,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 		return rc < 0 ? rc : 1;
 	/* one that is up and hosts something is drained first */
 	if (!is_alone && member.replicas > 0 && member.state != JACO_NODE_UNREACHABLE &&
-	    drain(cli, &req, err) < 0) {
+	    drain(cli, &req, true, err) < 0) {
 		if (!req.force)
 			return -(int)err->code;
 		out_say(cli, "some replicas could not be moved: %s", err->text);

@@ -149,6 +149,7 @@ static int manage_leave_cluster(struct cli *cli, const struct fleet *fleet, size
 	const char *host = fleet_host(fleet, at);
 	struct member member = {.host = NULL};
 
+	out_say(cli, "%s: connecting", host);
 	if (member_query(host, &cli->arena, &member, err) < 0)
 		return -(int)err->code;
 	if (!member.cluster || member.n_members <= 1)
@@ -160,14 +161,18 @@ static int manage_leave_cluster(struct cli *cli, const struct fleet *fleet, size
 	return ssh_run(host, await_removal_script, -1, NULL, err);
 }
 
-/* An unreachable server cannot report its node name, so find the one member not in "$known". */
+/* An unreachable server cannot report its node name, so find the one member not in "$known".
+ * If it has only just died, the others need unreachable_after to notice, by default 10 s. */
 static const char force_remove_script[] =
 	"known=' %s '; all=$(jaco get nodes -o name) || exit 1; left=; "
 	"for n in $all; do case \"$known\" in *\" $n \"*) ;; *) left=\"$left $n\" ;; esac; done; "
 	"set -- $left; [ $# = 0 ] && exit 0; "
 	"[ $# = 1 ] || { echo \"it is one of$left: jaco node remove NODE --force\" >&2; exit 1; }; "
-	"jaco get node \"$1\" -o json | grep -q unreachable || "
+	"i=0; until jaco get node \"$1\" -o json | grep -q unreachable; do [ $i != 0 ] || "
+	"echo \"waiting up to 30 s until the other members count $1 as unreachable\"; "
+	"[ $i -lt 30 ] || "
 	"{ echo \"$1 answers the other members: jaco node remove $1\" >&2; exit 1; }; "
+	"i=$((i + 1)); sleep 1; done; "
 	"exec jaco node remove \"$1\" --force";
 
 /* Remove an unreachable server by force, through one of the other members. */
@@ -257,7 +262,7 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 	rc = manage_leave_cluster(cli, &fleet, at, err);
 	if (rc >= 0)
 		rc = manage_stop_jaco(host, is_purge, err);
-	else if (err->code == JACO_UNAVAILABLE && ssh_open(host, false, &ignored) < 0)
+	else if (ssh_open(host, false, &ignored) == -JACO_UNAVAILABLE) /* also if it died midway */
 		rc = manage_force_remove(cli, &fleet, at, err);
 	if (rc < 0)
 		return rc;

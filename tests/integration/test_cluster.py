@@ -293,6 +293,19 @@ def test_a_node_that_alone_has_data_is_not_forgotten(three):
 # --- a member that was away ------------------------------------------------------------------
 
 
+def test_refused_removal_of_an_unreachable_node_names_its_data(cluster):
+    one, two = cluster.grow(2).nodes
+    key = "/obs/node/n2/volumes"
+    one.rpc().call("deploy.apply", jaco=b"deployment: shop\n", compose=b"volumes: {a: {}, b: {}}\nservices: "
+                   b"{db: {image: x, volumes: ['a:/a']}, kv: {image: x, volumes: ['b:/b']}}\n")
+    two.rpc("runtimed").call("obs.put", key=key, value=msgpack.packb({"named": ["jaco_shop_a", "jaco_shop_b"]}))
+    wait(lambda: one.rpc("schedd").call("kv.get", key=key).get("entry"))
+    two.stop()
+    wait(lambda: one.members()["n2"]["state"] == "unreachable")
+    fails("unavailable", "the data of shop/db (jaco_shop_a), shop/kv (jaco_shop_b). To remove it anyway and leave "
+          "that data there, add --force", one.rpc().call, "node.remove", host="n2")
+
+
 def test_a_completed_replica_does_not_block_the_removal_of_its_node(cluster):
     """A drain leaves it there, so nothing but --force could remove a node that has run a job or a migration."""
     cluster.grow(2)

@@ -455,17 +455,30 @@ def test_cluster_init_enables_the_node_at_boot(fleet):
     assert "does not start at the next boot" in done.stderr
 
 
+def test_server_that_dies_during_its_removal_counts_as_unreachable(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": dict(member("n1", 2), **{"": {"status": 255}}),      # it answers only the first query
+                      "b": dict(member("n2", 2), **{"known=": {}, "node remove": {"status": 69, "err": "no answer"}})}
+    asked = fleet.jaco("server", "remove", "--yes", "a")
+    assert asked.returncode and "if it is gone for good, add --force" in asked.stderr, asked.stderr
+    done = fleet.jaco("server", "remove", "--yes", "--force", "a")
+    assert done.returncode == 0 and fleet.asked("known=") == ["b"], done.stderr
+
+
 def test_unreachable_server_is_removed_through_the_others(fleet):
     """The script runs at b, where jaco(1) is a table too."""
     jaco = fleet.path / "jaco"
     jaco.write_text("""#!/bin/sh
 case "$*" in
 "get nodes"*) echo n1; echo n2; echo n3 ;;
-"get node "*) echo '{"state": "'$STATE'"}' ;;
+"get node "*) echo '{"state": "'$(cat %s)'"}' ;;
 *) echo "$*" >>%s ;;
 esac
-""" % (fleet.path / "said"))
+""" % (fleet.path / "state", fleet.path / "said"))
     jaco.chmod(0o755)
+    (fleet.path / "sleep").write_text('#!/bin/sh\n[ -z "$LATER" ] || echo $LATER >%s/state\n' % fleet.path)
+    (fleet.path / "sleep").chmod(0o755)
+    (fleet.path / "state").write_text("ready")
     fleet.use("prod", "a", "b", "c")
     run = {"run": ["/bin/sh", "-c", "/usr/bin/tail -1 %s/machines.log | /usr/bin/python3 -c "
                    "'import json, sys; print(json.load(sys.stdin)[1])' | PATH=%s:/usr/bin:/bin /bin/sh"
@@ -473,11 +486,11 @@ esac
     fleet.machines = {"a": member("n1", 3), "b": dict(member("n2", 3), **{"known=": run})}
     asked = fleet.jaco("server", "remove", "--yes", "c")
     assert asked.returncode and "--force" in asked.stderr and len(fleet.contexts()["prod"]) == 3, asked.stderr
-    fleet.env["STATE"] = "ready"
     alive = fleet.jaco("server", "remove", "--yes", "--force", "c")
     assert alive.returncode and "n3 answers the other members" in alive.stderr, alive.stderr
-    fleet.env["STATE"] = "unreachable"
+    fleet.env["LATER"] = "unreachable"      # it has only just died
     done = fleet.jaco("server", "remove", "--yes", "--force", "c")
     assert done.returncode == 0 and "c is unreachable" in done.stdout, done.stderr
+    assert "until the other members count n3 as unreachable" in done.stdout
     assert (fleet.path / "said").read_text() == "node remove n3 --force\n"
     assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a person is told of a cluster, over recorded state and with daemons that end."""
+import contextlib
 import json
 import os
 import signal
@@ -52,6 +53,57 @@ def test_status_without_counts_replicas_omitted_from_the_response(tmp_path):
     raftd.close()
     assert done.stdout.startswith("without n3, 7 of its 3000 replicas would be missing\n"), done
     assert done.stdout.endswith("and 2999 more\n")
+
+
+class Draining(FakeRaftd):
+    """A cluster whose n2 has a replica, and has died too recently to count as unreachable."""
+
+    def answer(self, send, mid, method, req):
+        if method == "cluster.status":
+            send([1, mid, None, {"initialised": True, "host": "n1", "version": "0", "quorum": True, "members": [
+                {"host": "n%d" % n, "raft_id": n, "voter": n == 1, "leader": n == 1, "state": "ready", "replicas": 1}
+                for n in (1, 2)]}])
+        elif method == "node.drain":
+            self.store.put("/node/n2", {"host": "n2", "raft_id": 2, "intent": "draining"})
+            send([1, mid, None, {"revision": self.store.revision}])
+        elif method == "node.remove" and req.get("force"):
+            send([1, mid, None, {"revision": self.store.revision}])
+        elif method == "node.remove":
+            send([1, mid, {"code": "unavailable", "message": "n2 is not responding; add --force"}, None])
+        else:
+            super().answer(send, mid, method, req)
+
+
+@contextlib.contextmanager
+def dying_node(root, command):
+    """Runs @command until n2 has become unreachable.  A command that stays silent is ended by timeout(1)."""
+    store = Store()
+    raftd = Draining(str(root / "run"), "n1", store, roles=("any",))
+    os.link(str(root / "run" / "raftd" / "any.sock"), str(root / "run" / "jaco.sock"))
+    with subprocess.Popen(["timeout", "60", JACO, "--root", str(root), *command.split()], text=True,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
+        try:
+            assert process.stdout.readline() == "waiting for the replicas to leave n2\n"
+            store.put("/obs/node/n2/liveness", {"state": "suspect"})
+            assert "waiting until it responds or counts as unreachable" in process.stdout.readline()
+            store.put("/obs/node/n2/liveness", {"state": "unreachable"})
+            yield process, store
+        finally:
+            raftd.close()
+
+
+@pytest.mark.parametrize("option, status, said", [("", 69, "n2 is not responding; add --force"),
+                                                  ("--force", 0, "n2 is removed from the cluster")])
+def test_removal_of_a_node_that_just_died_ends_when_it_is_unreachable(tmp_path, option, status, said):
+    with dying_node(tmp_path, "node remove n2 " + option) as (process, _):
+        assert said in process.stdout.read() and process.wait() == status
+
+
+def test_drain_of_a_node_that_just_died_says_what_it_waits_for(tmp_path):
+    with dying_node(tmp_path, "node drain n2") as (process, store):
+        assert "n2 is unreachable: waiting until" in process.stdout.readline()
+        store.put("/node/n2", {"host": "n2", "raft_id": 2, "intent": "cordoned"})
+        assert process.stdout.read() == "n2 is drained and cordoned\n" and process.wait() == 0
 
 
 HOSTILE = ["a\033[2Jb", "\033[32mINFO", "bell\a", "c1\x9b2J\x85", "del\x7f", "\u202eright", "two\u2028lines\n", "=",

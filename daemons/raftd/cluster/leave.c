@@ -11,6 +11,7 @@
 
 #define WAIT_MS     20000
 #define TRANSFER_MS 5000
+#define NAMES_BYTES 100 /* of a list in an error; the advice after it must still fit */
 
 /* A command that waits for raft. */
 struct leave_wait {
@@ -151,32 +152,45 @@ static bool has_it_alone(struct raftd *raftd, struct jaco_arena *arena, const ch
 	return true;
 }
 
-/* A service that does not run now, or at its times only, would begin with nothing elsewhere. */
-static int check_data(struct raftd *raftd, struct jaco_arena *arena, const char *host,
-		      struct jaco_err *err)
+/* A volume of @service that only @host has; NULL if there is none. */
+static const char *leave_find_volume(struct raftd *raftd, struct jaco_arena *arena,
+				     const char *host, const struct wire_service *service)
+{
+	/* of a global one each node has its own, which nothing can move */
+	if (service->reschedule || service->placement == JACO_PLACE_GLOBAL)
+		return NULL;
+	for (size_t i = 0; i < service->volumes.n; i++)
+		if (has_it_alone(raftd, arena, host, service->volumes.v[i]))
+			return service->volumes.v[i];
+	return NULL;
+}
+
+/* The services whose data would stay on @host: "shop/db (jaco_shop_data), ...", or "". */
+static int leave_list_data(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+			   const char **out_names, struct jaco_err *err)
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_deployment deployment;
+	size_t n_more = 0;
 	int rc;
 
+	*out_names = "";
 	while ((rc = store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
 				arena, &deployment, NULL, err)) > 0)
 		for (size_t i = 0; !deployment.deleting && i < deployment.services.n; i++) {
 			const struct wire_service *service = &deployment.services.v[i];
+			const char *volume = leave_find_volume(raftd, arena, host, service);
 
-			/* of a global one each node has its own, which nothing can move */
-			for (size_t k = 0;
-			     !service->reschedule && service->placement != JACO_PLACE_GLOBAL &&
-			     k < service->volumes.n;
-			     k++)
-				if (has_it_alone(raftd, arena, host, service->volumes.v[k]))
-					return jaco_err_set(err, JACO_CONFLICT,
-							    "%s has the data of %s/%s, %s. To move "
-							    "it to another node, run jaco volume "
-							    "move; to leave it there, add --force",
-							    host, deployment.name, service->name,
-							    service->volumes.v[k]);
+			if (volume && strlen(*out_names) > NAMES_BYTES)
+				n_more++;
+			else if (volume)
+				*out_names = jaco_arena_printf(
+					arena, "%s%s%s/%s (%.60s)", *out_names,
+					**out_names ? ", " : "", deployment.name, service->name,
+					volume);
 		}
+	if (n_more)
+		*out_names = jaco_arena_printf(arena, "%s and %zu more", *out_names, n_more);
 	return rc;
 }
 
@@ -185,13 +199,22 @@ static int check_removal(struct raftd *raftd, struct jaco_call *call,
 {
 	struct link_peer *peer = link_find(&raftd->link, req->host);
 	uint32_t n_replicas = api_count_replicas(raftd, call->arena, req->host);
+	bool is_unreachable = peer && peer->liveness == JACO_LIVENESS_UNREACHABLE;
+	const char *data;
 
 	if (TAILQ_EMPTY(&raftd->link.peers))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is the only member",
 				    req->host);
 	if (req->force)
 		return 0;
-	if (peer && peer->liveness == JACO_LIVENESS_UNREACHABLE)
+	if (leave_list_data(raftd, call->arena, req->host, &data, err) < 0)
+		return jaco_err_pass(err);
+	if (is_unreachable && *data)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "%s is not responding and has %u replicas and the data of %s. "
+				    "To remove it anyway and leave that data there, add --force",
+				    req->host, n_replicas, data);
+	if (is_unreachable)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "%s is not responding and has %u replicas. To remove it "
 				    "anyway, add --force",
@@ -201,7 +224,13 @@ static int check_removal(struct raftd *raftd, struct jaco_call *call,
 			err, JACO_CONFLICT,
 			"%s has %u replicas. Run jaco node drain %s first, or add --force",
 			req->host, n_replicas, req->host);
-	return check_data(raftd, call->arena, req->host, err);
+	/* a stopped service or a scheduled job would start without its data elsewhere */
+	if (*data)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s has the data of %s. To move it to another node, run jaco "
+				    "volume move; to leave it there, add --force",
+				    req->host, data);
+	return 0;
 }
 
 static void on_removed(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
