@@ -163,7 +163,7 @@ volumes: {data: {}}
     for place in "rests/web/rests-web-0 -- touch /mine/kept", "rests/db -- touch /data/kept":
         alone.do("exec", *place.split())
     said = alone.do("stop", "rests", "--wait")
-    assert "jaco start rests" in said and not alone.containers(deployment="rests")
+    assert "jaco start rests" in said and not alone.containers(jaco__deployment="rests")
     said = alone.do("status")
     assert "all is well" in said
     assert "rests does not run: stopped with jaco stop; to start it again, run `jaco start rests`" in said
