@@ -155,6 +155,11 @@ def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(c
              lambda: cluster.n1.jaco("image", "prune") and not oldest & sent_images(cluster.n2, "site"))
 
 
+def sizes(host):
+    rows = map(json.loads, host.do("rpc", "volume.sizes", "-o", "json").splitlines())
+    return {(row.get("volume"), row["node"]): row.get("bytes") for row in rows}
+
+
 def test_writable_directory_starts_with_tracked_files_and_moves_with_its_services(cluster):
     laptop = Laptop(cluster.n1, "wiki", "--allow-privileged")
     data = laptop.project + "/data"
@@ -182,6 +187,10 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
 
     with open(data + "/conf/settings", "w") as f:
         f.write("saved by the application")
+    wait_for("its size", lambda: sizes(cluster.n1).get((data, home.name)) == len("saved by the application"))
+    os.rename(data, data + ".away")
+    assert (data, home.name) not in sizes(cluster.n1) and not os.path.exists(data), "measuring creates no directory"
+    os.rename(data + ".away", data)
     laptop.write({"data/conf/settings": "changed in Git"})
     plan = laptop.jaco("diff", laptop.project, "--exit-code")
     assert plan.returncode == 10 and "directory ./data" in plan.stdout, plan

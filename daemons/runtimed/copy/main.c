@@ -4,6 +4,7 @@
  *
  *   jaco-copy send DIR      writes the records of a move to stdout, see passes.h
  *   jaco-copy receive DIR   applies the records on stdin, and reports its progress on stdout
+ *   jaco-copy measure DIR NAME...  prints a line for each subdirectory: the bytes in its NAME
  *   jaco-copy seed DIR      gives a directory its first files, see place.h
  *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
  *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
@@ -21,6 +22,7 @@
  * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
  * but the C library, which is all that its container has. */
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -78,6 +80,23 @@ static int main_describe(int base, struct jaco_err *err)
 	return main_linger(rc);
 }
 
+static int main_measure(int base, char **names, size_t n, struct jaco_err *err)
+{
+	for (size_t i = 0; i < n; i++) {
+		jaco_auto(names_fd) int dir = -1;
+		char path[PATH_MAX], bytes[24] = "";
+
+		(void)jaco_str_format(path, sizeof(path), "%zu/%s", i, names[i]);
+		dir = openat(base, path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		if (dir >= 0)
+			(void)jaco_str_format(bytes, sizeof(bytes), "%llu",
+					      (unsigned long long)send_measure(dir, 0));
+		if (dprintf(STDOUT_FILENO, "%s\n", bytes) < 0)
+			return jaco_err_errno(err, "cannot report the result");
+	}
+	return main_linger(0);
+}
+
 static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 {
 	char text[512];
@@ -108,6 +127,8 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return passes_serve_move(base, STDIN_FILENO, STDOUT_FILENO, err);
 	if (n == 0 && jaco_str_eq(role, "receive"))
 		return receive_all(base, STDIN_FILENO, STDOUT_FILENO, err);
+	if (jaco_str_eq(role, "measure"))
+		return main_measure(base, args, n, err);
 	if (n == 0 && jaco_str_eq(role, "seed"))
 		return main_report(place_seed(base, err), "placed", err);
 	if (n == 2 && jaco_str_eq(role, "release"))

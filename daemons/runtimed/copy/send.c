@@ -401,7 +401,7 @@ bool send_was_quiet(const struct sender *sender)
 }
 
 /* An estimate, so errors are left to the pass. */
-static uint64_t send_measure(int dir, unsigned depth)
+uint64_t send_measure(int dir, unsigned depth)
 {
 	jaco_auto(names) struct names names = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;

@@ -16,6 +16,9 @@ struct sender;
 struct sender *send_new(int base, int out);
 void send_free(struct sender *sender);
 
+/* The bytes of the files below @dir, without those that cannot be read.  Pass 0 as @depth. */
+uint64_t send_measure(int dir, unsigned depth);
+
 /* Tell the receiver how much data to expect. */
 int send_total(struct sender *sender, struct jaco_err *err);
 

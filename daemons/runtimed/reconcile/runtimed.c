@@ -13,10 +13,10 @@
 #include "daemons/runtimed/session/exec.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/standby.h"
+#include "daemons/runtimed/volume/sizes.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
-#include "daemons/runtimed/telemetry/sizes.h"
 #include "daemons/runtimed/volume/move_send.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/volume_users.h"
@@ -72,6 +72,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	log_export_stop(rt);
 	exec_stop_all(rt, why);
 	volume_users_fini(rt, why);
+	sizes_end(rt, why);
 	image_export_stop_all(rt, why);
 	image_put_stop_all(rt, why);
 }
@@ -85,7 +86,6 @@ static void forget_cluster(struct runtimed *rt)
 		     rt->daemon->host);
 	end_sessions(rt, &why);
 	observe_stop(rt);
-	sizes_end(rt, &why);
 	disk_fini(rt);
 	volumes_forget(rt, &why);
 	while (!TAILQ_EMPTY(&rt->slots))

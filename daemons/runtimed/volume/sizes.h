@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * sizes.h - answers volume.sizes.  The engine measures the volumes on request, and all callers
- * that wait share one measurement. */
+ * sizes.h - answers volume.sizes.  The engine measures the volumes on request, and then a copier
+ * the directories that replicas use.  All callers that wait share one measurement. */
 #pragma once
 
 struct jaco_err;
