@@ -3,20 +3,17 @@
 import { field, h, table, toggles, whenRead } from "./dom.js";
 import { masked } from "./mask.js";
 import { fetched, model, redraw } from "./model.js";
-import { bounds, picker, rangeKey, refreshMs, since, until } from "./range.js";
+import { problems } from "./problems.js";
+import { bounds, picker, range, rangeKey, refreshMs, since, until } from "./range.js";
 import { readLines } from "./run.js";
 import { clock } from "./words.js";
 
 const ROWS_MAX = 300;
-const FAULTS = { // by the first word of the object (report_event.c)
-  replica: /(^|; )(failed|(?!stopped|draining)[^;]*(exited with status [1-9]|ended by signal|out of memory|unhealthy|could not be started))/,
-  rollout: /^(paused|aborted|rolled.back)/,
-  node: /^unreachable|declared lost/,
-};
+const FAULT = /^(cluster|\w+ \S+) fault$/; // the object of such an event (faults.h)
 
 const view = { kind: "all", search: "" };
 
-export const isFault = ({ object, what }) => FAULTS[object.split(" ")[0]]?.test(what);
+export const beginsFault = ({ object, what }) => FAULT.test(object) && !what.startsWith("ended: ");
 
 // The events of the chosen range, oldest first; with @name, those of this deployment and of the nodes.
 export async function readEvents(name, signal) {
@@ -40,19 +37,23 @@ export function events(name) {
   const audited = fetched("audit " + name, rangeKey(), (signal) => readAudit(name, signal), refreshMs());
   const search = view.search.trim().toLowerCase();
   const isRoutine = (one) => name && /^serves \d+ \w+$/.test(one.what); // of a node, after any change of any deployment
-  const isShown = (one) => !isRoutine(one) && ({ all: true, faults: !one.by && isFault(one), people: one.by })[view.kind] &&
+  const isShown = (one) => !isRoutine(one) && ({ all: true, faults: FAULT.test(one.object), people: one.by })[view.kind] &&
     [one.object, one.what, one.by].join(" ").toLowerCase().includes(search);
+  // these may have begun before the range
+  const current = view.kind !== "faults" || !range.last ? [] : model.conditions.filter((one) => one.is_fault && (!name || one.deployment === name) &&
+    [one.effect, one.cause].join(" ").toLowerCase().includes(search));
   const list = () => {
     const all = [...audited.value || [], ...recorded.value || []].filter(isShown).sort((a, b) => a.time - b.time).reverse();
     return !all.length ? h("p", { key: "none" }, "No events in this time.") : [
       table("Events", ["Time", "Subject", "What happened"], all.slice(0, ROWS_MAX).map((one) => ({ key: one.time + one.object + one.what, cells: [
         h("time", null, clock(one.time, "2-digit")), one.by ? [h("b", null, one.object), " by " + one.by] : one.object,
-        { class: !one.by && isFault(one) && "bad", content: masked(one.what) }] })), "events"),
+        { class: beginsFault(one) && "bad", content: masked(one.what) }] })), "events"),
       all.length > ROWS_MAX && h("p", { key: "more", class: "muted" }, "These are the latest " + ROWS_MAX + " of " + all.length +
         " events. To see others, search or choose a shorter time.")];
   };
   return h("div", { key: "events" }, h("div", { key: "bar", class: "bar" }, picker(),
     toggles("Kind", [["all", "All"], ["faults", "Faults"], ["people", "Audit log"]], (kind) => kind === view.kind, (kind) => { view.kind = kind; redraw(); }),
     field("Search", view, "search", redraw, { type: "search" })),
+  current.length > 0 && [h("h3", { key: "now" }, "Now"), problems("Current faults", current, Boolean(name), ROWS_MAX), h("h3", { key: "past" }, "Recorded")],
   whenRead({ value: recorded.value ?? (recorded.error && audited.value), error: recorded.error || audited.error }, list));
 }

@@ -2,7 +2,7 @@
 // Shows the history of a deployment's services, or of the nodes, with marks for releases and faults.
 import { chart } from "./chart.js";
 import { h } from "./dom.js";
-import { isFault, readEvents } from "./events.js";
+import { beginsFault, readEvents } from "./events.js";
 import { gaps, loadOf } from "./load.js";
 import { masked } from "./mask.js";
 import { fetched, findDeployment, model, serviceNames } from "./model.js";
@@ -13,20 +13,12 @@ import { bytes, clock, milliseconds, percent, rate } from "./words.js";
 const LINES_MAX = 8; // the colours of page.css
 const MARKS_LISTED = 6;
 
-// A replica that keeps failing gets one mark every ten minutes.
+// A fault that keeps returning gets one mark every ten minutes.
 function faultMarks(events) {
   const last = new Map();
-  return events.filter(isFault).filter(({ object, time }) => !(time - last.get(object) < 10 * MINUTE) && last.set(object, time))
-    .map(({ time, object, what }) => ({ time, isFault: true, text: object.replace(/^\w+ | liveness$/g, "") + ": " + what.split(" | ")[0] }));
-}
-
-// Events do not record failing requests.  They count from 3 requests and 5 %, as for an alarm (tally.c).
-function errorMarks(all, { start, step }) {
-  return Object.entries(all).flatMap(([name, { requests, errors }]) => {
-    const isFailing = (i) => errors[i] * step >= 3000 && errors[i] >= 0.05 * requests[i];
-    return errors.flatMap((_, i) => !isFailing(i) || [1, 2, 3].some((back) => isFailing(i - back)) ? [] :
-      { time: start + i * step, isFault: true, text: name + ": " + percent(100 * errors[i] / requests[i]) + " of the requests fail" });
-  });
+  const kind = ({ what }) => what.split(": ")[0].replace(/\b\d+/g, "");
+  return events.filter(beginsFault).filter((one) => !(one.time - last.get(kind(one)) < 10 * MINUTE) && last.set(kind(one), one.time))
+    .map(({ time, what }) => ({ time, isFault: true, text: what.split(" | ")[0] }));
 }
 
 function marksOf(name) {
@@ -66,8 +58,7 @@ export function graphs(name) {
   const load = loadOf(name || "-");
   const { start, step, n } = load.value || {};
   const all = load.value?.[name ? "series" : "nodes"];
-  const marks = [...marksOf(name), ...all ? errorMarks(all, load.value) : []].filter(({ time }) => time >= start && time <= start + n * step)
-    .sort((a, b) => b.time - a.time);
+  const marks = marksOf(name).filter(({ time }) => time >= start && time <= start + n * step).sort((a, b) => b.time - a.time);
   const base = "#/" + (name || "-");
   return h("section", { key: "graphs", "aria-label": "Graphs" },
     h("div", { key: "bar", class: "bar" }, picker(), range.last ? h("small", { class: "wide-only" }, "Drag across a graph to zoom in.") :

@@ -30,9 +30,12 @@ static bool is_about(const char *deployment, const char *object, const char *wha
 	/* the deployments shop and shop-db have replicas shop-web-0 and shop-db-web-0 */
 	const char *ends = jaco_str_starts(object, "replica ") ? "/-" : "/";
 	size_t n = deployment ? strlen(deployment) : 0;
+	const char *name = strchr(object, ' ');
 
 	if (!deployment || jaco_str_starts(object, "node "))
 		return true;
+	if (name && jaco_str_starts(object, "deployment ") && strchr(++name, ' '))
+		return strncmp(name, deployment, n) == 0 && name[n] == ' '; /* "shop fault" */
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(texts); i++)
 		for (const char *at = texts[i]; (at = strstr(at, deployment)); at++)
 			if ((at == texts[i] || at[-1] == ' ') && strchr(ends, at[n]))

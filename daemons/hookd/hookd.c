@@ -289,7 +289,10 @@ static void hookd_on_wake(struct jaco_timer *timer, void *ctx)
 
 static void hookd_on_doubts(void *ctx)
 {
-	hookd_check(ctx);
+	struct hookd *hookd = ctx;
+
+	journal_schedule_check(&hookd->journal);
+	hookd_check(hookd);
 }
 
 void hookd_on_view(struct jaco_view *view, void *ctx)
@@ -298,6 +301,7 @@ void hookd_on_view(struct jaco_view *view, void *ctx)
 	struct jaco_time now = jaco_loop_now(view->loop);
 
 	traces_update(&hookd->traces);
+	journal_schedule_check(&hookd->journal);
 	if (jaco_time_diff_ms(now, hookd->last_check) < hookd->daemon->spec->debounce_ms) {
 		jaco_timer_arm(&hookd->wake, hookd->daemon->spec->debounce_ms);
 		return; /* traces need every update at once; notifications can be debounced */
@@ -431,7 +435,7 @@ int hookd_open(struct hookd *hookd, struct jaco_daemon *daemon, struct jaco_err 
 	notify_open(hookd);
 	traces_open(&hookd->traces, daemon, hookd->http);
 	meter_open(&hookd->meter, daemon, hookd->http);
-	journal_open(&hookd->journal, daemon);
+	journal_open(&hookd->journal, daemon, &hookd->doubts);
 	load_record_open(&hookd->recorder, daemon);
 	LIST_INIT(&hookd->queries);
 	login_open(&hookd->login, daemon);

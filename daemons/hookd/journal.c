@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "libjaco/base/str.h"
@@ -18,6 +19,9 @@
 #define READ_MAX  (2 * FILE_MAX)
 #define AGAIN_MS  1000
 #define FIELD_MAX 500 /* bytes; the start of an event is what matters */
+
+#define CHECK_MS    1000
+#define CHECK_SHARE 200 /* listing the faults takes at most this part of a processor */
 
 #define EVENTS_MAX  4096         /* the limit of past_events */
 #define REPLY_BYTES (512u << 10) /* plus per-event overhead, fits in one message */
@@ -163,10 +167,51 @@ static void journal_start_watch(struct jaco_timer *timer, void *ctx)
 					    journal_on_event, journal_on_watch_end, journal);
 }
 
-void journal_open(struct journal *journal, struct jaco_daemon *daemon)
+/* --- faults --- */
+
+static int64_t journal_cpu_ns(void)
 {
-	*journal = (struct journal){.daemon = daemon, .fd = -1};
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+	return now.tv_sec * JACO_S + now.tv_nsec;
+}
+
+static void journal_on_fault(void *ctx, const char *object, const char *what,
+			     const char *deployment)
+{
+	journal_write(ctx, object, what, deployment);
+}
+
+/* The cost of this list grows with the cluster, so a large one is checked less often. */
+static void journal_check_faults(struct jaco_timer *timer, void *ctx)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct journal *journal = ctx;
+	const struct jaco_facts facts = {.alarms = journal->doubts->alarms};
+	int64_t begun_ns = journal_cpu_ns();
+	struct jaco_conditions list;
+
+	if (!journal->daemon->view.is_live)
+		return;
+	jaco_doubts_ask(journal->doubts);
+	list = jaco_conditions_list(&journal->daemon->view, &facts, NULL, &arena);
+	faults_update(&journal->faults, &list, journal_on_fault, journal);
+	journal->check_ms = (journal_cpu_ns() - begun_ns) * CHECK_SHARE / JACO_MS;
+}
+
+void journal_schedule_check(struct journal *journal)
+{
+	jaco_timer_arm_if_idle(&journal->check, JACO_MAX(journal->check_ms, CHECK_MS));
+}
+
+/* --- lifetime --- */
+
+void journal_open(struct journal *journal, struct jaco_daemon *daemon, struct jaco_doubts *doubts)
+{
+	*journal = (struct journal){.daemon = daemon, .fd = -1, .doubts = doubts};
 	journal_open_file(journal);
+	jaco_timer_init(&daemon->loop, &journal->check, journal_check_faults, journal);
 	jaco_timer_init(&daemon->loop, &journal->again, journal_start_watch, journal);
 	jaco_timer_arm(&journal->again, 0);
 }
@@ -175,6 +220,8 @@ void journal_close(struct journal *journal)
 {
 	jaco_client_cancel(journal->watch);
 	jaco_timer_fini(&journal->again);
+	jaco_timer_fini(&journal->check);
+	faults_fini(&journal->faults);
 	jaco_shown_fini(&journal->shown);
 	jaco_fd_close(&journal->fd);
 }

@@ -5,7 +5,7 @@
  *   answers  `status.report`, `hooks.test`, `events.list`, `load.history` on
  *            /run/jaco/hookd/hookd.sock
  *   touches  the URLs and the command under hooks: in jacod.yaml      needs no capability
- *   keeps    recent state changes (journal.c) and a week of load (load_file.h); sent
+ *   keeps    recent state changes and faults (journal.c) and a week of load (load_file.h); sent
  *            notifications are on the observed plane
  *   decides  in decide.c                                              start reading there
  */

@@ -163,7 +163,8 @@ def test_overview_shows_faults_and_supports_keyboard_navigation(page, address, h
         wait_for("the cause, its output once, and the remedy", lambda: re.search(
             r"Cause: .*exited with status 1.*starting\nFATAL: password=••••••To fix it: ", page.run(
                 "return document.querySelector('.problems .details').textContent")))
-        go(page, address, "shop", "shop-web-0@n1: ")        # a mark of the graphs
+        go(page, address, "shop", "shop-web-0")
+        wait_for("a mark of the graphs", lambda: "shop/web is down" in text_of(page, ".marks"))
         go(page, address, "shop/events", "apply by local:root")
         show(page, "replica shop-web-0@n1")
         assert "hunter2" not in page.text() and "lost-web-0" not in page.text()
