@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows and edits the files of a deployment, and applies files after showing their plan.
 import { button, field, h, table, whenRead } from "./dom.js";
-import { masked } from "./mask.js";
+import { conceal, hasBrokenPlaceholder, masked, reveal } from "./mask.js";
 import { fetched, mayChange, model, redraw } from "./model.js";
 import { parse, read, run } from "./run.js";
 
@@ -79,23 +79,34 @@ function editor({ name, revision }, draft) {
     drafts.delete(name);
     location.hash = "#/" + name;
   };
+  const files = { compose: reveal(draft.compose, draft.hidden), jaco: reveal(draft.jaco, draft.hidden) };
+  const isBroken = draft.hidden.length > 0 && hasBrokenPlaceholder(draft.compose + "\n" + draft.jaco, draft.hidden);
+  const showPasswords = () => {
+    Object.assign(draft, files, { hidden: [] });
+    redraw();
+  };
   return [draft.revision < revision && h("p", { key: "old", class: "notice bad", role: "alert" }, "You are editing revision " + draft.revision +
       ", but revision " + revision + " was applied since. Applying your files undoes its changes."),
     h("div", { key: "files", class: "files" }, field("compose.yaml", draft, "compose", changed, { id: "compose", rows: 22 }),
       field("jaco.yaml", draft, "jaco", changed, { id: "jaco", rows: 22 })),
-    planner(draft, { compose: draft.compose, jaco: draft.jaco }, name, done, button("Discard changes", discard))];
+    draft.hidden.length > 0 && h("p", { key: "hidden", class: isBroken ? "notice bad" : "muted", role: "status" }, isBroken ?
+      "A part of a password's placeholder is left. Replace all of it, or undo that edit." :
+      "A placeholder such as •••1••• keeps its password. To change the password, replace the placeholder."),
+    planner(draft, !isBroken && files, name, done, button("Discard changes", discard),
+      draft.hidden.length > 0 && button("Show passwords", showPasswords))];
 }
 
 export function manifest(row) {
   const draft = drafts.get(row.name);
   const edit = (files) => {
-    drafts.set(row.name, { ...files });
+    const hidden = [];
+    drafts.set(row.name, { revision: files.revision, compose: conceal(files.compose, hidden), jaco: conceal(files.jaco, hidden), hidden });
     redraw();
     document.getElementById("compose").focus();
   };
-  const viewer = (files) => [mayChange() && h("p", { key: "edit", class: "buttons" }, button("Edit", () => edit(files)),
-    h("small", null, "The editor shows passwords.")), h("div", { key: "shown", class: "files" }, ["compose", "jaco"].map((which) =>
-    h("div", null, h("h3", null, which + ".yaml"), output(which + ".yaml", files[which]))))];
+  const viewer = (files) => [mayChange() && h("p", { key: "edit", class: "buttons" }, button("Edit", () => edit(files))),
+    h("div", { key: "shown", class: "files" }, ["compose", "jaco"].map((which) =>
+      h("div", null, h("h3", null, which + ".yaml"), output(which + ".yaml", files[which]))))];
   return h("div", { key: "manifest" }, h("p", { key: "about" }, "The files of the current revision, with all variables filled in. ",
     mayChange() ? ["A later ", h("code", null, "jaco apply"), " from your own files replaces what you change here."] : "Your token does not get their values."),
   draft ? editor(row, draft) : whenRead(fetched("files " + row.name, row.revision, (signal) => readFiles(row.name, signal)), viewer));

@@ -49,3 +49,20 @@ export function masked(text) {
   const parts = findSecrets(text).map(([start, end]) => [text.slice(at, start), secret(text.slice(start, at = end), start)]);
   return [parts, text.slice(at)];
 }
+
+// An editor cannot contain buttons, so there a numbered placeholder stands for each value.
+const PLACEHOLDER = /•••(\d+)•••/g;
+
+// Returns @text with placeholders, and appends their values to @values.
+export function conceal(text, values) {
+  let at = 0;
+  const hide = (value) => "•••" + values.push(value) + "•••";
+  return findSecrets(text).map(([start, end]) => text.slice(at, start).replace(PLACEHOLDER, hide) + hide(text.slice(start, at = end))).join("") +
+    text.slice(at).replace(PLACEHOLDER, hide);
+}
+
+export const reveal = (text, values) => text.replace(PLACEHOLDER, (whole, number) => values[number - 1] ?? whole);
+
+// Has an edit left a part of a placeholder in @text?  Applying it would overwrite the password.
+export const hasBrokenPlaceholder = (text, values) =>
+  /••|•\d|\d•/.test(text.replace(PLACEHOLDER, (whole, number) => values[number - 1] ? "" : whole));
