@@ -65,6 +65,16 @@ function standbyCell(standby) {
   return [state(standby.state), standby.node && h("small", null, "on " + standby.node, lag ? [", ", lag] : null), standby.problem && h("small", null, standby.problem)];
 }
 
+// A row for each standby whose original has none: that was deleted, or its node has left the cluster.
+function standbyRows(name, rows, volumes) {
+  const listed = new Set(rows.map((row) => row.standby));
+  return (model.status.standbys || []).filter((one) => one.node && !listed.has(one) && (!name || one.deployment === name)).map((standby) => ({
+    deployment: standby.deployment, name: standby.service, standby,
+    volumes: volumes.filter((one) => one.deployment === standby.deployment && one.standby_of === standby.service && one.node === standby.node),
+    kind: model.conditions.some((one) => one.kind === "takeover" && one.key.endsWith(" " + standby.deployment + "/" + standby.service)) ?
+      "only its standby has this data" : "a standby" }));
+}
+
 // One row for each part that is backed up, and one for each other volume.
 function rowsOf(name, volumes) {
   const rest = new Set(volumes.filter((one) => !one.standby_of && (seesCluster() || findDeployment(one.deployment))));
@@ -77,7 +87,8 @@ function rowsOf(name, volumes) {
   const others = [...rest].map((one) => ({ deployment: one.deployment, name: one.volume.replace("jaco_" + one.deployment + "_", ""), volumes: [one],
     isUnused: !one.used_by && !one.data_of, kind: !findDeployment(one.deployment) ? "its deployment was deleted" :
       one.used_by || one.data_of ? "files of " + (one.used_by || one.data_of) : "not in use" }));
-  return [...parts, ...others].sort((a, b) => a.deployment.localeCompare(b.deployment) || Boolean(a.isUnused) - Boolean(b.isUnused) || a.name.localeCompare(b.name));
+  const rows = [...parts, ...others].map((row) => ({ ...row, standby: !row.isUnused && standbyOf(row) }));
+  return [...rows, ...standbyRows(name, rows, volumes)].sort((a, b) => a.deployment.localeCompare(b.deployment) || Boolean(a.isUnused) - Boolean(b.isUnused) || a.name.localeCompare(b.name));
 }
 
 function lastBackup({ backup, isUnused }) {
@@ -97,7 +108,7 @@ function cells(row, name, sizes) {
   const ref = row.deployment + "/" + row.name;
   const measured = row.volumes.map((one) => sizes?.find((size) => size.volume === one.volume && size.node === one.node)).filter(Boolean);
   const act = (label, start, what = ref) => button(label, () => start(what), { key: label, "aria-label": label + " " + what });
-  const standby = !row.isUnused && standbyOf(row);
+  const { standby } = row;
   return [[name ? row.name : findDeployment(row.deployment) ? h("a", { href: "#/" + row.deployment + "/volumes" }, ref) : ref, h("small", null, row.kind)],
     [...new Set(row.volumes.map((one) => one.node))].join(", ") || "–",
     measured.length ? bytes(measured.reduce((sum, one) => sum + one.bytes, 0)) : sizes || !row.volumes.length ? "–" : "…",
@@ -109,7 +120,7 @@ function cells(row, name, sizes) {
 // @name: the deployment; without it, all.
 export function data(name) {
   const running = operations(name);
-  const version = running.length + (model.status.deployments || []).filter((row) => !name || row.name === name).map((row) => row.revision + "/" + row.ready).join();
+  const version = running.length + " " + model.nodes.length + (model.status.deployments || []).filter((row) => !name || row.name === name).map((row) => row.revision + "/" + row.ready).join();
   const volumes = fetched("volumes " + name, version, (signal) => read(["get", "volumes", ...name ? [name] : []], { signal }), 29000);
   const sizes = !volumes.value?.length ? {} : fetched("sizes", volumes.value.length, (signal) => readLines(["rpc", "volume.sizes"], { signal }), 300000);
   const silent = sizes.value?.filter((one) => one.problem).map((one) => one.node) || [];
@@ -117,7 +128,7 @@ export function data(name) {
     const rows = rowsOf(name, all);
     if (!rows.length) return h("p", { key: "none" }, (name ? "This deployment has no" : "No deployment has") + " volumes or databases.");
     return [table("Data", ["Name", "Node", "Size", "Last backup", "Last drill", "Standby", ACTIONS], rows.map((row) => ({
-      key: [row.deployment, row.name, !row.backup && row.volumes[0].node].join(), cells: cells(row, name, sizes.error ? [] : sizes.value) })), "cards"),
+      key: [row.deployment, row.name, !row.backup && row.volumes[0]?.node, row.kind].join(), cells: cells(row, name, sizes.error ? [] : sizes.value) })), "cards"),
     silent.length > 0 && h("p", { key: "silent", class: "muted" }, "The sizes on " + silent.join(", ") + " could not be measured."),
     rows.some((row) => !row.backup && !row.isUnused) && h("p", { key: "advice", class: "muted" }, marked("To back up a volume or database, list it under `backup:` in " +
       "jaco.yaml" + (findDeployment(STATE) || !seesCluster() ? "." : ", and choose the storage once with `jaco backup setup`.")))];

@@ -21,6 +21,9 @@ static const char *state_condition_kind(const struct jaco_conditions_item *item)
 {
 	if (item->id == JACO_CONDITIONS_REQUESTS)
 		return "requests";
+	if (item->id == JACO_CONDITIONS_STANDBY_NEEDED ||
+	    item->id == JACO_CONDITIONS_STANDBY_DETACHED)
+		return "takeover";
 	return item->id == JACO_CONDITIONS_OPERATION ? "operation" : NULL;
 }
 
