@@ -4,6 +4,7 @@
 #include "cli/connect/dial.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +16,13 @@
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
+
+/* Between searches for a host; servers may ban a client whose logins keep failing. */
+#define PAUSE_MIN_MS 1000
+#define PAUSE_MAX_MS 15000
 
 /* Members of group jaco do not need sudo. */
 #define FIND_JACO                                                                                  \
@@ -35,28 +41,77 @@ static const char probe_command[] =
 
 /* --- local end --- */
 
-/* Start one ssh(1) per connection, with the connection as its standard input and output. */
-JACO_NORETURN static void dial_accept_loop(int listener, const char *host, pid_t parent)
+struct dial_acceptor {
+	const char *const *hosts;
+	size_t n_hosts;
+	size_t at;        /* the host in use */
+	int64_t pause_ms; /* before the next search; 0: the last one found a host */
+};
+
+/* Has dial_switch() been called since the last check? */
+static bool dial_take_switch(const sigset_t *signals)
 {
-	struct jaco_err err = JACO_ERR_INIT;
+	return sigtimedwait(signals, NULL, &(struct timespec){0}) > 0;
+}
+
+/* The lost host comes last: its shared ssh(1) connection may take a minute to time out. */
+static bool dial_find_next_host(struct dial_acceptor *acceptor)
+{
+	(void)poll(NULL, 0, (int)acceptor->pause_ms);
+	for (size_t i = 1; i <= acceptor->n_hosts; i++) {
+		size_t at = (acceptor->at + i) % acceptor->n_hosts;
+		struct jaco_err ignored = JACO_ERR_INIT;
+
+		if (ssh_try(acceptor->hosts[at], probe_command, false, &ignored) < 0)
+			continue;
+		acceptor->at = at;
+		acceptor->pause_ms = 0;
+		return true;
+	}
+	acceptor->pause_ms =
+		jaco_time_backoff(JACO_MAX(acceptor->pause_ms, PAUSE_MIN_MS / 2), PAUSE_MAX_MS);
+	return false;
+}
+
+/* A client that has given up has reported a failure, so its queued request must not be sent. */
+static void dial_start_ssh(const char *host, int fd)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct pollfd hangup = {.fd = fd};
 	struct ssh_args args;
-	int fd;
+
+	if (poll(&hangup, 1, 0) > 0 ||
+	    ssh_build_args(&args, host, remote_command, false, &ignored) < 0)
+		return;
+	(void)jaco_proc_spawn(
+		&(struct jaco_proc_options){
+			.argv = args.argv, .in_fd = fd, .out_fd = fd, .err_fd = STDERR_FILENO},
+		NULL, &ignored);
+}
+
+/* Start one ssh(1) per connection, with the connection as its standard input and output. */
+JACO_NORETURN static void dial_accept_loop(int listener, struct dial_acceptor acceptor,
+					   pid_t parent)
+{
+	sigset_t switches;
 
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	/* reap children automatically */
-	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
-	if (ssh_build_args(&args, host, remote_command, false, &err) < 0)
-		_exit(1);
+	sigemptyset(&switches);
+	sigaddset(&switches, SIGUSR1);
+	sigprocmask(SIG_BLOCK, &switches, NULL);
 	while (getppid() == parent) {
-		fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+		jaco_auto(jaco_fd) int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+
+		while (waitpid(-1, NULL, WNOHANG) > 0)
+			;
 		if (fd < 0)
 			continue;
-		(void)jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,
-								  .in_fd = fd,
-								  .out_fd = fd,
-								  .err_fd = STDERR_FILENO},
-				      NULL, &err);
-		close(fd);
+		if (dial_take_switch(&switches) || acceptor.pause_ms) {
+			if (!dial_find_next_host(&acceptor))
+				continue;
+			(void)dial_take_switch(&switches); /* the client timed out meanwhile */
+		}
+		dial_start_ssh(acceptor.hosts[acceptor.at], fd);
 	}
 	_exit(0);
 }
@@ -103,11 +158,14 @@ int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struc
 {
 	const char *host = dial_choose_host(hosts, n_hosts, err);
 	const char *tmp = getenv("TMPDIR");
+	struct dial_acceptor acceptor = {.hosts = hosts, .n_hosts = n_hosts};
 	pid_t parent = getpid();
 	jaco_auto(jaco_fd) int listener = -1;
 
 	if (!host)
 		return -(int)err->code;
+	while (hosts[acceptor.at] != host)
+		acceptor.at++;
 	(void)jaco_str_format(dial->dir, sizeof(dial->dir), "%s/jaco-dial-XXXXXX",
 			      tmp && *tmp && strlen(tmp) < 64 ? tmp : "/tmp");
 	if (!mkdtemp(dial->dir)) {
@@ -120,8 +178,14 @@ int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struc
 		return -(int)err->code;
 	dial->acceptor = fork();
 	if (dial->acceptor == 0)
-		dial_accept_loop(listener, host, parent);
+		dial_accept_loop(listener, acceptor, parent);
 	return dial->acceptor < 0 ? jaco_err_errno(err, "fork") : 0;
+}
+
+void dial_switch(const struct dial *dial)
+{
+	if (dial->acceptor > 0)
+		kill(dial->acceptor, SIGUSR1);
 }
 
 void dial_close(struct dial *dial)

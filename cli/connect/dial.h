@@ -20,3 +20,7 @@ struct dial {
  * Errors: UNAVAILABLE - no host responds. */
 int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err);
 void dial_close(struct dial *dial);
+
+/* Call when a connection that has worked is lost.  New connections then go to the next host that
+ * responds without a prompt; while there is none, they are closed. */
+void dial_switch(const struct dial *dial);

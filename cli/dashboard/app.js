@@ -8,7 +8,7 @@ import { button, h, show } from "./dom.js";
 import { events } from "./events.js";
 import { graphs } from "./graphs.js";
 import { recentLoad } from "./load.js";
-import { closeLogs } from "./logs.js";
+import { closeLogs, resumeLogs } from "./logs.js";
 import { drafts } from "./manifest.js";
 import { findDeployment, mayCreate, model, redraw, seesCluster, sweep, watch } from "./model.js";
 import { nodeTable } from "./nodes.js";
@@ -18,7 +18,8 @@ import { explain, post } from "./run.js";
 import { tokens } from "./tokens.js";
 import { duration } from "./words.js";
 
-const OLD_MS = 25000; // "load" comes every ten seconds
+const FIRST_MS = 25000; // for the first event; an older server sends one every ten seconds
+const SILENT_MS = 8000; // "beat" comes every two
 const RETRY_MS = 2000;
 
 const titled = (title, ...content) => [h("div", { key: "head", class: "head" }, h("h2", null, title)), content];
@@ -33,27 +34,24 @@ const PAGES = [
 
 const byId = (id) => document.getElementById(id);
 const isSession = location.pathname === "/"; // the user signed in at dashboard.domain
-let heard = 0; // time of the last update from the cluster
-let isUp = true; // the cluster is responding
-let isServed = true; // jaco dashboard is responding
+let heard = 0; // when the state was last known to be current
+let link = "connecting"; // or "up"; or what is not responding: "cluster", or the "server" of this page
+let patience = FIRST_MS;
 let isDrawing = false;
 let news = null;
 let state = null; // as the server last sent it; patches refer to positions in its lists
-let retry = 0;
+let timer = 0; // until the next attempt, or until the server counts as lost
 
 // No name needs escaping.
 const place = (hash) => hash.replace(/^#\/?/, "").split("/");
 
-function drawHeader(pages, page, name) {
+function drawHeader(pages, page) {
   const { identity, read_only: isReader, deployments } = model.user;
   const limits = [isReader && "read-only", deployments && "only " + deployments.join(", ")].filter(Boolean).join(", ");
   show(byId("cluster"), model.cluster);
   show(byId("pages"), pages.filter((one) => one.title).map((one) =>
     h("a", { key: one.id, href: one.id ? "#/-/" + one.id : "#/", "aria-current": one === page && "page" }, one.title)));
-  show(byId("summary"), model.status.summary); // screen readers repeat text that is set again
-  Object.assign(byId("summary"), { className: model.status.needs_action ? "bad" : "", title: model.status.summary });
   show(byId("user"), identity, limits && h("small", null, " (" + limits + ")"));
-  document.title = (name ? name + " – " : "") + "JACO: " + model.status.summary;
 }
 
 // Removing a focused element can cause an event that asks for another redraw; that one is skipped.
@@ -64,7 +62,7 @@ function draw() {
   try {
     const pages = PAGES.filter((one) => !one.may || one.may());
     const page = name && name !== "-" ? null : pages.find((one) => one.id === tab) || pages[0];
-    drawHeader(pages, page, !page && name);
+    drawHeader(pages, page);
     show(byId("main"), page ? page.draw() : deployment(name, tab, rest));
   } catch (error) {
     closeLogs(true);
@@ -74,55 +72,85 @@ function draw() {
   sweep();
 }
 
-function drawAge() {
-  const isOld = heard > 0 && (!isUp || Date.now() - heard > OLD_MS);
-  const why = isServed ? "The cluster is not responding." : isSession ? "This node of the cluster is not responding." :
-    "jaco dashboard is not running. Start it again and open the new address.";
-  show(byId("age"), isOld ? [why, h("span", { "aria-hidden": "true" }, " This page shows the state from " + duration(Date.now() - heard) + " ago.")] :
-    !heard && "Connecting …");
-  document.body.classList.toggle("old", isOld);
+// The verdict on the cluster is shown only while it is current.
+function drawVerdict() {
+  if (document.hidden) return;
+  const [name] = place(location.hash);
+  const isLost = link === "cluster" || link === "server";
+  const verdict = link === "up" ? model.status.summary : isLost ? "no connection: state unknown" : "connecting …";
+  const why = link === "cluster" ? "The cluster is not responding." : isSession ? "This node of the cluster is not responding." :
+    "jaco dashboard is not responding. If it has ended, start it again and open the new address.";
+  show(byId("summary"), verdict); // screen readers repeat text that is set again
+  Object.assign(byId("summary"), { className: isLost || link === "up" && model.status.needs_action ? "bad" : link, title: verdict });
+  document.title = (name && name !== "-" ? name + " – " : "") + "JACO: " + verdict;
+  show(byId("age"), isLost && [h("b", null, why), heard > 0 && h("span", { "aria-hidden": "true" },
+    " This page shows the state from " + duration(Date.now() - heard) + " ago."), " Reconnecting …"]);
+  document.body.classList.toggle("old", isLost);
+}
+
+function setLink(next) {
+  if (next === "up") heard = Date.now();
+  if (next === "up" && (link === "cluster" || link === "server")) { // what the views have read is as old
+    model.actions++;
+    resumeLogs();
+  }
+  link = next;
+  drawVerdict();
 }
 
 function takeState(next) {
   state = next;
   Object.assign(model, state);
   for (const [name, draft] of drafts) if (draft.revision && !findDeployment(name)) drafts.delete(name);
-  heard = Date.now();
-  isUp = isServed = true;
+  setLink(state.is_current === false ? "cluster" : "up");
   redraw();
-  drawAge();
+}
+
+function after(ms, action) {
+  clearTimeout(timer);
+  timer = setTimeout(action, ms);
+}
+
+// A server that loses power does not close the connection.
+function lose() {
+  news.close();
+  setLink("server");
+  after(RETRY_MS, follow);
 }
 
 // A hidden page disconnects: browsers allow only six connections per host, across all tabs.
 function follow() {
+  const on = (name, take) => news.addEventListener(name, (event) => {
+    take(JSON.parse(event.data));
+    after(patience, lose);
+  });
   news?.close();
-  clearTimeout(retry);
+  clearTimeout(timer);
+  if (link === "up") setLink("connecting");
   if (document.hidden) {
     document.title = "JACO";
     closeLogs(false);
     return;
   }
+  drawVerdict();
+  after(patience = FIRST_MS, lose);
   news = new EventSource("news?patches");
-  news.addEventListener("state", (event) => takeState(JSON.parse(event.data)));
-  news.addEventListener("state-patch", (event) => takeState(patched(state, JSON.parse(event.data))));
+  news.onerror = lose;
+  on("state", takeState);
+  on("state-patch", (patch) => takeState(patched(state, patch)));
+  on("beat", (beat) => {
+    heard = Date.now() - beat.age_ms;
+    patience = SILENT_MS;
+  });
+  on("load", (load) => {
+    if (!("is_current" in state)) setLink(load.is_up ? "up" : "cluster"); // an older server
+    model.certs = load.certs?.items || [];
+    redraw();
+  });
   news.addEventListener("signed-out", () => {
     drafts.clear();
     location.reload();
   });
-  news.addEventListener("load", (event) => {
-    const load = JSON.parse(event.data);
-    isUp = load.is_up;
-    if (isUp) heard = Date.now();
-    model.certs = load.certs?.items || [];
-    redraw();
-    drawAge();
-  });
-  news.onerror = () => {
-    isUp = isServed = false;
-    drawAge();
-    news.close();
-    retry = setTimeout(follow, RETRY_MS);
-  };
 }
 
 // Switching tabs within a deployment keeps the focus on the tab's link.
@@ -132,6 +160,7 @@ addEventListener("hashchange", (event) => {
   closeLogs(true);
   if (!isSame) byId("main").replaceChildren();
   draw();
+  drawVerdict();
   if (isSame) return;
   if (!document.querySelector("dialog")) byId("main").focus({ preventScroll: true });
   scrollTo(0, 0);
@@ -149,6 +178,6 @@ document.querySelector(".skip").addEventListener("click", (event) => {
   byId("main").focus();
 });
 document.addEventListener("visibilitychange", follow);
-setInterval(drawAge, 1000);
+setInterval(drawVerdict, 1000);
 watch(draw);
 follow();

@@ -207,16 +207,12 @@ static bool dashboard_token_is_rejected(const struct jaco_client *client)
 	       client->last_err.code <= JACO_TOKEN_EXPIRED;
 }
 
-/* Connections to the local socket or with a token are restored automatically.  An ssh(1) that has
- * exited is not restarted, since it may need to prompt the user. */
 static bool dashboard_keeps_running(const struct dashboard *dashboard)
 {
 	const struct cli *cli = dashboard->cli;
 
-	if (cli->loop.is_stopping ||
-	    (dashboard->is_session && dashboard_token_is_rejected(&cli->client)))
-		return false;
-	return cli->client.is_up || !cli->ssh_hosts;
+	return !cli->loop.is_stopping &&
+	       !(dashboard->is_session && dashboard_token_is_rejected(&cli->client));
 }
 
 static int dashboard_serve(struct dashboard *dashboard, struct jaco_err *err)

@@ -129,6 +129,11 @@ export function closeLogs(isLeaving) {
   view = null;
 }
 
+// Starts the log again after a lost connection, which ends it or leaves it waiting.
+export function resumeLogs() {
+  if (range.last || view?.end) closeLogs(false);
+}
+
 // @only: a service or a replica.
 export function logs(name, only) {
   const services = serviceNames(name);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/dashboard/news.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "cli/connect/dial.h"
 #include "cli/dashboard/patch.h"
 #include "cli/dashboard/state.h"
 #include "libjaco/base/mem.h"
@@ -13,6 +15,8 @@
 #define QUEUE_MAX (4 * 1024 * 1024) /* bytes queued for one slow browser */
 #define CHANGE_MS 250
 #define TICK_MS   10000
+#define BEAT_MS   2000
+#define PING_MS   3000
 
 struct news_stream {
 	TAILQ_ENTRY(news_stream) link;
@@ -58,12 +62,16 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
-	const struct jaco_facts facts = {.alarms = news->doubts.alarms,
-					 .scope = news->caller.deployments};
-	json_t *state = state_make(&news->view, &facts, &news->caller);
-	json_t *patch = patch_make(news->state, state);
+	struct jaco_facts facts = {.alarms = news->doubts.alarms,
+				   .scope = news->caller.deployments};
 	struct news_stream *stream;
+	json_t *state, *patch;
 
+	if (news->doubts.removed) /* as in jaco status */
+		facts.alarms = (struct wire_strs){&news->doubts.removed, 1};
+	state = state_make(&news->view, &facts, &news->caller);
+	json_object_set_new(state, "is_current", json_boolean(news->is_current));
+	patch = patch_make(news->state, state);
 	TAILQ_FOREACH(stream, &news->streams, link) {
 		if (!stream->is_current || (patch && !stream->takes_patches))
 			news_send_state(stream, "state", state);
@@ -102,7 +110,7 @@ static void news_send_pulse(struct news *news)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 
-	jaco_buf_printf(&text, "{\"is_up\":%s", news->cli->client.is_up ? "true" : "false");
+	jaco_buf_printf(&text, "{\"is_up\":%s", news->is_current ? "true" : "false");
 	if (news->certs.n) {
 		jaco_buf_add_str(&text, ",\"certs\":");
 		jaco_buf_add(&text, news->certs.data, news->certs.n);
@@ -135,11 +143,62 @@ static void news_on_tick(struct jaco_timer *timer, void *ctx)
 	if (TAILQ_EMPTY(&news->streams))
 		return;
 	jaco_timer_arm(timer, TICK_MS);
-	if (!client->is_up || news->listing)
+	jaco_doubts_ask(&news->doubts);
+	if (!news->is_current || news->listing)
 		news_send_pulse(news);
 	else
 		news->listing = jaco_client_call(client, &wire_raftd_cert_list, NULL, TICK_MS,
 						 news_on_certs, news);
+}
+
+/* --- the connection --- */
+
+static void news_on_ping(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct news *news = ctx;
+
+	news->ping = NULL;
+	news->is_silent = err && err->code == JACO_TIMEOUT;
+	if (!err && news->view.is_live)
+		news->heard = jaco_time_now();
+}
+
+/* The client's own keepalive gives up a connection, so it has to wait much longer. */
+static void news_on_beat(struct jaco_timer *timer, void *ctx)
+{
+	struct news *news = ctx;
+	char json[48];
+
+	jaco_timer_arm(timer, BEAT_MS);
+	if (!news->ping)
+		news->ping = jaco_client_call(&news->cli->client, &wire_daemon_hello, NULL, PING_MS,
+					      news_on_ping, news);
+	(void)jaco_str_format(json, sizeof(json), "{\"age_ms\":%lld}",
+			      (long long)jaco_time_diff_ms(jaco_time_now(), news->heard));
+	news_broadcast(news, "beat", json);
+}
+
+void news_check_connection(struct news *news)
+{
+	struct cli *cli = news->cli;
+
+	if (news->is_up != cli->client.is_up) {
+		news->is_up = cli->client.is_up;
+		jaco_view_connected(&news->view, news->is_up);
+		if (!news->is_up && cli->dial)
+			dial_switch(cli->dial);
+	}
+	if (news->is_current == (news->view.is_live && !news->is_silent))
+		return;
+	news->is_current = !news->is_current;
+	if (news->is_current)
+		news->heard = jaco_time_now();
+	if (!cli->is_quiet)
+		fputs(news->is_current ? "The cluster is responding again.\n"
+				       : "The cluster is not responding. Reconnecting ...\n",
+		      stderr);
+	jaco_timer_arm(&news->change, 0);
+	jaco_timer_arm(&news->tick, 0);
 }
 
 /* --- streams --- */
@@ -160,25 +219,18 @@ void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fi
 	stream->http = http;
 	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches");
 	jaco_timer_arm(&news->tick, 0);
+	jaco_timer_arm(&news->beat, 0);
 	TAILQ_INSERT_TAIL(&news->streams, stream, link);
 	jaco_httpd_on_gone(http, news_on_disconnect, stream);
 	jaco_httpd_begin(http, fields);
 	news_update_state(news);
 }
 
-void news_check_connection(struct news *news)
-{
-	if (news->is_up == news->cli->client.is_up)
-		return;
-	news->is_up = news->cli->client.is_up;
-	jaco_view_connected(&news->view, news->is_up);
-	jaco_timer_arm(&news->tick, 0);
-}
-
 static void news_release(struct news *news)
 {
 	jaco_timer_fini(&news->change);
 	jaco_timer_fini(&news->tick);
+	jaco_timer_fini(&news->beat);
 	jaco_doubts_fini(&news->doubts);
 }
 
@@ -201,20 +253,25 @@ int news_open(struct news *news, struct cli *cli, struct jaco_err *err)
 	if (rc < 0)
 		return rc;
 	news->cli = cli;
-	news->is_up = true;
+	news->is_up = news->is_current = true;
+	news->heard = jaco_time_now();
 	TAILQ_INIT(&news->streams);
 	jaco_doubts_init(&news->doubts, &cli->client, news_on_doubts, news);
 	jaco_timer_init(&cli->loop, &news->change, news_on_change_timer, news);
 	jaco_timer_init(&cli->loop, &news->tick, news_on_tick, news);
+	jaco_timer_init(&cli->loop, &news->beat, news_on_beat, news);
 	rc = cli_view(cli, &news->view, jaco_report_prefixes, news_on_change, news, err);
 	if (rc < 0)
 		news_release(news);
+	else
+		jaco_timer_arm(&news->beat, BEAT_MS);
 	return rc;
 }
 
 void news_close(struct news *news)
 {
 	jaco_client_cancel(news->listing);
+	jaco_client_cancel(news->ping);
 	news_release(news);
 	json_decref(news->state);
 	jaco_buf_fini(&news->certs);

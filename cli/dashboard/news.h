@@ -22,7 +22,13 @@ struct news {
 	struct jaco_timer tick;
 	struct jaco_pending *listing;
 	struct jaco_buf certs; /* JSON; empty if unknown */
-	bool is_up;            /* connected, as of the last loop iteration */
+	struct jaco_timer beat;
+	struct jaco_pending *ping;
+	struct jaco_time heard; /* when the state was last known to be current */
+	bool is_silent;         /* the last ping timed out */
+	/* as of the last loop iteration: */
+	bool is_up;      /* connected; a tunnel may still lead nowhere */
+	bool is_current; /* the server responds, and has sent its state over this connection */
 };
 
 /* Connect and wait for the cluster state.  @news must be zeroed. */
@@ -32,8 +38,12 @@ void news_close(struct news *news);
 /* Call after each loop iteration to handle a lost or restored connection. */
 void news_check_connection(struct news *news);
 
-/* Reply to @http with server-sent events: "state" (state.h) on every change, and every ten seconds
- * "load", which has the certificates and says whether the cluster responds.  With the query
- * "patches", changes after the first state are sent as "state-patch" (patch.h); a page of an older
- * version may still be open.  @fields: complete response header lines. */
+/* Reply to @http with server-sent events:
+ *
+ *   state   on every change: that of state.h, and is_current
+ *   beat    every two seconds: age_ms, the time since the state was known to be current
+ *   load    every ten seconds: the certificates, and is_current as is_up
+ *
+ * With the query "patches", changes after the first state are sent as "state-patch" (patch.h); a
+ * page of an older version may still be open.  @fields: complete response header lines. */
 void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fields);

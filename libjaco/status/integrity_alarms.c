@@ -19,10 +19,12 @@ static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *e
 	struct jaco_doubts *doubts = ctx;
 
 	doubts->asking = NULL;
-	if (!info || (doubts->has_reply && doubts_are_equal(doubts->alarms, info->alarms)))
+	if (!info || (doubts->has_reply && doubts_are_equal(doubts->alarms, info->alarms) &&
+		      !doubts->removed == !info->removed))
 		return;
 	doubts->has_reply = true;
 	jaco_arena_reset(&doubts->arena);
+	doubts->removed = info->removed ? jaco_arena_strdup(&doubts->arena, info->removed) : NULL;
 	doubts->alarms.n = 0;
 	doubts->alarms.v =
 		jaco_arena_alloc_n(&doubts->arena, info->alarms.n + 1, sizeof(*doubts->alarms.v));

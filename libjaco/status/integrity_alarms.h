@@ -12,6 +12,7 @@
 
 struct jaco_doubts {
 	struct wire_strs alarms; /* for struct jaco_facts; valid until the next on_news */
+	const char *removed;     /* why the node is no longer a member, or NULL; valid as long */
 	void (*on_news)(void *ctx);
 	void *ctx;
 	struct jaco_client *client;

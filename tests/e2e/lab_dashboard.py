@@ -20,12 +20,16 @@ from lab import JACO, wait_for
 CLONE_NEWNET = 0x40000000
 NAME = "const name = (e) => e.getAttribute('aria-label') || e.textContent.trim();"
 CONTROLS = "button, a, summary, label"
+SSH = """#!/bin/bash
+root=$(readlink -e "$HOME/servers/${@: -2:1}") || exit 255
+exec %s --root "$root" dial-stdio
+"""
 
 
 @contextlib.contextmanager
-def open_dashboard(*options):
+def open_dashboard(*options, env=None):
     """Its address.  It is served outside of the host's namespace, like the browser."""
-    process = subprocess.Popen([JACO, *options, "dashboard"], stdout=subprocess.PIPE, text=True)
+    process = subprocess.Popen([JACO, *options, "dashboard"], stdout=subprocess.PIPE, text=True, env=env)
     try:
         yield process.stdout.readline().strip()
     finally:
@@ -60,6 +64,19 @@ def token_options(host, token):
                    "--token-file", path]
         finally:
             server.shutdown()
+
+
+def ssh_environment(home, *hosts):
+    """With it, the context of jaco names @hosts, and a stand-in for ssh reaches those with a link in servers/."""
+    (home / "servers").mkdir()
+    for host in hosts:
+        (home / "servers" / host.name).symlink_to(host.root)
+    (home / "ssh").write_text(SSH % JACO)
+    (home / "ssh").chmod(0o755)
+    env = {"HOME": str(home), "TMPDIR": str(home), "PATH": "%s:/usr/bin:/bin" % home}
+    subprocess.run([JACO, "context", "add", "lab", *["--server=ssh://" + host.name for host in hosts]], env=env,
+                   stdout=subprocess.DEVNULL, check=True)
+    return env
 
 
 @contextlib.contextmanager

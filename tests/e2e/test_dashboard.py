@@ -145,7 +145,7 @@ def audited(host, kind):
 
 def test_overview_shows_faults_and_supports_keyboard_navigation(page, address, host):
     go(page, address, "", "hello.localhost")
-    assert page.run("return document.title") == "JACO: all is well: 1 deployment, 2 replicas"
+    wait_for("the verdict", lambda: page.run("return document.title") == "JACO: all is well: 1 deployment, 2 replicas")
     assert "problem" not in page.text() and text_of(page, "#user") == "local:root"
     assert text_of(page, "#cluster") == host.get("cluster", "status")["name"]
     page.press(browser.TAB, browser.ENTER)      # past the head of the page
@@ -498,6 +498,7 @@ def test_page_reconnects_automatically(page, address, host):
     try:
         wait_for("the age of what it shows", lambda: re.search(
             r"The cluster is not responding. This page shows the state from \d+ s ago", page.text()))
+        assert text_of(page, "#summary") == "no connection: state unknown"
     finally:
         os.kill(pid, 18)
     host.kill("raftd")

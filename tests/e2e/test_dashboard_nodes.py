@@ -10,7 +10,8 @@ import pytest
 from lab import JACO, wait_for, write_manifest
 from lab_backup import make_image
 from lab_cluster import Cluster
-from lab_dashboard import chromium, click, dialog, finish, go, open_dashboard, show, text_of, token_options
+from lab_dashboard import (chromium, click, dialog, finish, go, open_dashboard, show, ssh_environment, text_of,
+                           token_options)
 
 pytestmark = pytest.mark.newer_engine
 
@@ -152,6 +153,39 @@ def test_drain_moves_the_data_first_and_the_history_stays(cluster, page, address
              and any(recorded(n1, "n2", "memory_bytes")))
 
 
+@pytest.fixture(scope="module")
+def wiki(cluster):
+    """It runs on n2, without a backup, and has a standby on n1."""
+    n1 = cluster.n1
+    n1.do("node", "uncordon", "n2")
+    n1.do("node", "cordon", "n1")
+    overlay = "deployment: wiki\nservices: [{name: web, standby: true}]\n"
+    n1.do("apply", "--no-wait", write_manifest(n1, "wiki", COMPOSE, overlay))
+    wait_for("the wiki", lambda: n1.running("wiki/web", 1))
+    wait_for("its file", lambda: n1.do("exec", "wiki/web", "--", "sh", "-c", "echo kept | tee /data/note"))
+    n1.do("node", "uncordon", "n1")
+    wait_for("its standby", lambda: [(row["state"], row["node"]) for row in n1.get("status", "wiki")["standbys"]]
+             == [("current", "n1")])
+
+
+def test_page_over_ssh_drops_its_verdict_while_no_server_responds_and_continues_on_another(cluster, wiki, page,
+                                                                                           tmp_path):
+    env = ssh_environment(tmp_path, cluster.n2, cluster.n1)
+    with open_dashboard(env=env) as url:
+        go(page, url, "", "shop.localhost")
+        (tmp_path / "servers" / "n1").unlink()
+        cluster.n2.stop()
+        for _ in ("the open page", "a page that is opened now"):
+            wait_for("the warning", lambda: text_of(page, "#summary") == "no connection: state unknown" and re.match(
+                r"The cluster is not responding. This page shows the state from \d+ \w+ ago", text_of(page, "#age")))
+            go(page, url, "", "shop.localhost")
+        (tmp_path / "servers" / "n1").symlink_to(cluster.n1.root)
+        wait_for("the state of n1", lambda: not text_of(page, "#age") and re.search(r"n2\s+unreachable", page.text()))
+        go(page, url, "shop/revisions", "(current)")       # commands follow, too
+    wait_for("the end of the command", lambda: "jaco dashboard is not responding" in text_of(page, "#age")
+             and page.run("return document.title") == "shop – JACO: no connection: state unknown")
+
+
 def test_graphs_show_the_other_nodes_and_name_the_one_that_is_down(cluster, page, address):
     cluster.n2.stop()
     wait_for("its absence", lambda: any(series.get("problem") for series in history(cluster.n1)))
@@ -159,3 +193,25 @@ def test_graphs_show_the_other_nodes_and_name_the_one_that_is_down(cluster, page
     wait_for("the rest", lambda: re.search(r"web [\d.]+ [KM]B", text_of(page, "[aria-label=Memory]")))
     assert "errors (5xx)" in page.text()
     show(page, "Revision 1 by local:root")
+
+
+def test_data_of_a_removed_node_is_a_fault_and_its_standby_can_be_promoted(cluster, wiki, page, address):
+    n1 = cluster.n1
+    recorded_faults = "table[aria-label=Events]"
+    cluster.n2.stop()
+    cluster.wait_state("n2", "unreachable")
+    n1.do("node", "remove", "n2", "--force")
+    go(page, address, "wiki/events", "Faults")
+    click(page, "Faults")
+    wait_for("the outage, as current and as recorded", lambda: all(
+        "the data of wiki/web is on n2, which is not available" in text_of(page, part)
+        for part in (".problems", recorded_faults)))
+    assert "replica wiki-web-0@" not in text_of(page, recorded_faults)
+    go(page, address, "-/data", "only its standby has this data")
+    click(page, "Promote wiki/web")
+    click(page, "Promote")
+    assert "wiki/web is now on n1" in finish(page, "Continue")
+    wait_for("its file", lambda: n1.do("exec", "wiki/web", "--", "cat", "/data/note") == "kept\n")
+    wait_for("the row of its volume", lambda: "wiki/files" in page.text() and "only its standby" not in page.text())
+    wait_for("the end of the fault", lambda: re.search(
+        r"deployment wiki fault +ended: the data of wiki/web is on n2", n1.do("events", "wiki", "--since", "1h")))
