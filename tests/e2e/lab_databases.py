@@ -76,7 +76,7 @@ def fill_root(root, name):
     for path in ["bin", "etc", "docker-entrypoint-initdb.d"] + [volume[1:] for volume in image.volumes]:
         os.makedirs(root + "/" + path)
     lab.sh("install", "-d", "-m", "1777", root + "/tmp", root + "/var/run/postgresql")
-    lab.sh("install", "/bin/busybox", ENTRY_POINTS + "/common", root + "/bin")
+    lab.sh("install", "/bin/busybox", ENTRY_POINTS + "/common", ENTRY_POINTS + "/gosu", root + "/bin")
     lab.sh("install", ENTRY_POINTS + "/" + image.entry_point, root + "/bin/entrypoint")
     needed = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
     libraries = {os.path.normpath(word) for word in needed.split() if word[0] == "/" and word[-1] != ":"}

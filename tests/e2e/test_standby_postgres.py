@@ -19,9 +19,12 @@ from lab_cluster import Cluster
 pytestmark = pytest.mark.newer_engine
 
 # As little as possible is at its default.  The database has 1 MB segments, and its data in a subdirectory.
+# Root may read the data, but may neither change it nor signal the server.
 COMPOSE = """services:
   db:
-    image: postgres:test
+    image: postgres:%s
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_READ_SEARCH, FOWNER, SETGID, SETUID]
     command: [postgres, -c, port=5433, -c, archive_mode=on, -c, "archive_command=touch $$PGDATA/archived.%%f"]
     environment:
       POSTGRES_USER: shop
@@ -61,10 +64,11 @@ class Shop:
     def __init__(self, cluster):
         self.cluster, self.acks = cluster, cluster.n1.dir + "/acks"
         self.by = cluster.n1    # a node that has a majority
+        self.tag = "test"       # of the database's image
         os.mkdir(self.acks)
 
     def apply(self, standby):
-        path = write_manifest(self.by, "shop", COMPOSE % self.acks, OVERLAY % standby)
+        path = write_manifest(self.by, "shop", COMPOSE % (self.tag, self.acks), OVERLAY % standby)
         with open(os.path.dirname(path) + "/password", "w") as f:
             f.write("tiger")
         self.by.apply(path)
@@ -93,7 +97,7 @@ class Shop:
 
     def run(self, host, *argv):
         def attempt():
-            code, out = host.exec(self.container(host), *argv)
+            code, out = host.exec(self.container(host), "gosu", "server:server", *argv)
             if code != 0:
                 raise Refused(out)
             return [out]
@@ -101,6 +105,11 @@ class Shop:
 
     def sql(self, host, *statements):
         return self.run(host, *PSQL, *(word for statement in statements for word in ("-c", statement))).strip()
+
+    def plant_old_cluster(self, host):
+        """What an upgrade leaves next to the data directory."""
+        assert host.exec(self.container(host), "sh", "-c", "mkdir -p $PGDATA/../old/global && cd $PGDATA/../old && "
+                         "touch -t 202001010000 global/pg_control postgresql.auto.conf") == (0, "")
 
     def acknowledged(self):
         """Token -> address of the server, of every row that a client was told of."""
@@ -155,6 +164,14 @@ def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(sho
     assert "standby-run" not in shop.by.do("logs", "shop/db")
 
 
+def test_metric_and_report_on_a_lost_node_show_the_standby(shop):
+    primary, standby = shop.wait_synchronous()
+    wait_for("the metric", lambda: 'standby_lag_seconds{deployment="shop",service="db"} 0\n' in sh(
+        *shop.by.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics")) + "\n")
+    wait_for("the report", lambda: any(row["service"] == "db" and row.get("to") == standby.name for row in
+                                       shop.by.get("status", "--without", primary.name)["replicas"]))
+
+
 def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
     primary, standby = shop.wait_synchronous()
     before = shop.wait_record("the record", lambda r: True)
@@ -171,6 +188,7 @@ def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
 
 def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(shop):
     primary, _ = shop.wait_synchronous()
+    shop.plant_old_cluster(primary)
     shop.sql(primary, r"\! sed -i '1i local all all reject\nhost all all 127.0.0.1/32 reject' $PGDATA/pg_hba.conf",
              "select pg_reload_conf(), pg_sleep(1)",
              "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'jaco'")
@@ -184,20 +202,27 @@ def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(sh
 
 def test_drain_promotes_and_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
     primary, standby = shop.wait_synchronous()
-    shop.sql(primary, "alter system set work_mem = '7MB'", "select pg_reload_conf()")
+    shop.run(primary, "sh", "-c", "cd $PGDATA; echo key >'new key'; mkdir -p more; echo temp_buffers=9MB >more/a.conf; "
+             "touch empty.conf; printf '%s\\n' \"include_dir 'more'\" \"include 'empty.conf'\" >>postgresql.conf")
+    shop.sql(primary, "alter system set ssl_key_file = 'new key'", "alter system set work_mem = '7MB'",
+             "select pg_reload_conf()")
     wait_for("the setting on the standby", lambda: standby.exec(
-        shop.container(standby, is_standby=True), "sh", "-c", "grep -r 7MB $PGDATA/jaco_standby")[0] == 0)
+        shop.container(standby, is_standby=True), "sh", "-c",
+        "cd $PGDATA; grep 7MB jaco_standby/*.auto.conf && grep ^include postgresql.conf && "
+        "ls new?key */a.conf empty.conf")[0] == 0)
     assert "standby on %s takes over" % standby.name in shop.by.do("node", "drain", primary.name, "--dry-run")
     shop.by.do("node", "drain", primary.name)
     shop.by.do("node", "uncordon", primary.name)
     assert shop.container(standby)
     shop.assert_nothing_lost(standby)
-    assert shop.sql(standby, "show work_mem") == "7MB"
+    assert shop.sql(standby, "show work_mem", "show temp_buffers").split() == ["7MB", "9MB"]
+    assert shop.run(standby, "sh", "-c", "cat $PGDATA/new?key") == "key\n"
     shop.run(standby, "sh", "-c", "ls $PGDATA/archived.00000002.history")
 
 
 def test_standby_is_not_synchronous_if_commits_do_not_wait_and_is_still_promoted_without_loss(shop):
     primary, standby = shop.wait_synchronous()
+    shop.plant_old_cluster(primary)
     shop.sql(primary, "alter database shop set synchronous_commit = off")
     shop.wait_record("an asynchronous standby", lambda r: not r.get("synchronous"))
     shop.sql(primary, "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
@@ -207,6 +232,20 @@ def test_standby_is_not_synchronous_if_commits_do_not_wait_and_is_still_promoted
     shop.assert_nothing_lost(standby)
     shop.sql(standby, "alter database shop reset synchronous_commit",
              "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
+
+
+def test_standby_follows_a_new_image_and_its_forced_promotion_loses_no_row(shop):
+    primary, standby = shop.wait_synchronous()
+    before = shop.wait_record("the record", lambda r: True)
+    shop.cluster.each(lambda host: host.api.call("POST", "/images/postgres:test/tag?repo=postgres&tag=next"))
+    shop.tag = "next"
+    shop.apply("true")
+    wait_for("the new image", lambda: [c["Image"] for c in standby.containers(jaco__service="db")] == ["postgres:next"])
+    shop.wait_commits(primary)
+    shop.wait_record("the same standby", lambda r: r.get("synchronous") and r["id"] == before["id"])
+    # It asks, and so fails, if a busy machine has made the standby asynchronous.
+    wait_for("the promotion", lambda: shop.by.do("promote", "shop/db", "--force"))
+    shop.assert_nothing_lost(standby)
 
 
 def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):

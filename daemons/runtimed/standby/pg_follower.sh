@@ -19,23 +19,19 @@ fail() {
 	exit 1
 }
 
-# Set data to the first directory that has the file $1.
-find_data() {
-	for data in "$mount" "$mount"/* "$mount"/*/*; do
-		own=$data/jaco_standby
-		[ ! -e "$data/$1" ] || return 0
-	done
-	return 1
-}
-
 read_state() {
 	state=none system=0 promotion=0
-	! find_data "jaco_standby/$name" || read -r state system promotion <"$own/$name"
+	for data in "$mount" "$mount"/* "$mount"/*/*; do
+		own=$data/jaco_standby
+		[ -e "$own/$name" ] || continue
+		read -r state system promotion <"$own/$name"
+		return
+	done
 }
 
 # Replace the file $1 with stdin, durably.
 store() {
-	cat >"$own/next"
+	cat >"$own/next" || return
 	cmp -s "$own/next" "$1" || { sync "$own/next" && mv "$own/next" "$1" && sync "${1%/*}"; }
 }
 
@@ -106,6 +102,20 @@ store_overrides() {
 	sed "/^synchronous_standby_names = 'jaco_/d" | store "$own/postgresql.auto.conf"
 }
 
+# A file that the service mounts cannot be replaced.
+store_files() {
+	offered file | while read -r content file; do
+		printf %s "${content#=}" | base64 -d >"$own/decoded"
+		[ "${file#/}" != "$file" ] || file=$data/$file
+		if [ "$file" = "$data/postgresql.auto.conf" ]; then
+			store_overrides <"$own/decoded"
+		else
+			{ mkdir -p "${file%/*}" && store "$file"; } <"$own/decoded" 2>/dev/null || true
+		fi
+	done
+	rm -f "$own/decoded"
+}
+
 # Give the copy back its own configuration.
 finish() {
 	[ ! -e "$own/postgresql.auto.conf" ] || mv "$own/postgresql.auto.conf" "$data"
@@ -145,8 +155,12 @@ prepare() {
 }
 
 # On the original, after its server has stopped: the position of the last commit, or else of the last checkpoint.
+# The volume may also hold an older cluster, such as the one before an upgrade.
 measure() {
-	find_data global/pg_control || fail "the volume of the database is empty"
+	# shellcheck disable=SC2012
+	data=$(ls -t "$mount"/global/pg_control "$mount"/*/global/pg_control "$mount"/*/*/global/pg_control 2>/dev/null |
+		sed -n '1s,/global/pg_control$,,p')
+	[ "$data" ] || fail "the volume of the database is empty"
 	timeline=$(read_control "Latest checkpoint's TimeLineID") start=$(read_control 'Latest checkpoint location')
 	command -v pg_waldump >/dev/null || fail "the image has no pg_waldump"
 	last=$(pg_waldump -p "$data/pg_wal" -t "$timeline" -s "$start" -r Transaction 2>/dev/null |
@@ -170,6 +184,7 @@ copy() {
 		[ ! -e "$path" ] || [ -e "$data/${path##*/}" ] || mv "$path" "$data"
 	done
 	rm -rf "$own/new"
+	store_files
 	echo 'local all all reject' | store "$own/hba.conf"
 	print_settings | store "$own/server.conf"
 	store "$data/standby.signal" </dev/null
@@ -178,19 +193,12 @@ copy() {
 	set_state following
 }
 
-# The argument is the address of the primary, or empty.  A file that the service mounts cannot be replaced.
+# The argument is the address of the primary, or empty.
 configure() {
 	offer=$(cat)
 	store_password
 	print_settings | store "$own/server.conf"
-	offered file | while read -r file content; do
-		printf %s "$content" | base64 -d >"$own/decoded"
-		case $file in
-		postgresql.auto.conf) store_overrides <"$own/decoded" ;;
-		postgresql.conf | pg_hba.conf | pg_ident.conf) store "$data/$file" <"$own/decoded" 2>/dev/null || true ;;
-		esac
-	done
-	rm -f "$own/decoded"
+	store_files
 	kill -HUP "$(read_lock 1)" 2>/dev/null || true
 }
 

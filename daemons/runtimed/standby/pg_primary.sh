@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2016
 # Runs in the container of a PostgreSQL service, after the recipe's common.sh and postgres.sh.
 # usage: sh -c SCRIPT sh ACTION MOUNTS NAME [ARGUMENT]
 #
@@ -33,14 +33,23 @@ print_drop() {
 	echo "select pg_drop_replication_slot(slot_name) from pg_replication_slots where $1 ${2:-};"
 }
 
-# Replace the file $1 with stdin, and keep its owner and mode.
-rewrite() {
-	if cp -p "$1" "$1.jaco" && cat >"$1.jaco" && sync "$1.jaco" && mv "$1.jaco" "$1"; then
-		sql -c 'select pg_reload_conf()' >/dev/null
+# Run the script $2 as the owner of the file $1, which is its $0.  With cap_drop, root may only be able to step down.
+as_owner() {
+	if [ "$(id -u)" = 0 ] && program=$(command -v gosu || command -v su-exec); then
+		"$program" "$(stat -c %u:%g "$1")" sh -c "$2" "$1"
 	else
-		rm -f "$1.jaco"
-		return 1
+		sh -c "$2" "$1"
 	fi
+}
+
+# Replace the file $1 with stdin, and keep its owner and mode.
+replace() {
+	as_owner "$1" 'cp -p "$0" "$0.jaco" && cat >"$0.jaco" && sync "$0.jaco" && mv "$0.jaco" "$0" ||
+		{ rm -f "$0.jaco"; exit 1; }'
+}
+
+rewrite() {
+	replace "$1" && sql -c 'select pg_reload_conf()' >/dev/null
 }
 
 # --- watch: one session, which takes a command on each line of stdin ---
@@ -97,12 +106,9 @@ unblock() {
 			[ -f "$file" ] || continue
 			round=$(sed -n "s/^synchronous_standby_names = '$name, jaco_round_\([0-9]*\)'\$/\1/p" "$file")
 			if [ "$round" ] && [ "$round" -lt "$argument" ]; then
-				cp -p "$file" "$file.jaco"
-				sed '/^synchronous_standby_names = /d' "$file" >"$file.jaco"
-				sync "$file.jaco"
-				mv "$file.jaco" "$file"
+				sed '/^synchronous_standby_names = /d' "$file" | replace "$file"
 			fi
-			kill -HUP "$(head -n 1 "$data/postmaster.pid")"
+			[ ! -f "$data/postmaster.pid" ] || as_owner "$data/postmaster.pid" 'kill -HUP "$(head -n 1 "$0")"'
 		done
 	done
 }
@@ -152,6 +158,24 @@ print_directories() {
 	done
 }
 
+# The configuration, and the files that it names in the volume: without them, the service would not start on the copy.
+# Names in the data directory $1 are relative.  A file that the server cannot read is left out.
+print_files() {
+	sql -F ' ' -v ON_ERROR_STOP=0 -v data="$1/" -v mount="${volumes%/}/" <<-'EOF'
+		with named(path) as (select path from pg_ls_dir('.') path where path ~ '\.conf$'
+				union select sourcefile from pg_file_settings
+				union select setting from pg_file_settings where name ~ '^ssl_.*_file$'
+				union select setting from pg_settings where name ~ '^(hba|ident|ssl_.*)_file$'),
+			files(name) as (select distinct substr(path, starts_with(path, :'data')::int * length(:'data') + 1)
+				from named where path !~ '^$|\n'
+				and (path !~ '^/' or starts_with(path, :'data') or starts_with(path, :'mount')))
+		select format($$select 'file', '=' || translate(encode(pg_read_binary_file(%L), 'base64'), E'\n', ''), %1$L$$, name)
+			from (select name, sum(size) over (order by name !~ '\.conf$', size, name) total
+				from files, pg_stat_file(name, true) where not isdir) sized
+			where total <= 160000 order by name ~ '\.conf$', name \gexec
+	EOF
+}
+
 # The standby gets only the settings that matter for replaying WAL, and those of the libraries that it loads.
 offer() {
 	login jaco
@@ -171,11 +195,8 @@ offer() {
 				'max_locks_per_transaction', 'max_prepared_transactions', 'max_replication_slots', 'max_wal_size',
 				'min_wal_size', 'shared_buffers', 'shared_preload_libraries', 'track_commit_timestamp', 'wal_level',
 				'wal_log_hints', 'wal_sync_method'));
-		select 'file', name, replace(encode(pg_read_binary_file(name), 'base64'), E'\n', '')
-			from (select name, size, sum(size) over (order by size, name) total
-				from unnest('{postgresql.conf,postgresql.auto.conf,pg_hba.conf,pg_ident.conf}'::text[]) name,
-				pg_stat_file(name, true)) files where size is not null and total <= 160000;
 	EOF
+	print_files "$directory"
 }
 
 # --- clean: remove what other standbys than NAME have left; without a NAME, the login too ---
@@ -207,7 +228,7 @@ clean() {
 		sql -c 'set synchronous_commit = local' -c "drop role if exists $role"
 		! grep -qxF "$rule # JACO" "$hba" || grep -vxF "$rule # JACO" "$hba" | rewrite "$hba"
 	fi
-	rm -rf "$directory/jaco_standby" || true # root may lack the right
+	as_owner "$directory" 'rm -rf "$0/jaco_standby"' || true # root may lack the right
 }
 
 case $action in
