@@ -4,7 +4,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/ids.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/standby.h"
@@ -29,20 +28,11 @@ static bool standby_lacks_original(const struct jaco_view *view, const struct wi
 	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
-	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", record->deployment,
+	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", record->deployment,
 			      record->service);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
-		for (size_t i = 0; i < replica->generations.n; i++) {
-			const struct wire_replica_gen *gen = &replica->generations.v[i];
-			const struct wire_obs_gen *seen = jaco_report_seen(view, replica->id, gen);
-
-			if (seen && jaco_str_eq(gen->host, record->from_node) &&
-			    jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
-				return true;
-		}
-	}
+	JACO_VIEW_FOREACH(view, prefix, entry)
+		if (jaco_standby_is_missed_by(record, entry->msg))
+			return true;
 	return false;
 }
 

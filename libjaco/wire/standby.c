@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 
 const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
 {
@@ -58,6 +59,23 @@ bool jaco_standby_matches(const struct wire_standby *standby,
 bool jaco_standby_has_directory(const struct wire_standby *standby)
 {
 	return standby->volumes.n > 0 && standby->volumes.v[standby->volumes.n - 1].from[0] == '/';
+}
+
+bool jaco_standby_is_missed_by(const struct wire_standby *standby,
+			       const struct wire_obs_replica *seen)
+{
+	for (size_t i = 0; i < seen->generations.n; i++)
+		if (jaco_str_eq(seen->generations.v[i].code, JACO_REPLICA_DATA_MISSING))
+			return jaco_str_eq(seen->deployment, standby->deployment) &&
+			       jaco_str_eq(seen->service, standby->service) &&
+			       jaco_str_eq(seen->host, standby->from_node);
+	return false;
+}
+
+bool jaco_standby_lacks_engine(const struct wire_obs_engine *engine)
+{
+	return engine && !jaco_str_eq(engine->state, "ready") &&
+	       !jaco_str_eq(engine->state, "disk_full");
 }
 
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,

@@ -27,6 +27,13 @@ bool jaco_standby_matches(const struct wire_standby *standby,
 
 bool jaco_standby_has_directory(const struct wire_standby *standby);
 
+/* Does @seen report that the service of @standby does not start, since the original is missing? */
+bool jaco_standby_is_missed_by(const struct wire_standby *standby,
+			       const struct wire_obs_replica *seen);
+
+/* Is a node with this report unable to take part in a promotion?  @engine may be NULL. */
+bool jaco_standby_lacks_engine(const struct wire_obs_engine *engine);
+
 /* The entry for @standby in the report of a node, which may be NULL; NULL if it has none. */
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
 							const struct wire_obs_standbys *seen);

@@ -43,7 +43,7 @@ static const char *promotion_find_trouble(struct raftd *raftd, struct jaco_arena
 	    liveness.state == JACO_LIVENESS_UNREACHABLE)
 		return "is unreachable";
 	if (read_observed(records, host, "engine", &wire_obs_engine_desc, arena, &engine) &&
-	    !jaco_str_eq(engine.state, "ready") && !jaco_str_eq(engine.state, "disk_full"))
+	    jaco_standby_lacks_engine(&engine))
 		return "has no responding container engine";
 	return NULL;
 }
@@ -60,6 +60,26 @@ static struct wire_obs_standby promotion_read_report(struct raftd *raftd, struct
 	return report ? *report : (struct wire_obs_standby){.has = 0};
 }
 
+/* Why the old node cannot send its last changes; NULL if it can. */
+static const char *promotion_find_loss(struct raftd *raftd, struct jaco_arena *arena,
+				       const struct wire_standby *standby)
+{
+	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-%s-", standby->deployment,
+					       standby->service);
+	bool is_lost = promotion_read_report(raftd, arena, standby).foreign;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct record *record = NULL;
+	struct wire_obs_replica seen;
+
+	while (!is_lost &&
+	       (record = records_next(&raftd->node.records, prefix, record ? record->key : NULL)))
+		is_lost = jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n,
+				      arena, &seen, &ignored) >= 0 &&
+			  jaco_standby_is_missed_by(standby, &seen);
+	return is_lost ? "no longer has the original data"
+		       : promotion_find_trouble(raftd, arena, standby->from_node);
+}
+
 static bool promotion_has_original(struct raftd *raftd, struct jaco_arena *arena,
 				   const struct wire_standby *standby)
 {
@@ -68,8 +88,7 @@ static bool promotion_has_original(struct raftd *raftd, struct jaco_arena *arena
 		    !move_node_has_volume(raftd, arena, standby->from_node,
 					  standby->volumes.v[i].from))
 			return false;
-	return !promotion_find_trouble(raftd, arena, standby->from_node) &&
-	       !promotion_read_report(raftd, arena, standby).foreign;
+	return !promotion_find_loss(raftd, arena, standby);
 }
 
 static const char *promotion_describe_loss(const struct wire_operation *operation,
@@ -105,8 +124,7 @@ static int promotion_judge(struct raftd *raftd, struct jaco_arena *arena,
 				    "the standby of %s/%s has no complete copy yet. See: jaco "
 				    "status %s",
 				    standby->deployment, standby->service, standby->deployment);
-	trouble = report.foreign ? "no longer has the original data"
-				 : promotion_find_trouble(raftd, arena, standby->from_node);
+	trouble = promotion_find_loss(raftd, arena, standby);
 	if (!trouble && operation->abandons)
 		trouble = "will not send its last changes";
 	operation->abandons = trouble != NULL;
@@ -128,9 +146,9 @@ int promotion_draft(struct raftd *raftd, struct jaco_arena *arena,
 		    const char **out_question, struct jaco_err *err)
 {
 	const struct wire_service *service = deploy_service(deployment, operation->part);
-	const struct wire_service *owner =
-		service && service->standby_of ? deploy_service(deployment, service->standby_of)
-					       : NULL;
+	const struct wire_service *owner = service && service->standby_of
+						   ? deploy_service(deployment, service->standby_of)
+						   : NULL;
 	struct wire_standby standby;
 	int rc;
 
@@ -225,8 +243,9 @@ const char *promotion_describe_instead(struct raftd *raftd, struct jaco_arena *a
 			continue;
 		return jaco_arena_printf(
 			arena,
-			"The standby of %s/%s is newer than any backup, and `jaco promote %s/%s` "
-			"uses it. After a restore, it is left as unused data in %.200s on %s.",
+			"The standby of %s/%s may be newer than the backup, and `jaco promote "
+			"%s/%s` uses it. After a restore, it is left as unused data in %.200s on "
+			"%s.",
 			deployment->name, owner->name, deployment->name, owner->name,
 			standby.volumes.v[0].to, standby.node);
 	}

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What raftd decides about a promotion and a restore, and for whom.  The tests write the standbys and the reports."""
+import msgpack
+import pytest
+
+import lab_raftds
+from lab_raftds import commit, fails, jaco, voters, wait
+from lab_remote import Remote, issue
+
+COMPOSE = b"services: {db: {image: busybox, volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+OVERLAY = "{deployment: %s, services: [{name: db, standby: true}], backup: {volumes: [data]}}"
+
+
+class PatientNode(lab_raftds.Node):
+    """On a busy machine, a node would be unreachable now and then, which changes every decision."""
+
+    def configure(self):
+        super().configure()
+        with open(self.root + "/jacod.yaml", "r+", encoding="ascii") as file:
+            text = file.read().replace("unreachable_after: 2s", "unreachable_after: 60s")
+            file.seek(0)
+            file.write(text)
+
+
+@pytest.fixture(scope="module")
+def two(tmp_path_factory):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(lab_raftds, "Node", PatientNode)
+        made = lab_raftds.Cluster(tmp_path_factory.mktemp("two")).grow(2)
+    assert voters(made.nodes[0]) == ["n1"]
+    made.nodes[0].rpc().call("backup.setup", env={"RESTIC_REPOSITORY": "/storage", "RESTIC_PASSWORD": "x"})
+    yield made
+    made.stop()
+
+
+class Shop:
+    """A deployment with its data on n1, and a complete standby on n2."""
+
+    def __init__(self, cluster, name, **standby):
+        self.cluster, self.node, self.name = cluster, cluster.nodes[0], name
+        self.node.rpc().call("deploy.apply", jaco=(OVERLAY % name).encode(), compose=COMPOSE)
+        volume = "jaco_%s_data" % name
+        record = {"deployment": name, "service": "db", "id": 1, "kind": "copy", "from_node": "n1", "node": "n2",
+                  "volumes": [{"name": "data", "from": volume, "to": volume + ".0.1"}], "complete": True,
+                  "created": self.get("/deployment/" + name)["created"], "started": 1, "round": 1, **standby}
+        commit(self.node.rpc("schedd"), puts=[{"key": "/standby/%s/1" % name, "value": msgpack.packb(record)}])
+        self.report("/obs/node/n1/engine", state="ready")
+        self.report("/obs/node/n1/volumes", named=[volume])
+
+    def get(self, key):
+        return msgpack.unpackb(self.node.rpc().call("kv.get", key=key)["entry"]["value"])
+
+    def report(self, key, **record):
+        """n1 leads: n2 has no vote in a cluster of two."""
+        self.node.rpc("runtimed").call("obs.put", key=key, value=msgpack.packb(record))
+
+    def lose_original(self):
+        self.report("/obs/replica/%s-db-0@n1" % self.name, id=self.name + "-db-0", deployment=self.name, service="db",
+                    host="n1", generations=[{"generation": 1, "state": "pending", "since": 1, "code": "data_missing"}])
+
+    def lose_engine(self):
+        self.report("/obs/node/n1/engine", state="engine_unavailable")
+
+    def submit(self, kind, rpc=None, **more):
+        return (rpc or self.node.rpc()).call("operation.submit", deployment=self.name, kind=kind,
+                                             part="data" if kind == "restore" else "db", **more)
+
+    def promote(self, rpc=None, **more):
+        """The record of the operation."""
+        return self.get("/operation/%s/%d" % (self.name, self.submit("promotion", rpc, **more)["id"]))
+
+
+@pytest.mark.parametrize("name, lose, cause", [("gone", Shop.lose_original, "n1 no longer has the original data"),
+                                               ("down", Shop.lose_engine, "n1 has no responding container engine")])
+def test_promotion_without_the_original_asks_first_and_a_restore_names_the_standby(two, name, lose, cause):
+    shop = Shop(two, name)
+    assert "would lose nothing" in jaco(shop.node, "promote", name + "/db", "--dry-run")
+    lose(shop)
+    wait(lambda: "would lose the last changes" in jaco(shop.node, "promote", name + "/db", "--dry-run"))
+    assert "`jaco promote %s/db`" % name in shop.submit("restore")["questions"][-1]
+    assert cause in shop.submit("promotion")["questions"][0]
+    assert cause in jaco(shop.node, "promote", name + "/db", code=65)
+    operation = shop.promote(confirmed=True)
+    assert operation["abandons"] and not operation.get("lossless")
+
+
+def test_synchronous_standby_takes_over_from_a_missing_original_without_a_question(two):
+    shop = Shop(two, "sync", synchronous=True)
+    shop.lose_original()
+    operation = shop.promote()
+    assert operation["abandons"] and operation["lossless"]
+
+
+def test_restore_over_an_intact_original_does_not_ask_about_the_standby(two):
+    assert Shop(two, "intact").submit("restore")["id"]
+
+
+def test_only_a_token_that_may_change_the_deployment_promotes_it_and_reads_its_problems(two):
+    shop = Shop(two, "mine")
+    shop.report("/obs/node/n1/standbys", standbys=[{"deployment": "mine", "id": 1, "problem": "last words"}])
+    other, reader, own = (Remote(shop.node, issue(shop.node, name, **rights)) for name, rights in (
+        ("other", {"deployments": ["theirs"]}), ("reader", {"deployments": ["mine"], "read_only": True}),
+        ("own", {"deployments": ["mine"]})))
+    for rpc in other, reader:
+        fails("permission_denied", "", shop.submit, "promotion", rpc, abandon=True, confirmed=True)
+    assert [b"last words" in rpc.call("kv.get", key="/obs/node/n1/standbys")["entry"]["value"]
+            for rpc in (other, own)] == [False, True]
+    operation = shop.promote(own)
+    assert not operation.get("abandons")
+    fails("permission_denied", "does not cover", other.call, "operation.cancel", deployment="mine", id=operation["id"])
