@@ -161,6 +161,13 @@ class Stores(Company):
         acks[:len(before)] = [ack for ack in before if ack.name in found]
         return lost_seconds(before, found)
 
+    def remove_old_uploads(self):
+        """The servers' disks are a tmpfs, where every file is read in each freeze.  Their number must not grow."""
+        self.do("exec shop/uploads -- sh -c 'find /index -name w\\* -mmin +4 -exec rm {} + && "
+                "find /data -name w\\* -mmin +5 -exec rm {} +'")
+        acks, oldest = self.clients.acks["uploads"], time.monotonic() - 180
+        del acks[:max((i + 1 for i, ack in enumerate(acks) if ack.start < oldest), default=0)]
+
     def remove_old_volumes(self):
         for row in self.get("volume list shop"):
             if not row.get("used_by") and not row.get("standby_of") and not row["volume"].startswith("/"):
@@ -194,5 +201,6 @@ class Stores(Company):
             if lost[store]:
                 raise Violation(1, "%s lost writes, although its node was not hit" % store)
         check_daemons(self)
+        self.remove_old_uploads()
         self.remove_old_volumes()
         return moment, {store: (pauses[store], lost[store]) for store in hit}
