@@ -11,16 +11,12 @@ import time
 import urllib.error
 import urllib.request
 
+from ports import free_port
+
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--window-size=1100,1000"]
 OPEN = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 TAB, ENTER, ESCAPE, SHIFT, CONTROL, LEFT = "\ue004", "\ue007", "\ue00c", "\ue008", "\ue009", "\ue012"
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 class Browser:

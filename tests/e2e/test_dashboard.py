@@ -43,7 +43,7 @@ secrets: {key: {content: first}}
 OVERLAY = """deployment: hello
 acme: off
 routes: [{domain: hello.localhost, service: web, port: 8080, tls: off}]
-jobs: [{name: tidy, schedule: "@yearly", service: web, command: "echo tidied $NAME"}]
+jobs: [{name: tidy, schedule: "0 0 29 2 *", service: web, command: "echo tidied $NAME"}]
 """
 
 

@@ -19,7 +19,7 @@ COMPOSE = """services:
 """
 OVERLAY = """deployment: hello
 acme: off
-jobs: [{name: tidy, schedule: "@yearly", service: web, command: "echo tidied $NAME"}]
+jobs: [{name: tidy, schedule: "0 0 29 2 *", service: web, command: "echo tidied $NAME"}]
 """
 FOCUSED = """const e = document.activeElement;
 return e.getAttribute('aria-label') || (e.labels && e.labels.length ? e.labels[0].innerText.trim() : e.innerText);"""

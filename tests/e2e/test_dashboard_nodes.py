@@ -19,7 +19,7 @@ COMPOSE = "services: {web: {image: 'jaco/test:1', volumes: ['files:/data']}}\nvo
 SHOP = """deployment: shop
 acme: off
 routes: [{domain: shop.localhost, service: web, port: 8080, tls: off}]
-backup: {schedule: "@yearly", drill: off, volumes: [files]}
+backup: {schedule: "0 0 29 2 *", drill: off, volumes: [files]}
 """
 
 

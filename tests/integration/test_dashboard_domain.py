@@ -31,7 +31,8 @@ class Site:
 
     def configure(self, dashboard):
         with open(self.root + "/jacod.yaml", "w") as file:
-            file.write("node_name: n1\nwg_backend: userspace\ndashboard: %s\n" % json.dumps(dashboard))
+            file.write("node_name: n1\nwg_backend: userspace\nwg_interface: %s\ndashboard: %s\n"
+                       % (self.ns.name, json.dumps(dashboard)))
 
     def jaco(self, *argv, check=True):
         done = subprocess.run(["nsenter", "--net=" + self.ns.path, JACO, "--root", self.root, *argv], check=False,
@@ -67,6 +68,7 @@ class Site:
         self.process.terminate()
         self.process.wait(30)
         self.log.close()
+        self.ns.do("ip", "link", "del", self.ns.name, check=False)      # ends wireguard-go
         self.ns.close()
 
 

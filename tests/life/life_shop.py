@@ -75,9 +75,9 @@ jobs:
     service: worker
     command: psql -qc "insert into beats values ('report', now())"
 backup:
-  schedule: "@yearly"
+  schedule: "0 0 29 2 *"
   retries: 0
-  drill: "@yearly"
+  drill: "0 0 29 2 *"
   databases: [db]
   volumes: [uploads]
 """
@@ -113,7 +113,7 @@ routes:
   - {domain: wiki.test, path: /up, service: web, port: 8443, https: true, wake: false}
   - {domain: agent.test, service: agent, port: 18080}
 services: [{name: web, idle: 1m}, {name: store, idle: 1m}]
-jobs: [{name: sign, schedule: "@yearly", service: store, user: postgres, command: "id -un"}]
+jobs: [{name: sign, schedule: "0 0 29 2 *", service: store, user: postgres, command: "id -un"}]
 """
 WIKI_WEB = ("listen 8443 ssl; ssl_certificate /crt; ssl_certificate_key /key; "
             "location / { proxy_pass http://store:8080; }")
