@@ -135,8 +135,9 @@ def restart(act):
 @step(applies=is_running, weight=0.5)
 def stop(act):
     if act.attempt("jaco stop shop" + WAIT):
-        act.expect("the end of all containers", lambda: not any(
-            server.containers("label=jaco.deployment=shop") for server in act.company.connected()))
+        act.expect("the end of all containers except standbys", lambda: all(
+            "-standby-run-" in name
+            for server in act.company.connected() for name in server.containers("label=jaco.deployment=shop")))
 
 
 @step(applies=lambda company: company.stopped, weight=10)

@@ -211,18 +211,24 @@ def delete_by_mistake(act):
     release(act)    # a rollback needs two
 
 
-@step(ALONE, applies=is_running, weight=0.5)
-def lose_uploads(act):
-    """Somebody removes the volume by hand.  The administrator starts without the files, then restores them."""
+def remove_uploads(act, advice, while_stopped=lambda: None):
+    """Somebody removes the volume by hand.  Waits until status gives @advice."""
     company, server = act.company, act.company.server_of(SERVICE["uploads"])
-    contents = {"uploads": latest_contents(act)["uploads"]}
     volume, = (row["volume"] for row in company.get("volume list shop") if "files" in str(row.get("used_by")))
     act.hit(server)
     unkilled(act, "jaco stop shop" + WAIT)
+    while_stopped()
     act.expect("the removal", lambda: server.run(
-        "docker ps -aq -f volume={0} | xargs -r docker rm; docker volume rm {0}".format(volume)), always=True)
+        "docker ps -aq -f volume={0} | xargs -r docker rm -f; docker volume rm {0}".format(volume)), always=True)
     unkilled(act, "jaco start shop")
-    act.expect("the alarm", lambda: "restore --missing" in server.run("jaco status; true"), always=True)
+    act.expect("the alarm", lambda: advice in server.run("jaco status; true"), always=True)
     act.kill_after = None
+
+
+@step(ALONE, applies=lambda company: is_running(company) and "standbys" not in company.habits, weight=0.5)
+def lose_uploads(act):
+    """The administrator starts without the files, then restores them."""
+    contents = {"uploads": latest_contents(act)["uploads"]}
+    remove_uploads(act, "restore --missing")
     replace_data(act, {"uploads": set()}, "jaco start shop/uploads --empty" + WAIT, until_done=True)
     replace_data(act, contents, "jaco backup restore shop/uploads --yes" + WAIT, until_done=True)

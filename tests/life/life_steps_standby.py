@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Steps that give the shop's database and uploads standbys, and promote them.  ./losses kills their nodes."""
-from life_step import step
+import datetime
+import time
+
+from life_step import ALONE, is_running, step
 from life_steps_app import deploy
-from life_steps_data import SERVICE, await_operations, can_move
+from life_steps_data import SERVICE, await_operations, can_move, remove_uploads
 
 READY = {"db": "synchronous", "files": "current"}
 
@@ -41,3 +44,16 @@ def promote_db(act):
 @step(applies=has_standby("uploads"), weight=3)
 def promote_uploads(act):
     promote(act, "uploads")
+
+
+@step(ALONE, applies=lambda company: is_running(company) and has_standby("uploads")(company), weight=0.5)
+def lose_uploads_with_standby(act):
+    """The standby has copied everything before the original goes, so its promotion must bring every file back."""
+    service = SERVICE["uploads"]
+
+    def await_copy():
+        stopped = time.time()
+        act.expect("a newer copy", lambda: datetime.datetime.fromisoformat(
+            ready_standbys(act.company)[service]["copied"]).timestamp() > stopped, 120, always=True)
+    remove_uploads(act, "jaco promote " + service, await_copy)
+    act.attempt("jaco promote %s --yes --timeout 120s" % service)

@@ -21,7 +21,7 @@ FIXED = {
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
     "nginx_that_resolves_once_survives_a_release": "release_plain_nginx release",
-    "standbys_are_made_and_promoted": "release_standbys promote_db promote_uploads",
+    "standbys_are_promoted_after_a_stop": "release_standbys stop start promote_db promote_uploads",
 }
 SEED, SEED_STEPS = 15, 4
 
