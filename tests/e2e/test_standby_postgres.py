@@ -137,7 +137,7 @@ class Shop:
 def shop():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster() as cluster:
+    with Cluster(config="unreachable_after: 3s\n") as cluster:    # a shorter fence would stop the database
         lab_databases.make_image(cluster.n1.socket, "postgres")
         shop = Shop(cluster)
         shop.apply("true")
