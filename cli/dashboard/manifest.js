@@ -90,7 +90,7 @@ function editor({ name, revision }, draft) {
     h("div", { key: "files", class: "files" }, field("compose.yaml", draft, "compose", changed, { id: "compose", rows: 22 }),
       field("jaco.yaml", draft, "jaco", changed, { id: "jaco", rows: 22 })),
     draft.hidden.length > 0 && h("p", { key: "hidden", class: isBroken ? "notice bad" : "muted", role: "status" }, isBroken ?
-      "A part of a password's placeholder is left. Replace all of it, or undo that edit." :
+      "A hidden password was only partly replaced. Delete the rest of its placeholder, or undo the edit." :
       "A placeholder such as •••1••• keeps its password. To change the password, replace the placeholder."),
     planner(draft, !isBroken && files, name, done, button("Discard changes", discard),
       draft.hidden.length > 0 && button("Show passwords", showPasswords))];

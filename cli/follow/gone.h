@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * gone.h - waits until a stopped or deleted deployment has no containers. */
+ * gone.h - waits until a stopped or deleted deployment has no replicas. */
 #pragma once
 
 #include "cli/command/cli.h"

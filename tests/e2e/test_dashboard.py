@@ -419,7 +419,7 @@ def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address
     compose = wait_for("the editor", lambda: page.run("return document.getElementById('compose')?.value"))
     assert 'DB_PASSWORD: "•••1•••"' in compose and "two words" not in compose
     fill(page, "compose.yaml", compose.replace("•••1•••", "•••1••"))
-    show(page, "A part of a password's placeholder is left")
+    show(page, "A hidden password was only partly replaced")
     assert "Show plan" not in labels(page, "button:enabled")
     fill(page, "compose.yaml", compose)
     click(page, "Show plan")

@@ -46,7 +46,7 @@ def test_node_that_joins_another_cluster_resets_its_state(lab, is_running):
     assert lab.api.inspect(before["container_id"])["State"]["Running"], "the first cluster's are left alone"
 
 
-def test_pass_that_precedes_the_news_of_another_cluster_stops_no_container(lab):
+def test_reload_while_joining_another_cluster_stops_no_container(lab):
     """The view announces changes after a delay.  A reload starts a pass at once, like an event of the engine."""
     lab.apply(WEB)
     before = lab.wait_healthy(lab.want("web"))
