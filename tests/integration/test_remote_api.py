@@ -135,6 +135,8 @@ def test_every_command_says_the_same_on_both_transports(three, person, command):
     token = issue(node, "both-" + command.replace(" ", "-"), allow_privileged=True)
     person.context(node, "far", token)
     words = command.split() + COMMANDS[command]
+    if command == "apply":  # the first one makes a revision, since jaco reformats the compose file
+        person.run("--socket", node.path(), *words)
     local = person.run("--socket", node.path(), *words, stdin="secret\n")
     if command == "backup":
         os.remove(person.home + "/out.jacobak")
