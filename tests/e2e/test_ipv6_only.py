@@ -129,4 +129,6 @@ def test_token_context_connects_to_ipv6_addresses(fleet):
     line = fleet.machines[1].run("jaco token issue --name ci --context").split()[-1]
     fleet.laptop.must("context", "import", line, "--name", "ci")
     assert "[%s2]:7000" % NET in fleet.laptop.must("context", "list")
-    assert len(json.loads(fleet.laptop.must("--context", "ci", "get", "nodes", "-o", "json"))) == 3
+    nodes = wait_for("the token on every node",
+                     lambda: fleet.laptop.must("--context", "ci", "get", "nodes", "-o", "json"))
+    assert len(json.loads(nodes)) == 3
