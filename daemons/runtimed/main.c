@@ -10,6 +10,7 @@
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
+#include "daemons/runtimed/prepare/watchdog.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
 
@@ -29,6 +30,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.metrics = runtimed_metrics,
 	.reloaded = runtimed_reloaded,
 	.facts = runtimed_facts,
+	.fault = watchdog_fault,
 };
 
 int main(int argc, char **argv)

@@ -16,8 +16,7 @@ EXAMPLES = os.path.join(lab.TOP, "contrib", "examples")
 FIRST = ["test_three_nodes", "test_three_nodes_net", "test_three_nodes_wire", "test_server", "test_moves",
          "test_images", "test_hard_days", "test_one_node", "test_jobs", "test_full_disks", "test_idle", "test_uplinks",
          "test_data", "test_data_move", "test_stack", "test_recipes", "test_restores", "test_compose_life",
-         "test_standby_copy",
-         "test_standby_postgres"]
+         "test_standby_copy", "test_standby_postgres", "test_watchdog"]
 
 
 def pytest_configure(config):

@@ -66,6 +66,16 @@ def stop_daemon(act):
     must_hold(2, "an alarm about " + daemon, lambda: act.company.connected()[0].ask("status --exit-code")[0], 60)
 
 
+@fault(ALONE)
+def stop_jaco(act):
+    """The containers of that server keep running without its daemons."""
+    server = act.server()
+    with act.outage(server):
+        server.run("systemctl stop jaco.target 'jaco-*'")
+        last_a_while(act)
+        server.run("systemctl start jaco.target")
+
+
 @fault()
 def restart_engine(act):
     server = act.server()

@@ -100,12 +100,11 @@ static const char *promotion_describe_loss(const struct wire_operation *operatio
 	jaco_duration_render(age, age_ms / 1000 * 1000);
 	return jaco_arena_printf(arena,
 				 "%s %s. The copy of %s/%s on %s is %s%s, and the service loses "
-				 "any later changes. If containers run on %s without JACO's "
-				 "daemons, stop them first.",
+				 "any later changes.",
 				 operation->from_node, trouble, operation->deployment,
 				 operation->part, operation->node,
 				 operation->copied ? age : "not synchronous",
-				 operation->copied ? " old" : "", operation->from_node);
+				 operation->copied ? " old" : "");
 }
 
 static int promotion_judge(struct raftd *raftd, struct jaco_arena *arena,

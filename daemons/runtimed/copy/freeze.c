@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,16 +13,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/copy/names.h"
+#include "daemons/runtimed/copy/process.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-#define PIDS_MAX   (1U << 22) /* the kernel's limit */
-#define ID_BYTES   64
-#define IDS_BYTES  (1U << 16)
-#define TEXT_BYTES 8192
-#define POLL_US    100
+#define IDS_BYTES (1U << 16)
+#define POLL_US   100
 
 enum { PID_SEEN = 1, PID_MEMBER = 2, PID_ATTACHED = 4 };
 
@@ -42,62 +38,12 @@ static const long harmless_calls[] = {
 #endif
 	SYS_clone, SYS_clone3, SYS_fsync, SYS_fdatasync, SYS_msync, SYS_syncfs};
 
-/* "" if the thread has ended. */
-static void freeze_read(pid_t pid, const char *name, char out[static TEXT_BYTES])
-{
-	jaco_auto(names_fd) int fd = -1;
-	char path[64];
-	ssize_t n;
-
-	(void)jaco_str_format(path, sizeof(path), "/proc/%d/%s", pid, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	n = fd < 0 ? 0 : read(fd, out, TEXT_BYTES - 1);
-	out[n < 0 ? 0 : n] = '\0';
-}
-
-/* 0 after the last one. */
-static pid_t freeze_next_pid(DIR *dir)
-{
-	const struct dirent *entry;
-	uint64_t pid;
-
-	while ((entry = readdir(dir)))
-		if (jaco_str_to_u64(entry->d_name, PIDS_MAX - 1, &pid))
-			return (pid_t)pid;
-	return 0;
-}
-
 /* --- finding the processes --- */
-
-/* Other cgroups have the id in their names too, such as that of Podman's monitor. */
-static bool freeze_names_container(const char *cgroups, const char *id)
-{
-	static const char *const forms[] = {"/", "/docker-", "/libpod-"};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(forms); i++) {
-		char name[ID_BYTES + 16];
-		const char *found;
-
-		(void)jaco_str_format(name, sizeof(name), "%s%.*s", forms[i], ID_BYTES, id);
-		found = strstr(cgroups, name);
-		if (found && (strchr("/\n", found[strlen(name)]) ||
-			      jaco_str_starts(found + strlen(name), ".scope")))
-			return true;
-	}
-	return false;
-}
 
 static bool freeze_is_member(struct freeze *freeze, pid_t pid)
 {
-	char cgroups[TEXT_BYTES];
-
-	if (!(freeze->flags[pid] & PID_SEEN)) {
-		freeze->flags[pid] |= PID_SEEN;
-		freeze_read(pid, "cgroup", cgroups);
-		for (size_t at = 0, n = strlen(freeze->ids); at < n; at += ID_BYTES + 1)
-			if (freeze_names_container(cgroups, freeze->ids + at))
-				freeze->flags[pid] |= PID_MEMBER;
-	}
+	if (!(freeze->flags[pid] & PID_SEEN))
+		freeze->flags[pid] |= PID_SEEN | (process_is_in(pid, freeze->ids) ? PID_MEMBER : 0);
 	return freeze->flags[pid] & PID_MEMBER;
 }
 
@@ -105,10 +51,10 @@ static bool freeze_is_member(struct freeze *freeze, pid_t pid)
 
 static bool freeze_has_ended(pid_t thread)
 {
-	char text[TEXT_BYTES];
+	char text[PROCESS_TEXT_BYTES];
 	const char *name_end;
 
-	freeze_read(thread, "stat", text);
+	process_read(thread, "stat", text);
 	name_end = strrchr(text, ')');
 	return !name_end || jaco_str_starts(name_end, ") Z") || jaco_str_starts(name_end, ") X");
 }
@@ -145,7 +91,7 @@ static int freeze_attach_process(struct freeze *freeze, pid_t pid, struct jaco_e
 		return errno == ENOENT || errno == ESRCH
 			       ? 0
 			       : jaco_err_errno(err, "cannot read %s", path);
-	for (pid_t thread; rc == 0 && (thread = freeze_next_pid(threads));)
+	for (pid_t thread; rc == 0 && (thread = process_next(threads));)
 		rc = freeze_attach(freeze, thread, err);
 	(void)closedir(threads);
 	return rc;
@@ -155,14 +101,14 @@ static int freeze_attach_process(struct freeze *freeze, pid_t pid, struct jaco_e
 static bool freeze_is_stopped(pid_t thread)
 {
 	siginfo_t info = {.si_pid = 0};
-	char text[TEXT_BYTES];
+	char text[PROCESS_TEXT_BYTES];
 	uint64_t call;
 
 	if (waitid(P_PID, (id_t)thread, &info, WSTOPPED | WEXITED | WNOHANG | WNOWAIT | __WALL) <
 		    0 ||
 	    info.si_pid != 0)
 		return true;
-	freeze_read(thread, "syscall", text);
+	process_read(thread, "syscall", text);
 	text[strcspn(text, " ")] = '\0';
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(harmless_calls); i++)
 		if (jaco_str_to_u64(text, INT32_MAX, &call) && (long)call == harmless_calls[i])
@@ -175,7 +121,7 @@ static int freeze_round(struct freeze *freeze, DIR *processes, struct jaco_err *
 {
 	freeze->n_pending = 0;
 	rewinddir(processes);
-	for (pid_t pid; (pid = freeze_next_pid(processes));)
+	for (pid_t pid; (pid = process_next(processes));)
 		if (freeze_is_member(freeze, pid) && freeze_attach_process(freeze, pid, err) < 0)
 			return jaco_err_pass(err);
 	for (size_t i = 0; i < freeze->n_pending; i++)
@@ -204,7 +150,7 @@ static int freeze_all(struct freeze *freeze, struct jaco_err *err)
 
 	if (!processes)
 		return jaco_err_errno(err, "cannot read /proc");
-	for (pid_t pid; (pid = freeze_next_pid(processes));) /* the slow part, while they run */
+	for (pid_t pid; (pid = process_next(processes));) /* the slow part, while they run */
 		(void)freeze_is_member(freeze, pid);
 	rc = freeze_set_deadline(err) < 0 ? jaco_err_pass(err) : 1;
 	while (rc > 0)
@@ -216,7 +162,7 @@ static int freeze_all(struct freeze *freeze, struct jaco_err *err)
 /* The child.  Returns its exit status. */
 static int freeze_hold(const char *ids, int in, int report)
 {
-	struct freeze freeze = {.ids = ids, .flags = jaco_alloc(PIDS_MAX)};
+	struct freeze freeze = {.ids = ids, .flags = jaco_alloc(PROCESS_PIDS_MAX)};
 	struct pollfd next_line = {.fd = in, .events = POLLIN};
 	struct jaco_err err = JACO_ERR_INIT;
 	int rc = freeze_all(&freeze, &err);
@@ -237,7 +183,7 @@ static int freeze_once(const struct jaco_buf *ids, int in, int report, struct ja
 	pid_t child;
 	int status;
 
-	if (ids->overflow || (ids->n + 1) % (ID_BYTES + 1) != 0)
+	if (ids->overflow || (ids->n + 1) % (PROCESS_ID_BYTES + 1) != 0)
 		return jaco_err_set(err, JACO_PARSE_FAILED, "received invalid ids of containers");
 	child = fork();
 	if (child == 0)

@@ -18,14 +18,16 @@
  *   jaco-copy identify DIR         prints the identity of the volumes, see roots.h
  *   jaco-copy promote DIR NAME NEW KEPT...  like place; or changes nothing, and prints why
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
+ *   jaco-copy watchdog DIR         kills containers that may no longer run, see enforce.h
  *
- * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
- * but the C library, which is all that its container has. */
+ * DIR has one subdirectory per volume.  All but the watchdog exit when stdin ends.  The program may
+ * use no library but the C library, which is all that its container has. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/copy/enforce.h"
 #include "daemons/runtimed/copy/follow.h"
 #include "daemons/runtimed/copy/freeze.h"
 #include "daemons/runtimed/copy/names.h"
@@ -118,6 +120,17 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 	return main_report(main_place(base, false, names, n, err), "placed", err);
 }
 
+static int main_watchdog(const char *dir, struct jaco_err *err)
+{
+	char run_dir[PATH_MAX];
+
+	(void)jaco_str_format(run_dir, sizeof(run_dir), "%s/0", dir);
+	if (enforce_permits(run_dir, err) < 0)
+		return jaco_err_pass(err);
+	(void)dprintf(STDOUT_FILENO, "idle\n"); /* runtimed may be gone */
+	return 0;
+}
+
 static int main_run_on(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
 	bool is_discarded = jaco_str_eq(role, "discard");
@@ -157,6 +170,8 @@ static int main_run(char **args, size_t n, struct jaco_err *err)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "usage: jaco-copy TASK DIR ...");
 	if (jaco_str_eq(args[0], "freeze"))
 		return freeze_serve(STDIN_FILENO, STDOUT_FILENO, err);
+	if (jaco_str_eq(args[0], "watchdog"))
+		return main_watchdog(args[1], err);
 	base = open(args[1], O_PATH | O_DIRECTORY | O_CLOEXEC);
 	return base < 0 ? jaco_err_errno(err, "cannot open %s", args[1])
 			: main_run_on(base, args[0], args + 2, n - 2, err);

@@ -19,7 +19,6 @@
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 
-#define PREFIX   "jaco-copy."
 #define FILE_MAX (32U << 20)
 #define POLL_MS  20
 
@@ -55,7 +54,7 @@ static void copier_on_over(struct jaco_life *life)
 	jaco_free(copier);
 }
 
-static void copier_forget(struct copier *copier)
+void copier_forget(struct copier *copier)
 {
 	TAILQ_REMOVE(&copier->rt->copiers, copier, entry);
 	engine_attach_cancel(copier->attach);
@@ -306,6 +305,8 @@ static void copier_on_poll(struct jaco_timer *timer, void *ctx)
 /* Without SYS_ADMIN, the kernel hides the attributes named trusted.*. */
 static json_t *copier_list_capabilities(const struct copier_spec *spec)
 {
+	if (spec->is_watchdog)
+		return json_pack("[ss]", "DAC_OVERRIDE", "KILL");
 	if (spec->is_freezer)
 		return json_pack("[ss]", "DAC_OVERRIDE", "SYS_PTRACE");
 	return spec->is_sender ? json_pack("[ss]", "DAC_OVERRIDE", "SYS_ADMIN")
@@ -313,8 +314,8 @@ static json_t *copier_list_capabilities(const struct copier_spec *spec)
 					   "FOWNER", "FSETID", "MKNOD", "SETFCAP");
 }
 
-/* The default profiles of AppArmor and SELinux allow no tracing of containers with other ones. */
-static void copier_allow_tracing(json_t *host)
+/* The default profiles of AppArmor and SELinux protect containers that have other ones. */
+static void copier_share_processes(json_t *host)
 {
 	json_out_str(host, "PidMode", "host");
 	json_out_str(host, "UsernsMode", "host");
@@ -367,8 +368,8 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 			 copier->rt->cluster_id, "NetworkDisabled", true, "OpenStdin", true,
 			 "StdinOnce", true, "AttachStdin", true, "HostConfig", host);
 	json_out_str(root, "StopSignal", "SIGKILL"); /* or it would delay the engine's shutdown */
-	if (spec->is_freezer)
-		copier_allow_tracing(host);
+	if (spec->is_freezer || spec->is_watchdog)
+		copier_share_processes(host);
 	json_out_dump(root, false, &copier->body);
 	json_decref(root);
 }
@@ -392,7 +393,8 @@ struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
 	char hex[13];
 
 	jaco_random_hex(hex, 6);
-	(void)jaco_str_format(copier->container, sizeof(copier->container), PREFIX "%s", hex);
+	(void)jaco_str_format(copier->container, sizeof(copier->container), "%s%s",
+			      spec->is_watchdog ? COPIER_WATCHDOG : COPIER_PREFIX, hex);
 	copier->ops = ops;
 	copier->ctx = ctx;
 	copier_write_request(copier, spec);
@@ -430,7 +432,7 @@ void copier_on_listed(struct runtimed *rt, const struct engine_container *c)
 {
 	struct copier *copier;
 
-	if (!jaco_str_starts(c->name, PREFIX))
+	if (!jaco_str_starts(c->name, COPIER_PREFIX))
 		return;
 	TAILQ_FOREACH(copier, &rt->copiers, entry)
 		if (jaco_str_eq(copier->container, c->name))

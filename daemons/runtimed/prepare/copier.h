@@ -9,6 +9,9 @@
 
 #include "daemons/runtimed/engine/engine.h"
 
+#define COPIER_PREFIX   "jaco-copy." /* of the containers' names */
+#define COPIER_WATCHDOG COPIER_PREFIX "watchdog."
+
 struct copier;
 struct runtimed;
 struct wire_operation_volume;
@@ -16,6 +19,7 @@ struct wire_operation_volume;
 struct copier_spec {
 	bool is_sender;             /* the volumes are read-only then */
 	bool is_freezer;            /* it has no volumes, and may trace the node's processes */
+	bool is_watchdog;           /* it may kill the node's processes */
 	const char *const *volumes; /* engine names, which must exist; or paths of the node */
 	size_t n_volumes;           /* in the same order on both nodes */
 	const char *task;           /* instead of send or receive, see copy/main.c; may be NULL */
@@ -45,6 +49,9 @@ void copier_pause(struct copier *copier, bool on);
 
 /* Remove the container; no callback follows.  Accepts NULL. */
 void copier_end(struct copier *copier);
+
+/* Like copier_end(), but leave the container to copier_on_listed(). */
+void copier_forget(struct copier *copier);
 
 /* True while a helper has mounted the engine's volume @name, which then cannot be removed. */
 bool copier_has_volume(const struct runtimed *rt, const char *name);

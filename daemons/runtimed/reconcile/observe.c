@@ -13,6 +13,7 @@
 #include "daemons/runtimed/volume/volumes.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/prepare/watchdog.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/reconcile/publish.h"
@@ -77,7 +78,8 @@ static void take_container(void *ctx, const struct engine_container *c)
 
 	if (!c->labels.replica_id[0] || c->labels.generation == 0 ||
 	    c->labels.generation > UINT32_MAX) {
-		copier_on_listed(rt, c);
+		if (!watchdog_spares(rt, c))
+			copier_on_listed(rt, c);
 		transfer_on_listed(rt, c); /* else damaged: not ours to judge */
 		return;
 	}

@@ -26,6 +26,7 @@
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/prepare/watchdog.h"
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/data.h"
 #include "daemons/runtimed/slot/fence.h"
@@ -539,6 +540,7 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	if (advance(slot, gate, now, &wake))
 		return; /* @slot has ended */
 	wake = JACO_MIN(wake, fence_check(slot, now));
+	wake = JACO_MIN(wake, watchdog_check(slot, now));
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)

@@ -3,27 +3,15 @@
 
 #include <inttypes.h>
 
+#include "daemons/runtimed/copy/permit.h"
 #include "daemons/runtimed/decide/ending.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 
-/* True if the current record assigns @slot's generation to this node, to run. */
-static bool fence_is_confirmed(const struct slot *slot, const struct wire_got *got)
+void fence_format_key(const struct slot *slot, char out[static JACO_KEY_MAX])
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
-	struct wire_replica replica;
-
-	if (!got || !got->entry ||
-	    jaco_unpack(&wire_replica_desc, got->entry->value.data, got->entry->value.n, &arena,
-			&replica, &err) < 0)
-		return false;
-	for (size_t i = 0; i < replica.generations.n; i++)
-		if (replica.generations.v[i].generation == slot->generation &&
-		    replica.generations.v[i].intent == JACO_INTENT_RUN &&
-		    jaco_str_eq(replica.generations.v[i].host, slot->rt->daemon->host))
-			return true;
-	return false;
+	(void)jaco_str_format(out, JACO_KEY_MAX, "/replica/%s/%s/%" PRIu64, slot->deployment,
+			      slot->service_name, slot->index);
 }
 
 static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *err)
@@ -31,7 +19,7 @@ static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *er
 	struct slot *slot = ctx;
 
 	slot->fence.call = NULL; /* an error just means no confirmation */
-	if (fence_is_confirmed(slot, out))
+	if (permit_is_confirmed(out, slot->generation, slot->rt->daemon->host))
 		slot->fence.confirmed_ms = slot->fence.sent_ms;
 	slot_poke(slot);
 }
@@ -41,8 +29,7 @@ static void fence_query(struct slot *slot, int64_t now_ms, int64_t deadline_ms)
 	char key[JACO_KEY_MAX];
 	struct wire_get req = {.key = key, .linearizable = true};
 
-	(void)jaco_str_format(key, sizeof(key), "/replica/%s/%s/%" PRIu64, slot->deployment,
-			      slot->service_name, slot->index);
+	fence_format_key(slot, key);
 	slot->fence.sent_ms = now_ms;
 	slot->fence.call = jaco_client_call(&slot->rt->daemon->raftd, &wire_raftd_kv_get, &req,
 					    deadline_ms, fence_on_reply, slot);

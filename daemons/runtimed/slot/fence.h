@@ -6,6 +6,7 @@
  * So runtimed keeps checking, with a linearizable read, that the record still assigns it here.
  * Without a confirmation, the container is stopped after half of that time (monotonic clock) and
  * killed before three quarters.  A confirmation counts from the time its request was sent.
+ * If runtimed or the engine fails to do that, prepare/watchdog.h kills it after seven eighths.
  *
  * After a restart, runtimed does not know the time of the last confirmation, and allows a sixth of
  * fence_ms for a new one.  Adding a fence to a container that had none counts as a confirmation. */
@@ -14,9 +15,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "libjaco/base/limits.h"
+
 struct slot;
 
 #define FENCE_MAX_MS 86400000
+
+/* The key of the replica's record. */
+void fence_format_key(const struct slot *slot, char out[static JACO_KEY_MAX]);
 
 /* Set fence_ms from the replica's record. */
 void fence_set(struct slot *slot, int64_t ms);

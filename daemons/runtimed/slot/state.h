@@ -32,6 +32,14 @@ struct standbys {
 	bool is_swept;     /* no files of former standbys are left */
 };
 
+/* prepare/watchdog.h */
+struct watchdog {
+	struct copier *helper;
+	bool is_running;
+	int64_t failed_ms;             /* monotonic; 0: never */
+	char fault[JACO_ERR_TEXT_MAX]; /* of a repeated failure */
+};
+
 struct runtimed {
 	struct jaco_daemon *daemon;
 	struct jaco_loop *loop;
@@ -113,6 +121,7 @@ struct runtimed {
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
 	struct standbys standbys;
+	struct watchdog watchdog;
 
 	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped, n_visits;
 };

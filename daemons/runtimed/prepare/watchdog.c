@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/prepare/watchdog.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/copy/permit.h"
+#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/slot/fence.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+
+#define RETRY_MS  5000
+#define REPEAT_MS 60000
+
+/* --- the helper --- */
+
+static void watchdog_on_start(void *ctx)
+{
+	struct runtimed *rt = ctx;
+
+	rt->watchdog.is_running = true;
+	rt->needs_relisting = true; /* which removes its predecessor */
+	runtimed_poke_awake(rt);
+}
+
+/* Its only line says that no permit is left.  One may have been written since. */
+static void watchdog_on_line(void *ctx, char *line)
+{
+	struct runtimed *rt = ctx;
+
+	copier_end(rt->watchdog.helper);
+	rt->watchdog = (struct watchdog){.helper = NULL};
+	runtimed_poke(rt);
+}
+
+/* Perhaps only the connection to the engine broke, so the container is left to a later listing. */
+static void watchdog_on_failure(void *ctx, const struct jaco_err *err)
+{
+	struct runtimed *rt = ctx;
+	int64_t before_ms = rt->watchdog.failed_ms, now_ms = runtimed_now(rt);
+
+	JACO_LOG_FAILURE(JACO_LOG_WARNING, "watchdog failed, trying again", err);
+	copier_forget(rt->watchdog.helper);
+	rt->watchdog = (struct watchdog){.failed_ms = now_ms};
+	if (before_ms && now_ms - before_ms < REPEAT_MS)
+		(void)jaco_str_copy(rt->watchdog.fault, sizeof(rt->watchdog.fault), err->text);
+}
+
+static void watchdog_start(struct runtimed *rt, int64_t now_ms)
+{
+	static const struct copier_ops ops = {.on_start = watchdog_on_start,
+					      .on_line = watchdog_on_line,
+					      .on_failure = watchdog_on_failure};
+	const char *run_dir = rt->daemon->run_dir;
+	struct copier_spec spec = {
+		.is_watchdog = true, .task = "watchdog", .volumes = &run_dir, .n_volumes = 1};
+
+	if (!rt->watchdog.helper && rt->is_engine_up && now_ms >= rt->watchdog.failed_ms + RETRY_MS)
+		rt->watchdog.helper = copier_begin(rt, &spec, &ops, rt);
+}
+
+bool watchdog_spares(const struct runtimed *rt, const struct engine_container *c)
+{
+	return !rt->watchdog.is_running && jaco_str_starts(c->name, COPIER_WATCHDOG) &&
+	       engine_container_is_up(c);
+}
+
+const char *watchdog_fault(void *self, struct jaco_arena *arena)
+{
+	const struct runtimed *rt = self;
+
+	if (rt->watchdog.is_running || !rt->watchdog.fault[0] || !rt->is_engine_up ||
+	    runtimed_now(rt) - rt->watchdog.failed_ms >= REPEAT_MS)
+		return NULL;
+	return jaco_arena_printf(arena,
+				 "a service with single or standby could run twice if JACO stops "
+				 "here: the watchdog keeps failing (%.300s)",
+				 rt->watchdog.fault);
+}
+
+/* --- permits --- */
+
+static void watchdog_format_path(const struct slot *slot, char out[static JACO_PATH_MAX])
+{
+	(void)jaco_str_format(out, JACO_PATH_MAX, "%s/" PERMIT_DIR "/%s.%" PRIu32 PERMIT_SUFFIX,
+			      slot->rt->daemon->run_dir, slot->id, slot->generation);
+}
+
+static void watchdog_write_permit(struct slot *slot, int64_t confirmed_ms)
+{
+	struct permit permit = {.confirmed_ms = confirmed_ms,
+				.fence_ms = (uint32_t)slot->fence.ms,
+				.generation = slot->generation};
+	struct jaco_err err = JACO_ERR_INIT;
+	char dir[JACO_PATH_MAX], path[JACO_PATH_MAX];
+
+	(void)jaco_str_copy(permit.container, sizeof(permit.container), slot->c.id);
+	(void)jaco_str_copy(permit.host, sizeof(permit.host), slot->rt->daemon->host);
+	fence_format_key(slot, permit.key);
+	(void)jaco_str_format(dir, sizeof(dir), "%s/" PERMIT_DIR, slot->rt->daemon->run_dir);
+	watchdog_format_path(slot, path);
+	slot->fence.permit_ms = confirmed_ms;
+	if (jaco_fs_mkdirs(dir, 0700, &err) < 0 ||
+	    jaco_fs_replace_cache(path, &permit, sizeof(permit), 0600, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the watchdog", &err,
+				 KV_STR(replica, slot->id));
+}
+
+static void watchdog_remove_permit(struct slot *slot)
+{
+	char path[JACO_PATH_MAX];
+
+	if (slot->fence.permit_ms < 0)
+		return;
+	slot->fence.permit_ms = -1;
+	watchdog_format_path(slot, path);
+	(void)unlink(path);
+}
+
+/* No other node can take over from the only one.  A helper for each run of a job would cost more
+ * than most jobs do. */
+static bool watchdog_covers(const struct slot *slot)
+{
+	const struct jaco_view *view = slot->rt->view;
+
+	return slot->fence.ms && !(slot->service && slot->service->job) &&
+	       jaco_view_below(view, jaco_view_lower(view, "/node/") + 1, "/node/");
+}
+
+/* A container that runtimed is stopping gets no confirmations, but keeps its grace period. */
+static int64_t watchdog_check_stopping(struct slot *slot, int64_t now_ms)
+{
+	int64_t pause_ms = slot->fence.ms / 8;
+
+	if (!slot->rt->is_engine_up)
+		return INT64_MAX;
+	if (now_ms - slot->fence.permit_ms >= pause_ms)
+		watchdog_write_permit(slot, now_ms);
+	return slot->fence.permit_ms + pause_ms;
+}
+
+/* The permit of a previous runtimed stays until the cluster or the engine says otherwise. */
+int64_t watchdog_check(struct slot *slot, int64_t now_ms)
+{
+	struct runtimed *rt = slot->rt;
+
+	if (!watchdog_covers(slot)) {
+		if (rt->view->is_current)
+			watchdog_remove_permit(slot);
+	} else if (!slot_may_run(slot)) {
+		if (rt->is_engine_up && !slot->is_listed)
+			watchdog_remove_permit(slot);
+	} else if (slot->intent != PLAN_RUN) {
+		return watchdog_check_stopping(slot, now_ms);
+	} else if (slot->fence.confirmed_ms && !fence_is_expired(slot, now_ms)) {
+		if (slot->fence.confirmed_ms > slot->fence.permit_ms)
+			watchdog_write_permit(slot, slot->fence.confirmed_ms);
+		watchdog_start(rt, now_ms);
+	}
+	return INT64_MAX;
+}
