@@ -138,10 +138,12 @@ static void copier_on_started(void *ctx, const struct jaco_err *err)
 	struct copier *copier = ctx;
 
 	copier->call = NULL;
-	if (err || !copier->attach)
+	if (err || !copier->attach) {
+		engine_attach_cancel(copier->attach);
 		copier_on_exit(copier, 0, err);
-	else if (copier->ops->on_start)
+	} else if (copier->ops->on_start) {
 		copier->ops->on_start(copier->ctx);
+	}
 }
 
 static void copier_on_attached(void *ctx)
