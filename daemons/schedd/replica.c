@@ -107,7 +107,10 @@ bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_repl
 			   const struct world_shape *shape)
 {
 	int64_t fence_ms = JACO_MAX(shape->fence_ms, shape->fence_before_ms);
-	int64_t due = replica->since_ms + fence_ms + FENCE_SLACK_MS;
+	const struct world_node *node = world_node(pass->world, shape->host);
+	/* While its node is connected, a container may take its whole grace period. */
+	int64_t cut_ms = node && !node->is_reachable ? node->unreachable_since_ms : 0;
+	int64_t due = JACO_MAX(replica->since_ms, cut_ms) + fence_ms + FENCE_SLACK_MS;
 
 	if (!shape->fence_ms || replica_is_unfenced(pass, shape))
 		return false;

@@ -277,8 +277,9 @@ def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
     shop.by = standby
     shop.wait_commits(primary)
     shop.wait_synchronous(primary)
-    # Without its runtimed, no fence stops the old primary.
+    # Without its runtimed and its watchdog, no fence stops the old primary.
     runtimed = primary.pause("runtimed")
+    sh("sh", "-c", "rm -f %s/run/runtimed/permits/*" % primary.root)
     shop.cluster.wire.cut(primary.name)
     try:
         shop.wait_commits(standby)

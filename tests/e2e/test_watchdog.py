@@ -22,7 +22,8 @@ class Writer:
 
     def __init__(self, cluster, directory):
         os.chmod(directory, 0o777)
-        self.cluster, self.log, self.compose = cluster, str(directory / "log"), APP % directory
+        self.cluster, self.log = cluster, str(directory / "log")
+        self.compose = APP % directory + "    stop_grace_period: 10m\n"
         cluster.n1.apply(write_manifest(cluster.n1, "app", self.compose, SINGLE))
 
     def await_home(self):
@@ -99,6 +100,14 @@ def test_status_reports_a_watchdog_that_keeps_failing(writer):
         os.unlink(permits)
     writer.await_home()
     wait_for("its end", lambda: "watchdog" not in home.do("status"))
+
+
+def test_planned_stop_keeps_its_long_grace_period_until_a_partition(writer):
+    home = writer.await_home()
+    home.do("restart", "app/one", "--no-wait")
+    writer.await_writes(FENCE_S + 2)
+    writer.cluster.wire.cut(home.name)
+    writer.await_successor()
 
 
 def test_watchdogs_are_removed_when_the_service_is_no_longer_single(writer):

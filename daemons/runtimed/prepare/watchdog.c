@@ -15,11 +15,24 @@
 
 /* --- the helper --- */
 
+static void watchdog_note_failure(struct runtimed *rt, const struct jaco_err *err)
+{
+	struct watchdog *watchdog = &rt->watchdog;
+	bool is_repeated =
+		watchdog->failed_ms && runtimed_now(rt) - watchdog->failed_ms < REPEAT_MS;
+
+	if (!is_repeated || !jaco_str_eq(watchdog->fault, err->text))
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "watchdog failed, trying again", err);
+	(void)jaco_str_copy(watchdog->fault, sizeof(watchdog->fault), is_repeated ? err->text : "");
+	watchdog->failed_ms = runtimed_now(rt);
+}
+
 static void watchdog_on_start(void *ctx)
 {
 	struct runtimed *rt = ctx;
 
 	rt->watchdog.is_running = true;
+	rt->watchdog.fault[0] = '\0';
 	rt->needs_relisting = true; /* which removes its predecessor */
 	runtimed_poke_awake(rt);
 }
@@ -38,13 +51,11 @@ static void watchdog_on_line(void *ctx, char *line)
 static void watchdog_on_failure(void *ctx, const struct jaco_err *err)
 {
 	struct runtimed *rt = ctx;
-	int64_t before_ms = rt->watchdog.failed_ms, now_ms = runtimed_now(rt);
 
-	JACO_LOG_FAILURE(JACO_LOG_WARNING, "watchdog failed, trying again", err);
 	copier_forget(rt->watchdog.helper);
-	rt->watchdog = (struct watchdog){.failed_ms = now_ms};
-	if (before_ms && now_ms - before_ms < REPEAT_MS)
-		(void)jaco_str_copy(rt->watchdog.fault, sizeof(rt->watchdog.fault), err->text);
+	rt->watchdog.helper = NULL;
+	rt->watchdog.is_running = false;
+	watchdog_note_failure(rt, err);
 }
 
 static void watchdog_start(struct runtimed *rt, int64_t now_ms)
@@ -70,7 +81,7 @@ const char *watchdog_fault(void *self, struct jaco_arena *arena)
 {
 	const struct runtimed *rt = self;
 
-	if (rt->watchdog.is_running || !rt->watchdog.fault[0] || !rt->is_engine_up ||
+	if (!rt->watchdog.fault[0] || !rt->is_engine_up ||
 	    runtimed_now(rt) - rt->watchdog.failed_ms >= REPEAT_MS)
 		return NULL;
 	return jaco_arena_printf(arena,
@@ -100,11 +111,11 @@ static void watchdog_write_permit(struct slot *slot, int64_t confirmed_ms)
 	fence_format_key(slot, permit.key);
 	(void)jaco_str_format(dir, sizeof(dir), "%s/" PERMIT_DIR, slot->rt->daemon->run_dir);
 	watchdog_format_path(slot, path);
-	slot->fence.permit_ms = confirmed_ms;
 	if (jaco_fs_mkdirs(dir, 0700, &err) < 0 ||
 	    jaco_fs_replace_cache(path, &permit, sizeof(permit), 0600, &err) < 0)
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the watchdog", &err,
-				 KV_STR(replica, slot->id));
+		watchdog_note_failure(slot->rt, &err);
+	else
+		slot->fence.permit_ms = confirmed_ms;
 }
 
 static void watchdog_remove_permit(struct slot *slot)
@@ -118,32 +129,36 @@ static void watchdog_remove_permit(struct slot *slot)
 	(void)unlink(path);
 }
 
-/* No other node can take over from the only one.  A helper for each run of a job would cost more
- * than most jobs do. */
+/* A helper for each run of a job would cost more than most jobs do. */
 static bool watchdog_covers(const struct slot *slot)
 {
-	const struct jaco_view *view = slot->rt->view;
+	const struct jaco_view_entry *entry;
 
-	return slot->fence.ms && !(slot->service && slot->service->job) &&
-	       jaco_view_below(view, jaco_view_lower(view, "/node/") + 1, "/node/");
+	if (!slot->fence.ms || (slot->service && slot->service->job))
+		return false;
+	JACO_VIEW_FOREACH(slot->rt->view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (!jaco_str_eq(node->host, slot->rt->daemon->host))
+			return true;
+	}
+	return false; /* no other node can take over */
 }
 
-/* A container that runtimed is stopping gets no confirmations, but keeps its grace period. */
-static int64_t watchdog_check_stopping(struct slot *slot, int64_t now_ms)
+/* A container that is to stop keeps its grace period, as long as schedd waits for our report. */
+static int64_t watchdog_renewal_ms(const struct slot *slot)
 {
-	int64_t pause_ms = slot->fence.ms / 8;
+	bool is_awaited =
+		slot->intent != PLAN_RUN && slot->rt->is_engine_up && !slot->rt->is_evicted;
 
-	if (!slot->rt->is_engine_up)
-		return INT64_MAX;
-	if (now_ms - slot->fence.permit_ms >= pause_ms)
-		watchdog_write_permit(slot, now_ms);
-	return slot->fence.permit_ms + pause_ms;
+	return is_awaited ? slot->fence.answered_ms : slot->fence.confirmed_ms;
 }
 
 /* The permit of a previous runtimed stays until the cluster or the engine says otherwise. */
-int64_t watchdog_check(struct slot *slot, int64_t now_ms)
+void watchdog_check(struct slot *slot, int64_t now_ms)
 {
 	struct runtimed *rt = slot->rt;
+	int64_t renewal_ms = watchdog_renewal_ms(slot);
 
 	if (!watchdog_covers(slot)) {
 		if (rt->view->is_current)
@@ -151,12 +166,10 @@ int64_t watchdog_check(struct slot *slot, int64_t now_ms)
 	} else if (!slot_may_run(slot)) {
 		if (rt->is_engine_up && !slot->is_listed)
 			watchdog_remove_permit(slot);
-	} else if (slot->intent != PLAN_RUN) {
-		return watchdog_check_stopping(slot, now_ms);
-	} else if (slot->fence.confirmed_ms && !fence_is_expired(slot, now_ms)) {
-		if (slot->fence.confirmed_ms > slot->fence.permit_ms)
-			watchdog_write_permit(slot, slot->fence.confirmed_ms);
-		watchdog_start(rt, now_ms);
+	} else if (renewal_ms && now_ms - renewal_ms < slot->fence.ms / 2) {
+		if (renewal_ms > slot->fence.permit_ms)
+			watchdog_write_permit(slot, renewal_ms);
+		if (renewal_ms == slot->fence.permit_ms)
+			watchdog_start(rt, now_ms);
 	}
-	return INT64_MAX;
 }

@@ -8,8 +8,8 @@
 
 #include "daemons/runtimed/slot/slot.h"
 
-/* Call at every visit; renews or removes the permit.  Returns the next due time, or INT64_MAX. */
-int64_t watchdog_check(struct slot *slot, int64_t now_ms);
+/* Call at every visit; renews or removes the permit. */
+void watchdog_check(struct slot *slot, int64_t now_ms);
 
 /* True if @c is the helper of a previous runtimed, and must run until ours does. */
 bool watchdog_spares(const struct runtimed *rt, const struct engine_container *c);

@@ -540,7 +540,7 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 	if (advance(slot, gate, now, &wake))
 		return; /* @slot has ended */
 	wake = JACO_MIN(wake, fence_check(slot, now));
-	wake = JACO_MIN(wake, watchdog_check(slot, now));
+	watchdog_check(slot, now);
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)

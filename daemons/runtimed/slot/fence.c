@@ -19,6 +19,8 @@ static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *er
 	struct slot *slot = ctx;
 
 	slot->fence.call = NULL; /* an error just means no confirmation */
+	if (!err)
+		slot->fence.answered_ms = slot->fence.sent_ms;
 	if (permit_is_confirmed(out, slot->generation, slot->rt->daemon->host))
 		slot->fence.confirmed_ms = slot->fence.sent_ms;
 	slot_poke(slot);
@@ -58,6 +60,8 @@ void fence_set(struct slot *slot, int64_t ms)
 			fence->confirmed_ms = fence->begun_ms;
 	}
 	fence->was_free = ms == 0 && slot->rt->view->is_current;
+	if (ms != fence->ms)
+		fence->permit_ms = 0;
 	fence->ms = ms;
 }
 
@@ -66,7 +70,7 @@ int64_t fence_check(struct slot *slot, int64_t now_ms)
 	struct slot_fence *fence = &slot->fence;
 	int64_t pause_ms = fence->ms / 8, next_ms;
 
-	if (!fence->ms || slot->intent != PLAN_RUN || slot->is_held)
+	if (!fence->ms || (slot->intent != PLAN_RUN && !slot_may_run(slot)) || slot->is_held)
 		return INT64_MAX;
 	if (!fence->call && (fence->sent_ms == 0 || now_ms - fence->sent_ms >= pause_ms))
 		fence_query(slot, now_ms, pause_ms);
