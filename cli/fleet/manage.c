@@ -132,14 +132,20 @@ static const char *manage_find_other_member(const struct fleet *fleet, size_t ex
 }
 
 /* Idempotent: succeeds if the node is already removed. */
-static const char remove_script[] = "n=%s; all=$(jaco get nodes -o name) || exit 1; "
-				    "echo \"$all\" | grep -qxF \"$n\" || exit 0; "
-				    "exec jaco node remove \"$n\"";
+static const char remove_script[] =
+	"n=%s; f=%s; all=$(jaco get nodes -o name) || exit 1; "
+	"echo \"$all\" | grep -qxF \"$n\" || exit 0; "
+	"jaco node remove \"$n\" && exit 0; rc=$?; "
+	"[ -n \"$f\" ] && jaco get node \"$n\" -o json | grep -q '\"state\": *\"unreachable\"' || "
+	"exit $rc; exec jaco node remove \"$n\" --force";
 
-/* Wait until the node sees its removal; only then do its containers stop, and can it rejoin. */
+/* Wait until the node sees its removal; only then do its containers stop, and can it rejoin.  One
+ * that is cut off from the members never does. */
 static const char await_removal_script[] =
 	"i=0; until jaco cluster status -o json | grep -q '\"removed\"' || [ $i -ge 40 ]; do "
-	"i=$((i + 1)); sleep 0.5; done";
+	"i=$((i + 1)); sleep 0.5; done; [ $i -ge 40 ] || exit 0; "
+	"systemctl stop jaco-runtimed; for e in docker podman; do ! command -v $e || "
+	"$e ps -q --filter label=jaco.cluster_id | xargs -r $e stop; done >/dev/null 2>&1; true";
 
 /* Remove the server from the cluster, unless it has already left or is the only member.  Use its
  * own member count, since other members may be unreachable from here. */
@@ -156,7 +162,9 @@ static int manage_leave_cluster(struct cli *cli, const struct fleet *fleet, size
 		return 0;
 	out_say(cli, "%s: moving its replicas to the other servers", host);
 	if (ssh_run(manage_find_other_member(fleet, at),
-		    jaco_arena_printf(&cli->arena, remove_script, member.host), -1, NULL, err) < 0)
+		    jaco_arena_printf(&cli->arena, remove_script, member.host,
+				      cli_opt(cli, "force") ? "yes" : ""),
+		    -1, NULL, err) < 0)
 		return -(int)err->code;
 	return ssh_run(host, await_removal_script, -1, NULL, err);
 }

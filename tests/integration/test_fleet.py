@@ -494,3 +494,23 @@ esac
     assert "until the other members count n3 as unreachable" in done.stdout
     assert (fleet.path / "said").read_text() == "node remove n3 --force\n"
     assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+@pytest.mark.parametrize("state, options, is_removed", [("unreachable", ["--force"], True), ("unreachable", [], False),
+                                                        ("ready", ["--force"], False)])
+def test_server_that_answers_ssh_is_removed_by_force_only_if_it_is_cut_off(fleet, state, options, is_removed):
+    jaco = fleet.path / "jaco"
+    jaco.write_text("""#!/bin/sh
+case "$*" in
+"get nodes"*) echo n1; echo n2 ;;
+"get node "*) echo '{"state": "%s"}' ;;
+"node remove n1") echo its data is there >&2; exit 69 ;;
+esac
+""" % state)
+    jaco.chmod(0o755)
+    fleet.use("prod", "a", "b")
+    shell = {"shell": {"PATH": "%s:/usr/bin:/bin" % fleet.path}}
+    fleet.machines = {"a": member("n1", 2), "b": dict(member("n2", 2), **{"node remove": shell})}
+    done = fleet.jaco("server", "remove", "--yes", *options, "a")
+    assert ("ssh://a" not in fleet.contexts()["prod"]) == is_removed, done.stderr
+    assert is_removed or "its data is there" in done.stderr

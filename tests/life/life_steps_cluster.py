@@ -64,6 +64,21 @@ def remove_server(act):
     company.discard(server)
 
 
+@step(ALONE, applies=lambda company: has_room(company) and len(company.servers) > FIRST_SERVERS, has_choice=True)
+def remove_isolated_server(act):
+    """It answers SSH, but never learns of its removal."""
+    company, server = act.company, act.server()
+    move_data_off(act, server)
+    act.hit(server)
+    company.away.add(server)
+    company.wire.split([server.name], [other.name for other in company.connected()])
+    wait_for("the cut to be noticed", lambda: node(company, server)["state"] == "unreachable")
+    act.insist("jaco server remove --force --yes " + server.target, act.finds_nothing)
+    act.expect("the removal", lambda: not node(company, server) and not server.run("docker ps -q"))
+    company.discard(server)
+    company.wire.mend()
+
+
 @step(ALONE, applies=has_room, has_choice=True)
 def replace_server(act):
     """It is gone for good, with its data.  The administrator removes it, and rents another one."""
