@@ -176,6 +176,17 @@ static int restore_prepare_clone(struct cli *cli, const struct restore *restore,
 	return 1;
 }
 
+/* raftd warns about a standby too, but only after --yes has answered all questions. */
+static const char *restore_mention_standby(struct cli *cli, const struct restore *restore)
+{
+	if (!restore->service || !restore->service->standby_of)
+		return "";
+	return jaco_arena_printf(&cli->arena,
+				 "If its server or volume was lost, the standby may be newer: see "
+				 "`jaco promote %s/%s --dry-run`. ",
+				 restore->part->deployment, restore->service->standby_of);
+}
+
 /* Everything that may refuse or ask comes before the first part is submitted. */
 static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco_err *err)
 {
@@ -198,8 +209,9 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 	return restore_confirm(cli,
 			       jaco_arena_printf(&cli->arena,
 						 "The backup replaces the data of %s/%s; the "
-						 "current data is kept aside. Continue?",
-						 part->deployment, part->name),
+						 "current data is kept aside. %sContinue?",
+						 part->deployment, part->name,
+						 restore_mention_standby(cli, restore)),
 			       err);
 }
 

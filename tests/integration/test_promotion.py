@@ -95,6 +95,14 @@ def test_restore_over_an_intact_original_does_not_ask_about_the_standby(two):
     assert Shop(two, "intact").submit("restore")["id"]
 
 
+def test_restore_of_a_database_names_the_standby_before_it_asks_for_yes(two):
+    compose = COMPOSE.replace(b"busybox", b"mariadb").replace(b":/data", b":/var/lib/mysql")
+    two.nodes[0].rpc().call("deploy.apply", compose=compose,
+                            jaco=(OVERLAY % "dump").replace("volumes: [data]", "databases: [db]").encode())
+    asked = jaco(two.nodes[0], "backup", "restore", "dump/db", code=65)
+    assert "`jaco promote dump/db --dry-run`" in asked and "add --yes" in asked
+
+
 def test_only_a_token_that_may_change_the_deployment_promotes_it_and_reads_its_problems(two):
     shop = Shop(two, "mine")
     shop.report("/obs/node/n1/standbys", standbys=[{"deployment": "mine", "id": 1, "problem": "last words"}])
