@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/service.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
 
@@ -148,7 +149,8 @@ static void chain_set_headline(struct chain *chain, const char *deployment,
 	const char *state = p->old_ready ? "is being updated" : "is starting";
 	const char *done = p->old_ready ? "updated" : "running";
 
-	if (service->one_shot) {
+	/* Without restart:, any service that has no port may complete, even a database. */
+	if (service->one_shot && service->max_restarts != JACO_RESTART_BUDGET) {
 		state = "has not completed";
 		done = "completed";
 	} else if (!chain->is_passing) {

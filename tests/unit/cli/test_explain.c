@@ -254,6 +254,25 @@ JT_CASE(nodes_on_one_kernel_are_overloaded_together)
 	end(&world);
 }
 
+JT_CASE(service_without_ports_or_restart_is_reported_as_down)
+{
+	struct wire_explanation told;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct world world;
+
+	begin_well(&world);
+	lay(&world, "/deployment/shop {'name':'shop','revision':3,'updated':'2026-01-01T00:00:00Z',"
+		    "'services':[{'name':'db','spec_hash':'s','replicas':1,'placement':'spread',"
+		    "'stateful':true,'one_shot':true,'max_restarts':3}]}");
+	lay(&world, LIVE("n3", "unreachable"));
+	JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, "shop/db", &world.arena, &told,
+				&err),
+	      &err);
+	JT_TRUE(is_same("db", "effect", "shop/db is down: 0 of 1 replicas running",
+			told.chain.v[told.chain.n - 1].what));
+	end(&world);
+}
+
 JT_CASE(chain_leads_from_root_cause_to_effect)
 {
 	static const char *const links[] = {
@@ -474,6 +493,7 @@ JT_MAIN(JT_RUN(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline),
 	JT_RUN(healthy_cluster_needs_no_remedy),
 	JT_RUN(node_is_reported_overloaded_only_if_others_are_not),
 	JT_RUN(nodes_on_one_kernel_are_overloaded_together),
+	JT_RUN(service_without_ports_or_restart_is_reported_as_down),
 	JT_RUN(chain_leads_from_root_cause_to_effect),
 	JT_RUN(remedy_targets_the_failed_service_not_its_dependent),
 	JT_RUN(dead_daemon_is_the_cause_of_states_that_depend_on_it))
