@@ -8,6 +8,7 @@ import shlex
 import shutil
 import socket
 import subprocess
+import tempfile
 import threading
 import time
 from ipaddress import ip_address
@@ -75,6 +76,17 @@ def test_a_record_becomes_a_container_as_specified_by_podman(lab):
     lab.runtimed.start()
     lab.wait_healthy(lab.want("web", 2))
     assert lab.runtimed.log().count("network created") == 1 and "network recreated" not in lab.runtimed.log()
+
+
+def test_missing_bind_source_is_not_created_if_the_file_forbids_it(lab):
+    with tempfile.TemporaryDirectory(dir="/run") as parent:     # runtimed does not judge /tmp
+        source = parent + "/disk"
+        lab.apply(WEB + "    volumes: [{type: bind, source: %s, target: /x, bind: {create_host_path: false}}]\n" % source)
+        rid = lab.want("web")
+        lab.wait(lambda: os.path.exists(source) or source in (lab.seen(rid) or {}).get("message", ""), "the error")
+        assert not os.path.exists(source)
+        os.mkdir(source)
+        lab.wait_healthy(rid)
 
 
 def test_a_check_that_podman_calls_unhealthy_is_no_success(lab):

@@ -68,3 +68,6 @@ void create_connect_json(const struct create_input *in, size_t index, const char
 
 /* NULL-terminated names of the compose keys that have a row. */
 const char *const *create_keys(void);
+
+/* True for a file of the time zone that this node lacks; the container runs without it. */
+bool create_omits_mount(const struct create_input *in, const struct jaco_mount *m);

@@ -141,12 +141,12 @@ static bool is_mounted(const struct jaco_service *service, const char *path)
 
 /* Many files mount the time zone, and not every distribution has both of its files.  The engine
  * would create a directory of that name, which breaks the container and programs of the host. */
-static bool files_is_absent_zone(const struct create_out *o, const struct jaco_mount *m)
+bool create_omits_mount(const struct create_input *in, const struct jaco_mount *m)
 {
-	return m->type == JACO_MOUNT_BIND && o->in->is_file &&
+	return m->type == JACO_MOUNT_BIND && in->is_file &&
 	       (jaco_str_eq(m->source, "/etc/timezone") ||
 		jaco_str_eq(m->source, "/etc/localtime")) &&
-	       !o->in->is_file(m->source);
+	       !in->is_file(m->source);
 }
 
 /* What the image declares and the manifest does not mention.  The engine would make a new volume of
@@ -177,7 +177,7 @@ static void put_volumes(struct create_out *o)
 	for (size_t i = 0; i < o->service->n_mounts; i++) {
 		const struct jaco_mount *m = &o->service->mounts[i];
 
-		if (files_is_absent_zone(o, m))
+		if (create_omits_mount(o->in, m))
 			continue;
 		if (m->type == JACO_MOUNT_BIND && (m->create_host_path || m->selinux))
 			json_array_append_new(binds, bind_text(m));

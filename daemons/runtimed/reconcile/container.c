@@ -14,6 +14,7 @@
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"
+#include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/volume/unpack.h"
@@ -226,6 +227,23 @@ static bool container_has_sibling(struct slot *slot)
 	return false;
 }
 
+/* Podman creates a missing source despite create_host_path: false, and so does Docker for a mount
+ * with an SELinux label.  The message is Docker's. */
+static int container_check_sources(const struct create_input *in, struct jaco_err *err)
+{
+	for (size_t i = 0; !in->service->backup && i < in->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &in->service->mounts[i];
+
+		if (mount->type == JACO_MOUNT_BIND && !mount->create_host_path &&
+		    (in->engine->is_podman || mount->selinux) && !create_omits_mount(in, mount) &&
+		    expected_is_absent(mount->source))
+			return jaco_err_set(err, JACO_DOCKER_ERROR,
+					    "bind source path does not exist: %.300s",
+					    mount->source);
+	}
+	return 0;
+}
+
 static void container_send_create(struct slot *slot, bool with_generation)
 {
 	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
@@ -255,7 +273,8 @@ static void container_send_create(struct slot *slot, bool with_generation)
 	files_dir(slot, files);
 	in.files_dir = files;
 	in.resolv_conf = files_resolv(slot, resolv) ? resolv : NULL;
-	if (create_container_json(&in, false, &body, &err) < 0) {
+	if (container_check_sources(&in, &err) < 0 ||
+	    create_container_json(&in, false, &body, &err) < 0) {
 		outcome_bad(slot, &err);
 		return;
 	}

@@ -70,7 +70,15 @@ void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 	facts->data_retry_ms = state->retry_ms;
 }
 
-/* This daemon has its own /tmp, and may not enter every directory. */
+/* This daemon has its own /tmp and /dev, and may not enter every directory. */
+bool expected_is_absent(const char *path)
+{
+	struct stat st;
+
+	return !jaco_str_starts(path, "/tmp/") && !jaco_str_starts(path, "/var/tmp/") &&
+	       !jaco_str_starts(path, "/dev/") && stat(path, &st) < 0 && errno == ENOENT;
+}
+
 static struct jaco_expected_found expected_probe_directory(const char *path)
 {
 	struct jaco_expected_found found = {JACO_FOUND_EMPTY};
@@ -79,10 +87,7 @@ static struct jaco_expected_found expected_probe_directory(const char *path)
 	DIR *dir;
 
 	if (stat(path, &st) < 0) {
-		found.what = errno == ENOENT && !jaco_str_starts(path, "/tmp/") &&
-					     !jaco_str_starts(path, "/var/tmp/")
-				     ? JACO_FOUND_NOTHING
-				     : JACO_FOUND_UNKNOWN;
+		found.what = expected_is_absent(path) ? JACO_FOUND_NOTHING : JACO_FOUND_UNKNOWN;
 		return found;
 	}
 	dir = opendir(path);

@@ -11,3 +11,6 @@ void expected_add_facts(struct slot *slot, struct plan_facts *facts);
 
 /* The step PLAN_FIND_DATA. */
 void expected_find(struct slot *slot);
+
+/* True if @path is certainly missing on this node. */
+bool expected_is_absent(const char *path);

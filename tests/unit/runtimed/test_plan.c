@@ -567,6 +567,8 @@ JT_CASE(budgets_follow_the_restart_policy)
 	JT_EQ(jaco_service_restart_budget(&s), JACO_RESTART_BUDGET);
 	s.restart = (struct jaco_restart){.kind = JACO_RESTART_ALWAYS, .is_set = true};
 	JT_TRUE(jaco_service_restart_budget(&s) == JACO_RESTART_FOREVER);
+	s.restart.max_attempts = 5;
+	JT_EQ(jaco_service_restart_budget(&s), 5);
 	s.restart = (struct jaco_restart){.kind = JACO_RESTART_ON_FAILURE, .max_attempts = 7};
 	JT_EQ(jaco_service_restart_budget(&s), 7);
 	s.restart.max_attempts = 0;

@@ -455,6 +455,8 @@ uint32_t jaco_service_restart_budget(const struct jaco_service *service)
 	case JACO_RESTART_ALWAYS:
 		break;
 	}
+	if (restart->max_attempts)
+		return restart->max_attempts;
 	if (service->is_one_shot)
 		return restart->is_set ? JACO_RESTART_FOREVER : 0;
 	return restart->is_set ? JACO_RESTART_FOREVER : JACO_RESTART_BUDGET;
