@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A whole node, all its daemons with sanitizers, with an engine that has bad days: applies, restarts, deletes, rude
 callers, and daemons that are killed, stopped and paused."""
+import contextlib
 import glob
 import os
 import signal
@@ -77,8 +78,8 @@ class Node:
     def memory_kib(self):
         out = {}
         for name, pid in self.pids().items():
-            with open("/proc/%d/status" % pid) as f:
-                out[name] = next(int(line.split()[1]) for line in f if line.startswith("VmRSS:"))
+            with contextlib.suppress(OSError), open("/proc/%d/status" % pid) as f:     # it may be exiting
+                out.update((name, int(line.split()[1])) for line in f if line.startswith("VmRSS:"))
         return out
 
     def stop(self):
