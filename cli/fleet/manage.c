@@ -135,9 +135,11 @@ static const char *manage_find_other_member(const struct fleet *fleet, size_t ex
 static const char remove_script[] =
 	"n=%s; f=%s; all=$(jaco get nodes -o name) || exit 1; "
 	"echo \"$all\" | grep -qxF \"$n\" || exit 0; "
+	"is_cut() { jaco get node \"$n\" -o json | grep -q '\"state\": *\"unreachable\"'; }; "
+	/* member_query() may only just have started its daemons */
+	"i=0; while [ $i -lt 15 ] && is_cut; do i=$((i + 1)); sleep 1; done; "
 	"jaco node remove \"$n\" && exit 0; rc=$?; "
-	"[ -n \"$f\" ] && jaco get node \"$n\" -o json | grep -q '\"state\": *\"unreachable\"' || "
-	"exit $rc; exec jaco node remove \"$n\" --force";
+	"[ -n \"$f\" ] && is_cut || exit $rc; exec jaco node remove \"$n\" --force";
 
 /* Wait until the node sees its removal; only then do its containers stop, and can it rejoin.  One
  * that is cut off from the members never does. */

@@ -507,6 +507,7 @@ case "$*" in
 "node remove n1") echo its data is there >&2; exit 69 ;;
 esac
 """ % state)
+    (fleet.path / "sleep").symlink_to("/bin/true")
     jaco.chmod(0o755)
     fleet.use("prod", "a", "b")
     shell = {"shell": {"PATH": "%s:/usr/bin:/bin" % fleet.path}}
