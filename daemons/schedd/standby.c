@@ -354,6 +354,13 @@ static bool keeper_update(const struct keeper *keeper, const struct jaco_standby
 	return true;
 }
 
+/* The service may still run there, so this justifies no promotion that loses changes. */
+static bool keeper_has_lost_engine(const struct keeper *keeper, const struct world_node *node)
+{
+	return node && node->no_engine_since_ms &&
+	       keeper_is_due(keeper, node->no_engine_since_ms, keeper->world->reschedule_after_ms);
+}
+
 static void keeper_check_takeover(const struct keeper *keeper, const struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
@@ -363,8 +370,9 @@ static void keeper_check_takeover(const struct keeper *keeper, const struct jaco
 	bool may_lose = keeper->owner->standby->failover && after_ms >= 0 &&
 			keeper_is_gone(keeper, record->from_node, after_ms);
 	bool is_safe = record->synchronous && !seen->copy.foreign && after_ms >= 0 &&
-		       keeper_is_gone(keeper, record->from_node,
-				      JACO_MIN(after_ms, OPERATION_TAKEOVER_MS));
+		       (keeper_is_gone(keeper, record->from_node,
+				       JACO_MIN(after_ms, OPERATION_TAKEOVER_MS)) ||
+			keeper_has_lost_engine(keeper, primary));
 	bool is_drained = primary && primary->is_reachable && !jaco_standby_is_last(seen) &&
 			  primary->intent == JACO_NODE_INTENT_DRAINING && node &&
 			  node->intent == JACO_NODE_INTENT_ACTIVE;

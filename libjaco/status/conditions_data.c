@@ -61,7 +61,8 @@ static bool data_has_standby(const struct jaco_conditions *list,
 {
 	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
 
-	return jaco_standby_is_last(&seen) && !seen.is_copy_away;
+	return (jaco_standby_is_last(&seen) && !seen.is_copy_away) ||
+	       jaco_standby_find_promotion(list->view, record->name, service->name);
 }
 
 static bool data_is_on_standby(const struct jaco_conditions *list, const struct jaco_expected *one)

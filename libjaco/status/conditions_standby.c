@@ -6,6 +6,7 @@
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
+#include "libjaco/wire/standby.h"
 
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
@@ -52,19 +53,24 @@ static uint64_t standby_find_start(const struct standby_check *check)
 	return 0;
 }
 
-static bool standby_add_takeover(const struct standby_check *check)
+static void standby_add_offer(const struct standby_check *check, enum jaco_conditions_id id)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
 	struct jaco_arena *arena = check->list->arena;
 
-	if (!jaco_standby_is_last(seen) || seen->is_copy_away || seen->record->operation)
-		return false;
-	(void)standby_add(check,
-			  seen->is_primary_away ? JACO_CONDITIONS_STANDBY_NEEDED
-						: JACO_CONDITIONS_STANDBY_DETACHED,
-			  seen->record->from_node,
+	(void)standby_add(check, id, seen->record->from_node,
 			  jaco_arena_printf(arena, "its standby on %s can take over, and loses %s",
 					    seen->record->node, jaco_standby_loss(seen, arena)));
+}
+
+static bool standby_add_takeover(const struct standby_check *check)
+{
+	const struct jaco_standby_seen *seen = &check->seen;
+
+	if (!jaco_standby_is_last(seen) || seen->is_copy_away || seen->record->operation)
+		return false;
+	standby_add_offer(check, seen->is_primary_away ? JACO_CONDITIONS_STANDBY_NEEDED
+						       : JACO_CONDITIONS_STANDBY_DETACHED);
 	return true;
 }
 
@@ -97,6 +103,9 @@ static void standby_add_lag(const struct standby_check *check)
 						     : JACO_CONDITIONS_STANDBY_COPYING,
 				  record->node,
 				  problem ? problem : standby_describe_progress(check));
+	} else if (jaco_standby_lacks_engine(jaco_conditions_item_topic(
+			   check->list->view, record->from_node, "engine"))) {
+		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
 	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
 		   standby_is_older(JACO_MAX(seen->copy.copied, started), JACO_STANDBY_LATE_MS)) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, record->node,

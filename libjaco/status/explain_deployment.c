@@ -7,6 +7,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/explain_chain.h"
+#include "libjaco/status/standby.h"
 #include "libjaco/base/str.h"
 
 /* Explain a stopped rollout, or with @is_undone one that was rolled back.  False: none. */
@@ -128,7 +129,7 @@ static bool chain_route_certs(struct chain *chain, const struct wire_deployment 
 /* --- one service --- */
 
 /* All existing replicas run, but there are too few of them. */
-static void chain_scheduler(struct chain *chain)
+static void chain_scheduler(struct chain *chain, const struct wire_operation *promotion)
 {
 	const char *alarm = jaco_conditions_item_no_majority(chain->facts);
 
@@ -137,7 +138,13 @@ static void chain_scheduler(struct chain *chain)
 		chain_remedy(chain, "quorum_lost",
 			     "start the missing nodes: `jaco cluster status` names them");
 	}
-	chain_add(chain, 0, "the scheduler has not placed all replicas yet");
+	if (promotion)
+		chain_add(chain, 0,
+			  "its standby on %s takes over once the old container on %s has certainly "
+			  "stopped",
+			  promotion->node, promotion->from_node);
+	else
+		chain_add(chain, 0, "the scheduler has not placed all replicas yet");
 	chain_pass(chain, "placing");
 }
 
@@ -175,7 +182,7 @@ static const char *chain_follow_service(struct chain *chain,
 				chain->arena);
 	if (p.worst)
 		return chain_replica(chain, p.worst);
-	chain_scheduler(chain);
+	chain_scheduler(chain, jaco_standby_find_promotion(chain->view, deployment->name, service));
 	return NULL;
 }
 

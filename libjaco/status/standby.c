@@ -65,6 +65,24 @@ struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
 	return (struct jaco_standby_seen){.record = NULL};
 }
 
+const struct wire_operation *
+jaco_standby_find_promotion(const struct jaco_view *view, const char *deployment,
+			    const char *service)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/operation/%s/", deployment);
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_operation *one = entry->msg;
+
+		if (one->source == JACO_SOURCE_STANDBY && one->phase == JACO_PHASE_WATCH &&
+		    wire_strs_has(&one->services, service) && !standby_is_away(view, one->node))
+			return one;
+	}
+	return NULL;
+}
+
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen)
 {
 	return seen->record && seen->record->complete &&
@@ -113,8 +131,11 @@ static struct wire_standby_row standby_row(const struct jaco_view *view,
 				       .kind = service->standby->kind,
 				       .state = "missing"};
 
-	if (!seen.record)
+	if (!seen.record) {
+		if (jaco_standby_find_promotion(view, deployment->name, service->name))
+			row.state = "promoting";
 		return row;
+	}
 	row.state = standby_state(&seen);
 	row.primary = seen.record->from_node;
 	row.node = seen.record->node;

@@ -24,6 +24,12 @@ struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
 					   const struct wire_deployment *deployment,
 					   const char *service);
 
+/* The promotion that has given @service its data and waits for it to run; or NULL.  The record of
+ * its standby is gone by then. */
+const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view *view,
+							 const char *deployment,
+							 const char *service);
+
 /* Is the copy all that is left of the data, as far as anyone can tell? */
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen);
 

@@ -403,13 +403,12 @@ JT_CASE(an_old_copy_is_a_fault)
 	end();
 }
 
-/* The node of the replica after a promotion to n2 has switched, @ms after it was told to stop. */
-static const char *host_after_switch(bool is_lossless, int64_t ms)
+/* n1 is lost, and a promotion to n2 has just switched. */
+static void begin_switched(bool is_lossless)
 {
-	const char *services[] = {"db"}, *host = "n1";
+	const char *services[] = {"db"};
 	struct wire_operation_volume volume = {
 		.name = "data", .from = "jaco_shop_data", .to = "copy"};
-	struct plan plan;
 
 	begin(POSTGRES, "");
 	lose("n1");
@@ -435,6 +434,16 @@ static const char *host_after_switch(bool is_lossless, int64_t ms)
 				     .switched = 2,
 				     .abandons = true,
 				     .lossless = is_lossless});
+	jaco_view_remove(&the.view, jaco_standby_key("shop", the.id, &the.arena));
+}
+
+/* The node of the replica, @ms after it was told to stop. */
+static const char *host_after_switch(bool is_lossless, int64_t ms)
+{
+	const char *host = "n1";
+	struct plan plan;
+
+	begin_switched(is_lossless);
 	fill_world(&the.world, &the.view, "leader", the.now_ms + ms, RESCHEDULE_MS, &the.arena);
 	plan_make(&plan, &the.world, &the.arena);
 	for (size_t i = 0; i < plan.n; i++)
@@ -452,7 +461,56 @@ JT_CASE(a_promotion_that_loses_changes_waits_for_the_fence)
 	JT_STR(host_after_switch(false, 35000), "n2");
 }
 
-JT_MAIN(JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
+static bool has_note(const char *part)
+{
+	struct wire_status_report status =
+		jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena);
+
+	for (size_t i = 0; i < status.notes.n; i++)
+		if (strstr(status.notes.v[i], part))
+			return true;
+	return false;
+}
+
+JT_CASE(status_does_not_advise_waiting_for_the_old_node_after_the_switch)
+{
+	size_t n;
+
+	begin_switched(false);
+	JT_STR(jaco_standby_rows(&the.view, "shop", &the.arena, &n)->state, "promoting");
+	JT_FALSE(has_note("wait for n1"));
+	jaco_view_remove(&the.view, "/operation/shop/7");
+	JT_TRUE(has_note("wait for n1"));
+	end();
+}
+
+static void lose_engine(void)
+{
+	put("/obs/node/n1/engine", &wire_obs_engine_desc,
+	    &(struct wire_obs_engine){.state = "engine_unavailable",
+				      .since = (uint64_t)the.now_ms});
+}
+
+JT_CASE(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy)
+{
+	begin(POSTGRES, "");
+	lose_engine();
+	wait_for(RESCHEDULE_MS - 1);
+	JT_TRUE(the.plan.n_promotions == 0);
+	wait_for(1);
+	JT_TRUE(the.plan.n_promotions && !the.plan.promotions->confirmed);
+	end();
+	begin("app", "failover: reschedule");
+	lose_engine();
+	wait_for(10 * RESCHEDULE_MS);
+	JT_TRUE(the.plan.n_promotions == 0);
+	JT_TRUE(has_note("if that engine cannot be started, run `jaco promote shop/db`"));
+	end();
+}
+
+JT_MAIN(JT_RUN(status_does_not_advise_waiting_for_the_old_node_after_the_switch),
+	JT_RUN(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy),
+	JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
 	JT_RUN(a_report_of_an_earlier_round_does_not_make_it_synchronous),
 	JT_RUN(a_standby_that_lost_its_copy_is_not_promoted),
 	JT_RUN(a_synchronous_standby_takes_over_after_ten_seconds),
