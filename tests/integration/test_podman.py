@@ -78,6 +78,11 @@ def test_a_record_becomes_a_container_as_specified_by_podman(lab):
     assert lab.runtimed.log().count("network created") == 1 and "network recreated" not in lab.runtimed.log()
 
 
+def test_empty_entrypoint_clears_that_of_the_image(lab):
+    lab.apply("services: {web: {image: 'jaco/test:1', entrypoint: [], command: [/bin/kit, http], expose: [8080]}}")
+    lab.wait_healthy(lab.want("web"))
+
+
 def test_missing_bind_source_is_not_created_if_the_file_forbids_it(lab):
     with tempfile.TemporaryDirectory(dir="/run") as parent:     # runtimed does not judge /tmp
         source = parent + "/disk"

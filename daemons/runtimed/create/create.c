@@ -31,6 +31,9 @@ static void put_as_written(struct create_out *o)
 	json_out_str(o->root, "Image", o->in->image_name ? o->in->image_name : service->image);
 	put_argv(o->root, "Cmd", &service->command);
 	put_argv(o->root, "Entrypoint", &service->entrypoint);
+	/* Podman takes an empty list for an absent one, and runs the image's entry point. */
+	if (service->entrypoint.is_set && !service->entrypoint.n && o->in->engine->is_podman)
+		json_object_set_new(o->root, "Entrypoint", json_pack("[s]", ""));
 	json_out_str(o->root, "User", service->user);
 	json_out_str(o->root, "WorkingDir", service->working_dir);
 	json_out_str(o->root, "Domainname", service->domainname);
