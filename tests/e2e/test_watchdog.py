@@ -61,9 +61,9 @@ def test_replica_outlasts_a_hung_runtimed_and_an_apply_meanwhile(writer):
     home = writer.await_home()
     first = watchdogs(home)
     home.pause("runtimed")
-    home.do("apply", "--no-wait", write_manifest(
-        home, "app", writer.compose + "  none: {image: 'jaco/test:1', deploy: {replicas: 0}}\n", SINGLE))
     try:
+        home.do("apply", "--no-wait", write_manifest(
+            home, "app", writer.compose + "  none: {image: 'jaco/test:1', deploy: {replicas: 0}}\n", SINGLE))
         writer.await_writes(FENCE_S + 2)
     finally:
         home.kill("runtimed")

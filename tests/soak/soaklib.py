@@ -153,12 +153,12 @@ class Crowd:
         self.threads, self.failures, self.counts = [], [], {}
 
     def add(self, act, *names):
-        thread = threading.Thread(target=self.run, args=(act, choices(*names)), daemon=True)
+        thread = threading.Thread(target=self.run, args=(act, choices(*names), self.over), daemon=True)
         self.threads.append(thread)
         thread.start()
 
-    def run(self, act, choose):
-        while not self.over.is_set():
+    def run(self, act, choose, over):
+        while not over.is_set():
             try:
                 did = act(choose)
                 self.counts[did] = self.counts.get(did, 0) + 1
@@ -181,4 +181,4 @@ class Crowd:
             thread.join(LIMIT)
         self.threads = []
         assert not self.failures, "seed %d: %s" % (SEED, self.failures[0])
-        self.over.clear()
+        self.over = threading.Event()   # a thread that is late must not join the next round

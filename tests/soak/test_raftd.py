@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three jaco-raftd that are paused, killed, removed and taken in again, under rude callers: none ends by itself, all
 hold the same at the end, and what was acknowledged is there."""
+import contextlib
 import os
 import shutil
 import signal
@@ -150,7 +151,8 @@ class Watch:
 
     def check(self):
         for node in list(self.nodes):
-            with open(node.root + "/raftd.log", errors="replace") as f:
+            found = None    # a guest that is joining or has left has no log
+            with contextlib.suppress(FileNotFoundError), open(node.root + "/raftd.log", errors="replace") as f:
                 found = findings(f.read())
             assert not found, "seed %d, %s\n%s" % (SEED, node.name, found)
 
@@ -193,8 +195,15 @@ def test_raftd_survives_misbehaving_clients_and_member_failures(cluster):
     print("seed %d: %s, %d KiB, then %d" % (SEED, crowd.counts, half, end))
     assert crowd.counts.get("write") and end < half + GROWTH_KIB
     rpc = Rpc(first.path("schedd"), LIMIT)
-    entry = rpc.call("kv.get", key="/counter/d/grows", linearizable=True)["entry"]
-    assert msgpack.unpackb(entry["value"])["next"] >= callers.acknowledged
+    replies = []
+
+    def read():
+        """The last fault may have hit the leader."""
+        with contextlib.suppress(RpcError):
+            replies.append(rpc.call("kv.get", key="/counter/d/grows", linearizable=True))
+        return replies
+    wait_for("linearizable read", read)
+    assert msgpack.unpackb(replies[0]["entry"]["value"])["next"] >= callers.acknowledged
     rpc.close()
     for node in cluster.nodes:
         node.process.terminate()

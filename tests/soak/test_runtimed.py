@@ -85,7 +85,7 @@ class Node:
         self.start_raftd()
         self.network = subprocess.Popen(["unshare", "-n", "sh", "-c", NETWORK, "sh", "sleep", "infinity"])
         wait_for("network", lambda: subprocess.run(
-            ["nsenter", "--net=/proc/%d/ns/net" % self.network.pid, "ip", "addr", "show", "eth0"], check=False,
+            ["nsenter", "--net=/proc/%d/ns/net" % self.network.pid, "ip", "addr", "show", "cable"], check=False,
             capture_output=True).returncode == 0)
         self.ipamd, self.runtimed = [Watched(name, tmp_path, "--root", self.root, inside=self.network.pid)
                                      for name in ("ipamd", "runtimed")]

@@ -32,7 +32,7 @@ class Node:
         self.start_raftd()
         self.daemons = []
         self.network = subprocess.Popen(["unshare", "-n", "sh", "-c", NETWORK, "sh", "sleep", "infinity"])
-        wait_for("network", lambda: self.do("ip", "addr", "show", "eth0"))
+        wait_for("network", lambda: self.do("ip", "addr", "show", "cable"))
         for name in NAMES:
             self.daemons.append(Watched(name, tmp_path, "--root", self.root, inside=self.network.pid))
 
