@@ -142,12 +142,13 @@ static const char remove_script[] =
 	"[ -n \"$f\" ] && is_cut || exit $rc; exec jaco node remove \"$n\" --force";
 
 /* Wait until the node sees its removal; only then do its containers stop, and can it rejoin.  One
- * that is cut off from the members never does. */
+ * that is cut off from the members never does.  Its watchdog exits after the others. */
 static const char await_removal_script[] =
 	"i=0; until jaco cluster status -o json | grep -q '\"removed\"' || [ $i -ge 40 ]; do "
 	"i=$((i + 1)); sleep 0.5; done; [ $i -ge 40 ] || exit 0; "
 	"systemctl stop jaco-runtimed; for e in docker podman; do ! command -v $e || "
-	"$e ps -q --filter label=jaco.cluster_id | xargs -r $e stop; done >/dev/null 2>&1; true";
+	"$e ps --filter label=jaco.cluster_id --format '{{.Names}}' | "
+	"grep -v '^jaco-copy[.]watchdog[.]' | xargs -r $e stop; done >/dev/null 2>&1; true";
 
 /* Remove the server from the cluster, unless it has already left or is the only member.  Use its
  * own member count, since other members may be unreachable from here. */
