@@ -92,6 +92,9 @@ void replica_update_fence(struct plan_pass *pass, size_t i);
 const struct world_operation *replica_find_takeover(const struct plan_pass *pass,
 						    const struct world_shape *shape);
 
+/* Without its synchronous standby, a primary cannot commit, whether or not it still runs. */
+bool replica_is_disarmed(const struct plan_pass *pass, const struct world_shape *shape);
+
 /* Could a member run the container of @shape indefinitely, because it has not seen the fence? */
 bool replica_is_unfenced(const struct plan_pass *pass, const struct world_shape *shape);
 

@@ -132,6 +132,8 @@ static bool has_stopped(const struct plan_pass *pass, const struct world_replica
 		return true;
 	if (shape->fence_ms && !(node && node->is_reachable))
 		return replica_is_fenced_off(pass, replica, shape);
+	if (node && !node->has_engine && replica_is_disarmed(pass, shape))
+		return true;
 	if (node && is_alone(pass))
 		return false;
 	if (!observed)

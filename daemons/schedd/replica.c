@@ -89,8 +89,7 @@ const struct world_operation *replica_find_takeover(const struct plan_pass *pass
 	return NULL;
 }
 
-/* Without its synchronous standby, a primary cannot commit, whether or not it still runs. */
-static bool replica_is_disarmed(const struct plan_pass *pass, const struct world_shape *shape)
+bool replica_is_disarmed(const struct plan_pass *pass, const struct world_shape *shape)
 {
 	const struct world_operation *takeover = replica_find_takeover(pass, shape);
 

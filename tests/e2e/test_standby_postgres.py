@@ -260,6 +260,20 @@ def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):
     shop.assert_nothing_lost(standby)
 
 
+def test_standby_takes_over_from_a_crashed_engine_and_no_row_is_lost(shop):
+    """The old primary keeps running without its engine."""
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
+    primary.stop_engine(signal.SIGKILL)
+    try:
+        wait_for("the takeover", lambda: shop.container(standby), 240)
+        shop.assert_nothing_lost(standby)
+    finally:
+        primary.start_engine()
+
+
 def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
     primary, standby = shop.wait_synchronous()
     shop.by = standby

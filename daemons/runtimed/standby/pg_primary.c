@@ -439,7 +439,9 @@ void pg_primary_serve(struct standby *standby)
 	pg_primary_track(primary, slot);
 	if (slot && primary->container[0] && pg_cleanup_is_done(slot, &problem))
 		pg_primary_sample(primary, runtimed_now(standby->rt));
-	if (primary->container[0] && (*problem || primary->session_problem[0]))
+	/* Without the engine, nothing can release commits, so the standby stays synchronous. */
+	if (standby->rt->is_engine_up && primary->container[0] &&
+	    (*problem || primary->session_problem[0]))
 		pg_primary_unblock(primary, runtimed_now(standby->rt));
 	pg_primary_hand_over(primary);
 	(void)jaco_str_copy(standby->problem, sizeof(standby->problem),
