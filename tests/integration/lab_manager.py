@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import array
+import fcntl
 import os
 import signal
 import socket
@@ -53,7 +54,7 @@ class ServiceManager:
         self.ready.clear()
 
         def settle() -> None:
-            high = [os.dup2(self.kept[n], 200 + i) for i, n in enumerate(names)]
+            high = [fcntl.fcntl(self.kept[name], fcntl.F_DUPFD_CLOEXEC, 3 + len(names)) for name in names]
             for i, fd in enumerate(high):
                 os.dup2(fd, 3 + i)
             os.closerange(3 + len(names), 1024)
