@@ -22,7 +22,7 @@ from lab_cluster import Wire
 from lab_machine import Laptop, make_key, package, repackage, sign
 from life_clients import Clients, is_good, summarize
 from life_ledger import Ledger
-from life_server import Server, remove_cgroups
+from life_server import Server
 
 NETWORK = "10.96.0."
 STORAGE = NETWORK + "100:8000"
@@ -80,9 +80,6 @@ class Company:
         os.symlink(self.laptop.dir + "/package/usr/bin/jaco", self.laptop.dir + "/bin/jaco")
         os.makedirs(self.home + "/storage")
         os.mkdir(self.saved)
-        for path in glob.glob("/sys/fs/cgroup/*/je*m[0-9]*") + glob.glob("/sys/fs/cgroup/je*m[0-9]*"):
-            if not os.path.exists("/proc/" + re.search(r"/je(\d+)", path)[1]):
-                remove_cgroups(os.path.basename(path))
 
     def start_storage(self, stack):
         storage = subprocess.Popen(self.laptop.enter("rclone", "serve", "restic", "--addr", STORAGE,

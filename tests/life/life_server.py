@@ -1,19 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server of the life test: a machine with systemd whose disks outlive a power cut, and whose clock can be wrong."""
-import glob
-import json
+"""A server of the life test: its disks can be saved, erased and filled, and its clock can be wrong."""
 import os
 import struct
 import subprocess
 
-from lab import BUILD, Refused, kill, sh, wait_for
-from lab_machine import Machine, plug_address
+import lab_server
+from lab import BUILD, sh
+from lab_server import DISK_SIZE, ENGINE, STATE
 
-STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
-DISK_SIZE = "size=6g"
-# systemd tracks its services in these hierarchies.  Servers that shared them would stop each other's daemons.
-HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")
-               if os.path.exists(path + "/cgroup.procs")]
 # Every daemon reads the clock through tests/tools/clock-shift.c, and raftd keeps a log of a few entries.
 UNIT_SETTINGS = """[Service]
 Environment=LD_PRELOAD=/usr/lib/clock-shift.so SHIFT=/etc/clock-shift JACO_FAULT=set8:keep_entries
@@ -21,51 +15,9 @@ Environment=LD_PRELOAD=/usr/lib/clock-shift.so SHIFT=/etc/clock-shift JACO_FAULT
 CONFIG = "reschedule_after: 20s\n"
 
 
-def remove_cgroups(pattern):
-    for hierarchy in HIERARCHIES:
-        for top in glob.glob("%s/%s" % (hierarchy, pattern)):
-            subprocess.run(["find", top, "-depth", "-type", "d", "-delete"], capture_output=True)
-
-
-class Server(Machine):
+class Server(lab_server.Server):
     def __init__(self, wire, number, network, key):
         super().__init__(wire, "m%d" % number, network + str(number), key)
-        self.wire = wire
-        self.target = "root@" + self.address
-        self.mac = "02:00:00:00:00:%02x" % number
-        self.disk = self.dir + "/disk"
-        os.mkdir(self.disk)
-        sh("mount", "-t", "tmpfs", "-o", "mode=755", "disk", self.disk)
-        for path in (STATE, ENGINE):
-            os.makedirs("%s/%s" % (self.disk, path))
-            sh("mount", "-t", "tmpfs", "-o", "mode=755," + DISK_SIZE, "disk", "%s/%s" % (self.disk, path))
-
-    # --- power ---
-
-    def launcher(self):
-        script = "".join("mkdir -p %s/%s && echo $$ >%s/%s/cgroup.procs && " % (path, self.ns, path, self.ns)
-                         for path in HIERARCHIES)
-        return ["sh", "-c", script + 'exec "$@"', "sh"]
-
-    def power_on(self):
-        """With a new network namespace: no rule, route or bridge outlives a power cut."""
-        subprocess.run(["ip", "-n", self.wire.ns, "link", "del", self.name], capture_output=True)
-        sh("ip", "netns", "del", self.ns)
-        sh("ip", "netns", "add", self.ns)
-        self.wire.plug(self.ns, self.name)
-        sh("ip", "-n", self.ns, "link", "set", "lo", "up")
-        sh("ip", "-n", self.ns, "link", "set", "eth0", "address", self.mac, "up")
-        plug_address(self.ns, self.address)
-        self.boot()
-
-    def power_cut(self):
-        if not self.process:
-            return
-        sh("ip", "-n", self.wire.ns, "link", "set", self.name, "down")     # no peer sees a connection close
-        kill(int(self.pid()))
-        self.process.wait()
-        self.process = None
-        remove_cgroups(self.ns)
 
     def prepare(self):
         """What the test adds to a new server, before JACO is installed."""
@@ -107,32 +59,3 @@ class Server(Machine):
         """As the daemons of JACO see it; the power may be off."""
         with open(self.disk + "/upper/etc/clock-shift", "r+b") as f:
             f.write(struct.pack("l", seconds))
-
-    # --- observation ---
-
-    def ask(self, line):
-        """(exit status, document) of a command that only reads, typed on this server."""
-        try:
-            r = subprocess.run(self.enter("timeout", "40", "jaco", *line.split(), "-o", "json"),
-                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
-            return r.returncode, json.loads(r.stdout)
-        except (ValueError, AttributeError, IndexError, OSError) as e:   # no answer, or no power
-            raise Refused("jaco %s on %s: %s" % (line, self.name, r.stderr.strip() or "no answer"
-                                                 if isinstance(e, json.JSONDecodeError) else "it is off")) from e
-
-    def get(self, line):
-        status, document = self.ask(line)
-        if status != 0:
-            raise Refused("jaco %s on %s: exit status %d" % (line, self.name, status))
-        return document
-
-    def containers(self, *filters):
-        """Names of the running ones."""
-        return self.run("docker ps --format '{{.Names}}' " + " ".join("-f " + f for f in filters)).split()
-
-    def wait_for_jaco(self):
-        wait_for("JACO on " + self.name, lambda: self.get("cluster status"))
-
-    def close(self):
-        self.power_cut()
-        super().close()

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A machine with a power switch: its disks outlive a reboot and a power cut."""
+import glob
+import json
+import os
+import re
+import subprocess
+
+from lab import WAIT_S, Refused, kill, sh, wait_for
+from lab_machine import Machine, plug_address
+
+STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
+DISK_SIZE = "size=6g"
+# systemd tracks its services in these hierarchies.  Servers that shared them would stop each other's daemons.
+HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")
+               if os.path.exists(path + "/cgroup.procs")]
+
+
+def remove_cgroups(pattern):
+    for hierarchy in HIERARCHIES:
+        for top in glob.glob("%s/%s" % (hierarchy, pattern)):
+            subprocess.run(["find", top, "-depth", "-type", "d", "-delete"], capture_output=True)
+
+
+def sweep_cgroups():
+    """Removes those of tests that died."""
+    for path in glob.glob("/sys/fs/cgroup/*/je[0-9]*") + glob.glob("/sys/fs/cgroup/je[0-9]*"):
+        if not os.path.exists("/proc/" + re.search(r"/je(\d+)", path)[1]):
+            remove_cgroups(os.path.basename(path))
+
+
+class Server(Machine):
+    def __init__(self, wire, name, address, key, gateway=None):
+        sweep_cgroups()
+        super().__init__(wire, name, address, key)
+        self.wire, self.gateway = wire, gateway
+        self.target = "root@" + self.address
+        self.mac = "02:00:00:00:00:%02x" % int(address.rpartition(".")[2])
+        self.disk = self.dir + "/disk"
+        os.mkdir(self.disk)
+        sh("mount", "-t", "tmpfs", "-o", "mode=755", "disk", self.disk)
+        for path in (STATE, ENGINE):
+            os.makedirs("%s/%s" % (self.disk, path))
+            sh("mount", "-t", "tmpfs", "-o", "mode=755," + DISK_SIZE, "disk", "%s/%s" % (self.disk, path))
+
+    # --- power ---
+
+    def launcher(self):
+        script = "".join("mkdir -p %s/%s && echo $$ >%s/%s/cgroup.procs && " % (path, self.ns, path, self.ns)
+                         for path in HIERARCHIES)
+        return ["sh", "-c", script + 'exec "$@"', "sh"]
+
+    def power_on(self):
+        """With a new network namespace: no rule, route or bridge outlives a power cut."""
+        subprocess.run(["ip", "-n", self.wire.ns, "link", "del", self.name], capture_output=True)
+        sh("ip", "netns", "del", self.ns)
+        sh("ip", "netns", "add", self.ns)
+        self.wire.plug(self.ns, self.name)
+        sh("ip", "-n", self.ns, "link", "set", "lo", "up")
+        sh("ip", "-n", self.ns, "link", "set", "eth0", "address", self.mac, "up")
+        plug_address(self.ns, self.address)
+        if self.gateway:
+            sh("ip", "-n", self.ns, "route", "add", "default", "via", self.gateway)
+        self.boot()
+
+    def power_cut(self):
+        if not self.process:
+            return
+        sh("ip", "-n", self.wire.ns, "link", "set", self.name, "down")     # no peer sees a connection close
+        if self.process.poll() is None:
+            kill(int(self.pid()))
+        self.process.wait()
+        self.process = None
+        remove_cgroups(self.ns)
+
+    def reboot(self):
+        """As `systemctl reboot` does it: systemd stops every unit first."""
+        subprocess.run(self.enter("systemctl", "reboot"), capture_output=True)     # the shutdown may kill it
+        self.process.wait(2 * WAIT_S)
+        self.power_cut()
+        self.power_on()
+
+    # --- observation ---
+
+    def ask(self, line):
+        """(exit status, document) of a command that only reads, typed on this server."""
+        try:
+            r = subprocess.run(self.enter("timeout", "40", "jaco", *line.split(), "-o", "json"),
+                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
+            return r.returncode, json.loads(r.stdout)
+        except (ValueError, AttributeError, IndexError, OSError) as e:   # no answer, or no power
+            raise Refused("jaco %s on %s: %s" % (line, self.name, r.stderr.strip() or "no answer"
+                                                 if isinstance(e, json.JSONDecodeError) else "it is off")) from e
+
+    def get(self, line):
+        status, document = self.ask(line)
+        if status != 0:
+            raise Refused("jaco %s on %s: exit status %d" % (line, self.name, status))
+        return document
+
+    def containers(self, *filters):
+        """Names of the running ones."""
+        return self.run("docker ps --format '{{.Names}}' " + " ".join("-f " + f for f in filters)).split()
+
+    def wait_for_jaco(self):
+        wait_for("JACO on " + self.name, lambda: self.get("cluster status"))
+
+    def close(self):
+        self.power_cut()
+        super().close()
