@@ -66,8 +66,8 @@ static void fill_error(struct jaco_http_call *call, struct jaco_err *err)
 		(void)jaco_err_set(err, JACO_UNAVAILABLE, "http: %s", why);
 	if (call->addresses[0])
 		jaco_err_detail(err, "address", "%s", call->addresses);
-	if (call->addresses[0] && connect_us > 0)
-		jaco_err_detail(err, "connected", "after %lld us", (long long)connect_us);
+	if (call->addresses[0] && (connect_us > 0 || call->is_connected))
+		jaco_err_detail(err, "connected", "yes");
 	if (call->is_refused)
 		jaco_err_detail(err, "refused", "not public");
 }

@@ -225,6 +225,15 @@ static bool call_set_preface(struct jaco_http_call *call)
 	       curl_easy_setopt(call->easy, CURLOPT_PREREQDATA, call) == CURLE_OK;
 }
 
+/* CURLOPT_SSL_CTX_FUNCTION.  curl reports the time of the TCP handshake only after that of TLS. */
+static CURLcode call_on_tls(CURL *easy, void *tls, void *ctx)
+{
+	struct jaco_http_call *call = ctx;
+
+	call->is_connected = true;
+	return CURLE_OK;
+}
+
 static bool call_set_fresh(struct jaco_http_call *call)
 {
 	CURL *easy = call->easy;
@@ -235,6 +244,8 @@ static bool call_set_fresh(struct jaco_http_call *call)
 	rc |= curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 	rc |= curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, call_open_socket);
 	rc |= curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, call);
+	rc |= curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, call_on_tls);
+	rc |= curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
 	return rc == CURLE_OK;
 }
 

@@ -37,6 +37,7 @@ struct jaco_http_call {
 	const char *preface;
 	size_t preface_bytes;
 	int fd;          /* the latest socket, with is_fresh or a preface */
+	bool is_connected; /* a TLS handshake has begun, with is_fresh */
 	bool is_refused; /* an address was not public */
 	char addresses[160]; /* tried, with is_fresh: "192.0.2.1, 2001:db8::1" */
 	void (*on_data)(void *ctx, struct jaco_http_call *call, const void *data, size_t n);

@@ -187,6 +187,17 @@ def test_a_site_whose_port_443_is_closed_stays_on_plain_http(lab):
 
 
 @lab_of(n=1)
+def test_a_load_balancer_that_accepts_on_port_443_and_waits_does_not_block_the_certificate(lab):
+    with lab.entering, lab.net:
+        silent = socket.create_server(("127.0.0.1", 4443))
+    lab.net.do("nft", "-f", "-", input="table ip front { chain out { type nat hook output priority -100; "
+               "ip daddr %s tcp dport 443 redirect to :4443; }; }\n" % FRONT)
+    with silent:
+        lab.deploy(SHOP)
+        lab.wait_served(SHOP)
+
+
+@lab_of(n=1)
 def test_failed_validation_is_reported_and_backs_off(lab):
     """The authority looks names up elsewhere than the node, and finds nobody there."""
     node = lab.nodes[0]

@@ -26,6 +26,7 @@
 #define STOP_MAX_MS     5000
 #define STOP_POLL_US    20000
 #define ACKS_MAX        1024  /* limit of obs_ingress.draining */
+#define FIRST_VIEW_MS   3000  /* clients wait this long for the first routes */
 #define SEAL_MS         5000
 #define SEAL_PATH_BYTES 560
 #define LISTENERS_MAX   64 /* limit of obs_ingress.listeners */
@@ -35,6 +36,18 @@ static void live_on_poll(struct jaco_timer *timer, void *ctx)
 	struct live *live = ctx;
 
 	jaco_view_schedule_pass(&live->daemon->view);
+}
+
+/* The node is in no cluster, or raftd is down.  A previous server may still have routes. */
+static void live_on_no_view(struct jaco_timer *timer, void *ctx)
+{
+	struct live *live = ctx;
+
+	if (live->has_table || live->handover.is_replaced)
+		return;
+	if (LIST_EMPTY(&live->handover.previous))
+		held_follow(&live->held, &live->daemon->loop, &live->proxy.ports);
+	jaco_timer_arm(timer, FIRST_VIEW_MS);
 }
 
 /* --- the seal key, which decrypts the private keys that certd stored --- */
@@ -123,6 +136,7 @@ static void live_begin_finish(struct live *live)
 	live->finish_by = jaco_time_add_ms(jaco_time_now(), ms);
 	live->finish_until = (uint64_t)(jaco_time_wall_ms() + ms);
 	proxy_drain(&live->proxy, proxy_default_limits.client_idle_ms);
+	held_stop(&live->held);
 	ports_leave();
 	requests_close(&live->requests);
 	jaco_log_info("replaced; finishing open connections",
@@ -163,6 +177,7 @@ int live_open(struct live *live, struct jaco_daemon *daemon, int take_successor,
 	live->arena = JACO_ARENA_INIT;
 	jaco_timer_init(&daemon->loop, &live->again, live_on_poll, live);
 	jaco_timer_init(&daemon->loop, &live->finish, live_on_finish_poll, live);
+	jaco_timer_init(&daemon->loop, &live->no_view, live_on_no_view, live);
 	handover_open(&live->handover, &daemon->loop, take_successor, live_on_handover, live);
 	return 0;
 }
@@ -175,6 +190,7 @@ int live_start(struct live *live, struct jaco_err *err)
 	if (proxy_open(&live->proxy, 0, &proxy_default_limits, err) < 0)
 		return -(int)err->code;
 	live->is_started = true;
+	jaco_timer_arm(&live->no_view, FIRST_VIEW_MS);
 	idle_open(&live->idle, live->daemon, &live->proxy);
 	requests_open(&live->requests, live->daemon, &live->proxy.ledger, &live->backends);
 	domains_open(&live->domains, live->daemon, live->proxy.ondemand, &live->proxy.workers[0]);
@@ -217,6 +233,8 @@ void live_close(struct live *live)
 	pages_prune(&live->pages, UINT64_MAX);
 	jaco_timer_fini(&live->again);
 	jaco_timer_fini(&live->finish);
+	jaco_timer_fini(&live->no_view);
+	held_stop(&live->held);
 	handover_close(&live->handover);
 	jaco_arena_fini(&live->arena);
 	*live = LIVE_INIT;
@@ -546,8 +564,10 @@ void live_on_view(struct jaco_view *view, void *ctx)
 	if (!live->has_table || memcmp(live->digest, tables.digest, sizeof(live->digest)) != 0 ||
 	    certs_have_changed(&live->certs, &tables))
 		live_apply(live, view, &tables);
-	if (!live->handover.is_replaced)
+	if (!live->handover.is_replaced) {
 		(void)ports_follow(&live->proxy.ports, tables.gateways, tables.n_gateways);
+		held_follow(&live->held, &live->daemon->loop, &live->proxy.ports);
+	}
 	if (live_publish(live, view, &tables))
 		jaco_timer_arm(&live->again, DRAIN_POLL_MS);
 	else if (live->proxy.ports.n_problems)

@@ -6,6 +6,7 @@
 #include "daemons/proxyd/control/certs.h"
 #include "daemons/proxyd/control/domains.h"
 #include "daemons/proxyd/control/handover.h"
+#include "daemons/proxyd/control/held.h"
 #include "daemons/proxyd/control/idle.h"
 #include "daemons/proxyd/control/pages.h"
 #include "daemons/proxyd/control/proxy.h"
@@ -19,6 +20,8 @@ struct live {
 	struct proxy proxy;
 	bool is_started;
 	struct jaco_timer again;   /* a port that was in use, a replica still draining */
+	struct held_ports held;
+	struct jaco_timer no_view; /* the first view is overdue */
 	struct handover handover;
 	struct jaco_timer finish;  /* once replaced: looks for the last connection */
 	struct jaco_time finish_by;

@@ -152,22 +152,26 @@ static int bind_one(const struct ports_entry *entry, const struct jaco_addr *add
 					      : jaco_sock_listen_tcp(addr, flags, err);
 }
 
+static bool ports_is_bound_to(int fd, const char *address)
+{
+	struct jaco_addr have = {.n = sizeof(have.storage)};
+	char text[JACO_ADDR_TEXT_BYTES];
+
+	if (getsockname(fd, &have.sa, &have.n) < 0)
+		return false;
+	jaco_addr_render(text, &have);
+	return strcmp(text, address) == 0;
+}
+
 /* The socket that systemd holds for that address, duplicated; -1 when it has none. */
 static int ports_adopt(const struct ports_entry *entry, const char *address)
 {
-	struct jaco_addr have;
 	int fd;
 
 	if (entry->spec.kind == LISTEN_UDP)
 		return -1;
 	for (size_t i = 0; (fd = jaco_notify_fd(SOCKET_UNIT, i)) >= 0; i++) {
-		char text[JACO_ADDR_TEXT_BYTES];
-
-		have.n = sizeof(have.storage);
-		if (getsockname(fd, &have.sa, &have.n) < 0)
-			continue;
-		jaco_addr_render(text, &have);
-		if (strcmp(text, address) != 0)
+		if (!ports_is_bound_to(fd, address))
 			continue;
 		(void)jaco_fd_set_nonblock(fd, true,
 					   NULL); /* ours work anyway: accept is retried */
@@ -176,6 +180,30 @@ static int ports_adopt(const struct ports_entry *entry, const char *address)
 		return fcntl(fd, F_DUPFD_CLOEXEC, 3);
 	}
 	return -1;
+}
+
+static bool ports_has_adopted(const struct ports *ports, int fd)
+{
+	for (size_t i = 0; i < ports->n_entries; i++) {
+		const struct ports_entry *entry = &ports->entries[i];
+
+		for (size_t k = 0; k < entry->n_places; k++)
+			if (entry->places[k].is_lent &&
+			    ports_is_bound_to(fd, entry->places[k].address))
+				return true;
+	}
+	return false;
+}
+
+size_t ports_list_unserved(const struct ports *ports, int *out, size_t cap)
+{
+	size_t n = 0;
+	int fd;
+
+	for (size_t i = 0; n < cap && (fd = jaco_notify_fd(SOCKET_UNIT, i)) >= 0; i++)
+		if (!ports_has_adopted(ports, fd))
+			out[n++] = fd;
+	return n;
 }
 
 void ports_leave(void)

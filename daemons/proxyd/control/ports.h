@@ -81,6 +81,9 @@ size_t ports_follow(struct ports *ports, const uint32_t *gateways, size_t n_gate
 /* The addresses listened on; borrowed until the next change.  Returns how many were stored. */
 size_t ports_addresses(const struct ports *ports, const char **out, size_t cap);
 
+/* The sockets of the socket unit that no listener uses; borrowed.  Returns how many were stored. */
+size_t ports_list_unserved(const struct ports *ports, int *out, size_t cap);
+
 /* Close the service manager's sockets, once a successor serves: it may have newer ones, and nobody
  * accepts what arrives at these. */
 void ports_leave(void);
