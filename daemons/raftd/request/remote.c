@@ -114,7 +114,6 @@ uint64_t remote_token_revision(struct raftd *raftd, struct jaco_call *call)
 uint64_t remote_token_end(struct raftd *raftd, struct jaco_call *call)
 {
 	struct jaco_err err = JACO_ERR_INIT;
-	const struct wire_token_session *session;
 	struct wire_token token;
 
 	if (!call->is_remote)
@@ -123,9 +122,7 @@ uint64_t remote_token_end(struct raftd *raftd, struct jaco_call *call)
 	if (store_get(&raftd->node.store, key_of(call->arena, call->identity), &wire_token_desc,
 		      call->arena, &token, NULL, &err) <= 0)
 		return 0;
-	session = auth_find_session(&token, call->proof);
-	return JACO_MIN(token.expires ? token.expires : UINT64_MAX,
-			session ? session->expires : UINT64_MAX);
+	return token.expires ? token.expires : UINT64_MAX;
 }
 
 int remote_check_expiry(struct raftd *raftd, struct jaco_call *call, uint64_t expires,

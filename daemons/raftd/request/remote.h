@@ -34,7 +34,8 @@ int remote_authorize(struct raftd *raftd, struct jaco_call *call, struct jaco_er
 int remote_check_expiry(struct raftd *raftd, struct jaco_call *call, uint64_t expires,
 			struct jaco_err *err);
 
-/* When that token ends, ms; UINT64_MAX: never, or the caller is on a node. */
+/* When that token ends, ms; UINT64_MAX: never, or the caller is on a node.  For a session of the
+ * dashboard, this is the end of the user's token. */
 uint64_t remote_token_end(struct raftd *raftd, struct jaco_call *call);
 
 /* The revision of the record of the token that @call came with, for a compare. */
