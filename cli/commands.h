@@ -81,6 +81,8 @@ CLI_RUN(explain_run);
 CLI_RUN(hooks_test);
 /* dashboard/dashboard.c */
 CLI_RUN(dashboard_run);
+CLI_RUN(publish_dashboard);
+CLI_RUN(publish_withdraw);
 /* top_show.c */
 CLI_RUN(top_run);
 /* without.c: jaco status --without @host */
@@ -116,6 +118,7 @@ CLI_RUN(token_list);
 CLI_RUN(cert_renew);
 CLI_RUN(cert_dns);
 CLI_RUN(cert_import);
+CLI_RUN(cert_remove);
 CLI_RUN(registry_login);
 CLI_RUN(registry_logout);
 CLI_RUN(registry_list);

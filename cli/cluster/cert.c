@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * cert.c - jaco cert renew, dns and import; jaco get certs implements the list. */
+ * cert.c - jaco cert renew, dns, import and remove; jaco get certs implements the list. */
 #include <stdio.h>
 #include <string.h>
 
@@ -108,5 +108,30 @@ int cert_import(struct cli *cli, struct jaco_err *err)
 	if (cli_call_print(cli, &wire_raftd_cert_import, &req, &got, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "all nodes now use it for %s", req.domain);
+	return 0;
+}
+
+int cert_remove(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_cert_remove req = {.domain = cli_arg(cli, 0)};
+	struct wire_cert_removed got;
+
+	if (cli_call_print(cli, &wire_raftd_cert_remove, &req, &got, err) < 0)
+		return jaco_err_pass(err);
+	out_say(cli, "removed the certificate of %s", req.domain);
+	for (size_t i = 0; i < got.routed.n; i++)
+		out_say(cli, "%s has no HTTPS until it gets a new certificate", got.routed.v[i]);
+	if (got.mounted_by)
+		out_say(cli,
+			"running containers of %s keep the removed certificate; new ones wait for "
+			"its replacement",
+			got.mounted_by);
+	if (got.requested)
+		out_say(cli, "JACO requests a new certificate. To follow it, run: jaco cert list");
+	else if (got.routed.n || got.mounted_by)
+		out_say(cli,
+			"JACO cannot request a new certificate. To import one, run: jaco cert "
+			"import %s --cert FILE --key FILE",
+			req.domain);
 	return 0;
 }

@@ -242,11 +242,12 @@ static void certd_report_explanation(struct pass *pass, const struct plan_domain
 
 static void certd_report_unobtainable(struct pass *pass, const char *domain)
 {
+	const struct wire_cert_use *use = pass_find_use(pass, domain);
 	const char *why = "public authorities issue none for this domain";
 
 	if (!pass->certd->daemon->config.acme_enabled)
 		why = "acme_enabled is off";
-	else if (!pass_find_use(pass, domain)->acme)
+	else if (use && !use->acme)
 		why = "its deployment has acme: off";
 	certd_report(
 		pass, domain, "waiting",
@@ -266,16 +267,8 @@ static void certd_check_unmanaged(struct pass *pass, const struct wire_route *ro
 		return;
 	if (cert)
 		certd_report_expiry(pass, &plan, "JACO does not renew it", "");
-	else if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD)) /* HTTPS only */
-		certd_report(
-			pass, route->domain, "waiting",
-			pass->certd->daemon->config.acme_enabled
-				? "public authorities issue none for this domain; set "
-				  "dashboard.cert and dashboard.key in jacod.yaml"
-				: "acme_enabled is off; set dashboard.cert and dashboard.key in "
-				  "jacod.yaml",
-			0, 0);
-	else if (pass_find_use(pass, route->domain))
+	else if (pass_find_use(pass, route->domain) ||
+		 jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD)) /* HTTPS only */
 		certd_report_unobtainable(pass, route->domain);
 }
 

@@ -5,12 +5,12 @@
 
 #include "daemons/certd/certd.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/dns_advice.h"
 #include "libjaco/io/sock.h"
 
 #define TIMEOUT_MS  10000
 #define HTTPS_MS    5000 /* only the connect matters: the server may not respond yet */
 #define BODY_MAX    4096
-#define SHOWN_NODES 4
 #define REDIRECTS   10 /* as many as Let's Encrypt follows */
 
 static struct jaco_http_call *lookup_request(struct jaco_http *http, const char *scheme,
@@ -60,60 +60,6 @@ const char *lookup_diagnose_https(const char *domain, const struct jaco_err *err
 				 domain, address);
 }
 
-/* Copy the address from @text ("host:port") if it is public. */
-static bool lookup_copy_public(const char *text, int family, char out[static JACO_ADDR_TEXT_BYTES])
-{
-	struct jaco_addr addr;
-
-	if (!text || jaco_addr_parse(&addr, text, 0, NULL) < 0 || addr.sa.sa_family != family ||
-	    !jaco_addr_is_public(&addr))
-		return false;
-	jaco_addr_render_host(out, &addr);
-	return true;
-}
-
-static bool lookup_find_public(const struct wire_node *node, int family,
-			       char out[static JACO_ADDR_TEXT_BYTES])
-{
-	if (lookup_copy_public(node->peer_addr, family, out) ||
-	    lookup_copy_public(node->api_addr, family, out))
-		return true;
-	for (size_t i = 0; i < node->wg_endpoints.n; i++)
-		if (lookup_copy_public(node->wg_endpoints.v[i], family, out))
-			return true;
-	return false;
-}
-
-/* Returns "203.0.113.10, 203.0.113.11", or NULL if no node has a public address in @family. */
-static const char *lookup_list_public(const struct jaco_view *view, int family,
-				      struct jaco_arena *arena)
-{
-	const struct jaco_view_entry *entry;
-	char address[JACO_ADDR_TEXT_BYTES];
-	const char *list = NULL;
-	size_t n = 0;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (n < SHOWN_NODES && lookup_find_public(entry->msg, family, address))
-			list = n++ ? jaco_arena_printf(arena, "%s, %s", list, address)
-				   : jaco_arena_strdup(arena, address);
-	return list;
-}
-
-static const char *lookup_suggest_record(const struct jaco_view *view, struct jaco_arena *arena)
-{
-	const char *list = lookup_list_public(view, AF_INET, arena), *type = "A";
-
-	if (!list) {
-		list = lookup_list_public(view, AF_INET6, arena);
-		type = "AAAA";
-	}
-	if (!list)
-		return "create an A record with the public address of these nodes, or of the proxy "
-		       "in front of them";
-	return jaco_arena_printf(arena, "create an %s record with %s", type, list);
-}
-
 static const char *lookup_describe_other_server(const struct jaco_view *view, const char *domain,
 						const char *address, struct jaco_arena *arena)
 {
@@ -122,8 +68,8 @@ static const char *lookup_describe_other_server(const struct jaco_view *view, co
 	if (!strchr(address, ':') || strchr(address, '.')) /* IPv4, or both */
 		return jaco_arena_printf(arena,
 					 "%s resolves to %s, where another server responds; %s",
-					 domain, address, lookup_suggest_record(view, arena));
-	ours = lookup_list_public(view, AF_INET6, arena);
+					 domain, address, jaco_dns_advice_record(view, arena));
+	ours = jaco_dns_advice_addresses(view, AF_INET6, arena);
 	return jaco_arena_printf(
 		arena,
 		"%s has an AAAA record with %s, where another server responds; %s%s remove it",
@@ -170,7 +116,7 @@ const char *lookup_diagnose(const struct jaco_view *view, const char *domain, co
 		return lookup_describe_other_server(view, domain, address, arena);
 	if (!address)
 		return jaco_arena_printf(arena, "%s has no address; %s", domain,
-					 lookup_suggest_record(view, arena));
-	return lookup_describe_unreachable(domain, address, lookup_suggest_record(view, arena), err,
-					   arena);
+					 jaco_dns_advice_record(view, arena));
+	return lookup_describe_unreachable(domain, address, jaco_dns_advice_record(view, arena),
+					   err, arena);
 }

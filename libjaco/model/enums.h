@@ -135,7 +135,10 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(AUDIT, LOCK_ACQUIRE, "lock_acquire") W(AUDIT, LOCK_RELEASE, "lock_release")              \
 	W(AUDIT, KEY_ROTATED, "key_rotated") W(AUDIT, EXEC, "exec") W(AUDIT, JOB_RUN, "job_run")  \
 	W(AUDIT, BACKUP_STORAGE, "backup_storage") W(AUDIT, OPERATION, "operation")                \
-	W(AUDIT, NETWORK_CREATE, "network_create") W(AUDIT, NETWORK_REMOVE, "network_remove")
+	W(AUDIT, NETWORK_CREATE, "network_create") W(AUDIT, NETWORK_REMOVE, "network_remove")      \
+	W(AUDIT, DASHBOARD_PUBLISH, "dashboard_publish")                                           \
+	W(AUDIT, DASHBOARD_UNPUBLISH, "dashboard_unpublish")                                       \
+	W(AUDIT, CERTIFICATE_REMOVED, "certificate_removed")
 
 #define W(set, constant, word) JACO_##set##_##constant,
 #define X(id, prefix)                                                                              \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_dashboard.c - detects a dashboard.domain that is not served.  The route follows the
- * leader's jacod.yaml, so all nodes need the same setting. */
+ * leader's jacod.yaml, so all nodes need the same setting, unless the dashboard is published. */
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/conditions.h"
@@ -14,7 +14,8 @@ static const char *dashboard_setting(const struct jaco_view *view, const char *h
 	return report ? report->dashboard : NULL;
 }
 
-/* Returns the dashboard domain being served, else one that a node has configured, else NULL. */
+/* Returns the dashboard domain being served, else one that a node has configured, else NULL.
+ * A published dashboard depends on no node's setting, so that is NULL too. */
 static const char *dashboard_find_domain(const struct jaco_view *view, bool *out_is_served)
 {
 	const struct jaco_view_entry *entry;
@@ -25,7 +26,7 @@ static const char *dashboard_find_domain(const struct jaco_view *view, bool *out
 		const struct wire_route *route = entry->msg;
 
 		if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
-			return route->domain;
+			return route->published ? NULL : route->domain;
 	}
 	*out_is_served = false;
 	JACO_VIEW_FOREACH(view, "/node/", entry)

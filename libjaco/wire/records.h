@@ -50,8 +50,11 @@ struct wire_route *jaco_records_route(const struct jaco_manifest *manifest, size
 struct wire_tcproute *jaco_records_tcproute(const struct jaco_published *published,
 					    const char *deployment, struct jaco_arena *arena);
 
-/* Owner of the route to the dashboard (jacod.yaml); no deployment can have this name. */
+/* Owner of the route to the team dashboard; no deployment can have this name. */
 #define JACO_RECORDS_DASHBOARD "jaco dashboard"
+
+/* Below /publishing/; written with that route, so that a concurrent apply cannot use its domain. */
+#define JACO_RECORDS_DASHBOARD_MARKER "dashboard"
 
 /* How @deployment uses the certificate of @domain.  NULL: it does not mount it, is being deleted,
  * or is NULL. */

@@ -341,6 +341,26 @@ def test_cert_renew_and_import_replace_the_certificate(lab):
 
 
 @lab_of(n=1)
+def test_the_authority_replaces_a_removed_certificate(lab):
+    node, unused = lab.nodes[0], "unused.example.com"
+    lab.make_cert("own", "DNS:%s,DNS:%s" % (SHOP, unused))
+    for domain in (SHOP, unused):
+        jaco(node, "cert", "import", domain, "--cert", lab.path("own.crt"), "--key", lab.path("own.key"))
+    lab.deploy(SHOP)
+    own = lab.wait_served(SHOP)
+    removed = {domain: json.loads(jaco(node, "cert", "remove", domain, "-o", "json").stdout)
+               for domain in (SHOP, unused)}
+    assert removed[SHOP]["routed"] == [SHOP] and removed[SHOP]["requested"]
+    assert not removed[unused].get("routed") and not removed[unused].get("requested")
+    issued = lab.wait_served(SHOP, other_than=own)
+    assert list(lab.certs()) == [SHOP] and lab.certs()[SHOP]["environment"] != "own"
+    assert audits(lab).count("certificate_removed") == 2
+    assert jaco(node, "cert", "remove", unused).returncode == 66
+    assert jaco(node, "cert", "remove", SHOP).returncode == 65, "it was not imported"
+    assert lab.serial(node.ip, SHOP) == issued
+
+
+@lab_of(n=1)
 def test_imported_certificate_clears_the_pending_state(lab):
     """A site moves here: it has HTTPS before its name leads here, and keeps what it has after."""
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # where it was

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The dashboard at dashboard.domain: people sign in with a token, and can do what it allows."""
+"""The team dashboard: people sign in with a token, and can do what it allows."""
 import json
 import signal
 import subprocess
@@ -40,14 +40,14 @@ class Site:
         assert done.returncode == 0 or not check, done.stderr
         return done.stdout if check else done.stderr
 
-    def ask(self, path, body=None, cookie=None, scheme="https", **fields):
+    def ask(self, path, body=None, cookie=None, scheme="https", name=NAME, **fields):
         """Status, header and text of the answer."""
-        argv = ["curl", "-sik", "-m", "20", "--resolve", NAME + ":443:10.9.0.1", "--resolve", NAME + ":80:10.9.0.1"]
+        argv = ["curl", "-sik", "-m", "20", "--resolve", name + ":443:10.9.0.1", "--resolve", name + ":80:10.9.0.1"]
         argv += ["--data-binary", body] if body is not None else []
         argv += ["-H", "Cookie: other=1; " + cookie] if cookie else []
-        for name, value in fields.items():
-            argv += ["-H", name.replace("_", "-") + (": " + value if value else ";")]
-        text = self.ns.do(*argv, "%s://%s%s" % (scheme, NAME, path), check=False)
+        for field, value in fields.items():
+            argv += ["-H", field.replace("_", "-") + (": " + value if value else ";")]
+        text = self.ns.do(*argv, "%s://%s%s" % (scheme, name, path), check=False)
         head, _, text = text.partition("\n\n")
         return int(head.split()[1]) if head else 0, head, text
 
@@ -93,6 +93,15 @@ def test_session_has_the_permissions_of_its_token(site):
     assert site.run(admin, "node", "uncordon", "n1")["status"] == 0
     events = [json.loads(line)["event"] for line in site.jaco("audit", "-o", "json").splitlines()]
     assert {e["identity"] for e in events if e["type"].startswith("node_")} == {"ann"}
+
+
+def test_a_session_issues_tokens_that_last_as_long_as_its_users_token(site):
+    lasting = site.sign_in(site.jaco("token", "issue", "--name", "gil"))
+    temporary = site.sign_in(site.jaco("token", "issue", "--name", "hal", "--ttl", "7d"))
+    for cookie, name, ttl, status in ((lasting, "a", [], 0), (lasting, "b", ["--ttl", "30d"], 0),
+                                      (temporary, "c", ["--ttl", "6d"], 0), (temporary, "d", ["--ttl", "8d"], 77),
+                                      (temporary, "e", [], 77)):
+        assert site.run(cookie, "token", "issue", "--name", name, *ttl)["status"] == status, name
 
 
 def test_signing_out_ends_a_copied_session_for_good(site):
@@ -163,4 +172,23 @@ def test_status_says_why_a_domain_is_not_served(site):
     site.configure({"domain": "jaco.internal"})
     site.process.send_signal(signal.SIGHUP)
     wait(lambda: "jaco.internal gets no new certificate: public authorities issue none for this domain; "
-                 "set dashboard.cert and dashboard.key in jacod.yaml" in site.jaco("status"))
+                 "import one: `jaco cert import jaco.internal " in site.jaco("status"))
+
+
+def test_publish_overrides_jacod_yaml_and_unpublish_ends_it(site, tmp_path):
+    def is_served(name):
+        return "Sign in" in site.ask("/", name=name)[2]
+    first, second = "team.example.com", "ops.example.com"
+    for name in (first, second):
+        files = make_cert(tmp_path, name)
+        site.jaco("cert", "import", name, "--cert", files["cert"], "--key", files["key"])
+    site.jaco("dashboard", "publish", first.upper())
+    wait(lambda: is_served(first))
+    assert "jaco.internal" not in site.jaco("get", "routes")
+    assert "Error: conflict: " in site.jaco("dashboard", "unpublish", check=False), "jacod.yaml would bring it back"
+    site.configure({})
+    site.process.send_signal(signal.SIGHUP)
+    site.jaco("dashboard", "publish", second)
+    wait(lambda: is_served(second) and not is_served(first))
+    wait(lambda: "Error" not in site.jaco("dashboard", "unpublish", check=False))
+    wait(lambda: not is_served(second))

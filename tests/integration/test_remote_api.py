@@ -43,13 +43,14 @@ COMMANDS = {
     "context remove": None, "doctor": None, "supervise": None, "completion": None,
     "complete": None, "describe": None, "events": None, "restore": None, "backup verify": None,
     "backup": ["--output", "out.jacobak"],
-    "cert list": [], "cert renew": ["x.example.com"], "cert import": None,
+    "cert list": [], "cert renew": ["x.example.com"], "cert import": None, "cert remove": ["x.example.com"],
     "exec": None, "run": None, "port-forward": None, "cp": None, "dial-stdio": None, "volume list": [],
     "backup setup": None, "backup drill": None, "backup key": None, "backup run": None, "backup list": None,
     "backup restore": None, "backup prune": None,
     # those of backups are in test_saved_data.py, and these
     "volume export": None, "volume import": None, "volume move": None, "volume remove": None, "import": None,     # test_exec.py and others of e2e
     "top": ["-o", "json"], "explain": [], "dashboard": None,
+    "dashboard publish": ["no domain"], "dashboard unpublish": [],
     "promote": ["shop/web"], "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
     "image list": [], "image push": None, "image prune": None,
     "server add": None, "server list": None, "server push": None, "server git": None, "server exec": None,

@@ -255,6 +255,23 @@ def import_certificate(act):
         act.expect("the new certificate", lambda: company.do("exec shop/worker -- cat /run/tls/fullchain.pem") == chain)
 
 
+@step(weight=0.5)
+def publish_dashboard(act):
+    """The certificate comes first, since no authority issues one here."""
+    company, domain = act.company, "team.test"
+
+    def served_by():
+        curl = "curl -sk -m 10 --resolve {0}:443:{1} https://{0} | cat"
+        return ["Sign in" in sh(*company.typed(curl.format(domain, server.address))) for server in company.connected()]
+    act.insist("jaco cert import " + life_shop.write_certificate(company.home, domain))
+    act.insist("jaco dashboard publish " + domain)
+    act.expect("the dashboard on every server", lambda: all(served_by()))
+    act.insist("jaco dashboard unpublish")
+    act.expect("the dashboard on no server", lambda: not any(served_by()))
+    act.insist("jaco cert remove " + domain, act.finds_nothing)
+    act.expect("the removal of its certificate", lambda: domain not in company.do("cert list"))
+
+
 @step(ALONE, weight=0.5, has_choice=True)
 def push_image(act):
     """The laptop has no engine, so it borrows that of a server."""

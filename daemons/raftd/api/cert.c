@@ -12,6 +12,7 @@
 #include <openssl/evp.h>
 
 #include "daemons/raftd/deploy/certificate.h"
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -29,6 +30,7 @@
 #define PREFIX    "/cert/"
 #define NODES     "/obs/node/"
 #define ITEMS_MAX JACO_REPLICAS_MAX
+#define ROUTED_MAX 64 /* of cert_removed */
 
 struct cert_lister {
 	struct jaco_arena *arena;
@@ -342,6 +344,95 @@ int raftd_on_cert_import(struct raftd *raftd, struct jaco_call *call,
 	draft_audit(&txn, JACO_AUDIT_CERTIFICATE_ISSUED, call->identity,
 		    (const char *const[]){"domain", req->domain, "environment", "own", NULL});
 	return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
+}
+
+/* --- removal --- */
+
+/* Does the ingress serve @route with the stored certificate of @domain? */
+static bool cert_is_served(struct raftd *raftd, const char *domain, const struct wire_route *route,
+			   struct jaco_arena *arena)
+{
+	const char *parent = strchr(route->domain, '.');
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_cert own;
+
+	if (route->tls != JACO_TLS_AUTO)
+		return false;
+	return jaco_str_eq(route->domain, domain) ||
+	       (*domain == '*' && jaco_str_eq(parent, domain + 1) &&
+		store_get(&raftd->node.store, jaco_keys_cert(arena, route->domain), &wire_cert_desc,
+			  arena, &own, NULL, &ignored) == 0);
+}
+
+static int cert_describe_removal(struct raftd *raftd, const char *domain, struct jaco_arena *arena,
+				 struct wire_cert_removed *out, struct jaco_err *err)
+{
+	const char **routed = jaco_arena_alloc_n(arena, ROUTED_MAX, sizeof(*routed));
+	const struct jaco_config *config = &raftd->node.daemon->config;
+	struct jaco_err why = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment user;
+	struct wire_route route;
+	int rc = cert_find_user(raftd, domain, arena, &user, err);
+
+	out->mounted_by = rc > 0 ? user.name : NULL;
+	out->routed.v = routed;
+	while (rc >= 0 && out->routed.n < ROUTED_MAX &&
+	       (rc = store_next(&raftd->node.store, jaco_keys_route(arena, ""), key,
+				&wire_route_desc, arena, &route, NULL, err)) > 0)
+		if (cert_is_served(raftd, domain, &route, arena) &&
+		    !wire_strs_has(&out->routed, route.domain))
+			routed[out->routed.n++] = route.domain;
+	out->requested = cert_check_authority(config, domain, &why) >= 0 &&
+			 (cert_check_route(raftd, domain, arena, &why) >= 0 ||
+			  (out->routed.n > 0 && !out->mounted_by)); /* each name below a wildcard */
+	return rc;
+}
+
+static void cert_on_removed(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
+			    void *ctx)
+{
+	struct wire_cert_removed *answer = ctx;
+
+	answer->revision = revision;
+	jaco_call_reply(call, raftd_cert_remove, answer);
+}
+
+/* Only imported ones: certd would request an issued one again, within the authority's limits. */
+int raftd_on_cert_remove(struct raftd *raftd, struct jaco_call *call,
+			 const struct wire_cert_remove *req, struct jaco_err *err)
+{
+	struct wire_cert_removed *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
+	const char *key = jaco_keys_cert(call->arena, req->domain);
+	struct draft txn = api_begin(raftd, call);
+	struct wire_cert record;
+	uint64_t revision;
+	int rc;
+
+	if (jaco_name_check_domain(req->domain, true, err) < 0 ||
+	    ability_check_request(raftd, call->arena, ABILITY_CERT_REMOVE, err) < 0)
+		return jaco_err_pass(err);
+	rc = store_get(&raftd->node.store, key, &wire_cert_desc, call->arena, &record, &revision,
+		       err);
+	if (rc < 0)
+		return rc;
+	if (rc == 0)
+		return jaco_err_set(err, JACO_ROUTE_NOT_FOUND,
+				    "%s has no imported certificate. To see all certificates, run: "
+				    "jaco cert list",
+				    req->domain);
+	if (!jaco_str_eq(record.environment, "own"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "cannot remove the certificate of %s: it was not imported. To "
+				    "replace it, run: jaco cert renew %s",
+				    req->domain, req->domain);
+	if (cert_describe_removal(raftd, req->domain, call->arena, answer, err) < 0)
+		return jaco_err_pass(err);
+	draft_compare(&txn, key, revision);
+	draft_delete(&txn, key);
+	draft_audit(&txn, JACO_AUDIT_CERTIFICATE_REMOVED, call->identity,
+		    (const char *const[]){"domain", req->domain, NULL});
+	return api_commit(&txn, call, req, cert_on_removed, answer, err);
 }
 
 /* --- the persistent TXT record that validates a domain (dns-persist-01) --- */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * dashboard.h - maintains the dashboard route configured in jacod.yaml, and the file that tells the
+ * dashboard.h - maintains the route to the team dashboard, and the file that tells the
  * dashboard's processes where this node's API is. */
 #pragma once
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
 #define PORTS_NAMED_MAX 1024 /* each takes up to three of JACO_TXN_OPS_MAX conditions */
@@ -95,6 +96,9 @@ int claim_ingress(struct draft *txn, const struct apply *apply, uint64_t revisio
 		return -(int)err->code;
 	for (size_t i = 0; i < n; i++)
 		take_key(txn, apply->raftd, keys[i]);
+	if (manifest->n_routes > 0)
+		take_key(txn, apply->raftd,
+			 jaco_keys_publishing(arena, JACO_RECORDS_DASHBOARD_MARKER));
 	if (take_ports(txn, apply, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < manifest->n_routes; i++)

@@ -92,6 +92,8 @@ static const struct {
 	{ability_checked_elsewhere, ABILITY_SHARED_ENV},
 	{ability_checked_elsewhere, "standby"},
 	{ability_checked_elsewhere, ABILITY_MANY_REPLICAS},
+	{ability_checked_elsewhere, ABILITY_DASHBOARD},
+	{ability_checked_elsewhere, ABILITY_CERT_REMOVE},
 };
 
 uint32_t ability_count(void)

@@ -25,6 +25,8 @@
 #define ABILITY_MANY_SERVICES "a cluster of more than 500 services"
 #define ABILITY_MANY_REPLICAS "a cluster of more than 10,000 replicas"
 #define ABILITY_SHARED_ENV    "secrets in a deployment with a large shared env_file"
+#define ABILITY_DASHBOARD     "jaco dashboard publish"
+#define ABILITY_CERT_REMOVE   "jaco cert remove"
 
 /* The number of abilities that this version supports. */
 uint32_t ability_count(void);

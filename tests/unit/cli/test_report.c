@@ -320,7 +320,7 @@ JT_CASE(a_dashboard_that_is_not_served_is_reported)
 	JT_STR(report.alarms.v[0],
 	       "the dashboard is not served at jaco.example.com: this dashboard.domain is missing "
 	       "in "
-	       "jacod.yaml of n1; add it there and run `systemctl reload jaco-raftd`");
+	       "jacod.yaml of n1; run `jaco dashboard publish jaco.example.com`");
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_TRUE(strstr(report.alarms.v[0], ": deployment shop has a route there; "));
@@ -329,6 +329,12 @@ JT_CASE(a_dashboard_that_is_not_served_is_reported)
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 0);
 	JT_TRUE(strstr(report.notes.v[0], "ends when another node becomes the leader: "));
+	route.published = true;
+	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
+	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
+	JT_EQ(report.notes.n, 0);
+	route.published = false;
+	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	put(&world, "/obs/node/n1/daemons", &wire_obs_daemons_desc, &with);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.notes.n, 0);
