@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backups that a release wrote are restored: repository.tar.xz in tests/released, opened by jaco.recovery.
 
-state.tar.xz adds a backup of the cluster's state to that repository, written by the same release."""
+Where that repository has no backup of the cluster's state, state.tar.xz adds one that the same release wrote."""
 import contextlib
 import json
 import os
@@ -37,8 +37,8 @@ def fixture_empty_host(release):
     try:
         host.stop_engine()
         lab.sh(*host.enter("mount", "--bind", host.dir + "/repository", path))
-        for archive in ("repository.tar.xz", "state.tar.xz"):
-            lab.sh(*host.enter("tar", "-C", path, "-xJf", str(release / archive)))
+        for archive in (release / "repository.tar.xz", *release.glob("state.tar.xz")):
+            lab.sh(*host.enter("tar", "-C", path, "-xJf", str(archive)))
         host.start_engine()
         make_image(host)
         yield host
