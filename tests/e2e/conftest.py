@@ -12,20 +12,11 @@ import lab_net  # noqa: E402
 os.environ.pop("CI", None)  # these tests have terminals
 
 EXAMPLES = os.path.join(lab.TOP, "contrib", "examples")
-# They take the longest, and begin: a worker that got one at the end would keep the others waiting.
-FIRST = ["test_three_nodes", "test_three_nodes_net", "test_three_nodes_wire", "test_server", "test_moves",
-         "test_images", "test_hard_days", "test_one_node", "test_jobs", "test_full_disks", "test_idle", "test_uplinks",
-         "test_data", "test_data_move", "test_stack", "test_recipes", "test_restores", "test_compose_life",
-         "test_standby_copy", "test_standby_postgres", "test_watchdog"]
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "newer_engine: needs a newer Docker or restic than Debian 12's "
                             "(tests/tools/with-engines)")
-
-
-def pytest_collection_modifyitems(items):
-    items.sort(key=lambda item: FIRST.index(item.module.__name__) if item.module.__name__ in FIRST else len(FIRST))
 
 
 @pytest.fixture(autouse=True)

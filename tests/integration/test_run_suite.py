@@ -90,6 +90,23 @@ def test_expected_failure_is_neither_failed_nor_skipped(tmp_path):
     assert (status, lines[-1]) == (0, "1 passed, 0 failed, 1 skipped"), lines
 
 
+def test_slowest_files_start_first_and_a_run_records_the_durations(tmp_path, monkeypatch):
+    (tmp_path / "tests").mkdir()
+    table = tmp_path / "tests/durations"
+    table.write_text("  1 test_fast.py\n900 test_slow.py\n 50 test_failing.py\n  7 test_gone.py\n  8 other\n")
+    (tmp_path / "other").touch()
+    for name, end in (("fast", "time.sleep(1)"), ("slow", ""), ("new", ""), ("failing", "assert 0")):
+        (tmp_path / ("test_%s.py" % name)).write_text(
+            "import time\ndef test_a():\n    print('%s', file=open('order', 'a'))\n    %s\n" % (name, end))
+    monkeypatch.setenv("JACO_RECORD_DURATIONS", "1")
+    subprocess.run([TOOLS / "run_suite.py", tmp_path / "temp", "-n", "1", "--dist", "loadfile", "--", "."],
+                   cwd=tmp_path, timeout=300, check=False)
+    assert (tmp_path / "order").read_text().split() == ["slow", "new", "failing", "fast"]
+    seconds = {row: int(number) for number, row in map(str.split, table.read_text().splitlines())}
+    assert seconds.pop("test_fast.py") >= 1 and seconds.pop("test_slow.py") < 900 and seconds.pop("test_new.py") >= 0
+    assert seconds == {"test_failing.py": 50, "other": 8}
+
+
 def changed_tests(*paths):
     return subprocess.run([TOOLS / "changed-tests"], input="".join("%s\n" % path for path in paths),
                           capture_output=True, text=True, check=True).stdout.split()

@@ -25,6 +25,9 @@ SUITE_S = 3000
 TICK_S = 0.1
 PAUSE_S = 2  # a shorter pause explains no timeout
 REASON_CHARS = 600
+# Docker runs its own program about four times for each container, and each run collects garbage while it starts.
+# Collecting less often saves a tenth of the CPU time of a test with containers.
+GOGC = "400"
 SEEDED = re.compile(r"\bJACO_\w*SEED\b")
 SANITIZER = re.compile(r"Sanitizer|runtime error:")
 DEADLINE = re.compile(r"\s*assert [^,]*(time\.(monotonic|time)\(\) <|\.wait_for\()")
@@ -107,9 +110,10 @@ def run_pytest(temp, arguments):
     path = os.pathsep.join(filter(None, [os.path.dirname(os.path.abspath(__file__)), os.environ.get("PYTHONPATH")]))
     with tempfile.NamedTemporaryFile("r") as file:
         status = subprocess.run(
-            ["timeout", str(SUITE_S), sys.executable, "-m", "pytest", "-p", "run_suite", "-p", "no:cacheprovider",
-             "--outcomes=" + file.name, "--basetemp=" + temp, "-q", "-rfEs", "--durations=20", "--durations-min=10",
-             *arguments], env=dict(os.environ, PYTHONPATH=path), check=False).returncode
+            ["timeout", str(SUITE_S), sys.executable, "-m", "pytest", "-p", "run_suite", "-p", "slowest_first",
+             "-p", "no:cacheprovider", "--outcomes=" + file.name, "--basetemp=" + temp, "-q", "-rfEs", "--durations=20",
+             "--durations-min=10", *arguments], env=dict(os.environ, PYTHONPATH=path, GOGC=GOGC),
+            check=False).returncode
         written = file.read()
     outcomes = json.loads(written) if written else {"passed": [], "skipped": 0, "failures": []}
     if not written or status != (1 if outcomes["failures"] else 0):
