@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The team dashboard: people sign in with a token, and can do what it allows."""
+import base64
 import json
 import signal
 import subprocess
@@ -40,9 +41,10 @@ class Site:
         assert done.returncode == 0 or not check, done.stderr
         return done.stdout if check else done.stderr
 
-    def ask(self, path, body=None, cookie=None, scheme="https", name=NAME, **fields):
+    def ask(self, path, body=None, cookie=None, scheme="https", name=NAME, seconds=20, **fields):
         """Status, header and text of the answer."""
-        argv = ["curl", "-sik", "-m", "20", "--resolve", name + ":443:10.9.0.1", "--resolve", name + ":80:10.9.0.1"]
+        argv = ["curl", "-sik", "-m", str(seconds), "--resolve", name + ":443:10.9.0.1",
+                "--resolve", name + ":80:10.9.0.1"]
         argv += ["--data-binary", body] if body is not None else []
         argv += ["-H", "Cookie: other=1; " + cookie] if cookie else []
         for field, value in fields.items():
@@ -159,6 +161,63 @@ def test_pasted_file_gets_its_variables_but_not_the_token_of_the_session(site):
                    file="deployment: x\n", variables="TAG=2\n",
                    input="services: {web: {image: 'x:${TAG}', command: ['-${JACO_TOKEN}']}}\n")
     assert json.loads(got["text"])["services"]["web"] == {"image": "x:2", "command": ["-"]}
+
+
+PRIVATE_COMPOSE = """services:
+  web:
+    image: x
+    command: [serve, hunter2]
+    environment: {PASSWORD: hunter2}
+    labels: {key: hunter2}
+    healthcheck: {test: check hunter2}
+    volumes: ["data:/data"]
+    configs: [settings]
+    x-note: hunter2
+configs: {settings: {content: hunter2}}
+volumes: {data: }
+"""
+PRIVATE = """deployment: private
+backup: {schedule: "0 0 29 2 *", databases: [{service: web, dump: dump hunter2, load: load hunter2, check: hunter2}]}
+jobs: [{name: tidy, service: web, schedule: "0 0 29 2 *", command: [tidy, hunter2]}]
+services: [{name: web, health: {http: "/ready?hunter2", port: 80}}]
+routes:
+  - {domain: private.test, service: web, port: 80, forward_auth: "http://web:80/login?hunter2",
+     health: {path: "/ready?hunter2"}, headers: {request: {set: {Authorization: hunter2}}}}
+"""
+READING = ["get deployment private", "get deployments", "get route private.test", "get routes", "get replicas",
+           "get rollouts", "history private", "audit", "events --since 1h", "status", "status private",
+           "explain private", "explain private.test", "job list", "registry list", "diff"]
+
+
+def test_a_reader_gets_no_password_in_any_way(site, tmp_path):
+    (tmp_path / "compose.yaml").write_text(PRIVATE_COMPOSE)
+    (tmp_path / "jaco.yaml").write_text(PRIVATE)
+    site.jaco("apply", "--no-wait", str(tmp_path))
+    site.jaco("registry", "login", "registry.test", "-u", "me", "--command", "echo hunter2")
+    (tmp_path / "compose.yaml").write_text(COMPOSE)
+    (tmp_path / "jaco.yaml").write_text("deployment: private\n")
+    token = site.jaco("token", "issue", "--name", "ivy", "--read-only").strip()
+    (tmp_path / "token").touch(0o600)
+    (tmp_path / "token").write_text(token)
+
+    def read(*words):
+        done = subprocess.run(["nsenter", "--net=" + site.ns.path, JACO, "--server", "10.9.0.1:7000", "--token-file",
+                               "token", "--ca-cert", site.root + "/lib/raftd/ca.crt", *words], cwd=tmp_path,
+                              capture_output=True, text=True, check=False)
+        assert "Error: " not in done.stderr, done
+        return done.stdout + done.stderr
+    assert "hunter2" in site.jaco("get", "deployment", "private", "-o", "json")
+    seen = {line + form: read(*(line + form).split()) for line in READING for form in ("", " -o json")}
+    for prefix in "deployment", "revision/private", "replica", "rollout", "cron", "route", "expected", "audit", "obs":
+        answer = json.loads(read("rpc", "kv.range", json.dumps({"prefix": "/%s/" % prefix})))
+        seen[prefix] = str([base64.b64decode(entry["value"]["base64"]) for entry in answer.get("entries", [])])
+    cookie = site.sign_in(token)
+    seen["the page's files"] = site.ask("/revision?private/1", cookie=cookie)[2]
+    seen["the page's state"] = site.ask("/news", cookie=cookie, seconds=2)[2]
+    assert "private" in seen["the page's state"]
+    for name in "the page's files", "route", "audit", "revision/private":
+        assert "(redacted)" in seen[name], seen[name]
+    assert [name for name, text in seen.items() if "hunter2" in text] == []
 
 
 def test_deployment_cannot_route_the_dashboard_domain(site, tmp_path):

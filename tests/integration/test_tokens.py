@@ -316,7 +316,7 @@ def test_confined_token_uses_only_the_foreign_login_that_an_administrator_chose(
         fails(*refusal, apply, ci, other)
     reader = Remote(node, issue(node, "wiki-reader", read_only=True))
     stored = msgpack.unpackb(reader.call("kv.get", key="/route/wiki.example.com/")["entry"]["value"])
-    assert stored["forward_auth"]["path"] == "/check"
+    assert stored["forward_auth"]["path"] == "/check?(redacted)"
     assert stored["basic_auth"], "a proxyd that ignores forward_auth must refuse all requests"
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Every key of both manifests has a row in reach.def, and the rule that a row names exists."""
+"""Every key of both manifests has a row in reach.def, and the rules and paths that it names exist."""
 import re
 
 import source
@@ -23,14 +23,17 @@ def read_keys():
 def main():
     verdict = source.Verdict()
     keys, rows, section = set(read_keys()), set(), ()
+    paths, sections, reached = [], {}, {"compose", "jaco"}
     code = "".join(source.text(name) for under in (DIRECTORY, "daemons/raftd/")
                    for name in source.tracked(".c", under=under))
     functions = set(re.findall(r"^\w[\w *]*?\b(\w+)\(", code, re.M))
     for number, line in enumerate(source.text(TABLE).split("\n"), 1):
         where = "%s:%d" % (TABLE, number)
-        if begins := re.match(r'SECTION\(".*", (\w+), (\w+)\)$', line):
-            section = begins.groups()
-        row = re.match(r'\t(?:(?:INSIDE|UNUSED)\("([^"]+)"|(?:GATE|CHECK) *\("([^"]+)", (\w+), (\w+), ".+")\)$', line)
+        if begins := re.match(r'SECTION\("(.*)", (\w+), (\w+)\)$', line):
+            paths, section = begins[1].split(), begins.groups()[1:]
+            sections.update(dict.fromkeys(paths, where))
+        row = re.match(r'\t(?:(?:INSIDE|UNUSED)\("([^"]+)", \w+|'
+                       r'(?:GATE|CHECK) *\("([^"]+)", \w+, (\w+), (\w+), ".+")\)$', line)
         if not row:
             continue
         verdict.checked += 1
@@ -42,8 +45,11 @@ def main():
         if row[2] and row[4] not in functions:
             verdict.wrong(where, "there is no function %s()" % row[4])
         rows.add(key)
+        reached.update("%s.%s%s" % (path, key[-1], name) for path in paths for name in ("", ".*"))
+    for path in sorted(set(sections) - reached):
+        verdict.wrong(sections[path], "no row leads to the path " + path)
     for file, table, key in sorted(keys - rows):
-        verdict.wrong(TABLE, "no row says what a confined token may write in %s (%s of %s.c)" % (key, table, file))
+        verdict.wrong(TABLE, "no row says what tokens may read and write in %s (%s of %s.c)" % (key, table, file))
     verdict.end(least=300)
 
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/audit.h"
+#include "daemons/raftd/access/redact.h"
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/log.h"
@@ -99,6 +100,8 @@ static int next_event(struct audit_reader *reader, struct jaco_arena *arena,
 
 		if (!matches(reader, audit))
 			continue;
+		if (reader->call->read_only)
+			redact_audit_event(audit, arena);
 		(void)jaco_str_to_u64(reader->after + sizeof(PREFIX) - 1, UINT64_MAX, &revision);
 		*out_event = (struct wire_audit_event){.revision = revision, .event = audit};
 		return 1;

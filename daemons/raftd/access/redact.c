@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * redact.c - walks the documents by key, wherever the key stands: a key that moves in a later
- * compose schema is still found. */
+ * redact.c - hides the values of a manifest that reach.def does not allow, and their copies in
+ * other records. */
 #include "daemons/raftd/access/redact.h"
 
 #include <string.h>
@@ -11,30 +11,54 @@
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-/"
 
-enum below {
-	SHOWN,
-	HIDDEN, /* the whole text */
-	NAMED,  /* a map's values, and what follows NAME= in a list */
+/* The column "reader" of reach.def; each allows more than those before it. */
+enum redact_reader { READ_HIDDEN, READ_NAMES, READ_KEYS, READ_URL, READ_SHOWN, READ_PAIRS };
+
+static const struct redact_row {
+	const char *paths; /* of a section, between spaces */
+	const char *key;   /* NULL: this row begins or ends a section */
+	enum redact_reader reader;
+} redact_rows[] = {
+#define SECTION(where, file, table)              {.paths = " " where " "},
+#define INSIDE(name, allows)                     {.key = name, .reader = READ_##allows},
+#define UNUSED(name, allows)                     INSIDE(name, allows)
+#define GATE(name, allows, names, rule, allowed) INSIDE(name, allows)
+#define CHECK                                    GATE
+#include "libjaco/model/manifest/reach.def"
+	{.key = NULL},
 };
 
-/* x-anything is where people keep the anchors that environments are made of. */
-static enum below look_below(const char *key, enum below above)
+/* The first row of the section for the maps at @path, or NULL. */
+static const struct redact_row *redact_find_section(struct jaco_arena *arena, const char *path)
 {
-	static const char *const named[] = {"environment", "args", "labels", "annotations", "set"};
-	static const char *const hidden[] = {"content", "command", "entrypoint", "test",
-					     "driver_opts", "options", "cmd", "password_hash"};
+	const char *word = jaco_arena_printf(arena, " %s ", path);
 
-	if (above == HIDDEN || !key)
-		return above;
-	if (jaco_str_starts(key, "x-"))
-		return HIDDEN;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(hidden); i++)
-		if (strcmp(key, hidden[i]) == 0)
-			return HIDDEN;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(named) && above == SHOWN; i++)
-		if (strcmp(key, named[i]) == 0)
-			return NAMED;
-	return above;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(redact_rows); i++)
+		if (redact_rows[i].paths && strstr(redact_rows[i].paths, word))
+			return &redact_rows[i + 1];
+	return NULL;
+}
+
+static enum redact_reader redact_find_reader(const struct redact_row *row, const char *key)
+{
+	for (; row->key; row++)
+		if (jaco_str_eq(row->key, key))
+			return row->reader;
+	return READ_HIDDEN;
+}
+
+/* @url, which may be only a path or NULL, without its login, query and fragment. */
+static const char *redact_url(struct jaco_arena *arena, const char *url)
+{
+	size_t n = url ? strcspn(url, "?#") : 0;
+	const char *host, *at;
+
+	if (url && url[n])
+		url = jaco_arena_printf(arena, "%.*s%s", (int)n + 1, url, REDACTED);
+	host = url ? strstr(url, "://") : NULL;
+	at = host ? strrchr(host, '@') : NULL;
+	return at ? jaco_arena_printf(arena, "%.*s://%s%s", (int)(host - url), url, REDACTED, at)
+		  : url;
 }
 
 /* An item NAME=value keeps its name; what stands before a = is one only if it looks like one. */
@@ -47,17 +71,45 @@ static const char *hide(struct jaco_arena *arena, const char *text, bool is_item
 		       : REDACTED;
 }
 
-/* Depth is bounded by the parser (JACO_YAML_DEPTH_MAX). */
-static void walk(struct jaco_arena *arena, struct jaco_yaml_node *node, enum below below,
-		 bool is_item)
+static void redact_scalar(struct jaco_arena *arena, struct jaco_yaml_node *node,
+			  enum redact_reader reader, bool is_item)
 {
-	if (node->kind == JACO_YAML_SCALAR && below != SHOWN && !jaco_yaml_is_null(node)) {
-		node->text = hide(arena, node->text, is_item && below == NAMED);
-		node->is_plain = false;
+	const char *text = node->text;
+
+	if (reader >= READ_SHOWN || jaco_yaml_is_null(node))
+		return;
+	node->text = reader == READ_URL ? redact_url(arena, text)
+					: hide(arena, text, is_item && reader == READ_NAMES);
+	node->is_plain &= node->text == text;
+}
+
+/* Depth is bounded by the parser (JACO_YAML_DEPTH_MAX). */
+static void redact_walk(struct jaco_arena *arena, struct jaco_yaml_node *node, const char *path,
+			enum redact_reader reader, bool is_item)
+{
+	const struct redact_row *section = NULL;
+
+	if (node->kind == JACO_YAML_SCALAR)
+		redact_scalar(arena, node, reader, is_item);
+	if (node->kind == JACO_YAML_MAP && reader >= READ_KEYS)
+		section = redact_find_section(arena, path);
+	if (node->kind == JACO_YAML_MAP && reader >= READ_KEYS && !section) { /* keys are names */
+		path = jaco_arena_printf(arena, "%s.*", path);
+		if (reader == READ_PAIRS)
+			reader = READ_SHOWN;
+		else if (!redact_find_section(arena, path))
+			reader = READ_HIDDEN;
 	}
-	for (size_t i = 0; i < node->n; i++)
-		walk(arena, node->entries[i].value, look_below(node->entries[i].key, below),
-		     !node->entries[i].key);
+	for (size_t i = 0; i < node->n; i++) {
+		const struct jaco_yaml_entry *entry = &node->entries[i];
+
+		if (section)
+			redact_walk(arena, entry->value,
+				    jaco_arena_printf(arena, "%s.%s", path, entry->key),
+				    redact_find_reader(section, entry->key), false);
+		else
+			redact_walk(arena, entry->value, path, reader, !entry->key);
+	}
 }
 
 static struct wire_bin redact(const struct wire_bin *document, const char *name,
@@ -70,7 +122,7 @@ static struct wire_bin redact(const struct wire_bin *document, const char *name,
 
 	if (!root)
 		return (struct wire_bin){.data = "", .n = 0};
-	walk(arena, root, SHOWN, false);
+	redact_walk(arena, root, name, READ_KEYS, false);
 	jaco_yaml_render(&text, root);
 	return (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n), text.n};
 }
@@ -82,8 +134,8 @@ int redact_revision(const void *packed, size_t n, struct jaco_arena *arena, stru
 
 	if (jaco_unpack(&wire_revision_desc, packed, n, arena, &revision, err) < 0)
 		return -(int)err->code;
-	revision.jaco = redact(&revision.jaco, "jaco.yaml", arena);
-	revision.compose = redact(&revision.compose, "compose.yaml", arena);
+	revision.jaco = redact(&revision.jaco, "jaco", arena);
+	revision.compose = redact(&revision.compose, "compose", arena);
 	return jaco_pack(out, &wire_revision_desc, &revision, err);
 }
 
@@ -112,9 +164,10 @@ int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct 
 		users[i] = (struct wire_basic_user){.user = route.basic_auth.v[i].user,
 						    .password_hash = REDACTED};
 	route.basic_auth.v = users;
-	if (route.forward_auth) { /* its query may contain a key */
+	route.health_path = redact_url(arena, route.health_path);
+	if (route.forward_auth) {
 		auth = *route.forward_auth;
-		auth.path = jaco_arena_strndup(arena, auth.path, strcspn(auth.path, "?"));
+		auth.path = redact_url(arena, auth.path);
 		route.forward_auth = &auth;
 	}
 	return jaco_pack(out, &wire_route_desc, &route, err);
@@ -125,6 +178,29 @@ static void hide_words(const char **words)
 {
 	if (*words)
 		*words = REDACTED;
+}
+
+void redact_audit_event(struct wire_audit *audit, struct jaco_arena *arena)
+{
+	struct wire_pair *pairs = jaco_arena_alloc_n(arena, audit->payload.n + 1, sizeof(*pairs));
+
+	for (size_t i = 0; i < audit->payload.n; i++) {
+		pairs[i] = audit->payload.v[i];
+		if (audit->type != JACO_AUDIT_EXEC && jaco_str_eq(pairs[i].key, "command"))
+			pairs[i].value = REDACTED;
+	}
+	audit->payload.v = pairs;
+}
+
+int redact_audit(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		 struct jaco_err *err)
+{
+	struct wire_audit audit;
+
+	if (jaco_unpack(&wire_audit_desc, packed, n, arena, &audit, err) < 0)
+		return jaco_err_pass(err);
+	redact_audit_event(&audit, arena);
+	return jaco_pack(out, &wire_audit_desc, &audit, err);
 }
 
 int redact_deployment(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,

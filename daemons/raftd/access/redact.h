@@ -9,15 +9,18 @@
 
 #define REDACTED "(redacted)"
 
-/* The record @packed with both documents rendered anew: values of environments, build arguments,
- * labels, annotations and headers, commands, inline contents, options of drivers, password hashes
- * and everything below x-... are replaced; the names of what is a name and a value stay.  What
- * cannot be read is left out whole. */
+/* The record @packed with both documents rendered anew: a value is replaced unless its row in
+ * reach.def allows it.  Keys stay.  What cannot be read is left out whole. */
 int redact_revision(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		    struct jaco_err *err);
 
-/* The route @packed without the values of its headers and without its password hashes. */
+/* The route @packed without the values of its headers, its password hashes and its queries. */
 int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
+		 struct jaco_err *err);
+
+/* The event without the command of a registry login.  Of an exec, only the program is recorded. */
+void redact_audit_event(struct wire_audit *audit, struct jaco_arena *arena);
+int redact_audit(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
 		 struct jaco_err *err);
 
 /* The deployment @packed without the message of its revision. */

@@ -114,6 +114,7 @@ static const struct veil {
 } veils[] = {
 	{REVISIONS, "", redact_revision, true, false}, /* check_key() keeps others away */
 	{ROUTES, "", redact_route, true, true},
+	{AUDIT, "", redact_audit, true, false},
 	{RECORDS, "", redact_deployment, false, true},
 	{OBSERVED, "", redact_obs_replica, false, true},
 	{ROLLOUTS, "", redact_rollout, false, true},

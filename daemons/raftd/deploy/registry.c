@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/access/redact.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
@@ -146,7 +147,7 @@ int raftd_on_registry_list(struct raftd *raftd, struct jaco_call *call,
 			.registry = jaco_arena_strdup(call->arena, key + sizeof(PREFIX) - 1),
 			.user = record.note,
 			.updated = record.updated,
-			.command = record.command,
+			.command = record.command && call->read_only ? REDACTED : record.command,
 			.tried = record.tried,
 			.problem = record.problem};
 	if (rc < 0)

@@ -199,8 +199,9 @@ static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
 		reply->status <= slot->rule.expect_max;
 	if (err)
 		jaco_str_format(text, sizeof(text), "%.250s", err->text);
-	else if (!is_ok)
-		jaco_str_format(text, sizeof(text), "GET %.100s: HTTP %d, expected %u-%u: %.80s",
+	else if (!is_ok) /* read-only tokens see this text, but not the query (reach.def) */
+		jaco_str_format(text, sizeof(text), "GET %.*s: HTTP %d, expected %u-%u: %.80s",
+				(int)JACO_MIN(strcspn(slot->rule.path, "?"), (size_t)100),
 				slot->rule.path, reply->status, slot->rule.expect_min,
 				slot->rule.expect_max, reply->body);
 	probe_finish(slot, is_ok, err && err->code == JACO_TIMEOUT, text);

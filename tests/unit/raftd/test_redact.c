@@ -16,6 +16,11 @@ static const char compose[] = "x-env: &env {ONE: secret-1}\n"
 			      "    logging: {driver: syslog, options: {tag: secret-4}}\n"
 			      "    command: server --password secret-5 --size=1\n"
 			      "    x-mine: {a: secret-6}\n"
+			      "    key_of_a_later_version: secret-14\n"
+			      "    hostname: {unexpected: secret-15}\n"
+			      "    build: {context: \"https://me:secret-16@git.example/a\"}\n"
+			      "    sysctls: {net.core.somaxconn: 1024}\n"
+			      "    ulimits: {nproc: 4321, nofile: {soft: 5432}}\n"
 			      "  db:\n"
 			      "    image: busybox\n"
 			      "    environment: [\"SEVEN=secret-7\", \"no secret-8 name=x\"]\n"
@@ -26,12 +31,19 @@ static const char jaco[] = "deployment: shop\n"
 			   "  - domain: a.example\n"
 			   "    headers: {request: {set: {Authorization: secret-11}}}\n"
 			   "    basic_auth: [{user: bob, password_hash: secret-12}]\n"
+			   "    forward_auth: http://login:80/short?key=secret-17\n"
+			   "  - forward_auth: {url: \"http://login:80/long?secret-18\"}\n"
+			   "    health: {path: \"/ready?secret-19\"}\n"
+			   "backup: {databases: [{dump: secret-20, load: [secret-21], "
+			   "check: secret-22}]}\n"
 			   "services: [{name: web, health: {cmd: [probe, secret-13]}}]\n";
 
 JT_CASE(a_revision_keeps_names_and_no_values)
 {
 	static const char *const kept[] = {"ONE", "TWO", "three", "SEVEN=", "busybox", "web",
-					   "Authorization", "bob", "a.example", "syslog"};
+					   "Authorization", "bob", "a.example", "syslog",
+					   "git.example", "1024", "4321", "5432", "login:80/short",
+					   "login:80/long", "/ready"};
 	struct wire_revision revision = {.deployment = "shop", .number = 1, .author = "a",
 					 .jaco = {jaco, sizeof(jaco) - 1},
 					 .compose = {compose, sizeof(compose) - 1}};
@@ -52,7 +64,7 @@ JT_CASE(a_route_keeps_names_and_no_values)
 	struct wire_basic_user user = {.user = "bob", .password_hash = "secret"};
 	struct wire_route route = {.deployment = "shop", .domain = "a.example", .path = "/",
 				   .request_set = {&header, 1}, .response_set = {&header, 1},
-				   .basic_auth = {&user, 1}};
+				   .basic_auth = {&user, 1}, .health_path = "/ready?secret"};
 	jaco_auto(jaco_buf) struct jaco_buf in = JACO_BUF_INIT, out = JACO_BUF_INIT;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err err = JACO_ERR_INIT;

@@ -630,10 +630,10 @@ void jaco_resolve_gates(struct resolve *resolve, struct compose_service *compose
 	const char *label = jaco_pairs_get(&compose->s.labels, JACO_PRIVILEGED_LABEL);
 
 	compose->s.has_privileged_label = jaco_str_eq(label, "true");
-#define SECTION(where, file, table)
-#define INSIDE(key)
-#define UNUSED(key)
-#define CHECK(key, names, rule, allowed)
-#define GATE(key, names, rule, allowed) rule(resolve, compose);
+#define SECTION(paths, file, table)
+#define INSIDE(key, reader)
+#define UNUSED(key, reader)
+#define CHECK(key, reader, names, rule, allowed)
+#define GATE(key, reader, names, rule, allowed) rule(resolve, compose);
 #include "libjaco/model/manifest/reach.def"
 }
