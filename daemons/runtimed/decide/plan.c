@@ -494,18 +494,24 @@ static bool plan_is_completed(const struct plan_facts *f)
 	       f->exit_code == 0 && f->is_zero_final;
 }
 
-/* Keep the container stopped until the cluster confirms that it still belongs on this node. */
+/* Keep the container stopped until the cluster confirms that it still belongs on this node.  Every
+ * start waits for that, so the wait is a fault only after a request has failed. */
 static void plan_fenced(const struct replica *r, const struct plan_facts *f,
 			struct plan_decision *d)
 {
+	bool is_normal = f->is_confirming && !plan_is_up(f);
+	bool is_new = !f->has_container || (is_normal && f->container == ENGINE_CREATED);
+
 	if (plan_is_up(f))
 		plan_set(d, PLAN_STOP, JACO_REPLICA_DEGRADED);
 	else
-		plan_wait(d, f->has_container ? JACO_REPLICA_DEGRADED : plan_waiting_state(r), 0,
+		plan_wait(d, is_new ? plan_waiting_state(r) : JACO_REPLICA_DEGRADED, 0,
 			  "confirmation from the cluster");
-	replica_reason_set(
-		&d->reason, jaco_code_name(JACO_QUORUM_LOST),
-		"only one replica may run, and this node cannot confirm that it is this one");
+	if (is_normal)
+		return;
+	replica_reason_set(&d->reason, jaco_code_name(JACO_QUORUM_LOST),
+			   "the replica must never run twice, and this node cannot confirm that it "
+			   "may run it");
 }
 
 static void plan_created(const struct replica *r, const struct plan_facts *f, int64_t now_ms,

@@ -34,6 +34,7 @@ struct plan_facts {
 	bool is_once;         /* it is not started again */
 	bool is_done;         /* the cluster knows that it has completed */
 	bool is_cut_off;      /* another node may run it by now, slot/fence.h */
+	bool is_confirming;   /* with is_cut_off: no request for a confirmation has failed yet */
 	bool view_is_current; /* false: from the saved view; nothing is removed then */
 	bool engine_is_up;
 	bool is_gone;        /* without the engine: no process of it is left, slot/cgroup.h */

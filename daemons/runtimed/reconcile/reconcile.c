@@ -377,6 +377,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 				 .is_once = slot->is_once,
 				 .is_done = slot->is_done,
 				 .is_cut_off = !slot->is_held && fence_is_expired(slot, now),
+				 .is_confirming = !slot->fence.has_failed,
 				 .may_engine_end = rt->may_engine_end,
 				 .view_is_current = rt->view->is_current,
 				 .engine_is_up = rt->is_engine_up,

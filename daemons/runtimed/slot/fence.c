@@ -21,7 +21,9 @@ static void fence_on_reply(void *ctx, const void *out, const struct jaco_err *er
 	slot->fence.call = NULL; /* an error just means no confirmation */
 	if (!err)
 		slot->fence.answered_ms = slot->fence.sent_ms;
-	if (permit_is_confirmed(out, slot->generation, slot->rt->daemon->host))
+	slot->fence.has_failed =
+		!permit_is_confirmed(out, slot->generation, slot->rt->daemon->host);
+	if (!slot->fence.has_failed)
 		slot->fence.confirmed_ms = slot->fence.sent_ms;
 	slot_poke(slot);
 }
@@ -70,8 +72,10 @@ int64_t fence_check(struct slot *slot, int64_t now_ms)
 	struct slot_fence *fence = &slot->fence;
 	int64_t pause_ms = fence->ms / 8, next_ms;
 
-	if (!fence->ms || (slot->intent != PLAN_RUN && !slot_may_run(slot)) || slot->is_held)
+	if (!fence->ms || (slot->intent != PLAN_RUN && !slot_may_run(slot)) || slot->is_held) {
+		fence->has_failed = false;
 		return INT64_MAX;
+	}
 	if (!fence->call && (fence->sent_ms == 0 || now_ms - fence->sent_ms >= pause_ms))
 		fence_query(slot, now_ms, pause_ms);
 	next_ms = fence->sent_ms + pause_ms;

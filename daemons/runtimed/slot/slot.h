@@ -34,6 +34,7 @@ struct slot_fence {
 	int64_t sent_ms;      /* monotonic: when the last read was sent */
 	int64_t confirmed_ms; /* monotonic: when the last confirmed read was sent; 0: none yet */
 	int64_t answered_ms;  /* the same for the last answered one, whatever its record said */
+	bool has_failed;      /* the last read that ended did not confirm it */
 	int64_t permit_ms;    /* the time in its permit; 0: not written yet; -1: removed */
 	struct jaco_pending *call;
 };

@@ -46,6 +46,30 @@ static struct plan_decision next(const struct replica *r, const struct plan_fact
 
 static const struct replica fresh = {.reason = {.code = ""}};
 
+JT_CASE(waiting_for_a_confirmation_is_a_fault_only_after_a_request_has_failed)
+{
+	const struct replica running = {.state = JACO_REPLICA_RUNNING, .reason = {.code = ""}};
+	struct plan_facts starts[] = {ready_to_run(), with_container(ENGINE_CREATED)};
+	struct plan_facts up = with_container(ENGINE_RUNNING);
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(starts); i++) {
+		struct plan_decision d;
+
+		starts[i].is_cut_off = starts[i].is_confirming = true;
+		d = next(&fresh, &starts[i]);
+		JT_EQ(d.step, PLAN_NOTHING);
+		JT_EQ(d.state, JACO_REPLICA_PENDING);
+		JT_STR(d.reason.code, "");
+		starts[i].is_confirming = false;
+		d = next(&fresh, &starts[i]);
+		JT_EQ(d.step, PLAN_NOTHING);
+		JT_STR(d.reason.code, "quorum_lost");
+	}
+	up.is_cut_off = up.is_confirming = true;
+	JT_EQ(next(&running, &up).step, PLAN_STOP);
+	JT_STR(next(&running, &up).reason.code, "quorum_lost");
+}
+
 JT_CASE(a_start_goes_address_network_image_container_start)
 {
 	struct plan_facts f = ready_to_run();
@@ -577,7 +601,8 @@ JT_CASE(budgets_follow_the_restart_policy)
 	JT_EQ(jaco_service_restart_budget(&s), 0);
 }
 
-JT_MAIN(JT_RUN(a_start_goes_address_network_image_container_start),
+JT_MAIN(JT_RUN(waiting_for_a_confirmation_is_a_fault_only_after_a_request_has_failed),
+	JT_RUN(a_start_goes_address_network_image_container_start),
 	JT_RUN(a_container_is_made_beside_its_network_and_started_after_it),
 	JT_RUN(a_container_of_an_earlier_life_gets_its_addresses_before_its_start),
 	JT_RUN(no_process_before_firewall_and_dns_have_the_subnet),
