@@ -4,8 +4,8 @@
  *
  * Nothing but the ingress listens there.  A compose file that publishes them runs unmodified all
  * the same: with `default_backend: on` the service gets what no route takes; when jaco.yaml routes
- * the service, the port is one of the container's that is documented, and a warning says what
- * reaches it.  With neither the port is refused. */
+ * the service, the port is one of the container's that is documented, with a warning if clients
+ * then get more or less than the file says.  With neither the port is refused. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
@@ -122,6 +122,8 @@ static void tell_reached(struct resolve *resolve, const struct jaco_service *s,
 {
 	const char *routes = name_routes(resolve, reach, port->published);
 
+	if (*routes && port->mode != JACO_PORT_HOST)
+		return; /* it is reached as the file says */
 	if (*routes)
 		jaco_resolve_warn(resolve, port->pos, s->name, "ports",
 				  "port %u stays with JACO's ingress, which sends %s of the "
