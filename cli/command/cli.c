@@ -339,7 +339,7 @@ static int apply_globals(struct cli *cli, struct jaco_err *err)
 	else if (root)
 		(void)jaco_str_format(cli->socket, sizeof(cli->socket), "%s/run/jaco.sock", root);
 	else
-		(void)jaco_str_copy(cli->socket, sizeof(cli->socket), "/run/jaco/jaco.sock");
+		(void)jaco_str_copy(cli->socket, sizeof(cli->socket), CLI_SOCKET);
 	return 0;
 }
 

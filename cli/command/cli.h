@@ -18,6 +18,8 @@
 #define CLI_ARGS_MAX    64
 #define CLI_OPTIONS_MAX 64
 #define CLI_CALL_MS     30000
+#define CLI_RUN_DIR  "/run/jaco"
+#define CLI_SOCKET   CLI_RUN_DIR "/jaco.sock" /* of the raftd that systemd runs */
 
 enum cli_format { CLI_TABLE, CLI_JSON, CLI_YAML, CLI_NAME };
 

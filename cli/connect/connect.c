@@ -56,6 +56,11 @@ static int connect_local(struct cli *cli, struct jaco_client *client, const char
 			 struct jaco_err *err)
 {
 	jaco_client_open(client, &cli->loop, path, connect_on_state, cli);
+	if (!client->is_up && client->last_err.sys_errno != EACCES) {
+		jaco_client_close(client);
+		dial_await_restart(path);
+		jaco_client_open(client, &cli->loop, path, connect_on_state, cli);
+	}
 	if (client->is_up)
 		return 0;
 	*err = client->last_err;

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
@@ -23,6 +24,9 @@
 /* Between searches for a host; servers may ban a client whose logins keep failing. */
 #define PAUSE_MIN_MS 1000
 #define PAUSE_MAX_MS 15000
+
+#define RESTART_MS      60000 /* raftd reads its whole state before it listens */
+#define RESTART_POLL_MS 100
 
 /* Members of group jaco do not need sudo. */
 #define FIND_JACO                                                                                  \
@@ -38,6 +42,20 @@ static const char probe_command[] =
 	"$j --context local rpc cluster.status -o json 2>/dev/null | "
 	"grep -Eq \"\\\"(removed\\\":|initialised\\\": *false)\" || exit 0; "
 	"echo " NO_MEMBER " >&2; exit 1'";
+
+void dial_await_restart(const char *path)
+{
+	static const char *const argv[] = {"systemctl",      "show", "--value",
+					   "--property=Job", "jaco-raftd.service", NULL};
+	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), RESTART_MS);
+	char job[32];
+
+	if (!jaco_str_eq(path, CLI_SOCKET) || access(CLI_RUN_DIR, F_OK) < 0)
+		return;
+	while (program_first_line(argv, job, sizeof(job)) &&
+	       jaco_time_before(jaco_time_now(), give_up))
+		(void)poll(NULL, 0, RESTART_POLL_MS);
+}
 
 /* --- local end --- */
 
@@ -225,6 +243,11 @@ int dial_stdio(struct cli *cli, struct jaco_err *err)
 	if (jaco_addr_unix(&addr, cli->socket, err) < 0)
 		return -(int)err->code;
 	fd = jaco_sock_connect(&addr, &is_pending, err);
+	if (fd < 0) {
+		jaco_err_clear(err);
+		dial_await_restart(cli->socket);
+		fd = jaco_sock_connect(&addr, &is_pending, err);
+	}
 	if (fd < 0 || jaco_fd_set_nonblock(fd, false, err) < 0)
 		return jaco_err_wrap(err, "raftd is not responding on this server");
 	pid = fork();

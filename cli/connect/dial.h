@@ -16,6 +16,10 @@ struct dial {
 	pid_t acceptor; /* accepts connections; 0: not running */
 };
 
+/* Wait while systemd starts or restarts the raftd that serves the socket @path, as it does in an
+ * upgrade.  Returns at once if raftd is stopped, or waits for its next start after a crash. */
+void dial_await_restart(const char *path);
+
 /* Tunnel to the first of @hosts that responds; ssh may prompt on the terminal.
  * Errors: UNAVAILABLE - no host responds. */
 int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err);

@@ -187,20 +187,30 @@ static int server_join_all(struct cli *cli, const char *seed, struct fanout_host
 	return n_failed;
 }
 
-/* Wait up to a minute until all members are ready and can reach each other.  Members that are not
- * ready only appear in the table: they may be gone for good, and `jaco status` reports no network
- * fault for them.  Errors: nodes cannot reach each other. */
+/* Wait up to a minute until all members are ready, can reach each other, and have their votes:
+ * those are given in pairs, up to seven.  Members that are not ready only appear in the table: they
+ * may be gone for good, and `jaco status` reports no network fault for them.
+ * Errors: nodes cannot reach each other, or ready members get no vote. */
 static int server_show_members(const char *seed, struct jaco_err *err)
 {
 	static const char script[] =
-		"waits() { jaco get nodes -o json | grep '\"state\":' | grep -qvE "
-		"'\"(ready|cordoned)\"' || "
-		"jaco mesh -o json | grep '\"verdict\":' | grep -qvE '\"(ok|lossy)\"'; }\n"
-		"i=0\nwhile waits && [ $i -lt 120 ]; do i=$((i + 1)); sleep 0.5; done\n"
+		"unready() { jaco get nodes -o json | grep '\"state\":' | grep -qvE "
+		"'\"(ready|cordoned)\"'; }\n"
+		"unlinked() { jaco mesh -o json | grep '\"verdict\":' | grep -qvE "
+		"'\"(ok|lossy)\"'; }\n"
+		"count() { jaco get nodes -o json | grep -c \"\\\"voter\\\": $1\"; }\n"
+		"unelected() { yes=$(count true) no=$(count false); "
+		"[ $yes -lt 7 ] && [ $no -gt $((yes % 2)) ]; }\n"
+		"i=0\nwhile { unready || unlinked || unelected; } && [ $i -lt 120 ]; do "
+		"i=$((i + 1)); sleep 0.5; done\n"
 		"jaco get nodes\n"
+		"if ! unelected && [ $no -gt 0 ]; then echo \"VOTER is as intended: a "
+		"cluster has 1, 3, 5 or 7 voters, and all servers run replicas.\"; fi\n"
 		"cut=$(jaco status | sed -n 's/^ALARM: //p' | grep -E "
 		"'^(containers on .* cannot reach|packets from .* are relayed)' | head -n 3)\n"
-		"[ -z \"$cut\" ] || { echo \"$cut\" >&2; exit 1; }";
+		"[ -z \"$cut\" ] || { echo \"$cut\" >&2; exit 1; }\n"
+		"unready || ! unelected || { echo \"only $yes of $((yes + no)) servers vote. For "
+		"the cause, run: jaco cluster status\" >&2; exit 1; }";
 
 	if (ssh_run(seed, script, -1, NULL, err) >= 0)
 		return 0;

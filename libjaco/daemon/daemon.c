@@ -23,6 +23,7 @@
 #define CACHE_DIR   "/var/cache/jaco"
 
 #define REPUBLISH_MS 1000
+#define RAFTD_RESTART_MS 30000 /* a shorter absence is a restart, as in every upgrade */
 
 struct jaco_publication {
 	struct jaco_daemon *daemon;
@@ -274,6 +275,11 @@ static void on_reload_signal(struct jaco_signal *sig, int signo, void *ctx)
 
 static void on_republish(struct jaco_timer *timer, void *ctx);
 
+static void daemon_on_raftd_overdue(struct jaco_timer *timer, void *ctx)
+{
+	jaco_log_warning("raftd is not responding; continuing with the saved state");
+}
+
 int jaco_daemon_begin(struct jaco_daemon *daemon, int argc, char **argv, struct jaco_err *err)
 {
 	for (int i = 1; i < argc; i++)
@@ -295,6 +301,7 @@ int jaco_daemon_begin(struct jaco_daemon *daemon, int argc, char **argv, struct 
 		return -(int)err->code;
 	daemon->has_loop = true;
 	jaco_timer_init(&daemon->loop, &daemon->republish, on_republish, daemon);
+	jaco_timer_init(&daemon->loop, &daemon->raftd_overdue, daemon_on_raftd_overdue, NULL);
 	jaco_tidy_start(&daemon->tidy, &daemon->loop);
 	daemon->started_wall_ms = jaco_time_wall_ms();
 	if (*daemon->config.node_name)
@@ -318,10 +325,13 @@ static void on_raftd(struct jaco_client *client, bool is_up, void *ctx)
 	struct jaco_daemon *daemon = ctx;
 	struct jaco_publication *pub;
 
-	if (is_up)
+	if (is_up) {
 		jaco_log_debug("connected to raftd");
-	else
-		jaco_log_notice("raftd is not responding; continuing with the saved state");
+		jaco_timer_disarm(&daemon->raftd_overdue);
+	} else {
+		jaco_log_info("reconnecting to raftd");
+		jaco_timer_arm_if_idle(&daemon->raftd_overdue, RAFTD_RESTART_MS);
+	}
 	if (daemon->has_view)
 		jaco_view_connected(&daemon->view, is_up);
 	LIST_FOREACH(pub, &daemon->publications, link) {
@@ -447,6 +457,7 @@ void jaco_daemon_cleanup(struct jaco_daemon *daemon)
 	jaco_timer_fini(&daemon->watchdog);
 	jaco_timer_fini(&daemon->tidy.timer);
 	jaco_timer_fini(&daemon->republish);
+	jaco_timer_fini(&daemon->raftd_overdue);
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(daemon->signals); i++)
 		jaco_signal_stop(&daemon->signals[i]);
 	if (daemon->has_loop)

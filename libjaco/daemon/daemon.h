@@ -117,6 +117,7 @@ struct jaco_daemon {
 	struct jaco_strmap publication_keys;
 	bool is_muted; /* a successor publishes */
 	struct jaco_timer republish;
+	struct jaco_timer raftd_overdue;
 	struct jaco_timer watchdog;
 	struct jaco_tidy tidy;
 	struct jaco_signal signals[3];

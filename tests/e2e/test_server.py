@@ -96,14 +96,21 @@ def fleet(tmp_path_factory):
         made.close()
 
 
+def votes(said):
+    """The column VOTER of the table of nodes."""
+    return [line.split()[2] for line in said.splitlines() if line.split()[1:2] == ["READY"]]
+
+
 def test_server_add_can_be_repeated_after_one_server_was_down(fleet):
     add = ("server", "add", "--package", fleet.where) + tuple(fleet.targets)
     status, said = fleet.laptop.jaco(*add)
     assert status != 0 and "1 of 3 servers failed" in said
     assert [line.split()[0] for line in said.splitlines() if "FAILED" in line] == [fleet.targets[2]]
     assert fleet.nodes() == {"m1": "ready", "m2": "ready"}
+    assert votes(said) == ["yes", "no"] and "VOTER is as intended" in said, said
     fleet.machines[2].boot()
     said = fleet.laptop.must(*add)
+    assert votes(said) == ["yes"] * 3 and "VOTER is as intended" not in said, said
     assert [line.split()[0] for line in said.splitlines() if "installing" in line] == [fleet.targets[2]]
     assert fleet.nodes() == {"m1": "ready", "m2": "ready", "m3": "ready"}
     assert "installing" not in fleet.laptop.must(*add)
@@ -136,6 +143,27 @@ def test_commands_work_from_the_laptop(fleet):
     assert sorted(said.split()[1::2]) == ["m1", "m2", "m3"]
     said = fleet.laptop.must("server", "exec", "--on", fleet.targets[1], "--", "hostname")
     assert said.split() == [fleet.targets[1], "m2"]
+
+
+def test_commands_wait_for_a_raftd_that_restarts_but_not_for_a_stopped_one(fleet):
+    """An upgrade restarts raftd twice."""
+    machine = fleet.machines[0]
+    slow = "/run/systemd/system/jaco-raftd.service.d"
+    machine.run("mkdir %s; printf '[Service]\\nExecStartPre=/bin/sleep 2\\n' >%s/slow.conf; systemctl daemon-reload"
+                % (slow, slow))
+    try:
+        for command in ("jaco cluster status", "jaco dial-stdio </dev/null"):
+            machine.run("systemctl restart --no-block jaco-raftd; "
+                        "until systemctl show -p SubState jaco-raftd | grep -q start-pre; do sleep 0.05; done; " +
+                        command)
+        warnings = "journalctl -u 'jaco-*' -o cat | grep -c 'raftd is not responding;' || true"
+        assert machine.run(warnings).strip() == "0"
+        assert "raftd is not responding" in machine.run("systemctl stop jaco-raftd; timeout 7 jaco status 2>&1; "
+                                                        "[ $? = 69 ]")
+        wait_for("the daemons' warning", lambda: machine.run(warnings).strip() != "0")
+    finally:
+        machine.run("rm -r %s; systemctl daemon-reload; systemctl start jaco-raftd" % slow)
+    wait_for("m1 in the cluster", lambda: set(fleet.nodes().values()) == {"ready"})
 
 
 def test_server_push_sends_a_local_image_to_servers_that_lack_it(fleet):
