@@ -15,6 +15,7 @@
 #include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/follow/job.h"
+#include "cli/image/recovery_file.h"
 #include "cli/image/ship.h"
 #include "cli/stream/channel.h"
 #include "cli/terminal/out.h"
@@ -176,7 +177,7 @@ static int storage_write_recovery(const char *path, const struct wire_dict *env,
 	if (fd < 0)
 		return jaco_err_errno(err, "%s", path);
 	out = fdopen(fd, "w");
-	fprintf(out, "# The keys to all backups of a JACO cluster. Keep it outside the cluster.\n"
+	fprintf(out, "# The keys to all " RECOVERY_FILE_MARK ". Keep it outside the cluster.\n"
 		     "# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"
 		     "# To use restic directly:\n"
 		     "#   set -a; . FILE\n");
@@ -206,6 +207,7 @@ int storage_key(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	out_say(cli, "%s has the keys to all backups. Keep it outside the cluster",
 		cli_arg(cli, 0));
+	recovery_file_warn_written(cli, cli_arg(cli, 0));
 	return 0;
 }
 
@@ -372,9 +374,20 @@ int storage_save_state(struct cli *cli, struct jaco_err *err)
 	return jaco_err_wrap(err, "the state of the cluster was not backed up");
 }
 
+static const char *storage_choose_recovery(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_cluster_info info;
+
+	if (cli_opt(cli, "recovery"))
+		return cli_opt(cli, "recovery");
+	return cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0
+		       ? NULL
+		       : recovery_file_choose(cli, info.name, err);
+}
+
 int storage_setup(struct cli *cli, struct jaco_err *err)
 {
-	const char *path = cli_opt(cli, "recovery") ? cli_opt(cli, "recovery") : "jaco.recovery";
+	const char *path;
 	struct wire_backup_storage storage = {.has = 0}, before = {.has = 0};
 	struct jaco_err none = JACO_ERR_INIT;
 	struct wire_changed changed;
@@ -387,7 +400,8 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		*err = none;
 		return -(int)err->code;
 	}
-	if (storage_write_recovery(path, &storage.env, err) < 0)
+	path = storage_choose_recovery(cli, err);
+	if (!path || storage_write_recovery(path, &storage.env, err) < 0)
 		return -(int)err->code;
 	rc = cli_call(cli, &wire_raftd_backup_setup, &storage, &changed, err);
 	if (rc >= 0)
@@ -400,9 +414,11 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		return jaco_err_wrap(err, "backups are not set up");
 	}
 	out_say(cli,
-		"%s has the keys to all backups. Keep it outside the cluster: without it, a lost "
-		"cluster cannot be restored",
+		"%s has the keys to all backups. Keep a copy outside the cluster, for example in a "
+		"password manager: without it, a lost cluster cannot be restored",
 		path);
+	if (cli_opt(cli, "recovery"))
+		recovery_file_warn_written(cli, path);
 	if (storage_save_state(cli, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "the state of the cluster is backed up, now and every hour. To back up "

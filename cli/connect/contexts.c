@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/command/config_dir.h"
 #include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -23,12 +24,10 @@
 
 static const char *path_of(struct cli *cli, struct jaco_err *err)
 {
-	const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
+	const char *dir = config_dir_find(&cli->arena);
 
-	if (config && *config)
-		return jaco_arena_printf(&cli->arena, "%s/jaco/contexts.yaml", config);
-	if (home && *home)
-		return jaco_arena_printf(&cli->arena, "%s/.config/jaco/contexts.yaml", home);
+	if (dir)
+		return jaco_arena_printf(&cli->arena, "%s/contexts.yaml", dir);
 	jaco_err_set(err, JACO_VALIDATION_FAILED,
 		     "HOME is not set, so the saved contexts cannot be found");
 	return NULL;

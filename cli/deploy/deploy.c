@@ -9,6 +9,7 @@
 
 #include "cli/command/ask.h"
 #include "cli/image/build.h"
+#include "cli/image/recovery_file.h"
 #include "cli/commands.h"
 #include "cli/deploy/deploy.h"
 #include "cli/backup/advise.h"
@@ -287,6 +288,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
 	*out_manifest = resolved.manifest;
+	recovery_file_warn_beside(cli, request->files.path);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
 	req.renamed = resolved.original != NULL;

@@ -18,6 +18,7 @@
 #include "cli/connect/target.h"
 #include "cli/deploy/mounted.h"
 #include "cli/deploy/pushed.h"
+#include "cli/image/recovery_file.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
@@ -117,7 +118,8 @@ static int list(void *ctx, const char *path, struct jaco_arena *arena,
 		return -1;
 	/* a link may lead out of what was named, or in a circle */
 	while ((entry = readdir(dir)) && entry->d_type != DT_LNK && out_names->n < DIR_NAMES_MAX)
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+		    !recovery_file_is(jaco_arena_printf(arena, "%s/%s", path, entry->d_name)))
 			jaco_strings_add(arena, out_names, jaco_arena_strdup(arena, entry->d_name));
 	(void)closedir(dir);
 	jaco_strings_sort(out_names, false);
@@ -608,6 +610,7 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 	struct manifest_request request = manifest_request_parse(cli);
 	int rc = manifest_resolve_fitting(cli, &request, &findings, &resolved, err);
 
+	recovery_file_warn_beside(cli, request.path);
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, "not valid", err);
 	if (count_nodes(cli) > 1)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/command/program.h"
+#include "cli/image/recovery_file.h"
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -181,14 +182,19 @@ static void build_begin_argv(struct cli *cli, struct argv *argv, const char *eng
 	}
 }
 
-static void build_fill_argv(struct cli *cli, struct argv *argv, const struct jaco_yaml_node *build,
-			    const struct jaco_service *service, const char *platform)
+static const char *build_context(const struct jaco_yaml_node *build)
 {
 	const char *context =
 		build->kind == JACO_YAML_MAP ? build_key_text(build, "context") : build->text;
-	const char *file = build_key_text(build, "dockerfile");
 
-	context = context && *context ? context : ".";
+	return context && *context ? context : ".";
+}
+
+static void build_fill_argv(struct cli *cli, struct argv *argv, const struct jaco_yaml_node *build,
+			    const struct jaco_service *service, const char *platform)
+{
+	const char *context = build_context(build), *file = build_key_text(build, "dockerfile");
+
 	if (cli->is_quiet)
 		argv_add(argv, "-q");
 	argv_add_option(argv, "-t", service->image);
@@ -326,6 +332,7 @@ static int build_image(struct cli *cli, const char *engine, const char *platform
 	int fd, rc;
 
 	if (build_check_keys(build, service->name, err) < 0 ||
+	    recovery_file_check_context(cli, build_context(build), err) < 0 ||
 	    (cli_opt(cli, "push") && build_check_push(build, service, err) < 0))
 		return -(int)err->code;
 	fd = mkostemp(path, O_CLOEXEC);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/image/recovery_file.h"
 #include "libjaco/base/digest_run.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
@@ -182,6 +183,8 @@ static int tree_walk(struct scan *scan, size_t parent, const char *relative, uns
 		if (scan->tracked.n > 0 && !jaco_strmap_find(&scan->tracked, path))
 			continue;
 		local = tree_look(scan, path, &entry);
+		if (local && recovery_file_is(local))
+			continue;
 		entry.local = local;
 		entry.name = jaco_arena_printf(scan->arena, "%s/%s", above, names.items[i]);
 		entry.parent = parent;

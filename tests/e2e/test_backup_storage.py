@@ -214,6 +214,33 @@ def test_existing_storage_needs_its_recovery_file(host, recovery):
     host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", host.dir + "/copy")
 
 
+def test_the_keys_stay_out_of_the_project_and_its_image(host, recovery, tmp_path):
+    project = tmp_path / "project"
+    project.mkdir()
+    (project / "jaco.yaml").write_text("deployment: site\n")
+    (project / "compose.yaml").write_text("services: {web: {build: ., deploy: {replicas: 0}}}\n")
+    (project / "Dockerfile").write_text("FROM scratch\nCOPY . /www\n")
+    env = dict(os.environ, XDG_CONFIG_HOME=str(tmp_path), DOCKER_HOST="unix://" + host.socket, DOCKER_BUILDKIT="0")
+
+    def jaco(*words):
+        return subprocess.run(host.enter(lab.JACO, "--root", host.root, *words), cwd=project, env=env, text=True,
+                              capture_output=True, stdin=subprocess.DEVNULL)
+
+    for n in 1, 2:
+        r = jaco("backup", "setup", host.dir + "/storage", "--env-file", recovery)
+        assert r.returncode == 0 and "Warning" not in r.stderr, r
+        assert len(list(tmp_path.glob("jaco/*.recovery"))) == n and len(list(project.iterdir())) == 3
+    assert "Warning" in jaco("backup", "key", "jaco.recovery").stderr
+    for ignored in "*.log\n", "*.recovery\n!jaco.*\n":
+        (project / ".dockerignore").write_text(ignored)
+        r = jaco("apply", "--build")
+        assert r.returncode != 0 and "cannot build: " in r.stderr, r
+    (project / ".dockerignore").write_text("**/*.recovery\n")
+    r = jaco("apply", "--build")
+    assert r.returncode == 0 and "jaco.recovery has the keys" in r.stderr, r
+    host.do("delete", "site", "--yes", "--wait")
+
+
 def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, recovery):
     inside(host, "head -c 100000 /dev/urandom > /srv/big")
     for _ in range(4):

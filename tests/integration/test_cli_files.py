@@ -193,3 +193,17 @@ def test_git_commit_is_available_as_a_variable(work):
     commit = subprocess.check_output("git init -q; git -c user.name=a -c user.email=a@example.com commit -q "
                                      "--allow-empty -m one; git rev-parse HEAD", shell=True, cwd=work, text=True)
     assert "x:" + commit.strip() in jaco(work, "config").stdout
+
+
+def test_recovery_file_in_a_project_is_reported_and_not_mounted(work):
+    with open(os.path.join(os.path.dirname(__file__), "../released/1a21a179/jaco.recovery")) as f:
+        (work / "jaco.recovery").write_text(f.read())
+    (work / "recovery-plan").write_text("How to recover\n")
+    r = validate(work, ".:/a:ro")
+    assert r.returncode == 0 and "jaco.recovery has the keys to all backups" in r.stderr, r
+    sent = jaco(work, "config").stdout
+    assert "/a/recovery-plan" in sent and "jaco.recovery" not in sent
+    (work / "large").write_text("a" * 200000)    # now it is sent as an image, which is named after its files
+    sent = jaco(work, "config").stdout
+    (work / "jaco.recovery").rename(work.parent / "moved")
+    assert jaco(work, "config").stdout == sent and "keys" not in jaco(work, "validate").stderr
