@@ -6,6 +6,7 @@
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
@@ -111,16 +112,7 @@ static bool leftover_has_name(const struct wire_obs_volume *seen, const char *na
 
 static bool leftover_is_in_use(const struct jaco_view *view, const char *engine_name)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
-		for (size_t i = 0; i < record->services.n; i++)
-			if (wire_strs_has(&record->services.v[i].volumes, engine_name))
-				return true;
-	}
-	return false;
+	return jaco_holder_find(view, engine_name).kind != JACO_HOLDER_NONE;
 }
 
 static void leftover_print_hint(struct cli *cli, const char *volume, const char *node,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
 
@@ -49,11 +50,10 @@ static const char *volume_find_owner(const struct jaco_view *view, const char *v
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
+		struct jaco_holder holder = jaco_holder_of(entry->desc, entry->msg, volume);
 
-		for (size_t i = 0; i < deployment->services.n; i++)
-			if (wire_strs_has(&deployment->services.v[i].volumes, volume))
-				return deployment->name;
+		if (holder.kind != JACO_HOLDER_NONE)
+			return holder.deployment;
 	}
 	return NULL;
 }
@@ -84,11 +84,10 @@ static const char *volume_find_standby(const struct jaco_view *view,
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_standby *standby = entry->msg;
+		struct jaco_holder holder = jaco_holder_of(entry->desc, entry->msg, row->volume);
 
-		for (size_t i = 0; i < standby->volumes.n; i++)
-			if (jaco_str_eq(standby->volumes.v[i].to, row->volume))
-				return standby->service;
+		if (holder.kind != JACO_HOLDER_NONE)
+			return holder.part;
 	}
 	return NULL;
 }

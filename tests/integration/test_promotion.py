@@ -91,6 +91,35 @@ def test_synchronous_standby_takes_over_from_a_missing_original_without_a_questi
     assert operation["abandons"] and operation["lossless"]
 
 
+def test_copy_of_a_standby_is_neither_offered_nor_mounted(two, tmp_path):
+    shop, copy, old = Shop(two, "live"), "jaco_live_data.0.1", "jaco_live_data.1766370000"
+    shop.report("/obs/node/n1/volumes", volumes=[{"name": name, "deployment": "live"} for name in (copy, old)])
+    (tmp_path / "jaco.yaml").write_text("deployment: staging\n")
+    (tmp_path / "compose.yaml").write_bytes(COMPOSE)
+    said = jaco(shop.node, "apply", str(tmp_path), "--no-wait")
+    assert old in said and copy not in said
+
+    def mount(deployment, name):
+        shop.node.rpc().call("deploy.apply", jaco=b"deployment: " + deployment,
+                             compose=COMPOSE.replace(b"data: {}", b"data: {name: %s}" % name.encode()))
+
+    for deployment in b"staging", b"live":
+        fails("conflict", "standby of live/db", mount, deployment, copy)
+    mount(b"staging", old)
+
+
+def test_directory_of_a_standby_is_not_mounted(two):
+    shop = Shop(two, "files", volumes=[{"name": "./data", "from": "/srv/data", "to": "/srv/.data.standby-1"}])
+
+    def mount(path):
+        shop.node.rpc().call("deploy.apply", jaco=b"deployment: reader",
+                             compose=b"services: {db: {image: busybox, volumes: ['%s:/data']}}" % path)
+
+    for path in b"/srv/.data.standby-1", b"/srv/.data.standby-1/pgdata":
+        fails("conflict", "standby of files/db", mount, path)
+    mount(b"/srv/.data.standby-12")
+
+
 def test_restore_over_an_intact_original_does_not_ask_about_the_standby(two):
     assert Shop(two, "intact").submit("restore")["id"]
 

@@ -12,6 +12,7 @@
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/followed.h"
 #include "daemons/raftd/deploy/foresee.h"
+#include "daemons/raftd/deploy/held.h"
 #include "daemons/raftd/deploy/inherit.h"
 #include "daemons/raftd/deploy/plan_answer.h"
 #include "daemons/raftd/deploy/secret.h"
@@ -352,6 +353,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	    /* what was in force before may come back, whoever has joined or stayed old since */
 	    (!cause->restored &&
 	     ability_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
+	    (!cause->undoes &&
+	     held_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
 	    check_room(apply, err) < 0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);

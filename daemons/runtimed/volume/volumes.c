@@ -9,6 +9,7 @@
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/ids.h"
@@ -343,10 +344,9 @@ static const struct wire_standby *removal_find_standby(const struct runtimed *rt
 	JACO_VIEW_FOREACH(rt->view, "/standby/", entry) {
 		const struct wire_standby *standby = entry->msg;
 
-		for (size_t i = 0; i < standby->volumes.n; i++)
-			if (jaco_str_eq(standby->volumes.v[i].to, volume) &&
-			    jaco_str_eq(standby->node, rt->daemon->host))
-				return standby;
+		if (jaco_holder_of(entry->desc, standby, volume).kind != JACO_HOLDER_NONE &&
+		    jaco_str_eq(standby->node, rt->daemon->host))
+			return standby;
 	}
 	return NULL;
 }
