@@ -18,9 +18,7 @@ export const beginsFault = ({ object, what }) => FAULT.test(object) && !what.sta
 // The events of the chosen range, oldest first; with @name, those of this deployment and of the nodes.
 export async function readEvents(name, signal) {
   const all = await readLines(["events", ...name ? [name] : [], ...since(), ...until()], { signal });
-  // the command takes the replica shop-old-db-0 for one of shop
-  const longer = model.services.filter((one) => name && one.deployment.startsWith(name + "-")).map((one) => "replica " + one.deployment + "-" + one.service + "-");
-  return all.filter((one) => !longer.some((start) => one.object.startsWith(start))).map((one) => ({ ...one, time: Date.parse(one.time) }));
+  return all.map((one) => ({ ...one, time: Date.parse(one.time) }));
 }
 
 async function readAudit(name, signal) {

@@ -19,12 +19,15 @@
 struct events {
 	struct cli *cli;
 	struct jaco_shown *shown; /* by key */
+	struct jaco_shown *owners;
 	bool is_synced;      /* what was there when we came has been told us */
 	const char *only;    /* a deployment, or NULL */
 };
 
-/* Changes of a node concern every deployment. */
-static bool is_about(const char *deployment, const char *object, const char *what)
+/* Changes of a node concern every deployment.  The text decides only for an event without @owner,
+ * such as a fault of the cluster or an event that an older version recorded. */
+static bool is_about(const char *deployment, const char *owner, const char *object,
+		     const char *what)
 {
 	const char *const texts[] = {object, what};
 	/* the deployments shop and shop-db have replicas shop-web-0 and shop-db-web-0 */
@@ -34,6 +37,8 @@ static bool is_about(const char *deployment, const char *object, const char *wha
 
 	if (!deployment || jaco_str_starts(object, "node "))
 		return true;
+	if (owner && *owner)
+		return jaco_str_eq(owner, deployment);
 	if (name && jaco_str_starts(object, "deployment ") && strchr(++name, ' '))
 		return strncmp(name, deployment, n) == 0 && name[n] == ' '; /* "shop fault" */
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(texts); i++)
@@ -43,14 +48,11 @@ static bool is_about(const char *deployment, const char *object, const char *wha
 	return false;
 }
 
-static void print_event(const struct events *events, uint64_t ms, const char *object,
-			const char *what)
+static void print_event(uint64_t ms, const char *object, const char *what)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	char when[WHEN_BYTES];
 
-	if (!is_about(events->only, object, what))
-		return;
 	when_render(when, ms);
 	printf("%s  %-28s  %s\n", when, out_printable(&arena, object), out_printable(&arena, what));
 }
@@ -83,7 +85,8 @@ static void take_change(struct events *events, const struct wire_entry *entry, b
 	const struct jaco_keyspace *space = jaco_keyspace_find(entry->key);
 	const struct cli *cli = events->cli;
 	struct jaco_report_event event;
-	bool has_sentence;
+	bool has_sentence, is_wanted;
+	const char *owner;
 	void *msg = NULL;
 
 	if (!space)
@@ -95,16 +98,18 @@ static void take_change(struct events *events, const struct wire_entry *entry, b
 			return; /* of a newer JACO */
 	}
 	has_sentence = jaco_report_event(entry->key, space->desc, msg, &arena, &event);
+	owner = jaco_report_event_owner(&events->owners, entry->key, space->desc, msg, &arena);
+	is_wanted = !events->only ||
+		    (has_sentence && is_about(events->only, owner, event.object, event.what));
 	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
-		if (is_change &&
-		    (!events->only ||
-		     (has_sentence && is_about(events->only, event.object, event.what))))
+		if (is_change && is_wanted)
 			print_record(cli, entry, space->desc, msg);
 		return;
 	}
-	if (!has_sentence || !is_news(events, entry->key, event.what, !msg) || !events->is_synced)
+	if (!has_sentence || !is_news(events, entry->key, event.what, !msg) ||
+	    !events->is_synced || !is_wanted)
 		return;
-	print_event(events, (uint64_t)jaco_time_wall_ms(), event.object, event.what);
+	print_event((uint64_t)jaco_time_wall_ms(), event.object, event.what);
 	fflush(stdout);
 }
 
@@ -124,6 +129,7 @@ static int follow(struct events *events, struct jaco_err *err)
 	int rc = cli_stream(events->cli, &wire_raftd_kv_watch, &req, on_watch_event, events, err);
 
 	jaco_shown_fini(&events->shown);
+	jaco_shown_fini(&events->owners);
 	return rc;
 }
 
@@ -141,9 +147,11 @@ static int print_past(struct events *events, struct wire_past_query req, struct 
 
 			req.skip = event->time == req.since ? req.skip + 1 : 1;
 			req.since = event->time;
+			if (!is_about(events->only, event->deployment, event->object, event->what))
+				continue;
 			if (cli->format == CLI_TABLE)
-				print_event(events, event->time, event->object, event->what);
-			else if (is_about(events->only, event->object, event->what))
+				print_event(event->time, event->object, event->what);
+			else
 				out_json(cli, out_to_json(&wire_past_event_desc, event), true);
 		}
 	}

@@ -91,30 +91,12 @@ static void journal_write(struct journal *journal, const char *object, const cha
 
 /* --- watching --- */
 
-/* @msg is NULL for a deleted record, of which only the key is left. */
-static const char *journal_find_deployment(const char *key, const struct jaco_desc *desc,
-					   const void *msg, struct jaco_arena *arena)
-{
-	if (desc == &wire_deployment_desc || desc == &wire_replica_desc ||
-	    desc == &wire_rollout_desc || desc == &wire_subnet_desc) {
-		const char *name = strchr(key + 1, '/') + 1;
-
-		return jaco_arena_strndup(arena, name, strcspn(name, "/"));
-	}
-	if (msg && desc == &wire_obs_replica_desc)
-		return ((const struct wire_obs_replica *)msg)->deployment;
-	if (msg && desc == &wire_route_desc)
-		return ((const struct wire_route *)msg)->deployment;
-	if (msg && desc == &wire_tcproute_desc)
-		return ((const struct wire_tcproute *)msg)->deployment;
-	return "";
-}
-
 static void journal_record_entry(struct journal *journal, const struct wire_entry *entry)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_keyspace *space = jaco_keyspace_find(entry->key);
 	struct jaco_report_event event;
+	const char *owner;
 	void *msg = NULL;
 
 	if (!space)
@@ -125,14 +107,14 @@ static void journal_record_entry(struct journal *journal, const struct wire_entr
 		    0)
 			return; /* written by a newer JACO */
 	}
+	owner = jaco_report_event_owner(&journal->owners, entry->key, space->desc, msg, &arena);
 	if (!jaco_report_event(entry->key, space->desc, msg, &arena, &event) ||
 	    !jaco_shown_is_news(&journal->shown, entry->key, event.what))
 		return;
 	if (!msg)
 		jaco_shown_drop(&journal->shown, entry->key);
 	if (journal->has_state)
-		journal_write(journal, event.object, event.what,
-			      journal_find_deployment(entry->key, space->desc, msg, &arena));
+		journal_write(journal, event.object, event.what, owner);
 }
 
 static void journal_on_event(void *ctx, const void *msg)
@@ -223,6 +205,7 @@ void journal_close(struct journal *journal)
 	jaco_timer_fini(&journal->check);
 	faults_fini(&journal->faults);
 	jaco_shown_fini(&journal->shown);
+	jaco_shown_fini(&journal->owners);
 	jaco_fd_close(&journal->fd);
 }
 
@@ -268,7 +251,10 @@ static void journal_parse_line(struct listing *listing, char *line)
 		(struct wire_past_event){.time = time,
 					 .object = jaco_arena_strdup(listing->arena, object),
 					 .what = jaco_arena_strdup(listing->arena, what)};
-	listing->bytes += strlen(object) + strlen(what);
+	if (deployment && strlen(deployment) <= JACO_DEPLOYMENT_MAX)
+		out->events.v[out->events.n - 1].deployment =
+			jaco_arena_strdup(listing->arena, deployment);
+	listing->bytes += strlen(object) + strlen(what) + (deployment ? strlen(deployment) : 0);
 }
 
 static void journal_read_file(struct listing *listing, const struct journal *journal,

@@ -15,6 +15,7 @@ struct journal {
 	struct jaco_pending *watch;
 	struct jaco_timer again;
 	struct jaco_shown *shown; /* last event of each object */
+	struct jaco_shown *owners; /* for jaco_report_event_owner() */
 	bool has_state;           /* initial state received; later changes are recorded */
 	int fd;
 	struct jaco_doubts *doubts;

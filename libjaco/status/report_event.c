@@ -264,3 +264,30 @@ bool jaco_report_event(const char *key, const struct jaco_desc *desc, const void
 	}
 	return false;
 }
+
+const char *jaco_report_event_owner(struct jaco_shown **owners, const char *key,
+				    const struct jaco_desc *desc, const void *msg,
+				    struct jaco_arena *arena)
+{
+	const char *name = NULL;
+
+	if (desc == &wire_deployment_desc || desc == &wire_replica_desc ||
+	    desc == &wire_rollout_desc || desc == &wire_subnet_desc) {
+		name = strchr(key + 1, '/') + 1;
+		return jaco_arena_strndup(arena, name, strcspn(name, "/"));
+	}
+	if (!msg)
+		name = jaco_shown_find(*owners, key);
+	else if (desc == &wire_obs_replica_desc)
+		name = ((const struct wire_obs_replica *)msg)->deployment;
+	else if (desc == &wire_route_desc)
+		name = ((const struct wire_route *)msg)->deployment;
+	else if (desc == &wire_tcproute_desc)
+		name = ((const struct wire_tcproute *)msg)->deployment;
+	name = jaco_arena_strdup(arena, name ? name : "");
+	if (msg && *name)
+		(void)jaco_shown_is_news(owners, key, name);
+	else
+		jaco_shown_drop(owners, key);
+	return name;
+}

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "libjaco/base/arena.h"
+#include "libjaco/status/shown.h"
 #include "libjaco/wire/wire.h"
 
 struct jaco_report_event {
@@ -17,6 +18,12 @@ struct jaco_report_event {
  * @key and the strings of @msg are borrowed by @out, all else is @arena's. */
 bool jaco_report_event(const char *key, const struct jaco_desc *desc, const void *msg,
 		       struct jaco_arena *arena, struct jaco_report_event *out);
+
+/* The deployment of the same record, in @arena; "" if it has none.  Some keys do not name it, so
+ * @owners remembers it until the record is deleted: pass every change. */
+const char *jaco_report_event_owner(struct jaco_shown **owners, const char *key,
+				    const struct jaco_desc *desc, const void *msg,
+				    struct jaco_arena *arena);
 
 /* The keys whose changes have a sentence. */
 extern const struct wire_strs jaco_report_event_prefixes;

@@ -51,6 +51,13 @@ bool jaco_shown_has(struct jaco_shown *shown, const char *key)
 	return shown_find(shown, key) != NULL;
 }
 
+const char *jaco_shown_find(const struct jaco_shown *shown, const char *key)
+{
+	const struct shown_item *item = shown_find(shown, key);
+
+	return item ? item->text : NULL;
+}
+
 void jaco_shown_drop(struct jaco_shown **shown, const char *key)
 {
 	if (*shown)

@@ -13,6 +13,9 @@ bool jaco_shown_is_news(struct jaco_shown **shown, const char *key, const char *
 /* True when anything was told of @key. */
 bool jaco_shown_has(struct jaco_shown *shown, const char *key);
 
+/* What was told last of @key, until that changes; NULL: nothing. */
+const char *jaco_shown_find(const struct jaco_shown *shown, const char *key);
+
 /* @key will not be told of again: it takes no memory from here on. */
 void jaco_shown_drop(struct jaco_shown **shown, const char *key);
 

@@ -133,6 +133,22 @@ def test_events_are_listed_in_time_order(host, fine):
     assert "not a time" in host.jaco("events", "--since", "tomorrow").stderr
 
 
+def test_events_of_a_deployment_leave_out_one_with_a_longer_name(host, fine):
+    argv = host.enter(JACO, "--root", host.root, "events", "fine", "--since", "1h", "--follow")
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as live:
+        try:
+            host.apply(write_manifest(host, "fine-staging", "services: {web: {image: 'jaco/test:1'}}\n",
+                                      "deployment: fine-staging\n"))
+            host.do("delete", "fine-staging", "--yes", "--wait")
+            wait_for("the end of its replica", lambda: re.search(
+                r"replica fine-staging-web-0@n1 +gone", host.do("events", "fine-staging", "--since", "1h")))
+        finally:
+            live.terminate()
+        assert "staging" not in live.stdout.read()
+    told = host.do("events", "fine", "--since", "1h")
+    assert "replica fine-web-0@n1" in told and "staging" not in told, told
+
+
 def test_deployment_token_reads_only_its_own_events(host, fine):
     explained(host, "ends/web", "restart_exhausted")
     token = host.get("token", "issue", "--name", "past", "--deployment", "fine", "--context")["context"]
