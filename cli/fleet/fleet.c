@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "cli/connect/ssh.h"
+#include "cli/fleet/member.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/name.h"
 
 /* A context that does not use SSH is an error, so that it is not mistaken for having no cluster. */
 static int fleet_use_context(struct fleet *fleet, const char *name, struct jaco_err *err)
@@ -79,6 +81,58 @@ size_t fleet_find(const struct fleet *fleet, const char *host)
 	while (i < fleet->context.n_servers && !ssh_is_same(fleet_host(fleet, i), host))
 		i++;
 	return i;
+}
+
+/* True if the cluster of the server @via has the node @name, which is a valid name. */
+static bool fleet_has_node(struct cli *cli, const char *via, const char *name)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return ssh_run(via,
+		       jaco_arena_printf(&cli->arena, "jaco get nodes -o name | grep -qxF %s",
+					 name),
+		       -1, NULL, &ignored) >= 0;
+}
+
+/* A server that does not respond cannot report its name.  It is the node @name if it is the only
+ * such server, and the context lists every member. */
+static size_t fleet_find_node(struct cli *cli, const struct fleet *fleet, const char *name)
+{
+	size_t n = fleet->context.n_servers, silent = n, n_others = 0;
+	const char *via = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct fanout_host server = {.host = fleet_host(fleet, i)};
+		struct jaco_err ignored = JACO_ERR_INIT;
+		struct member member = {.host = NULL};
+
+		fleet_open(&server, 1);
+		if (member_peek(server.host, &cli->arena, &member, &ignored) < 0) {
+			silent = i;
+		} else if (jaco_str_eq(member.host, name)) {
+			return i;
+		} else if (member.cluster && member.n_members == n) {
+			via = server.host;
+			n_others++;
+		}
+	}
+	return via && n_others + 1 == n && fleet_has_node(cli, via, name) ? silent : n;
+}
+
+int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
+		  struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	size_t at = fleet_find(fleet, name);
+
+	if (at == fleet->context.n_servers && jaco_name_check_host(name, &ignored) == 0)
+		at = fleet_find_node(cli, fleet, name);
+	return at < fleet->context.n_servers
+		       ? (int)at
+		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
+				      "there is no server %.64s. To list the servers, run: jaco "
+				      "server list",
+				      name);
 }
 
 static bool fleet_has(const struct context *context, const char *server)

@@ -26,6 +26,11 @@ int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err 
 /* The index of @host, or n_servers if it is not found. */
 size_t fleet_find(const struct fleet *fleet, const char *host);
 
+/* The index of the server that a user calls @name: its SSH address, or the name of its node.  For
+ * the latter, the servers are queried.  Errors: VALIDATION_FAILED - there is no such server. */
+int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
+		  struct jaco_err *err);
+
 /* Save the context, merging concurrent changes; a context without servers is deleted. */
 int fleet_store(struct cli *cli, struct fleet *fleet, struct jaco_err *err);
 

@@ -86,34 +86,40 @@ static void manage_build_command(const struct cli *cli, struct jaco_buf *out)
 	}
 }
 
+/* The servers of --on, or all of them.  Returns their number. */
+static int manage_choose_servers(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
+{
+	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
+	struct fleet fleet;
+	int n = 0;
+
+	if (!cli_opt(cli, "on"))
+		return fleet_members(cli, members, err);
+	if (fleet_require(cli, &fleet, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
+		int at = fleet_resolve(cli, &fleet, cli_opt_nth(cli, "on", i), err);
+
+		if (at < 0)
+			return at;
+		if (!is_chosen[at])
+			members[n++] = (struct fanout_host){.host = fleet_host(&fleet, (size_t)at)};
+		is_chosen[at] = true;
+	}
+	return n;
+}
+
 int server_exec(struct cli *cli, struct jaco_err *err)
 {
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
-	int n = fleet_members(cli, members, err), n_failed;
-	size_t kept = 0;
+	int n = manage_choose_servers(cli, members, err), n_failed;
 
 	if (n < 0)
 		return n;
 	manage_build_command(cli, &command);
-	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
-		const char *host = cli_opt_nth(cli, "on", i);
-		size_t at = kept;
-
-		while (at < (size_t)n && !ssh_is_same(members[at].host, host))
-			at++;
-		if (at == (size_t)n)
-			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "--on %.64s: no such server. To list the servers, run: "
-					    "jaco server list",
-					    host);
-		members[at] = members[kept];
-		members[kept++] = (struct fanout_host){.host = host};
-	}
-	if (!kept)
-		kept = (size_t)n;
-	fleet_open(members, kept);
-	n_failed = fanout_run(cli, members, kept, manage_exec_one,
+	fleet_open(members, (size_t)n);
+	n_failed = fanout_run(cli, members, (size_t)n, manage_exec_one,
 			      (void *)(uintptr_t)jaco_buf_str(&command), err);
 	return n_failed > 0 ? 1 : n_failed;
 }
@@ -245,7 +251,7 @@ static int manage_stop_jaco(const char *host, bool is_purge, struct jaco_err *er
 
 int server_remove(struct cli *cli, struct jaco_err *err)
 {
-	const char *host = cli_arg(cli, 0);
+	const char *host;
 	bool is_purge = cli_opt(cli, "purge") != NULL;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct fleet fleet;
@@ -254,12 +260,11 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 
 	if (fleet_require(cli, &fleet, err) < 0)
 		return -(int)err->code;
-	at = fleet_find(&fleet, host);
-	if (at == fleet.context.n_servers)
-		return jaco_err_set(
-			err, JACO_VALIDATION_FAILED,
-			"there is no server %.64s. To list the servers, run: jaco server list",
-			host);
+	rc = fleet_resolve(cli, &fleet, cli_arg(cli, 0), err);
+	if (rc < 0)
+		return rc;
+	at = (size_t)rc;
+	host = fleet_host(&fleet, at);
 	yes = cli_confirm(
 		cli,
 		jaco_arena_printf(&cli->arena, "remove %s from cluster %s%s?", host,

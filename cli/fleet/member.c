@@ -82,11 +82,17 @@ int member_query(const char *host, struct jaco_arena *arena, struct member *out_
 	return member_run_script(host, start_script, arena, out_member, err);
 }
 
+int member_peek(const char *host, struct jaco_arena *arena, struct member *out_member,
+		struct jaco_err *err)
+{
+	return member_run_script(host, "jaco cluster status -o json", arena, out_member, err);
+}
+
 int member_inspect(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	struct member member = {.host = NULL};
 
-	if (member_run_script(host, "jaco cluster status -o json", &cli->arena, &member, err) < 0)
+	if (member_peek(host, &cli->arena, &member, err) < 0)
 		return -(int)err->code;
 	return member_set_result(&member, err);
 }

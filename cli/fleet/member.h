@@ -24,7 +24,11 @@ int member_read(const char *text, struct jaco_arena *arena, struct member *out_m
 int member_query(const char *host, struct jaco_arena *arena, struct member *out_member,
 		 struct jaco_err *err);
 
-/* A fanout_fn that queries @host without starting anything, and calls member_set_result(). */
+/* The same without starting anything. */
+int member_peek(const char *host, struct jaco_arena *arena, struct member *out_member,
+		struct jaco_err *err);
+
+/* A fanout_fn that calls member_peek() and member_set_result(). */
 int member_inspect(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);
 
 /* Inside a fanout_fn: set the result "CLUSTER_ID NODE FAMILY"; the id is "-" without a cluster. */

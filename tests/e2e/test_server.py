@@ -143,6 +143,14 @@ def test_commands_work_from_the_laptop(fleet):
     assert sorted(said.split()[1::2]) == ["m1", "m2", "m3"]
     said = fleet.laptop.must("server", "exec", "--on", fleet.targets[1], "--", "hostname")
     assert said.split() == [fleet.targets[1], "m2"]
+    assert fleet.laptop.must("server", "exec", "--on", "m2", "--on", fleet.targets[1], "--", "hostname") == said
+    fleet.machines[1].run("systemctl stop jaco-raftd")
+    try:
+        assert fleet.laptop.must("server", "exec", "--on", "m2", "--", "hostname") == said
+        status, said = fleet.laptop.jaco("server", "remove", "m4", "--yes")
+        assert status != 0 and "there is no server m4" in said, said
+    finally:
+        fleet.machines[1].run("systemctl start jaco-raftd")
 
 
 def test_commands_wait_for_a_raftd_that_restarts_but_not_for_a_stopped_one(fleet):
@@ -305,7 +313,7 @@ def test_daemons_run_again_after_remove_and_install(fleet):
 
 
 def test_removed_server_is_purged_and_its_replicas_are_rescheduled(fleet):
-    fleet.laptop.must("server", "remove", "--purge", "--yes", fleet.targets[2])
+    fleet.laptop.must("server", "remove", "--purge", "--yes", "m3")
     assert fleet.nodes() == {"m1": "ready", "m2": "ready"}
     replicas = json.loads(fleet.laptop.must("get", "replicas", "-o", "json"))
     assert sorted(r["node"] for r in replicas) in (["m1", "m1", "m2"], ["m1", "m2", "m2"])
