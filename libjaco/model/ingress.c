@@ -132,3 +132,8 @@ bool jaco_ingress_is_origin(const char *text)
 		return false;
 	return *host && host[strspn(host, "abcdefghijklmnopqrstuvwxyz0123456789-._:[]")] == '\0';
 }
+
+bool jaco_ingress_login_is_domain(const char *service, uint16_t port)
+{
+	return strchr(service, '.') || port == 443;
+}

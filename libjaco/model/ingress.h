@@ -7,6 +7,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "libjaco/base/err.h"
 
@@ -33,6 +34,11 @@ bool jaco_ingress_is_framing(const char *header);
 
 /* May a login service set @header for the application?  Not if the ingress writes it itself. */
 bool jaco_ingress_may_copy(const char *header);
+
+/* forward_auth reads "login.example.com" as the service login.example of the deployment com.  True
+ * if a login @service that does not exist was probably meant as a domain. */
+bool jaco_ingress_login_is_domain(const char *service, uint16_t port);
+#define JACO_INGRESS_LOGIN_FORM "write forward_auth: http://SERVICE.DEPLOYMENT:PORT/PATH"
 
 /* Do clients log in with @header?  Then the login service must receive it. */
 bool jaco_ingress_is_credential(const char *header);

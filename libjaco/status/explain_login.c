@@ -2,6 +2,7 @@
  *
  * explain_login.c - explains why the login service of a route does not answer. */
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ingress.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/status/report.h"
 
@@ -32,6 +33,12 @@ bool chain_login_down(struct chain *chain, const struct wire_route_auth *auth)
 		chain_find_service(chain->view, auth->deployment, auth->service);
 	struct jaco_report_progress p;
 
+	if (!record && jaco_ingress_login_is_domain(auth->service, (uint16_t)auth->port)) {
+		chain_add(chain, 0, "its login service %s.%s is not a service of this cluster",
+			  auth->service, auth->deployment);
+		chain_remedy(chain, "login_failing", JACO_INGRESS_LOGIN_FORM);
+		return true;
+	}
 	if (!record || record->deleting || !service) {
 		chain_add(chain, 0, "its login service %s does not exist", name);
 		chain_remedy(chain, "login_failing",

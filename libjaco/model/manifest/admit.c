@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/ingress.h"
 #include "libjaco/base/zone.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
@@ -355,18 +356,28 @@ static void check_login_service(struct admit *admit, const struct jaco_route *ro
 {
 	const struct jaco_forward_auth *auth = &route->forward_auth;
 	const struct jaco_cluster_facts *facts = admit->facts;
+	bool is_domain;
 
-	if (!auth->host || !facts->hosts ||
-	    jaco_str_eq(auth->deployment, admit->manifest->deployment))
+	if (!auth->host || jaco_str_eq(auth->deployment, admit->manifest->deployment))
+		return;
+	is_domain = jaco_ingress_login_is_domain(auth->service, auth->port);
+	if (!facts->hosts && !(is_domain && strchr(auth->service, '.')))
 		return;
 	for (size_t i = 0; facts->others && i < facts->other_services; i++)
 		if (jaco_str_eq(facts->others[i].deployment, auth->deployment) &&
 		    jaco_str_eq(facts->others[i].service, auth->service))
 			return;
-	jaco_findings_warn(admit->findings, route->pos, "routes",
-			   "apply that deployment, or correct forward_auth",
-			   "the login service %s/%s does not exist, so %.120s refuses all requests",
-			   auth->deployment, auth->service, route->domain);
+	if (is_domain)
+		jaco_findings_warn(admit->findings, route->pos, "routes", JACO_INGRESS_LOGIN_FORM,
+				   "forward_auth needs a service of this cluster, but %.120s is "
+				   "not one, so %.120s refuses all requests",
+				   auth->host, route->domain);
+	else
+		jaco_findings_warn(
+			admit->findings, route->pos, "routes",
+			"apply that deployment, or correct forward_auth",
+			"the login service %s/%s does not exist, so %.120s refuses all requests",
+			auth->deployment, auth->service, route->domain);
 }
 
 /* On the host's network, such a port leads to JACO itself, and the ingress would call itself. */

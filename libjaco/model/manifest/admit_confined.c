@@ -117,8 +117,8 @@ static void confined_check_forward_auth(const struct confined *confined,
 	jaco_findings_error(confined->findings, JACO_PERMISSION_DENIED, route->pos, "routes",
 			    "have an administrator apply this forward_auth once; the token may "
 			    "then keep it",
-			    "forward_auth has a new URL or header of %s/%s, " NOT_ALLOWED,
-			    auth->deployment, auth->service);
+			    "forward_auth has a new URL or header of %.120s, " NOT_ALLOWED,
+			    auth->host);
 }
 
 /* A port of the ingress would receive all domains without a route. */
