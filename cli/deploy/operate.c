@@ -8,10 +8,12 @@
 #include "cli/backup/missing.h"
 #include "cli/follow/gone.h"
 #include "cli/follow/restart.h"
+#include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/model/name.h"
 
 static int need_service(struct cli *cli, const char **out_deployment, const char **out_service,
 			struct jaco_err *err)
@@ -169,10 +171,25 @@ int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,
 	return 0;
 }
 
+/* A pipeline deletes "shop-$BRANCH".  Only a preview is found like this, so that a mistaken
+ * "shop/web" never deletes the deployment shop-web. */
+static const char *operate_resolve_preview(struct cli *cli, const char *given)
+{
+	char name[JACO_DEPLOYMENT_MAX + 1];
+	struct wire_deployment record;
+
+	jaco_name_derive_deployment(given, name);
+	if (!*name || jaco_str_eq(name, given) || !revision_current(cli, name, true, &record) ||
+	    !record.preview_of ||
+	    !jaco_str_starts(given, jaco_arena_printf(&cli->arena, "%s-", record.preview_of)))
+		return given;
+	return record.name;
+}
+
 /* With --volumes a deployment that is gone already still has its data to give. */
 int operate_delete(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_delete req = {.deployment = cli_arg(cli, 0),
+	struct wire_delete req = {.deployment = operate_resolve_preview(cli, cli_arg(cli, 0)),
 				  .volumes = cli_opt(cli, "volumes") != NULL};
 	const char *question = jaco_arena_printf(&cli->arena, "delete %s%s?", req.deployment,
 						 req.volumes ? " and the data in its volumes" : "");

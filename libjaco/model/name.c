@@ -5,7 +5,10 @@
 
 #include <string.h>
 
+#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+
+#define HASH_DIGITS 6
 
 static bool is_lower_alnum(char c)
 {
@@ -30,6 +33,36 @@ int jaco_name_check_deployment(const char *name, struct jaco_err *err)
 				    "deployment name \"%.80s\" has %zu characters, at most %d fit",
 				    name, n, JACO_DEPLOYMENT_MAX);
 	return 0;
+}
+
+void jaco_name_derive_deployment(const char *text, char out[static JACO_DEPLOYMENT_MAX + 1])
+{
+	struct jaco_err invalid = JACO_ERR_INIT;
+	char hash[JACO_SHA256_TEXT_BYTES];
+	bool is_lossy = false;
+	size_t n = 0;
+
+	if (jaco_name_check_deployment(text, &invalid) == 0) {
+		(void)jaco_str_copy(out, JACO_DEPLOYMENT_MAX + 1, text);
+		return;
+	}
+	for (const char *at = text; *at; at++) {
+		is_lossy |= n == JACO_DEPLOYMENT_MAX || (unsigned char)*at > 0x7f;
+		if (n < JACO_DEPLOYMENT_MAX && jaco_ascii_is_alnum(*at))
+			out[n++] = jaco_ascii_lower(*at);
+		else if (n < JACO_DEPLOYMENT_MAX && n > 0 && (*at == '-' || out[n - 1] != '-'))
+			out[n++] = '-';
+	}
+	if (is_lossy)
+		n = JACO_MIN(n, (size_t)JACO_DEPLOYMENT_MAX - HASH_DIGITS - 1);
+	while (n > 0 && out[n - 1] == '-')
+		n--;
+	out[n] = '\0';
+	if (!is_lossy)
+		return;
+	jaco_sha256_text(text, strlen(text), hash);
+	(void)jaco_str_format(out + n, JACO_DEPLOYMENT_MAX + 1 - n, "%s%.*s", n ? "-" : "",
+			      HASH_DIGITS, hash);
 }
 
 bool jaco_name_is_in_scope(const char *const *scope, size_t n, const char *deployment)

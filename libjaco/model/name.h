@@ -14,6 +14,11 @@
 /* [a-z0-9]([a-z0-9-]*[a-z0-9])?, at most JACO_DEPLOYMENT_MAX. */
 int jaco_name_check_deployment(const char *name, struct jaco_err *err);
 
+/* A deployment name for any @text, always the same: "shop-Feature/Login" gives
+ * "shop-feature-login".  A valid name stays as it is.  If @text is too long or not ASCII, the name
+ * ends with a hash of it.  The result is empty if nothing is left. */
+void jaco_name_derive_deployment(const char *text, char out[static JACO_DEPLOYMENT_MAX + 1]);
+
 /* Is @deployment among the @n names of a token's @scope?  "shop-pr-*" stands for every longer name
  * that begins so. */
 bool jaco_name_is_in_scope(const char *const *scope, size_t n, const char *deployment);

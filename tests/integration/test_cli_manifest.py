@@ -645,6 +645,25 @@ def test_a_deployment_has_20_previews_at_most(work, run):
     assert run("apply", "--preview", "pr-0", "--no-wait").returncode == 0
 
 
+def test_a_preview_can_be_named_after_any_branch(work, run):
+    def deployments():
+        return set(run("get", "deployments", "-o", "name").stdout.split())
+
+    (work / "jaco.yaml").write_text("deployment: shop\npreview: {domain: preview.example.com}\n")
+    long = "dependabot/npm_and_yarn/frontend/webpack-5."
+    branches = ["Feature/log_in", "a--b", long + "1", long + "2", "gr\u00fcn", "gr\u00f6n"]
+    for branch in branches * 2:
+        r = run("apply", "--preview", branch, "--no-wait")
+        assert r.returncode == 0, r
+    names = deployments()
+    assert len(names) == len(branches) and {"shop-feature-log-in", "shop-a--b"} < names, names
+    for nothing in "", "/":
+        r = run("apply", "--preview", nothing, "--no-wait")
+        assert r.returncode and r.stderr.count("error:") == 1 and "gives no name for a preview" in r.stderr, r
+    assert run("delete", "shop/feature-log-in", "--yes").returncode and deployments() == names
+    assert {run("delete", "shop-" + branch, "--yes").stdout.split()[0] for branch in branches} == names
+
+
 def test_a_preview_does_not_replace_another_deployment(work, run):
     (work / "jaco.yaml").write_text("deployment: shop-api\n")
     assert run("apply", "--no-wait").returncode == 0

@@ -140,7 +140,7 @@ foreach t : [
     '190-error-pages', '191-error-page-mistakes', '192-error-pages-missing',
     '193-error-page-encoding', '194-error-pages-none', '195-error-pages-on-server',
     '196-backup', '197-backup-mistakes', '198-backup-of-nothing', '199-backup-off', '200-backup-without-the-right', '201-backup-of-the-host',
-    '202-backup-drill', '203-preview', '204-preview-without-domain', '205-preview-of-another',
+    '202-backup-drill', '203-preview', '204-preview-without-domain', '205-preview-of-another', '227-preview-without-name',
     '206-backup-of-a-directory',
     '207-backup-of-wrong-directories',
     '233-backup-recipes', '234-backup-recipe-mistakes', '235-backup-recipe-drill',

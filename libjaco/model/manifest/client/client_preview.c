@@ -8,6 +8,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/load.h"
+#include "libjaco/model/name.h"
 
 static const char *preview_get(const struct jaco_yaml_node *map, const char *key)
 {
@@ -82,6 +83,22 @@ static struct jaco_yaml_node *preview_rename_routes(struct jaco_arena *arena,
 	return kept;
 }
 
+/* "shop-feature-login" for the branch feature/login; NULL after an error. */
+static const char *preview_choose_name(struct jaco_client *client, const char *of)
+{
+	const char *given = client->options->preview;
+	const char *start = jaco_arena_printf(client->arena, "%s-", of);
+	char name[JACO_DEPLOYMENT_MAX + 1];
+
+	jaco_name_derive_deployment(jaco_arena_printf(client->arena, "%s%s", start, given), name);
+	if (jaco_str_starts(name, start))
+		return jaco_arena_strdup(client->arena, name);
+	jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, (struct jaco_pos){0}, "",
+			    "use a short name with letters or digits",
+			    "--preview \"%.80s\" gives no name for a preview of %.40s", given, of);
+	return NULL;
+}
+
 void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco)
 {
 	struct jaco_arena *arena = client->arena;
@@ -89,8 +106,9 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 	struct jaco_yaml_node *preview = jaco_yaml_get(jaco, "preview");
 	const struct jaco_yaml_node *routes = jaco_yaml_get(jaco, "routes");
 	const char *domain = preview_get(preview, "domain"), *first = jaco_client_domain(jaco);
+	struct jaco_err invalid = JACO_ERR_INIT;
 
-	if (!*of) /* reported later */
+	if (jaco_name_check_deployment(of, &invalid) < 0) /* reported later */
 		return;
 	if (!domain) {
 		jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, jaco->pos, "preview",
@@ -98,11 +116,13 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 				    "jaco.yaml has no domain for previews");
 		return;
 	}
+	name = preview_choose_name(client, of);
+	if (!name)
+		return;
 	if (!first)
 		jaco_findings_warn(client->findings, jaco->pos, "routes", "add routes with domains",
 				   "the preview has no domain");
 	client->live_domains = jaco_client_list_domains(arena, jaco);
-	name = jaco_arena_printf(arena, "%s-%s", of, client->options->preview);
 	preview_set(arena, jaco, "deployment", name);
 	preview_set(arena, preview, "of", of);
 	if (routes && routes->kind == JACO_YAML_SEQ)
