@@ -31,8 +31,22 @@ struct cli_option {
 };
 
 struct cli;
+/* The sections of jaco --help and of jaco(1), in their order. */
+enum cli_group {
+	CLI_DEPLOY,
+	CLI_INSPECT,
+	CLI_RUN,
+	CLI_DATA,
+	CLI_IMAGES,
+	CLI_SERVERS,
+	CLI_ACCESS,
+	CLI_MACHINE,
+	CLI_SCRIPTS,
+};
+
 struct cli_command {
 	const char *words; /* "cluster init" */
+	enum cli_group group;
 	const char *args;  /* "DEPLOYMENT[/SERVICE]" or "" */
 	size_t min_args;
 	size_t max_args;

@@ -62,45 +62,24 @@ static void help_print_summary(const struct cli *cli, const struct cli_command *
 	help_print_row(cli, cli->noun ? 34 : 24, left, c->doc);
 }
 
-/* Sections of the command list, by the first word of each command. */
-static const struct {
-	const char *title;
-	const char *const nouns[16];
-} groups[] = {
-	{"Deploy",
-	 {"apply", "diff", "secret", "rollback", "history", "validate", "config", "import",
-	  "routes"}},
-	{"Inspect", {"status", "explain", "logs", "events", "top", "dashboard", "get"}},
-	{"Run",
-	 {"exec", "run", "cp", "port-forward", "scale", "restart", "stop", "start", "delete",
-	  "job"}},
-	{"Data", {"volume", "backup", "restore"}},
-	{"Images and certificates", {"image", "registry", "cert"}},
-	{"Servers", {"server", "node", "cluster", "rebalance", "mesh", "net"}},
-	{"Access", {"context", "token", "audit"}},
-	{"This machine", {NULL}}, /* all others */
+static const char *const titles[] = {
+	[CLI_DEPLOY] = "Deploy",
+	[CLI_INSPECT] = "Inspect",
+	[CLI_RUN] = "Run",
+	[CLI_DATA] = "Data",
+	[CLI_IMAGES] = "Images and certificates",
+	[CLI_SERVERS] = "Servers and networks",
+	[CLI_ACCESS] = "Access",
+	[CLI_MACHINE] = "This machine",
+	[CLI_SCRIPTS] = "Scripts",
 };
-
-static bool help_is_in_group(const struct cli_command *command, size_t group)
-{
-	if (!groups[group].nouns[0]) {
-		for (size_t i = 0; i < group; i++)
-			if (help_is_in_group(command, i))
-				return false;
-		return true;
-	}
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(groups[group].nouns) && groups[group].nouns[i]; i++)
-		if (cli_is_of_noun(command, groups[group].nouns[i]))
-			return true;
-	return false;
-}
 
 static void help_print_groups(const struct cli *cli)
 {
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(groups); i++) {
-		printf("%s%s:\n", i ? "\n" : "", groups[i].title);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(titles); i++) {
+		printf("%s%s:\n", i ? "\n" : "", titles[i]);
 		for (const struct cli_command *c = cli->commands; c->words; c++)
-			if (help_is_in_group(c, i))
+			if (c->group == i)
 				help_print_summary(cli, c);
 	}
 }
