@@ -30,15 +30,38 @@ def need(verdict, page, words, found, what):
 
 def check_cli(verdict):
     page, main = "man/jaco.1", source.text("cli/main.c")
-    lines = source.text(page).split("\n")
+    titles = dict(re.findall(r'\[(CLI_\w+)\] = "(.*)"', source.text("cli/terminal/help.c")))
+    sections = dict(part.split("\n", 1) for part in source.text(page).split("\n.Ss ")[1:])
     table = main[main.index("commands[]"):]
-    for words in re.findall(r'^\t\{"([a-z -]+)",', table, re.M):
-        need(verdict, page, words, any(re.match(rf"\.It Ic {words}( Ar |$)", l) for l in lines),
-             "command")
+    for words, group in re.findall(r'^\t\{"([a-z -]+)", (\w+),', table, re.M):
+        need(verdict, page, f"{words} under {titles[group]}",
+             re.search(rf"^\.It Ic {words}( Ar |$)", sections.get(titles[group], ""), re.M), "command")
     pages = "".join(map(source.text, source.tracked(".1", under="man/")))  # an option is described once, in any of them
     options = main[:main.index("commands[]")]
     for name in set(re.findall(r'\{"([\w-]+)", (?:0|\'.\'), ', options)):
         need(verdict, page, name, re.search(rf"Fl -{name}\b", pages), "option --")
+
+
+def check_text(verdict, page):
+    for number, line in enumerate(source.text(page).split("\n"), 1):
+        # mdoc prints a lone mark without the space before it.  At the end of a sentence that is intended.
+        if re.match(r"\.(Dl |It ).* [.;](?: Ta .*)?$", line) or \
+                re.match(r"\.(Ic|Nm|Li|Ql) .*( [.;] [.,;:]$| \. [\w-]*[a-z]{3}| cp .* \.$)", line):
+            verdict.wrong(f"{page}:{number}", "this mark is glued to the command; write \\&. or \\&;")
+        if "tests/bench" in line:
+            verdict.wrong(f"{page}:{number}", "measurements belong in tests/bench/README.md")
+
+
+def check_features(verdict):
+    page, gate = "man/jaco.7", "daemons/raftd/deploy/feature_gate"
+    names = dict(re.findall(r'#define (\w+) +"(.*)"', source.text(gate + ".h")))
+    rows = re.findall(r'^\t\{\w+, (?:"(.*)"|(\w+))\},', source.text(gate + ".c"), re.M)
+    gated = [text or names[macro] for text, macro in rows]
+    listed = source.text(page).split("need every node to support them")[1].split("\n.El")[0].split("\n.It\n")[1:]
+    for feature in gated:
+        need(verdict, page, feature, feature in listed, "the gated feature")
+    for feature in set(listed) - set(gated):
+        verdict.wrong(page, f"{feature} is not in {gate}.c")
 
 
 def check_daemon(verdict, name):
@@ -92,6 +115,7 @@ def main():
     verdict = source.Verdict()
     for page in source.tracked(*(f".{n}" for n in range(1, 9)), under="man/"):
         lint(verdict, page)
+        check_text(verdict, page)
     for page in map(os.path.abspath, sys.argv[1:]):
         lint(verdict, page)
     check_cli(verdict)
@@ -99,6 +123,7 @@ def main():
         check_daemon(verdict, name)
     check_rows(verdict)
     check_codes(verdict)
+    check_features(verdict)
     verdict.end(least=200)
 
 
