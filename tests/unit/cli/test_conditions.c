@@ -58,10 +58,10 @@ static bool is_command(const char *text, size_t n, struct jaco_err *err)
 	return is_known;
 }
 
-/* Only what the reader has to choose is left open: a server, a volume to import, or a number. */
+/* Only what the reader has to choose is left open: a server, a volume, a domain or a number. */
 static bool is_complete(const char *text, size_t n)
 {
-	static const char *const choices[] = {"HOST", "VOLUME", "N"};
+	static const char *const choices[] = {"HOST", "VOLUME", "DOMAIN", "N"};
 
 	for (size_t at = 1; at < n; at++) {
 		size_t len = strspn(text + at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
