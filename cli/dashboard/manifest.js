@@ -12,10 +12,12 @@ export const withFiles = (command, files, ...more) => [
   [command, "--jaco", "/dev/fd/3", "-f", "-", ...more, ...files.variables !== undefined ? ["--env-file", "/dev/fd/4"] : []],
   { input: files.compose, file: files.jaco, variables: files.variables }];
 
+const APPENDED = /^# The rest is the cluster's: [^]*/m; // VOLUME_APPENDED_MARK of raftd; an apply refuses what follows it
+
 // The files of the current revision.  They are already interpolated, so their dollar signs are literal.
 export async function readFiles(name, signal) {
   const { literal } = await read(["get", "deployment", name], { signal });
-  return { revision: literal.number, jaco: literal.jaco, compose: literal.compose.replaceAll("$", "$$$$") };
+  return { revision: literal.number, jaco: literal.jaco, compose: literal.compose.replace(APPENDED, "").replaceAll("$", "$$$$") };
 }
 
 const output = (label, text, role) => h("pre", { key: label, class: "output", tabindex: "0", role, "aria-label": label }, masked(text));
