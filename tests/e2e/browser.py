@@ -20,10 +20,11 @@ TAB, ENTER, ESCAPE, SHIFT, CONTROL, LEFT = "\ue004", "\ue007", "\ue00c", "\ue008
 
 
 class Browser:
-    def __init__(self, *flags):
+    def __init__(self, *flags, launcher=()):
+        """@launcher: the command that the driver runs under."""
         self.dir = tempfile.mkdtemp(prefix="jaco-browser-")
         self.base = "http://127.0.0.1:%d" % free_port()
-        self.process = subprocess.Popen(["chromedriver", "--port=" + self.base.split(":")[2]],
+        self.process = subprocess.Popen([*launcher, "chromedriver", "--port=" + self.base.split(":")[2]],
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         root = ["--no-sandbox"] if os.geteuid() == 0 else []    # it starts for root in no other way
         options = {"args": FLAGS + root + [*flags, "--user-data-dir=" + self.dir],
