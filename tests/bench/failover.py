@@ -4,8 +4,10 @@
 
 Three nodes on one machine, with JACO's default timeouts.  Every primary is on one node, every standby on the second,
 and every client on the third.  First pgbench runs against the two synchronous pairs in turns.  Then Patroni starts on
-the same nodes, with its defaults and an etcd on each, and one power cut hits both primaries.  A client of each inserts
-ten rows a second; the longest gap between acknowledged rows is the time without writes.
+the same nodes, with its defaults and an etcd on each, and one power cut hits both primaries.  Each has two clients with
+libpq's defaults: one keeps its connection, and one opens a new connection for each row.  The longest gap between a
+client's acknowledged rows is its time without writes.  One that has not resumed after two minutes is reported as
+`hangs`.
 
 It installs the missing packages as `compare` does.
 
@@ -20,6 +22,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 runpy.run_path(HERE + "/compare")["install"]()
@@ -31,11 +34,12 @@ from lab_cluster import Cluster  # noqa: E402
 ROUNDS, SECONDS = [int(word) for word in sys.argv[1:]] + [15, 4][len(sys.argv) - 1:]
 BIN = sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1]
 SERVER = ["postgres", "-c", "fsync=on", "-c", "shared_buffers=128MB"]
-PATIENCE = "connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1"
-# $0: the connection string.  Prints the time of each acknowledged row.
-WRITER = """while sleep 0.1; do
-  printf '%s\\n' 'insert into rows values (extract(epoch from now())) returning at \\watch 0.1' | psql -qAt "$0"
-done 2>/dev/null"""
+OUTAGE_S = 120
+INSERT = "insert into rows values (extract(epoch from now())) returning at"
+# $0: the connection string.  They print the time of each acknowledged row.
+WRITERS = {
+    "kept": r"""while sleep 0.1; do printf '%%s\n' '%s \watch 0.1' | psql -qAt "$0"; done 2>/dev/null""" % INSERT,
+    "new": """while sleep 0.5; do psql -qAt "$0" -c '%s' & done 2>/dev/null""" % INSERT}
 FOLLOW = 'until pg_basebackup -h primary -U postgres -D $$PGDATA -R -c fast; do sleep 1; done; exec entrypoint "$$@"'
 
 
@@ -133,16 +137,31 @@ def read_times(path):
         return [line.strip() for line in file if line.endswith("\n")]
 
 
+def measure_gaps(paths):
+    """The power has just been cut.  {path: the longest gap between its rows}, of the clients that resume in time."""
+    before, end = {path: len(read_times(path)) for path in paths}, time.monotonic() + OUTAGE_S
+    resumed = []
+    while len(resumed) < len(paths) and time.monotonic() < end:
+        time.sleep(1)
+        resumed = [path for path in paths if len(read_times(path)) > before[path] + 10]
+    times = {path: sorted(map(float, read_times(path))) for path in resumed}
+    return {path: max(b - a for a, b in zip(row, row[1:])) for path, row in times.items()}
+
+
 def compare_failover(cluster, first, second, directory):
-    login = {"jaco": "host=db user=postgres " + PATIENCE,
-             "patroni": "host=%s,%s user=postgres target_session_attrs=read-write %s" % (
-                 second.address, first.address, PATIENCE)}
+    login = {"jaco": "host=db user=postgres",
+             "patroni": "host=%s,%s user=postgres target_session_attrs=read-write" % (second.address, first.address)}
+    paths = {(name, writer): "%s/%s-%s" % (directory, name, writer) for name in login for writer in WRITERS}
     inside = {"jaco": ["docker", "-H", "unix://" + cluster.n3.socket, "exec", cluster.container("bench-client-0")[1]],
               "patroni": []}
 
     def ask(name, statement):
         command = cluster.n3.enter(*inside[name], "psql", "-qAt", login[name], "-c", statement)
-        return wait_for(name, lambda: [sh(*command)])[0]
+        return wait_for(name, lambda: [sh("timeout", "30", *command)])[0]
+
+    def lost(name):
+        acknowledged = {row for writer in WRITERS for row in read_times(paths[name, writer])}
+        return len(acknowledged - set(ask(name, "table rows").split()))
 
     for host in cluster:
         peer, client = "http://%s:2380" % host.address, "http://%s:2379" % host.address
@@ -153,24 +172,22 @@ def compare_failover(cluster, first, second, directory):
     start_patroni(cluster, first, directory)
     for name in login:
         ask(name, "create table rows(at numeric)")
-        start(cluster.n3, directory + "/" + name, *inside[name], "sh", "-c", WRITER, login[name])
+        for writer, script in WRITERS.items():
+            start(cluster.n3, paths[name, writer], *inside[name], "sh", "-c", script, login[name])
     start_patroni(cluster, second, directory)
     wait_for("Patroni's replica", lambda: sh(*second.enter("curl", "-sf", "http://%s:8008/replica" % second.address)))
     wait_for("its replication", lambda: "streaming" in ask("patroni", "table pg_stat_replication"))
     wait_for("a synchronous standby", lambda: "synchronous" in cluster.n3.do("status", "bench"))
     cluster.wire.cut(first.name)
     first.power_cut()
-    before = {name: len(read_times(directory + "/" + name)) for name in login}
-    gaps, lost = {}, {}
-    for name in login:
-        wait_for("writes to " + name, lambda: len(read_times(directory + "/" + name)) > before[name] + 10)
-    for name in login:
-        times = read_times(directory + "/" + name)
-        gaps[name] = max(float(b) - float(a) for a, b in zip(times, times[1:]))
-        lost[name] = len(set(times) - set(ask(name, "table rows").split()))
-    print("RESULT bench=failover jaco=%.1f patroni=%.1f ratio=%.2f jaco_lost=%d patroni_lost=%d load=%.1f" % (
-        gaps["jaco"], gaps["patroni"], gaps["jaco"] / gaps["patroni"], lost["jaco"], lost["patroni"],
-        os.getloadavg()[0]))
+    gaps = measure_gaps(paths.values())
+    for writer in WRITERS:
+        ours, theirs = (gaps.get(paths[name, writer]) for name in login)
+        print("RESULT bench=failover connection=%s jaco=%s patroni=%s ratio=%s load=%.1f" % (
+            writer, *("%.1f" % gap if gap else "hangs" for gap in (ours, theirs)),
+            "%.2f" % (ours / theirs) if ours and theirs else "none", os.getloadavg()[0]), flush=True)
+    print("RESULT bench=lost_rows jaco=%s patroni=%s" % tuple(
+        lost(name) if paths[name, "new"] in gaps else "unknown" for name in login))
 
 
 with tempfile.TemporaryDirectory() as scratch, Cluster(3, config="") as c:
