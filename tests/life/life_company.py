@@ -172,7 +172,8 @@ class Company:
     def write_release(self, *faults):
         """(name, directory) of a new release with the application's habits and these faults."""
         name = "r%d" % next(self.release_numbers)
-        return name, life_shop.write_shop("%s/%s" % (self.home, name), name, self.habits | set(faults))
+        self.traits[name] = self.habits | set(faults)
+        return name, life_shop.write_shop("%s/%s" % (self.home, name), name, self.traits[name])
 
     def read(self, part):
         """The names of all orders (db) or files (uploads), as customers see them."""
@@ -234,6 +235,7 @@ class Company:
         self.hits = [Hit(server.name, time.monotonic()) for server in self.servers]
         self.packages, self.upgrades = self.dist, 0
         self.habits, self.release_numbers = set(), itertools.count(2)
+        self.traits = {"r0": set(), "r1": set()}    # of each release
         self.checkout = self.home + "/r1"       # the last good files of the shop
         self.stopped = False
         self.backups = {"db": [], "uploads": []}    # ids of this life, oldest first

@@ -5,6 +5,7 @@ A history is a list of words such as "move_db cut:2& restore_db!1".  :N selects 
 step's command after it has printed N lines.  & starts the next step without waiting for this one."""
 import collections
 import re
+from random import Random
 
 KILL_SHARE, OVERLAP_SHARE = 0.15, 0.15
 
@@ -54,17 +55,21 @@ class Coverage:
 
 
 def choose(random, steps, before, coverage, is_avoided=lambda history: False):
-    """The next entry, from @steps; a step is likelier the more new pairs it covers.  None if all are avoided."""
-    steps = sorted(steps, key=lambda step: step.name)
-    while steps:
-        step, = random.choices(steps, [step.weight * (1 + coverage.gain(before, step.name)) ** 2 for step in steps])
+    """The next entry, from @steps; a step is likelier the more new pairs it covers.  None if all are avoided.
+
+    Each step draws its own lot, so a step that is added to the test changes a seed's history only where it wins."""
+    draw = random.random()
+
+    def lot(step):
+        weight = step.weight * (1 + coverage.gain(before, step.name)) ** 2
+        return Random("%r %s" % (draw, step.name)).expovariate(weight)
+    for step in sorted(steps, key=lot):
         entry = Entry(step.name, random.randrange(1, 60) if step.has_choice else 0,
                       random.randrange(4) if step.has_command and random.random() < KILL_SHARE else None,
                       step.may_overlap and not (before and before[-1].overlaps) and random.random() < OVERLAP_SHARE)
         for form in (entry, Entry(entry.name, entry.choice)):
             if not is_avoided(before + [form]):
                 return form
-        steps.remove(step)
     return None
 
 

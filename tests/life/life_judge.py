@@ -6,7 +6,8 @@
     3  The first command that `status` suggests, run as printed, helps and harms nothing else.
     4  All connected members reach the same index and state hash.
     5  Every command ends, and exits 0 only if its effect holds (life_step.py).
-    6  The untouched deployment fails no request unless its own node was hit.  Nothing is left over."""
+    6  The untouched deployment fails no request unless its own node was hit.  Nothing is left over.
+    7  On a healthy cluster, a release, restart or scale of the web service fails no request (life_steps_app.py)."""
 import itertools
 import re
 import time
@@ -195,18 +196,20 @@ def check_daemons(company):
 class Judge:
     def __init__(self, company):
         self.company, self.unused_networks = company, {}
-        self.blog_server, self.blog_answers = None, 0
+        self.blog_server, self.blog_answers, self.hanging = None, 0, []
 
     def check_blog(self):
         company = self.company
         homes = {self.blog_server, company.server_of("blog/web").name}
         answers = company.clients.answers[self.blog_answers:]
-        failed = [a for a in answers if a.kind == "blog" and not is_good(a) and not any(
+        hanging = [a for a in company.clients.hanging() if a not in self.hanging]
+        failed = [a for a in answers + hanging if a.kind == "blog" and not is_good(a) and not any(
             hit.server in homes | {a.server} and hit.start <= a.end and a.start <= hit.end for hit in company.hits)]
         if failed:
             raise Violation(6, "the blog on %s failed requests: %s" % (" and ".join(filter(None, homes)),
                                                                        summarize(failed)))
         self.blog_server, self.blog_answers = company.server_of("blog/web").name, self.blog_answers + len(answers)
+        self.hanging += hanging
 
     def verdict(self):
         """Raises Violation."""

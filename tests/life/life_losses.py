@@ -1,18 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A company whose PostgreSQL, MariaDB, SQLite and uploads have standbys, and the loss of a node with their data."""
 import collections
-import concurrent.futures
 import contextlib
 import datetime
 import functools
 import glob
 import itertools
 import subprocess
-import threading
 import time
 
 import life_shop
-from life_clients import Clients, enter_namespace
+from life_clients import Browsers
 from life_company import FIRST_SERVERS, Company, each
 from life_judge import check_daemons, must_hold
 from life_losses_judge import Ack, find_fault, lost_seconds
@@ -30,7 +28,7 @@ services:
     stop_signal: SIGINT
     expose: ["5432"]
     volumes: ["postgres:/var/lib/postgresql/data"]
-  web: {<<: *app, environment: {STORE: postgres, PGHOST: postgres, PGUSER: postgres, PGCONNECT_TIMEOUT: "3"}}
+  web: {<<: *app, environment: {STORE: postgres, PGHOST: postgres, PGUSER: postgres}}
   mariadb: {<<: *app, environment: {STORE: mariadb}, volumes: ["mariadb:/data"]}
   sqlite: {<<: *app, environment: {STORE: sqlite}, volumes: ["./sqlite:/data"]}
   uploads: {<<: *app, environment: {STORE: uploads}, volumes: ["uploads:/data", "index:/index"]}
@@ -56,31 +54,31 @@ RECOVERY_S = 300
 Loss = collections.namedtuple("Loss", "how when store delay")
 
 
-class Writers:
-    """Each writes to one store through one server, also while that server is cut off from the others."""
+class Writers(Browsers):
+    """Every second, they write to each store through each server, also through one that is cut off from the others."""
 
     def __init__(self, ns, servers):
-        self.acks, self.numbers, self.over = {store: [] for store in STORES}, itertools.count(), threading.Event()
-        self.pool = concurrent.futures.ThreadPoolExecutor(64, initializer=enter_namespace, initargs=(ns,))
-        for store, server in itertools.product(STORES, servers):
-            self.pool.submit(self.write, store, server)
+        super().__init__(ns)
+        self.acks, self.numbers = {store: [] for store in STORES}, itertools.count()
+        self.begin(self.repeat, list(itertools.product(servers, STORES)))
+
+    def repeat(self, pairs):
+        for server, store in itertools.cycle(pairs):
+            if self.over.wait(1 / len(pairs)):
+                return
+            self.begin(self.write, store, server)
 
     def write(self, store, server):
-        while not self.over.wait(1):
-            name, start = "w%d" % next(self.numbers), time.monotonic()
-            status, writer = Clients.exchange(server, store + ".test", PATH + "?" + name, timeout=5)
-            if status == 200:
-                self.acks[store].append(Ack(name, start, time.monotonic(), writer))
+        name, start = "w%d" % next(self.numbers), time.monotonic()
+        status, writer = self.exchange(server, store + ".test", PATH + "?" + name)
+        if status == 200:
+            self.acks[store].append(Ack(name, start, time.monotonic(), writer))
 
     def read(self, store, server):
-        status, body = self.pool.submit(Clients.exchange, server, store + ".test", PATH).result()
+        status, body = self.ask(server, store + ".test", PATH)
         if status != 200:
             raise ValueError("%s: %s %s" % (store, status, body[:100]))
         return set(body.split())
-
-    def stop(self):
-        self.over.set()
-        self.pool.shutdown()
 
 
 class Stores(Company):

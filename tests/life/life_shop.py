@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The company's applications: the files of a release of the shop, and the blog that nobody touches."""
+import json
 import os
 import subprocess
 import tempfile
@@ -10,13 +11,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 IMAGE = "life/app:1"
 RESTIC_IMAGE = "restic/restic:0.18.1"
 SHOP, DOCS, BLOG, PREVIEW = "shop.test", "docs.test", "blog.test", "shop-pr-1.preview.test"
-MAIL = "mail.test"
+API, MAIL = "api.test", "mail.test"
 SCHEMA = "create table if not exists orders(id text primary key); create table if not exists beats(who text, at text)"
 
 COMPOSE = """x-app: &app
   image: %(image)s
   init: true
-  environment: {RELEASE: "%(release)s", PGHOST: db, PGUSER: postgres, PGCONNECT_TIMEOUT: "5"}
+  environment: {RELEASE: "%(release)s", PGHOST: db, PGUSER: postgres, ORDER_KEY: %(order_key)s}
 services:
   db:
     image: %(image)s
@@ -36,7 +37,7 @@ services:
     command: [sh, -c, "%(web)s"]
     secrets: [key]
     volumes: ["./site:/www/site:ro"]
-    expose: ["8080"]%(web_check)s
+    expose: ["8080"]%(web_check)s%(migration)s
   front:
     image: %(image)s
     command: [start-front]
@@ -46,7 +47,7 @@ services:
     volumes: ["./front.conf:/etc/nginx/front.conf:ro"]
   worker:
     <<: *app
-    command: [sh, -c, "while :; do psql -qc \\"%(work)s\\"; sleep %(work_pause)s; done"]
+    command: [sh, -c, %(work)s]
   docs:
     <<: *app
     command: [sh, -c, "%(docs)s"]
@@ -61,11 +62,12 @@ preview: {domain: preview.test}
 routes:
   - {domain: shop.test, service: front, port: 8080}
   - {domain: shop.test, path: /uploads, service: files, port: 8080}
+  - {domain: api.test, service: web, port: 8080}
   - {domain: docs.test, service: docs, port: 8080, forward_auth: "http://web:8080/cgi-bin/login"}
 services:
   - {name: web, replicas: 3, rollout: {monitor: 1s}}
   - {name: docs, idle: 1m, rollout: {monitor: 1s}}
-  - {name: worker, rollout: {monitor: 1s}, certificates: [{domain: mail.test, target: /run/tls}]}
+  - {name: worker%(workers)s, rollout: {monitor: 1s}, certificates: [{domain: mail.test, target: /run/tls}]}
   - {name: front, rollout: {monitor: 1s}}
   - {name: files%(standby)s, rollout: {monitor: 1s}}
   - {name: db%(standby)s, rollout: {monitor: 1s}}
@@ -85,7 +87,7 @@ ACCOUNTING = """services:
   writer:
     image: %s
     init: true
-    environment: {PGHOST: db.shop, PGUSER: postgres, PGCONNECT_TIMEOUT: "5"}
+    environment: {PGHOST: db.shop, PGUSER: postgres}
     command: [sh, -c, "until psql -qc \\"insert into orders values ('%s')\\"; do sleep 1; done; exec sleep 1d"]
     networks: [databases, metrics]
 networks: {databases: {external: true}, metrics: {external: true}}
@@ -127,6 +129,20 @@ SERVE = "exec httpd -f -p %s8080 -h /www"
 SERVE_PAGE = "echo $$RELEASE >/www/index.html; " + SERVE % ""
 BROKEN_WEB = {"crashing": "exit 1", "failing": "PGHOST=bd " + SERVE % "", "localhost": SERVE % "127.0.0.1:"}
 LOCAL_CHECK = "\n    healthcheck: {test: [CMD, nc, 127.0.0.1, '8080', -e, 'true'], interval: 5s}"
+MIGRATION = """
+    depends_on: {migrate: {condition: service_completed_successfully}}
+  migrate:
+    image: %s
+    command: [start-migration]
+    environment: {PGHOST: db, PGUSER: postgres, SCHEMA: "%s"}
+    restart: "no"
+    depends_on: {db: {condition: service_healthy}}""" % (IMAGE, SCHEMA)
+BEAT = "insert into beats values ('worker', now())"
+WORK = {"persistent_worker": 'while :; do psql -q <<"END"; sleep 1; done\n%s \\watch 1\nEND' % BEAT,
+        "self_migrating": 'while :; do psql -qc "%s; %s"; sleep 0.2; done' % (SCHEMA, BEAT)}
+PLAIN_WORK = 'while :; do psql -qc "%s"; sleep 5; done' % BEAT
+# A release that adds or removes one of these interrupts the database or the uploads.
+DATA_TRAITS = {"init_script", "shared_database", "standbys", "migration"}
 
 
 def write_files(directory, files):
@@ -147,22 +163,22 @@ def write_certificate(directory, domain):
 
 
 def write_shop(directory, release, traits=()):
-    """Traits are habits of an application (plain_nginx, self_migrating, init_script, shared_database, standbys), or
+    """Traits are habits of an application (plain_nginx, self_migrating, persistent_worker, and DATA_TRAITS), or
     faults of one release."""
-    beat = "insert into beats values ('worker', now())"
-    migrates = "self_migrating" in traits
     compose = COMPOSE % {
         "image": IMAGE, "release": release,
         "web": next((command for fault, command in BROKEN_WEB.items() if fault in traits), SERVE % ""),
         "web_check": LOCAL_CHECK if "localhost" in traits else "",
         "docs": "exit 1" if "crashing_docs" in traits else SERVE_PAGE,
-        "work": SCHEMA + "; " + beat if migrates else beat, "work_pause": "0.2" if migrates else "5",
+        "order_key": "number" if "migration" in traits else "id", "migration": MIGRATION * ("migration" in traits),
+        "work": json.dumps(next((command for trait, command in WORK.items() if trait in traits), PLAIN_WORK)),
         "db_networks": "\n    networks: [default, databases]" if "shared_database" in traits else "",
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
+    overlay = OVERLAY % {"standby": ", standby: true" * ("standbys" in traits),
+                         "workers": ", placement: global" * ("persistent_worker" in traits)}
     write_files(directory + "/site", {"release": release, "large": "x" * 200000})    # too large for the revision
     return write_files(directory, {
-        "compose.yaml": compose, "jaco.yaml": OVERLAY % {"standby": ", standby: true" * ("standbys" in traits)},
-        "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
+        "compose.yaml": compose, "jaco.yaml": overlay, "key": "key0", "init.sql": SCHEMA, "files.conf": NGINX % FILES,
         "front.conf": NGINX % (PLAIN_FRONT if "plain_nginx" in traits else FRONT)})
 
 

@@ -126,7 +126,7 @@ class Act:
             try:
                 return wait_for(effect, holds, seconds)
             except AssertionError as e:
-                raise Violation(5, "the command exited 0, but %s" % e) from e
+                raise Violation(5, "after exit status %s, %s" % (self.status, e)) from e
         return None
 
     def hit(self, *servers):

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Steps of a developer: releases, good and bad, and everyday changes to the shop."""
+import contextlib
 import os
 import shutil
 import time
 
 import life_shop
 from lab import sh
-from life_clients import is_good
+from life_clients import is_good, summarize
 from life_judge import watch
 from life_step import ALONE, Violation, is_running, step
 
@@ -31,6 +32,23 @@ def expect_own_site(act):
         company.clients.fetch(life_shop.SHOP, "/site/release")} == {release for release, _ in company.serving()})
 
 
+@contextlib.contextmanager
+def failing_no_request(act, payments=life_shop.API):
+    """Rule 7.  The drain does not wait for requests from nginx (life_expected.py).  nginx repeats an order that was cut
+    off, but only if it knows a second replica."""
+    company, start = act.company, time.monotonic()
+    if not act.is_alone or company.stopped:
+        yield
+        return
+    excused = "db" if len(replicas(company, "shop/web")) == 1 else None
+    with company.clients.paying(payments):
+        yield
+    answers = company.clients.outcomes(start)
+    failed = [a for a in answers if not is_good(a) and a.kind != excused]
+    if failed:
+        raise Violation(7, "%d of %d requests failed: %s" % (len(failed), len(answers), summarize(failed)))
+
+
 def deploy(act, habit=None):
     company, start = act.company, time.monotonic()
     company.habits |= {habit} - {None}
@@ -40,6 +58,15 @@ def deploy(act, habit=None):
             is_good(a) and a.body.split()[0] == name for a in company.clients.since(start, "db")), always=True)
         act.expect("the end of other releases", lambda: {release for release, _ in company.serving()} == {name})
         expect_own_site(act)
+
+
+def deploy_smoothly(act, habit=None):
+    """After a rollback, even a release without a new habit may change the database's service."""
+    company = act.company
+    serving = act.expect("answers of the shop", company.serving) if is_running(company) else None
+    changes_data = any((company.traits[name] ^ company.habits) & life_shop.DATA_TRAITS for name, _ in serving or ())
+    with contextlib.nullcontext() if changes_data else failing_no_request(act):
+        deploy(act, habit)
 
 
 def deploy_broken(act, fault):
@@ -54,19 +81,25 @@ def deploy_broken(act, fault):
 
 @step(weight=2)
 def release(act):
-    deploy(act)
+    deploy_smoothly(act)
 
 
 @step()
 def release_plain_nginx(act):
     """From now on nginx resolves the name of web only when it starts."""
-    deploy(act, "plain_nginx")
+    deploy_smoothly(act, "plain_nginx")
 
 
 @step()
 def release_self_migrating(act):
     """From now on the worker creates the tables if they are missing."""
-    deploy(act, "self_migrating")
+    deploy_smoothly(act, "self_migrating")
+
+
+@step(weight=0.5)
+def release_persistent_worker(act):
+    """From now on each server has a worker that keeps its connection to the database, as a pool does."""
+    deploy_smoothly(act, "persistent_worker")
 
 
 @step()
@@ -119,17 +152,31 @@ def set_secret(act):
 @step(applies=is_running, has_choice=True)
 def scale(act):
     argument, count = act.pick([("--reset", 3), ("1", 1), ("2", 2), ("5", 5)])
-    if act.attempt("jaco scale shop/web " + argument + WAIT):
-        act.expect("%d replicas" % count, lambda: len(replicas(act.company, "shop/web")) == count)
+    with failing_no_request(act):
+        if act.attempt("jaco scale shop/web " + argument + WAIT):
+            act.expect("%d replicas" % count, lambda: count == len(replicas(act.company, "shop/web")) ==
+                       len(act.company.get("get replicas shop/web")))
+
+
+def restart_service(act, service):
+    before = act.expect("a replica", lambda: containers(act.company, service))
+    if act.attempt("jaco restart " + service + WAIT):
+        act.expect("new containers", lambda: containers(act.company, service) - before and
+                   not containers(act.company, service) & before)
 
 
 @step(applies=is_running, has_choice=True)
 def restart(act):
     service = act.pick(["shop/web", "shop/db", "shop/files", "shop/front"])
-    before = act.expect("a replica", lambda: containers(act.company, service))
-    if act.attempt("jaco restart " + service + WAIT):
-        act.expect("new containers", lambda: containers(act.company, service) - before and
-                   not containers(act.company, service) & before)
+    with failing_no_request(act) if service in ("shop/web", "shop/front") else contextlib.nullcontext():
+        restart_service(act, service)
+
+
+@step(applies=is_running)
+def restart_behind_nginx(act):
+    """The payments reach the web service through nginx, and not directly from the ingress."""
+    with failing_no_request(act, life_shop.SHOP):
+        restart_service(act, "shop/web")
 
 
 @step(applies=is_running, weight=0.5)
@@ -213,7 +260,7 @@ def delete_and_apply(act):
     """Without --volumes the data stays."""
     act.insist("jaco delete shop --yes --wait", act.finds_nothing)
     act.insist("jaco apply" + WAIT, cwd=act.company.checkout)
-    release(act)    # a rollback needs two
+    deploy(act)     # a rollback needs two
 
 
 @step(ALONE, weight=0.5)

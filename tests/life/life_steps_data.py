@@ -7,7 +7,7 @@ import time
 
 from life_company import NAME, STORAGE
 from life_step import ALONE, Violation, is_running, step
-from life_steps_app import WAIT, containers, release
+from life_steps_app import WAIT, containers, deploy
 
 SERVICE = {"db": "shop/db", "uploads": "shop/files"}
 VOLUME = {"db": "shop/data", "uploads": "shop/uploads"}
@@ -208,7 +208,7 @@ def delete_by_mistake(act):
         replace_data(act, contents, "jaco backup restore shop --yes" + WAIT, until_done=True)
     for part, content in contents.items():
         act.expect("the return of " + part, lambda: content <= act.company.read(part), 30)
-    release(act)    # a rollback needs two
+    deploy(act)     # a rollback needs two
 
 
 def remove_uploads(act, advice, while_stopped=lambda: None):

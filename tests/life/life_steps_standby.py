@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Steps that give the shop's database and uploads standbys, and promote them.  ./losses kills their nodes."""
+"""Steps that give the shop's database and uploads standbys, promote them, and lose the primary.  ./losses has more."""
 import datetime
 import time
 
+import life_shop
+from life_judge import must_hold
 from life_step import ALONE, is_running, step
-from life_steps_app import deploy
+from life_steps_app import deploy, replicas
 from life_steps_data import SERVICE, await_operations, can_move, remove_uploads
 
 READY = {"db": "synchronous", "files": "current"}
@@ -44,6 +46,28 @@ def promote_db(act):
 @step(applies=has_standby("uploads"), weight=3)
 def promote_uploads(act):
     promote(act, "uploads")
+
+
+def beats(company):
+    return company.clients.fetch(life_shop.SHOP, "/cgi-bin/list?beats").count("worker|")
+
+
+@step(ALONE, applies=can_move, has_command=False)
+def power_loss_of_primary(act):
+    """The shop takes orders again before the server returns, and nobody has to act."""
+    company, service = act.company, SERVICE["db"]
+    if not company.get("status shop").get("standbys"):
+        release_standbys(act)
+    row = must_hold(2, "a synchronous standby", lambda: ready_standbys(company)[service], 120)
+    server = company.server_of(service)
+    with act.outage(server):
+        server.power_cut()
+        must_hold(2, "the takeover", lambda: [r["node"] for r in replicas(company, service)] == [row["node"]], 120)
+        must_hold(2, "orders after the takeover", company.serving, 120)
+        if "persistent_worker" in company.habits:
+            before = must_hold(2, "the worker's rows", lambda: [beats(company)])[0]
+            must_hold(2, "a write of the worker after the takeover", lambda: beats(company) > before, 30)
+        server.power_on()
 
 
 @step(ALONE, applies=lambda company: is_running(company) and has_standby("uploads")(company), weight=0.5)

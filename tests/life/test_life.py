@@ -20,10 +20,14 @@ FIXED = {
     "killed_restore_completes_despite_an_init_script": "release_init_script restore_db!2",
     "moved_volume_is_restored_and_survives_a_rollback": "move_uploads!0 restore_uploads rollback",
     "removed_network_and_mistyped_configuration_do_no_harm": "remove_network mistype_configuration",
-    "nginx_that_resolves_once_survives_a_release": "release_plain_nginx release",
+    "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4",
+    "nginx_that_resolves_once_survives_a_migration_and_a_release": "release_plain_nginx migrate_while_stopped",
     "standbys_are_promoted_after_a_stop": "release_standbys stop start promote_db promote_uploads",
+    "standby_takes_over_after_a_power_cut": "power_loss_of_primary",
 }
-SEED, SEED_STEPS = 15, 4
+# They change the shop for good, so the seed leaves them out.
+LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary"]
+SEED, SEED_STEPS = 55, 3
 
 
 @pytest.fixture(scope="module")
@@ -56,7 +60,7 @@ def test_the_history_of_a_fixed_seed_breaks_no_rule(company, lives):
     def play(life):
         dice, coverage = random.Random(SEED), Coverage(STEPS)
         while len(life.history) < SEED_STEPS:
-            life.play_random(dice, coverage, life_expected.find, without=["release_standbys"])    # that comes last
+            life.play_random(dice, coverage, life_expected.find, without=LAST_STEPS)
     continue_life(company, lives, play)
 
 

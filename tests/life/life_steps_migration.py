@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Releases that migrate the shop's database, so that earlier releases cannot store an order."""
+import life_shop
+from life_step import ALONE, is_running, step
+from life_steps_app import WAIT, deploy, deploy_smoothly
+
+
+def migration_step(run):
+    return step(ALONE, applies=lambda company: is_running(company) and "migration" not in company.habits, weight=0.5,
+                has_command=False)(run)
+
+
+def leave_old_schema_behind(act):
+    """Later steps roll back by one release and restore backups.  Neither may lead to a time before the migration."""
+    deploy_smoothly(act)
+    for ids in act.company.backups.values():
+        ids.clear()
+    act.insist("jaco backup run shop")
+
+
+def deploy_while_stopped(act):
+    act.insist("jaco stop shop" + WAIT)
+    deploy(act, "migration")
+
+
+@migration_step
+def migrate(act):
+    """From now on the migration runs before each release of web.  Until they are replaced, old replicas fail."""
+    deploy(act, "migration")
+    leave_old_schema_behind(act)
+
+
+@migration_step
+def migrate_while_stopped(act):
+    """In a maintenance window, so that no old replica meets the new schema."""
+    deploy_while_stopped(act)
+    leave_old_schema_behind(act)
+
+
+@migration_step
+def migrate_and_roll_back(act):
+    """The rollback may be refused or undone, but it must not leave the shop without orders, even if payments work."""
+    deploy_while_stopped(act)
+    with act.company.clients.paying(life_shop.API):
+        act.attempt("jaco rollback shop" + WAIT, may_fail=True)
+    act.expect("orders after the rollback", act.company.serving)
+    deploy(act)
+    leave_old_schema_behind(act)
