@@ -16,11 +16,30 @@ static bool recipe_is_needed(const struct jaco_backup *part)
 	return part->kind == JACO_BACKUP_DUMP && !part->dump;
 }
 
-static bool recipe_use_sqlite(struct jaco_read *read, const struct jaco_service *service,
-			      const char *path, struct jaco_backup *part)
+/* The directory at @path as the user wrote it. */
+static const char *recipe_name_directory(const struct compose_doc *doc, const char *path)
+{
+	for (size_t i = 0; i < doc->n_directories; i++)
+		if (jaco_str_eq(doc->directories[i].path, path))
+			return doc->directories[i].source;
+	return path;
+}
+
+static bool recipe_use_sqlite(struct jaco_read *read, const struct compose_doc *doc,
+			      const struct jaco_service *service, const char *path,
+			      struct jaco_backup *part)
 {
 	const struct jaco_mount *mount = jaco_recipe_find_mount(service, path);
 
+	if (mount && mount->type == JACO_MOUNT_BIND)
+		return jaco_read_error(
+			read, part->pos,
+			jaco_arena_printf(
+				read->arena,
+				"list it under volumes: instead, as {name: %.255s, stop: true}",
+				recipe_name_directory(doc, mount->source)),
+			"the SQLite database of %.63s is in a directory, not in a named volume",
+			service->name);
 	if (!mount || mount->type != JACO_MOUNT_VOLUME)
 		return jaco_read_error(
 			read, part->pos,
@@ -38,16 +57,16 @@ static bool recipe_use_sqlite(struct jaco_read *read, const struct jaco_service 
 	return true;
 }
 
-static bool recipe_use(struct jaco_read *read, const struct jaco_service *service,
-		       struct jaco_backup *part)
+static bool recipe_use(struct jaco_read *read, const struct compose_doc *doc,
+		       const struct jaco_service *service, struct jaco_backup *part)
 {
 	const struct jaco_recipe *recipe =
 		part->recipe ? jaco_recipe_find_type(part->recipe) : jaco_recipe_find(service);
 	const char *obstacle, *remedy;
 
 	if (part->sqlite || (recipe && recipe->is_sqlite))
-		return recipe_use_sqlite(read, service, part->sqlite ? part->sqlite : recipe->paths,
-					 part);
+		return recipe_use_sqlite(read, doc, service,
+					 part->sqlite ? part->sqlite : recipe->paths, part);
 	if (!recipe || !recipe->script)
 		return jaco_read_error(
 			read, part->pos,
@@ -83,7 +102,7 @@ static bool recipe_resolve_part(struct jaco_read *read, const struct compose_doc
 {
 	for (size_t i = 0; recipe_is_needed(part) && i < doc->n_services; i++)
 		if (jaco_str_eq(doc->services[i]->s.name, part->service))
-			return recipe_use(read, &doc->services[i]->s, part);
+			return recipe_use(read, doc, &doc->services[i]->s, part);
 	return true;
 }
 
