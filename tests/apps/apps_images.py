@@ -54,12 +54,96 @@ POSTGRES = Layer(
 MINIFLUX = image(Layer(DEBIAN[13], "miniflux", without="dbconfig-pgsql postgresql-client"), ["/usr/bin/miniflux"],
                  env={"LISTEN_ADDR": "0.0.0.0:8080"}, expose=[8080], User="65534")
 
+MARIADB = Layer(
+    Layer(DEBIAN[13], "mariadb-server mariadb-client", without="galera-4 gawk iproute2 libdbi-perl lsof psmisc rsync "
+          "socat libconfig-inifiles-perl mysql-common", script="""
+          find usr/bin -type f -size +1M ! -name mariadb ! -name mariadb-dump ! -name my_print_defaults \
+              ! -name resolveip -delete
+          rm -r etc/mysql"""),
+    files={ENTRYPOINT: "start/mariadb"}, script=add_user("mysql", 999, "/var/lib/mysql") + """
+    install -d etc/mysql
+    printf '%s\\n' [client-server] socket=/run/mysqld/mysqld.sock [mariadbd] skip-name-resolve \
+        innodb_log_file_size=8M >etc/mysql/my.cnf
+    install -d -o 999 -g 999 var/lib/mysql run/mysqld""")
+
+REDIS = Layer(DEBIAN[13], "redis-tools", files={ENTRYPOINT: "start/redis"},
+              script=add_user("redis", 999, "/data") + """
+              ln -s redis-check-rdb usr/bin/redis-server
+              install -d -o 999 -g 999 data""")
+
+GIT = Layer(DEBIAN[13], "git openssh-server", without="liberror-perl git-man libcurl3t64-gnutls runit-helper "
+            "openssh-sftp-server libpam-systemd", script=add_user("git", 1000, "/data/git") + """
+            echo sshd:x:22:65534::/run/sshd:/usr/sbin/nologin >>etc/passwd
+            echo 'git:*:::::::' >etc/shadow
+            rm usr/bin/scalar usr/bin/git-shell usr/lib/git-core/git
+            find usr/lib/git-core -type f -size +1M -delete
+            ln -s /usr/bin/git usr/lib/git-core/git
+            install -d data run/sshd""")
+
+
+def mediawiki(release, php):
+    """Only English, and only the default skin."""
+    modules = ["mysql", "intl", "mbstring", "xml"]
+    programs = Layer(DEBIAN[release], "mediawiki libapache2-mod-php{0} ".format(php) + " ".join(
+        "php%s-%s" % (php, module) for module in modules),
+        without="apache2 php php-common php-json php-gmp " + " ".join("php-" + module for module in modules), script="""
+        mkdir -p var/www
+        mv usr/share/mediawiki var/www/html
+        find var/www/html -maxdepth 1 -type l -delete
+        mkdir -p var/www/html/extensions var/www/html/skins
+        rm -rf var/www/html/extensions-core var/www/html/includes/PlatformSettings.php var/lib/mediawiki etc/mediawiki
+        find var/www/html/skins -mindepth 1 -maxdepth 1 ! -name Vector -exec rm -r {} +
+        find var/www/html -path '*/i18n/*' -name '*.json' ! -name en.json -delete
+        install -d -o 33 -g 33 var/www/html/images
+        ln -s php%(php)s usr/bin/php
+        ln -s libphp%(php)s.so usr/lib/apache2/modules/libphp.so
+        for interface in cli apache2; do
+            printf 'extension=%%s\\n' mysqlnd mysqli intl mbstring ctype iconv fileinfo posix tokenizer xml dom \
+                xmlreader | sed '1i zend_extension=opcache' >etc/php/%(php)s/$interface/php.ini
+        done""" % {"php": php})
+    return image(Layer(programs, files={ENTRYPOINT: "start/mediawiki", "/etc/apache2/apache2.conf": "start/apache2.conf",
+                                        "/var/www/html/LocalSettings.php": "start/LocalSettings.php"}),
+                 ["apache2", "-DFOREGROUND"], ["docker-entrypoint.sh"], expose=[80], WorkingDir="/var/www/html",
+                 volumes=["/var/www/html/images"], StopSignal="SIGWINCH")
+
+
+def notes(release, *versions):
+    """A company's own Django project.  The files of each version replace those of the one before."""
+    top = Layer(DEBIAN[release], "python3-django python3-psycopg2 python3-rq gunicorn", script="""
+        find usr/lib/python3/dist-packages/django -path '*/locale/*' -type f ! -path '*/locale/en/*' \
+            ! -path '*/locale/__init__.py' -delete
+        rm -r usr/lib/python3/dist-packages/django/contrib/gis
+        ln -s python3 usr/bin/python""")
+    for version in versions:
+        top = Layer(top, files={"/app": "notes/" + version})
+    # The commands compile Python's modules, which Debian does when it installs them.
+    top = Layer(top, files={ENTRYPOINT: "start/django"}, script=add_user("app", 1000, "/app"),
+                inside="cd /app; python manage.py check; python manage.py help migrate; gunicorn -v; rq --help")
+    return image(top, ["gunicorn", "--bind", "0.0.0.0:8000", "notes.wsgi"], ["docker-entrypoint.sh"], expose=[8000],
+                 User="app", WorkingDir="/app", env={"DJANGO_SETTINGS_MODULE": "notes.settings", "LANG": "C.UTF-8"})
+
+
+def gitea(version):
+    program = Layer(GIT, conda="gitea=" + version, script='install -D "$CONDA/bin/gitea" usr/local/bin/gitea')
+    return image(Layer(program, files={"/usr/bin/entrypoint": "start/gitea"}), entrypoint=["/usr/bin/entrypoint"],
+                 env={"USER": "git", "GITEA_CUSTOM": "/data/gitea"}, expose=[22, 3000], volumes=["/data"])
+
+
 IMAGES = {
     "postgres:17": image(POSTGRES, ["postgres"], ["docker-entrypoint.sh"], expose=[5432], StopSignal="SIGINT",
                          env={"PATH": PATH + ":/usr/lib/postgresql/17/bin", "LANG": "en_US.utf8", "PG_MAJOR": "17",
                               "PGDATA": "/var/lib/postgresql/data"}, volumes=["/var/lib/postgresql/data"]),
     "miniflux/miniflux:2.2.6": MINIFLUX,
     "miniflux/miniflux:latest": MINIFLUX,
+    "mariadb:11.8": image(MARIADB, ["mariadbd"], ["docker-entrypoint.sh"], expose=[3306], volumes=["/var/lib/mysql"]),
+    "redis:8": image(REDIS, ["redis-server"], ["docker-entrypoint.sh"], expose=[6379], volumes=["/data"],
+                     WorkingDir="/data"),
+    "mediawiki:1.39": mediawiki(12, "8.2"),
+    "mediawiki:1.43": mediawiki(13, "8.4"),
+    "example/notes:1": notes(12, "1"),
+    "example/notes:2": notes(13, "1", "2"),
+    "gitea/gitea:1.25.4": gitea("1.25.4"),
+    "gitea/gitea:1.25.5": gitea("1.25.5"),
     # The published image is Alpine's: its shell and tools are those of busybox.
     "restic/restic:0.18.1": image(Layer(DEBIAN[13], "restic openssh-client busybox", script="""
         mkdir -p usr/local/bin

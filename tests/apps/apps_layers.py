@@ -26,6 +26,7 @@ class Layer:
     conda: str = ""          # a package of conda-forge, unpacked into $CONDA for the script
     files: dict = dataclasses.field(default_factory=dict)  # path in the image: file or directory in tests/apps
     script: str = ""         # runs on this machine, in the layer's directory
+    inside: str = ""         # then runs in the image, like RUN of a Dockerfile
 
     def stack(self):
         return ([] if isinstance(self.below, str) else self.below.stack()) + [self]
@@ -35,7 +36,7 @@ class Layer:
         sources = [path for name in [__file__, *self.files.values()]
                    for path in [HERE / name, *sorted((HERE / name).rglob("*"))]
                    if path.is_file() and "__pycache__" not in path.parts]
-        return digest([below, self.packages, self.without, self.conda, self.files, self.script,
+        return digest([below, self.packages, self.without, self.conda, self.files, self.script, self.inside,
                        [[path.name, path.read_text()] for path in sources]])
 
 
@@ -100,6 +101,17 @@ def unpack_packages(layer, root, downloads):
             package, "-C", root, *("--exclude=" + path for path in UNUSED))
 
 
+def run_inside(layer, work):
+    for name in ("below", "scratch", "merged"):
+        (work / name).mkdir()
+    for lower in layer.stack()[:-1]:
+        run("tar", "-C", work / "below", "-xf", build_layer(lower) / "layer.gz")
+    run("unshare", "--mount", "--net", "sh", "-ec", """
+        mount -t overlay -o lowerdir=below,upperdir=root,workdir=scratch overlay merged
+        exec chroot merged env -i PATH=/usr/local/bin:/usr/bin sh -ec "$0"
+        """, layer.inside, cwd=work)
+
+
 def fill_layer(layer, out):
     with tempfile.TemporaryDirectory(dir=out) as name:
         work = pathlib.Path(name)
@@ -117,10 +129,16 @@ def fill_layer(layer, out):
             run("cp", "-rT", HERE / source, root / path[1:])
             run("chmod", "-R", "a+rX", root / path[1:])
         run("sh", "-euc", layer.script, cwd=root, env=dict(os.environ, CONDA=str(work / "conda")))
+        if layer.inside:
+            run_inside(layer, work)
         run("tar", "-C", root, "--sort=name", "--numeric-owner", "-cf", out / "layer", ".")
     plain = hash_file(out / "layer")
     run("gzip", "-1n", out / "layer")
     (out / "digests").write_text(plain + " " + hash_file(out / "layer.gz"))
+
+
+def build_layer(layer):
+    return cached("layer-" + layer.key(), functools.partial(fill_layer, layer))
 
 
 def hash_file(path):
@@ -143,7 +161,7 @@ def fill_image(top, config, out):
 
     layers, diff_ids = [], []
     for layer in top.stack():
-        directory = cached("layer-" + layer.key(), functools.partial(fill_layer, layer))
+        directory = build_layer(layer)
         plain, packed = (directory / "digests").read_text().split()
         os.link(directory / "layer.gz", blobs / packed)
         layers.append(describe("layer.v1.tar+gzip", packed))

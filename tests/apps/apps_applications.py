@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What users do with each application.  An entry is a name that they store in every place where it keeps data."""
+import itertools
+import os
+import re
+import shutil
+
+from apps_browser import Browser
+from lab import Refused, wait_for
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+USER, PASSWORD = "alice", "correct-horse-battery"
+ENTRY = r"entry\d+x"
+
+
+def require(condition, complaint):
+    if not condition:
+        raise Refused(complaint)
+
+
+class Application:
+    """The directory of this name in projects/ has its files."""
+    name: str
+    images: list        # the old release, the new one, and those of the other services
+    versions: list      # what the pages of the two releases show
+    web: str            # the service that the route leads to
+    data: list          # the services with data, the database first
+    front = "/"
+
+    def __init__(self, cluster):
+        self.cluster, self.directory = cluster, cluster.home + "/" + self.name
+        self.entries, self.unacknowledged, self.numbers = [], set(), itertools.count(1)
+        self.domain = self.name + ".my-company.net"
+        self.failure, self.known_faults, self.was_scaled = None, [], False
+        shutil.copytree(HERE + "/projects/" + self.name, self.directory)
+
+    def browser(self):
+        return Browser(self.cluster, self.domain)
+
+    def jaco(self, line):
+        return self.cluster.jaco(line, self.name)
+
+    def edit(self, old, new):
+        with open(self.directory + "/compose.yaml", "r+") as f:
+            text = f.read().replace(old, new)
+            assert new in text
+            f.seek(0)
+            f.truncate(f.write(text))
+
+    def front_page(self):
+        return self.browser().open(self.front)
+
+    def shows(self, text):
+        wait_for(text + " on the front page", lambda: text in self.front_page())
+
+    def check(self):
+        """Every entry that was acknowledged is there, and no other."""
+        for place, found in self.read().items():
+            require(found - self.unacknowledged == set(self.entries),
+                    "%s: found %s instead of %s" % (place, sorted(found), self.entries))
+        return True
+
+    def add_entry(self):
+        entry = "entry%dx" % next(self.numbers)
+        self.unacknowledged.add(entry)
+        self.write(entry)
+        self.unacknowledged.remove(entry)
+        self.entries.append(entry)
+
+    def use(self):
+        """The user reloads until the old entries are there.  A new one must then succeed at the first attempt."""
+        wait_for("the entries of " + self.name, self.check)
+        self.add_entry()
+        self.check()
+
+
+class Wiki(Application):
+    name, web, data = "wiki", "mediawiki", ["database", "mediawiki"]
+    images = ["mediawiki:1.39", "mediawiki:1.43", "mariadb:11.8"]
+    versions = ["MediaWiki 1.39", "MediaWiki 1.43"]
+    front = "/index.php/Main_Page"
+    API = "/api.php?format=json&"
+    PIXEL = b"GIF89a\1\0\1\0\x80\0\0\0\0\0\xff\xff\xff!\xfe%c%s\0,\0\0\0\0\1\0\1\0\0\2\2D\1\0;"     # with a comment
+
+    def set_up(self):
+        """Its start script has done that."""
+
+    def write(self, entry):
+        browser = self.browser()
+        browser.submit("/index.php?title=Special:UserLogin", wpName=USER, wpPassword=PASSWORD)
+        token = browser.open_json(self.API + "action=query&meta=tokens&assert=user")["query"]["tokens"]["csrftoken"]
+        with open("%s/%s.gif" % (self.cluster.home, entry), "wb") as f:
+            f.write(self.PIXEL % (len(entry), entry.encode()))
+        for action, fields in (("upload", ["filename=%s.gif" % entry, "file=@%s.gif" % entry]),
+                               ("edit", ["title=Main Page", "appendtext=[[Media:%s.gif|%s]]" % (entry, entry)])):
+            answer = browser.open_json(self.API + "action=" + action,
+                                       *("-F" + field for field in fields + ["token=" + token]))
+            require(answer.get(action, {}).get("result") == "Success", "%s: %s" % (action, answer))
+
+    def read(self):
+        browser = self.browser()
+        links = re.findall(r'<a href="(/images/[^"]+)"[^>]*>(%s)<' % ENTRY, self.front_page())
+        files = browser.open_json(self.API + "action=query&list=allimages&ailimit=max")["query"]["allimages"]
+        return {"pages": {entry for _, entry in links},
+                "the list of files": {row["name"].lower().removesuffix(".gif") for row in files},
+                "uploads": {entry for path, entry in links if entry in browser.open(path)}}
+
+
+class Notes(Application):
+    name, web, data = "notes", "web", ["db"]
+    images = ["example/notes:1", "example/notes:2", "postgres:17", "redis:8"]
+    versions = ["Django 3.2", "Django 4.2"]
+
+    def set_up(self):
+        self.jaco("run -e DJANGO_SUPERUSER_PASSWORD=%s notes/web -- python manage.py createsuperuser --noinput "
+                  "--username %s --email me@example.com" % (PASSWORD, USER))
+
+    def write(self, entry):
+        browser = self.browser()
+        browser.submit("/accounts/login/", username=USER, password=PASSWORD)
+        field = "body" if 'name="body"' in browser.open("/new/") else "text"
+        require(entry in browser.submit("/new/", **{field: "about " + entry}), "the new note is not shown")
+
+    def read(self):
+        return {"notes": set(re.findall(ENTRY, self.front_page()))}
+
+    def wait_for_worker(self, seconds=120):
+        wait_for("the worker's count", lambda: self.entries[-1] + ": 2 words" in self.front_page(), seconds)
+
+    def use(self):
+        super().use()
+        self.wait_for_worker()
+
+
+class Git(Application):
+    name, web, data = "git", "server", ["server"]
+    images = ["gitea/gitea:1.25.4", "gitea/gitea:1.25.5"]
+    versions = ["1.25.4", "1.25.5"]
+    REMOTE = "ssh://git@git.my-company.net:222/%s/project.git" % USER
+
+    def set_up(self):
+        browser = self.browser()
+        browser.submit("/", admin_name=USER, admin_email="me@example.com", admin_passwd=PASSWORD,
+                       admin_confirm_passwd=PASSWORD)
+        wait_for("the end of Gitea's installation", lambda: browser.open_json("/api/v1/version"))
+        browser = self.log_in()
+        browser.submit("/user/settings/keys", title="laptop", content=self.cluster.laptop.key)
+        browser.submit("/repo/create", repo_name="project")
+
+    def log_in(self):
+        browser = self.browser()
+        require("/user/logout" in browser.submit("/user/login", user_name=USER, password=PASSWORD), "the login failed")
+        return browser
+
+    def clone(self, then):
+        """ssh remembers the server's key, and refuses another one."""
+        return self.cluster.shell("rm -rf clone && git clone -q %s clone && cd clone && %s" % (self.REMOTE, then))
+
+    def write(self, entry):
+        self.clone("touch %s && git add . && git -c user.name=Me -c user.email=me@example.com commit -qm Add && "
+                   "git push -q origin HEAD" % entry)
+        self.log_in().submit("/%s/project/issues/new" % USER, title=entry)
+
+    def read(self):
+        issues = self.browser().open_json("/api/v1/repos/%s/project/issues?limit=50" % USER)
+        return {"issues": {issue["title"] for issue in issues}, "the repository": set(self.clone("ls").split())}
+
+
+APPLICATIONS = [Wiki, Notes, Git]

@@ -1,0 +1,264 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The steps in the life of an application.  Each is taken for all applications at once, and judged by using them."""
+import collections
+import contextlib
+import re
+import shlex
+import threading
+import traceback
+
+from apps_applications import Git, Notes, Wiki, require
+from lab import Refused, wait_for
+from lab_world import each
+
+STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
+ONLY = {"slow_upgrade": Wiki}
+PASSED, EXPECTED, FAILED, NOT_RUN = "passed", "expected failure", "FAILED", "not run"
+Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
+PATIENCE_S = 30     # for something that a known fault prevents
+
+
+def for_each(applications, function):
+    """A failure ends the life of that application only."""
+    def attempt(application):
+        try:
+            function(application)
+        except Exception as e:
+            application.failure = str(e) if isinstance(e, (Refused, AssertionError)) else traceback.format_exc()
+    each(attempt, [application for application in applications if not application.failure])
+
+
+def step_of_cluster(function):
+    STEPS[function.__name__] = function
+    return function
+
+
+def step(function):
+    STEPS[function.__name__] = lambda cluster, applications: for_each(applications, function)
+    return function
+
+
+@contextlib.contextmanager
+def known_fault(application, reason, applies=True, is_certain=True):
+    """The block should succeed, but JACO does not achieve that yet.  The step continues after it."""
+    try:
+        yield
+    except (Refused, AssertionError) as e:
+        if not applies:
+            raise
+        application.cluster.say("%s: as expected, %s" % (application.name, reason), str(e))
+        application.known_faults.append(reason)
+    else:
+        assert not (applies and is_certain), "this fault is fixed, so remove its known_fault(): " + reason
+
+
+@contextlib.contextmanager
+def visitor(application):
+    """Reads the front page over and over.  Yields the list of its errors."""
+    errors, done = [], threading.Event()
+
+    def visit():
+        while not done.wait(0.5):
+            try:
+                application.front_page()
+            except Refused as e:
+                errors.append(str(e))
+    thread = threading.Thread(target=visit)
+    thread.start()
+    try:
+        yield errors
+    finally:
+        done.set()
+        thread.join()
+
+
+def without_downtime(application, command):
+    """Only a web service without data can run its old and its new container side by side."""
+    if application.web in application.data:
+        application.jaco(command)
+        return
+    with visitor(application) as errors:
+        application.jaco(command)
+    require(not errors, "%d requests failed during jaco %s: %s" % (len(errors), command, errors[:1]))
+
+
+def apply_release(application, number):
+    application.edit(application.images[1 - number], application.images[number])
+    application.jaco("apply --wait")
+    application.shows(application.versions[number])
+    application.use()
+
+
+@step
+def install(application):
+    application.jaco("apply --wait")
+    wait_for("the front page over HTTPS", application.front_page)
+    application.set_up()
+    application.shows(application.versions[0])
+    application.use()
+
+
+@step
+def roll_back(application):
+    """A release that changes a setting, and the way back."""
+    application.edit("First title", "Second title")
+    without_downtime(application, "apply --wait")
+    application.shows("Second title")
+    application.add_entry()
+    without_downtime(application, "rollback --wait " + application.name)
+    application.edit("Second title", "First title")
+    application.shows("First title")
+    application.use()
+
+
+@step
+def scale(application):
+    service = "%s/%s" % (application.name, application.web)
+    with contextlib.suppress(Refused if isinstance(application, Git) else ()):    # a second Gitea may not start
+        without_downtime(application, "scale --wait %s 3" % service)
+    with known_fault(application, "new replicas get empty volumes instead of sharing the data",
+                     applies=application.web in application.data):
+        for _ in range(10):
+            application.check()
+        application.use()
+    without_downtime(application, "scale --wait --reset " + service)
+    application.was_scaled = True
+    application.use()
+
+
+def swap_directories(application, server, printed):
+    """A directory is restored next to the original.  The user runs the three commands that the restore prints."""
+    stop, swap, start = re.search(r"jaco (stop .*)\n *on \S+: (.*)\n *jaco (start .*)", printed).groups()
+    application.jaco(stop)
+    application.jaco("server exec --on %s -- %s" % (server.target, shlex.quote(swap)))
+    application.jaco(start + " --wait")
+
+
+@step
+def back_up_and_restore(application):
+    application.jaco("backup run " + application.name)
+    saved = list(application.entries)
+    application.add_entry()
+    server, = application.cluster.servers_of(application.name + "/" + application.web)
+    restore, printed = "backup restore --wait --yes " + application.name, None
+    with known_fault(application, "after scaling up and down, a restore needs --node",
+                     applies=isinstance(application, Wiki) and application.was_scaled):
+        printed = application.jaco(restore)
+    if printed is None:
+        application.jaco(restore + "/database")
+        application.jaco(restore + "/images --node " + server.name)
+    if isinstance(application, Git):
+        swap_directories(application, server, printed)
+    application.entries = saved
+    application.use()
+
+
+@step
+def upgrade(application):
+    apply_release(application, 1)
+
+
+@step
+def roll_back_upgrade(application):
+    """JACO may refuse, or return to the newer release.  In any case, the application must work."""
+    with known_fault(application, "a rollback starts the old release on data that the new one has migrated",
+                     applies=isinstance(application, Notes)):
+        with contextlib.suppress(Refused):
+            application.jaco("rollback --wait " + application.name)
+        wait_for("the entries", application.check, PATIENCE_S)
+        application.add_entry()
+    apply_release(application, 1)
+
+
+@step
+def slow_upgrade(application):
+    """The migration of the wiki takes three minutes.  Directly after install, it starts from the old release."""
+    application.edit("DB_NAME:", "MW_MIGRATION_SECONDS: 180\n      DB_NAME:")
+    with known_fault(application, "a release that migrates for more than a minute is killed and rolled back"):
+        apply_release(application, 1)
+    application.edit("MW_MIGRATION_SECONDS: 180", "MW_MIGRATION_SECONDS: 0")
+    apply_release(application, 1)
+
+
+def use_after_loss(application, had_queue):
+    """Clients of Redis keep their connection, and have no timeout."""
+    if isinstance(application, Notes) and had_queue:
+        wait_for("the notes", application.check)
+        with known_fault(application, "connections to a container on a lost server hang instead of ending",
+                         is_certain=False):
+            application.add_entry()
+            application.wait_for_worker(PATIENCE_S)
+            return
+        application.jaco("restart --wait notes/web")
+        application.jaco("restart --wait notes/worker")
+    application.use()
+
+
+@step_of_cluster
+def reboot_each_server(cluster, applications):
+    """Only the notes have a standby, so only their visitors may expect no outage."""
+    notes = [application for application in applications if isinstance(application, Notes)]
+    servers, errors = cluster.servers, []
+    for server in servers:
+        cluster.say("reboot of " + server.name)
+        cluster.use(cluster.without(server))
+        with contextlib.ExitStack() as stack:
+            errors += [stack.enter_context(visitor(application)) for application in notes]
+            server.reboot()
+            cluster.wait_until_well()
+        cluster.use(servers)
+        for_each(applications, lambda application: application.use())
+    for application in notes:
+        with known_fault(application, "a server that shuts down does not hand over its database and replicas first"):
+            require(not any(errors), "%d requests failed" % sum(map(len, errors)))
+
+
+def lose_server(cluster, applications, server):
+    """For good.  The standby takes over by itself; the rest comes from the backups, as jaco-backup(1) says."""
+    def has(application, services):
+        return any(server in cluster.servers_of(application.name + "/" + service) for service in services)
+
+    for_each(applications, lambda application: application.jaco("backup run " + application.name))
+    cluster.wait_until_well()
+    lost = [application for application in applications if has(application, application.data)]
+    had_queue = any(isinstance(application, Notes) and has(application, ["redis"]) for application in applications)
+    cluster.say("power cut of " + server.name)
+    server.power_cut()
+    cluster.use(cluster.without(server))
+    for_each([application for application in applications if isinstance(application, Notes)],
+             lambda application: wait_for("the notes, without a command", application.check, 240))
+    cluster.jaco("server remove --force --yes " + server.target)
+    for_each([application for application in lost if not isinstance(application, Notes)],
+             lambda application: application.jaco("backup restore --missing --wait --yes " + application.name))
+    cluster.add(cluster.world.rent(1))
+    for_each(applications, lambda application: use_after_loss(application, had_queue))
+    cluster.wait_until_well()
+
+
+@step_of_cluster
+def lose_data_server(cluster, applications):
+    """One server after the other, until each database was lost once."""
+    databases = [application.name + "/" + application.data[0] for application in applications]
+    while databases and not all(application.failure for application in applications):
+        server, = cluster.servers_of(databases[0])
+        databases = [database for database in databases if server not in cluster.servers_of(database)]
+        lose_server(cluster, applications, server)
+
+
+def play(cluster, name):
+    """The Result of this step for each application, by its name."""
+    results = {application.name: Result(NOT_RUN if application.failure else "-")
+               for application in cluster.applications}
+    players = [application for application in cluster.applications
+               if not application.failure and isinstance(application, ONLY.get(name, object))]
+    try:
+        if players:
+            STEPS[name](cluster, players)
+    except (Refused, AssertionError) as e:
+        for application in players:
+            application.failure = application.failure or str(e)
+    for application in players:
+        known, application.known_faults = "; ".join(dict.fromkeys(application.known_faults)), []
+        results[application.name] = (Result(FAILED, application.failure) if application.failure else
+                                     Result(EXPECTED, known) if known else Result(PASSED))
+    return results

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What gunicorn serves."""
+from django.core.wsgi import get_wsgi_application
+
+application = get_wsgi_application()

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One short pass: the three applications side by side on one cluster.  For all steps, see ./run."""
+import contextlib
+import os
+import shutil
+
+import pytest
+
+from apps_applications import APPLICATIONS, Git
+from apps_cluster import Cluster
+from apps_steps import EXPECTED, FAILED, PASSED, play
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
+
+SHORT_PASS = ["install", "roll_back", "scale", "back_up_and_restore", "upgrade"]
+AVAILABLE = [kind for kind in APPLICATIONS if kind is not Git or shutil.which("micromamba")]
+
+
+def say(line, output=""):
+    print(line, output, sep="\n")
+
+
+@pytest.fixture(scope="module")
+def results_of():
+    """A function that plays the steps up to the given one, each once, and returns the results of that step."""
+    played = {}
+
+    def play_until(step):
+        for name in SHORT_PASS[len(played):SHORT_PASS.index(step) + 1]:
+            played[name] = play(cluster, name)
+            if any(result.verdict == FAILED for result in played[name].values()):
+                print("logs:", cluster.save_logs())
+        return played[step]
+    with contextlib.closing(Cluster(AVAILABLE, say)) as cluster:
+        yield play_until
+
+
+@pytest.mark.parametrize("kind", APPLICATIONS, ids=lambda kind: kind.name)
+@pytest.mark.parametrize("step", SHORT_PASS)
+def test_the_application_works_after_the_step(results_of, step, kind):
+    if kind not in AVAILABLE:
+        pytest.skip("micromamba is missing. Install it: tests take Gitea from conda-forge")
+    verdict, reason = results_of(step)[kind.name]
+    if verdict == EXPECTED:
+        pytest.xfail(reason)
+    assert verdict == PASSED, reason
