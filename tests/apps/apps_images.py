@@ -101,9 +101,9 @@ def mediawiki(release, php):
             printf 'extension=%%s\\n' mysqlnd mysqli intl mbstring ctype iconv fileinfo posix tokenizer xml dom \
                 xmlreader | sed '1i zend_extension=opcache' >etc/php/%(php)s/$interface/php.ini
         done""" % {"php": php})
-    return image(Layer(programs, files={ENTRYPOINT: "start/mediawiki", "/etc/apache2/apache2.conf": "start/apache2.conf",
-                                        "/var/www/html/LocalSettings.php": "start/LocalSettings.php"}),
-                 ["apache2", "-DFOREGROUND"], ["docker-entrypoint.sh"], expose=[80], WorkingDir="/var/www/html",
+    top = Layer(programs, files={ENTRYPOINT: "start/mediawiki", "/etc/apache2/apache2.conf": "start/apache2.conf",
+                                 "/var/www/html/LocalSettings.php": "start/LocalSettings.php"})
+    return image(top, ["apache2", "-DFOREGROUND"], ["docker-entrypoint.sh"], expose=[80], WorkingDir="/var/www/html",
                  volumes=["/var/www/html/images"], StopSignal="SIGWINCH")
 
 
