@@ -172,7 +172,20 @@ static const char *dial_choose_host(const char *const *hosts, size_t n, struct j
 	return NULL;
 }
 
-int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err)
+static bool dial_is_local(const char *const *hosts, size_t n)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (access(CLI_SOCKET, W_OK) < 0)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (ssh_is_this_machine(hosts[i]))
+			return ssh_run(NULL, probe_command, -1, NULL, &ignored) >= 0;
+	return false;
+}
+
+static int dial_open_tunnel(struct dial *dial, const char *const *hosts, size_t n_hosts,
+			    struct jaco_err *err)
 {
 	const char *host = dial_choose_host(hosts, n_hosts, err);
 	const char *tmp = getenv("TMPDIR");
@@ -198,6 +211,14 @@ int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struc
 	if (dial->acceptor == 0)
 		dial_accept_loop(listener, acceptor, parent);
 	return dial->acceptor < 0 ? jaco_err_errno(err, "fork") : 0;
+}
+
+int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err)
+{
+	if (!dial_is_local(hosts, n_hosts))
+		return dial_open_tunnel(dial, hosts, n_hosts, err);
+	(void)jaco_str_copy(dial->path, sizeof(dial->path), CLI_SOCKET);
+	return 0;
 }
 
 void dial_switch(const struct dial *dial)

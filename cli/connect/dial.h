@@ -20,7 +20,8 @@ struct dial {
  * upgrade.  Returns at once if raftd is stopped, or waits for its next start after a crash. */
 void dial_await_restart(const char *path);
 
-/* Tunnel to the first of @hosts that responds; ssh may prompt on the terminal.
+/* Tunnel to the first of @hosts that responds; ssh may prompt on the terminal.  If this machine is
+ * one of them and a member, use its control socket instead: a later login may have no SSH key.
  * Errors: UNAVAILABLE - no host responds. */
 int dial_open(struct dial *dial, const char *const *hosts, size_t n_hosts, struct jaco_err *err);
 void dial_close(struct dial *dial);

@@ -79,14 +79,38 @@ bool ssh_is_same(const char *a, const char *b)
 	return strcmp(plain_a, plain_b) == 0;
 }
 
+static bool ssh_has_port(const char *host)
+{
+	const char *name = ssh_strip_user(host), *colon = strchr(name, ':');
+
+	return *name == '[' ? strstr(name, "]:") != NULL : colon && !strchr(colon + 1, ':');
+}
+
+/* The kernel sends to one of its own addresses from that address.  connect() sends nothing. */
+bool ssh_is_this_machine(const char *host)
+{
+	char name[SSH_HOST_MAX + 1], text[SSH_HOST_MAX + 8];
+	char to[JACO_ADDR_TEXT_BYTES], from[JACO_ADDR_TEXT_BYTES];
+	struct jaco_addr addr, own = {.n = sizeof(own.storage)};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	jaco_auto(jaco_fd) int fd = -1;
+
+	ssh_strip_brackets(name, ssh_strip_user(host));
+	(void)jaco_str_format(text, sizeof(text), strchr(name, ':') ? "[%s]:22" : "%s:22", name);
+	if (ssh_has_port(host) || jaco_addr_resolve(&addr, text, &ignored) < 0)
+		return false;
+	fd = socket(addr.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 || connect(fd, &addr.sa, addr.n) < 0 || getsockname(fd, &own.sa, &own.n) < 0)
+		return false;
+	jaco_addr_render_host(to, &addr);
+	jaco_addr_render_host(from, &own);
+	return strcmp(to, from) == 0 || jaco_str_starts(to, "127.");
+}
+
 /* ssh accepts HOST:PORT only as a URI; a bare name may be an alias from ~/.ssh/config. */
 static void ssh_set_destination(struct ssh_args *args, const char *host)
 {
-	const char *name = ssh_strip_user(host), *colon = strchr(name, ':');
-	bool has_port =
-		*name == '[' ? strstr(name, "]:") != NULL : colon && !strchr(colon + 1, ':');
-
-	if (has_port)
+	if (ssh_has_port(host))
 		(void)jaco_str_format(args->destination, sizeof(args->destination), SSH_SCHEME "%s",
 				      host);
 	else

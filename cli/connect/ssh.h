@@ -20,6 +20,9 @@ bool ssh_is_host(const char *text);
 /* Do both texts name one server?  An IPv6 address needs brackets only before a port. */
 bool ssh_is_same(const char *a, const char *b);
 
+/* Does @host resolve to this machine?  One with a port does not: the port may be forwarded. */
+bool ssh_is_this_machine(const char *host);
+
 /* ssh_build_args() builds the command line that runs the shell command @command on @host.  With
  * @may_ask, ssh may prompt on the terminal.  argv points into the other members. */
 struct ssh_args {
