@@ -415,7 +415,7 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 	}
 	out_say(cli,
 		"%s has the keys to all backups. Keep a copy outside the cluster, for example in a "
-		"password manager: without it, a lost cluster cannot be restored",
+		"password manager: you need it to restore a lost cluster",
 		path);
 	if (cli_opt(cli, "recovery"))
 		recovery_file_warn_written(cli, path);
