@@ -233,9 +233,12 @@ class World:
         for source, path in ("resolv.conf", "etc/resolv.conf"), ("bundle", BUNDLE):
             sh("install", "-D", "-m644", os.path.join(self.dir, source), "%s/upper/%s" % (server.disk, path))
         server.power_on()
+        server.run("rm -f /var/lib/apt/lists/*_*")      # the world has no mirror, so apt must not know of updates
         return server
 
     def rent(self, count):
         """Boots new servers: n1 at NETWORK.10, n2 at NETWORK.11, and so on."""
         known = len(self.servers)
-        return each(lambda n: self.boot("n%d" % (n + 1), NETWORK + str(FIRST_SERVER + n)), range(known, known + count))
+        new = each(lambda n: self.boot("n%d" % (n + 1), NETWORK + str(FIRST_SERVER + n)), range(known, known + count))
+        self.servers[known:] = new      # in the order of their names
+        return new

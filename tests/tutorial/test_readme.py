@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The commands of the README, word for word, from a Debian machine with this checkout.  The tests build on each other.
+
+The README shows no output, so no command may print a warning unless its comment says so."""
+import contextlib
+import os
+import re
+import subprocess
+
+import pytest
+
+import tutorial_page
+from lab import BUILD, TOP, wait_for
+from lab_world import NETWORK
+from tutorial_reader import check_every_server, check_no_fault, follow, open_world, personalize
+from tutorial_window import Window
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
+
+with open(TOP + "/README.md") as readme:
+    README = readme.read()
+APP = "/home/me/my-app"
+FILES = {
+    "Dockerfile": "FROM miniflux/miniflux:latest\nCOPY Dockerfile /\n",
+    "compose.yaml": """services:
+  web:
+    build: .
+    depends_on: {db: {condition: service_healthy}}
+    environment: {DATABASE_URL: "postgres://app:secret@db/app?sslmode=disable", RUN_MIGRATIONS: 1}
+  db:
+    image: postgres:17
+    environment: {POSTGRES_USER: app, POSTGRES_PASSWORD: secret}
+    volumes: ["db:/var/lib/postgresql/data"]
+    healthcheck: {test: [CMD, pg_isready, -U, app], interval: 10s}
+volumes: {db: {}}
+""",
+}
+
+
+class Desk:
+    """The reader's own machine.  Its checkout has been compiled, which saves some minutes."""
+
+    def __init__(self, stack):
+        self.stack, self.world = stack, open_world(stack, "app.example.com")
+        self.servers = list(self.world.servers)
+        self.machine = self.world.boot("desk", NETWORK + "101")
+        self.machine.run("umask 077; cat >/root/.ssh/id_ed25519", self.world.laptop.dir + "/key")
+        self.copy(TOP, "--anchored", "--exclude=./build*", "--exclude=./dist")
+        self.copy(BUILD, "--exclude=package-stage*", "--exclude=*.log", "--exclude=testlog*")
+        self.machine.run("cd {0}; mkdir -p build-package/bookworm {2}; ln -s {1} build-package/bookworm/build; "
+                         "[ -e build-quickstart ] || ln -s {1} build-quickstart".format(TOP, BUILD, APP))
+        for name, text in FILES.items():
+            self.save(name, text)
+
+    def copy(self, directory, *options):
+        """With exact times, or ninja would compile everything again."""
+        archive = self.machine.dir + "/copy.tar"
+        made = subprocess.run(["tar", "-C", directory, "--format=posix", *options, "-cf", archive, "."])
+        assert made.returncode < 2      # 1: another test has written there meanwhile
+        self.machine.run("mkdir -p {0}; mount -t tmpfs checkout {0}; tar -C {0} -x".format(directory), archive)
+        os.remove(archive)
+
+    def save(self, name, text):
+        subprocess.run(self.machine.enter("tee", APP + "/" + name), input=personalize(text).encode(), check=True,
+                       stdout=subprocess.DEVNULL)
+
+    def log_in(self, machine, directory="/root"):
+        argv = machine.enter("TERM=xterm", "sh", "-c", 'cd "$0"; exec bash', directory)
+        return self.stack.enter_context(contextlib.closing(Window(argv)))
+
+
+@pytest.fixture(scope="module")
+def desk():
+    with contextlib.ExitStack() as stack:
+        yield Desk(stack)
+
+
+def find_inline(start):
+    """The command in the README's prose that begins with @start."""
+    return re.search("`(%s[^`]*)`" % re.escape(start), README)[1]
+
+
+def test_the_quick_start_serves_the_example_and_an_own_application(desk):
+    window = desk.log_in(desk.machine, TOP)
+    follow(window, re.search(r"^    sudo (contrib/quickstart)", README, re.M)[1])
+    example, own = tutorial_page.read_readme(README, "Quick start")
+    *commands, dashboard = example
+    assert '"replica":"hello-web-' in "".join(follow(window, command) for command in commands)
+    assert "http://127.0.0.1:" in window.type(dashboard, stop_at="http://")
+    for command in own:
+        follow(window, command, ["...warning..."] if "# warns" in command else [])
+    follow(window, "jaco exec my-app/web -- miniflux -healthcheck auto")
+    follow(window, "cd %s; %s" % (TOP, find_inline("contrib/quickstart --down")))
+
+
+def test_three_servers_are_installed_and_run_the_application(desk):
+    window = desk.log_in(desk.machine, TOP)
+    commands, = tutorial_page.read_readme(README, "Install on servers")
+    for command in commands:
+        follow(window, command)
+    assert {row["state"] for row in desk.servers[0].get("get replicas my-app")} == {"running"}
+    check_no_fault(desk.servers[0])
+
+
+def test_the_first_route_is_served_over_https_by_every_server(desk):
+    window = desk.log_in(desk.machine, APP)
+    overlay, (*commands, request) = tutorial_page.read_readme(README, "Domains, HTTPS and scheduled jobs")
+    desk.save("jaco.yaml", "\n".join(overlay) + "\n")
+    for command in commands + [find_inline("jaco server git my-app"), find_inline("jaco server git my-app-staging")]:
+        follow(window, command)
+    follow(window, request, ["...<title>Sign In - Miniflux</title>"], may_wait=True)
+    check_every_server(desk.servers, desk.machine, "https://app.example.com/", "Miniflux")
+    check_no_fault(desk.servers[0])
+
+
+def test_two_servers_are_installed_by_hand(desk):
+    servers = desk.world.rent(2)
+    package = desk.machine.disk + "/package.deb"
+    with open(package, "wb") as f:
+        subprocess.run(desk.machine.enter("sh", "-c", "cat %s/dist/*.deb" % TOP), stdout=f, check=True)
+    first, second = windows = [desk.log_in(server) for server in servers]
+    for server, window in zip(servers, windows):
+        server.run("cat >/tmp/jaco.deb", package)
+        for command in "apt-get install -y /tmp/jaco.deb", find_inline("jaco doctor"), find_inline("systemctl start"):
+            follow(window, command)
+    follow(first, find_inline("jaco cluster init"))
+    follow(second, re.search(r"jaco node join .*", follow(first, find_inline("jaco node issue-join-token")))[0])
+    wait_for("both nodes", lambda: [row["state"] for row in servers[0].get("get nodes")] == ["ready"] * 2)
