@@ -143,6 +143,19 @@ def make_network(lab, name, subnet, **labels):
         "IPAM": {"Config": [{"Subnet": subnet}]}})
 
 
+def test_a_stopped_container_releases_a_network_whose_subnet_was_freed(lab):
+    """A finished job keeps its container for the logs.  Another deployment may get the subnet."""
+    lab.apply(WEB)
+    rid = lab.want("web")
+    lab.wait_healthy(rid)
+    lab.want("web", generations=((1, "drain"),))
+    lab.wait_state(rid, "stopped")
+    lab.store.delete("/subnet/shop/_default/n1")
+    lab.wait(lambda: "jaco_shop__default" not in [n["Name"] for n in lab.api.call("GET", "/networks")],
+             "the network is removed", 60)
+    assert lab.api.containers(jaco__replica_id=rid)
+
+
 def test_stale_network_is_replaced_only_if_jaco_created_it(lab):
     """Ours with somebody on it, and an empty one of another cluster's; but nobody's own."""
     cluster = lab.store.get("/cluster/meta")["id"]

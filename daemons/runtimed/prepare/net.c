@@ -280,11 +280,19 @@ const char *net_engine_name(struct runtimed *rt, const char *deployment, const c
 	return get_or_name(rt, deployment, network, false)->engine_name;
 }
 
-void net_use(struct runtimed *rt, const char *deployment, const char *network)
+static bool has_subnet(const struct net *net)
+{
+	const struct runtimed *rt = net->rt;
+
+	return !rt->is_evicted && jaco_view_getf(rt->view, "/subnet/%s/%s/%s", net->deployment,
+						 net->network, rt->daemon->host);
+}
+
+void net_use(struct runtimed *rt, const char *deployment, const char *network, bool is_over)
 {
 	struct net *net = find(rt, deployment, network);
 
-	if (net)
+	if (net && (!is_over || has_subnet(net)))
 		net->is_used = true;
 }
 
@@ -300,14 +308,6 @@ void net_forget_ready(struct runtimed *rt)
 
 	TAILQ_FOREACH(net, &rt->nets, entry)
 		net->is_ready = false;
-}
-
-static bool has_subnet(const struct net *net)
-{
-	const struct runtimed *rt = net->rt;
-
-	return !rt->is_evicted && jaco_view_getf(rt->view, "/subnet/%s/%s/%s", net->deployment,
-						 net->network, rt->daemon->host);
 }
 
 static void on_removed(void *ctx, const struct jaco_err *err);

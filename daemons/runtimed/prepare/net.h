@@ -23,8 +23,9 @@ bool net_has_ipv6(struct runtimed *rt, const char *deployment, const struct slot
 /* The engine's name of a network that was ensured; borrowed until the pass ends. */
 const char *net_engine_name(struct runtimed *rt, const char *deployment, const char *network);
 
-/* It is in use. */
-void net_use(struct runtimed *rt, const char *deployment, const char *network);
+/* It is in use.  A container that @is_over, like that of a finished job, keeps the network only as
+ * long as this node has its subnet: another network may need those addresses. */
+void net_use(struct runtimed *rt, const char *deployment, const char *network, bool is_over);
 
 /* Known to the engine from an earlier life. */
 void net_saw(struct runtimed *rt, const struct engine_network *network);

@@ -444,12 +444,15 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 static void use_networks(struct slot *slot)
 {
 	struct runtimed *rt = slot->rt;
+	bool is_over = slot->r.state == JACO_REPLICA_STOPPED &&
+		       (slot->is_done || slot->intent != PLAN_RUN);
 
 	for (size_t i = 0; i < slot->n_leases; i++)
-		net_use(rt, slot->deployment, slot->leases[i].network);
+		net_use(rt, slot->deployment, slot->leases[i].network, is_over);
 	for (size_t i = 0; slot->service && i < slot->service->n_attachments; i++)
 		if (slot->has_container || slot->intent == PLAN_RUN)
-			net_use(rt, slot->deployment, slot->service->attachments[i].network);
+			net_use(rt, slot->deployment, slot->service->attachments[i].network,
+				is_over);
 }
 
 static void enter(struct slot *slot, const struct plan_decision *d)
