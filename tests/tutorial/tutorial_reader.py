@@ -3,6 +3,7 @@
 
 Only the example addresses and domains are replaced, since no authority issues certificates for them.
 """
+import re
 import subprocess
 import time
 
@@ -13,6 +14,8 @@ from lab_world import NETWORK, World, each
 OWN = {"203.0.113.": NETWORK, ".example.com": ".jaco-tutorial.com"}      # only the world's DNS is ever queried
 IMAGES = ["miniflux/miniflux:latest", "postgres:17", "restic/restic:0.18.1"]
 PATIENCE_S = 180
+# The servers share this machine's clock, which a test must not set.
+UNSYNCHRONISED = re.compile(r".*the clock is not synchronised.*\n")
 
 
 def personalize(text):
@@ -41,7 +44,7 @@ def attempt(window, command, shown):
     """(output, what is wrong with it).  `pytest -s` shows the whole session."""
     start, prompt = time.monotonic(), window.host + "#" if window.host else "$"
     status, output = window.run(personalize(command))
-    output = anonymize(output)
+    output = UNSYNCHRONISED.sub("", anonymize(output))
     print("%s %s    [%.0f s]\n%s" % (prompt, command, time.monotonic() - start, output))
     return output, tutorial_page.compare(shown, output) + ["exit status %d" % status] * (status != 0)
 
