@@ -78,6 +78,7 @@ class Cluster:
 
     def add(self, servers):
         self.jaco("server add --package dist " + shlex.join(server.target for server in servers))
+        wait_for("three voters", lambda: all(node.get("voter") for node in self.get("get nodes")))
         self.use(sorted({*self.servers, *servers}, key=lambda server: server.name))
 
     def use(self, servers):

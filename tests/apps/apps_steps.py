@@ -25,6 +25,7 @@ def for_each(applications, function):
             function(application)
         except Exception as e:
             application.failure = str(e) if isinstance(e, (Refused, AssertionError)) else traceback.format_exc()
+            application.cluster.say(application.name + " FAILED", application.failure)
     each(attempt, [application for application in applications if not application.failure])
 
 
@@ -181,10 +182,10 @@ def slow_upgrade(application):
 
 
 def use_after_loss(application, had_queue):
-    """Clients of Redis keep their connection, and have no timeout."""
+    """Without Redis, its clients wait for ever.  Without the worker, Redis hands a job to the dead connection."""
     if isinstance(application, Notes) and had_queue:
         wait_for("the notes", application.check)
-        with known_fault(application, "connections to a container on a lost server hang instead of ending",
+        with known_fault(application, "connections with a container on a lost server stay open",
                          is_certain=False):
             application.add_entry()
             application.wait_for_worker(PATIENCE_S)
@@ -221,12 +222,12 @@ def lose_server(cluster, applications, server):
     for_each(applications, lambda application: application.jaco("backup run " + application.name))
     cluster.wait_until_well()
     lost = [application for application in applications if has(application, application.data)]
-    had_queue = any(isinstance(application, Notes) and has(application, ["redis"]) for application in applications)
+    notes = [application for application in applications if isinstance(application, Notes)]
+    had_queue = any(has(application, ["redis", "worker"]) for application in notes)
     cluster.say("power cut of " + server.name)
     server.power_cut()
     cluster.use(cluster.without(server))
-    for_each([application for application in applications if isinstance(application, Notes)],
-             lambda application: wait_for("the notes, without a command", application.check, 240))
+    for_each(notes, lambda application: wait_for("the notes, without a command", application.check, 240))
     cluster.jaco("server remove --force --yes " + server.target)
     for_each([application for application in lost if not isinstance(application, Notes)],
              lambda application: application.jaco("backup restore --missing --wait --yes " + application.name))
