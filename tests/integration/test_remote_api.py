@@ -314,3 +314,24 @@ def test_a_silent_engine_keeps_back_only_its_own_images(three):
         thread.join()
     os.remove(path)
     assert rows == {"n1": "no engine", "n2": "its runtimed is not running", "n3": "its runtimed is not running"}
+
+
+def test_files_of_get_deployment_can_be_applied_after_the_data_was_replaced(three, person):
+    """As by a restore or a move: the cluster then appends the names of the volumes to the compose file."""
+    node = three.nodes[0]
+    node.rpc().call("deploy.apply", jaco=b"deployment: shop\n", volumes={"data": "jaco_shop_data.1"},
+                    compose=b"services: {db: {image: 'x:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n")
+    person.context(node, "far", issue(node, "far"))
+
+    def files():
+        return json.loads(person.ok("get", "deployment", "shop", "-o", "json"))["literal"]
+
+    before = files()
+    assert "jaco_shop_data.1" in before["compose"]
+    with open(person.home + "/jaco.yaml", "w", encoding="utf-8") as file:
+        file.write(before["jaco"])
+    person.ok("apply", "-f", "-", "--no-wait", stdin=before["compose"] + "networks: {added: {}}\n")
+    after = files()["compose"]
+    assert "jaco_shop_data.1" in after and "added" in after, after
+    person.fails("validation_failed", 65, "x-jaco-volumes is reserved", "apply", "-f", "-", "--no-wait",
+                 stdin=before["compose"].replace("# The rest", "# Mine"))

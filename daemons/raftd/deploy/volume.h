@@ -10,10 +10,8 @@
 #pragma once
 
 #include "daemons/raftd/request/api.h"
+#include "libjaco/model/manifest/appended.h"
 #include "libjaco/model/manifest/manifest.h"
-
-/* Marks the start of the part that the cluster appends to a stored compose document. */
-#define VOLUME_APPENDED_MARK "# The rest is the cluster's: "
 
 struct volume_switch {
 	const char *deployment;

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/appended.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/client/interpolate.h"
 #include "libjaco/model/manifest/client/merge.h"
@@ -21,6 +22,19 @@ static void load_error(struct jaco_client *client, struct jaco_pos pos, const ch
 			    message);
 }
 
+/* A file from `jaco get deployment` has the cluster's additions.  raftd recognises them by their
+ * comment, which is lost when the file is resolved.  Keys that the user added after them stay. */
+static void load_drop_appended(const struct jaco_document *document, struct jaco_yaml_node *root)
+{
+	static const char mark[] = VOLUME_APPENDED_MARK;
+
+	if (root->kind != JACO_YAML_MAP || !memmem(document->data, document->n, mark, strlen(mark)))
+		return;
+	(void)jaco_yaml_remove(root, "x-jaco-volumes");
+	(void)jaco_yaml_remove(root, JACO_FOLLOWED_KEY);
+	(void)jaco_yaml_remove(root, JACO_ANONYMOUS_KEY);
+}
+
 /* -- extends ------------------------------------------------------------------------------ */
 
 static struct jaco_yaml_node *load_parse(struct jaco_client *client,
@@ -35,6 +49,7 @@ static struct jaco_yaml_node *load_parse(struct jaco_client *client,
 			       client->findings);
 	if (!root)
 		return NULL;
+	load_drop_appended(document, root);
 	client->n_nodes += jaco_yaml_count(root);
 	if (client->n_nodes > NODES_MAX) {
 		load_error(client, root->pos, "", "include fewer or smaller files",
