@@ -104,7 +104,9 @@ bool ssh_is_this_machine(const char *host)
 		return false;
 	jaco_addr_render_host(to, &addr);
 	jaco_addr_render_host(from, &own);
-	return strcmp(to, from) == 0 || jaco_str_starts(to, "127.");
+	if (jaco_str_eq(to, "127.0.0.1") || jaco_str_eq(to, "::1"))
+		return false; /* probably a tunnel, whose port is in ~/.ssh/config */
+	return strcmp(to, from) == 0 || jaco_str_eq(to, "127.0.1.1"); /* Debian's own host name */
 }
 
 /* ssh accepts HOST:PORT only as a URI; a bare name may be an alias from ~/.ssh/config. */
@@ -239,6 +241,9 @@ static int ssh_status_to_err(int status, const struct failure *failure, struct j
 			     code);
 	if (*failure->hint)
 		jaco_err_detail(err, "hint", "%s", failure->hint);
+	else if (code == SSH_FAILED && strstr(message, "Permission denied") &&
+		 getenv("SSH_CONNECTION") && !getenv("SSH_AUTH_SOCK"))
+		jaco_err_detail(err, "hint", "to use your key here, log in again with: ssh -A");
 	return -(int)err->code;
 }
 

@@ -54,7 +54,8 @@ int fleet_require(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
 	jaco_err_set(err, JACO_VALIDATION_FAILED, "no cluster is selected");
 	jaco_err_detail(
 		err, "hint",
-		"to create one, run jaco server add; to select one, run jaco context use NAME");
+		"run jaco server add with all servers: it creates a cluster, or only saves the one "
+		"that they form. To select a saved one, run jaco context use NAME");
 	return -JACO_VALIDATION_FAILED;
 }
 
@@ -95,40 +96,58 @@ static bool fleet_has_node(struct cli *cli, const char *via, const char *name)
 }
 
 /* A server that does not respond cannot report its name.  It is the node @name if it is the only
- * such server, and the context lists every member. */
-static size_t fleet_find_node(struct cli *cli, const struct fleet *fleet, const char *name)
+ * such server, and the context lists every member.  Fails if no server responds. */
+static int fleet_find_node(struct cli *cli, const struct fleet *fleet, const char *name,
+			   struct jaco_err *err)
 {
-	size_t n = fleet->context.n_servers, silent = n, n_others = 0;
+	size_t n = fleet->context.n_servers, silent = n, n_silent = 0, n_others = 0;
 	const char *via = NULL;
 
 	for (size_t i = 0; i < n; i++) {
 		const struct fanout_host server = {.host = fleet_host(fleet, i)};
-		struct jaco_err ignored = JACO_ERR_INIT;
+		struct jaco_err why = JACO_ERR_INIT;
 		struct member member = {.host = NULL};
 
 		fleet_open(&server, 1);
-		if (member_peek(server.host, &cli->arena, &member, &ignored) < 0) {
+		if (member_peek(server.host, &cli->arena, &member, &why) < 0) {
 			silent = i;
+			if (++n_silent == n) {
+				*err = why;
+				return jaco_err_wrap(err, "cannot find the server of %s", name);
+			}
 		} else if (jaco_str_eq(member.host, name)) {
-			return i;
+			return (int)i;
 		} else if (member.cluster && member.n_members == n) {
 			via = server.host;
 			n_others++;
 		}
 	}
-	return via && n_others + 1 == n && fleet_has_node(cli, via, name) ? silent : n;
+	return (int)(via && n_others + 1 == n && fleet_has_node(cli, via, name) ? silent : n);
+}
+
+static size_t fleet_find_without_user(const struct fleet *fleet, const char *address)
+{
+	for (size_t i = 0; i < fleet->context.n_servers; i++) {
+		const char *user_end = strrchr(fleet_host(fleet, i), '@');
+
+		if (user_end && ssh_is_same(user_end + 1, address))
+			return i;
+	}
+	return fleet->context.n_servers;
 }
 
 int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
 		  struct jaco_err *err)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	size_t at = fleet_find(fleet, name);
+	int n = (int)fleet->context.n_servers, at = (int)fleet_find(fleet, name);
 
-	if (at == fleet->context.n_servers && jaco_name_check_host(name, &ignored) == 0)
-		at = fleet_find_node(cli, fleet, name);
-	return at < fleet->context.n_servers
-		       ? (int)at
+	if (at == n)
+		at = (int)fleet_find_without_user(fleet, name);
+	if (at == n && jaco_name_check_host(name, &ignored) == 0)
+		at = fleet_find_node(cli, fleet, name, err);
+	return at < n
+		       ? at
 		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
 				      "there is no server %.64s. To list the servers, run: jaco "
 				      "server list",

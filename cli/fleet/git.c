@@ -145,5 +145,7 @@ int server_git(struct cli *cli, struct jaco_err *err)
 		return jaco_err_wrap(err, "%s", host);
 	git_print_remote(host, name);
 	out_say(cli, "Then deploy with: git push jaco main");
+	out_say(cli, "If your checkout already has a remote named jaco, use another name in both "
+		     "commands.");
 	return 0;
 }

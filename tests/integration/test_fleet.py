@@ -350,6 +350,16 @@ def test_other_distributions_get_the_archive(fleet, more, part):
     assert fleet.asked(part) == ["a"], said
 
 
+def test_a_server_is_found_by_its_address_and_a_failed_login_is_not_called_an_unknown_name(fleet):
+    fleet.use("prod", "root@10.0.0.1", "root@10.0.0.2")
+    fleet.machines = {"root@10.0.0.1": {}, "root@10.0.0.2": {}}
+    assert fleet.jaco("server", "exec", "--on", "10.0.0.2", "--", "uptime").returncode == 0
+    assert fleet.asked("uptime") == ["root@10.0.0.2"]
+    fleet.machines = {}
+    done = fleet.jaco("server", "exec", "--on", "n1", "--", "uptime")
+    assert done.returncode == 69 and "ssh: connect" in done.stderr, done
+
+
 def test_a_repository_stays_on_its_server(fleet):
     fleet.use("prod", "a", "root@[fd00::2]:22", "root@fd00::3")
     fleet.machines = {"a": {}, "root@fd00::3": {"test -e": {"out": "found\n"}}}

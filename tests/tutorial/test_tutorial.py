@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import subprocess
 
 import pytest
 
@@ -93,6 +94,15 @@ def test_a_section_works_as_it_is_written(reader, section):
     if not any(step.kind == "outside" for step in SECTIONS[section]):
         assert not [alert for alert in alerts[reader.alerts_seen:] if alert["state"] == "begun"]
     reader.alerts_seen, reader.is_lost = len(alerts), False
+
+
+def test_a_later_login_without_a_key_manages_the_cluster(reader):
+    laptop, server = reader.world.laptop, reader.world.servers[0]
+    server.run("pkill -x ssh || true")      # the connections that jaco keeps open
+    status, hint = (subprocess.run(laptop.enter("ssh", server.target, command), capture_output=True, text=True)
+                    for command in ("jaco status --exit-code", "jaco server git reader"))
+    assert status.returncode == 0, status
+    assert hint.returncode != 0 and "ssh -A" in hint.stderr, hint
 
 
 def test_every_server_serves_the_page_over_https(reader):

@@ -510,8 +510,8 @@ static void plan_fenced(const struct replica *r, const struct plan_facts *f,
 	if (is_normal)
 		return;
 	replica_reason_set(&d->reason, jaco_code_name(JACO_QUORUM_LOST),
-			   "the replica must never run twice, and this node cannot confirm that it "
-			   "may run it");
+			   "this node cannot confirm that it may run the replica, which must never "
+			   "run twice");
 }
 
 static void plan_created(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
