@@ -3,6 +3,7 @@
  * target.c - options, environment and contexts file, in this order. */
 #include "cli/connect/target.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,6 +35,45 @@ static int read_token(struct cli *cli, const char **out, struct jaco_err *err)
 		return -(int)err->code;
 	if (!*out)
 		*out = getenv("JACO_TOKEN");
+	return 0;
+}
+
+/* The token option that was given, or NULL.  `node join --token` is another option. */
+static const char *target_token_option(const struct cli *cli)
+{
+	if (cli_opt_of(cli, "token", false))
+		return "--token";
+	return cli_opt(cli, "token-file") ? "--token-file" : NULL;
+}
+
+int target_refuse_token(const struct cli *cli, const char *transport, struct jaco_err *err)
+{
+	const char *option = target_token_option(cli);
+
+	if (!option)
+		return 0;
+	jaco_err_set(err, JACO_VALIDATION_FAILED,
+		     "cannot use %s: this command connects through %s, which checks no token",
+		     option, transport);
+	jaco_err_detail(err, "hint",
+			"to use a token, add --server HOST:PORT --ca-cert FILE, or pass the whole "
+			"line that `jaco token issue --name ID --context` prints as the token");
+	return -JACO_VALIDATION_FAILED;
+}
+
+/* Only warn about the variable: a script may set it for its other commands. */
+static int target_check_unused_token(const struct cli *cli, struct jaco_err *err)
+{
+	const char *transport = cli->ssh_hosts ? "SSH" : "the control socket";
+	const char *token = getenv("JACO_TOKEN");
+
+	if (target_refuse_token(cli, transport, err) < 0)
+		return jaco_err_pass(err);
+	if (token && *token && !context_is_line(token))
+		fprintf(stderr,
+			"Warning: JACO_TOKEN is ignored: this command connects through %s, which "
+			"checks no token. To use the token, add --server\n",
+			transport);
 	return 0;
 }
 
@@ -146,6 +186,11 @@ static int choose_remote(struct cli *cli, const char *name, const char *token,
 {
 	struct context context = {.name = "server"};
 
+	if (name && context_is_line(token) && target_token_option(cli))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "cannot use %s with context %.64s: the token is a whole "
+				    "context itself. Use only one of them",
+				    target_token_option(cli), name);
 	if ((context_is_line(token) && context_parse(cli, token, &context, err) < 0) ||
 	    (name && take_context(cli, name, &context, err) < 0))
 		return -(int)err->code;
@@ -158,7 +203,7 @@ static int choose_remote(struct cli *cli, const char *name, const char *token,
 		if (context_check(&context, err) < 0)
 			return -(int)err->code;
 		take_ssh_hosts(cli, &context);
-		return 0;
+		return target_check_unused_token(cli, err);
 	}
 	if (choose_ca(cli, &context, err) < 0 || choose_token(cli, token, &context, err) < 0 ||
 	    context_check(&context, err) < 0)
@@ -187,7 +232,7 @@ static int choose(struct cli *cli, struct jaco_err *err)
 	if (is_socket)
 		return is_server ? jaco_err_set(err, JACO_VALIDATION_FAILED,
 						"--server cannot be used with a local socket")
-				 : 0;
+				 : target_check_unused_token(cli, err);
 	if (read_token(cli, &token, err) < 0)
 		return -(int)err->code;
 	if (!is_server && !context_option(cli) && !is_placed) {
@@ -198,7 +243,8 @@ static int choose(struct cli *cli, struct jaco_err *err)
 			return -(int)err->code;
 		cli->context = name ? name : CONTEXT_LOCAL;
 	}
-	return is_server || name ? choose_remote(cli, name, token, err) : 0;
+	return is_server || name ? choose_remote(cli, name, token, err)
+				 : target_check_unused_token(cli, err);
 }
 
 int target_choose(struct cli *cli, struct jaco_err *err)

@@ -14,3 +14,7 @@
  * Errors: VALIDATION_FAILED - no CA, no token, no such context: nothing is ever sent unverified. */
 int target_choose(struct cli *cli, struct jaco_err *err);
 void target_fini(struct cli *cli);
+
+/* For a command that connects through @transport, which checks no token.
+ * Errors: VALIDATION_FAILED - --token or --token-file was given. */
+int target_refuse_token(const struct cli *cli, const char *transport, struct jaco_err *err);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/connect/ssh.h"
+#include "cli/connect/target.h"
 #include "cli/fleet/member.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/name.h"
@@ -38,7 +39,8 @@ int fleet_load(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
 	const char *name = cli_opt_of(cli, "context", false);
 
 	*fleet = (struct fleet){.context.name = NULL};
-	if (contexts_load(cli, &fleet->contexts, err) < 0)
+	if (target_refuse_token(cli, "SSH", err) < 0 ||
+	    contexts_load(cli, &fleet->contexts, err) < 0)
 		return -(int)err->code;
 	if (!name)
 		name = getenv("JACO_CONTEXT") ? getenv("JACO_CONTEXT") : fleet->contexts.current;

@@ -525,3 +525,11 @@ esac
     done = fleet.jaco("server", "remove", "--yes", *options, "a")
     assert ("ssh://a" not in fleet.contexts()["prod"]) == is_removed, done.stderr
     assert is_removed or "its data is there" in done.stderr
+
+
+def test_a_token_is_refused_over_ssh(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": member("n1")}
+    for words in (["get", "nodes"], ["server", "exec", "--", "true"], ["server", "list"], ["server", "add", "a"]):
+        done = fleet.jaco("--token", "garbage", *words)
+        assert done.returncode == 65 and "through SSH" in done.stderr and not fleet.asked(""), done
