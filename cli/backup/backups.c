@@ -352,6 +352,7 @@ int backups_list(struct cli *cli, struct jaco_err *err)
 {
 	struct backup_rows rows = {.n = 0};
 	struct backup_parts parts;
+	size_t n_denied = 0;
 	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
 
 	if (rc < 0 && err->code != JACO_PATH_NOT_FOUND)
@@ -362,7 +363,8 @@ int backups_list(struct cli *cli, struct jaco_err *err)
 	jaco_err_clear(err);
 	for (size_t i = 0; i < parts.n; i++) {
 		rc = backups_read_rows(cli, parts.node, &parts.items[i], &rows, err);
-		if (rc < 0 && (rc != -JACO_PERMISSION_DENIED || cli_arg(cli, 0)))
+		if (rc < 0 &&
+		    (rc != -JACO_PERMISSION_DENIED || cli_arg(cli, 0) || ++n_denied == parts.n))
 			return rc;
 		jaco_err_clear(err); /* a confined token lists what it covers */
 	}

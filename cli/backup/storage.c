@@ -3,6 +3,7 @@
  * storage.c - jaco backup setup and key: configures backup storage and writes the recovery file.
  *
  * An ordinary deployment backs up the cluster's own state. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -174,8 +175,16 @@ static int storage_write_recovery(const char *path, const struct wire_dict *env,
 	FILE *out;
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-	if (fd < 0)
-		return jaco_err_errno(err, "%s", path);
+	if (fd < 0 && errno == EEXIST)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s already exists and may be the only key to older backups. "
+				    "Choose another name for the recovery file",
+				    path);
+	if (fd < 0) {
+		(void)jaco_err_errno(err, "cannot create the recovery file %s", path);
+		err->code = JACO_VALIDATION_FAILED;
+		return jaco_err_pass(err);
+	}
 	out = fdopen(fd, "w");
 	fprintf(out, "# The keys to all " RECOVERY_FILE_MARK ". Keep it outside the cluster.\n"
 		     "# To bring it back on new servers: jaco restore --recovery FILE HOST ...\n"

@@ -335,3 +335,38 @@ def test_files_of_get_deployment_can_be_applied_after_the_data_was_replaced(thre
     assert "jaco_shop_data.1" in after and "added" in after, after
     person.fails("validation_failed", 65, "x-jaco-volumes is reserved", "apply", "-f", "-", "--no-wait",
                  stdin=before["compose"].replace("# The rest", "# Mine"))
+
+
+def test_a_token_is_never_silently_ignored(three, person):
+    node = three.nodes[0]
+    token = issue(node, "checked", read_only=True)
+    line = person.ok("--socket", node.path(), "token", "issue", "--name", "whole", "--context")
+    person.context(node, "far", token).ok("context", "use", "local")
+    for option in (["--token", token], ["--token-file", "far.token"], ["--token", line]):
+        person.fails("validation_failed", 65, "control socket", "--socket", node.path(), *option, "token", "list")
+        person.fails("validation_failed", 65, "--server", *option, "token", "list", JACO_SOCKET=node.path())
+    person.fails("validation_failed", 65, "only one", "--context", "far", "--token", line, "token", "list")
+    for value, warnings in ((token, 1), ("", 0), (line, 0)):
+        got = person.run("token", "list", JACO_SOCKET=node.path(), JACO_TOKEN=value)
+        assert got.returncode == 0 and got.stderr.count("JACO_TOKEN is ignored") == warnings, got
+    got = person.run("--context", "far", "get", "nodes", JACO_TOKEN=token)
+    assert got.returncode == 0 and "JACO_TOKEN" not in got.stderr, got
+
+
+def test_a_read_only_token_is_not_told_that_there_are_no_backups(three, person):
+    node = three.nodes[0]
+    node.rpc().call("deploy.apply", jaco=b"{deployment: saved, backup: {volumes: [data]}}",
+                    compose=b"{services: {db: {image: 'x:1', volumes: ['data:/data']}}, volumes: {data: {}}}")
+    person.context(node, "reader", issue(node, "backup-reader", read_only=True))
+    for words in ([], ["saved"]):
+        person.fails("permission_denied", 77, "list or read backups", "backup", "list", *words)
+
+
+def test_backup_key_keeps_an_existing_file(three, person):
+    node = three.nodes[0]
+    node.rpc().call("backup.setup", env={"RESTIC_REPOSITORY": "/storage", "RESTIC_PASSWORD": "x"})
+    key = ["--socket", node.path(), "backup", "key"]
+    person.ok(*key, "keys")
+    person.fails("validation_failed", 65, "keys already exists", *key, "keys")
+    person.fails("validation_failed", 65, "cannot create", *key, "missing/keys")
+    node.rpc().call("backup.setup")

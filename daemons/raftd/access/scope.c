@@ -356,6 +356,8 @@ static bool is_reading(const struct jaco_method *method, const void *req)
 static int check(struct raftd *raftd, struct jaco_call *call, const struct jaco_method *method,
 		 const void *req, struct jaco_err *err)
 {
+	if (call->read_only && method == &wire_runtimed_backup_open)
+		return denied(call, err, "list or read backups: it is read-only");
 	if (call->read_only && !is_reading(method, req))
 		return denied(call, err, "change anything: it is read-only");
 	if (check_reading(call, method, req, err) < 0)
