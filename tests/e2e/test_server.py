@@ -107,10 +107,10 @@ def test_server_add_can_be_repeated_after_one_server_was_down(fleet):
     assert status != 0 and "1 of 3 servers failed" in said
     assert [line.split()[0] for line in said.splitlines() if "FAILED" in line] == [fleet.targets[2]]
     assert fleet.nodes() == {"m1": "ready", "m2": "ready"}
-    assert votes(said) == ["yes", "no"] and "VOTER is as intended" in said, said
+    assert votes(said) == ["yes", "no"] and "Not every server votes" in said, said
     fleet.machines[2].boot()
     said = fleet.laptop.must(*add)
-    assert votes(said) == ["yes"] * 3 and "VOTER is as intended" not in said, said
+    assert votes(said) == ["yes"] * 3 and "Not every server votes" not in said, said
     assert [line.split()[0] for line in said.splitlines() if "installing" in line] == [fleet.targets[2]]
     assert fleet.nodes() == {"m1": "ready", "m2": "ready", "m3": "ready"}
     assert "installing" not in fleet.laptop.must(*add)

@@ -659,7 +659,7 @@ def test_a_preview_can_be_named_after_any_branch(work, run):
     assert len(names) == len(branches) and {"shop-feature-log-in", "shop-a--b"} < names, names
     for nothing in "", "/":
         r = run("apply", "--preview", nothing, "--no-wait")
-        assert r.returncode and r.stderr.count("error:") == 1 and "gives no name for a preview" in r.stderr, r
+        assert r.returncode and r.stderr.count("error:") == 1 and "cannot derive a name" in r.stderr, r
     assert run("delete", "shop/feature-log-in", "--yes").returncode and deployments() == names
     assert {run("delete", "shop-" + branch, "--yes").stdout.split()[0] for branch in branches} == names
 

@@ -12,11 +12,11 @@
 #include "libjaco/model/manifest/manifest.h"
 
 #define ABILITY_STOP          "jaco stop"
-#define ABILITY_SECRETS       "sealed secrets"
+#define ABILITY_SECRETS       "encrypted storage of secrets"
 #define ABILITY_SECRET_SET    "jaco secret set"
 #define ABILITY_LOGIN_COMMAND "jaco registry login --command"
 #define ABILITY_PREVIEW       "preview"
-#define ABILITY_VOLUMES       "volume records"
+#define ABILITY_VOLUMES       "recording restored and moved volumes outside the compose file"
 #define ABILITY_OPERATIONS    "restoring and moving data"
 #define ABILITY_RERUN         "running migrations again"
 #define ABILITY_NETWORKS      "shared networks"

@@ -95,7 +95,9 @@ static const char *preview_choose_name(struct jaco_client *client, const char *o
 		return jaco_arena_strdup(client->arena, name);
 	jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, (struct jaco_pos){0}, "",
 			    "use a short name with letters or digits",
-			    "--preview \"%.80s\" gives no name for a preview of %.40s", given, of);
+			    "cannot derive a name for the preview of %.40s from --preview "
+			    "\"%.80s\"",
+			    of, given);
 	return NULL;
 }
 

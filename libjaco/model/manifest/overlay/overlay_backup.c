@@ -167,7 +167,7 @@ static void backup_add_database(struct jaco_read *read, const struct jaco_yaml_n
 	if (!backup_check_database(read, &part))
 		return;
 	if (!part.dump)
-		jaco_read_since(read, RECIPES_SINCE, "databases without dump");
+		jaco_read_since(read, RECIPES_SINCE, "database backups without a dump command");
 	if (part.sqlite)
 		part.sqlite = jaco_compose_clean_path(read->arena, part.sqlite);
 	part.part = part.service;
