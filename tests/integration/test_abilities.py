@@ -79,7 +79,7 @@ def test_recipe_is_refused_until_all_members_support_recipes(cluster):  # noqa: 
     one.rpc().call("cluster.init", name="test")
     cluster.add(env={"JACO_FAULT": "set15:abilities"}).join(one.token())
     compose = b"{services: {db: {image: postgres, volumes: ['data:/data']}}, volumes: {data: {}}}"
-    fails("unavailable", "databases without dump: the version of JACO on n2 does not", one.rpc().call, "deploy.apply",
+    fails("unavailable", "without a dump command: the version of JACO on n2 does not", one.rpc().call, "deploy.apply",
           jaco=b"{deployment: new, backup: {databases: [db]}}", compose=compose)
     one.rpc().call("deploy.apply", jaco=b"{deployment: new, backup: {databases: [{service: db, dump: x}]}}",
                    compose=compose)
@@ -221,3 +221,13 @@ def test_directories_stay_paths_of_the_node_while_a_member_is_old(cluster, tmp_p
     jaco(one, "apply", str(project), "--no-wait")
     stored = one.rpc().call("kv.get", key="/revision/a/1")["entry"]["value"]
     assert b"jaco.local" not in stored and b"%s/site:/b:ro" % bytes(project) in stored
+
+
+def test_a_node_that_would_unpublish_the_dashboard_cannot_join(cluster):  # noqa: F811
+    one, two = cluster.grow(2).nodes
+    old = cluster.add(env={"JACO_FAULT": "set29:abilities"})
+    one.rpc().call("dashboard.publish", domain="jaco.example.com")
+    for member in one, two:
+        fails("validation_failed", "would unpublish the dashboard", old.join, member.token())
+    one.rpc().call("dashboard.unpublish")
+    old.join(one.token())

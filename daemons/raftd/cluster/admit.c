@@ -27,8 +27,10 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/name.h"
+#include "libjaco/wire/records.h"
 
 #define TTL_MS     (24 * 3600 * 1000ll)
 #define TTL_MAX_MS (30 * TTL_MS)
@@ -163,6 +165,29 @@ static int check_token(struct raftd *raftd, struct jaco_arena *arena, const char
 	return 0;
 }
 
+/* Returns 1 if `jaco dashboard publish` is in effect, else 0. */
+static int admit_has_published_route(struct raftd *raftd, struct jaco_arena *arena,
+				     struct jaco_err *err)
+{
+	const struct jaco_view *census = store_census(&raftd->node.store, err);
+	const struct jaco_view_entry *entry;
+
+	if (!census)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH(census, jaco_keys_route(arena, ""), entry) {
+		struct wire_route route = *(const struct wire_route *)entry->msg;
+		int rc;
+
+		if (!jaco_str_eq(route.deployment, JACO_RECORDS_DASHBOARD))
+			continue;
+		/* the census has only some fields */
+		rc = store_get(&raftd->node.store, entry->key, &wire_route_desc, arena, &route,
+			       NULL, err);
+		return rc <= 0 ? rc : route.published;
+	}
+	return 0;
+}
+
 static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			 const struct wire_raft_join *msg, struct jaco_err *err)
 {
@@ -173,6 +198,16 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			err, JACO_VALIDATION_FAILED,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
+	if (ability_is_supported(ABILITY_DASHBOARD, msg->knows))
+		return 0;
+	rc = admit_has_published_route(raftd, arena, err);
+	if (rc < 0)
+		return rc;
+	if (rc > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s runs jaco %s, which would unpublish the dashboard of this "
+				    "cluster. Install the version of the other nodes",
+				    msg->host, msg->version);
 	if (ability_is_supported(ABILITY_VOLUMES, msg->knows))
 		return 0;
 	rc = volume_is_any_recorded(raftd, arena, err);
