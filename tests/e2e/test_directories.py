@@ -4,6 +4,7 @@
 The hosts share one file system.  So a test removes its project before a node may look for a directory there."""
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 
@@ -13,6 +14,7 @@ import lab_backup
 import lab_cluster
 from lab import COMMAND_S, JACO, sh, wait_for
 
+FLEET = str(pathlib.Path(__file__).parents[2] / "cli" / "fleet")
 IMAGE = {"image": "jaco/test:1", "stop_signal": "KILL"}
 PAGES = {"site/%d.html" % n: "page %d" % n for n in range(101)}
 
@@ -29,7 +31,7 @@ class Laptop:
     def __init__(self, host, name, *rights):
         self.host, self.name = host, name
         self.home = "%s/laptop-%s" % (host.dir, name)
-        self.project = self.home + "/project"
+        self.project, self.repository = self.home + "/project", "%s/git/%s" % (host.dir, name)
         self.token = host.get("token", "issue", "--name", name, "--context", *rights)["context"]
 
     def write(self, files):
@@ -56,6 +58,18 @@ class Laptop:
         r = self.jaco("apply", self.project, "--wait", *options)
         assert r.returncode == 0, r.stdout + r.stderr
         return r.stdout + r.stderr
+
+    def push(self, status=0):
+        """To a repository with the hooks of jaco server git."""
+        script = """git init -q --bare "$1"; install "$2/deploy.sh" "$1/hooks/pre-receive"
+            install "$2/mounts.sh" "$1/hooks/mounts"; git init -qb main; git add -A
+            git -c user.name=a -c user.email=a@a.test commit -qm change --allow-empty; git push "$1" main"""
+        env = {"PATH": os.path.dirname(JACO) + ":" + os.environ["PATH"], "HOME": self.home, "JACO_TOKEN": self.token}
+        # The hook watches the parent of its session, and signals its process group.
+        r = subprocess.run(self.host.enter("sh", "-ec", script, "sh", self.repository, FLEET), cwd=self.project,
+                           env=env, start_new_session=True, capture_output=True, text=True, timeout=COMMAND_S)
+        assert r.returncode == status, r.stdout + r.stderr
+        return r.stderr
 
 
 def read_tree(path):
@@ -104,6 +118,33 @@ def test_backup_has_the_writable_directory_and_the_sent_files():
         host.api.call("DELETE", "/images/" + image)
         host.do("backup", "restore", "blog", "--missing", "--yes")
         assert sent_images(host, "blog") == {image}
+
+
+@pytest.mark.newer_engine
+def test_pushed_directory_is_backed_up_and_restored():
+    """It also comes before the cluster."""
+    with lab_backup.running_host() as host:
+        laptop = Laptop(host, "blog", "--allow-privileged")
+        os.mkdir(host.dir + "/storage")
+        host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+        services = {"app": ["./data:/data", "./src:/src"]}
+        laptop.write({"src/main": "code"})
+        laptop.describe(services)
+        assert "volumes: [./data]" in laptop.push()
+        data = laptop.repository + "/tree/data"
+        pathlib.Path(data, "post").write_text("hello")
+        container, = host.containers(jaco__replica_id="blog-app-0")
+
+        laptop.describe(services, backup={"volumes": ["./src"]})
+        assert "./src has committed files" in laptop.push(status=1)
+        laptop.describe(services, backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
+        laptop.push()
+        assert [c["Id"] for c in host.containers(jaco__replica_id="blog-app-0")] == [container["Id"]]
+        host.do("backup", "run", "blog")
+        pathlib.Path(data, "post").write_text("damaged")
+        host.do("backup", "restore", "blog/data", "--yes", "--wait")
+        restored, = pathlib.Path(data).parent.glob("data.*")
+        assert (read_tree(restored), read_tree(data)) == ({"post": "hello"}, {"post": "damaged"})
 
 
 def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(cluster):

@@ -27,6 +27,7 @@
 #define JACO_ANONYMOUS_KEY    "x-jaco-anonymous"
 #define JACO_IMAGES_KEY       "x-jaco-platforms" /* images of a service, by platform */
 #define JACO_DIRECTORIES_KEY  "x-jaco-directories" /* struct jaco_directory, by name */
+#define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
 #define JACO_SEALED           "sealed"          /* a secret as raftd stores it */

@@ -10,7 +10,9 @@
 
 /* A project on which every path is a large directory. */
 struct project {
-	const char *compose, *cwd;
+	const char *compose, *cwd, *jaco;
+	const char *checkout;
+	struct jaco_place *place; /* in a push; NULL: the reading before the build */
 	struct jaco_packed packed;
 	bool is_too_large, is_remote;
 	const char *at_home; /* what exists on the only node; NULL: the caller is elsewhere */
@@ -23,8 +25,9 @@ struct project {
 static int project_read(void *ctx, const char *path, struct jaco_arena *arena,
 			struct jaco_document *out, struct jaco_err *err)
 {
-	const char *text = jaco_str_eq(path, "jaco.yaml") ? "deployment: d\n"
-							  : ((struct project *)ctx)->compose;
+	const struct project *project = ctx;
+	const char *jaco = project->jaco ? project->jaco : "deployment: d\n";
+	const char *text = jaco_str_eq(path, "jaco.yaml") ? jaco : project->compose;
 
 	if (!jaco_str_eq(path, "jaco.yaml") && !jaco_str_eq(path, "compose.yaml"))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no such file");
@@ -54,6 +57,14 @@ static int project_look(void *ctx, const char *path, struct jaco_file_info *out_
 	return jaco_str_starts(path, ((struct project *)ctx)->at_home) ? 0 : -1;
 }
 
+static int project_place(void *ctx, const char *deployment, const struct jaco_strings *binds,
+			 const struct jaco_strings *devices, struct jaco_places *out,
+			 struct jaco_err *err)
+{
+	*out = (struct jaco_places){((struct project *)ctx)->place, 1};
+	return 0;
+}
+
 static const struct jaco_manifest *project_resolve(struct project *project)
 {
 	struct jaco_findings findings = JACO_FINDINGS_INIT(project->arena);
@@ -62,6 +73,8 @@ static const struct jaco_manifest *project_resolve(struct project *project)
 						.is_remote = project->is_remote,
 						.is_at_home = project->at_home != NULL,
 						.look = project->at_home ? project_look : NULL,
+						.checkout = project->checkout,
+						.place = project->place ? project_place : NULL,
 						.read = project_read,
 						.pack = project_pack,
 						.deployed = project_deployed,
@@ -194,7 +207,34 @@ JT_CASE(data_below_a_sent_directory_is_mounted_into_it)
 	assert_string_equal(reader->mounts[2].directory->name, "site-up");
 }
 
+JT_CASE(backup_and_standby_cover_a_pushed_directory_without_committed_files)
+{
+	static const char *const overlays[] = {
+		"deployment: d\nbackup: {volumes: [{name: ./data, stop: true}]}\n",
+		"deployment: d\nservices: [{name: a, standby: true}]\n"};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(overlays); i++) {
+		struct jaco_place place = {"/git/checkout/data", "/git/tree/data", .is_data = true};
+		struct project project = {
+			.arena = &arena,
+			.compose = "services: {a: {image: x, volumes: ['./data:/data']}}\n",
+			.jaco = overlays[i],
+			.cwd = "/git/checkout",
+			.checkout = "/git/checkout"};
+
+		assert_non_null(project_resolve(&project));
+		project.place = &place;
+		assert_string_equal(project_resolve(&project)->directories[0].path, place.source);
+		place.source = "/git/files/1/root/data";
+		place.is_data = false;
+		assert_null(project_resolve(&project));
+		assert_true(jaco_str_starts(project.said, "./data has committed files"));
+	}
+}
+
 JT_MAIN(JT_RUN(directory_keeps_its_deployed_path),
+	JT_RUN(backup_and_standby_cover_a_pushed_directory_without_committed_files),
 	JT_RUN(narrowed_or_widened_directory_keeps_its_deployed_path),
 	JT_RUN(directory_follows_a_project_that_moved_on_the_only_node),
 	JT_RUN(changed_seed_causes_a_warning_and_replaces_no_container),

@@ -391,6 +391,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	rc = jaco_load_trees(jaco, root, findings, true, &resolved.manifest, err);
 	if (rc < 0) {
 		jaco_client_explain_profiles(&client);
+		jaco_client_explain_places(&client);
 		if (root)
 			jaco_client_blame_variables(&client, root);
 		jaco_client_explain_variables(&client, jaco);

@@ -65,6 +65,9 @@ void jaco_client_render_jaco(struct jaco_client *client, const struct jaco_yaml_
 bool jaco_client_is_placed(const struct jaco_client *client, const char *path);
 void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node *root);
 
+/* Correct the errors about backups and standbys of directories that have committed files. */
+void jaco_client_explain_places(struct jaco_client *client);
+
 /* The domain of the first route of @jaco that is not a redirect or a wildcard, or NULL. */
 const char *jaco_client_domain(const struct jaco_yaml_node *jaco);
 

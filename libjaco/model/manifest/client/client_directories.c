@@ -278,9 +278,11 @@ void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_n
 	for (size_t i = 0; i < client->n_directories && !client->options->preview; i++) {
 		struct jaco_directory *one = &client->directories[i].d;
 
-		if (jaco_client_is_placed(client, one->path))
+		if (!jaco_client_is_placed(client, one->path))
+			directories_keep_path(client, root, &client->directories[i]);
+		else if (client->options->place) /* it has committed files */
 			continue;
-		directories_keep_path(client, root, &client->directories[i]);
+		/* A reading without places lists it too, because jaco.yaml may refer to it. */
 		directories_write(client, root, one);
 	}
 }

@@ -217,3 +217,31 @@ void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node 
 				device->text = places.items[k].source;
 	}
 }
+
+static void places_explain(struct jaco_arena *arena, const struct jaco_client_directory *one,
+			   struct jaco_finding *finding)
+{
+	const char *name = jaco_arena_printf(arena, "\"%.63s\"", one->d.source);
+	const char *standby = jaco_arena_printf(arena, "services.%.63s.standby", one->service);
+
+	if (!(jaco_str_eq(finding->path, "backup.volumes") && strstr(finding->message, name)) &&
+	    !(jaco_str_eq(finding->path, standby) &&
+	      jaco_str_eq(finding->message, JACO_STANDBY_NO_DATA)))
+		return;
+	finding->message = jaco_arena_printf(
+		arena, "%.200s has committed files, so it belongs to the revision and is not data",
+		one->d.source);
+	finding->remedy = "keep the data in a named volume, or in a directory without committed "
+			  "files that has its own mount";
+}
+
+void jaco_client_explain_places(struct jaco_client *client)
+{
+	for (size_t i = 0; client->options->place && i < client->n_directories; i++) {
+		if (!jaco_client_is_placed(client, client->directories[i].d.path))
+			continue;
+		for (size_t k = 0; k < client->findings->n; k++)
+			places_explain(client->arena, &client->directories[i],
+				       &client->findings->items[k]);
+	}
+}

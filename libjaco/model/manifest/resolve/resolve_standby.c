@@ -179,7 +179,7 @@ static void standby_resolve(struct group *group)
 		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
 				   group->owner->name, "standby",
 				   "mount a named volume, or a directory next to the compose file",
-				   "the service writes to no data that a standby can cover");
+				   JACO_STANDBY_NO_DATA);
 		return;
 	}
 	if (!standby_choose_postgres(group))
