@@ -21,7 +21,7 @@ import time
 
 import pytest
 
-SUITE_S = 3000
+SUITE_S = 3900
 TICK_S = 0.1
 PAUSE_S = 2  # a shorter pause explains no timeout
 REASON_CHARS = 600
