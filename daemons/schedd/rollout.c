@@ -34,6 +34,12 @@ static void note_done(struct plan_pass *pass, size_t i)
 	struct world_replica *replica = &pass->work[i];
 	const struct world_observed *observed = world_seen(pass->world, replica);
 
+	/* Its node can learn after the exit that the container was stopped, and restart it. */
+	if (replica->is_done && observed && observed->state == JACO_REPLICA_RUNNING &&
+	    observed->restarts > 0) {
+		replica->is_done = false;
+		pass->why[i] = pass->why[i] ? pass->why[i] : "runs again";
+	}
 	if (replica->is_done || replica->phase != WORLD_SETTLED || !pass->service->is_one_shot ||
 	    !observed || observed->state != JACO_REPLICA_COMPLETED)
 		return;

@@ -65,7 +65,8 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '140-migration-for-a-new-image',
              '141-waiting-for-a-certificate',
              '142-directory-is-found-again',
-             '143-directory-of-earlier-services']
+             '143-directory-of-earlier-services',
+             '144-completed-replica-is-restarted']
     test('placement ' + t, find_program('../compare'), suite: 'golden',
          args: [story, files(t + '.in'), files(t + '.ok')])
 endforeach

@@ -14,6 +14,7 @@
  *   observed all running                    every desired generation runs
  *   keeps-data shop-web-0 1                 it has volumes that nobody named
  *   failures shop-web-0 1 2                 it has ended twice by itself
+ *   restarts shop-web-0 1 2                 its node has restarted it twice
  *   fence shop-web-0 1 60s                  its node knows of that
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
  *   content shop-web-0 1 x [y]              it runs image x, whose name meant y at the last apply
@@ -179,6 +180,13 @@ static void do_failures(char **save)
 	struct world_observed *o = get_observed(save);
 
 	o->failures = (unsigned)words_number(strtok_r(NULL, " ", save));
+}
+
+static void do_restarts(char **save)
+{
+	struct world_observed *o = get_observed(save);
+
+	o->restarts = (unsigned)words_number(strtok_r(NULL, " ", save));
 }
 
 static void do_gone(char **save)
@@ -377,6 +385,8 @@ static void play(char *line)
 		do_keeps_data(&save);
 	} else if (strcmp(verb, "failures") == 0) {
 		do_failures(&save);
+	} else if (strcmp(verb, "restarts") == 0) {
+		do_restarts(&save);
 	} else if (strcmp(verb, "gone") == 0) {
 		do_gone(&save);
 	} else if (strcmp(verb, "fence") == 0) {
