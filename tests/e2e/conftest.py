@@ -11,8 +11,6 @@ import lab_net  # noqa: E402
 
 os.environ.pop("CI", None)  # these tests have terminals
 
-EXAMPLES = os.path.join(lab.TOP, "contrib", "examples")
-
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "newer_engine: needs a newer Docker or restic than Debian 12's "
@@ -35,8 +33,8 @@ def host():
     try:
         h.start()
         h.init()
-        h.apply(os.path.join(EXAMPLES, "hello", "jaco.yaml"))
-        h.apply(os.path.join(EXAMPLES, "shop", "jaco.yaml"))
+        h.apply(os.path.join(lab.EXAMPLES, "hello", "jaco.yaml"))
+        h.apply(os.path.join(lab.EXAMPLES, "shop", "jaco.yaml"))
         yield h
     finally:
         h.close()

@@ -8,8 +8,7 @@ import subprocess
 
 import pytest
 
-from conftest import EXAMPLES
-from lab import WAIT_S, talk, wait_for, write_manifest
+from lab import EXAMPLES, WAIT_S, talk, wait_for, write_manifest
 from lab_load import THREADS, Load
 
 

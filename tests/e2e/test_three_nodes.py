@@ -7,8 +7,7 @@ import os
 
 import pytest
 
-from conftest import EXAMPLES
-from lab import JACO, begin, wait_for, write_manifest
+from lab import EXAMPLES, JACO, begin, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_load import Load
 
