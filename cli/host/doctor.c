@@ -29,6 +29,7 @@
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/uplink.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/interface.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/status/conditions.h"
@@ -291,6 +292,7 @@ static struct wire_doctor_row check_addresses(struct doctor *doctor)
 {
 	const char *const written[][2] = {{"cluster_addr", doctor->config.cluster_addr},
 					  {"listen_addr", doctor->config.listen_addr}};
+	struct jaco_addr private = jaco_addr_ipv4(0, 0);
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(written); i++)
 		if (!is_here(written[i][1]))
@@ -299,6 +301,15 @@ static struct wire_doctor_row check_addresses(struct doctor *doctor)
 						     "%s %s is not an address of this machine",
 						     written[i][0], written[i][1]),
 				   "set it to an address of this machine, and restart jaco-raftd");
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(written); i++)
+		if (jaco_str_starts(written[i][1], "0.0.0.0:") &&
+		    !jaco_interface_find_private(NULL, NULL, doctor->config.wg_interface, &private))
+			return row("failed",
+				   jaco_arena_printf(&doctor->cli->arena,
+						     "this machine has no private address for %s",
+						     written[i][0]),
+				   "write its public address in jacod.yaml: cluster_addr: "
+				   "ADDRESS:7001 and listen_addr: ADDRESS:7000");
 	return row("ok", "this machine has the addresses of jacod.yaml", NULL);
 }
 

@@ -13,7 +13,7 @@ from lab_daemon import BUILD
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to mount a small disk")
 
 
-def doctor(where, engine, config=""):
+def doctor(where, engine, config="", network=":"):
     """Its rows by check, beside an engine whose answer to a path is engine(path); None: it hangs up."""
     class Engine(socketserver.StreamRequestHandler):
         def handle(self):
@@ -24,7 +24,7 @@ def doctor(where, engine, config=""):
     (where / "jacod.yaml").write_text("engine_socket: %s/sock\n%s" % (where, config))
     with socketserver.ThreadingUnixStreamServer(str(where / "sock"), Engine) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        out = subprocess.run(["unshare", "--net", "sh", "-c", 'ip link set lo up; exec "$@"', "sh",
+        out = subprocess.run(["unshare", "--net", "sh", "-c", 'ip link set lo up; %s; exec "$@"' % network, "sh",
                               os.path.join(BUILD, "cli/jaco"), "-o", "json", "doctor",
                               "--config", str(where / "jacod.yaml")], stdout=subprocess.PIPE).stdout
         server.shutdown()
@@ -50,3 +50,16 @@ def test_doctor_reports_failing_docker_info_in_the_disk_check(tmp_path):
 def test_doctor_rejects_a_cluster_addr_of_another_machine(tmp_path):
     found = doctor(tmp_path, lambda path: None, "cluster_addr: 198.51.100.7:7001\n")["addresses"]
     assert found["result"] == "failed" and "cluster_addr 198.51.100.7:7001 is not an address" in found["message"]
+
+
+@pytest.mark.parametrize("interface, address, keys, result", [
+    ("eth0", "10.1.2.3", [], "ok"),
+    ("docker0", "172.17.0.1", [], "failed"),
+    ("eth0", "198.51.100.7", [], "failed"),
+    ("eth0", "198.51.100.7", ["cluster_addr"], "failed"),
+    ("eth0", "198.51.100.7", ["cluster_addr", "listen_addr"], "ok"),
+])
+def test_doctor_fails_where_raftd_has_no_address_to_choose(tmp_path, interface, address, keys, result):
+    network = "ip link add {0} up type bridge; ip address add {1}/24 dev {0}".format(interface, address)
+    config = "".join("%s: %s:%d\n" % (key, address, 7001 - i) for i, key in enumerate(keys))
+    assert doctor(tmp_path, lambda path: None, config, network)["addresses"]["result"] == result

@@ -121,7 +121,11 @@ def test_two_servers_are_installed_by_hand(desk):
     first, second = windows = [desk.log_in(server) for server in servers]
     for server, window in zip(servers, windows):
         server.run("cat >/tmp/jaco.deb", package)
-        for command in "apt-get install -y /tmp/jaco.deb", find_inline("jaco doctor"), find_inline("systemctl start"):
+        follow(window, "apt-get install -y /tmp/jaco.deb")
+        for key in "cluster_addr:", "listen_addr:":
+            line = find_inline(key).replace("203.0.113.10", server.address)
+            follow(window, "echo '%s' >>%s" % (line, find_inline("/etc/jaco/jacod.yaml")))
+        for command in find_inline("jaco doctor"), find_inline("systemctl start"):
             follow(window, command)
     follow(first, find_inline("jaco cluster init"))
     follow(second, re.search(r"jaco node join .*", follow(first, find_inline("jaco node issue-join-token")))[0])

@@ -19,72 +19,14 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/io/interface.h"
 
 #define ROUTES_PATH      "/proc/self/net/route"
 #define ROUTES_BYTES_MAX (1u << 20)
 
-/* RFC 1918, RFC 6598, RFC 3927. */
-static bool is_private(uint32_t ip)
-{
-	return ip >> 24 == 10 || ip >> 20 == 0xac1 || ip >> 16 == 0xc0a8 ||
-	       ip >> 22 == (100u << 24 | 64u << 16) >> 22 ||
-	       ip >> 16 == 0xa9fe;
-}
-
-/* A bridge that an engine or a hypervisor made for its guests. */
-static bool face_is_guests(const char *name)
-{
-	static const char *const prefixes[] = {"docker",  "br-",     "jaco",   "podman",  "cni",
-					       "virbr",   "lxcbr",   "lxdbr",  "incusbr", "vmnet",
-					       "vboxnet", "flannel", "cilium", "cali",    "kube-"};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(prefixes); i++)
-		if (jaco_str_starts(name, prefixes[i]))
-			return true;
-	return false;
-}
-
-/* In the subnet of that interface? */
-static bool face_is_near(const struct ifaddrs *at, const struct jaco_addr *other)
-{
-	const struct sockaddr_in *in = (const struct sockaddr_in *)(void *)at->ifa_addr;
-	const struct sockaddr_in *mask = (const struct sockaddr_in *)(void *)at->ifa_netmask;
-	const struct sockaddr_in *to = (const struct sockaddr_in *)(const void *)&other->storage;
-
-	return mask && other->sa.sa_family == AF_INET &&
-	       ((in->sin_addr.s_addr ^ to->sin_addr.s_addr) & mask->sin_addr.s_addr) == 0;
-}
-
-/* The private face of this machine, or of interface @only, or in one subnet with @near, when they
- * are not NULL; the engine's bridges and @mesh left out. */
-static bool private_face(const char *only, const struct jaco_addr *near, const char *mesh,
-			 struct jaco_addr *addr)
-{
-	struct ifaddrs *list, *at;
-	uint16_t port = jaco_addr_port(addr);
-	bool is_found = false;
-
-	if (getifaddrs(&list) < 0)
-		return false;
-	for (at = list; at && !is_found; at = at->ifa_next) {
-		const struct sockaddr_in *in = (const struct sockaddr_in *)(void *)at->ifa_addr;
-
-		if (!in || in->sin_family != AF_INET || !(at->ifa_flags & IFF_UP) ||
-		    (at->ifa_flags & IFF_LOOPBACK) || face_is_guests(at->ifa_name) ||
-		    (only && strcmp(at->ifa_name, only) != 0) || strcmp(at->ifa_name, mesh) == 0)
-			continue;
-		if (!is_private(ntohl(in->sin_addr.s_addr)) || (near && !face_is_near(at, near)))
-			continue;
-		*addr = jaco_addr_ipv4(ntohl(in->sin_addr.s_addr), port);
-		is_found = true;
-	}
-	freeifaddrs(list);
-	return is_found;
-}
-
 bool face_look(const char *name, struct jaco_addr *addr)
 {
-	return private_face(name, NULL, "", addr);
+	return jaco_interface_find_private(name, NULL, "", addr);
 }
 
 unsigned face_flags(const char *dir)
@@ -155,9 +97,9 @@ static bool face_prefer(const struct jaco_addr *recorded, const char *mesh, stru
 	char name[IF_NAMESIZE];
 
 	face_default(name);
-	return (recorded && private_face(NULL, recorded, mesh, addr)) ||
-	       (name[0] && private_face(name, NULL, mesh, addr)) ||
-	       private_face(NULL, NULL, mesh, addr);
+	return (recorded && jaco_interface_find_private(NULL, recorded, mesh, addr)) ||
+	       (name[0] && jaco_interface_find_private(name, NULL, mesh, addr)) ||
+	       jaco_interface_find_private(NULL, NULL, mesh, addr);
 }
 
 /* The address that /node/ has for this node, with the port of @addr. */
@@ -203,7 +145,7 @@ int face_resolve(struct link *link, enum face_use use, struct jaco_addr *out, st
 	recorded = *out;
 	is_recorded = face_recorded(link->node, use, &recorded);
 	is_here = is_recorded && face_has(&recorded, name);
-	if (is_here && (!TAILQ_EMPTY(&link->peers) || !face_is_guests(name))) {
+	if (is_here && (!TAILQ_EMPTY(&link->peers) || !jaco_interface_is_for_guests(name))) {
 		*out = recorded;
 	} else if (!face_prefer(is_recorded ? &recorded : NULL, config->wg_interface, out)) {
 		if (!is_here)
