@@ -27,6 +27,7 @@ CLI_RUN(node_issue_join_token);
 CLI_RUN(node_join);
 /* drain.c */
 CLI_RUN(node_drain);
+CLI_RUN(node_handover);
 CLI_RUN(node_remove);
 /* deploy.c */
 CLI_RUN(deploy_apply);
@@ -135,6 +136,7 @@ CLI_RUN(server_add);
 CLI_RUN(server_list);
 CLI_RUN(server_remove);
 CLI_RUN(server_exec);
+CLI_RUN(server_reboot);
 /* fleet/trust.c */
 CLI_RUN(server_trust);
 /* fleet/upgrade.c */

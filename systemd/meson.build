@@ -7,6 +7,8 @@ foreach name : ['certd', 'dashboard', 'dnsd', 'fwd-nft', 'hookd', 'ipamd', 'mesh
     configure_file(input: 'jaco-' + name + '.service.in', output: 'jaco-' + name + '.service',
         configuration: unit_conf, install: true, install_dir: unit_dir)
 endforeach
+configure_file(input: 'jaco.handover.service.in', output: 'jaco.handover.service', configuration: unit_conf,
+    install: true, install_dir: unit_dir)
 install_data('jaco.target', 'jaco-dashboard.socket', 'jaco-proxyd.socket', install_dir: unit_dir)
 install_data('podman.socket.d/jaco.conf', install_dir: unit_dir / 'podman.socket.d')
 install_data('sysusers.d/jaco.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')

@@ -16,6 +16,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
@@ -34,7 +35,7 @@ static const char *backups_pick_node(const struct jaco_view *view)
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
 
-		if (!jaco_conditions_item_is_lost(view, node->host))
+		if (!jaco_liveness_is_lost(view, node->host))
 			return node->host;
 	}
 	return NULL;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * missing.c - detects lost data.  The cluster knows which data it expects (status/expected.h).
+ * missing.c - detects lost data.  The cluster knows which data it expects (rules/expected.h).
  * Where a service has started without it, after a deletion or under an older version, its volumes
  * are newer than the last backup. */
 #include "cli/backup/missing.h"
@@ -8,13 +8,13 @@
 #include <string.h>
 
 #include "cli/command/deployment_view.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
-#include "libjaco/status/expected.h"
+#include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
 #define FILL_MS   (60 * 60 * 1000)
@@ -116,18 +116,18 @@ static struct missing missing_read(struct cli *cli, const struct jaco_view *view
 	return out;
 }
 
-/* As missing_read(), but wait until @give_up for the nodes to report. */
-static struct missing missing_await(struct cli *cli, const struct jaco_view *view,
-				    const struct backup_part *part, struct jaco_time give_up)
+static int missing_check_reports(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
-	struct missing known = missing_read(cli, view, part->deployment, part->name);
+	const struct backup_parts *parts = ctx;
+	struct jaco_expected one;
+	const char *node;
 
-	while (known.state == JACO_EXPECTED_UNSURE && cli->client.is_up &&
-	       jaco_time_before(jaco_time_now(), give_up)) {
-		jaco_loop_once(&cli->loop, 500);
-		known = missing_read(cli, view, part->deployment, part->name);
-	}
-	return known;
+	for (size_t i = 0; i < parts->n; i++)
+		if (jaco_expected_find(view, parts->items[i].deployment, parts->items[i].name,
+				       &one) &&
+		    jaco_expected_check(&one, &node) == JACO_EXPECTED_UNSURE)
+			return 0;
+	return 1;
 }
 
 /* Only a person can tell whether the backups since the deletion have the right data. */
@@ -202,20 +202,19 @@ static const char *missing_find_owner(const struct backup_parts *parts)
 int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
 		   struct jaco_err *err)
 {
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_time give_up;
+	jaco_auto(await) struct await await = {.cli = cli, .deployment = missing_find_owner(parts)};
+	const struct jaco_view *view = &await.view;
 	struct inventory seen;
 	size_t n = 0;
 
-	if (deployment_view_open(cli, &view, missing_find_owner(parts), NULL, NULL, err) < 0)
-		return -(int)err->code;
+	if (await_until(&await, REPORT_MS, missing_check_reports, parts, err) < 0)
+		return jaco_err_pass(err);
 	*out_left = (struct missing_left){.n_away = 0};
-	seen = inventory_query(cli, &view);
-	give_up = jaco_time_add_ms(jaco_time_now(), REPORT_MS);
+	seen = inventory_query(cli, view);
 	for (size_t i = 0; i < parts->n; i++) {
 		const struct backup_part *part = &parts->items[i];
-		struct missing known = missing_await(cli, &view, part, give_up);
-		int rc = missing_check_part(cli, &view, &seen, parts->node, part, known, err);
+		struct missing known = missing_read(cli, view, part->deployment, part->name);
+		int rc = missing_check_part(cli, view, &seen, parts->node, part, known, err);
 
 		if (rc < 0)
 			return rc;
@@ -299,20 +298,19 @@ static int missing_give_up(struct cli *cli, const struct backup_part *part,
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err)
 {
-	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), REPORT_MS);
 	const char *ref =
 		part ? jaco_arena_printf(&cli->arena, "%s/%s", deployment, part) : deployment;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	jaco_auto(await) struct await await = {.cli = cli, .deployment = deployment};
 	struct backup_parts parts;
 	struct missing *known;
 	size_t n = 0;
 
 	if (backups_find_parts(cli, ref, &parts, err) < 0 ||
-	    deployment_view_open(cli, &view, deployment, NULL, NULL, err) < 0)
-		return -(int)err->code;
+	    await_until(&await, REPORT_MS, missing_check_reports, &parts, err) < 0)
+		return jaco_err_pass(err);
 	known = jaco_arena_alloc_n(&cli->arena, parts.n + 1, sizeof(*known));
 	for (size_t i = 0; i < parts.n; i++) {
-		known[i] = missing_await(cli, &view, &parts.items[i], give_up);
+		known[i] = missing_read(cli, &await.view, deployment, parts.items[i].name);
 		if (known[i].state == JACO_EXPECTED_AWAY)
 			return jaco_err_set(
 				err, JACO_CONFLICT,

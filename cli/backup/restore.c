@@ -21,7 +21,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/mounts.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 /* One part that is restored. */
 struct restore {
@@ -364,20 +364,25 @@ static int restore_part_to_file(struct cli *cli, const struct backup_part *part,
 	return rc;
 }
 
-/* The end of the day that @text names: "yesterday", or "2026-12-20". */
+/* The time that @text names, or the end of its day: "yesterday", or "2026-12-20". */
 static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err *err)
 {
 	time_t now = (time_t)(jaco_time_wall_ms() / 1000);
 	const char *end = "";
 	struct tm day;
+	int64_t ms;
 
+	if (jaco_rfc3339_parse(text, &ms)) {
+		*out_ms = (uint64_t)JACO_MAX(ms, 0);
+		return 0;
+	}
 	(void)localtime_r(&now, &day);
 	if (!jaco_str_eq(text, "yesterday"))
 		end = strptime(text, "%Y-%m-%d", &day);
 	if (!end || *end)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--at %s is not a day. Write yesterday, or a date such as "
-				    "2026-12-20",
+				    "--at %s is not a day. Write yesterday, a date such as "
+				    "2026-12-20, or a time such as 2026-12-20T14:30:00Z",
 				    text);
 	day.tm_mday += !jaco_str_eq(text, "yesterday");
 	day.tm_hour = day.tm_min = day.tm_sec = 0;

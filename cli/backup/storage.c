@@ -27,6 +27,7 @@
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/client/dotenv.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 
 #define DEPLOYMENT  STORAGE_DEPLOYMENT
@@ -337,7 +338,7 @@ static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
 	JACO_VIEW_FOREACH(&view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
 
-		if (n < JACO_NODES_MAX && !jaco_conditions_item_is_lost(&view, node->host))
+		if (n < JACO_NODES_MAX && !jaco_liveness_is_lost(&view, node->host))
 			nodes[n++] = jaco_arena_strdup(&cli->arena, node->host);
 	}
 	jaco_view_close(&view);

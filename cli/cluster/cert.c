@@ -5,14 +5,13 @@
 #include <string.h>
 
 #include "cli/commands.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
-#include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
 
 #define CHAIN_BYTES_MAX 65536
 #define KEY_BYTES_MAX   16000
 #define ACCOUNT_MS      60000 /* time for an authority to create an account */
-#define POLL_MS         500
 #define STRING_MAX      255 /* per string of a TXT record (RFC 1035 section 3.3) */
 
 int cert_renew(struct cli *cli, struct jaco_err *err)
@@ -46,35 +45,43 @@ static void cert_print_record(const struct cli *cli, const struct wire_cert_reco
 		record->authority);
 }
 
-static int cert_await_records(struct cli *cli, struct wire_cert_dns *req,
-			      struct wire_cert_records *got, struct jaco_err *err)
-{
-	struct jaco_time end = jaco_time_add_ms(jaco_time_now(), ACCOUNT_MS);
+struct cert_request {
+	struct cli *cli;
+	struct wire_cert_dns *req;
+	struct wire_cert_records *got;
+};
 
-	JACO_SET(req, cert_dns, ask, true);
-	while (cli_call(cli, &wire_raftd_cert_dns, req, got, err) >= 0) {
-		/* while certd creates the account, it looks as if it were using dns-01 */
-		if (got->items.n || (got->server && req->ask))
-			return 0;
-		if (got->message && !got->server)
-			return jaco_err_set(err, JACO_CERT_FAILED, "%s", got->message);
-		if (jaco_time_diff_ms(end, jaco_time_now()) < 0)
-			return jaco_err_set(err, JACO_TIMEOUT,
-					    "no authority confirmed an account within a minute. To "
-					    "see why, run: jaco cert list");
-		JACO_SET(req, cert_dns, ask, false);
-		jaco_loop_once(&cli->loop, POLL_MS);
-	}
-	return -(int)err->code;
+static int cert_check_records(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct cert_request *request = ctx;
+	struct wire_cert_records *got = request->got;
+
+	if (cli_call(request->cli, &wire_raftd_cert_dns, request->req, got, err) < 0)
+		return jaco_err_pass(err);
+	/* while certd creates the account, it looks as if it were using dns-01 */
+	if (got->items.n || (got->server && request->req->ask))
+		return 1;
+	if (got->message && !got->server)
+		return jaco_err_set(err, JACO_CERT_FAILED, "%s", got->message);
+	JACO_SET(request->req, cert_dns, ask, false);
+	return 0;
 }
 
 int cert_dns(struct cli *cli, struct jaco_err *err)
 {
+	jaco_auto(await) struct await await = {.cli = cli, .is_polling = true};
 	struct wire_cert_dns req = {.domain = cli_arg(cli, 0)};
 	struct wire_cert_records got;
+	int rc;
 
-	if (cert_await_records(cli, &req, &got, err) < 0)
-		return -(int)err->code;
+	JACO_SET(&req, cert_dns, ask, true);
+	rc = await_until(&await, ACCOUNT_MS, cert_check_records,
+			 &(struct cert_request){.cli = cli, .req = &req, .got = &got}, err);
+	if (rc <= 0)
+		return rc ? rc
+			  : jaco_err_set(err, JACO_TIMEOUT,
+					 "no authority confirmed an account within a minute. To "
+					 "see why, run: jaco cert list");
 	if (out_message(cli, &wire_cert_records_desc, &got))
 		return 0;
 	if (got.server) {

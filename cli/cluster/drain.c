@@ -6,19 +6,17 @@
 
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
+#include "cli/follow/await.h"
 #include "cli/follow/wait.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "cli/volume/leftover.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
-#include "libjaco/status/standby.h"
 
 #define ANONYMOUS_STAYS                                                                            \
 	"%s: data in anonymous volumes stays on %s, and the service starts without it elsewhere"
-#define TO_MOVE "To move the data of %s to another node, run:\n%s"
 
 static int take_limit(struct cli *cli, struct wire_node_ref *req, struct jaco_err *err)
 {
@@ -38,11 +36,6 @@ struct drained {
 	const char *host;
 	bool is_removal; /* it does not wait for an unreachable node */
 	enum jaco_liveness liveness;
-	bool is_over;
-	bool is_member;
-	enum jaco_node_intent intent;
-	char *code;
-	char *message;
 };
 
 /* It is on @host, and ends there or is to run elsewhere: not so what is bound to its node. */
@@ -60,7 +53,8 @@ static bool has_to_go(const struct wire_replica_row *rows, size_t n,
 }
 
 /* Replicas that leave the node, wherever they are by now. */
-static void show_moves(struct drained *drained, struct jaco_view *view, struct jaco_arena *arena)
+static void show_moves(struct drained *drained, const struct jaco_view *view,
+		       struct jaco_arena *arena)
 {
 	size_t n;
 	struct wire_replica_row *rows = jaco_report_replicas(view, NULL, NULL, arena, &n);
@@ -99,56 +93,34 @@ static void drain_tell_liveness(struct drained *drained, const struct jaco_view 
 			drained->host);
 }
 
-static bool drain_is_cut_short(const struct drained *drained)
-{
-	return drained->is_removal && drained->liveness == JACO_LIVENESS_UNREACHABLE;
-}
-
-static void on_drain_change(struct jaco_view *view, void *ctx)
+static int drain_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct drained *drained = ctx;
-	const struct wire_node *node = jaco_keys_find_node(view, drained->host);
+	const char *host = drained->host;
+	const struct wire_node *node = jaco_keys_find_node(view, host);
 
-	if (drained->is_over)
-		return;
 	show_moves(drained, view, &arena);
 	drain_tell_liveness(drained, view);
-	if (node && node->intent == JACO_NODE_INTENT_DRAINING && !drain_is_cut_short(drained))
-		return;
-	drained->is_over = true;
-	drained->is_member = node != NULL;
-	drained->intent = node ? node->intent : JACO_NODE_INTENT_END;
-	jaco_free(drained->code);
-	jaco_free(drained->message);
-	drained->code = node && node->drain_code ? jaco_strdup(node->drain_code) : NULL;
-	drained->message = node && node->drain_message ? jaco_strdup(node->drain_message) : NULL;
-}
-
-static int end_of_drain(struct drained *drained, struct jaco_err *err)
-{
-	const char *host = drained->host;
-
-	if (!drained->is_over) {
-		(void)cli_lost(drained->cli, err);
-		return jaco_err_wrap(err, "%s is still draining", host);
-	}
-	if (!drained->is_member)
+	if (!node)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "%s was removed during the drain",
 				    host);
-	if (drain_is_cut_short(drained)) {
+	if (drained->is_removal && drained->liveness == JACO_LIVENESS_UNREACHABLE) {
 		out_say(drained->cli, "%s became unreachable during the drain; it is cordoned",
 			host);
-		return 0;
+		return 1;
 	}
-	if (drained->code)
-		return jaco_err_set(err, JACO_TIMEOUT, "%s: %s; %s stays cordoned", drained->code,
-				    drained->message ? drained->message : "", host);
-	if (drained->intent != JACO_NODE_INTENT_CORDONED)
+	if (node->intent == JACO_NODE_INTENT_DRAINING)
+		return 0;
+	if (node->drain_code)
+		return jaco_err_set(err, JACO_TIMEOUT, "%s: %s; %s stays cordoned",
+				    node->drain_code,
+				    node->drain_message ? node->drain_message : "", host);
+	if (node->intent != JACO_NODE_INTENT_CORDONED)
 		return jaco_err_set(err, JACO_CONFLICT, "%s was uncordoned during the drain", host);
 	out_say(drained->cli, "%s is %s and cordoned", host,
-		drained->message ? drained->message : "drained");
-	return 0;
+		node->drain_message ? node->drain_message : "drained");
+	return 1;
 }
 
 /* Says what moves until the node is empty and cordoned.  The scheduler's limit ends it, so there is
@@ -161,21 +133,13 @@ static int follow(struct cli *cli, const char *host, bool is_removal, struct jac
 				  .host = host,
 				  .is_removal = is_removal,
 				  .liveness = JACO_LIVENESS_ALIVE};
-	struct jaco_view view;
+	jaco_auto(await) struct await await = {.cli = cli, .what = "the drain"};
 	int rc;
 
 	out_say(cli, "waiting for the replicas to leave %s", host);
-	if (cli_view(cli, &view, jaco_report_prefixes, on_drain_change, &drained, err) < 0)
-		return -(int)err->code;
-	on_drain_change(&view, &drained);
-	while (!drained.is_over && cli->client.is_up)
-		jaco_loop_once(&cli->loop, 500);
-	jaco_view_close(&view);
-	rc = end_of_drain(&drained, err);
+	rc = await_until(&await, AWAIT_FOREVER, drain_check, &drained, err);
 	jaco_shown_fini(&drained.shown);
-	jaco_free(drained.code);
-	jaco_free(drained.message);
-	return rc;
+	return JACO_MIN(rc, 0);
 }
 
 /* What is written to volumes that nobody named stays, and its service begins anew elsewhere: people
@@ -199,22 +163,30 @@ static int ask_nameless(struct cli *cli, const struct wire_node_ref *req, struct
 	return 1;
 }
 
+static void drain_print_moves(FILE *out, const char *host, const struct leftover_moves *moves)
+{
+	if (moves->n)
+		fprintf(out, "To move the data of %s to another node, run:\n", host);
+	for (size_t i = 0; i < moves->n; i++)
+		fprintf(out, "  jaco volume move %s %s\n", moves->data[i], moves->target);
+}
+
 /* Names the commands that take data along, whether it keeps the node from being drained or stays
  * on it. */
 static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct wire_changed *out,
 		       struct jaco_err *err)
 {
 	struct jaco_view view;
-	const char *moves;
+	struct leftover_moves moves;
 	int rc;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
-	moves = leftover_move_commands(cli, &view, req->host);
+	moves = leftover_find_moves(cli, &view, req->host);
 	jaco_view_close(&view);
 	rc = cli_call(cli, &wire_raftd_node_drain, req, out, err);
-	if (*moves && (rc >= 0 || err->code == JACO_CONFLICT))
-		fprintf(stderr, TO_MOVE, req->host, moves);
+	if (rc >= 0 || err->code == JACO_CONFLICT)
+		drain_print_moves(stderr, req->host, &moves);
 	return rc;
 }
 
@@ -228,30 +200,53 @@ static int drain(struct cli *cli, const struct wire_node_ref *req, bool is_remov
 	return follow(cli, req->host, is_removal, err);
 }
 
-/* What a drain would ask and suggest. */
-static int drain_print_plan(struct cli *cli, const char *host, struct jaco_err *err)
+/* raftd's @plan, with the data that the command line has found. */
+static void drain_print_json(const struct cli *cli, const struct wire_drain_plan *plan,
+			     const struct leftover_moves *moves, const char *warning)
+{
+	json_t *out = out_to_json(&wire_drain_plan_desc, plan), *rows = json_array();
+
+	for (size_t i = 0; i < moves->n; i++)
+		json_array_append_new(rows, json_pack("{s:s, s:s}", "data", moves->data[i], "node",
+						      moves->target));
+	json_object_set_new(out, "moves", rows);
+	if (warning)
+		json_object_set_new(out, "warning", json_string(warning));
+	out_json(cli, out, false);
+}
+
+/* What a drain would ask, suggest and do. */
+static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const char *names, *moves;
-	const struct wire_standby_row *standbys;
-	size_t n;
+	struct wire_drain_plan plan = {.has = 0};
+	const char *host = req->host, *names, *warning;
+	struct leftover_moves moves;
+	int rc = cli_call(cli, &wire_raftd_node_drain_plan, req, &plan, err);
 
-	if (cli_view_report(cli, &view, err) < 0)
+	if ((rc < 0 && rc != -JACO_UNKNOWN_METHOD) || cli_view_report(cli, &view, err) < 0)
 		return jaco_err_pass(err);
 	if (!jaco_keys_find_node(&view, host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
 	names = inventory_anonymous_users(cli, &view, host);
-	moves = leftover_move_commands(cli, &view, host);
-	if (*names)
-		printf("Warning: " ANONYMOUS_STAYS "\n", names, host);
-	if (*moves)
-		printf(TO_MOVE, host, moves);
-	standbys = jaco_standby_rows(&view, NULL, &cli->arena, &n);
-	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(standbys[i].primary, host))
-			printf("%s/%s is stopped briefly, and its standby on %s takes over.\n",
-			       standbys[i].deployment, standbys[i].service, standbys[i].node);
-	if (!*names && !*moves)
+	warning = *names ? jaco_arena_printf(&cli->arena, ANONYMOUS_STAYS, names, host) : NULL;
+	moves = leftover_find_moves(cli, &view, host);
+	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
+		drain_print_json(cli, &plan, &moves, warning);
+		return 0;
+	}
+	if (warning)
+		printf("Warning: %s\n", warning);
+	drain_print_moves(stdout, host, &moves);
+	for (size_t i = 0; i < plan.standbys.n; i++)
+		printf("%s/%s is stopped briefly, and its standby on %s takes over.\n",
+		       plan.standbys.v[i].deployment, plan.standbys.v[i].service,
+		       plan.standbys.v[i].node);
+	if (rc < 0)
+		out_say(cli, "this older JACO cannot tell which standbys would take over");
+	if (plan.refusal && !req->force)
+		printf("The drain would be refused: %s\n", plan.refusal);
+	else if (!warning && !moves.n && !plan.refusal)
 		out_say(cli, "%s has no data that needs to move first", host);
 	return 0;
 }
@@ -266,7 +261,7 @@ int node_drain(struct cli *cli, struct jaco_err *err)
 	if (take_limit(cli, &req, err) < 0)
 		return -(int)err->code;
 	if (cli_opt(cli, "dry-run"))
-		return drain_print_plan(cli, req.host, err);
+		return drain_print_plan(cli, &req, err);
 	rc = ask_nameless(cli, &req, err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;

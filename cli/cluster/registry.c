@@ -4,15 +4,15 @@
  * terminal, standard input or a command that the cluster runs, never from the command line. */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/command/ask.h"
 #include "cli/commands.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
+#include "libjaco/status/legacy.h"
 
 #define FIRST_RUN_MS 40000
 
@@ -21,41 +21,50 @@ static const struct out_column registry_columns[] = {
 	{"COMMAND", "command"},   {"PROBLEM", "problem"}, {NULL, NULL},
 };
 
-/* Wait for the first run of the password command.  The list has normalized registry names, so match
- * by command and user; if several entries match, use the one that ran last. */
+struct registry_run {
+	struct cli *cli;
+	const struct wire_registry_login *req;
+};
+
+/* Has the password command run?  The list has normalized registry names, so match by command and
+ * user; if several entries match, use the one that ran last. */
+static int registry_check_run(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct registry_run *run = ctx;
+	const struct wire_registry_login *req = run->req;
+	const struct wire_registry_item *last = NULL;
+	struct wire_registry_list got;
+
+	if (cli_call(run->cli, &wire_raftd_registry_list, NULL, &got, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < got.items.n; i++) {
+		const struct wire_registry_item *item = &got.items.v[i];
+
+		if (jaco_str_eq(item->command, req->command) &&
+		    jaco_str_eq(item->user, req->user) &&
+		    (!last || !item->tried || (last->tried && item->tried > last->tried)))
+			last = item;
+	}
+	if (last && last->problem)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "%s. Fix this: the command runs again every "
+				    "minute. To give up, run: jaco registry logout %s",
+				    last->problem, req->registry);
+	return !last || last->tried;
+}
+
 static int registry_await(struct cli *cli, const struct wire_registry_login *req,
 			  struct jaco_err *err)
 {
-	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), FIRST_RUN_MS);
-	const struct timespec step = {.tv_nsec = 300 * 1000 * 1000};
-	struct wire_registry_list got;
-	const struct wire_registry_item *last;
+	jaco_auto(await) struct await await = {.cli = cli, .is_polling = true};
+	struct registry_run run = {.cli = cli, .req = req};
+	int rc = await_until(&await, FIRST_RUN_MS, registry_check_run, &run, err);
 
-	do {
-		(void)nanosleep(&step, NULL);
-		if (cli_call(cli, &wire_raftd_registry_list, NULL, &got, err) < 0)
-			return -(int)err->code;
-		last = NULL;
-		for (size_t i = 0; i < got.items.n; i++) {
-			const struct wire_registry_item *item = &got.items.v[i];
-
-			if (jaco_str_eq(item->command, req->command) &&
-			    jaco_str_eq(item->user, req->user) &&
-			    (!last || !item->tried || (last->tried && item->tried > last->tried)))
-				last = item;
-		}
-		if (last && last->problem)
-			return jaco_err_set(err, JACO_UNAVAILABLE,
-					    "%s. Fix this: the command runs again every "
-					    "minute. To give up, run: jaco registry logout %s",
-					    last->problem, req->registry);
-	} while (last && !last->tried && jaco_time_before(jaco_time_now(), give_up));
-	return last && !last->tried
-		       ? jaco_err_set(err, JACO_TIMEOUT,
-				      "no node ran the command within %d s. Is jaco-hookd running "
-				      "on the leader? To check, run: jaco status",
-				      FIRST_RUN_MS / 1000)
-		       : 0;
+	return rc ? rc
+		  : jaco_err_set(err, JACO_TIMEOUT,
+				 "no node ran the command within %d s. Is jaco-hookd running "
+				 "on the leader? To check, run: jaco status",
+				 FIRST_RUN_MS / 1000);
 }
 
 static int registry_login_command(struct cli *cli, struct wire_registry_login *req,
@@ -74,7 +83,7 @@ static int registry_login_command(struct cli *cli, struct wire_registry_login *r
 	req->every_ms = (uint64_t)ms;
 	req->password = NULL; /* an older raftd would ignore the command and store this */
 	if (cli_call_print(cli, &wire_raftd_registry_login, req, &got, err) < 0)
-		return jaco_str_starts(err->text, "registry_login.password")
+		return jaco_legacy_needs_password(err)
 			       ? jaco_err_set(
 					 err, JACO_UNAVAILABLE,
 					 "the cluster runs an older version of JACO, which does "

@@ -68,6 +68,8 @@ struct cli {
 	bool is_chosen;            /* target.c has decided */
 	struct jaco_err refused;   /* why it could not, or why a cluster far away was not reached */
 	struct jaco_err lost;      /* why a connection ended that stood */
+	size_t n_lost;             /* such connections */
+	uint64_t revision;         /* the store's newest that this command has written or awaited */
 	bool is_remote;            /* so; else the socket */
 	const char *context;       /* that was in use, if nothing else chose the cluster */
 	struct jaco_remote remote; /* by TLS; or: */
@@ -128,6 +130,9 @@ int cli_connect_separate(struct cli *cli, struct jaco_client *client, struct jac
 
 /* The connection has ended, as cli->client.is_up tells: the error that says why. */
 int cli_lost(const struct cli *cli, struct jaco_err *err);
+
+/* Is @client down because of its token, which every other server would reject too? */
+bool cli_is_rejected(const struct jaco_client *client);
 
 /* Add what to do to an error that comes from a lost connection. */
 void cli_explain_lost(const struct cli *cli, struct jaco_err *err);

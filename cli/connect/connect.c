@@ -11,25 +11,25 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/status/legacy.h"
 #include "libjaco/status/report.h"
 
 #define CLI_ELECTION_MS 10000
 #define CLI_RETRY_MS    200
 #define CLI_KEEPALIVE_MS 5000
 
-/* Wait until a server accepts the connection, or all servers have failed.  A rejected token ends
- * the wait early, since every server would reject it. */
+bool cli_is_rejected(const struct jaco_client *client)
+{
+	return !client->is_up && client->last_err.code >= JACO_TOKEN_INVALID &&
+	       client->last_err.code <= JACO_TOKEN_EXPIRED;
+}
+
+/* Wait until a server accepts the connection, or all servers have failed. */
 static int connect_wait_up(struct cli *cli, struct jaco_client *client, struct jaco_err *err)
 {
-	size_t seen = 0;
-
-	while (!client->is_up && client->n_failures < client->remote->n_servers) {
+	while (!client->is_up && client->n_failures < client->remote->n_servers &&
+	       !cli_is_rejected(client))
 		jaco_loop_once(&cli->loop, 1000);
-		if (client->n_failures > seen && client->last_err.code >= JACO_TOKEN_INVALID &&
-		    client->last_err.code <= JACO_TOKEN_EXPIRED)
-			break;
-		seen = client->n_failures;
-	}
 	if (client->is_up)
 		return 0;
 	*err = client->last_err;
@@ -48,8 +48,12 @@ static void connect_on_state(struct jaco_client *client, bool is_up, void *ctx)
 {
 	struct cli *cli = ctx;
 
-	if (!is_up)
-		cli->lost = client->last_err;
+	if (is_up)
+		return;
+	cli->lost = client->last_err;
+	cli->n_lost++;
+	if (cli->dial)
+		dial_switch(cli->dial);
 }
 
 static int connect_local(struct cli *cli, struct jaco_client *client, const char *path,
@@ -151,7 +155,8 @@ static bool call_is_retryable(struct cli *cli, const struct jaco_method *method,
 	bool is_read = method->flags & METHOD_READ;
 
 	if (rc == -JACO_NO_LEADER)
-		return is_read || !strstr(err->text, JACO_MAYBE);
+		return is_read ||
+		       !(jaco_err_get_detail(err, "uncertain") || jaco_legacy_is_uncertain(err));
 	return rc == -JACO_UNAVAILABLE && is_read && cli->is_remote && !cli->client.is_up;
 }
 
@@ -167,6 +172,9 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 	do {
 		rc = jaco_client_sync(&cli->client, method, req, CLI_CALL_MS, &cli->arena, out_msg,
 				      err);
+		if (rc >= 0 && method->out == &wire_changed_desc)
+			cli->revision =
+				JACO_MAX(cli->revision, ((struct wire_changed *)out_msg)->revision);
 		if (!call_is_retryable(cli, method, rc, err))
 			return rc;
 		jaco_loop_once(&cli->loop, CLI_RETRY_MS);
@@ -241,8 +249,7 @@ static const char *const *view_drop_unknown(struct cli *cli, const char *const *
 		n++;
 	kept = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*kept));
 	for (size_t i = 0; i < n; i++)
-		if (!jaco_str_ends(refusal->text,
-				   jaco_arena_printf(&cli->arena, "no keys below %s", prefixes[i])))
+		if (!jaco_legacy_refuses_prefix(refusal, prefixes[i]))
 			kept[n_kept++] = prefixes[i];
 	return n_kept > 0 && n_kept < n ? kept : NULL;
 }

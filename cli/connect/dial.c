@@ -20,6 +20,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/status/legacy.h"
 
 /* Between searches for a host; servers may ban a client whose logins keep failing. */
 #define PAUSE_MIN_MS 1000
@@ -158,7 +159,7 @@ static const char *dial_choose_host(const char *const *hosts, size_t n, struct j
 		     strstr(err->text, NO_MEMBER)))
 			return hosts[i];
 	}
-	if (strstr(err->text, "no command \"dial-stdio\"")) {
+	if (jaco_legacy_lacks_dial(err)) {
 		jaco_err_set(err, JACO_UNAVAILABLE,
 			     "the servers run an older version of JACO, which does not work over "
 			     "SSH");

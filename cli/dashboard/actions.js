@@ -36,10 +36,10 @@ export function open(title, draw) {
 // The restores, moves and promotions that are running; with @name, only those of this deployment.
 export const operations = (name) => model.conditions.filter((one) => one.kind === "operation" && (!name || one.deployment === name))
   .map((one) => {
-    const [, done, total] = /([\d.]+) MB of ([\d.]+) MB/.exec(one.cause) || [];
-    const title = one.effect.replace(/^the (.)(.*) is in progress$/, (all, first, rest) => first.toUpperCase() + rest);
+    const { bytes = 0, total } = one;
+    const title = one.name[0].toUpperCase() + one.name.slice(1);
     return h("p", { key: one.key, class: "progress" }, h("b", null, title),
-      h("progress", { key: total > 0, "aria-label": title, ...total > 0 && { max: total, value: Number(done) } }), one.cause);
+      h("progress", { key: total > 0, "aria-label": title, ...total > 0 && { max: total, value: bytes } }), one.cause);
   });
 
 // Runs @commands in turn, until one fails.  A command's question is shown, and its answer runs that command again.
@@ -126,7 +126,7 @@ export function scale({ deployment, service, replicas, is_stateful: hasData }) {
         fields: [field("Replicas", values, "replicas", draw, { type: "number", min: 0, max: 1000, autofocus: true,
           onfocus: (event) => event.target.select() }),
         isRisky && [h("p", { key: "risk", class: "notice bad", role: "alert" }, service + " stores data, and scaling does not replicate it. " +
-          "Replicas on one node write to the same files, which destroys a database. On other nodes they start with empty volumes."),
+          "The replicas write to the same files, which destroys a database. With a placement in the manifest, those on other nodes start with empty volumes."),
         field("This service is not a database, and can run this way", values, "isSure", draw, { type: "checkbox" })]] };
     } });
 }

@@ -39,7 +39,7 @@ static const struct {
 	{"job list * -o json", ""},
 	{"logs *", "-f,-n 500,--since *,-t,-o json"},
 	{"node cordon *", ""},
-	{"node drain *", "--dry-run,--force,--no-wait"},
+	{"node drain *", "--dry-run,--force,--no-wait,-o json"},
 	{"node uncordon *", ""},
 	{"promote *", "--dry-run,--cancel,--yes"},
 	{"restart *", ""},

@@ -71,7 +71,7 @@ function standbyRows(name, rows, volumes) {
   return (model.status.standbys || []).filter((one) => one.node && !listed.has(one) && (!name || one.deployment === name)).map((standby) => ({
     deployment: standby.deployment, name: standby.service, standby,
     volumes: volumes.filter((one) => one.deployment === standby.deployment && one.standby_of === standby.service && one.node === standby.node),
-    kind: model.conditions.some((one) => one.kind === "takeover" && one.key.endsWith(" " + standby.deployment + "/" + standby.service)) ?
+    kind: model.conditions.some((one) => one.kind === "takeover" && one.name === standby.deployment + "/" + standby.service) ?
       "only its standby has this data" : "a standby" }));
 }
 

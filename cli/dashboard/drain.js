@@ -3,25 +3,30 @@
 import { confirm } from "./actions.js";
 import { field, h } from "./dom.js";
 import { model } from "./model.js";
-import { run } from "./run.js";
+import {explain, read} from "./run.js";
 
 const STAY = "-";
 
 export function drain(node) {
   const others = model.nodes.filter((one) => one.node !== node && one.intent === "active" && one.liveness !== "unreachable")
     .map((one) => one.node);
-  const standbys = (model.status.standbys || []).filter((one) => one.primary === node && ["current", "synchronous", "behind"].includes(one.state))
-    .map((one) => one.deployment + "/" + one.service);
   const values = {}; // the target of each volume, and force
   let plan = null;
 
   const prepare = async (signal) => {
-    const { text, status, error } = await run(["node", "drain", node, "--dry-run"], { signal });
-    plan = { error: status && error, warning: /^Warning: (.*)/m.exec(text)?.[1],
-      volumes: [...text.matchAll(/^ +jaco volume move (\S+) (\S+)$/gm)].map(([, ref, target]) => {
-        values[ref] = others.includes(target) ? target : others[0] || STAY;
-        return ref;
-      }) };
+	  plan = await read([ "node", "drain", node, "--dry-run" ], {signal})
+			 .then(({warning, standbys = [], moves}) => ({
+				       warning,
+				       standbys : standbys.map((one) => one.deployment + "/" +
+									one.service),
+				       volumes : moves.map((one) => {
+					       values[one.data] = others.includes(one.node)
+									  ? one.node
+									  : others[0] || STAY;
+					       return one.data;
+				       })
+			       }),
+			       (error) => ({error : explain(error)}));
   };
   const update = (draw) => {
     if (!plan || plan.error) return { isReady: false, fields: h("p", { key: "wait", class: plan ? "notice bad" : "muted", role: "status" },
@@ -33,7 +38,7 @@ export function drain(node) {
       commands: [...moved.map((ref) => ["volume", "move", ref, values[ref]]),
         ["node", "drain", node, ...stays || values.force ? ["--force"] : [], "--no-wait"]],
       fields: [plan.warning && h("p", { key: "warning", class: "notice bad", role: "alert" }, plan.warning + "."),
-        standbys.length > 0 && h("p", { key: "standbys" }, "These move to their standbys, and lose nothing: " + standbys.join(", ") + "."),
+        plan.standbys.length > 0 && h("p", { key: "standbys" }, "These move to their standbys, and lose nothing: " + plan.standbys.join(", ") + "."),
         plan.volumes.length > 0 && h("p", { key: "data" }, "A service stays with its data. To move it, JACO copies the data, and stops the " +
           "service for the last changes."),
         plan.volumes.map((ref) => field("Data of " + ref, values, ref, draw, { autofocus: true,

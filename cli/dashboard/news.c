@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/connect/dial.h"
 #include "cli/dashboard/patch.h"
 #include "cli/dashboard/state.h"
 #include "libjaco/base/mem.h"
@@ -62,13 +61,12 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
-	struct jaco_facts facts = {.alarms = news->doubts.alarms,
+	struct jaco_facts facts = {.cluster = &news->doubts.cluster,
+				   .removed = news->doubts.cluster.removed,
 				   .scope = news->caller.deployments};
 	struct news_stream *stream;
 	json_t *state, *patch;
 
-	if (news->doubts.removed) /* as in jaco status */
-		facts.alarms = (struct wire_strs){&news->doubts.removed, 1};
 	state = state_make(&news->view, &facts, &news->caller);
 	json_object_set_new(state, "is_current", json_boolean(news->is_current));
 	patch = patch_make(news->state, state);
@@ -185,8 +183,6 @@ void news_check_connection(struct news *news)
 	if (news->is_up != cli->client.is_up) {
 		news->is_up = cli->client.is_up;
 		jaco_view_connected(&news->view, news->is_up);
-		if (!news->is_up && cli->dial)
-			dial_switch(cli->dial);
 	}
 	if (news->is_current == (news->view.is_live && !news->is_silent))
 		return;

@@ -19,27 +19,27 @@ const BUTTONS = [
   ["node uncordon", "Uncordon", mayManage], ["node drain", "Drain", mayManage, drain],
 ];
 
-// A cause quotes the last output of a container, with " | " between the lines (last_output.h).
-const OUTPUT = /^(.*?(?:exited with status \d+|ended by signal \d+|unhealthy)[^:]*): (.*?)( \(failed \d+ times[^)]*\))?$/;
-
 // The first command of the remedy that the user may run; otherwise a link to the deployment.
 function buttonOf(one, isInside) {
   const link = (label, path) => h("a", { class: "button", href: "#/" + one.deployment + path, "aria-label": label + ": " + one.effect }, label);
-  for (const [, command] of (one.remedy || "").matchAll(/`jaco ([^`]+)`/g)) {
-    const logs = /^logs (?:[^ /]+\/)?([^ /]+)$/.exec(command);
-    if (logs && one.deployment) return link("Logs", logs[1] === one.deployment ? "/logs" : "/logs/" + logs[1]);
+  for (const { words: [program, ...words] } of one.commands || []) {
+    if (program !== "jaco") continue;
+    const logs = words.length === 2 && words[0] === "logs" && words[1].split("/").pop();
+    if (logs && one.deployment) return link("Logs", logs === one.deployment ? "/logs" : "/logs/" + logs);
     for (const [start, label, may, dialog, option] of BUTTONS) {
-      const found = new RegExp("^" + start + " ([a-z0-9*]\\S*)" + (option ? " " + option : "") + "$").exec(command);
-      if (found && may()) return button(label, () => dialog ? dialog(found[1]) : suggest(command.split(" "), label),
-        { "aria-label": label + ": " + one.effect });
+      const target = words[start.split(" ").length] || "";
+      const isName = target === target.toLowerCase() && !target.startsWith("-"); // not for the user to choose
+      if (isName && words.join(" ") === [start, target, option].filter(Boolean).join(" ") && target && may())
+        return button(label, () => dialog ? dialog(target) : suggest(words, label), { "aria-label": label + ": " + one.effect });
     }
   }
   return one.deployment && !isInside && link("Open", "");
 }
 
 function details(one, results) {
-  const [, cause, output, count] = OUTPUT.exec(one.cause || "") || [null, one.cause];
-  return h("div", { class: "details" }, cause && h("p", null, h("b", null, "Cause: "), masked(cause + (count || ""))),
+  const output = one.output && one.cause?.includes(": " + one.output) && one.output;
+  const cause = output ? one.cause.replace(": " + output, "") : one.cause;
+  return h("div", { class: "details" }, cause && h("p", null, h("b", null, "Cause: "), masked(cause)),
     output && h("pre", { class: "output" }, masked(distinctLines(output).join("\n"))),
     results.map((result) => h("p", null, h("b", null, "Effect: "), result.effect)),
     one.remedy ? h("p", null, !one.is_note && h("b", null, "To fix it: "), marked(one.remedy)) :
@@ -50,8 +50,7 @@ function details(one, results) {
 function reach(one) {
   const results = !one.is_fault || one.is_result || !one.deployment ? [] :
     model.conditions.filter((other) => other.kind === "requests" && other.is_result && other.deployment === one.deployment);
-  const ref = new RegExp("^" + one.deployment + "/([\\w.-]+) ").exec(one.effect);
-  const routes = one.is_fault && ref ? routesOf(one.deployment).filter((route) => route.service === ref[1] && !route.ready) : [];
+  const routes = one.is_fault && one.service ? routesOf(one.deployment).filter((route) => route.service === one.service && !route.ready) : [];
   return { one, results, domain: routes[0]?.domain,
     rank: one.is_fault && (one.kind === "requests" || routes.length) ? 0 : results.length ? 1 : 2 };
 }
@@ -61,6 +60,6 @@ export function problems(label, conditions, isInside, limit) {
   return h("ul", { key: label, class: "problems", "aria-label": label }, conditions.map(reach).sort((a, b) => a.rank - b.rank).slice(0, limit)
     .map(({ one, results, domain }) => h("li", { key: one.key, class: one.is_fault && "fault" },
       h("details", null, h("summary", null, h("span", { class: "effect" }, one.effect), domain && h("span", { class: "tag" }, domain + " is down"),
-        one.since > 0 && h("small", { class: "wide-only" }, age(one.since))), details(one, results)),
+        one.since && h("small", { class: "wide-only" }, age(one.since))), details(one, results)),
       buttonOf(one, isInside))));
 }

@@ -16,42 +16,6 @@ static void state_add_text(json_t *object, const char *name, const char *text)
 		json_object_set_new(object, name, json_string(text));
 }
 
-/* The conditions that the page treats specially; NULL for the others. */
-static const char *state_condition_kind(const struct jaco_conditions_item *item)
-{
-	if (item->id == JACO_CONDITIONS_REQUESTS)
-		return "requests";
-	if (item->id == JACO_CONDITIONS_STANDBY_NEEDED ||
-	    item->id == JACO_CONDITIONS_STANDBY_DETACHED)
-		return "takeover";
-	return item->id == JACO_CONDITIONS_OPERATION ? "operation" : NULL;
-}
-
-static json_t *state_conditions(const struct jaco_view *view, const struct jaco_facts *facts,
-				struct jaco_arena *arena)
-{
-	struct jaco_conditions list = jaco_conditions_list(view, facts, NULL, arena);
-	json_t *out = json_array();
-
-	for (size_t i = 0; i < list.n; i++) {
-		const struct jaco_conditions_item *item = &list.v[i];
-		json_t *one =
-			json_pack("{s:b, s:b, s:b, s:I}", "is_note", item->is_note, "is_fault",
-				  jaco_conditions_item_needs_action(item), "is_result",
-				  item->is_result, "since", (json_int_t)item->since);
-
-		state_add_text(one, "key", item->key);
-		state_add_text(one, "kind", state_condition_kind(item));
-		state_add_text(one, "effect", item->effect);
-		state_add_text(one, "cause", item->cause);
-		state_add_text(one, "remedy", item->remedy);
-		state_add_text(one, "node", item->host);
-		state_add_text(one, "deployment", item->deployment);
-		json_array_append_new(out, one);
-	}
-	return out;
-}
-
 static json_t *state_nodes(const struct jaco_view *view)
 {
 	json_t *out = json_array();
@@ -169,11 +133,16 @@ json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts,
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_status_report status = jaco_report_status(view, NULL, NULL, facts, &arena);
 	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
+	json_t *conditions = json_array();
 
+	for (size_t i = 0; i < status.conditions.n; i++)
+		json_array_append_new(conditions, jaco_json_from_msg(&wire_condition_row_desc,
+								     &status.conditions.v[i]));
+	status.conditions.n = 0; /* the page has them beside the status */
 	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", meta ? meta->name : "",
 			 "user", jaco_json_from_msg(&wire_caller_desc, caller), "status",
 			 jaco_json_from_msg(&wire_status_report_desc, &status), "conditions",
-			 state_conditions(view, facts, &arena), "nodes", state_nodes(view),
-			 "rollouts", state_rollouts(view, facts), "services",
+			 conditions, "nodes", state_nodes(view), "rollouts",
+			 state_rollouts(view, facts), "services",
 			 state_services(view, facts, &arena));
 }

@@ -26,6 +26,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/model/recipe/initial.h"
 #include "libjaco/wire/finding.h"
 
 #define EXIT_CHANGES 10
@@ -145,6 +146,49 @@ static void relocate(const struct jaco_resolved *resolved, struct wire_applied *
 	}
 }
 
+/* Print the warnings about values that a database does not get, and return their number.  They are
+ * not wrapped, so that their commands can be copied. */
+static size_t deploy_tell_databases(struct cli *cli, const struct wire_applied *got)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < got->findings.n && !cli->is_quiet && cli->format == CLI_TABLE; i++) {
+		const struct wire_finding *one = &got->findings.v[i];
+		const char *service = wire_dict_get(&one->details, JACO_DETAIL_DATABASE), *text;
+
+		if (!service || !one->remedy)
+			continue;
+		text = jaco_arena_printf(&cli->arena, "%s/%s: %s; %s", got->deployment, service,
+					 one->message, one->remedy);
+		fprintf(stderr, "warning: %s\n", out_printable(&cli->arena, text));
+		n++;
+	}
+	return n;
+}
+
+/* Warn before anything changes, and let a user at a terminal change the database first.  Scripts
+ * continue, since JACO cannot tell whether that was done.  The apply itself reports any error. */
+static int deploy_check_databases(struct cli *cli, struct wire_apply req,
+				  const struct jaco_manifest *manifest, struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_applied got;
+	bool has_any = false;
+	int rc;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		has_any |= jaco_initial_applies(&manifest->services[i]);
+	req.dry_run = true;
+	if (!has_any || cli_call(cli, &wire_raftd_deploy_apply, &req, &got, &ignored) < 0 ||
+	    deploy_tell_databases(cli, &got) == 0 || !isatty(STDIN_FILENO) || !cli->is_tty)
+		return 0;
+	rc = cli_confirm(cli, "Clients with the new values fail until that is done. Apply now?",
+			 "yes", err);
+	if (rc == 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied");
+	return rc < 0 ? rc : 0;
+}
+
 /* What only the cluster knows of the files, told as the library told the rest. */
 static size_t tell_cluster(const struct cli *cli, const struct wire_applied *got,
 			   struct jaco_findings *told)
@@ -157,10 +201,12 @@ static size_t tell_cluster(const struct cli *cli, const struct wire_applied *got
 
 		if (is_told(told, finding))
 			continue;
+		n_strict += !wire_dict_get(&finding->details, JACO_DETAIL_IDLE);
+		if (wire_dict_get(&finding->details, JACO_DETAIL_DATABASE))
+			continue;
 		jaco_findings_warn(&fresh,
 				   (struct jaco_pos){finding->file, finding->line, finding->column},
 				   finding->field, finding->remedy, "%s", finding->message);
-		n_strict += !wire_dict_get(&finding->details, JACO_DETAIL_IDLE);
 	}
 	manifest_print(cli, &fresh);
 	return n_strict;
@@ -195,6 +241,7 @@ static int check_strict(struct cli *cli, struct wire_apply req,
 		return -(int)err->code;
 	relocate(resolved, &got);
 	n = tell_cluster(cli, &got, told);
+	(void)deploy_tell_databases(cli, &got);
 	return n ? jaco_err_set(err, JACO_VALIDATION_FAILED,
 				"not applied: --strict and %zu warning%s of the cluster", n,
 				OUT_S(n))
@@ -303,6 +350,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	adopt_add_directories(cli, resolved.manifest, &adoption, &req);
 	rc = request->files.is_strict ? check_strict(cli, req, &resolved, &findings, err) : 0;
 	if (rc == 0 && !dry_run)
+		rc = deploy_check_databases(cli, req, resolved.manifest, err);
+	if (rc == 0 && !dry_run)
 		rc = adopt_stop_users(cli, &adoption, &req, err);
 	if (rc == 0 && traffic && traffic->is_wanted)
 		traffic_begin(cli, traffic, resolved.manifest->deployment);
@@ -322,6 +371,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	}
 	relocate(&resolved, out);
 	(void)tell_cluster(cli, out, &findings);
+	if (dry_run)
+		(void)deploy_tell_databases(cli, out);
 	add_findings(out, &findings);
 	return rc;
 }
@@ -453,6 +504,35 @@ static const char *say_choice(struct cli *cli, const struct wire_applied *got)
 				  : "";
 }
 
+/* Also with --quiet: the rollback may succeed, and the old code still fail on the data. */
+static void warn_crossed(const struct wire_applied *got)
+{
+	const struct wire_rolled_back *to = got->rolled_back;
+	char before[JACO_RFC3339_BYTES];
+
+	if (!to || !got->changed)
+		return;
+	for (size_t i = 0; i < to->migrated.n; i++)
+		fprintf(stderr,
+			"warning: %s/%s may have migrated the data since revision %llu. The "
+			"rollback does not undo that.\n",
+			got->deployment, to->migrated.v[i], (unsigned long long)to->revision);
+	for (size_t i = 0; i < to->downgraded.n; i++)
+		fprintf(stderr,
+			"warning: %s/%s returns to an older version of its database, which may be "
+			"unable to read the data.\n",
+			got->deployment, to->downgraded.v[i]);
+	if (!to->before)
+		return;
+	jaco_rfc3339_render(before, (int64_t)to->before);
+	fprintf(stderr,
+		"To restore the last backup from before the newer release, run: jaco backup "
+		"restore %s --at %s\n"
+		"If the newer release has returned meanwhile, then run: jaco rollback %s --to "
+		"%llu\n",
+		got->deployment, before, got->deployment, (unsigned long long)to->revision);
+}
+
 /* A new revision from stored files.  @traffic: measured from now on; NULL: not at all. */
 static int change(struct cli *cli, const struct jaco_method *method, const void *req,
 		  const char *deployment, struct wire_applied *got, struct traffic *traffic,
@@ -465,6 +545,7 @@ static int change(struct cli *cli, const struct jaco_method *method, const void 
 			traffic_fini(traffic);
 		return -(int)err->code;
 	}
+	(void)deploy_tell_databases(cli, got);
 	print_plan(cli, got);
 	return 0;
 }
@@ -484,6 +565,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 	if (change(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 		   ms >= 0 ? &traffic : NULL, err) < 0)
 		return -(int)err->code;
+	warn_crossed(&got);
 	choice = say_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,
 		(unsigned long long)got.revision, choice);

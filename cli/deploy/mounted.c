@@ -8,10 +8,10 @@
 
 #include "cli/connect/target.h"
 #include "cli/follow/revision.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-
-#define KNOWS_DIRECTORIES 25 /* the place of ABILITY_DIRECTORIES in raftd's feature_gate.c */
+#include "libjaco/rules/gate.h"
 
 /* NULL if nothing is deployed or the revision cannot be read. */
 static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const char *deployment)
@@ -28,13 +28,6 @@ static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const 
 	return manifest;
 }
 
-static bool path_is_at_or_below(const char *path, const char *dir)
-{
-	size_t n = strlen(dir);
-
-	return strncmp(path, dir, n) == 0 && (path[n] == '\0' || path[n] == '/');
-}
-
 static enum jaco_mounted mounted_in_service(const struct jaco_service *service, const char *target)
 {
 	for (size_t i = 0; i < service->n_mounts; i++) {
@@ -45,7 +38,7 @@ static enum jaco_mounted mounted_in_service(const struct jaco_service *service, 
 			return mount->is_sent ? JACO_MOUNTED_COPY : JACO_MOUNTED_PATH;
 	}
 	for (size_t i = 0; i < service->n_files; i++)
-		if (path_is_at_or_below(service->files[i].target, target))
+		if (jaco_path_is_below(service->files[i].target, target))
 			return JACO_MOUNTED_COPY;
 	return JACO_MOUNTED_NOTHING;
 }
@@ -94,17 +87,12 @@ const char *mounted_find_old_node(struct cli *cli)
 	static const char *const prefixes[] = {"/node/", NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
+	const char *old;
 
 	if (!cli->is_connected || cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
 		return NULL;
-	JACO_VIEW_FOREACH(&view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
-		if (node->knows < KNOWS_DIRECTORIES)
-			return jaco_arena_strdup(&cli->arena, node->host);
-	}
-	return NULL;
+	old = jaco_gate_find_old_node(&view, JACO_FEATURE_DIRECTORIES);
+	return old ? jaco_arena_strdup(&cli->arena, old) : NULL;
 }
 
 const char *mounted_find_own_node(struct cli *cli)
@@ -143,7 +131,7 @@ const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *
 /* The volume or directory that @mount can write to; NULL for none, and for the system's files. */
 static const char *mounted_data(const struct jaco_mount *mount)
 {
-	static const char *const system[] = {"/dev", "/etc", "/proc",   "/run",
+	static const char *const system[] = {"/dev", "/etc", "/proc",    "/run",
 					     "/sys", "/usr", "/var/run", "/var/log"};
 
 	if (mount->read_only)
@@ -151,7 +139,7 @@ static const char *mounted_data(const struct jaco_mount *mount)
 	if (mount->type != JACO_MOUNT_BIND)
 		return mount->engine_name;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(system); i++)
-		if (path_is_at_or_below(mount->source, system[i]))
+		if (jaco_path_is_below(mount->source, system[i]))
 			return NULL;
 	return mount->source;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/backup/missing.h"
+#include "cli/follow/await.h"
 #include "cli/follow/gone.h"
 #include "cli/follow/restart.h"
 #include "cli/follow/revision.h"
@@ -39,7 +40,14 @@ static void say_shared_data(struct cli *cli, const char *deployment, const char 
 	for (size_t i = 0; i < record.services.n; i++) {
 		const struct wire_service *service = &record.services.v[i];
 
-		if (service->stateful && service->replicas > 1 && jaco_str_eq(service->name, name))
+		if (service->replicas <= 1 || !jaco_str_eq(service->name, name))
+			continue;
+		if (service->together)
+			out_say(cli,
+				"all %u replicas run on the node of their data and share it, as "
+				"with docker compose. For a database, run: jaco scale %s/%s 1",
+				service->replicas, deployment, name);
+		else if (service->stateful)
 			out_say(cli,
 				"warning: %u replicas of %s share volumes on the same node and "
 				"have separate ones on other nodes. For a database, run: jaco "
@@ -141,19 +149,28 @@ int operate_start(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
+struct removal {
+	struct cli *cli;
+	struct wire_volume_query req;
+};
+
 /* Much data takes an engine longer than one call lasts; to ask again does no harm. */
+static int operate_try_removal(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct removal *removal = ctx;
+	struct wire_nothing got;
+	int rc = cli_call(removal->cli, &wire_runtimed_volumes_remove, &removal->req, &got, err);
+
+	return rc >= 0 ? 1 : rc == -JACO_TIMEOUT ? 0 : rc;
+}
+
 static int remove_volumes(struct cli *cli, const char *deployment, struct jaco_err *err)
 {
-	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), CLI_WAIT_MS);
-	struct wire_volume_query req = {.deployment = deployment};
-	struct wire_nothing got;
-	int rc;
+	jaco_auto(await) struct await await = {.cli = cli, .is_polling = true};
+	struct removal removal = {.cli = cli, .req.deployment = deployment};
+	int rc = await_until(&await, CLI_WAIT_MS, operate_try_removal, &removal, err);
 
-	do {
-		*err = JACO_ERR_INIT;
-		rc = cli_call(cli, &wire_runtimed_volumes_remove, &req, &got, err);
-	} while (rc < 0 && err->code == JACO_TIMEOUT && jaco_time_before(jaco_time_now(), give_up));
-	return rc;
+	return rc ? rc : jaco_err_set(err, JACO_TIMEOUT, "the removal has not finished yet");
 }
 
 int operate_remove_data(struct cli *cli, const char *deployment, bool is_known,

@@ -156,6 +156,28 @@ int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
 				      name);
 }
 
+int fleet_choose(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
+{
+	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
+	struct fleet fleet;
+	int n = 0;
+
+	if (!cli_opt(cli, "on"))
+		return fleet_members(cli, members, err);
+	if (fleet_require(cli, &fleet, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
+		int at = fleet_resolve(cli, &fleet, cli_opt_nth(cli, "on", i), err);
+
+		if (at < 0)
+			return at;
+		if (!is_chosen[at])
+			members[n++] = (struct fanout_host){.host = fleet_host(&fleet, (size_t)at)};
+		is_chosen[at] = true;
+	}
+	return n;
+}
+
 static bool fleet_has(const struct context *context, const char *server)
 {
 	return context && jaco_str_is_in(server, context->servers, context->n_servers);

@@ -31,6 +31,9 @@ size_t fleet_find(const struct fleet *fleet, const char *host);
 int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
 		  struct jaco_err *err);
 
+/* The servers of --on, or all of them.  Returns their number.  Errors: VALIDATION_FAILED. */
+int fleet_choose(struct cli *cli, struct fanout_host *members, struct jaco_err *err);
+
 /* Save the context, merging concurrent changes; a context without servers is deleted. */
 int fleet_store(struct cli *cli, struct fleet *fleet, struct jaco_err *err);
 

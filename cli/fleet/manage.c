@@ -86,34 +86,11 @@ static void manage_build_command(const struct cli *cli, struct jaco_buf *out)
 	}
 }
 
-/* The servers of --on, or all of them.  Returns their number. */
-static int manage_choose_servers(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
-{
-	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
-	struct fleet fleet;
-	int n = 0;
-
-	if (!cli_opt(cli, "on"))
-		return fleet_members(cli, members, err);
-	if (fleet_require(cli, &fleet, err) < 0)
-		return jaco_err_pass(err);
-	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
-		int at = fleet_resolve(cli, &fleet, cli_opt_nth(cli, "on", i), err);
-
-		if (at < 0)
-			return at;
-		if (!is_chosen[at])
-			members[n++] = (struct fanout_host){.host = fleet_host(&fleet, (size_t)at)};
-		is_chosen[at] = true;
-	}
-	return n;
-}
-
 int server_exec(struct cli *cli, struct jaco_err *err)
 {
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
-	int n = manage_choose_servers(cli, members, err), n_failed;
+	int n = fleet_choose(cli, members, err), n_failed;
 
 	if (n < 0)
 		return n;

@@ -4,6 +4,7 @@
  * prepare.c sets up each server. */
 #include "cli/fleet/server.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -187,6 +188,34 @@ static int server_join_all(struct cli *cli, const char *seed, struct fanout_host
 	return n_failed;
 }
 
+/* Fails with the first path of the mesh that the status on @seed reports as broken. */
+static int server_check_mesh(const char *seed, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT; /* the servers have joined in any case */
+	json_t *status, *row;
+	int rc = 0;
+	size_t i;
+
+	(void)ssh_run(seed, "jaco status -o json", -1, &output, &ignored);
+	status = json_loads(jaco_buf_str(&output), 0, NULL);
+	json_array_foreach(json_object_get(status, "conditions"), i, row) {
+		const char *code, *effect, *cause = "", *remedy = "";
+		int is_fault;
+
+		if (rc == 0 &&
+		    json_unpack(row, "{s:s, s:b, s:s, s?s, s?s}", "code", &code, "is_fault",
+				&is_fault, "effect", &effect, "cause", &cause, "remedy",
+				&remedy) == 0 &&
+		    is_fault &&
+		    (jaco_str_eq(code, "mesh_lost") || jaco_str_eq(code, "mesh_unavailable")))
+			rc = jaco_err_set(err, JACO_UNAVAILABLE, "%s: %s; %s", effect, cause,
+					  remedy);
+	}
+	json_decref(status);
+	return rc;
+}
+
 /* Wait up to a minute until all members are ready, can reach each other, and have their votes:
  * those are given in pairs, up to seven.  Members that are not ready only appear in the table: they
  * may be gone for good, and `jaco status` reports no network fault for them.
@@ -206,13 +235,11 @@ static int server_show_members(const char *seed, struct jaco_err *err)
 		"jaco get nodes\n"
 		"if ! unelected && [ $no -gt 0 ]; then echo \"Not every server votes. This is "
 		"normal: a cluster has 1, 3, 5 or 7 voters. All servers run replicas.\"; fi\n"
-		"cut=$(jaco status | sed -n 's/^ALARM: //p' | grep -E "
-		"'^(containers on .* cannot reach|packets from .* are relayed)' | head -n 3)\n"
-		"[ -z \"$cut\" ] || { echo \"$cut\" >&2; exit 1; }\n"
 		"unready || ! unelected || { echo \"only $yes of $((yes + no)) servers vote. For "
 		"the cause, run: jaco cluster status\" >&2; exit 1; }";
+	int rc = ssh_run(seed, script, -1, NULL, err);
 
-	if (ssh_run(seed, script, -1, NULL, err) >= 0)
+	if (server_check_mesh(seed, err) >= 0 && rc >= 0)
 		return 0;
 	err->code = JACO_UNAVAILABLE;
 	return jaco_err_wrap(err, "the servers have joined, with these problems");

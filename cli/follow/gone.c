@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/follow/gone.h"
 
-#include "cli/command/deployment_view.h"
+#include "cli/follow/await.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/report_operation.h"
-#include "libjaco/status/standby.h"
 
 struct gone {
 	const char *deployment;
 	const char *prefix; /* of its desired replicas */
-	bool is_done;
 };
 
 /* The standby of a deleted deployment has containers until its reachable nodes have removed it. */
@@ -29,7 +28,7 @@ static bool gone_has_standby(const struct jaco_view *view, const char *deploymen
 	return false;
 }
 
-static void on_gone_change(struct jaco_view *view, void *ctx)
+static int gone_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
 	const struct jaco_view_entry *entry;
 	struct gone *gone = ctx;
@@ -50,28 +49,19 @@ static void on_gone_change(struct jaco_view *view, void *ctx)
 		found = found || (jaco_str_eq(operation->deployment, gone->deployment) &&
 				  jaco_report_operation_work(view, operation));
 	}
-	gone->is_done = !found;
+	return !found;
 }
 
 int gone_wait(struct cli *cli, const char *deployment, int64_t timeout_ms, struct jaco_err *err)
 {
 	struct gone gone = {.deployment = deployment,
 			    .prefix = jaco_arena_printf(&cli->arena, "/replica/%s/", deployment)};
-	struct jaco_time deadline;
-	struct jaco_view view;
+	jaco_auto(await) struct await await = {
+		.cli = cli, .what = "the removal of the replicas", .deployment = deployment};
+	int rc = await_until(&await, timeout_ms, gone_check, &gone, err);
 
-	if (deployment_view_open(cli, &view, deployment, on_gone_change, &gone, err) < 0)
-		return -(int)err->code;
-	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
-	on_gone_change(&view, &gone);
-	while (!gone.is_done && cli->client.is_up &&
-	       jaco_time_before(jaco_loop_now(&cli->loop), deadline))
-		jaco_loop_once(&cli->loop, 500);
-	jaco_view_close(&view);
-	if (gone.is_done)
-		return 0;
-	return !cli->client.is_up
-		       ? cli_lost(cli, err)
-		       : jaco_err_set(err, JACO_TIMEOUT, "some replicas of %s have not stopped yet",
-				      deployment);
+	if (rc != 0)
+		return JACO_MIN(rc, 0);
+	return jaco_err_set(err, JACO_TIMEOUT, "some replicas of %s have not stopped yet",
+			    deployment);
 }

@@ -8,10 +8,13 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/wire/records.h"
+
+#define LOG_TRIES 10 /* after the end of a run: its node may be about to return */
 
 static const char *const prefixes[] = {"/deployment/", "/cron/", "/obs/replica/", NULL};
 
@@ -154,16 +157,21 @@ int job_history(struct cli *cli, struct jaco_err *err)
 
 struct manual {
 	struct cli *cli;
-	struct jaco_view view;
+	const struct jaco_view *view;
 	const char *deployment, *name;
 	uint64_t asked; /* sequence number of our run request */
+	const char *before; /* the last run that started before ours */
 	const char *replica;
 	uint64_t logs_start; /* start time of the container whose logs were last read */
+	struct wire_logs_query query;
+	size_t n_lines, n_printed; /* of this stream; of all streams for this query */
+	bool is_unread;            /* some of the query's lines are missing */
+	unsigned n_tries;
 };
 
 static const struct wire_cron *job_cron(const struct manual *manual)
 {
-	return jaco_view_getf(&manual->view, "/cron/%s/%s", manual->deployment, manual->name);
+	return jaco_view_getf(manual->view, "/cron/%s/%s", manual->deployment, manual->name);
 }
 
 /* Run requests are served in order, and each gets its own run. */
@@ -177,16 +185,29 @@ static const struct wire_job_run *job_find_run(const struct manual *manual)
 	return NULL;
 }
 
+/* After a lost connection, a retry or a scheduled run may already follow ours. */
 static bool job_has_started(struct manual *manual)
 {
 	const struct wire_cron *cron = job_cron(manual);
+	const char *replica;
 
-	if (!cron || cron->asked < manual->asked || cron->runs.n == 0)
+	if (!cron || cron->runs.n == 0)
 		return false;
-	manual->replica = jaco_arena_strdup(&manual->cli->arena,
-					    cron->runs.v[cron->runs.n - 1].replica
-						    ? cron->runs.v[cron->runs.n - 1].replica
-						    : "");
+	replica = cron->runs.v[cron->runs.n - 1].replica;
+	if (cron->asked < manual->asked) {
+		if (replica && !jaco_str_eq(replica, manual->before))
+			manual->before = jaco_arena_strdup(&manual->cli->arena, replica);
+		return false;
+	}
+	for (size_t i = cron->runs.n; i-- > 0;) {
+		const struct wire_job_run *run = &cron->runs.v[i];
+
+		if (run->replica && jaco_str_eq(run->replica, manual->before))
+			break;
+		if (!run->due && !run->retry)
+			replica = run->replica;
+	}
+	manual->replica = jaco_arena_strdup(&manual->cli->arena, replica ? replica : "");
 	return true;
 }
 
@@ -202,7 +223,7 @@ static uint64_t job_running_since(const struct manual *manual)
 {
 	const struct wire_job_run *run = job_find_run(manual);
 	const struct wire_obs_replica *seen =
-		run && run->host ? jaco_view_getf(&manual->view, "/obs/replica/%s@%s",
+		run && run->host ? jaco_view_getf(manual->view, "/obs/replica/%s@%s",
 						  manual->replica, run->host)
 				 : NULL;
 
@@ -212,30 +233,22 @@ static uint64_t job_running_since(const struct manual *manual)
 	return 0;
 }
 
-/* True if the container has started or restarted since its logs were read, or the run has ended. */
-static bool job_has_new_output(struct manual *manual)
-{
-	return job_running_since(manual) > manual->logs_start || job_has_ended(manual);
-}
-
-static int job_wait_until(struct manual *manual, bool (*is_reached)(struct manual *manual),
-			  struct jaco_err *err)
-{
-	while (!is_reached(manual)) {
-		if (!manual->cli->client.is_up)
-			return cli_lost(manual->cli, err);
-		jaco_loop_once(&manual->cli->loop, 500);
-	}
-	return 0;
-}
-
 static void job_on_log_line(void *ctx, const void *msg)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct wire_log_line *line = msg;
-	const struct manual *manual = ctx;
+	struct manual *manual = ctx;
+	const struct wire_job_run *run = job_find_run(manual);
 	FILE *out = line->is_stderr ? stderr : stdout;
 
+	if (jaco_str_eq(line->replica, manual->replica)) {
+		if (++manual->n_lines <= manual->n_printed)
+			return;
+		manual->n_printed++;
+	} else if (run && jaco_str_eq(line->host, run->host) && manual->n_tries < LOG_TRIES) {
+		manual->is_unread = true; /* raftd's line about a node that it does not reach */
+		return;
+	}
 	fprintf(out, "%s\n",
 		isatty(fileno(out)) ? text_log_line(&arena, line->text, manual->cli->has_color)
 				    : line->text);
@@ -264,52 +277,71 @@ static void job_print_notice(const struct manual *manual, const char *what, cons
 		fprintf(stderr, "%s%s\n", replica, what);
 }
 
-static int job_follow(struct manual *manual, struct jaco_err *err)
+/* A stream that broke is requested again, and the lines that were printed are skipped. */
+static void job_read_logs(struct manual *manual)
 {
-	struct wire_logs_query query = {.follow = true};
-	const struct wire_cron *cron = job_cron(manual);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (cron && cron->runs.n && cron->asked < manual->asked &&
-	    cron->runs.v[cron->runs.n - 1].state == JACO_RUN_RUNNING)
-		job_print_notice(manual, " is running; this run starts after it",
-				 cron->runs.v[cron->runs.n - 1].replica);
-	if (job_wait_until(manual, job_has_started, err) < 0)
-		return -(int)err->code;
-	job_print_notice(manual, "", manual->replica);
-	query.replica = manual->replica;
-	do { /* a container that is stopped for a copy of its data restarts afterwards */
-		if (job_wait_until(manual, job_has_new_output, err) < 0)
-			return -(int)err->code;
-		if (manual->logs_start && job_has_ended(manual))
-			break;
-		query.since = manual->logs_start ? job_running_since(manual) : 0;
-		manual->logs_start = job_running_since(manual);
-		(void)cli_stream(manual->cli, &wire_runtimed_logs_stream, &query, job_on_log_line,
-				 manual, &ignored);
-	} while (!job_has_ended(manual));
-	return job_exit_status(manual, err);
+	manual->n_tries += job_has_ended(manual);
+	manual->n_lines = 0;
+	manual->is_unread = false;
+	if (cli_stream(manual->cli, &wire_runtimed_logs_stream, &manual->query, job_on_log_line,
+		       manual, &ignored) == -JACO_UNAVAILABLE)
+		manual->is_unread = manual->n_tries < LOG_TRIES;
+}
+
+static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	struct manual *manual = ctx;
+	uint64_t since;
+
+	if (!manual->replica) {
+		if (!job_has_started(manual))
+			return 0;
+		job_print_notice(manual, "", manual->replica);
+	}
+	since = job_running_since(manual);
+	/* a container that is stopped for a copy of its data restarts afterwards */
+	if (job_has_ended(manual) ? !manual->query.replica : since > manual->logs_start) {
+		manual->query = (struct wire_logs_query){.replica = manual->replica,
+							 .follow = true,
+							 .since = manual->logs_start ? since : 0};
+		manual->logs_start = since;
+		manual->n_printed = 0;
+		manual->is_unread = true;
+	}
+	if (manual->is_unread)
+		job_read_logs(manual);
+	return !manual->is_unread && job_has_ended(manual);
 }
 
 int job_run(struct cli *cli, const char *ref, struct jaco_err *err)
 {
-	struct manual manual = {.cli = cli};
+	jaco_auto(await) struct await await = {.cli = cli, .what = "the job", .prefixes = prefixes};
+	struct manual manual = {.cli = cli, .view = &await.view};
+	const struct wire_cron *cron;
 	struct wire_deployment_ref req;
 	const struct wire_job *job;
 	struct wire_changed got;
-	int rc = -1;
 
 	if (cli_split_ref(cli, ref, &manual.deployment, &manual.name, err) < 0 ||
-	    deployment_view_load(cli, &manual.view, prefixes, manual.deployment, err) < 0)
-		return -(int)err->code;
-	job = job_find(&manual.view, manual.deployment, manual.name, err);
+	    deployment_view_load(cli, &await.view, prefixes, manual.deployment, err) < 0)
+		return jaco_err_pass(err);
+	job = job_find(&await.view, manual.deployment, manual.name, err);
+	if (!job)
+		return jaco_err_pass(err);
+	manual.asked = job->asked + 1;
+	(void)job_has_started(&manual); /* to note the run before ours */
+	await.deployment = manual.deployment;
 	req = (struct wire_deployment_ref){.deployment = manual.deployment, .service = manual.name};
-	if (job) {
-		manual.asked = job->asked + 1;
-		rc = cli_call(cli, &wire_raftd_job_run, &req, &got, err);
-	}
-	if (rc >= 0)
-		rc = job_follow(&manual, err);
-	jaco_view_close(&manual.view);
-	return rc;
+	if (cli_call(cli, &wire_raftd_job_run, &req, &got, err) < 0)
+		return jaco_err_pass(err);
+	cron = job_cron(&manual);
+	if (cron && cron->runs.n && cron->asked < manual.asked &&
+	    cron->runs.v[cron->runs.n - 1].state == JACO_RUN_RUNNING)
+		job_print_notice(&manual, " is running; this run starts after it",
+				 cron->runs.v[cron->runs.n - 1].replica);
+	if (await_until(&await, AWAIT_FOREVER, job_check, &manual, err) < 0)
+		return jaco_err_pass(err);
+	return job_exit_status(&manual, err);
 }

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/status/remedy.h"
 #include "libjaco/status/report.h"
 
 static const struct wire_rollout *
@@ -70,7 +72,7 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 				     const struct wire_deployment *deployment, struct jaco_err *err)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	bool is_serving = true, has_failed = false;
+	bool is_serving = true, has_failed = false, is_half_done = false;
 
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
@@ -83,15 +85,37 @@ static bool outcome_explain_rollback(const struct jaco_view *view,
 		is_serving &= progress.ready >= progress.wanted && progress.old_ready == 0;
 		has_failed |= rollout->to_revision == deployment->revision &&
 			      rollout->state == JACO_ROLLOUT_PAUSED;
+		is_half_done |= deployment->services.v[i].one_shot &&
+				rollout->state == JACO_ROLLOUT_ROLLED_BACK;
 	}
-	jaco_err_detail(err, "hint", "revision %" PRIu64 " was rolled back%s %s %s",
-			deployment->undoes, is_serving ? ";" : ", but",
-			outcome_describe(deployment, &arena),
+	jaco_err_detail(err, "hint", "revision %" PRIu64 " was rolled back%s%s %s %s",
+			deployment->undoes,
+			is_half_done ? ", except for any data that its migration changed" : "",
+			is_serving ? ";" : ", but", outcome_describe(deployment, &arena),
 			is_serving ? "is serving" : "is not ready");
 	jaco_err_detail(err, "rolled_back", "%" PRIu64, deployment->undoes);
 	if (is_serving)
 		jaco_err_detail(err, "serving", "%" PRIu64, deployment->revision);
 	return is_serving || has_failed;
+}
+
+/* They are too long for a hint, and matter more than the end of the reason. */
+static void outcome_add_choices(const struct wire_deployment *deployment,
+				const struct wire_rollout *rollout, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	size_t room = sizeof(err->text) - sizeof("; ");
+	const char *choices;
+	char *reason;
+
+	(void)jaco_report_rollout(deployment, rollout, &choices, &arena);
+	choices = jaco_remedy_for(deployment, choices, &arena);
+	room -= JACO_MIN(room, strlen(choices));
+	reason = jaco_arena_strndup(&arena, err->text, JACO_MIN(room, strlen(err->text)));
+	jaco_str_make_utf8(reason);
+	(void)jaco_str_format(err->text, sizeof(err->text), "%s; %s", reason, choices);
+	jaco_err_detail(err, "hint", "revision %" PRIu64 " is paused: it may have migrated data",
+			deployment->revision);
 }
 
 /* The scheduler reacts to a failed replica at once, but to a missing image only after a timeout. */
@@ -118,7 +142,8 @@ static bool outcome_explain_rollout(const struct jaco_view *view,
 		return true;
 	jaco_err_detail(err, "hint",
 			"unless %s starts in time, revision %" PRIu64
-			" is rolled back to revision %" PRIu64,
+			" is rolled back to revision %" PRIu64
+			", or paused if it has migrated data",
 			service->name, deployment->revision, rollout->from_revision);
 	return progress.worst->state != JACO_REPLICA_FAILED;
 }
@@ -133,7 +158,14 @@ bool outcome_explain(const struct jaco_view *view, const char *name, uint64_t re
 		return true;
 	if (deployment->undoes == revision)
 		return outcome_explain_rollback(view, deployment, err);
-	for (size_t i = 0; deployment->revision == revision && i < deployment->services.n; i++)
+	for (size_t i = 0; deployment->revision == revision && i < deployment->services.n; i++) {
+		const struct wire_rollout *rollout = outcome_rollout(view, deployment, i);
+
+		if (rollout && rollout->to_revision == revision && rollout->migrated) {
+			outcome_add_choices(deployment, rollout, err);
+			return true;
+		}
 		is_final &= outcome_explain_rollout(view, deployment, i, err);
+	}
 	return is_final;
 }

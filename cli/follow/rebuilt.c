@@ -2,6 +2,7 @@
 #include "cli/follow/rebuilt.h"
 
 #include "libjaco/base/str.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
@@ -58,7 +59,7 @@ bool rebuilt_may_retry(const struct jaco_view *view, const struct wire_deploymen
 		const struct wire_replica *replica = entry->msg;
 		bool is_pending =
 			rebuilt_is_pending(view, deployment, replica) &&
-			!jaco_conditions_item_is_lost(view, rebuilt_last_generation(replica)->host);
+			!jaco_liveness_is_lost(view, rebuilt_last_generation(replica)->host);
 
 		/* its own report counts first: the times come from the clocks of two nodes */
 		if (!is_pending && jaco_str_eq(replica->id, row->id) &&

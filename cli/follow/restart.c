@@ -7,10 +7,9 @@
  * it has settled since. */
 #include "cli/follow/restart.h"
 
-#include "cli/command/deployment_view.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 
 /* One that has no node is not: it does not run. */
 static bool is_new(const struct wire_replica *replica, const struct wire_service *service)
@@ -88,18 +87,11 @@ struct restart_progress restart_look(const struct jaco_view *view,
 	return progress;
 }
 
-static bool is_done(const struct restart_progress *progress)
-{
-	return progress->is_known && progress->n_left == 0;
-}
-
 static int timed_out(const char *deployment, const struct restart_progress *progress,
 		     struct jaco_err *err)
 {
 	const struct wire_replica *next = progress->next;
 
-	if (!progress->is_known)
-		return jaco_err_set(err, JACO_TIMEOUT, "this node has not seen the restart yet");
 	(void)jaco_err_set(err, JACO_TIMEOUT, "%zu replica%s left", progress->n_left,
 			   OUT_S(progress->n_left));
 	if (next)
@@ -108,52 +100,45 @@ static int timed_out(const char *deployment, const struct restart_progress *prog
 	return jaco_err_wrap(err, "%s has not restarted yet", deployment);
 }
 
-static int end(const struct cli *cli, const char *deployment,
-	       const struct restart_progress *progress, struct jaco_err *err)
-{
-	const struct wire_rollout *stopped = progress->stopped;
+struct restart {
+	const struct cli *cli;
+	const struct wire_deployment_ref *what;
+	uint64_t revision;
+	struct restart_progress progress;
+};
 
+static int restart_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	struct restart *restart = ctx;
+	struct restart_progress now = restart_look(view, restart->what, restart->revision);
+	const struct wire_rollout *stopped = now.stopped;
+	const char *deployment = restart->what->deployment;
+
+	if (now.n_left && now.n_left != restart->progress.n_left)
+		out_say(restart->cli, "%s: %zu replica%s to replace", deployment, now.n_left,
+			OUT_S(now.n_left));
+	restart->progress = now;
 	if (stopped)
 		return jaco_err_set(
 			err, jaco_code_find(stopped->code ? stopped->code : "health_gate_failed"),
 			"%s/%s: %s", deployment, stopped->service,
 			stopped->reason ? stopped->reason : "a replica did not become healthy");
-	if (is_done(progress)) {
-		out_say(cli, "%s: all replicas replaced", deployment);
-		return 0;
-	}
-	if (!cli->client.is_up)
-		return cli_lost(cli, err);
-	if (progress->is_gone)
+	if (now.is_gone)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND,
 				    "%s was deleted during the restart", deployment);
-	return timed_out(deployment, progress, err);
+	return now.is_known && now.n_left == 0;
 }
 
 int restart_wait(struct cli *cli, const struct wire_deployment_ref *what, uint64_t revision,
 		 int64_t timeout_ms, struct jaco_err *err)
 {
-	struct restart_progress progress;
-	struct jaco_time deadline;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	size_t n_told = 0;
-	int rc;
+	struct restart restart = {.cli = cli, .what = what, .revision = revision};
+	jaco_auto(await) struct await await = {
+		.cli = cli, .what = "the restart", .deployment = what->deployment};
+	int rc = await_until(&await, timeout_ms, restart_check, &restart, err);
 
-	if (deployment_view_open(cli, &view, what->deployment, NULL, NULL, err) < 0)
-		return -(int)err->code;
-	deadline = jaco_time_add_ms(jaco_loop_now(&cli->loop), timeout_ms);
-	for (;;) {
-		progress = restart_look(&view, what, revision);
-		if (progress.n_left && progress.n_left != n_told)
-			out_say(cli, "%s: %zu replica%s to replace", what->deployment,
-				progress.n_left, OUT_S(progress.n_left));
-		n_told = progress.n_left;
-		if (progress.stopped || progress.is_gone || is_done(&progress) ||
-		    !cli->client.is_up ||
-		    !jaco_time_before(jaco_loop_now(&cli->loop), deadline))
-			break;
-		jaco_loop_once(&cli->loop, 500);
-	}
-	rc = end(cli, what->deployment, &progress, err);
-	return rc;
+	if (rc <= 0)
+		return rc < 0 ? rc : timed_out(what->deployment, &restart.progress, err);
+	out_say(cli, "%s: all replicas replaced", what->deployment);
+	return 0;
 }

@@ -6,22 +6,24 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/command/deployment_view.h"
+#include "cli/follow/await.h"
 #include "cli/follow/outcome.h"
 #include "cli/follow/rebuilt.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/progress.h"
+#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/remedy.h"
 #include "libjaco/status/report.h"
-#include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
 #define SHOWN_LINES      20
 #define PORT_PATIENCE_MS 10000
 #define RETRY_PATIENCE_MS 5000
 #define ROLLBACK_PATIENCE_MS 60000
+#define EXITS_MAX         3 /* in a row */
 #define PULL_GAP_S        5 /* between two lines about one image on its way */
 
 struct waiter {
@@ -35,9 +37,11 @@ struct waiter {
 	bool is_done;
 	bool has_looked;
 	struct jaco_time began;
+	struct jaco_time rolled_at; /* when a rollout of the deployment was last seen at work */
 	size_t n_wanted; /* replicas of all services */
 	bool has_failed;
 	struct jaco_err failure;
+	struct jaco_err explained;             /* the failure, with the state of the rollback */
 	char replica[JACO_REPLICA_ID_MAX + 1]; /* that failed */
 	char stuck[JACO_ERR_TEXT_MAX];         /* why it is not done */
 	bool is_port_taken;                    /* by another program; nothing else is missing */
@@ -104,28 +108,45 @@ void wait_tell_replica(const struct cli *cli, struct jaco_shown **shown,
 		out_say(cli, "%s", text);
 }
 
-static bool is_old_news(const struct waiter *waiter)
+static const char *wait_key_before(const struct wire_replica_row *row, struct jaco_arena *arena)
 {
-	return jaco_time_before(jaco_time_add_ms(waiter->began, RETRY_PATIENCE_MS),
-				jaco_loop_now(&waiter->cli->loop));
+	return jaco_arena_printf(arena, "%s.%u %d %llu before", row->id, row->generation,
+				 (int)row->state, (unsigned long long)row->since);
 }
 
-/* An image that was missing when the wait began is asked for once more, which shows within
- * seconds: that verdict counts. */
-static bool is_of_before(struct waiter *waiter, const struct wire_replica_row *row)
+static void wait_note_rollouts(struct waiter *waiter, const struct jaco_view *view,
+			       const struct wire_deployment *deployment)
 {
-	char key[JACO_REPLICA_ID_MAX + 32], since[24];
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_rollout *rollout = jaco_view_getf(
+			view, "/rollout/%s/%s", deployment->name, deployment->services.v[i].name);
 
-	if (row->state != JACO_REPLICA_PENDING || is_old_news(waiter))
-		return false;
-	(void)jaco_str_format(key, sizeof(key), "%s.%u before", row->id, row->generation);
-	(void)jaco_str_format(since, sizeof(since), "%llu", (unsigned long long)row->since);
-	if (!waiter->has_looked)
-		return jaco_shown_is_news(&waiter->shown, key, since);
-	if (jaco_shown_has(waiter->shown, key) && !jaco_shown_is_news(&waiter->shown, key, since))
-		return true;
-	jaco_shown_drop(&waiter->shown, key);
-	return false;
+		if (rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS && !rollout->code)
+			waiter->rolled_at = jaco_loop_now(&waiter->cli->loop);
+	}
+}
+
+/* A failure from before the command may be what the command fixes.  A missing image is requested
+ * again within seconds.  A failed replica may be replaced only after its dependencies. */
+static bool is_of_before(const struct waiter *waiter, const struct wire_replica_row *row,
+			 struct jaco_arena *arena)
+{
+	struct jaco_time from =
+		row->state == JACO_REPLICA_FAILED ? waiter->rolled_at : waiter->began;
+
+	return jaco_shown_has(waiter->shown, wait_key_before(row, arena)) &&
+	       jaco_time_before(jaco_loop_now(&waiter->cli->loop),
+				jaco_time_add_ms(from, RETRY_PATIENCE_MS));
+}
+
+/* No rollout judges the replicas that a scale adds, and their restart policy may never give up. */
+static bool wait_keeps_exiting(const struct waiter *waiter, const struct wire_service *service,
+			       const struct wire_replica_row *row)
+{
+	return waiter->service && row && row->state == JACO_REPLICA_DEGRADED &&
+	       row->failures >= EXITS_MAX && jaco_str_eq(row->code, "container_exited") &&
+	       jaco_time_before(jaco_time_add_ms(waiter->began, jaco_report_patience(service)),
+				jaco_loop_now(&waiter->cli->loop));
 }
 
 static void note_failure(struct waiter *waiter, const struct wire_replica_row *row)
@@ -137,15 +158,6 @@ static void note_failure(struct waiter *waiter, const struct wire_replica_row *r
 	jaco_err_detail(&waiter->failure, "replica", "%s", row->id);
 }
 
-/* Only the reason, "REPLICA on NODE: ...", tells where it failed: it may have moved back since. */
-static bool wait_has_failed_on(const struct wire_rollout *rollout, const char *host,
-			       struct jaco_arena *arena)
-{
-	const char *rest = rollout->reason ? strchr(rollout->reason, ' ') : NULL;
-
-	return rest && jaco_str_starts(rest, jaco_arena_printf(arena, " on %s: ", host));
-}
-
 /* A replica cannot start on a node that does not receive it; NULL: it failed on another node. */
 static const char *wait_explain_behind(const struct jaco_view *view,
 				       const struct wire_rollout *rollout, struct jaco_arena *arena)
@@ -154,7 +166,7 @@ static const char *wait_explain_behind(const struct jaco_view *view,
 
 	for (size_t i = 0; i < list.n; i++)
 		if (list.v[i].id == JACO_CONDITIONS_NODE_BEHIND &&
-		    wait_has_failed_on(rollout, list.v[i].host, arena))
+		    jaco_str_eq(rollout->host, list.v[i].host))
 			return jaco_conditions_item_text(&list.v[i], arena);
 	return NULL;
 }
@@ -178,6 +190,8 @@ static bool is_rolling(struct waiter *waiter, const struct jaco_view *view,
 		text = jaco_report_rollout(deployment, rollout, &remedy, arena);
 		if (waiter->applied && rollout->state == JACO_ROLLOUT_ROLLED_BACK)
 			remedy = "fix this and run `jaco apply` again"; /* the hint has the rest */
+		if (waiter->applied && rollout->migrated)
+			remedy = "it was not rolled back";
 		waiter->has_failed = true;
 		jaco_err_set(&waiter->failure,
 			     jaco_code_find(rollout->code ? rollout->code : "health_gate_failed"),
@@ -234,7 +248,7 @@ static const char *find_late_ingress(const struct jaco_view *view, uint64_t revi
 		if (entry->desc != &wire_obs_ingress_desc || ingress->generation >= revision)
 			continue;
 		node = jaco_arena_strndup(arena, node, strcspn(node, "/"));
-		if (!jaco_conditions_item_is_lost(view, node))
+		if (!jaco_liveness_is_lost(view, node))
 			return node;
 	}
 	return NULL;
@@ -345,17 +359,18 @@ static void watch_unchecked(struct waiter *waiter, const struct jaco_view *view,
 	}
 }
 
-/* The domain is served without HTTPS meanwhile: nothing to wait for, but worth a line. */
-static void tell_certificates(struct waiter *waiter, const struct jaco_view *view,
-			      struct jaco_arena *arena)
+/* Neither a missing certificate nor a slow start ends the wait, but each is worth a line. */
+static void tell_delays(struct waiter *waiter, const struct jaco_view *view,
+			struct jaco_arena *arena)
 {
-	struct jaco_conditions certs = {.view = view, .arena = arena};
+	struct jaco_conditions list = {.view = view, .arena = arena};
 
-	jaco_conditions_certificate_add(&certs, waiter->deployment);
-	for (size_t i = 0; i < certs.n; i++) {
-		const char *text = jaco_conditions_item_text(&certs.v[i], arena);
+	jaco_conditions_certificate_add(&list, waiter->deployment);
+	jaco_conditions_slow_add(&list, waiter->deployment);
+	for (size_t i = 0; i < list.n; i++) {
+		const char *text = jaco_conditions_item_text(&list.v[i], arena);
 
-		if (jaco_shown_is_news(&waiter->shown, certs.v[i].key, text))
+		if (jaco_shown_is_news(&waiter->shown, list.v[i].key, text))
 			out_say(waiter->cli, "%s", text);
 	}
 }
@@ -383,21 +398,6 @@ static void tell_tags(struct waiter *waiter, const struct jaco_view *view, struc
 	}
 }
 
-/* False if the view does not have the awaited revision: not yet, or no longer. */
-static bool wait_has_revision(struct waiter *waiter, const struct jaco_view *view)
-{
-	if (!waiter->applied)
-		return true;
-	if (view->revision < waiter->applied->store_revision) {
-		(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),
-				    "this node has not received the revision");
-		return false;
-	}
-	waiter->has_failed = outcome_check(view, waiter->deployment, waiter->applied->revision,
-					   &waiter->failure) < 0;
-	return !waiter->has_failed;
-}
-
 /* An apply wakes each sleeping service, but the ingress reports that a moment later. */
 static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, const char *service,
 			   struct jaco_arena *arena)
@@ -412,10 +412,9 @@ static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, 
 	return false;
 }
 
-static void on_change(struct jaco_view *view, void *ctx)
+static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct waiter *waiter = ctx;
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(view, waiter->deployment);
 	struct wire_replica_row *rows;
@@ -423,10 +422,11 @@ static void on_change(struct jaco_view *view, void *ctx)
 	bool is_ready;
 	size_t n;
 
-	if (waiter->has_failed) /* the last lines of the container stand below */
-		return;
 	progress_clear(&waiter->progress);
-	if (!wait_has_revision(waiter, view))
+	waiter->has_failed =
+		waiter->applied && outcome_check(view, waiter->deployment,
+						 waiter->applied->revision, &waiter->failure) < 0;
+	if (waiter->has_failed)
 		return;
 	rows = jaco_report_replicas(view, waiter->deployment, waiter->service, &arena, &n);
 	for (size_t i = 0; i < n && !waiter->progress.cli; i++)
@@ -435,7 +435,10 @@ static void on_change(struct jaco_view *view, void *ctx)
 		waiter->is_done = true;
 		return;
 	}
-	tell_certificates(waiter, view, &arena);
+	for (size_t i = 0; i < n && !waiter->has_looked; i++)
+		(void)jaco_shown_is_news(&waiter->shown, wait_key_before(&rows[i], &arena), "");
+	wait_note_rollouts(waiter, view, deployment);
+	tell_delays(waiter, view, &arena);
 	waiter->n_wanted = 0;
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
@@ -449,8 +452,12 @@ static void on_change(struct jaco_view *view, void *ctx)
 		if (wait_is_waking(waiter, view, service->name, &arena))
 			p.wanted = JACO_MAX(service->replicas, 1u);
 		waiter->n_wanted += p.wanted;
-		if (p.failed && p.worst && !waiter->has_failed && !is_of_before(waiter, p.worst) &&
+		if (p.failed && p.ready < p.wanted && !waiter->has_failed &&
+		    !is_of_before(waiter, p.worst, &arena) &&
 		    !(waiter->applied && rebuilt_may_retry(view, deployment, p.worst, &arena)))
+			note_failure(waiter, p.worst);
+		if (p.ready < p.wanted && !waiter->has_failed &&
+		    wait_keeps_exiting(waiter, service, p.worst))
 			note_failure(waiter, p.worst);
 		is_ready = !is_rolling(waiter, view, deployment, service->name, &arena) &&
 			   p.ready >= p.wanted && p.old == 0;
@@ -468,7 +475,6 @@ static void on_change(struct jaco_view *view, void *ctx)
 	else
 		waiter->is_done = waiter->is_port_taken = false;
 	waiter->has_looked = true;
-	progress_draw(&waiter->progress);
 }
 
 static void print_line(void *ctx, const void *msg)
@@ -516,51 +522,60 @@ static void tell_lasting(struct waiter *waiter)
 		waiter->deployment, (long long)(left + 999) / 1000);
 }
 
-/* The failure stands.  What remains is to tell whether the previous release is back. */
-static int wait_report_failure(struct waiter *waiter, const struct jaco_view *view,
-			       struct jaco_time deadline, struct jaco_err *err)
+static int wait_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
-	struct cli *cli = waiter->cli;
-	struct jaco_time limit = jaco_time_add_ms(jaco_loop_now(&cli->loop), ROLLBACK_PATIENCE_MS);
+	struct waiter *waiter = ctx;
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, waiter->deployment);
+
+	/* The node has the revision, but a view that is being reloaded may still lack it. */
+	if (waiter->applied && view->revision < waiter->applied->store_revision &&
+	    (!record || record->revision < waiter->applied->revision)) {
+		(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),
+				    "this node has not received the revision");
+		return 0;
+	}
+	wait_look(waiter, view);
+	if (!waiter->has_failed)
+		tell_lasting(waiter);
+	progress_draw(&waiter->progress);
+	return is_over(waiter) || waiter->has_failed || is_port_lost(waiter);
+}
+
+static int wait_check_rollback(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	struct waiter *waiter = ctx;
+
+	waiter->explained = waiter->failure;
+	return outcome_explain(view, waiter->deployment, waiter->applied->revision,
+			       &waiter->explained);
+}
+
+/* The failure stands.  What remains is to tell whether the previous release is back. */
+static int wait_report_failure(struct waiter *waiter, struct await *await, int64_t timeout_ms,
+			       struct jaco_err *err)
+{
+	int64_t left_ms = timeout_ms - jaco_time_diff_ms(jaco_time_now(), waiter->began);
 
 	if (*waiter->replica)
 		show_last_lines(waiter);
-	if (jaco_time_before(limit, deadline))
-		deadline = limit;
-	*err = waiter->failure;
-	while (waiter->applied &&
-	       !outcome_explain(view, waiter->deployment, waiter->applied->revision, err) &&
-	       cli->client.is_up && jaco_time_before(jaco_loop_now(&cli->loop), deadline)) {
-		jaco_loop_once(&cli->loop, 500);
-		*err = waiter->failure;
-	}
-	return -(int)err->code;
+	waiter->explained = waiter->failure;
+	if (waiter->applied)
+		(void)await_until(await, JACO_MAX(JACO_MIN(left_ms, ROLLBACK_PATIENCE_MS), 0),
+				  wait_check_rollback, waiter, err);
+	*err = waiter->explained;
+	return jaco_err_pass(err);
 }
 
-static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms,
-	       struct jaco_err *err)
+static int run(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 {
-	struct cli *cli = waiter->cli;
-	struct jaco_time deadline;
-	bool is_patient = true;
+	jaco_auto(await) struct await await = {
+		.cli = waiter->cli, .what = "the rollout", .deployment = waiter->deployment};
 
-	waiter->began = jaco_loop_now(&cli->loop);
-	deadline = jaco_time_add_ms(waiter->began, timeout_ms);
-	on_change(view, waiter);
-	while (!is_over(waiter) && !waiter->has_failed && !is_port_lost(waiter) &&
-	       cli->client.is_up && jaco_time_before(jaco_loop_now(&cli->loop), deadline)) {
-		tell_lasting(waiter);
-		progress_draw(&waiter->progress);
-		jaco_loop_once(&cli->loop, 500);
-		if (is_patient && is_old_news(waiter)) {
-			is_patient = false;
-			on_change(view, waiter);
-		}
-	}
+	waiter->began = waiter->rolled_at = jaco_time_now();
+	if (await_until(&await, timeout_ms, wait_check, waiter, err) < 0)
+		return jaco_err_pass(err);
 	if (waiter->has_failed)
-		return wait_report_failure(waiter, view, deadline, err);
-	if (!cli->client.is_up)
-		return cli_lost(cli, err);
+		return wait_report_failure(waiter, &await, timeout_ms, err);
 	if (waiter->is_port_taken)
 		return jaco_err_set(err, JACO_PORT_CONFLICT, "%s", waiter->stuck);
 	if (!waiter->is_done)
@@ -575,16 +590,11 @@ static int run(struct waiter *waiter, struct jaco_view *view, int64_t timeout_ms
 
 static int follow(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 {
-	struct jaco_view view;
 	int rc;
 
 	waiter->started_ms = (uint64_t)jaco_time_wall_ms();
 	progress_begin(&waiter->progress, waiter->cli);
-	if (deployment_view_open(waiter->cli, &view, waiter->deployment, on_change, waiter, err) <
-	    0)
-		return -(int)err->code;
-	rc = run(waiter, &view, timeout_ms, err);
-	jaco_view_close(&view);
+	rc = run(waiter, timeout_ms, err);
 	jaco_shown_fini(&waiter->shown);
 	progress_end(&waiter->progress);
 	return rc;
@@ -627,6 +637,7 @@ int wait_applied(struct cli *cli, const struct wire_applied *applied, int64_t ti
 {
 	struct waiter waiter = {.cli = cli, .deployment = applied->deployment, .applied = applied};
 
+	cli->revision = JACO_MAX(cli->revision, applied->store_revision);
 	return wait_until_running(&waiter, timeout_ms, err);
 }
 

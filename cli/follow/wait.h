@@ -7,7 +7,7 @@
 #include "libjaco/status/shown.h"
 #include "libjaco/daemon/view.h"
 
-#define CLI_WAIT_MS 300000 /* unless --timeout says another */
+#define CLI_WAIT_MS 900000 /* unless --timeout says another; a start may take ten minutes */
 
 /* What --wait, --no-wait, --timeout and the terminal ask for.  @out_ms: how long; -1: not at all.
  * Errors: VALIDATION_FAILED. */

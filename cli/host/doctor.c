@@ -468,7 +468,8 @@ static struct wire_doctor_row check_cluster(struct doctor *doctor)
 	for (size_t i = 0; i < list.n && jaco_str_eq(found.result, "ok"); i++)
 		if (!list.v[i].is_note)
 			found = row(list.v[i].stops == JACO_STOPS_OTHER ? "warning" : "failed",
-				    jaco_conditions_item_what(&list.v[i], arena), list.v[i].remedy);
+				    jaco_conditions_item_what(&list.v[i], arena),
+				    list.v[i].remedy.text);
 	return found;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * dead_server.h - adapts the advice for a lost node to a machine that manages servers over SSH.
+ * dead_server.h - finds the servers of lost nodes, for a machine that manages them over SSH.
  *
  * `jaco node remove` would leave the server in the context, where it fails every later `jaco
  * server` command. */
@@ -9,8 +9,7 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/wire/wire.h"
 
-/* Replace `jaco node remove NODE --force` in @text by `jaco server remove`, for the one of
- * @servers ("[USER@]HOST[:PORT]") that has the node's name or address in @info.  If none has,
- * add how to find it.  Without servers, returns @text.  Pure. */
-const char *dead_server_advice(const char *text, const char *const *servers, size_t n_servers,
-			       const struct wire_cluster_info *info, struct jaco_arena *arena);
+/* Returns jaco_facts.servers: each unreachable member of @info, with the one of @servers
+ * ("[USER@]HOST[:PORT]") that has its name or address.  Empty without servers.  Pure. */
+struct wire_dict dead_server_list(const char *const *servers, size_t n_servers,
+				  const struct wire_cluster_info *info, struct jaco_arena *arena);

@@ -61,16 +61,18 @@ static void explain_read_facts(struct cli *cli, bool needs_certs, struct gathere
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &gathered->cluster, &ignored) >= 0)
-		gathered->facts.alarms = gathered->cluster.alarms;
+	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &gathered->cluster, &ignored) >= 0) {
+		gathered->facts.cluster = &gathered->cluster;
+		gathered->facts.servers = dead_server_list(cli->ssh_hosts, cli->n_ssh_hosts,
+							   &gathered->cluster, &cli->arena);
+	}
 	if (needs_certs &&
 	    cli_call(cli, &wire_raftd_cert_list, NULL, &gathered->certs, &ignored) >= 0)
 		gathered->facts.certs = &gathered->certs;
 	explain_read_metrics(cli, gathered);
 }
 
-static void explain_print_chain(struct cli *cli, const struct wire_cluster_info *cluster,
-				const struct wire_explanation *explanation)
+static void explain_print_chain(struct cli *cli, const struct wire_explanation *explanation)
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 
@@ -86,11 +88,8 @@ static void explain_print_chain(struct cli *cli, const struct wire_cluster_info 
 	if (explanation->remedy || !explanation->well)
 		jaco_buf_add_char(&out, '\n');
 	if (explanation->remedy)
-		out_add_message(
-			&out, cli->width, "To do: ",
-			out_printable(&cli->arena,
-				      dead_server_advice(explanation->remedy, cli->ssh_hosts,
-							 cli->n_ssh_hosts, cluster, &cli->arena)));
+		out_add_message(&out, cli->width,
+				"To do: ", out_printable(&cli->arena, explanation->remedy));
 	else if (explanation->passing)
 		jaco_buf_add_str(&out, "No action needed: this resolves on its own.\n");
 	else if (!explanation->well)
@@ -98,8 +97,7 @@ static void explain_print_chain(struct cli *cli, const struct wire_cluster_info 
 	fwrite(out.data, 1, out.n, stdout);
 }
 
-static void explain_print_all(struct cli *cli, const struct wire_cluster_info *cluster,
-			      const struct wire_explanation *all, size_t n)
+static void explain_print_all(struct cli *cli, const struct wire_explanation *all, size_t n)
 {
 	if (cli->format != CLI_TABLE) {
 		out_rows(cli, &wire_explanation_desc, all, n, NULL);
@@ -109,7 +107,7 @@ static void explain_print_all(struct cli *cli, const struct wire_cluster_info *c
 		puts("all nodes and deployments are in their desired state");
 	for (size_t i = 0; i < n; i++) {
 		printf("%s%s\n", i ? "\n" : "", out_printable(&cli->arena, all[i].subject));
-		explain_print_chain(cli, cluster, &all[i]);
+		explain_print_chain(cli, &all[i]);
 	}
 }
 
@@ -158,12 +156,12 @@ int explain_run(struct cli *cli, struct jaco_err *err)
 		struct wire_explanation *all =
 			jaco_explain_all(&view, &gathered.facts, &cli->arena, &n);
 
-		explain_print_all(cli, &gathered.cluster, all, n);
+		explain_print_all(cli, all, n);
 	} else {
 		rc = jaco_explain_name(&view, &gathered.facts, kind, name, &cli->arena,
 				       &explanation, err);
 		if (rc >= 0 && !out_message(cli, &wire_explanation_desc, &explanation))
-			explain_print_chain(cli, &gathered.cluster, &explanation);
+			explain_print_chain(cli, &explanation);
 	}
 	top_scrape_fini(&gathered.scrape);
 	return rc;

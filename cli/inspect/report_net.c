@@ -3,11 +3,12 @@
 
 #include <string.h>
 
-#include "libjaco/status/report.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
 /* --- paths --- */
@@ -24,7 +25,7 @@ static const struct wire_obs_peer *find_peer(const struct wire_obs_mesh *mesh, c
 static const char *why_silent(const struct jaco_view *view, const char *host,
 			      const struct wire_obs_mesh *mesh, struct jaco_arena *arena)
 {
-	if (jaco_conditions_item_is_lost(view, host))
+	if (jaco_liveness_is_lost(view, host))
 		return jaco_arena_printf(arena, "%s is unreachable", host);
 	if (!mesh)
 		return jaco_arena_printf(arena, "%s has not reported yet", host);

@@ -21,7 +21,6 @@
 #define NOTES_SHOWN 5 /* without an argument */
 
 #define REASON_SHOWN 60 /* bytes of a reason that an alarm has in full */
-#define REASON_TAIL  30 /* bytes that identify its cause */
 
 static const struct out_column backup_columns[] = {
 	{"BACKUP", "part"}, {"LAST COMPLETE", "complete"}, {"NEXT IN", "next"}, {NULL, NULL}};
@@ -37,7 +36,7 @@ struct status {
 	struct screen screen; /* with --watch on a terminal */
 	struct jaco_view view;
 	bool has_view;
-	bool is_local; /* hookd has failed to answer */
+	bool is_local; /* hookd has failed to answer, or cannot make this report */
 	bool is_outdated;
 	struct jaco_arena arena; /* of the next two */
 	struct wire_cluster_info cluster;
@@ -61,12 +60,13 @@ static int status_open_view(struct status *status, struct jaco_err *err)
 	return 0;
 }
 
-static int status_compute(struct status *status, struct jaco_err *err)
+static int status_compute(struct status *status, struct wire_dict servers, struct jaco_err *err)
 {
 	const struct wire_status_query *query = &status->query;
-	const struct jaco_facts facts = {
-		.alarms = jaco_report_alarms(&status->cluster, &status->arena),
-		.is_overview = query->overview};
+	const struct jaco_facts facts = {.cluster = &status->cluster,
+					 .removed = status->cluster.removed,
+					 .servers = servers,
+					 .is_overview = query->overview};
 
 	if (status_open_view(status, err) < 0)
 		return -(int)err->code;
@@ -78,16 +78,20 @@ static int status_compute(struct status *status, struct jaco_err *err)
 /* The report borrows from the view, so print it before the loop runs again. */
 static int status_fetch(struct status *status, struct jaco_err *err)
 {
-	struct jaco_client *client = &status->cli->client;
+	struct cli *cli = status->cli;
+	struct jaco_client *client = &cli->client;
+	/* hookd has no record of these servers, so its remedies would leave them in the context */
+	struct wire_dict servers = dead_server_list(cli->ssh_hosts, cli->n_ssh_hosts,
+						    &status->cluster, &status->arena);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	status->is_outdated = false;
-	if (!status->is_local &&
+	if (!status->is_local && !servers.n &&
 	    jaco_client_sync(client, &wire_hookd_status_report, &status->query, HOOKD_MS,
 			     &status->arena, &status->report, &ignored) >= 0)
 		return 0;
 	status->is_local = true;
-	return status_compute(status, err);
+	return status_compute(status, servers, err);
 }
 
 /* --- printing it --- */
@@ -135,11 +139,7 @@ static void status_add_hint(struct jaco_buf *out, const struct wire_status_repor
 static void status_add_message(struct jaco_buf *out, struct status *status, const char *label,
 			       const char *text)
 {
-	const struct cli *cli = status->cli;
-
-	text = dead_server_advice(text, cli->ssh_hosts, cli->n_ssh_hosts, &status->cluster,
-				  &status->arena);
-	out_add_message(out, cli->width, label, out_printable(&status->arena, text));
+	out_add_message(out, status->cli->width, label, out_printable(&status->arena, text));
 }
 
 static void status_add_notes(struct jaco_buf *out, struct status *status)
@@ -156,29 +156,19 @@ static void status_add_notes(struct jaco_buf *out, struct status *status)
 				notes->n - n);
 }
 
-/* A reason is "effect (cause)".  If an alarm has the cause, the table needs only the effect. */
-static const char *status_shorten_reason(struct status *status, const char *reason)
+/* If an alarm has the cause, the table needs only the effect. */
+static const char *status_shorten_reason(struct status *status,
+					 const struct wire_deployment_row *row)
 {
-	const struct wire_strs *alarms = &status->report.alarms;
-	size_t n = reason ? strlen(reason) : 0;
-	const char *tail, *cause;
+	char *cut;
 
-	if (n <= REASON_SHOWN)
-		return reason;
-	tail = jaco_arena_strndup(&status->arena, reason + n - 1 - REASON_TAIL, REASON_TAIL);
-	cause = strstr(reason, " (");
-	for (size_t i = 0; i < alarms->n; i++) {
-		char *cut;
-
-		if (!strstr(alarms->v[i], tail))
-			continue;
-		if (cause && cause - reason <= REASON_SHOWN)
-			return jaco_arena_strndup(&status->arena, reason, (size_t)(cause - reason));
-		cut = jaco_arena_strndup(&status->arena, reason, REASON_SHOWN - strlen("..."));
-		jaco_str_make_utf8(cut);
-		return jaco_arena_printf(&status->arena, "%s...", cut);
-	}
-	return reason;
+	if (!row->reason || !row->effect || strlen(row->reason) <= REASON_SHOWN)
+		return row->reason;
+	if (strlen(row->effect) <= REASON_SHOWN)
+		return row->effect;
+	cut = jaco_arena_strndup(&status->arena, row->effect, REASON_SHOWN - strlen("..."));
+	jaco_str_make_utf8(cut);
+	return jaco_arena_printf(&status->arena, "%s...", cut);
 }
 
 static void status_print(struct status *status, bool is_watching)
@@ -196,7 +186,7 @@ static void status_print(struct status *status, bool is_watching)
 	jaco_buf_printf(&out, "%s\n", out_printable(&status->arena, report->summary));
 	for (size_t i = 0; i < report->deployments.n && !status->query.deployment; i++)
 		report->deployments.v[i].reason =
-			status_shorten_reason(status, report->deployments.v[i].reason);
+			status_shorten_reason(status, &report->deployments.v[i]);
 	status_add_table(&out, cli, &wire_deployment_row_desc, report->deployments.v,
 			 report->deployments.n, get_deployment_columns);
 	if (status->query.deployment)

@@ -28,6 +28,7 @@ struct replica {
 struct route { /* per node */
 	const char *name;
 	double requests, failures, sent, waiting;
+	double failed; /* as `jaco status` defines it; failures has only 5xx */
 	double bounds[BUCKETS_MAX], counts[BUCKETS_MAX]; /* cumulative */
 	size_t n_buckets;
 };
@@ -158,10 +159,14 @@ static void top_parse_route(struct top_scrape *scrape, const char *host, const c
 		route->sent += value;
 	} else if (jaco_str_eq(name, "jaco_proxyd_requests_waiting")) {
 		route->waiting += value;
+	} else if (jaco_str_eq(name, "jaco_proxyd_requests_failed_total")) {
+		route->failed = value; /* follows the status classes, which older nodes go by */
 	} else if (jaco_str_eq(name, "jaco_proxyd_requests_total")) {
 		route->requests += value;
-		if (top_parse_label(labels, "class", class, sizeof(class)) && class[0] == '5')
+		if (top_parse_label(labels, "class", class, sizeof(class)) && class[0] == '5') {
 			route->failures += value;
+			route->failed += value;
+		}
 	}
 }
 
@@ -310,6 +315,7 @@ static void top_add_route(struct route *sum, const struct route *before, const s
 {
 	sum->requests += counter_increase(before->requests, now->requests);
 	sum->failures += counter_increase(before->failures, now->failures);
+	sum->failed += counter_increase(before->failed, now->failed);
 	sum->sent += counter_increase(before->sent, now->sent);
 	sum->waiting += now->waiting;
 	for (size_t i = 0; i < now->n_buckets; i++) {
@@ -443,8 +449,8 @@ struct wire_traffic top_traffic(const struct top_scrape *before, const struct to
 {
 	struct route during = top_sum_named_routes(before, now, names);
 	struct route earlier = top_sum_named_routes(NULL, before, names);
-	struct wire_traffic out = {.requests = (uint64_t)during.requests,
-				   .failures = (uint64_t)during.failures,
+	struct wire_traffic out = {.requests = (uint64_t)JACO_MAX(during.requests, during.failed),
+				   .failures = (uint64_t)during.failed,
 				   .waiting = (uint32_t)during.waiting};
 
 	if (during.requests > 0)

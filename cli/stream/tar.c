@@ -109,25 +109,17 @@ static int tar_parse_pax_record(struct tar_entry *entry, const char *key, const 
 	return 0;
 }
 
-/* @text must be NUL-terminated, and is modified. */
+/* @text is modified. */
 static int tar_parse_pax_records(struct tar_entry *entry, char *text, size_t n, bool *has_size,
 				 struct jaco_err *err)
 {
 	while (n > 0) {
-		char *key = memchr(text, ' ', n), *value;
-		uint64_t length;
+		char *key, *value;
+		size_t length = jaco_tar_record(text, n, &key, &value);
 
-		if (!key)
+		if (length == 0)
 			return tar_err_invalid(err);
-		*key++ = '\0';
-		if (!jaco_str_to_u64(text, n, &length) || length <= (size_t)(key - text) ||
-		    text[length - 1] != '\n')
-			return tar_err_invalid(err);
-		text[length - 1] = '\0';
-		value = memchr(key, '=', length - (size_t)(key - text));
-		if (!value)
-			return tar_err_invalid(err);
-		*value++ = '\0';
+		value[-1] = text[length - 1] = '\0';
 		if (tar_parse_pax_record(entry, key, value, (size_t)(text + length - 1 - value),
 					 has_size, err) < 0)
 			return -(int)err->code;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "libjaco/base/mem.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
@@ -78,7 +79,7 @@ static int unpack_map_path(struct unpacking *un, const char *path, struct jaco_e
 
 	if (!unpack_normalize(path, plain, sizeof(plain)))
 		return unpack_err_forbidden(path, "points outside the target", err);
-	if (n > 0 && (strncmp(plain, un->root, n) != 0 || (plain[n] && plain[n] != '/')))
+	if (n > 0 && !jaco_path_is_below(plain, un->root))
 		return unpack_err_forbidden(path, "is outside the requested path", err);
 	rest = plain + n + (n > 0 && plain[n] == '/');
 	if (!jaco_str_format(un->path, sizeof(un->path), "%s%s%s", as, *as && *rest ? "/" : "",

@@ -8,8 +8,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/report.h"
-#include "libjaco/status/standby.h"
+#include "libjaco/wire/records.h"
 
 /* --- volumes that can move --- */
 
@@ -24,9 +25,7 @@ static bool leftover_can_move(const struct jaco_view *view, const struct wire_de
 
 		if ((wire_strs_has(&service->volumes, engine_name) ||
 		     wire_strs_has(&service->directories, engine_name)) &&
-		    ((seen.record && seen.record->complete && !seen.is_copy_away) ||
-		     service->placement == JACO_PLACE_GLOBAL || service->replicas > 1 ||
-		     service->per_host > 1 || (service->per_host && service->hosts.n > 1)))
+		    (seen.takeover.serves_drain || jaco_records_has_copies(service)))
 			return false;
 	}
 	return true;
@@ -66,9 +65,10 @@ static const char *leftover_compose_name(struct cli *cli, const char *deployment
 	return NULL;
 }
 
-const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view, const char *node)
+struct leftover_moves leftover_find_moves(struct cli *cli, const struct jaco_view *view,
+					  const char *node)
 {
-	const char *target = leftover_find_target(cli, view, node), *text = "";
+	struct leftover_moves moves = {.target = leftover_find_target(cli, view, node)};
 	size_t n, kept = 0;
 	struct wire_volume_row *rows = jaco_report_volumes(view, NULL, &cli->arena, &n);
 	uint64_t *revisions = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*revisions));
@@ -85,15 +85,16 @@ const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view
 		rows[kept].volume = jaco_arena_strdup(&cli->arena, rows[i].volume);
 		rows[kept++].deployment = jaco_arena_strdup(&cli->arena, rows[i].deployment);
 	}
+	moves.data = jaco_arena_alloc_n(&cli->arena, kept + 1, sizeof(*moves.data));
 	for (size_t i = 0; i < kept; i++) {
 		const char *name = leftover_compose_name(cli, rows[i].deployment, revisions[i],
 							 rows[i].volume);
 
 		if (name)
-			text = jaco_arena_printf(&cli->arena, "%s  jaco volume move %s/%s %s\n",
-						 text, rows[i].deployment, name, target);
+			moves.data[moves.n++] =
+				jaco_arena_printf(&cli->arena, "%s/%s", rows[i].deployment, name);
 	}
-	return text;
+	return moves;
 }
 
 /* --- unused data --- */

@@ -7,9 +7,15 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* A `jaco volume move` command for each movable volume on @node that a replica uses, each indented
- * and ending in a newline; "" if there is none. */
-const char *leftover_move_commands(struct cli *cli, const struct jaco_view *view, const char *node);
+struct leftover_moves {
+	const char **data; /* "deployment/volume" */
+	size_t n;
+	const char *target; /* the suggested node */
+};
+
+/* The movable volumes on @node that a replica uses. */
+struct leftover_moves leftover_find_moves(struct cli *cli, const struct jaco_view *view,
+					  const char *node);
 
 /* @volume starts empty: print where unused data of the same name exists. */
 void leftover_print(struct cli *cli, const struct jaco_view *view, const struct inventory *seen,

@@ -12,6 +12,7 @@
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/report.h"
 
 struct move {
@@ -113,7 +114,7 @@ static int move_check_reachable(struct cli *cli, const char *node, struct jaco_e
 
 	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return -(int)err->code;
-	if (jaco_keys_find_node(&view, node) && jaco_conditions_item_is_lost(&view, node))
+	if (jaco_keys_find_node(&view, node) && jaco_liveness_is_lost(&view, node))
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not responding", node);
 	return 0;
 }

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/volume/operation.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/status/report_operation.h"
-#include "libjaco/wire/operation.h"
 
 #define DRAW_MS    500
 #define LINE_MS    10000 /* between progress lines without a terminal */
 #define CLEANUP_MS 30000 /* to wait for the volumes of a failed operation to be removed */
-#define PATIENT_MS 60000 /* to wait for an election, a connection, or the record */
+#define PATIENT_MS 60000 /* to wait for the record */
 #define PAUSE_MS   200
 
 static const char *const prefixes[] = {"/operation/", "/deployment/", "/obs/node/", NULL};
@@ -38,7 +38,7 @@ struct follower {
 	size_t n;
 	int64_t watch_ms;
 	int64_t drawn_ms;
-	bool is_tty, is_drawn, is_interrupted;
+	bool is_tty, is_drawn;
 };
 
 static int64_t operation_now_ms(void)
@@ -180,61 +180,20 @@ static int operation_update(struct follower *follower, struct followed *one,
 	return 0;
 }
 
-/* Returns 1 when all are over, 0 if the connection was lost. */
-static int operation_watch(struct follower *follower, const struct jaco_view *view,
-			   struct jaco_err *err)
+static int operation_watch(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
-	while (follower->cli->client.is_up && !follower->is_interrupted) {
-		size_t n_over = 0;
+	struct follower *follower = ctx;
+	size_t n_over = 0;
 
-		for (size_t i = 0; i < follower->n; i++) {
-			struct followed *one = &follower->all[i];
+	for (size_t i = 0; i < follower->n; i++) {
+		struct followed *one = &follower->all[i];
 
-			if (!one->is_over && operation_update(follower, one, view, err) < 0)
-				return -(int)err->code;
-			n_over += one->is_over;
-		}
-		if (n_over == follower->n)
-			return 1;
-		operation_draw(follower, view);
-		jaco_loop_once(&follower->cli->loop, DRAW_MS);
+		if (!one->is_over && operation_update(follower, one, view, err) < 0)
+			return jaco_err_pass(err);
+		n_over += one->is_over;
 	}
-	return 0;
-}
-
-/* The node that the command talks to may be the one that restarts. */
-static int operation_watch_patiently(struct follower *follower, struct jaco_err *err)
-{
-	struct cli *cli = follower->cli;
-	int64_t lost_ms = operation_now_ms();
-
-	while (!follower->is_interrupted) {
-		jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-
-		jaco_err_clear(err);
-		if (cli->client.is_up && cli_view(cli, &view, prefixes, NULL, NULL, err) >= 0) {
-			int rc = operation_watch(follower, &view, err);
-
-			if (rc != 0)
-				return JACO_MIN(rc, 0);
-			lost_ms = operation_now_ms();
-		} else if (operation_now_ms() - lost_ms >= PATIENT_MS) {
-			if (err->code == JACO_OK)
-				(void)cli_lost(cli, err);
-			return jaco_err_wrap(err, "cannot follow the operation, which continues");
-		}
-		jaco_loop_once(&cli->loop, PAUSE_MS);
-	}
-	return jaco_err_set(err, JACO_UNAVAILABLE,
-			    "the %s continues. To follow it, run the same command again; to "
-			    "cancel it, run: %s",
-			    operation_kind(follower->all[0].record->kind),
-			    jaco_report_operation_cancel(follower->all[0].record, &cli->arena));
-}
-
-static void operation_on_signal(struct jaco_signal *sig, JACO_UNUSED int signo, void *ctx)
-{
-	((struct follower *)ctx)->is_interrupted = true;
+	operation_draw(follower, view);
+	return n_over == follower->n;
 }
 
 int operation_follow(struct cli *cli, struct wire_operation *operations, size_t n, int64_t watch_ms,
@@ -247,7 +206,7 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 		.watch_ms = watch_ms,
 		.drawn_ms = operation_now_ms(),
 		.is_tty = isatty(STDERR_FILENO) && !cli->is_quiet};
-	struct jaco_signal interrupt = {.event = NULL};
+	jaco_auto(await) struct await await = {.cli = cli, .prefixes = prefixes};
 	int rc;
 
 	if (n == 0)
@@ -255,12 +214,14 @@ int operation_follow(struct cli *cli, struct wire_operation *operations, size_t 
 	for (size_t i = 0; i < n; i++)
 		follower.all[i] =
 			(struct followed){.record = &operations[i], .since_ms = follower.drawn_ms};
-	jaco_signal_start(&cli->loop, &interrupt, SIGINT, operation_on_signal, &follower);
-	rc = operation_watch_patiently(&follower, err);
-	jaco_signal_stop(&interrupt);
+	await.what = jaco_arena_printf(&cli->arena, "the %s", operation_kind(operations->kind));
+	await.hint = jaco_arena_printf(
+		&cli->arena, "To follow it, run the same command again; to cancel it, run: %s",
+		jaco_report_operation_cancel(operations, &cli->arena));
+	rc = await_until(&await, AWAIT_FOREVER, operation_watch, &follower, err);
 	if (follower.is_drawn)
 		fputs("\r\033[K", stderr);
-	return rc;
+	return JACO_MIN(rc, 0);
 }
 
 int operation_check(const struct wire_operation *operation, struct jaco_err *err)
@@ -365,18 +326,16 @@ static int operation_call(struct cli *cli, const struct jaco_method *method, con
 		jaco_err_clear(err);
 		jaco_loop_once(&cli->loop, PAUSE_MS);
 	}
-	return rc;
-}
-
-static int operation_request(struct cli *cli, const struct wire_operation_submit *req,
-			     struct wire_operation_submitted *out, struct jaco_err *err)
-{
-	int rc = operation_call(cli, &wire_raftd_operation_submit, req, out, err);
-
 	if (rc != -JACO_UNKNOWN_METHOD)
 		return rc;
 	return jaco_err_set(err, JACO_UNAVAILABLE,
 			    "the cluster runs an older version of JACO. Run: jaco server upgrade");
+}
+
+int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
+		   struct wire_operation *out, struct jaco_err *err)
+{
+	return operation_call(cli, &wire_raftd_operation_plan, req, out, err);
 }
 
 /* Request the operation, and let the user answer the questions that raftd has. */
@@ -385,7 +344,7 @@ static int operation_request_confirmed(struct cli *cli, const struct wire_operat
 {
 	struct wire_operation_submit confirmed = *req;
 
-	if (operation_request(cli, req, out, err) < 0)
+	if (operation_call(cli, &wire_raftd_operation_submit, req, out, err) < 0)
 		return -(int)err->code;
 	/* the error names only the first question, and --yes answers all */
 	for (size_t i = 1; !cli->is_tty && !cli_opt(cli, "yes") && i < out->questions.n; i++)
@@ -404,7 +363,9 @@ static int operation_request_confirmed(struct cli *cli, const struct wire_operat
 			return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was changed");
 	}
 	confirmed.confirmed = true;
-	return out->questions.n ? operation_request(cli, &confirmed, out, err) : 0;
+	return out->questions.n
+		       ? operation_call(cli, &wire_raftd_operation_submit, &confirmed, out, err)
+		       : 0;
 }
 
 int operation_submit(struct cli *cli, const struct wire_operation_submit *req,

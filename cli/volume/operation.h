@@ -13,6 +13,10 @@
 int operation_submit(struct cli *cli, const struct wire_operation_submit *req,
 		     struct wire_operation *out, struct jaco_err *err);
 
+/* Ask for the record that the promotion @req would get now.  Errors: those of a submit. */
+int operation_plan(struct cli *cli, const struct wire_operation_submit *req,
+		   struct wire_operation *out, struct jaco_err *err);
+
 /* Show the progress of @n operations until each has switched or failed, and update their records.
  * Then wait up to @watch_ms (< 0: not at all) for their services to start.
  *

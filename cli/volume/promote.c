@@ -7,41 +7,49 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/operation.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/status/report.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/standby.h"
-#include "libjaco/wire/standby.h"
 
-/* Predict what a promotion does now; @out is unchanged if no standby is ready.  raftd decides, and
- * asks before it loses anything. */
-static int promote_describe(struct cli *cli, struct wire_operation_submit *req, const char **out,
-			    struct jaco_err *err)
+static void promote_say_plan(struct cli *cli, const struct wire_operation_submit *req,
+			     const struct wire_operation *plan, bool is_dry)
+{
+	out_say(cli, "%s/%s %s from %s to %s, and %s %s", req->deployment, req->part,
+		is_dry ? "would move" : "moves", plan->from_node, plan->node,
+		is_dry ? "would lose" : "loses",
+		jaco_standby_loss(!plan->abandons || plan->lossless, plan->copied, &cli->arena));
+}
+
+/* Without a plan, as from an older raftd, the standby's record names the node. */
+static int promote_find_node(struct cli *cli, struct wire_operation_submit *req,
+			     struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_standby_seen seen;
-	bool abandons;
+	const struct wire_deployment *deployment;
+	const struct wire_standby *standby;
 
-	if (deployment_view_open(cli, &view, req->deployment, NULL, NULL, err) < 0 ||
-	    jaco_report_find(&view, req->deployment, req->part, err) < 0)
-		return -(int)err->code;
-	seen = jaco_standby_find(&view, jaco_keys_find_deployment(&view, req->deployment),
-				 req->part);
-	if (!seen.record || !seen.record->complete || seen.is_copy_away)
-		return cli_opt(cli, "dry-run")
-			       ? jaco_err_set(
-					 err, JACO_CONFLICT,
-					 "%s/%s has no standby that is ready. See: jaco status %s",
-					 req->deployment, req->part, req->deployment)
-			       : 0;
-	req->node = jaco_arena_strdup(&cli->arena, seen.record->node);
-	abandons = req->abandon || jaco_standby_is_last(&seen) ||
-		   jaco_standby_lacks_engine(
-			   jaco_view_getf(&view, "/obs/node/%s/engine", seen.record->from_node));
-	*out = jaco_arena_printf(&cli->arena, "%s/%s %s from %s to %s, and %s %s", req->deployment,
-				 req->part, cli_opt(cli, "dry-run") ? "would move" : "moves",
-				 seen.record->from_node, req->node,
-				 cli_opt(cli, "dry-run") ? "would lose" : "loses",
-				 abandons ? jaco_standby_loss(&seen, &cli->arena) : "nothing");
+	jaco_err_clear(err);
+	if (deployment_view_open(cli, &view, req->deployment, NULL, NULL, err) < 0)
+		return jaco_err_pass(err);
+	deployment = jaco_keys_find_deployment(&view, req->deployment);
+	standby = deployment ? jaco_standby_find(&view, deployment, req->part).record : NULL;
+	if (standby && standby->complete)
+		req->node = jaco_arena_strdup(&cli->arena, standby->node);
 	return 0;
+}
+
+static bool promote_is_reversed(struct cli *cli, const struct wire_operation *promotion)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *prefix = jaco_keys_standby(&cli->arena, "");
+	const struct jaco_view_entry *entry;
+
+	if (deployment_view_open(cli, &view, promotion->deployment, NULL, NULL, &ignored) < 0)
+		return false;
+	JACO_VIEW_FOREACH(&view, prefix, entry)
+		if (((const struct wire_standby *)entry->msg)->reuses == promotion->id)
+			return true;
+	return false;
 }
 
 static int promote_follow(struct cli *cli, struct wire_operation *record, int64_t ms,
@@ -57,7 +65,10 @@ static int promote_follow(struct cli *cli, struct wire_operation *record, int64_
 	if (wait_services(cli, record->deployment, record->services, ms, err) < 0)
 		return jaco_err_wrap(err, "the data in use is now that on %s", record->node);
 	out_say(cli, "%s/%s is now on %s", record->deployment, record->part, record->node);
-	operation_say_previous(cli, record);
+	if (promote_is_reversed(cli, record))
+		out_say(cli, "%s becomes its standby", record->from_node);
+	else
+		operation_say_previous(cli, record);
 	return 0;
 }
 
@@ -65,9 +76,8 @@ int promote_run(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_operation_submit req = {.kind = JACO_OPERATION_PROMOTE,
 					    .abandon = cli_opt(cli, "force") != NULL};
-	bool is_dry = cli_opt(cli, "dry-run") != NULL;
-	const char *effect = NULL;
-	struct wire_operation record;
+	bool is_dry = cli_opt(cli, "dry-run") != NULL, has_plan;
+	struct wire_operation plan, record;
 	int64_t ms = CLI_WAIT_MS;
 
 	if (cli_opt(cli, "cancel") && (is_dry || cli_opt(cli, "timeout") || req.abandon))
@@ -81,10 +91,15 @@ int promote_run(struct cli *cli, struct jaco_err *err)
 	if (!req.part)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not DEPLOYMENT/SERVICE",
 				    cli_arg(cli, 0));
-	if (promote_describe(cli, &req, &effect, err) < 0 ||
-	    (!is_dry && operation_submit(cli, &req, &record, err) < 0))
-		return -(int)err->code;
-	if (effect)
-		out_say(cli, "%s", effect);
+	/* The node keeps a repeated request from promoting the next standby. */
+	has_plan = operation_plan(cli, &req, &plan, err) >= 0;
+	if (has_plan)
+		req.node = plan.node;
+	else if (is_dry || promote_find_node(cli, &req, err) < 0)
+		return jaco_err_pass(err);
+	if (!is_dry && operation_submit(cli, &req, &record, err) < 0)
+		return jaco_err_pass(err);
+	if (has_plan)
+		promote_say_plan(cli, &req, &plan, is_dry);
 	return is_dry ? 0 : promote_follow(cli, &record, ms, err);
 }

@@ -3,22 +3,14 @@
 
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/manifest/mounts.h"
 
 /* The type of network storage, such as "nfs"; NULL for a local volume.  The compose file is
  * authoritative unless the volume was created elsewhere or has been replaced. */
 static const char *shared_find_server(const struct jaco_volume *volume,
 				      const struct inventory_users *users)
 {
-	static const char *const types[] = {"nfs", "nfs4", "cifs", "smb3"};
-	const char *type = jaco_pairs_get(&volume->driver_opts, "type");
-
-	if (users->server)
-		return users->server;
-	for (size_t i = 0; !volume->is_kept && i < JACO_ARRAY_SIZE(types); i++)
-		if (jaco_str_eq(type, types[i]))
-			return types[i];
-	return NULL;
+	return users->server ? users->server : jaco_mounts_find_server(volume);
 }
 
 /* Query the engine about a volume that others may have created or may use.  Skip the deployment's

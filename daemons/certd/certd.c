@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-#include "daemons/certd/claim.h"
-#include "daemons/certd/order.h"
+#include "daemons/certd/acme/claim.h"
+#include "daemons/certd/acme/order.h"
+#include "daemons/certd/acme/prepare.h"
+#include "daemons/certd/dns/tsig.h"
 #include "daemons/certd/pass.h"
 #include "daemons/certd/plan.h"
-#include "daemons/certd/prepare.h"
-#include "daemons/certd/tsig.h"
 #include "daemons/certd/txn.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -16,6 +16,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/authority.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/records.h"
 
 #define CALL_MS        5000
@@ -157,7 +158,7 @@ static struct plan_domain certd_plan_domain(const struct pass *pass, const char 
 
 /* @since_ms: 0 if unknown.  The current time would change the state, and so cause another pass. */
 static void certd_report(struct pass *pass, const char *domain, const char *state,
-			 const char *message, int64_t since_ms, int64_t next_ms)
+			 const struct jaco_err *why, int64_t since_ms, int64_t next_ms)
 {
 	const struct wire_cert *cert = jaco_keys_find_cert(pass->view, domain);
 	struct wire_cert_wait *wait;
@@ -168,10 +169,9 @@ static void certd_report(struct pass *pass, const char *domain, const char *stat
 		pass->report.waiting.v =
 			jaco_arena_alloc_n(&pass->arena, LISTED_MAX, sizeof(*wait));
 	wait = &pass->report.waiting.v[pass->report.waiting.n++];
-	*wait = (struct wire_cert_wait){.domain = domain,
-					.state = state,
-					.message = message && *message ? message : NULL,
-					.since = (uint64_t)since_ms};
+	*wait = (struct wire_cert_wait){
+		.domain = domain, .state = state, .since = (uint64_t)since_ms};
+	wait->message = jaco_faults_export(why, &wait->fault, &pass->arena);
 	if (next_ms)
 		JACO_SET(wait, cert_wait, next, (uint64_t)next_ms);
 	if (cert)
@@ -185,7 +185,17 @@ static void certd_report_order(struct pass *pass, const struct order *order, boo
 			     has_time                         ? "renewing"
 			     : order->state == ORDER_ORDERING ? "ordering"
 							      : "waiting",
-			     order->message, order->since_ms, 0);
+			     &order->obstacle, order->since_ms, 0);
+}
+
+static void certd_report_failure(struct pass *pass, const struct wire_acme_domain *record,
+				 bool has_time)
+{
+	struct jaco_err why;
+
+	jaco_faults_import(&why, record->message, record->fault);
+	certd_report(pass, record->domain, has_time ? "renewing" : "failed", &why,
+		     (int64_t)record->next_try, (int64_t)record->next_try);
 }
 
 static void certd_start_order(struct pass *pass, const struct wire_route *route,
@@ -208,21 +218,18 @@ static void certd_start_order(struct pass *pass, const struct wire_route *route,
 }
 
 /* Warn before an imported certificate expires.  Renewal tools normally act before the last sixth of
- * the lifetime.  @why: the reason JACO does not renew it.  @other: an alternative remedy. */
-static void certd_report_expiry(struct pass *pass, const struct plan_domain *plan, const char *why,
-				const char *other)
+ * the lifetime. */
+static void certd_report_expiry(struct pass *pass, const struct plan_domain *plan,
+				enum jaco_faults_id id)
 {
 	int64_t life = plan->not_after_ms - plan->issued_ms;
 	int64_t since_ms = plan->not_after_ms - JACO_MIN(EXPIRY_WARN_MS, life / 6);
+	struct jaco_err why;
 
-	if (pass->now_ms >= since_ms)
-		certd_report(
-			pass, plan->name, "expiring",
-			jaco_arena_printf(&pass->arena,
-					  "%s; import a new one: `jaco cert import %s --cert FILE "
-					  "--key FILE`%s",
-					  why, plan->name, other),
-			since_ms, 0);
+	if (pass->now_ms < since_ms)
+		return;
+	(void)jaco_faults_set(&why, id, JACO_VALUES("domain", plan->name));
+	certd_report(pass, plan->name, "expiring", &why, since_ms, 0);
 }
 
 /* The authority links to an explanation when it requests renewal for an unusual reason (RFC 9773
@@ -231,30 +238,27 @@ static void certd_report_explanation(struct pass *pass, const struct plan_domain
 				     const char *why)
 {
 	char when[JACO_RFC3339_BYTES];
+	struct jaco_err note;
 
 	jaco_rfc3339_render(when, plan_due(plan));
-	certd_report(pass, plan->name, "renewing",
-		     jaco_arena_printf(&pass->arena,
-				       "it is renewed at %s, as the authority requested: %s", when,
-				       why),
-		     0, plan_due(plan));
+	(void)jaco_err_set(&note, JACO_CERT_FAILED,
+			   "it is renewed at %s, as the authority requested: %s", when, why);
+	certd_report(pass, plan->name, "renewing", &note, 0, plan_due(plan));
 }
 
 static void certd_report_unobtainable(struct pass *pass, const char *domain)
 {
 	const struct wire_cert_use *use = pass_find_use(pass, domain);
 	const char *why = "public authorities issue none for this domain";
+	struct jaco_err fault;
 
 	if (!pass->certd->daemon->config.acme_enabled)
 		why = "acme_enabled is off";
 	else if (use && !use->acme)
 		why = "its deployment has acme: off";
-	certd_report(
-		pass, domain, "waiting",
-		jaco_arena_printf(&pass->arena,
-				  "%s; import one: `jaco cert import %s --cert FILE --key FILE`",
-				  why, domain),
-		0, 0);
+	(void)jaco_faults_set(&fault, JACO_FAULTS_CERT_UNOBTAINABLE,
+			      JACO_VALUES("domain", domain, "reason", why));
+	certd_report(pass, domain, "waiting", &fault, 0, 0);
 }
 
 /* Report on a domain that certd does not order for; it may still have a certificate. */
@@ -266,7 +270,7 @@ static void certd_check_unmanaged(struct pass *pass, const struct wire_route *ro
 	if (!pass_is_mine(pass, route->domain))
 		return;
 	if (cert)
-		certd_report_expiry(pass, &plan, "JACO does not renew it", "");
+		certd_report_expiry(pass, &plan, JACO_FAULTS_CERT_UNMANAGED);
 	else if (pass_find_use(pass, route->domain) ||
 		 jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD)) /* HTTPS only */
 		certd_report_unobtainable(pass, route->domain);
@@ -310,14 +314,9 @@ static void certd_check_domain(struct pass *pass, const struct wire_route *route
 	if (!is_mine)
 		return;
 	if (record && record->message)
-		certd_report(pass, route->domain, has_time ? "renewing" : "failed", record->message,
-			     (int64_t)record->next_try, (int64_t)record->next_try);
+		certd_report_failure(pass, record, has_time);
 	else if (plan.is_imported)
-		certd_report_expiry(
-			pass, &plan, "JACO replaces imported certificates only on their last day",
-			jaco_arena_printf(&pass->arena,
-					  ", or let JACO request one: `jaco cert renew %s`",
-					  route->domain));
+		certd_report_expiry(pass, &plan, JACO_FAULTS_CERT_IMPORTED);
 	else if (*why)
 		certd_report_explanation(pass, &plan, why);
 	if (due > pass->now_ms)

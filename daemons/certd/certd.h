@@ -9,8 +9,8 @@
 
 #include <sys/queue.h>
 
+#include "daemons/certd/acme/renewal.h"
 #include "daemons/certd/removal.h"
-#include "daemons/certd/renewal.h"
 #include "daemons/certd/wake.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/daemon.h"

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "daemons/certd/certd.h"
+#include "daemons/certd/dns/updater.h"
 #include "daemons/certd/plan.h"
 #include "daemons/certd/txn.h"
-#include "daemons/certd/updater.h"
 #include "libjaco/base/str.h"
 
 bool removal_is_busy(const struct certd *certd)

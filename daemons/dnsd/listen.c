@@ -294,6 +294,7 @@ static int listener_open(struct listener *listener, struct jaco_err *err)
 		listener->udp = open_socket(listener, true, err);
 		if (listener->udp < 0) {
 			listener->udp = -1;
+			jaco_err_detail(err, "address", "%s", listener->name);
 			return jaco_err_wrap(err, "%s udp", listener->name);
 		}
 		/* Bursts must fit; less is what the kernel allows without CAP_NET_ADMIN. */
@@ -306,6 +307,7 @@ static int listener_open(struct listener *listener, struct jaco_err *err)
 		listener->tcp = open_socket(listener, false, err);
 		if (listener->tcp < 0) {
 			listener->tcp = -1;
+			jaco_err_detail(err, "address", "%s", listener->name);
 			return jaco_err_wrap(err, "%s tcp", listener->name);
 		}
 		jaco_io_start(set->loop, &listener->tcp_io, listener->tcp, JACO_IO_READ, on_tcp,

@@ -11,6 +11,7 @@
 #include "libjaco/daemon/nets.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/wire/faults.h"
 
 #define DNS_PORT        53
 #define RESOLV_CONF     "/etc/resolv.conf"
@@ -199,28 +200,27 @@ static struct scopes live_sum_parts(struct live *live, int64_t now_ms)
 	return sum;
 }
 
-/* As "what; remedy".  A server that listens on all addresses has those of our bridges, too. */
-static void say_closed(struct live *live, size_t n_wanted)
+/* A server that listens on all addresses has those of our bridges, too. */
+static void say_closed(struct live *live, size_t n_wanted, struct wire_obs_dns *out)
 {
 	const struct jaco_err *why = &live->dnsd.closed;
+	struct jaco_err fault;
 
-	if (why->sys_errno == EADDRINUSE)
-		jaco_daemon_set_status(
-			live->daemon, "degraded",
-			"new containers wait for DNS: %zu of %zu gateways are not served, because "
-			"another program uses %.*s; make it listen on its own addresses only",
-			live->dnsd.n_closed, n_wanted, (int)strcspn(why->text, " "), why->text);
-	else
-		jaco_daemon_set_status(
-			live->daemon, "degraded",
-			"new containers wait for DNS: %zu of %zu gateways are not served: %s",
-			live->dnsd.n_closed, n_wanted, why->text);
+	(void)jaco_faults_set(&fault,
+			      why->sys_errno == EADDRINUSE ? JACO_FAULTS_GATEWAY_TAKEN
+							   : JACO_FAULTS_GATEWAY_CLOSED,
+			      JACO_VALUES("closed", JACO_FAULTS_NUMBER(live->dnsd.n_closed),
+					  "total", JACO_FAULTS_NUMBER(n_wanted), "address",
+					  jaco_err_get_detail(why, "address"), "output",
+					  why->text));
+	jaco_daemon_set_status(live->daemon, "degraded", "%s", fault.text);
+	out->message = jaco_faults_export(&fault, &out->fault, &live->arena);
 }
 
-static void set_status(struct live *live, bool is_live, size_t n_wanted)
+static void set_status(struct live *live, bool is_live, size_t n_wanted, struct wire_obs_dns *out)
 {
 	if (live->dnsd.n_closed > 0)
-		say_closed(live, n_wanted);
+		say_closed(live, n_wanted, out);
 	else if (is_live)
 		jaco_daemon_set_status(live->daemon, "ready", "serving %zu gateways", n_wanted);
 	else
@@ -262,9 +262,7 @@ static void publish(struct live *live, const struct jaco_view *view, const struc
 	if (is_whole)
 		live->generation = view->generation;
 	out.generation = live->generation;
-	set_status(live, view->is_live, scopes->n_listeners);
-	if (!is_whole)
-		out.message = live->daemon->status;
+	set_status(live, view->is_live, scopes->n_listeners, &out);
 	for (size_t i = 0; i < n; i++) {
 		acks[i].replica = scopes->draining[i].replica;
 		acks[i].generation = scopes->draining[i].generation;
@@ -313,19 +311,16 @@ void live_reloaded(void *self)
 	jaco_view_poke(&live->daemon->view);
 }
 
-const char *live_fault(void *self, struct jaco_arena *arena)
+void live_fault(void *self, struct jaco_err *out)
 {
 	const struct live *live = self;
 
-	if (!forward_is_down(live->dnsd.forward))
-		return NULL;
-	return jaco_arena_printf(
-		arena,
-		"containers cannot resolve external names: no DNS server of %s responds; check "
-		"them, or set others as dns.forwarders in jacod.yaml and run `systemctl reload "
-		"jaco-dnsd` on %s",
-		live->daemon->config.dns_forwarders.n ? "dns.forwarders" : RESOLV_CONF,
-		live->daemon->host);
+	if (forward_is_down(live->dnsd.forward))
+		(void)jaco_faults_set(out, JACO_FAULTS_FORWARDERS_DOWN,
+				      JACO_VALUES("node", live->daemon->host, "source",
+						  live->daemon->config.dns_forwarders.n
+							  ? "dns.forwarders"
+							  : RESOLV_CONF));
 }
 
 static size_t live_count_scopes(const struct live *live)

@@ -34,5 +34,5 @@ void live_on_view(struct jaco_view *view, void *ctx);
 /* Hooks of the daemon's specification. */
 void live_metrics(void *self, struct jaco_buf *out);
 void live_reloaded(void *self);
-const char *live_fault(void *self, struct jaco_arena *arena);
+void live_fault(void *self, struct jaco_err *out);
 void live_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);

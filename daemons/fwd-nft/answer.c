@@ -4,12 +4,12 @@
  * and what it tells of itself. */
 #include <string.h>
 
-#include "daemons/fwd-nft/build.h"
-#include "daemons/fwd-nft/eval.h"
-#include "daemons/fwd-nft/flush.h"
 #include "daemons/fwd-nft/fwd.h"
-#include "daemons/fwd-nft/readback.h"
-#include "daemons/fwd-nft/render.h"
+#include "daemons/fwd-nft/kernel/flush.h"
+#include "daemons/fwd-nft/kernel/readback.h"
+#include "daemons/fwd-nft/rules/build.h"
+#include "daemons/fwd-nft/rules/eval.h"
+#include "daemons/fwd-nft/rules/render.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics.h"
 #include "libjaco/model/ip6.h"

@@ -6,21 +6,22 @@
  * was read back: runtimed's ready gate waits for it, so no container starts before its rules.  A
  * failure withdraws nothing from the kernel - what is loaded goes on protecting - and is tried
  * again. */
-#include "daemons/fwd-nft/clients.h"
 #include "daemons/fwd-nft/fwd.h"
+#include "daemons/fwd-nft/kernel/clients.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <errno.h>
 #include <string.h>
 
-#include "daemons/fwd-nft/build.h"
-#include "daemons/fwd-nft/foreign.h"
-#include "daemons/fwd-nft/host.h"
-#include "daemons/fwd-nft/selftest.h"
+#include "daemons/fwd-nft/host/foreign.h"
+#include "daemons/fwd-nft/host/host.h"
+#include "daemons/fwd-nft/kernel/selftest.h"
+#include "daemons/fwd-nft/rules/build.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics.h"
+#include "libjaco/wire/faults.h"
 
 #define RETRY_MIN_MS  200
 #define RETRY_MAX_MS  10000
@@ -43,18 +44,21 @@ static size_t list_closed(const struct port_monitor *monitor, struct wire_port_p
 
 	for (size_t i = 0; i < monitor->n_ports; i++) {
 		const struct probed_port *port = &monitor->ports[i];
+		struct jaco_err why;
 
 		if (!port->is_closed || port->is_partly)
 			continue;
-		out[n++] = (struct wire_port_problem){
+		(void)jaco_faults_set(&why, JACO_FAULTS_PORT_DROPPED,
+				      JACO_VALUES("chain", port->by.chain, "table", port->by.table,
+						  "script", port->remedy));
+		out[n] = (struct wire_port_problem){
 			.port = port->port,
 			.last = port->more ? (uint32_t)port->port + port->more : 0,
 			.protocol = port->protocol == IPPROTO_UDP ? JACO_PROTOCOL_UDP
 								  : JACO_PROTOCOL_TCP,
-			.code = "host_firewall",
-			.message = jaco_arena_printf(
-				arena, "chain %s of the host's table %s drops it; run `%s`",
-				port->by.chain, port->by.table, port->remedy)};
+			.code = "host_firewall"};
+		out[n].message = jaco_faults_export(&why, &out[n].fault, arena);
+		n++;
 	}
 	return n;
 }
@@ -71,13 +75,13 @@ static void publish(struct fwd *fwd)
 		.repairs = fwd->repairs,
 		.since = fwd->since,
 		.clients = fwd->serves_clients,
-		.refusal = *fwd->refusal ? fwd->refusal : NULL,
-		.obstacle = *fwd->obstacle ? fwd->obstacle : NULL,
 		.flushed = fwd->is_flushed,
 	};
 	struct jaco_err err = JACO_ERR_INIT;
 
 	JACO_SET(&out, obs_firewall, ready, fwd->is_applied);
+	out.refusal = jaco_faults_export(&fwd->refusal, &out.refusal_fault, &arena);
+	out.obstacle = jaco_faults_export(&fwd->obstacle, &out.obstacle_fault, &arena);
 	out.closed.v = closed;
 	out.closed.n = list_closed(&fwd->monitor, closed, &arena);
 	if (jaco_daemon_publish_topic(fwd->daemon, "firewall", &wire_obs_firewall_desc, &out,
@@ -156,19 +160,17 @@ static void failed(struct fwd *fwd, const struct jaco_err *err)
 /* firewalld 2 owns its table unless it is told not to, and the kernel then keeps others out. */
 static void note_refusal(struct fwd *fwd, const struct jaco_err *err)
 {
-	char text[sizeof(fwd->refusal)] = "";
+	struct jaco_err fault = JACO_ERR_INIT;
 
-	if (err && err->sys_errno == EPERM && strstr(err->text, " firewalld "))
-		(void)jaco_str_copy(text, sizeof(text),
-				    "firewalld drops packets of other nodes; set "
-				    "NftablesTableOwner=no in /etc/firewalld/firewalld.conf, then "
-				    "run `systemctl restart firewalld`");
+	if (err && err->sys_errno == EPERM &&
+	    jaco_str_eq(jaco_err_get_detail(err, "table"), "firewalld"))
+		(void)jaco_faults_set(&fault, JACO_FAULTS_FIREWALLD_OWNS, JACO_VALUES(NULL));
 	else if (err)
-		(void)jaco_str_format(text, sizeof(text), "the kernel rejected rules of JACO: %s",
-				      err->text);
-	if (strcmp(text, fwd->refusal) == 0)
+		(void)jaco_faults_set(&fault, JACO_FAULTS_RULES_REJECTED,
+				      JACO_VALUES("output", err->text));
+	if (jaco_str_eq(fault.text, fwd->refusal.text))
 		return;
-	(void)jaco_str_copy(fwd->refusal, sizeof(fwd->refusal), text);
+	fwd->refusal = fault;
 	publish(fwd);
 }
 
@@ -234,22 +236,21 @@ static void look_at_host(struct fwd *fwd)
 	/* IPv4 comes first */
 	bool has_ipv6 =
 		fwd->n_addresses && !jaco_netmatch_ip_is_v4(&fwd->addresses[fwd->n_addresses - 1]);
-	char text[JACO_ERR_TEXT_MAX];
-	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_err err = JACO_ERR_INIT, fault = JACO_ERR_INIT;
 	struct host_facts facts;
 
 	if (host_query(&facts, has_ipv6, &err) < 0) {
 		JACO_LOG_FAILURE(JACO_LOG_DEBUG, "cannot read the host's settings", &err);
 		return;
 	}
-	host_diagnose(&facts, fwd->is_conntrack_full, text, &fwd->is_conntrack_full);
+	host_diagnose(&facts, fwd->is_conntrack_full, &fault, &fwd->is_conntrack_full);
 	if (fwd->n_local == 0) /* nobody is there to notice */
-		text[0] = '\0';
-	if (strcmp(text, fwd->obstacle) != 0)
-		jaco_log_notice(*text ? "the host blocks container traffic"
-				      : "the host no longer blocks container traffic",
-				KV_STR(reason, &text[0]));
-	(void)jaco_str_copy(fwd->obstacle, sizeof(fwd->obstacle), text);
+		jaco_err_clear(&fault);
+	if (!jaco_str_eq(fault.text, fwd->obstacle.text))
+		jaco_log_notice(fault.code ? "the host blocks container traffic"
+					   : "the host no longer blocks container traffic",
+				KV_STR(reason, &fault.text[0]));
+	fwd->obstacle = fault;
 }
 
 /* Only where ports are published: who has none keeps his rules as they are. */
@@ -412,6 +413,7 @@ static void pass(struct fwd *fwd, bool look)
 	keep_foreign(fwd, &input);
 	keep_clients(fwd);
 	forget_lost(fwd, &input);
+	reset_sync(&fwd->reset, &input);
 	if (redirect_sync(&fwd->redirects, &input, &arena, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot redirect remembered addresses", &err);
 	look_at_host(fwd);
@@ -484,6 +486,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	jaco_timer_init(&daemon->loop, &fwd->check, on_check, fwd);
 	jaco_timer_init(&daemon->loop, &fwd->keep, on_keep, fwd);
 	jaco_timer_init(&daemon->loop, &fwd->again, on_keep, fwd);
+	reset_open(&fwd->reset, &daemon->loop, &fwd->nft.nl);
 	port_monitor_open(&fwd->monitor, daemon, on_ports_probed, fwd);
 	if (nft_open(&fwd->nft, err) < 0 || watch_open(&fwd->watch, fwd->nft.nl.port, err) < 0)
 		return jaco_err_wrap(err, "nftables");
@@ -504,6 +507,7 @@ void fwd_cleanup(struct fwd *fwd)
 	jaco_timer_fini(&fwd->keep);
 	jaco_timer_fini(&fwd->again);
 	chains_fini(&fwd->chains);
+	reset_close(&fwd->reset);
 	redirect_fini(&fwd->redirects);
 	port_monitor_close(&fwd->monitor);
 	watch_close(&fwd->watch);

@@ -6,13 +6,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "daemons/fwd-nft/chains.h"
+#include "daemons/fwd-nft/host/chains.h"
+#include "daemons/fwd-nft/host/port_monitor.h"
+#include "daemons/fwd-nft/host/unmanaged.h"
 #include "daemons/fwd-nft/input.h"
-#include "daemons/fwd-nft/nft.h"
-#include "daemons/fwd-nft/port_monitor.h"
+#include "daemons/fwd-nft/kernel/nft.h"
+#include "daemons/fwd-nft/kernel/watch.h"
 #include "daemons/fwd-nft/redirect.h"
-#include "daemons/fwd-nft/unmanaged.h"
-#include "daemons/fwd-nft/watch.h"
+#include "daemons/fwd-nft/reset.h"
 #include "libjaco/daemon/daemon.h"
 
 struct fwd {
@@ -22,6 +23,7 @@ struct fwd {
 	struct chains chains;
 	struct unmanaged unmanaged;
 	struct redirects redirects;
+	struct reset reset;
 	struct watch watch;
 	struct jaco_io watch_io;
 	struct jaco_timer retry; /* after a failure: look and apply again */
@@ -45,8 +47,8 @@ struct fwd {
 	size_t n_local;
 	enum jaco_code code; /* why not applied */
 	char message[JACO_ERR_TEXT_MAX];
-	char refusal[JACO_ERR_TEXT_MAX]; /* of a foreign chain; "": none */
-	char obstacle[JACO_ERR_TEXT_MAX]; /* host.h */
+	struct jaco_err refusal;  /* of a foreign chain */
+	struct jaco_err obstacle; /* host.h */
 	bool is_conntrack_full;
 	uint64_t since; /* of this state, ms since the epoch */
 	uint64_t repairs;

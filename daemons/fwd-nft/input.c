@@ -269,6 +269,21 @@ static bool is_in_other_network(const struct ruleset_input *input, const char *k
 			   jaco_str_eq(subnet->network, old->network));
 }
 
+/* A node that returns stops its own replaced containers, which closes their connections. */
+static void input_add_lost(struct input *out, const char *text, struct jaco_arena *arena)
+{
+	const struct ruleset_subnet *subnet;
+	struct jaco_netmatch_ip address;
+
+	if (!text || !jaco_netmatch_ip_parse(text, &address))
+		return;
+	subnet = input_find(&out->ruleset, &address);
+	if ((subnet && subnet->bridge) || input_has(out->addresses, out->n_addresses, &address))
+		return;
+	out->lost = jaco_arena_append(arena, out->lost, out->n_lost, sizeof(address));
+	out->lost[out->n_lost++] = address;
+}
+
 static void collect_redirects(struct input *out, const struct jaco_view *view,
 			      struct jaco_arena *arena)
 {
@@ -285,11 +300,17 @@ static void collect_redirects(struct input *out, const struct jaco_view *view,
 				continue;
 			add_redirect(out, &all, old->address, old->to, old->gone, arena);
 			add_redirect(out, &all, old->address6, old->to6, old->gone, arena);
+			if (!old->lost)
+				continue;
+			input_add_lost(out, old->address, arena);
+			input_add_lost(out, old->address6, arena);
 		}
 	}
 	out->ruleset.redirects = all;
 	if (out->n_gone)
 		qsort(out->gone, out->n_gone, sizeof(out->gone[0]), ip_cmp);
+	if (out->n_lost)
+		qsort(out->lost, out->n_lost, sizeof(out->lost[0]), ip_cmp);
 }
 
 /* Does a container of several networks reach a local replica by an address of another subnet? */

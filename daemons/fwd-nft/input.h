@@ -5,7 +5,7 @@
  * Pure: reads the view, allocates in an arena. */
 #pragma once
 
-#include "daemons/fwd-nft/ruleset.h"
+#include "daemons/fwd-nft/rules/ruleset.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/view.h"
@@ -26,6 +26,8 @@ struct input {
 	size_t n_addresses;
 	struct jaco_netmatch_ip *gone; /* redirected, and no container has them; sorted */
 	size_t n_gone;
+	struct jaco_netmatch_ip *lost; /* of containers that were lost with another node; sorted */
+	size_t n_lost;
 	size_t n_local;      /* subnets of this host */
 	bool crosses_bridges; /* a shared network or a redirect sends packets between two of them */
 };

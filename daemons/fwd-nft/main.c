@@ -7,6 +7,7 @@
  *   touches  nftables: table inet jaco, the few rules of foreign.h in other people's chains, and
  *            an engine's chains that were flushed (chains.h); conntrack and neighbours of
  *            released addresses; bridges (redirect.h)              needs CAP_NET_ADMIN
+ *            connections with lost containers (reset.h)            needs CAP_NET_RAW
  *   keeps    what it has seen of an engine's chains, until the machine's end (chains.h); the
  *            kernel's table outlives it and is adopted
  *   decides  in build.c and rules.c                  start reading there
@@ -16,7 +17,7 @@
 #include <string.h>
 
 #include "daemons/fwd-nft/fwd.h"
-#include "daemons/fwd-nft/port_probe.h"
+#include "daemons/fwd-nft/host/port_probe.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -39,7 +40,7 @@ static const struct jaco_daemon_spec fwd_spec = {
 	.topics = input_topics,
 	.trim = input_trim,
 	.debounce_ms = 20,
-	.caps = JACO_CAP_NET_ADMIN,
+	.caps = JACO_CAP_NET_ADMIN | JACO_CAP_NET_RAW,
 	.sandbox = JACO_SANDBOX_PLAIN,
 	.options = fwd_options,
 	.metrics = fwd_metrics,

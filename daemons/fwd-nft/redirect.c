@@ -6,7 +6,7 @@
 #include <net/if.h>
 #include <string.h>
 
-#include "daemons/fwd-nft/flush.h"
+#include "daemons/fwd-nft/kernel/flush.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/io/address.h"
@@ -110,9 +110,8 @@ static int redirect_flush_new(struct redirects *redirects, const struct input *i
 		jaco_arena_alloc_n(arena, input->n_gone + 1, sizeof(*fresh));
 	size_t n = input_lost(input->gone, input->n_gone, redirects->gone, redirects->n_gone, fresh,
 			      input->n_gone);
-	struct flush_count count = {0};
 
-	if (n > 0 && flush_addresses(fresh, n, &count, err) < 0)
+	if (n > 0 && flush_unconnected(fresh, n, err) < 0)
 		return jaco_err_pass(err);
 	jaco_free(redirects->gone);
 	redirects->n_gone = input->n_gone;

@@ -7,13 +7,15 @@
 
 #include <string.h>
 
-#include "daemons/hookd/facts.h"
+#include "daemons/hookd/notify/facts.h"
 #include "daemons/hookd/status.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/life.h"
 
+#include "libjaco/status/legacy.h"
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct hookd, d, m, in)
 #include "libjaco/wire/def/hookd.def"
@@ -41,10 +43,9 @@ static bool hookd_can_call(const struct hook *hook, const char *host, bool *out_
 	const struct jaco_view *view = &hookd->daemon->view;
 	const struct wire_obs_hooks *hooks = jaco_view_getf(view, "/obs/node/%s/hooks", host);
 	const struct wire_obs_liveness *live = jaco_view_getf(view, "/obs/node/%s/liveness", host);
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 
 	if (jaco_str_eq(host, hookd->daemon->host)) {
-		*out_is_working = !notify_problem(hook, &arena);
+		*out_is_working = !notify_is_failing(hook);
 		return true;
 	}
 	if (!hooks || (hooks->hooks.n && !hookd_has_id(hooks->hooks, hook->id)))
@@ -116,6 +117,8 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 		(void)jaco_str_format(sent.about, sizeof(sent.about), "%s", one->about);
 		(void)jaco_str_format(sent.event, sizeof(sent.event), "%s", one->event);
 		(void)jaco_str_format(sent.text, sizeof(sent.text), "%s", one->text);
+		sent.summary_bytes = one->summary_bytes ? one->summary_bytes
+							: jaco_legacy_summary_bytes(one->text);
 		decide_mark_sent(&hook->decide, &sent, now);
 	}
 }
@@ -139,6 +142,7 @@ static struct wire_told_hook *hookd_get_sent_entry(struct wire_obs_hooks *hooks,
 	*one = (struct wire_told_hook){.about = alert->about,
 				       .event = alert->event,
 				       .text = alert->text,
+				       .summary_bytes = (uint32_t)alert->summary_bytes,
 				       .times = alert->times,
 				       .over = alert->is_over,
 				       .once = alert->is_once};
@@ -149,13 +153,9 @@ static struct wire_told_hook *hookd_get_sent_entry(struct wire_obs_hooks *hooks,
 static void hookd_export_hook(struct wire_obs_hooks *hooks, const struct hook *hook,
 			      struct jaco_arena *arena)
 {
-	const char *problem = notify_problem(hook, arena);
-
 	hooks->hooks.v[hooks->hooks.n++] = hook->id;
-	if (problem)
+	if (notify_is_failing(hook))
 		hooks->failing.v[hooks->failing.n++] = hook->id;
-	if (!hooks->message)
-		hooks->message = problem;
 	for (size_t i = 0; i < hook->decide.n; i++) {
 		const struct decide_alert *alert = &hook->decide.v[i];
 		struct wire_told_hook *one =
@@ -168,12 +168,27 @@ static void hookd_export_hook(struct wire_obs_hooks *hooks, const struct hook *h
 	}
 }
 
+/* Set @out for the first hook that keeps failing. */
+static void hookd_find_failing(const struct hookd *hookd, struct jaco_err *out)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	for (size_t i = 0; i < hookd->n_hooks && !out->code; i++)
+		if (notify_is_failing(&hookd->hooks[i]))
+			(void)jaco_faults_set(
+				out, JACO_FAULTS_HOOK_FAILS,
+				JACO_VALUES("hook", jaco_config_shown(hookd->hooks[i].name, &arena),
+					    "output", hookd->hooks[i].problem));
+}
+
 static void hookd_publish(struct hookd *hookd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_obs_hooks hooks = {.has = 0};
-	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_err err = JACO_ERR_INIT, fault = JACO_ERR_INIT;
 
+	hookd_find_failing(hookd, &fault);
+	hooks.message = jaco_faults_export(&fault, &hooks.fault, &arena);
 	hooks.told.v = jaco_arena_alloc_n(&arena, DECIDE_ALERTS_MAX, sizeof(*hooks.told.v));
 	hooks.hooks.v = jaco_arena_alloc_n(&arena, HOOKD_HOOKS_MAX, sizeof(*hooks.hooks.v));
 	hooks.failing.v = jaco_arena_alloc_n(&arena, HOOKD_HOOKS_MAX, sizeof(*hooks.failing.v));
@@ -184,45 +199,34 @@ static void hookd_publish(struct hookd *hookd)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
 }
 
-static const char *hookd_find_otlp_problem(const struct hookd *hookd, struct jaco_arena *arena)
-{
-	const char *problem = traces_problem(&hookd->traces, arena);
-
-	return problem ? problem : meter_problem(&hookd->meter, arena);
-}
-
-static const char *hookd_find_problem(const struct hookd *hookd, struct jaco_arena *arena)
-{
-	const char *problem = NULL;
-
-	for (size_t i = 0; i < hookd->n_hooks && !problem; i++)
-		problem = notify_problem(&hookd->hooks[i], arena);
-	return problem ? problem : hookd_find_otlp_problem(hookd, arena);
-}
-
 /* Failing hooks are in the observed record. */
-const char *hookd_fault(void *self, struct jaco_arena *arena)
+void hookd_fault(void *self, struct jaco_err *out)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct hookd *hookd = self;
-	const char *problem = hookd_find_otlp_problem(hookd, arena);
+	const char *traces = traces_problem(&hookd->traces);
+	const char *problem = traces ? traces : meter_problem(&hookd->meter);
 
-	if (!problem)
-		return NULL;
-	return jaco_arena_printf(arena,
-				 "%.*s; check the receiver, or correct otlp_endpoint in jacod.yaml "
-				 "and run `systemctl reload jaco-hookd jaco-runtimed` on %s",
-				 (int)JACO_MIN(jaco_conditions_item_cut(problem), (size_t)700),
-				 problem, hookd->daemon->host);
+	if (problem)
+		(void)jaco_faults_set(
+			out, JACO_FAULTS_OTLP_FAILS,
+			JACO_VALUES("signal", traces ? "traces" : "metrics", "node",
+				    hookd->daemon->host, "endpoint",
+				    jaco_config_shown(hookd->daemon->config.otlp_endpoint, &arena),
+				    "output", problem));
 }
 
 static void hookd_set_status(struct hookd *hookd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const char *problem = hookd_find_problem(hookd, &arena);
 	const char *caller = hookd_list_callers(hookd, &arena);
+	struct jaco_err fault = JACO_ERR_INIT;
 
-	if (problem)
-		jaco_daemon_set_status(hookd->daemon, "degraded", "%.200s", problem);
+	hookd_find_failing(hookd, &fault);
+	if (!fault.code)
+		hookd_fault(hookd, &fault);
+	if (fault.code)
+		jaco_daemon_set_status(hookd->daemon, "degraded", "%s", fault.text);
 	else if (!hookd->n_hooks)
 		jaco_daemon_set_status(hookd->daemon, "ready", "no hooks in jacod.yaml");
 	else
@@ -273,7 +277,7 @@ static void hookd_check(struct hookd *hookd)
 		hookd_set_status(hookd);
 		return;
 	}
-	facts = facts_list(&daemon->view, hookd->doubts.alarms, raftd_down, &arena, &n);
+	facts = facts_list(&daemon->view, &hookd->doubts.cluster, raftd_down, &arena, &n);
 	for (size_t i = 0; i < hookd->n_hooks; i++)
 		hookd_check_hook(&hookd->hooks[i], facts, n, now, &next);
 	hookd_publish(hookd);

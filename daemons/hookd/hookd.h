@@ -8,14 +8,14 @@
 
 #include <sys/queue.h>
 
-#include "daemons/hookd/decide.h"
-#include "daemons/hookd/deliver.h"
-#include "daemons/hookd/journal.h"
-#include "daemons/hookd/load_query.h"
-#include "daemons/hookd/load_record.h"
+#include "daemons/hookd/history/journal.h"
+#include "daemons/hookd/history/load_query.h"
+#include "daemons/hookd/history/load_record.h"
 #include "daemons/hookd/login.h"
-#include "daemons/hookd/meter.h"
-#include "daemons/hookd/traces.h"
+#include "daemons/hookd/notify/decide.h"
+#include "daemons/hookd/notify/deliver.h"
+#include "daemons/hookd/otlp/meter.h"
+#include "daemons/hookd/otlp/traces.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/status/integrity_alarms.h"
 
@@ -76,7 +76,7 @@ void hookd_on_view(struct jaco_view *view, void *ctx);
 
 /* Callbacks for struct jaco_daemon_spec. */
 void hookd_reloaded(void *self);
-const char *hookd_fault(void *self, struct jaco_arena *arena);
+void hookd_fault(void *self, struct jaco_err *out);
 void hookd_metrics(void *self, struct jaco_buf *out);
 void hookd_facts(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);
 
@@ -90,5 +90,5 @@ void notify_close(struct hookd *hookd);
  * may be due. */
 void notify_queue_due(struct hook *hook, int64_t now_ms, int64_t *next_ms);
 
-/* Why @hook fails, once it has been failing for a minute; otherwise NULL. */
-const char *notify_problem(const struct hook *hook, struct jaco_arena *arena);
+/* Has @hook been failing for a minute? */
+bool notify_is_failing(const struct hook *hook);

@@ -23,7 +23,8 @@ static int status_pack(const struct status_call *one, const struct wire_cluster_
 	const struct wire_status_query *query = &one->query;
 	const struct jaco_view *view = &one->daemon->view;
 	struct jaco_arena *arena = one->call->arena;
-	const struct jaco_facts facts = {.alarms = jaco_report_alarms(info, arena),
+	const struct jaco_facts facts = {.cluster = info,
+					 .removed = info->removed,
 					 .scope = query->deployments,
 					 .is_overview = query->overview};
 	struct wire_status_report report;

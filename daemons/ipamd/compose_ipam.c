@@ -5,6 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/faults.h"
 
 /* The service of @replica, or NULL.  The service name cannot be parsed reliably from the id. */
 static const struct wire_service *compose_find_service(const struct jaco_view *view,
@@ -110,29 +111,28 @@ struct compose_ipam compose_ipam_read(const struct jaco_view *view, const char *
 }
 
 static void compose_describe_mismatch(const struct lease *lease, const struct compose_ipam *compose,
-				      const struct pool_route *obstacle, char *out, size_t size)
+				      const struct pool_route *obstacle, struct jaco_err *out)
 {
 	char has[JACO_IPV4_TEXT_BYTES], wanted[JACO_IPV4_TEXT_BYTES], cidr[JACO_CIDR_TEXT_BYTES];
-	char why[128] = "";
 
 	jaco_ipv4_render(has, lease->addr);
 	jaco_ipv4_render(wanted, compose->own);
-	if (obstacle) {
+	if (obstacle)
 		jaco_cidr_render(cidr, obstacle->cidr);
-		jaco_str_format(why, sizeof(why), "this host also has %s on %s. Remove it, then ",
-				cidr, obstacle->iface[0] ? obstacle->iface : "no interface");
-	}
-	jaco_str_format(out, size,
-			"%s has %s, not %s as written; %srun jaco stop %s --wait and jaco start %s",
-			lease->replica, has, wanted, why, lease->deployment, lease->deployment);
+	(void)jaco_faults_set(
+		out, obstacle ? JACO_FAULTS_ADDRESS_ROUTED : JACO_FAULTS_OTHER_ADDRESS,
+		JACO_VALUES("replica", lease->replica, "has", has, "wanted", wanted, "deployment",
+			    lease->deployment, "route", obstacle ? cidr : NULL, "interface",
+			    !obstacle            ? NULL
+			    : obstacle->iface[0] ? obstacle->iface
+						 : "no interface"));
 }
 
 void compose_ipam_report_mismatch(const struct jaco_view *view, const struct lease_table *table,
 				  const struct pool *pool, unsigned bits,
-				  struct jaco_arena *scratch, char *out, size_t size)
+				  struct jaco_arena *scratch, struct jaco_err *out)
 {
-	*out = '\0';
-	for (size_t i = 0; compose_is_single_node(view) && i < table->n && !*out; i++) {
+	for (size_t i = 0; compose_is_single_node(view) && i < table->n && !out->code; i++) {
 		const struct lease *lease = &table->leases[i];
 		struct compose_ipam compose = {.own = 0};
 
@@ -142,7 +142,7 @@ void compose_ipam_report_mismatch(const struct jaco_view *view, const struct lea
 		if (compose.own && compose.own != lease->addr)
 			compose_describe_mismatch(lease, &compose,
 						  pool_find_obstacle(pool, &compose.wish, bits),
-						  out, size);
+						  out);
 		jaco_arena_reset(scratch);
 	}
 }

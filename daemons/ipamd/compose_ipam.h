@@ -28,7 +28,7 @@ struct compose_ipam compose_ipam_read(const struct jaco_view *view, const char *
 				      struct jaco_arena *arena);
 
 /* Describe the first lease in @table that differs from its static address, and how to fix that.
- * @out is "" if there is none.  @pool has the host's other routes; @bits is ipam_prefix. */
+ * @out stays clear if there is none.  @pool has the host's other routes; @bits is ipam_prefix. */
 void compose_ipam_report_mismatch(const struct jaco_view *view, const struct lease_table *table,
 				  const struct pool *pool, unsigned bits,
-				  struct jaco_arena *scratch, char *out, size_t size);
+				  struct jaco_arena *scratch, struct jaco_err *out);

@@ -14,6 +14,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct ipamd, d, m, in)
 #include "libjaco/wire/def/ipamd.def"
@@ -75,39 +76,39 @@ static void keep_foreign(struct ipamd *ipamd, struct pool_route *routes, size_t 
 
 static void publish_clash(struct ipamd *ipamd)
 {
-	struct wire_obs_addresses record = {.message = ipamd->clash};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_addresses record = {.has = 0};
 	const struct pool_route *route;
 	const struct pool_claim *claim = pool_find_clash(&ipamd->pool, &route);
-	char text[sizeof(ipamd->clash)] = "", cidr[JACO_CIDR_TEXT_BYTES], key[JACO_KEY_MAX + 1];
-	struct jaco_err err = JACO_ERR_INIT;
+	char cidr[JACO_CIDR_TEXT_BYTES], key[JACO_KEY_MAX + 1];
+	struct jaco_err err = JACO_ERR_INIT, fault = JACO_ERR_INIT;
 
 	if (claim) {
 		jaco_cidr_render(cidr, route->cidr);
-		jaco_str_format(
-			text, sizeof(text),
-			"network %s/%s on %s %s: this host also has %s on %s; %s",
-			claim->deployment, claim->network, claim->host,
-			pool_is_cut_off(&ipamd->pool, claim, route, ipamd->daemon->host)
-				? "is unreachable on this node"
-				: "captures traffic for other networks on this node",
-			cidr, route->iface[0] ? route->iface : "no interface",
-			jaco_cidr_covers(ipamd->pool.range, claim->cidr)
-				? "give that network other addresses (for engine networks: "
-				  "default-address-pools in daemon.json)"
-				: "to get other addresses, delete the deployment "
-				  "without --volumes, and apply it again two minutes later");
+		(void)jaco_faults_set(
+			&fault,
+			jaco_cidr_covers(ipamd->pool.range, claim->cidr) ? JACO_FAULTS_POOL_CLASH
+									 : JACO_FAULTS_SUBNET_CLASH,
+			JACO_VALUES("deployment", claim->deployment, "network", claim->network,
+				    "node", claim->host, "effect",
+				    pool_is_cut_off(&ipamd->pool, claim, route, ipamd->daemon->host)
+					    ? "is unreachable on this node"
+					    : "captures traffic for other networks on this node",
+				    "route", cidr, "interface",
+				    route->iface[0] ? route->iface : "no interface"));
 	} else
 		compose_ipam_report_mismatch(&ipamd->daemon->view, &ipamd->leases, &ipamd->pool,
-					     ipamd->bits, &ipamd->scratch, text, sizeof(text));
-	if (!*text)
-		ipv6_report_mismatch(ipamd, text, sizeof(text));
+					     ipamd->bits, &ipamd->scratch, &fault);
+	if (!fault.code)
+		ipv6_report_mismatch(ipamd, &fault);
 	/* the ipamd before this one may have told of something that is over */
-	if (ipamd->has_told ? strcmp(text, ipamd->clash) == 0 : !ipamd->daemon->view.is_live)
+	if (ipamd->has_told ? strcmp(fault.text, ipamd->clash) == 0 : !ipamd->daemon->view.is_live)
 		return;
 	ipamd->has_told = true;
-	(void)jaco_str_copy(ipamd->clash, sizeof(ipamd->clash), text);
+	(void)jaco_str_copy(ipamd->clash, sizeof(ipamd->clash), fault.text);
+	record.message = jaco_faults_export(&fault, &record.fault, &arena);
 	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/addresses", ipamd->daemon->host);
-	if (!*text)
+	if (!fault.code)
 		jaco_daemon_withdraw(ipamd->daemon, key);
 	else if (jaco_daemon_publish(ipamd->daemon, key, &wire_obs_addresses_desc, &record, &err) <
 		 0)

@@ -6,6 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/nets.h"
 #include "libjaco/daemon/uplink.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/ip6.h"
 
 #define CLUSTER_BITS 48 /* length of the prefix that all networks of a cluster share */
@@ -102,40 +103,25 @@ void ipv6_lease(const struct wire_subnet *subnet, const struct compose_ipam *com
 }
 
 static void ipv6_explain_missing(const struct pool_claim *claim, struct jaco_arena *scratch,
-				 char *out, size_t size)
+				 struct jaco_err *out)
 {
 	struct jaco_uplink uplink;
 
 	jaco_uplink_read(scratch, &uplink);
-	if (uplink.is_ipv6_off)
-		jaco_str_format(out, size,
-				"network %s/%s has no IPv6: IPv6 is disabled on this node; set "
-				"net.ipv6.conf.default.disable_ipv6 to 0 there, or remove "
-				"ipv6.disable=1 from the kernel's command line",
-				claim->deployment, claim->network);
-	else if (uplink.at_risk)
-		jaco_str_format(
-			out, size,
-			"network %s/%s has no IPv6: this node would lose its IPv6 default "
-			"route on %s; run jaco doctor --fix there, then jaco stop %s --wait "
-			"and jaco start %s",
-			claim->deployment, claim->network, uplink.at_risk, claim->deployment,
-			claim->deployment);
-	else
-		jaco_str_format(out, size,
-				"network %s/%s has no IPv6: it was created without it; run jaco "
-				"stop %s --wait and jaco start %s",
-				claim->deployment, claim->network, claim->deployment,
-				claim->deployment);
+	(void)jaco_faults_set(out,
+			      uplink.is_ipv6_off ? JACO_FAULTS_IPV6_DISABLED
+			      : uplink.at_risk   ? JACO_FAULTS_IPV6_AT_RISK
+						 : JACO_FAULTS_IPV6_LATE,
+			      JACO_VALUES("deployment", claim->deployment, "network",
+					  claim->network, "interface", uplink.at_risk));
 }
 
-void ipv6_report_mismatch(struct ipamd *ipamd, char *out, size_t size)
+void ipv6_report_mismatch(struct ipamd *ipamd, struct jaco_err *out)
 {
 	const struct pool *pool = &ipamd->pool;
 	bool is_only = jaco_nets_are_ipv6_only();
 
-	*out = '\0';
-	for (size_t i = 0; i < pool->n && !*out; i++) {
+	for (size_t i = 0; i < pool->n && !out->code; i++) {
 		const struct pool_claim *claim = &pool->claims[i];
 		char has[JACO_NETMATCH_TEXT_BYTES];
 		struct compose_ipam compose;
@@ -146,14 +132,12 @@ void ipv6_report_mismatch(struct ipamd *ipamd, char *out, size_t size)
 					    "", &ipamd->scratch);
 		jaco_netmatch_render(has, &claim->net6);
 		if (!claim->net6.bits && (is_only || compose.has_ipv6))
-			ipv6_explain_missing(claim, &ipamd->scratch, out, size);
+			ipv6_explain_missing(claim, &ipamd->scratch, out);
 		else if (claim->net6.bits && compose.subnet6 && !jaco_str_eq(compose.subnet6, has))
-			jaco_str_format(out, size,
-					"network %s/%s has %s, not %s as in its compose file; if "
-					"another network of this node has that subnet, remove it, "
-					"then run jaco stop %s --wait and jaco start %s",
-					claim->deployment, claim->network, has, compose.subnet6,
-					claim->deployment, claim->deployment);
+			(void)jaco_faults_set(out, JACO_FAULTS_OTHER_SUBNET,
+					      JACO_VALUES("deployment", claim->deployment,
+							  "network", claim->network, "has", has,
+							  "wanted", compose.subnet6));
 		jaco_arena_reset(&ipamd->scratch);
 	}
 }

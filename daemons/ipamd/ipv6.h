@@ -23,5 +23,5 @@ void ipv6_lease(const struct wire_subnet *subnet, const struct compose_ipam *com
 		struct jaco_arena *arena, struct wire_lease *out);
 
 /* Describe the first local network that lacks the IPv6 subnet it should have, and how to fix that.
- * @out is "" if there is none. */
-void ipv6_report_mismatch(struct ipamd *ipamd, char *out, size_t size);
+ * @out stays clear if there is none. */
+void ipv6_report_mismatch(struct ipamd *ipamd, struct jaco_err *out);

@@ -8,7 +8,7 @@ libproxyd_pure = static_library('proxyd-pure',
           'decide/balance.c', 'decide/bucket.c',
           'decide/chunked.c', 'decide/cors.c', 'decide/encoding.c', 'decide/forward.c', 'decide/forwarded.c',
           'decide/grammar.c', 'decide/http1.c', 'decide/http2.c', 'decide/page.c', 'decide/proxyproto.c',
-          'decide/route.c', 'decide/slots.c', 'decide/tally.c'),
+          'decide/route.c', 'decide/sample.c', 'decide/slots.c', 'decide/tally.c'),
     files('pass/encoder.c', 'pass/relay.c'),
     files('worker/iobuf.c', 'worker/wheel.c'),
     dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_zlib, dep_zstd], c_args: proxyd_args, implicit_include_directories: false)

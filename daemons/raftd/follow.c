@@ -177,7 +177,7 @@ int follow_open(struct raftd *raftd, struct jaco_err *err)
 	    store_open(&raftd->node.store, &raftd->node.daemon->loop, raftd->node.dir, &events,
 		       err) < 0)
 		return -(int)err->code;
-	ability_limit_for_trial(raftd);
+	feature_gate_limit_for_trial(raftd);
 	follow_check_initialised(raftd);
 	caught_up_begin(raftd);
 	watch_reset(&raftd->node.hub);

@@ -14,14 +14,14 @@ struct node {
 	char host[JACO_HOST_MAX + 1];
 	char dir[512];                     /* raftd's directory below data_dir */
 	char peer_addr[JACO_ADDR_MAX + 1]; /* where members connect; "" while not listening */
-	uint32_t knows;                    /* abilities of this version (deploy/feature_gate.h) */
+	uint32_t knows;                    /* its feature level (deploy/feature_gate.h) */
 	bool is_initialised;               /* /cluster/meta exists */
 	char cluster_id[37];
 	uint64_t epoch;              /* cluster epoch; 0: none yet */
 	char removed[JACO_TEXT_MAX]; /* why this node was removed; "" if it was not */
 	bool is_duplicate;           /* with @removed: another machine has its identity */
 	char duplicate[JACO_ADDR_MAX + 1]; /* address of a refused machine with its identity */
-	char behind[JACO_TEXT_MAX];  /* why it receives no changes, and the remedy (member/lag.h) */
+	struct jaco_err behind;            /* why it receives no changes (member/lag.h) */
 	char via[JACO_HOST_MAX + 1]; /* with @behind: a voter that reaches it and the leader */
 	uint64_t alive;              /* incremented to refute a suspicion that this node is down */
 	struct store store;      /* open once this node belongs to a raft group */

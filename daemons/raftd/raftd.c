@@ -165,7 +165,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 				 KV_STR(option, daemon->config.idle));
 	(void)jaco_str_copy(raftd->node.host, sizeof(raftd->node.host), daemon->host);
 	(void)jaco_str_copy(raftd->node.dir, sizeof(raftd->node.dir), daemon->state_dir);
-	raftd->node.knows = ability_count();
+	raftd->node.knows = feature_gate_level();
 	TAILQ_INIT(&raftd->leader_readers);
 	records_init(&raftd->node.records, raftd->node.host, (uint64_t)jaco_time_wall_ms());
 	watch_init(&raftd->node.hub, &daemon->loop, &raftd->node.store.machine,
@@ -180,7 +180,7 @@ int raftd_open(struct raftd *raftd, struct jaco_daemon *daemon, struct jaco_err 
 	raftd->spread = spread_new(&raftd->node, &raftd->link);
 	raftd->relay = relay_new(&raftd->node, &raftd->link, raftd->spread);
 	raftd->daemon_health =
-		daemon_health_new(&raftd->node, raftd->relay, raftd->selfcheck.trouble);
+		daemon_health_new(&raftd->node, raftd->relay, &raftd->selfcheck.trouble);
 	TAILQ_INIT(&raftd->waits);
 	submit_init(&raftd->submits, &raftd->node, &raftd->link);
 	member_init(raftd);

@@ -51,7 +51,7 @@ struct raftd_selfcheck {
 	struct jaco_time since;      /* this process runs */
 	struct raftd_port ports[FACE_USES];
 	char iface[IF_NAMESIZE];     /* that has peer_addr; "" not known */
-	char trouble[JACO_TEXT_MAX]; /* "" there is none */
+	struct jaco_err trouble;
 };
 
 /* api/dashboard.h */
@@ -74,6 +74,7 @@ struct raftd {
 	bool is_refused;        /* this node was put out, and nobody talks to it any more */
 	struct jaco_timer cut;
 	bool is_publishing;     /* our own /node/ record */
+	bool is_going_down;     /* this process has announced the absence of its node */
 	bool is_stepping;       /* a change of the voters waits for its commit */
 	uint64_t cert_not_after; /* of this node's certificate, ms; 0: not known */
 	struct jaco_timer renew;

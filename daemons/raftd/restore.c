@@ -334,7 +334,7 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .labels = restore->labels,
 				 .version = jaco_version,
-				 .knows = ability_count()};
+				 .knows = feature_gate_level()};
 	struct wire_pair pairs[] = {
 		{"host", host},
 		{"cluster_epoch", jaco_arena_printf(&restore->arena, "%llu",

@@ -10,7 +10,7 @@
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
-#include "daemons/runtimed/prepare/watchdog.h"
+#include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/runtimed.h"
 

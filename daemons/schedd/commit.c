@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "daemons/schedd/operation_record.h"
-#include "daemons/schedd/record.h"
+#include "daemons/schedd/world/operation_record.h"
+#include "daemons/schedd/world/record.h"
 #include "libjaco/base/assert.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/wire/txn.h"
 
 struct builder {
@@ -137,7 +137,8 @@ static void write_operation(struct builder *b, const struct plan_op *op)
 static void put_counter(struct builder *b, const struct world_counter *counter)
 {
 	struct wire_counter record = {.next = counter->next,
-					   .home = counter->home[0] ? counter->home : NULL};
+				      .home = counter->home[0] ? counter->home : NULL,
+				      .migrated = counter->migrated};
 
 	put(b, service_key(b, "/counter/", counter->deployment, counter->service), counter->mod,
 	    &wire_counter_desc, &record);

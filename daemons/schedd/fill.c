@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-#include "daemons/schedd/expected.h"
-#include "daemons/schedd/operation_record.h"
-#include "daemons/schedd/record.h"
-#include "daemons/schedd/remembered.h"
-#include "daemons/schedd/requests.h"
+#include "daemons/schedd/data/expected.h"
+#include "daemons/schedd/release/remembered.h"
+#include "daemons/schedd/world/operation_record.h"
+#include "daemons/schedd/world/record.h"
+#include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
-#include "libjaco/status/shortage.h"
-#include "libjaco/status/standby.h"
+#include "libjaco/rules/shortage.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/wire/records.h"
 
 const char *const fill_prefixes[] = {
@@ -229,7 +229,7 @@ static bool fill_is_promotable(const struct jaco_view *view,
 
 	if (service->has_standby)
 		seen = jaco_standby_find(view, deployment, service->name);
-	return seen.record && seen.record->complete && !seen.is_copy_away;
+	return seen.takeover.serves_drain || (seen.record && seen.record->operation);
 }
 
 static void fill_services(struct world *world, const struct jaco_view *view,
@@ -451,6 +451,7 @@ static void fill_books(struct world *world, const struct jaco_view *view, struct
 
 		*counter = (struct world_counter){
 			.next = record->next,
+			.migrated = record->migrated,
 			.home = record->home ? record->home : "",
 			.mod = entry->revision};
 		world->n_counters += split_key(entry->key, "/counter/", arena,

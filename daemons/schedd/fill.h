@@ -3,7 +3,7 @@
  * fill.h - the world as the view knows it. */
 #pragma once
 
-#include "daemons/schedd/world.h"
+#include "daemons/schedd/world/world.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/schedd/focus.h"
 
+#include "daemons/schedd/data/operation.h"
+#include "daemons/schedd/data/standby.h"
 #include "daemons/schedd/fill.h"
-#include "daemons/schedd/operation.h"
-#include "daemons/schedd/record.h"
-#include "daemons/schedd/standby.h"
+#include "daemons/schedd/world/record.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/subview.h"

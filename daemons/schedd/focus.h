@@ -8,8 +8,8 @@
  * whole cluster is planned. */
 #pragma once
 
-#include "daemons/schedd/clock.h"
 #include "daemons/schedd/plan.h"
+#include "daemons/schedd/world/clock.h"
 #include "libjaco/daemon/view.h"
 
 /* Zero-initialized; the view's first changes are everything. */

@@ -28,6 +28,7 @@ struct plan_pass {
 	bool has_rollout;
 	const char *home; /* node of the last stateful replica that left; "": none */
 	uint64_t next_index;
+	uint64_t migrated; /* see world_counter */
 };
 
 struct plan_op *plan_op(struct plan *plan, enum plan_what what, const char *why);
@@ -74,6 +75,9 @@ const char *content_next(struct plan_pass *pass, size_t i, const char *host);
 /* The current shape, pinned to the image that it runs, as a rollback target. */
 struct world_shape content_keep(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* Has @replica another image than its predecessor?  @seen: its node's report, or NULL. */
+bool content_is_new(const struct world_replica *replica, const struct world_observed *seen);
+
 /* replica.c: compares one replica with its service, and fences it. */
 
 /* Does the replica need replacing, because of a new spec, a rebuilt image or a restart request? */
@@ -104,7 +108,15 @@ bool replica_is_unfenced(const struct plan_pass *pass, const struct world_shape 
 bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_replica *replica,
 			   const struct world_shape *shape);
 
-/* Place @pass->work[i] on @node as a new generation of the service's current revision. */
+/* Does @replica stay with its earlier release when it moves or restarts?  It does while the current
+ * one waits for a migration or has paused after one, since that release may be unable to start. */
+bool replica_keeps_release(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Is it outdated, and free to be updated? */
+bool replica_is_superseded(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Place @pass->work[i] on @node as a new generation of the service's current revision, or of the
+ * release that it keeps.  A new replica gets the release that a running one keeps. */
 void replica_place(struct plan_pass *pass, size_t i, size_t node);
 
 /* progress.c: the status of a rollout. */
@@ -112,8 +124,13 @@ void replica_place(struct plan_pass *pass, size_t i, size_t node);
 /* Is a rollout to the service's current revision in progress? */
 bool progress_is_active(const struct plan_pass *pass);
 
-/* Record that replacing @pass->work[i] failed with @reason.  This may stop the rollout. */
-void progress_fail(struct plan_pass *pass, size_t i, const char *reason);
+/* Record that replacing @pass->work[i] failed with @reason.  This may stop the rollout; with
+ * @is_migrated it is then paused, never rolled back. */
+void progress_fail(struct plan_pass *pass, size_t i, const char *host, const char *reason,
+		   bool is_migrated);
+
+/* Pause the rollout for a replica that keeps running, and so does not count as failed. */
+void progress_pause(struct plan_pass *pass, const char *host, const char *reason, bool is_overdue);
 
 /* Record why the rollout waits, with the code @held; a NULL @message clears it.  Returns true if
  * the wait has just begun. */
@@ -139,6 +156,7 @@ bool hold_passes_volumes(const struct plan_pass *pass, const struct world_replic
 /* drain.c: lost and draining nodes, and replicas that must leave their node. */
 void drain_nodes(struct plan *plan, const struct world *world);
 void drain_lost(struct plan_pass *pass);
+void drain_follow_absences(struct plan_pass *pass); /* last in a pass */
 bool drain_must_move(const struct plan_pass *pass, const struct world_replica *replica,
 		     const char **out_why);
 
@@ -149,6 +167,14 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
  * with `restart: true` count. */
 const char *order_waits_for(const struct plan_pass *pass, bool is_change);
 
+/* Has a rollout of the deployment's revision paused until a person acts? */
+bool order_is_paused(const struct plan_pass *pass);
+
+/* The services of the deployment, in name order; NULL follows the last. */
+const struct world_service *order_first_service(const struct plan_pass *pass);
+const struct world_service *order_next_service(const struct plan_pass *pass,
+					       const struct world_service *service);
+
 /* Does @service list @name in its depends_on? */
 bool order_needs(const struct world_service *service, const char *name);
 
@@ -158,6 +184,38 @@ bool order_is_needed(const struct plan_pass *pass);
 /* Must @replica, whose move off a draining node causes downtime, wait for its dependents on that
  * node to move first? */
 bool order_must_move_later(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* failure.c: what follows when a new replica has failed. */
+
+enum failure_action {
+	FAILURE_RETURN,           /* to its predecessor; on_failure decides about the revision */
+	FAILURE_RETURN_AND_PAUSE, /* the revision stays, since the data may have changed */
+	FAILURE_LEAVE_AND_PAUSE,  /* it stays, since its predecessor must not start again */
+	FAILURE_SERVE_AND_PAUSE,  /* it fails requests, but nothing is known to do better */
+	FAILURE_WAIT,             /* it may be migrating; the rollout pauses until it is healthy */
+	FAILURE_GO_ON,            /* the old replicas may fail too: requests no longer decide */
+};
+
+/* @replica has missed its deadline, has exited, or serves badly.  @is_old_up: its predecessor can
+ * take over without a new start. */
+enum failure_action failure_decide(const struct plan_pass *pass,
+				   const struct world_replica *replica, bool is_old_up);
+
+/* Is the new container of @replica running, as far as is known, but not healthy yet? */
+bool failure_is_starting(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Is @replica a migration that has exited with an error? */
+bool failure_is_half_done(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Does @replica get a new image on the data of its predecessor? */
+bool failure_is_upgrade(const struct world *world, const struct world_service *service,
+			const struct world_replica *replica);
+
+/* Is the service's revision a rollback to before the last migration of its deployment? */
+bool failure_is_crossing(const struct plan_pass *pass);
+
+/* Update @pass->migrated from what @replica has done. */
+void failure_note_migration(struct plan_pass *pass, const struct world_replica *replica);
 
 /* serving.c: judges a new replica by its requests. */
 
@@ -177,10 +235,19 @@ enum serving_verdict serving_judge(const struct plan_pass *pass,
 /* Must the old generation stay until the ingress has tried to connect to the new one? */
 bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica);
 
+/* Must the predecessor of the healthy @replica keep serving, for comparison and as a fallback? */
+bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica);
+
+/* Call when it leaves.  If the verdict is complete, requests no longer decide the rollout. */
+void serving_conclude(struct plan_pass *pass, const struct world_replica *replica);
+
 /* Did the old replicas serve requests, while none of @replica has been reported yet? */
 bool serving_awaits_requests(const struct plan_pass *pass, const struct world_replica *replica);
 
-/* Why the verdict is SERVING_BAD. */
+/* Record in the rollout why it waits, if a verdict has been in doubt for a minute. */
+void serving_note_doubt(struct plan_pass *pass);
+
+/* Why the verdict is SERVING_BAD or SERVING_DOUBTED. */
 const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* replace.c: replaces a replica with its next generation. */

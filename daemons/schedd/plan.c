@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/schedd/operation.h"
+#include "daemons/schedd/data/operation.h"
 #include "daemons/schedd/pass.h"
 #include "libjaco/base/str.h"
 
@@ -34,20 +34,20 @@ static bool replica_eq(const struct world_replica *a, const struct world_replica
 {
 	return a->phase == b->phase && a->since_ms == b->since_ms && a->nonce == b->nonce &&
 	       a->is_done == b->is_done && a->moves == b->moves &&
-	       a->failed_revision == b->failed_revision &&
-	       a->last_generation == b->last_generation &&
-	       shape_eq(&a->now, &b->now) && shape_eq(&a->old, &b->old) &&
-	       strcmp(a->code, b->code) == 0 && strcmp(a->message, b->message) == 0 &&
-	       is_same_hint(a->near, b->near) && is_same_hint(a->hurdle, b->hurdle) &&
-	       is_same_hint(a->unmet, b->unmet);
+	       is_same_hint(a->returns_to, b->returns_to) && a->is_withheld == b->is_withheld &&
+	       a->is_compared == b->is_compared && a->failed_revision == b->failed_revision &&
+	       a->last_generation == b->last_generation && shape_eq(&a->now, &b->now) &&
+	       shape_eq(&a->old, &b->old) && strcmp(a->code, b->code) == 0 &&
+	       strcmp(a->message, b->message) == 0 && is_same_hint(a->near, b->near) &&
+	       is_same_hint(a->hurdle, b->hurdle) && is_same_hint(a->unmet, b->unmet);
 }
 
 static bool rollout_eq(const struct world_rollout *a, const struct world_rollout *b)
 {
 	return a->revision == b->revision && a->state == b->state && a->n_done == b->n_done &&
 	       a->n_failed == b->n_failed && a->n_total == b->n_total &&
-	       a->since_ms == b->since_ms && strcmp(a->code, b->code) == 0 &&
-	       strcmp(a->message, b->message) == 0;
+	       a->baseline.is_set == b->baseline.is_set && a->since_ms == b->since_ms &&
+	       strcmp(a->code, b->code) == 0 && strcmp(a->message, b->message) == 0;
 }
 
 static void begin_pass(struct plan_pass *pass, const struct world_replica *before, size_t n)
@@ -70,6 +70,7 @@ static void begin_pass(struct plan_pass *pass, const struct world_replica *befor
 		pass->rollout = *rollout;
 	pass->next_index = counter ? counter->next : 0;
 	pass->home = counter ? counter->home : "";
+	pass->migrated = counter ? counter->migrated : 0;
 	for (size_t i = 0; i < n; i++) /* a lost counter must not give a number twice */
 		if (!before[i].is_global && before[i].index >= pass->next_index)
 			pass->next_index = before[i].index + 1;
@@ -81,6 +82,7 @@ static void emit_counter(const struct plan_pass *pass)
 		world_counter(pass->world, pass->deployment, pass->name);
 
 	if (pass->next_index == (counter ? counter->next : 0) &&
+	    pass->migrated == (counter ? counter->migrated : 0) &&
 	    strcmp(pass->home, counter ? counter->home : "") == 0)
 		return;
 	plan_op(pass->plan, PLAN_PUT_COUNTER, "next index")->counter =
@@ -88,6 +90,7 @@ static void emit_counter(const struct plan_pass *pass)
 				       .service = pass->name,
 				       .next = pass->next_index,
 				       .home = pass->home,
+				       .migrated = pass->migrated,
 				       .mod = counter ? counter->mod : 0};
 }
 
@@ -183,6 +186,7 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 			sleep_resume(&pass);
 			rollout_pass(&pass);
 			rollout_leaving(&pass);
+			drain_follow_absences(&pass);
 		}
 	} else {
 		end_service(&pass);
@@ -290,6 +294,10 @@ static void render_replica(struct jaco_buf *out, const struct world_replica *rep
 	jaco_buf_printf(out, "put replica %s %s", replica->id, world_phase_name(replica->phase));
 	render_shape(out, "now", &replica->now);
 	render_shape(out, "old", &replica->old);
+	if (replica->returns_to)
+		jaco_buf_printf(out, " returns_to=%s", replica->returns_to);
+	if (replica->is_withheld)
+		jaco_buf_add_str(out, " withheld");
 	if (replica->code[0])
 		jaco_buf_printf(out, " %s: %s", replica->code, replica->message);
 	if (replica->near && replica->near[0])
@@ -336,9 +344,12 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 		jaco_buf_printf(out, "drop replica %s", op->replica.id);
 		break;
 	case PLAN_PUT_COUNTER:
-		jaco_buf_printf(out, "put counter %s/%s %" PRIu64 "%s%s\n", op->counter.deployment,
+		jaco_buf_printf(out, "put counter %s/%s %" PRIu64 "%s%s", op->counter.deployment,
 				op->counter.service, op->counter.next,
 				op->counter.home[0] ? " home=" : "", op->counter.home);
+		if (op->counter.migrated)
+			jaco_buf_printf(out, " migrated=%" PRIu64, op->counter.migrated);
+		jaco_buf_add_char(out, '\n');
 		return;
 	case PLAN_PUT_ROLLOUT:
 		jaco_buf_printf(out, "put rollout %s/%s %s revision=%" PRIu64 " done=%u/%u",
@@ -347,6 +358,8 @@ static void render_op(struct jaco_buf *out, const struct plan_op *op)
 				op->rollout.revision, op->rollout.n_done, op->rollout.n_total);
 		if (op->rollout.n_failed)
 			jaco_buf_printf(out, " failed=%u", op->rollout.n_failed);
+		if (op->rollout.is_overdue || op->rollout.is_migrated)
+			jaco_buf_add_str(out, op->rollout.is_overdue ? " overdue" : " migrated");
 		if (op->rollout.code[0])
 			jaco_buf_printf(out, " %s: %s", op->rollout.code, op->rollout.message);
 		jaco_buf_add_char(out, '\n');

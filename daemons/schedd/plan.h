@@ -9,8 +9,8 @@
 
 #include <stddef.h>
 
-#include "daemons/schedd/placement.h"
-#include "daemons/schedd/world.h"
+#include "daemons/schedd/place/placement.h"
+#include "daemons/schedd/world/world.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 

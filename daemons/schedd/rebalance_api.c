@@ -3,9 +3,9 @@
  * rebalance_api.c - serves schedd.rebalance on any node by marking the replicas that should move.
  * The leader checks each one again and moves it through the usual phases. */
 #include "daemons/schedd/fill.h"
-#include "daemons/schedd/rebalance.h"
-#include "daemons/schedd/record.h"
+#include "daemons/schedd/place/rebalance.h"
 #include "daemons/schedd/schedd.h"
+#include "daemons/schedd/world/record.h"
 #include "libjaco/wire/txn.h"
 
 #define MOVES_MAX   400

@@ -4,12 +4,13 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "daemons/schedd/place/data.h"
 #include "libjaco/base/str.h"
 
 /* Safety margin: the record that revokes a container is timestamped with this node's clock. */
 #define FENCE_SLACK_MS 5000
 
-/* A disconnected primary has stopped by the time that its synchronous standby serves. */
+/* Long enough to outlast a stalled leader.  A promotion that loses changes waits for it. */
 #define STANDBY_FENCE_MS INT64_C(30000)
 
 bool replica_is_outdated(const struct plan_pass *pass, const struct world_replica *replica)
@@ -108,7 +109,9 @@ bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_repl
 	int64_t fence_ms = JACO_MAX(shape->fence_ms, shape->fence_before_ms);
 	const struct world_node *node = world_node(pass->world, shape->host);
 	/* While its node is connected, a container may take its whole grace period. */
-	int64_t cut_ms = node && !node->is_reachable ? node->unreachable_since_ms : 0;
+	int64_t cut_ms = !node                ? pass->world->connected_ms
+			 : node->is_reachable ? 0
+					      : node->unreachable_since_ms;
 	int64_t due = JACO_MAX(replica->since_ms, cut_ms) + fence_ms + FENCE_SLACK_MS;
 
 	if (!shape->fence_ms || replica_is_unfenced(pass, shape))
@@ -116,24 +119,77 @@ bool replica_is_fenced_off(const struct plan_pass *pass, const struct world_repl
 	return replica_is_disarmed(pass, shape) || plan_is_due(pass->plan, pass->world, due);
 }
 
+/* Is the service's release paused after a migration, or waiting for what it depends on? */
+static bool replica_is_release_held(const struct plan_pass *pass)
+{
+	const struct world_rollout *rollout = &pass->rollout;
+
+	if (!pass->has_rollout || rollout->revision != pass->service->revision ||
+	    pass->service->is_job)
+		return false;
+	return rollout->state == JACO_ROLLOUT_PAUSED
+		       ? rollout->is_migrated
+		       : rollout->state == JACO_ROLLOUT_IN_PROGRESS &&
+				 strcmp(rollout->code, "depends_on_unmet") == 0;
+}
+
+bool replica_keeps_release(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return replica->now.generation && replica_is_release_held(pass) &&
+	       !pass_is_current(pass, &replica->now) &&
+	       !data_is_replaced(pass->service, &replica->now);
+}
+
+bool replica_is_superseded(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return replica_is_outdated(pass, replica) && !replica_keeps_release(pass, replica);
+}
+
+/* The replica whose earlier release @replica gets: itself, or for a new one, one that serves. */
+static const struct world_replica *replica_find_model(const struct plan_pass *pass,
+						      const struct world_replica *replica)
+{
+	if (replica->now.generation || !replica_is_release_held(pass))
+		return replica_keeps_release(pass, replica) ? replica : NULL;
+	for (size_t i = 0; i < pass->n_before; i++)
+		if (pass->work[i].phase == WORLD_SETTLED &&
+		    replica_keeps_release(pass, &pass->work[i]) &&
+		    replica_is_running(pass, &pass->work[i]))
+			return &pass->work[i];
+	return NULL;
+}
+
 void replica_place(struct plan_pass *pass, size_t i, size_t node)
 {
 	struct world_replica *replica = &pass->work[i];
 	const struct world_service *service = pass->service;
+	const struct world_replica *model = replica_find_model(pass, replica);
+	const struct world_shape release =
+		model ? content_keep(pass, model)
+		      : (struct world_shape){.spec_hash = service->spec_hash,
+					     .image = service->image,
+					     .revision = service->revision};
 	const char *host = pass->world->nodes[node].name;
-	const char *content = content_next(pass, i, host);
+	const char *content = model ? release.content : content_next(pass, i, host);
+	const struct world_node *from =
+		replica->now.generation ? world_node(pass->world, replica->now.host) : NULL;
 	/* A disconnected node does not see the new generation either. */
 	int64_t fence_before_ms = replica->now.generation && strcmp(replica->now.host, host) == 0
 					  ? replica->now.fence_before_ms
 					  : 0;
 
+	if (jaco_str_eq(host, replica->returns_to))
+		replica->returns_to = NULL; /* one attempt */
+	else if (from && from->is_absent && !replica->returns_to && !service->job &&
+		 !jaco_str_eq(host, from->name))
+		replica->returns_to = from->name;
 	replica->last_generation = JACO_MAX(replica->last_generation, replica->now.generation) + 1;
 	replica->now = (struct world_shape){
 		.host = host,
-		.spec_hash = service->spec_hash,
-		.image = service->image,
+		.spec_hash = release.spec_hash,
+		.image = release.image,
 		.generation = replica->last_generation,
-		.revision = service->revision,
+		.revision = release.revision,
 		.placed_ms = pass->world->now_ms,
 		.content = content,
 		.fence_ms = replica_fence_ms(pass),

@@ -7,11 +7,11 @@
 #include <sysexits.h>
 
 #include "daemons/schedd/commit.h"
-#include "daemons/schedd/expected.h"
+#include "daemons/schedd/data/expected.h"
+#include "daemons/schedd/data/standby.h"
 #include "daemons/schedd/fill.h"
-#include "daemons/schedd/remembered.h"
-#include "daemons/schedd/standby.h"
-#include "daemons/schedd/without.h"
+#include "daemons/schedd/place/without.h"
+#include "daemons/schedd/release/remembered.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -468,7 +468,8 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 	schedd_fill_world(schedd, &world, call->arena);
 	if (!world_node(&world, req->host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", req->host);
-	rows = without_node(&world, req->host, call->arena, &n);
+	rows = (req->planned ? without_node_planned : without_node)(&world, req->host, call->arena,
+								    &n);
 	answer.replicas.n = JACO_MIN(n, (size_t)WITHOUT_MAX);
 	answer.omitted = (uint32_t)(n - answer.replicas.n);
 	for (size_t i = answer.replicas.n; i < n; i++)
@@ -482,7 +483,7 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 								 .to = rows[i].to,
 								 .code = rows[i].code,
 								 .message = rows[i].message};
-	for (size_t i = 0; i < answer.replicas.n; i++)
+	for (size_t i = 0; i < answer.replicas.n && !req->planned; i++)
 		standby_predict(&answer.replicas.v[i], &daemon->view, world.reschedule_after_ms,
 				call->arena);
 	jaco_call_reply(call, schedd_without, &answer);

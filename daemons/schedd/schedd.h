@@ -5,9 +5,9 @@
  * One transaction at a time; the next plan is made from a view that has seen it. */
 #pragma once
 
-#include "daemons/schedd/clock.h"
 #include "daemons/schedd/focus.h"
 #include "daemons/schedd/plan.h"
+#include "daemons/schedd/world/clock.h"
 #include "libjaco/daemon/daemon.h"
 
 struct schedd {

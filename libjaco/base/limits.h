@@ -21,6 +21,7 @@
 /* The cluster. */
 #define JACO_NODES_MAX              64
 #define JACO_DRAIN_LIMIT_MS         300000 /* per replica; --drain-timeout overrides */
+#define JACO_ABSENCE_MS              600000 /* from the handover until a node is overdue */
 #define JACO_SERVICES_MAX           500
 #define JACO_REPLICAS_MAX           10000 /* of one service */
 #define JACO_CLUSTER_REPLICAS_MAX   50000

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "libjaco/base/auto.h"
+
 static_assert(sizeof(struct jaco_tar_head) == JACO_TAR_BLOCK, "a header is one block");
 
 void jaco_tar_set(char *field, size_t n, uint64_t value)
@@ -66,4 +68,41 @@ bool jaco_tar_number(const char *field, size_t n, uint64_t *out)
 		*out = is_binary ? *out << 8 | at[i] : *out << 3 | (uint64_t)(at[i] - '0');
 	}
 	return i == n || at[i] == ' ' || at[i] == '\0';
+}
+
+size_t jaco_tar_record(char *text, size_t n, char **out_key, char **out_value)
+{
+	size_t length = 0, i = 0;
+
+	for (; i < n && text[i] >= '0' && text[i] <= '9' && length <= n; i++)
+		length = length * 10 + (size_t)(text[i] - '0');
+	if (length <= i + 1 || length > n || text[i] != ' ' || text[length - 1] != '\n')
+		return 0;
+	*out_key = text + i + 1;
+	*out_value = memchr(*out_key, '=', length - i - 1);
+	if (!*out_value)
+		return 0;
+	++*out_value;
+	return length;
+}
+
+size_t jaco_tar_take(struct jaco_tar_reader *reader, const void *data, size_t n,
+		     enum jaco_tar_part *out_part)
+{
+	if (reader->left) {
+		n = (size_t)JACO_MIN((uint64_t)n, reader->left);
+		reader->left -= n;
+		reader->padding = (reader->padding - n) % JACO_TAR_BLOCK;
+		*out_part = JACO_TAR_CONTENT;
+	} else if (reader->padding) {
+		n = JACO_MIN(n, reader->padding);
+		reader->padding -= n;
+		*out_part = JACO_TAR_PADDING;
+	} else {
+		n = JACO_MIN(n, JACO_TAR_BLOCK - reader->n_head);
+		memcpy((char *)&reader->head + reader->n_head, data, n);
+		reader->n_head = (reader->n_head + n) % JACO_TAR_BLOCK;
+		*out_part = reader->n_head ? JACO_TAR_PARTIAL_HEAD : JACO_TAR_HEAD;
+	}
+	return n;
 }

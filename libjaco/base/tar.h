@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * tar.h - the header of an entry in a tar archive (POSIX.1-2008, pax, "ustar Interchange
- * Format"). */
+ * tar.h - the header of an entry in a tar archive, and a reader that splits a stream at these
+ * headers (POSIX.1-2008, pax, "ustar Interchange Format"). */
 #pragma once
 
 #include <stdbool.h>
@@ -30,3 +30,20 @@ bool jaco_tar_is_sealed(const struct jaco_tar_head *head);
 
 /* Read an octal number, or a binary one as GNU tar writes it.  False: not a number. */
 bool jaco_tar_number(const char *field, size_t n, uint64_t *out);
+
+/* Split the pax record "LENGTH KEY=VALUE\n" at the start of the @n bytes of @text.  Returns its
+ * length, or 0 if it is malformed. */
+size_t jaco_tar_record(char *text, size_t n, char **out_key, char **out_value);
+
+enum jaco_tar_part { JACO_TAR_PARTIAL_HEAD, JACO_TAR_HEAD, JACO_TAR_CONTENT, JACO_TAR_PADDING };
+
+/* Zero-initialized: at the start of an archive. */
+struct jaco_tar_reader {
+	struct jaco_tar_head head;
+	uint64_t left; /* of the content.  The caller checks each header, and then sets this */
+	size_t n_head, padding;
+};
+
+/* Take the next part from the @n > 0 bytes at @data.  Returns how many of them it has. */
+size_t jaco_tar_take(struct jaco_tar_reader *reader, const void *data, size_t n,
+		     enum jaco_tar_part *out_part);

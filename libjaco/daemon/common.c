@@ -12,6 +12,7 @@
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/io/fs.h"
 
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct jaco_daemon, d, m, in)
 #include "libjaco/wire/def/common.def"
@@ -37,9 +38,11 @@ int daemon_on_hello(struct jaco_daemon *daemon, struct jaco_call *call,
 		.revision = daemon->has_view ? daemon->view.revision : 0,
 		.pid = (uint32_t)getpid(),
 	};
+	struct jaco_err fault = JACO_ERR_INIT;
 
 	if (daemon->spec->fault && daemon->self)
-		out.fault = daemon->spec->fault(daemon->self, call->arena);
+		daemon->spec->fault(daemon->self, &fault);
+	out.fault = jaco_faults_export(&fault, &out.fault_values, call->arena);
 	jaco_call_reply(call, daemon_hello, &out);
 	return 0;
 }

@@ -240,8 +240,10 @@ static int take_entry(struct jaco_config *config, const char *name, const char *
 	if (!jaco_str_format(key, sizeof(key), "%s%s%s", group, *group ? "." : "", entry->key))
 		return locate((unknown_key(entry->key, err), err), name, entry->pos);
 	row = find_row(key);
-	if (row && take_value(config, row, entry->value, &wrong_at, err) < 0)
+	if (row && take_value(config, row, entry->value, &wrong_at, err) < 0) {
+		jaco_err_detail(err, "key", "%s", row->key);
 		return locate(err, name, wrong_at);
+	}
 	if (row) {
 		if (has_no_effect(key) && !jaco_yaml_is_null(entry->value))
 			config->idle = row->key;

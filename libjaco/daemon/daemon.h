@@ -80,9 +80,9 @@ struct jaco_daemon_spec {
 	void (*reloaded)(void *self);
 	/* Add facts to `status`.  May be NULL. */
 	void (*facts)(void *self, struct jaco_arena *arena, struct wire_daemon_status *status);
-	/* A fault for `jaco status` that no observed record of this daemon shows, as "effect:
-	 * cause; remedy"; NULL: none.  raftd polls it every few seconds.  May be NULL. */
-	const char *(*fault)(void *self, struct jaco_arena *arena);
+	/* Set @out if there is a fault for `jaco status` that no observed record of this daemon
+	 * shows (model/faults.h).  raftd polls it every few seconds.  May be NULL. */
+	void (*fault)(void *self, struct jaco_err *out);
 };
 
 /* An option of one daemon besides the common ones; values are read by jaco_daemon_option(). */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 
 static const struct jaco_holder nobody = {.kind = JACO_HOLDER_NONE};
@@ -13,8 +14,7 @@ static bool holder_fills(const struct wire_operation_volume *volumes, size_t n, 
 	for (size_t i = 0; i < n; i++) {
 		const char *to = volumes[i].to;
 
-		if (!jaco_str_eq(to, volumes[i].from) && jaco_str_starts(data, to) &&
-		    (!data[strlen(to)] || data[strlen(to)] == '/'))
+		if (!jaco_str_eq(to, volumes[i].from) && jaco_path_is_below(data, to))
 			return true;
 	}
 	return false;

@@ -26,14 +26,3 @@
 #define METHOD(d, m, name, in, out, r, f)
 #include "libjaco/wire/def/state.def"
 #include "libjaco/wire/pass_end.h"
-
-/* Does every member in @view support at least @n_abilities (raftd's feature_gate.h)? */
-static inline bool jaco_keys_all_nodes_know(const struct jaco_view *view, uint32_t n_abilities)
-{
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		if (((const struct wire_node *)entry->msg)->knows < n_abilities)
-			return false;
-	return true;
-}

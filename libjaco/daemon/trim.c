@@ -9,6 +9,7 @@ enum jaco_view_need jaco_trim_replica(struct wire_replica *replica)
 					 .generations = replica->generations,
 					 .phase = replica->phase,
 					 .since = replica->since,
+					 .withheld = replica->withheld,
 					 .done = replica->done};
 	for (size_t i = 0; i < replica->generations.n; i++) {
 		struct wire_replica_gen *gen = &replica->generations.v[i];

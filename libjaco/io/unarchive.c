@@ -15,8 +15,6 @@
 #define GZIP_HEAD      10
 #define INFLATED_BYTES 16384 /* at a time */
 
-enum tar_state { TAR_HEAD, TAR_CONTENT, TAR_PADDING, TAR_END };
-
 struct jaco_unarchive {
 	const char *passphrase;
 	jaco_unarchive_fn *fn;
@@ -33,12 +31,10 @@ struct jaco_unarchive {
 	bool is_inflated; /* its end was seen */
 	size_t n_gzip;    /* bytes of its head checked */
 	/* tar */
-	enum tar_state state;
-	uint8_t block[JACO_TAR_BLOCK];
-	size_t n_block;
+	struct jaco_tar_reader tar;
 	char name[JACO_ARCHIVE_NAME_MAX];
-	uint64_t size, left;
-	unsigned n_empty;
+	uint64_t size;
+	unsigned n_empty; /* two blocks end it */
 };
 
 static int foreign(struct jaco_err *err)
@@ -60,62 +56,35 @@ static int truncated(struct jaco_err *err)
 
 static int take_block(struct jaco_unarchive *un, struct jaco_err *err)
 {
-	int rc = tar_head_read(un->block, un->name, &un->size, err);
+	int rc = tar_head_read((const uint8_t *)&un->tar.head, un->name, &un->size, err);
 
 	if (rc < 0)
 		return rc;
 	if (rc == 0) {
-		un->state = ++un->n_empty == 2 ? TAR_END : TAR_HEAD;
+		un->n_empty++;
 		return 0;
 	}
 	if (un->n_empty > 0)
 		return foreign(err);
-	un->left = un->size;
-	un->state = un->size > 0 ? TAR_CONTENT : TAR_HEAD;
+	un->tar.left = un->size;
 	return un->fn(un->ctx, un->name, un->size, NULL, 0, err);
 }
 
 static int take_tar(struct jaco_unarchive *un, const uint8_t *data, size_t n, struct jaco_err *err)
 {
-	while (n > 0) {
-		size_t taken = n;
+	for (size_t taken; n > 0; data += taken, n -= taken) {
+		enum jaco_tar_part part;
 
-		switch (un->state) {
-		case TAR_HEAD:
-		case TAR_PADDING:
-			taken = JACO_MIN(n, un->state == TAR_HEAD ? JACO_TAR_BLOCK - un->n_block
-								  : (size_t)un->left);
-			if (un->state == TAR_PADDING) {
-				for (size_t i = 0; i < taken; i++)
-					if (data[i] != 0)
-						return damaged(err);
-				un->left -= taken;
-				un->state = un->left ? TAR_PADDING : TAR_HEAD;
-				break;
-			}
-			memcpy(un->block + un->n_block, data, taken);
-			un->n_block += taken;
-			if (un->n_block < JACO_TAR_BLOCK)
-				break;
-			un->n_block = 0;
-			if (take_block(un, err) < 0)
-				return -(int)err->code;
-			break;
-		case TAR_CONTENT:
-			taken = un->left < n ? (size_t)un->left : n;
-			if (un->fn(un->ctx, un->name, un->size, data, taken, err) < 0)
-				return -(int)err->code;
-			un->left -= taken;
-			if (un->left > 0)
-				break;
-			un->left = (JACO_TAR_BLOCK - un->size % JACO_TAR_BLOCK) % JACO_TAR_BLOCK;
-			un->state = un->left ? TAR_PADDING : TAR_HEAD;
-			break;
-		case TAR_END:
+		if (un->n_empty == 2)
 			return damaged(err);
-		}
-		data += taken;
-		n -= taken;
+		taken = jaco_tar_take(&un->tar, data, n, &part);
+		if ((part == JACO_TAR_HEAD && take_block(un, err) < 0) ||
+		    (part == JACO_TAR_CONTENT &&
+		     un->fn(un->ctx, un->name, un->size, data, taken, err) < 0))
+			return jaco_err_pass(err);
+		for (size_t i = 0; part == JACO_TAR_PADDING && i < taken; i++)
+			if (data[i] != 0)
+				return damaged(err);
 	}
 	return 0;
 }
@@ -245,7 +214,7 @@ int jaco_unarchive_end(struct jaco_unarchive *unarchive, struct jaco_err *err)
 									  : foreign(err);
 	if (unarchive->cipher && take_piece(unarchive, true, err) < 0)
 		return -(int)err->code;
-	return unarchive->is_inflated && unarchive->state == TAR_END ? 0 : truncated(err);
+	return unarchive->is_inflated && unarchive->n_empty == 2 ? 0 : truncated(err);
 }
 
 struct jaco_unarchive *jaco_unarchive_new(const char *passphrase, jaco_unarchive_fn *fn, void *ctx)

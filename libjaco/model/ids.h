@@ -72,6 +72,10 @@ bool jaco_volume_is_anonymous(const char *engine_name);
  * domain. */
 #define JACO_REPLICA_CERTIFICATE_MISSING "certificate_missing"
 
+/* Values of a replica's waits_for that mean a fault of its node. */
+#define JACO_REPLICA_WAITS_FOR_ENGINE "engine"
+#define JACO_REPLICA_WAITS_FOR_DISK   "disk space"
+
 /* Code of a replica that has all but its turn: image, network and container are there. */
 #define JACO_REPLICA_PREPARED "prepared"
 

@@ -107,23 +107,21 @@ static void image_filter_clear_mtime(struct jaco_tar_head *head)
 /* Process a complete header.  An entry that follows an extended header is never dropped. */
 static void image_filter_process_header(struct jaco_image_filter *thin)
 {
-	struct jaco_tar_head *head = &thin->head;
+	struct jaco_tar_head *head = &thin->tar.head;
 	char type = head->type, path[sizeof(head->name) + 1];
 	bool is_file = type == '0' || type == '\0';
 	uint64_t size;
+	bool is_valid = jaco_tar_number(head->size, sizeof(head->size), &size);
 
 	(void)jaco_str_format(path, sizeof(path), "%.*s", (int)sizeof(head->name), head->name);
-	thin->n_head = 0;
-	if (!jaco_tar_number(head->size, sizeof(head->size), &size))
-		thin->is_malformed = true;
-	thin->left = (size + JACO_TAR_BLOCK - 1) / JACO_TAR_BLOCK * JACO_TAR_BLOCK;
-	thin->is_left_out = !thin->is_malformed && !thin->is_described && is_file &&
-			    size > SMALL_BYTES && image_filter_is_known_layer(thin, path);
+	thin->tar.left = is_valid ? size : UINT64_MAX; /* all the rest passes through */
+	thin->is_left_out = is_valid && !thin->is_described && is_file && size > SMALL_BYTES &&
+			    image_filter_is_known_layer(thin, path);
 	if (type == '2' || type == '5')
 		image_filter_clear_mtime(head);
 	thin->is_described = type == 'x' || type == 'g' || type == 'L' || type == 'K';
 	if (thin->is_left_out)
-		thin->n_saved += thin->left;
+		thin->n_saved += size + -size % JACO_TAR_BLOCK;
 	else
 		thin->out(thin->ctx, head, sizeof(*head));
 }
@@ -132,24 +130,13 @@ void jaco_image_filter_feed(struct jaco_image_filter *thin, const void *data, si
 {
 	const uint8_t *at = data;
 
-	while (n > 0) {
-		bool is_head = !thin->is_malformed && thin->left == 0;
-		size_t part = is_head ? JACO_MIN(n, sizeof(thin->head) - thin->n_head)
-				      : (size_t)JACO_MIN((uint64_t)n, thin->left);
+	for (size_t taken; n > 0; at += taken, n -= taken) {
+		enum jaco_tar_part part;
 
-		if (thin->is_malformed)
-			part = n;
-		if (is_head) {
-			memcpy((char *)&thin->head + thin->n_head, at, part);
-			thin->n_head += part;
-			if (thin->n_head == sizeof(thin->head))
-				image_filter_process_header(thin);
-		} else {
-			if (!thin->is_left_out)
-				thin->out(thin->ctx, at, part);
-			thin->left -= thin->is_malformed ? 0 : part;
-		}
-		at += part;
-		n -= part;
+		taken = jaco_tar_take(&thin->tar, at, n, &part);
+		if (part == JACO_TAR_HEAD)
+			image_filter_process_header(thin);
+		else if (part != JACO_TAR_PARTIAL_HEAD && !thin->is_left_out)
+			thin->out(thin->ctx, at, taken);
 	}
 }

@@ -23,10 +23,8 @@ struct jaco_image_filter {
 
 	size_t n_names;
 	char names[2 * JACO_IMAGE_FILTER_MAX][65]; /* two possible hex file names per layer */
-	struct jaco_tar_head head;
-	size_t n_head;
-	uint64_t left; /* bytes left in the current entry, with padding */
-	bool has_all, is_left_out, is_described, is_malformed;
+	struct jaco_tar_reader tar;
+	bool has_all, is_left_out, is_described;
 };
 
 /* @layers  the receiver's layers, lowest first, as digests of their uncompressed content

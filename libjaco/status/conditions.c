@@ -7,8 +7,6 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
-#include "libjaco/status/remedy.h"
 
 /* Versions differ during a rolling upgrade. */
 static void conditions_check_versions(struct jaco_conditions *list)
@@ -31,29 +29,6 @@ static void conditions_check_versions(struct jaco_conditions *list)
 					       NULL, 0);
 }
 
-/* Add the cluster status alarms ("effect: cause; remedy") that are not about a single node. */
-static void conditions_check_cluster(struct jaco_conditions *list)
-{
-	for (size_t i = 0; list->facts && i < list->facts->alarms.n; i++) {
-		const char *alarm = list->facts->alarms.v[i];
-		enum jaco_conditions_id id =
-			jaco_str_starts(alarm, JACO_ALARM_NO_MAJORITY) ? JACO_CONDITIONS_NO_MAJORITY
-			: jaco_str_starts(alarm, JACO_ALARM_LOGIN) ? JACO_CONDITIONS_REGISTRY_LOGIN
-								   : JACO_CONDITIONS_CLUSTER;
-		int n = (int)strcspn(alarm, ": ");
-		const char *registry = id == JACO_CONDITIONS_REGISTRY_LOGIN
-					       ? alarm + strlen(JACO_ALARM_LOGIN)
-					       : "";
-
-		if (id != JACO_CONDITIONS_CLUSTER || alarm[n] != ':' ||
-		    !jaco_view_getf(list->view, "/node/%.*s", n, alarm))
-			(void)jaco_conditions_item_add(
-				list, id, NULL,
-				jaco_arena_strndup(list->arena, registry, strcspn(registry, " ")),
-				alarm, 0);
-	}
-}
-
 struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 					    const struct jaco_facts *facts, const char *deployment,
 					    struct jaco_arena *arena)
@@ -61,7 +36,7 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 	struct jaco_conditions list = {.view = view, .facts = facts, .arena = arena};
 	const struct jaco_view_entry *entry;
 
-	conditions_check_cluster(&list);
+	jaco_conditions_item_alarms(&list, NULL);
 	if (!deployment)
 		conditions_check_versions(&list);
 	JACO_VIEW_FOREACH(view, "/node/", entry)
@@ -75,10 +50,5 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 		if ((!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment)) &&
 		    jaco_conditions_item_is_visible(facts, entry->key + strlen("/deployment/")))
 			jaco_conditions_deployment_add(&list, entry->msg);
-	for (size_t i = 0; i < list.n; i++)
-		if (list.v[i].deployment)
-			list.v[i].remedy = jaco_remedy_for(
-				jaco_keys_find_deployment(view, list.v[i].deployment),
-				list.v[i].remedy, arena);
 	return list;
 }

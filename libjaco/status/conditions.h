@@ -8,17 +8,7 @@
 
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
-#include "libjaco/wire/wire.h"
-
-/* Prefix of the cluster status alarm for a lost majority. */
-#define JACO_ALARM_NO_MAJORITY "no majority"
-/* Prefix of the alarms for expiring registry logins. */
-#define JACO_ALARM_LOGIN "the login at "
-
-/* How the node @host, a string literal, becomes a member again. */
-#define JACO_REMEDY_REJOIN(host)                                                                   \
-	"run `jaco node issue-join-token` on another node, and the jaco node join command that "   \
-	"it prints on " host
+#include "libjaco/status/remedy.h"
 
 enum jaco_conditions_id {
 #define CONDITION(id, ...) JACO_CONDITIONS_##id,
@@ -41,9 +31,13 @@ struct jaco_conditions_item {
 	const char *host;       /* the affected node, or NULL */
 	const char *deployment; /* the affected deployment, or NULL */
 	const char *domain;     /* for certificate conditions, else NULL */
+	const char *service;    /* its service that lacks replicas, or NULL */
+	const char *name;       /* any other subject, or NULL */
 	const char *effect;     /* what users notice */
 	const char *cause;
-	const char *remedy; /* NULL: none is known, or none is needed */
+	const char *output;        /* of a container, which the cause quotes; or NULL */
+	struct jaco_remedy remedy; /* empty: none is known, or none is needed */
+	uint64_t bytes, total;     /* progress of an operation */
 	uint64_t since;     /* 0: unknown */
 	uint32_t port;      /* the affected port, or 0 */
 	bool is_note;       /* not a fault */
@@ -53,7 +47,9 @@ struct jaco_conditions_item {
 
 /* Facts that come from RPC calls instead of the view. */
 struct jaco_facts {
-	struct wire_strs alarms;            /* from cluster status */
+	const struct wire_cluster_info *cluster; /* for its alarms; NULL: unknown */
+	const char *removed;                /* why this node is no member; replaces its alarms */
+	struct wire_dict servers;           /* see struct jaco_remedy_scope */
 	const struct wire_cert_list *certs; /* NULL: unknown */
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
 	struct wire_strs scope;             /* deployments that the reader may see; empty: all */
@@ -64,6 +60,7 @@ struct jaco_conditions {
 	const struct jaco_view *view;
 	const struct jaco_facts *facts; /* NULL: none */
 	struct jaco_arena *arena;
+	const char *deployment;         /* that the remedies being added are for, or NULL */
 	struct jaco_conditions_item *v; /* most noticeable to users first */
 	size_t n;
 };
@@ -82,33 +79,33 @@ const char *jaco_conditions_item_what(const struct jaco_conditions_item *one,
 				      struct jaco_arena *arena);
 const char *jaco_conditions_item_text(const struct jaco_conditions_item *one,
 				      struct jaco_arena *arena);
-/* Returns the length of such a text without its remedy. */
-size_t jaco_conditions_item_cut(const char *text);
-
-/* Returns @template with each {key} replaced by its value in @words. */
-const char *jaco_conditions_item_fill(const char *template, const struct wire_pair *words, size_t n,
-				      struct jaco_arena *arena);
 
 /* --- for conditions_<subject>.c --- */
 
-/* Add the condition @id.  @name and the reported message @said fill its templates and may be NULL.
+/* Add the condition @id.  @name and @cause fill its templates and may be NULL.
  * The returned pointer is valid until the next condition is added. */
 struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *list,
 						      enum jaco_conditions_id id, const char *host,
-						      const char *name, const char *said,
+						      const char *name, const char *cause,
 						      uint64_t since);
+/* The same for a daemon's @fault; its @text counts only if the fault is NULL or unknown. */
+struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions *list,
+							 enum jaco_conditions_id id,
+							 const char *host, const char *name,
+							 const char *text,
+							 const struct wire_fault *fault);
+/* Returns the remedy of @template for this list's reader and deployment; see remedy.h. */
+struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *list,
+					       const char *template, const char *const *values);
 
-/* Returns the cluster status alarm for a lost majority, or NULL. */
-const char *jaco_conditions_item_no_majority(const struct jaco_facts *facts);
+/* Add the alarms of the cluster status about @host; if it is NULL, those about no single node. */
+void jaco_conditions_item_alarms(struct jaco_conditions *list, const char *host);
+/* Returns the condition for a lost majority, or NULL.  It is not added to @list. */
+const struct jaco_conditions_item *
+jaco_conditions_item_no_majority(const struct jaco_conditions *list);
 
 /* May the reader see @deployment?  @facts may be NULL. */
 bool jaco_conditions_item_is_visible(const struct jaco_facts *facts, const char *deployment);
-
-/* Has @host stopped sending heartbeats?  If so, its last reports are stale. */
-bool jaco_conditions_item_is_lost(const struct jaco_view *view, const char *host);
-/* Returns the report that @host publishes as @topic; NULL if there is none or @host is lost. */
-const void *jaco_conditions_item_topic(const struct jaco_view *view, const char *host,
-				       const char *topic);
 
 /* Is a replica of @deployment ("": any deployment) placed on @host? */
 bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char *host,
@@ -124,6 +121,8 @@ uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *h
 				     const char *daemon);
 void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment);
+/* Add the notes about containers that have been starting for more than a minute. */
+void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,
 			     const struct wire_service *job);
 /* @cron must belong to a backup job. */

@@ -9,6 +9,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/explain_chain.h"
+#include "libjaco/status/legacy.h"
 
 #define LATE_MS (60 * 60 * 1000)      /* after this, a run that has not started is late */
 #define LONG_MS (24 * 60 * 60 * 1000) /* after this, a failed run counts despite retries */
@@ -106,10 +107,9 @@ static void backup_check_size(struct jaco_conditions *list, const struct wire_cr
 		i--;
 	if (i == 0 || cron->runs.v[i - 1].exit_code != JACO_BACKUP_SHRANK)
 		return;
-	text = cron->runs.v[i - 1].message; /* "exited with status 80: the data shrank by 98%" */
-	text = text && strstr(text, ": ") ? strstr(text, ": ") + 2 : "the data shrank";
-	jaco_conditions_item_add(list, JACO_CONDITIONS_BACKUP_SHRANK, NULL, part, text,
-				 cron->succeeded)
+	text = jaco_legacy_output(cron->runs.v[i - 1].message); /* "the data shrank by 98%" */
+	jaco_conditions_item_add(list, JACO_CONDITIONS_BACKUP_SHRANK, NULL, part,
+				 text ? text : "the data shrank", cron->succeeded)
 		->deployment = cron->deployment;
 }
 
@@ -126,6 +126,7 @@ static void backup_check_runs(struct jaco_conditions *list, const struct wire_cr
 	one->effect = jaco_arena_printf(list->arena, "%s%s", one->effect,
 					backup_format_since(list, cron->succeeded));
 	one->cause = reason;
+	one->output = jaco_legacy_output(reason);
 	one->deployment = cron->deployment;
 }
 

@@ -6,6 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
@@ -62,25 +63,31 @@ static const char *certificate_format_expiry(const struct jaco_conditions *list,
 /* An order in progress needs no action, unless it takes too long. */
 static void certificate_check_order(struct jaco_conditions *list, const struct wire_cert_wait *wait)
 {
-	const char *text = wait->message;
 	struct jaco_conditions_item *one;
 	char next[JACO_RFC3339_BYTES];
 	bool has_failed = jaco_str_eq(wait->state, "failed");
 	bool is_expiring = jaco_str_eq(wait->state, "expiring");
+	bool is_late = jaco_str_eq(wait->state, "ordering") && wait->since &&
+		       jaco_time_wall_ms() - (int64_t)wait->since > ORDER_MS;
 
-	if (jaco_str_eq(wait->state, "ordering") && wait->since &&
-	    jaco_time_wall_ms() - (int64_t)wait->since > ORDER_MS)
-		text = "its order has not finished within an hour; see `journalctl -u jaco-certd`";
-	else if (!text || !(has_failed || is_expiring || jaco_str_eq(wait->state, "waiting")))
+	if (!is_late &&
+	    !(wait->message && (has_failed || is_expiring || jaco_str_eq(wait->state, "waiting"))))
 		return;
+	one = jaco_conditions_item_report(list,
+					  has_failed    ? JACO_CONDITIONS_CERT_FAILED
+					  : is_expiring ? JACO_CONDITIONS_CERT_EXPIRING
+							: JACO_CONDITIONS_CERT_WAITING,
+					  NULL, wait->domain, wait->message, wait->fault);
 	jaco_rfc3339_render(next, (int64_t)wait->next);
 	if (has_failed)
-		text = jaco_arena_printf(list->arena, "%s (next attempt: %s)", text, next);
-	one = jaco_conditions_item_add(list,
-				       has_failed    ? JACO_CONDITIONS_CERT_FAILED
-				       : is_expiring ? JACO_CONDITIONS_CERT_EXPIRING
-						     : JACO_CONDITIONS_CERT_WAITING,
-				       NULL, wait->domain, text, wait->since);
+		one->cause =
+			jaco_arena_printf(list->arena, "%s (next attempt: %s)", one->cause, next);
+	if (is_late) {
+		one->cause = "its order has not finished within an hour";
+		one->remedy =
+			jaco_conditions_item_remedy(list, "see `journalctl -u jaco-certd`", NULL);
+	}
+	one->since = wait->since;
 	one->domain = wait->domain;
 	if (wait->ends)
 		one->effect = certificate_format_expiry(list, wait);
@@ -97,9 +104,9 @@ static void certificate_add_refused(struct jaco_conditions *list, const char *ho
 
 	one->domain = wait->domain;
 	if (route->tls == JACO_TLS_CERT) /* it comes from files, not from an authority */
-		one->remedy = jaco_arena_printf(
-			list->arena, "put the certificate and its key on %s: %s and %s", host,
-			route->cert ? route->cert : "?", route->key ? route->key : "?");
+		one->remedy = jaco_conditions_item_remedy(
+			list, "put the certificate and its key on {node}: {cert} and {key}",
+			JACO_VALUES("node", host, "cert", route->cert, "key", route->key));
 }
 
 /* JACO does not renew a certificate that it reads from files. */
@@ -118,8 +125,8 @@ static void certificate_check_file(struct jaco_conditions *list, const char *hos
 				       NULL, 0);
 	one->domain = file->domain;
 	one->effect = certificate_format_expiry(list, file);
-	one->remedy = jaco_arena_printf(list->arena, "replace %s and %s on %s", route->cert,
-					route->key, host);
+	one->remedy.text = jaco_arena_printf(list->arena, "replace %s and %s on %s", route->cert,
+					     route->key, host);
 }
 
 void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *deployment)
@@ -128,10 +135,9 @@ void jaco_conditions_certificate_add(struct jaco_conditions *list, const char *d
 
 	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
 		const char *host = entry->key + strlen("/node/");
-		const struct wire_obs_certs *certs =
-			jaco_conditions_item_topic(list->view, host, "certs");
+		const struct wire_obs_certs *certs = jaco_liveness_topic(list->view, host, "certs");
 		const struct wire_obs_ingress *ingress =
-			jaco_conditions_item_topic(list->view, host, "ingress");
+			jaco_liveness_topic(list->view, host, "ingress");
 
 		for (size_t i = 0; certs && i < certs->waiting.n; i++)
 			if (certificate_is_wanted(list, certs->waiting.v[i].domain, deployment))

@@ -4,12 +4,13 @@
  * leader's jacod.yaml, so all nodes need the same setting, unless the dashboard is published. */
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
 static const char *dashboard_setting(const struct jaco_view *view, const char *host)
 {
-	const struct wire_obs_daemons *report = jaco_conditions_item_topic(view, host, "daemons");
+	const struct wire_obs_daemons *report = jaco_liveness_topic(view, host, "daemons");
 
 	return report ? report->dashboard : NULL;
 }
@@ -68,7 +69,7 @@ void jaco_conditions_dashboard_add(struct jaco_conditions *list)
 	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
 		const char *host = ((const struct wire_node *)entry->msg)->host;
 
-		if (!jaco_conditions_item_is_lost(list->view, host) &&
+		if (!jaco_liveness_is_lost(list->view, host) &&
 		    !jaco_str_eq(dashboard_setting(list->view, host), domain))
 			jaco_buf_printf(&others, "%s%s", others.n ? ", " : "", host);
 	}

@@ -3,10 +3,11 @@
  * conditions_data.c - detects data that is missing, or whose node is unreachable. */
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/expected.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/conditions.h"
-#include "libjaco/status/expected.h"
 #include "libjaco/status/report.h"
-#include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
 
 static bool data_is_used_by(const struct jaco_expected *one, const struct wire_service *service)
@@ -48,10 +49,11 @@ static void data_add_missing(struct jaco_conditions *list, const struct jaco_exp
 		saved ? data_describe_backup(list, saved) : "the storage may have a backup");
 
 	data_add(list, JACO_CONDITIONS_DATA_MISSING, NULL, name, one->part, cause)->remedy =
-		jaco_arena_printf(list->arena,
-				  "run `jaco backup restore --missing %s`; to start without the "
-				  "data, run `jaco start %s/%s --empty`",
-				  name, name, one->part);
+		jaco_conditions_item_remedy(
+			list,
+			"run `jaco backup restore --missing {name}`; to start without the data, "
+			"run `jaco start {name}/{part} --empty`",
+			JACO_VALUES("name", name, "part", one->part));
 }
 
 /* A standby is newer than any backup, so it is advised instead. */
@@ -61,7 +63,7 @@ static bool data_has_standby(const struct jaco_conditions *list,
 {
 	struct jaco_standby_seen seen = jaco_standby_find(list->view, record, service->name);
 
-	return (jaco_standby_is_last(&seen) && !seen.is_copy_away) ||
+	return (jaco_standby_is_last(&seen) && !seen.takeover.refusal) ||
 	       jaco_standby_find_promotion(list->view, record->name, service->name);
 }
 
@@ -107,7 +109,7 @@ static const char *data_find_lost_home(const struct jaco_conditions *list, const
 		const struct wire_replica *replica = entry->msg;
 
 		host = replica->generations.n ? replica->generations.v[0].host : NULL;
-		if (!host || !jaco_conditions_item_is_lost(list->view, host))
+		if (!host || !jaco_liveness_is_lost(list->view, host))
 			return NULL;
 	}
 	return host && jaco_keys_find_node(list->view, host) ? host : NULL;
@@ -155,11 +157,12 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 		if (node)
 			data_add(list, JACO_CONDITIONS_DATA_AWAY, node, record->name, one.part,
 				 data_describe_backup(list, saved))
-				->remedy = jaco_arena_printf(
-				list->arena,
-				"wait for %s and lose nothing, or return to that backup: `jaco "
-				"node remove %s --force`, then `jaco backup restore --missing %s`",
-				node, node, record->name);
+				->remedy = jaco_conditions_item_remedy(
+				list,
+				"wait for {node} and lose nothing, or return to that backup: `jaco "
+				"node remove {node} --force`, then `jaco backup restore --missing "
+				"{name}`",
+				JACO_VALUES("node", node, "name", record->name));
 	}
 	for (size_t i = 0; !record->deleting && i < record->services.n; i++) {
 		const struct wire_service *service = &record->services.v[i];
@@ -169,11 +172,11 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 		    !data_has_standby(list, record, service))
 			data_add(list, JACO_CONDITIONS_DATA_ONLY_COPY, node, record->name,
 				 service->name, NULL)
-				->remedy = jaco_arena_printf(
-				list->arena,
-				"wait for %s; if it is gone for good, run `jaco node remove %s "
-				"--force`, and bring in a copy with `jaco volume import %s/VOLUME "
-				"--node HOST`",
-				node, node, record->name);
+				->remedy = jaco_conditions_item_remedy(
+				list,
+				"wait for {node}; if it is gone for good, run `jaco node remove "
+				"{node} --force`, and bring in a copy with `jaco volume import "
+				"{name}/VOLUME --node HOST`",
+				JACO_VALUES("node", node, "name", record->name));
 	}
 }

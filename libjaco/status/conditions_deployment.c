@@ -2,7 +2,21 @@
  *
  * conditions_deployment.c - collects the conditions of a deployment: the root cause if it is not in
  * its desired state, failed jobs, and services that are stopped or scaled manually. */
+#include "libjaco/base/str.h"
 #include "libjaco/status/explain_chain.h"
+
+static bool conditions_has_service_down(const struct jaco_conditions *list,
+					const struct wire_deployment *record)
+{
+	for (size_t i = 0; i < record->services.n; i++) {
+		struct jaco_report_progress p = jaco_report_service(
+			list->view, record->name, &record->services.v[i], list->arena);
+
+		if (p.wanted && p.ready + p.old_ready == 0)
+			return true;
+	}
+	return false;
+}
 
 /* "shop/web is down: 0 of 3 replicas running (image not found)" */
 static void conditions_check_deployment(struct jaco_conditions *list,
@@ -20,9 +34,13 @@ static void conditions_check_deployment(struct jaco_conditions *list,
 	one->cause = chain.n > 1 ? chain.v[chain.n - 1].what : "";
 	one->code = chain.code;
 	one->remedy = chain.remedy;
+	one->output = chain.output;
 	one->deployment = record->name;
+	one->service = chain.service;
 	one->is_result = chain.is_result;
 	one->is_passing = chain.is_passing;
+	if (jaco_str_eq(chain.code, "node_absent") && !conditions_has_service_down(list, record))
+		one->is_note = true;
 }
 
 void jaco_conditions_deployment_add(struct jaco_conditions *list,
@@ -34,6 +52,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 	jaco_conditions_away_add(list, record);
 	jaco_conditions_standby_add(list, record);
 	jaco_conditions_replica_add(list, record->name);
+	jaco_conditions_slow_add(list, record->name);
 	jaco_conditions_operation_add(list, record);
 	if (record->stopped)
 		jaco_conditions_item_add(list, JACO_CONDITIONS_STOPPED, NULL, record->name, "", 0)

@@ -3,11 +3,12 @@
  * conditions_item.c - builds one condition from its row in conditions.def. */
 #include <string.h>
 
-#include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/deadline.h"
+#include "libjaco/status/legacy.h"
 
 static const struct {
 	enum jaco_conditions_stops stops;
@@ -18,44 +19,10 @@ static const struct {
 #include "libjaco/status/conditions.def"
 };
 
-const char *jaco_conditions_item_fill(const char *template, const struct wire_pair *words, size_t n,
-				      struct jaco_arena *arena)
-{
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-
-	for (const char *at = template; *at;) {
-		size_t i = 0, len = strcspn(at, "{");
-
-		jaco_buf_add(&text, at, len);
-		at += len;
-		if (!*at)
-			break;
-		len = strcspn(++at, "}");
-		while (i < n &&
-		       (strlen(words[i].key) != len || strncmp(words[i].key, at, len) != 0))
-			i++;
-		jaco_buf_add_str(&text, i < n && words[i].value ? words[i].value : "?");
-		at += len + 1;
-	}
-	return jaco_arena_strdup(arena, jaco_buf_str(&text));
-}
-
-size_t jaco_conditions_item_cut(const char *text)
-{
-	const char *remedy = strstr(text, "; ");
-
-	return remedy ? (size_t)(remedy - text) : strlen(text);
-}
-
 const char *jaco_conditions_item_what(const struct jaco_conditions_item *one,
 				      struct jaco_arena *arena)
 {
-	char *text = jaco_arena_printf(arena, "%s%s%s", one->effect, *one->cause ? ": " : "",
-				       one->cause);
-
-	for (char *at = text; (at = strstr(at, "; "));) /* "; " is reserved for the remedy */
-		*at = ',';
-	return text;
+	return jaco_faults_join(one->effect, one->cause, arena);
 }
 
 const char *jaco_conditions_item_text(const struct jaco_conditions_item *one,
@@ -63,7 +30,8 @@ const char *jaco_conditions_item_text(const struct jaco_conditions_item *one,
 {
 	const char *summary = jaco_conditions_item_what(one, arena);
 
-	return one->remedy ? jaco_arena_printf(arena, "%s; %s", summary, one->remedy) : summary;
+	return one->remedy.text ? jaco_arena_printf(arena, "%s; %s", summary, one->remedy.text)
+				: summary;
 }
 
 bool jaco_conditions_item_needs_action(const struct jaco_conditions_item *one)
@@ -77,27 +45,19 @@ bool jaco_conditions_item_is_visible(const struct jaco_facts *facts, const char 
 	       jaco_name_is_in_scope(facts->scope.v, facts->scope.n, deployment);
 }
 
-const char *jaco_conditions_item_no_majority(const struct jaco_facts *facts)
+struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *list,
+					       const char *template, const char *const *values)
 {
-	for (size_t i = 0; facts && i < facts->alarms.n; i++)
-		if (jaco_str_starts(facts->alarms.v[i], JACO_ALARM_NO_MAJORITY))
-			return facts->alarms.v[i];
-	return NULL;
-}
+	struct jaco_remedy_scope scope = {.arena = list->arena};
+	struct jaco_remedy remedy = {.text = NULL};
 
-bool jaco_conditions_item_is_lost(const struct jaco_view *view, const char *host)
-{
-	const struct wire_obs_liveness *live = jaco_view_getf(view, "/obs/node/%s/liveness", host);
-
-	return live && live->state == JACO_LIVENESS_UNREACHABLE;
-}
-
-const void *jaco_conditions_item_topic(const struct jaco_view *view, const char *host,
-				       const char *topic)
-{
-	return jaco_conditions_item_is_lost(view, host)
-		       ? NULL
-		       : jaco_view_getf(view, "/obs/node/%s/%s", host, topic);
+	if (list->deployment)
+		scope.deployment = jaco_keys_find_deployment(list->view, list->deployment);
+	if (list->facts)
+		scope.servers = list->facts->servers;
+	if (template)
+		jaco_remedy_add(&remedy, &scope, template, values);
+	return remedy;
 }
 
 bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char *host,
@@ -131,50 +91,128 @@ static struct jaco_conditions_item *conditions_insert(struct jaco_conditions *li
 	return &list->v[at];
 }
 
-struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *list,
-						      enum jaco_conditions_id id, const char *host,
-						      const char *name, const char *said,
-						      uint64_t since)
+static const char *conditions_fill(const char *template, const char *const *values,
+				   struct jaco_arena *arena)
 {
-	const char *summary =
-		said ? jaco_arena_strndup(list->arena, said, jaco_conditions_item_cut(said))
-		     : "no details";
-	const char *advice = said && said[strlen(summary)]
-				     ? jaco_arena_strdup(list->arena, said + strlen(summary) + 2)
-				     : NULL;
-	const char *colon = strstr(summary, ": ");
-	bool is_split = colon && strstr(rows[id].effect, "{effect}");
-	const struct wire_pair words[] = {
-		{"node", host},
-		{"name", name},
-		{"effect",
-		 is_split ? jaco_arena_strndup(list->arena, summary, (size_t)(colon - summary))
-			  : summary},
-		{"cause", is_split                              ? colon + 2
-			  : strstr(rows[id].effect, "{effect}") ? ""
-								: summary}};
-	const size_t n = JACO_ARRAY_SIZE(words);
+	return template ? jaco_faults_fill(template, strlen(template), values, arena) : NULL;
+}
+
+static struct jaco_conditions_item *conditions_build(struct jaco_conditions *list,
+						     enum jaco_conditions_id id, const char *host,
+						     const char *name, struct jaco_reported said,
+						     uint64_t since)
+{
+	struct jaco_arena *arena = list->arena;
+	const char *const *values = JACO_VALUES(
+		"node", host, "name", name, "effect", said.summary, "detail",
+		said.detail ? said.detail : "", "cause",
+		said.detail ? jaco_faults_join(said.summary, said.detail, arena) : said.summary);
 	struct jaco_conditions_item *one = conditions_insert(list, id);
 	const struct jaco_deadline *deadline = jaco_deadline_find(rows[id].code);
 
 	*one = (struct jaco_conditions_item){
 		.id = id,
 		.stops = rows[id].stops,
-		.key = jaco_conditions_item_fill(rows[id].key, words, n, list->arena),
+		.key = conditions_fill(rows[id].key, values, arena),
 		.code = rows[id].code,
 		.host = host,
-		.effect = jaco_conditions_item_fill(rows[id].effect, words, n, list->arena),
-		.cause = jaco_conditions_item_fill(rows[id].cause, words, n, list->arena),
-		.remedy =
-			advice || !rows[id].remedy
-				? advice
-				: jaco_conditions_item_fill(rows[id].remedy, words, n, list->arena),
+		.name = name,
+		.effect = conditions_fill(rows[id].effect, values, arena),
+		.cause = conditions_fill(rows[id].cause, values, arena),
+		.remedy = said.remedy ? jaco_conditions_item_remedy(list, said.remedy, said.values)
+				      : jaco_conditions_item_remedy(list, rows[id].remedy, values),
 		.since = since,
 		.is_note = rows[id].stops == JACO_STOPS_NOTHING};
-	if (one->remedy || one->is_note || !deadline)
+	if (one->remedy.text || one->is_note || !deadline)
 		return one;
 	one->is_passing = !jaco_deadline_has_passed(deadline, since);
 	if (!one->is_passing)
-		one->remedy = jaco_conditions_item_fill(deadline->remedy, words, n, list->arena);
+		one->remedy = jaco_conditions_item_remedy(list, deadline->remedy, values);
 	return one;
+}
+
+struct jaco_conditions_item *jaco_conditions_item_add(struct jaco_conditions *list,
+						      enum jaco_conditions_id id, const char *host,
+						      const char *name, const char *cause,
+						      uint64_t since)
+{
+	return conditions_build(list, id, host, name,
+				(struct jaco_reported){.summary = cause ? cause : "no details"},
+				since);
+}
+
+/* Its summary is NULL if this version has no sentence for @fault. */
+static struct jaco_reported conditions_read_fault(const struct wire_fault *fault,
+						  struct jaco_arena *arena)
+{
+	struct jaco_reported said = {.id = jaco_faults_find(fault ? fault->code : NULL)};
+	const struct jaco_faults_row *row = &jaco_faults_rows[said.id];
+
+	said.values = fault ? jaco_faults_list(fault, arena) : NULL;
+	said.subject = jaco_faults_value(
+		said.values, said.id == JACO_FAULTS_LOGIN_EXPIRES ? "registry" : "node");
+	said.summary = conditions_fill(row->summary, said.values, arena);
+	said.detail = conditions_fill(row->detail, said.values, arena);
+	said.remedy = row->remedy;
+	return said;
+}
+
+struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions *list,
+							 enum jaco_conditions_id id,
+							 const char *host, const char *name,
+							 const char *text,
+							 const struct wire_fault *fault)
+{
+	struct jaco_reported said = conditions_read_fault(fault, list->arena);
+
+	if (!said.summary)
+		said = jaco_legacy_split(text ? text : "no details", list->arena);
+	return conditions_build(list, id, host, name, said, 0);
+}
+
+static void conditions_add_alarm(struct jaco_conditions *list, const char *host, const char *text,
+				 const struct wire_fault *fault)
+{
+	struct jaco_reported said = conditions_read_fault(fault, list->arena);
+
+	if (!said.summary)
+		said = jaco_legacy_alarm(text, list->arena);
+	if (said.id == JACO_FAULTS_STATE_DAMAGED || said.id == JACO_FAULTS_STATE_DIFFERS) {
+		said.remedy = NULL; /* the row's names the node in every step */
+		if (host && jaco_str_eq(said.subject, host))
+			(void)conditions_build(list, JACO_CONDITIONS_STATE_DOUBTED, host, NULL,
+					       said, 0);
+	} else if (!host && said.id == JACO_FAULTS_LOGIN_EXPIRES) {
+		(void)conditions_build(list, JACO_CONDITIONS_REGISTRY_LOGIN, NULL, said.subject,
+				       said, 0);
+	} else if (!host) {
+		(void)conditions_build(list,
+				       said.id == JACO_FAULTS_NO_MAJORITY
+					       ? JACO_CONDITIONS_NO_MAJORITY
+					       : JACO_CONDITIONS_CLUSTER,
+				       NULL, NULL, said, 0);
+	}
+}
+
+void jaco_conditions_item_alarms(struct jaco_conditions *list, const char *host)
+{
+	const struct wire_cluster_info *info = list->facts ? list->facts->cluster : NULL;
+
+	if (list->facts && list->facts->removed) {
+		conditions_add_alarm(list, host, list->facts->removed, NULL);
+		return;
+	}
+	for (size_t i = 0; info && i < info->alarms.n; i++)
+		conditions_add_alarm(list, host, info->alarms.v[i],
+				     i < info->faults.n ? &info->faults.v[i] : NULL);
+}
+
+const struct jaco_conditions_item *
+jaco_conditions_item_no_majority(const struct jaco_conditions *list)
+{
+	struct jaco_conditions alarms = {
+		.view = list->view, .facts = list->facts, .arena = list->arena};
+
+	jaco_conditions_item_alarms(&alarms, NULL);
+	return alarms.n && alarms.v[0].id == JACO_CONDITIONS_NO_MAJORITY ? alarms.v : NULL;
 }

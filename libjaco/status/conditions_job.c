@@ -10,6 +10,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
 #include "libjaco/status/conditions.h"
+#include "libjaco/status/legacy.h"
 
 #define MISSED_MAX 3 /* scheduled times that one run may block */
 
@@ -33,11 +34,13 @@ static struct jaco_conditions_item *job_add_failure(struct jaco_conditions *list
 		list, JACO_CONDITIONS_JOB_FAILED, NULL, name, NULL, run->ended);
 
 	one->cause = jaco_arena_strndup(list->arena, text, strcspn(text, "\n"));
+	one->output = jaco_legacy_output(one->cause);
 	if (run->replica)
-		one->remedy = jaco_arena_printf(
-			list->arena,
-			"fix the error that `jaco logs %s` shows, then run `jaco run %s`",
-			run->replica, name);
+		one->remedy = jaco_conditions_item_remedy(
+			list,
+			"fix the error that `jaco logs {replica}` shows, then run `jaco run "
+			"{name}`",
+			JACO_VALUES("replica", run->replica, "name", name));
 	return one;
 }
 
@@ -63,10 +66,11 @@ static struct jaco_conditions_item *job_add_stuck(struct jaco_conditions *list, 
 	struct jaco_conditions_item *one = jaco_conditions_item_add(
 		list, JACO_CONDITIONS_JOB_STUCK, NULL, name, run->replica, run->started);
 
-	one->remedy = jaco_arena_printf(list->arena,
-					"see what it is doing with `jaco logs %s`; to end such "
-					"runs, set timeout: for the job, then run `jaco apply`",
-					run->replica);
+	one->remedy = jaco_conditions_item_remedy(
+		list,
+		"see what it is doing with `jaco logs {replica}`; to end such runs, set timeout: "
+		"for the job, then run `jaco apply`",
+		JACO_VALUES("replica", run->replica));
 	return one;
 }
 
@@ -117,10 +121,10 @@ static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list,
 	one->effect =
 		jaco_arena_printf(list->arena, "job %s keeps failing, %u times so far", name, n);
 	if (last->replica)
-		one->remedy = jaco_arena_printf(
-			list->arena,
-			"fix the error that `jaco logs %s` shows, then run `jaco apply`",
-			last->replica);
+		one->remedy = jaco_conditions_item_remedy(
+			list,
+			"fix the error that `jaco logs {replica}` shows, then run `jaco apply`",
+			JACO_VALUES("replica", last->replica));
 	return one;
 }
 
@@ -134,6 +138,7 @@ void jaco_conditions_job_add(struct jaco_conditions *list, const char *deploymen
 
 	if (!cron)
 		return;
+	list->deployment = deployment;
 	if (cron->problem)
 		one = jaco_conditions_item_add(list, JACO_CONDITIONS_JOB_UNKNOWN, NULL, name,
 					       cron->problem, 0);

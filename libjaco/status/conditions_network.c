@@ -6,6 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
@@ -36,9 +37,9 @@ static void network_add_closed_port(struct jaco_conditions *list, const char *ho
 	const char *name = jaco_arena_printf(
 		list->arena, "%s port %s", port->protocol == JACO_PROTOCOL_UDP ? "UDP" : "TCP",
 		jaco_report_port_number(port->port, port->last, list->arena));
-	struct jaco_conditions_item *one = jaco_conditions_item_add(
+	struct jaco_conditions_item *one = jaco_conditions_item_report(
 		list, is_web ? JACO_CONDITIONS_HTTP_PORT_CLOSED : JACO_CONDITIONS_PORT_CLOSED, host,
-		name, port->message, 0);
+		name, port->message, port->fault);
 
 	one->port = port->port;
 }
@@ -46,17 +47,17 @@ static void network_add_closed_port(struct jaco_conditions *list, const char *ho
 static void network_check_firewall(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_obs_firewall *firewall =
-		jaco_conditions_item_topic(list->view, host, "firewall");
+		jaco_liveness_topic(list->view, host, "firewall");
 
 	if (!firewall)
 		return;
 	network_check_isolation(list, host, firewall);
 	if (firewall->refusal)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HOST_RULES, host, NULL,
-					       firewall->refusal, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_HOST_RULES, host, NULL,
+						  firewall->refusal, firewall->refusal_fault);
 	if (firewall->obstacle)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HOST_SETTING, host, NULL,
-					       firewall->obstacle, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_HOST_SETTING, host, NULL,
+						  firewall->obstacle, firewall->obstacle_fault);
 	if (firewall->flushed)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HOST_FLUSHED, host, NULL, NULL,
 					       0);
@@ -66,7 +67,7 @@ static void network_check_firewall(struct jaco_conditions *list, const char *hos
 
 static bool network_sees_loss(const struct jaco_view *view, const char *host, const char *peer)
 {
-	const struct wire_obs_mesh *mesh = jaco_conditions_item_topic(view, host, "mesh");
+	const struct wire_obs_mesh *mesh = jaco_liveness_topic(view, host, "mesh");
 
 	for (size_t i = 0; mesh && i < mesh->peers.n; i++)
 		if (jaco_str_eq(mesh->peers.v[i].host, peer))
@@ -78,7 +79,7 @@ static bool network_sees_loss(const struct jaco_view *view, const char *host, co
 static void network_check_loss(struct jaco_conditions *list, const char *host,
 			       const struct wire_obs_peer *peer)
 {
-	if (!peer->lossy || !peer->hears || jaco_conditions_item_is_lost(list->view, peer->host) ||
+	if (!peer->lossy || !peer->hears || jaco_liveness_is_lost(list->view, peer->host) ||
 	    (strcmp(host, peer->host) > 0 && network_sees_loss(list->view, peer->host, host)))
 		return;
 	(void)jaco_conditions_item_add(
@@ -89,7 +90,7 @@ static void network_check_loss(struct jaco_conditions *list, const char *host,
 /* If gossip over TCP reaches a peer but WireGuard does not, UDP is blocked. */
 static void network_check_mesh(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_mesh *mesh = jaco_conditions_item_topic(list->view, host, "mesh");
+	const struct wire_obs_mesh *mesh = jaco_liveness_topic(list->view, host, "mesh");
 	int64_t before = jaco_time_wall_ms() - LOST_MS;
 
 	if (mesh && !jaco_str_eq(mesh->state, "ready"))
@@ -102,7 +103,7 @@ static void network_check_mesh(struct jaco_conditions *list, const char *host)
 
 		network_check_loss(list, host, peer);
 		if (peer->hears || (!peer->heard && (int64_t)since >= before) ||
-		    jaco_conditions_item_is_lost(list->view, peer->host))
+		    jaco_liveness_is_lost(list->view, peer->host))
 			continue;
 		if (peer->relay)
 			(void)jaco_conditions_item_add(list, JACO_CONDITIONS_MESH_RELAYED, host,
@@ -157,8 +158,7 @@ static void network_note_finishing(struct jaco_conditions *list, const char *hos
 
 static void network_check_ingress(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_ingress *ingress =
-		jaco_conditions_item_topic(list->view, host, "ingress");
+	const struct wire_obs_ingress *ingress = jaco_liveness_topic(list->view, host, "ingress");
 
 	for (size_t i = 0; ingress && i < ingress->problems.n; i++) {
 		const struct wire_port_problem *port = &ingress->problems.v[i];
@@ -178,23 +178,23 @@ static void network_check_ingress(struct jaco_conditions *list, const char *host
 	if (ingress)
 		network_note_finishing(list, host, ingress);
 	if (ingress && ingress->message)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_INGRESS_DEGRADED, host, NULL,
-					       ingress->message, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_INGRESS_DEGRADED, host,
+						  NULL, ingress->message, ingress->fault);
 }
 
 void jaco_conditions_network_add(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_dns *dns = jaco_conditions_item_topic(list->view, host, "dns");
+	const struct wire_obs_dns *dns = jaco_liveness_topic(list->view, host, "dns");
 	const struct wire_obs_addresses *addresses =
-		jaco_conditions_item_topic(list->view, host, "addresses");
+		jaco_liveness_topic(list->view, host, "addresses");
 
 	network_check_firewall(list, host);
 	network_check_mesh(list, host);
 	network_check_ingress(list, host);
 	if (dns && dns->message)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DNS_DEGRADED, host, NULL,
-					       dns->message, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_DNS_DEGRADED, host, NULL,
+						  dns->message, dns->fault);
 	if (addresses)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_ADDRESS_CLASH, host, NULL,
-					       addresses->message, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_ADDRESS_CLASH, host, NULL,
+						  addresses->message, addresses->fault);
 }

@@ -8,8 +8,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/rules/shortage.h"
 #include "libjaco/status/conditions.h"
-#include "libjaco/status/shortage.h"
 
 #define RESTART_MS (5 * 60 * 1000)
 
@@ -25,16 +26,23 @@ static const struct {
 /* A rebooting server is unreachable too, so do not suggest removing it at first. */
 static void node_add_unreachable(struct jaco_conditions *list, const char *host, uint64_t since)
 {
-	/* without a majority no node can be removed */
-	bool may_remove = !jaco_conditions_item_no_majority(list->facts);
 	struct jaco_conditions_item *one = jaco_conditions_item_add(
-		list, JACO_CONDITIONS_NODE_UNREACHABLE, host, NULL,
-		may_remove ? NULL : "; start it or fix its network", since);
+		list, JACO_CONDITIONS_NODE_UNREACHABLE, host, NULL, NULL, since);
 
-	if (may_remove && since && jaco_time_wall_ms() - (int64_t)since < RESTART_MS) {
+	if (jaco_conditions_item_no_majority(list)) { /* no node can be removed then */
+		one->remedy = (struct jaco_remedy){.text = "start it or fix its network"};
+	} else if (since && jaco_time_wall_ms() - (int64_t)since < RESTART_MS) {
 		one->effect = jaco_arena_printf(list->arena, "%s may be restarting", host);
-		one->remedy = "if it is not back within 5 minutes, start it or fix its network";
+		one->remedy = (struct jaco_remedy){
+			.text = "if it is not back within 5 minutes, start it or fix its network"};
 	}
+}
+
+static bool node_is_expected_back(const struct wire_node *node)
+{
+	return node->absent &&
+	       jaco_time_wall_ms() < (int64_t)JACO_MAX(node->drain_started, node->drain_progress) +
+					     JACO_ABSENCE_MS;
 }
 
 /* False: the node is removed or unreachable, so all its other reports are stale. */
@@ -46,10 +54,14 @@ static bool node_check_liveness(struct jaco_conditions *list, const char *host)
 	if (!jaco_keys_find_node(list->view, host))
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_REMOVED, host, NULL, NULL,
 					       0);
-	else if (live && live->state == JACO_LIVENESS_UNREACHABLE)
-		node_add_unreachable(list, host, live->since);
-	else
+	else if (!live || live->state != JACO_LIVENESS_UNREACHABLE)
 		return true;
+	else if (node_is_expected_back(jaco_keys_find_node(list->view, host)))
+		jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_ABSENT, host, NULL, NULL,
+					 live->since)
+			->is_note = true;
+	else
+		node_add_unreachable(list, host, live->since);
 	return false;
 }
 
@@ -57,8 +69,7 @@ static bool node_check_liveness(struct jaco_conditions *list, const char *host)
  * seconds; a direct query of the node shows it at once. */
 static void node_check_daemons(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_daemons *report =
-		jaco_conditions_item_topic(list->view, host, "daemons");
+	const struct wire_obs_daemons *report = jaco_liveness_topic(list->view, host, "daemons");
 	const struct wire_top_report *top = list->facts ? list->facts->top : NULL;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(daemons); i++) {
@@ -73,28 +84,27 @@ static void node_check_daemons(struct jaco_conditions *list, const char *host)
 						       since);
 	}
 	for (size_t i = 0; report && i < report->faults.n; i++)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DAEMON_FAULT, host,
-					       report->faults.v[i].name,
-					       report->faults.v[i].message, 0);
-	if (report && report->config) /* it may contain "; " */
-		jaco_conditions_item_add(list, JACO_CONDITIONS_CONFIG_INVALID, host, NULL, NULL, 0)
-			->cause = jaco_arena_strdup(list->arena, report->config);
+		(void)jaco_conditions_item_report(
+			list, JACO_CONDITIONS_DAEMON_FAULT, host, report->faults.v[i].name,
+			report->faults.v[i].message, report->faults.v[i].fault);
+	if (report && report->config)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_CONFIG_INVALID, host, NULL,
+					       report->config, 0);
 	if (report && report->trouble)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_UNFIT, host, NULL,
-					       report->trouble, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_NODE_UNFIT, host, NULL,
+						  report->trouble, report->trouble_fault);
 	if (report && report->duplicate)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_DUPLICATE, host,
 					       report->duplicate, NULL, 0);
 	if (report && report->behind)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_BEHIND, host, NULL,
-					       report->behind, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_NODE_BEHIND, host, NULL,
+						  report->behind, report->behind_fault);
 }
 
 /* What the node that answers has noticed on its connection to @host. */
 static void node_check_link(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_liveness *live =
-		jaco_conditions_item_topic(list->view, host, "liveness");
+	const struct wire_obs_liveness *live = jaco_liveness_topic(list->view, host, "liveness");
 
 	if (!live)
 		return;
@@ -119,8 +129,7 @@ static void node_check_link(struct jaco_conditions *list, const char *host)
 
 static void node_check_engine(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_engine *engine =
-		jaco_conditions_item_topic(list->view, host, "engine");
+	const struct wire_obs_engine *engine = jaco_liveness_topic(list->view, host, "engine");
 	enum jaco_conditions_id id = JACO_CONDITIONS_ENGINE_MUTE;
 	struct jaco_conditions_item *one;
 
@@ -130,7 +139,11 @@ static void node_check_engine(struct jaco_conditions *list, const char *host)
 		id = JACO_CONDITIONS_DISK_FULL;
 	else if (!jaco_str_eq(engine->state, "ready"))
 		id = JACO_CONDITIONS_ENGINE_DOWN;
-	one = jaco_conditions_item_add(list, id, host, NULL, engine->message, engine->since);
+	one = id == JACO_CONDITIONS_ENGINE_MUTE
+		      ? jaco_conditions_item_report(list, id, host, NULL, engine->message,
+						    engine->fault)
+		      : jaco_conditions_item_add(list, id, host, NULL, engine->message,
+						 engine->since);
 	/* a node may be a member only to vote */
 	if (id != JACO_CONDITIONS_ENGINE_DOWN ||
 	    jaco_conditions_item_has_replicas(list->view, host, ""))
@@ -141,19 +154,21 @@ static void node_check_engine(struct jaco_conditions *list, const char *host)
 
 static void node_check_logs(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_engine *engine =
-		jaco_conditions_item_topic(list->view, host, "engine");
+	const struct wire_obs_engine *engine = jaco_liveness_topic(list->view, host, "engine");
 
 	if (engine && engine->logs)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_LOGS_FAILING, host, NULL,
-					       engine->logs, 0);
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_LOGS_FAILING, host, NULL,
+						  engine->logs, engine->logs_fault);
 }
 
 static void node_check_intent(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_node *node = jaco_keys_find_node(list->view, host);
 
-	if (node->drain_code)
+	if (node->absent)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_ABSENCE_UNUSED, host, NULL,
+					       NULL, node->drain_started);
+	else if (node->drain_code)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_DRAIN_FAILED, host, NULL,
 					       node->drain_message, node->drain_started);
 	else if (node->intent == JACO_NODE_INTENT_DRAINING)
@@ -179,35 +194,17 @@ void jaco_conditions_overload_add(struct jaco_conditions *list, const char *host
 
 static void node_check_hooks(struct jaco_conditions *list, const char *host)
 {
-	const struct wire_obs_hooks *hooks = jaco_conditions_item_topic(list->view, host, "hooks");
+	const struct wire_obs_hooks *hooks = jaco_liveness_topic(list->view, host, "hooks");
 
 	if (hooks && hooks->message)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HOOKS_FAILING, host, NULL,
-					       hooks->message, 0);
-}
-
-/* Add the alarms about the copy of the cluster state on @host: "n2: why; remedy". */
-static void node_check_state(struct jaco_conditions *list, const char *host)
-{
-	size_t n = strlen(host);
-
-	for (size_t i = 0; list->facts && i < list->facts->alarms.n; i++) {
-		const char *alarm = list->facts->alarms.v[i];
-
-		if (jaco_str_starts(alarm, host) && jaco_str_starts(alarm + n, ": "))
-			(void)jaco_conditions_item_add(
-				list, JACO_CONDITIONS_STATE_DOUBTED, host, NULL,
-				/* the row's remedy has complete commands */
-				jaco_arena_strndup(list->arena, alarm + n + 2,
-						   jaco_conditions_item_cut(alarm + n + 2)),
-				0);
-	}
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_HOOKS_FAILING, host, NULL,
+						  hooks->message, hooks->fault);
 }
 
 uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *host,
 				     const char *daemon)
 {
-	const struct wire_obs_daemons *report = jaco_conditions_item_topic(view, host, "daemons");
+	const struct wire_obs_daemons *report = jaco_liveness_topic(view, host, "daemons");
 
 	for (size_t i = 0; report && i < report->silent.n; i++)
 		if (jaco_str_eq(report->silent.v[i].name, daemon))
@@ -217,9 +214,15 @@ uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *h
 
 void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 {
-	node_check_state(list, host);
+	jaco_conditions_item_alarms(list, host);
 	if (!node_check_liveness(list, host))
 		return;
+	if (node_is_expected_back(jaco_keys_find_node(list->view, host))) {
+		/* its daemons stop or start */
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HANDING_OVER, host, NULL, NULL,
+					       0);
+		return;
+	}
 	node_check_daemons(list, host);
 	node_check_link(list, host);
 	node_check_engine(list, host);

@@ -18,21 +18,26 @@ static void conditions_add_operation(struct jaco_conditions *list,
 		: operation->switched ? JACO_CONDITIONS_OPERATION_BROKE
 				      : JACO_CONDITIONS_OPERATION_FAILED,
 		NULL, name, NULL, has_failed ? operation->since : operation->started);
-	const struct wire_pair words[] = {
-		{"deployment", operation->deployment},
-		{"cancel", jaco_report_operation_cancel(operation, list->arena)}};
+	const struct wire_obs_operation *work = jaco_report_operation_work(list->view, operation);
 
 	one->deployment = operation->deployment;
 	if (!has_failed) {
 		one->cause = jaco_report_operation_step(list->view, operation, list->arena);
+		if (work && !work->finished && work->phase != JACO_PHASE_CHECK) {
+			one->bytes = work->bytes;
+			one->total = work->total;
+		}
 		return;
 	}
 	one->cause = operation->message ? operation->message : "no details";
-	one->remedy = jaco_conditions_item_fill(
+	one->remedy = jaco_conditions_item_remedy(
+		list,
 		operation->switched
 			? "run `jaco explain {deployment}`, then fix it or restore a backup"
-			: "fix this and start it again, or dismiss it with `{cancel}`",
-		words, JACO_ARRAY_SIZE(words), list->arena);
+			: jaco_arena_printf(list->arena,
+					    "fix this and start it again, or dismiss it with `%s`",
+					    jaco_report_operation_cancel(operation, list->arena)),
+		JACO_VALUES("deployment", operation->deployment));
 }
 
 void jaco_conditions_operation_add(struct jaco_conditions *list,

@@ -1,35 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_replica.c - detects problems of running containers: repeated crashes, OOM-killed
- * worker processes, or an old image because the new one could not be pulled. */
+ * worker processes, a slow start, or an old image because the new one could not be pulled. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
-#include "libjaco/status/remedy.h"
 #include "libjaco/status/report.h"
+#include "libjaco/wire/records.h"
 
 #define RECENT_MS (60 * 60 * 1000) /* how long an OOM kill is reported */
+#define SLOW_MS   (60 * 1000)      /* a start that takes longer is reported */
 
 static void replica_add_pull_error(struct jaco_conditions *list, enum jaco_conditions_id id,
 				   const struct wire_replica *replica, const char *image,
 				   const char *error)
 {
 	struct jaco_conditions_item *one =
-		jaco_conditions_item_add(list, id, NULL, replica->id, NULL, 0);
-	const char *login = jaco_arena_printf(list->arena, "`jaco registry login %s`",
-					      jaco_remedy_registry(image, list->arena));
+		jaco_conditions_item_add(list, id, NULL, replica->id, error, 0);
 
-	one->cause = error; /* it may contain "; " */
 	one->deployment = replica->deployment;
-	one->remedy =
+	one->remedy = jaco_conditions_item_remedy(
+		list,
 		id == JACO_CONDITIONS_NOT_PULLED
-			? jaco_arena_printf(list->arena,
-					    "fix this, for example with %s, then run `jaco apply`",
-					    login)
-			: jaco_arena_printf(list->arena,
-					    "JACO retries automatically; if the registry needs a "
-					    "login, run %s",
-					    login);
+			? "fix this, for example with `jaco registry login {registry}`, then run "
+			  "`jaco apply`"
+			: "JACO retries automatically; if the registry needs a login, run `jaco "
+			  "registry login {registry}`",
+		JACO_VALUES("registry", jaco_remedy_registry(image, list->arena)));
 }
 
 static void replica_check_generation(struct jaco_conditions *list,
@@ -60,21 +59,112 @@ static void replica_check_generation(struct jaco_conditions *list,
 				       seen->not_pulled);
 }
 
+/* The newest container of @replica, unless its node is lost; or NULL. */
+static const struct wire_obs_gen *replica_find_seen(const struct jaco_view *view,
+						    const struct wire_replica *replica)
+{
+	size_t n = replica->generations.n;
+	const struct wire_replica_gen *gen = n ? &replica->generations.v[n - 1] : NULL;
+
+	return gen && !jaco_liveness_is_lost(view, gen->host)
+		       ? jaco_report_seen(view, replica->id, gen)
+		       : NULL;
+}
+
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment)
 {
-	const char *prefix = jaco_arena_printf(list->arena, "/replica/%s/", deployment);
+	const char *prefix =
+		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
 	const struct jaco_view_entry *entry;
 
+	list->deployment = deployment;
 	JACO_VIEW_FOREACH(list->view, prefix, entry) {
 		const struct wire_replica *replica = entry->msg;
-		size_t n = replica->generations.n;
-		const struct wire_replica_gen *gen = n ? &replica->generations.v[n - 1] : NULL;
-		const struct wire_obs_gen *seen =
-			gen && !jaco_conditions_item_is_lost(list->view, gen->host)
-				? jaco_report_seen(list->view, replica->id, gen)
-				: NULL;
+		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
 
 		if (seen && seen->state == JACO_REPLICA_RUNNING)
-			replica_check_generation(list, replica, gen->image, seen);
+			replica_check_generation(
+				list, replica,
+				replica->generations.v[replica->generations.n - 1].image, seen);
+	}
+}
+
+static void replica_add_slow(struct jaco_conditions *list, const struct wire_deployment *record,
+			     const struct wire_replica *replica, const struct wire_obs_gen *seen)
+{
+	const struct wire_service *service = jaco_records_service(record, replica->service);
+	const struct wire_rollout *rollout = jaco_keys_find_rollout(
+		list->view,
+		jaco_arena_printf(list->arena, "%s/%s", record->name, replica->service));
+	const char *remedy = "`jaco logs {replica}` shows what it is doing";
+	char limit[JACO_DURATION_TEXT_BYTES] = "";
+	struct jaco_conditions_item *one;
+
+	if (!service || service->job || (rollout && rollout->overdue) ||
+	    (seen->spec_hash && !jaco_str_eq(seen->spec_hash, service->spec_hash)))
+		return;
+	if (seen->state == JACO_REPLICA_RUNNING &&
+	    !(service->one_shot && rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS))
+		return;
+	if (service->rollout && rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) {
+		jaco_duration_render(limit, service->rollout->timeout_ms);
+		remedy = jaco_arena_printf(
+			list->arena, "%s; it has %s (rollout.timeout in jaco.yaml)", remedy, limit);
+	}
+	remedy = jaco_arena_printf(list->arena, "%s; to end the wait, run `jaco %s {deployment}`",
+				   remedy, *limit && rollout->from_revision ? "rollback" : "stop");
+	one = jaco_conditions_item_add(list, JACO_CONDITIONS_SLOW_START, NULL, replica->id,
+				       seen->message       ? seen->message
+				       : service->one_shot ? "it has not completed yet"
+							   : "its health check has not passed yet",
+				       seen->since);
+	one->deployment = record->name;
+	one->remedy = jaco_conditions_item_remedy(
+		list, remedy, JACO_VALUES("replica", replica->id, "deployment", record->name));
+}
+
+static void replica_add_doubted(struct jaco_conditions *list, const struct wire_rollout *rollout)
+{
+	struct jaco_conditions_item *one;
+
+	if (rollout->state != JACO_ROLLOUT_IN_PROGRESS || !rollout->reason ||
+	    !jaco_str_eq(rollout->code, "release_doubted"))
+		return;
+	one = jaco_conditions_item_add(
+		list, JACO_CONDITIONS_RELEASE_DOUBTED, NULL,
+		jaco_arena_printf(list->arena, "%s/%s", rollout->deployment, rollout->service),
+		rollout->reason, rollout->started);
+	one->deployment = rollout->deployment;
+	one->remedy = jaco_conditions_item_remedy(
+		list, "to end the wait, run `jaco rollback {deployment}`",
+		JACO_VALUES("deployment", rollout->deployment));
+}
+
+void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployment)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(list->view, deployment);
+	const char *prefix =
+		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
+	const struct jaco_view_entry *entry;
+
+	list->deployment = deployment;
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_rollout *rollout = jaco_keys_find_rollout(
+			list->view, jaco_arena_printf(list->arena, "%s/%s", deployment,
+						      record->services.v[i].name));
+
+		if (rollout)
+			replica_add_doubted(list, rollout);
+	}
+	JACO_VIEW_FOREACH(list->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
+
+		if (record && seen && !seen->code &&
+		    (seen->state == JACO_REPLICA_STARTING ||
+		     (seen->state == JACO_REPLICA_RUNNING && !replica->done &&
+		      jaco_str_eq(replica->phase, "gating"))) &&
+		    seen->started && jaco_time_wall_ms() - (int64_t)seen->since >= SLOW_MS)
+			replica_add_slow(list, record, replica, seen);
 	}
 }

@@ -12,7 +12,7 @@ static void conditions_requests_note(struct jaco_conditions *list,
 	one->effect = fault->text;
 	one->cause = jaco_arena_printf(list->arena, "%s/%s has never accepted a connection on it",
 				       fault->deployment, fault->service);
-	one->remedy = "if the port is not needed, remove it from the compose file";
+	one->remedy.text = "if the port is not needed, remove it from the compose file";
 	one->deployment = fault->deployment;
 	one->stops = JACO_STOPS_NOTHING;
 	one->is_note = true;
@@ -32,6 +32,7 @@ void jaco_conditions_requests_add(struct jaco_conditions *list, const char *depl
 			conditions_requests_note(list, &faults[i]);
 			continue;
 		}
+		chain.deployment = deployment;
 		chain_requests_fault(&chain, &faults[i]);
 		one = jaco_conditions_item_add(list, JACO_CONDITIONS_REQUESTS, NULL, faults[i].name,
 					       NULL, faults[i].since);
@@ -39,6 +40,7 @@ void jaco_conditions_requests_add(struct jaco_conditions *list, const char *depl
 		one->cause = chain.n > 1 ? chain.v[chain.n - 1].what : "";
 		one->code = chain.code;
 		one->remedy = chain.remedy;
+		one->output = chain.output;
 		one->deployment = deployment;
 		one->is_result = chain.is_result;
 	}

@@ -3,11 +3,16 @@
  * conditions_standby.c - detects standbys that are missing or behind, or should take over. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/holder.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/rules/loss.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
-#include "libjaco/wire/standby.h"
 
+#define KEPT_MS  86400000 /* for a directory, since no node reports whether it still exists */
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
 struct standby_check {
@@ -48,7 +53,7 @@ static uint64_t standby_find_start(const struct standby_check *check)
 
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].state == JACO_REPLICA_RUNNING &&
-		    !jaco_conditions_item_is_lost(check->list->view, rows[i].node))
+		    !jaco_liveness_is_lost(check->list->view, rows[i].node))
 			return JACO_MAX(rows[i].since, check->deployment->updated);
 	return 0;
 }
@@ -60,18 +65,34 @@ static void standby_add_offer(const struct standby_check *check, enum jaco_condi
 
 	(void)standby_add(check, id, seen->record->from_node,
 			  jaco_arena_printf(arena, "its standby on %s can take over, and loses %s",
-					    seen->record->node, jaco_standby_loss(seen, arena)));
+					    seen->record->node,
+					    jaco_standby_loss(!seen->takeover.loses,
+							      seen->copy.copied, arena)));
 }
 
 static bool standby_add_takeover(const struct standby_check *check)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
 
-	if (!jaco_standby_is_last(seen) || seen->is_copy_away || seen->record->operation)
+	if (!jaco_standby_is_last(seen) || seen->takeover.refusal || seen->record->operation)
 		return false;
 	standby_add_offer(check, seen->is_primary_away ? JACO_CONDITIONS_STANDBY_NEEDED
 						       : JACO_CONDITIONS_STANDBY_DETACHED);
 	return true;
+}
+
+#define NEEDS_START "it is made when the service runs again"
+
+static bool standby_is_idle(const struct standby_check *check)
+{
+	return check->deployment->stopped ||
+	       jaco_report_asleep(check->list->view, check->deployment->name, check->service->name);
+}
+
+static bool standby_needs_start(const struct standby_check *check)
+{
+	return check->service->standby && check->service->standby->kind == JACO_STANDBY_POSTGRES &&
+	       standby_is_idle(check);
 }
 
 static const char *standby_describe_progress(const struct standby_check *check)
@@ -79,6 +100,11 @@ static const char *standby_describe_progress(const struct standby_check *check)
 	const struct wire_obs_standby *copy = &check->seen.copy;
 	struct jaco_arena *arena = check->list->arena;
 
+	if (standby_needs_start(check))
+		return NEEDS_START;
+	if (check->seen.record->reuses && !copy->bytes)
+		return jaco_arena_printf(arena, "%s is updating the data of the old primary",
+					 check->seen.record->node);
 	return jaco_arena_printf(
 		arena, "%s has %.1f MB%s", check->seen.record->node, (double)copy->bytes / 1e6,
 		copy->total ? jaco_arena_printf(arena, " of %.1f MB", (double)copy->total / 1e6)
@@ -103,18 +129,38 @@ static void standby_add_lag(const struct standby_check *check)
 						     : JACO_CONDITIONS_STANDBY_COPYING,
 				  record->node,
 				  problem ? problem : standby_describe_progress(check));
-	} else if (jaco_standby_lacks_engine(jaco_conditions_item_topic(
-			   check->list->view, record->from_node, "engine"))) {
+	} else if (seen->takeover.cause == JACO_TAKEOVER_NO_ENGINE && !seen->takeover.refusal) {
 		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
+	} else if (seen->facts.is_failing && !seen->takeover.refusal) {
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_UNUSED, record->from_node,
+				  jaco_arena_printf(arena,
+						    "its standby on %s can take over, and lacks %s",
+						    record->node,
+						    jaco_standby_loss(seen->takeover.is_synchronous,
+								      seen->copy.copied, arena)));
 	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
 		   standby_is_older(JACO_MAX(seen->copy.copied, started), JACO_STANDBY_LATE_MS)) {
-		(void)standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, record->node,
-				  jaco_arena_printf(arena, "it lacks %s%s%s",
-						    jaco_standby_loss(seen, arena),
-						    problem ? ": " : "", problem ? problem : ""));
+		(void)standby_add(
+			check, JACO_CONDITIONS_STANDBY_BEHIND, record->node,
+			jaco_arena_printf(arena, "it lacks %s%s%s",
+					  jaco_standby_loss(false, seen->copy.copied, arena),
+					  problem ? ": " : "", problem ? problem : ""));
 	} else if (problem) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_DELAYED, record->node, problem);
 	}
+}
+
+static void standby_add_fence(const struct standby_check *check)
+{
+	const char *prefix = jaco_keys_node(check->list->arena, "");
+	const struct jaco_view_entry *entry;
+	size_t n_members = 0;
+
+	JACO_VIEW_FOREACH(check->list->view, prefix, entry)
+		n_members += entry->msg != NULL;
+	if (jaco_loss_can_fence(n_members))
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_FRAGILE, NULL,
+				  "a service with a standby runs only with a majority");
 }
 
 bool jaco_conditions_takeover_add(struct jaco_conditions *list,
@@ -128,6 +174,63 @@ bool jaco_conditions_takeover_add(struct jaco_conditions *list,
 	return check.service && standby_add_takeover(&check);
 }
 
+/* Is @data, which @promotion has left on its old node, still there and unused? */
+static bool standby_is_kept(const struct standby_check *check,
+			    const struct wire_operation *promotion, const char *data)
+{
+	const struct jaco_view *view = check->list->view;
+	const struct wire_obs_volumes *seen =
+		jaco_view_getf(view, "/obs/node/%s/volumes", promotion->from_node);
+
+	if (data[0] == '/')
+		return !promotion->lossless && !standby_is_older(promotion->started, KEPT_MS);
+	for (size_t i = 0; seen && i < seen->volumes.n; i++)
+		if (jaco_str_eq(seen->volumes.v[i].name, data))
+			return jaco_holder_find(view, data).kind == JACO_HOLDER_NONE;
+	return false;
+}
+
+static void standby_add_kept(const struct standby_check *check,
+			     const struct wire_operation *promotion, const char *data)
+{
+	struct jaco_arena *arena = check->list->arena;
+	struct jaco_conditions_item *item = standby_add(
+		check, JACO_CONDITIONS_STANDBY_DATA_KEPT, promotion->from_node,
+		jaco_arena_printf(
+			arena, "it is in %s%s%s", data,
+			data[0] == '/' ? ", or in a directory *.before-* next to that" : "",
+			promotion->lossless ? "" : ", and may have changes that were lost"));
+
+	if (data[0] != '/')
+		item->remedy = jaco_conditions_item_remedy(
+			check->list,
+			"once you no longer need it, run `jaco volume remove {name} --node {node}`",
+			JACO_VALUES("name", data, "node", promotion->from_node));
+}
+
+static void standby_add_previous(const struct standby_check *check)
+{
+	const struct jaco_view *view = check->list->view;
+	const char *prefix =
+		jaco_keys_operation(check->list->arena, jaco_arena_printf(check->list->arena, "%s/",
+									  check->deployment->name));
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_operation *one = entry->msg;
+
+		if (!one->abandons || !one->switched ||
+		    one->created != check->deployment->created ||
+		    !jaco_str_eq(one->part, check->service->name) ||
+		    !jaco_keys_find_node(view, one->from_node) ||
+		    jaco_liveness_is_lost(view, one->from_node))
+			continue;
+		for (size_t i = 0; i < one->volumes.n; i++)
+			if (standby_is_kept(check, one, one->volumes.v[i].from))
+				standby_add_kept(check, one, one->volumes.v[i].from);
+	}
+}
+
 void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire_deployment *record)
 {
 	for (size_t i = 0; !record->deleting && i < record->services.n; i++) {
@@ -136,6 +239,8 @@ void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire
 
 		if (!check.service->standby)
 			continue;
+		standby_add_previous(&check);
+		standby_add_fence(&check);
 		check.seen = jaco_standby_find(list->view, record, check.service->name);
 		if (check.seen.record) {
 			if (!check.seen.record->operation && !standby_add_takeover(&check))
@@ -146,5 +251,8 @@ void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire
 		if (started && standby_is_older(started, SETUP_MS))
 			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
 					  "no other node is ready and allowed to run it");
+		else if (standby_is_idle(&check))
+			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_COPYING, NULL,
+					  NEEDS_START);
 	}
 }

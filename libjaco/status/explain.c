@@ -5,9 +5,10 @@
 
 #include <string.h>
 
-#include "libjaco/daemon/keys.h"
-#include "libjaco/status/explain_chain.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/status/explain_chain.h"
 #include "libjaco/wire/records.h"
 
 struct query {
@@ -157,8 +158,7 @@ static bool explain_as_node(const struct query *q, struct jaco_err *err)
 	struct jaco_conditions list = {.view = q->view, .facts = q->facts, .arena = q->arena};
 	struct chain chain = chain_begin(q->view, q->facts, q->arena);
 	const struct wire_node *node = jaco_keys_find_node(q->view, q->name);
-	const struct wire_obs_engine *engine =
-		jaco_conditions_item_topic(q->view, q->name, "engine");
+	const struct wire_obs_engine *engine = jaco_liveness_topic(q->view, q->name, "engine");
 
 	if (!node)
 		return false;

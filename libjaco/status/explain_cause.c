@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/wire/records.h"
 
@@ -104,8 +105,7 @@ static bool cause_hangs(struct chain *chain, const struct suspect *s)
 
 static bool cause_disk(struct chain *chain, const struct suspect *s)
 {
-	struct jaco_conditions list = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions list = chain_conditions(chain);
 	const struct wire_replica_row *row = s->row;
 
 	if (s->found->read_only) {
@@ -128,7 +128,7 @@ static bool cause_disk(struct chain *chain, const struct suspect *s)
 	for (size_t i = 0; i < list.n && s->seen.has_failed; i++)
 		if (list.v[i].id == JACO_CONDITIONS_DISK_FULL) {
 			chain_add(chain, list.v[i].since, "on %s, %s", row->node, list.v[i].cause);
-			chain_remedy(chain, "disk_full", "%s", list.v[i].remedy);
+			chain_end(chain, "disk_full", list.v[i].remedy);
 			return true;
 		}
 	return false;
@@ -228,8 +228,7 @@ static bool cause_explain_name(struct chain *chain, const struct wire_replica_ro
 
 static bool cause_name(struct chain *chain, const struct suspect *s)
 {
-	const struct wire_obs_dns *dns =
-		jaco_conditions_item_topic(chain->view, s->row->node, "dns");
+	const struct wire_obs_dns *dns = jaco_liveness_topic(chain->view, s->row->node, "dns");
 
 	for (size_t i = 0; dns && s->seen.has_failed && i < dns->unknown.n; i++) {
 		const struct wire_unknown_name *one = &dns->unknown.v[i];
@@ -334,7 +333,7 @@ static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fau
 		struct suspect suspect = {.row = &rows[i], .found = &nothing};
 
 		if (!seen || (fault->replica && !jaco_str_eq(fault->replica, rows[i].id)) ||
-		    jaco_conditions_item_is_lost(chain->view, gen.host))
+		    jaco_liveness_is_lost(chain->view, gen.host))
 			continue;
 		suspect.seen = jaco_requests_of_replica(chain->view, rows[i].id, gen.generation);
 		if (seen->diagnosis)
@@ -359,10 +358,11 @@ static bool cause_service_down(struct chain *chain, const struct jaco_requests_f
 		return false;
 	for (size_t i = 0; i < down.n; i++)
 		chain_add(chain, down.v[i].since, "%s", down.v[i].what);
+	chain->output = down.output;
 	/* Another service is only a guess, so the failing requests remain news of their own. */
-	chain->is_result = down.remedy && jaco_str_eq(service->name, fault->service);
-	if (down.remedy)
-		chain_remedy(chain, down.code, "%s", down.remedy);
+	chain->is_result = down.remedy.text && jaco_str_eq(service->name, fault->service);
+	if (down.remedy.text)
+		chain_end(chain, down.code, down.remedy);
 	else
 		chain_remedy(chain, down.code ? down.code : "requests_failing",
 			     "if it does not start, `jaco logs %s/%s` may show why", deployment,
@@ -420,9 +420,10 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 			     fault->deployment, fault->service);
 	if (jaco_str_eq(chain->code, "requests_failing") &&
 	    cause_is_new_release(chain->view, record))
-		chain->remedy = jaco_arena_printf(
-			chain->arena, "%s; if revision %llu is the cause, run `jaco rollback %s`",
-			chain->remedy, (unsigned long long)record->revision, record->name);
+		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
+				"; if revision {revision} is the cause, run `jaco rollback {name}`",
+				JACO_VALUES("revision", JACO_FAULTS_NUMBER(record->revision),
+					    "name", record->name));
 }
 
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,

@@ -6,8 +6,7 @@
 
 bool chain_cert(struct chain *chain, const char *domain)
 {
-	struct jaco_conditions list = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions list = chain_conditions(chain);
 
 	jaco_conditions_certificate_add(&list, NULL);
 	for (size_t i = 0; i < list.n; i++)

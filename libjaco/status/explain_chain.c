@@ -8,7 +8,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/deadline.h"
-#include "libjaco/status/remedy.h"
 #include "libjaco/wire/records.h"
 
 struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *facts,
@@ -21,6 +20,14 @@ struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *
 		.v = jaco_arena_alloc_n(arena, CHAIN_LINKS_MAX, sizeof(struct wire_explain_link))};
 }
 
+struct jaco_conditions chain_conditions(const struct chain *chain)
+{
+	return (struct jaco_conditions){.view = chain->view,
+					.facts = chain->facts,
+					.arena = chain->arena,
+					.deployment = chain->deployment};
+}
+
 static void chain_append(struct chain *chain, uint64_t since, const char *text)
 {
 	struct wire_explain_link *link = &chain->v[chain->n];
@@ -31,6 +38,7 @@ static void chain_append(struct chain *chain, uint64_t since, const char *text)
 	if (since)
 		JACO_SET(link, explain_link, since, since);
 	chain->n++;
+	chain->output = NULL;
 }
 
 static const char *chain_format(struct chain *chain, const char *fmt, va_list ap)
@@ -51,16 +59,23 @@ void chain_add(struct chain *chain, uint64_t since, const char *fmt, ...)
 	va_end(ap);
 }
 
-void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...)
+void chain_end(struct chain *chain, const char *code, struct jaco_remedy remedy)
 {
-	va_list ap;
-
 	if (chain->code)
 		return;
-	va_start(ap, fmt);
-	chain->remedy = chain_format(chain, fmt, ap);
-	va_end(ap);
 	chain->code = code;
+	chain->remedy = remedy;
+}
+
+void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...)
+{
+	const struct jaco_conditions list = chain_conditions(chain);
+	va_list ap;
+
+	va_start(ap, fmt);
+	chain_end(chain, code,
+		  jaco_conditions_item_remedy(&list, chain_format(chain, fmt, ap), NULL));
+	va_end(ap);
 }
 
 void chain_pass(struct chain *chain, const char *code)
@@ -70,9 +85,7 @@ void chain_pass(struct chain *chain, const char *code)
 	const struct wire_deployment *deployment =
 		chain->deployment ? jaco_keys_find_deployment(chain->view, chain->deployment)
 				  : NULL;
-	const struct wire_pair words[] = {{"deployment", chain->deployment},
-					  {"node", row ? row->node : NULL},
-					  {"replica", row ? row->id : NULL}};
+	const struct jaco_conditions list = chain_conditions(chain);
 	struct wire_explain_link *root = &chain->v[chain->n ? chain->n - 1 : 0];
 
 	if (chain->code)
@@ -87,8 +100,10 @@ void chain_pass(struct chain *chain, const char *code)
 				       root->what, (long long)deadline->minutes);
 	if (!deadline->code && (!row || jaco_str_eq(row->node, "-")))
 		deadline = jaco_deadline_get("placing"); /* no node is responsible yet */
-	chain->remedy = jaco_conditions_item_fill(deadline->remedy, words, JACO_ARRAY_SIZE(words),
-						  chain->arena);
+	chain->remedy = jaco_conditions_item_remedy(&list, deadline->remedy,
+						    JACO_VALUES("deployment", chain->deployment,
+								"node", row ? row->node : NULL,
+								"replica", row ? row->id : NULL));
 }
 
 void chain_condition(struct chain *chain, const struct jaco_conditions_item *one)
@@ -98,80 +113,58 @@ void chain_condition(struct chain *chain, const struct jaco_conditions_item *one
 		return;
 	chain->code = one->code;
 	chain->remedy = one->remedy;
-	chain->is_passing = one->is_passing || (one->is_note && !one->remedy);
+	chain->output = one->output;
+	chain->is_passing = one->is_passing || (one->is_note && !one->remedy.text);
 	chain->is_result = !one->is_note; /* hooks do not report notes */
 }
 
 static const struct cure {
-	const char *code, *pattern, *remedy;
+	const char *code, *pattern;
+	enum jaco_faults_id fault;
+	const char *remedy;
 } cures[] = {
-#define CURE(code, pattern, remedy) {code, pattern, remedy},
+#define CURE(code, pattern, remedy) {code, pattern, JACO_FAULTS_NONE, remedy},
+#define KNOWN(code, fault, remedy)  {code, NULL, JACO_FAULTS_##fault, remedy},
 #include "libjaco/status/remedies.def"
 };
 
-/* Such a message quotes the container's own output, which may look like an engine error. */
-static bool cure_is_exit_message(const char *message)
-{
-	return jaco_str_starts(message, "exited with status ") ||
-	       jaco_str_starts(message, "ended by signal ");
-}
-
 static bool cure_matches(const struct cure *cure, const struct wire_replica_row *row,
-			 const char *code)
+			 const char *code, enum jaco_faults_id fault)
 {
-	const char *message = row->message ? row->message : "";
-
-	if (cure->code ? !jaco_str_eq(cure->code, code) : cure_is_exit_message(message))
+	/* the container's own output may look like an engine error */
+	if (cure->code ? !jaco_str_eq(cure->code, code) : fault == JACO_FAULTS_EXITED)
 		return false;
-	return !cure->pattern || strstr(message, cure->pattern) ||
+	if (cure->fault)
+		return cure->fault == fault;
+	return !cure->pattern || (row->message && strstr(row->message, cure->pattern)) ||
 	       (row->image && jaco_str_starts(row->image, cure->pattern));
-}
-
-/* The network that a message such as "engine network jaco_shop__default was not ..." names. */
-static const char *cure_network(const char *message, struct jaco_arena *arena)
-{
-	static const char words[] = "engine network ";
-	const char *name = message ? strstr(message, words) : NULL;
-
-	if (!name)
-		return NULL;
-	name += strlen(words);
-	return jaco_arena_strndup(arena, name,
-				  strspn(name, "abcdefghijklmnopqrstuvwxyz"
-					       "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"));
 }
 
 void chain_cure_replica(struct chain *chain, const struct wire_replica_row *row, const char *code)
 {
-	const char *image = row->image ? row->image : "its image";
-	const struct wire_pair words[] = {
-		{"image", image},
-		{"node", row->node},
-		{"service", row->service},
-		{"deployment", row->deployment},
-		{"replica", row->id},
-		{"container", row->container ? row->container : row->id},
-		{"network", cure_network(row->message, chain->arena)},
-		{"registry", jaco_remedy_registry(row->image, chain->arena)}};
+	const struct jaco_conditions list = chain_conditions(chain);
+	enum jaco_faults_id fault = jaco_faults_find(row->fault ? row->fault->code : NULL);
+	const char *const *values = JACO_VALUES(
+		"image", row->image ? row->image : "its image", "node", row->node, "service",
+		row->service, "deployment", row->deployment, "replica", row->id, "container",
+		row->container ? row->container : row->id, "network",
+		row->fault ? wire_dict_get(&row->fault->values, "network") : NULL, "registry",
+		jaco_remedy_registry(row->image, chain->arena));
 	const struct cure *cure = cures;
 
-	while (cure < cures + JACO_ARRAY_SIZE(cures) && !cure_matches(cure, row, code))
+	while (cure < cures + JACO_ARRAY_SIZE(cures) && !cure_matches(cure, row, code, fault))
 		cure++;
 	if (chain->code || cure == cures + JACO_ARRAY_SIZE(cures))
 		return;
-	if (!cure->remedy) {
+	if (cure->remedy)
+		chain_end(chain, code, jaco_conditions_item_remedy(&list, cure->remedy, values));
+	else
 		chain_pass(chain, code);
-		return;
-	}
-	chain->code = code;
-	chain->remedy = jaco_conditions_item_fill(cure->remedy, words, JACO_ARRAY_SIZE(words),
-						  chain->arena);
 }
 
 bool chain_node(struct chain *chain, const char *host)
 {
-	struct jaco_conditions list = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions list = chain_conditions(chain);
 
 	jaco_conditions_node_add(&list, host);
 	for (size_t i = 0; i < list.n; i++)
@@ -197,12 +190,10 @@ struct wire_explanation chain_finish(struct chain *chain, const char *subject, c
 	}
 	out.chain.v = chain->v;
 	out.chain.n = chain->n;
-	out.remedy = chain->remedy;
+	out.remedy = chain->remedy.text;
+	out.commands.v = chain->remedy.commands;
+	out.commands.n = chain->remedy.n_commands;
 	out.passing = chain->is_passing;
-	if (chain->deployment)
-		out.remedy =
-			jaco_remedy_for(jaco_keys_find_deployment(chain->view, chain->deployment),
-					chain->remedy, chain->arena);
 	return out;
 }
 

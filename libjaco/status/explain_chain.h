@@ -23,7 +23,9 @@ struct chain {
 	const char *deployment; /* that the remedy is for; NULL: none */
 	unsigned depth;     /* services followed so far */
 	const char *code;   /* of the root cause; NULL: not found yet, or no problem */
-	const char *remedy; /* NULL: none is known, or none is needed */
+	struct jaco_remedy remedy; /* empty: none is known, or none is needed */
+	const char *service;       /* of the first link, if it lacks replicas; or NULL */
+	const char *output;        /* of a container, which the last link quotes; or NULL */
 	const struct wire_replica_row *row; /* the last replica followed; NULL: none */
 	bool is_passing;                    /* the root cause resolves on its own */
 	bool is_result;     /* the root cause is itself in the list of conditions */
@@ -32,10 +34,15 @@ struct chain {
 struct chain chain_begin(const struct jaco_view *view, const struct jaco_facts *facts,
 			 struct jaco_arena *arena);
 
+/* Returns an empty list of conditions for the same cluster, reader and deployment. */
+struct jaco_conditions chain_conditions(const struct chain *chain);
+
 /* Append the next cause.  @since is 0 if unknown. */
 void chain_add(struct chain *chain, uint64_t since, const char *fmt, ...) JACO_PRINTF(3, 4);
 
-/* End the chain: the last link is the root cause, and @fmt is its remedy. */
+/* End the chain: the last link is the root cause, and has @remedy. */
+void chain_end(struct chain *chain, const char *code, struct jaco_remedy remedy);
+/* The same with a template (remedy.h).  Its arguments must be validated names or numbers. */
 void chain_remedy(struct chain *chain, const char *code, const char *fmt, ...) JACO_PRINTF(3, 4);
 
 /* End the chain: the last link is the root cause, and it resolves on its own.  After the deadline

@@ -4,11 +4,12 @@
  * checks replicas first, then rolled-back revisions, then ports and certificates. */
 #include <string.h>
 
+#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/explain_chain.h"
-#include "libjaco/status/standby.h"
-#include "libjaco/base/str.h"
+#include "libjaco/status/legacy.h"
 
 /* Explain a stopped rollout, or with @is_undone one that was rolled back.  False: none. */
 static bool chain_failed_rollout(struct chain *chain, const struct wire_deployment *deployment,
@@ -21,6 +22,7 @@ static bool chain_failed_rollout(struct chain *chain, const struct wire_deployme
 		return false;
 	text = jaco_report_rollout(deployment, rollout, &remedy, chain->arena);
 	chain_add(chain, rollout->updated, "%s", text);
+	chain->output = jaco_legacy_output(text);
 	chain_remedy(chain,
 		     rollout->code ? rollout->code
 		     : is_undone   ? "rolled_back"
@@ -36,7 +38,7 @@ static bool chain_closed_port(struct chain *chain, const struct wire_deployment 
 		jaco_report_ports(chain->view, deployment->name, chain->arena, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		bool is_taken = ports[i].problem && strstr(ports[i].problem, "port_in_use");
+		bool is_taken = jaco_str_eq(ports[i].code, "port_in_use");
 
 		if (!ports[i].problem)
 			continue;
@@ -131,10 +133,11 @@ static bool chain_route_certs(struct chain *chain, const struct wire_deployment 
 /* All existing replicas run, but there are too few of them. */
 static void chain_scheduler(struct chain *chain, const struct wire_operation *promotion)
 {
-	const char *alarm = jaco_conditions_item_no_majority(chain->facts);
+	const struct jaco_conditions list = chain_conditions(chain);
+	const struct jaco_conditions_item *alarm = jaco_conditions_item_no_majority(&list);
 
 	if (alarm) {
-		chain_add(chain, 0, "%.*s", (int)jaco_conditions_item_cut(alarm), alarm);
+		chain_add(chain, 0, "%s", jaco_conditions_item_what(alarm, chain->arena));
 		chain_remedy(chain, "quorum_lost",
 			     "start the missing nodes: `jaco cluster status` names them");
 	}
@@ -163,6 +166,7 @@ static void chain_set_headline(struct chain *chain, const char *deployment,
 	} else if (!chain->is_passing) {
 		state = p->ready + p->old_ready ? "is degraded" : "is down";
 	}
+	chain->service = service->name;
 	chain->v[0].what =
 		jaco_arena_printf(chain->arena, "%s/%s %s: %zu of %zu replicas %s", deployment,
 				  service->name, state, p->ready, p->wanted, done);
@@ -237,8 +241,7 @@ static bool chain_other_problem(struct chain *chain, const struct wire_deploymen
 				size_t n_old)
 {
 	const struct wire_service *services = deployment->services.v;
-	struct jaco_conditions inside = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions inside = chain_conditions(chain);
 
 	for (size_t i = 0; i < deployment->services.n; i++)
 		if (chain_failed_rollout(chain, deployment, services[i].name, true))

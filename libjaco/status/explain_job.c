@@ -49,8 +49,7 @@ void chain_skipped(struct chain *chain, const char *deployment, const char *job)
 
 bool chain_job(struct chain *chain, const char *deployment, const char *job)
 {
-	struct jaco_conditions list = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions list = chain_conditions(chain);
 	const struct wire_service *service = chain_find_service(chain->view, deployment, job);
 
 	if (service && service->job)

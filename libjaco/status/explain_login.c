@@ -15,8 +15,8 @@ static void login_follow_service(struct chain *chain, const struct wire_route_au
 	(void)chain_service(&down, auth->deployment, auth->service);
 	for (size_t i = 0; i < down.n; i++)
 		chain_add(chain, down.v[i].since, "%s", down.v[i].what);
-	if (down.remedy)
-		chain_remedy(chain, down.code, "%s", down.remedy);
+	if (down.remedy.text)
+		chain_end(chain, down.code, down.remedy);
 	else
 		chain_remedy(chain, "login_failing",
 			     "if it does not start, `jaco logs %s/%s` may show why",

@@ -13,6 +13,7 @@ static void placement_suggest_label(struct chain *chain, const char *node, const
 {
 	const char *label = "node.labels.";
 	const char *op = unmet + strcspn(unmet, "=!");
+	const struct jaco_conditions list = chain_conditions(chain);
 	bool is_wanted = *op == '=';
 	size_t n = (size_t)(op - unmet);
 
@@ -27,12 +28,13 @@ static void placement_suggest_label(struct chain *chain, const char *node, const
 	n -= strlen(label);
 	for (op += 2; jaco_ascii_is_space(*op);)
 		op++;
-	if (is_wanted)
-		chain_remedy(chain, "constraint", "run `jaco node label %s %.*s=%s`", node, (int)n,
-			     unmet, op);
-	else
-		chain_remedy(chain, "constraint", "run `jaco node label %s %.*s-`", node, (int)n,
-			     unmet);
+	chain_end(chain, "constraint",
+		  jaco_conditions_item_remedy(
+			  &list,
+			  is_wanted ? "run `jaco node label {node} {key}={value}`"
+				    : "run `jaco node label {node} {key}-`",
+			  JACO_VALUES("node", node, "key",
+				      jaco_arena_strndup(chain->arena, unmet, n), "value", op)));
 }
 
 /* Returns the service whose network @replica shares, if it is waiting for that service. */

@@ -98,7 +98,8 @@ static bool chain_is_node_problem(const struct wire_replica_row *row)
 	return (!row->code && !jaco_str_eq(row->node, "-")) ||
 	       jaco_str_eq(row->code, "node_unreachable") ||
 	       jaco_str_eq(row->code, "isolation_pending") ||
-	       jaco_str_eq(row->waits_for, "engine") || jaco_str_eq(row->waits_for, "disk space");
+	       jaco_str_eq(row->waits_for, JACO_REPLICA_WAITS_FOR_ENGINE) ||
+	       jaco_str_eq(row->waits_for, JACO_REPLICA_WAITS_FOR_DISK);
 }
 
 /* Returns the node that has the data of a replica that cannot be placed. */
@@ -145,8 +146,7 @@ static bool chain_pending_move(struct chain *chain, const struct wire_replica_ro
 /* End the chain if @row has no container because its data is missing, or only on a standby. */
 static bool chain_missing_data(struct chain *chain, const struct wire_replica_row *row)
 {
-	struct jaco_conditions list = {
-		.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+	struct jaco_conditions list = chain_conditions(chain);
 
 	if (!jaco_conditions_takeover_add(
 		    &list, jaco_keys_find_deployment(chain->view, row->deployment), row->service))
@@ -199,16 +199,18 @@ static bool chain_needs_build(const struct chain *chain, const struct wire_repli
 		!jaco_str_starts(row->image, "docker.io/"));
 }
 
-/* The container has not listened for twice the rollout timeout.  Its node fails a healthcheck
- * before then, but leaves a container without one running. */
+/* The container has not become healthy for minutes, and no rollout will end the wait. */
 static bool chain_never_listens(const struct chain *chain, const struct wire_replica_row *row)
 {
 	const struct wire_service *service =
 		chain_find_service(chain->view, row->deployment, row->service);
-	int64_t limit_ms = service && service->rollout ? service->rollout->timeout_ms : 60000;
+	const struct wire_rollout *rollout = jaco_keys_find_rollout(
+		chain->view,
+		jaco_arena_printf(chain->arena, "%s/%s", row->deployment, row->service));
 
 	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
-	       jaco_time_wall_ms() - (int64_t)row->since > 2 * limit_ms;
+	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
+	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
 }
 
 const char *chain_replica(struct chain *chain, const struct wire_replica_row *row)
@@ -223,6 +225,7 @@ const char *chain_replica(struct chain *chain, const struct wire_replica_row *ro
 	chain_add(chain, row->since, "%s %s %s%s", row->id,
 		  row->state == JACO_REPLICA_FAILED ? "has" : "is",
 		  jaco_report_state(row, chain->arena), times);
+	chain->output = row->fault ? row->fault->output : NULL;
 	next = chain_replica_cause(chain, row);
 	if (next)
 		return next;

@@ -14,8 +14,7 @@ static bool chain_blocked_ingress(struct chain *chain, const struct wire_route *
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(chain->view, "/node/", entry) {
-		struct jaco_conditions list = {
-			.view = chain->view, .facts = chain->facts, .arena = chain->arena};
+		struct jaco_conditions list = chain_conditions(chain);
 
 		jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
 		for (size_t i = 0; i < list.n; i++) {

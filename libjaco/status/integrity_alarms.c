@@ -16,21 +16,20 @@ static bool doubts_are_equal(struct wire_strs a, struct wire_strs b)
 static void doubts_on_reply(void *ctx, const void *out, const struct jaco_err *err)
 {
 	const struct wire_cluster_info *info = out;
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
 	struct jaco_doubts *doubts = ctx;
 
 	doubts->asking = NULL;
-	if (!info || (doubts->has_reply && doubts_are_equal(doubts->alarms, info->alarms) &&
-		      !doubts->removed == !info->removed))
+	if (!info || (doubts->has_reply && doubts_are_equal(doubts->cluster.alarms, info->alarms) &&
+		      !doubts->cluster.removed == !info->removed))
 		return;
 	doubts->has_reply = true;
 	jaco_arena_reset(&doubts->arena);
-	doubts->removed = info->removed ? jaco_arena_strdup(&doubts->arena, info->removed) : NULL;
-	doubts->alarms.n = 0;
-	doubts->alarms.v =
-		jaco_arena_alloc_n(&doubts->arena, info->alarms.n + 1, sizeof(*doubts->alarms.v));
-	for (size_t i = 0; i < info->alarms.n; i++)
-		doubts->alarms.v[doubts->alarms.n++] =
-			jaco_arena_strdup(&doubts->arena, info->alarms.v[i]);
+	if (jaco_pack(&packed, &wire_cluster_info_desc, info, &ignored) < 0 ||
+	    jaco_unpack(&wire_cluster_info_desc, packed.data, packed.n, &doubts->arena,
+			&doubts->cluster, &ignored) < 0)
+		doubts->cluster = (struct wire_cluster_info){.has = 0};
 	doubts->on_news(doubts->ctx);
 }
 

@@ -11,8 +11,7 @@
 #include "libjaco/wire/wire.h"
 
 struct jaco_doubts {
-	struct wire_strs alarms; /* for struct jaco_facts; valid until the next on_news */
-	const char *removed;     /* why the node is no longer a member, or NULL; valid as long */
+	struct wire_cluster_info cluster; /* as of the last on_news, and valid until the next */
 	void (*on_news)(void *ctx);
 	void *ctx;
 	struct jaco_client *client;

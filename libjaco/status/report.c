@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/status/legacy.h"
 #include "libjaco/wire/records.h"
 
 #define SKEW_S 60 /* tolerated clock skew between nodes */
@@ -88,6 +89,7 @@ static void report_override_state(const struct jaco_view *view, const struct wir
 		return;
 	}
 	row->healthy = false;
+	row->fault = NULL;
 }
 
 /* Build the row of a replica that has no node. */
@@ -152,6 +154,7 @@ static struct wire_replica_row report_replica_row(const struct jaco_view *view,
 	row.container = seen->container_id;
 	row.code = seen->code;
 	row.message = seen->message;
+	row.fault = seen->fault ? seen->fault : jaco_legacy_replica(seen->message, arena);
 	if (!row.message && row.state == JACO_REPLICA_PULLING)
 		row.message = gen->image;
 	row.waits_for = seen->waits_for;
@@ -330,6 +333,38 @@ const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_ar
 	return jaco_arena_printf(arena, "%s%s", word, is_starting ? ", not healthy yet" : "");
 }
 
+int64_t jaco_report_patience(const struct wire_service *service)
+{
+	const struct wire_rollout_policy *policy = service ? service->rollout : NULL;
+
+	return !policy ? 60000 : policy->patience_ms ? policy->patience_ms : policy->timeout_ms;
+}
+
+/* The choices after a release that may have migrated data.  Only raftd knows when the restored
+ * revision ended, so `jaco rollback` names the backup. */
+static const char *report_choices(const struct wire_deployment *deployment,
+				  const struct wire_rollout *rollout, struct jaco_arena *arena)
+{
+	const char *name = deployment->name, *text = "fix this and run `jaco apply` again";
+	bool has_backup = false;
+
+	if (rollout->overdue)
+		text = jaco_arena_printf(arena, "wait, as it keeps running; or %s", text);
+	if (!deployment->previous)
+		return text;
+	text = jaco_arena_printf(arena, "%s; or run `jaco rollback %s`, which undoes no migration",
+				 text, name);
+	for (size_t i = 0; i < deployment->services.n; i++)
+		has_backup |=
+			deployment->services.v[i].job && deployment->services.v[i].job->backup;
+	if (!has_backup)
+		return text;
+	return jaco_arena_printf(
+		arena,
+		"%s; it prints the command that restores the last backup from before the release",
+		text);
+}
+
 const char *jaco_report_rollout(const struct wire_deployment *deployment,
 				const struct wire_rollout *rollout, const char **out_remedy,
 				struct jaco_arena *arena)
@@ -346,7 +381,9 @@ const char *jaco_report_rollout(const struct wire_deployment *deployment,
 					 "%s/%s: revision %llu failed and was rolled back: %s",
 					 deployment->name, rollout->service, number, why);
 	*out_remedy = "fix this and run `jaco apply` again";
-	if (deployment->previous)
+	if (rollout->migrated)
+		*out_remedy = report_choices(deployment, rollout, arena);
+	else if (deployment->previous)
 		*out_remedy = jaco_arena_printf(
 			arena, "%s, or run `jaco rollback %s` to return to revision %llu",
 			*out_remedy, deployment->name, (unsigned long long)deployment->previous);

@@ -44,8 +44,6 @@ struct wire_port_row *jaco_report_ports(const struct jaco_view *view, const char
 /* Sort @rows by port and merge consecutive ports into ranges for display.  Returns the new number
  * of rows. */
 size_t jaco_report_join_ports(struct wire_port_row *rows, size_t n);
-/* The alarms for struct jaco_facts.  A removed node has only that one: its others are outdated. */
-struct wire_strs jaco_report_alarms(const struct wire_cluster_info *info, struct jaco_arena *arena);
 /* @facts may be NULL. */
 struct wire_status_report jaco_report_status(const struct jaco_view *view, const char *deployment,
 					     const char *service, const struct jaco_facts *facts,
@@ -57,6 +55,9 @@ const struct wire_obs_gen *jaco_report_seen(const struct jaco_view *view, const 
 
 /* Format the state and its reason: "running, not healthy yet" or "pending: waits for db". */
 const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_arena *arena);
+
+/* How long a replica of @service, which may be NULL, may not serve before that is reported. */
+int64_t jaco_report_patience(const struct wire_service *service);
 
 /* Describe a rollout that did not complete, and why.  @out_remedy gets the remedy. */
 const char *jaco_report_rollout(const struct wire_deployment *deployment,

@@ -142,6 +142,7 @@ static void port_check_nodes(const struct jaco_view *view, const struct wire_tcp
 				jaco_str_eq(problem->code, "port_in_use") || !problem->message
 					? problem->code
 					: problem->message);
+			row->code = problem->code;
 			row->bad_port = problem->partial ? problem->port : 0;
 		}
 		if (!problem || problem->partial)
@@ -158,7 +159,7 @@ const char *jaco_report_port(const struct wire_port_row *port, struct jaco_arena
 {
 	const char *protocol = jaco_enum_word(&jaco_protocol_enum, (int)port->protocol);
 	const char *range = jaco_report_port_number(port->port, port->last, arena);
-	bool is_taken = strstr(port->problem, "port_in_use") != NULL;
+	bool is_taken = jaco_str_eq(port->code, "port_in_use");
 
 	return jaco_arena_printf(
 		arena, "port %s/%s is not served by %s%s%s",

@@ -2,9 +2,10 @@
 #include "libjaco/status/report_operation.h"
 
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/report.h"
-#include "libjaco/wire/operation.h"
 #include "libjaco/wire/records.h"
 
 const struct wire_obs_operation *jaco_report_operation_work(const struct jaco_view *view,
@@ -12,8 +13,8 @@ const struct wire_obs_operation *jaco_report_operation_work(const struct jaco_vi
 {
 	if (!operation->node)
 		return NULL;
-	return jaco_operation_find_work(
-		operation, jaco_conditions_item_topic(view, operation->node, "operations"));
+	return jaco_operation_find_work(operation,
+					jaco_liveness_topic(view, operation->node, "operations"));
 }
 
 static const char *report_operation_filling(const struct wire_operation *operation,

@@ -12,11 +12,35 @@ static const char *status_fit(const char *text, struct jaco_arena *arena)
 {
 	char *cut;
 
-	if (strlen(text) <= JACO_TEXT_MAX)
+	if (!text || strlen(text) <= JACO_TEXT_MAX)
 		return text;
 	cut = jaco_arena_strndup(arena, text, JACO_TEXT_MAX);
 	jaco_str_make_utf8(cut);
 	return cut;
+}
+
+/* A deployment's faults appear in its own row instead, except for failing requests, missing data
+ * and standbys. */
+static bool status_is_alarm(const struct jaco_conditions_item *one)
+{
+	return jaco_conditions_item_needs_action(one) &&
+	       (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
+		one->id == JACO_CONDITIONS_DATA_MISSING ||
+		(one->id != JACO_CONDITIONS_DEPLOYMENT && jaco_str_starts(one->code, "standby_")));
+}
+
+/* Does an alarm have the root cause of @reason? */
+static bool status_is_repeated(const struct jaco_conditions *list,
+			       const struct jaco_conditions_item *reason)
+{
+	const char *root = *reason->cause ? reason->cause : reason->effect;
+
+	for (size_t i = 0; i < list->n; i++)
+		if (status_is_alarm(&list->v[i]) &&
+		    (&list->v[i] == reason || jaco_str_eq(list->v[i].cause, root) ||
+		     (reason->is_result && jaco_str_eq(list->v[i].code, reason->code))))
+			return true;
+	return false;
 }
 
 /* Returns the first condition of @deployment that is not a note, or NULL. */
@@ -65,6 +89,8 @@ static void status_fill_deployment(const struct jaco_conditions *list,
 								    reason->effect, reason->cause)
 						: reason->effect,
 				 list->arena);
+	if (status_is_repeated(list, reason))
+		row->effect = status_fit(reason->effect, list->arena);
 	row->needs_look = !reason->is_passing && row->ready == row->wanted;
 }
 
@@ -100,16 +126,18 @@ struct wire_deployment_row *jaco_report_deployments(const struct jaco_view *view
 	return status_list_deployments(&list, deployment, out_n);
 }
 
-static const char *status_summary_active(const struct wire_status_report *report, uint32_t ready,
-					 struct jaco_arena *arena)
+static const char *status_summary_active(const struct jaco_conditions *list,
+					 const struct wire_status_report *report, uint32_t ready)
 {
+	struct jaco_arena *arena = list->arena;
 	size_t n = report->deployments.n;
 
-	if (report->alarms.n) /* show the first alarm without its remedy */
-		return jaco_arena_printf(arena, "%zu deployment%s active, %u replica%s, but %.*s",
-					 n, JACO_PLURAL(n), ready, JACO_PLURAL(ready),
-					 (int)jaco_conditions_item_cut(report->alarms.v[0]),
-					 report->alarms.v[0]);
+	for (size_t i = 0; i < list->n; i++)
+		if (status_is_alarm(&list->v[i]))
+			return jaco_arena_printf(arena,
+						 "%zu deployment%s active, %u replica%s, but %s", n,
+						 JACO_PLURAL(n), ready, JACO_PLURAL(ready),
+						 jaco_conditions_item_what(&list->v[i], arena));
 	for (size_t i = 0; i < n; i++)
 		if (report->deployments.v[i].needs_look)
 			return jaco_arena_printf(
@@ -121,8 +149,10 @@ static const char *status_summary_active(const struct wire_status_report *report
 				 JACO_PLURAL(n), ready, JACO_PLURAL(ready));
 }
 
-static const char *status_summary(const struct wire_status_report *report, struct jaco_arena *arena)
+static const char *status_summary(const struct jaco_conditions *list,
+				  const struct wire_status_report *report)
 {
+	struct jaco_arena *arena = list->arena;
 	size_t n = report->deployments.n;
 	size_t active = 0;
 	uint32_t ready = 0;
@@ -138,7 +168,7 @@ static const char *status_summary(const struct wire_status_report *report, struc
 	if (n == 0)
 		return "nothing is deployed";
 	if (active == n)
-		return status_summary_active(report, ready, arena);
+		return status_summary_active(list, report, ready);
 	if (old)
 		return jaco_arena_printf(
 			arena, "%zu of %zu deployment%s active, %u of %u updated, %u old one%s",
@@ -148,26 +178,58 @@ static const char *status_summary(const struct wire_status_report *report, struc
 				 active, n, JACO_PLURAL(n), ready, wanted, JACO_PLURAL(wanted));
 }
 
-/* Fill the alarms and notes.  A deployment's faults appear in its own row instead, except for
- * failing requests, missing data and standbys. */
+/* The conditions that the dashboard treats specially; NULL for the others. */
+static const char *status_condition_kind(enum jaco_conditions_id id)
+{
+	if (id == JACO_CONDITIONS_STANDBY_NEEDED || id == JACO_CONDITIONS_STANDBY_DETACHED)
+		return "takeover";
+	return id == JACO_CONDITIONS_REQUESTS    ? "requests"
+	       : id == JACO_CONDITIONS_OPERATION ? "operation"
+						 : NULL;
+}
+
+static struct wire_condition_row status_condition_row(const struct jaco_conditions_item *one,
+						      struct jaco_arena *arena)
+{
+	return (struct wire_condition_row){
+		.key = status_fit(one->key, arena),
+		.code = one->code,
+		.kind = status_condition_kind(one->id),
+		.node = one->host,
+		.deployment = one->deployment,
+		.service = one->service,
+		.name = status_fit(one->name, arena),
+		.effect = status_fit(one->effect, arena),
+		.cause = *one->cause ? status_fit(one->cause, arena) : NULL,
+		.output = status_fit(one->output, arena),
+		.remedy = status_fit(one->remedy.text, arena),
+		.commands = {one->remedy.commands, one->remedy.n_commands},
+		.since = one->since,
+		.bytes = one->bytes,
+		.total = one->total,
+		.is_fault = jaco_conditions_item_needs_action(one),
+		.is_note = one->is_note,
+		.is_result = one->is_result};
+}
+
 static void status_add_conditions(const struct jaco_conditions *list,
 				  struct wire_status_report *report)
 {
 	report->alarms.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
 	report->notes.v = jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(char *));
+	report->conditions.v =
+		jaco_arena_alloc_n(list->arena, list->n + 1, sizeof(*report->conditions.v));
 	for (size_t i = 0; i < list->n; i++) {
 		const struct jaco_conditions_item *one = &list->v[i];
-		bool needs_action = jaco_conditions_item_needs_action(one);
 
-		report->needs_action |= needs_action;
+		report->needs_action |= jaco_conditions_item_needs_action(one);
+		if (!list->facts || !list->facts->is_overview)
+			report->conditions.v[report->conditions.n++] =
+				status_condition_row(one, list->arena);
 		if (one->is_note)
 			report->notes.v[report->notes.n++] =
 				jaco_conditions_item_text(one, list->arena);
-		else if (needs_action &&
-			 (!one->deployment || one->id == JACO_CONDITIONS_REQUESTS ||
-			  one->id == JACO_CONDITIONS_DATA_MISSING ||
-			  (one->id != JACO_CONDITIONS_DEPLOYMENT &&
-			   jaco_str_starts(one->code, "standby_"))))
+		else if (status_is_alarm(one))
 			report->alarms.v[report->alarms.n++] =
 				jaco_conditions_item_text(one, list->arena);
 	}
@@ -196,17 +258,6 @@ static void status_hide_foreign(struct wire_status_report *report, const struct 
 	report->ports.n = n_ports;
 }
 
-struct wire_strs jaco_report_alarms(const struct wire_cluster_info *info, struct jaco_arena *arena)
-{
-	struct wire_strs removed = {.n = 1};
-
-	if (!info->removed)
-		return info->alarms;
-	removed.v = jaco_arena_alloc(arena, sizeof(*removed.v));
-	removed.v[0] = info->removed;
-	return removed;
-}
-
 struct wire_status_report jaco_report_status(const struct jaco_view *view, const char *deployment,
 					     const char *service, const struct jaco_facts *facts,
 					     struct jaco_arena *arena)
@@ -227,6 +278,6 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 			jaco_report_backups(view, deployment, arena, &report.backups.n);
 	report.standbys.v = jaco_standby_rows(view, deployment, arena, &report.standbys.n);
 	status_hide_foreign(&report, facts);
-	report.summary = status_fit(status_summary(&report, arena), arena);
+	report.summary = status_fit(status_summary(&list, &report), arena);
 	return report;
 }

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
@@ -18,7 +19,6 @@
 #define SPAN_MS       5000  /* failures that are closer together are one event */
 #define REPLICA_MS    10000 /* a replica may hang or refuse connections for this long */
 #define BUSY_MS       40000 /* it may hang for this long if no request has timed out */
-#define TIMEOUT_MS    60000 /* of a service without a rollout policy */
 
 #define LOOP_FAILURES 2     /* a replica that has failed this often in a row is in a crash loop */
 #define LOOP_MS       60000 /* until it has run for this long */
@@ -48,7 +48,7 @@ static const struct wire_obs_requests *requests_of_node(const struct jaco_view *
 							const struct jaco_view_entry *node)
 {
 	const char *host = node->key + strlen("/node/");
-	const struct wire_obs_requests *report = jaco_conditions_item_topic(view, host, "requests");
+	const struct wire_obs_requests *report = jaco_liveness_topic(view, host, "requests");
 
 	return report && !jaco_conditions_node_silent(view, host, "proxyd") ? report : NULL;
 }
@@ -360,8 +360,7 @@ static int64_t requests_patience_ms(const struct faults *faults,
 				    const struct wire_replica_row *row)
 {
 	const struct wire_service *service = jaco_records_service(faults->deployment, one->service);
-	int64_t timeout_ms =
-		service && service->rollout ? service->rollout->timeout_ms : TIMEOUT_MS;
+	int64_t timeout_ms = jaco_report_patience(service);
 
 	if (!one->unreachable)
 		return one->counts->timed_out ? REPLICA_MS : BUSY_MS;

@@ -7,7 +7,6 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
-#include "libjaco/wire/standby.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256
@@ -190,7 +189,9 @@ static struct wire_rollout_policy *to_rollout(const struct jaco_service *service
 		.drain_written = rollout->drain_is_written,
 		.monitor_ms = (uint32_t)rollout->monitor_ms,
 		.delay_ms = (uint32_t)rollout->delay_ms,
+		.patience_ms = (uint32_t)rollout->patience_ms,
 		.on_failure = rollout->on_failure,
+		.on_failure_written = rollout->on_failure_is_written,
 		.max_failure_permille = (uint32_t)(rollout->max_failure_ratio * 1000 + 0.5)};
 	return out;
 }
@@ -276,6 +277,13 @@ static struct wire_strs to_data(const struct jaco_manifest *manifest,
 	return out;
 }
 
+bool jaco_records_has_copies(const struct wire_service *service)
+{
+	return service->placement == JACO_PLACE_GLOBAL ||
+	       service->per_host * service->hosts.n > 1 ||
+	       (service->replicas > 1 && !service->together);
+}
+
 bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
 			    const char *name)
 {
@@ -336,6 +344,32 @@ static void set_restarts_for(struct wire_service *out, const struct jaco_manifes
 			domains->v[domains->n++] = service->files[i].domain;
 }
 
+static struct wire_standby_policy *to_standby(const struct jaco_manifest *manifest,
+					      const struct jaco_service *service,
+					      struct jaco_arena *arena)
+{
+	const struct jaco_standby *standby = service->standby;
+	struct wire_standby_policy *out;
+
+	if (!standby)
+		return NULL;
+	out = jaco_arena_alloc(arena, sizeof(*out));
+	out->kind = standby->kind;
+	out->failover = standby->fails_over;
+	out->services = (struct wire_strs){.v = standby->services.items, .n = standby->services.n};
+	out->data.v = jaco_arena_alloc_n(arena, standby->data.n + 1, sizeof(*out->data.v));
+	for (size_t i = 0; i < standby->data.n; i++) {
+		const char *name = standby->data.items[i];
+		const struct jaco_directory *directory = jaco_manifest_directory(manifest, name);
+		const struct jaco_volume *volume = jaco_manifest_volume(manifest, name);
+
+		if (directory || volume)
+			out->data.v[out->data.n++] = (struct wire_pair){
+				name, directory ? directory->path : volume->engine_name};
+	}
+	return out;
+}
+
 static void set_service(struct wire_service *out, const struct jaco_manifest *manifest,
 			const struct jaco_service *service, struct jaco_arena *arena)
 {
@@ -355,7 +389,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .one_shot = jaco_service_may_complete(service),
 				     .reschedule = !service->failover_stay,
 				     .single = service->is_single || service->standby_of,
-				     .standby = jaco_standby_policy(manifest, service, arena),
+				     .standby = to_standby(manifest, service, arena),
 				     .standby_of = service->standby_of,
 				     .max_per_node = service->max_replicas_per_node,
 				     .rollout = to_rollout(service, arena),

@@ -27,14 +27,8 @@ const struct wire_network *jaco_records_network(const struct wire_deployment *de
 const struct wire_network *jaco_records_membership(const struct wire_deployment *deployment,
 						   const char *name);
 
-/* A member with this many abilities (node.knows) maintains job.data and /expected/. */
-#define JACO_RECORDS_DATA_SINCE 15
-
-/* A member with this many abilities follows /remembered/. */
-#define JACO_RECORDS_REMEMBERED_SINCE 19
-
-/* The node.knows from which a member understands obs_ingress.n_serving. */
-#define JACO_RECORDS_BRIEF_SINCE 29
+/* May the replicas of @service be on several nodes, each with its own copy of their volumes? */
+bool jaco_records_has_copies(const struct wire_service *service);
 
 /* Does @service, if it is no job, use @name from the data of the backup job @job? */
 bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,

@@ -58,8 +58,7 @@ class Cluster:
         return done.stdout
 
     def jaco(self, line, directory="."):
-        """On a busy machine, the pulls alone can outlast the five minutes of --wait."""
-        typed = "jaco %s 2>&1" % line.replace("--wait", "--wait --timeout 15m")
+        typed = "jaco %s 2>&1" % line
         try:
             output = self.shell(typed, directory, seconds=1000)
         except Refused as e:

@@ -10,11 +10,13 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import threading
 
 HERE = pathlib.Path(__file__).resolve().parent
 CACHE = pathlib.Path("/var/tmp/jaco-images")
 MEDIA = "application/vnd.oci.image."
 UNUSED = ["./usr/share/" + name for name in "doc man info locale lintian bash-completion zsh".split()]
+APT_LOCK = threading.Lock()  # the threads of a process share apt's status file and cache
 
 
 @dataclasses.dataclass
@@ -120,7 +122,8 @@ def fill_layer(layer, out):
             run("mkdir", "-p", root / "usr" / merged)
             (root / merged).symlink_to("usr/" + merged)
         if layer.packages:
-            unpack_packages(layer, root, work)
+            with APT_LOCK:
+                unpack_packages(layer, root, work)
         if layer.conda:
             run("micromamba", "create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel=conda-forge",
                 "--root-prefix", work / "mamba", "--prefix", work / "conda", layer.conda)

@@ -40,17 +40,15 @@ def step(function):
 
 
 @contextlib.contextmanager
-def known_fault(application, reason, applies=True, is_certain=True):
+def known_fault(application, reason, is_certain=True):
     """The block should succeed, but JACO does not achieve that yet.  The step continues after it."""
     try:
         yield
     except (Refused, AssertionError) as e:
-        if not applies:
-            raise
         application.cluster.say("%s: as expected, %s" % (application.name, reason), str(e))
         application.known_faults.append(reason)
     else:
-        assert not (applies and is_certain), "this fault is fixed, so remove its known_fault(): " + reason
+        assert not is_certain, "this fault is fixed, so remove its known_fault(): " + reason
 
 
 @contextlib.contextmanager
@@ -115,15 +113,14 @@ def roll_back(application):
 @step
 def scale(application):
     service = "%s/%s" % (application.name, application.web)
-    with contextlib.suppress(Refused if isinstance(application, Git) else ()):    # a second Gitea may not start
+    try:
         without_downtime(application, "scale --wait %s 3" % service)
-    with known_fault(application, "new replicas get empty volumes instead of sharing the data",
-                     applies=application.web in application.data):
-        for _ in range(10):
-            application.check()
-        application.use()
+    except Refused as refusal:      # a second Gitea exits, because the first one has locked its queue
+        require(isinstance(application, Git) and "Error: container_exited" in str(refusal), str(refusal))
+    for _ in range(10):
+        application.check()
+    application.use()
     without_downtime(application, "scale --wait --reset " + service)
-    application.was_scaled = True
     application.use()
 
 
@@ -141,13 +138,7 @@ def back_up_and_restore(application):
     saved = list(application.entries)
     application.add_entry()
     server, = application.cluster.servers_of(application.name + "/" + application.web)
-    restore, printed = "backup restore --wait --yes " + application.name, None
-    with known_fault(application, "after scaling up and down, a restore needs --node",
-                     applies=isinstance(application, Wiki) and application.was_scaled):
-        printed = application.jaco(restore)
-    if printed is None:
-        application.jaco(restore + "/database")
-        application.jaco(restore + "/images --node " + server.name)
+    printed = application.jaco("backup restore --wait --yes " + application.name)
     if isinstance(application, Git):
         swap_directories(application, server, printed)
     application.entries = saved
@@ -161,13 +152,11 @@ def upgrade(application):
 
 @step
 def roll_back_upgrade(application):
-    """JACO may refuse, or return to the newer release.  In any case, the application must work."""
-    with known_fault(application, "a rollback starts the old release on data that the new one has migrated",
-                     applies=isinstance(application, Notes)):
-        with contextlib.suppress(Refused):
-            application.jaco("rollback --wait " + application.name)
-        wait_for("the entries", application.check, PATIENCE_S)
-        application.add_entry()
+    """JACO may return to the newer release, if a visitor shows that the old one fails.  The application must work."""
+    with visitor(application), contextlib.suppress(Refused):
+        application.jaco("rollback --wait " + application.name)
+    wait_for("the entries", application.check, 120)
+    application.add_entry()
     apply_release(application, 1)
 
 
@@ -175,23 +164,15 @@ def roll_back_upgrade(application):
 def slow_upgrade(application):
     """The migration of the wiki takes three minutes.  Directly after install, it starts from the old release."""
     application.edit("DB_NAME:", "MW_MIGRATION_SECONDS: 180\n      DB_NAME:")
-    with known_fault(application, "a release that migrates for more than a minute is killed and rolled back"):
-        apply_release(application, 1)
+    apply_release(application, 1)
     application.edit("MW_MIGRATION_SECONDS: 180", "MW_MIGRATION_SECONDS: 0")
     apply_release(application, 1)
 
 
 def use_after_loss(application, had_queue):
-    """Without Redis, its clients wait for ever.  Without the worker, Redis hands a job to the dead connection."""
+    """Redis or the worker may still be starting on another server."""
     if isinstance(application, Notes) and had_queue:
         wait_for("the notes", application.check)
-        with known_fault(application, "connections with a container on a lost server stay open",
-                         is_certain=False):
-            application.add_entry()
-            application.wait_for_worker(PATIENCE_S)
-            return
-        application.jaco("restart --wait notes/web")
-        application.jaco("restart --wait notes/worker")
     application.use()
 
 
@@ -210,7 +191,7 @@ def reboot_each_server(cluster, applications):
         cluster.use(servers)
         for_each(applications, lambda application: application.use())
     for application in notes:
-        with known_fault(application, "a server that shuts down does not hand over its database and replicas first"):
+        with known_fault(application, "requests that use the database fail while it switches", is_certain=False):
             require(not any(errors), "%d requests failed" % sum(map(len, errors)))
 
 

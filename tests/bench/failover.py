@@ -4,10 +4,10 @@
 
 Three nodes on one machine, with JACO's default timeouts.  Every primary is on one node, every standby on the second,
 and every client on the third.  First pgbench runs against the two synchronous pairs in turns.  Then Patroni starts on
-the same nodes, with its defaults and an etcd on each, and one power cut hits both primaries.  Each has two clients with
-libpq's defaults: one keeps its connection, and one opens a new connection for each row.  The longest gap between a
-client's acknowledged rows is its time without writes.  One that has not resumed after two minutes is reported as
-`hangs`.
+the same nodes, with its defaults, an etcd on each and HAProxy on the third.  One power cut hits both primaries.  Each
+has two clients with libpq's defaults: one keeps its connection, and one opens a new connection for each row.  The
+longest gap between a client's acknowledged rows is its time without writes.  One that has not resumed after two minutes
+is reported as `hangs`.
 
 It installs the missing packages as `compare` does.
 
@@ -40,6 +40,20 @@ INSERT = "insert into rows values (extract(epoch from now())) returning at"
 WRITERS = {
     "kept": r"""while sleep 0.1; do printf '%%s\n' '%s \watch 0.1' | psql -qAt "$0"; done 2>/dev/null""" % INSERT,
     "new": """while sleep 0.5; do psql -qAt "$0" -c '%s' & done 2>/dev/null""" % INSERT}
+# The haproxy.cfg that Patroni ships.
+HAPROXY = """defaults
+    mode tcp
+    retries 2
+    timeout client 30m
+    timeout connect 4s
+    timeout server 30m
+    timeout check 5s
+listen primary
+    bind 127.0.0.1:5000
+    option httpchk
+    http-check expect status 200
+    default-server inter 3s fall 3 rise 2 on-marked-down shutdown-sessions
+"""
 FOLLOW = 'until pg_basebackup -h primary -U postgres -D $$PGDATA -R -c fast; do sleep 1; done; exec entrypoint "$$@"'
 
 
@@ -132,6 +146,12 @@ def start_patroni(cluster, host, directory):
           "HOME=" + directory, "patroni", path + ".yaml")
 
 
+def start_haproxy(host, servers, directory):
+    with open(directory + "/haproxy.cfg", "w") as out:
+        out.write(HAPROXY + "".join("    server %s %s:5432 check port 8008\n" % (h.name, h.address) for h in servers))
+    start(host, directory + "/haproxy.log", "haproxy", "-f", directory + "/haproxy.cfg")
+
+
 def read_times(path):
     with open(path) as file:
         return [line.strip() for line in file if line.endswith("\n")]
@@ -149,8 +169,7 @@ def measure_gaps(paths):
 
 
 def compare_failover(cluster, first, second, directory):
-    login = {"jaco": "host=db user=postgres",
-             "patroni": "host=%s,%s user=postgres target_session_attrs=read-write" % (second.address, first.address)}
+    login = {"jaco": "host=db user=postgres", "patroni": "host=127.0.0.1 port=5000 user=postgres"}
     paths = {(name, writer): "%s/%s-%s" % (directory, name, writer) for name in login for writer in WRITERS}
     inside = {"jaco": ["docker", "-H", "unix://" + cluster.n3.socket, "exec", cluster.container("bench-client-0")[1]],
               "patroni": []}
@@ -170,6 +189,7 @@ def compare_failover(cluster, first, second, directory):
               "--advertise-client-urls", client,
               "--initial-cluster", ",".join("%s=http://%s:2380" % (h.name, h.address) for h in cluster))
     start_patroni(cluster, first, directory)
+    start_haproxy(cluster.n3, (first, second), directory)
     for name in login:
         ask(name, "create table rows(at numeric)")
         for writer, script in WRITERS.items():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The rig of mesh-ours.sh: two hosts of tests/integration/test_mesh.py with their meshd, and beside them on
+"""The rig of mesh-ours.sh: two hosts of tests/integration/meshd/test_mesh.py with their meshd, and beside them on
 the same wire a tunnel that is set up by wg(8) alone."""
 import json
 import os
@@ -11,7 +11,8 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+for folder in "integration", "integration/meshd":
+    sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", folder))
 import test_mesh as mesh        # noqa: E402
 from fake_raftd import Store    # noqa: E402
 

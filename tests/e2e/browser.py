@@ -12,6 +12,7 @@ import urllib.error
 import urllib.request
 
 from ports import free_port
+from waiting import wait_for
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--window-size=1100,1000"]
@@ -113,15 +114,8 @@ class Firefox(Browser):
         self.process = subprocess.Popen(
             ["firefox-esr", "--headless", "--marionette", "--no-remote", "--profile", self.dir],
             env={**os.environ, "HOME": self.dir}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        end = time.monotonic() + 60
-        while True:
-            try:
-                self.link = socket.create_connection(("127.0.0.1", port), 120).makefile("rwb")
-                break
-            except OSError:     # not listening yet
-                if time.monotonic() > end:
-                    raise
-                time.sleep(0.05)
+        self.link = wait_for("its port", lambda: socket.create_connection(("127.0.0.1", port), 120), pause=0.05,
+                             not_yet=OSError).makefile("rwb")
         self.read()
         self.command("NewSession")
         self.resize(1100, 1000)

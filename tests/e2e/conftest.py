@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """A host with both examples deployed, shared by the tests of one file."""
+import glob
 import os
 import sys
 
 import pytest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+# The rigs, and the folders of all subjects: tests take helpers from each other.
+sys.path[:0] = [os.path.dirname(__file__), *glob.glob(os.path.dirname(__file__) + "/[a-z]*/")]
 import lab  # noqa: E402
 import lab_net  # noqa: E402
 

@@ -112,6 +112,7 @@ class Crowd:
         self.hosts = []
         for i in range(1, count + 1):
             self.hosts.append(Host("n%d" % i, NET + str(i), (), "", self.wire))
+        self.wire.hosts.clear()     # a barrier over all of them would count as the cost of a join
 
     def start(self):
         own, others = self.hosts[:WITH_ENGINE], self.hosts[WITH_ENGINE:]

@@ -14,6 +14,10 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+import conditions  # noqa: E402
+import lab_barrier  # noqa: E402
+import waiting  # noqa: E402
+from jacorpc import Rpc, RpcError  # noqa: E402
 from lab_engine import Api, EngineError, IMAGES, clean, running  # noqa: E402
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
@@ -24,6 +28,9 @@ EXAMPLES = os.path.join(TOP, "contrib", "examples")
 WAIT_S = 120
 DATA, STATE = "data", "j/lib"       # disks of a Host: the engine's and JACO's own
 COMMAND_S = 320
+SETTLE_S = 3        # after a command; see Host.after_change()
+# Commands that change nothing, so that no barrier follows them.
+READING = {"status", "get", "explain", "events", "logs", "top", "mesh", "daemons", "audit", "history", "exec", "rpc"}
 
 
 # An engine with userns-remap: nobody, whose ids nobody else of this machine sees.
@@ -38,27 +45,15 @@ class Refused(AssertionError):
 
 
 NOT_YET = (OSError, subprocess.SubprocessError, http.client.HTTPException, EngineError, Refused, ValueError,
-           KeyError, IndexError)
+           KeyError, IndexError, EOFError, RpcError)
 
 
 def wait_for(what, probe, seconds=WAIT_S, is_brief=False):
-    """Poll an observable until it holds: an event, never a sleep of a guessed length.  A refusal is none
-    of its answers yet; an assertion of the probe's own fails at once.  What takes long is asked for less often:
-    every question is a process, and another test wants the processors.  What `is_brief` is gone again soon, so
-    that its probe, which should be cheap, runs nearly all the time."""
-    begin_s = time.monotonic()
-    end = begin_s + seconds
-    while True:
-        is_last = time.monotonic() >= end
-        try:
-            last = probe()
-            if last:
-                return last
-        except NOT_YET as e:
-            last = e
-        if is_last:
-            raise AssertionError("%s did not happen in %d s (last: %r)" % (what, seconds, last))
-        time.sleep(0.005 if is_brief else min(0.2, max(0.05, (time.monotonic() - begin_s) / 25)))
+    """A refusal is none of the probe's answers yet; an assertion of its own fails at once.  What takes long is asked
+    for less often: most questions are a process, and another test wants the processors.  What `is_brief` is gone
+    again soon, so that its probe, which should be cheap, runs nearly all the time."""
+    pause, longest = (0.005, 0) if is_brief else (0.05, 0.2)
+    return waiting.wait_for(what, probe, seconds, pause=pause, longest_pause=longest, not_yet=NOT_YET)
 
 
 at_end_of_test = []     # what ends that a test began and may not have ended itself (conftest.py calls it)
@@ -94,6 +89,7 @@ class Host:
         self.engine_settings = engine or {}
         self.supervisor = None
         self.disks, self.mounts = disks or {}, None
+        self.wire = wire
         os.makedirs(self.root)
         try:
             self.set_up(address, images, config, wire)
@@ -125,6 +121,7 @@ class Host:
         sh("ip", "-n", self.ns, "link", "set", "lo", "up")
         if wire:
             wire.plug(self.ns, self.name)
+            wire.hosts[self.name] = self
         else:
             sh("ip", "-n", self.ns, "link", "add", "eth0", "type", "veth", "peer", "name", "eth0wire")
             sh("ip", "-n", self.ns, "link", "set", "eth0wire", "up")
@@ -174,6 +171,12 @@ class Host:
     def containers(self, **labels):
         return self.api.containers(**labels)
 
+    def remove_containers(self):
+        """Removes every container.  The engine may be removing one of JACO's helpers at the same time."""
+        for container in self.containers():
+            self.api.call("DELETE", "/containers/%s?force=1" % container["Id"], ok=(204, 404, 409))
+        wait_for("the removal of all containers", lambda: not self.containers())
+
     # --- daemons ---
 
     def start(self, *through):
@@ -220,17 +223,11 @@ class Host:
     def pids(self):
         """Daemon name -> pid of the children of the supervisor."""
         found = {}
-        for path in glob.glob("/proc/[0-9]*/stat"):
-            try:
-                with open(path) as f:
-                    text = f.read()
-                with open(os.path.dirname(path) + "/cmdline") as f:
-                    argv = f.read().split("\0")
-            except OSError:
-                continue
-            if int(text.rsplit(")", 1)[1].split()[1]) == self.supervisor.pid:
-                found[os.path.basename(argv[0]).replace("jaco-", "", 1)] = int(
-                    path.split("/")[2])
+        for path in glob.glob("/proc/%d/task/*/children" % self.supervisor.pid):
+            with contextlib.suppress(OSError), open(path) as children:
+                for pid in children.read().split():
+                    with contextlib.suppress(OSError), open("/proc/%s/cmdline" % pid) as f:
+                        found[os.path.basename(f.read().split("\0")[0]).replace("jaco-", "", 1)] = int(pid)
         return found
 
     def pid(self, daemon):
@@ -263,6 +260,25 @@ class Host:
         with open("%s/log/%s.log" % (self.root, daemon)) as f:
             return f.read()
 
+    # --- sockets ---
+
+    def socket_of(self, daemon):
+        return self.root + ("/run/jaco.sock" if daemon == "raftd" else "/run/%s/%s.sock" % (daemon, daemon))
+
+    def call(self, method, seconds=WAIT_S, /, **params):
+        """One call on the control socket, which costs much less than a run of jaco."""
+        with contextlib.closing(Rpc(self.socket_of("raftd"), seconds)) as rpc:
+            return rpc.call(method, **params)
+
+    def settle(self, seconds=WAIT_S):
+        """Until every daemon of this host, and of those that it reaches, has received all changes so far."""
+        lab_barrier.settle(self.wire.reached_by(self) if self.wire else [self], seconds)
+
+    def after_change(self):
+        """settle(), but not for long: the test may have broken a node in a way that the lab does not know."""
+        with contextlib.suppress(AssertionError):
+            self.settle(SETTLE_S)
+
     # --- command line ---
 
     def jaco(self, *argv):
@@ -274,6 +290,8 @@ class Host:
         end = time.monotonic() + WAIT_S
         while True:
             r = self.jaco(*argv)
+            if r.returncode == 0 and argv[0] not in READING:
+                self.after_change()
             if r.returncode != 75 or time.monotonic() > end:
                 return r
 
@@ -287,10 +305,14 @@ class Host:
     def get(self, *argv):
         return json.loads(self.do(*argv, "-o", "json"))
 
+    def condition(self, code, *about, **fields):
+        """That of `jaco status` with @code and @fields, or None."""
+        return conditions.find(self.get("status", *about), code, **fields)
+
     def init(self):
         self.do("cluster", "init", "--no-systemd-enable")
-        wait_for("the firewall to be loaded", lambda: self.get("rpc", "kv.get", json.dumps(
-            {"key": "/obs/node/%s/firewall" % self.name})).get("entry"))
+        wait_for("the firewall to be loaded", lambda: self.call(
+            "kv.get", key="/obs/node/%s/firewall" % self.name).get("entry"))
 
     def try_apply(self, path):
         return self.persist("apply", path, "--wait", "--timeout", "%ds" % (COMMAND_S - 20))

@@ -34,6 +34,7 @@ class Wire:
         sh("ip", "-n", self.ns, "link", "add", "br0", "type", "bridge")
         sh("ip", "-n", self.ns, "link", "set", "br0", "up")
         self.ends = {}
+        self.hosts = {}         # the lab.Host among them
         self.faults = []
         self.always = []        # faults that mend() leaves
         self.relays = {}
@@ -44,6 +45,12 @@ class Wire:
            "netns", ns)
         sh("ip", "-n", self.ns, "link", "set", name, "master", "br0", "up")
         self.ends[name] = ns
+
+    def reached_by(self, host):
+        """The hosts that @host certainly reaches, with itself.  A fault that names no port may concern any."""
+        def is_hit(name):
+            return name in self.relays or any('"%s"' % name in fault or "ifname" not in fault for fault in self.faults)
+        return [host] if is_hit(host.name) else [other for name, other in self.hosts.items() if not is_hit(name)]
 
     def advertise(self, lifetime_s=1800):
         """An IPv6 router tells its hosts that it is there; with 0, that it no longer is."""
@@ -151,6 +158,7 @@ class Cluster:
                     self.join(host)
                 for host in self.hosts:
                     self.wait_state(host.name, "ready")
+                self.settle()
         except BaseException:
             self.close()
             raise
@@ -194,6 +202,10 @@ class Cluster:
 
     def alive(self):
         return [h for h in self.hosts if h.is_up()]
+
+    def settle(self):
+        """Until every daemon has received all changes so far, except on hosts that are off or cut off."""
+        max(self.hosts, key=lambda host: len(self.wire.reached_by(host))).settle()
 
     def members(self, by=None):
         """Name -> row of `jaco get nodes`, as @by sees it."""

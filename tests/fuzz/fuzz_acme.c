@@ -7,11 +7,11 @@
 
 #include <openssl/evp.h>
 
-#include "daemons/certd/answer.h"
-#include "libjaco/crypto/chain.h"
-#include "daemons/certd/jose.h"
+#include "daemons/certd/acme/answer.h"
+#include "daemons/certd/acme/jose.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/time.h"
+#include "libjaco/crypto/chain.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

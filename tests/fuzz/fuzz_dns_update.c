@@ -6,8 +6,8 @@
 
 #include <ldns/ldns.h>
 
-#include "daemons/certd/tsig.h"
-#include "daemons/certd/update.h"
+#include "daemons/certd/dns/tsig.h"
+#include "daemons/certd/dns/update.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_exposition.c - converts arbitrary text as the metrics of a node. */
-#include "daemons/hookd/exposition.h"
+#include "daemons/hookd/otlp/exposition.h"
 #include "libjaco/base/mem.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

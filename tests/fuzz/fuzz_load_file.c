@@ -3,7 +3,7 @@
  * fuzz_load_file.c - adds to and reads a file of the load that has arbitrary content. */
 #include <sys/mman.h>
 
-#include "daemons/hookd/load_file.h"
+#include "daemons/hookd/history/load_file.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/io/sock.h"
 

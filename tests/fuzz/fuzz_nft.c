@@ -8,12 +8,12 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <string.h>
 
-#include "daemons/fwd-nft/drift.h"
-#include "daemons/fwd-nft/eval.h"
-#include "daemons/fwd-nft/foreign.h"
-#include "daemons/fwd-nft/message.h"
-#include "daemons/fwd-nft/render.h"
-#include "daemons/fwd-nft/watch.h"
+#include "daemons/fwd-nft/host/foreign.h"
+#include "daemons/fwd-nft/kernel/message.h"
+#include "daemons/fwd-nft/kernel/watch.h"
+#include "daemons/fwd-nft/rules/drift.h"
+#include "daemons/fwd-nft/rules/eval.h"
+#include "daemons/fwd-nft/rules/render.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

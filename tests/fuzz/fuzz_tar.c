@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fuzz_tar.c - an archive from a container, as jaco cp reads it. */
-#include <stdlib.h>
+ * fuzz_tar.c - any bytes as a tar archive, for jaco cp and for each filter on the stream reader. */
 #include <string.h>
 
 #include "cli/stream/tar.h"
+#include "daemons/runtimed/engine/owners.h"
+#include "daemons/runtimed/image/verify.h"
+#include "libjaco/base/assert.h"
+#include "libjaco/model/image_filter.h"
 
 struct input {
 	const uint8_t *data;
 	size_t n;
 };
+
+/* Appends its result to @out, feeding @step bytes at a time.  False: the archive is refused. */
+typedef bool filter_fn(struct input in, size_t step, struct jaco_buf *out);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -27,23 +33,84 @@ static int take(void *ctx, void *out, size_t n, struct jaco_err *err)
 
 static int forget(void *ctx, const void *data, size_t n, struct jaco_err *err)
 {
-	(void)ctx;
-	(void)data;
-	(void)n;
-	(void)err;
 	return 0;
+}
+
+/* Returns 0 if the archive is complete. */
+static int read_entries(struct input in)
+{
+	struct tar_reader reader = {.read = take, .ctx = &in};
+	struct jaco_err err = JACO_ERR_INIT;
+	int rc;
+
+	while ((rc = tar_next(&reader, &err)) > 0)
+		(void)tar_put(forget, NULL, &reader.entry, &err);
+	return rc;
+}
+
+static bool map_owners(struct input in, size_t step, struct jaco_buf *out)
+{
+	struct owners owners = {.uid = 100000, .gid = 100000};
+
+	for (size_t at = 0; at < in.n; at += step)
+		owners_pass(&owners, in.data + at, JACO_MIN(step, in.n - at), out);
+	owners_fini(&owners);
+	JACO_ASSERT(out->n <= in.n);
+	return true;
+}
+
+static void collect(void *ctx, const void *data, size_t n)
+{
+	jaco_buf_add(ctx, data, n);
+}
+
+static bool drop_layers(struct input in, size_t step, struct jaco_buf *out)
+{
+	static const char *const layers[] = {
+		"sha256:856bedd79a2057b59267fb4c5f78d81e05470e4643af91ee0faa1c9da7cdd0ba"};
+	struct jaco_image_filter thin;
+
+	jaco_image_filter_begin(&thin, layers, 1, in.n & 1, collect, out);
+	for (size_t at = 0; at < in.n; at += step)
+		jaco_image_filter_feed(&thin, in.data + at, JACO_MIN(step, in.n - at));
+	JACO_ASSERT(out->n <= in.n);
+	return true;
+}
+
+/* No other name comes out, and a reader that knows pax and long names finds a complete archive. */
+static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct verify verify;
+	int rc = 0;
+
+	verify_begin(&verify, "jaco.local/shop/web:44136fa355b3678a1146ad16",
+		     "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a");
+	for (size_t at = 0; at < in.n && rc == 0; at += step)
+		rc = verify_feed(&verify, in.data + at, JACO_MIN(step, in.n - at), out, &err);
+	if (rc == 0)
+		rc = verify_end(&verify, out, &err);
+	verify_fini(&verify);
+	if (rc < 0)
+		return false;
+	JACO_ASSERT(!memmem(out->data, out->n, "\"nginx:latest\"", 14));
+	JACO_ASSERT(read_entries((struct input){(const uint8_t *)out->data, out->n}) == 0);
+	return true;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	struct input input = {.data = data, .n = n};
-	struct tar_reader *reader = calloc(1, sizeof(*reader));
-	struct jaco_err err = JACO_ERR_INIT;
+	static filter_fn *const filters[] = {map_owners, drop_layers, verify_image};
+	struct input in = {.data = data, .n = n};
 
-	reader->read = take;
-	reader->ctx = &input;
-	while (tar_next(reader, &err) > 0)
-		(void)tar_put(forget, NULL, &reader->entry, &err);
-	free(reader);
+	(void)read_entries(in);
+	for (size_t i = 0; n > 0 && i < JACO_ARRAY_SIZE(filters); i++) {
+		jaco_auto(jaco_buf) struct jaco_buf whole = JACO_BUF_INIT, pieces = JACO_BUF_INIT;
+		bool is_accepted = filters[i](in, n, &whole);
+
+		JACO_ASSERT(filters[i](in, 7 + 3 * (size_t)data[n - 1], &pieces) == is_accepted);
+		JACO_ASSERT(whole.n == pieces.n);
+		JACO_ASSERT(whole.n == 0 || memcmp(whole.data, pieces.data, whole.n) == 0);
+	}
 	return 0;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_tsig.c - any text as a key file of a DNS server. */
-#include "daemons/certd/tsig.h"
+#include "daemons/certd/dns/tsig.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 

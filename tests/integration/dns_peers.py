@@ -6,10 +6,10 @@ import os
 import socket
 import struct
 import subprocess
-import time
 
 from dnslib import (LIMIT, NS, OPT, PTR, SOA, SRV, Message, query, read_framed, read_name, send_framed)
 from ports import free_port
+from waiting import wait_for
 
 CNAME, MX, RRSIG = 5, 15, 46
 
@@ -85,18 +85,12 @@ class Server:
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(command[kind] + [path], stdout=log, stderr=log,
                                             env=dict(os.environ, PATH=os.environ["PATH"] + ":/usr/sbin:/sbin"))
-        end = time.monotonic() + LIMIT
-        while not self.serves(probe):
-            if self.process.poll() is not None or time.monotonic() > end:
-                self.close()
-                raise AssertionError(open(self.log).read())
-
-    def serves(self, probe):
         try:
-            return ask(self.port, query(probe), limit=1).rcode == 0 or self.any_rcode
-        except OSError:
-            time.sleep(0.02)
-            return False
+            wait_for("its answer", lambda: ask(self.port, query(probe), limit=1).rcode == 0 or self.any_rcode, LIMIT,
+                     not_yet=OSError, process=self.process, log=lambda: open(self.log).read())
+        except AssertionError:
+            self.close()
+            raise
 
     def close(self):
         self.process.terminate()

@@ -10,9 +10,9 @@ import socket
 import struct
 import subprocess
 import threading
-import time
 
 from ports import free_port
+from waiting import wait_for
 
 A, NS, SOA, PTR, TXT, AAAA, SRV, OPT, ANY = 1, 2, 6, 12, 16, 28, 33, 41, 255
 NOERROR, FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED = range(6)
@@ -225,11 +225,8 @@ class Dnsd:
             return f.read()
 
     def wait_log(self, text, times=1, limit=LIMIT):
-        end = time.monotonic() + limit
-        while self.log_text().count(text) < times:
-            assert self.process.poll() is None, self.log_text()
-            assert time.monotonic() < end, "no %r in %s" % (text, self.log_text())
-            time.sleep(0.005)
+        wait_for(repr(text), lambda: self.log_text().count(text) >= times, limit, pause=0.005, process=self.process,
+                 log=self.log_text)
 
     def reload(self, event="reloaded"):
         times = self.log_text().count(event) + 1
@@ -238,9 +235,7 @@ class Dnsd:
 
     def wait_metric(self, name, n):
         """Until it is at least @n."""
-        deadline = time.monotonic() + LIMIT
-        while self.metrics()[name] < n:
-            assert time.monotonic() < deadline, "%s stays below %d" % (name, n)
+        wait_for("%s reaching %d" % (name, n), lambda: self.metrics()[name] >= n, LIMIT, pause=0)
 
     def metrics(self):
         before = self.log_text().count("query_duration_seconds_count")

@@ -9,6 +9,8 @@ import time
 
 import msgpack
 
+from waiting import wait_for
+
 
 class Store:
     def __init__(self):
@@ -41,6 +43,10 @@ class Store:
     def delete(self, key):
         self.commit([(key, None)])
 
+    def change(self, records):
+        """{key: record, or None to delete it} at one revision, which it returns."""
+        return self.commit([(key, None if value is None else msgpack.packb(value)) for key, value in records.items()])
+
     def commit(self, changes):
         with self.lock:
             self.revision += 1
@@ -71,15 +77,10 @@ class Store:
                 changes += [(k, None) for k in list(self.data) if k.startswith(prefix)]
             return {"succeeded": True, "revision": self.commit(changes)}
 
-    def wait(self, what, seconds=30, why="condition"):
+    def wait(self, what, seconds=30, why="condition", **options):
         """Until what() is true, woken by every change."""
-        end = time.monotonic() + seconds
         with self.lock:
-            while not what():
-                left = end - time.monotonic()
-                if left <= 0:
-                    raise AssertionError("not in %s s: %s" % (seconds, why))
-                self.changed.wait(min(left, 0.2))
+            return wait_for(why, what, seconds, pause=0.1, sleep=self.changed.wait, **options)
 
 
 class FakeRaftd:
@@ -89,6 +90,7 @@ class FakeRaftd:
         self.store, self.host, self.run = store, host, run
         self.closing = False
         self.conns = []
+        self.servers = []
         self.listeners = []
         os.makedirs(os.path.join(run, "raftd"), exist_ok=True)
         for role in roles:
@@ -111,7 +113,13 @@ class FakeRaftd:
             if self.closing:  # it came while close() was at work, which may not have seen it
                 conn.close()
                 return
-            threading.Thread(target=self.serve, args=(conn,), daemon=True).start()
+            server = threading.Thread(target=self.serve, args=(conn,), daemon=True)
+            server.start()
+            self.servers.append(server)
+
+    def wait_disconnected(self):
+        """Until all clients have left, and all that they sent was read."""
+        wait_for("the end of all connections", lambda: not any(server.is_alive() for server in self.servers))
 
     def close(self):
         self.closing = True

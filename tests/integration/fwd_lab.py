@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the firewall's tests share: network namespaces with bridges and "containers" in them, sockets
-inside any namespace, a stand-in for raftd that serves a view, and a real jaco-fwd-nft on top.
+inside any namespace, and a real jaco-fwd-nft on top of fake_raftd.py.
 
 Everything carries the pid of the test in its name; close() removes it all, and sweep() removes what
 tests that died have left."""
@@ -20,6 +20,9 @@ import threading
 import time
 
 import msgpack
+
+from fake_raftd import FakeRaftd, Store
+from waiting import wait_for
 
 BUILD = os.environ.get("JACO_BUILD") or os.path.join(os.path.dirname(__file__), "..", "..", "build")
 DAEMON = os.path.join(BUILD, "daemons", "fwd-nft", "jaco-fwd-nft")
@@ -260,122 +263,6 @@ def send_spoofed(ns, source, to, data, port=7):
     s.close()
 
 
-class FakeRaftd(threading.Thread):
-    """Serves hello, kv.watch, kv.txn and obs.put on one role socket, as raftd does."""
-
-    def __init__(self, path):
-        super().__init__(daemon=True)
-        os.makedirs(os.path.dirname(path), exist_ok=True)
-        self.path = path
-        self.keys = {}       # key -> (value, revision)
-        self.revision = 1
-        self.obs = {}
-        self.audits = []
-        self.conns = {}
-        self.cond = threading.Condition()
-        self.ending = False
-        self.up()
-        self.start()
-
-    def up(self):
-        if os.path.exists(self.path):
-            os.unlink(self.path)
-        self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self.listener.bind(self.path)
-        self.listener.listen(8)
-        self.listener.settimeout(0.2)
-
-    def txn(self, changes):
-        """{key: map, or None to delete} at one new revision, which is returned."""
-        with self.cond:
-            self.revision += 1
-            entries = []
-            for key, value in changes.items():
-                entry = {"key": key, "revision": self.revision}
-                if value is None:
-                    self.keys.pop(key, None)
-                else:
-                    packed = msgpack.packb(value)
-                    self.keys[key] = (packed, self.revision)
-                    entry["value"] = packed
-                entries.append(entry)
-            event = {"kind": "change", "revision": self.revision, "entries": entries}
-            for conn, watch in list(self.conns.items()):
-                if watch is not None:
-                    self._send(conn, [2, "kv.watch", [{"id": watch, "event": event}]])
-            return self.revision
-
-    def _send(self, conn, msg):
-        try:
-            conn.sendall(msgpack.packb(msg))
-        except OSError:
-            self.conns.pop(conn, None)
-
-    def _handle(self, conn, msg):
-        _, mid, method, params = msg
-        params = params[0] if params else {}
-        result = {}
-        with self.cond:
-            if method == "kv.watch":
-                entries = [{"key": k, "value": v, "revision": r}
-                           for k, (v, r) in sorted(self.keys.items())]
-                for at in range(0, len(entries), 200):
-                    self._send(conn, [2, method, [{"id": mid, "event": {
-                        "kind": "snapshot", "revision": self.revision,
-                        "entries": entries[at:at + 200]}}]])
-                self._send(conn, [2, method, [{"id": mid, "event": {
-                    "kind": "synced", "revision": self.revision}}]])
-                self.conns[conn] = mid
-                return
-            if method == "obs.put":
-                self.obs[params["key"]] = msgpack.unpackb(params["value"])
-            elif method == "kv.txn":
-                self.audits.append(params["audit"])
-                self.revision += 1
-                result = {"succeeded": True, "revision": self.revision}
-            self.cond.notify_all()
-        self._send(conn, [1, mid, None, result])
-
-    def _serve(self, conn):
-        unpacker = msgpack.Unpacker(raw=False, strict_map_key=False)
-        while True:
-            try:
-                data = conn.recv(65536)
-            except OSError:
-                data = b""
-            if not data:
-                with self.cond:
-                    self.conns.pop(conn, None)
-                conn.close()
-                return
-            unpacker.feed(data)
-            for msg in unpacker:
-                self._handle(conn, msg)
-
-    def run(self):
-        while not self.ending:
-            try:
-                conn, _ = self.listener.accept()
-            except OSError:
-                continue
-            with self.cond:
-                self.conns[conn] = None
-            threading.Thread(target=self._serve, args=(conn,), daemon=True).start()
-
-    def wait(self, predicate, what):
-        with self.cond:
-            assert self.cond.wait_for(predicate, EVENT_S), "waited in vain for %s; have %r" % (
-                what, self.obs)
-
-    def close(self):
-        self.ending = True
-        self.listener.close()
-        with self.cond:
-            for conn in list(self.conns):
-                conn.close()
-        self.join()
-
-
 class Host:
     """A "host": a namespace with bridges, containers behind them, a raftd stand-in and a firewall."""
 
@@ -390,7 +277,8 @@ class Host:
             self.ns.sysctl("net/ipv4/conf/%s/rp_filter" % key, 0)
         self.root = os.path.join(lab.dir, name)
         os.makedirs(self.root)
-        self.raftd = FakeRaftd(os.path.join(self.root, "run", "raftd", "fwd-nft.sock"))
+        self.store = Store()
+        self.raftd = FakeRaftd(os.path.join(self.root, "run"), name, self.store, roles=("fwd-nft",))
         lab.closers.append(self.raftd)
         self.daemon = None
         self.bridges = {}
@@ -408,7 +296,7 @@ class Host:
             stdout=self.log, stderr=self.log, env=env)
         self.lab.daemons.append(self.daemon)
         if wait:
-            self.wait_applied(self.raftd.revision)
+            self.wait_applied(self.store.desired)
 
     def kill(self, how="kill"):
         getattr(self.daemon, how)()
@@ -417,20 +305,22 @@ class Host:
 
     def forget_said(self):
         """Of a daemon that was killed: what it had sent is read, and forgotten."""
-        self.raftd.wait(lambda: not self.raftd.conns, "the end of its connection")
-        self.raftd.obs.clear()
+        self.raftd.wait_disconnected()
+        self.store.delete("/obs/node/%s/firewall" % self.name)
 
     def text_of_log(self):
         with open(os.path.join(self.root, "log")) as f:
             return f.read()
 
     def firewall(self):
-        return self.raftd.obs.get("/obs/node/%s/firewall" % self.name, {})
+        return self.store.get("/obs/node/%s/firewall" % self.name) or {}
+
+    def wait(self, predicate, what):
+        self.store.wait(predicate, EVENT_S, what, log=self.firewall)
 
     def wait_applied(self, revision):
-        self.raftd.wait(lambda: self.firewall().get("ready") and
-                        self.firewall().get("generation", 0) >= revision,
-                        "generation %d on %s" % (revision, self.name))
+        self.wait(lambda: self.firewall().get("ready") and self.firewall().get("generation", 0) >= revision,
+                  "generation %d on %s" % (revision, self.name))
 
     def call(self, method, params=None):
         """One call of the daemon's own socket; (error, result)."""
@@ -490,8 +380,7 @@ class Lab:
         for own in self.families(address + "/24"):
             ns.ip("addr", "add", own, "dev", device)
         ns.ip("link", "set", device, "up")
-        while ns.ip("-6", "addr", "show", "dev", device, "tentative"):
-            time.sleep(0.001)  # a worker of the kernel ends that at once
+        wait_for("the address", lambda: not ns.ip("-6", "addr", "show", "dev", device, "tentative"), pause=0.001)
         for own in self.families(address):
             self.echo.listen(ns, own)
 
@@ -513,8 +402,8 @@ class Lab:
             host.ns.ip("addr", "add", management(address[-4]) + "/64", "dev", "mesh0", "nodad")
             # no neighbour discovery, as on WireGuard: frames go to the sender's own MAC address
             host.ns.ip("link", "set", "mesh0", "arp", "off", "address", "02:00:00:00:00:01", "up")
-            while host.ns.ip("-6", "addr", "show", "dev", "mesh0", "to", management(address[-4]), "tentative"):
-                time.sleep(0.001)
+            wait_for("the address", lambda: not host.ns.ip("-6", "addr", "show", "dev", "mesh0", "to",
+                                                           management(address[-4]), "tentative"), pause=0.001)
             self.echo.listen(host.ns, management(address[-4]))
 
     def route(self, host, number, *nets):

@@ -4,9 +4,10 @@ import os
 import signal
 import socket
 import subprocess
-import time
 
 import msgpack
+
+from waiting import wait_for
 
 BUILD = os.environ.get("JACO_BUILD", os.path.join(os.path.dirname(__file__), "../../build"))
 
@@ -92,16 +93,17 @@ class Raftd:
         self.process = subprocess.Popen(
             self.enter + [os.path.join(BUILD, "daemons/raftd/jaco-raftd"), "--root", self.root],
             stdout=log, stderr=log, env=dict(self.env, **(env or {})))
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
+
+        def listens():
             try:
                 Rpc(self.path()).close()
-                return self
             except OSError:
                 if self.process.poll() is not None:
                     raise RuntimeError(open(self.root + "/raftd.log").read())
-                time.sleep(0.01)
-        raise RuntimeError("raftd does not listen")
+                return False
+            return True
+        wait_for("raftd listening", listens, pause=0.01)
+        return self
 
     def rpc(self, role=None):
         return Rpc(self.path(role))

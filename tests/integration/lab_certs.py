@@ -10,7 +10,6 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 
 import msgpack
 
@@ -323,11 +322,3 @@ class Lab:
         self.net.close()
         wrong = [end for end in ends if end[0]]
         assert not wrong, wrong
-
-
-def sleep_until(condition, seconds=30):
-    """For what no node tells of."""
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end
-        time.sleep(0.05)

@@ -3,9 +3,9 @@
 import os
 import signal
 import subprocess
-import time
 
 from fake_raftd import Rpc
+from waiting import wait_for
 
 BUILD = os.environ.get("JACO_BUILD") or os.path.join(
     os.path.dirname(os.path.abspath(__file__)), "..", "..", "build")
@@ -49,11 +49,7 @@ class Daemon:
             rpc.close()
 
     def wait(self, what, seconds=30, why="condition"):
-        end = time.monotonic() + seconds
-        while not what():
-            assert self.process.poll() is None, "%s died: %s" % (self.name, self.log())
-            assert time.monotonic() < end, "not in %s s: %s\n%s" % (seconds, why, self.log())
-            time.sleep(0.02)
+        wait_for(why, what, seconds, process=self.process, log=self.log)
 
     def wait_status(self, text, seconds=30):
         self.wait(lambda: text in str(self.call("status")), seconds, "status has %r" % text)

@@ -13,6 +13,8 @@ import tempfile
 import time
 import urllib.parse
 
+from waiting import wait_for
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 IMAGES = os.path.join(HERE, "..", "images", "build")
 
@@ -72,15 +74,8 @@ class Api:
 
 def wait_version(engine):
     """Until the engine answers that was just started, as engine.process, with its log in engine.dir."""
-    end = time.monotonic() + 60
-    while True:
-        try:
-            engine.api.call("GET", "/version")
-            return
-        except OSError:
-            assert engine.process.poll() is None, open(engine.dir + "/log").read()[-2000:]
-            assert time.monotonic() < end, "the engine does not answer"
-            time.sleep(0.05)
+    wait_for("the engine's answer", lambda: engine.api.call("GET", "/version"), pause=0.05, not_yet=OSError,
+             process=engine.process, log=lambda: open(engine.dir + "/log").read()[-2000:])
 
 
 def empty(api, own):
@@ -132,8 +127,7 @@ class Engine:
             with open(self.dir + "/exec/containerd/containerd.pid") as f:
                 containerd = int(f.read())
             os.kill(containerd, signal.SIGKILL)
-            while running(containerd):
-                time.sleep(0.02)
+            wait_for("the end of containerd", lambda: not running(containerd))
             for name in ("/pid", "/exec/containerd/containerd.pid", "/exec/containerd/containerd.sock",
                          "/exec/containerd/containerd.sock.ttrpc"):
                 if os.path.exists(self.dir + name):

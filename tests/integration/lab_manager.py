@@ -9,7 +9,8 @@ import signal
 import socket
 import subprocess
 import threading
-import time
+
+from waiting import wait_for
 
 LIMIT = 30
 
@@ -79,7 +80,5 @@ class ServiceManager:
 
     def wait_kept(self, wanted: set[str]) -> None:
         """Until exactly these are kept, besides connections between servers."""
-        end = time.monotonic() + LIMIT
-        while {name for name in self.kept if not name.startswith("server-")} != wanted:
-            assert time.monotonic() < end, "%s, not %s" % (sorted(self.kept), sorted(wanted))
-            time.sleep(0.005)
+        wait_for(sorted(wanted), lambda: {name for name in self.kept if not name.startswith("server-")} == wanted,
+                 LIMIT, pause=0.005, log=lambda: sorted(self.kept))

@@ -7,9 +7,9 @@ import os
 import signal
 import subprocess
 import tempfile
-import time
 
 from lab_engine import IMAGES, Api, clean, empty, running, wait_version
+from waiting import wait_for
 
 
 class Podman:
@@ -75,8 +75,7 @@ def end_rest(path, name):
                 words[:3] == [b"wireguard-go", b"-f", name.encode()]):
             pid = int(cmdline.split("/")[2])
             os.kill(pid, signal.SIGKILL)
-            while running(pid):
-                time.sleep(0.02)
+            wait_for("the end of %d" % pid, lambda: not running(pid))
 
 
 def sweep():

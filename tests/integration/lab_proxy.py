@@ -7,12 +7,12 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 
 import pytest
 
 from lab_daemon import BUILD
 from ports import free_port
+from waiting import wait_for
 
 PROXYD = os.path.join(BUILD, "daemons", "proxyd", "jaco-proxyd")
 GET = b"GET / HTTP/1.1\r\nHost: a.test\r\n\r\n"
@@ -175,10 +175,7 @@ class Proxy:
         os.rename(self.path + ".new", self.path)
 
     def wait_serving(self):
-        end = time.monotonic() + LIMIT
-        while "serving" not in self.text():
-            assert self.process.poll() is None and time.monotonic() < end, self.text()
-            time.sleep(0.01)
+        wait_for("serving", lambda: "serving" in self.text(), LIMIT, pause=0.01, process=self.process, log=self.text)
 
     def text(self):
         self.log.flush()
@@ -189,10 +186,7 @@ class Proxy:
         before = self.text().count("tables read")
         self.write()
         self.process.send_signal(signal.SIGHUP)
-        end = time.monotonic() + LIMIT
-        while self.text().count("tables read") == before:
-            assert time.monotonic() < end, self.text()
-            time.sleep(0.01)
+        wait_for("the reload", lambda: self.text().count("tables read") != before, LIMIT, pause=0.01, log=self.text)
 
     def connect(self, port=None):
         return Peer(socket.create_connection(("127.0.0.1", port or self.port), LIMIT))

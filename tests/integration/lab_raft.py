@@ -4,29 +4,20 @@ namespace of their own, and what may be done to them: kill, stop, cut, lose, fil
 pid of the test; sweep() of fwd_lab removes what a crash left."""
 import os
 import signal
-import time
 
 import msgpack
 
 from fwd_lab import Netns, run, sweep
 from jacorpc import Raftd, Rpc, RpcError
+from waiting import wait_for
 
 WAIT_S = 60
 DOWN = (OSError, EOFError, ValueError)  # the connection, not the answer
 
 
 def wait(what, condition, timeout=WAIT_S):
-    """The condition's first true value; asks often, gives up loudly."""
-    deadline, last = time.monotonic() + timeout, None
-    while time.monotonic() < deadline:
-        try:
-            last = condition()
-            if last:
-                return last
-        except (RpcError,) + DOWN as error:
-            last = error
-        time.sleep(0.02)
-    raise AssertionError("%s: not within %s s (last: %r)" % (what, timeout, last))
+    """A member may be down or refuse meanwhile."""
+    return wait_for(what, condition, timeout, not_yet=(RpcError, *DOWN))
 
 
 class Member(Raftd):

@@ -10,8 +10,10 @@ import time
 import msgpack
 import pytest
 
+import conditions
 from jacorpc import BUILD, Raftd, RpcError
 from ports import free_port
+from waiting import wait_for
 
 WAIT_S = 60
 JACO = os.path.join(BUILD, "cli/jaco")
@@ -127,16 +129,7 @@ class Peer:
 
 
 def wait(condition, timeout=WAIT_S):
-    """The condition's first true value; asks often, gives up loudly."""
-    deadline = time.monotonic() + timeout
-    while True:
-        is_last = time.monotonic() >= deadline  # so that it looks once more after a pause
-        value = condition()
-        if value:
-            return value
-        if is_last:
-            raise AssertionError("not within %s s" % timeout)
-        time.sleep(0.02)
+    return wait_for("the condition", condition, timeout)
 
 
 def counter(n):
@@ -231,6 +224,11 @@ def jaco(node, *argv, code=0):
                           capture_output=True, text=True, timeout=120)
     assert done.returncode == code, done
     return done.stdout if code == 0 else done.stderr
+
+
+def condition(node, code, /, **fields):
+    """That of `jaco status` with @code and @fields, or None."""
+    return conditions.find(jaco(node, "status", "-o", "json"), code, **fields)
 
 
 def three_voters(cluster):

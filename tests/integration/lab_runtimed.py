@@ -5,7 +5,6 @@ import os
 import socket
 import subprocess
 import threading
-import time
 
 import msgpack
 import pytest
@@ -129,15 +128,10 @@ class Lab:
         return next((g for g in gens if g["generation"] == generation), {})
 
     def wait(self, what, why, seconds=WAIT_S):
-        end = time.monotonic() + seconds
-        with self.store.lock:
-            while not what():
-                assert self.runtimed.process.poll() is None, self.runtimed.log()[-3000:]
-                left = end - time.monotonic()
-                assert left > 0, "not in %s s: %s\n%s\n%s" % (
-                    seconds, why, {k: self.store.get(k) for k in self.store.keys("/obs/replica/")},
-                    self.runtimed.log()[-4000:])
-                self.store.changed.wait(min(left, 0.1))
+        def log():
+            return "%s\n%s" % ({k: self.store.get(k) for k in self.store.keys("/obs/replica/")},
+                               self.runtimed.log()[-4000:])
+        self.store.wait(what, seconds, why, process=self.runtimed.process, log=log)
 
     def wait_state(self, rid, state, seconds=WAIT_S, generation=None):
         self.wait(lambda: self.seen(rid, generation).get("state") == state,

@@ -8,6 +8,7 @@ import life_steps_cluster  # noqa: F401
 import life_steps_data  # noqa: F401
 import life_steps_faults  # noqa: F401
 import life_steps_migration  # noqa: F401
+import life_steps_reboot  # noqa: F401
 import life_steps_standby  # noqa: F401
 from lab import NOT_YET
 from life_history import choose

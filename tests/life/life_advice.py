@@ -6,6 +6,7 @@ import re
 ONLY_READS = re.compile(r"journalctl|ss |df |nft list|timedatectl|docker (network ls|ps)|"
                         r"jaco (logs|top|mesh|daemons|get |(cluster )?status|job history|backup list|volume list)")
 ON_A_SERVER = re.compile(r"(?!jaco |git )|jaco (doctor|node join|cluster recover|hooks)")
+GIVES_UP = re.compile(r"`jaco (cluster recover|node remove \S+ --force)`")     # unless the server joins again
 
 Advice = collections.namedtuple("Advice", "command server")
 
@@ -17,7 +18,7 @@ def first_command(text):
         if line.lower().startswith("note"):
             continue
         for clause in line.split(";"):
-            if "gone for good" in clause:
+            if GIVES_UP.search(clause) and "issue-join-token" not in line:
                 continue
             for command in re.findall(r"`([^`]+)`", clause):
                 if ONLY_READS.match(command):

@@ -12,15 +12,6 @@ from life_history import show
 Expected = collections.namedtuple("Expected", "history rule fault pattern", defaults=(None,))
 
 EXPECTED = [
-    Expected("release_persistent_worker power_loss_of_primary", 2,
-             "Nothing ends the connections to a container whose node was lost.  After the takeover, a client that has "
-             "kept its connection hangs until TCP gives up."),
-    Expected("migrate", 5,
-             "After the migration, the old replicas behind nginx fail requests.  The rollout blames the first new "
-             "replica, and rolls back to a release that cannot store any order."),
-    Expected("migrate_and_roll_back", 5,
-             "A rollback returns to a release that cannot use the migrated database, and exits 0 because its other "
-             "requests succeed.  The newer release should keep serving."),
     Expected("restart_behind_nginx", 7,
              "The drain waits only for requests from the ingress.  A request from another container is cut off, unless "
              "the server finishes it after SIGTERM."),

@@ -12,7 +12,7 @@ import itertools
 import re
 import time
 
-from lab import NOT_YET, wait_for
+from lab import NOT_YET, conditions, wait_for
 from life_advice import first_command
 from life_clients import DEPLOYMENT, is_good, summarize
 from life_company import each
@@ -25,13 +25,13 @@ PATIENCE_S = 15     # until the administrator reacts to an alarm
 RECOVERY_S = 150    # after a fault has ended, or after a remedy
 NETWORK_S = 120
 MOST_REMEDIES = 4
-JOB = "job "
 CRASH = r"jaco-[a-z-]+\.service: Main process exited, code=(dumped|killed), status=\d+/(SEGV|ABRT|SYS|BUS|ILL|FPE)"
 
 
 def names(report, deployment):
     """Every status has a row for each deployment.  That alone does not count, nor does a job that failed."""
-    return (any(row["name"] == deployment and not row.get("reason", JOB).startswith(JOB)
+    of_jobs = tuple(row["effect"] for row in report.get("conditions", ()) if row["key"].startswith("job "))
+    return (any(row["name"] == deployment and "reason" in row and not row["reason"].startswith(of_jobs)
                 for row in report.get("deployments", ())) or
             any(re.search(r"\b%s\b" % deployment, alarm) for alarm in report.get("alarms", ())))
 
@@ -43,7 +43,7 @@ class Look:
         servers = company.connected()
         try:
             self.code, self.report = servers[turn % len(servers)].ask("status --exit-code")
-            company.stopped = any("shop does not run" in note for note in self.report.get("notes", ()))
+            company.stopped = bool(conditions.find(self.report, "stopped", name="shop"))
         except NOT_YET as e:
             self.code, self.report = None, {"summary": str(e)}
         self.failed = [answer for answer in company.clients.sample(["blog"] if company.stopped else DEPLOYMENT)

@@ -106,7 +106,7 @@ class Stores(Company):
         code, report = self.connected()[0].ask("status --exit-code")
         rows = {row["service"]: row for row in report.get("standbys", ())}
         # A node that was hit five times in a row keeps its alarm for some minutes.
-        only_flaps = (all("keeps disconnecting" in alarm for alarm in report.get("alarms") or [""]) and
+        only_flaps = ({row.get("code") for row in report.get("conditions", ()) if row["is_fault"]} == {"node_flaps"} and
                       all(row["status"] == "active" for row in report["deployments"]))
         if (code and not only_flaps) or rows["postgres"]["state"] != "synchronous" or not all(
                 row["state"] == "current" and datetime.datetime.fromisoformat(row["copied"]).timestamp() > since
@@ -167,6 +167,7 @@ class Stores(Company):
         del acks[:max((i + 1 for i, ack in enumerate(acks) if ack.start < oldest), default=0)]
 
     def remove_old_volumes(self):
+        """Only a takeover that loses changes leaves one."""
         for row in self.get("volume list shop"):
             if not row.get("used_by") and not row.get("standby_of") and not row["volume"].startswith("/"):
                 self.connected()[0].run("jaco volume remove %s --node %s; true" % (row["volume"], row["node"]))

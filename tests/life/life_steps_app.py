@@ -6,7 +6,7 @@ import shutil
 import time
 
 import life_shop
-from lab import sh
+from lab import conditions, sh
 from life_clients import is_good, summarize
 from life_judge import watch
 from life_step import ALONE, Violation, is_running, step
@@ -23,7 +23,7 @@ def containers(company, service):
 
 
 def is_asleep(company):
-    return any("shop/docs is stopped until" in note for note in company.get("status shop").get("notes", ()))
+    return bool(conditions.find(company.get("status shop"), "asleep", name="shop/docs"))
 
 
 def expect_own_site(act):

@@ -5,6 +5,7 @@ import re
 import tarfile
 import time
 
+from lab import conditions
 from life_company import NAME, STORAGE
 from life_step import ALONE, Violation, is_running, step
 from life_steps_app import WAIT, containers, deploy
@@ -51,8 +52,8 @@ def check_backup(act, part, content, start):
 
 def await_operations(act):
     """The cluster continues a restore or move whose command was killed."""
-    act.expect("the end of the operation", lambda: not re.search(
-        r"(restore|move|promotion)\s+of\s+\S+\s+is\s+in\s+progress", act.company.do("status shop")), 180, always=True)
+    act.expect("the end of the operation", lambda: not conditions.find(act.company.get("status shop"), "operation"),
+               180, always=True)
 
 
 def replace_data(act, contents, line, until_done=False):

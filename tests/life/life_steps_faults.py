@@ -3,7 +3,7 @@
 import contextlib
 import time
 
-from lab import NOT_YET, wait_for
+from lab import NOT_YET, conditions, wait_for
 from life_company import each
 from life_judge import follow, must_hold, suggestion, watch
 from life_server import ENGINE, STATE, Server
@@ -71,9 +71,9 @@ def stop_jaco(act):
     """The containers of that server keep running without its daemons."""
     server = act.server()
     with act.outage(server):
-        server.run("systemctl stop jaco.target 'jaco-*'")
+        server.run("systemctl stop 'jaco-*'")   # the target would hand over first
         last_a_while(act)
-        server.run("systemctl start jaco.target")
+        server.run("systemctl restart jaco.target")
 
 
 @fault()
@@ -236,7 +236,8 @@ def mistype_configuration(act):
     act.hit(server)
     server.run("echo 'reschedule_afer: 30s' >>/etc/jaco/jacod.yaml; systemctl reload 'jaco-*.service'; true")
     try:
-        wait_for("an alarm", lambda: "jacod.yaml" in act.company.connected()[0].run("jaco status"), 60)
+        wait_for("an alarm", lambda: conditions.find(act.company.connected()[0].get("status"), "config_invalid",
+                                                     node=server.name), 60)
     except AssertionError as e:
         raise Violation(2, "status does not name the invalid jacod.yaml of " + server.name) from e
     server.run("sed -i /reschedule_afer/d /etc/jaco/jacod.yaml; systemctl reload 'jaco-*.service'; true")

@@ -23,10 +23,12 @@ FIXED = {
     "restart_and_scale_fail_no_request": "restart:4 scale:2 scale:4",
     "nginx_that_resolves_once_survives_a_migration_and_a_release": "release_plain_nginx migrate_while_stopped",
     "standbys_are_promoted_after_a_stop": "release_standbys stop start promote_db promote_uploads",
-    "standby_takes_over_after_a_power_cut": "power_loss_of_primary",
+    "standby_takes_over_after_a_power_cut": "release_persistent_worker power_loss_of_primary",
+    "rolling_reboot_continues_after_a_kill": "reboot_servers!12",
 }
-# They change the shop for good, so the seed leaves them out.
-LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary"]
+# They change the shop for good or take minutes, so the seed leaves them out.
+LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary", "reboot_servers",
+              "stop_jaco_on_primary", "reboot_all_at_once"]
 SEED, SEED_STEPS = 55, 3
 
 

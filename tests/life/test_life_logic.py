@@ -120,6 +120,12 @@ def test_a_row_without_a_reason_does_not_name_its_deployment():
     assert names(report, "blog") and not names(report, "shop")
 
 
+def test_a_failed_job_does_not_name_its_deployment():
+    report = {"deployments": [{"name": "shop", "reason": "it failed (exit 1)"}],
+              "conditions": [{"key": "job shop/tidy", "effect": "it failed"}]}
+    assert not names(report, "shop")
+
+
 def acks(*writers):
     """One write a second, called w0, w1, ..."""
     return [Ack("w%d" % n, n, n + 0.5, writer) for n, writer in enumerate(writers)]

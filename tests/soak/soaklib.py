@@ -20,6 +20,8 @@ import pytest
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(TOP, "tests", "integration"))
+import waiting  # noqa: E402
+
 BUILD = os.environ.setdefault("JACO_BUILD", os.path.join(TOP, "build-san"))  # the labs look there too
 SECONDS = float(os.environ.get("JACO_SOAK_SECONDS", 60))
 SEED = int(os.environ.get("JACO_SOAK_SEED") or random.randrange(1 << 32))
@@ -47,10 +49,7 @@ def daemon(name):
 
 
 def wait_for(what, fn):
-    end = time.monotonic() + LIMIT
-    while not fn():
-        assert time.monotonic() < end, "seed %d: no %s" % (SEED, what)
-        time.sleep(0.05)
+    waiting.wait_for("seed %d: %s" % (SEED, what), fn, LIMIT, pause=0.05)
 
 
 def environment(tmp_path):

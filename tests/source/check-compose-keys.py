@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Every key of a compose service has a row in tests/e2e/compose-keys.tsv: with the outcome that
+"""Every key of a compose service has a row in tests/e2e/compose/compose-keys.tsv: with the outcome that
 compose_service.c gives it, an engine field that create/*.c writes, and a test that exists.  Every error code
 of manifests has a golden case."""
 import re
 
 import source
 
-TABLE = "tests/e2e/compose-keys.tsv"
+TABLE = "tests/e2e/compose/compose-keys.tsv"
 OUTCOMES = {"HONOURED": "honoured", "DIFFERENCE": "difference", "IGNORED": "ignored",
             "REFUSED": "refused", "LEGACY": "legacy"}
 # fields that a request names otherwise, or not at all
@@ -18,7 +18,7 @@ keys = dict(re.findall(r'\t\{"(\w+)", JACO_(\w+),',
                        source.text("libjaco/model/manifest/compose/compose_service.c").split("service_rows[]")[1]))
 requests = "".join(source.text(n) for n in source.tracked(".c", under="daemons/runtimed/")
                    if re.search("/(create/|engine/docker)", n))
-parity = source.text("tests/e2e/test_compose_parity.py")
+parity = source.text("tests/e2e/compose/test_compose_parity.py")
 seen = set()
 for number, line in enumerate(source.text(TABLE).split("\n"), 1):
     if not line or line.startswith("#"):

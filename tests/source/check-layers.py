@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Include lines obey the layers, base <- model <- io <- crypto <- wire <- daemon <- status <- daemons, and the rooms."""
+"""Include lines obey the layers, each of which includes only those before it in LAYERS, and the rooms."""
 import re
 
 import source
 
-LAYERS = ["base", "model", "io", "crypto", "wire", "daemon", "status"]
+LAYERS = ["base", "model", "io", "crypto", "wire", "daemon", "rules", "status"]
 CLIENT_ONLY = ("libjaco/model/manifest/client/", "libjaco/model/manifest/labels/")
 
 
@@ -65,15 +65,16 @@ def check_rooms(verdict):
 
 
 def check_pure(verdict, directory, name):
-    """A pure module reaches only base, model and its own directory's headers."""
+    """A pure module reaches only base, model, the pure rules and its own directory's headers."""
     files = [f"{directory}/{name}{suffix}" for suffix in (".c", ".h")]
+    pure = tuple(f"{folder}/{module}.h" for folder, module in pure_modules())
     present = [f for f in files if (source.ROOT / f).exists()]
     if not present:
         verdict.wrong("HACKING.md", f"pure module {directory}/{name} does not exist")
     for file in present:
         for line, path in source.includes(file):
             verdict.checked += 1
-            if not path.startswith(("libjaco/base/", "libjaco/model/", "daemons/")):
+            if not path.startswith(("libjaco/base/", "libjaco/model/", "daemons/") + pure):
                 verdict.wrong(f"{file}:{line}", f"a pure module includes {path}")
 
 

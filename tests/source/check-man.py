@@ -53,15 +53,13 @@ def check_text(verdict, page):
 
 
 def check_features(verdict):
-    page, gate = "man/jaco.7", "daemons/raftd/deploy/feature_gate"
-    names = dict(re.findall(r'#define (\w+) +"(.*)"', source.text(gate + ".h")))
-    rows = re.findall(r'^\t\{\w+, (?:"(.*)"|(\w+))\},', source.text(gate + ".c"), re.M)
-    gated = [text or names[macro] for text, macro in rows]
+    page, table = "man/jaco.7", "libjaco/model/features.def"
+    gated = re.findall(r'^FEATURE\(\w+, "(.*)"\)', source.text(table), re.M)
     listed = source.text(page).split("need every node to support them")[1].split("\n.El")[0].split("\n.It\n")[1:]
     for feature in gated:
         need(verdict, page, feature, feature in listed, "the gated feature")
     for feature in set(listed) - set(gated):
-        verdict.wrong(page, f"{feature} is not in {gate}.c")
+        verdict.wrong(page, f"{feature} is not in {table}")
 
 
 def check_daemon(verdict, name):

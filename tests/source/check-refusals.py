@@ -51,7 +51,7 @@ def joined(name):
 verdict = source.Verdict()
 seen = {line for n in source.tracked(".ok", under="tests/golden/manifest/")
         + source.tracked(".txt", under="tests/corpus/") + source.tracked(".c", under="tests/unit/model/")
-        + ["tests/integration/test_cli_manifest.py"] for line in joined(n).splitlines()}
+        + ["tests/integration/cli/test_cli_manifest.py"] for line in joined(n).splitlines()}
 for name in source.tracked(".c", under="libjaco/model/manifest/"):
     text = joined(name)
     for call in re.finditer(r"\b(?:%s)\s*\(" % REPORTERS, text):

@@ -16,7 +16,7 @@ SHOWN = {
     "obs_pressure": {"memory_used", "memory_total", "disk_permille"}, "obs_gen": {"retry_at"},
     "top_node": {"memory_used_bytes"}, "top_route": {"failures_per_1000s", "median_us", "slow_us", "sent_bytes",
                                                      "waiting"},
-    "raft_beat": {"caught_up"}, "server_row": {"package", "daemons"},
+    "condition_row": {"is_fault"}, "raft_beat": {"caught_up"}, "server_row": {"package", "daemons"},
     "image_place": {"size_bytes"}, "run_row": {"took", "exit"}, "port_row": {"only_on"},
     "volume_row": {"data_of"}}
 # These only carry values from one table to the next.

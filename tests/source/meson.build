@@ -14,6 +14,7 @@ foreach check, title : {
     'refusals': 'every sentence of a refusal is expected by some test',
     'unread': 'what can be written is read, or said to do nothing yet',
     'called': 'headers declare nothing that a single file uses',
+    'old-forms': 'literal keys and errors passed by hand become no more frequent',
     'units': 'units, specs, users and the target agree',
     'defs': 'released messages stay compatible',
     'documents': 'what a file refers to is there to be opened',
@@ -25,7 +26,7 @@ endforeach
 # Every file of a program is in one of its libraries; its main.c is called by nobody.
 test('no files call each other round', python, suite: 'source', env: source_env,
     args: [files('check-circles.py'), libcertd, libcertd_pure, libcli, libdnsd, libdnsd_pure, libfwd, libhookd, libipamd,
-           libjaco_base, libjaco_crypto, libjaco_daemon, libjaco_http, libjaco_io, libjaco_netlink, libjaco_nl, libjaco_model, libjaco_status, libjaco_wire, libmeshd, libmeshd_plan,
+           libjaco_base, libjaco_crypto, libjaco_daemon, libjaco_http, libjaco_io, libjaco_netlink, libjaco_nl, libjaco_model, libjaco_rules, libjaco_status, libjaco_wire, libmeshd, libmeshd_plan,
            libproxyd, libproxyd_pure, libraftd, libraftd_store, libruntimed, libschedd, libschedd_plan, raftd_disk,
            raftd_pure, libraftd_core])
 test('manual pages lint clean and tell everything', python, suite: 'source', env: source_env,

@@ -19,12 +19,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/fwd-nft/build.h"
-#include "daemons/fwd-nft/foreign.h"
-#include "daemons/fwd-nft/flush.h"
-#include "daemons/fwd-nft/nft.h"
-#include "daemons/fwd-nft/plan.h"
-#include "daemons/fwd-nft/render.h"
+#include "daemons/fwd-nft/host/foreign.h"
+#include "daemons/fwd-nft/kernel/flush.h"
+#include "daemons/fwd-nft/kernel/nft.h"
+#include "daemons/fwd-nft/rules/build.h"
+#include "daemons/fwd-nft/rules/plan.h"
+#include "daemons/fwd-nft/rules/render.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

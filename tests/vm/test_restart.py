@@ -113,7 +113,7 @@ def restart_twice(node):
 def test_restart_or_upgrade_interrupts_no_connection(served, change):
     traffic = Traffic(served)
     change(served)
-    served.wait("jaco status | grep 'the previous ingress of .* is finishing'")
+    served.wait("jaco status -o json | grep ingress_finishing")
     traffic.go_on()
     while change is upgrade and time.monotonic() < traffic.begun + DOWNLOAD_S:
         traffic.go_on()

@@ -166,17 +166,11 @@ void dispatch_begin(struct worker *w, const struct dispatch_request *req,
 		.is_h2 = req->is_h2,
 	};
 	const struct route *route = verdict->match.route;
-	struct jaco_netmatch_ip source, client_ip;
+	struct jaco_netmatch_ip client_ip = auth_client(w, req), source = auth_site(client_ip);
 	char preface[PROXYPROTO_WRITE_MAX];
 
-	if (route->n_canaries) {
-		source = auth_source(w, req);
-		start->source = &source;
-	}
-	if (route->balance == BALANCE_HASH || route->send_proxy) {
-		client_ip = auth_client(w, req);
-		start->client_ip = &client_ip;
-	}
+	start->source = &source;
+	start->client_ip = &client_ip;
 	if (route->send_proxy) {
 		start->preface = preface;
 		start->preface_n = proxy_header_write(preface, req->fd, &client_ip);

@@ -189,8 +189,9 @@ static void backends_add_replica(const struct backends_input *in, struct backend
 						  sizeof(*part->undesired));
 			part->undesired[part->n_undesired++] = (struct wire_drain_ack){
 				.replica = r.id, .generation = r.generation};
-		} else if (want->intent == JACO_INTENT_DRAIN) {
-			r.has_own_drain = backends_has_own_drain(desired, want);
+		} else if (want->intent == JACO_INTENT_DRAIN || desired->withheld) {
+			r.has_own_drain =
+				!desired->withheld && backends_has_own_drain(desired, want);
 			part->draining = jaco_arena_append(&part->arena, part->draining,
 							   part->n_draining, sizeof(r));
 			part->draining[part->n_draining++] = r;

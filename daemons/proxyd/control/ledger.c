@@ -20,6 +20,62 @@ struct attach {
 	int64_t now_ms;
 };
 
+static void ledger_collect_sample(struct ledger_entry *entry, const struct tally_counts *counts,
+				  int64_t now_ms)
+{
+	struct sample_counts more = {.ok = counts->ok, .failed = counts->failed - counts->refused};
+
+	for (unsigned i = 0; i < entry->outcome->n_lanes; i++)
+		sample_take(&entry->outcome->lanes[i].sample, &more);
+	sample_add(&entry->sample, &more, now_ms);
+}
+
+static bool ledger_has_news(const struct ledger_entry *entry)
+{
+	for (int kind = 0; kind < OUTCOME_KINDS; kind++)
+		if (outcome_total(entry->outcome, (enum outcome_kind)kind) != entry->taken[kind])
+			return true;
+	return false;
+}
+
+static bool ledger_has_regressed(const struct ledger_entry *entry)
+{
+	for (unsigned i = 0; i < entry->outcome->n_lanes; i++)
+		if (sample_has_regressed(&entry->outcome->lanes[i].sample))
+			return true;
+	return false;
+}
+
+static const char *ledger_service_key(const struct ledger_entry *entry, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "%s/%s", entry->deployment, entry->service);
+}
+
+void ledger_align_samples(struct ledger *ledger)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_strmap) struct jaco_strmap services = JACO_STRMAP_INIT;
+
+	for (size_t i = 0; i < ledger->n; i++) {
+		struct ledger_entry *entry = ledger->v[i];
+		bool is_first_use = entry->is_unused && ledger_has_news(entry);
+		bool is_first_flaw = entry->is_flawless && ledger_has_regressed(entry);
+
+		if (entry->deployment && (entry->is_joining || is_first_use || is_first_flaw))
+			jaco_strmap_put(&services, ledger_service_key(entry, &arena), entry);
+		entry->is_joining = false;
+		entry->is_flawless &= !is_first_flaw;
+		entry->is_unused &= !is_first_use;
+	}
+	for (size_t i = 0; services.n && i < ledger->n; i++) {
+		struct ledger_entry *entry = ledger->v[i];
+
+		if (entry->kind == LEDGER_REPLICA && entry->deployment &&
+		    jaco_strmap_find(&services, ledger_service_key(entry, &arena)))
+			entry->sample = (struct sample){.half = 0};
+	}
+}
+
 struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
 {
 	uint32_t more[OUTCOME_KINDS];
@@ -39,6 +95,8 @@ struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
 	if (entry->kind == LEDGER_PORT && !entry->has_served)
 		counts.refused = 0; /* tells an unused port from one that has stopped listening */
 	tally_add(&entry->tally, &counts, now_ms);
+	if (entry->kind == LEDGER_REPLICA)
+		ledger_collect_sample(entry, &counts, now_ms);
 	return counts;
 }
 
@@ -67,6 +125,8 @@ static struct ledger_entry *ledger_get(struct attach *a, enum ledger_kind kind, 
 	entry->outcome = jaco_alloc(sizeof(struct outcome) +
 				    ledger->n_workers * sizeof(struct outcome_lane));
 	entry->outcome->n_lanes = ledger->n_workers;
+	if (kind == LEDGER_ROUTE)
+		entry->outcome->pages = jaco_alloc(sizeof(struct sample_pages));
 	ledger->v =
 		jaco_grow(ledger->v, &ledger->cap, ledger->n + 1, sizeof(struct ledger_entry *));
 	ledger->v[ledger->n++] = entry;
@@ -80,6 +140,7 @@ static void ledger_renew(struct ledger_entry *entry, int64_t now_ms)
 	(void)ledger_collect(entry, now_ms);
 	entry->tally = (struct tally){.newest = 0};
 	entry->since_ms = now_ms;
+	entry->is_joining = entry->is_unused = entry->is_flawless = true;
 	knock_reset(&entry->knock);
 	atomic_store(&entry->outcome->hung_ms, 0);
 }
@@ -217,6 +278,7 @@ void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held)
 		jaco_free(entry->deployment);
 		jaco_free(entry->name);
 		jaco_free(entry->path);
+		jaco_free(entry->outcome->pages);
 		jaco_free(entry->outcome);
 		jaco_free(entry);
 	}

@@ -33,6 +33,10 @@ struct ledger_entry {
 	struct outcome *outcome;
 	uint32_t taken[OUTCOME_KINDS]; /* totals of the outcome that are in the tally */
 	struct tally tally;
+	struct sample sample; /* of a replica */
+	bool is_joining;      /* the samples of its service have not restarted for it yet */
+	bool is_flawless;     /* no request has regressed since it joined */
+	bool is_unused;       /* it has had no traffic since it joined */
 };
 
 struct ledger {
@@ -49,5 +53,9 @@ void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now
 void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held);
 void ledger_fini(struct ledger *ledger);
 
-/* Move what the workers have counted into the tally, and return it. */
+/* Restart the samples of a service when a replica joins it, at its first request, and at its first
+ * regression.  They then cover the seconds that matter.  Call this before ledger_collect(). */
+void ledger_align_samples(struct ledger *ledger);
+
+/* Move what the workers have counted into the tally and the sample, and return it. */
 struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms);

@@ -13,8 +13,9 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/rules/gate.h"
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_MS        2000
@@ -201,11 +202,8 @@ int live_start(struct live *live, struct jaco_err *err)
 	    proxy_keep_access_log(&live->proxy, config->ingress_access_log,
 				  (unsigned)config->ingress_access_log_one_in, &problem) < 0) {
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "requests are served but not logged", &problem);
-		(void)jaco_str_format(
-			live->unlogged, sizeof(live->unlogged),
-			"requests are served but not logged: %s; set ingress.access_log to a path "
-			"below /var/log/jaco/proxyd that proxyd can write, and restart jaco-proxyd",
-			problem.text);
+		(void)jaco_faults_set(&live->unlogged, JACO_FAULTS_ACCESS_LOG_CLOSED,
+				      JACO_VALUES("output", problem.text));
 	}
 	return 0;
 }
@@ -389,19 +387,17 @@ static void live_set_status(struct live *live, bool is_live)
 				       n_routes);
 }
 
-/* The message for problems other than ports and certificates, or NULL. */
-static const char *live_problem_message(struct live *live)
+/* Report problems other than ports and certificates. */
+static void live_report_fault(struct live *live, struct wire_obs_ingress *out)
 {
 	int error = access_error(live->proxy.access);
+	struct jaco_err fault = live->unlogged;
 
-	if (live->unlogged[0])
-		return live->unlogged;
-	if (!error)
-		return NULL;
-	return jaco_arena_printf(&live->arena,
-				 "requests are served but not logged: access log %s: %s; free up "
-				 "disk space, or give jaco-proxyd write access",
-				 live->daemon->config.ingress_access_log, strerror(error));
+	if (!fault.code && error)
+		(void)jaco_faults_set(&fault, JACO_FAULTS_ACCESS_LOG_FAILS,
+				      JACO_VALUES("path", live->daemon->config.ingress_access_log,
+						  "output", strerror(error)));
+	out->message = jaco_faults_export(&fault, &out->fault, &live->arena);
 }
 
 /* Report to the successor, which publishes the totals.  Returns false if it is too early. */
@@ -482,7 +478,7 @@ static bool live_list_draining(struct live *live, struct wire_obs_ingress *out)
 /* An older member takes a replica that is not listed for one that is not in use. */
 static bool live_may_abridge(const struct jaco_view *view)
 {
-	return jaco_keys_all_nodes_know(view, JACO_RECORDS_BRIEF_SINCE);
+	return !jaco_gate_find_old_node(view, JACO_FEATURE_BRIEF_INGRESS);
 }
 
 static void live_list_serving(struct live *live, struct wire_obs_ingress *out)
@@ -521,7 +517,7 @@ static bool live_publish(struct live *live, const struct jaco_view *view,
 	out.refused.n = live->certs.n_refused;
 	out.files.v = live->certs.files;
 	out.files.n = live->certs.n_files;
-	out.message = live_problem_message(live);
+	live_report_fault(live, &out);
 	live->idle.is_finishing = !LIST_EMPTY(&live->handover.previous);
 	out.quiet.n = idle_follow(&live->idle, tables, &live->arena, &quiet);
 	out.quiet.v = quiet;

@@ -44,7 +44,7 @@ struct live {
 	struct idle idle;
 	struct requests requests;
 	struct jaco_time load_taken; /* load.h */
-	char unlogged[JACO_TEXT_MAX]; /* why there is no access log; "": all is as wanted */
+	struct jaco_err unlogged;    /* why there is no access log */
 };
 
 #define LIVE_INIT ((struct live){.daemon = NULL})

@@ -70,6 +70,7 @@ static bool requests_update(struct requests *r, int64_t now_ms)
 {
 	bool is_urgent = false;
 
+	ledger_align_samples(r->ledger);
 	for (size_t i = 0; i < r->ledger->n; i++) {
 		struct ledger_entry *entry = r->ledger->v[i];
 		struct tally_counts more;
@@ -117,6 +118,42 @@ static struct wire_request_counts requests_fill_counts(const struct requests *r,
 	return counts;
 }
 
+static bool requests_has_datagrams(const struct ledger_entry *entry)
+{
+	return entry->sample.before.counts[SAMPLE_DATAGRAMS] ||
+	       entry->sample.current.counts[SAMPLE_DATAGRAMS];
+}
+
+/* Left out where no rollout can need it, to keep the record small. */
+static struct wire_request_sample *requests_fill_sample(const struct requests *r,
+							const struct ledger_entry *entry,
+							bool has_failed, struct jaco_arena *arena)
+{
+	const struct backends_part *part = backends_find_part(r->backends, entry->deployment);
+	struct sample_counts sum = sample_sum(&entry->sample);
+	struct wire_request_sample *out;
+
+	if (!(part && part->is_busy) && !has_failed && !requests_has_datagrams(entry))
+		return NULL;
+	out = jaco_arena_alloc(arena, sizeof(*out));
+	*out = (struct wire_request_sample){.ok = sum.ok,
+					    .served = sum.counts[SAMPLE_SERVED],
+					    .missing = sum.counts[SAMPLE_MISSING],
+					    .failed = sum.failed,
+					    .regressed = sum.counts[SAMPLE_REGRESSED],
+					    .served_clients = sum.clients[SAMPLE_SERVED_CLIENTS],
+					    .failed_clients = sum.clients[SAMPLE_FAILED_CLIENTS],
+					    .slow_clients = sum.clients[SAMPLE_SLOW_CLIENTS],
+					    .datagrams = sum.counts[SAMPLE_DATAGRAMS],
+					    .replies = sum.counts[SAMPLE_REPLIES],
+					    .bounced = sum.counts[SAMPLE_BOUNCED]};
+	out->slow.v = jaco_arena_alloc_n(arena, SAMPLE_SLOW_STEPS, sizeof(*out->slow.v));
+	for (int i = 0; i < SAMPLE_SLOW_STEPS && sum.counts[SAMPLE_SLOW + i]; i++)
+		out->slow.v[out->slow.n++] = (struct wire_slow_responses){
+			.over_ms = SAMPLE_SLOW_MS << i, .count = sum.counts[SAMPLE_SLOW + i]};
+	return out;
+}
+
 static void requests_add(const struct requests *r, const struct ledger_entry *entry,
 			 struct jaco_arena *arena, struct wire_obs_requests *out)
 {
@@ -141,6 +178,7 @@ static void requests_add(const struct requests *r, const struct ledger_entry *en
 			.revision = entry->revision,
 			.port = entry->port,
 			.counts = counts,
+			.sample = requests_fill_sample(r, entry, counts->failed > 0, arena),
 			.connects = entry->knock.is_open,
 			.unreachable = requests_wall_time(r, entry->knock.failing_ms),
 			.hung = requests_wall_time(r, atomic_load(&entry->outcome->hung_ms))};
@@ -154,7 +192,7 @@ static enum requests_rank requests_rank(const struct requests *r, const struct l
 					const struct jaco_changes *with_ports)
 {
 	struct tally_sum sum = tally_sum(&entry->tally);
-	bool is_used = sum.counts.ok || sum.counts.failed ||
+	bool is_used = sum.counts.ok || sum.counts.failed || requests_has_datagrams(entry) ||
 		       requests_count_waiting(entry->outcome) ||
 		       (entry->kind == LEDGER_PORT && entry->has_served);
 	const struct backends_part *part;

@@ -188,6 +188,17 @@ static bool routing_has_healthy(const struct tables *tables, const char *deploym
 	return found->n_serving > 0 && found->serving[0].is_healthy;
 }
 
+static bool routing_is_compared(const struct tables *tables, const char *deployment,
+				const char *service)
+{
+	const struct backends_service *found = backends_get(tables->backends, deployment, service);
+
+	for (size_t i = 1; i < found->n_serving; i++)
+		if (strcmp(found->serving[i - 1].id, found->serving[i].id) == 0)
+			return true;
+	return false;
+}
+
 /* If only one group, main or canary, has a healthy replica, that group gets all clients. */
 static void routing_add_canaries(struct builder *b, const struct wire_route *r, struct route *route)
 {
@@ -271,6 +282,7 @@ static void routing_set_service(struct builder *b, const struct wire_route *r, u
 	route->targets = routing_targets(b, r->deployment, r->service, route->port, false,
 					 &route->n_targets);
 	route->has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+	route->is_compared = routing_is_compared(b->tables, r->deployment, r->service);
 	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
 	route->hold_ms = routing_hold_ms(b, r->deployment, r->service, hold_ms);
 	route->send_proxy = routing_expects_proxy(b->tables, r);
@@ -381,6 +393,7 @@ static void routing_add_default(struct builder *b, const struct wire_tcproute *r
 		.idle_ms = ROUTE_L4_IDLE_MS,
 		.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service),
 		.has_healthy = routing_has_healthy(b->tables, r->deployment, r->service),
+		.is_compared = routing_is_compared(b->tables, r->deployment, r->service),
 	};
 
 	route.targets = routing_targets(b, r->deployment, r->service, route.port, r->host_mode,

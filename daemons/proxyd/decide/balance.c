@@ -8,6 +8,8 @@
 
 #define RAMP_MIN_MS 250 /* a brand-new peer counts 20 times its load, not infinitely often */
 
+#define COMPARED_ONE_IN 4 /* one in so many requests ignores the load during a comparison */
+
 bool balance_is_ejected(const struct balance_peer *peer, int64_t now_ms)
 {
 	return peer->ejected_until_ms > now_ms;
@@ -113,6 +115,10 @@ static int pick_two(const struct balance_ask *ask, struct balance_peer *const *p
 	size_t b = usable > 1 ? below(ask->prng, usable - 1) : a;
 	int ia, ib;
 
+	/* A container that fails fast always looks idle, and would leave its predecessor no request
+	 * to be compared by. */
+	if (JACO_UNLIKELY(ask->is_compared) && below(ask->prng, COMPARED_ONE_IN) == 0)
+		return nth_usable(ask, peers, n, pass, a);
 	if (usable > 1 && b >= a)
 		b++;
 	if (usable == n) {

@@ -50,6 +50,7 @@ struct balance_ask {
 	uint32_t *round;    /* ROUND */
 	uint64_t tried[BALANCE_TRIED_MAX]; /* ids not to take again */
 	unsigned n_tried;
+	bool is_compared;   /* a new container serves beside its predecessor */
 	bool only_well;     /* none that is ejected */
 };
 

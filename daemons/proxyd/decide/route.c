@@ -403,6 +403,7 @@ static struct route *route_copy_login(struct route_table *table, const struct ro
 		.balance = BALANCE_LEAST,
 		.n_targets = spec->n_targets,
 		.has_healthy = spec->has_healthy,
+		.is_compared = spec->is_compared,
 		.is_reported = guarded->is_reported,
 		.sleep = spec->sleep,
 		.pages = guarded->pages,

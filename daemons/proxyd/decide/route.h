@@ -160,6 +160,7 @@ struct route {
 	struct route_health health;
 	atomic_bool *unhealthy; /* check results by target; NULL without health */
 	bool has_healthy;       /* the service has a healthy replica */
+	bool is_compared;       /* two containers of one replica serve */
 	bool is_reported;       /* the cluster learns of its failures */
 	enum route_sleep sleep;
 	struct route_stats *stats; /* borrowed from the daemon; may be NULL */

@@ -80,6 +80,7 @@ struct upstream *choice_of(struct stream *s)
 		.prng = &s->part.worker->prng,
 		.round = &s->hold->rounds[r->index],
 		.n_tried = s->n_tried,
+		.is_compared = r->is_compared,
 	};
 	struct balance_peer *peer;
 

@@ -3,6 +3,7 @@
  * result.c - see result.h. */
 #include "daemons/proxyd/pass/result.h"
 
+#include "daemons/proxyd/pass/stats.h"
 #include "daemons/proxyd/replica/hang.h"
 #include "daemons/proxyd/replica/hold.h"
 #include "daemons/proxyd/replica/upstream.h"
@@ -40,14 +41,44 @@ static void result_note_slow(const struct stream *s)
 	atomic_store(&route->slow_until_ms, now_ms + 2 * ms + USUAL_MS);
 }
 
+/* A failure at the login service counts for the route that it guards. */
+static void result_route_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
+{
+	const struct route *route = s->route->guarded ? s->route->guarded : s->route;
+	unsigned worker = s->part.worker->index;
+
+	outcome_count(route->outcome, worker, kind,
+		      s->route->guarded ? status | OUTCOME_BY_LOGIN : status);
+	if (route->stats)
+		stats_failure(route->stats, worker);
+}
+
+static void result_sample(const struct stream *s, bool is_failure)
+{
+	const struct route_endpoint *endpoint = &s->upstream->endpoint;
+
+	if (endpoint->outcome)
+		sample_note(&endpoint->outcome->lanes[s->part.worker->index].sample,
+			    s->route->outcome ? s->route->outcome->pages : NULL, s->sample,
+			    &(struct sample_result){.status = s->status,
+						    .is_failure = is_failure,
+						    .ms = s->part.worker->now_ms - s->start_ms,
+						    .revision = endpoint->revision,
+						    .generation = endpoint->generation});
+}
+
 void result_response(struct stream *s)
 {
 	enum outcome_kind kind = result_is_server_error(s->status) ? OUTCOME_ERROR : OUTCOME_OK;
 	struct outcome *replica = s->upstream->endpoint.outcome;
 	unsigned worker = s->part.worker->index;
 
-	outcome_count(s->route->outcome, worker, kind, s->status);
+	if (kind == OUTCOME_OK)
+		outcome_count(s->route->outcome, worker, kind, s->status);
+	else if (!s->route->guarded)
+		result_route_failed(s, kind, s->status);
 	outcome_count(replica, worker, kind, s->status);
+	result_sample(s, kind != OUTCOME_OK);
 	if (replica && kind == OUTCOME_OK)
 		atomic_store_explicit(&replica->lanes[worker].ok_ms, s->part.worker->now_ms,
 				      memory_order_relaxed);
@@ -58,15 +89,6 @@ void result_response(struct stream *s)
 			result_note_slow(s);
 		result_stop_waiting(s);
 	}
-}
-
-/* A failure at the login service counts for the route that it guards. */
-static void result_route_failed(const struct stream *s, enum outcome_kind kind, unsigned status)
-{
-	const struct route *guarded = s->route->guarded;
-
-	outcome_count(guarded ? guarded->outcome : s->route->outcome, s->part.worker->index, kind,
-		      guarded ? status | OUTCOME_BY_LOGIN : status);
 }
 
 void result_login_response(const struct stream *s)
@@ -80,13 +102,16 @@ void result_attempt_failed(const struct stream *s, enum outcome_kind kind, unsig
 	if (kind == OUTCOME_REFUSED && s->waiter.line) /* it retries many times a second */
 		return;
 	outcome_count(s->upstream->endpoint.outcome, s->part.worker->index, kind, status);
+	if (kind != OUTCOME_REFUSED)
+		result_sample(s, true);
 }
 
 void result_broken_off(const struct stream *s)
 {
 	if (s->is_stream || result_is_server_error(s->status)) /* streams end in this way */
 		return;
-	outcome_count(s->route->outcome, s->part.worker->index, OUTCOME_BROKEN, 0);
+	if (!s->route->guarded)
+		result_route_failed(s, OUTCOME_BROKEN, 0);
 	result_attempt_failed(s, OUTCOME_BROKEN, 0);
 }
 

@@ -126,6 +126,11 @@ void stats_request(struct route_stats *route, unsigned worker, unsigned status, 
 	add(&lane->bytes_out, bytes_out);
 }
 
+void stats_failure(struct route_stats *route, unsigned worker)
+{
+	add(&route->lanes[worker].failures, 1);
+}
+
 void stats_retry(struct route_stats *route, unsigned worker)
 {
 	add(&route->lanes[worker].retries, 1);
@@ -145,7 +150,7 @@ _Atomic uint64_t *stats_waiting(struct route_stats *route, unsigned worker)
 
 struct sum {
 	uint64_t status[6], latency[STATS_BUCKETS], latency_us, bytes_in, bytes_out, retries,
-		ejections, waiting;
+		ejections, failures, waiting;
 };
 
 static uint64_t load(const _Atomic uint64_t *counter)
@@ -169,6 +174,7 @@ static struct sum sum_lanes(const struct stats *stats, const struct route_stats 
 		sum.bytes_out += load(&lane->bytes_out);
 		sum.retries += load(&lane->retries);
 		sum.ejections += load(&lane->ejections);
+		sum.failures += load(&lane->failures);
 		sum.waiting += load(&lane->waiting);
 	}
 	return sum;
@@ -213,6 +219,7 @@ static void render_route(const struct stats *stats, const struct route_stats *ro
 	line(out, route, "response_bytes_total", sum.bytes_out);
 	line(out, route, "retries_total", sum.retries);
 	line(out, route, "ejections_total", sum.ejections);
+	line(out, route, "requests_failed_total", sum.failures);
 	line(out, route, "requests_waiting", sum.waiting);
 }
 

@@ -21,7 +21,7 @@ struct stats_lane {
 	_Atomic uint64_t latency[STATS_BUCKETS];
 	_Atomic uint64_t latency_us_sum;
 	_Atomic uint64_t bytes_in, bytes_out;
-	_Atomic uint64_t retries, ejections;
+	_Atomic uint64_t retries, ejections, failures;
 	_Atomic uint64_t waiting;   /* for a replica, now */
 	char apart[64]; /* the next lane begins on another cache line */
 };
@@ -59,6 +59,7 @@ void stats_take(struct stats *stats, stats_load_fn *each, void *ctx);
 /* On a worker's thread. */
 void stats_request(struct route_stats *route, unsigned worker, unsigned status, uint64_t ns,
 		   uint64_t bytes_in, uint64_t bytes_out);
+void stats_failure(struct route_stats *route, unsigned worker); /* as result.h defines it */
 void stats_retry(struct route_stats *route, unsigned worker);
 void stats_ejection(struct route_stats *route, unsigned worker);
 

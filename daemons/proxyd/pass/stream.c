@@ -545,6 +545,7 @@ struct stream *stream_open(struct worker *worker, const struct stream_start *sta
 	s->is_stream = http1_is_stream(head);
 	s->pages = page_offer(s->route->pages, head);
 	s->encoding = s->route->compress ? encoding_of(head) : ENCODING_NONE;
+	s->sample = sample_identify(head, start->source);
 	choice_begin(s, start);
 	relay_init(&s->up, &worker->bufs,
 		   start->is_delimited && head->framing == HTTP1_CHUNKED ? HTTP1_UNTIL_CLOSE

@@ -19,6 +19,7 @@
 #include "daemons/proxyd/decide/forward.h"
 #include "daemons/proxyd/decide/http1.h"
 #include "daemons/proxyd/decide/route.h"
+#include "daemons/proxyd/decide/sample.h"
 #include "daemons/proxyd/pass/relay.h"
 #include "daemons/proxyd/replica/queue.h"
 #include "daemons/proxyd/worker/iobuf.h"
@@ -102,6 +103,7 @@ struct stream {
 	const struct pages *pages; /* error pages; NULL: none for this route or client */
 	struct compress *compress; /* NULL: the response is not compressed */
 	enum encoding encoding;    /* to use if the response is compressed */
+	struct sample_request sample;
 	int64_t start_ms;
 	int64_t deadline_ms;
 	int64_t body_since_ms; /* start of the body rate measurement */
@@ -127,7 +129,7 @@ struct stream_start {
 	const struct route_match *match;
 	const struct forward_client *client;
 	const struct jaco_netmatch_ip *client_ip; /* client address, for BALANCE_HASH */
-	const struct jaco_netmatch_ip *source;    /* client key, for choosing the canary group */
+	const struct jaco_netmatch_ip *source;    /* client key, for canaries and samples */
 	size_t head_bytes;
 	char *take_log_entry; /* from access_begin() */
 	const char *preface;  /* PROXY header, if the route sends one */

@@ -14,6 +14,7 @@
 #include "daemons/proxyd/decide/route.h"
 #include "daemons/proxyd/replica/transparent.h"
 #include "daemons/proxyd/replica/hold.h"
+#include "daemons/proxyd/replica/outcome.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "daemons/proxyd/worker/part.h"
 #include "daemons/proxyd/worker/worker.h"
@@ -25,6 +26,7 @@
 #define FLOWS_MAX      8192 /* per port or range, per worker; each holds a descriptor */
 #define DATAGRAM_BYTES 65536
 #define BATCH          64
+#define BOUNCED_MS     5000 /* a replica that refuses a datagram gets no new flows for this long */
 
 static_assert(DATAGRAM_BYTES <= HTTP1_HEAD_MAX, "a worker's scratch holds any datagram");
 
@@ -52,6 +54,8 @@ struct udp_flow {
 	struct upstream *upstream;
 	uint32_t idle_ms;
 	bool is_ipv6; /* uses IPv6, and the replica has not responded yet */
+	bool is_new;  /* it has sent no datagram yet */
+	bool is_range; /* a replica need not listen on every port of a range */
 	struct jaco_io io;
 	int fd; /* connected to the replica */
 };
@@ -155,10 +159,22 @@ static void udp_send_reply(struct udp_flow *flow, char *datagram, size_t n)
 	(void)sendmsg(flow->sock->fd, &msg, 0);
 }
 
+static void udp_count(const struct udp_flow *flow, enum sample_count what)
+{
+	struct outcome *outcome = flow->upstream->endpoint.outcome;
+
+	if (outcome && !flow->is_range)
+		sample_count(&outcome->lanes[flow->part.worker->index].sample, what);
+}
+
 /* Port unreachable: end the flow, so that the next datagram picks a replica again. */
 static void udp_flow_refused(struct udp_flow *flow)
 {
 	transparent_failed(flow->upstream, flow->is_ipv6);
+	if (!flow->is_ipv6 && !flow->is_range) {
+		udp_count(flow, SAMPLE_BOUNCED);
+		flow->upstream->bounced_until_ms = flow->part.worker->now_ms + BOUNCED_MS;
+	}
 	udp_flow_end(&flow->part);
 }
 
@@ -177,6 +193,7 @@ static void udp_on_reply(struct jaco_io *io, unsigned events, void *ctx)
 			return;
 		}
 		flow->is_ipv6 = false;
+		udp_count(flow, SAMPLE_REPLIES);
 		part_time(&flow->part, flow->idle_ms);
 		udp_send_reply(flow, w->scratch, (size_t)n);
 	}
@@ -187,13 +204,23 @@ static const struct route_endpoint *udp_choose(struct worker *w, const struct ro
 {
 	struct balance_ask ask = {.kind = BALANCE_TWO, .now_ms = w->now_ms, .prng = &w->prng};
 	struct balance_peer **peers = jaco_alloc_n(l4->n_targets, sizeof(struct balance_peer *));
+	const struct route_endpoint *chosen = NULL;
+	struct upstream *const *upstreams = w->hold->upstreams;
+	uint32_t n = 0;
 	int i;
 
 	for (uint32_t k = 0; k < l4->n_targets; k++)
-		peers[k] = &w->hold->upstreams[l4->targets[k]]->peer;
-	i = balance_pick(&ask, peers, l4->n_targets);
+		if (upstreams[l4->targets[k]]->bounced_until_ms <= w->now_ms)
+			peers[n++] = &upstreams[l4->targets[k]]->peer;
+	if (n == 0)
+		for (; n < l4->n_targets; n++)
+			peers[n] = &upstreams[l4->targets[n]]->peer;
+	i = balance_pick(&ask, peers, n);
+	for (uint32_t k = 0; i >= 0 && k < l4->n_targets; k++)
+		if (peers[i] == &upstreams[l4->targets[k]]->peer)
+			chosen = &w->table->endpoints[l4->targets[k]];
 	jaco_free(peers);
-	return i < 0 ? NULL : &w->table->endpoints[l4->targets[i]];
+	return chosen;
 }
 
 static struct udp_flow *udp_flow_new(struct udp_socket *sock, const struct jaco_addr *client,
@@ -227,6 +254,8 @@ static struct udp_flow *udp_flow_new(struct udp_socket *sock, const struct jaco_
 	flow->idle_ms = JACO_MIN(l4->idle_ms, (uint32_t)FLOW_IDLE_MS);
 	flow->fd = fd;
 	flow->is_ipv6 = is_ipv6;
+	flow->is_new = true;
+	flow->is_range = l4->is_range;
 	flow->upstream = up;
 	up->refs++;
 	up->peer.in_flight++;
@@ -267,12 +296,16 @@ static struct udp_flow *udp_find_flow(struct udp_socket *sock, const struct jaco
 }
 
 /* Returns false, and ends the flow, if the replica refuses.  A local container refuses before
- * send() returns, so an IPv6 client loses no datagram if the replica listens only on IPv4. */
+ * send() returns, so the first datagram of a flow can still go to another replica, or over IPv4. */
 static bool udp_deliver(struct udp_flow *flow, const char *datagram, size_t n)
 {
+	bool is_checked = flow->is_ipv6 || flow->is_new;
+
+	flow->is_new = false;
+	udp_count(flow, SAMPLE_DATAGRAMS);
 	part_time(&flow->part, flow->idle_ms);
 	if ((send(flow->fd, datagram, n, 0) >= 0 || errno != ECONNREFUSED) &&
-	    (!flow->is_ipv6 || jaco_sock_error(flow->fd, NULL) == 0))
+	    (!is_checked || jaco_sock_error(flow->fd, NULL) == 0))
 		return true;
 	udp_flow_refused(flow);
 	return false;

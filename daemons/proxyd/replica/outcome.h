@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "daemons/proxyd/decide/sample.h"
+
 enum outcome_kind {
 	OUTCOME_OK,
 	OUTCOME_ACCEPTED,  /* a connection, which the kernel also accepts for a hung replica */
@@ -26,6 +28,7 @@ struct outcome_lane {
 	_Atomic uint64_t waiting;
 	_Atomic int64_t ok_ms; /* monotonic: the last successful response of a replica */
 	_Atomic uint32_t counts[OUTCOME_KINDS];
+	struct sample_lane sample; /* of a replica */
 	char apart[64]; /* the next lane begins on another cache line */
 };
 
@@ -35,6 +38,7 @@ struct outcome {
 	_Atomic int64_t slow_ms;       /* how long a recent slow response of the route took */
 	_Atomic int64_t slow_until_ms; /* monotonic: when that is forgotten */
 	_Atomic uint32_t status;       /* of the last failure; 0: it had none */
+	struct sample_pages *pages;    /* of a route; else NULL */
 	unsigned n_lanes;
 	struct outcome_lane lanes[];
 };

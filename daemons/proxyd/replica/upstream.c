@@ -77,6 +77,8 @@ struct upstream *upstream_get(struct worker *worker, const struct route_endpoint
 		if (u->peer.id == endpoint->id) {
 			u->endpoint.outcome = endpoint->outcome; /* the address may be reused */
 			u->endpoint.host_service = endpoint->host_service;
+			u->endpoint.revision = endpoint->revision;
+			u->endpoint.generation = endpoint->generation;
 			u->refs++;
 			return u;
 		}

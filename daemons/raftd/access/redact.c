@@ -226,6 +226,7 @@ int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
 
 		hide_words(&gen->message);
 		hide_words(&gen->not_pulled);
+		gen->fault = NULL;
 		gen->diagnosis = NULL;
 		/* some engines find an image by its digest under any name */
 		hide_words(&gen->content);

@@ -295,13 +295,14 @@ static int check_reading(const struct jaco_call *call, const struct jaco_method 
 static bool is_for_every_token(const struct jaco_method *method)
 {
 	static const struct jaco_method *const allowed[] = {
-		&wire_daemon_hello,       &wire_daemon_status,        &wire_fwd_can,
-		&wire_fwd_ruleset,        &wire_hookd_events_list,    &wire_ipamd_list,
-		&wire_ipamd_preflight,    &wire_meshd_status,         &wire_raftd_audit_list,
-		&wire_raftd_auth,         &wire_raftd_cert_list,      &wire_raftd_cluster_status,
-		&wire_raftd_kv_get,       &wire_raftd_kv_range,       &wire_raftd_kv_watch,
-		&wire_raftd_leader_watch, &wire_runtimed_volume_list, &wire_hookd_status_report,
-		&wire_hookd_load_history, &wire_raftd_token_self,     &wire_runtimed_volume_sizes};
+		&wire_daemon_hello,         &wire_daemon_status,        &wire_fwd_can,
+		&wire_fwd_ruleset,          &wire_hookd_events_list,    &wire_ipamd_list,
+		&wire_ipamd_preflight,      &wire_meshd_status,         &wire_raftd_audit_list,
+		&wire_raftd_auth,           &wire_raftd_cert_list,      &wire_raftd_cluster_status,
+		&wire_raftd_kv_get,         &wire_raftd_kv_range,       &wire_raftd_kv_watch,
+		&wire_raftd_leader_watch,   &wire_runtimed_volume_list, &wire_hookd_status_report,
+		&wire_hookd_load_history,   &wire_raftd_token_self,     &wire_runtimed_volume_sizes,
+		&wire_raftd_node_drain_plan};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(allowed); i++)
 		if (method == allowed[i])

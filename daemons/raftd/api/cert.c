@@ -410,7 +410,7 @@ int raftd_on_cert_remove(struct raftd *raftd, struct jaco_call *call,
 	int rc;
 
 	if (jaco_name_check_domain(req->domain, true, err) < 0 ||
-	    ability_check_request(raftd, call->arena, ABILITY_CERT_REMOVE, err) < 0)
+	    feature_gate_require(raftd, call->arena, JACO_FEATURE_CERT_REMOVE, err) < 0)
 		return jaco_err_pass(err);
 	rc = store_get(&raftd->node.store, key, &wire_cert_desc, call->arena, &record, &revision,
 		       err);

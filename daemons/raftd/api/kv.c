@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/mem.h"

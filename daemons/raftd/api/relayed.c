@@ -7,8 +7,8 @@
 
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/deploy/expected.h"
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/forward/relay.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"

@@ -13,9 +13,8 @@
 
 #include "daemons/raftd/cluster/join.h"
 #include "daemons/raftd/cluster/join_token.h"
-#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/secret.h"
-#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/member/ca.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/request/api.h"
@@ -29,6 +28,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/feature.h"
 #include "libjaco/model/name.h"
 #include "libjaco/wire/records.h"
 
@@ -198,7 +198,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			err, JACO_VALIDATION_FAILED,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
-	if (ability_is_supported(ABILITY_DASHBOARD, msg->knows))
+	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
 		return 0;
 	rc = admit_has_published_route(raftd, arena, err);
 	if (rc < 0)
@@ -208,7 +208,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 				    "%s runs jaco %s, which would unpublish the dashboard of this "
 				    "cluster. Install the version of the other nodes",
 				    msg->host, msg->version);
-	if (ability_is_supported(ABILITY_VOLUMES, msg->knows))
+	if (jaco_feature_is_supported(JACO_FEATURE_VOLUMES, msg->knows))
 		return 0;
 	rc = volume_is_any_recorded(raftd, arena, err);
 	if (rc < 0)
@@ -219,7 +219,7 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 				    "volumes of this cluster. Install the version of the other "
 				    "nodes",
 				    msg->host, msg->version);
-	if (ability_is_supported(ABILITY_SECRETS, msg->knows))
+	if (jaco_feature_is_supported(JACO_FEATURE_SECRETS, msg->knows))
 		return 0;
 	rc = secret_is_any_sealed(raftd, arena, err);
 	return rc <= 0 ? rc

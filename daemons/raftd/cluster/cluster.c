@@ -31,6 +31,7 @@
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/name.h"
 #include "libjaco/status/report.h"
+#include "libjaco/wire/faults.h"
 
 #define TOKEN_BYTES     32
 #define FIRST_RAFT_ID   1
@@ -106,7 +107,7 @@ static void put_node(struct init *init, struct draft *txn, uint64_t now)
 				 .joined = now,
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .version = jaco_version,
-				 .knows = ability_count()};
+				 .knows = feature_gate_level()};
 
 	if (identity_get_life(init->node.cert, &life, &txn->err) >= 0)
 		JACO_SET(&node, node, cert_not_after, (uint64_t)life.not_after * 1000);
@@ -340,31 +341,34 @@ static void from_links(struct raftd *raftd, struct jaco_arena *arena, const char
 static void add_alarm(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 		      struct wire_cluster_info *info)
 {
-	const char *doubt = suspect_reason(raftd, arena, host);
+	struct wire_fault *fault = NULL;
+	const char *doubt = suspect_reason(raftd, arena, host, &fault);
 
-	if (doubt)
-		info->alarms.v[info->alarms.n++] = jaco_arena_printf(arena, "%s: %s", host, doubt);
+	if (!doubt)
+		return;
+	info->alarms.v[info->alarms.n++] = jaco_arena_printf(arena, "%s: %s", host, doubt);
+	/* an older member reports its damage as text only */
+	info->faults.v[info->faults.n++] = fault ? *fault : (struct wire_fault){.code = "unknown"};
 }
 
 /* The first of all alarms: it says why what the others advise is refused. */
 static void add_majority_alarm(struct jaco_arena *arena, struct wire_cluster_info *info)
 {
 	jaco_auto(jaco_buf) struct jaco_buf lost = JACO_BUF_INIT;
+	struct wire_fault *fault;
+	struct jaco_err alarm;
 
 	for (size_t i = 0; i < info->members.n; i++)
 		if (info->members.v[i].voter && info->members.v[i].state == JACO_NODE_UNREACHABLE)
 			jaco_buf_printf(&lost, "%s%s", lost.n ? ", " : "", info->members.v[i].host);
 	if (lost.n == 0)
 		return; /* silent for a moment only */
+	(void)jaco_faults_set(&alarm, JACO_FAULTS_NO_MAJORITY,
+			      JACO_VALUES("node", info->host, "nodes", jaco_buf_str(&lost)));
 	memmove(info->alarms.v + 1, info->alarms.v, info->alarms.n++ * sizeof(*info->alarms.v));
-	info->alarms.v[0] = jaco_arena_printf(
-		arena,
-		JACO_ALARM_NO_MAJORITY
-		": %.*s cannot be reached, so the cluster accepts no changes and replaces no "
-		"failed replicas; start the missing nodes; if they have new addresses, add these "
-		"to /etc/hosts on this node; if they are gone for good, run `jaco cluster recover` "
-		"on %s",
-		(int)lost.n, (const char *)lost.data, info->host);
+	memmove(info->faults.v + 1, info->faults.v, info->faults.n++ * sizeof(*info->faults.v));
+	info->alarms.v[0] = jaco_faults_export(&alarm, &fault, arena);
+	info->faults.v[0] = *fault;
 }
 
 static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_cluster_info *info,
@@ -378,6 +382,8 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 	info->members.v = jaco_arena_alloc_n(call->arena, JACO_NODES_MAX, sizeof(*info->members.v));
 	info->alarms.v =
 		jaco_arena_alloc_n(call->arena, JACO_NODES_MAX + 1, sizeof(*info->alarms.v));
+	info->faults.v =
+		jaco_arena_alloc_n(call->arena, JACO_NODES_MAX + 1, sizeof(*info->faults.v));
 	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, call->arena,
 				&node, NULL, err)) > 0 &&
 	       info->members.n < JACO_NODES_MAX) {
@@ -432,8 +438,7 @@ int raftd_on_cluster_status(struct raftd *raftd, struct jaco_call *call,
 			      call->arena, &meta, NULL, err) < 0 ||
 		    add_members(raftd, call, &info, err) < 0 ||
 		    /* one cause often fails all; a reply with more than JACO_NODES_MAX is none */
-		    registry_add_alarms(raftd, call->arena, &info.alarms, JACO_NODES_MAX / 2, err) <
-			    0)
+		    registry_add_alarms(raftd, call->arena, &info, JACO_NODES_MAX / 2, err) < 0)
 			return -(int)err->code;
 		if (!submit_has_quorum(&raftd->submits))
 			add_majority_alarm(call->arena, &info);

@@ -253,7 +253,7 @@ static void fill_request(struct joining *joining)
 					.secret = joining->token.secret,
 					.request = raftd->joining_key->cert,
 					.version = jaco_version,
-					.knows = ability_count(),
+					.knows = feature_gate_level(),
 					.peer_addr = raftd->node.peer_addr,
 					.api_addr = raftd->api_addr[0] ? raftd->api_addr : NULL,
 					.cpus = (uint32_t)get_nprocs(),

@@ -3,7 +3,10 @@
  * node.c - what the administrator wants of a member: cordon, drain, labels. */
 #include <string.h>
 
-#include "daemons/raftd/deploy/promotion.h"
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/member/absence.h"
+#include "daemons/raftd/member/member.h"
+#include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/buf.h"
@@ -28,20 +31,6 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 	return rc;
 }
 
-/* What a drain left in the record says nothing about the next. */
-static void forget_drain(struct wire_node *node)
-{
-	node->has &= ~(UINT64_C(1) << wire_node_drain_started_ |
-		       UINT64_C(1) << wire_node_drain_force_ |
-		       UINT64_C(1) << wire_node_drain_limit_ms_ |
-		       UINT64_C(1) << wire_node_drain_left_ |
-		       UINT64_C(1) << wire_node_drain_progress_);
-	node->drain_started = node->drain_limit_ms = node->drain_progress = 0;
-	node->drain_force = false;
-	node->drain_left = 0;
-	node->drain_code = node->drain_message = NULL;
-}
-
 /* --- may it be drained? --- */
 
 /* Why the replica cannot go to another node, or NULL. */
@@ -60,9 +49,12 @@ static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const
 	service = deploy_service(&deployment, replica->service);
 	if (!service || service->placement == JACO_PLACE_GLOBAL || (service->job && replica->done))
 		return NULL;
-	if (service->stateful && !service->reschedule &&
-	    !promotion_is_possible(raftd, arena, &deployment, service))
-		return "its data is on that node";
+	if (service->stateful && !service->reschedule) {
+		const char *why = promotion_why_stays(raftd, arena, &deployment, service);
+
+		if (why)
+			return why;
+	}
 	for (size_t i = 0; i < service->hosts.n; i++)
 		if (strcmp(service->hosts.v[i], host) != 0 &&
 		    store_get(&raftd->node.store,
@@ -99,6 +91,22 @@ static int drain_check(struct raftd *raftd, struct jaco_arena *arena, const char
 		jaco_buf_str(&names));
 }
 
+int raftd_on_node_drain_plan(struct raftd *raftd, struct jaco_call *call,
+			     const struct wire_node_ref *req, struct jaco_err *err)
+{
+	struct wire_drain_plan plan = {.has = 0};
+	struct jaco_err why = JACO_ERR_INIT;
+	struct wire_node node;
+
+	if (read_node(raftd, call, req->host, &node, NULL, err) < 0 ||
+	    promotion_list_for_drain(raftd, call->arena, req->host, &plan, err) < 0)
+		return jaco_err_pass(err);
+	if (drain_check(raftd, call->arena, req->host, &why) < 0)
+		plan.refusal = why.text;
+	jaco_call_reply(call, raftd_node_drain_plan, &plan);
+	return 0;
+}
+
 static int set_intent(struct raftd *raftd, struct jaco_call *call, const struct wire_node_ref *req,
 		      enum jaco_node_intent intent, struct jaco_err *err)
 {
@@ -109,15 +117,14 @@ static int set_intent(struct raftd *raftd, struct jaco_call *call, const struct 
 
 	if (read_node(raftd, call, req->host, &node, &revision, err) < 0)
 		return -(int)err->code;
-	if (node.intent == intent && !node.drain_code &&
+	if (node.intent == intent && !node.drain_code && !node.absent &&
 	    (!is_drain || node.drain_force == req->force)) {
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
 	if (is_drain && !req->force && drain_check(raftd, call->arena, req->host, err) < 0)
 		return -(int)err->code;
-	forget_drain(&node);
-	node.intent = intent;
+	absence_reset_node(&node, intent);
 	if (is_drain) {
 		node.drain_started = (uint64_t)jaco_time_wall_ms();
 		node.drain_force = req->force;
@@ -147,6 +154,33 @@ int raftd_on_node_drain(struct raftd *raftd, struct jaco_call *call,
 			const struct wire_node_ref *req, struct jaco_err *err)
 {
 	return set_intent(raftd, call, req, JACO_NODE_INTENT_DRAINING, err);
+}
+
+/* The end is written by member.c, which also does so after a reboot. */
+int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
+			   const struct wire_handover *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	const char *host = raftd->node.host;
+	struct wire_node node;
+	uint64_t revision;
+
+	if (read_node(raftd, call, host, &node, &revision, err) < 0)
+		return jaco_err_pass(err);
+	if (req->end) {
+		raftd->is_going_down = false;
+		member_poke(raftd);
+		api_reply_changed(raftd, call, revision, NULL);
+		return 0;
+	}
+	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0)
+		return jaco_err_pass(err);
+	raftd->is_going_down = true;
+	absence_begin(&node);
+	draft_replace(&txn, node_key(call, host), revision, &wire_node_desc, &node);
+	draft_audit(&txn, JACO_AUDIT_NODE_DRAIN, call->identity,
+		    (const char *const[]){"host", host, "intent", "absent", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
 }
 
 /* The node does it itself when it reads this, so one that is away does it when it is back. */

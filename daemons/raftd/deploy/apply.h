@@ -3,8 +3,8 @@
  * apply.h - the state of one apply: deploy.c fills it, commit.c writes it. */
 #pragma once
 
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/sharing.h"
-#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 
 struct apply {
@@ -25,6 +25,7 @@ struct apply {
 	bool may_record;                          /* all members read them from the revision */
 	bool may_seal;                            /* all members can open them */
 	struct wire_strs kept_secrets;
+	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct sharing sharing;
 	struct jaco_diff diff;
 	char plan[JACO_HASH_MAX + 1];

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/commit.h"
 
+#include "daemons/raftd/data/directory.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/deploy/claim.h"
-#include "daemons/raftd/deploy/directory.h"
 #include "daemons/raftd/deploy/inherit.h"
 #include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
@@ -108,6 +108,8 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	const char *key = deploy_key(call->arena, apply->manifest->deployment);
 
 	note_apply(apply, deployment);
+	for (size_t i = 0; i < deployment->services.n; i++)
+		deployment->services.v[i].together = apply->after->services.v[i].together;
 	if (apply->may_seal) {
 		struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
 						&apply->old, apply->cause->restored};

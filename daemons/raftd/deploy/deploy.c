@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/certificate.h"
 #include "daemons/raftd/deploy/commit.h"
 #include "daemons/raftd/deploy/facts.h"
@@ -15,13 +16,16 @@
 #include "daemons/raftd/deploy/held.h"
 #include "daemons/raftd/deploy/inherit.h"
 #include "daemons/raftd/deploy/plan_answer.h"
+#include "daemons/raftd/deploy/protection.h"
+#include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/deploy/sharing.h"
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/deploy/together.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/rerun.h"
+#include "libjaco/model/recipe/initial.h"
 #include "libjaco/wire/fits.h"
 #include "libjaco/wire/records.h"
 
@@ -83,7 +87,8 @@ static int load(struct apply *apply, struct jaco_err *err)
 		return -(int)err->code;
 	facts.is_pooled = apply->cause->is_pooled;
 	if (facts.other_services + apply->manifest->n_services > JACO_SERVICES_MAX &&
-	    ability_check_request(apply->raftd, apply->call->arena, ABILITY_MANY_SERVICES, err) < 0)
+	    feature_gate_require(apply->raftd, apply->call->arena, JACO_FEATURE_MANY_SERVICES,
+				 err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_manifest_admit(apply->manifest, &facts, &apply->findings, err) == 0)
 		return 0;
@@ -174,7 +179,7 @@ static int keep_anonymous(struct apply *apply, struct wire_apply *req, struct ja
 	int rc;
 
 	if (req->anonymous.n > 0 &&
-	    ability_check_request(apply->raftd, arena, ABILITY_ANONYMOUS, err) < 0)
+	    feature_gate_require(apply->raftd, arena, JACO_FEATURE_ANONYMOUS, err) < 0)
 		return -(int)err->code;
 	if (apply->manifest->preview_of)
 		return 0;
@@ -185,7 +190,7 @@ static int keep_anonymous(struct apply *apply, struct wire_apply *req, struct ja
 /* The records decide which data is used, whatever revision the files come from. */
 static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
 {
-	int rc = ability_is_common(apply->raftd, apply->call->arena, ABILITY_VOLUMES, err);
+	int rc = feature_gate_is_open(apply->raftd, apply->call->arena, JACO_FEATURE_VOLUMES, err);
 
 	apply->may_record = rc > 0;
 	if (rc < 0 || volume_choose(apply->raftd, apply->call, apply->manifest,
@@ -261,7 +266,7 @@ static int keep_secrets(struct apply *apply, struct wire_apply *req, struct jaco
 /* As the compose document enters the state. */
 static int seal_secrets(struct apply *apply, struct jaco_err *err)
 {
-	int rc = ability_is_common(apply->raftd, apply->call->arena, ABILITY_SECRETS, err);
+	int rc = feature_gate_is_open(apply->raftd, apply->call->arena, JACO_FEATURE_SECRETS, err);
 
 	apply->stored = apply->req->compose;
 	apply->may_seal = rc > 0;
@@ -273,7 +278,8 @@ static int seal_secrets(struct apply *apply, struct jaco_err *err)
 	/* an older member writes out the aliases when it decrypts, and cannot read the result */
 	if (apply->stored.data != apply->req->compose.data && !apply->cause->restored &&
 	    memmem(apply->stored.data, apply->stored.n, FIRST_ANCHOR, strlen(FIRST_ANCHOR)) &&
-	    ability_check_request(apply->raftd, apply->call->arena, ABILITY_SHARED_ENV, err) < 0)
+	    feature_gate_require(apply->raftd, apply->call->arena, JACO_FEATURE_SHARED_ENV, err) <
+		    0)
 		return jaco_err_pass(err);
 	if (apply->stored.data == apply->req->compose.data ||
 	    apply->stored.n + apply->req->jaco.n <= JACO_DOCUMENTS_MAX)
@@ -316,17 +322,23 @@ static bool is_same_text(const struct apply *apply)
 	return true;
 }
 
-/* With the numbers of `jaco scale`.  An automatic rollback returns to what still runs. */
+static int deploy_count_replicas(struct apply *apply, struct jaco_err *err)
+{
+	const struct wire_deployment *before =
+		apply->had_old && !apply->is_born ? &apply->old : NULL;
+
+	apply->after = jaco_records_deployment(apply->manifest, apply->call->arena);
+	if (before)
+		inherit_overrides(apply, apply->after);
+	return together_decide(apply->raftd, apply->manifest, before, apply->after, err);
+}
+
+/* An automatic rollback returns to what still runs. */
 static int check_room(struct apply *apply, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest = apply->manifest;
-	struct wire_deployment *after = jaco_records_deployment(manifest, apply->call->arena);
 
-	if (apply->cause->undoes)
-		return 0;
-	if (apply->had_old && !apply->is_born)
-		inherit_overrides(apply, after);
-	if (foresee_change(apply->raftd, after, manifest, err) == 0)
+	if (apply->cause->undoes || foresee_change(apply->raftd, apply->after, manifest, err) == 0)
 		return 0;
 	if (err->code != JACO_LIMIT_EXCEEDED || manifest->n_services == 0)
 		return jaco_err_pass(err);
@@ -345,21 +357,23 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	*own = *req;
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
 	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
-	    keep_anonymous(apply, own, err) < 0 ||
-	    keep_volumes(apply, own, err) < 0 || check_size(apply, err) < 0 ||
-	    check_previews(apply, err) < 0 || check_certificates(apply, err) < 0 ||
-	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
-	    seal_secrets(apply, err) < 0 || share_networks(apply, err) < 0 ||
+	    keep_anonymous(apply, own, err) < 0 || keep_volumes(apply, own, err) < 0 ||
+	    check_size(apply, err) < 0 || check_previews(apply, err) < 0 ||
+	    check_certificates(apply, err) < 0 || keep_images(apply, own, err) < 0 ||
+	    keep_secrets(apply, own, err) < 0 || seal_secrets(apply, err) < 0 ||
+	    share_networks(apply, err) < 0 ||
 	    /* what was in force before may come back, whoever has joined or stayed old since */
-	    (!cause->restored &&
-	     ability_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
+	    (!cause->restored && feature_gate_check(raftd, call->arena, apply->manifest,
+						    apply->old_manifest, err) < 0) ||
 	    (!cause->undoes &&
 	     held_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
-	    check_room(apply, err) < 0)
+	    deploy_count_replicas(apply, err) < 0 || check_room(apply, err) < 0 ||
+	    protection_warn(apply, err) < 0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);
 	/* an older leader would take the derived hashes for changes */
-	if (!cause->restored && ability_is_common(raftd, call->arena, ABILITY_RERUN, err) > 0)
+	if (!cause->restored &&
+	    feature_gate_is_open(raftd, call->arena, JACO_FEATURE_RERUN, err) > 0)
 		jaco_rerun_add(apply->manifest, &apply->diff, call->arena);
 	jaco_plan_hash(apply->manifest, apply->had_old ? apply->old.revision : 0, apply->plan);
 	if (req->plan && (strlen(req->plan) < PLAN_DIGITS_MIN ||
@@ -373,8 +387,9 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 				    "%s is not the current plan: the files, their variables or the "
 				    "deployment changed. Run jaco diff again",
 				    req->plan);
-	plan_answer_fill(apply->old_manifest, apply->manifest, &apply->diff, &apply->findings,
-			 call->arena, answer);
+	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
+	plan_answer_fill(apply->old_manifest, apply->manifest, apply->after, &apply->diff,
+			 &apply->findings, call->arena, answer);
 	answer->plan = apply->plan;
 	answer->changed = apply->diff.n > 0;
 	answer->dry_run = req->dry_run;
@@ -382,6 +397,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	answer->revision = apply->had_old ? apply->old.revision : 0;
 	answer->store_revision = raftd->node.store.machine.applied;
 	answer->rolled_back = cause->rolled_back;
+	if (cause->rolled_back)
+		revision_find_crossed(apply, cause->rolled_back);
 	answer->kept_secrets = apply->kept_secrets;
 	if (req->dry_run) {
 		jaco_call_reply(call, raftd_deploy_apply, answer);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemons/raftd/access/scope.h"
-#include "daemons/raftd/deploy/storage.h"
+#include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

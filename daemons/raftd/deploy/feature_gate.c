@@ -3,13 +3,13 @@
 
 #include <stdlib.h>
 
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 
-static bool ability_uses_port_range(const struct jaco_manifest *manifest)
+static bool gate_uses_port_range(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_published; i++)
 		if (manifest->published[i].port.more > 0)
@@ -17,7 +17,7 @@ static bool ability_uses_port_range(const struct jaco_manifest *manifest)
 	return false;
 }
 
-static bool ability_uses_no_restart(const struct jaco_manifest *manifest)
+static bool gate_uses_no_restart(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_services; i++)
 		if (manifest->services[i].probe.is_left_running)
@@ -25,7 +25,7 @@ static bool ability_uses_no_restart(const struct jaco_manifest *manifest)
 	return false;
 }
 
-static bool ability_uses_hold(const struct jaco_manifest *manifest)
+static bool gate_uses_hold(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_routes; i++)
 		if (manifest->routes[i].hold_ms.is_set)
@@ -33,7 +33,7 @@ static bool ability_uses_hold(const struct jaco_manifest *manifest)
 	return false;
 }
 
-static bool ability_uses_directories(const struct jaco_manifest *manifest)
+static bool gate_uses_directories(const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; i < manifest->n_directories; i++)
 		if (manifest->directories[i].seed)
@@ -51,57 +51,30 @@ static bool ability_uses_directories(const struct jaco_manifest *manifest)
 	return false;
 }
 
-/* For abilities that are checked per request or through jaco_key_row.since. */
-static bool ability_checked_elsewhere(const struct jaco_manifest *manifest)
-{
-	return false;
-}
-
-/* Append only: never remove or reorder entries.  A new manifest key stores the resulting number of
- * entries in jaco_key_row.since. */
+/* The features that are not tied to a key (jaco_key_row.since) or to a request. */
 static const struct {
-	bool (*is_needed)(const struct jaco_manifest *manifest);
-	const char *what;
-} abilities[] = {
-	{ability_uses_port_range, "more than 256 published ports of a service"},
-	{volume_is_replaced, "restoring or moving a volume with a fixed name in the compose file"},
-	{ability_uses_no_restart, "health with restart: false"},
-	{ability_uses_hold, "the route setting timeouts.hold"},
-	{ability_checked_elsewhere, ABILITY_STOP},
-	{ability_checked_elsewhere, "backups of databases and volumes"},
-	{ability_checked_elsewhere, ABILITY_SECRETS},
-	{ability_checked_elsewhere, ABILITY_SECRET_SET},
-	{ability_checked_elsewhere, ABILITY_LOGIN_COMMAND},
-	{ability_checked_elsewhere, ABILITY_PREVIEW},
-	{ability_checked_elsewhere, "automatic image updates (follow_tag)"},
-	{ability_checked_elsewhere, "builds for several platforms (build.platforms)"},
-	{ability_checked_elsewhere, "routes for customer domains (ask)"},
-	{ability_checked_elsewhere, "stopping idle services (idle)"},
-	{ability_checked_elsewhere, ABILITY_VOLUMES},
-	{ability_checked_elsewhere, "database backups without a dump command"},
-	{ability_checked_elsewhere, ABILITY_OPERATIONS},
-	{ability_checked_elsewhere, ABILITY_RERUN},
-	{ability_checked_elsewhere, "redirecting the old addresses of replaced containers"},
-	{ability_checked_elsewhere, "jobs that run as another user (user)"},
-	{ability_checked_elsewhere, ABILITY_NETWORKS},
-	{ability_checked_elsewhere, "TLS certificates for containers (certificates)"},
-	{ability_checked_elsewhere, ABILITY_ANONYMOUS},
-	{ability_checked_elsewhere, "routes with external authentication (forward_auth)"},
-	{ability_uses_directories, ABILITY_DIRECTORIES},
-	{ability_checked_elsewhere, ABILITY_MANY_SERVICES},
-	{ability_checked_elsewhere, ABILITY_SHARED_ENV},
-	{ability_checked_elsewhere, "standby copies of data (standby)"},
-	{ability_checked_elsewhere, ABILITY_MANY_REPLICAS},
-	{ability_checked_elsewhere, ABILITY_DASHBOARD},
-	{ability_checked_elsewhere, ABILITY_CERT_REMOVE},
+	enum jaco_feature feature;
+	bool (*is_used)(const struct jaco_manifest *manifest);
+} uses[] = {
+	{JACO_FEATURE_PORT_RANGES, gate_uses_port_range},
+	{JACO_FEATURE_NAMED_VOLUMES, volume_is_replaced},
+	{JACO_FEATURE_NO_RESTART, gate_uses_no_restart},
+	{JACO_FEATURE_HOLD, gate_uses_hold},
+	{JACO_FEATURE_DIRECTORIES, gate_uses_directories},
 };
 
-uint32_t ability_count(void)
+static const char *const descriptions[JACO_FEATURE_END] = {
+#define FEATURE(name, what) [JACO_FEATURE_##name] = (what),
+#define ALSO(name, feature, what)
+#include "libjaco/model/features.def"
+};
+
+uint32_t feature_gate_level(void)
 {
-	return (uint32_t)CHAOS_NUMBER(abilities, JACO_ARRAY_SIZE(abilities));
+	return (uint32_t)CHAOS_NUMBER(abilities, JACO_FEATURE_END - 1);
 }
 
-void ability_limit_for_trial(struct raftd *raftd)
+void feature_gate_limit_for_trial(struct raftd *raftd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
@@ -114,19 +87,20 @@ void ability_limit_for_trial(struct raftd *raftd)
 		raftd->node.knows = JACO_MIN(raftd->node.knows, self.knows);
 }
 
-/* Prefer the peer's hello: a downgrade to a version without abilities leaves its record stale. */
-static bool ability_is_on_node(struct raftd *raftd, const struct wire_node *node, size_t ability)
+/* Prefer the peer's hello: a downgrade to a version without levels leaves its record stale. */
+static int64_t gate_find_level(struct raftd *raftd, const struct wire_node *node)
 {
 	const struct link_peer *peer = link_find(&raftd->link, node->host);
 
 	if (jaco_str_eq(node->host, raftd->node.host)) /* its record may predate its upgrade */
-		return !raftd->is_on_trial || raftd->node.knows > ability;
-	return (peer && peer->knows >= 0 ? peer->knows : node->knows) > (int64_t)ability;
+		return raftd->is_on_trial ? raftd->node.knows : JACO_FEATURE_END;
+	return peer && peer->knows >= 0 ? peer->knows : node->knows;
 }
 
-/* Write the members that lack @ability to @names ("n2, n3") and return their number. */
-static int ability_list_lacking(struct raftd *raftd, struct jaco_arena *arena, size_t ability,
-				struct jaco_buf *names, struct jaco_err *err)
+/* Write the members that lack @feature to @names ("n2, n3") and return their number. */
+static int gate_list_lacking(struct raftd *raftd, struct jaco_arena *arena,
+			     enum jaco_feature feature, struct jaco_buf *names,
+			     struct jaco_err *err)
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_node node;
@@ -134,17 +108,17 @@ static int ability_list_lacking(struct raftd *raftd, struct jaco_arena *arena, s
 
 	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, arena, &node,
 				NULL, err)) > 0)
-		if (!ability_is_on_node(raftd, &node, ability))
+		if (!jaco_feature_is_supported(feature, gate_find_level(raftd, &node)))
 			jaco_buf_printf(names, "%s%s", n++ ? ", " : "", node.host);
 	return rc < 0 ? rc : n;
 }
 
-/* Fail unless every member supports @ability.  @what names the feature in the error. */
-static int ability_require(struct raftd *raftd, struct jaco_arena *arena, size_t ability,
-			   const char *what, struct jaco_err *err)
+/* Fail unless every member supports @feature.  @what names the feature in the error. */
+static int gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
+			const char *what, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(512);
-	int n = ability_list_lacking(raftd, arena, ability, &names, err);
+	int n = gate_list_lacking(raftd, arena, feature, &names, err);
 
 	if (n <= 0)
 		return n;
@@ -155,45 +129,31 @@ static int ability_require(struct raftd *raftd, struct jaco_arena *arena, size_t
 			    n == 1 ? "it" : "them");
 }
 
-int ability_check(struct raftd *raftd, struct jaco_arena *arena,
-		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
-		  struct jaco_err *err)
+int feature_gate_check(struct raftd *raftd, struct jaco_arena *arena,
+		       const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+		       struct jaco_err *err)
 {
 	if (manifest->since > (old ? old->since : 0) &&
-	    ability_require(raftd, arena, manifest->since - 1, manifest->newest, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(abilities); i++)
-		if (abilities[i].is_needed(manifest) && !(old && abilities[i].is_needed(old)) &&
-		    ability_require(raftd, arena, i, abilities[i].what, err) < 0)
-			return -(int)err->code;
+	    gate_require(raftd, arena, manifest->since, manifest->newest, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(uses); i++)
+		if (uses[i].is_used(manifest) && !(old && uses[i].is_used(old)) &&
+		    feature_gate_require(raftd, arena, uses[i].feature, err) < 0)
+			return jaco_err_pass(err);
 	return 0;
 }
 
-static size_t ability_find(const char *what)
+int feature_gate_require(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
+			 struct jaco_err *err)
 {
-	size_t i = 0;
-
-	while (i + 1 < JACO_ARRAY_SIZE(abilities) && !jaco_str_eq(abilities[i].what, what))
-		i++;
-	return i;
+	return gate_require(raftd, arena, feature, descriptions[feature], err);
 }
 
-bool ability_is_supported(const char *what, uint64_t knows)
-{
-	return knows > ability_find(what);
-}
-
-int ability_check_request(struct raftd *raftd, struct jaco_arena *arena, const char *what,
-			  struct jaco_err *err)
-{
-	return ability_require(raftd, arena, ability_find(what), what, err);
-}
-
-int ability_is_common(struct raftd *raftd, struct jaco_arena *arena, const char *what,
-		      struct jaco_err *err)
+int feature_gate_is_open(struct raftd *raftd, struct jaco_arena *arena, enum jaco_feature feature,
+			 struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf ignored = JACO_BUF_BOUND(512);
-	int n = ability_list_lacking(raftd, arena, ability_find(what), &ignored, err);
+	int n = gate_list_lacking(raftd, arena, feature, &ignored, err);
 
 	return n < 0 ? n : n == 0;
 }

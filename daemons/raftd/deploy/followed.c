@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/data/volume.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 

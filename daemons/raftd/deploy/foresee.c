@@ -296,7 +296,7 @@ int foresee_change(struct raftd *raftd, const struct wire_deployment *after,
 	foresee_count_subnets(census, &foresee, is_running);
 	if (foresee_grows(foresee.replicas) &&
 	    foresee.other_replicas + foresee.replicas.after > JACO_REPLICAS_MAX &&
-	    ability_check_request(raftd, &arena, ABILITY_MANY_REPLICAS, err) < 0)
+	    feature_gate_require(raftd, &arena, JACO_FEATURE_MANY_REPLICAS, err) < 0)
 		return jaco_err_pass(err);
 	return foresee_check(&foresee, err);
 }

@@ -84,6 +84,7 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 {
 	struct jaco_arena *arena = apply->call->arena;
 	const struct wire_deployment *old = &apply->old;
+	const struct wire_revision *restored = apply->cause->restored;
 	const char *name = deployment->name;
 
 	deployment->revision = apply->old.revision + 1;
@@ -103,6 +104,11 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
 		apply->next.previous = apply->old.previous;
 	deployment->previous = apply->next.previous;
+	if (!restored)
+		deployment->restores = has_same_files(apply) ? old->restores : 0;
+	else if (apply->cause->undoes || (!revision_leads_forward(apply) &&
+					  revision_came_up(apply->raftd, apply->call, restored)))
+		deployment->restores = restored->number;
 	if (apply->cause->moved || (!apply->cause->restored && has_same_files(apply)))
 		deployment->continues = old->continues ? old->continues : old->revision;
 	return 0;

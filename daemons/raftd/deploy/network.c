@@ -19,7 +19,7 @@ int raftd_on_network_create(struct raftd *raftd, struct jaco_call *call,
 	struct network_members members;
 
 	if (jaco_name_check_shared_network(req->name, err) < 0 ||
-	    ability_check_request(raftd, call->arena, ABILITY_NETWORKS, err) < 0 ||
+	    feature_gate_require(raftd, call->arena, JACO_FEATURE_NETWORKS, err) < 0 ||
 	    network_members_read(raftd, req->name, NULL, call->arena, &members, err) < 0)
 		return jaco_err_pass(err);
 	if (members.created) {

@@ -4,11 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/raftd/deploy/directory.h"
+#include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/foresee.h"
 #include "daemons/raftd/deploy/rerun.h"
-#include "daemons/raftd/deploy/storage.h"
+#include "daemons/raftd/deploy/together.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/skew.h"
@@ -107,10 +108,11 @@ static struct wire_service *need_service(const struct wire_deployment *deploymen
 	return service;
 }
 
-/* What the manifest in force says. */
-static int manifest_replicas(struct raftd *raftd, struct jaco_call *call,
-			     const struct wire_deployment *deployment, const char *service,
-			     uint32_t *out_replicas, struct jaco_err *err)
+/* Check the new number against the manifest in force; with @is_reset, take it from there. */
+static int scale_read_manifest(struct raftd *raftd, struct jaco_call *call,
+			       const struct wire_deployment *deployment,
+			       struct wire_service *service, bool is_reset, uint32_t *replicas,
+			       struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest;
 	const struct jaco_service *found;
@@ -122,9 +124,10 @@ static int manifest_replicas(struct raftd *raftd, struct jaco_call *call,
 	manifest = deploy_manifest(&text, call->arena, err);
 	if (!manifest)
 		return -(int)err->code;
-	found = jaco_manifest_service(manifest, service);
-	*out_replicas = found ? found->replicas : 0;
-	return 0;
+	found = jaco_manifest_service(manifest, service->name);
+	if (is_reset)
+		*replicas = found ? found->replicas : 0;
+	return together_scale(raftd, manifest, service, *replicas, err);
 }
 
 int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const struct wire_scale *req,
@@ -145,8 +148,8 @@ int raftd_on_deploy_scale(struct raftd *raftd, struct jaco_call *call, const str
 		return -(int)err->code;
 	if (deploy_may_scale(&deployment, service, req->reset ? 0 : replicas, err) < 0)
 		return -(int)err->code;
-	if (req->reset &&
-	    manifest_replicas(raftd, call, &deployment, req->service, &replicas, err) < 0)
+	if ((req->reset || (replicas > 1 && (service->stateful || service->volumes.n > 0))) &&
+	    scale_read_manifest(raftd, call, &deployment, service, req->reset, &replicas, err) < 0)
 		return -(int)err->code;
 	JACO_SET(service, service, replicas, replicas);
 	JACO_SET(service, service, scaled, !req->reset);
@@ -207,7 +210,7 @@ static int set_stopped(struct raftd *raftd, struct jaco_call *call,
 				    "only a whole deployment can be stopped and started. For one "
 				    "service, run: jaco scale %s/%s 0",
 				    req->deployment, req->service);
-	if ((is_stopped && ability_check_request(raftd, call->arena, ABILITY_STOP, err) < 0) ||
+	if ((is_stopped && feature_gate_require(raftd, call->arena, JACO_FEATURE_STOP, err) < 0) ||
 	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
 		return -(int)err->code;
 	if (deployment.stopped == is_stopped) {

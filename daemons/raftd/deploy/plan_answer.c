@@ -5,9 +5,11 @@
 
 #include <string.h>
 
+#include "daemons/raftd/deploy/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/finding.h"
+#include "libjaco/wire/records.h"
 
 /* Of an answer to an apply (def/raftd.def). */
 #define CHANGES_MAX        2048
@@ -19,6 +21,7 @@
 struct plan {
 	const struct jaco_manifest *old; /* NULL: none */
 	const struct jaco_manifest *manifest;
+	const struct wire_deployment *record; /* of @manifest */
 	struct jaco_arena *arena;
 };
 
@@ -125,6 +128,37 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		       : "containers are replaced, the new one starts first";
 }
 
+static bool plan_changes_sharing(const struct jaco_change_item *item)
+{
+	for (size_t i = 0; i < item->n_fields; i++)
+		if (jaco_str_eq(item->fields[i].key, "replicas") ||
+		    jaco_str_eq(item->fields[i].key, "placement") ||
+		    jaco_str_starts(item->fields[i].key, "volumes"))
+			return true;
+	return item->change == JACO_CHANGE_ADDED;
+}
+
+/* @effect, and whether several replicas share their data, unless the files say where they run. */
+static const char *plan_add_sharing(const struct plan *plan, const struct jaco_change_item *item,
+				    const char *effect)
+{
+	const struct wire_service *record = item->kind == JACO_CHANGE_SERVICE
+						    ? jaco_records_service(plan->record, item->name)
+						    : NULL;
+	const char *data =
+		record && record->replicas > 1 && plan_changes_sharing(item)
+			? together_find_data(plan->manifest,
+					     jaco_manifest_service(plan->manifest, item->name))
+			: NULL;
+
+	if (!data)
+		return effect;
+	return jaco_arena_printf(plan->arena,
+				 record->together ? "%s; all run on the node of %.200s and share it"
+						  : "%s; each node has its own copy of %.200s",
+				 effect, data);
+}
+
 /* Bytes @n of the answer's message, if there is still room. */
 static bool take_room(size_t *room, size_t n)
 {
@@ -145,7 +179,7 @@ static bool add_change(const struct plan *plan, const struct jaco_change_item *i
 	struct jaco_arena *arena = plan->arena;
 	struct wire_change change = {.kind = to_difference(item->change),
 				     .object = object_name(item, arena),
-				     .effect = effect_of(plan, item)};
+				     .effect = plan_add_sharing(plan, item, effect_of(plan, item))};
 
 	if (!take_room(room, ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect)))
 		return false;
@@ -171,10 +205,11 @@ static bool add_finding(const struct plan *plan, const struct jaco_finding *find
 }
 
 void plan_answer_fill(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      const struct jaco_diff *diff, const struct jaco_findings *findings,
-		      struct jaco_arena *arena, struct wire_applied *out)
+		      const struct wire_deployment *record, const struct jaco_diff *diff,
+		      const struct jaco_findings *findings, struct jaco_arena *arena,
+		      struct wire_applied *out)
 {
-	struct plan plan = {old, manifest, arena};
+	struct plan plan = {old, manifest, record, arena};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE;
 
 	out->deployment = manifest->deployment;

@@ -9,5 +9,6 @@
 /* Fill deployment, changes and findings of @out, from @arena.  What has no room in one message is
  * counted in omitted: an answer must not fail once everything is committed. */
 void plan_answer_fill(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      const struct jaco_diff *diff, const struct jaco_findings *findings,
-		      struct jaco_arena *arena, struct wire_applied *out);
+		      const struct wire_deployment *record, const struct jaco_diff *diff,
+		      const struct jaco_findings *findings, struct jaco_arena *arena,
+		      struct wire_applied *out);

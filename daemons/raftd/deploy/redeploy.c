@@ -4,10 +4,10 @@
  * again, unchanged, with another secret or with the new image of a tag. */
 #include <string.h>
 
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
-#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 
@@ -105,7 +105,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	struct wire_deployment now;
 	struct wire_revision text;
 
-	if (ability_check_request(raftd, call->arena, ABILITY_SECRET_SET, err) < 0 ||
+	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_SECRET_SET, err) < 0 ||
 	    deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0 ||
 	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
@@ -132,7 +132,7 @@ static int redeploy_check_no_rollout(struct raftd *raftd, struct jaco_call *call
 
 	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_rollout_desc, call->arena,
 				&rollout, NULL, err)) > 0)
-		if (rollout.state == JACO_ROLLOUT_IN_PROGRESS)
+		if (rollout.state == JACO_ROLLOUT_IN_PROGRESS || rollout.overdue)
 			return jaco_err_set(err, JACO_CONFLICT, "%s/%s is being rolled out",
 					    deployment, rollout.service);
 	return rc;

@@ -112,7 +112,7 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	uint64_t revision;
 
 	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store) ||
-	    ability_is_common(raftd, &arena, ABILITY_VOLUMES, &err) <= 0) {
+	    feature_gate_is_open(raftd, &arena, JACO_FEATURE_VOLUMES, &err) <= 0) {
 		jaco_timer_arm(timer, POLL_MS);
 		return;
 	}

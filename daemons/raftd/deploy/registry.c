@@ -13,7 +13,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/model/imageref.h"
-#include "libjaco/status/conditions.h"
+#include "libjaco/wire/faults.h"
 
 #define PREFIX       "/secret/registry/"
 #define ITEMS_MAX    256
@@ -66,7 +66,7 @@ static int registry_check_command(struct raftd *raftd, const struct jaco_call *c
 	if (req->every_ms && (req->every_ms < EVERY_MIN_MS || req->every_ms > EVERY_MAX_MS))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "a login can be renewed every 5s to 30d");
-	return ability_check_request(raftd, call->arena, ABILITY_LOGIN_COMMAND, err);
+	return feature_gate_require(raftd, call->arena, JACO_FEATURE_LOGIN_COMMAND, err);
 }
 
 int raftd_on_registry_login(struct raftd *raftd, struct jaco_call *call,
@@ -250,26 +250,26 @@ int raftd_on_registry_renewed(struct raftd *raftd, struct jaco_call *call,
 	return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
 }
 
-int registry_add_alarms(struct raftd *raftd, struct jaco_arena *arena, struct wire_strs *alarms,
-			size_t max, struct jaco_err *err)
+int registry_add_alarms(struct raftd *raftd, struct jaco_arena *arena,
+			struct wire_cluster_info *info, size_t max, struct jaco_err *err)
 {
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_sealed record;
 	int rc = 0;
 
-	while (alarms->n < max &&
+	while (info->alarms.n < max &&
 	       (rc = store_next(&raftd->node.store, PREFIX, key, &wire_sealed_desc, arena, &record,
 				NULL, err)) > 0) {
-		char *alarm;
+		struct wire_fault *fault;
+		struct jaco_err alarm;
 
 		if (!record.problem)
 			continue;
-		alarm = jaco_arena_printf(arena, JACO_ALARM_LOGIN "%s is not renewed: %s",
-					  key + sizeof(PREFIX) - 1, record.problem);
-		for (char *at = alarm;
-		     (at = strstr(at, "; "));) /* what follows that is the remedy */
-			*at = ',';
-		alarms->v[alarms->n++] = alarm;
+		(void)jaco_faults_set(&alarm, JACO_FAULTS_LOGIN_EXPIRES,
+				      JACO_VALUES("registry", key + sizeof(PREFIX) - 1, "output",
+						  record.problem));
+		info->alarms.v[info->alarms.n++] = jaco_faults_export(&alarm, &fault, arena);
+		info->faults.v[info->faults.n++] = *fault;
 	}
 	return JACO_MIN(rc, 0);
 }

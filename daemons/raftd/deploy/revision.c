@@ -3,10 +3,11 @@
 
 #include <string.h>
 
-#include "daemons/raftd/deploy/volume.h"
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/recipe/recipe.h"
 
 #define REVISIONS_MAX 100 /* of the list in rolled_back */
 
@@ -175,6 +176,105 @@ int revision_skipped(struct raftd *raftd, struct jaco_call *call, const struct w
 		};
 	}
 	return JACO_MIN(rc, 0);
+}
+
+/* The revision that followed @restored; false if it is not kept. */
+static bool revision_read_next(struct raftd *raftd, struct jaco_call *call,
+			       const struct wire_revision *restored, struct wire_revision *out)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return store_get(
+		       &raftd->node.store,
+		       deploy_revision_key(call->arena, restored->deployment, restored->number + 1),
+		       &wire_revision_desc, call->arena, out, NULL, &ignored) > 0;
+}
+
+bool revision_came_up(struct raftd *raftd, struct jaco_call *call,
+		      const struct wire_revision *restored)
+{
+	struct wire_revision next;
+
+	return !revision_read_next(raftd, call, restored, &next) || !next.skips;
+}
+
+/* Under the same tag, the image of an earlier revision is the earlier one. */
+static bool revision_is_downgrade(const struct jaco_service *now, const struct jaco_service *then,
+				  struct jaco_arena *arena)
+{
+	if (!then || !now->image || !then->image || !now->is_stateful || !jaco_recipe_find(now) ||
+	    jaco_str_eq(now->image, then->image))
+		return false;
+	return strverscmp(jaco_arena_strndup(arena, then->image, strcspn(then->image, "@")),
+			  jaco_arena_strndup(arena, now->image, strcspn(now->image, "@"))) <= 0;
+}
+
+/* Has @service migrated data after the revision that @apply restores? */
+static bool revision_has_migrated(const struct apply *apply, const char *service)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const char *key = jaco_keys_counter(
+		arena, jaco_arena_printf(arena, "%s/%s", apply->old.name, service));
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_counter counter;
+
+	return store_get(&apply->raftd->node.store, key, &wire_counter_desc, arena, &counter, NULL,
+			 &ignored) > 0 &&
+	       counter.migrated > apply->cause->restored->number;
+}
+
+bool revision_leads_forward(const struct apply *apply)
+{
+	for (size_t i = 0; i < apply->old.services.n; i++)
+		if (revision_has_migrated(apply, apply->old.services.v[i].name))
+			return false;
+	return apply->old.restores && apply->cause->restored->number > apply->old.restores;
+}
+
+/* A migration that is running or has failed may have done part of its work. */
+static bool revision_has_begun(const struct apply *apply, const struct wire_service *service)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const char *prefix = jaco_keys_replica(
+		arena, jaco_arena_printf(arena, "%s/%s/", apply->old.name, service->name));
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+
+	return service->one_shot && !apply->old.restores &&
+	       store_next(&apply->raftd->node.store, prefix, key, &wire_replica_desc, arena,
+			  &replica, NULL, &ignored) > 0 &&
+	       !replica.done && replica.generations.n > 0 &&
+	       replica.generations.v[replica.generations.n - 1].revision >
+		       apply->cause->restored->number;
+}
+
+void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *out)
+{
+	const struct wire_revision *restored = apply->cause->restored;
+	struct jaco_arena *arena = apply->call->arena;
+	size_t n = apply->old.services.n;
+	struct wire_revision next;
+	bool has_backup = false;
+
+	out->migrated.v = jaco_arena_alloc_n(arena, n + 1, sizeof(*out->migrated.v));
+	out->downgraded.v = jaco_arena_alloc_n(arena, n + 1, sizeof(*out->downgraded.v));
+	for (size_t i = 0; apply->old_manifest && i < n; i++) {
+		const struct wire_service *service = &apply->old.services.v[i];
+		const char *name = service->name;
+		const struct jaco_service *now = jaco_manifest_service(apply->old_manifest, name);
+
+		has_backup |= service->job && service->job->backup;
+		if (!now || service->job)
+			continue;
+		if (revision_is_downgrade(now, jaco_manifest_service(apply->manifest, name), arena))
+			out->downgraded.v[out->downgraded.n++] = name;
+		else if (revision_has_migrated(apply, name) || revision_has_begun(apply, service))
+			out->migrated.v[out->migrated.n++] = name;
+	}
+	if (has_backup && out->migrated.n + out->downgraded.n > 0 &&
+	    revision_read_next(apply->raftd, apply->call, restored, &next))
+		out->before = next.time;
 }
 
 void revision_prune(struct draft *txn, uint64_t kept, const struct wire_deployment *now)

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/certificate.h"
-#include "daemons/raftd/deploy/volume.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"

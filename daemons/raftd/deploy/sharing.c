@@ -78,7 +78,7 @@ static bool sharing_is_possible(const struct candidate *c)
 		(void)jaco_err_set(&why, JACO_CONFLICT, "another network has the same name");
 	else if (jaco_name_check_shared_network(c->name, &why) == 0 &&
 		 (c->before ||
-		  ability_check_request(sharing->raftd, c->arena, ABILITY_NETWORKS, &why) == 0))
+		  feature_gate_require(sharing->raftd, c->arena, JACO_FEATURE_NETWORKS, &why) == 0))
 		return true;
 	if (c->network->is_external)
 		SHARING_WARN(c, NULL, "network \"%.63s\" stays private to this deployment: %s",

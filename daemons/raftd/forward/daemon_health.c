@@ -15,6 +15,7 @@
 #include "libjaco/base/repeat.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/wire/faults.h"
 
 #define ROUND_MS   3000
 #define TIMEOUT_MS 2000
@@ -30,13 +31,13 @@ struct check {
 	uint64_t since; /* time of the first miss */
 	uint32_t pid;   /* 0: it has not answered yet */
 	struct jaco_repeat restarts;
-	char fault[JACO_TEXT_MAX]; /* "": none */
+	struct jaco_err fault;
 };
 
 struct daemon_health {
 	struct node *node;
 	struct relay *relay;
-	const char *trouble;
+	const struct jaco_err *trouble;
 	struct jaco_timer round;
 	struct check checks[RELAY_DAEMONS];
 	struct stat config_file;          /* when it was last loaded */
@@ -46,6 +47,7 @@ struct daemon_health {
 static void daemon_health_write_record(struct daemon_health *daemon_health)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct node *node = daemon_health->node;
 	struct wire_silent_daemon silent[RELAY_DAEMONS];
 	struct wire_daemon_fault faults[RELAY_DAEMONS];
@@ -57,17 +59,18 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 
 	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
 		const struct check *check = &daemon_health->checks[i];
+		struct wire_daemon_fault one = {.name = check->name};
 
+		one.message = jaco_faults_export(&check->fault, &one.fault, &arena);
 		if (check->missed >= MISSED_MAX)
 			silent[report.silent.n++] = (struct wire_silent_daemon){
 				.name = check->name, .since = check->since};
-		else if (*check->fault)
-			faults[report.faults.n++] = (struct wire_daemon_fault){
-				.name = check->name, .message = check->fault};
+		else if (one.message)
+			faults[report.faults.n++] = one;
 	}
 	report.config = *daemon_health->config_error ? daemon_health->config_error : NULL;
-	report.trouble = *daemon_health->trouble ? daemon_health->trouble : NULL;
-	report.behind = *node->behind ? node->behind : NULL;
+	report.trouble = jaco_faults_export(daemon_health->trouble, &report.trouble_fault, &arena);
+	report.behind = jaco_faults_export(&node->behind, &report.behind_fault, &arena);
 	report.via = *node->via ? node->via : NULL;
 	report.duplicate = *node->duplicate ? node->duplicate : NULL;
 	report.dashboard = *node->daemon->config.dashboard_domain
@@ -124,7 +127,7 @@ static void daemon_health_note_result(struct check *check, bool has_answered)
 static void daemon_health_note_fault(struct check *check, const struct wire_hello *hello)
 {
 	int64_t now_ms = jaco_loop_now(&check->daemon_health->node->daemon->loop).ns / JACO_MS;
-	char fault[JACO_TEXT_MAX];
+	struct jaco_err fault;
 	uint32_t restarts;
 
 	if (check->pid && check->pid != hello->pid)
@@ -132,15 +135,14 @@ static void daemon_health_note_fault(struct check *check, const struct wire_hell
 	check->pid = hello->pid;
 	restarts = jaco_repeat_count(&check->restarts, restart_rule, now_ms);
 	if (restarts)
-		(void)jaco_str_format(fault, sizeof(fault),
-				      "jaco-%s keeps restarting: %u times so far", check->name,
-				      restarts);
+		(void)jaco_faults_set(
+			&fault, JACO_FAULTS_RESTARTS,
+			JACO_VALUES("daemon", check->name, "times", JACO_FAULTS_NUMBER(restarts)));
 	else
-		(void)jaco_str_format(fault, sizeof(fault), "%s", hello->fault ? hello->fault : "");
-	jaco_str_make_utf8(fault); /* truncation may have split a character */
-	if (jaco_str_eq(fault, check->fault))
+		jaco_faults_import(&fault, hello->fault, hello->fault_values);
+	if (jaco_str_eq(fault.text, check->fault.text))
 		return;
-	memcpy(check->fault, fault, sizeof(fault));
+	check->fault = fault;
 	daemon_health_write_record(check->daemon_health);
 }
 
@@ -163,7 +165,7 @@ static void daemon_health_check_config(struct daemon_health *daemon_health)
 	struct jaco_err err = JACO_ERR_INIT;
 	struct jaco_config config;
 	struct stat st = {0};
-	const char *value;
+	const char *key;
 
 	(void)stat(path, &st); /* jaco_config_load() reports errors */
 	if (st.st_ino == before->st_ino && st.st_size == before->st_size &&
@@ -173,10 +175,14 @@ static void daemon_health_check_config(struct daemon_health *daemon_health)
 	daemon_health->config_file = st;
 	text[0] = '\0';
 	if (jaco_config_load(&config, path, false, &err) < 0) {
-		value = strstr(err.text, ": \""); /* may be a secret, and every token reads this */
-		(void)jaco_str_format(text, JACO_TEXT_MAX, "%.*s%s",
-				      (int)(value ? (size_t)(value - err.text) : strlen(err.text)),
-				      err.text, value ? " has an invalid value" : "");
+		key = jaco_err_get_detail(&err, "key");
+		if (key) /* the text may quote a secret, and every token reads this */
+			(void)jaco_str_format(text, JACO_TEXT_MAX,
+					      "%s:%s:%s: %s has an invalid value", path,
+					      jaco_err_get_detail(&err, "line"),
+					      jaco_err_get_detail(&err, "column"), key);
+		else
+			(void)jaco_str_copy(text, JACO_TEXT_MAX, err.text);
 		jaco_str_make_utf8(text);
 	}
 	daemon_health_write_record(daemon_health);
@@ -203,7 +209,8 @@ static void daemon_health_on_round(struct jaco_timer *timer, void *ctx)
 	jaco_timer_arm(timer, ROUND_MS);
 }
 
-struct daemon_health *daemon_health_new(struct node *node, struct relay *relay, const char *trouble)
+struct daemon_health *daemon_health_new(struct node *node, struct relay *relay,
+					const struct jaco_err *trouble)
 {
 	struct daemon_health *daemon_health = jaco_alloc(sizeof(*daemon_health));
 

@@ -12,7 +12,7 @@ struct relay;
 
 /* Uses the connections of @relay.  @trouble (borrowed) is this node's problem, or "" if none. */
 struct daemon_health *daemon_health_new(struct node *node, struct relay *relay,
-					const char *trouble);
+					const struct jaco_err *trouble);
 /* Publish the record again, after @trouble or the dashboard domain has changed. */
 void daemon_health_publish(struct daemon_health *daemon_health);
 /* Does @host report a problem? */

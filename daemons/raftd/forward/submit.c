@@ -7,6 +7,7 @@
 
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
+#include "libjaco/wire/faults.h"
 
 #define RETRY_MS   50
 #define SILENCE_MS 2500 /* beats come every second */
@@ -96,21 +97,19 @@ bool submit_has_quorum(struct submits *submits)
 	return n_reached > n_voters / 2;
 }
 
-static const char *fate(bool was_asked)
-{
-	return was_asked ? "; the change " JACO_MAYBE " have been made" : "";
-}
-
 static int no_leader(struct submits *submits, bool was_asked, struct jaco_err *err)
 {
 	if (!submit_has_quorum(submits))
-		return jaco_err_set(err, JACO_QUORUM_LOST,
-				    "this node cannot reach a majority of the voters%s",
-				    fate(was_asked));
-	if (submits->node->behind[0])
-		return jaco_err_set(err, JACO_NO_LEADER, "%s is behind the cluster: %s%s",
-				    submits->node->host, submits->node->behind, fate(was_asked));
-	return jaco_err_set(err, JACO_NO_LEADER, "no leader is known%s", fate(was_asked));
+		(void)jaco_err_set(err, JACO_QUORUM_LOST,
+				   "this node cannot reach a majority of the voters");
+	else if (submits->node->behind.code)
+		(void)jaco_err_set(err, JACO_NO_LEADER, "%s is behind the cluster: %s",
+				   submits->node->host, submits->node->behind.text);
+	else
+		(void)jaco_err_set(err, JACO_NO_LEADER, "no leader is known");
+	if (was_asked)
+		jaco_faults_mark_uncertain(err);
+	return jaco_err_pass(err);
 }
 
 /* --- asking --- */
@@ -139,9 +138,11 @@ static void give_up(struct submit *submit, const struct jaco_err *why)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (why->code == JACO_UNAVAILABLE)
-		jaco_err_set(&err, why->code, "%s%s", why->text, fate(submit->was_asked));
+		jaco_err_set(&err, why->code, "%s", why->text);
 	else
-		(void)no_leader(submit->of, submit->was_asked, &err);
+		(void)no_leader(submit->of, false, &err);
+	if (submit->was_asked)
+		jaco_faults_mark_uncertain(&err);
 	finish(submit, &err);
 }
 
@@ -326,7 +327,7 @@ static void submit_check_progress(struct submit *submit)
 			     "%s is behind the cluster because its disk is full; %s. Free space "
 			     "there, and use another node meanwhile",
 			     node->host, outcome);
-	} else if (is_over(submit) && (node->behind[0] || overdue >= APPLY_MS)) {
+	} else if (is_over(submit) && (node->behind.code || overdue >= APPLY_MS)) {
 		jaco_err_set(&err, JACO_UNAVAILABLE,
 			     "%s is behind the cluster; %s. Run `jaco status` on another node",
 			     node->host, outcome);

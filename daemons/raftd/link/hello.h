@@ -4,7 +4,7 @@
 #pragma once
 
 #include "daemons/raftd/link/link.h"
-#include "libjaco/status/conditions.h"
+#include "libjaco/model/faults.h"
 
 /* The advice at the end of a refusal. */
 #define REMOVED_REMEDY JACO_REMEDY_REJOIN("it")

@@ -42,9 +42,9 @@ const char *caught_up_explain(const struct raftd *raftd, struct jaco_arena *aren
 {
 	const struct node *node = &raftd->node;
 
-	if (node->behind[0])
+	if (node->behind.code)
 		return jaco_arena_printf(arena, "%s does not receive changes: %s", node->host,
-					 node->behind);
+					 node->behind.text);
 	if (!node->is_initialised)
 		return "this node " CAUGHT_UP_NO_STATE;
 	return jaco_arena_printf(arena,

@@ -15,7 +15,7 @@ static uint64_t handover_choose_voter(struct raftd *raftd)
 		if (core_peer(raftd->node.store.core, peer->raft_id, &at) && at.is_voter &&
 		    (best.id == 0 || at.match > best.match) &&
 		    !daemon_health_has_trouble(&raftd->node, peer->host) &&
-		    !suspect_reason(raftd, &arena, peer->host))
+		    !suspect_reason(raftd, &arena, peer->host, NULL))
 			best = at;
 	return best.id;
 }

@@ -12,6 +12,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/wire/faults.h"
 
 #define TELL_MS     30000
 #define READ_MS     (60 * 60 * 1000ll)
@@ -24,13 +25,14 @@ static void say(struct raftd *raftd)
 {
 	struct integrity *integrity = &raftd->integrity;
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
-	struct wire_obs_state state = {.applied = integrity->trail.last,
-				       .damage = integrity->damage[0] ? integrity->damage : NULL};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_state state = {.applied = integrity->trail.last};
 	uint64_t mark = trail_mark(&integrity->trail);
 	const struct record *record = NULL;
 	struct jaco_err err = JACO_ERR_INIT;
 	char key[JACO_KEY_MAX];
 
+	state.damage = jaco_faults_export(&integrity->damage, &state.fault, &arena);
 	(void)trail_find(&integrity->trail, state.applied, &state.hash);
 	if (mark > 0 && trail_find(&integrity->trail, mark, &state.mark_hash)) {
 		JACO_SET(&state, obs_state, mark_hash, state.mark_hash);
@@ -52,7 +54,7 @@ static void act(struct raftd *raftd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct integrity *integrity = &raftd->integrity;
-	const char *doubt = suspect_reason(raftd, &arena, raftd->node.host);
+	const char *doubt = suspect_reason(raftd, &arena, raftd->node.host, NULL);
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (doubt && !integrity->is_doubted)
@@ -84,10 +86,10 @@ static void found(struct raftd *raftd, const char *what)
 {
 	struct integrity *integrity = &raftd->integrity;
 
-	if (integrity->damage[0])
+	if (integrity->damage.code)
 		return;
-	(void)jaco_str_format(integrity->damage, sizeof(integrity->damage), "%s: " SUSPECT_REMEDY,
-			      what, raftd->node.host);
+	(void)jaco_faults_set(&integrity->damage, JACO_FAULTS_STATE_DAMAGED,
+			      JACO_VALUES("node", raftd->node.host, "output", what));
 	jaco_log_err("the state on this disk is damaged", KV_STR(reason, what));
 	jaco_timer_arm(&integrity->tell, 0);
 }
@@ -163,7 +165,7 @@ void integrity_begin(struct raftd *raftd)
 {
 	struct integrity *integrity = &raftd->integrity;
 
-	integrity->damage[0] = '\0';
+	jaco_err_clear(&integrity->damage);
 	integrity->checked = 0;
 	raftd->node.store.machine.trail = &integrity->trail;
 	trail_reset(&integrity->trail, raftd->node.store.machine.applied,

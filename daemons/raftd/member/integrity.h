@@ -30,7 +30,7 @@ struct integrity {
 	struct digest sum;
 	uint64_t n_keys;
 	uint64_t checked;        /* ms since the epoch, 0: never */
-	char damage[JACO_TEXT_MAX]; /* what was found on this disk; "": nothing */
+	struct jaco_err damage;  /* what was found on this disk */
 	bool is_doubted;
 };
 

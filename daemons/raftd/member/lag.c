@@ -11,7 +11,7 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
-#include "libjaco/status/conditions.h"
+#include "libjaco/model/faults.h"
 
 #define CHECKS_MAX        10 /* failed checks until this node is reported */
 #define HANDOVER_PAUSE_MS (5 * 60 * 1000) /* if no voter reaches all members, the role circles */
@@ -67,60 +67,48 @@ static void lag_count(struct lag *lag, const struct lag_survey *survey, const st
 }
 
 static void lag_describe_cut(const struct raftd *raftd, const struct lag_survey *survey,
-			     struct jaco_buf *out)
+			     struct jaco_err *out)
 {
-	jaco_buf_printf(out,
-			"it has no connection to the leader %s; allow TCP from %s to %s in the "
-			"firewalls",
-			survey->unheard->host, raftd->node.host, survey->unheard->addr);
-	if (survey->via)
-		jaco_buf_printf(out, ", or run `jaco cluster leader transfer %s` on %s",
-				survey->via->host, survey->via->host);
+	(void)jaco_faults_set(
+		out, survey->via ? JACO_FAULTS_LEADER_INDIRECT : JACO_FAULTS_LEADER_CUT_OFF,
+		JACO_VALUES("leader", survey->unheard->host, "node", raftd->node.host, "address",
+			    survey->unheard->addr, "via", survey->via ? survey->via->host : NULL));
 }
 
 static void lag_describe_short(struct raftd *raftd, const struct link_peer *ahead,
-			       struct jaco_buf *out)
+			       struct jaco_err *out)
 {
 	const struct store *store = &raftd->node.store;
 	const struct link_peer *leader = link_find_id(&raftd->link, store_status(store).leader);
 	struct jaco_time now = jaco_loop_now(store->loop);
 
 	if (store_is_leader(store))
-		jaco_buf_printf(
-			out,
-			"it is the leader, but its disk is older than that of %s; run `jaco "
-			"node remove %s --force` on %s; then " JACO_REMEDY_REJOIN("%s"),
-			ahead->host, ahead->host, raftd->node.host, ahead->host);
+		(void)jaco_faults_set(
+			out, JACO_FAULTS_LEADER_OUTDATED,
+			JACO_VALUES("stale", ahead->host, "current", raftd->node.host));
 	else if (store->snapshots_from.ns != 0 &&
 		 jaco_time_diff_ms(now, store->snapshots_from) < NO_ROOM_MS)
-		jaco_buf_printf(out,
-				"its disk has no room for the leader's snapshot; free up space "
-				"there for %s",
-				raftd->node.daemon->config.data_dir);
+		(void)jaco_faults_set(out, JACO_FAULTS_SNAPSHOT_TOO_LARGE,
+				      JACO_VALUES("path", raftd->node.daemon->config.data_dir));
 	else if (leader)
-		jaco_buf_printf(out,
-				"its state stays behind that of the leader %s; run `systemctl "
-				"restart jaco-raftd` on %s",
-				leader->host, leader->host);
+		(void)jaco_faults_set(out, JACO_FAULTS_BEHIND, JACO_VALUES("leader", leader->host));
 	else if (ahead->leader)
-		jaco_buf_printf(
-			out,
-			"its state stays behind, and it does not know the leader; run `jaco "
-			"node remove %s --force` on %s; then " JACO_REMEDY_REJOIN("%s"),
-			raftd->node.host, ahead->host, raftd->node.host);
+		(void)jaco_faults_set(
+			out, JACO_FAULTS_LEADER_UNKNOWN,
+			JACO_VALUES("stale", raftd->node.host, "current", ahead->host));
 }
 
-static void lag_publish(struct raftd *raftd, const char *text, const char *via)
+static void lag_publish(struct raftd *raftd, const struct jaco_err *why, const char *via)
 {
 	struct node *node = &raftd->node;
 
-	if (jaco_str_eq(node->behind, text) && jaco_str_eq(node->via, via))
+	if (jaco_str_eq(node->behind.text, why->text) && jaco_str_eq(node->via, via))
 		return;
-	if (*text)
-		jaco_log_warning("this node does not receive changes", KV_STR(reason, text));
+	if (why->code)
+		jaco_log_warning("this node does not receive changes", KV_STR(reason, why->text));
 	else
 		jaco_log_notice("this node receives changes again");
-	(void)jaco_str_copy(node->behind, sizeof(node->behind), text);
+	node->behind = *why;
 	(void)jaco_str_copy(node->via, sizeof(node->via), via);
 	daemon_health_publish(raftd->daemon_health);
 	gossip_published(&raftd->gossip);
@@ -128,21 +116,20 @@ static void lag_publish(struct raftd *raftd, const char *text, const char *via)
 
 static void lag_check_self(struct raftd *raftd)
 {
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct lag_survey survey = lag_survey(raftd);
-	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT, why = JACO_ERR_INIT;
 	struct lag *lag = &raftd->lag;
 	const char *via = "";
 
 	lag_count(lag, &survey, &raftd->node.store);
 	if (survey.unheard && lag->n_cut_off >= CHECKS_MAX) {
-		lag_describe_cut(raftd, &survey, &text);
+		lag_describe_cut(raftd, &survey, &why);
 		via = survey.via ? survey.via->host : "";
 	} else if (survey.ahead && !survey.unheard && lag->n_short >= CHECKS_MAX &&
 		   store_has_room(&raftd->node.store, &ignored) >= 0) { /* else see selfcheck.c */
-		lag_describe_short(raftd, survey.ahead, &text);
+		lag_describe_short(raftd, survey.ahead, &why);
 	}
-	lag_publish(raftd, jaco_buf_str(&text), via);
+	lag_publish(raftd, &why, via);
 }
 
 /* As the leader, hand over to a healthy voter that reaches a member which is cut off. */
@@ -161,7 +148,7 @@ static void lag_check_peers(struct raftd *raftd)
 		    !read_observed(&raftd->node.records, peer->host, "daemons",
 				   &wire_obs_daemons_desc, &arena, &report) ||
 		    !report.via || daemon_health_has_trouble(&raftd->node, report.via) ||
-		    suspect_reason(raftd, &arena, report.via) ||
+		    suspect_reason(raftd, &arena, report.via, NULL) ||
 		    handover_begin(raftd, report.via, &ignored) < 0)
 			continue;
 		jaco_log_notice("handing over leadership to a voter that reaches this member",
@@ -179,7 +166,7 @@ static void lag_on_timer(struct jaco_timer *timer, void *ctx)
 	    TAILQ_EMPTY(&raftd->link.peers)) {
 		raftd->lag.target = 0;
 		raftd->lag.n_short = raftd->lag.n_cut_off = 0;
-		lag_publish(raftd, "", "");
+		lag_publish(raftd, &JACO_ERR_INIT, "");
 		return;
 	}
 	jaco_timer_arm(timer, LINK_BEAT_MS);

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * member.c - collects the facts for member_plan() and executes its plan; also keeps this node's
- * address and version in /node/ up to date. */
+ * address, version and absence in /node/ up to date. */
 #include "daemons/raftd/member/member.h"
 
 #include <string.h>
 
 #include "daemons/raftd/forward/daemon_health.h"
+#include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member_plan.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/raftd.h"
@@ -16,6 +17,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/base/version.h"
+#include "libjaco/daemon/keys.h"
 
 #define CAUGHT_UP_LAG    64   /* a peer that lags by at most this many entries ... */
 #define CAUGHT_UP_FOR_MS 3000 /* ... for this long is caught up */
@@ -189,6 +191,32 @@ static bool member_publish_self(struct raftd *raftd)
 	return false;
 }
 
+/* Returns false while this node is back, but its record does not say so. */
+static bool member_publish_return(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct draft txn = {.raftd = raftd, .arena = &arena};
+	const char *key = jaco_keys_node(&arena, raftd->node.host);
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_node node;
+	uint64_t revision;
+
+	if (raftd->is_going_down ||
+	    store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, &revision, &err) <=
+		    0 ||
+	    !node.absent)
+		return true;
+	if (raftd->is_publishing || !absence_end(raftd, &arena, &node))
+		return false;
+	draft_audit(&txn, JACO_AUDIT_NODE_CORDON,
+		    jaco_arena_printf(&arena, "system:raftd@%s", raftd->node.host),
+		    (const char *const[]){"host", raftd->node.host, "intent",
+					  jaco_enum_word(&jaco_node_intent_enum, (int)node.intent),
+					  NULL});
+	member_publish(&txn, key, revision, &node);
+	return false;
+}
+
 /* A node that was downgraded to a version without `knows` leaves the newer value in its record. */
 static bool member_is_version_outdated(const struct link_peer *peer, const struct wire_node *node)
 {
@@ -254,6 +282,7 @@ static void member_on_timer(struct jaco_timer *timer, void *ctx)
 	if (!raftd->node.is_initialised || store_status(&raftd->node.store).leader == 0)
 		return;
 	is_settled = member_publish_self(raftd) && member_publish_peers(raftd);
+	is_settled &= member_publish_return(raftd);
 	if (store_is_leader(&raftd->node.store))
 		is_settled &= member_reconcile(raftd);
 	if (!is_settled)

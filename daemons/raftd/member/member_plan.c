@@ -4,12 +4,7 @@
  * last. */
 #include "daemons/raftd/member/member_plan.h"
 
-static size_t member_voters_wanted(size_t n_members)
-{
-	size_t odd = n_members == 0 ? 1 : n_members - 1 + n_members % 2;
-
-	return odd > 7 ? 7 : odd;
-}
+#include "libjaco/rules/loss.h"
 
 bool member_is_settled(const struct member_fact *facts, size_t n)
 {
@@ -21,7 +16,7 @@ bool member_is_settled(const struct member_fact *facts, size_t n)
 		n_wanted += facts[i].is_wanted;
 		n_voters += facts[i].is_wanted && facts[i].is_voter;
 	}
-	return n_voters == member_voters_wanted(n_wanted);
+	return n_voters == jaco_loss_count_voters(n_wanted);
 }
 
 /* The first by name that may become a voter, or NULL.  With an even number of voters each of two
@@ -87,7 +82,7 @@ enum member_step member_plan(const struct member_fact *facts, size_t n, uint64_t
 			return MEMBER_ADD;
 		}
 	}
-	target = member_voters_wanted(n_wanted);
+	target = jaco_loss_count_voters(n_wanted);
 	promoted = to_promote(facts, n, n_voters);
 	if (n_voters < target && promoted) {
 		*out_id = promoted->raft_id;

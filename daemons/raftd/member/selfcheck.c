@@ -10,6 +10,7 @@
 #include "daemons/raftd/member/handover.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/faults.h"
 
 #define CHECK_MS       3000
 #define FREE_BYTES_MIN (256u << 10)
@@ -35,7 +36,7 @@ static bool selfcheck_is_disk_full(const struct raftd *raftd)
 }
 
 /* Describe a full disk in @out; leaves @out unchanged while there is room. */
-static void selfcheck_disk(struct raftd *raftd, char out[static JACO_TEXT_MAX])
+static void selfcheck_disk(struct raftd *raftd, struct jaco_err *out)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *effect = NULL;
@@ -49,9 +50,9 @@ static void selfcheck_disk(struct raftd *raftd, char out[static JACO_TEXT_MAX])
 		effect = "new containers get no address";
 	if (!effect)
 		return;
-	(void)jaco_str_format(out, JACO_TEXT_MAX,
-			      "%s, its disk is full; free up space there for %s", effect,
-			      raftd->node.daemon->config.data_dir);
+	(void)jaco_faults_set(
+		out, JACO_FAULTS_DISK_FULL,
+		JACO_VALUES("effect", effect, "path", raftd->node.daemon->config.data_dir));
 	if (store_is_leader(&raftd->node.store))
 		(void)handover_begin(raftd, NULL, &ignored); /* fails if no member qualifies */
 }
@@ -90,9 +91,9 @@ int selfcheck_listen(struct raftd *raftd, enum face_use use, struct jaco_err *er
 	return 0;
 }
 
-/* Write a text such as "python3 uses TCP port 7001" to @out. */
-static void selfcheck_describe_port_user(struct raftd *raftd, enum face_use use,
-					 char out[static 80], unsigned *out_port)
+/* Returns the program that uses the port. */
+static const char *selfcheck_find_port_user(struct raftd *raftd, enum face_use use,
+					    unsigned *out_port)
 {
 	const struct jaco_config *config = &raftd->node.daemon->config;
 	const char *holder = raftd->selfcheck.ports[use].holder;
@@ -102,30 +103,30 @@ static void selfcheck_describe_port_user(struct raftd *raftd, enum face_use use,
 	if (jaco_addr_parse(&addr, use == FACE_PEERS ? config->cluster_addr : config->listen_addr,
 			    0, NULL) >= 0)
 		*out_port = jaco_addr_port(&addr);
-	(void)jaco_str_format(out, 80, "%s uses TCP port %u", *holder ? holder : "another program",
-			      *out_port);
+	return *holder ? holder : "another program";
 }
 
 int selfcheck_explain_listen(struct raftd *raftd, struct jaco_err *err)
 {
 	struct jaco_addr addr;
-	char holder[80];
+	const char *holder;
 	unsigned port;
 
 	if (face_resolve(&raftd->link, FACE_PEERS, &addr, err) < 0)
 		return -(int)err->code;
-	selfcheck_describe_port_user(raftd, FACE_PEERS, holder, &port);
-	return jaco_err_set(err, JACO_UNAVAILABLE,
-			    "other nodes cannot reach this node: %s. Stop that program, or set "
-			    "another port in cluster_addr of jacod.yaml and restart jaco-raftd",
-			    holder);
+	holder = selfcheck_find_port_user(raftd, FACE_PEERS, &port);
+	return jaco_err_set(
+		err, JACO_UNAVAILABLE,
+		"other nodes cannot reach this node: %s uses TCP port %u. Stop that program, or "
+		"set another port in cluster_addr of jacod.yaml and restart jaco-raftd",
+		holder, port);
 }
 
 /* Retry the occupied ports, and describe in @out the first that is still in use. */
-static void selfcheck_ports(struct raftd *raftd, char out[static JACO_TEXT_MAX])
+static void selfcheck_ports(struct raftd *raftd, struct jaco_err *out)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	char holder[80];
+	const char *holder;
 	unsigned port;
 
 	for (enum face_use use = FACE_PEERS; use < FACE_USES; use++) {
@@ -136,13 +137,12 @@ static void selfcheck_ports(struct raftd *raftd, char out[static JACO_TEXT_MAX])
 			jaco_timer_arm(&raftd->member, 0); /* publish the address in /node/ */
 			continue;
 		}
-		selfcheck_describe_port_user(raftd, use, holder, &port);
-		(void)jaco_str_format(
-			out, JACO_TEXT_MAX,
-			"%s cannot reach it: %s; stop that program (`ss -ltnp 'sport = :%u'` shows "
-			"it), or set another port in %s of jacod.yaml and restart jaco-raftd",
-			use == FACE_PEERS ? "other nodes" : "remote command lines", holder, port,
-			use == FACE_PEERS ? "cluster_addr" : "listen_addr");
+		holder = selfcheck_find_port_user(raftd, use, &port);
+		(void)jaco_faults_set(
+			out,
+			use == FACE_PEERS ? JACO_FAULTS_PEER_PORT_TAKEN
+					  : JACO_FAULTS_API_PORT_TAKEN,
+			JACO_VALUES("program", holder, "port", JACO_FAULTS_NUMBER(port)));
 		return;
 	}
 }
@@ -189,14 +189,13 @@ static void selfcheck_restart(struct raftd *raftd, const struct jaco_addr *addr)
 	jaco_loop_fail(&raftd->node.daemon->loop, &moved);
 }
 
-/* Describe a lost address in @out, or set it to "".  Restarts raftd if the address has changed. */
-static void selfcheck_address(struct raftd *raftd, char out[static JACO_TEXT_MAX])
+/* Describe a lost address in @out.  Restarts raftd if the address has changed. */
+static void selfcheck_address(struct raftd *raftd, struct jaco_err *out)
 {
 	bool is_chosen = face_is_chosen(&raftd->node.daemon->config, FACE_PEERS);
 	char text[JACO_ADDR_TEXT_BYTES];
 	struct jaco_addr addr, better;
 
-	out[0] = '\0';
 	if (!raftd->node.peer_addr[0] || jaco_addr_parse(&addr, raftd->node.peer_addr, 0, NULL) < 0)
 		return;
 	if (face_has(&addr, raftd->selfcheck.iface)) {
@@ -209,11 +208,9 @@ static void selfcheck_address(struct raftd *raftd, char out[static JACO_TEXT_MAX
 		selfcheck_restart(raftd, &addr);
 		return;
 	}
-	(void)jaco_str_format(
-		out, JACO_TEXT_MAX,
-		"other nodes cannot reach it, the machine no longer has the address %s; %s", text,
-		is_chosen ? "it switches to the next address automatically"
-			  : "set cluster_addr to one of its addresses, and restart jaco-raftd");
+	(void)jaco_faults_set(out,
+			      is_chosen ? JACO_FAULTS_ADDRESS_CHANGES : JACO_FAULTS_ADDRESS_LOST,
+			      JACO_VALUES("address", text));
 }
 
 /* Publish the second machine with this node's identity that members report, if there is one. */
@@ -234,20 +231,20 @@ static void selfcheck_duplicate(struct raftd *raftd)
 static void selfcheck_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct raftd *raftd = ctx;
-	const char *reported = raftd->selfcheck.trouble;
-	char trouble[JACO_TEXT_MAX];
+	const char *reported = raftd->selfcheck.trouble.text;
+	struct jaco_err trouble = JACO_ERR_INIT;
 
 	jaco_timer_arm(timer, CHECK_MS);
 	selfcheck_duplicate(raftd);
-	selfcheck_address(raftd, trouble);
-	if (!trouble[0])
-		selfcheck_ports(raftd, trouble);
-	if (!trouble[0])
-		selfcheck_disk(raftd, trouble);
-	if (jaco_str_eq(trouble, reported))
+	selfcheck_address(raftd, &trouble);
+	if (!trouble.code)
+		selfcheck_ports(raftd, &trouble);
+	if (!trouble.code)
+		selfcheck_disk(raftd, &trouble);
+	if (jaco_str_eq(trouble.text, reported))
 		return;
-	(void)jaco_str_copy(raftd->selfcheck.trouble, sizeof(raftd->selfcheck.trouble), trouble);
-	if (trouble[0])
+	raftd->selfcheck.trouble = trouble;
+	if (trouble.code)
 		jaco_log_warning("this node is degraded", KV_STR(reason, reported));
 	else
 		jaco_log_notice("this node is no longer degraded");

@@ -5,6 +5,7 @@
 
 #include "daemons/raftd/kv/doubt.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/wire/faults.h"
 
 static bool suspect_read_report(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 				struct wire_obs_state *out)
@@ -58,11 +59,13 @@ static size_t suspect_judge_all(struct raftd *raftd,
 	return n;
 }
 
-const char *suspect_reason(struct raftd *raftd, struct jaco_arena *arena, const char *host)
+const char *suspect_reason(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+			   struct wire_fault **out_fault)
 {
 	struct doubt_fact facts[JACO_NODES_MAX + 1];
 	const struct doubt_fact *fact = facts;
 	struct wire_obs_state report;
+	struct jaco_err differs;
 	struct link_peer *peer;
 	size_t n = suspect_judge_all(raftd, facts), at = 1;
 
@@ -76,8 +79,12 @@ const char *suspect_reason(struct raftd *raftd, struct jaco_arena *arena, const 
 	}
 	if (!fact || !fact->is_doubted)
 		return NULL;
-	if (fact->is_damaged && suspect_read_report(raftd, arena, host, &report))
-		return report.damage;
-	return jaco_arena_printf(
-		arena, "its state differs from that of most members: " SUSPECT_REMEDY, host);
+	if (!fact->is_damaged || !suspect_read_report(raftd, arena, host, &report)) {
+		(void)jaco_faults_set(&differs, JACO_FAULTS_STATE_DIFFERS,
+				      JACO_VALUES("node", host));
+		report.damage = jaco_faults_export(&differs, &report.fault, arena);
+	}
+	if (out_fault)
+		*out_fault = report.fault;
+	return report.damage;
 }

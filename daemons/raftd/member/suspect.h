@@ -4,11 +4,8 @@
 #pragma once
 
 #include "daemons/raftd/raftd.h"
-#include "libjaco/status/conditions.h"
 
-/* A format string that takes the member's name. */
-#define SUSPECT_REMEDY                                                                             \
-	"no snapshot is taken of it; run `jaco node remove %s`; then " JACO_REMEDY_REJOIN("it")
-
-/* Why the state of member @host is suspect, allocated from @arena; NULL if it is not. */
-const char *suspect_reason(struct raftd *raftd, struct jaco_arena *arena, const char *host);
+/* Why the state of member @host is suspect, allocated from @arena; NULL if it is not.
+ * @out_fault may be NULL. */
+const char *suspect_reason(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+			   struct wire_fault **out_fault);

@@ -14,6 +14,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/wire/faults.h"
 
 /* Machines that share processors with what they run hiccup; 250 ms of silence is no hiccup, and
  * leaves a failover at some 400 ms. */
@@ -216,8 +217,8 @@ void store_close(struct store *store)
 
 	if (!store->is_open)
 		return;
-	jaco_err_set(&err, JACO_UNAVAILABLE,
-		     "raftd is stopping; the change " JACO_MAYBE " have been made");
+	jaco_err_set(&err, JACO_UNAVAILABLE, "raftd is stopping");
+	jaco_faults_mark_uncertain(&err);
 	store_fail_pending(store, &err);
 	if (store->core && store->machine.space && machine_save(&store->machine, &err) >= 0 &&
 	    state_commit(&store->state, &err) < 0)

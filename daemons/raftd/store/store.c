@@ -8,6 +8,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/wire/faults.h"
 
 #define PUMP_ROUNDS   64
 #define RETRY_POUR_MS 200
@@ -87,9 +88,8 @@ static void answer_settled(struct store *store)
 	struct jaco_err lost = JACO_ERR_INIT, fine = JACO_ERR_INIT;
 	struct store_pending *pending;
 
-	jaco_err_set(&lost, JACO_NO_LEADER,
-		     "leadership was lost before it was confirmed; the change " JACO_MAYBE
-		     " have been made");
+	jaco_err_set(&lost, JACO_NO_LEADER, "leadership was lost before it was confirmed");
+	jaco_faults_mark_uncertain(&lost);
 	while ((pending = TAILQ_FIRST(&store->done))) {
 		TAILQ_REMOVE(&store->done, pending, link);
 		if (pending->ctx && pending->on_done)

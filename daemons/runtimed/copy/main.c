@@ -17,17 +17,16 @@
  *   jaco-copy describe DIR         writes the names and hashes of a copy, for serve
  *   jaco-copy identify DIR         prints the identity of the volumes, see roots.h
  *   jaco-copy promote DIR NAME NEW KEPT...  like place; or changes nothing, and prints why
+ *   jaco-copy demote DIR NAME NEW KEPT...   renames the previous original to NEW, see place.h
  *   jaco-copy freeze DIR           stops the writers for a moment, see freeze.h; DIR is not used
- *   jaco-copy watchdog DIR         kills containers that may no longer run, see enforce.h
  *
- * DIR has one subdirectory per volume.  All but the watchdog exit when stdin ends.  The program may
- * use no library but the C library, which is all that its container has. */
+ * DIR has one subdirectory per volume.  All exit when stdin ends.  The program may use no library
+ * but the C library, which is all that its container has. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/copy/enforce.h"
 #include "daemons/runtimed/copy/follow.h"
 #include "daemons/runtimed/copy/freeze.h"
 #include "daemons/runtimed/copy/names.h"
@@ -39,7 +38,7 @@
 #include "daemons/runtimed/copy/send.h"
 #include "libjaco/base/str.h"
 
-static int main_place(int base, bool is_discarded, char **names, size_t n, struct jaco_err *err)
+static int main_place(int base, const char *role, char **names, size_t n, struct jaco_err *err)
 {
 	for (size_t i = 0; i < n; i++, names += 3) {
 		jaco_auto(names_fd) int parent = -1;
@@ -49,8 +48,10 @@ static int main_place(int base, bool is_discarded, char **names, size_t n, struc
 		parent = openat(base, number, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 		if (parent < 0)
 			return jaco_err_errno(err, "cannot open the parent of %.200s", names[0]);
-		if ((is_discarded ? receive_remove(parent, names[1], err)
-				  : place_exchange(parent, names[0], names[1], names[2], err)) < 0)
+		if ((jaco_str_eq(role, "discard") ? receive_remove(parent, names[1], err)
+		     : jaco_str_eq(role, "demote")
+			     ? place_demote(parent, names[0], names[1], names[2], err)
+			     : place_exchange(parent, names[0], names[1], names[2], err)) < 0)
 			return -(int)err->code;
 	}
 	return 0;
@@ -117,23 +118,11 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 				      names[3 * i], obstacle);
 		return main_report(0, text, err);
 	}
-	return main_report(main_place(base, false, names, n, err), "placed", err);
-}
-
-static int main_watchdog(const char *dir, struct jaco_err *err)
-{
-	char run_dir[PATH_MAX];
-
-	(void)jaco_str_format(run_dir, sizeof(run_dir), "%s/0", dir);
-	if (enforce_permits(run_dir, err) < 0)
-		return jaco_err_pass(err);
-	(void)dprintf(STDOUT_FILENO, "idle\n"); /* runtimed may be gone */
-	return 0;
+	return main_report(main_place(base, "place", names, n, err), "placed", err);
 }
 
 static int main_run_on(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
-	bool is_discarded = jaco_str_eq(role, "discard");
 	char identity[RECORD_IDENTITY_BYTES] = "";
 
 	if (n == 0 && jaco_str_eq(role, "send"))
@@ -146,8 +135,9 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_report(place_seed(base, err), "placed", err);
 	if (n == 2 && jaco_str_eq(role, "release"))
 		return main_report(release_data(base, args[0], args[1], err), "placed", err);
-	if (n % 3 == 0 && (is_discarded || jaco_str_eq(role, "place")))
-		return main_report(main_place(base, is_discarded, args, n / 3, err), "placed", err);
+	if (n % 3 == 0 && (jaco_str_eq(role, "discard") || jaco_str_eq(role, "demote") ||
+			   jaco_str_eq(role, "place")))
+		return main_report(main_place(base, role, args, n / 3, err), "placed", err);
 	if (n % 3 == 0 && jaco_str_eq(role, "promote"))
 		return main_promote(base, args, n / 3, err);
 	if (n == 0 && jaco_str_eq(role, "serve"))
@@ -170,8 +160,6 @@ static int main_run(char **args, size_t n, struct jaco_err *err)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "usage: jaco-copy TASK DIR ...");
 	if (jaco_str_eq(args[0], "freeze"))
 		return freeze_serve(STDIN_FILENO, STDOUT_FILENO, err);
-	if (jaco_str_eq(args[0], "watchdog"))
-		return main_watchdog(args[1], err);
 	base = open(args[1], O_PATH | O_DIRECTORY | O_CLOEXEC);
 	return base < 0 ? jaco_err_errno(err, "cannot open %s", args[1])
 			: main_run_on(base, args[0], args + 2, n - 2, err);

@@ -4,9 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "daemons/runtimed/copy/names.h"
@@ -184,4 +187,26 @@ int place_exchange(int parent, const char *name, const char *fresh, const char *
 	    fsync(parent) < 0)
 		return jaco_err_errno(err, "cannot replace %.200s", name);
 	return 0;
+}
+
+/* Without @kept, nothing proves that a directory on a network file system is not in use. */
+static bool place_is_remote(int dir)
+{
+	struct statfs fs;
+
+	return fstatfs(dir, &fs) < 0 || fs.f_type == NFS_SUPER_MAGIC ||
+	       fs.f_type == CEPH_SUPER_MAGIC || fs.f_type == FUSE_SUPER_MAGIC ||
+	       (uint32_t)fs.f_type == CIFS_SUPER_MAGIC || (uint32_t)fs.f_type == SMB2_SUPER_MAGIC;
+}
+
+int place_demote(int parent, const char *name, const char *copy, const char *kept,
+		 struct jaco_err *err)
+{
+	bool is_shared = faccessat(parent, kept, F_OK, 0) == 0;
+
+	if (faccessat(parent, copy, F_OK, 0) < 0 &&
+	    (is_shared || !(place_is_remote(parent) || place_find_obstacle(parent, name))) &&
+	    renameat(parent, is_shared ? kept : name, parent, copy) < 0 && errno != ENOENT)
+		return jaco_err_errno(err, "cannot rename %.200s", name);
+	return fsync(parent) < 0 ? jaco_err_errno(err, "cannot rename %.200s", name) : 0;
 }

@@ -17,3 +17,8 @@ const char *place_find_obstacle(int parent, const char *name);
  * has been done already. */
 int place_exchange(int parent, const char *name, const char *fresh, const char *kept,
 		   struct jaco_err *err);
+
+/* In @parent, rename @name to @copy, unless that exists or @name cannot be moved.  If @kept exists,
+ * the nodes share @parent: the promotion has put the old data there, and @name is in use. */
+int place_demote(int parent, const char *name, const char *copy, const char *kept,
+		 struct jaco_err *err);

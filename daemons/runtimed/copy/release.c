@@ -56,13 +56,15 @@ static int release_settings(int dir, const struct stat *st, const char *standby)
 static int release_server(int dir, const struct stat *st, const char *standby, struct jaco_err *err)
 {
 	jaco_auto(names_fd) int slots = openat(dir, "pg_replslot", DIR_FLAGS);
+	char second[256];
 
 	if (release_settings(dir, st, standby) < 0)
 		return jaco_err_errno(err, "cannot change " SETTINGS);
 	/* a server that has just been started needs its slot's files, and drops it itself */
 	if (slots < 0 || faccessat(dir, "postmaster.pid", F_OK, 0) == 0)
 		return 0;
-	if (receive_remove(slots, standby, err) < 0)
+	(void)jaco_str_format(second, sizeof(second), "%s0", standby); /* see pg_primary.sh */
+	if (receive_remove(slots, standby, err) < 0 || receive_remove(slots, second, err) < 0)
 		return -(int)err->code;
 	return fsync(slots) < 0 ? jaco_err_errno(err, "cannot flush pg_replslot to disk") : 0;
 }

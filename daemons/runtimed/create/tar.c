@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/tar.h"
 
@@ -61,7 +62,7 @@ static bool is_below(const char *path, const char *dir)
 
 	while (n > 0 && dir[n - 1] == '/')
 		n--;
-	return strncmp(path, dir, n) == 0 && (path[n] == '/' || !path[n]);
+	return jaco_path_is_below_n(path, dir, n);
 }
 
 bool tar_reaches(const struct jaco_service *service, const struct jaco_file *file)

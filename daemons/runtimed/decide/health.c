@@ -4,11 +4,27 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 
 static bool health_has_compose_test(const struct jaco_healthcheck *check)
 {
 	return check->is_set && (check->kind == JACO_HEALTHCHECK_CMD ||
 				 check->kind == JACO_HEALTHCHECK_SHELL);
+}
+
+/* A service with data may be migrating it, so only a written timeout ends its start. */
+static int64_t health_gate_ms(const struct jaco_service *service, bool has_data)
+{
+	const struct jaco_rollout *rollout = &service->rollout;
+	bool is_written = rollout->timeout_ms == rollout->patience_ms;
+
+	return has_data && !is_written ? INT64_MAX : rollout->timeout_ms;
+}
+
+void health_rule_keeps_data(const struct jaco_service *service, struct health_rule *rule)
+{
+	if (rule->gate_ms > 0)
+		rule->gate_ms = health_gate_ms(service, true);
 }
 
 static void health_rule_from_overlay(const struct jaco_service *service, struct health_rule *rule)
@@ -18,7 +34,7 @@ static void health_rule_from_overlay(const struct jaco_service *service, struct 
 	rule->kind = probe->kind == JACO_PROBE_HTTP  ? HEALTH_HTTP
 		     : probe->kind == JACO_PROBE_TCP ? HEALTH_TCP
 						     : HEALTH_ENGINE;
-	rule->gate_ms = service->rollout.timeout_ms;
+	rule->gate_ms = health_gate_ms(service, service->is_stateful);
 	rule->port = probe->port ? probe->port : service->default_probe_port;
 	jaco_str_copy(rule->path, sizeof(rule->path), probe->path ? probe->path : "/");
 	rule->expect_min = probe->expect_min ? probe->expect_min : 200;
@@ -39,7 +55,7 @@ static int64_t health_ms_or_default(struct jaco_opt_i64 value)
 void health_rule_engine(const struct jaco_service *service, struct health_rule *rule)
 {
 	rule->kind = HEALTH_ENGINE;
-	rule->gate_ms = service->rollout.timeout_ms;
+	rule->gate_ms = health_gate_ms(service, service->is_stateful);
 	rule->interval_ms = health_ms_or_default(service->healthcheck.interval_ms);
 	rule->timeout_ms = health_ms_or_default(service->healthcheck.timeout_ms);
 	if (service->healthcheck.start_interval_ms.is_set)
@@ -83,8 +99,33 @@ void health_rule_of(const struct jaco_service *service, bool is_isolated,
 		rule.kind = HEALTH_SETTLE;
 	if (service->is_one_shot && rule.kind != HEALTH_ENGINE)
 		rule.kind = HEALTH_SETTLE;
+	rule.is_inferred = service->probe.kind == JACO_PROBE_NONE &&
+			   (!service->healthcheck.is_set ||
+			    service->healthcheck.kind == JACO_HEALTHCHECK_DISABLED);
 	rule.expects_proxy = health_expects_proxy(service, rule.port);
 	*out_rule = rule;
+}
+
+void health_rule_exposed(const struct jaco_service *service, const struct engine_ports *exposed,
+			 struct health_image_port before, struct health_rule *rule)
+{
+	if (rule->kind != HEALTH_SETTLE || service->probe.kind != JACO_PROBE_NONE ||
+	    service->is_one_shot || exposed->n == 0)
+		return;
+	rule->kind = HEALTH_TCP;
+	rule->exposed = *exposed;
+	for (size_t i = 0; i < exposed->n; i++) {
+		if (exposed->v[i] != before.port)
+			continue;
+		rule->exposed.v[i] = exposed->v[0];
+		rule->exposed.v[0] = before.port;
+		rule->expects_exposed_ms = service->rollout.timeout_ms / 2;
+	}
+	rule->port = rule->exposed.v[0];
+	if (!before.is_known || before.port)
+		rule->settle_ms =
+			JACO_MAX(rule->settle_ms,
+				 JACO_MIN(HEALTH_EXPOSED_MS, service->rollout.timeout_ms / 2));
 }
 
 void health_rule_route(const struct jaco_manifest *manifest, const struct jaco_service *service,
@@ -159,6 +200,14 @@ static void health_set_good(struct health *h)
 	h->excused_ms = 0;
 	h->next_ms = INT64_MAX;
 	h->output[0] = '\0';
+	h->fault = JACO_FAULTS_NONE;
+}
+
+static void health_set_bad(struct health *h, int64_t now_ms)
+{
+	if (h->verdict != HEALTH_BAD)
+		h->bad_ms = now_ms;
+	h->verdict = HEALTH_BAD;
 }
 
 void health_on_probe(struct health *h, const struct health_rule *rule, enum health_result result,
@@ -174,9 +223,49 @@ void health_on_probe(struct health *h, const struct health_rule *rule, enum heal
 		jaco_str_copy(h->output, sizeof(h->output), output ? output : "");
 		if ((h->verdict == HEALTH_GOOD && h->fails >= rule->retries) ||
 		    health_is_overdue(h, rule, now_ms))
-			h->verdict = HEALTH_BAD;
+			health_set_bad(h, now_ms);
 	}
 	health_schedule(h, rule, now_ms);
+}
+
+bool health_on_exposed(struct health *h, const struct health_rule *rule, uint16_t port,
+		       bool has_other_port, int64_t now_ms)
+{
+	int64_t settled_ms = h->started_ms + rule->settle_ms;
+	char length[JACO_DURATION_TEXT_BYTES];
+
+	if (!port && (h->image_port.port || (now_ms - h->started_ms < rule->expects_exposed_ms &&
+					     !has_other_port && h->verdict != HEALTH_GOOD)))
+		return false;
+	if (port || now_ms >= settled_ms) {
+		h->image_port = (struct health_image_port){.is_known = true, .port = port};
+		health_set_good(h);
+	} else if (h->verdict == HEALTH_UNKNOWN && rule->settle_ms > HEALTH_SETTLE_MS) {
+		jaco_duration_render(length, rule->settle_ms);
+		(void)jaco_str_format(h->output, sizeof(h->output),
+				      "waiting up to %s for port %u, which its image exposes",
+				      length, rule->port);
+		h->fault = JACO_FAULTS_NONE;
+	}
+	health_schedule(h, rule, now_ms);
+	if (h->verdict == HEALTH_UNKNOWN)
+		h->next_ms = JACO_MIN(h->next_ms, settled_ms);
+	return true;
+}
+
+bool health_is_unchecked(const struct health *h, const struct health_rule *rule)
+{
+	return rule->kind == HEALTH_SETTLE || (rule->exposed.n > 0 && !h->image_port.port);
+}
+
+int64_t health_restart_ms(const struct health *h, const struct health_rule *rule,
+			  const struct jaco_service *service, bool keeps_data)
+{
+	if (service->probe.is_left_running)
+		return INT64_MAX;
+	if (!rule->is_inferred || service->probe.is_written)
+		return 0;
+	return service->is_stateful || keeps_data ? INT64_MAX : h->bad_ms + HEALTH_SPARED_MS;
 }
 
 /* The engine applies start_period and retries, but knows nothing of first starts or overload. */
@@ -195,9 +284,10 @@ static void health_on_engine_failure(struct health *h, const struct health_rule 
 		h->next_ms = now_ms;
 		return;
 	} else {
-		h->verdict = HEALTH_BAD;
+		health_set_bad(h, now_ms);
 	}
 	jaco_str_copy(h->output, sizeof(h->output), output ? output : "");
+	h->fault = JACO_FAULTS_NONE;
 }
 
 void health_on_engine(struct health *h, const struct health_rule *rule, enum engine_health health,

@@ -4,8 +4,15 @@
  *
  * Pure; times are monotonic milliseconds.  The first of these applies: the probe in jaco.yaml, the
  * compose healthcheck (run by the engine), a TCP connect to the first routed, published or exposed
- * port, or a short time of running.  One success makes a container healthy.  It takes `retries`
- * consecutive failures to make it unhealthy, so one lost probe never takes it out of service.
+ * port, one to the ports of the image's EXPOSE, or a short time of running.  One success makes a
+ * container healthy.  It takes `retries` consecutive failures to make it unhealthy, so one lost
+ * probe never takes it out of service.
+ *
+ * A check that the user did not write is inferred.  It is only a guess, so it restarts a container
+ * late, and one with data never.
+ *
+ * EXPOSE is the weakest guess: a worker often runs the image of a web server.  A container that
+ * opens none of these ports is healthy after a while, much later if its predecessor opened one.
  *
  * `interval` applies to healthy containers.  A new one is probed at once and then with growing
  * pauses, so that it serves as early as possible.  During that time runtimed also runs the engine's
@@ -25,6 +32,7 @@
 #include <stdint.h>
 
 #include "daemons/runtimed/engine/types.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/manifest/manifest.h"
 
 #define HEALTH_SETTLE_MS         1000 /* run time that counts as healthy without a check */
@@ -33,6 +41,8 @@
 #define HEALTH_ENGINE_MS         30000 /* the engine's default interval and timeout */
 #define HEALTH_RETRIES           3
 #define HEALTH_INSPECT_MS        5000 /* delay before the next inspection */
+#define HEALTH_EXPOSED_MS        30000  /* wait for a port of the image that may never open */
+#define HEALTH_SPARED_MS         600000 /* an inferred check fails this long before a restart */
 
 /* Before the first success, the pause between probes is a fraction of the time since the start, so
  * that waiting for the next probe delays the start by at most that fraction. */
@@ -42,9 +52,18 @@
 
 enum health_kind { HEALTH_SETTLE, HEALTH_ENGINE, HEALTH_TCP, HEALTH_HTTP };
 
+/* What a container did with the ports of its image. */
+struct health_image_port {
+	bool is_known;
+	uint16_t port; /* the one that it opened; 0: none */
+};
+
 struct health_rule {
 	enum health_kind kind;
+	bool is_inferred; /* the user wrote no check */
 	uint16_t port;
+	struct engine_ports exposed; /* of the image, instead of @port: any of them will do */
+	int64_t expects_exposed_ms;  /* its predecessor opened one of them: the wait for it */
 	bool expects_proxy; /* the port expects a PROXY header */
 	char path[JACO_PATH_MAX + 1];
 	char host[JACO_DOMAIN_MAX + 1]; /* Host header; "": the address */
@@ -63,12 +82,15 @@ struct health {
 	enum health_verdict verdict;
 	uint32_t fails; /* consecutive */
 	int64_t started_ms;
+	int64_t bad_ms;                      /* when the verdict became HEALTH_BAD */
+	struct health_image_port image_port; /* in this run */
 	bool is_overruled;  /* the engine said unhealthy under overload: our probes decide */
 	int64_t excused_ms; /* first uncounted failure since the last success; 0: none */
 	int64_t took_ms;    /* duration of the last check command; the minimum pause */
 	int64_t next_ms;    /* when to probe; INT64_MAX: never */
 	int64_t inspect_ms; /* when to inspect; INT64_MAX: wait for an event */
 	char output[ENGINE_TEXT_BYTES]; /* of the last failure */
+	enum jaco_faults_id fault;      /* what a probe found out about it */
 };
 
 /* The rule for a service.  @is_isolated: the container has no address to connect to. */
@@ -77,6 +99,14 @@ void health_rule_of(const struct jaco_service *service, bool is_isolated,
 
 /* Switch @rule to the check that the engine runs, from the compose file or the image. */
 void health_rule_engine(const struct jaco_service *service, struct health_rule *rule);
+
+/* Adapt @rule to a container with anonymous volumes, which count as data. */
+void health_rule_keeps_data(const struct jaco_service *service, struct health_rule *rule);
+
+/* Let a @rule without a port use those that the image exposes.  @before: of an earlier run or of
+ * another container with the same command. */
+void health_rule_exposed(const struct jaco_service *service, const struct engine_ports *exposed,
+			 struct health_image_port before, struct health_rule *rule);
 
 /* Use the first domain routed to @service as the Host header: many servers reject any other. */
 void health_rule_route(const struct jaco_manifest *manifest, const struct jaco_service *service,
@@ -97,6 +127,19 @@ enum health_result {
 /* A probe ended; @output describes a failure. */
 void health_on_probe(struct health *h, const struct health_rule *rule, enum health_result result,
 		     const char *output, int64_t now_ms);
+
+/* A probe of the image's ports ended.  @port: the one that is open, or 0.  @has_other_port: the
+ * program listens elsewhere.  False: the result is a failure, for health_on_probe(). */
+bool health_on_exposed(struct health *h, const struct health_rule *rule, uint16_t port,
+		       bool has_other_port, int64_t now_ms);
+
+/* True if healthy only means that the container runs. */
+bool health_is_unchecked(const struct health *h, const struct health_rule *rule);
+
+/* The earliest time at which a failing check may restart the container; INT64_MAX: never.
+ * @keeps_data: it has anonymous volumes. */
+int64_t health_restart_ms(const struct health *h, const struct health_rule *rule,
+			  const struct jaco_service *service, bool keeps_data);
 
 /* Apply the result of the engine's own check.  @is_excused: the node is overloaded. */
 void health_on_engine(struct health *h, const struct health_rule *rule, enum engine_health health,

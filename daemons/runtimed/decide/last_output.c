@@ -11,6 +11,10 @@
 
 #define SEPARATOR  " | "
 #define LINE_BYTES ((LAST_OUTPUT_BYTES - sizeof(SEPARATOR)) / 2) /* two lines always fit */
+#define ERROR_AGE  12 /* lines that may follow an error; initdb prints this many */
+
+/* The rank of a line is the sum of these. */
+enum { RANK_WORD = 1, RANK_STDERR = 2, RANK_TRACE = 4 };
 
 /* The reason is quoted in messages and sent to hooks, where colors would be noise. */
 static void words_sanitize(char *line)
@@ -131,4 +135,92 @@ const char *last_output_line(const char *words)
 	while ((next = strstr(words, SEPARATOR)))
 		words = next + strlen(SEPARATOR);
 	return words;
+}
+
+/* Node.js, Java, .NET and Rust; Ruby; Python; Java's "... 12 more". */
+static bool trace_is_frame(const char *line)
+{
+	static const char *const starts[] = {"at ", "from ", "File \"", "... "};
+	size_t indent = strspn(line, " \t");
+
+	for (size_t i = 0; indent > 0 && i < JACO_ARRAY_SIZE(starts); i++)
+		if (jaco_str_starts(line + indent, starts[i]))
+			return true;
+	return false;
+}
+
+/* Go, PHP and Rust. */
+static bool trace_is_heading(const char *line)
+{
+	return (jaco_str_starts(line, "goroutine ") && jaco_str_ends(line, "]:")) ||
+	       jaco_str_eq(line, "Stack trace:") || jaco_str_eq(line, "stack backtrace:");
+}
+
+/* Besides indented lines: "#0 /app/index.php(3)", and Go's "main.run(0x1, 0x2)". */
+static bool trace_continues(const char *line)
+{
+	return strchr(" \t", line[0]) || jaco_str_eq(line, "}") ||
+	       (line[0] == '#' && jaco_ascii_is_digit(line[1])) ||
+	       (line[strcspn(line, " (")] == '(' && jaco_str_ends(line, ")")) ||
+	       jaco_str_starts(line, "created by ");
+}
+
+bool last_output_is_error(const char *line)
+{
+	static const char *const words[] = {"error",  "exception", "fatal",    "panic",
+					    "fail",   "cannot",    "can't",    "refused",
+					    "denied", "timed out", "no space", "read-only"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
+		if (strcasestr(line, words[i]))
+			return !trace_is_frame(line);
+	return false;
+}
+
+static void output_keep_last_line(struct last_output *output, unsigned rank)
+{
+	(void)jaco_str_copy(output->error, sizeof(output->error), last_output_line(output->words));
+	output->rank = rank;
+	output->age = 0;
+}
+
+/* True if @line is part of a stack trace.  The error that precedes a trace is the likeliest one. */
+static bool output_skip_trace(struct last_output *output, const char *line)
+{
+	if (jaco_str_ends(line, "Traceback (most recent call last):"))
+		return output->is_in_trace = output->is_traceback = true;
+	if (!trace_is_frame(line) && !trace_is_heading(line))
+		return output->is_in_trace && trace_continues(line);
+	if (output->is_in_trace)
+		return true;
+	if (last_output_is_error(last_output_line(output->words)))
+		output_keep_last_line(output, RANK_TRACE);
+	else if (output->rank & RANK_WORD)
+		output->rank = RANK_TRACE;
+	return output->is_in_trace = true;
+}
+
+void last_output_take(struct last_output *output, bool is_stderr, const char *text, size_t n)
+{
+	char line[4 * LAST_OUTPUT_BYTES];
+	unsigned rank;
+
+	(void)jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, sizeof(line) - 1), text);
+	if (jaco_str_ends(line, "\r"))
+		line[strlen(line) - 1] = '\0';
+	if (output_skip_trace(output, line))
+		return;
+	if (output->age >= ERROR_AGE) {
+		output->error[0] = '\0';
+		output->rank = 0;
+	}
+	rank = output->is_traceback
+		       ? RANK_TRACE
+		       : RANK_STDERR * is_stderr + RANK_WORD * last_output_is_error(line);
+	if (!last_output_add(output->words, rank >= output->rank ? "" : output->error, text, n))
+		return;
+	output->is_in_trace = output->is_traceback = false;
+	output->age++;
+	if (rank > 0 && rank >= output->rank)
+		output_keep_last_line(output, rank);
 }

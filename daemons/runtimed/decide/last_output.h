@@ -22,6 +22,23 @@
 bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, const char *text,
 		     size_t n);
 
+/* The end of a program's output without its stack traces, and with the line that states the error.
+ * Starts zeroed. */
+struct last_output {
+	char words[LAST_OUTPUT_BYTES];
+	char error[LAST_OUTPUT_BYTES]; /* the line of @words that is dropped last */
+	unsigned rank;                 /* how likely that line states the error */
+	unsigned age;                  /* lines since then */
+	bool is_in_trace;
+	bool is_traceback; /* Python's: the error follows the frames */
+};
+
+/* Add the next line, of @n bytes. */
+void last_output_take(struct last_output *output, bool is_stderr, const char *text, size_t n);
+
+/* True if @line has a word such as "error" or "failed", and is no frame of a stack trace. */
+bool last_output_is_error(const char *line);
+
 /* Copy a line of @n bytes.  If last_output_add() would cut it, its middle is left out instead: an
  * error message has its cause at the end. */
 void last_output_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t n);

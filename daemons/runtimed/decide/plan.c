@@ -51,24 +51,32 @@ static void plan_describe_exit(const struct plan_facts *f, int64_t wait_ms,
 {
 	const char *code = jaco_code_name(JACO_CONTAINER_EXITED);
 	char length[JACO_DURATION_TEXT_BYTES], wait[64] = "";
-	const char *words = f->last_words ? f->last_words : "";
-	const char *join = *words ? ": " : "";
 
 	if (wait_ms > 0) {
 		jaco_duration_render(length, wait_ms);
 		(void)jaco_str_format(wait, sizeof(wait), ", restarting after %s", length);
 	}
-	if (f->container_error && *f->container_error)
+	if (f->container_error && *f->container_error) {
 		replica_reason_set(reason, code, "could not be started: %s", f->container_error);
-	else if (f->oom_killed)
+	} else if (f->is_fenced_out) {
+		replica_reason_set(reason, jaco_code_name(JACO_QUORUM_LOST),
+				   "killed by the watchdog, because this node could not confirm "
+				   "that it may run the replica%s",
+				   wait);
+	} else if (f->oom_killed) {
 		replica_reason_set(reason, code, "ran out of memory and was killed by the kernel%s",
 				   wait);
-	else if (f->exit_code > SIGNAL_EXIT && f->exit_code < SIGNAL_EXIT + 65)
-		replica_reason_set(reason, code, "ended by signal %d%s%s%s",
-				   f->exit_code - SIGNAL_EXIT, wait, join, words);
-	else
-		replica_reason_set(reason, code, "exited with status %d%s%s%s", f->exit_code, wait,
-				   join, words);
+		reason->fault = JACO_FAULTS_OUT_OF_MEMORY;
+	} else {
+		if (f->exit_code > SIGNAL_EXIT && f->exit_code < SIGNAL_EXIT + 65)
+			replica_reason_set(reason, code, "ended by signal %d%s",
+					   f->exit_code - SIGNAL_EXIT, wait);
+		else
+			replica_reason_set(reason, code, "exited with status %d%s", f->exit_code,
+					   wait);
+		replica_reason_quote(reason, JACO_FAULTS_EXITED,
+				     f->last_words ? f->last_words : "");
+	}
 }
 
 /* The ready gate: no process starts before the firewall and DNS have applied its subnets. */
@@ -183,10 +191,13 @@ static void plan_exited(const struct replica *r, const struct plan_facts *f, int
 	is_waiting = !r->is_exhausted && !backoff_is_due(&r->restart, now_ms);
 	/* A container that was stopped for being unhealthy keeps that reason. */
 	if (r->state == JACO_REPLICA_DEGRADED &&
-	    jaco_str_eq(r->reason.code, jaco_code_name(JACO_HEALTH_GATE_FAILED)))
-		replica_reason_set(&d->reason, r->reason.code, "%s", r->reason.message);
-	else
+	    jaco_str_eq(r->reason.code, jaco_code_name(JACO_HEALTH_GATE_FAILED))) {
+		d->reason = r->reason;
+		d->reason.waits_for[0] = '\0';
+		d->reason.retry_ms = 0;
+	} else {
 		plan_describe_exit(f, is_waiting ? r->restart.wait_ms : 0, &d->reason);
+	}
 	if (r->is_exhausted) {
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_FAILED);
 		if (f->restart_budget > 0)
@@ -218,11 +229,18 @@ static void plan_exited(const struct replica *r, const struct plan_facts *f, int
 static void plan_unhealthy(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
 			   struct plan_decision *d)
 {
-	replica_reason_set(&d->reason, jaco_code_name(JACO_HEALTH_GATE_FAILED), "unhealthy%s: %s",
-			   f->is_left_running ? ", left running" : "",
-			   *r->health.output ? r->health.output : "no answer");
-	if (f->is_left_running) {
+	bool is_left_running = f->spared_ms == INT64_MAX;
+
+	replica_reason_set(&d->reason, jaco_code_name(JACO_HEALTH_GATE_FAILED), "unhealthy%s",
+			   is_left_running ? ", left running" : "");
+	replica_reason_quote(&d->reason, r->health.fault ? r->health.fault : JACO_FAULTS_UNHEALTHY,
+			     *r->health.output ? r->health.output : "no answer");
+	if (is_left_running) {
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_DEGRADED);
+		return;
+	}
+	if (now_ms < f->spared_ms) {
+		plan_wait(d, JACO_REPLICA_DEGRADED, f->spared_ms, "restart");
 		return;
 	}
 	if (r->is_exhausted) {
@@ -262,6 +280,7 @@ static bool plan_disconnected(const struct replica *r, const struct plan_facts *
 		replica_reason_set(&d->reason, jaco_code_name(JACO_DOCKER_ERROR),
 				   "it was disconnected from its network %s%s%s", f->lost_network,
 				   f->step_error ? ": " : "", f->step_error ? f->step_error : "");
+		d->reason.fault = f->step_fault ? f->step_fault : JACO_FAULTS_DISCONNECTED;
 	} else {
 		return false;
 	}
@@ -291,6 +310,7 @@ static void plan_up(const struct replica *r, const struct plan_facts *f, int64_t
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_DEGRADED);
 		replica_reason_set(&d->reason, jaco_code_name(JACO_DOCKER_ERROR),
 				   "paused by docker pause; unpause it to continue");
+		d->reason.fault = JACO_FAULTS_PAUSED;
 		return;
 	}
 	if (plan_disconnected(r, f, now_ms, d))
@@ -299,10 +319,12 @@ static void plan_up(const struct replica *r, const struct plan_facts *f, int64_t
 	case HEALTH_UNKNOWN:
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_STARTING);
 		if (jaco_str_eq(r->reason.code, jaco_code_name(JACO_CONTAINER_EXITED)) ||
-		    jaco_str_eq(r->reason.code, jaco_code_name(JACO_HEALTH_GATE_FAILED)))
+		    jaco_str_eq(r->reason.code, jaco_code_name(JACO_HEALTH_GATE_FAILED))) {
 			d->reason = r->reason; /* keep the cause of the restart until healthy */
-		else if (r->health.output[0])
+		} else if (r->health.output[0]) {
 			replica_reason_set(&d->reason, "", "not healthy yet: %s", r->health.output);
+			d->reason.fault = r->health.fault;
+		}
 		return;
 	case HEALTH_GOOD:
 		plan_set(d, PLAN_NOTHING, JACO_REPLICA_RUNNING);
@@ -320,6 +342,7 @@ static void plan_report_pull_error(const struct plan_facts *f, struct plan_decis
 	replica_reason_set(&d->reason,
 			   jaco_code_name(f->pull_code ? f->pull_code : JACO_IMAGE_PULL_FAILED),
 			   "%s", f->pull_error ? f->pull_error : "the pull failed");
+	d->reason.fault = f->pull_fault;
 }
 
 static void plan_create(const struct plan_facts *f, struct plan_decision *d,
@@ -368,6 +391,7 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 		plan_wait(d, JACO_REPLICA_PENDING, 0, "image");
 		replica_reason_set(&d->reason, jaco_code_name(JACO_IMAGE_NOT_FOUND), "%s",
 				   f->image_foreign);
+		d->reason.fault = JACO_FAULTS_OTHER_PLATFORM;
 		return;
 	}
 	if (f->image == PLAN_IMAGE_PRESENT && !wants_pull) {
@@ -378,12 +402,12 @@ static void plan_image(const struct replica *r, const struct plan_facts *f, int6
 		return;
 	}
 	if (f->is_room_made) {
-		plan_wait(d, state, 0, "disk space");
+		plan_wait(d, state, 0, JACO_REPLICA_WAITS_FOR_DISK);
 		replica_reason_set(&d->reason, "", "removing unused images to make room");
 		return;
 	}
 	if (f->disk_full) {
-		plan_wait(d, JACO_REPLICA_PENDING, 0, "disk space");
+		plan_wait(d, JACO_REPLICA_PENDING, 0, JACO_REPLICA_WAITS_FOR_DISK);
 		replica_reason_set(&d->reason, jaco_code_name(JACO_IMAGE_PULL_FAILED), "%s",
 				   f->disk_full);
 		return;
@@ -412,6 +436,7 @@ static bool plan_is_backing_off(const struct replica *r, const struct plan_facts
 	replica_reason_set(&d->reason,
 			   f->step_code ? f->step_code : jaco_code_name(JACO_DOCKER_ERROR), "%s",
 			   f->step_error ? f->step_error : "the engine refused");
+	d->reason.fault = f->step_fault;
 	return true;
 }
 
@@ -627,7 +652,7 @@ void plan_next(const struct replica *r, const struct plan_facts *facts, int64_t 
 	} else if (!facts->engine_is_up && (!plan_is_up(facts) || facts->is_gone)) {
 		/* While the engine is down, only running replicas keep their state. */
 		plan_wait(&d, facts->intent == PLAN_RUN ? plan_waiting_state(r) : r->state, 0,
-			  "engine");
+			  JACO_REPLICA_WAITS_FOR_ENGINE);
 		replica_reason_set(&d.reason, jaco_code_name(JACO_DOCKER_ERROR),
 				   "engine unavailable: %s",
 				   facts->engine_error ? facts->engine_error : "no answer yet");

@@ -33,7 +33,8 @@ struct plan_facts {
 	bool is_held;         /* all but the start is wanted */
 	bool is_once;         /* it is not started again */
 	bool is_done;         /* the cluster knows that it has completed */
-	bool is_cut_off;      /* another node may run it by now, slot/fence.h */
+	bool is_cut_off;      /* another node may run it by now, fence/fence.h */
+	bool is_fenced_out;   /* the watchdog ended its last run */
 	bool is_confirming;   /* with is_cut_off: no request for a confirmation has failed yet */
 	bool view_is_current; /* false: from the saved view; nothing is removed then */
 	bool engine_is_up;
@@ -42,7 +43,7 @@ struct plan_facts {
 	const char *engine_error;
 	const char *spec_error;  /* the manifest could not be read; NULL: it is here */
 	bool has_spec;
-	bool is_data_in_use;     /* by one that is about to end, slot/data.h */
+	bool is_data_in_use;     /* by one that is about to end, fence/data.h */
 	bool is_data_taken;      /* over, and a container that is not ours runs on it */
 	bool is_data_copied;     /* somebody copies it, and nobody may write meanwhile */
 	bool needs_data;         /* it has a backup, and has not been found yet */
@@ -56,6 +57,7 @@ struct plan_facts {
 	bool is_network_coming; /* the container may be made meanwhile */
 	const char *step_error; /* why the last lease, network or create step failed */
 	const char *step_code;  /* static */
+	enum jaco_faults_id step_fault;
 	const char *start_error; /* why the engine did not start it; until one start succeeds */
 
 	enum plan_image image;
@@ -65,6 +67,7 @@ struct plan_facts {
 	bool is_pulled;          /* since this generation was placed */
 	const char *pull_error;
 	enum jaco_code pull_code; /* of that error */
+	enum jaco_faults_id pull_fault;
 	const char *pull_progress;
 	const char *disk_full; /* nothing new fits on the engine's disk */
 
@@ -95,7 +98,7 @@ struct plan_facts {
 
 	bool is_zero_final; /* an exit with 0 asks for no restart */
 	uint32_t restart_budget;
-	bool is_left_running; /* while it fails its check, whatever that says */
+	int64_t spared_ms;   /* monotonic: no failed check restarts it earlier; INT64_MAX: never */
 	const char *no_turn; /* why an unhealthy one may not be restarted yet; NULL: it may */
 	int64_t turn_ms;     /* monotonic: when to ask again; 0: others will tell */
 	bool is_drained;           /* nobody sends it anything any more */

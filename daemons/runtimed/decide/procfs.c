@@ -91,28 +91,31 @@ static bool procfs_is_loopback(const char *address)
 	return jaco_str_starts(address, "127.") || jaco_str_starts(address, "[::1]");
 }
 
-bool procfs_explain_port(const struct procfs_listeners *listeners, unsigned port, char *out,
-			 size_t size)
+enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
+					char *out, size_t size)
 {
 	const char *local = NULL, *other = NULL;
 	char end[16];
 
 	if (!listeners->n || listeners->has_more)
-		return false;
+		return JACO_FAULTS_NONE;
 	(void)jaco_str_format(end, sizeof(end), ":%u", port);
 	for (size_t i = 0; i < listeners->n; i++) {
 		const char *address = listeners->v[i];
 
 		if (jaco_str_ends(address, end) && !procfs_is_loopback(address))
-			return false;
+			return JACO_FAULTS_NONE;
 		if (jaco_str_ends(address, end))
 			local = local ? local : address;
 		else if (!other || (procfs_is_loopback(other) && !procfs_is_loopback(address)))
 			other = address;
 	}
 	if (local)
-		return jaco_str_format(out, size, "the program listens on %s only", local);
-	return jaco_str_format(out, size, "the program listens on %s, not on port %u", other, port);
+		(void)jaco_str_format(out, size, "the program listens on %s only", local);
+	else
+		(void)jaco_str_format(out, size, "the program listens on %s, not on port %u", other,
+				      port);
+	return local ? JACO_FAULTS_LOOPBACK_ONLY : JACO_FAULTS_WRONG_PORT;
 }
 
 static bool procfs_is_read_only(const char *options)

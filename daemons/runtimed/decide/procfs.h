@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "libjaco/model/faults.h"
+
 #define PROCFS_LISTENERS_MAX 16 /* limit of diagnosis.listeners */
 #define PROCFS_ADDRESS_BYTES 56
 
@@ -20,10 +22,10 @@ struct procfs_listeners {
 /* Add the listening sockets in @text, from net/tcp or net/tcp6, except Docker's resolver. */
 void procfs_add_listeners(struct procfs_listeners *listeners, const char *text);
 
-/* Say why nobody can connect to @port: "the program listens on 127.0.0.1:80 only".  False if the
- * sockets do not explain it.  libjaco/status/remedies.def matches these words. */
-bool procfs_explain_port(const struct procfs_listeners *listeners, unsigned port, char *out,
-			 size_t size);
+/* Say why nobody can connect to @port: "the program listens on 127.0.0.1:80 only".  NONE if the
+ * sockets do not explain it. */
+enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
+					char *out, size_t size);
 
 struct procfs_mount {
 	bool is_read_only; /* the mount or its file system */

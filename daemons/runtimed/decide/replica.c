@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
@@ -70,7 +71,21 @@ void replica_reason_set(struct replica_reason *reason, const char *code, const c
 	va_list ap;
 
 	reason->code = code;
+	reason->fault = JACO_FAULTS_NONE;
+	reason->output_at = 0;
 	va_start(ap, fmt);
 	vsnprintf(reason->message, sizeof(reason->message), fmt, ap);
 	va_end(ap);
+}
+
+void replica_reason_quote(struct replica_reason *reason, enum jaco_faults_id fault,
+			  const char *output)
+{
+	size_t n = strlen(reason->message);
+
+	reason->fault = fault;
+	if (!*output)
+		return;
+	(void)jaco_str_format(reason->message + n, sizeof(reason->message) - n, ": %s", output);
+	reason->output_at = JACO_MIN(n + 2, sizeof(reason->message) - 1);
 }

@@ -35,6 +35,8 @@ bool replica_may_enter(enum jaco_replica_state from, enum jaco_replica_state to)
 struct replica_reason {
 	const char *code; /* static: wire string of a jaco_code, or a replica's own; "" none */
 	char message[REPLICA_MESSAGE_BYTES];
+	enum jaco_faults_id fault; /* what the message says, where that decides the remedy */
+	size_t output_at;          /* where it begins to quote the container; 0: it does not */
 	char waits_for[REPLICA_WAITS_BYTES];
 	int64_t retry_ms; /* monotonic; 0: an event is awaited */
 };
@@ -58,5 +60,10 @@ struct replica {
 bool replica_enter(struct replica *r, enum jaco_replica_state state,
 		   const struct replica_reason *reason, int64_t now_wall_ms);
 
+/* Also forgets the fault and the output. */
 void replica_reason_set(struct replica_reason *reason, const char *code, const char *fmt, ...)
 	JACO_PRINTF(3, 4);
+
+/* Set the fault, and append the container's @output to the message unless it is empty. */
+void replica_reason_quote(struct replica_reason *reason, enum jaco_faults_id fault,
+			  const char *output);

@@ -46,9 +46,11 @@ static const struct wire_obs_gen *world_find_observed(const struct jaco_view *vi
 }
 
 /* A job stays completed even if its node is gone.  @spec_hash: the dependency's in this revision;
- * NULL: it is not part of it.  Revisions before @born belong to a deleted deployment. */
+ * NULL: it is not part of it.  Revisions before @born belong to a deleted deployment.  The job of
+ * an earlier @revision never runs again, so that of a later one stands in for it. */
 static bool world_replica_meets(const struct jaco_view *view, const struct wire_replica *replica,
-				enum jaco_condition condition, const char *spec_hash, uint64_t born)
+				enum jaco_condition condition, const char *spec_hash, uint64_t born,
+				uint64_t revision)
 {
 	bool is_job = condition == JACO_CONDITION_COMPLETED;
 
@@ -57,6 +59,9 @@ static bool world_replica_meets(const struct jaco_view *view, const struct wire_
 		const struct wire_obs_gen *seen = world_find_observed(view, replica->id, wanted);
 		bool is_newest = i + 1 == replica->generations.n;
 
+		if (is_job && is_newest && replica->done && wanted->intent == JACO_INTENT_RUN &&
+		    wanted->revision > revision)
+			return true;
 		if (wanted->intent != JACO_INTENT_RUN || wanted->revision < born ||
 		    (is_job && !jaco_str_eq(wanted->spec_hash, spec_hash)))
 			continue;
@@ -97,7 +102,7 @@ static bool world_is_met(const struct jaco_view *view, const struct jaco_manifes
 	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
 			d->service);
 	JACO_VIEW_FOREACH(view, prefix, entry)
-		if (world_replica_meets(view, entry->msg, d->condition, spec_hash, born))
+		if (world_replica_meets(view, entry->msg, d->condition, spec_hash, born, revision))
 			return true;
 	return false;
 }
@@ -111,20 +116,44 @@ static bool world_has_replicas(const struct jaco_view *view, const char *deploym
 	return jaco_view_below(view, jaco_view_lower(view, prefix), prefix);
 }
 
-bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
-		 uint64_t revision, const struct jaco_service *service, char *out, size_t bytes)
+/* A migration passes its dependencies on: it may have completed before they last stopped. */
+static const struct jaco_dependency *
+world_find_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
+		 uint64_t revision, const struct jaco_service *service, bool *is_visited)
 {
 	for (size_t i = 0; i < service->n_depends_on; i++) {
 		const struct jaco_dependency *d = &service->depends_on[i];
+		const struct jaco_service *other = jaco_manifest_service(manifest, d->service);
 
-		if (world_is_met(view, manifest, revision, d) ||
-		    (!d->required && !world_has_replicas(view, manifest->deployment, d->service)))
+		if (!d->required && !world_has_replicas(view, manifest->deployment, d->service))
 			continue;
+		if (!world_is_met(view, manifest, revision, d))
+			return d;
+		if (d->condition != JACO_CONDITION_COMPLETED || !other ||
+		    is_visited[other - manifest->services])
+			continue;
+		is_visited[other - manifest->services] = true;
+		d = world_find_unmet(view, manifest, revision, other, is_visited);
+		if (d)
+			return d;
+	}
+	return NULL;
+}
+
+bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
+		 uint64_t revision, const struct jaco_service *service, char *out, size_t bytes)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_dependency *d;
+
+	if (service->n_depends_on == 0)
+		return false;
+	d = world_find_unmet(view, manifest, revision, service,
+			     jaco_arena_alloc_n(&arena, manifest->n_services + 1, sizeof(bool)));
+	if (d)
 		jaco_str_format(out, bytes, "%s (%s)", d->service,
 				jaco_condition_name(d->condition));
-		return true;
-	}
-	return false;
+	return d != NULL;
 }
 
 uint64_t world_gate_revision(const struct jaco_view *view, const char *deployment,
@@ -244,6 +273,12 @@ static struct turn_replica world_turn_of_replica(const struct jaco_view *view,
 	return best;
 }
 
+void world_observed_prefix(char out[static JACO_KEY_MAX], const char *deployment,
+			   const char *service)
+{
+	(void)jaco_str_format(out, JACO_KEY_MAX, "/obs/replica/%s-%s-", deployment, service);
+}
+
 struct turn world_turn(const struct jaco_view *view, const char *deployment,
 		       const struct jaco_service *service, const char *id, int64_t since_ms,
 		       int64_t now_ms)
@@ -251,12 +286,12 @@ struct turn world_turn(const struct jaco_view *view, const char *deployment,
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct turn_replica *replicas = NULL;
 	const struct jaco_view_entry *entry;
-	char prefix[PREFIX_BYTES];
+	char prefix[JACO_KEY_MAX];
 	size_t n = 0, cap = 0;
 
 	replicas = jaco_arena_grow(&arena, replicas, &cap, 1, sizeof(*replicas));
 	replicas[n++] = (struct turn_replica){id, TURN_UNHEALTHY, since_ms};
-	jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", deployment, service->name);
+	world_observed_prefix(prefix, deployment, service->name);
 	JACO_VIEW_FOREACH(view, prefix, entry) {
 		const struct wire_obs_replica *replica = entry->msg;
 

@@ -27,6 +27,10 @@ uint64_t world_gate_revision(const struct jaco_view *view, const char *deploymen
  * answer for its networks has dropped it. */
 bool world_is_drained(const struct jaco_view *view, const char *replica, uint32_t generation);
 
+/* The prefix of the reports on the replicas of @service.  Those of similar names may match too. */
+void world_observed_prefix(char out[static JACO_KEY_MAX], const char *deployment,
+			   const char *service);
+
 /* May generation @generation of the replica @id, which fails its health check since @since_ms (wall
  * clock), be restarted now?  Applies restart_order.h to the reports of @service's replicas. */
 struct turn world_turn(const struct jaco_view *view, const char *deployment,

@@ -200,6 +200,26 @@ static bool has_replica_volume(const struct json_cursor *at)
 	return false;
 }
 
+/* "5432/tcp", or "5432" */
+static void parse_exposed_ports(const struct json_cursor *config, struct engine_ports *out)
+{
+	struct json_cursor ports = json_cursor_enter(config, "ExposedPorts");
+	const char *key;
+	json_t *value;
+
+	json_object_foreach((json_t *)ports.object, key, value)
+	{
+		size_t n = strcspn(key, "/");
+		char number[8];
+		uint64_t port;
+
+		(void)jaco_str_format(number, sizeof(number), "%.*s", (int)JACO_MIN(n, 7u), key);
+		if (out->n < ENGINE_PORTS_MAX && (!key[n] || jaco_str_eq(key + n, "/tcp")) &&
+		    jaco_str_to_u64(number, UINT16_MAX, &port) && port > 0)
+			out->v[out->n++] = (uint16_t)port;
+	}
+}
+
 /* "container:<id>" */
 static void parse_shared_namespaces(const struct json_cursor *host, struct engine_container *out)
 {
@@ -245,6 +265,7 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	parse_labels(&labels, &c.labels);
 	parse_attachments(&settings, &c);
 	parse_shared_namespaces(&host, &c);
+	parse_exposed_ports(&config, &c.exposed);
 	c.pid = clamp_to_int(json_cursor_int(&state, "Pid"));
 	c.keeps_data = has_replica_volume(&at);
 	if (!c.id[0])

@@ -3,9 +3,6 @@
 
 #include <string.h>
 
-#include "libjaco/base/tar.h"
-
-#define BLOCK     JACO_TAR_BLOCK
 #define EXTRA_MAX (1u << 20) /* longer pax headers pass through unparsed */
 
 static uint64_t owners_get_number(const char *field, size_t n)
@@ -24,15 +21,11 @@ static void owners_map_field(char field[static 8], uint32_t first)
 		jaco_tar_set(field, 8, inside);
 }
 
-/* "LENGTH KEY=VALUE\n".  A rewritten number is padded with zeros to keep its width. */
-static void owners_map_record(struct owners *owners, char *key, char *end)
+/* A rewritten number is padded with zeros to keep its width. */
+static void owners_map_record(struct owners *owners, const char *key, char *value, char *end)
 {
-	char *value = memchr(key, '=', (size_t)(end - key));
 	uint64_t number = 0;
 
-	if (!value)
-		return;
-	value++;
 	for (const char *c = value; c < end; c++)
 		number = number * 10 + (uint64_t)(*c - '0');
 	if (strncmp(key, "size=", 5) == 0) {
@@ -47,42 +40,24 @@ static void owners_map_record(struct owners *owners, char *key, char *end)
 
 static void owners_map_records(struct owners *owners, char *text, size_t n)
 {
-	while (n > 0) {
-		size_t length = 0, i = 0;
+	char *key, *value;
 
-		for (; i < n && text[i] >= '0' && text[i] <= '9' && length <= n; i++)
-			length = length * 10 + (size_t)(text[i] - '0');
-		if (length <= i + 1 || length > n)
-			return;
-		owners_map_record(owners, text + i + 1, text + length - 1);
+	for (size_t length; (length = jaco_tar_record(text, n, &key, &value)); n -= length) {
 		text += length;
-		n -= length;
+		owners_map_record(owners, key, value, text - 1);
 	}
 }
 
-/* Bytes to collect in @owners->head: one header, plus its records if it is a pax header. */
-static size_t owners_header_bytes(const struct owners *owners)
+/* Returns the size of the content. */
+static uint64_t owners_map_header(struct owners *owners, struct jaco_tar_head *head)
 {
-	const struct jaco_tar_head *head = (const void *)owners->head.data;
-	uint64_t size;
-
-	if (owners->head.n < BLOCK || head->type != 'x')
-		return BLOCK;
-	size = owners_get_number(head->size, sizeof(head->size));
-	return size > EXTRA_MAX ? BLOCK : BLOCK + (size + BLOCK - 1) / BLOCK * BLOCK;
-}
-
-static void owners_map_header(struct owners *owners)
-{
-	struct jaco_tar_head *head = (void *)owners->head.data;
 	uint64_t size = owners_get_number(head->size, sizeof(head->size));
 
-	if (owners->head.n > BLOCK) {
-		owners_map_records(owners, owners->head.data + BLOCK, (size_t)size);
-		return;
-	}
+	owners->is_pax = head->type == 'x' && size > 0 && size <= EXTRA_MAX;
+	if (owners->is_pax)
+		return size;
 	if (!head->name[0]) /* end of archive */
-		return;
+		return 0;
 	owners_map_field(head->uid, owners->uid);
 	owners_map_field(head->gid, owners->gid);
 	jaco_tar_seal(head);
@@ -90,33 +65,35 @@ static void owners_map_header(struct owners *owners)
 		size = owners->size;
 		owners->has_size = false;
 	}
-	if (!head->type || !strchr("123456", head->type)) /* these types have no content */
-		owners->left = (size + BLOCK - 1) / BLOCK * BLOCK;
+	return head->type && strchr("123456", head->type) ? 0 : size; /* these have no content */
 }
 
 void owners_pass(struct owners *owners, const void *data, size_t n, struct jaco_buf *out)
 {
+	struct jaco_tar_reader *tar = &owners->tar;
+	struct jaco_buf *records = &owners->records;
 	const char *at = data;
 
-	while (n > 0) {
-		uint64_t wanted =
-			owners->left ? owners->left : owners_header_bytes(owners) - owners->head.n;
-		size_t part = wanted < n ? (size_t)wanted : n;
+	for (size_t taken; n > 0; at += taken, n -= taken) {
+		enum jaco_tar_part part;
 
-		jaco_buf_add(owners->left ? out : &owners->head, at, part);
-		at += part;
-		n -= part;
-		if (owners->left) {
-			owners->left -= part;
-		} else if (owners->head.n == owners_header_bytes(owners)) {
-			owners_map_header(owners);
-			jaco_buf_add(out, owners->head.data, owners->head.n);
-			jaco_buf_reset(&owners->head);
+		taken = jaco_tar_take(tar, at, n, &part);
+		if (part == JACO_TAR_HEAD) {
+			tar->left = owners_map_header(owners, &tar->head);
+			jaco_buf_add(out, &tar->head, sizeof(tar->head));
+		} else if (part != JACO_TAR_PARTIAL_HEAD) {
+			jaco_buf_add(owners->is_pax ? records : out, at, taken);
+		}
+		if (owners->is_pax && !tar->left) {
+			owners_map_records(owners, records->data, records->n);
+			jaco_buf_add(out, records->data, records->n);
+			jaco_buf_reset(records);
+			owners->is_pax = false;
 		}
 	}
 }
 
 void owners_fini(struct owners *owners)
 {
-	jaco_buf_fini(&owners->head);
+	jaco_buf_fini(&owners->records);
 }

@@ -7,15 +7,16 @@
 #pragma once
 
 #include "libjaco/base/buf.h"
+#include "libjaco/base/tar.h"
 
 #define OWNERS_IDS 65536 /* size of a container's id range */
 
 struct owners {
-	uint32_t uid, gid;    /* host ids of the container's root */
-	struct jaco_buf head; /* buffers an entry's header, or a pax header with its records */
-	uint64_t left;        /* bytes to pass through unchanged */
-	uint64_t size;        /* size of the next entry, from a pax header */
-	bool has_size;
+	uint32_t uid, gid; /* host ids of the container's root */
+	struct jaco_tar_reader tar;
+	struct jaco_buf records; /* of a pax header, until they are complete */
+	uint64_t size;           /* of the next entry, from a pax header */
+	bool has_size, is_pax;
 };
 
 /* Map the host id @id to the id inside the container. */

@@ -23,6 +23,7 @@
 #define ENGINE_CLUSTER_BYTES  72
 #define ENGINE_LAYERS_MAX     128 /* of an image; engines have 127 */
 #define ENGINE_TAGS_MAX       16  /* of an image; those beyond are not told */
+#define ENGINE_PORTS_MAX      16  /* exposed by a container; those beyond are not checked */
 #define ENGINE_VOLUMES_MAX    16 /* of an image; those beyond are made and named by the engine */
 #define ENGINE_PODMAN_BRIDGE  "jaco.bridge" /* label of a network: what its bridge is called */
 
@@ -64,6 +65,11 @@ struct engine_attachment {
 /* Namespaces that a container may have from another one. */
 enum engine_share { ENGINE_SHARE_NETWORK, ENGINE_SHARE_IPC, ENGINE_SHARE_PID, ENGINE_SHARE_END };
 
+struct engine_ports {
+	uint16_t v[ENGINE_PORTS_MAX];
+	size_t n;
+};
+
 struct engine_container {
 	char id[ENGINE_ID_BYTES];
 	char name[ENGINE_NAME_BYTES]; /* without the leading slash */
@@ -81,6 +87,7 @@ struct engine_container {
 	int64_t started_ms;
 	int64_t finished_ms;
 	struct engine_labels labels;
+	struct engine_ports exposed;                    /* TCP, with those of its image */
 	char shares[ENGINE_SHARE_END][ENGINE_ID_BYTES]; /* whose; "": its own */
 	size_t n_networks;
 	struct engine_attachment networks[ENGINE_NETWORKS_MAX];

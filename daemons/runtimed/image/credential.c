@@ -6,15 +6,9 @@
 #include <jansson.h>
 
 #include "daemons/runtimed/engine/json_out.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
-
-static bool is_prefix(const char *key, const char *repository)
-{
-	size_t n = strlen(key);
-
-	return !strncmp(key, repository, n) && (repository[n] == '\0' || repository[n] == '/');
-}
 
 static bool is_same_host(const char *a, const char *b)
 {
@@ -40,7 +34,7 @@ const struct wire_registry_secret *credential_choose(const struct wire_registry_
 			n_host++;
 			only = s;
 		}
-		if (is_prefix(s->registry, repository) &&
+		if (jaco_path_is_below(repository, s->registry) &&
 		    (!best || strlen(s->registry) > strlen(best->registry)))
 			best = s;
 	}

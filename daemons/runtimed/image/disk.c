@@ -8,6 +8,7 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/faults.h"
 
 #define KEEP_BYTES  (1ull << 30) /* reserve; 1/KEEP_PART of a small disk */
 #define KEEP_PART   33
@@ -23,7 +24,7 @@ struct disk {
 	char store[ENGINE_TEXT_BYTES + ENGINE_NAME_BYTES]; /* same for containerd's disk */
 	bool is_tight;
 	char ours[ENGINE_TEXT_BYTES + ENGINE_NAME_BYTES]; /* same for JACO's disk */
-	char info_error[JACO_ERR_TEXT_MAX + 256];         /* "": "docker info" works */
+	struct jaco_err info_error;                       /* of "docker info" */
 };
 
 bool disk_is_full(uint64_t free_bytes, uint64_t total_bytes, bool was_full)
@@ -58,17 +59,14 @@ bool disk_is_no_space_error(const struct jaco_err *err)
 static void disk_set_info_error(struct runtimed *rt, const struct jaco_err *err)
 {
 	struct disk *disk = rt->disk;
-	bool was_failing = disk->info_error[0], is_failing = err && err->code != JACO_UNAVAILABLE;
+	bool was_failing = disk->info_error.code, is_failing = err && err->code != JACO_UNAVAILABLE;
 
 	if (is_failing == was_failing)
 		return;
-	disk->info_error[0] = '\0';
+	jaco_err_clear(&disk->info_error);
 	if (is_failing)
-		jaco_str_format(
-			disk->info_error, sizeof(disk->info_error),
-			"\"docker info\" fails on that node, and starts may hang as well (%s); "
-			"look for a stuck storage driver or volume server with df and dmesg",
-			err->text);
+		(void)jaco_faults_set(&disk->info_error, JACO_FAULTS_ENGINE_INFO_FAILS,
+				      JACO_VALUES("output", err->text));
 	if (is_failing)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot query the engine's status", err);
 	rt->is_engine_dirty = true;
@@ -170,15 +168,15 @@ const char *disk_any_full(const struct runtimed *rt)
 					       : NULL;
 }
 
-const char *disk_info_error(const struct runtimed *rt)
+const struct jaco_err *disk_info_error(const struct runtimed *rt)
 {
-	return rt->disk && rt->disk->info_error[0] ? rt->disk->info_error : NULL;
+	return rt->disk ? &rt->disk->info_error : NULL;
 }
 
 bool disk_is_info_pending(const struct runtimed *rt)
 {
 	return engine_info(rt->engine)->is_remap_unknown && rt->disk && rt->disk->call &&
-	       !rt->disk->info_error[0];
+	       !rt->disk->info_error.code;
 }
 
 void disk_fini(struct runtimed *rt)

@@ -37,8 +37,8 @@ bool disk_wants_room(const struct runtimed *rt);
 /* Like disk_full(), but including JACO's own disk, which is needed to lease addresses. */
 const char *disk_any_full(const struct runtimed *rt);
 
-/* A message for users if "docker info" fails; else NULL. */
-const char *disk_info_error(const struct runtimed *rt);
+/* The fault if "docker info" fails; else clear or NULL. */
+const struct jaco_err *disk_info_error(const struct runtimed *rt);
 
 /* True while the engine's userns-remap settings are being queried.  Containers wait for them,
  * unless the query has failed before. */

@@ -17,6 +17,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/imageref.h"
 
 #define LIST_MS         10000
@@ -135,8 +136,9 @@ static void fetch_fail_not_found(struct image_fetch *fetch)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (fetch->holders.other_platform[0])
-		jaco_err_set(&err, JACO_IMAGE_NOT_FOUND, "%s, and this node runs %s",
-			     fetch->holders.other_platform, fetch->platform);
+		(void)jaco_faults_set(&err, JACO_FAULTS_OTHER_PLATFORM,
+				      JACO_VALUES("image", fetch->holders.other_platform,
+						  "platform", fetch->platform));
 	else
 		jaco_err_set(&err, JACO_IMAGE_NOT_FOUND, "no other member has it%s",
 			     fetch->holders.is_silent ? " (some are not responding)" : "");

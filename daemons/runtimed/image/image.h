@@ -63,6 +63,7 @@ struct image {
 	bool is_used;         /* since the last sweep */
 	char error[JACO_ERR_TEXT_MAX];
 	enum jaco_code error_code;
+	enum jaco_faults_id error_fault;
 	bool lacks_room;              /* the last pull ran out of disk space */
 	char missed[ENGINE_ID_BYTES]; /* newer image on another node that did not fit, or "" */
 	char credential[JACO_IMAGE_MAX + 1]; /* key used for the last pull */

@@ -234,6 +234,11 @@ static void pull_format_error(struct image *image, const struct jaco_err *err)
 	json_cursor_copy_line(why, sizeof(why), err->text, strlen(err->text));
 	json_cursor_copy_line(only, sizeof(only), err->text[0] ? err->text : image->refusal.text,
 			      strlen(err->text[0] ? err->text : image->refusal.text));
+	image->error_fault = image->lacks_room                 ? JACO_FAULTS_NONE
+			     : jaco_imageref_sent(image->name) ? JACO_FAULTS_FILES_ABSENT
+			     : jaco_faults_of(err) || image->refusal.code
+				     ? jaco_faults_of(err)
+				     : JACO_FAULTS_IMAGE_ABSENT;
 	if (image->lacks_room)
 		jaco_str_format(image->error, sizeof(image->error), "no room for image %.180s: %s",
 				image->name, only);

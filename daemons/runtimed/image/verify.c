@@ -66,7 +66,7 @@ static int verify_check_index(struct verify *verify, struct jaco_err *err)
 
 	if (!root)
 		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s in the image archive is not valid",
-			     verify->head.name);
+			     verify->tar.head.name);
 	else if (other)
 		jaco_err_set(err, JACO_PERMISSION_DENIED,
 			     "the archive contains image %.200s: only %s may be sent", other,
@@ -96,7 +96,7 @@ static bool verify_is_layer_link(const char *name, const char *link)
 static void verify_classify(struct verify *verify, const char *name, const char *link)
 {
 	const char *hex = jaco_str_starts(name, BLOBS) ? name + strlen(BLOBS) : name;
-	char type = verify->head.type;
+	char type = verify->tar.head.type;
 	bool is_file = type == '0' || type == '\0';
 
 	verify->is_index =
@@ -114,11 +114,10 @@ static void verify_classify(struct verify *verify, const char *name, const char 
 
 static int verify_header(struct verify *verify, struct jaco_buf *out, struct jaco_err *err)
 {
-	struct jaco_tar_head *old = &verify->head, head;
+	struct jaco_tar_head *old = &verify->tar.head, head;
 	char name[sizeof(old->name) + 1], link[sizeof(old->link) + 1];
 	uint64_t size;
 
-	verify->n_head = 0;
 	verify->is_over = old->name[0] == '\0';
 	if (verify->is_over)
 		return 0;
@@ -134,11 +133,10 @@ static int verify_header(struct verify *verify, struct jaco_buf *out, struct jac
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
 				    "%s in the image archive is larger than %u bytes", name,
 				    INDEX_MAX);
-	verify->left = old->type == '2' ? 0 : size;
-	verify->padding = -verify->left % JACO_TAR_BLOCK;
+	verify->tar.left = old->type == '2' ? 0 : size;
 	if (verify->is_dropped)
 		return 0;
-	head = jaco_tar_head(old->type == '2' ? '2' : '0', 0644, 0, 0, verify->left, 0);
+	head = jaco_tar_head(old->type == '2' ? '2' : '0', 0644, 0, 0, verify->tar.left, 0);
 	memcpy(head.name, old->name, sizeof(head.name));
 	if (head.type == '2')
 		memcpy(head.link, old->link, sizeof(head.link));
@@ -171,7 +169,7 @@ static int verify_end_file(struct verify *verify, struct jaco_buf *out, struct j
 		return -(int)err->code;
 	if (verify->is_index)
 		jaco_buf_add(out, verify->index.data, verify->index.n);
-	jaco_buf_add(out, zeros, verify->padding);
+	jaco_buf_add(out, zeros, verify->tar.padding);
 	return 0;
 }
 
@@ -190,30 +188,18 @@ int verify_feed(struct verify *verify, const void *data, size_t n, struct jaco_b
 {
 	const char *at = data;
 
-	while (n > 0 && !verify->is_over) {
-		uint64_t wanted = verify->left ? verify->left : verify->padding;
-		bool is_head = wanted == 0;
-		size_t part = (size_t)JACO_MIN(
-			(uint64_t)n, is_head ? sizeof(verify->head) - verify->n_head : wanted);
+	for (size_t taken; n > 0 && !verify->is_over; at += taken, n -= taken) {
+		enum jaco_tar_part part;
 
-		if (is_head) {
-			memcpy((char *)&verify->head + verify->n_head, at, part);
-			verify->n_head += part;
-			if (verify->n_head == sizeof(verify->head) &&
-			    (verify_header(verify, out, err) < 0 ||
-			     (!verify->is_over && !verify->left &&
-			      verify_end_file(verify, out, err) < 0)))
-				return -(int)err->code;
-		} else if (verify->left) {
-			verify_add_content(verify, at, part, out);
-			verify->left -= part;
-			if (!verify->left && verify_end_file(verify, out, err) < 0)
-				return -(int)err->code;
-		} else {
-			verify->padding -= part;
-		}
-		at += part;
-		n -= part;
+		taken = jaco_tar_take(&verify->tar, at, n, &part);
+		if (part == JACO_TAR_CONTENT)
+			verify_add_content(verify, at, taken, out);
+		else if (part != JACO_TAR_HEAD)
+			continue;
+		else if (verify_header(verify, out, err) < 0)
+			return jaco_err_pass(err);
+		if (!verify->is_over && !verify->tar.left && verify_end_file(verify, out, err) < 0)
+			return jaco_err_pass(err);
 	}
 	return 0;
 }

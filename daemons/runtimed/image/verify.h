@@ -21,11 +21,9 @@
 
 struct verify {
 	const char *image, *id; /* borrowed */
-	struct jaco_tar_head head;
-	size_t n_head;
+	struct jaco_tar_reader tar;
 	char digest[JACO_SHA256_TEXT_BYTES]; /* expected for the current file; "": any */
 	struct jaco_sha256_run *run;
-	uint64_t left, padding;
 	bool is_dropped, is_index, is_over;
 	bool is_listed, has_content; /* the expected image is in the index; its blob was seen */
 	struct jaco_buf index;       /* manifest.json or index.json */

@@ -161,15 +161,12 @@ static void replace(struct net *net, const struct engine_network *found, const c
 	bool is_ours = jaco_str_eq(found->cluster_id, net->rt->cluster_id);
 
 	if (!found->cluster_id[0])
-		jaco_err_set(&why, JACO_DOCKER_ERROR,
-			     "engine network %s was not created by JACO. Remove it, or rename the "
-			     "deployment",
-			     net->engine_name);
+		(void)jaco_faults_set(&why, JACO_FAULTS_NETWORK_FOREIGN,
+				      JACO_VALUES("network", net->engine_name));
 	else if (!is_ours && found->n_containers > 0)
-		jaco_err_set(&why, JACO_DOCKER_ERROR,
-			     "engine network %s belongs to another cluster and has %zu containers. "
-			     "Remove them and the network",
-			     net->engine_name, found->n_containers);
+		(void)jaco_faults_set(&why, JACO_FAULTS_NETWORK_IN_USE,
+				      JACO_VALUES("network", net->engine_name, "containers",
+						  JACO_FAULTS_NUMBER(found->n_containers)));
 	if (why.code) {
 		give_up(net, &why);
 		return;

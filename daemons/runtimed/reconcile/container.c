@@ -149,8 +149,7 @@ static void container_on_setup_step(void *ctx, const struct jaco_err *err)
 	/* Remove the incomplete container, and retry from the network step. */
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot finish creating the container", err,
 			 KV_STR(replica, slot->id));
-	jaco_str_copy(slot->step_error, sizeof(slot->step_error), err->text);
-	slot->step_code = jaco_code_name(err->code);
+	slot->step_error = *err;
 	backoff_fail(&slot->r.engine, runtimed_now(slot->rt), OUTCOME_PAUSE_MAX_MS);
 	net_forget_ready(slot->rt);
 	slot->at = 0;
@@ -184,10 +183,8 @@ static void container_on_name_conflict(void *ctx, const struct engine_container 
 	} else if (c && container_matches_slot(slot, c)) {
 		container_adopt(slot, c->id);
 	} else if (was_taken || (!c && slot->is_create_late)) {
-		jaco_err_set(&why, JACO_DOCKER_ERROR,
-			     c ? "the engine has another container named %s"
-			       : "the engine is still making container %s",
-			     slot->made_name);
+		(void)jaco_faults_set(&why, c ? JACO_FAULTS_NAME_TAKEN : JACO_FAULTS_STILL_CREATING,
+				      JACO_VALUES("container", slot->made_name));
 		outcome_bad(slot, &why);
 	} else {
 		slot->is_name_taken = true;

@@ -8,7 +8,7 @@
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/status/expected.h"
+#include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_MS 5000 /* somebody may copy the data back by hand */

@@ -15,8 +15,7 @@ void outcome_none(struct slot *slot)
 
 void outcome_good(struct slot *slot)
 {
-	slot->step_error[0] = '\0';
-	slot->step_code = NULL;
+	jaco_err_clear(&slot->step_error);
 	outcome_none(slot);
 }
 
@@ -26,8 +25,7 @@ void outcome_bad(struct slot *slot, const struct jaco_err *err)
 
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "step failed, trying again", err,
 			 KV_STR(replica, slot->id), KV_STR(reason, step));
-	jaco_str_copy(slot->step_error, sizeof(slot->step_error), err->text);
-	slot->step_code = jaco_code_name(err->code);
+	slot->step_error = *err;
 	backoff_fail(&slot->r.engine, runtimed_now(slot->rt), OUTCOME_PAUSE_MAX_MS);
 	if (slot->once)
 		once_fail(slot->once, err);

@@ -12,12 +12,15 @@
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/faults.h"
 
 #define GENERATIONS_MAX 4
 
 struct addresses {
 	struct wire_replica_address v[JACO_NETWORKS_PER_SERVICE];
 	char text[JACO_NETWORKS_PER_SERVICE][JACO_IPV4_TEXT_BYTES];
+	struct wire_fault fault;
+	struct wire_pair network; /* its only value */
 };
 
 /* The IPv6 address is the one that the engine gave: networks of earlier versions have none. */
@@ -55,6 +58,20 @@ static void fill_addresses(const struct slot *slot, struct addresses *a, struct 
 	}
 }
 
+static struct wire_fault *publish_fault(const struct slot *slot, struct addresses *a)
+{
+	const struct replica_reason *reason = &slot->r.reason;
+	bool has_network = reason->fault == jaco_faults_of(&slot->step_error);
+
+	a->network =
+		(struct wire_pair){"network", jaco_err_get_detail(&slot->step_error, "network")};
+	a->fault = (struct wire_fault){
+		.code = jaco_faults_rows[reason->fault].code,
+		.values = {&a->network, has_network && a->network.value},
+		.output = reason->output_at ? reason->message + reason->output_at : NULL};
+	return reason->fault ? &a->fault : NULL;
+}
+
 static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_obs_gen *gen)
 {
 	const struct replica *r = &slot->r;
@@ -80,7 +97,9 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 				     .fence_ms = (uint64_t)slot->fence.ms,
 				     .gone = cgroup_proves_stopped(slot),
 				     .unchecked = slot->has_health_begun &&
-						  slot->rule.kind == HEALTH_SETTLE};
+						  health_is_unchecked(&r->health, &slot->rule)};
+	if (slot->image_port.is_known)
+		JACO_SET(gen, obs_gen, image_port, slot->image_port.port);
 	if (!slot->service || slot->service->is_one_shot)
 		gen->gone = false; /* it may have done its work: its engine will tell */
 	/* To the second: the offset between the two clocks must not make every pass a change. */
@@ -88,6 +107,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		gen->retry_at = (uint64_t)(jaco_time_wall_ms() + r->reason.retry_ms - now + 500) /
 				1000 * 1000;
 	fill_addresses(slot, a, gen);
+	gen->fault = publish_fault(slot, a);
 	if (!slot->has_container)
 		return;
 	gen->container_id = slot->c.id;
@@ -157,6 +177,7 @@ void publish_replica(struct runtimed *rt, const char *id)
 
 void publish_engine(struct runtimed *rt)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct engine_info *info = engine_info(rt->engine);
 	struct jaco_err err = JACO_ERR_INIT;
 	char api[16];
@@ -164,11 +185,11 @@ void publish_engine(struct runtimed *rt)
 	struct wire_obs_engine record = {.state = !rt->is_engine_up ? "engine_unavailable"
 						  : full            ? "disk_full"
 								    : "ready",
-					 .message = !rt->is_engine_up ? rt->engine_error
-						    : full            ? full
-								      : disk_info_error(rt)};
+					 .message = !rt->is_engine_up ? rt->engine_error : full};
 
-	record.logs = log_export_problem(rt);
+	if (!record.message)
+		record.message = jaco_faults_export(disk_info_error(rt), &record.fault, &arena);
+	record.logs = jaco_faults_export(log_export_problem(rt), &record.logs_fault, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;
 	if (record.message && !record.message[0])

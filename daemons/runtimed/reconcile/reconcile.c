@@ -7,41 +7,43 @@
 #include "daemons/runtimed/telemetry/log_export.h"
 
 #include "daemons/runtimed/decide/world.h"
-#include "daemons/runtimed/image/prune.h"
+#include "daemons/runtimed/fence/data.h"
+#include "daemons/runtimed/fence/fence.h"
+#include "daemons/runtimed/fence/stale.h"
+#include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/follow.h"
+#include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/pull.h"
-#include "daemons/runtimed/standby/pg_cleanup.h"
-#include "daemons/runtimed/standby/standby.h"
-#include "daemons/runtimed/volume/transfer.h"
-#include "daemons/runtimed/volume/move_send.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/volume/operation.h"
-#include "daemons/runtimed/volume/volume_users.h"
-#include "daemons/runtimed/volume/seed.h"
-#include "daemons/runtimed/volume/unpack.h"
-#include "daemons/runtimed/volume/volumes.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"
-#include "daemons/runtimed/prepare/watchdog.h"
-#include "daemons/runtimed/slot/budget.h"
-#include "daemons/runtimed/slot/data.h"
-#include "daemons/runtimed/slot/fence.h"
-#include "daemons/runtimed/slot/hooks.h"
-#include "daemons/runtimed/slot/memory.h"
-#include "daemons/runtimed/slot/probe.h"
-#include "daemons/runtimed/slot/oom.h"
-#include "daemons/runtimed/slot/cgroup.h"
-#include "daemons/runtimed/slot/diagnose.h"
-#include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/reconcile/agenda.h"
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/observe.h"
 #include "daemons/runtimed/reconcile/publish.h"
 #include "daemons/runtimed/reconcile/steps.h"
+#include "daemons/runtimed/slot/budget.h"
+#include "daemons/runtimed/slot/cgroup.h"
+#include "daemons/runtimed/slot/diagnose.h"
+#include "daemons/runtimed/slot/exposed.h"
+#include "daemons/runtimed/slot/hooks.h"
+#include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/oom.h"
+#include "daemons/runtimed/slot/probe.h"
+#include "daemons/runtimed/slot/run.h"
+#include "daemons/runtimed/standby/pg_cleanup.h"
+#include "daemons/runtimed/standby/standby.h"
+#include "daemons/runtimed/volume/move_send.h"
+#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/volume/seed.h"
+#include "daemons/runtimed/volume/transfer.h"
+#include "daemons/runtimed/volume/unpack.h"
+#include "daemons/runtimed/volume/volume_users.h"
+#include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -195,15 +197,28 @@ static void begin_health(struct slot *slot, int64_t now)
 	if (slot->c.health != ENGINE_HEALTH_NONE && slot->service->probe.kind == JACO_PROBE_NONE &&
 	    slot->rule.kind != HEALTH_ENGINE)
 		health_rule_engine(slot->service, &slot->rule);
+	if (slot->c.keeps_data)
+		health_rule_keeps_data(slot->service, &slot->rule);
 	/* What keeps failing has to last as long as it was left alone before: in a loop of crashes
 	 * it would be well for a moment each time. */
 	if (slot->r.restart.count > 0)
 		slot->rule.settle_ms = JACO_MAX(HEALTH_SETTLE_MS, slot->r.restart.wait_ms);
+	if (slot_needs_addresses(slot) && slot->c.exposed.n > 0)
+		health_rule_exposed(slot->service, &slot->c.exposed, exposed_recall(slot),
+				    &slot->rule);
 	health_begin(&slot->r.health, &slot->rule, was_good, now);
 	if (is_vouched_for(slot, now))
 		health_skip_settle(&slot->r.health, &slot->rule, now);
 	slot->has_health_begun = true;
 	slot_on_engine_health(slot, slot->c.health, slot->c.health_output);
+}
+
+/* A hook that failed is no check: only the next start runs it again. */
+static int64_t reconcile_spared_ms(const struct slot *slot)
+{
+	if (!slot->service || slot->hooks.is_failed)
+		return 0;
+	return health_restart_ms(&slot->r.health, &slot->rule, slot->service, slot->c.keeps_data);
 }
 
 static void watch_health(struct slot *slot, int64_t now)
@@ -213,6 +228,8 @@ static void watch_health(struct slot *slot, int64_t now)
 
 	if (hooks_block_health(slot) || slot->is_once)
 		return;
+	if (slot->service && !slot->has_inherited)
+		exposed_inherit(slot);
 	begin_health(slot, now);
 	if (!slot->has_health_begun || !is_up)
 		return;
@@ -233,11 +250,10 @@ static void watch_health(struct slot *slot, int64_t now)
 		}
 		return;
 	}
-	if (slot->is_bad_counted)
+	if (slot->is_bad_counted || now < reconcile_spared_ms(slot))
 		return;
 	slot->is_bad_counted = true;
-	if (!slot->service || !slot->service->probe.is_left_running)
-		budget_spend(slot);
+	budget_spend(slot);
 }
 
 static void note_drain(struct slot *slot, int64_t now)
@@ -274,6 +290,7 @@ static void add_image_facts(struct slot *slot, int64_t now, struct plan_facts *f
 	f->is_pulled = image->pulled_ms > 0 && image->pulled_ms >= slot->image_wanted_ms;
 	f->pull_error = image->error[0] ? image->error : NULL;
 	f->pull_code = image->error[0] ? image->error_code : JACO_OK;
+	f->pull_fault = image->error[0] ? image->error_fault : JACO_FAULTS_NONE;
 	f->disk_full = disk_full(slot->rt) && image->lacks_room ? image->error
 								: disk_full(slot->rt);
 	f->is_room_made = image->lacks_room && prune_is_running(slot->rt);
@@ -330,7 +347,7 @@ static void add_container_facts(const struct slot *slot, struct plan_facts *f)
 	f->exit_code = slot->c.exit_code;
 	f->oom_killed = slot->c.oom_killed;
 	f->container_error = slot->c.error;
-	f->last_words = slot->words;
+	f->last_words = slot->output.words;
 	if (slot->output_call)
 		f->words_ms = slot->ended_ms + LAST_OUTPUT_MS;
 }
@@ -372,25 +389,28 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	struct runtimed *rt = slot->rt;
 	const struct jaco_service *service = slot->service;
 
-	*f = (struct plan_facts){.intent = slot->intent,
-				 .is_held = slot->is_held,
-				 .is_once = slot->is_once,
-				 .is_done = slot->is_done,
-				 .is_cut_off = !slot->is_held && fence_is_expired(slot, now),
-				 .is_confirming = !slot->fence.has_failed,
-				 .may_engine_end = rt->may_engine_end,
-				 .view_is_current = rt->view->is_current,
-				 .engine_is_up = rt->is_engine_up,
-				 .is_gone = cgroup_proves_stopped(slot),
-				 .engine_error = rt->engine_error[0] ? rt->engine_error : NULL,
-				 .has_spec = service != NULL,
-				 .firewall_revision = gate->firewall_revision,
-				 .firewall_is_ready = gate->firewall_is_ready,
-				 .dns_revision = gate->dns_revision,
-				 .step_error = slot->step_error[0] ? slot->step_error : NULL,
-				 .step_code = slot->step_code,
-				 .start_error = slot->start_error[0] ? slot->start_error : NULL,
-				 .restart_budget = JACO_RESTART_FOREVER};
+	*f = (struct plan_facts){
+		.intent = slot->intent,
+		.is_held = slot->is_held,
+		.is_once = slot->is_once,
+		.is_done = slot->is_done,
+		.is_cut_off = !slot->is_held && fence_is_expired(slot, now),
+		.is_confirming = !slot->fence.has_failed,
+		.is_fenced_out = slot->fence.was_killed,
+		.may_engine_end = rt->may_engine_end,
+		.view_is_current = rt->view->is_current,
+		.engine_is_up = rt->is_engine_up,
+		.is_gone = cgroup_proves_stopped(slot),
+		.engine_error = rt->engine_error[0] ? rt->engine_error : NULL,
+		.has_spec = service != NULL,
+		.firewall_revision = gate->firewall_revision,
+		.firewall_is_ready = gate->firewall_is_ready,
+		.dns_revision = gate->dns_revision,
+		.step_error = slot->step_error.code ? slot->step_error.text : NULL,
+		.step_code = slot->step_error.code ? jaco_code_name(slot->step_error.code) : NULL,
+		.step_fault = jaco_faults_of(&slot->step_error),
+		.start_error = slot->start_error[0] ? slot->start_error : NULL,
+		.restart_budget = JACO_RESTART_FOREVER};
 	if (slot->spec && !slot->service)
 		f->spec_error = slot->spec->manifest ? "the revision has no such service"
 						     : slot->spec->error;
@@ -430,9 +450,8 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	expected_add_facts(slot, f);
 	if (slot->intent == PLAN_RUN)
 		add_namespace_facts(slot, f);
-	/* A hook that failed is no check: only the next start runs it again. */
-	f->is_left_running = service->probe.is_left_running && !slot->hooks.is_failed;
-	if (slot->r.health.verdict == HEALTH_BAD && !f->is_left_running)
+	f->spared_ms = reconcile_spared_ms(slot);
+	if (slot->r.health.verdict == HEALTH_BAD && now >= f->spared_ms)
 		add_turn(slot, now, f);
 	/* Dependencies hold back a first start, never the restart of what has run. */
 	if (slot->intent == PLAN_RUN && (!f->has_container || f->container == ENGINE_CREATED) &&
@@ -498,6 +517,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	char unmet[REPLICA_WAITS_BYTES] = "";
 
 	read_spec(slot);
+	watchdog_notice_kill(slot);
 	if (is_judged(slot))
 		slot_on_desired_known(slot);
 	note_drain(slot, now);

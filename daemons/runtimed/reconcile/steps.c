@@ -3,6 +3,8 @@
  * steps.c - implements the steps of a slot.  Each ends with an outcome (outcome.h). */
 #include "daemons/runtimed/reconcile/steps.h"
 
+#include "daemons/runtimed/fence/fence.h"
+#include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/pull.h"
@@ -13,7 +15,6 @@
 #include "daemons/runtimed/reconcile/expected.h"
 #include "daemons/runtimed/reconcile/outcome.h"
 #include "daemons/runtimed/reconcile/publish.h"
-#include "daemons/runtimed/slot/fence.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "daemons/runtimed/slot/probe.h"
@@ -170,6 +171,8 @@ static void step_on_started(void *ctx, const struct jaco_err *err)
 	struct engine_container c;
 
 	slot->call = NULL;
+	if (!err || err->code != JACO_TIMEOUT)
+		watchdog_set_starting(slot, false);
 	if (err) {
 		step_start_failed(slot, err);
 		return;
@@ -206,6 +209,11 @@ static void step_send_start(struct slot *slot, const struct jaco_err *why)
 			outcome_bad(slot, why ? why : &err);
 		return;
 	}
+	if (fence_is_expired(slot, runtimed_now(slot->rt))) { /* while it fetched its secrets */
+		outcome_none(slot);
+		return;
+	}
+	watchdog_set_starting(slot, true);
 	slot->call = engine_container_start(slot->rt->engine, slot->c.id, step_on_started, slot);
 }
 
@@ -317,6 +325,7 @@ static void step_forget(struct slot *slot)
 		jaco_client_call(&rt->ipamd, &wire_ipamd_release, &ref, LEASE_DEADLINE_MS,
 				 step_on_released, NULL);
 	files_remove(slot);
+	watchdog_forget(slot);
 	memory_forget(rt, slot->id, slot->generation);
 	jaco_log_info("replica removed", KV_STR(replica, slot->id),
 		      KV_INT(generation, slot->generation));
@@ -330,6 +339,8 @@ bool steps_begin(struct slot *slot, enum plan_step step)
 	struct runtimed *rt = slot->rt;
 
 	if ((step == PLAN_CREATE || step == PLAN_START) && disk_is_info_pending(rt))
+		return false;
+	if (step == PLAN_START && !watchdog_allows_start(slot))
 		return false;
 	if (!slot_step_begins(slot, step))
 		return false;

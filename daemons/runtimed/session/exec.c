@@ -572,7 +572,8 @@ int runtimed_on_volume_open(struct runtimed *rt, struct jaco_call *call,
 			err, JACO_CONFLICT,
 			"volume %.200s is being copied. Try again when the copy is complete",
 			req->volume);
-	if (!req->live && !req->into && transfer_would_end_command(rt, req->volume))
+	if (!req->live && !req->into &&
+	    transfer_would_end_command(rt, req->deployment, req->volume))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "a command started by jaco run uses volume %.200s. Wait until "
 				    "it exits, or add --live",

@@ -307,7 +307,7 @@ static void feed_stop_writers(struct feed *feed)
 
 	if (transfer_is_active(slot->rt, volume))
 		feed_close(feed, "the volume is being copied");
-	else if (transfer_would_end_command(slot->rt, volume))
+	else if (transfer_would_end_command(slot->rt, slot->deployment, volume))
 		feed_close(feed, "a command started by jaco run uses the volume");
 	else
 		feed->transfer =

@@ -68,12 +68,13 @@ static bool diagnose_read_listeners(const struct slot *slot, struct procfs_liste
 	return ipv4 && !out->has_more;
 }
 
-bool diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size)
+enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size)
 {
 	struct procfs_listeners listeners;
 
-	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners) &&
-	       procfs_explain_port(&listeners, port, out, size);
+	return diagnose_has_process(slot) && diagnose_read_listeners(slot, &listeners)
+		       ? procfs_explain_port(&listeners, port, out, size)
+		       : JACO_FAULTS_NONE;
 }
 
 static void diagnose_sockets(const struct slot *slot, struct diagnose *d)
@@ -119,9 +120,6 @@ static void diagnose_mounts(const struct slot *slot, struct diagnose *d)
 /* The stream says nothing: many programs write every line to stderr. */
 static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
-	static const char *const words[] = {"error",  "exception", "fatal",    "panic",
-					    "fail",   "cannot",    "can't",    "refused",
-					    "denied", "timed out", "no space", "read-only"};
 	struct slot *slot = ctx;
 	size_t prefix = demux_time_prefix(text);
 	char line[LAST_OUTPUT_BYTES], shown[LAST_OUTPUT_BYTES];
@@ -132,11 +130,8 @@ static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t
 	last_output_shorten(shown, text + prefix, n - prefix);
 	for (char *at = shown; (at = strchr(at, '`'));) /* alarms use it for commands to run */
 		*at = '\'';
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
-		if (strcasestr(line, words[i])) {
-			(void)last_output_add(slot->diagnose->new_errors, "", shown, strlen(shown));
-			return;
-		}
+	if (last_output_is_error(line))
+		(void)last_output_add(slot->diagnose->new_errors, "", shown, strlen(shown));
 }
 
 static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)

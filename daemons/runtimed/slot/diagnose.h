@@ -14,8 +14,8 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms);
 /* The findings for the slot's record, or NULL.  Borrowed until the next diagnose_check(). */
 struct wire_diagnosis *diagnose_findings(const struct slot *slot);
 
-/* A probe of @port failed: write what the container listens on instead.  False: nothing to say. */
-bool diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size);
+/* A probe of @port failed: write what the container listens on instead.  NONE: nothing to say. */
+enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size);
 
 /* Drop the findings, and cancel what is in progress. */
 void diagnose_end(struct slot *slot);

@@ -23,7 +23,7 @@ static void hooks_on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 {
 	struct slot *slot = ctx;
 
-	(void)last_output_add(slot->hooks.words, "", text, n);
+	last_output_take(&slot->hooks.output, is_stderr, text, n);
 }
 
 static void hooks_finish(struct slot *slot)
@@ -50,7 +50,7 @@ static void hooks_report_failure(struct slot *slot, const struct jaco_err *err)
 	jaco_err_set(&why, err->code, "%s %zu (%.60s): %s%s%s",
 		     hooks->then ? "pre_stop" : "post_start", hooks->at + 1,
 		     hooks->at < list->n ? list->items[hooks->at].command.items[0] : "", message,
-		     *hooks->words ? ": " : "", hooks->words);
+		     *hooks->output.words ? ": " : "", hooks->output.words);
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "a hook failed", &why, KV_STR(replica, slot->id));
 	if (hooks->then)
 		return;
@@ -78,7 +78,7 @@ static void hooks_run_next(struct slot *slot)
 {
 	const struct jaco_hooks *list = hooks_list(slot);
 
-	slot->hooks.words[0] = '\0';
+	slot->hooks.output = (struct last_output){.rank = 0};
 	if (slot->hooks.at >= list->n || !slot->has_container ||
 	    !engine_container_is_up(&slot->c)) {
 		hooks_finish(slot);

@@ -4,7 +4,11 @@
  * or HTTP GET from this process, which needs no tools in the image.
  *
  * A command in a container cannot be killed, so a hung check blocks the next probe.  The engine
- * keeps running its own checks. */
+ * keeps running its own checks.
+ *
+ * An inferred check never completes its handshake: it answers the SYN-ACK with a reset, so the
+ * program has no connection to accept or to log.  Reading /proc/PID/net/tcp instead would miss a
+ * broken network, and make the kernel scan the connection table of the whole host each time. */
 #include "daemons/runtimed/slot/probe.h"
 
 #include <errno.h>
@@ -36,7 +40,10 @@ struct probe {
 	struct slot *slot;
 	struct jaco_io io;
 	struct jaco_timer timer;
-	int fd; /* TCP socket, or -1 */
+	int fd;         /* TCP socket, or -1 */
+	uint16_t port;  /* that it connects to */
+	size_t n_tried; /* ports */
+	bool is_refused;
 	struct jaco_http_call *http;
 	struct engine_call *check;
 	int64_t sent_ms;
@@ -98,28 +105,63 @@ static int64_t probe_read_stall_ms(struct runtimed *rt, int64_t now_ms)
 	return rt->stalled_ms;
 }
 
+/* Nobody needs to know why a healthy container leaves the ports of its image closed. */
+static bool probe_may_diagnose(const struct slot *slot)
+{
+	const struct health *health = &slot->r.health;
+
+	return slot->rule.kind != HEALTH_ENGINE &&
+	       runtimed_now(slot->rt) - health->started_ms >= START_MS &&
+	       !(health->verdict == HEALTH_GOOD && health_is_unchecked(health, &slot->rule));
+}
+
+/* @found: what its sockets show.  A port that has been open before is not a wrong one. */
+static enum jaco_faults_id probe_refusal_fault(const struct slot *slot, enum jaco_faults_id found)
+{
+	if (!slot->rule.is_inferred || found == JACO_FAULTS_LOOPBACK_ONLY)
+		return found;
+	if (slot->r.health.verdict != HEALTH_UNKNOWN)
+		return JACO_FAULTS_PORT_CLOSED;
+	return slot->rule.exposed.n > 0 ? JACO_FAULTS_IMAGE_PORT : found;
+}
+
 /* @is_late: the probe timed out. */
 static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char *output)
 {
-	enum health_verdict before = slot->r.health.verdict;
+	enum jaco_faults_id fault = is_late && slot->rule.kind == HEALTH_TCP
+					    ? JACO_FAULTS_NO_CONNECTION
+					    : JACO_FAULTS_NONE;
+	struct health *health = &slot->r.health;
+	enum health_verdict before = health->verdict;
 	enum health_result result = is_ok                           ? HEALTH_PASSED
 				    : is_late && pressure_is_high() ? HEALTH_EXCUSED
 								    : HEALTH_FAILED;
 	char was[ENGINE_TEXT_BYTES], why[128], explained[ENGINE_TEXT_BYTES];
+	uint16_t open_port = is_ok ? slot->probe->port : 0;
+	bool is_refused = slot->probe->is_refused, has_learned;
 
-	if (!is_ok && !is_late && slot->rule.kind != HEALTH_ENGINE &&
-	    runtimed_now(slot->rt) - slot->r.health.started_ms >= START_MS &&
-	    diagnose_port(slot, slot->rule.port, why, sizeof(why))) {
+	if (!is_ok && !is_late && probe_may_diagnose(slot) &&
+	    (fault = diagnose_port(slot, slot->rule.port, why, sizeof(why)))) {
 		(void)jaco_str_format(explained, sizeof(explained), "%.120s (%s)", output, why);
 		output = explained;
 	}
 	probe_cancel(slot);
-	jaco_str_copy(was, sizeof(was), slot->r.health.output);
-	health_on_probe(&slot->r.health, &slot->rule, result, output, runtimed_now(slot->rt));
-	if (before == HEALTH_GOOD && slot->r.health.fails == 1)
+	jaco_str_copy(was, sizeof(was), health->output);
+	if (slot->rule.exposed.n == 0 ||
+	    !health_on_exposed(health, &slot->rule, open_port, fault == JACO_FAULTS_WRONG_PORT,
+			       runtimed_now(slot->rt)))
+		health_on_probe(health, &slot->rule, result, output, runtimed_now(slot->rt));
+	if (jaco_str_eq(health->output, output))
+		health->fault = is_refused ? probe_refusal_fault(slot, fault) : fault;
+	if (before == HEALTH_GOOD && health->fails == 1)
 		slot->needs_inspect = true;
-	if (slot->needs_inspect || before != slot->r.health.verdict ||
-	    !jaco_str_eq(was, slot->r.health.output)) {
+	has_learned =
+		health->image_port.is_known &&
+		(!slot->image_port.is_known || slot->image_port.port != health->image_port.port);
+	if (has_learned)
+		slot->image_port = health->image_port;
+	if (slot->needs_inspect || has_learned || before != health->verdict ||
+	    !jaco_str_eq(was, health->output)) {
 		slot_poke(slot);
 		memory_note(slot);
 		return;
@@ -129,21 +171,32 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 
 static void probe_finish_tcp(struct probe *probe, int error)
 {
+	const struct health_rule *rule = &probe->slot->rule;
 	char text[ENGINE_TEXT_BYTES] = "";
 
-	if (!error && probe->slot->rule.expects_proxy) /* a failed send does not fail the probe */
+	/* A failed send does not fail the probe. */
+	if (!error && rule->expects_proxy && !rule->is_inferred)
 		(void)send(probe->fd, JACO_INGRESS_LOCAL, JACO_INGRESS_LOCAL_BYTES, MSG_NOSIGNAL);
+	probe->is_refused = error == ECONNREFUSED;
+	jaco_fd_close(&probe->fd); /* before the kernel sends the delayed ACK */
 	if (error)
-		jaco_str_format(text, sizeof(text), "port %u: %s", probe->slot->rule.port,
-				strerror(error));
+		jaco_str_format(text, sizeof(text), "port %u: %s", rule->port, strerror(error));
 	probe_finish(probe->slot, !error, false, text);
 }
+
+static void probe_send_tcp(struct probe *probe);
 
 static void probe_on_connected(struct jaco_io *io, unsigned events, void *ctx)
 {
 	struct jaco_err err = JACO_ERR_INIT;
+	struct probe *probe = ctx;
+	int error = jaco_sock_error(io->fd, &err) == 0 ? 0 : err.sys_errno;
 
-	probe_finish_tcp(ctx, jaco_sock_error(io->fd, &err) == 0 ? 0 : err.sys_errno);
+	jaco_io_stop(io);
+	if (error == ECONNREFUSED && probe->n_tried < probe->slot->rule.exposed.n)
+		probe_send_tcp(probe);
+	else
+		probe_finish_tcp(probe, error);
 }
 
 static void probe_on_timeout(struct jaco_timer *timer, void *ctx)
@@ -162,26 +215,50 @@ static void probe_on_timeout(struct jaco_timer *timer, void *ctx)
 	probe_finish(probe->slot, false, true, text);
 }
 
-/* The handshake with a local container is usually over when connect(2) returns, which spares the
- * watch and the timer.  Without quick ACKs, its last packet is also the one that closes. */
-static void probe_send_tcp(struct probe *probe, uint32_t address)
+/* Returns 0, EINPROGRESS or the error.  The handshake with a local container is usually over when
+ * connect(2) returns, which spares the watch and the timer.  Without quick ACKs, its last packet is
+ * also the one that closes; without lingering, that is a reset. */
+static int probe_connect(struct probe *probe, uint32_t address, uint16_t port)
 {
-	struct jaco_addr addr = jaco_addr_ipv4(address, probe->slot->rule.port);
+	static const struct linger reset = {.l_onoff = 1};
+	struct jaco_addr addr = jaco_addr_ipv4(address, port);
+	struct jaco_err err = JACO_ERR_INIT;
 	struct pollfd state = {.events = POLLOUT};
 	const int off = 0;
 
+	jaco_fd_close(&probe->fd);
+	probe->port = port;
 	state.fd = probe->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (probe->fd >= 0)
-		(void)setsockopt(probe->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof(off));
-	if (probe->fd < 0 || (connect(probe->fd, &addr.sa, addr.n) < 0 && errno != EINPROGRESS)) {
-		probe_finish_tcp(probe, errno);
-	} else if (poll(&state, 1, 0) == 1 && state.revents == POLLOUT) {
-		probe_finish_tcp(probe, 0);
-	} else {
-		jaco_timer_arm(&probe->timer, probe->slot->rule.timeout_ms);
-		jaco_life_watch(&probe->life, &probe->io, probe->fd, JACO_IO_WRITE,
-				probe_on_connected, probe);
+	if (probe->fd < 0)
+		return errno;
+	(void)setsockopt(probe->fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof(off));
+	if (probe->slot->rule.is_inferred)
+		(void)setsockopt(probe->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	if (connect(probe->fd, &addr.sa, addr.n) < 0 && errno != EINPROGRESS)
+		return errno;
+	if (poll(&state, 1, 0) != 1)
+		return EINPROGRESS;
+	return jaco_sock_error(probe->fd, &err) == 0 ? 0 : err.sys_errno;
+}
+
+/* Try the rule's port and, while they are refused, the other ports of the image. */
+static void probe_send_tcp(struct probe *probe)
+{
+	const struct health_rule *rule = &probe->slot->rule;
+	int error;
+
+	do
+		error = probe_connect(probe, slot_address(probe->slot),
+				      rule->exposed.n ? rule->exposed.v[probe->n_tried]
+						      : rule->port);
+	while (++probe->n_tried < rule->exposed.n && error == ECONNREFUSED);
+	if (error != EINPROGRESS) {
+		probe_finish_tcp(probe, error);
+		return;
 	}
+	jaco_timer_arm(&probe->timer, rule->timeout_ms);
+	jaco_life_watch(&probe->life, &probe->io, probe->fd, JACO_IO_WRITE, probe_on_connected,
+			probe);
 }
 
 static void probe_on_http_reply(void *ctx, const struct jaco_http_reply *reply,
@@ -285,7 +362,7 @@ void probe_send(struct slot *slot)
 	else if (slot->rule.kind == HEALTH_HTTP)
 		probe_send_http(probe, address);
 	else
-		probe_send_tcp(probe, address);
+		probe_send_tcp(probe);
 }
 
 /* A slot that rests is unchanged since its last visit, so its next probe needs no pass. */

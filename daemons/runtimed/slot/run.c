@@ -7,19 +7,18 @@
 #include <string.h>
 
 #include "daemons/runtimed/decide/ending.h"
-#include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/budget.h"
+#include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
-#include "daemons/runtimed/slot/fence.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/probe.h"
-#include "daemons/runtimed/slot/cgroup.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-#define STARTS_MAX 8  /* concurrent */
-#define LINES      12 /* log lines read after an exit; initdb prints this many after its error */
+#define STARTS_MAX 8   /* concurrent */
+#define LINES      300 /* log lines read after an exit; a stack trace may follow the error */
 
 /* Delay before restarting a container that was stopped externally. */
 #define EXTERNAL_STOP_MS 1000
@@ -62,12 +61,13 @@ static void slot_cancel_all(struct slot *slot)
 {
 	probe_cancel(slot);
 	hooks_cancel(slot);
-	fence_end(slot);
 	diagnose_end(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);
 	engine_cancel(slot->output_call);
 	jaco_client_cancel(slot->rpc);
+	jaco_client_cancel(slot->fence.call);
+	slot->fence.call = NULL;
 	slot->call = slot->inspect = slot->output_call = NULL;
 	slot->rpc = NULL;
 }
@@ -248,9 +248,7 @@ static void run_on_log_line(void *ctx, bool is_stderr, const char *text, size_t 
 		text += prefix + 1;
 		n -= prefix + 1;
 	}
-	if (last_output_add(slot->words, is_stderr ? "" : slot->last_stderr, text, n) && is_stderr)
-		(void)jaco_str_copy(slot->last_stderr, sizeof(slot->last_stderr),
-				    last_output_line(slot->words));
+	last_output_take(&slot->output, is_stderr, text, n);
 }
 
 static void run_on_log_end(void *ctx, const struct jaco_err *err)
@@ -271,7 +269,7 @@ static void run_fetch_last_lines(struct slot *slot)
 
 	if (slot->output_call)
 		return;
-	slot->words[0] = slot->last_stderr[0] = '\0';
+	slot->output = (struct last_output){.rank = 0};
 	slot->output_call = engine_logs(slot->rt->engine, slot->c.id, &options, run_on_log_line,
 					run_on_log_end, slot);
 }

@@ -60,6 +60,11 @@ bool slot_may_run(const struct slot *slot)
 				       engine_container_is_up(&slot->c));
 }
 
+enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, const char *data)
+{
+	return jaco_writer_decide(slot->service, jaco_str_eq(slot->deployment, deployment), data);
+}
+
 bool slot_needs_addresses(const struct slot *slot)
 {
 	return slot->service && slot->service->network_mode == JACO_NETMODE_NETWORKS &&

@@ -5,11 +5,12 @@
 
 #include <sys/queue.h>
 
-#include "daemons/runtimed/decide/plan.h"
 #include "daemons/runtimed/decide/last_output.h"
+#include "daemons/runtimed/decide/plan.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/io/life.h"
+#include "libjaco/rules/writer.h"
 
 struct diagnose;
 struct once;
@@ -36,6 +37,8 @@ struct slot_fence {
 	int64_t answered_ms;  /* the same for the last answered one, whatever its record said */
 	bool has_failed;      /* the last read that ended did not confirm it */
 	int64_t permit_ms;    /* the time in its permit; 0: not written yet; -1: removed */
+	bool is_start_due;    /* in this visit, its start waits for the watchdog */
+	bool was_killed;      /* the watchdog ended its last run */
 	struct jaco_pending *call;
 };
 
@@ -45,7 +48,7 @@ struct slot_hooks {
 	size_t at;                       /* index of the running hook */
 	bool is_failed;                  /* post_start failed in the current run */
 	void (*then)(struct slot *slot); /* called after pre_stop; NULL for post_start */
-	char words[LAST_OUTPUT_BYTES];
+	struct last_output output;
 };
 
 /* reconcile/expected.h */
@@ -148,6 +151,9 @@ struct slot {
 	bool is_misplaced;  /* the container has an outdated address and is recreated */
 	bool needs_inspect; /* a probe failed: inspect for a lost network in the next pass */
 	struct health_rule rule;
+	struct health_image_port image_port; /* of the last run that showed it */
+	struct health_image_port inherited;  /* the same of other containers, exposed.h */
+	bool has_inherited;                  /* they were looked for */
 	bool has_health_begun; /* health checking has begun for the current run */
 	bool is_bad_counted;   /* the current health failure was charged to the budget */
 	bool is_exit_expected; /* we stopped it */
@@ -159,8 +165,7 @@ struct slot {
 	bool has_ended;        /* the last run exited on its own */
 	bool is_cut_short;     /* the last run was interrupted and must be repeated */
 	struct slot_usage usage;
-	char words[LAST_OUTPUT_BYTES];       /* last output lines of the last failed run */
-	char last_stderr[LAST_OUTPUT_BYTES]; /* the last of them from stderr */
+	struct last_output output; /* of the last failed run */
 	struct engine_call *output_call;
 	int64_t up_since_ms;     /* monotonic: when the run was first observed */
 	int64_t image_wanted_ms; /* monotonic: when this generation first needed its image */
@@ -181,8 +186,7 @@ struct slot {
 	struct jaco_buf last_log; /* for telemetry/log_archive.h, with its callback */
 	void (*after_log)(struct slot *slot);
 	size_t at; /* index of the network that the step is working on */
-	char step_error[JACO_ERR_TEXT_MAX];
-	const char *step_code;
+	struct jaco_err step_error;
 	char start_error[JACO_ERR_TEXT_MAX];       /* until one start succeeds */
 	char made_name[JACO_CONTAINER_NAME_BYTES]; /* name in the last create request */
 	bool is_create_late; /* the create request timed out, but may still succeed */
@@ -235,6 +239,9 @@ uint32_t slot_address(const struct slot *slot);
 
 /* True if the container is running, or is being started and may already run. */
 bool slot_may_run(const struct slot *slot);
+
+/* What it does with @data, a volume or a host directory of @deployment. */
+enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, const char *data);
 
 /* True if it has its own addresses: its network mode is not host, none or another container's. */
 bool slot_needs_addresses(const struct slot *slot);

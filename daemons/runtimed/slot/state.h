@@ -11,7 +11,6 @@
 #include "daemons/runtimed/engine/engine.h"
 #include "daemons/runtimed/slot/shortage.h"
 #include "daemons/runtimed/slot/spec.h"
-#include "daemons/runtimed/slot/stale.h"
 #include "libjaco/daemon/daemon.h"
 
 struct slot;
@@ -32,10 +31,17 @@ struct standbys {
 	bool is_swept;     /* no files of former standbys are left */
 };
 
-/* prepare/watchdog.h */
+/* fence/stale.h */
+struct stale {
+	char history[128]; /* names the cluster, and tells it from a restored one; "": no hold */
+	uint64_t revision; /* of the store, at which the hold began */
+};
+
+/* fence/watchdog.h */
 struct watchdog {
 	struct copier *helper;
 	bool is_running;
+	bool is_refused;               /* its last failure was no timeout */
 	int64_t failed_ms;             /* monotonic; 0: never */
 	char fault[JACO_ERR_TEXT_MAX]; /* of a repeated failure */
 };

@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/copy/record.h"
 #include "daemons/runtimed/slot/slot.h"
+#include "daemons/runtimed/standby/copy_save.h"
 #include "daemons/runtimed/standby/writers.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/relay.h"
@@ -23,6 +24,7 @@ enum serve_stage {
 	SERVE_STARTING, /* the sender, until it has the description */
 	SERVE_CHECKING, /* whether the sender still has the volumes that the writers have */
 	SERVE_WAITING,  /* for the writers to stop, in a promotion */
+	SERVE_SAVING,
 	SERVE_WARM,
 	SERVE_FREEZING,
 	SERVE_SNAPSHOT,
@@ -50,6 +52,7 @@ struct copy_serve {
 
 	/* the pass */
 	uint64_t promotion;
+	struct copy_save save;
 	unsigned n_tries, n_checks;
 	uint64_t runs; /* of the writers, when the snapshot began */
 	bool is_frozen;
@@ -73,6 +76,7 @@ static void serve_fail(void *ctx, const struct jaco_err *err)
 
 	relay_out_finish(&serve->out, err);
 	engine_cancel(serve->engine);
+	copy_save_stop(&serve->save);
 	relay_in_end(serve->description);
 	copier_end(serve->checker);
 	copier_end(serve->freezer);
@@ -237,10 +241,17 @@ static void serve_on_snapshot(struct copy_serve *serve, const struct record *not
 
 /* --- the start of a pass --- */
 
+static void serve_on_saved(void *ctx)
+{
+	serve_command(ctx, SERVE_WARM, 'w');
+}
+
+/* In a promotion, a server saves as it stops. */
 static void serve_walk(struct copy_serve *serve)
 {
 	if (!serve->promotion) {
-		serve_command(serve, SERVE_WARM, 'w');
+		serve->stage = SERVE_SAVING;
+		copy_save_begin(&serve->save, serve->standby, serve_on_saved, serve);
 		return;
 	}
 	serve->stage = SERVE_WAITING;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/standby/pg_cleanup.h"
 
-#include "daemons/runtimed/slot/data.h"
+#include "daemons/runtimed/fence/data.h"
+#include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/standby/pg_script.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "libjaco/base/mem.h"

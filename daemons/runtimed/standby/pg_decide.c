@@ -76,11 +76,10 @@ bool pg_sample_parse(const char *line, struct pg_sample *out)
 
 bool pg_copy_parse(const char *line, struct pg_copy *out)
 {
-	static const char *const states[] = {[PG_NONE] = "none",
-					     [PG_PREPARED] = "prepared",
-					     [PG_FOLLOWING] = "following",
-					     [PG_PROMOTING] = "promoting",
-					     [PG_SEALED] = "sealed"};
+	static const char *const states[] = {
+		[PG_NONE] = "none",           [PG_PREPARED] = "prepared",
+		[PG_REJOINING] = "rejoining", [PG_FOLLOWING] = "following",
+		[PG_PROMOTING] = "promoting", [PG_SEALED] = "sealed"};
 	char word[PG_WORD_BYTES];
 	uint64_t uid, gid;
 
@@ -163,6 +162,7 @@ enum pg_command pg_watch_next(struct pg_watch *watch, const struct pg_record *re
 {
 	bool is_current = pg_watch_note(watch, sample, now_ms);
 	bool is_waiting = sample->round == record->round;
+	bool may_wait = sample->may_wait && !record->is_absent;
 
 	if (watch->in_sync != record->round)
 		watch->in_sync = 0;
@@ -171,7 +171,7 @@ enum pg_command pg_watch_next(struct pg_watch *watch, const struct pg_record *re
 	if (!is_waiting)
 		watch->target = watch->barrier = 0;
 	/* without waiting: someone has removed the setting, or replaced the data */
-	if (is_waiting ? !sample->may_wait || now_ms - watch->progress_ms >= PG_STALL_MS
+	if (is_waiting ? !may_wait || now_ms - watch->progress_ms >= PG_STALL_MS
 		       : record->synchronous || watch->in_sync) {
 		watch->stalled = record->round;
 		watch->in_sync = 0;
@@ -184,8 +184,7 @@ enum pg_command pg_watch_next(struct pg_watch *watch, const struct pg_record *re
 		return PG_NOTHING;
 	if (is_waiting)
 		return pg_watch_confirm(watch, record);
-	return !sample->round && sample->may_wait && record->complete && is_current ? PG_WAIT
-										    : PG_NOTHING;
+	return !sample->round && may_wait && record->complete && is_current ? PG_WAIT : PG_NOTHING;
 }
 
 void pg_watch_interrupt(struct pg_watch *watch)
@@ -198,13 +197,21 @@ void pg_watch_interrupt(struct pg_watch *watch)
 
 static enum pg_step pg_copy_follow(const struct pg_facts *facts)
 {
+	enum pg_step serve = facts->is_outdated  ? PG_CONFIGURE
+			     : facts->is_running ? PG_IDLE
+						 : PG_RUN;
+
 	switch (facts->copy.state) {
 	case PG_NONE:
-		return facts->can_copy ? PG_PREPARE : PG_IDLE;
+		return !facts->can_copy ? PG_IDLE : facts->may_rejoin ? PG_REJOIN : PG_PREPARE;
 	case PG_PREPARED:
 		return facts->can_copy ? PG_COPY : PG_IDLE;
+	case PG_REJOINING:
+		if (facts->is_hopeless)
+			return facts->is_running ? PG_IDLE : PG_DISCARD;
+		return facts->is_running && facts->has_caught_up ? PG_CONFIRM : serve;
 	case PG_FOLLOWING:
-		return facts->is_outdated ? PG_CONFIGURE : facts->is_running ? PG_IDLE : PG_RUN;
+		return serve;
 	case PG_UNKNOWN:
 	case PG_PROMOTING:
 	case PG_SEALED:

@@ -38,6 +38,7 @@ bool pg_sample_parse(const char *line, struct pg_sample *out);
 struct pg_record {
 	uint32_t round;
 	bool complete, synchronous;
+	bool is_absent; /* the standby's node goes down as planned: commits must not wait for it */
 };
 
 /* Starts zeroed.  Nothing here has to survive a restart: the server stores the round. */
@@ -72,6 +73,7 @@ enum pg_state {
 	PG_UNKNOWN,
 	PG_NONE,
 	PG_PREPARED,  /* empty, and ready for a base backup */
+	PG_REJOINING, /* the data of the old primary, which has not caught up yet */
 	PG_FOLLOWING, /* this state and the next ones are complete */
 	PG_PROMOTING, /* it may have left the primary's timeline */
 	PG_SEALED,
@@ -100,6 +102,8 @@ struct pg_facts {
 	bool has_stopped; /* the primary's node has confirmed that for this promotion */
 	bool needs_proof; /* that the copy has the last commit, since commits did not wait */
 	bool has_proof;
+	bool may_rejoin;                 /* it may have the data of the old primary */
+	bool has_caught_up, is_hopeless; /* while it rejoins */
 };
 
 enum pg_step {
@@ -107,6 +111,9 @@ enum pg_step {
 	PG_INSPECT,
 	PG_PREPARE,
 	PG_COPY,
+	PG_REJOIN,
+	PG_CONFIRM, /* that it has rejoined */
+	PG_DISCARD, /* the data that cannot rejoin */
 	PG_CONFIGURE,
 	PG_RUN,
 	PG_VERIFY,

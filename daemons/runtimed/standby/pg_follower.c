@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/standby/pg_follower.h"
 
+#include <string.h>
+
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "daemons/runtimed/standby/pg_helper.h"
 #include "daemons/runtimed/standby/pg_script.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/reversal.h"
 
 #define ASK_MS       900   /* a little less than the period of the steps */
 #define HURRY_MS     100   /* while a promotion waits for the primary to stop */
@@ -14,6 +17,7 @@
 #define PROBLEM_MS   20000 /* without streaming from a running primary */
 #define AWAY_MS      30000 /* without a container, until its address is forgotten */
 #define PAUSE_MAX_MS 60000
+#define REFUSALS_MAX 120 /* of a server that rejoins; it tries twice a second */
 
 /* What the primary's node has said.  Times are monotonic; 0: the condition does not hold. */
 struct pg_source {
@@ -45,6 +49,11 @@ struct pg_follower {
 	struct backoff backoff;
 	unsigned n_crashes; /* of the server, since it last streamed */
 	char failure[JACO_ERR_TEXT_MAX];
+
+	/* the data of the old primary */
+	bool is_empty; /* there is none */
+	bool has_caught_up, is_hopeless;
+	unsigned n_refusals; /* errors of the server while the primary was running */
 
 	uint64_t promotion;
 	bool has_proof;
@@ -99,7 +108,8 @@ static void pg_follower_take_progress(struct pg_follower *follower,
 	struct pg_source *source = &follower->source;
 	const struct standby *standby = follower->standby;
 	bool follows =
-		reply->system && follower->copy.state == PG_FOLLOWING && !standby->report.foreign;
+		reply->system && !standby->report.foreign &&
+		(follower->copy.state == PG_FOLLOWING || follower->copy.state == PG_REJOINING);
 	/* a primary that is not running has no changes to miss */
 	bool is_idle =
 		!reply->system && !standby->report.foreign &&
@@ -110,6 +120,7 @@ static void pg_follower_take_progress(struct pg_follower *follower,
 	if (is_idle || (follows && reply->streaming))
 		source->streamed_ms = now_ms;
 	if (follows && reply->streaming && follower->server.attach && !follower->promotion) {
+		follower->has_caught_up = true;
 		follower->n_crashes = 0;
 		follower->backoff = BACKOFF_INIT;
 		follower->server.error[0] = '\0';
@@ -224,6 +235,28 @@ static void pg_follower_on_line(void *ctx, bool is_stderr, const char *line)
 	}
 }
 
+static void pg_follower_on_server_line(void *ctx, bool is_stderr, const char *line)
+{
+	struct pg_follower *follower = ctx;
+
+	follower->n_refusals += follower->source.is_running && strstr(line, "FATAL:  ");
+}
+
+/* A full copy is the last resort. */
+static void pg_follower_check_rejoin(struct pg_follower *follower, int64_t now_ms)
+{
+	if (follower->copy.state != PG_REJOINING) {
+		follower->has_caught_up = follower->is_hopeless = false;
+		follower->n_refusals = 0;
+	} else if (!follower->is_hopeless && !follower->has_caught_up &&
+		   (follower->n_crashes > PG_FAILURES_MAX || follower->n_refusals > REFUSALS_MAX ||
+		    pg_follower_has_lasted(follower->source.lost_since_ms, LOST_MS, now_ms))) {
+		follower->is_hopeless = true;
+		follower->n_crashes = 0;
+		pg_follower_stop(follower);
+	}
+}
+
 static void pg_follower_on_action_end(void *ctx, const struct jaco_err *err)
 {
 	struct pg_follower *follower = ctx;
@@ -236,6 +269,13 @@ static void pg_follower_on_action_end(void *ctx, const struct jaco_err *err)
 		err = &silent;
 	if (!err) {
 		follower->has_proof |= follower->step == PG_VERIFY;
+		follower->is_empty |=
+			follower->step == PG_REJOIN && follower->copy.state == PG_NONE;
+		if (follower->copy.state == PG_PREPARED && standby->record->reuses)
+			jaco_log_notice("the old primary needs a full copy",
+					KV_STR(deployment, standby->record->deployment),
+					KV_STR(service, standby->record->service),
+					KV_STR(error, follower->action.error));
 		if (follower->step == PG_COPY || follower->step == PG_PROMOTE)
 			follower->backoff = BACKOFF_INIT;
 		return;
@@ -265,27 +305,53 @@ static void pg_follower_on_server_end(void *ctx, const struct jaco_err *err)
 	standby_changed(follower->standby);
 }
 
+/* Root may lack the right to change the data, so its owner does all that it can. */
+static const char *pg_follower_find_user(const struct pg_follower *follower, enum pg_step step,
+					 struct jaco_arena *arena)
+{
+	const char *owner = step == PG_REJOIN
+				    ? strstr(jaco_buf_str(&follower->source.offer), "\nowner ")
+				    : NULL;
+
+	if (!owner)
+		return step == PG_INSPECT || step == PG_PREPARE ? NULL : follower->copy.owner;
+	owner += strlen("\nowner ");
+	return jaco_arena_strndup(arena, owner, strcspn(owner, "\n"));
+}
+
+/* The id of the promotion, and the name of the standby that may follow it. */
+static const char *pg_follower_describe_promotion(const struct standby *standby,
+						  struct jaco_arena *arena)
+{
+	struct wire_standby next = jaco_reversal_make(standby->record, standby->promotion, arena);
+	char name[PG_NAME_BYTES];
+
+	pg_script_name(&next, name);
+	return jaco_arena_printf(arena, "%llu %s", (unsigned long long)next.reuses, name);
+}
+
 static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 {
 	static const char *const actions[] = {
 		[PG_INSPECT] = "inspect",     [PG_PREPARE] = "prepare", [PG_COPY] = "copy",
 		[PG_CONFIGURE] = "configure", [PG_RUN] = "run",         [PG_VERIFY] = "verify",
-		[PG_PROMOTE] = "promote"};
-	bool needs_offer = step == PG_PREPARE || step == PG_COPY || step == PG_CONFIGURE;
-	char promotion[PG_WORD_BYTES];
+		[PG_PROMOTE] = "promote",     [PG_REJOIN] = "rejoin",   [PG_CONFIRM] = "confirm",
+		[PG_DISCARD] = "discard"};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	bool configures = step == PG_COPY || step == PG_REJOIN || step == PG_CONFIGURE;
+	bool needs_offer = configures || step == PG_PREPARE;
+	const char *promotion = step == PG_PROMOTE
+					? pg_follower_describe_promotion(follower->standby, &arena)
+					: NULL;
 
-	(void)jaco_str_format(promotion, sizeof(promotion), "%llu",
-			      (unsigned long long)follower->promotion);
 	if (step != PG_RUN)
 		follower->step = step;
-	follower->is_outdated &= step != PG_CONFIGURE && step != PG_COPY;
+	follower->is_outdated &= !configures;
 	pg_script_begin(step == PG_RUN ? &follower->server : &follower->action,
 			follower->standby->rt->engine,
 			&(struct pg_script_spec){
 				.container = follower->container,
-				.user = step == PG_INSPECT || step == PG_PREPARE
-						? NULL
-						: follower->copy.owner,
+				.user = pg_follower_find_user(follower, step, &arena),
 				.action = actions[step],
 				.mounts = pg_helper_mount(&follower->helper),
 				.name = follower->name,
@@ -293,7 +359,8 @@ static void pg_follower_run(struct pg_follower *follower, enum pg_step step)
 					    : step == PG_PROMOTE ? promotion
 								 : follower->source.address,
 				.input = needs_offer ? &follower->source.offer : NULL,
-				.on_line = step == PG_RUN ? NULL : pg_follower_on_line,
+				.on_line = step == PG_RUN ? pg_follower_on_server_line
+							  : pg_follower_on_line,
 				.on_end = step == PG_RUN ? pg_follower_on_server_end
 							 : pg_follower_on_action_end,
 				.ctx = follower});
@@ -307,16 +374,19 @@ static enum pg_step pg_follower_decide(const struct pg_follower *follower)
 {
 	const struct wire_operation *promotion = follower->standby->promotion;
 	const struct pg_source *source = &follower->source;
-	struct pg_facts facts = {.copy = follower->copy,
-				 .is_running = follower->server.attach != NULL,
-				 .can_copy = source->is_running && source->version &&
-					     source->address[0],
-				 .is_outdated = follower->is_outdated && source->version,
-				 .promotion = follower->promotion,
-				 .abandons = promotion && promotion->abandons,
-				 .has_stopped = source->stopped == follower->promotion,
-				 .needs_proof = source->last[0] != '\0',
-				 .has_proof = follower->has_proof};
+	struct pg_facts facts = {
+		.copy = follower->copy,
+		.is_running = follower->server.attach != NULL,
+		.can_copy = source->is_running && source->version && source->address[0],
+		.is_outdated = follower->is_outdated && source->version,
+		.promotion = follower->promotion,
+		.abandons = promotion && promotion->abandons,
+		.has_stopped = source->stopped == follower->promotion,
+		.needs_proof = source->last[0] != '\0',
+		.has_proof = follower->has_proof,
+		.may_rejoin = follower->standby->record->reuses && !follower->is_empty,
+		.has_caught_up = follower->has_caught_up,
+		.is_hopeless = follower->is_hopeless};
 
 	/* only a promotion needs a container for a copy that has stopped following */
 	if (!follower->is_inspected &&
@@ -418,6 +488,8 @@ static void pg_follower_report(struct pg_follower *follower, int64_t now_ms)
 
 	report->checked = state != PG_UNKNOWN;
 	report->complete = state >= PG_FOLLOWING;
+	report->partial =
+		source->offer.n > 0 && strstr(jaco_buf_str(&follower->source.offer), "\nothers ");
 	report->streaming = state == PG_FOLLOWING && !report->foreign && source->streamed_ms &&
 			    now_ms - source->streamed_ms < SILENT_MS;
 	if (report->complete)
@@ -460,6 +532,7 @@ void pg_follower_step(struct standby *standby)
 	}
 	if (!promotion || !standby->promotion->abandons)
 		pg_follower_ask(follower, now);
+	pg_follower_check_rejoin(follower, now);
 	pg_follower_advance(follower, now);
 	pg_follower_report(follower, now);
 }

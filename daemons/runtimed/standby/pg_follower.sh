@@ -4,8 +4,8 @@
 # usage: sh -c SCRIPT sh ACTION MOUNT NAME [ARGUMENT]
 #
 # The standby's own files are in jaco_standby, in the data directory.  There, the file NAME has the state of the copy:
-# prepared, following, promoting or sealed, then the system identifier and the id of the promotion.  The server reads
-# none of the service's configuration, so it cannot archive, run jobs or serve clients.
+# prepared, rejoining, following, promoting or sealed, then the system identifier and the id of the promotion.  The
+# server reads none of the service's configuration, so it cannot archive, run jobs or serve clients.
 set -eu
 action=$1 mount=$2 name=$3 argument=${4:-}
 for variable in $(env | sed -n 's/^\(PG[A-Z_]*\)=.*/\1/p'); do
@@ -79,7 +79,7 @@ print_settings() {
 		hot_standby = off
 		autovacuum = off
 		max_worker_processes = 0
-		max_wal_senders = 0
+		max_wal_senders = 1
 		log_line_prefix = ''
 		wal_receiver_status_interval = 1s
 		wal_receiver_timeout = 10s
@@ -96,6 +96,19 @@ store_password() {
 	store "$own/password" <<-EOF
 		*:*:*:jaco_standby:$(offered password)
 	EOF
+}
+
+# The one login is for promote.
+store_configuration() {
+	store_password
+	echo 'host replication jaco_standby 127.0.0.1/32 scram-sha-256' | store "$own/hba.conf"
+	print_settings | store "$own/server.conf"
+	store_files
+}
+
+# Run the replication command $1 on the primary.
+ask_primary() {
+	psql -X -w -qAt -d "$(print_login | sed "s/''/'/g") replication=true" -c "$1"
 }
 
 store_overrides() {
@@ -176,7 +189,7 @@ copy() {
 	offer=$(cat)
 	store_password
 	login=$(print_login | sed "s/''/'/g")
-	psql -X -w -d "$login replication=true" -c "DROP_REPLICATION_SLOT $name WAIT" >/dev/null 2>&1 || true
+	ask_primary "DROP_REPLICATION_SLOT $name WAIT" >/dev/null 2>&1 || true
 	pg_basebackup -w -d "$login" -D "$own/new" --create-slot --slot "$name" --checkpoint fast --progress --no-manifest
 	[ ! -e "$own/new/postgresql.auto.conf" ] || store_overrides <"$own/new/postgresql.auto.conf"
 	rm -f "$own/new/postgresql.auto.conf"
@@ -184,21 +197,95 @@ copy() {
 		[ ! -e "$path" ] || [ -e "$data/${path##*/}" ] || mv "$path" "$data"
 	done
 	rm -rf "$own/new"
-	store_files
-	echo 'local all all reject' | store "$own/hba.conf"
-	print_settings | store "$own/server.conf"
+	store_configuration
 	store "$data/standby.signal" </dev/null
 	system=$(read_control 'Database system identifier')
 	[ "$system" ] || fail "the copy has no valid control file"
 	set_state following
 }
 
+# Empty the data directory for a full copy.  Other files of the volume were never copied, so they stay.
+discard() {
+	set_state prepared
+	for path in "$data"/* "$data"/.[!.]*; do
+		[ "$path" = "$own" ] || rm -rf "$path" 2>/dev/null || true
+	done
+	rm -rf "$own/new"
+}
+
+has_record_at() {
+	pg_waldump -p "$data/pg_wal" -t "$timeline" -s "$1" -n 1 2>/dev/null | grep -q '^rmgr: '
+}
+
+# Does its WAL end where the timeline of the new primary begins?  No page is newer than the WAL.
+ends_at_fork() {
+	start=$(read_control 'Latest checkpoint location')
+	[ $(((0x${start%/*} << 32) + 0x${start#*/})) -lt $(((0x${fork%/*} << 32) + 0x${fork#*/})) ] &&
+		has_record_at "$start" && ! has_record_at "$fork"
+}
+
+# pg_rewind needs a clean shutdown and a superuser.  It deletes the standby's files, and WAL that the recovery needs.
+# The history file stays, and tells rejoin that the data was touched.
+rewind() {
+	if [ "$(read_control 'wal_log_hints setting')$(read_control 'Data page checksum version')" = off0 ]; then
+		echo "error: pg_rewind needs wal_log_hints, which takes effect after a restart" >&2
+		return 1
+	fi
+	printf '%s\n' "$history" | store "$data/pg_wal/$history_file" || return
+	print_settings | store "$own/server.conf" || return
+	postgres --single -D "$data" -c config_file="$own/server.conf" template1 </dev/null >/dev/null || return
+	saved=$(mktemp -d) || return
+	cp "$data/pg_wal/$(printf %08X "$timeline")"???????????????? "$saved" &&
+		PGPASSWORD=${POSTGRES_PASSWORD:-$(cat "${POSTGRES_PASSWORD_FILE:-/dev/null}")} \
+			PGUSER=${POSTGRES_USER:-$(grep . "${POSTGRES_USER_FILE:-/dev/null}" || echo postgres)} \
+			pg_rewind --no-ensure-shutdown -D "$data" \
+			--source-server="host=$argument port=$(offered port) dbname=postgres connect_timeout=5" >&2 &&
+		for path in "$saved"/*; do
+			[ -e "$data/pg_wal/${path##*/}" ] || { cp "$path" "$data/pg_wal" && sync "$data/pg_wal/${path##*/}"; }
+		done
+	status=$?
+	rm -rf "$saved"
+	return $status
+}
+
+# The argument is the address of the primary.  The state stays none if there is no data directory.
+rejoin() {
+	offer=$(cat)
+	data=$(offered data) own=$(offered data)/jaco_standby
+	[ -O "$data" ] || return 0
+	rm -f "$data/postmaster.pid"
+	mkdir -p "$own"
+	store_password
+	identity=$(ask_primary IDENTIFY_SYSTEM)
+	newest=$(echo "$identity" | cut -d '|' -f 2) history=
+	history_file=$(printf %08X.history "$newest")
+	[ "$newest" = 1 ] || history=$(ask_primary "TIMELINE_HISTORY $newest")
+	history=${history#*|} timeline=$(read_control "Latest checkpoint's TimeLineID")
+	fork=$(printf '%s\n' "$history" | awk -v timeline="$timeline" 'NF && $1 == timeline { print $2 }')
+	if [ "$state" = none ] && [ "$(read_control 'Database system identifier')" = "${identity%%|*}" ] && [ "$fork" ] &&
+		[ ! -e "$data/pg_wal/$history_file" ] && { ends_at_fork || rewind; }; then
+		mkdir -p "$own"
+		rm -rf "$data"/pg_replslot/*
+		[ ! -e "$data/postgresql.auto.conf" ] || store_overrides <"$data/postgresql.auto.conf"
+		rm -f "$data/postgresql.auto.conf"
+		store_configuration
+		store "$data/standby.signal" </dev/null
+		system=${identity%%|*}
+		set_state rejoining
+	else
+		mkdir -p "$own"
+		discard
+	fi
+}
+
+confirm() {
+	set_state following
+}
+
 # The argument is the address of the primary, or empty.
 configure() {
 	offer=$(cat)
-	store_password
-	print_settings | store "$own/server.conf"
-	store_files
+	store_configuration
 	kill -HUP "$(read_lock 1)" 2>/dev/null || true
 }
 
@@ -215,10 +302,11 @@ verify() {
 		fail "the standby has not received the last changes. Try again when it is streaming"
 }
 
-# The argument is the id of the promotion.  The server replays all the WAL that it has, and starts a new timeline.  It
-# is then shut down, so the service starts without recovery.  runtimed ends this command if the server fails.
+# The argument is the id of the promotion, and the name of the slot that keeps the new WAL for the old primary.  The
+# server replays all the WAL that it has, and starts a new timeline.  It is then shut down, so the service starts without
+# recovery.  runtimed ends this command if the server fails.
 promote() {
-	promotion=$argument
+	promotion=${argument% *}
 	set_state promoting
 	until [ "$(read_lock 8)" = ready ]; do
 		if [ "$(read_lock 8)" = standby ]; then
@@ -227,6 +315,8 @@ promote() {
 		fi
 		sleep 0.05 2>/dev/null || sleep 1
 	done
+	PGPASSFILE=$own/password psql -X -w -c "CREATE_REPLICATION_SLOT ${argument#* } PHYSICAL RESERVE_WAL" \
+		-d "host=127.0.0.1 port=$(read_lock 4) user=jaco_standby replication=true connect_timeout=5" >/dev/null 2>&1 || true
 	kill -INT "$(read_lock 1)"
 	while [ -e "$data/postmaster.pid" ]; do
 		sleep 0.05 2>/dev/null || sleep 1
@@ -238,6 +328,6 @@ promote() {
 
 read_state
 case $action in
-inspect | prepare | measure | copy | configure | run | verify | promote) "$action" ;;
+inspect | prepare | measure | copy | discard | rejoin | confirm | configure | run | verify | promote) "$action" ;;
 esac
 print_state

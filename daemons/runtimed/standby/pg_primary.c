@@ -4,7 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/fence/stale.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "daemons/runtimed/standby/pg_helper.h"
@@ -13,6 +14,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define SAMPLE_MS      900   /* a little less than the period of the steps */
@@ -238,7 +240,10 @@ static void pg_primary_on_sample(void *ctx, bool is_stderr, const char *line)
 {
 	struct pg_primary *primary = ctx;
 	const struct wire_standby *record = primary->standby->record;
-	struct pg_record known = {record->round, record->complete, record->synchronous};
+	const struct wire_node *node =
+		jaco_keys_find_node(primary->standby->rt->view, record->node);
+	struct pg_record known = {record->round, record->complete, record->synchronous,
+				  node && node->absent};
 	struct pg_sample sample = {.flushed = 0};
 
 	if (is_stderr || !primary->is_sampling || !pg_sample_parse(line, &sample))

@@ -87,7 +87,7 @@ watch() {
 		measure) print_sample "$(df -Pk "$wal" | awk 'END { printf "%.0f", $(NF - 2) + 1 }')" ;;
 		wait) echo "alter system set synchronous_standby_names = '$name, jaco_round_$round'; select pg_reload_conf();" ;;
 		release) echo "alter system reset synchronous_standby_names; select pg_reload_conf();" ;;
-		drop) print_drop "slot_name = '$name'" 'and not active' ;;
+		drop) print_drop "slot_name in ('$name', '${name}0')" 'and not active' ;;
 		esac
 	done | sql -F ' '
 }
@@ -133,6 +133,24 @@ add_role() {
 	EOF
 }
 
+# pg_rewind needs hints in the WAL, and the WAL since the last checkpoint that the standby has; the slot NAME0 keeps it.
+# The spelling "yes" tells clean whose setting it is.
+prepare_rewind() {
+	sql -v ON_ERROR_STOP=0 -o /dev/null 2>/dev/null <<-EOF || true
+		select 'alter system set wal_log_hints = yes' where current_setting('data_checksums') = 'off'
+			and current_setting('wal_log_hints') = 'off'
+			and not exists (select from pg_file_settings where name = 'wal_log_hints') \\gexec
+		select pg_create_physical_replication_slot('${name}0', true) from pg_replication_slots having count(*) + 2 <
+			current_setting('max_replication_slots')::int and bool_or(slot_name = '$name' and active)
+			and not bool_or(slot_name = '${name}0')
+			and 'on' in (current_setting('data_checksums'), current_setting('wal_log_hints'));
+		select pg_replication_slot_advance(kept.slot_name, redo_lsn)
+			from pg_control_checkpoint(), pg_replication_slots kept, pg_replication_slots main
+			where kept.slot_name = '${name}0' and main.slot_name = '$name'
+			and kept.restart_lsn < redo_lsn and checkpoint_lsn < main.restart_lsn;
+	EOF
+}
+
 # A file that is not part of the data belongs to the user.
 add_rule() {
 	hba=$(sql -c 'show hba_file')
@@ -152,6 +170,8 @@ print_directories() {
 	esac
 	echo "owner $(stat -c %u:%g "$data/postmaster.pid")"
 	echo "data $data"
+	[ -z "$(find "$mount" -xdev -path "$data" -prune -o -type f ! -name '.*' -print 2>/dev/null | head -n 1)" ] ||
+		echo "others yes"
 	while [ ${#data} -ge ${#mount} ]; do
 		echo "directory $(stat -c '%u:%g %a' "$data") $data"
 		data=${data%/*}
@@ -179,6 +199,7 @@ print_files() {
 # The standby gets only the settings that matter for replaying WAL, and those of the libraries that it loads.
 offer() {
 	login jaco
+	prepare_rewind
 	directory=$(sql -c 'show data_directory')
 	require_volume "$directory"
 	check_settings
@@ -221,11 +242,13 @@ clean() {
 			from (select current_setting('synchronous_standby_names') union
 				select setting from pg_file_settings where name = 'synchronous_standby_names') names(value)
 			where value ~ '^jaco_[0-9_]+, jaco_round_' and value !~ '^$name,' limit 1 \\gexec
-		$(print_drop "slot_name ~ '^jaco_[0-9]+_[0-9]+\$' and slot_name <> '$name'")
+		$(print_drop "slot_name ~ '^jaco_[0-9]+_[0-9]+\$' and slot_name not in ('$name', '${name}0')")
 	EOF
 	directory=$(sql -c 'show data_directory') hba=$(sql -c 'show hba_file')
 	if [ -z "$name" ]; then
 		sql -c 'set synchronous_commit = local' -c "drop role if exists $role"
+		[ -z "$(sql -c "select 1 from pg_file_settings where name = 'wal_log_hints' and setting = 'yes'
+			and sourcefile ~ '/postgresql.auto.conf\$'")" ] || sql -c 'alter system reset wal_log_hints'
 		! grep -qxF "$rule # JACO" "$hba" || grep -vxF "$rule # JACO" "$hba" | rewrite "$hba"
 	fi
 	as_owner "$directory" 'rm -rf "$0/jaco_standby"' || true # root may lack the right

@@ -93,7 +93,8 @@ void pg_script_begin(struct pg_script *script, struct engine *engine,
 						     .on_start = pg_script_on_start,
 						     .on_end = pg_script_on_end};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const char *text = spec->is_primary
+	const char *text = spec->text ? spec->text
+			   : spec->is_primary
 				   ? jaco_arena_printf(&arena, "%s%s%s", recipe_common_sh,
 						       recipe_postgres_sh, pg_script_pg_primary_sh)
 				   : pg_script_pg_follower_sh;

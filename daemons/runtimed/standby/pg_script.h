@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * pg_script.h - runs an action of pg_primary.sh or pg_follower.sh in a container. */
+ * pg_script.h - runs an action of pg_primary.sh, pg_follower.sh or a recipe in a container. */
 #pragma once
 
 #include "daemons/runtimed/engine/attach.h"
@@ -13,7 +13,8 @@
 struct pg_script;
 
 struct pg_script_spec {
-	bool is_primary; /* which script */
+	bool is_primary;  /* which script */
+	const char *text; /* another one instead; may be NULL */
 	const char *container;
 	const char *user; /* NULL: the container's */
 	const char *action, *mounts, *name;

@@ -5,16 +5,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/image/prefetch.h"
 #include "daemons/runtimed/standby/copy.h"
 #include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/directories.h"
+#include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 
 #define TOPIC       "standbys"
@@ -153,6 +155,55 @@ static void standby_create_next(void *ctx, const struct jaco_err *err)
 	}
 }
 
+/* The previous original, as the promotion that made the record has it. */
+static struct wire_operation standby_find_previous(const struct wire_standby *record,
+						   struct jaco_arena *arena)
+{
+	struct wire_operation previous = {
+		.deployment = record->deployment, .id = record->reuses, .started = record->started};
+
+	previous.volumes.v =
+		jaco_arena_alloc_n(arena, record->volumes.n + 1, sizeof(*previous.volumes.v));
+	for (size_t i = 0; i < record->volumes.n; i++) {
+		struct wire_operation_volume volume = record->volumes.v[i];
+
+		if (volume.from[0] != '/')
+			volume.from = volume.to;
+		previous.volumes.v[previous.volumes.n++] = volume;
+	}
+	return previous;
+}
+
+static void standby_on_demoted(void *ctx, const void *data, size_t n)
+{
+	struct tracked *one = ctx;
+
+	standby_stop_task(one);
+	standby_create_next(one, NULL);
+}
+
+/* After a takeover, the old primary may still be running.  Creating its volumes changes nothing. */
+static void standby_take_previous(struct tracked *one)
+{
+	static const struct copier_ops ops = {.on_output = standby_on_demoted,
+					      .on_failure = standby_end_task};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_operation previous = standby_find_previous(one->standby.record, &arena);
+	struct runtimed *rt = one->standby.rt;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (operation_has_writers(rt, &previous)) {
+		(void)jaco_str_copy(one->problem, sizeof(one->problem),
+				    "a container still uses the data of the old primary");
+	} else if (stale_set(rt, one->revision, &err) < 0) {
+		standby_end_task(one, &err);
+	} else {
+		one->copier = directories_begin(rt, &previous, "demote", &ops, one);
+		if (!one->copier)
+			standby_create_next(one, NULL);
+	}
+}
+
 static void standby_lose(struct tracked *one, const char *volume)
 {
 	struct jaco_err why = JACO_ERR_INIT;
@@ -211,6 +262,8 @@ static bool standby_keep_volumes(struct tracked *one)
 		standby_path(&one->standby, CREATED, path);
 		if (one->standby.record->complete || jaco_fs_exists(path))
 			standby_check_next(one, NULL);
+		else if (one->standby.record->reuses)
+			standby_take_previous(one);
 		else
 			standby_create_next(one, NULL);
 	}

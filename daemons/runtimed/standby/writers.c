@@ -4,32 +4,13 @@
 #include <string.h>
 
 #include "daemons/runtimed/slot/slot.h"
-#include "daemons/runtimed/volume/transfer.h"
-#include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 
-/* Such as .:/app, which contains ./data. */
-static bool writers_mounts_parent(const struct slot *slot, const char *path)
+bool writers_includes(const struct wire_standby *record, const struct slot *slot)
 {
-	for (size_t i = 0; i < slot->service->n_mounts; i++) {
-		const struct jaco_mount *mount = &slot->service->mounts[i];
-
-		if (mount->type == JACO_MOUNT_BIND && !mount->read_only &&
-		    jaco_str_starts(path, mount->source) && path[strlen(mount->source)] == '/')
-			return true;
-	}
-	return false;
-}
-
-static bool writers_includes(const struct wire_standby *record, const struct slot *slot)
-{
-	bool is_own = jaco_str_eq(slot->deployment, record->deployment);
-
-	if (!slot->service)
-		return is_own;
 	for (size_t i = 0; i < record->volumes.n; i++)
-		if (transfer_is_writer(slot, record->volumes.v[i].from) ||
-		    (is_own && writers_mounts_parent(slot, record->volumes.v[i].from)))
+		if (slot_writes(slot, record->deployment, record->volumes.v[i].from) >=
+		    JACO_WRITER_MAYBE)
 			return true;
 	return false;
 }

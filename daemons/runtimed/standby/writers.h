@@ -11,6 +11,9 @@ struct writers {
 	const struct slot *paused; /* one that a person has paused, and that @ids lacks */
 };
 
+/* May @slot write to the original of @record? */
+bool writers_includes(const struct wire_standby *record, const struct slot *slot);
+
 /* Services, jobs and one-off containers count alike. */
 struct writers writers_find(const struct standby *standby);
 

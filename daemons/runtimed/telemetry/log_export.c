@@ -10,6 +10,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/otlp.h"
+#include "libjaco/model/faults.h"
 
 #define REQUEST_BYTES (512u << 10) /* the last chunk from the engine may exceed it */
 #define LINGER_MS     1000         /* a request waits this long for more lines */
@@ -56,7 +57,7 @@ struct log_export {
 	struct jaco_http_call *post;
 	unsigned n_attempts;
 
-	char problem[JACO_TEXT_MAX];    /* "": there is none */
+	struct jaco_err problem;
 	uint64_t n_lost, n_lost_before; /* since the problem began; at the last report */
 	bool is_failing;                /* the last request was not accepted */
 	bool is_reported;
@@ -96,7 +97,7 @@ static void export_on_report(struct jaco_timer *timer, void *ctx)
 		return;
 	}
 	jaco_log_notice("log lines are delivered again");
-	export->problem[0] = '\0';
+	jaco_err_clear(&export->problem);
 	export->n_lost = 0;
 	if (export->is_reported)
 		export_publish(export, false);
@@ -107,24 +108,21 @@ static void export_fail(struct log_export *export, const char *why)
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const char *endpoint = jaco_config_shown(export->rt->daemon->config.otlp_endpoint, &arena);
 
-	if (!*export->problem) {
+	if (!export->problem.code) {
 		jaco_log_warning("log lines are not delivered", KV_STR(path, endpoint),
 				 KV_STR(reason, why));
 		export->n_lost_before = export->n_lost;
 		jaco_timer_arm(&export->report, CHAOS_NUMBER(export_report_ms, REPORT_MS));
 	}
-	if (export->n_lost)
-		(void)jaco_str_format(export->problem, sizeof(export->problem),
-				      "%" PRIu64 " log lines were dropped: %s: %s", export->n_lost,
-				      endpoint, why);
-	else
-		(void)jaco_str_format(export->problem, sizeof(export->problem),
-				      "log lines are delayed: %s: %s", endpoint, why);
+	(void)jaco_faults_set(&export->problem,
+			      export->n_lost ? JACO_FAULTS_LOGS_DROPPED : JACO_FAULTS_LOGS_DELAYED,
+			      JACO_VALUES("lines", JACO_FAULTS_NUMBER(export->n_lost), "endpoint",
+					  endpoint, "output", why));
 }
 
-const char *log_export_problem(const struct runtimed *rt)
+const struct jaco_err *log_export_problem(const struct runtimed *rt)
 {
-	return rt->log_export && rt->log_export->is_reported ? rt->log_export->problem : NULL;
+	return rt->log_export && rt->log_export->is_reported ? &rt->log_export->problem : NULL;
 }
 
 void log_export_metrics(const struct runtimed *rt, struct jaco_buf *out)

@@ -16,6 +16,6 @@ void log_export_update(struct runtimed *rt);
 void log_export_stop(struct runtimed *rt);
 
 /* Why log lines are delayed or dropped; NULL until a problem has lasted for 30 s. */
-const char *log_export_problem(const struct runtimed *rt);
+const struct jaco_err *log_export_problem(const struct runtimed *rt);
 
 void log_export_metrics(const struct runtimed *rt, struct jaco_buf *out);

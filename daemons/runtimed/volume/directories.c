@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "libjaco/model/manifest/yaml/read.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
 				 const char *task, const struct copier_ops *ops, void *ctx)

@@ -5,10 +5,10 @@
  * A directory is filled next to its path, where this node may have older data. */
 #pragma once
 
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "libjaco/wire/wire.h"
 
-/* Start a copier whose @task is "place", "promote" or "discard" (copy/main.c).  It prints a line
- * when it has finished, and may be repeated.  Returns NULL if @record has no directories. */
+/* Start a copier whose @task is "place", "promote", "demote" or "discard" (copy/main.c).  It
+ * prints a line when it has finished, and may be repeated.  NULL: @record has no directories. */
 struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
 				 const char *task, const struct copier_ops *ops, void *ctx);

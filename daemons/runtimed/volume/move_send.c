@@ -3,13 +3,13 @@
 
 #include <inttypes.h>
 
+#include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "daemons/runtimed/volume/relay.h"
-#include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 enum send_stage {
 	SEND_CHECKING,
@@ -153,13 +153,13 @@ static void move_send_check_next(struct move_send *send)
 }
 
 /* The hold leaves a paused container alone, and would kill a command for good. */
-static int move_send_check_slots(const struct runtimed *rt, const char *volume,
-				 struct jaco_err *err)
+static int move_send_check_slots(const struct runtimed *rt, const char *deployment,
+				 const char *volume, struct jaco_err *err)
 {
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &rt->slots, entry) {
-		if (!slot_may_run(slot) || !transfer_is_writer(slot, volume))
+		if (!slot_may_run(slot) || slot_writes(slot, deployment, volume) != JACO_WRITER_YES)
 			continue;
 		if (slot->once)
 			return jaco_err_set(err, JACO_CONFLICT,
@@ -204,7 +204,7 @@ static int move_send_advance(struct move_send *send, struct jaco_err *err)
 	if (stale_set(rt, entry->revision, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < send->n_volumes; i++)
-		if (move_send_check_slots(rt, send->volumes[i], err) < 0)
+		if (move_send_check_slots(rt, send->req->deployment, send->volumes[i], err) < 0)
 			return -(int)err->code;
 	if (!rt->is_engine_up || operation_has_writers(rt, entry->msg))
 		return 0;
@@ -263,7 +263,8 @@ int move_send_open(struct runtimed *rt, struct jaco_call *call, const struct wir
 			return jaco_err_set(err, JACO_UNAVAILABLE,
 					    "it is already sending this data");
 	for (size_t i = 0; i < record->volumes.n; i++)
-		if (move_send_check_slots(rt, record->volumes.v[i].from, err) < 0)
+		if (move_send_check_slots(rt, record->deployment, record->volumes.v[i].from, err) <
+		    0)
 			return -(int)err->code;
 	if (runtimed_need_engine(rt, err) < 0)
 		return -(int)err->code;

@@ -11,7 +11,7 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 #define TOPIC       "operations"
 #define REPORT_MS   500
@@ -62,18 +62,10 @@ struct operations {
 /* A container keeps the directory that it mounted, so its readers must restart too. */
 static bool operation_is_used_by(const struct wire_operation *record, const struct slot *slot)
 {
-	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++) {
-		const struct jaco_mount *mount = &slot->service->mounts[i];
-		const char *place = mount->type == JACO_MOUNT_BIND ? mount->source
-				    : mount->read_only             ? NULL
-								   : mount->engine_name;
-
-		for (size_t k = 0; k < record->volumes.n; k++)
-			if (jaco_str_eq(place, record->volumes.v[k].from) ||
-			    (mount->directory &&
-			     jaco_str_eq(mount->directory->path, record->volumes.v[k].from)))
-				return !slot->is_filling;
-	}
+	for (size_t i = 0; !slot->is_filling && i < record->volumes.n; i++)
+		if (slot_writes(slot, record->deployment, record->volumes.v[i].from) !=
+		    JACO_WRITER_NO)
+			return true;
 	return false;
 }
 
@@ -82,7 +74,7 @@ bool operation_blocks(const struct slot *slot)
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(slot->rt->view, "/operation/", entry)
-		if (jaco_operation_holds(entry->msg, slot->rt->daemon->host) &&
+		if (slot->service && jaco_operation_holds(entry->msg, slot->rt->daemon->host) &&
 		    operation_is_used_by(entry->msg, slot))
 			return true;
 	return false;
@@ -92,13 +84,9 @@ bool operation_has_writers(const struct runtimed *rt, const struct wire_operatio
 {
 	const struct slot *slot;
 
-	TAILQ_FOREACH(slot, &rt->slots, entry) {
-		bool is_user = slot->service ? operation_is_used_by(record, slot)
-					     : jaco_str_eq(slot->deployment, record->deployment);
-
-		if (slot->is_listed || (slot_may_run(slot) && is_user))
+	TAILQ_FOREACH(slot, &rt->slots, entry)
+		if (slot->is_listed || (slot_may_run(slot) && operation_is_used_by(record, slot)))
 			return true;
-	}
 	return !rt->is_engine_up;
 }
 

@@ -3,7 +3,7 @@
  * operation.h - does this node's share of restores and moves, and publishes the progress.
  *
  * For each record that names this node, it creates the new volumes, has a source (fill.h) fill
- * them, and removes them if the operation fails.  schedd/operation.h describes the phases. */
+ * them, and removes them if the operation fails.  schedd/data/operation.h describes the phases. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

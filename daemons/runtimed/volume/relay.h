@@ -5,7 +5,7 @@
  * Each end pauses its source while its reader is slow. */
 #pragma once
 
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "libjaco/io/life.h"
 #include "libjaco/wire/rpc.h"
 

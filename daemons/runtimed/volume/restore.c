@@ -11,7 +11,7 @@
 #include "daemons/runtimed/volume/restic.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 #define RETRY_MS 5000 /* of an exchange whose outcome is unknown */
 

@@ -6,7 +6,7 @@
 #include <dirent.h>
 
 #include "daemons/runtimed/copy/place.h"
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

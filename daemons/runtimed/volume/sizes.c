@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"

@@ -6,14 +6,13 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_out.h"
+#include "daemons/runtimed/helper/helper.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 
-#define IMAGE       ENGINE_EMPTY_IMAGE
 #define POLL_MS     50 /* while waiting for writers to stop */
 #define READING     "jaco-reads."
 #define FILLING     "jaco-fills."
@@ -35,12 +34,9 @@ struct transfer {
 	unsigned n_retries;
 	bool is_over; /* released; only the cleanup is pending */
 	bool is_whole;
-	bool has_image;   /* the empty image was just created */
-	bool is_creating; /* @call creates the helper container */
 	struct jaco_timer poll;
-	struct engine_call *call;
+	struct helper helper;
 	struct jaco_err move_error; /* why the volume cannot move; JACO_OK: no known reason */
-	char container[ENGINE_NAME_BYTES];
 	transfer_ready_fn *ready;
 	void (*gone)(void *ctx);
 	void *ctx;
@@ -53,38 +49,25 @@ static void transfer_on_over(struct jaco_life *life)
 
 /* --- writers --- */
 
-bool transfer_is_writer(const struct slot *slot, const char *volume)
-{
-	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++) {
-		const struct jaco_mount *mount = &slot->service->mounts[i];
-
-		if (!mount->read_only &&
-		    (mount->type == JACO_MOUNT_BIND
-			     ? jaco_str_starts(mount->source, volume) &&
-				       strchr("/", mount->source[strlen(volume)])
-			     : jaco_str_eq(mount->engine_name, volume)))
-			return true;
-	}
-	return false;
-}
-
 bool transfer_blocks(const struct slot *slot)
 {
 	const struct transfer *transfer;
 
 	TAILQ_FOREACH(transfer, &slot->rt->transfers, entry)
 		if (!transfer->is_live && !transfer->is_new && !transfer->is_leaving &&
-		    transfer_is_writer(slot, transfer->volume))
+		    slot_writes(slot, transfer->deployment, transfer->volume) == JACO_WRITER_YES)
 			return true;
 	return false;
 }
 
-bool transfer_would_end_command(const struct runtimed *rt, const char *volume)
+bool transfer_would_end_command(const struct runtimed *rt, const char *deployment,
+				const char *volume)
 {
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (slot->once && transfer_is_writer(slot, volume) && slot_may_run(slot))
+		if (slot->once && slot_may_run(slot) &&
+		    slot_writes(slot, deployment, volume) == JACO_WRITER_YES)
 			return true;
 	return false;
 }
@@ -94,85 +77,42 @@ static bool transfer_has_writers(const struct transfer *transfer)
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &transfer->rt->slots, entry)
-		if (slot_may_run(slot) && transfer_is_writer(slot, transfer->volume))
+		if (slot_may_run(slot) &&
+		    slot_writes(slot, transfer->deployment, transfer->volume) == JACO_WRITER_YES)
 			return true;
 	return false;
 }
 
 /* --- the helper container --- */
 
-static void transfer_write_request(const struct transfer *transfer, struct jaco_buf *out)
+static json_t *transfer_make_labels(const struct transfer *transfer)
 {
 	const struct wire_deployment *owner =
 		jaco_keys_find_deployment(transfer->rt->view, transfer->deployment);
-	char now[24];
 
-	(void)jaco_str_format(now, sizeof(now), "%lld", (long long)jaco_time_wall_ms());
-	json_t *labels =
-		json_pack("{s:s, s:s, s:s, s:s}", "jaco.cluster_id", transfer->rt->cluster_id,
-			  "jaco.deployment", transfer->deployment, "jaco.volume", transfer->name,
-			  "jaco.created", now);
-	json_t *mount =
-		json_pack("{s:s, s:s, s:s, s:{s:b}}", "Type", "volume", "Source", transfer->volume,
-			  "Target", TRANSFER_PATH, "VolumeOptions", "NoCopy", true);
-	json_t *root =
-		json_pack("{s:s, s:[s], s:{s:s}, s:b, s:{s:s, s:[O]}}", "Image", IMAGE, "Cmd", "-",
-			  "Labels", "jaco.cluster_id", transfer->rt->cluster_id, "NetworkDisabled",
-			  true, "HostConfig", "NetworkMode", "none", "Mounts", mount);
-
-	if (owner && owner->preview_of)
-		json_out_str(labels, "jaco.preview", "true");
-	if (transfer->is_new)
-		json_object_set(json_object_get(mount, "VolumeOptions"), "Labels", labels);
-	json_out_dump(root, false, out);
-	json_decref(labels);
-	json_decref(mount);
-	json_decref(root);
+	return json_pack("{s:s, s:s, s:s, s:o, s:s*}", "jaco.cluster_id", transfer->rt->cluster_id,
+			 "jaco.deployment", transfer->deployment, "jaco.volume", transfer->name,
+			 "jaco.created", json_sprintf("%lld", (long long)jaco_time_wall_ms()),
+			 "jaco.preview", owner && owner->preview_of ? "true" : NULL);
 }
 
-static void transfer_create_helper(struct transfer *transfer);
-static void transfer_remove_helper(struct transfer *transfer);
-
-static void transfer_on_image(void *ctx, const struct jaco_err *err)
+static void transfer_on_created(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
 
-	transfer->call = NULL;
-	transfer->has_image = true;
-	if (err)
-		transfer->ready(transfer->ctx, NULL, err);
-	else
-		transfer_create_helper(transfer);
+	transfer->ready(transfer->ctx, transfer->helper.name, err);
 }
 
-static void transfer_on_created(void *ctx, const char *id, const struct jaco_err *err)
-{
-	struct transfer *transfer = ctx;
-
-	transfer->call = NULL;
-	transfer->is_creating = false;
-	if (transfer->is_over)
-		transfer_remove_helper(transfer);
-	else if (err && err->code == JACO_IMAGE_NOT_FOUND && !transfer->has_image)
-		transfer->call = engine_image_make_empty(transfer->rt->engine, IMAGE,
-							 transfer_on_image, transfer);
-	else
-		transfer->ready(transfer->ctx, transfer->container, err);
-}
-
-/* Mark an existing volume as external: otherwise the engine would create it if it is missing. */
 static void transfer_create_helper(struct transfer *transfer)
 {
-	struct jaco_mount mount = {.type = JACO_MOUNT_VOLUME,
-				   .engine_name = transfer->volume,
-				   .is_external = !transfer->is_new};
-	struct jaco_service service = {.mounts = &mount, .n_mounts = 1};
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	json_t *options;
 
-	transfer_write_request(transfer, &body);
-	transfer->is_creating = true;
-	transfer->call = engine_container_create(transfer->rt->engine, transfer->container,
-						 &service, &body, transfer_on_created, transfer);
+	(void)helper_describe(&transfer->helper, ENGINE_EMPTY_IMAGE, transfer->rt->cluster_id);
+	options = helper_mount(&transfer->helper, transfer->volume, TRANSFER_PATH, false);
+	if (transfer->is_new)
+		json_object_set_new(options, "Labels", transfer_make_labels(transfer));
+	transfer->helper.makes_volumes = transfer->is_new;
+	helper_create(&transfer->helper, transfer_on_created, transfer);
 }
 
 /* An existing volume may contain data, so it is neither overwritten nor removed afterwards. */
@@ -181,7 +121,7 @@ static void transfer_on_volume_found(void *ctx, const struct jaco_err *err)
 	struct jaco_err taken = JACO_ERR_INIT;
 	struct transfer *transfer = ctx;
 
-	transfer->call = NULL;
+	transfer->helper.call = NULL;
 	if (err && err->code == JACO_PATH_NOT_FOUND) {
 		transfer_create_helper(transfer);
 		return;
@@ -207,7 +147,7 @@ static void transfer_on_remote_checked(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
 
-	transfer->call = NULL;
+	transfer->helper.call = NULL;
 	if (!err && transfer->move_error.code != JACO_OK)
 		err = &transfer->move_error;
 	if (err) {
@@ -243,12 +183,12 @@ static void transfer_on_timer(struct jaco_timer *timer, void *ctx)
 	else if (transfer->is_over)
 		transfer_await_view(transfer);
 	else if (transfer->is_leaving)
-		transfer->call = engine_volume_remote(transfer->rt->engine, transfer->volume,
-						      transfer_on_remote,
-						      transfer_on_remote_checked, transfer);
+		transfer->helper.call = engine_volume_remote(transfer->rt->engine, transfer->volume,
+							     transfer_on_remote,
+							     transfer_on_remote_checked, transfer);
 	else if (transfer->is_new)
-		transfer->call = engine_volume_find(transfer->rt->engine, transfer->volume,
-						    transfer_on_volume_found, transfer);
+		transfer->helper.call = engine_volume_find(transfer->rt->engine, transfer->volume,
+							   transfer_on_volume_found, transfer);
 	else if (!transfer->is_live && transfer_has_writers(transfer))
 		jaco_timer_arm(timer, POLL_MS);
 	else if (transfer->is_directory)
@@ -262,9 +202,10 @@ static struct transfer *transfer_new(struct runtimed *rt, const char *volume, bo
 	struct transfer *transfer = jaco_alloc(sizeof(*transfer));
 
 	transfer->rt = rt;
+	transfer->helper.engine = rt->engine;
 	transfer->is_new = is_new;
 	(void)jaco_str_copy(transfer->volume, sizeof(transfer->volume), volume);
-	(void)jaco_str_format(transfer->container, sizeof(transfer->container), "%s%s",
+	(void)jaco_str_format(transfer->helper.name, sizeof(transfer->helper.name), "%s%s",
 			      is_new ? FILLING : READING, volume);
 	TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
 	jaco_life_begin(&transfer->life, rt->loop, transfer_on_over);
@@ -304,7 +245,7 @@ bool transfer_is_active(const struct runtimed *rt, const char *volume)
 static void transfer_forget(struct transfer_list *list, struct transfer *transfer)
 {
 	TAILQ_REMOVE(list, transfer, entry);
-	engine_cancel(transfer->call);
+	helper_cancel(&transfer->helper);
 	jaco_life_end(&transfer->life);
 }
 
@@ -344,7 +285,7 @@ static void transfer_on_volume_removed(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
 
-	transfer->call = NULL;
+	transfer->helper.call = NULL;
 	if (err && err->code == JACO_CONFLICT && ++transfer->n_retries < RETRIES_MAX) {
 		jaco_timer_arm(&transfer->poll, RETRY_MS);
 		return;
@@ -366,15 +307,14 @@ static void transfer_remove_volume(struct transfer *transfer)
 			jaco_timer_arm(&transfer->poll, POLL_MS);
 			return;
 		}
-	transfer->call = engine_volume_remove(transfer->rt->engine, transfer->volume,
-					      transfer_on_volume_removed, transfer);
+	transfer->helper.call = engine_volume_remove(transfer->rt->engine, transfer->volume,
+						     transfer_on_volume_removed, transfer);
 }
 
 static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 {
 	struct transfer *transfer = ctx;
 
-	transfer->call = NULL;
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot remove container, trying again later",
 				 err);
@@ -384,12 +324,6 @@ static void transfer_on_helper_removed(void *ctx, const struct jaco_err *err)
 		jaco_timer_arm(&transfer->poll, RETRY_MS);
 	else
 		transfer_finish(transfer);
-}
-
-static void transfer_remove_helper(struct transfer *transfer)
-{
-	transfer->call = engine_container_remove(transfer->rt->engine, transfer->container,
-						 transfer_on_helper_removed, transfer);
 }
 
 void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *ctx), void *ctx)
@@ -403,13 +337,12 @@ void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *c
 	transfer->is_over = true;
 	transfer->is_whole = is_whole;
 	jaco_timer_disarm(&transfer->poll);
-	if (transfer->is_creating) /* the engine would complete it after our removal */
-		return;
-	engine_cancel(transfer->call);
-	if (transfer->is_directory)
+	if (transfer->is_directory) {
+		helper_cancel(&transfer->helper);
 		jaco_timer_arm(&transfer->poll, 0);
-	else
-		transfer_remove_helper(transfer);
+	} else {
+		helper_remove(&transfer->helper, transfer_on_helper_removed, transfer);
+	}
 }
 
 /* --- leftovers of a previous runtimed --- */
@@ -436,14 +369,14 @@ void transfer_on_listed(struct runtimed *rt, const struct engine_container *c)
 	struct transfer *transfer;
 
 	TAILQ_FOREACH(transfer, &rt->transfers, entry)
-		if (jaco_str_eq(transfer->container, c->name))
+		if (jaco_str_eq(transfer->helper.name, c->name))
 			return;
 	TAILQ_FOREACH(transfer, &rt->filled, entry) {
-		if (!jaco_str_eq(transfer->container, c->name))
+		if (!jaco_str_eq(transfer->helper.name, c->name))
 			continue;
 		TAILQ_REMOVE(&rt->filled, transfer, entry);
 		TAILQ_INSERT_TAIL(&rt->transfers, transfer, entry);
-		transfer_remove_helper(transfer);
+		helper_remove(&transfer->helper, transfer_on_helper_removed, transfer);
 		return;
 	}
 	if (is_new ? !rt->view->is_current : !jaco_str_starts(c->name, READING))

@@ -44,11 +44,9 @@ void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *c
 /* True if @volume is being transferred; only one transfer per volume is allowed. */
 bool transfer_is_active(const struct runtimed *rt, const char *volume);
 
-/* True if @slot mounts @volume for writing. */
-bool transfer_is_writer(const struct slot *slot, const char *volume);
-
 /* True if a one-off command (once.h) writes to @volume.  It could be stopped but not restarted. */
-bool transfer_would_end_command(const struct runtimed *rt, const char *volume);
+bool transfer_would_end_command(const struct runtimed *rt, const char *deployment,
+				const char *volume);
 
 /* True if @slot must be stopped because it writes to a volume that is being copied. */
 bool transfer_blocks(const struct slot *slot);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * unpack.c - pipes the engine's archive of one helper container into the volume of another.  The
- * helpers are never started.  There are two because Docker locks a container while it is read. */
+ * unpack.c - pipes the engine's archive of one helper container into the volume of another.  They
+ * are never started, since a confined token controls their image.  There are two because Docker
+ * locks a container while it is read. */
 #include "daemons/runtimed/volume/unpack.h"
 
 #include <string.h>
 
 #include "daemons/runtimed/engine/attach.h"
-#include "daemons/runtimed/engine/json_out.h"
+#include "daemons/runtimed/helper/helper.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/image.h"
 #include "libjaco/base/mem.h"
@@ -43,7 +44,7 @@ struct unpack {
 	char path[JACO_PATH_MAX + 1];   /* of the volume on the node */
 	enum unpack_step step;
 	bool is_obsolete; /* it is forgotten once it has been cleared */
-	struct engine_call *call;
+	struct helper helper; /* the reader or the writer, by @step */
 	struct engine_attach *reader, *writer;
 	struct jaco_timer poll; /* armed while the reader is paused */
 	uint64_t bytes;
@@ -72,10 +73,9 @@ static struct unpack *unpack_find(const struct runtimed *rt, const char *volume)
 
 static void unpack_stop(struct unpack *unpack)
 {
-	engine_cancel(unpack->call);
+	helper_cancel(&unpack->helper);
 	engine_attach_cancel(unpack->reader);
 	engine_attach_cancel(unpack->writer);
-	unpack->call = NULL;
 	unpack->reader = unpack->writer = NULL;
 	jaco_timer_disarm(&unpack->poll);
 }
@@ -95,7 +95,7 @@ static void unpack_on_step(void *ctx, const struct jaco_err *err)
 	struct unpack *unpack = ctx;
 	bool is_cleared = unpack->step == UNPACK_CLEAR_VOLUME;
 
-	unpack->call = NULL;
+	unpack->helper.call = NULL;
 	if (unpack->is_obsolete && (err || is_cleared)) {
 		runtimed_poke(unpack->rt);
 		unpack_forget(unpack); /* if it still exists, the next listing brings it back */
@@ -119,49 +119,20 @@ static void unpack_on_step(void *ctx, const struct jaco_err *err)
 
 /* --- the helpers --- */
 
-struct unpack_helper {
-	char name[ENGINE_NAME_BYTES];
-};
-
-static struct unpack_helper unpack_name_helper(const struct unpack *unpack, bool is_writer)
+static const char *unpack_select_helper(struct unpack *unpack, bool is_writer)
 {
-	struct unpack_helper helper;
-
-	(void)jaco_str_format(helper.name, sizeof(helper.name), "%s.%s", unpack->volume,
-			      is_writer ? "writer" : "reader");
-	return helper;
+	(void)jaco_str_format(unpack->helper.name, sizeof(unpack->helper.name), "%s.%s",
+			      unpack->volume, is_writer ? "writer" : "reader");
+	return unpack->helper.name;
 }
 
-static void unpack_on_created(void *ctx, const char *id, const struct jaco_err *err)
+static void unpack_create_helper(struct unpack *unpack, bool is_writer)
 {
-	unpack_on_step(ctx, err);
-}
-
-static struct engine_call *unpack_create_helper(struct unpack *unpack, bool is_writer)
-{
-	static const struct jaco_service nothing;
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
-	json_t *host = json_pack("{s:s}", "NetworkMode", "none");
-	json_t *root = json_pack("{s:s, s:[s], s:b, s:o}", "Image", unpack->image, "Cmd", "-",
-				 "NetworkDisabled", true, "HostConfig", host);
-
+	(void)unpack_select_helper(unpack, is_writer);
+	(void)helper_describe(&unpack->helper, unpack->image, NULL);
 	if (is_writer)
-		json_object_set_new(host, "Mounts",
-				    json_pack("[{s:s, s:s, s:s, s:{s:b}}]", "Type", "volume",
-					      "Source", unpack->volume, "Target", ROOT,
-					      "VolumeOptions", "NoCopy", true));
-	json_out_dump(root, false, &body);
-	json_decref(root);
-	return engine_container_create(unpack->rt->engine,
-				       unpack_name_helper(unpack, is_writer).name, &nothing, &body,
-				       unpack_on_created, unpack);
-}
-
-static struct engine_call *unpack_remove_helper(struct unpack *unpack, bool is_writer)
-{
-	return engine_container_remove(unpack->rt->engine,
-				       unpack_name_helper(unpack, is_writer).name, unpack_on_step,
-				       unpack);
+		(void)helper_mount(&unpack->helper, unpack->volume, ROOT, false);
+	helper_create(&unpack->helper, unpack_on_step, unpack);
 }
 
 /* --- the copy --- */
@@ -246,7 +217,7 @@ static void unpack_on_writable(void *ctx)
 		.on_kind = unpack_on_kind};
 
 	unpack->bytes = 0;
-	unpack->reader = engine_archive(unpack->rt->engine, unpack_name_helper(unpack, false).name,
+	unpack->reader = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, false),
 					&spec, &ops, unpack);
 }
 
@@ -257,7 +228,7 @@ static void unpack_copy(struct unpack *unpack)
 	static const struct engine_archive_spec spec = {
 		.path = ROOT, .is_written = true, .on_kind = unpack_on_kind};
 
-	unpack->writer = engine_archive(unpack->rt->engine, unpack_name_helper(unpack, true).name,
+	unpack->writer = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, true),
 					&spec, &ops, unpack);
 }
 
@@ -283,24 +254,25 @@ static void unpack_enter(struct unpack *unpack, enum unpack_step step)
 	switch (step) {
 	case UNPACK_CLEAR_READER:
 	case UNPACK_REMOVE_READER:
-		unpack->call = unpack_remove_helper(unpack, false);
-		break;
 	case UNPACK_CLEAR_WRITER:
 	case UNPACK_REMOVE_WRITER:
-		unpack->call = unpack_remove_helper(unpack, true);
+		(void)unpack_select_helper(unpack, step == UNPACK_CLEAR_WRITER ||
+							   step == UNPACK_REMOVE_WRITER);
+		helper_remove(&unpack->helper, unpack_on_step, unpack);
 		break;
 	case UNPACK_CLEAR_VOLUME:
-		unpack->call = engine_volume_remove(engine, unpack->volume, unpack_on_step, unpack);
+		unpack->helper.call =
+			engine_volume_remove(engine, unpack->volume, unpack_on_step, unpack);
 		break;
 	case UNPACK_CREATE_WRITER:
 	case UNPACK_CREATE_READER:
-		unpack->call = unpack_create_helper(unpack, step == UNPACK_CREATE_WRITER);
+		unpack_create_helper(unpack, step == UNPACK_CREATE_WRITER);
 		break;
 	case UNPACK_COPY:
 		unpack_copy(unpack);
 		break;
 	case UNPACK_LOCATE:
-		unpack->call =
+		unpack->helper.call =
 			engine_volume_path(engine, unpack->volume, unpack_on_located, unpack);
 		break;
 	case UNPACK_UNKNOWN:
@@ -313,7 +285,7 @@ static void unpack_enter(struct unpack *unpack, enum unpack_step step)
 
 static bool unpack_is_idle(const struct unpack *unpack)
 {
-	return !unpack->call && !unpack->writer;
+	return !unpack->helper.call && !unpack->writer;
 }
 
 static void unpack_on_over(struct jaco_life *life)
@@ -329,6 +301,7 @@ static struct unpack *unpack_get(struct runtimed *rt, const char *volume)
 		return unpack;
 	unpack = jaco_alloc(sizeof(*unpack));
 	unpack->rt = rt;
+	unpack->helper = (struct helper){.engine = rt->engine, .makes_volumes = true};
 	(void)jaco_str_copy(unpack->volume, sizeof(unpack->volume), volume);
 	jaco_life_begin(&unpack->life, rt->loop, unpack_on_over);
 	jaco_life_timer(&unpack->life, &unpack->poll, unpack_on_poll, unpack);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemons/runtimed/prepare/copier.h"
+#include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
@@ -13,7 +13,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/ids.h"
-#include "libjaco/wire/operation.h"
+#include "libjaco/rules/operation.h"
 
 #define REPORTED_MAX 1000  /* limit in state.def */
 #define SWEEP_MS     10000 /* before a failed removal is retried */

@@ -488,7 +488,11 @@ struct jaco_pairs jaco_service_canon_place(const struct jaco_service *s, struct 
 	add_number(&canon, "replicas", s->replicas);
 	if (s->per_host)
 		add_number(&canon, "per_host", s->per_host);
-	add(&canon, "placement", jaco_placement_name(s->placement));
+	/* by default, replicas with data are not spread */
+	add(&canon, "placement",
+	    s->placement_is_set && s->placement == JACO_PLACE_SPREAD && s->is_stateful
+		    ? "spread with data"
+		    : jaco_placement_name(s->placement));
 	add_list(&canon, "hosts", s->hosts.items, s->hosts.n);
 	add_constraints(&canon, s);
 	if (s->max_replicas_per_node)

@@ -14,6 +14,7 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/service.h"
 
@@ -54,10 +55,6 @@ struct jaco_basic_user {
 	const char *user;
 	const char *password_hash; /* crypt(3) text; secret: never logged */
 };
-
-/* Members with this many abilities know forward_auth, https, wake, the attributes of the sticky
- * cookie, and routes to the host's network (feature_gate.h). */
-#define JACO_FORWARD_AUTH_SINCE 24
 
 /* The login service of a route. */
 struct jaco_forward_auth {
@@ -174,8 +171,8 @@ struct jaco_manifest {
 	bool has_backup;    /* backup: is written, also as off */
 	const char *preview_of; /* the deployment that it previews; NULL: it is none */
 	int64_t preview_ms;     /* it is deleted so long after its last apply */
-	uint32_t since;     /* so many abilities has a member that knows all its keys, */
-	const char *newest; /* this one among them; NULL: every member does */
+	enum jaco_feature since; /* the newest feature that its keys need, */
+	const char *newest;      /* and one such key; NULL: they need none */
 };
 
 /* One document. */

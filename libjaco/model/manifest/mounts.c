@@ -3,13 +3,15 @@
 
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 /* Is @path one of the NULL-terminated @trees, or below one? */
 static bool mounts_is_below(const char *path, const char *const *trees)
 {
 	for (; *trees; trees++)
-		if (jaco_str_starts(path, *trees) && strchr("/", path[strlen(*trees)]))
+		if (jaco_path_is_below(path, *trees))
 			return true;
 	return false;
 }
@@ -60,6 +62,16 @@ enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 		return role;
 	return mounts_is_replaceable(service, mount->source) ? JACO_MOUNTS_DATA
 							     : JACO_MOUNTS_FOREIGN;
+}
+
+const char *jaco_mounts_find_server(const struct jaco_volume *volume)
+{
+	static const char *const types[] = {"nfs", "nfs4", "cifs", "smb3"};
+	const char *type = jaco_pairs_get(&volume->driver_opts, "type");
+
+	return type && !volume->is_kept && jaco_str_is_in(type, types, JACO_ARRAY_SIZE(types))
+		       ? type
+		       : NULL;
 }
 
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,

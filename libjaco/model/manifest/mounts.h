@@ -17,6 +17,9 @@ enum jaco_mounts_role {
 enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 				       const struct jaco_mount *mount);
 
+/* The type of the file server that the compose file names for @volume, such as "nfs"; or NULL. */
+const char *jaco_mounts_find_server(const struct jaco_volume *volume);
+
 /* Check that a dump can be restored into @service.  Errors: VALIDATION_FAILED, with a remedy. */
 int jaco_mounts_check(const struct jaco_manifest *manifest, const struct jaco_service *service,
 		      struct jaco_err *err);

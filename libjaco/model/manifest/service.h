@@ -187,6 +187,7 @@ struct jaco_probe {
 	int64_t interval_ms, timeout_ms; /* 2000 and 5000 unless written */
 	uint32_t retries;                /* failures in a row until degraded; 3 unless written */
 	bool is_left_running;            /* restart: false, whoever asks: unhealthy, it runs on */
+	bool is_written;                 /* health: is in jaco.yaml, if only with restart: */
 };
 
 /* as enum jaco_depend_condition has them */
@@ -315,14 +316,15 @@ struct jaco_rollout {
 	enum jaco_rollout_order order; /* resolved: stop-first when stateful unless written */
 	bool order_is_set;
 	uint32_t parallel;        /* 0: all at once */
-	int64_t timeout_ms;       /* 60 s, or what the healthcheck gives a start */
-	int64_t patience_ms;      /* 60 s, or the timeout as written: with one that has started */
+	int64_t timeout_ms;       /* 10 min, or what the healthcheck gives a start */
+	int64_t patience_ms;      /* 60 s, or the timeout as written: for all but a first start */
 	int64_t drain_ms;         /* 10 s */
 	bool drain_is_written;    /* then connections to published ports are waited for, too */
 	int64_t monitor_ms;       /* 5 s */
 	int64_t delay_ms;         /* 0 */
 	double max_failure_ratio; /* 0 */
 	enum jaco_on_failure on_failure;
+	bool on_failure_is_written;
 };
 
 /* A key that needs a token with allows_privileged. */
@@ -484,6 +486,7 @@ struct jaco_service {
 	uint32_t replicas; /* 0 is legal; meaningless with per_host or GLOBAL */
 	uint32_t per_host; /* with JACO_PLACE_HOSTS: this many on each host; 0 unset */
 	enum jaco_placement placement;
+	bool placement_is_set;     /* the files say how replicas are distributed over nodes */
 	struct jaco_pos hosts_pos; /* of the overlay's list */
 	struct jaco_strings hosts; /* sorted */
 	struct jaco_constraint *constraints;

@@ -2,7 +2,7 @@
 # shellcheck shell=sh disable=SC2154
 # What all recipes share.  A command consists of these variables, this file, one recipe, and the line that runs it:
 #
-#   action        dump, load or check: the function of the recipe to call
+#   action        dump, load, check or save: the function of the recipe to call
 #   volumes       where the service mounts its writable volumes and directories, one per line
 #   command_line  the words of the service's entrypoint and command, one per line
 #   own_check     check: of jaco.yaml, or nothing

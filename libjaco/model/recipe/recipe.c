@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "libjaco/base/buf.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 
@@ -37,7 +38,7 @@ static const char *recipe_find_replica_set(const struct jaco_service *service, c
 }
 
 /* The first match counts.  If a new row has a type or is_sqlite, older members cannot read a
- * manifest that uses it, so it needs an ability (raftd's feature_gate.c). */
+ * manifest that uses it, so it needs a row in features.def. */
 static const struct jaco_recipe recipes[] = {
 	{"postgres",
 	 "postgres pgvector pgvecto-rs postgis timescaledb timescaledb-ha pgautoupgrade",
@@ -64,11 +65,6 @@ static const struct jaco_recipe recipes[] = {
 };
 
 /* --- recognition --- */
-
-static bool recipe_is_below(const char *path, const char *directory, size_t n)
-{
-	return strncmp(path, directory, n) == 0 && (!path[n] || path[n] == '/');
-}
 
 static bool recipe_is_last_part(const char *repository, const char *name, size_t n)
 {
@@ -117,7 +113,7 @@ const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
 		for (size_t k = 0; !recipes[i].is_sqlite && k < service->n_mounts; k++)
 			if (recipe_is_storage(&service->mounts[k]) &&
 			    recipe_matches_any(service->mounts[k].target, recipes[i].paths,
-					       recipe_is_below))
+					       jaco_path_is_below_n))
 				return &recipes[i];
 	return NULL;
 }
@@ -132,8 +128,7 @@ const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *servi
 
 		if (!path && recipe_is_storage(mount))
 			return mount;
-		if (path && mount->target &&
-		    recipe_is_below(path, mount->target, strlen(mount->target)) &&
+		if (path && mount->target && jaco_path_is_below(path, mount->target) &&
 		    (!found || strlen(mount->target) > strlen(found->target)))
 			found = mount;
 	}
@@ -182,4 +177,16 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 	backup->dump = jaco_arena_printf(arena, "action=dump %s", jaco_buf_str(&body));
 	backup->load = jaco_arena_printf(arena, "action=load %s", jaco_buf_str(&body));
 	backup->check = jaco_arena_printf(arena, "action=check %s", jaco_buf_str(&body));
+}
+
+const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_arena *arena)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+	jaco_auto(jaco_buf) struct jaco_buf variables = JACO_BUF_INIT;
+
+	if (!recipe || recipe->script != recipe_redis_sh)
+		return NULL;
+	recipe_add_variables(&variables, service, NULL);
+	return jaco_arena_printf(arena, "action=save %s%s%srun", jaco_buf_str(&variables),
+				 recipe_common_sh, recipe->script);
 }

@@ -39,6 +39,9 @@ const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *servi
 void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,
 			struct jaco_arena *arena, struct jaco_backup *backup);
 
+/* The command that makes @service write what it has only in memory; NULL if it needs none. */
+const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_arena *arena);
+
 /* The scripts, embedded by the build. */
 extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
 	recipe_redis_sh[];

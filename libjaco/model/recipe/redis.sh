@@ -69,6 +69,25 @@ dump() {
 	cat "$copy"
 }
 
+is_saved() {
+	! ask info persistence | grep -qx rdb_bgsave_in_progress:1
+}
+
+# For a standby.  An AOF is current anyway, and a server without save points is meant to keep nothing.  A save that is
+# already running may be too old.
+save() {
+	state=$(ask info persistence)
+	! echo "$state" | grep -qxE 'aof_enabled:1|rdb_changes_since_last_save:0' || return 0
+	[ "$(ask config get save)" != save ] || return 0
+	await is_saved
+	answer=$(ask bgsave)
+	case $answer in
+	'Background saving started' | *'already in progress'*) await is_saved ;;
+	*) fail "BGSAVE failed: $answer" ;;
+	esac
+	ask info persistence | grep -qx rdb_last_bgsave_status:ok || fail "BGSAVE failed; see the log of the service"
+}
+
 find_files() {
 	data=$(config dir)
 	[ "$data" ] || fail "the server does not allow the command CONFIG, which a restore needs"

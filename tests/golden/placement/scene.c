@@ -48,6 +48,8 @@ static void keep_replica(const struct world_replica *from)
 		to = &scene.replicas[scene.world.n_replicas++];
 	*to = *from;
 	to->id = jaco_arena_strdup(&scene.store, from->id);
+	to->returns_to =
+		from->returns_to ? jaco_arena_strdup(&scene.store, from->returns_to) : NULL;
 	to->now = keep_shape(from->now);
 	to->old = keep_shape(from->old);
 	to->code = jaco_arena_strdup(&scene.store, from->code);

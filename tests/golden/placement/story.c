@@ -16,10 +16,13 @@
  *   failures shop-web-0 1 2                 it has ended twice by itself
  *   restarts shop-web-0 1 2                 its node has restarted it twice
  *   fence shop-web-0 1 60s                  its node knows of that
+ *   listens shop-web-0 1 127.0.0.1:80       its node has found that
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
  *   content shop-web-0 1 x [y]              it runs image x, whose name meant y at the last apply
  *   requests shop-web-0 1 ok=5 failed=3 for=10s    the failures lasted that long, until now;
  *                                           or: recovered waiting hung closed=80 status=503
+ *                                           one-client never-served: who failed, and which pages
+ *                                           missing=4 takes=2s udp=53 bounces=53
  *   requests shop-web-0 1 unchecked         the ingress has yet to connect to its port
  *   acks shop-web-0 missing=1 in_flight=2 uses=1
  *   delete shop                             or: delete shop born=4, and it is applied again at once
@@ -33,9 +36,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemons/schedd/place/rebalance.h"
+#include "daemons/schedd/place/without.h"
 #include "daemons/schedd/plan.h"
-#include "daemons/schedd/rebalance.h"
-#include "daemons/schedd/without.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -78,6 +81,7 @@ static void do_service(char *name, char **save)
 						  .replicas = 1,
 						  .parallel = 1,
 						  .timeout_ms = 60000,
+						  .patience_ms = 60000,
 						  .drain_ms = 10000,
 						  .monitor_ms = 5000};
 		service->previous_revision = 0;
@@ -93,6 +97,11 @@ static void do_drop(char **save)
 	const char *deployment, *service_name;
 
 	if (strcmp(what, "node") == 0) {
+		const struct world_node *node = world_node(&scene.world, name);
+
+		if (node) /* as clock_correct_world() does */
+			scene.world.connected_ms = node->is_reachable ? scene.world.now_ms
+								      : node->unreachable_since_ms;
 		SCENE_DROP(scene.nodes, scene.world.n_nodes, world_node(&scene.world, name));
 		return;
 	}
@@ -187,6 +196,13 @@ static void do_restarts(char **save)
 	struct world_observed *o = get_observed(save);
 
 	o->restarts = (unsigned)words_number(strtok_r(NULL, " ", save));
+}
+
+static void do_listens(char **save)
+{
+	struct world_observed *o = get_observed(save);
+
+	o->listener = jaco_arena_strdup(&scene.store, strtok_r(NULL, " ", save));
 }
 
 static void do_gone(char **save)
@@ -387,6 +403,8 @@ static void play(char *line)
 		do_failures(&save);
 	} else if (strcmp(verb, "restarts") == 0) {
 		do_restarts(&save);
+	} else if (strcmp(verb, "listens") == 0) {
+		do_listens(&save);
 	} else if (strcmp(verb, "gone") == 0) {
 		do_gone(&save);
 	} else if (strcmp(verb, "fence") == 0) {

@@ -73,6 +73,8 @@ static bool node_flag(struct world_node *node, const char *word)
 		node->is_overloaded = true;
 	} else if (strcmp(word, "calm") == 0) {
 		node->is_overloaded = false;
+	} else if (strcmp(word, "absent") == 0 || strcmp(word, "back") == 0) {
+		node->is_absent = word[0] == 'a';
 	} else if (strcmp(word, "force") == 0) {
 		node->drain_force = true;
 	} else {
@@ -122,7 +124,11 @@ static void rollout_option(struct world_service *service, const char *word, cons
 	else if (strcmp(word, "idle") == 0)
 		service->sleep_ms = words_duration(value);
 	else if (strcmp(word, "timeout") == 0)
+		service->timeout_ms = service->patience_ms = words_duration(value);
+	else if (strcmp(word, "start") == 0) /* as by default: only for a running container */
 		service->timeout_ms = words_duration(value);
+	else if (strcmp(word, "restores") == 0)
+		service->restores = words_number(value);
 	else if (strcmp(word, "drain") == 0)
 		service->drain_ms = words_duration(value);
 	else if (strcmp(word, "monitor") == 0)
@@ -137,6 +143,7 @@ static void rollout_option(struct world_service *service, const char *word, cons
 								       : JACO_ON_FAILURE_ROLLBACK;
 	else
 		words_die("service option", word);
+	service->is_on_failure_written |= strcmp(word, "on_failure") == 0;
 }
 
 /* "db:service_healthy,migrate:service_completed_successfully" */
@@ -208,6 +215,8 @@ static void service_option(struct world_service *service, char *word)
 		*value++ = '\0';
 	if (strcmp(word, "stateful") == 0) {
 		service->is_stateful = service->is_stop_first = true;
+	} else if (strcmp(word, "together") == 0) {
+		service->is_together = true;
 	} else if (strcmp(word, "single") == 0) {
 		service->is_single = service->is_stop_first = true;
 	} else if (strcmp(word, "reschedule") == 0) {
@@ -269,6 +278,7 @@ static void service_option(struct world_service *service, char *word)
 		service->previous_revision = service->revision;
 		service->revision = words_number(value);
 		service->is_undo = false;
+		service->restores = 0;
 	} else if (strcmp(word, "previous") == 0) { /* else the one before */
 		service->previous_revision = words_number(value);
 	} else if (strcmp(word, "network_of") == 0) {
@@ -302,7 +312,10 @@ struct world_requests words_requests(char **save)
 {
 	int64_t now_ms = scene.world.now_ms;
 	struct world_requests out = {.status = 500, .last_failed_ms = now_ms, .closed_ms = now_ms};
-	bool has_recovered = false;
+	uint64_t clients = UINT64_MAX;
+	uint64_t missing = 0;
+	int64_t takes_ms = 0;
+	bool has_recovered = false, is_unknown = false;
 
 	for (char *word; (word = strtok_r(NULL, " ", save));) {
 		const char *value = word + strcspn(word, "=") + 1;
@@ -319,6 +332,18 @@ struct world_requests words_requests(char **save)
 			out.closed_port = (unsigned)words_number(value);
 		else if (strcmp(word, "recovered") == 0)
 			has_recovered = true;
+		else if (jaco_str_starts(word, "missing="))
+			missing = words_number(value);
+		else if (jaco_str_starts(word, "takes="))
+			takes_ms = words_duration(value);
+		else if (jaco_str_starts(word, "udp=") || jaco_str_starts(word, "bounces="))
+			out.ports[0] = (struct world_port){.number = (uint16_t)words_number(value),
+							   .is_udp = true,
+							   .has_refused = word[0] == 'b'};
+		else if (strcmp(word, "one-client") == 0)
+			clients = 1;
+		else if (strcmp(word, "never-served") == 0)
+			is_unknown = true;
 		else if (strcmp(word, "waiting") == 0)
 			out.has_waiting = true;
 		else if (strcmp(word, "hung") == 0)
@@ -330,5 +355,16 @@ struct world_requests words_requests(char **save)
 	}
 	out.first_failed_ms = now_ms - out.span_ms;
 	out.is_failing = out.failed && !has_recovered;
+	out.sample = (struct world_sample){.ok = out.ok,
+					   .served = out.ok - missing,
+					   .missing = missing,
+					   .failed = out.failed,
+					   .regressed = is_unknown ? 0 : out.failed,
+					   .datagrams = out.ports[0].is_udp ? 50 : 0,
+					   .served_clients = out.ok > missing ? UINT64_MAX : 0,
+					   .failed_clients = out.failed || missing ? clients : 0,
+					   .slow_clients = takes_ms > WORLD_SLOW_MS ? clients : 0};
+	for (unsigned i = 0; i < WORLD_SLOW_STEPS && takes_ms > WORLD_SLOW_MS << i; i++)
+		out.sample.slow[i] = out.sample.served;
 	return out;
 }

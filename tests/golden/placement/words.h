@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "daemons/schedd/world.h"
+#include "daemons/schedd/world/world.h"
 
 _Noreturn void words_die(const char *what, const char *text);
 uint64_t words_number(const char *text);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/answer.h"
+#include "daemons/certd/acme/answer.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/jose.h"
+#include "daemons/certd/acme/jose.h"
 
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/lookup.h"
+#include "daemons/certd/acme/lookup.h"
 
+#include "libjaco/model/faults.h"
 #include "tests/lib/test.h"
 
 struct rig {
@@ -41,14 +42,15 @@ static void put_node(struct rig *rig, const char *host, const char *address)
 
 static const char *judge(struct rig *rig, const char *address, bool is_refused)
 {
-	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_err err = JACO_ERR_INIT, why = JACO_ERR_INIT;
 
 	(void)jaco_err_set(&err, JACO_UNAVAILABLE, "no");
 	if (address)
 		jaco_err_detail(&err, "address", "%s", address);
 	if (is_refused)
 		jaco_err_detail(&err, "refused", "yes");
-	return lookup_diagnose(&rig->view, "a.org", "x", NULL, &err, &rig->arena);
+	JT_TRUE(lookup_diagnose(&rig->view, "a.org", "x", NULL, &err, &why) < 0);
+	return jaco_arena_strdup(&rig->arena, why.text);
 }
 
 JT_CASE(suggested_a_record_lists_only_public_addresses)
@@ -94,22 +96,20 @@ JT_CASE(aaaa_record_is_suggested_without_a_public_ipv4_address)
 /* Redirected there, its clients would find nobody. */
 JT_CASE(timeout_on_port_443_blocks_an_order)
 {
-	struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_err err = JACO_ERR_INIT, why = JACO_ERR_INIT;
 
 	(void)jaco_err_set(&err, JACO_TIMEOUT, "no");
-	JT_STR(lookup_diagnose_https("a.org", &err, &arena), "DNS takes too long to resolve a.org");
+	JT_TRUE(lookup_diagnose_https("a.org", &err, &why) < 0);
+	JT_EQ(jaco_faults_of(&why), JACO_FAULTS_DOMAIN_SLOW);
 	jaco_err_detail(&err, "address", "9.9.9.9");
-	JT_STR(lookup_diagnose_https("a.org", &err, &arena),
-	       "a.org resolves to 9.9.9.9, where port 443 is not responding; open it, or set tls: "
-	       "off on the routes");
+	JT_TRUE(lookup_diagnose_https("a.org", &err, &why) < 0);
+	JT_EQ(jaco_faults_of(&why), JACO_FAULTS_HTTPS_CLOSED);
 	jaco_err_detail(&err, "connected", "yes");
-	JT_NULL(lookup_diagnose_https("a.org", &err, &arena));
+	JT_EQ(lookup_diagnose_https("a.org", &err, &why), 0);
 	(void)jaco_err_set(&err, JACO_UNAVAILABLE, "refused");
 	jaco_err_detail(&err, "address", "9.9.9.9");
-	JT_NULL(lookup_diagnose_https("a.org", &err, &arena));
-	JT_NULL(lookup_diagnose_https("a.org", NULL, &arena));
-	jaco_arena_fini(&arena);
+	JT_EQ(lookup_diagnose_https("a.org", &err, &why), 0);
+	JT_EQ(lookup_diagnose_https("a.org", NULL, &why), 0);
 }
 
 JT_MAIN(JT_RUN(suggested_a_record_lists_only_public_addresses),

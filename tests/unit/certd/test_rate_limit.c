@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/rate_limit.h"
+#include "daemons/certd/acme/rate_limit.h"
 
 #include "libjaco/base/mem.h"
 #include "tests/lib/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/tsig.h"
+#include "daemons/certd/dns/tsig.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/certd/update.h"
+#include "daemons/certd/dns/update.h"
 
 #include <ldns/ldns.h>
 

@@ -3,7 +3,7 @@
  * A year of many names, through the code that decides when to order and whether one may.  The
  * authority is modelled apart from it, as Let's Encrypt describes its limits: a bucket for each,
  * which fills again all the time. */
-#include "daemons/certd/ledger.c"
+#include "daemons/certd/acme/ledger.c"
 
 #include "daemons/certd/plan.h"
 #include "libjaco/base/random.h"

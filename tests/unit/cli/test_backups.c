@@ -6,6 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/service.h"
+#include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
 #define MINUTE 60000
@@ -112,8 +113,8 @@ static void check(const struct row *row)
 	for (size_t i = 0; i < list.n; i++) /* of the deployment, and its own */
 		if (list.v[i].id == JACO_CONDITIONS_BACKUP_MISSING &&
 		    (!jaco_str_eq(list.v[i].cause, row->alarm) ||
-		     !jaco_str_starts(list.v[i].effect, "shop/db has no complete backup") ||
-		     !strstr(list.v[i].remedy, "`jaco backup run shop/db`")))
+		     !jaco_str_eq(commands_of(&list.v[i], &world.arena),
+				  "jaco backup run shop/db")))
 			fail_msg("%s: %s", row->what,
 				 jaco_conditions_item_text(&list.v[i], &world.arena));
 	end(&world);
@@ -144,8 +145,10 @@ JT_CASE(a_backup_that_shrank_is_an_alarm_also_while_the_next_one_runs)
 	put(&world, "/cron/shop/backup-db", &wire_cron_desc, &cron);
 	list = jaco_conditions_list(&world.view, NULL, NULL, &world.arena);
 	JT_EQ(list.n, 2); /* also of the deployment */
-	JT_STR(jaco_conditions_item_what(&list.v[1], &world.arena),
-	       "old backups of shop/db are not removed: the data shrank by 98%");
+	JT_STR(list.v[1].code, "backup_shrank");
+	JT_STR(list.v[1].name, "shop/db");
+	JT_TRUE(strstr(list.v[1].cause, "the data shrank by 98%") &&
+		!strstr(list.v[1].cause, "80"));
 	end(&world);
 }
 

@@ -11,6 +11,7 @@ int jaco_main(int argc, char **argv);
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
 #define WORDS_MAX 16
@@ -23,7 +24,8 @@ struct advice {
 static const struct advice conditions[] = {
 #include "libjaco/status/conditions.def"
 };
-#define CURE(code, said, remedy) {code, "", said, remedy},
+#define CURE(code, said, remedy)   {code, "", said, remedy},
+#define KNOWN(code, fault, remedy) {#fault, "", "", remedy},
 static const struct advice cures[] = {
 #include "libjaco/status/remedies.def"
 };
@@ -58,10 +60,10 @@ static bool is_command(const char *text, size_t n, struct jaco_err *err)
 	return is_known;
 }
 
-/* Only what the reader has to choose is left open: a server, a volume, a domain or a number. */
+/* Only what the reader has to choose is left open, such as a server or a number. */
 static bool is_complete(const char *text, size_t n)
 {
-	static const char *const choices[] = {"HOST", "VOLUME", "DOMAIN", "N"};
+	static const char *const choices[] = {"HOST", "VOLUME", "DOMAIN", "N", "FILE"};
 
 	for (size_t at = 1; at < n; at++) {
 		size_t len = strspn(text + at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
@@ -101,6 +103,10 @@ JT_CASE(every_condition_has_an_effect_a_cause_and_commands_that_exist)
 	}
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(cures); i++)
 		check_commands(&cures[i]);
+	for (size_t i = 1; i < JACO_FAULTS_END; i++)
+		if (i != JACO_FAULTS_PORT_DROPPED) /* the firewall's own command */
+			check_commands(&(struct advice){.id = jaco_faults_rows[i].code,
+							.remedy = jaco_faults_rows[i].remedy});
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(deadlines); i++)
 		check_commands(&deadlines[i]);
 }
@@ -131,7 +137,8 @@ JT_CASE(nodes_that_are_still_to_be_upgraded_are_named)
 	list = jaco_conditions_list(&world.view, NULL, NULL, &world.arena);
 	JT_EQ(list.n, 1);
 	JT_EQ(list.v[0].is_note, true);
-	JT_STR(list.v[0].cause, "an older version of JACO runs on n2, n3");
+	JT_EQ(list.v[0].id, JACO_CONDITIONS_OLD_VERSION);
+	JT_STR(list.v[0].name, "n2, n3");
 	end(&world);
 }
 
@@ -165,7 +172,7 @@ JT_CASE(a_failed_job_concerns_its_deployment_also_beside_a_cordoned_node)
 JT_CASE(remedy_is_copied_out_of_the_view)
 {
 	struct wire_node node = {.host = "n1", .raft_id = 1};
-	struct wire_obs_engine engine = {.state = "disk_full", .message = "it is full; free some"};
+	struct wire_obs_engine engine = {.state = "ready", .message = "it is full; free some"};
 	const char *said;
 	struct jaco_conditions list;
 	struct world world;
@@ -177,14 +184,14 @@ JT_CASE(remedy_is_copied_out_of_the_view)
 		       ->message;
 	list = jaco_conditions_list(&world.view, NULL, NULL, &world.arena);
 	JT_EQ(list.n, 1);
-	JT_STR(list.v[0].remedy, "free some");
-	JT_TRUE(list.v[0].remedy != strstr(said, "free some"));
+	JT_STR(list.v[0].remedy.text, "free some");
+	JT_TRUE(list.v[0].remedy.text != strstr(said, "free some"));
 	end(&world);
 }
 
 #define MINUTE_MS UINT64_C(60000)
 
-/* The first condition of a job that runs every minute, or NULL. */
+/* The code of the condition of a job that runs every minute, or NULL. */
 static const char *check_job(struct world *world, uint64_t timeout_ms, struct wire_job_run *runs,
 			     size_t n)
 {
@@ -199,7 +206,7 @@ static const char *check_job(struct world *world, uint64_t timeout_ms, struct wi
 	put(world, "/deployment/shop", &wire_deployment_desc, &shop);
 	put(world, "/cron/shop/dump", &wire_cron_desc, &cron);
 	list = jaco_conditions_list(&world->view, NULL, NULL, &world->arena);
-	return list.n ? list.v[list.n - 1].effect : NULL;
+	return list.n ? list.v[list.n - 1].code : NULL;
 }
 
 JT_CASE(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout)
@@ -212,7 +219,7 @@ JT_CASE(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout)
 	begin(&world);
 	JT_TRUE(!check_job(&world, 0, &run, 1));
 	run.started = now - 4 * MINUTE_MS;
-	JT_STR(check_job(&world, 0, &run, 1), "job shop/dump does not run on schedule");
+	JT_STR(check_job(&world, 0, &run, 1), "job_stuck");
 	JT_TRUE(!check_job(&world, 60 * MINUTE_MS, &run, 1));
 	end(&world);
 }
@@ -233,12 +240,14 @@ JT_CASE(a_job_that_fails_every_other_run_is_a_fault_between_its_failures)
 					      .ended = time};
 	}
 	begin(&world);
-	JT_STR(check_job(&world, 0, runs, 6), "job shop/dump keeps failing, 3 times so far");
+	JT_STR(check_job(&world, 0, runs, 6), "container_exited");
+	JT_TRUE(strstr(CONDITION_IN(world, JOB_FAILED)->effect, "3 times"));
 	JT_TRUE(!check_job(&world, 0, runs + 2, 4));
 	runs[5].due = 0; /* a retry */
 	JT_TRUE(!check_job(&world, 0, runs, 6));
 	runs[5].state = JACO_RUN_RUNNING;
-	JT_STR(check_job(&world, 0, runs, 6), "job shop/dump failed");
+	JT_STR(check_job(&world, 0, runs, 6), "container_exited");
+	JT_STR(COMMANDS_IN(world, JOB_FAILED), "jaco run shop/dump");
 	end(&world);
 }
 
@@ -251,7 +260,7 @@ JT_CASE(a_fault_without_a_remedy_needs_action)
 	list = (struct jaco_conditions){.view = &world.view, .arena = &world.arena};
 	(void)jaco_conditions_item_add(&list, JACO_CONDITIONS_OPERATION_BROKE, NULL, "move", NULL,
 				       0);
-	JT_TRUE(!list.v[0].remedy && jaco_conditions_item_needs_action(&list.v[0]));
+	JT_TRUE(!list.v[0].remedy.text && jaco_conditions_item_needs_action(&list.v[0]));
 	end(&world);
 }
 
@@ -270,9 +279,77 @@ JT_CASE(firewall_rules_that_never_load_are_a_fault)
 	end(&world);
 }
 
+JT_CASE(a_start_is_noted_after_a_minute_with_the_way_to_end_it)
+{
+	struct wire_rollout_policy policy = {.parallel = 1, .timeout_ms = 10 * MINUTE_MS};
+	struct wire_service web = {.name = "web", .spec_hash = "a", .rollout = &policy};
+	struct wire_replica_gen gen = {.generation = 2, .host = "n1", .spec_hash = "a"};
+	struct wire_obs_gen seen = {.generation = 2, .state = JACO_REPLICA_STARTING, .started = 1};
+	struct jaco_conditions list;
+	struct world world;
+
+	begin(&world);
+	list = (struct jaco_conditions){.view = &world.view, .arena = &world.arena};
+	put(&world, "/deployment/shop", &wire_deployment_desc,
+	    &(struct wire_deployment){.name = "shop", .services = {&web, 1}});
+	put(&world, "/rollout/shop/web", &wire_rollout_desc,
+	    &(struct wire_rollout){.deployment = "shop",
+				   .service = "web",
+				   .state = JACO_ROLLOUT_IN_PROGRESS,
+				   .from_revision = 1});
+	put(&world, "/replica/shop/web/0", &wire_replica_desc,
+	    &(struct wire_replica){.id = "shop-web-0",
+				   .deployment = "shop",
+				   .service = "web",
+				   .generations = {&gen, 1}});
+	for (size_t minutes = 0; minutes < 2; minutes++) {
+		seen.since = (uint64_t)jaco_time_wall_ms() - minutes * MINUTE_MS;
+		put(&world, "/obs/replica/shop-web-0@n1", &wire_obs_replica_desc,
+		    &(struct wire_obs_replica){.id = "shop-web-0",
+					       .deployment = "shop",
+					       .service = "web",
+					       .host = "n1",
+					       .generations = {&seen, 1}});
+		jaco_conditions_slow_add(&list, "shop");
+		JT_EQ(list.n, minutes);
+	}
+	JT_FALSE(jaco_conditions_item_needs_action(&list.v[0]));
+	JT_NOT_NULL(strstr(list.v[0].remedy.text, "jaco rollback shop"));
+	put(&world, "/rollout/shop/web", &wire_rollout_desc,
+	    &(struct wire_rollout){.deployment = "shop",
+				   .service = "web",
+				   .state = JACO_ROLLOUT_IN_PROGRESS,
+				   .code = "release_doubted",
+				   .reason = "port 53/udp is closed"});
+	list = (struct jaco_conditions){.view = &world.view, .arena = &world.arena};
+	jaco_conditions_slow_add(&list, "shop");
+	JT_EQ(list.n, 2);
+	JT_EQ(list.v[1].id, JACO_CONDITIONS_RELEASE_DOUBTED);
+	JT_FALSE(jaco_conditions_item_needs_action(&list.v[1]));
+	end(&world);
+}
+
+JT_CASE(a_paused_migration_offers_the_backup_from_before_it)
+{
+	struct wire_service job = {.name = "backup-db", .job = &(struct wire_job){.backup = true}};
+	struct wire_deployment shop = {.name = "shop", .previous = 1, .services = {&job, 1}};
+	struct wire_rollout rollout = {
+		.service = "web", .state = JACO_ROLLOUT_PAUSED, .to_revision = 2, .migrated = true};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *remedy;
+
+	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
+	JT_TRUE(strstr(remedy, "`jaco rollback shop`") && strstr(remedy, "restore"));
+	job.job = NULL;
+	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
+	JT_TRUE(strstr(remedy, "`jaco rollback shop`") && !strstr(remedy, "restore"));
+}
+
 JT_MAIN(JT_RUN(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout),
 	JT_RUN(a_job_that_fails_every_other_run_is_a_fault_between_its_failures),
 	JT_RUN(a_fault_without_a_remedy_needs_action),
+	JT_RUN(a_start_is_noted_after_a_minute_with_the_way_to_end_it),
+	JT_RUN(a_paused_migration_offers_the_backup_from_before_it),
 	JT_RUN(firewall_rules_that_never_load_are_a_fault),
 	JT_RUN(every_condition_has_an_effect_a_cause_and_commands_that_exist),
 	JT_RUN(a_remedy_names_a_command), JT_RUN(nodes_that_are_still_to_be_upgraded_are_named),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_expected.c - which data is missing, who may start without it, and what is recorded. */
-#include "libjaco/status/expected.h"
+#include "libjaco/rules/expected.h"
 
 #include <string.h>
 
@@ -10,6 +10,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/status/report_operation.h"
 #include "libjaco/wire/records.h"
+#include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
 #define VOLUME  "jaco_shop_data"
@@ -303,6 +304,24 @@ JT_CASE(an_old_listing_does_not_bring_back_data_that_was_given_up)
 	end(&world);
 }
 
+JT_CASE(data_that_was_just_given_up_is_not_expected_until_it_is_listed_again)
+{
+	for (int is_recent = 0; is_recent < 2; is_recent++) {
+		struct world world;
+
+		set_up_unused(&world, "data", is_recent ? CREATED : 0);
+		place(&world, "n1", NULL);
+		list_volume(&world, "n1", CREATED);
+		put(&world, "/volume/shop/data", &wire_kept_volume_desc,
+		    &(struct wire_kept_volume){.deployment = "shop",
+					       .volume = "data",
+					       .engine_name = VOLUME,
+					       .node = "n1"});
+		JT_EQ(record(&world), !is_recent);
+		end(&world);
+	}
+}
+
 JT_CASE(a_restore_says_that_services_start_only_if_they_do)
 {
 	struct wire_operation_volume volume = {.from = VOLUME};
@@ -330,35 +349,25 @@ JT_CASE(a_restore_says_that_services_start_only_if_they_do)
 	end(&world);
 }
 
-static bool has_text(const struct wire_strs *lines, const char *text)
-{
-	for (size_t i = 0; i < lines->n; i++)
-		if (strstr(lines->v[i], text))
-			return true;
-	return false;
-}
-
 JT_CASE(status_names_the_data_of_a_lost_node_and_then_the_restore)
 {
-	struct wire_status_report report;
 	struct world world;
 
 	set_up(&world, "replicas: 1", "data");
 	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
-	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_TRUE(has_text(&report.notes, "shop/db is on n1, which is unreachable: its last backup "
-					"is 2h old"));
+	JT_STR(COMMANDS_IN(world, DATA_AWAY),
+	       "jaco node remove n1 --force; jaco backup restore --missing shop");
+	JT_TRUE(strstr(CONDITION_IN(world, DATA_AWAY)->cause, "2h"));
 	add_node(&world, "n1", 3);
 	list_volume(&world, "n1", 0);
-	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_TRUE(strstr(report.alarms.v[0], "run `jaco backup restore --missing shop`"));
+	JT_STR(COMMANDS_IN(world, DATA_MISSING),
+	       "jaco backup restore --missing shop; jaco start shop/db --empty");
 	end(&world);
 }
 
 JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 {
-	struct wire_status_report report;
 	struct world world;
 
 	begin(&world);
@@ -367,9 +376,8 @@ JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 	place(&world, "n1", "c");
 	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
-	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_TRUE(has_text(&report.notes,
-			 "shop/db is on n1, which is unreachable: it has no backup"));
+	JT_STR(COMMANDS_IN(world, DATA_ONLY_COPY),
+	       "jaco node remove n1 --force; jaco volume import shop/VOLUME --node HOST");
 	end(&world);
 }
 

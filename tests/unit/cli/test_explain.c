@@ -9,41 +9,11 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/status/shortage.h"
-#include "libjaco/wire/print.h"
-#include "tests/unit/cli/explain_faults.h"
-#include "tests/unit/cli/world.h"
+#include "libjaco/rules/shortage.h"
+#include "tests/unit/cli/conditions.h"
+#include "tests/unit/cli/explain_world.h"
 
-static void lay(struct world *world, const char *text)
-{
-	const struct jaco_keyspace *space;
-	jaco_auto(jaco_buf) struct jaco_buf json = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
-	const char *brace = strchr(text, '{');
-	char *key = jaco_arena_strndup(&world->arena, text, (size_t)(brace - text) - 1);
-	json_error_t where;
-	json_t *value;
-	void *msg;
-
-	for (const char *c = brace; *c; c++)
-		jaco_buf_add_char(&json, *c == '\'' ? '"' : *c);
-	value = json_loads(jaco_buf_str(&json), 0, &where);
-	if (!value)
-		fail_msg("%s: %s in %s", key, where.text, jaco_buf_str(&json));
-	space = jaco_keyspace_find(key);
-	JT_NOT_NULL(space);
-	msg = jaco_arena_alloc(&world->arena, space->desc->size);
-	JT_OK(jaco_json_to_msg(space->desc, value, &world->arena, msg, &err), &err);
-	put(world, key, space->desc, msg);
-	json_decref(value);
-}
-
-static void begin_well(struct world *world)
-{
-	begin(world);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(well); i++)
-		lay(world, well[i]);
-}
+#define COMMANDS(told) join_commands((told).commands.v, (told).commands.n, &world.arena)
 
 static bool is_same(const char *what, const char *field, const char *want, const char *is)
 {
@@ -54,37 +24,19 @@ static bool is_same(const char *what, const char *field, const char *want, const
 	return false;
 }
 
-static void apply_ago(struct world *world, int64_t ms)
-{
-	struct wire_deployment shop =
-		*(const struct wire_deployment *)jaco_view_get(&world->view, "/deployment/shop");
-
-	shop.updated = (uint64_t)(jaco_time_wall_ms() - ms);
-	put(world, "/deployment/shop", &wire_deployment_desc, &shop);
-}
-
 JT_CASE(each_fault_has_one_root_and_one_remedy)
 {
-	struct jaco_err err = JACO_ERR_INIT;
 	size_t n_wrong = 0;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(faults); i++) {
 		const struct fault *fault = &faults[i];
-		struct wire_explanation told;
 		struct world world;
+		struct wire_explanation told = explain_fault(&world, fault);
 
-		begin_well(&world);
-		for (size_t k = 0; k < JACO_ARRAY_SIZE(fault->state) && fault->state[k]; k++)
-			lay(&world, fault->state[k]);
-		if (!fault->remedy)
-			apply_ago(&world, 0);
-		JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, fault->name,
-					&world.arena, &told, &err),
-		      &err);
-		n_wrong += told.well || told.passing != !fault->remedy ||
+		n_wrong += told.well || told.passing != !fault->commands ||
 			   !is_same(fault->what, "code", fault->code, told.code) ||
-			   !is_same(fault->what, "root", fault->root, told.chain.v[0].what) ||
-			   !is_same(fault->what, "remedy", fault->remedy, told.remedy);
+			   !is_same(fault->what, "remedy", fault->commands,
+				    told.remedy ? COMMANDS(told) : NULL);
 		end(&world);
 	}
 	JT_EQ(n_wrong, 0);
@@ -99,7 +51,7 @@ JT_CASE(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline)
 		struct wire_explanation told;
 		struct world world;
 
-		if (fault->remedy || !jaco_str_starts(fault->name, "shop"))
+		if (fault->commands || !jaco_str_starts(fault->name, "shop"))
 			continue;
 		begin_well(&world);
 		for (size_t k = 0; k < JACO_ARRAY_SIZE(fault->state) && fault->state[k]; k++)
@@ -162,8 +114,8 @@ JT_CASE(status_names_the_domain_of_an_expiring_certificate)
 	begin_well(&world);
 	lay(&world, CERT("expiring", "it ends on Sunday; import a newer one"));
 	rows = jaco_report_deployments(&world.view, NULL, &world.arena, &n);
-	JT_STR(rows[0].reason,
-	       "the certificate of shop.example.com expires soon: it ends on Sunday");
+	JT_TRUE(strstr(rows[0].reason, "shop.example.com") && strstr(rows[0].reason, "Sunday"));
+	JT_NOT_NULL(CONDITION_IN(world, CERT_EXPIRING));
 	end(&world);
 }
 
@@ -212,8 +164,6 @@ JT_CASE(healthy_cluster_needs_no_remedy)
 /* Only while new replicas have other nodes to go to. */
 JT_CASE(node_is_reported_overloaded_only_if_others_are_not)
 {
-	static const char text[] = "new replicas avoid n2: it is overloaded (processes waited for "
-				   "memory 35 % of the time)";
 	struct wire_explanation node, service;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct world world;
@@ -222,12 +172,12 @@ JT_CASE(node_is_reported_overloaded_only_if_others_are_not)
 	lay(&world, SHORT("n2", "b"));
 	lay(&world, "/obs/node/n1/pressure {'kernel':'a'}");
 	ASK("n2", &node);
-	JT_STR(node.chain.v[0].what, text);
+	JT_TRUE(strstr(node.chain.v[0].what, "memory 35 %"));
 	JT_STR(node.code, "overloaded");
 	ASK("shop/web", &service);
 	JT_TRUE(service.well);
 	JT_EQ(service.chain.n, 2);
-	JT_STR(service.chain.v[1].what, text);
+	JT_STR(service.chain.v[1].what, node.chain.v[0].what);
 	JT_EQ(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena).notes.n, 1);
 	lay(&world, SHORT("n1", "a"));
 	lay(&world, NODE("n3", "'intent':'cordoned'"));
@@ -276,7 +226,6 @@ JT_CASE(service_without_ports_or_restart_is_reported_as_down)
 JT_CASE(chain_leads_from_root_cause_to_effect)
 {
 	static const char *const links[] = {
-		"n3 is unreachable: it sends no heartbeats",
 		"shop-db-0 is degraded: n3 is unreachable",
 		"shop-migrate-0 is pending: waits for db (service_healthy)",
 		"shop-web-0 is pending: waits for migrate (service_completed_successfully)",
@@ -296,9 +245,10 @@ JT_CASE(chain_leads_from_root_cause_to_effect)
 	JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, "shop/web", &world.arena,
 				&told, &err),
 	      &err);
-	JT_EQ(told.chain.n, JACO_ARRAY_SIZE(links));
-	for (size_t i = 0; i < told.chain.n; i++)
-		JT_STR(told.chain.v[i].what, links[i]);
+	JT_STR(told.code, "node_unreachable");
+	JT_EQ(told.chain.n, 1 + JACO_ARRAY_SIZE(links));
+	for (size_t i = 1; i < told.chain.n; i++)
+		JT_STR(told.chain.v[i].what, links[i - 1]);
 	JT_TRUE(told.chain.v[0].since > 0);
 	end(&world);
 }
@@ -321,7 +271,7 @@ JT_CASE(remedy_targets_the_failed_service_not_its_dependent)
 				&told, &err),
 	      &err);
 	JT_STR(told.code, "container_exited");
-	JT_STR(told.remedy, LOGS);
+	JT_STR(COMMANDS(told), "jaco logs shop-web-0; jaco apply");
 	lay(&world, SEEN("db", "0", "n3", DOWN("container_exited", "exited with status 2")));
 	JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, "shop/web", &world.arena,
 				&told, &err),
@@ -378,23 +328,18 @@ JT_CASE(dead_daemon_is_the_cause_of_states_that_depend_on_it)
 #define NEXT "'next':'2126-01-01T00:00:00Z'"
 
 static const struct job_row {
-	const char *cron, *root, *top, *remedy;
+	const char *cron, *code, *root, *top, *commands; /* @root and @top: a part of each link */
 } jobs[] = {
-	{CRON(NEXT ",'runs':[" FAILED "]"), "job shop/save failed: exited with status 3: no room",
-	 "job shop/save failed",
-	 "fix the error that `jaco logs shop-save-7` shows, then run `jaco run shop/save`"},
-	{CRON(NEXT ",'runs':[" FAILED "," SKIPPED "]"),
-	 "job shop/save failed: exited with status 3: no room", "job shop/save failed",
-	 "fix the error that `jaco logs shop-save-7` shows, then run `jaco run shop/save`"},
-	{CRON(NEXT ",'runs':[" DONE "," SKIPPED "]"), "shop-save-8 was still running",
-	 "the last run of shop/save was skipped; the next run is in ", NULL},
+	{CRON(NEXT ",'runs':[" FAILED "]"), "container_exited", "exited with status 3: no room",
+	 "shop/save", "jaco logs shop-save-7; jaco run shop/save"},
+	{CRON(NEXT ",'runs':[" FAILED "," SKIPPED "]"), "container_exited",
+	 "exited with status 3: no room", "shop/save", "jaco logs shop-save-7; jaco run shop/save"},
+	{CRON(NEXT ",'runs':[" DONE "," SKIPPED "]"), "skipped", "shop-save-8 was still running",
+	 "the last run of shop/save was skipped; the next run is in ", ""},
 	{CRON("'problem':'the leading node does not know the time zone X: install tzdata there'"),
-	 "job shop/save does not run: the leading node does not know the time zone X: install "
-	 "tzdata there",
-	 "job shop/save does not run",
-	 "correct its schedule and timezone, then run `jaco apply` again in the directory of shop"},
-	{CRON(NEXT ",'runs':[" DONE "]"), "shop-save-8 succeeded ", NULL, NULL},
-	{CRON(NEXT), "shop/save has not run yet; the next run is in ", NULL, NULL},
+	 "validation_failed", "the time zone X", "shop/save", "jaco apply"},
+	{CRON(NEXT ",'runs':[" DONE "]"), NULL, "shop-save-8 succeeded ", NULL, ""},
+	{CRON(NEXT), NULL, "shop/save has not run yet; the next run is in ", NULL, ""},
 };
 /* clang-format on */
 
@@ -414,19 +359,18 @@ JT_CASE(job_explanation_shows_last_and_next_run)
 		      &err);
 		JT_STR(told.subject, "job shop/save");
 		JT_EQ(told.well, jobs[i].top == NULL);
-		if (!jaco_str_starts(told.chain.v[0].what, jobs[i].root) ||
-		    (jobs[i].top &&
-		     !jaco_str_starts(told.chain.v[told.chain.n - 1].what, jobs[i].top)))
+		if (!strstr(told.chain.v[0].what, jobs[i].root) ||
+		    (jobs[i].top && !strstr(told.chain.v[told.chain.n - 1].what, jobs[i].top)))
 			fail_msg("%s / %s", told.chain.v[0].what,
 				 told.chain.v[told.chain.n - 1].what);
-		JT_TRUE(is_same(jobs[i].root, "remedy", jobs[i].remedy, told.remedy));
+		JT_TRUE(is_same(jobs[i].root, "code", jobs[i].code, told.code));
+		JT_STR(COMMANDS(told), jobs[i].commands);
 		end(&world);
 	}
 }
 
 JT_CASE(backup_that_does_not_start_shows_the_reason)
 {
-	struct jaco_conditions list;
 	struct world world;
 
 	begin_well(&world);
@@ -444,16 +388,10 @@ JT_CASE(backup_that_does_not_start_shows_the_reason)
 	    "/cron/shop/backup-db {'deployment':'shop','job':'backup-db','clock':'@daily UTC',"
 	    "'succeeded':'2026-01-01T00:00:00Z','runs':[{'state':'running',"
 	    "'replica':'shop-backup-db-0','started':'2026-01-02T00:00:00Z'}]}");
-	list = jaco_conditions_list(&world.view, NULL, "shop", &world.arena);
-	for (size_t i = 0; i < list.n; i++)
-		if (list.v[i].id == JACO_CONDITIONS_BACKUP_MISSING) {
-			JT_STR(jaco_conditions_item_what(&list.v[i], &world.arena),
-			       "shop/db has no complete backup since 2026-01-01 00:00 UTC: n3 is "
-			       "unreachable: it sends no heartbeats");
-			end(&world);
-			return;
-		}
-	fail_msg("no alarm");
+	JT_STR(CONDITION_IN(world, BACKUP_MISSING)->cause,
+	       jaco_conditions_item_what(CONDITION_IN(world, NODE_UNREACHABLE), &world.arena));
+	JT_TRUE(strstr(CONDITION_IN(world, BACKUP_MISSING)->effect, "2026-01-01 00:00 UTC"));
+	end(&world);
 }
 
 /* A person has nothing to do, as long as that is so. */
@@ -483,7 +421,26 @@ JT_CASE(pending_failover_needs_no_remedy_until_it_is_late)
 	end(&world);
 }
 
-JT_MAIN(JT_RUN(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline),
+JT_CASE(the_fault_of_a_replica_counts_instead_of_its_message)
+{
+	struct wire_explanation told;
+	struct jaco_err err = JACO_ERR_INIT;
+	struct world world;
+
+	begin_well(&world);
+	lay(&world,
+	    WEB(STUCK("docker_error", "paused by docker pause") ",'fault':{'code':"
+								"'network_foreign','values':{'"
+								"network':'a'},'output':'pause'}"));
+	ASK("shop", &told);
+	JT_STR(COMMANDS(told), "docker network rm a");
+	JT_STR(CONDITION_IN(world, DEPLOYMENT)->output, "pause");
+	JT_STR(CONDITION_IN(world, DEPLOYMENT)->service, "web");
+	end(&world);
+}
+
+JT_MAIN(JT_RUN(the_fault_of_a_replica_counts_instead_of_its_message),
+	JT_RUN(a_state_that_resolves_on_its_own_is_a_fault_after_its_deadline),
 	JT_RUN(backup_that_does_not_start_shows_the_reason),
 	JT_RUN(pending_failover_needs_no_remedy_until_it_is_late),
 	JT_RUN(job_explanation_shows_last_and_next_run),

@@ -12,6 +12,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/wire/records.h"
 #include "tests/lib/test.h"
+#include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
 /* Deployment hello with one service, web, whose spec is "new". */
@@ -103,9 +104,7 @@ JT_CASE(a_number_set_by_hand_is_told)
 	JT_EQ(n, 1);
 	JT_EQ(rows[0].status, JACO_DEPLOYMENT_ACTIVE);
 	JT_NULL(rows[0].reason); /* nothing is wrong */
-	JT_STR(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena).notes.v[0],
-	       "hello/web is scaled to 0 replicas: set with jaco scale; to return to the manifest, "
-	       "run `jaco scale hello/web --reset`");
+	JT_STR(COMMANDS_IN(world, SCALED), "jaco scale hello/web --reset");
 	JT_STR(jaco_report_override("hello", &web, 3, &world.arena),
 	       "hello/web keeps the 0 replicas set with jaco scale, not the 3 of the manifest; to "
 	       "change that, run `jaco scale hello/web --reset`");
@@ -117,8 +116,10 @@ JT_CASE(a_number_set_by_hand_is_told)
 
 JT_CASE(a_rollout_counts_the_old_ones_that_serve)
 {
-	const struct jaco_facts stuck = {
-		.alarms = {.v = (const char *[]){JACO_ALARM_NO_MAJORITY ": n3 is silent"}, .n = 1}};
+	struct wire_fault lost = {.code = "no_majority"};
+	const struct wire_cluster_info info = {.alarms = {(const char *[]){"text"}, 1},
+					       .faults = {&lost, 1}};
+	const struct jaco_facts stuck = {.cluster = &info};
 	struct wire_status_report report;
 	struct world world;
 
@@ -137,18 +138,19 @@ JT_CASE(a_rollout_counts_the_old_ones_that_serve)
 	put(&world, "/obs/node/n3/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_STR(report.summary,
-	       "1 deployment active, 2 replicas, but n3 is unreachable: it sends no heartbeats");
+	JT_TRUE(jaco_str_starts(report.summary, "1 deployment active, 2 replicas, but "));
+	JT_TRUE(strstr(report.summary, report.conditions.v[0].effect));
+	JT_STR(COMMANDS_IN(world, NODE_UNREACHABLE), "jaco node remove n3 --force");
 	put(&world, "/obs/node/n3/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE,
 					.since = (uint64_t)jaco_time_wall_ms() - 60000});
-	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_STR(report.alarms.v[0], "n3 may be restarting: it sends no heartbeats; if it is not "
-				   "back within 5 minutes, start it or fix its network");
+	JT_STR(COMMANDS_IN(world, NODE_UNREACHABLE), ""); /* it may be restarting */
+	put(&world, "/obs/node/n3/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
 	report = jaco_report_status(&world.view, NULL, NULL, &stuck, &world.arena);
-	JT_TRUE(jaco_str_starts(report.alarms.v[0], stuck.alarms.v[0]));
-	JT_STR(report.alarms.v[1], "n3 is unreachable: it sends no heartbeats; start it or fix "
-				   "its network"); /* it cannot be removed */
+	JT_STR(report.conditions.v[0].code, "quorum_lost");
+	JT_STR(report.conditions.v[1].key, "node n3");
+	JT_EQ(report.conditions.v[1].commands.n, 0); /* it cannot be removed */
 	report = jaco_report_status(&world.view, "hello", NULL, NULL, &world.arena);
 	JT_STR(report.summary, "all is well: 1 deployment, 2 replicas");
 	end(&world);
@@ -188,7 +190,7 @@ JT_CASE(one_that_is_not_ready_says_what_it_waits_for)
 	end(&world);
 }
 
-static void tells_of_engine(const char *state, const char *message, const char *alarm)
+static void tells_of_engine(const char *state, const char *message, const char *code)
 {
 	struct wire_node node = {.host = "n1", .raft_id = 1};
 	struct wire_obs_engine engine = {.state = state, .message = message};
@@ -200,16 +202,15 @@ static void tells_of_engine(const char *state, const char *message, const char *
 	put(&world, "/obs/node/n1/engine", &wire_obs_engine_desc, &engine);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 1);
-	JT_NOT_NULL(strstr(report.alarms.v[0], alarm));
+	JT_STR(report.conditions.v[0].code, code);
+	JT_NOT_NULL(strstr(report.alarms.v[0], message));
 	end(&world);
 }
 
 JT_CASE(an_engine_that_is_there_in_part_is_told)
 {
-	tells_of_engine("disk_full", "3 MiB are left",
-			"n1 starts no new containers: 3 MiB are left; free space");
-	tells_of_engine("ready", "docker info fails",
-			"containers may fail to start on n1: docker info fails");
+	tells_of_engine("disk_full", "3 MiB are left", "disk_full");
+	tells_of_engine("ready", "docker info fails", "engine_mute");
 }
 
 JT_CASE(an_engine_that_is_gone_is_told_where_there_are_replicas)
@@ -224,12 +225,12 @@ JT_CASE(an_engine_that_is_gone_is_told_where_there_are_replicas)
 	put(&world, "/obs/node/n1/engine", &wire_obs_engine_desc, &engine);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 0);
-	JT_TRUE(jaco_str_starts(report.notes.v[0], "n1 cannot run containers: "));
+	JT_TRUE(report.notes.n == 1 && CONDITION_IN(world, ENGINE_DOWN)->is_note);
 	put_replica(&world, 0, "new", JACO_REPLICA_RUNNING, true, NULL);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 1);
-	JT_NOT_NULL(strstr(report.alarms.v[0],
-			   "its container engine is not responding (refused); start it on n1"));
+	JT_STR(report.conditions.v[0].code, "engine_unavailable");
+	JT_NOT_NULL(strstr(report.conditions.v[0].cause, "refused"));
 	end(&world);
 }
 
@@ -250,14 +251,13 @@ JT_CASE(a_daemon_that_does_not_answer_is_told)
 	put(&world, "/obs/node/n2/daemons", &wire_obs_daemons_desc, &daemons);
 	put(&world, "/obs/node/n2/ingress", &wire_obs_ingress_desc, &ingress);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_STR(report.summary, "1 deployment active, 1 replica, but clients get no response "
-			       "from n2: jaco-proxyd is not responding");
+	JT_TRUE(strstr(report.summary, report.conditions.v[0].effect));
 	JT_EQ(report.alarms.n, 3);
-	JT_STR(report.alarms.v[0],
-	       "clients get no response from n2: jaco-proxyd is not responding; restart it on n2: "
-	       "`systemctl restart jaco-proxyd`; its log: `journalctl -u jaco-proxyd`");
-	JT_TRUE(strstr(report.alarms.v[1], "n2 renews no certificates: "));
-	JT_STR(report.alarms.v[2], "n2: requests are not logged; make room");
+	JT_STR(report.conditions.v[0].key, "daemon proxyd of n2");
+	JT_STR(COMMANDS_IN(world, DAEMON_PROXYD),
+	       "systemctl restart jaco-proxyd; journalctl -u jaco-proxyd");
+	JT_STR(report.conditions.v[1].key, "daemon certd of n2");
+	JT_STR(report.conditions.v[2].remedy, "make room");
 	put(&world, "/obs/node/n2/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
@@ -285,15 +285,12 @@ JT_CASE(a_certificate_that_ends_is_an_alarm_with_its_command)
 	put(&world, "/obs/node/n1/certs", &wire_obs_certs_desc, &certs);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 1);
-	JT_TRUE(jaco_str_starts(report.alarms.v[0], "shop.example.com gets no new certificate: "));
+	JT_STR(COMMANDS_IN(world, CERT_FAILED), "jaco cert renew shop.example.com");
 	JACO_SET(&wait, cert_wait, ends, UINT64_C(4102444800000));
 	put(&world, "/obs/node/n1/certs", &wire_obs_certs_desc, &certs);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_STR(report.alarms.v[0],
-	       "the certificate of shop.example.com expires on 2100-01-01: the domain resolves to "
-	       "192.0.2.7 (next attempt: 1970-01-01T00:00:00Z); fix this, then run `jaco cert "
-	       "renew "
-	       "shop.example.com`");
+	JT_TRUE(strstr(report.alarms.v[0], "expires on 2100-01-01"));
+	JT_TRUE(strstr(report.alarms.v[0], "192.0.2.7 (next attempt: 1970-01-01T00:00:00Z)"));
 	JT_TRUE(report.needs_action);
 	JACO_SET(&wait, cert_wait, ends, 1000);
 	put(&world, "/obs/node/n1/certs", &wire_obs_certs_desc, &certs);
@@ -317,18 +314,16 @@ JT_CASE(a_dashboard_that_is_not_served_is_reported)
 	put(&world, "/obs/node/n2/daemons", &wire_obs_daemons_desc, &with);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 1);
-	JT_STR(report.alarms.v[0],
-	       "the dashboard is not served at jaco.example.com: this dashboard.domain is missing "
-	       "in "
-	       "jacod.yaml of n1; run `jaco dashboard publish jaco.example.com`");
+	JT_STR(COMMANDS_IN(world, DASHBOARD_OFF), "jaco dashboard publish jaco.example.com");
+	JT_TRUE(strstr(report.conditions.v[0].cause, "n1"));
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
-	JT_TRUE(strstr(report.alarms.v[0], ": deployment shop has a route there; "));
+	JT_TRUE(report.alarms.n == 1 && CONDITION_IN(world, DASHBOARD_TAKEN));
 	route.deployment = JACO_RECORDS_DASHBOARD;
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 0);
-	JT_TRUE(strstr(report.notes.v[0], "ends when another node becomes the leader: "));
+	JT_NOT_NULL(CONDITION_IN(world, DASHBOARD_UNSURE));
 	route.published = true;
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);

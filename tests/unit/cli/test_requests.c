@@ -204,7 +204,7 @@ JT_CASE(nodes_are_summed_unless_they_are_unreachable)
 	expect(&shop, "requests_failing", "4 of 4 requests");
 	put(&shop.world, "/obs/node/n2/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
-	JT_TRUE(jaco_str_starts(status(&shop).alarms.v[0], "n2 is unreachable"));
+	JT_STR(status(&shop).conditions.v[0].key, "node n2");
 	end(&shop.world);
 }
 

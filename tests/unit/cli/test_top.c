@@ -178,8 +178,27 @@ JT_CASE(rollout_traffic_is_the_difference_between_two_scrapes)
 	top_scrape_fini(&scrapes[1]);
 }
 
+JT_CASE(rollout_traffic_takes_the_failures_that_the_ingress_has_counted)
+{
+	const char *routes[] = {"a.example/api"};
+	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
+	struct wire_traffic got;
+
+	top_parse(&scrapes[0], "n1", CLASS("2xx", "100"));
+	top_parse(&scrapes[1], "n1",
+		  CLASS("2xx", "110") CLASS("4xx", "30") CLASS("5xx", "2")
+		  "jaco_proxyd_requests_failed_total{domain=\"a.example\",path=\"/api/\"} 31\n");
+	got = top_traffic(&scrapes[0], &scrapes[1],
+			  &(struct jaco_strings){.items = routes, .n = 1});
+	JT_EQ(got.requests, 42);
+	JT_EQ(got.failures, 31);
+	top_scrape_fini(&scrapes[0]);
+	top_scrape_fini(&scrapes[1]);
+}
+
 JT_MAIN(JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
 	JT_RUN(restarted_replica_counts_from_zero), JT_RUN(stale_sample_causes_no_cpu_spike),
 	JT_RUN(route_metrics_are_summed_over_nodes), JT_RUN(missed_scrape_does_not_distort_rates),
 	JT_RUN(malformed_lines_are_skipped),
+	JT_RUN(rollout_traffic_takes_the_failures_that_the_ingress_has_counted),
 	JT_RUN(rollout_traffic_is_the_difference_between_two_scrapes))

@@ -4,7 +4,7 @@
  * n1. */
 #pragma once
 
-#include "daemons/fwd-nft/build.h"
+#include "daemons/fwd-nft/rules/build.h"
 #include "libjaco/model/ip6.h"
 #include "tests/lib/test.h"
 

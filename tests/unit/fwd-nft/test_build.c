@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_build.c - what becomes an element, and what is refused. */
-#include "daemons/fwd-nft/build.h"
+#include "daemons/fwd-nft/rules/build.h"
 
 #include "tests/unit/fwd-nft/cluster.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_drift.c - what the audit says when somebody else changed our table. */
-#include "daemons/fwd-nft/drift.h"
+#include "daemons/fwd-nft/rules/drift.h"
 
 #include <linux/netfilter.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_eval.c - the rules' meaning, packet by packet, without a kernel.  The same claims are made
- * with real packets in tests/integration/test_isolation.py. */
-#include "daemons/fwd-nft/eval.h"
+ * with real packets in tests/integration/fwd-nft/test_isolation.py. */
+#include "daemons/fwd-nft/rules/eval.h"
 
 #include <linux/netfilter.h>
 

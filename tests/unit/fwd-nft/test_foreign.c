@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_foreign.c - when what an engine or the host does in a chain of its own concerns us. */
-#include "daemons/fwd-nft/foreign.h"
+#include "daemons/fwd-nft/host/foreign.h"
 
 #include <linux/netfilter.h>
 

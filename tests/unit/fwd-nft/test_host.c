@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/fwd-nft/host.h"
+#include "daemons/fwd-nft/host/host.h"
 
 #include <string.h>
 
@@ -7,11 +7,11 @@
 
 static const char *judge(struct host_facts facts, bool was_full)
 {
-	static char text[JACO_ERR_TEXT_MAX];
+	static struct jaco_err fault;
 	bool is_full;
 
-	host_diagnose(&facts, was_full, text, &is_full);
-	return text;
+	host_diagnose(&facts, was_full, &fault, &is_full);
+	return fault.text;
 }
 
 JT_CASE(disabled_forwarding_and_full_conntrack_are_reported_with_a_remedy)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_plan.c - the smallest change, and when it is the whole table. */
-#include "daemons/fwd-nft/plan.h"
+#include "daemons/fwd-nft/rules/plan.h"
 
 #include "tests/unit/fwd-nft/cluster.h"
 

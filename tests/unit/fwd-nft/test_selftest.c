@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_selftest.c - which subnets the self-test takes, and what its counters mean. */
-#include "daemons/fwd-nft/selftest.c" /* NOLINT: judge() is static */
+#include "daemons/fwd-nft/kernel/selftest.c" /* NOLINT: judge() is static */
 
 #include "tests/unit/fwd-nft/cluster.h"
 

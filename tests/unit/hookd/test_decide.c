@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Once for each thing, however it flickers, and again when it is over for good. */
-#include "daemons/hookd/decide.h"
+#include "daemons/hookd/notify/decide.h"
 
 #include <stdio.h>
 

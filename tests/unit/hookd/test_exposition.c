@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/hookd/exposition.h"
+#include "daemons/hookd/otlp/exposition.h"
 
 #include <jansson.h>
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Each thing is one, whatever its sentence begins with. */
-#include "daemons/hookd/facts.h"
+#include "daemons/hookd/notify/facts.h"
 
+#include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
 JT_CASE(two_domains_without_certificates_are_separate_alerts)
@@ -20,7 +21,6 @@ JT_CASE(two_domains_without_certificates_are_separate_alerts)
 				   .service = "web",
 				   .port = 80,
 				   .tls = JACO_TLS_AUTO};
-	struct wire_strs none = {.n = 0};
 	struct decide_fact *facts;
 	struct world world;
 	size_t n;
@@ -32,7 +32,7 @@ JT_CASE(two_domains_without_certificates_are_separate_alerts)
 	put(&world, "/route/*.a.test/", &wire_route_desc, &route);
 	route.domain = "*.b.test";
 	put(&world, "/route/*.b.test/", &wire_route_desc, &route);
-	facts = facts_list(&world.view, none, NULL, &world.arena, &n);
+	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
 	JT_EQ(n, 2);
 	JT_STR(facts[0].about, "certificate of *.a.test");
 	JT_STR(facts[1].about, "certificate of *.b.test");
@@ -51,7 +51,6 @@ JT_CASE(failed_job_alerts_until_a_run_succeeds)
 				      {.state = JACO_RUN_SUCCEEDED, .started = 2}};
 	struct wire_cron cron = {
 		.deployment = "shop", .job = "backup", .clock = "@daily UTC", .runs = {runs, 1}};
-	struct wire_strs none = {.n = 0};
 	struct decide_fact *facts;
 	struct world world;
 	size_t n;
@@ -59,14 +58,16 @@ JT_CASE(failed_job_alerts_until_a_run_succeeds)
 	begin(&world);
 	put(&world, "/deployment/shop", &wire_deployment_desc, &shop);
 	put(&world, "/cron/shop/backup", &wire_cron_desc, &cron);
-	facts = facts_list(&world.view, none, NULL, &world.arena, &n);
+	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "job shop/backup");
-	JT_STR(facts[0].text, "job shop/backup failed: exited with status 1; fix the error that "
-			      "`jaco logs shop-backup-7` shows, then run `jaco run shop/backup`");
+	JT_STR(facts[0].text,
+	       jaco_conditions_item_text(CONDITION_IN(world, JOB_FAILED), &world.arena));
+	JT_STR(facts[0].text + facts[0].summary_bytes + strlen("; "),
+	       CONDITION_IN(world, JOB_FAILED)->remedy.text);
 	cron.runs.n = 2;
 	put(&world, "/cron/shop/backup", &wire_cron_desc, &cron);
-	(void)facts_list(&world.view, none, NULL, &world.arena, &n);
+	(void)facts_list(&world.view, NULL, NULL, &world.arena, &n);
 	JT_EQ(n, 0);
 	end(&world);
 }
@@ -85,7 +86,6 @@ JT_CASE(deployment_without_an_engine_raises_an_alert)
 				       .message = "no eligible node of 1",
 				       .near = "n1",
 				       .hurdle = "engine"};
-	struct wire_strs none = {.n = 0};
 	struct decide_fact *facts;
 	struct world world;
 	size_t n;
@@ -95,7 +95,7 @@ JT_CASE(deployment_without_an_engine_raises_an_alert)
 	put(&world, "/obs/node/n1/engine", &wire_obs_engine_desc, &engine);
 	put(&world, "/deployment/shop", &wire_deployment_desc, &shop);
 	put(&world, "/replica/shop/web/0", &wire_replica_desc, &replica);
-	facts = facts_list(&world.view, none, NULL, &world.arena, &n);
+	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "deployment shop");
 	end(&world);
@@ -103,13 +103,12 @@ JT_CASE(deployment_without_an_engine_raises_an_alert)
 
 JT_CASE(lost_connection_to_raftd_raises_an_alert)
 {
-	struct wire_strs none = {.n = 0};
 	struct decide_fact *facts;
 	struct world world;
 	size_t n;
 
 	begin(&world);
-	facts = facts_list(&world.view, none, "n1", &world.arena, &n);
+	facts = facts_list(&world.view, NULL, "n1", &world.arena, &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "daemon raftd of n1");
 	end(&world);

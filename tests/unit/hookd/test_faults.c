@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Which conditions become events, and when. */
-#include "daemons/hookd/faults.h"
+#include "daemons/hookd/history/faults.h"
 
 #include "libjaco/base/buf.h"
 #include "tests/lib/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/hookd/load_file.h"
+#include "daemons/hookd/history/load_file.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

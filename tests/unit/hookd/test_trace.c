@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * A rollout of one replica, record by record as the daemons write them, becomes one trace. */
-#include "daemons/hookd/otlp.h"
-#include "daemons/hookd/trace.h"
+#include "daemons/hookd/otlp/otlp.h"
+#include "daemons/hookd/otlp/trace.h"
 
 #include <stdlib.h>
 

@@ -45,6 +45,17 @@ JT_CASE(two_choices_leave_the_busiest_alone)
 			JT_TRUE(hits[i] > 1000);
 }
 
+JT_CASE(the_busiest_gets_some_requests_during_a_comparison)
+{
+	struct balance_ask ask = ask_new(BALANCE_TWO);
+	unsigned hits[N];
+
+	peers[2].in_flight = 50;
+	ask.is_compared = true;
+	count(&ask, 4000, hits);
+	assert_in_range(hits[2], 200, 300);
+}
+
 JT_CASE(least_takes_the_idlest)
 {
 	struct balance_ask ask = ask_new(BALANCE_LEAST);
@@ -209,13 +220,13 @@ JT_CASE(a_new_peer_gets_less_at_first)
 	JT_EQ(balance_pick(&ask, list, N), 2);
 }
 
-JT_MAIN(JT_RUN(two_choices_leave_the_busiest_alone), JT_RUN(least_takes_the_idlest),
+JT_MAIN(JT_RUN(two_choices_leave_the_busiest_alone),
+	JT_RUN(the_busiest_gets_some_requests_during_a_comparison), JT_RUN(least_takes_the_idlest),
 	JT_RUN(an_equally_busy_peer_on_this_node_is_preferred),
-	JT_RUN(a_burst_spreads_over_all_nodes),
-	JT_RUN(round_takes_turns), JT_RUN(hash_is_stable_and_moves_only_what_it_must),
+	JT_RUN(a_burst_spreads_over_all_nodes), JT_RUN(round_takes_turns),
+	JT_RUN(hash_is_stable_and_moves_only_what_it_must),
 	JT_RUN(sticky_wins_until_its_peer_is_ejected), JT_RUN(tried_peers_are_not_taken_again),
 	JT_RUN(ejection_doubles_to_its_bound_and_success_ends_it),
 	JT_RUN(three_failures_in_a_row_eject),
 	JT_RUN(when_all_are_ejected_those_that_speak_are_asked_first),
-	JT_RUN(the_only_peer_serves_whatever_it_broke),
-	JT_RUN(a_new_peer_gets_less_at_first))
+	JT_RUN(the_only_peer_serves_whatever_it_broke), JT_RUN(a_new_peer_gets_less_at_first))

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Growth beyond a limit is refused, and nothing else. */
-#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/foresee.h"
 
-#include "libjaco/wire/records.h"
 #include "tests/lib/test.h"
 
 #define POOL_ADDRESSES (15 * UINT64_C(256)) /* of 16 /24, one is the nodes' */
@@ -101,14 +99,7 @@ JT_CASE(a_change_that_does_not_grow_passes_above_every_limit)
 	JT_OK(foresee_check(&foresee, &err), &err);
 }
 
-JT_CASE(the_ingress_abridges_its_report_from_the_version_that_allows_many_replicas)
-{
-	JT_TRUE(ability_is_supported(ABILITY_MANY_REPLICAS, JACO_RECORDS_BRIEF_SINCE));
-	JT_FALSE(ability_is_supported(ABILITY_MANY_REPLICAS, JACO_RECORDS_BRIEF_SINCE - 1));
-}
-
-JT_MAIN(JT_RUN(the_ingress_abridges_its_report_from_the_version_that_allows_many_replicas),
-	JT_RUN(each_new_subnet_needs_16_free_addresses),
+JT_MAIN(JT_RUN(each_new_subnet_needs_16_free_addresses),
 	JT_RUN(what_is_claimed_is_not_wanted_again),
 	JT_RUN(replicas_that_no_number_of_subnets_holds),
 	JT_RUN(full_small_subnets_are_refused_with_the_way_to_larger_ones),

@@ -77,6 +77,20 @@ JT_CASE(a_container_with_volumes_of_its_replica_keeps_data)
 	}
 }
 
+JT_CASE(only_tcp_ports_count_as_exposed)
+{
+	static const char json[] = "{\"Id\":\"a\",\"State\":{\"Status\":\"running\"},"
+				   "\"Config\":{\"ExposedPorts\":{\"53/udp\":{},\"5432/tcp\":{},"
+				   "\"80\":{},\"0/tcp\":{},\"70000/tcp\":{},\"1-9/tcp\":{}}}}";
+	struct engine_container c;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	JT_OK(engine_json_container(json, strlen(json), &c, &err), &err);
+	JT_EQ(c.exposed.n, 2);
+	JT_EQ(c.exposed.v[0], 5432);
+	JT_EQ(c.exposed.v[1], 80);
+}
+
 JT_CASE(a_guest_names_the_container_it_joined)
 {
 	static const char json[] = "{\"Id\":\"a\",\"State\":{\"Status\":\"running\"},"
@@ -382,17 +396,17 @@ JT_CASE(an_engine_says_that_it_keeps_images_in_containerd)
 	JT_TRUE(engine_json_is_containerd(other, strlen(other)));
 }
 
-JT_MAIN(JT_RUN(an_engine_says_that_it_keeps_images_in_containerd),
+JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed),
+	JT_RUN(an_engine_says_that_it_keeps_images_in_containerd),
 	JT_RUN(an_engine_says_where_containerd_has_its_images),
-	JT_RUN(of_a_long_refusal_its_end_is_kept),
-	JT_RUN(an_inspected_container_is_read_whole),
+	JT_RUN(of_a_long_refusal_its_end_is_kept), JT_RUN(an_inspected_container_is_read_whole),
 	JT_RUN(a_container_with_volumes_of_its_replica_keeps_data),
 	JT_RUN(a_check_that_fails_without_a_word_has_its_status),
 	JT_RUN(a_guest_names_the_container_it_joined),
 	JT_RUN(an_image_of_a_registry_is_told_from_what_was_built),
 	JT_RUN(a_registry_says_what_a_tag_means), JT_RUN(an_image_names_its_volumes),
-	JT_RUN(an_image_says_what_it_is_for_and_made_of),
-	JT_RUN(every_truncation_is_an_error), JT_RUN(wrong_types_are_named),
-	JT_RUN(a_listing_passes_by_what_is_not_ours), JT_RUN(events_are_told_apart),
-	JT_RUN(networks_show_what_we_compare), JT_RUN(podmans_networks_show_it_too),
-	JT_RUN(refusals_are_quoted), JT_RUN(a_refusal_for_want_of_chains_says_what_to_do))
+	JT_RUN(an_image_says_what_it_is_for_and_made_of), JT_RUN(every_truncation_is_an_error),
+	JT_RUN(wrong_types_are_named), JT_RUN(a_listing_passes_by_what_is_not_ours),
+	JT_RUN(events_are_told_apart), JT_RUN(networks_show_what_we_compare),
+	JT_RUN(podmans_networks_show_it_too), JT_RUN(refusals_are_quoted),
+	JT_RUN(a_refusal_for_want_of_chains_says_what_to_do))

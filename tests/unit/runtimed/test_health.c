@@ -249,6 +249,30 @@ JT_CASE(an_engine_ends_no_first_start_before_a_rollout_would)
 	JT_EQ(h.verdict, HEALTH_BAD);
 }
 
+JT_CASE(only_a_written_timeout_ends_the_start_of_a_service_with_data)
+{
+	struct jaco_service s = service_with(JACO_PROBE_TCP, 80);
+	struct health_rule rule;
+	struct health h;
+
+	s.is_stateful = true;
+	s.rollout = (struct jaco_rollout){.timeout_ms = 600000, .patience_ms = 60000};
+	health_rule_of(&s, false, &rule);
+	health_begin(&h, &rule, false, 0);
+	health_on_probe(&h, &rule, HEALTH_FAILED, "refused", 700000);
+	JT_EQ(h.verdict, HEALTH_UNKNOWN);
+	s.is_stateful = false;
+	health_rule_of(&s, false, &rule);
+	health_rule_keeps_data(&s, &rule);
+	health_on_probe(&h, &rule, HEALTH_FAILED, "refused", 700000);
+	JT_EQ(h.verdict, HEALTH_UNKNOWN);
+	s.is_stateful = true;
+	s.rollout.patience_ms = s.rollout.timeout_ms;
+	health_rule_of(&s, false, &rule);
+	health_on_probe(&h, &rule, HEALTH_FAILED, "refused", 700000);
+	JT_EQ(h.verdict, HEALTH_BAD);
+}
+
 JT_CASE(no_answer_from_a_node_out_of_breath_counts_for_nothing_for_a_time)
 {
 	struct jaco_service s = service_with(JACO_PROBE_TCP, 80);
@@ -305,7 +329,113 @@ JT_CASE(our_own_tries_decide_while_a_busy_engine_calls_it_bad)
 	JT_EQ(h.verdict, HEALTH_BAD);
 }
 
-JT_MAIN(JT_RUN(an_engine_ends_no_first_start_before_a_rollout_would),
+static struct jaco_service service_without_check(uint16_t port)
+{
+	return (struct jaco_service){.default_probe_port = port, .rollout = {.timeout_ms = 600000}};
+}
+
+JT_CASE(inferred_check_restarts_late_and_never_with_data)
+{
+	struct jaco_service s = service_without_check(80);
+	struct health_rule rule;
+	struct health h;
+
+	health_rule_of(&s, false, &rule);
+	health_begin(&h, &rule, true, 0);
+	for (int64_t t = 1000; t <= 9000; t += 1000)
+		health_on_probe(&h, &rule, HEALTH_FAILED, "refused", t);
+	JT_EQ(h.verdict, HEALTH_BAD);
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 3000 + 600000);
+	JT_EQ(health_restart_ms(&h, &rule, &s, true), INT64_MAX);
+	s.is_stateful = true;
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
+	health_rule_engine(&s, &rule); /* the check of its image */
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
+
+	s.probe.is_written = true; /* restart: true */
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+	s.probe.is_written = false;
+	s.healthcheck = (struct jaco_healthcheck){.is_set = true, .kind = JACO_HEALTHCHECK_CMD};
+	health_rule_of(&s, false, &rule);
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+}
+
+static void begin_exposed(const struct jaco_service *s, struct health_image_port before,
+			  struct health_rule *rule, struct health *h)
+{
+	health_rule_of(s, false, rule);
+	health_rule_exposed(s, &(struct engine_ports){{22, 5432}, 2}, before, rule);
+	health_begin(h, rule, false, 0);
+}
+
+/* When a container whose ports stay closed is healthy; -1: not within an hour. */
+static int64_t healthy_after_ms(const struct jaco_service *s, struct health_image_port before,
+				bool has_other_port)
+{
+	struct health_rule rule;
+	struct health h;
+
+	begin_exposed(s, before, &rule, &h);
+	for (int64_t t = 0; t < 3600000; t = h.next_ms) {
+		if (!health_on_exposed(&h, &rule, 0, has_other_port, t))
+			health_on_probe(&h, &rule, HEALTH_FAILED, "refused", t);
+		if (h.verdict == HEALTH_GOOD)
+			return t;
+	}
+	return -1;
+}
+
+JT_CASE(closed_port_of_the_image_delays_but_never_blocks_a_release)
+{
+	const struct health_image_port unknown = {false, 0}, none = {true, 0};
+	const struct health_image_port opened = {true, 5432}, not_exposed = {true, 80};
+	struct jaco_service s = service_without_check(0);
+
+	JT_EQ(healthy_after_ms(&s, unknown, false), HEALTH_EXPOSED_MS);
+	JT_EQ(healthy_after_ms(&s, none, false), HEALTH_SETTLE_MS);
+	JT_TRUE(healthy_after_ms(&s, opened, false) >= s.rollout.timeout_ms / 2);
+	JT_TRUE(healthy_after_ms(&s, opened, false) < s.rollout.timeout_ms);
+	JT_EQ(healthy_after_ms(&s, opened, true), HEALTH_EXPOSED_MS);
+	JT_EQ(healthy_after_ms(&s, not_exposed, false), HEALTH_EXPOSED_MS);
+	s.rollout.timeout_ms = 10000;
+	JT_EQ(healthy_after_ms(&s, unknown, false), 5000);
+}
+
+JT_CASE(port_of_the_image_is_checked_once_it_has_opened)
+{
+	struct jaco_service s = service_without_check(0);
+	struct health_rule rule;
+	struct health h;
+
+	begin_exposed(&s, (struct health_image_port){false, 0}, &rule, &h);
+	JT_TRUE(health_on_exposed(&h, &rule, 0, false, 40000));
+	JT_TRUE(h.image_port.is_known && health_is_unchecked(&h, &rule));
+	JT_TRUE(health_on_exposed(&h, &rule, 5432, false, 42000));
+	JT_EQ(h.image_port.port, 5432);
+	JT_FALSE(health_is_unchecked(&h, &rule));
+	JT_FALSE(health_on_exposed(&h, &rule, 0, true, 44000));
+}
+
+JT_CASE(ports_of_the_image_yield_to_the_file)
+{
+	struct jaco_service s = service_without_check(80);
+	struct health_rule rule;
+	struct health h;
+
+	begin_exposed(&s, (struct health_image_port){false, 0}, &rule, &h);
+	JT_TRUE(rule.port == 80 && rule.exposed.n == 0);
+	s = service_without_check(0);
+	s.is_one_shot = true;
+	begin_exposed(&s, (struct health_image_port){false, 0}, &rule, &h);
+	JT_EQ(rule.kind, HEALTH_SETTLE);
+}
+
+JT_MAIN(JT_RUN(inferred_check_restarts_late_and_never_with_data),
+	JT_RUN(closed_port_of_the_image_delays_but_never_blocks_a_release),
+	JT_RUN(port_of_the_image_is_checked_once_it_has_opened),
+	JT_RUN(ports_of_the_image_yield_to_the_file),
+	JT_RUN(an_engine_ends_no_first_start_before_a_rollout_would),
+	JT_RUN(only_a_written_timeout_ends_the_start_of_a_service_with_data),
 	JT_RUN(no_answer_from_a_node_out_of_breath_counts_for_nothing_for_a_time),
 	JT_RUN(our_own_tries_decide_while_a_busy_engine_calls_it_bad),
 	JT_RUN(order_is_overlay_then_compose_then_port_then_settling),

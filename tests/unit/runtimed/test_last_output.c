@@ -145,7 +145,76 @@ JT_CASE(a_shortened_line_keeps_its_end)
 	JT_TRUE(jaco_str_ends(words, "password authentication failed for user \"app\""));
 }
 
-JT_MAIN(JT_RUN(a_shortened_line_keeps_its_end),
+/* Takes @head, @frame a hundred times, and @tail. */
+static const char *quote(bool is_stderr, const char *head, const char *frame, const char *tail)
+{
+	static struct last_output output;
+
+	output = (struct last_output){.rank = 0};
+	for (int i = 0; i < 102; i++) {
+		const char *text = i == 0 ? head : i <= 100 ? frame : tail;
+
+		for (const char *end; (end = strchr(text, '\n')); text = end + 1)
+			last_output_take(&output, is_stderr, text, (size_t)(end - text));
+	}
+	return output.words;
+}
+
+JT_CASE(error_is_quoted_instead_of_its_stack_trace)
+{
+	JT_STR(quote(true, "Error: EACCES: permission denied, open '/data/x'\n",
+		     "    at Object.openSync (node:fs:596:3)\n",
+		     "  errno: -13,\n  code: 'EACCES'\n}\n\nNode.js v18.19.0\n"),
+	       "Error: EACCES: permission denied, open '/data/x' | Node.js v18.19.0");
+	JT_STR(quote(false, "java.lang.IllegalStateException: no bean\n",
+		     "\tat org.app.ErrorHandler.run(App.java:12)\r\n",
+		     "Caused by: java.net.UnknownHostException: db\n\tat a.B.c(B.java:1)\n"
+		     "\t... 12 more\n"),
+	       "java.lang.IllegalStateException: no bean | "
+	       "Caused by: java.net.UnknownHostException: db");
+	JT_STR(quote(true, "panic: no such table\n\ngoroutine 1 [running]:\n",
+		     "main.(*App).run(0x1, {0x2, 0x3})\n\t/src/main.go:12 +0x1d\n",
+		     "created by main.main\n\t/src/main.go:3 +0x2\n"),
+	       "panic: no such table");
+	JT_STR(quote(true, "Traceback (most recent call last):\n",
+		     "  File \"app.py\", line 3, in <module>\n    raise error\n",
+		     "app.DoesNotExist: no site\n"),
+	       "app.DoesNotExist: no site");
+	JT_STR(quote(true, "PHP Fatal error:  Uncaught PDOException\nStack trace:\n",
+		     "#0 /app/index.php(3): connect()\n", "  thrown in /app/db.php on line 9\n"),
+	       "PHP Fatal error:  Uncaught PDOException");
+	JT_STR(quote(true, "app.rb:1:in 'run': no key (KeyError)\n", "\tfrom app.rb:9\n", ""),
+	       "app.rb:1:in 'run': no key (KeyError)");
+}
+
+#define NPM "npm error A complete log of this run can be found in: /root/.npm/_logs/debug-"
+
+JT_CASE(error_outlasts_the_lines_that_follow_it_but_not_for_ever)
+{
+	const char *error = "Error: Cannot find module 'pg'\nRequire stack:\n- /app/db.js\n";
+
+	JT_TRUE(jaco_str_starts(
+		quote(true, error, "    at load (node:internal)\n", NPM "1\n" NPM "2\n" NPM "3\n"),
+		"Error: Cannot find module 'pg' | "));
+	JT_FALSE(strstr(quote(true, error, "GET /a 200\nGET /b 200\n", "bye\n"), "Error"));
+}
+
+JT_CASE(stderr_outranks_an_error_word_on_stdout)
+{
+	struct last_output output = {.rank = 0};
+	char line[100];
+
+	last_output_take(&output, true, "unknown option", 14);
+	for (int i = 0; i < 10; i++) {
+		(void)jaco_str_format(line, sizeof(line), "%060d checks failed", i);
+		last_output_take(&output, false, line, strlen(line));
+	}
+	JT_TRUE(jaco_str_starts(output.words, "unknown option | "));
+}
+
+JT_MAIN(JT_RUN(error_is_quoted_instead_of_its_stack_trace),
+	JT_RUN(error_outlasts_the_lines_that_follow_it_but_not_for_ever),
+	JT_RUN(stderr_outranks_an_error_word_on_stdout), JT_RUN(a_shortened_line_keeps_its_end),
 	JT_RUN(empty_line_is_distinguished_from_a_repeated_one),
 	JT_RUN(lines_are_joined_and_empty_ones_left_out), JT_RUN(progress_meters_are_dropped),
 	JT_RUN(newest_lines_are_kept), JT_RUN(error_line_is_kept_despite_later_output),

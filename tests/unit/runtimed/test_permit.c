@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/copy/permit.h"
+#include "daemons/runtimed/watchdog/permit.h"
 
 #include "tests/lib/test.h"
 
@@ -14,8 +14,26 @@ JT_CASE(permit_is_fresh_until_a_renewal_is_missed)
 
 JT_CASE(permit_expires_after_the_grace_period_and_before_the_fence_ends)
 {
-	JT_EQ(permit_judge(&permit, 127999), PERMIT_OVERDUE);
-	JT_EQ(permit_judge(&permit, 128000), PERMIT_EXPIRED);
+	JT_EQ(permit_judge(&permit, 129999), PERMIT_OVERDUE);
+	JT_EQ(permit_judge(&permit, 130000), PERMIT_EXPIRED);
+}
+
+JT_CASE(container_outlasts_a_stalled_leader_if_the_fence_allows_it)
+{
+	JT_EQ(permit_stop_ms(20000), 10000);
+	JT_EQ(permit_stop_ms(30000), 25000);
+	JT_EQ(permit_stop_ms(60000), 30000);
+}
+
+JT_CASE(grace_period_ends_before_the_watchdog_kills)
+{
+	for (uint32_t ms = 1000; ms < 200000; ms += 1000) {
+		struct permit one = {.fence_ms = ms};
+
+		JT_TRUE(permit_grace_ms(ms) >= ms / 10);
+		JT_EQ(permit_judge(&one, permit_stop_ms(ms) + permit_grace_ms(ms) - 1),
+		      PERMIT_OVERDUE);
+	}
 }
 
 JT_CASE(permit_from_before_a_reboot_has_expired)
@@ -53,5 +71,7 @@ JT_CASE(only_a_record_that_runs_this_generation_here_confirms)
 
 JT_MAIN(JT_RUN(permit_is_fresh_until_a_renewal_is_missed),
 	JT_RUN(permit_expires_after_the_grace_period_and_before_the_fence_ends),
+	JT_RUN(container_outlasts_a_stalled_leader_if_the_fence_allows_it),
+	JT_RUN(grace_period_ends_before_the_watchdog_kills),
 	JT_RUN(permit_from_before_a_reboot_has_expired),
 	JT_RUN(only_a_record_that_runs_this_generation_here_confirms))

@@ -62,6 +62,21 @@ JT_CASE(primary_waits_only_for_a_complete_standby_that_replies_and_has_caught_up
 	JT_EQ(world.watch.in_sync, 0);
 }
 
+JT_CASE(primary_stops_waiting_before_the_node_of_its_standby_goes_down)
+{
+	struct world world = world_synchronous();
+
+	world.record.is_absent = true;
+	JT_EQ(world_reply(&world), PG_NOTHING);
+	JT_EQ(world.watch.stalled, 3);
+	world.record = (struct pg_record){.round = 4, .complete = true, .is_absent = true};
+	JT_EQ(world_reply(&world), PG_RELEASE);
+	world.sample.round = 0;
+	JT_EQ(world_reply(&world), PG_NOTHING);
+	world.record.is_absent = false;
+	JT_EQ(world_reply(&world), PG_WAIT);
+}
+
 JT_CASE(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint)
 {
 	struct world world = world_new();
@@ -181,6 +196,25 @@ JT_CASE(slot_is_dropped_before_it_fills_the_disk)
 	JT_EQ(world_tick(&world), PG_DROP);
 }
 
+JT_CASE(old_primary_is_complete_only_once_it_has_caught_up)
+{
+	struct pg_facts facts = {.copy.state = PG_NONE, .may_rejoin = true, .can_copy = true};
+
+	JT_EQ(pg_copy_next(&facts), PG_REJOIN);
+	facts.copy.state = PG_REJOINING;
+	JT_EQ(pg_copy_next(&facts), PG_RUN);
+	facts.is_hopeless = true;
+	JT_EQ(pg_copy_next(&facts), PG_DISCARD);
+	facts.is_running = true;
+	JT_EQ(pg_copy_next(&facts), PG_IDLE);
+	facts.is_hopeless = false;
+	JT_EQ(pg_copy_next(&facts), PG_IDLE);
+	facts.has_caught_up = true;
+	JT_EQ(pg_copy_next(&facts), PG_CONFIRM);
+	facts.promotion = 7;
+	JT_EQ(pg_copy_next(&facts), PG_REFUSE);
+}
+
 JT_CASE(copy_is_made_once_and_then_follows)
 {
 	struct pg_facts facts = {.is_outdated = true};
@@ -276,6 +310,7 @@ JT_CASE(other_lines_are_refused)
 }
 
 JT_MAIN(JT_RUN(primary_waits_only_for_a_complete_standby_that_replies_and_has_caught_up),
+	JT_RUN(primary_stops_waiting_before_the_node_of_its_standby_goes_down),
 	JT_RUN(in_sync_needs_all_commits_up_to_the_end_of_the_checkpoint),
 	JT_RUN(checkpoint_does_not_count_after_the_setting_was_missing),
 	JT_RUN(silent_standby_stalls_and_only_a_later_round_ends_the_waiting),
@@ -284,6 +319,7 @@ JT_MAIN(JT_RUN(primary_waits_only_for_a_complete_standby_that_replies_and_has_ca
 	JT_RUN(record_of_an_earlier_round_ends_no_waiting),
 	JT_RUN(commits_that_stop_waiting_by_a_setting_end_the_round),
 	JT_RUN(slot_is_dropped_before_it_fills_the_disk),
+	JT_RUN(old_primary_is_complete_only_once_it_has_caught_up),
 	JT_RUN(copy_is_made_once_and_then_follows),
 	JT_RUN(planned_promotion_waits_for_the_primary_and_for_proof),
 	JT_RUN(promotion_that_abandons_needs_only_a_complete_copy),

@@ -280,13 +280,29 @@ JT_CASE(health_decides_between_starting_running_and_degraded)
 	JT_STR(d.reason.code, "restart_exhausted");
 }
 
+JT_CASE(spared_container_is_restarted_when_its_time_is_over)
+{
+	struct plan_facts f = with_container(ENGINE_RUNNING);
+	struct replica r = fresh;
+	struct plan_decision d;
+
+	r.health.verdict = HEALTH_BAD;
+	f.spared_ms = NOW + 1;
+	d = next(&r, &f);
+	JT_EQ(d.step, PLAN_NOTHING);
+	JT_EQ(d.state, JACO_REPLICA_DEGRADED);
+	JT_EQ(d.reason.retry_ms, NOW + 1);
+	f.spared_ms = NOW;
+	JT_EQ(next(&r, &f).step, PLAN_RESTART);
+}
+
 JT_CASE(who_is_left_running_is_not_restarted_for_its_check)
 {
 	struct plan_facts f = with_container(ENGINE_RUNNING);
 	struct replica r = fresh;
 	struct plan_decision d;
 
-	f.is_left_running = true;
+	f.spared_ms = INT64_MAX;
 	r.health.verdict = HEALTH_BAD;
 	r.is_exhausted = true; /* by what it did before */
 	jaco_str_copy(r.health.output, sizeof(r.health.output), "joining");
@@ -317,6 +333,10 @@ JT_CASE(a_crash_is_restarted_after_its_wait)
 	JT_EQ(d.state, JACO_REPLICA_DEGRADED);
 	JT_STR(d.reason.message, "ended by signal 9, restarting after 8s");
 	JT_EQ(d.reason.retry_ms, NOW + 1000);
+	f.is_fenced_out = true;
+	d = next(&r, &f);
+	JT_STR(d.reason.code, "quorum_lost");
+	f.is_fenced_out = false;
 	r.restart.next_ms = NOW;
 	JT_EQ(next(&r, &f).step, PLAN_START);
 	r.is_exhausted = true;
@@ -442,7 +462,7 @@ JT_CASE(a_healthy_container_gets_new_secrets)
 	JT_EQ(next(&r, &f).step, PLAN_NOTHING);
 	/* one that is unhealthy and never restarted would not get them otherwise */
 	r.health.verdict = HEALTH_BAD;
-	f.is_left_running = true;
+	f.spared_ms = INT64_MAX;
 	JT_EQ(next(&r, &f).step, PLAN_RELOAD);
 	JT_EQ(next(&r, &f).state, JACO_REPLICA_DEGRADED);
 	r.engine.next_ms = NOW + 1000;
@@ -609,6 +629,7 @@ JT_MAIN(JT_RUN(waiting_for_a_confirmation_is_a_fault_only_after_a_request_has_fa
 	JT_RUN(unmet_dependencies_are_named), JT_RUN(two_containers_never_write_to_one_volume),
 	JT_RUN(pull_policy_decides_what_an_absent_image_means),
 	JT_RUN(health_decides_between_starting_running_and_degraded),
+	JT_RUN(spared_container_is_restarted_when_its_time_is_over),
 	JT_RUN(who_is_left_running_is_not_restarted_for_its_check),
 	JT_RUN(a_crash_is_restarted_after_its_wait),
 	JT_RUN(last_words_are_worth_a_moment_and_stay_while_it_starts_again),

@@ -99,6 +99,38 @@ JT_CASE(the_job_of_another_revision_is_not_the_one_waited_for)
 	jaco_view_close(&view);
 }
 
+JT_CASE(a_later_migration_stands_in_for_an_earlier_one)
+{
+	view = (struct jaco_view){.loop = NULL};
+	want("db", "a", JACO_INTENT_RUN, false); /* of revision 1 */
+	JT_TRUE(unmet_in(0, JACO_CONDITION_COMPLETED, true));
+	want("db", "a", JACO_INTENT_RUN, true);
+	JT_FALSE(unmet_in(0, JACO_CONDITION_COMPLETED, true));
+	jaco_view_close(&view);
+}
+
+JT_CASE(a_migration_passes_its_dependencies_on)
+{
+	struct jaco_dependency on[] = {
+		{.service = "db", .condition = JACO_CONDITION_HEALTHY, .required = true},
+		{.service = "migrate", .condition = JACO_CONDITION_COMPLETED}};
+	struct jaco_service all[] = {
+		{.name = "db"},
+		{.name = "migrate", .spec_hash = "b", .depends_on = &on[0], .n_depends_on = 1},
+		{.name = "web", .depends_on = &on[1], .n_depends_on = 1}};
+	struct jaco_manifest manifest = {.deployment = "shop", .services = all, .n_services = 3};
+	char text[100];
+
+	view = (struct jaco_view){.loop = NULL};
+	want("migrate", "b", JACO_INTENT_RUN, true);
+	want("db", "b", JACO_INTENT_RUN, false);
+	JT_TRUE(world_unmet(&view, &manifest, 1, &all[2], text, sizeof(text)));
+	JT_NOT_NULL(strstr(text, "db (service_healthy)"));
+	put_replica("db", JACO_REPLICA_RUNNING, true, 5);
+	JT_FALSE(world_unmet(&view, &manifest, 1, &all[2], text, sizeof(text)));
+	jaco_view_close(&view);
+}
+
 JT_CASE(a_job_whose_node_is_gone_stays_done)
 {
 	struct wire_obs_liveness gone = {.state = JACO_LIVENESS_UNREACHABLE};
@@ -257,7 +289,8 @@ JT_CASE(one_that_fails_its_check_waits_for_the_restart_of_another)
 
 JT_MAIN(JT_RUN(conditions_ask_for_what_they_say),
 	JT_RUN(the_job_of_another_revision_is_not_the_one_waited_for),
-	JT_RUN(a_job_whose_node_is_gone_stays_done),
+	JT_RUN(a_later_migration_stands_in_for_an_earlier_one),
+	JT_RUN(a_migration_passes_its_dependencies_on), JT_RUN(a_job_whose_node_is_gone_stays_done),
 	JT_RUN(a_container_that_nobody_wants_any_more_is_not_waited_for),
 	JT_RUN(a_deployment_applied_again_waits_for_its_own_dependencies),
 	JT_RUN(an_optional_dependency_that_nobody_wants_is_no_obstacle),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * Timeouts across steps of the wall clock. */
-#include "daemons/schedd/clock.h"
+#include "daemons/schedd/world/clock.h"
 
 #include "tests/lib/test.h"
 
@@ -86,8 +86,31 @@ JT_CASE(a_preview_from_a_node_that_is_ahead_lives_its_full_time)
 	JT_EQ(preview_left(&clock, NOW + 20 * DAY + 120 * SECOND, NOW + 20 * DAY), DAY);
 }
 
+JT_CASE(a_removed_node_counts_as_connected_until_it_was_last_reachable)
+{
+	struct world_node nodes[] = {{.name = "n1", .is_reachable = true},
+				     {.name = "n2", .is_reachable = true},
+				     {.name = "n3", .is_reachable = true}};
+	struct world world = {.now_ms = 1000, .nodes = nodes, .n_nodes = 3};
+	struct clock clock = {.steady_ms = 0};
+
+	clock_correct_world(&clock, &world);
+	world.now_ms = 2000;
+	world.n_nodes = 2;
+	clock_correct_world(&clock, &world);
+	JT_EQ(world.connected_ms, 2000);
+	world.now_ms = 3000;
+	nodes[1].is_reachable = false;
+	clock_correct_world(&clock, &world);
+	world.now_ms = 4000;
+	world.n_nodes = 1;
+	clock_correct_world(&clock, &world);
+	JT_EQ(world.connected_ms, 3000);
+}
+
 JT_MAIN(JT_RUN(times_are_kept_when_clocks_differ_only_by_skew),
 	JT_RUN(a_wait_starts_again_once_when_the_clock_steps_back),
 	JT_RUN(a_wait_starts_again_when_the_previous_leader_was_ahead),
+	JT_RUN(a_removed_node_counts_as_connected_until_it_was_last_reachable),
 	JT_RUN(no_wait_ends_when_the_clock_steps_forward),
 	JT_RUN(a_preview_from_a_node_that_is_ahead_lives_its_full_time))

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * The phases of restores and moves, and the choice of their node. */
-#include "daemons/schedd/operation.h"
+#include "daemons/schedd/data/operation.h"
 
-#include "daemons/schedd/operation_node.h"
+#include "daemons/schedd/data/operation_node.h"
 #include "tests/lib/test.h"
 
 #define NOW INT64_C(1800000000000)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_placement.c - limits that are too large for the stories in tests/golden/placement. */
-#include "daemons/schedd/placement.h"
+#include "daemons/schedd/place/placement.h"
 
 #include "daemons/schedd/plan.h"
 #include "tests/lib/test.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/schedd/record.h"
+#include "daemons/schedd/world/record.h"
 
 #include <string.h>
 
-#include "daemons/schedd/constraint.h"
+#include "daemons/schedd/place/constraint.h"
 #include "tests/lib/test.h"
 
 static struct world_replica sample(enum world_phase phase)

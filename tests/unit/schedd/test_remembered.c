@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/schedd/remembered.h"
+#include "daemons/schedd/release/remembered.h"
 
 #include <string.h>
 
+#include "libjaco/model/feature.h"
 #include "libjaco/wire/records.h"
 #include "tests/lib/test.h"
 
@@ -67,7 +68,7 @@ static void begin(uint32_t replicas, bool is_stateful)
 
 	JT_OK(jaco_loop_open(&loop, &err), &err);
 	jaco_view_open(&view, &loop, &client, prefixes, 20, "", NULL, NULL);
-	put_node(JACO_RECORDS_REMEMBERED_SINCE);
+	put_node(JACO_FEATURE_REMEMBERED);
 	put("/deployment/shop", &wire_deployment_desc,
 	    &(struct wire_deployment){.name = "shop", .revision = 1, .updated = 1,
 				      .services = {services, 2}});
@@ -179,7 +180,7 @@ JT_CASE(only_a_replica_without_its_own_data_stands_in_for_another)
 JT_CASE(nothing_is_recorded_while_a_member_is_too_old)
 {
 	begin(1, false);
-	put_node(JACO_RECORDS_REMEMBERED_SINCE - 1);
+	put_node(JACO_FEATURE_REMEMBERED - 1);
 	JT_TRUE(!replace(2, 3, 2 * HOUR));
 	end();
 }
@@ -196,11 +197,70 @@ JT_CASE(a_drain_waits_for_a_firewall_that_lacks_the_record)
 	end();
 }
 
+static void put_liveness(enum jaco_liveness state)
+{
+	put("/obs/node/n1/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = state, .since = 1});
+}
+
+JT_CASE(a_container_is_lost_once_it_is_replaced_on_an_unreachable_node)
+{
+	begin(1, false);
+	put_liveness(JACO_LIVENESS_UNREACHABLE);
+	JT_FALSE(pass(2 * HOUR)->addresses.v[0].lost);
+	run("app", 0, 2, 0, 2 * HOUR);
+	JT_TRUE(pass(2 * HOUR)->addresses.v[0].lost);
+	end();
+}
+
+JT_CASE(a_service_without_a_restart_policy_is_recorded_only_when_it_is_cut_off)
+{
+	struct wire_deployment shop;
+	struct wire_service services[2];
+
+	begin(1, false);
+	shop = *(const struct wire_deployment *)jaco_view_get(&view, "/deployment/shop");
+	memcpy(services, shop.services.v, sizeof(services));
+	services[0].one_shot = true;
+	shop.services.v = services;
+	put("/deployment/shop", &wire_deployment_desc, &shop);
+	JT_TRUE(!replace(2, 3, 2 * HOUR));
+	put_liveness(JACO_LIVENESS_UNREACHABLE);
+	run("app", 0, 3, 0, 2 * HOUR);
+	JT_TRUE(pass(2 * HOUR)->addresses.v[0].lost);
+	end();
+}
+
+JT_CASE(a_container_whose_node_has_returned_is_not_lost)
+{
+	begin(1, false);
+	put_liveness(JACO_LIVENESS_UNREACHABLE);
+	JT_TRUE(pass(2 * HOUR));
+	put_liveness(JACO_LIVENESS_ALIVE);
+	run("front", 0, 2, 251, HOUR);
+	JT_FALSE(replace(2, 3, 2 * HOUR)->addresses.v[0].lost);
+	end();
+}
+
+JT_CASE(a_lost_container_is_recorded_for_the_other_replicas_of_its_service)
+{
+	begin(2, false);
+	run("front", 0, 2, 250, 3 * HOUR); /* too new to know it */
+	put_liveness(JACO_LIVENESS_UNREACHABLE);
+	run("app", 0, 2, 0, 2 * HOUR);
+	JT_TRUE(pass(2 * HOUR)->addresses.v[0].lost);
+	end();
+}
+
 JT_MAIN(JT_RUN(a_replaced_address_leads_to_the_new_container),
 	JT_RUN(the_address_that_a_client_started_with_outlives_many_releases),
 	JT_RUN(addresses_are_forgotten_when_all_clients_are_newer),
 	JT_RUN(a_static_address_is_not_redirected_once_it_is_in_use_again),
 	JT_RUN(an_address_that_another_service_was_given_is_forgotten),
 	JT_RUN(only_a_replica_without_its_own_data_stands_in_for_another),
+	JT_RUN(a_container_is_lost_once_it_is_replaced_on_an_unreachable_node),
+	JT_RUN(a_service_without_a_restart_policy_is_recorded_only_when_it_is_cut_off),
+	JT_RUN(a_container_whose_node_has_returned_is_not_lost),
+	JT_RUN(a_lost_container_is_recorded_for_the_other_replicas_of_its_service),
 	JT_RUN(nothing_is_recorded_while_a_member_is_too_old),
 	JT_RUN(a_drain_waits_for_a_firewall_that_lacks_the_record))

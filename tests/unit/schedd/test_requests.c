@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/schedd/requests.h"
+#include "daemons/schedd/world/requests.h"
 
 #include "libjaco/wire/wire.h"
 #include "tests/lib/test.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_standby.c - when a standby is made, trusted, replaced and promoted, and what status says. */
-#include "daemons/schedd/standby.h"
+#include "daemons/schedd/data/standby.h"
 
 #include <string.h>
 
@@ -9,11 +9,12 @@
 #include "daemons/schedd/plan.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/standby.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
-#include "libjaco/wire/standby.h"
 #include "tests/lib/test.h"
+#include "tests/unit/cli/conditions.h"
 
 #define RESCHEDULE_MS INT64_C(60000)
 #define POSTGRES      "postgres"
@@ -199,14 +200,6 @@ static void lose(const char *host)
 	settle();
 }
 
-static const char *first_alarm(void)
-{
-	struct wire_status_report status =
-		jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena);
-
-	return status.alarms.n ? status.alarms.v[0] : "";
-}
-
 JT_CASE(a_standby_goes_to_a_node_that_the_service_may_use)
 {
 	begin("app", "placement: hosts, hosts: [n1, n3]");
@@ -265,10 +258,8 @@ JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
 	lose("n1");
 	wait_for(10 * RESCHEDULE_MS);
 	JT_TRUE(the.plan.n_promotions == 0);
-	JT_STR(first_alarm(),
-	       "the data of shop/db is on n1, which is not available: its standby on n2 can take "
-	       "over, and loses the changes of the last 60m; unless n1 returns, run `jaco promote "
-	       "shop/db`");
+	JT_STR(COMMANDS_IN(the, STANDBY_NEEDED), "jaco promote shop/db");
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_NEEDED)->cause, "the changes of the last 60m"));
 	end();
 	begin("app", "failover: reschedule");
 	lose("n1");
@@ -276,6 +267,75 @@ JT_CASE(a_copy_takes_over_only_if_the_loss_is_allowed)
 	JT_TRUE(the.plan.n_promotions == 0);
 	wait_for(1);
 	JT_TRUE(the.plan.promotions->confirmed);
+	end();
+}
+
+/* The container on n1 has ended @failures times in a row, with @fault. */
+static void fail_primary(uint32_t failures, enum jaco_faults_id fault)
+{
+	struct wire_fault why = {.code = jaco_faults_rows[fault].code};
+	struct wire_obs_gen seen = {.generation = 1,
+				    .state = JACO_REPLICA_DEGRADED,
+				    .since = (uint64_t)the.now_ms,
+				    .failures = failures,
+				    .fault = &why};
+
+	put("/obs/replica/shop-db-0@n1", &wire_obs_replica_desc,
+	    &(struct wire_obs_replica){.id = "shop-db-0",
+				       .deployment = "shop",
+				       .service = "db",
+				       .host = "n1",
+				       .generations = {&seen, 1}});
+	settle();
+}
+
+JT_CASE(a_primary_that_keeps_exiting_hands_over_once)
+{
+	struct wire_operation takeover = {.deployment = "shop",
+					  .id = 7,
+					  .part = "db",
+					  .services = {(const char *[]){"db"}, 1},
+					  .phase = JACO_PHASE_DONE,
+					  .kind = JACO_OPERATION_PROMOTE,
+					  .node = "n1",
+					  .abandons = true,
+					  .switched = 1,
+					  .created = 1};
+
+	begin(POSTGRES, "");
+	fail_primary(3, JACO_FAULTS_EXITED);
+	JT_EQ(the.plan.n_promotions, 0);
+	fail_primary(9, JACO_FAULTS_UNHEALTHY);
+	JT_EQ(the.plan.n_promotions, 0);
+	fail_primary(4, JACO_FAULTS_EXITED);
+	JT_TRUE(the.plan.promotions->abandon && !the.plan.promotions->confirmed);
+	takeover.since = (uint64_t)the.now_ms;
+	put("/operation/shop/7", &wire_operation_desc, &takeover);
+	wait_for(STANDBY_CALM_MS - 1);
+	JT_EQ(the.plan.n_promotions, 0);
+	JT_STR(COMMANDS_IN(the, STANDBY_UNUSED), "jaco promote shop/db");
+	wait_for(1);
+	JT_EQ(the.plan.n_promotions, 1);
+	end();
+}
+
+JT_CASE(neither_a_bad_release_nor_a_copy_hands_over)
+{
+	begin(POSTGRES, "");
+	put_replica("gating", NULL);
+	fail_primary(9, JACO_FAULTS_EXITED);
+	JT_EQ(the.plan.n_promotions, 0);
+	put_replica("settled", NULL);
+	put("/rollout/shop/db", &wire_rollout_desc,
+	    &(struct wire_rollout){
+		    .deployment = "shop", .service = "db", .state = JACO_ROLLOUT_IN_PROGRESS});
+	fail_primary(9, JACO_FAULTS_EXITED);
+	JT_EQ(the.plan.n_promotions, 0);
+	end();
+	begin("app", "failover: reschedule");
+	fail_primary(9, JACO_FAULTS_EXITED);
+	JT_EQ(the.plan.n_promotions, 0);
+	JT_STR(COMMANDS_IN(the, STANDBY_UNUSED), "jaco promote shop/db");
 	end();
 }
 
@@ -314,6 +374,112 @@ JT_CASE(a_drain_promotes_a_primary_and_moves_a_standby)
 	settle();
 	JT_TRUE(first()->retired);
 	JT_STR(current()->node, "n3");
+	end();
+}
+
+/* As after a promotion from n2 to n1. */
+static void begin_reversed(void)
+{
+	struct wire_standby record;
+
+	begin(POSTGRES, "");
+	record = *current();
+	record.has = record.complete = record.synchronous = false;
+	record.reuses = 7;
+	put(jaco_standby_key("shop", the.id, &the.arena), &wire_standby_desc, &record);
+	report("n2", (struct wire_obs_standby){.checked = true});
+}
+
+JT_CASE(an_old_primary_is_waited_for_longer_if_it_was_drained)
+{
+	begin_reversed();
+	lose("n2");
+	wait_for(RESCHEDULE_MS - 1);
+	JT_FALSE(first()->retired);
+	wait_for(1);
+	JT_STR(current()->node, "n3");
+	end();
+	begin_reversed();
+	set_intent("n2", JACO_NODE_INTENT_DRAINING);
+	lose("n2");
+	wait_for(14 * 60000);
+	JT_FALSE(first()->retired);
+	wait_for(60000);
+	JT_STR(current()->node, "n3");
+	end();
+}
+
+JT_CASE(the_data_of_an_old_primary_stays_until_it_has_followed_the_new_one)
+{
+	begin_reversed();
+	deploy(POSTGRES, "", "");
+	settle();
+	JT_NULL(first()); /* dropped without being retired */
+	end();
+}
+
+JT_CASE(the_data_of_an_old_primary_stays_if_the_new_one_is_lost)
+{
+	begin_reversed();
+	lose("n1");
+	deploy(POSTGRES, "standby: true", "name: restored");
+	settle();
+	JT_NULL(first()); /* dropped without being retired */
+	end();
+}
+
+static void set_stopped(bool is_stopped)
+{
+	struct wire_deployment record =
+		*(const struct wire_deployment *)jaco_view_get(&the.view, "/deployment/shop");
+
+	record.has = 0;
+	record.stopped = is_stopped;
+	put("/deployment/shop", &wire_deployment_desc, &record);
+	settle();
+}
+
+JT_CASE(a_stopped_database_keeps_its_standby_until_it_starts)
+{
+	begin(POSTGRES, "");
+	set_stopped(true);
+	lose("n1");
+	wait_for(10 * RESCHEDULE_MS);
+	JT_TRUE(the.plan.n_promotions == 0 && current()->synchronous);
+	set_stopped(false);
+	JT_EQ(the.plan.n_promotions, 1);
+	end();
+}
+
+JT_CASE(stopped_files_get_a_new_standby)
+{
+	begin("app", "");
+	put("/volume/shop/data", &wire_kept_volume_desc,
+	    &(struct wire_kept_volume){.deployment = "shop",
+				       .volume = "data",
+				       .engine_name = "jaco_shop_data",
+				       .node = "n1",
+				       .revision = 1});
+	jaco_view_remove(&the.view, "/replica/shop/db/0");
+	jaco_view_remove(&the.view, jaco_standby_key("shop", the.id, &the.arena));
+	set_stopped(true);
+	JT_STR(current()->from_node, "n1");
+	end();
+}
+
+JT_CASE(a_standby_stays_on_an_absent_node_until_that_is_overdue)
+{
+	begin("app", "");
+	put("/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2",
+				.intent = JACO_NODE_INTENT_DRAINING,
+				.absent = true,
+				.drain_started = (uint64_t)the.now_ms});
+	lose("n2");
+	wait_for(JACO_ABSENCE_MS - 1);
+	JT_FALSE(first()->retired);
+	wait_for(1);
+	JT_TRUE(first()->retired);
 	end();
 }
 
@@ -357,7 +523,7 @@ JT_CASE(a_copy_whose_original_was_replaced_is_kept_and_advised)
 			     .checked = true, .complete = true, .foreign = true, .broken = true});
 	wait_for(10 * RESCHEDULE_MS);
 	JT_FALSE(first()->retired);
-	JT_TRUE(strstr(first_alarm(), "on n1 was deleted or replaced") != NULL);
+	JT_STR(COMMANDS_IN(the, STANDBY_DETACHED), "jaco promote shop/db");
 	end();
 }
 
@@ -365,7 +531,8 @@ JT_CASE(a_missing_original_is_replaced_by_the_standby_and_not_by_a_backup)
 {
 	begin(POSTGRES, "");
 	put_replica("settled", "data_missing");
-	JT_TRUE(strstr(first_alarm(), "loses nothing; run `jaco promote shop/db`") != NULL);
+	JT_STR(COMMANDS_IN(the, STANDBY_DETACHED), "jaco promote shop/db");
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_DETACHED)->cause, "loses nothing"));
 	JT_EQ(jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena).alarms.n, 1);
 	put_replica("settled", "pulling");
 	deploy(POSTGRES, "standby: true", "name: restored");
@@ -398,8 +565,8 @@ JT_CASE(an_old_copy_is_a_fault)
 {
 	begin("app", "");
 	report("n1", (struct wire_obs_standby){.problem = "the disk is full"});
-	JT_TRUE(jaco_str_starts(first_alarm(), "the standby of shop/db is behind: it lacks the "
-					       "changes of the last 60m: the disk is full;"));
+	JT_NOT_NULL(CONDITION_IN(the, STANDBY_BEHIND));
+	JT_TRUE(strstr(CONDITION_IN(the, STANDBY_BEHIND)->cause, "last 60m: the disk is full"));
 	end();
 }
 
@@ -504,18 +671,61 @@ JT_CASE(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy)
 	lose_engine();
 	wait_for(10 * RESCHEDULE_MS);
 	JT_TRUE(the.plan.n_promotions == 0);
-	JT_TRUE(has_note("if that engine cannot be started, run `jaco promote shop/db`"));
+	JT_STR(COMMANDS_IN(the, STANDBY_OFFERED), "jaco promote shop/db");
 	end();
 }
 
-JT_MAIN(JT_RUN(status_does_not_advise_waiting_for_the_old_node_after_the_switch),
+static struct wire_without_row without_n1(void)
+{
+	struct wire_without_row row = {.deployment = "shop", .service = "db"};
+
+	standby_predict(&row, &the.view, the.reschedule_ms, &the.arena);
+	return row;
+}
+
+static bool is_promotion_advised(void)
+{
+	struct wire_status_report status =
+		jaco_report_status(&the.view, NULL, NULL, NULL, &the.arena);
+
+	for (size_t i = 0; i < status.alarms.n; i++)
+		if (strstr(status.alarms.v[i], "jaco promote"))
+			return true;
+	return false;
+}
+
+JT_CASE(nobody_counts_on_a_standby_whose_engine_is_dead)
+{
+	begin(POSTGRES, "");
+	JT_STR(without_n1().to, "n2");
+	lose("n1");
+	JT_TRUE(is_promotion_advised());
+	put("/obs/node/n2/engine", &wire_obs_engine_desc,
+	    &(struct wire_obs_engine){.state = "engine_unavailable"});
+	wait_for(RESCHEDULE_MS);
+	JT_NULL(without_n1().to);
+	JT_FALSE(is_promotion_advised());
+	JT_EQ(the.plan.n_promotions, 0);
+	end();
+}
+
+JT_MAIN(JT_RUN(an_old_primary_is_waited_for_longer_if_it_was_drained),
+	JT_RUN(the_data_of_an_old_primary_stays_until_it_has_followed_the_new_one),
+	JT_RUN(the_data_of_an_old_primary_stays_if_the_new_one_is_lost),
+	JT_RUN(a_stopped_database_keeps_its_standby_until_it_starts),
+	JT_RUN(stopped_files_get_a_new_standby),
+	JT_RUN(nobody_counts_on_a_standby_whose_engine_is_dead),
+	JT_RUN(status_does_not_advise_waiting_for_the_old_node_after_the_switch),
 	JT_RUN(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy),
 	JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
 	JT_RUN(a_report_of_an_earlier_round_does_not_make_it_synchronous),
 	JT_RUN(a_standby_that_lost_its_copy_is_not_promoted),
 	JT_RUN(a_synchronous_standby_takes_over_after_ten_seconds),
 	JT_RUN(a_copy_takes_over_only_if_the_loss_is_allowed),
+	JT_RUN(a_primary_that_keeps_exiting_hands_over_once),
+	JT_RUN(neither_a_bad_release_nor_a_copy_hands_over),
 	JT_RUN(a_round_does_not_end_during_a_promotion),
+	JT_RUN(a_standby_stays_on_an_absent_node_until_that_is_overdue),
 	JT_RUN(a_drain_promotes_a_primary_and_moves_a_standby),
 	JT_RUN(a_retired_record_stays_until_both_nodes_have_cleaned_up),
 	JT_RUN(the_last_copy_is_never_removed),

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
@@ -83,19 +84,12 @@ static struct source read_long(const struct jaco_yaml_node *item)
 			       .is_read_only = is_true(jaco_yaml_text(item, "read_only"))};
 }
 
-static bool is_below(const char *path, const char *dir)
-{
-	size_t n = strlen(dir);
-
-	return strncmp(path, dir, n) == 0 && (path[n] == '\0' || path[n] == '/');
-}
-
 static struct source read_source(struct jaco_client *client, const struct jaco_yaml_node *item)
 {
 	struct source out =
 		item->kind == JACO_YAML_MAP ? read_long(item) : read_short(client, item->text);
 
-	out.is_script = is_below(out.target, "/docker-entrypoint-initdb.d");
+	out.is_script = jaco_path_is_below(out.target, "/docker-entrypoint-initdb.d");
 	return out;
 }
 
@@ -185,7 +179,8 @@ static bool is_hidden(struct jaco_client *client, const struct jaco_yaml_node *v
 	for (size_t i = 0; i < volumes->n; i++) {
 		const char *other = target_of(client, volumes->entries[i].value);
 
-		if (strcmp(other, dir) != 0 && is_below(other, dir) && is_below(path, other))
+		if (strcmp(other, dir) != 0 && jaco_path_is_below(other, dir) &&
+		    jaco_path_is_below(path, other))
 			return true;
 	}
 	return false;
@@ -220,7 +215,7 @@ static bool is_writable(struct jaco_client *client, const struct jaco_yaml_node 
 	for (size_t i = 0; i < volumes->n; i++) {
 		const char *other = target_of(client, volumes->entries[i].value);
 
-		if (strcmp(other, target) != 0 && is_below(target, other))
+		if (strcmp(other, target) != 0 && jaco_path_is_below(target, other))
 			return false;
 	}
 	return true;
@@ -426,7 +421,7 @@ static struct jaco_strings list_written(struct jaco_client *client,
 static bool is_written(const struct jaco_strings *written, const char *path)
 {
 	for (size_t i = 0; i < written->n; i++)
-		if (is_below(path, written->items[i]))
+		if (jaco_path_is_below(path, written->items[i]))
 			return true;
 	return false;
 }
@@ -450,7 +445,7 @@ static void add_mount_points(struct jaco_client *client, const struct jaco_yaml_
 		const char *rest = other + strlen(source->target);
 		bool is_file;
 
-		if (!is_below(other, source->target) || !*rest)
+		if (!jaco_path_is_below(other, source->target) || !*rest)
 			continue;
 		is_file = jaco_yaml_get(item, "content") ||
 			  !is_directory(client, jaco_arena_printf(client->arena, "%s%s",
@@ -471,7 +466,7 @@ static void add_written_below(struct folding *folding, struct jaco_yaml_node *vo
 		const char *path = folding->written.items[i], *target;
 		struct jaco_yaml_node *bind;
 
-		if (!is_below(path, source->path))
+		if (!jaco_path_is_below(path, source->path))
 			continue;
 		target = jaco_arena_printf(client->arena, "%s%s", source->target,
 					   path + strlen(source->path));

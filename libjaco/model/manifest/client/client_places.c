@@ -4,6 +4,7 @@
  * caller keeps for containers (jaco_manifest_options.place). */
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
@@ -16,9 +17,7 @@ struct bind {
 /* What follows @dir in @path: "" or "/name".  NULL if @path is outside. */
 static const char *places_suffix(const char *path, const char *dir)
 {
-	size_t n = strlen(dir);
-
-	return strncmp(path, dir, n) == 0 && (!path[n] || path[n] == '/') ? path + n : NULL;
+	return jaco_path_is_below(path, dir) ? path + strlen(dir) : NULL;
 }
 
 bool jaco_client_is_placed(const struct jaco_client *client, const char *path)

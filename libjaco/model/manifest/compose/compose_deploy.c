@@ -275,6 +275,7 @@ static void fill_failure_action(struct jaco_read *read, const struct jaco_yaml_n
 
 	if (!jaco_read_text(read, node, &text) || !text || !*text)
 		return;
+	rollout->on_failure_is_written = true;
 	if (strcmp(text, "rollback") == 0)
 		rollout->on_failure = JACO_ON_FAILURE_ROLLBACK;
 	else if (strcmp(text, "pause") == 0)

@@ -127,7 +127,7 @@ static const struct jaco_key_row build_rows[] = {
 	{"labels", JACO_SILENT, NULL},
 	{"network", JACO_SILENT, NULL},
 	{"no_cache", JACO_SILENT, NULL},
-	{"no_cache_filter", JACO_SILENT, NULL, .since = 1},
+	{"no_cache_filter", JACO_SILENT, NULL, .since = JACO_FEATURE_EARLY_KEYS},
 	{"platforms", JACO_SILENT, NULL},
 	{"privileged", JACO_SILENT, NULL},
 	{"provenance", JACO_SILENT, NULL},
@@ -271,9 +271,11 @@ const struct jaco_key_row jaco_compose_service_rows[] = {
 	{"pids_limit", JACO_HONOURED, jaco_compose_fill_limit, R(pids)},
 	{"platform", JACO_HONOURED, jaco_compose_fill_platform, S(platform)},
 	{"ports", JACO_HONOURED, jaco_compose_fill_ports},
-	{"post_start", JACO_HONOURED, jaco_compose_fill_hooks, S(post_start), .since = 1},
-	{"pre_start", JACO_HONOURED, fill_pre_start, .since = 1},
-	{"pre_stop", JACO_HONOURED, jaco_compose_fill_hooks, S(pre_stop), .since = 1},
+	{"post_start", JACO_HONOURED, jaco_compose_fill_hooks, S(post_start),
+	 .since = JACO_FEATURE_EARLY_KEYS},
+	{"pre_start", JACO_HONOURED, fill_pre_start, .since = JACO_FEATURE_EARLY_KEYS},
+	{"pre_stop", JACO_HONOURED, jaco_compose_fill_hooks, S(pre_stop),
+	 .since = JACO_FEATURE_EARLY_KEYS},
 	{"privileged", JACO_HONOURED, jaco_fill_bool, S(privileged)},
 	{"profiles", JACO_HONOURED, jaco_fill_set, OWN(profiles)},
 	{"provider", JACO_REFUSED, NULL, 0, "run the provider as a service"},
@@ -302,7 +304,7 @@ const struct jaco_key_row jaco_compose_service_rows[] = {
 	{"volumes", JACO_HONOURED, jaco_compose_fill_volumes},
 	{"volumes_from", JACO_DIFFERENCE, jaco_compose_fill_volumes_from},
 	{"working_dir", JACO_HONOURED, jaco_compose_fill_directory, S(working_dir)},
-	{JACO_IMAGES_KEY, JACO_HONOURED, fill_images, 0, NULL, .since = 12},
+	{JACO_IMAGES_KEY, JACO_HONOURED, fill_images, 0, NULL, .since = JACO_FEATURE_PLATFORMS},
 	{NULL},
 };
 
@@ -311,7 +313,7 @@ void jaco_compose_read_service(struct jaco_read *read, const struct jaco_yaml_no
 {
 	out->map = map;
 	out->s.rollout = (struct jaco_rollout){.parallel = 1,
-					       .timeout_ms = 60000,
+					       .timeout_ms = 600000,
 					       .patience_ms = 60000,
 					       .drain_ms = 10000,
 					       .monitor_ms = 5000};

@@ -8,9 +8,8 @@
 #include "libjaco/model/manifest/overlay/overlay.h"
 #include "libjaco/model/recipe/recipe.h"
 
-#define KEEP_MAX      1000
-#define TIMEOUT_MS    86400000 /* a hanging dump would block all later ones */
-#define RECIPES_SINCE 16       /* as jaco_key_row.since */
+#define KEEP_MAX   1000
+#define TIMEOUT_MS 86400000 /* a hanging dump would block all later ones */
 
 static const char *const keep_default[] = {"--keep-daily",   "7", "--keep-weekly", "4",
 					   "--keep-monthly", "6"};
@@ -167,7 +166,8 @@ static void backup_add_database(struct jaco_read *read, const struct jaco_yaml_n
 	if (!backup_check_database(read, &part))
 		return;
 	if (!part.dump)
-		jaco_read_since(read, RECIPES_SINCE, "database backups without a dump command");
+		jaco_read_since(read, JACO_FEATURE_RECIPES,
+				"database backups without a dump command");
 	if (part.sqlite)
 		part.sqlite = jaco_compose_clean_path(read->arena, part.sqlite);
 	part.part = part.service;

@@ -125,7 +125,8 @@ static const struct jaco_key_row jaco_overlay_job_rows[] = {
 	{"service", JACO_HONOURED, job_fill_service},
 	{"timeout", JACO_HONOURED, job_fill_timeout},
 	{"timezone", JACO_HONOURED, jaco_overlay_fill_timezone},
-	{"user", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay_job, user), .since = 20},
+	{"user", JACO_HONOURED, jaco_fill_text, offsetof(struct overlay_job, user),
+	 .since = JACO_FEATURE_JOB_USER},
 	{NULL},
 };
 

@@ -11,11 +11,6 @@
 #include "libjaco/model/netmatch.h"
 #include "libjaco/model/rate.h"
 
-/* as jaco_key_row.since */
-#define MAINTENANCE_TEXT_SINCE 5
-#define ALLOW_IPV6_SINCE       11
-#define ASK_SINCE              13
-
 struct route_form {
 	struct jaco_route r;
 	bool tls_is_set;
@@ -294,7 +289,7 @@ static void fill_allow(struct jaco_read *read, const struct jaco_yaml_node *node
 			continue;
 		}
 		if (strchr(allow->items[i], ':'))
-			jaco_read_since(read, ALLOW_IPV6_SINCE, "allow with IPv6 addresses");
+			jaco_read_since(read, JACO_FEATURE_ALLOW_IPV6, "allow with IPv6 addresses");
 		jaco_netmatch_render(text, &net);
 		allow->items[i] = jaco_arena_strdup(read->arena, text);
 	}
@@ -320,7 +315,7 @@ static void fill_cors(struct jaco_read *read, const struct jaco_yaml_node *node,
 
 static const struct jaco_key_row timeout_rows[] = {
 	{"connect", JACO_HONOURED, jaco_fill_duration, T(connect_ms)},
-	{"hold", JACO_HONOURED, jaco_fill_duration, T(hold_ms), .since = 4},
+	{"hold", JACO_HONOURED, jaco_fill_duration, T(hold_ms), .since = JACO_FEATURE_HOLD},
 	{"idle", JACO_HONOURED, jaco_fill_duration, T(idle_ms)},
 	{"response", JACO_HONOURED, jaco_fill_duration, T(response_ms)},
 	{NULL},
@@ -381,9 +376,9 @@ static void fill_same_site(struct jaco_read *read, const struct jaco_yaml_node *
 
 static const struct jaco_key_row sticky_rows[] = {
 	{"cookie", JACO_HONOURED, jaco_fill_text, offsetof(struct sticky_form, cookie)},
-	{"same_site", JACO_HONOURED, fill_same_site, .since = JACO_FORWARD_AUTH_SINCE},
+	{"same_site", JACO_HONOURED, fill_same_site, .since = JACO_FEATURE_ROUTE_OPTIONS},
 	{"secure", JACO_HONOURED, jaco_fill_bool, offsetof(struct sticky_form, is_secure),
-	 .since = JACO_FORWARD_AUTH_SINCE},
+	 .since = JACO_FEATURE_ROUTE_OPTIONS},
 	{"ttl", JACO_HONOURED, jaco_fill_duration, offsetof(struct sticky_form, ttl)},
 	{NULL},
 };
@@ -439,7 +434,7 @@ static void fill_maintenance(struct jaco_read *read, const struct jaco_yaml_node
 	}
 	route->maintenance = true;
 	route->maintenance_text = node->text;
-	jaco_read_since(read, MAINTENANCE_TEXT_SINCE, "maintenance with HTML");
+	jaco_read_since(read, JACO_FEATURE_ERROR_PAGES, "maintenance with HTML");
 }
 
 static void fill_weight(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -453,31 +448,32 @@ static void fill_weight(struct jaco_read *read, const struct jaco_yaml_node *nod
 
 const struct jaco_key_row jaco_overlay_route_rows[] = {
 	{"allow", JACO_HONOURED, fill_allow, offsetof(struct jaco_route, allow)},
-	{"ask", JACO_HONOURED, fill_ask, .since = ASK_SINCE},
+	{"ask", JACO_HONOURED, fill_ask, .since = JACO_FEATURE_ASK},
 	{"balance", JACO_HONOURED, fill_balance},
 	{"basic_auth", JACO_HONOURED, fill_basic_auth},
-	{"compress", JACO_HONOURED, jaco_fill_bool, T(compress), .since = 4},
-	{"cors", JACO_HONOURED, fill_cors, T(cors), .since = 4},
+	{"compress", JACO_HONOURED, jaco_fill_bool, T(compress),
+	 .since = JACO_FEATURE_COMPRESS_CORS},
+	{"cors", JACO_HONOURED, fill_cors, T(cors), .since = JACO_FEATURE_COMPRESS_CORS},
 	{"domain", JACO_HONOURED, fill_domain},
 	{"forward_auth", JACO_HONOURED, jaco_overlay_fill_forward_auth, T(forward_auth),
-	 .since = JACO_FORWARD_AUTH_SINCE},
+	 .since = JACO_FEATURE_FORWARD_AUTH},
 	{"h2c", JACO_HONOURED, jaco_fill_bool, T(h2c)},
 	{"headers", JACO_HONOURED, .rows = headers_rows, .text = "headers"},
 	{"health", JACO_HONOURED, fill_health},
-	{"https", JACO_HONOURED, jaco_fill_bool, T(https), .since = JACO_FORWARD_AUTH_SINCE},
+	{"https", JACO_HONOURED, jaco_fill_bool, T(https), .since = JACO_FEATURE_ROUTE_OPTIONS},
 	{"maintenance", JACO_HONOURED, fill_maintenance},
 	{"max_body", JACO_HONOURED, jaco_fill_size, T(max_body_bytes)},
 	{"path", JACO_HONOURED, fill_path},
 	{"port", JACO_HONOURED, fill_port, T(port)},
-	{"rate", JACO_HONOURED, fill_rate, .since = 1},
+	{"rate", JACO_HONOURED, fill_rate, .since = JACO_FEATURE_EARLY_KEYS},
 	{"redirect", JACO_HONOURED, fill_redirect},
 	{"service", JACO_HONOURED, jaco_fill_text, T(service)},
 	{"sticky", JACO_HONOURED, fill_sticky},
 	{"strip_path", JACO_HONOURED, jaco_fill_bool, T(strip_path)},
 	{"timeouts", JACO_HONOURED, .rows = timeout_rows, .text = "timeouts"},
 	{"tls", JACO_HONOURED, fill_tls},
-	{"wake", JACO_HONOURED, jaco_fill_tri, T(wake), .since = JACO_FORWARD_AUTH_SINCE},
-	{"weight", JACO_HONOURED, fill_weight, .since = 1},
+	{"wake", JACO_HONOURED, jaco_fill_tri, T(wake), .since = JACO_FEATURE_ROUTE_OPTIONS},
+	{"weight", JACO_HONOURED, fill_weight, .since = JACO_FEATURE_EARLY_KEYS},
 	{NULL},
 };
 

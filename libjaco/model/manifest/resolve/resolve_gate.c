@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
@@ -136,12 +137,9 @@ static bool is_gated_path(const char *path)
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(sockets); i++)
 		if (jaco_str_ends(path, sockets[i])) /* a rootless engine's is somewhere else */
 			return true;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++) {
-		size_t n = strlen(trees[i]);
-
-		if (strncmp(path, trees[i], n) == 0 && (path[n] == '\0' || path[n] == '/'))
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
+		if (jaco_path_is_below(path, trees[i]))
 			return !jaco_str_starts(path, "/var/lib/jaco/files/");
-	}
 	return false;
 }
 

@@ -47,7 +47,7 @@ static void check_target(struct resolve *resolve, size_t index, const char *key,
 				    "belongs to JACO's ingress",
 				    name, port);
 	else
-		jaco_read_since(resolve->read, JACO_FORWARD_AUTH_SINCE,
+		jaco_read_since(resolve->read, JACO_FEATURE_ROUTE_OPTIONS,
 				"a route to a service with network_mode: host");
 }
 

@@ -176,8 +176,10 @@ static void resolve_rollout(struct compose_service *service, const struct overla
 		rollout->order = overlay->rollout.order;
 		rollout->order_is_set = true;
 	}
-	if (overlay && overlay->on_failure_is_set)
+	if (overlay && overlay->on_failure_is_set) {
 		rollout->on_failure = overlay->rollout.on_failure;
+		rollout->on_failure_is_written = true;
+	}
 	if (overlay && overlay->parallel.is_set)
 		rollout->parallel = (uint32_t)overlay->parallel.value;
 	if (overlay && overlay->timeout_ms.is_set)
@@ -241,6 +243,8 @@ static void resolve_placement(struct resolve *resolve, struct compose_service *s
 	s->placement = service->is_global ? JACO_PLACE_GLOBAL : JACO_PLACE_SPREAD;
 	if (overlay && overlay->placement_is_set)
 		s->placement = overlay->placement;
+	s->placement_is_set = service->is_global || s->max_replicas_per_node ||
+			      (overlay && overlay->placement_is_set);
 	if (overlay) {
 		s->hosts = overlay->hosts;
 		s->hosts_pos = overlay->hosts_pos;

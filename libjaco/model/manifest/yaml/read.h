@@ -7,6 +7,7 @@
 #pragma once
 
 #include "libjaco/base/limits.h"
+#include "libjaco/model/feature.h"
 #include "libjaco/model/manifest/finding.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
@@ -18,7 +19,7 @@ struct jaco_read {
 	bool is_client;         /* a person is there to mend it: jaco_read_mistake() */
 	/* where an unknown key belongs, as a remedy; NULL, or answering NULL: nobody knows */
 	const char *(*find_home)(struct jaco_read *read, const struct jaco_yaml_entry *entry);
-	uint32_t since; /* the newest key there was, and its name */
+	enum jaco_feature since; /* the newest key there was, and its name */
 	const char *newest;
 	size_t depth;
 	struct {
@@ -116,12 +117,12 @@ struct jaco_key_row {
 	jaco_fill_fn *fill; /* gets base + offset */
 	size_t offset;
 	const char *text;
-	uint32_t since; /* so many abilities has a member that knows the key (feature_gate.h) */
+	enum jaco_feature since; /* every member must support it before the key is accepted */
 	const struct jaco_key_row *rows; /* instead of fill: of a mapping, which text names */
 };
 
-/* The manifest uses @what, which only members with at least @since abilities support. */
-void jaco_read_since(struct jaco_read *read, uint32_t since, const char *what);
+/* The manifest uses @what, which needs the feature @since. */
+void jaco_read_since(struct jaco_read *read, enum jaco_feature since, const char *what);
 
 /* Walk @map by @rows (sorted by key, ended by a NULL key).  Unknown keys are refused with the
  * nearest known one; keys beginning with "x-" pass.  @what: "a service". */

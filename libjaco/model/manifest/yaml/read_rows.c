@@ -46,7 +46,7 @@ static void refuse_unknown(struct jaco_read *read, const struct jaco_yaml_entry 
 				"unknown key \"%.80s\" in %s", entry->key, what);
 }
 
-void jaco_read_since(struct jaco_read *read, uint32_t since, const char *what)
+void jaco_read_since(struct jaco_read *read, enum jaco_feature since, const char *what)
 {
 	if (since <= read->since)
 		return;

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * reboot.c - jaco server reboot: reboots servers one at a time, around jaco node handover.
+ *
+ * The servers keep the progress, so that any machine can continue.  Before its reboot, a server
+ * gets two marks, of which only one survives the reboot.  The end of the run removes that one. */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/connect/ssh.h"
+#include "cli/fleet/fleet.h"
+#include "libjaco/base/hash.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+
+#define MARK          "/var/lib/jaco/rebooted"
+#define VOLATILE_MARK "/run/jaco-reboot"
+#define RETRY_MS      1000
+
+/* In the order in which servers have their turn.  Leadership thus moves once. */
+enum reboot_state { REBOOT_DONE, REBOOT_BEGUN, REBOOT_DUE, REBOOT_LEADER, REBOOT_SELF, REBOOT_END };
+
+struct reboot {
+	const char *command;   /* --run; or NULL */
+	unsigned long long id; /* of a run with that command */
+	int64_t timeout_ms;
+	bool only_if_needed;
+	enum reboot_state state; /* of the server at hand */
+};
+
+/* Prints a reboot_state, once the server is up.  A mark counts for a day. */
+static const char state_script[] =
+	"[ \"$(systemctl is-system-running)\" != stopping ] || "
+	"{ echo 'it is still shutting down' >&2; exit 1; }\n"
+	"status=$(jaco cluster status -o json) || exit\n"
+	"if find " MARK " -mmin -1440 -exec cat {} + 2>/dev/null | grep -qx %llx; then\n"
+	"if [ -e " VOLATILE_MARK " ]; then echo 1; else echo 0; fi\n"
+	"elif echo \"$status\" | grep -q '\"is_leader\": true'; then echo 3; else echo 2; fi";
+
+/* Without unattended-upgrades, Debian does not announce a new kernel. */
+static const char needed_script[] =
+	"new=$(ls /boot/vmlinuz-* 2>/dev/null | sort -V | tail -n 1)\n"
+	"if [ -e /run/reboot-required ] || { [ -n \"$new\" ] && "
+	"[ \"$new\" != \"/boot/vmlinuz-$(uname -r)\" ]; }; then echo yes; fi";
+
+/* Returns the state of @host once it responds; with @must_be_done, once it has rebooted. */
+static int reboot_await_state(struct cli *cli, const struct reboot *reboot, const char *host,
+			      bool must_be_done, struct jaco_err *err)
+{
+	const char *script = jaco_arena_printf(&cli->arena, state_script, reboot->id);
+	struct jaco_time began = jaco_time_now();
+
+	for (unsigned n = 0;; n++) {
+		jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+		int rc, state;
+
+		*err = JACO_ERR_INIT;
+		rc = ssh_run(host, script, -1, &output, err);
+		state = rc >= 0 && output.n >= 2 ? output.data[output.n - 2] - '0' : -1;
+		if (state == REBOOT_DONE || (!must_be_done && state > 0 && state < REBOOT_SELF))
+			return state;
+		if (rc >= 0)
+			jaco_err_set(err, JACO_TIMEOUT, "it has not rebooted");
+		if (rc == -JACO_PERMISSION_DENIED)
+			return rc;
+		if (cli_opt(cli, "dry-run"))
+			return jaco_err_wrap(err, "a reboot would wait for it");
+		if (jaco_time_diff_ms(jaco_time_now(), began) >= reboot->timeout_ms)
+			return jaco_err_wrap(err, "it is not back in time");
+		if (n == 0 && !must_be_done)
+			fanout_print("waiting for it: %s", err->text);
+		(void)poll(NULL, 0, RETRY_MS);
+	}
+}
+
+/* A fanout_fn: the result is the server's state.  It prints what its reboot will take down. */
+static int reboot_survey_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
+{
+	int state = reboot_await_state(cli, ctx, host, false, err);
+
+	if (state < 0 || (state != REBOOT_DONE &&
+			  ssh_run(host, "jaco node handover --dry-run", -1, NULL, err) < 0))
+		return jaco_err_pass(err);
+	fanout_set_result("%d",
+			  state != REBOOT_DONE && ssh_is_this_machine(host) ? REBOOT_SELF : state);
+	return 0;
+}
+
+/* Runs the user's command.  Returns 1 if @host is to reboot, else 0. */
+static int reboot_prepare(const struct reboot *reboot, const char *host, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+
+	if (reboot->state == REBOOT_BEGUN)
+		return 1;
+	if (reboot->command && ssh_run(host, reboot->command, -1, NULL, err) < 0)
+		return jaco_err_wrap(err, "the command of --run failed");
+	if (!reboot->only_if_needed)
+		return 1;
+	return ssh_run(host, needed_script, -1, &output, err) < 0 ? jaco_err_pass(err)
+								  : output.n > 0;
+}
+
+static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const char *host,
+			    struct jaco_err *err)
+{
+	const char *mark = jaco_arena_printf(
+		&cli->arena, "touch " VOLATILE_MARK " && echo %llx >" MARK, reboot->id);
+
+	if ((reboot->state != REBOOT_SELF && ssh_run(host, mark, -1, NULL, err) < 0) ||
+	    ssh_run(host, "jaco node handover", -1, NULL, err) < 0)
+		return jaco_err_pass(err);
+	if (reboot->state == REBOOT_SELF) {
+		fanout_print("this machine reboots in 5 seconds. Afterwards, check: jaco status");
+		return ssh_run(host,
+			       "systemd-run -q --on-active=5 --timer-property=AccuracySec=1s "
+			       "systemctl reboot",
+			       -1, NULL, err);
+	}
+	fanout_print("rebooting");
+	/* the reboot may end the connection first */
+	if (ssh_run(host, "systemctl reboot", -1, NULL, err) < 0 && err->code != JACO_UNAVAILABLE)
+		return jaco_err_pass(err);
+	return reboot_await_state(cli, reboot, host, true, err);
+}
+
+static int reboot_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
+{
+	const struct reboot *reboot = ctx;
+
+	if (reboot->state == REBOOT_DONE) {
+		fanout_print("was rebooted by an earlier run, which this one continues");
+	} else {
+		int rc = reboot_prepare(reboot, host, err);
+
+		if (rc == 0)
+			fanout_print("needs no reboot");
+		if (rc <= 0)
+			return rc;
+		if (reboot_shut_down(cli, reboot, host, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return reboot->state == REBOOT_SELF
+		       ? 0
+		       : ssh_run(host, "jaco node handover --end", -1, NULL, err);
+}
+
+static int reboot_unmark_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
+{
+	return ssh_run(host, "rm -f " MARK, -1, NULL, err);
+}
+
+static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host *servers, size_t n,
+		      struct jaco_err *err)
+{
+	size_t turn = 0;
+
+	for (reboot->state = REBOOT_DONE; reboot->state < REBOOT_END; reboot->state++)
+		for (size_t i = 0; i < n; i++) {
+			struct fanout_host one = {.host = servers[i].host};
+
+			if (servers[i].result[0] != '0' + (int)reboot->state)
+				continue;
+			turn++;
+			if (fanout_run(cli, &one, 1, reboot_one, reboot, err) < 0)
+				return jaco_err_pass(err);
+			if (one.has_failed)
+				return jaco_err_set(err, JACO_UNAVAILABLE,
+						    "the reboot stopped at %s, server %zu of %zu. "
+						    "Fix this, then run the same command to "
+						    "continue",
+						    one.host, turn, n);
+		}
+	return JACO_MIN(fanout_run(cli, servers, n, reboot_unmark_one, NULL, err), 1);
+}
+
+int server_reboot(struct cli *cli, struct jaco_err *err)
+{
+	struct fanout_host servers[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
+	struct reboot reboot = {.command = cli_opt(cli, "run"),
+				.timeout_ms = JACO_ABSENCE_MS,
+				.only_if_needed = cli_opt(cli, "if-needed") != NULL};
+	const char *timeout = cli_opt(cli, "timeout");
+	int n, n_failed;
+
+	if (timeout &&
+	    (!jaco_duration_parse(timeout, &reboot.timeout_ms) || reboot.timeout_ms <= 0))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--timeout %s is not a duration such as 10m", timeout);
+	reboot.id = jaco_hash_text(JACO_HASH_START, reboot.command ? reboot.command : "");
+	n = fleet_choose(cli, servers, err);
+	if (n < 0)
+		return n;
+	fleet_open(servers, (size_t)n);
+	n_failed = fanout_run(cli, servers, (size_t)n, reboot_survey_one, &reboot, err);
+	if (n_failed > 0)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "no server was rebooted");
+	if (n_failed < 0 || cli_opt(cli, "dry-run"))
+		return n_failed;
+	return reboot_all(cli, &reboot, servers, (size_t)n, err);
+}

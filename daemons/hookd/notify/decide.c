@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/hookd/notify/decide.h"
+
+#include <string.h>
+
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+
+#define ONCE_MS     (60 * 60 * 1000)      /* older one-time events are not reported */
+#define REMEMBER_MS (24 * 60 * 60 * 1000) /* keep ended alerts and their recurrence count */
+#define OVER_FACTOR 4                     /* times settle_ms; doubles with each recurrence */
+#define DOUBLINGS   5
+
+struct decide_alert *decide_find(struct decide *decide, const char *about)
+{
+	for (size_t i = 0; i < decide->n; i++)
+		if (strcmp(decide->v[i].about, about) == 0)
+			return &decide->v[i];
+	return NULL;
+}
+
+/* Is there nothing left to report about this alert? */
+static bool decide_is_closed(const struct decide_alert *one)
+{
+	return !one->is_active && !one->is_queued &&
+	       (one->is_over || one->is_once || !one->sent_ms);
+}
+
+/* Return a free slot or, if the table is full, the oldest closed alert; NULL if there is none. */
+static struct decide_alert *decide_make_room(struct decide *decide)
+{
+	struct decide_alert *oldest = NULL;
+
+	if (decide->n == decide->cap && decide->cap < DECIDE_ALERTS_MAX) {
+		decide->cap = JACO_MIN(decide->cap ? decide->cap * 2 : 16, DECIDE_ALERTS_MAX);
+		decide->v = jaco_realloc(decide->v, decide->cap * sizeof(*decide->v));
+	}
+	if (decide->n < decide->cap)
+		return &decide->v[decide->n++];
+	for (size_t i = 0; i < decide->n; i++)
+		if (decide_is_closed(&decide->v[i]) &&
+		    (!oldest || decide->v[i].last_ms < oldest->last_ms))
+			oldest = &decide->v[i];
+	return oldest;
+}
+
+static struct decide_alert *decide_get(struct decide *decide, const char *about)
+{
+	struct decide_alert *alert = decide_find(decide, about);
+
+	if (alert || !(alert = decide_make_room(decide)))
+		return alert;
+	*alert = (struct decide_alert){.is_active = false};
+	(void)jaco_str_format(alert->about, sizeof(alert->about), "%s", about);
+	return alert;
+}
+
+/* Keep the text on one line: it may quote a container, and a hook may put it in a mail header. */
+static void decide_set_text(struct decide_alert *alert, const char *event, const char *text,
+			    size_t summary_bytes)
+{
+	(void)jaco_str_format(alert->event, sizeof(alert->event), "%s", event);
+	(void)jaco_str_format(alert->text, sizeof(alert->text), "%s", text);
+	jaco_str_make_utf8(alert->text); /* truncation may split a character */
+	alert->summary_bytes = summary_bytes && summary_bytes + 2 < strlen(alert->text) &&
+					       alert->text[summary_bytes] == ';'
+				       ? summary_bytes
+				       : strlen(alert->text);
+	for (char *c = alert->text; *c; c++)
+		if ((unsigned char)*c < ' ' || *c == 0x7f)
+			*c = ' ';
+}
+
+void decide_update(struct decide *decide, const struct decide_fact *facts, size_t n, int64_t now_ms)
+{
+	for (size_t i = 0; i < decide->n;) {
+		struct decide_alert *one = &decide->v[i];
+
+		one->first_ms = JACO_MIN(one->first_ms, now_ms); /* the clock may be set back */
+		if (one->is_active || one->last_ms > now_ms)
+			one->last_ms = now_ms;
+		one->is_active = false;
+		if (decide_is_closed(one) && now_ms - one->last_ms > REMEMBER_MS)
+			*one = decide->v[--decide->n];
+		else
+			i++;
+	}
+	for (size_t i = 0; i < n; i++) {
+		bool is_recent = !facts[i].is_once || now_ms - facts[i].since_ms < ONCE_MS;
+		struct decide_alert *alert = is_recent ? decide_get(decide, facts[i].about) : NULL;
+
+		if (!alert)
+			continue; /* later facts may match existing alerts */
+		if (!alert->first_ms || now_ms - alert->last_ms > decide->settle_ms)
+			alert->first_ms = now_ms;
+		decide_set_text(alert, facts[i].event, facts[i].text, facts[i].summary_bytes);
+		alert->since_ms = facts[i].since_ms;
+		alert->is_once = facts[i].is_once;
+		alert->is_active = true;
+		alert->last_ms = now_ms;
+	}
+}
+
+void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, int64_t now_ms)
+{
+	struct decide_alert *alert = decide_get(decide, sent->about);
+
+	if (!alert || sent->sent_ms <= alert->sent_ms)
+		return;
+	if (!alert->last_ms) {
+		decide_set_text(alert, sent->event, sent->text, sent->summary_bytes);
+		alert->last_ms = now_ms; /* start the delay for its end now */
+	}
+	alert->sent_ms = sent->sent_ms;
+	alert->is_over = sent->is_over;
+	alert->is_once |= sent->is_once;
+	alert->times = sent->times;
+}
+
+/* When a notification is due; INT64_MAX if none is due in the current state. */
+static int64_t decide_due_ms(const struct decide *decide, const struct decide_alert *one,
+			     int64_t now_ms)
+{
+	unsigned doublings = JACO_MIN(one->times, DOUBLINGS);
+
+	if (one->is_queued)
+		return INT64_MAX;
+	if (one->is_once)
+		return one->is_active && !one->sent_ms && now_ms - one->since_ms < ONCE_MS
+			       ? now_ms
+			       : INT64_MAX;
+	if (one->is_active)
+		return !one->sent_ms || one->is_over ? one->first_ms + decide->settle_ms
+						     : INT64_MAX;
+	return one->sent_ms && !one->is_over
+		       ? one->last_ms + (decide->settle_ms * OVER_FACTOR << doublings)
+		       : INT64_MAX;
+}
+
+struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t *out_next_ms)
+{
+	for (size_t i = 0; i < decide->n; i++) {
+		struct decide_alert *one = &decide->v[i];
+		int64_t due = decide_due_ms(decide, one, now_ms);
+
+		if (due > now_ms) {
+			*out_next_ms = JACO_MIN(*out_next_ms, due);
+			continue;
+		}
+		one->is_queued = true;
+		return one;
+	}
+	return NULL;
+}
+
+void decide_fini(struct decide *decide)
+{
+	jaco_free(decide->v);
+	*decide = (struct decide){.settle_ms = decide->settle_ms};
+}

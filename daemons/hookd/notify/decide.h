@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * decide.h - decides when to notify a hook.  Pure: it compares the current facts with the
+ * notifications already sent.
+ *
+ * An alert must last for settle_ms before it is reported, and stay clear for longer before its end
+ * is reported.  Recurrences in between count as the same alert, and each later one lengthens that
+ * delay.  A flapping node therefore causes two calls, not a hundred. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "libjaco/base/limits.h"
+
+#define DECIDE_ALERTS_MAX 500
+#define DECIDE_ABOUT_MAX  256
+
+/* A current condition, or a one-time event (is_once). */
+struct decide_fact {
+	const char *about; /* stable key while it lasts: "node n2" */
+	const char *event; /* "alarm", "node", "certificate", "rollout" */
+	const char *text;  /* "problem; remedy" */
+	size_t summary_bytes; /* of the problem; 0: all of the text */
+	int64_t since_ms;  /* wall clock; 0: unknown */
+	bool is_once;
+};
+
+struct decide_alert {
+	char about[DECIDE_ABOUT_MAX + 1];
+	char event[16];
+	char text[JACO_TEXT_MAX + 1];
+	size_t summary_bytes; /* of the text before "; remedy" */
+	int64_t since_ms;
+	int64_t first_ms, last_ms; /* first and last seen by this process */
+	int64_t sent_ms;           /* 0: never */
+	unsigned times;            /* recurrences */
+	bool is_active, is_once;
+	bool is_over;     /* the last notification reported its end */
+	bool is_queued;   /* a notification is queued or in progress */
+	bool is_combined; /* part of the "and N more" notification */
+};
+
+struct decide {
+	struct decide_alert *v; /* owned */
+	size_t n, cap;
+	int64_t settle_ms; /* how long an alert must last */
+};
+
+void decide_fini(struct decide *decide);
+
+/* Returns NULL if there is no such alert.  The pointer is valid until the next call. */
+struct decide_alert *decide_find(struct decide *decide, const char *about);
+
+/* Update the alerts from the @facts that hold at @now_ms. */
+void decide_update(struct decide *decide, const struct decide_fact *facts, size_t n,
+		   int64_t now_ms);
+
+/* Record that this or another node reported the alert, or its end (is_over), at @sent->sent_ms. */
+void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, int64_t now_ms);
+
+/* Return the next alert whose start (is_active) or end is due, and mark it is_queued.  If none is
+ * due, return NULL and lower @out_next_ms to the time of the next check. */
+struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t *out_next_ms);

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * facts.c - lists the cluster conditions that do not resolve by themselves, and completed rollouts.
+ * A condition caused by another one is not reported separately. */
+#include "daemons/hookd/notify/facts.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/status/conditions.h"
+
+struct facts {
+	const struct jaco_view *view;
+	struct jaco_arena *arena;
+	struct decide_fact *v;
+	size_t n;
+};
+
+static void facts_add(struct facts *facts, struct decide_fact fact)
+{
+	facts->v = jaco_arena_append(facts->arena, facts->v, facts->n, sizeof(*facts->v));
+	facts->v[facts->n++] = fact;
+}
+
+/* The newest rollout to the current revision or to the one that it rolls back; NULL if none. */
+static const struct wire_rollout *facts_find_rollout(const struct facts *facts,
+						     const struct wire_deployment *deployment)
+{
+	const char *prefix = jaco_arena_printf(facts->arena, "/rollout/%s/", deployment->name);
+	const struct wire_rollout *newest = NULL;
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(facts->view, prefix, entry) {
+		const struct wire_rollout *one = entry->msg;
+
+		if ((one->to_revision == deployment->revision ||
+		     one->to_revision == deployment->undoes) &&
+		    (!newest || one->updated > newest->updated))
+			newest = one;
+	}
+	return newest;
+}
+
+/* Report a completed rollout, once per revision. */
+static void facts_add_rollout_done(struct facts *facts, const struct wire_deployment *deployment)
+{
+	const struct wire_rollout *rollout = facts_find_rollout(facts, deployment);
+	unsigned long long revision = deployment->revision;
+
+	if (!rollout || rollout->state != JACO_ROLLOUT_COMPLETED)
+		return;
+	facts_add(facts,
+		  (struct decide_fact){
+			  .about = jaco_arena_printf(facts->arena, "rollout of %s %llu",
+						     deployment->name, revision),
+			  .event = "rollout",
+			  .text = jaco_arena_printf(facts->arena, "%s: revision %llu is running",
+						    deployment->name, revision),
+			  .since_ms = (int64_t)rollout->updated,
+			  .is_once = true});
+}
+
+static const char *facts_event_type(const struct facts *facts,
+				    const struct jaco_conditions_item *one)
+{
+	const struct wire_deployment *deployment =
+		one->id == JACO_CONDITIONS_DEPLOYMENT
+			? jaco_keys_find_deployment(facts->view, one->deployment)
+			: NULL;
+	const struct wire_rollout *rollout =
+		deployment ? facts_find_rollout(facts, deployment) : NULL;
+
+	if (rollout && rollout->state != JACO_ROLLOUT_COMPLETED)
+		return "rollout";
+	return one->id == JACO_CONDITIONS_NODE_UNREACHABLE ? "node"
+	       : one->domain                               ? "certificate"
+							   : "alarm";
+}
+
+/* raftd normally reports stopped daemons, so it cannot report its own failure. */
+static void facts_add_raftd_down(struct facts *facts, const char *host)
+{
+	const char *summary = jaco_arena_printf(
+		facts->arena, "%s accepts no changes: jaco-raftd is not responding", host);
+
+	facts_add(facts,
+		  (struct decide_fact){
+			  .about = jaco_arena_printf(facts->arena, "daemon raftd of %s", host),
+			  .event = "alarm",
+			  .text = jaco_arena_printf(
+				  facts->arena,
+				  "%s; restart it on %s: `systemctl restart jaco-raftd`; its log: "
+				  "`journalctl -u jaco-raftd`",
+				  summary, host),
+			  .summary_bytes = strlen(summary)});
+}
+
+struct decide_fact *facts_list(const struct jaco_view *view,
+			       const struct wire_cluster_info *cluster, const char *raftd_down,
+			       struct jaco_arena *arena, size_t *out_n)
+{
+	const struct jaco_facts reported = {.cluster = cluster};
+	const struct jaco_conditions list = jaco_conditions_list(view, &reported, NULL, arena);
+	struct facts facts = {.view = view, .arena = arena};
+	const struct jaco_view_entry *entry;
+
+	if (raftd_down)
+		facts_add_raftd_down(&facts, raftd_down);
+	for (size_t i = 0; i < list.n; i++) {
+		const struct jaco_conditions_item *one = &list.v[i];
+
+		if (!jaco_conditions_item_needs_action(one) || one->is_result ||
+		    one->id == JACO_CONDITIONS_HOOKS_FAILING) /* hookd's own failure */
+			continue;
+		facts_add(&facts,
+			  (struct decide_fact){
+				  .about = one->key,
+				  .event = facts_event_type(&facts, one),
+				  .text = jaco_conditions_item_text(one, arena),
+				  .summary_bytes = strlen(jaco_conditions_item_what(one, arena)),
+				  .since_ms = (int64_t)one->since});
+	}
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+		bool is_healthy = true;
+
+		for (size_t i = 0; i < list.n; i++)
+			is_healthy &= list.v[i].id != JACO_CONDITIONS_DEPLOYMENT ||
+				      !jaco_str_eq(list.v[i].deployment,
+						   entry->key + strlen("/deployment/"));
+		if (is_healthy)
+			facts_add_rollout_done(&facts, entry->msg);
+	}
+	*out_n = facts.n;
+	return facts.v;
+}

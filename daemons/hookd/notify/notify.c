@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * notify.c - delivers the queued notifications of each hook in order.  A failed delivery is retried
+ * with exponential backoff, and dropped after a day. */
+#include <string.h>
+
+#include "daemons/hookd/hookd.h"
+#include "libjaco/base/digest.h"
+#include "libjaco/base/log.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/status/report.h"
+
+#define QUEUE_MAX     10 /* queued per hook; further alerts are combined into one */
+#define GIVE_UP_MS    (24 * 60 * 60 * 1000)
+#define PAUSE_PART    6  /* first retry delay is hooks.settle / 6: 5 s */
+#define PAUSE_TIMES   60 /* longest retry delay, as a multiple of the first: 5 min */
+#define FAILING_TIMES 2  /* another node takes over after 2 * hooks.settle */
+
+/* --- one notification --- */
+
+static void notify_dequeue(struct hook *hook, struct notification *item)
+{
+	TAILQ_REMOVE(&hook->queue, item, link);
+	hook->n_queued--;
+	jaco_arena_fini(&item->arena);
+	jaco_free(item);
+}
+
+static void notify_mark_sent(struct hook *hook, struct decide_alert *alert, bool is_over)
+{
+	int64_t now = jaco_time_wall_ms();
+	struct decide_alert sent = *alert;
+
+	sent.times += alert->is_over && !is_over;
+	sent.is_over = is_over;
+	sent.sent_ms = JACO_MAX(now, alert->sent_ms + 1);
+	alert->is_queued = alert->is_combined = false;
+	decide_mark_sent(&hook->decide, &sent, now);
+}
+
+/* Mark the notification's alerts as sent, and check whether more notifications are due. */
+static void notify_complete(struct hook *hook, const struct notification *item)
+{
+	struct decide *decide = &hook->decide;
+	struct decide_alert *alert = decide_find(decide, item->call.about);
+
+	if (alert)
+		notify_mark_sent(hook, alert, jaco_str_eq(item->call.state, "over"));
+	for (size_t i = 0; !alert && i < decide->n; i++) /* a combined notification */
+		if (decide->v[i].is_combined)
+			notify_mark_sent(hook, &decide->v[i], !decide->v[i].is_active);
+	jaco_timer_arm(&hook->hookd->wake, 0);
+}
+
+/* Has another node sent this notification since it was queued? */
+static bool notify_is_stale(struct hook *hook, const struct notification *item)
+{
+	struct decide_alert *alert = decide_find(&hook->decide, item->call.about);
+
+	if (!alert || alert->sent_ms == item->sent_ms)
+		return false;
+	alert->is_queued = false;
+	return true;
+}
+
+/* --- one hook --- */
+
+static void notify_on_delivered(void *ctx, const struct jaco_err *err);
+
+/* An empty queue clears the failing state, so that the next notification is sent at once. */
+static void notify_send_next(struct hook *hook)
+{
+	struct notification *item;
+
+	if (hook->delivery)
+		return;
+	while ((item = TAILQ_FIRST(&hook->queue)) && notify_is_stale(hook, item))
+		notify_dequeue(hook, item);
+	if (item)
+		hook->delivery = delivery_start(&hook->hookd->daemon->loop, hook->hookd->http,
+						hook->name, &item->call, notify_on_delivered, hook);
+	else
+		hook->failing_ms = 0;
+}
+
+static void notify_on_retry(struct jaco_timer *timer, void *ctx)
+{
+	notify_send_next(ctx);
+}
+
+static void notify_record_failure(struct hook *hook, const struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	hook->hookd->n_failures++;
+	if (!hook->failing_ms)
+		hook->failing_ms = jaco_time_wall_ms();
+	(void)jaco_str_format(hook->problem, sizeof(hook->problem), "%s", err->text);
+	jaco_log_warning("hook call failed", KV_STR(path, jaco_config_shown(hook->name, &arena)),
+			 KV_STR(reason, err->text));
+}
+
+static void notify_on_delivered(void *ctx, const struct jaco_err *err)
+{
+	struct hook *hook = ctx;
+	struct notification *item = TAILQ_FIRST(&hook->queue);
+
+	hook->delivery = NULL;
+	/* the clock may be set back */
+	item->begun_ms = JACO_MIN(item->begun_ms, jaco_time_wall_ms());
+	hook->failing_ms = JACO_MIN(hook->failing_ms, jaco_time_wall_ms());
+	if (err)
+		notify_record_failure(hook, err);
+	if (err && jaco_time_wall_ms() - item->begun_ms < GIVE_UP_MS) {
+		jaco_timer_arm(&hook->retry, hook->pause_ms);
+		hook->pause_ms = jaco_time_backoff(
+			hook->pause_ms, hook->decide.settle_ms / PAUSE_PART * PAUSE_TIMES);
+		jaco_timer_arm(&hook->hookd->wake, 0);
+		return;
+	}
+	if (!err) {
+		hook->hookd->n_sent++;
+		hook->failing_ms = 0;
+		hook->pause_ms = JACO_MAX(hook->decide.settle_ms / PAUSE_PART, 1);
+	}
+	notify_complete(hook, item);
+	notify_dequeue(hook, item);
+	notify_send_next(hook);
+}
+
+bool notify_is_failing(const struct hook *hook)
+{
+	int64_t until = jaco_time_wall_ms() - FAILING_TIMES * hook->decide.settle_ms;
+
+	return hook->failing_ms && hook->failing_ms < until;
+}
+
+/* --- queueing --- */
+
+static void notify_describe(struct notification *item, const struct decide_alert *alert)
+{
+	size_t n = alert->summary_bytes;
+	bool is_over = !alert->is_active && !alert->is_once;
+
+	item->call.event = jaco_arena_strdup(&item->arena, alert->event);
+	item->call.about = jaco_arena_strdup(&item->arena, alert->about);
+	item->call.since = (uint64_t)alert->since_ms;
+	item->call.state = is_over ? "over" : alert->is_once ? "done" : "begun";
+	if (!is_over)
+		item->call.text = jaco_arena_strdup(&item->arena, alert->text);
+	else if (jaco_str_eq(alert->event, "node"))
+		item->call.text = jaco_arena_printf(&item->arena, "%s is back",
+						    alert->about + strlen("node "));
+	else
+		item->call.text =
+			jaco_arena_printf(&item->arena, "over: %.*s", (int)n, alert->text);
+	if (!is_over && alert->text[n])
+		item->call.remedy = jaco_arena_strdup(&item->arena, alert->text + n + 2);
+}
+
+static void notify_describe_combined(const struct hook *hook, struct notification *item)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < hook->decide.n; i++)
+		n += hook->decide.v[i].is_combined;
+	item->call.event = "alarm";
+	item->call.state = "begun";
+	item->call.about = "more";
+	item->call.remedy = "jaco status lists them";
+	item->call.text =
+		jaco_arena_printf(&item->arena, "and %zu more changes; jaco status lists them", n);
+}
+
+/* The queued "and N more" notification, unless it is being delivered; otherwise NULL. */
+static struct notification *notify_find_combined(struct hook *hook)
+{
+	struct notification *item;
+
+	TAILQ_FOREACH(item, &hook->queue, link)
+		if (jaco_str_eq(item->call.about, "more") &&
+		    !(hook->delivery && item == TAILQ_FIRST(&hook->queue)))
+			return item;
+	return NULL;
+}
+
+/* If @alert is NULL, queue one notification for all alerts marked is_combined. */
+static void notify_enqueue(struct hook *hook, const struct decide_alert *alert)
+{
+	const struct jaco_daemon *daemon = hook->hookd->daemon;
+	const struct wire_cluster_meta *meta = jaco_view_getf(&daemon->view, "/cluster/meta");
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct notification *item = alert ? NULL : notify_find_combined(hook);
+
+	if (item) {
+		notify_describe_combined(hook, item);
+		return;
+	}
+	item = jaco_alloc(sizeof(*item));
+	*item = (struct notification){.arena = JACO_ARENA_INIT, .begun_ms = jaco_time_wall_ms()};
+	if (alert)
+		notify_describe(item, alert);
+	else
+		notify_describe_combined(hook, item);
+	item->sent_ms = alert ? alert->sent_ms : 0;
+	item->call.node = daemon->host;
+	if (meta)
+		item->call.cluster = jaco_arena_strdup(&item->arena, meta->name);
+	jaco_log_notice("calls", KV_STR(path, jaco_config_shown(hook->name, &arena)),
+			KV_STR(reason, item->call.text));
+	TAILQ_INSERT_TAIL(&hook->queue, item, link);
+	hook->n_queued++;
+	if (!hook->failing_ms) /* otherwise the retry timer sends it */
+		notify_send_next(hook);
+}
+
+void notify_queue_due(struct hook *hook, int64_t now_ms, int64_t *next_ms)
+{
+	struct decide_alert *alert;
+	bool is_combined = false;
+
+	while ((alert = decide_next(&hook->decide, now_ms, next_ms))) {
+		if (hook->n_queued < QUEUE_MAX)
+			notify_enqueue(hook, alert);
+		else
+			alert->is_combined = is_combined = true;
+	}
+	if (is_combined)
+		notify_enqueue(hook, NULL);
+}
+
+/* --- all hooks --- */
+
+static void notify_add_hook(struct hookd *hookd, const char *name)
+{
+	struct hook *hook = &hookd->hooks[hookd->n_hooks++];
+	int64_t settle_ms = hookd->daemon->config.hooks_settle;
+	char digest[JACO_SHA256_TEXT_BYTES];
+
+	*hook = (struct hook){.hookd = hookd,
+			      .name = name,
+			      .decide = {.settle_ms = settle_ms},
+			      .pause_ms = JACO_MAX(settle_ms / PAUSE_PART, 1)};
+	jaco_sha256_text(name, strlen(name), digest);
+	(void)jaco_str_format(hook->id, sizeof(hook->id), "%.8s", digest);
+	TAILQ_INIT(&hook->queue);
+	jaco_timer_init(&hookd->daemon->loop, &hook->retry, notify_on_retry, hook);
+}
+
+void notify_open(struct hookd *hookd)
+{
+	const struct jaco_config *config = &hookd->daemon->config;
+
+	if (*config->hooks_command)
+		notify_add_hook(hookd, config->hooks_command);
+	for (size_t i = 0; i < config->hooks_url.n; i++)
+		notify_add_hook(hookd, jaco_config_url(&config->hooks_url, i));
+}
+
+void notify_close(struct hookd *hookd)
+{
+	struct notification *item;
+
+	for (size_t i = 0; i < hookd->n_hooks; i++) {
+		struct hook *hook = &hookd->hooks[i];
+
+		delivery_cancel(hook->delivery);
+		jaco_timer_fini(&hook->retry);
+		while ((item = TAILQ_FIRST(&hook->queue)))
+			notify_dequeue(hook, item);
+		decide_fini(&hook->decide);
+	}
+	hookd->n_hooks = 0;
+}

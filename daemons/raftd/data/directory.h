@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * directory.h - records the node of a writable directory while no service's records tell it.
+ *
+ * Nodes do not report directories.  These records have revision 0, which schedd takes as a last
+ * resort, unlike the record of a move. */
+#pragma once
+
+#include "daemons/raftd/data/volume.h"
+
+/* Record the directories of @old whose writers are not in @now, which is NULL for a deletion.
+ * Errors: INTERNAL. */
+int directory_keep(struct draft *txn, const struct wire_deployment *old,
+		   const struct wire_deployment *now, struct jaco_err *err);
+
+/* Record that the directories which are new in @now are on @node, unless they have a record.  @old
+ * and @node may be NULL.  Errors: INTERNAL. */
+int directory_adopt(struct draft *txn, const struct wire_deployment *old,
+		    const struct wire_deployment *now, const char *node, struct jaco_err *err);

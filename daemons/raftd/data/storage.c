@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * storage.c - keeps the backup repository and its credentials sealed in the store. */
+#include <string.h>
+
+#include "daemons/raftd/data/storage.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/crypto/seal.h"
+#include "libjaco/model/manifest/service.h"
+
+#define KEY "/secret/backup"
+
+#define NAME "ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789"
+
+/* The keys become shell variables, so they must be valid names. */
+static int storage_check(const struct wire_backup_storage *storage, struct jaco_err *err)
+{
+	for (size_t i = 0; i < storage->env.n; i++) {
+		const char *name = storage->env.v[i].key;
+
+		if (!*name || jaco_ascii_is_digit(*name) || name[strspn(name, NAME)])
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "\"%.60s\" is not a valid variable name", name);
+	}
+	if (!wire_dict_get(&storage->env, "RESTIC_REPOSITORY") ||
+	    !wire_dict_get(&storage->env, "RESTIC_PASSWORD"))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "RESTIC_REPOSITORY and RESTIC_PASSWORD are required");
+	return 0;
+}
+
+int raftd_on_backup_setup(struct raftd *raftd, struct jaco_call *call,
+			  const struct wire_backup_storage *req, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0), sealed = JACO_BUF_INIT;
+	struct wire_sealed record = {.updated = (uint64_t)jaco_time_wall_ms()};
+	struct draft txn = api_begin(raftd, call);
+
+	draft_audit(&txn, JACO_AUDIT_BACKUP_STORAGE, call->identity, (const char *const[]){NULL});
+	if (req->env.n == 0) {
+		draft_delete(&txn, KEY);
+		return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
+	}
+	if (storage_check(req, err) < 0 ||
+	    jaco_pack(&packed, &wire_backup_storage_desc, req, err) < 0 ||
+	    jaco_seal_close(raftd->seal_key, KEY, packed.data, packed.n, &sealed, err) < 0)
+		return -(int)err->code;
+	record.data = (struct wire_bin){sealed.data, sealed.n};
+	draft_put(&txn, KEY, &wire_sealed_desc, &record);
+	return api_commit(&txn, call, NULL, api_reply_changed, NULL, err);
+}
+
+static int storage_find(struct raftd *raftd, struct jaco_arena *arena, struct wire_sealed *out,
+			struct jaco_err *err)
+{
+	int rc = store_get(&raftd->node.store, KEY, &wire_sealed_desc, arena, out, NULL, err);
+
+	return rc != 0 ? rc
+		       : jaco_err_set(err, JACO_PATH_NOT_FOUND,
+				      "the cluster has no storage for backups. Run: jaco backup "
+				      "setup REPOSITORY");
+}
+
+int storage_require(struct raftd *raftd, struct jaco_arena *arena,
+		    const struct wire_deployment *deployment, const struct wire_service *job,
+		    struct jaco_err *err)
+{
+	const char *name = job->name;
+	const struct wire_service *backup;
+	struct wire_sealed record;
+
+	if (jaco_str_starts(name, JACO_DRILL_JOB))
+		name = jaco_arena_printf(arena, JACO_BACKUP_JOB "%s",
+					 name + strlen(JACO_DRILL_JOB));
+	backup = deploy_service(deployment, name);
+	return backup && backup->job && backup->job->backup
+		       ? storage_find(raftd, arena, &record, err)
+		       : 0;
+}
+
+static int storage_read(struct raftd *raftd, struct jaco_arena *arena,
+			struct wire_backup_storage *out, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
+	struct wire_sealed record;
+
+	if (storage_find(raftd, arena, &record, err) < 0 ||
+	    jaco_seal_open(raftd->seal_key, KEY, record.data.data, record.data.n, &packed, err) < 0)
+		return -(int)err->code;
+	return jaco_unpack(&wire_backup_storage_desc, packed.data, packed.n, arena, out, err);
+}
+
+/* S3 signs its requests, and sends no secret. */
+bool storage_exposes_password(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_backup_storage storage = {.env = {.n = 0}};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *repository;
+
+	if (storage_read(raftd, &arena, &storage, &ignored) < 0)
+		return false;
+	repository = wire_dict_get(&storage.env, "RESTIC_REPOSITORY");
+	return repository && jaco_str_starts(repository, "rest:http://") &&
+	       (strchr(repository, '@') || wire_dict_get(&storage.env, "RESTIC_REST_PASSWORD"));
+}
+
+static void storage_reply(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
+{
+	const struct wire_backup_storage *storage = ctx;
+
+	jaco_call_reply(call, raftd_backup_storage, storage);
+}
+
+/* Reads by users are audited; reads by runtimed are not. */
+int raftd_on_backup_storage(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_nothing *req, struct jaco_err *err)
+{
+	struct wire_backup_storage *storage = jaco_arena_alloc(call->arena, sizeof(*storage));
+	struct draft txn;
+
+	if (storage_read(raftd, call->arena, storage, err) < 0)
+		return -(int)err->code;
+	if (call->role == ROLE_RUNTIMED) {
+		storage_reply(raftd, call, 0, storage);
+		return 0;
+	}
+	txn = api_begin(raftd, call);
+	draft_audit(&txn, JACO_AUDIT_BACKUP_STORAGE, call->identity,
+		    (const char *const[]){"read", "keys", NULL});
+	return api_commit(&txn, call, NULL, storage_reply, storage, err);
+}

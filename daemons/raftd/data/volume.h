@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * volume.h - records which engine volume holds a deployment's data when it is not the one that the
+ * compose file implies, because existing data was adopted or has replaced the original.
+ *
+ * The record /volume/<deployment>/<volume> outlives revisions, rollbacks and the deployment itself.
+ * Each revision copies the records that apply to it into revision.volumes, so the volumes of a
+ * container never change.  Members with an older version do not know that field: while there are
+ * any, the same list is appended to the stored compose document. */
+#pragma once
+
+#include "daemons/raftd/request/api.h"
+#include "libjaco/model/manifest/appended.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* Returns @compose without the part that the cluster appended. */
+struct wire_bin volume_strip(struct wire_bin compose);
+
+/* Returns @compose without the list of volumes that the cluster appended. */
+struct wire_bin volume_strip_list(struct wire_bin compose, struct jaco_arena *arena);
+
+/* Append @revision->volumes to its compose document, where older versions read them. */
+void volume_append_list(struct wire_revision *revision, struct jaco_arena *arena);
+
+/* Do both revisions have the same files, whatever their volumes? */
+bool volume_has_same_files(const struct wire_revision *a, const struct wire_revision *b,
+			   struct jaco_arena *arena);
+
+/* Check that @volumes maps volumes of @manifest to valid names.  Errors: VALIDATION_FAILED. */
+int volume_check_names(const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+		       struct jaco_err *err);
+
+/* Append to @req->compose where the imported anonymous volumes are mounted: those of @req, then
+ * those of the records.  Returns 1 if there are any, else 0.  Errors: VALIDATION_FAILED. */
+int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			    struct wire_apply *req, struct jaco_err *err);
+
+/* List in @out the engine names that replace those of @manifest, from @req->volumes or the records.
+ *
+ * @old  the current manifest; NULL: none, or this is a rollback.  A default name that is written as
+ *       name: since then is a request to switch back, and is added to @req->volumes.
+ *
+ * Errors: PERMISSION_DENIED - a scoped token names another deployment's data; VALIDATION_FAILED. */
+int volume_choose(struct raftd *raftd, const struct jaco_call *call,
+		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
+		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err);
+
+/* Returns 1 if a stored revision has volumes that older versions do not read, else 0. */
+int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err);
+
+/* Does the last report of @host list that volume? */
+bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+		       const char *engine_name);
+
+/* Does a record replace a volume that has an explicit name: in the compose file? */
+bool volume_is_replaced(const struct jaco_manifest *manifest);
+
+/* Record that the revision @now switches to @volumes, which are on @node if that is not NULL.
+ * Its services no longer wait for missing data there.  Errors: INTERNAL. */
+int volume_put(struct draft *txn, const struct wire_deployment *now,
+	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
+	       const char *node, struct jaco_err *err);
+
+/* The directories @paths were restored on @node, so earlier moves of them no longer count.
+ * Errors: INTERNAL. */
+int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
+		  const char *node, struct jaco_err *err);
+
+/* For a new deployment, which may count its revisions from 1 again: clear the revisions in the
+ * records that an earlier one left.  Call this before volume_put().  Errors: INTERNAL. */
+int volume_inherit(struct draft *txn, const char *deployment, struct jaco_err *err);
+
+/* Audit a read or write of a volume, then call @then.  Errors: as exec_admit(). */
+int volume_admit(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
+		 struct jaco_err *err);
+
+/* The same for volume.remove. */
+int volume_admit_removal(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
+			 struct jaco_err *err);
+
+/* The same for volume.users, which is audited only if it stops the containers. */
+int volume_admit_users(struct raftd *raftd, struct jaco_call *call, api_committed_fn *then,
+		       struct jaco_err *err);

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/protection.h"
+
+#include <string.h>
+
+#include "daemons/raftd/store/read.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/recipe/initial.h"
+#include "libjaco/rules/loss.h"
+
+static void protection_add(struct apply *apply, const struct jaco_service *service,
+			   const char *message, const char *remedy)
+{
+	struct jaco_arena *arena = apply->call->arena;
+
+	jaco_findings_warn(&apply->findings, service->pos,
+			   jaco_arena_printf(arena, "services.%s.standby", service->name), remedy,
+			   "%s", message);
+}
+
+/* The command line prints only the findings with this detail after a rollback. */
+static void protection_check_rollback(struct apply *apply, const struct jaco_service *service)
+{
+	const struct jaco_service *before =
+		jaco_manifest_service(apply->old_manifest, service->name);
+
+	if (!before || !before->standby || service->standby_of)
+		return;
+	jaco_findings_add(&apply->findings,
+			  &(struct jaco_finding){
+				  .severity = JACO_SEVERITY_WARNING,
+				  .pos = service->pos,
+				  .path = "services",
+				  .message = "that revision has no standby, so the rollback "
+					     "deletes the second copy of the data",
+				  .remedy = "to make a new one, apply files with standby: true",
+				  .detail_key = JACO_DETAIL_DATABASE,
+				  .detail_value = service->name});
+}
+
+static bool protection_decodes_wal(const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->command.n; i++)
+		if (strstr(service->command.items[i], "wal_level=logical"))
+			return service->standby->kind == JACO_STANDBY_POSTGRES;
+	return false;
+}
+
+static int protection_count_members(struct apply *apply, size_t *out, struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_node node;
+	int rc;
+
+	while ((rc = store_next(&apply->raftd->node.store, jaco_keys_node(arena, ""), key,
+				&wire_node_desc, arena, &node, NULL, err)) > 0)
+		(*out)++;
+	return rc;
+}
+
+static size_t protection_count_others(const struct apply *apply, const struct jaco_view *census)
+{
+	const char *prefix = jaco_keys_deployment(apply->call->arena, "");
+	const struct jaco_view_entry *entry;
+	size_t n = 0;
+
+	JACO_VIEW_FOREACH(census, prefix, entry) {
+		const struct wire_deployment *other = entry->msg;
+
+		if (other->deleting || jaco_str_eq(other->name, apply->manifest->deployment))
+			continue;
+		for (size_t i = 0; i < other->services.n; i++)
+			n += other->services.v[i].standby != NULL;
+	}
+	return n;
+}
+
+static int protection_check_standby(struct apply *apply, const struct jaco_service *service,
+				    size_t n_earlier, struct jaco_err *err)
+{
+	const struct jaco_view *census = store_census(&apply->raftd->node.store, err);
+	size_t n_members = 0, room;
+
+	if (!census || protection_count_members(apply, &n_members, err) < 0)
+		return jaco_err_pass(err);
+	room = n_members * JACO_LOSS_STANDBYS_MAX / 2;
+	if (jaco_loss_can_fence(n_members))
+		protection_add(apply, service,
+			       "on two servers, the loss of the other one can stop this service, "
+			       "since it runs only with a majority",
+			       "add a third server with `jaco server add root@HOST`");
+	if (n_members > 1 && protection_count_others(apply, census) + n_earlier >= room)
+		protection_add(apply, service,
+			       jaco_arena_printf(apply->call->arena,
+						 "it may get no standby: %zu fit on %zu servers",
+						 room, n_members),
+			       "add a server, or remove other standbys");
+	if (protection_decodes_wal(service))
+		protection_add(apply, service,
+			       "a takeover drops the logical replication slots of this database",
+			       "create them again afterwards, and resynchronize their consumers");
+	return 0;
+}
+
+int protection_warn(struct apply *apply, struct jaco_err *err)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < apply->manifest->n_services; i++) {
+		const struct jaco_service *service = &apply->manifest->services[i];
+
+		if (apply->cause->restored && apply->old_manifest)
+			protection_check_rollback(apply, service);
+		if (service->standby && protection_check_standby(apply, service, n++, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}

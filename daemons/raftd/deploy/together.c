@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * together.c - see together.h. */
+#include "daemons/raftd/deploy/together.h"
+
+#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/store/read.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/recipe/recipe.h"
+
+/* --- what the files say --- */
+
+static bool together_has_other_user(const struct jaco_manifest *manifest,
+				    const struct jaco_service *service, const char *volume)
+{
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *other = &manifest->services[i];
+
+		for (size_t k = 0; other != service && !other->job && k < other->n_mounts; k++)
+			if (jaco_str_eq(other->mounts[k].engine_name, volume))
+				return true;
+	}
+	return false;
+}
+
+/* A reader follows the other users of its volume, on however many nodes they are.  Host paths such
+ * as /run/docker.sock or /var/log belong to the node. */
+static bool together_is_data(const struct jaco_manifest *manifest,
+			     const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	const struct jaco_volume *volume;
+
+	if (mount->type == JACO_MOUNT_BIND)
+		return !mount->read_only &&
+		       (mount->directory || jaco_mounts_role(service, mount) == JACO_MOUNTS_DATA);
+	if (mount->type != JACO_MOUNT_VOLUME || !mount->source)
+		return false;
+	volume = jaco_manifest_volume(manifest, mount->source);
+	return volume && !jaco_mounts_find_server(volume) &&
+	       !(mount->read_only &&
+		 together_has_other_user(manifest, service, mount->engine_name));
+}
+
+const char *together_find_data(const struct jaco_manifest *manifest,
+			       const struct jaco_service *service)
+{
+	if (service->placement_is_set || service->job || service->beside ||
+	    service->network_mode == JACO_NETMODE_SERVICE)
+		return NULL;
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (together_is_data(manifest, service, mount))
+			return mount->directory ? mount->directory->name : mount->source;
+	}
+	return NULL;
+}
+
+/* Why two replicas cannot run side by side; NULL if they can.  The lock files of databases do not
+ * always work between containers. */
+static const char *together_find_obstacle(const struct jaco_service *service,
+					  const struct wire_service *record)
+{
+	const struct jaco_recipe *recipe = service->is_stateful ? jaco_recipe_find(service) : NULL;
+
+	if (recipe && !recipe->is_sqlite)
+		return "two database servers would damage it";
+	if (record->host_ports.n > 0 || service->network_mode == JACO_NETMODE_HOST)
+		return "each needs the ports of its node";
+	return NULL;
+}
+
+/* --- what the cluster has --- */
+
+/* The number of nodes with replicas of @service: 0, 1, or 2 for several. */
+static int together_count_placed(struct raftd *raftd, struct jaco_arena *arena,
+				 const char *deployment, const char *service, struct jaco_err *err)
+{
+	const char *prefix =
+		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, service));
+	const char *first = NULL;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, arena,
+				&replica, NULL, err)) > 0) {
+		const char *host = replica.generations.n > 0
+					   ? replica.generations.v[replica.generations.n - 1].host
+					   : first;
+
+		if (first && !jaco_str_eq(host, first))
+			return 2;
+		first = host;
+	}
+	return rc < 0 ? rc : first != NULL;
+}
+
+/* The number of nodes that report a volume of @service. */
+static int together_count_reported(struct raftd *raftd, struct jaco_arena *arena,
+				   const struct wire_service *service, struct jaco_err *err)
+{
+	const char *prefix = jaco_keys_node(arena, "");
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_node node;
+	int rc, n = 0;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_node_desc, arena, &node,
+				NULL, err)) > 0) {
+		bool has_any = false;
+
+		for (size_t i = 0; i < service->volumes.n && !has_any; i++)
+			has_any = volume_is_on_node(raftd, arena, node.host, service->volumes.v[i]);
+		n += has_any;
+	}
+	return rc < 0 ? rc : n;
+}
+
+/* Returns 1 if @service has at most one copy of its data, else 0.  While it has replicas, only
+ * their copies count, so scaling it down to one node leaves one copy.  While it is stopped or
+ * asleep, the @replicas that it had may have left directories, which no node reports. */
+static int together_has_one_copy(struct raftd *raftd, const char *deployment,
+				 const struct wire_service *service, uint32_t replicas,
+				 struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	int n = together_count_placed(raftd, &arena, deployment, service->name, err);
+
+	if (n == 0)
+		n = together_count_reported(raftd, &arena, service, err);
+	if (n == 0)
+		return replicas <= 1;
+	return n < 0 ? n : n <= 1;
+}
+
+/* --- decisions --- */
+
+/* @old: the record so far, or NULL.  If it is together, replicas are on several nodes only while
+ * they move.  An older scheduler would spread them. */
+static int together_set(struct raftd *raftd, const struct jaco_manifest *manifest,
+			struct wire_service *record, const struct wire_service *old,
+			struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
+	int rc = service && together_find_data(manifest, service) &&
+		 !together_find_obstacle(service, record);
+
+	if (rc && !(old && old->together)) {
+		rc = feature_gate_is_open(raftd, &arena, JACO_FEATURE_TOGETHER, err);
+		if (rc > 0)
+			rc = together_has_one_copy(raftd, manifest->deployment, record,
+						   old && old->stateful ? old->replicas : 0, err);
+	}
+	record->together = rc > 0;
+	return rc < 0 ? rc : 0;
+}
+
+int together_decide(struct raftd *raftd, const struct jaco_manifest *manifest,
+		    const struct wire_deployment *before, struct wire_deployment *after,
+		    struct jaco_err *err)
+{
+	for (size_t i = 0; i < after->services.n; i++) {
+		struct wire_service *record = &after->services.v[i];
+		const struct wire_service *old =
+			before ? deploy_service(before, record->name) : NULL;
+
+		if (together_set(raftd, manifest, record, old, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}
+
+int together_scale(struct raftd *raftd, const struct jaco_manifest *manifest,
+		   struct wire_service *record, uint32_t replicas, struct jaco_err *err)
+{
+	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
+	const char *data = service ? together_find_data(manifest, service) : NULL;
+	const char *obstacle = data ? together_find_obstacle(service, record) : NULL;
+	int rc;
+
+	if (!obstacle || replicas <= 1 || record->replicas > 1 || service->replicas > 1)
+		return together_set(raftd, manifest, record, record, err);
+	rc = together_has_one_copy(raftd, manifest->deployment, record, record->replicas, err);
+	if (rc <= 0)
+		return rc;
+	return jaco_err_set(
+		err, JACO_CONFLICT,
+		"replicas of %s cannot share %.120s: %s. To start with a separate, empty "
+		"copy on each other node, give %s placement: spread in jaco.yaml",
+		service->name, data, obstacle, service->name);
+}

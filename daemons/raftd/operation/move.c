@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/operation/move.h"
+
+#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/constraint.h"
+#include "libjaco/wire/records.h"
+
+#define QUESTIONS_MAX 64 /* of the reply */
+
+struct move {
+	struct raftd *raftd;
+	struct jaco_arena *arena;
+	const struct wire_operation *asked;
+	const struct wire_deployment *deployment;
+	const struct jaco_manifest *manifest;
+	struct wire_node target;
+	struct wire_strs together; /* volumes, with or without data */
+	struct wire_strs in_use;   /* those that a replica on the old node mounts */
+	struct move_plan *out;
+};
+
+static void move_add(struct jaco_arena *arena, struct wire_strs *list, const char *text)
+{
+	if (wire_strs_has(list, text))
+		return;
+	list->v = jaco_arena_append(arena, list->v, list->n, sizeof(*list->v));
+	list->v[list->n++] = text;
+}
+
+static void move_ask(const struct move *move, const char *question)
+{
+	if (move->out->questions.n < QUESTIONS_MAX)
+		move_add(move->arena, &move->out->questions, question);
+}
+
+/* --- volumes that move together --- */
+
+/* The name of the volume or directory that moves with @mount; NULL if there is none. */
+static const char *move_data_name(const struct jaco_mount *mount)
+{
+	if (mount->directory)
+		return mount->directory->name;
+	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
+}
+
+static bool move_is_user(const struct move *move, const struct jaco_service *service,
+			 bool must_write)
+{
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (move_data_name(&service->mounts[i]) &&
+		    !(must_write && service->mounts[i].read_only) &&
+		    wire_strs_has(&move->together, move_data_name(&service->mounts[i])))
+			return true;
+	return false;
+}
+
+static void move_add_volumes(const struct move *move, struct wire_strs *list,
+			     const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (move_data_name(&service->mounts[i]))
+			move_add(move->arena, list, move_data_name(&service->mounts[i]));
+}
+
+/* A service moves with all its volumes, and so does every service that shares one of them. */
+static void move_collect_volumes(struct move *move)
+{
+	move_add(move->arena, &move->together, move->asked->part);
+	for (size_t n = 0; n < move->together.n;) {
+		n = move->together.n;
+		for (size_t i = 0; i < move->manifest->n_services; i++)
+			if (move_is_user(move, &move->manifest->services[i], false))
+				move_add_volumes(move, &move->together,
+						 &move->manifest->services[i]);
+	}
+}
+
+/* --- services --- */
+
+/* The nodes of a service's replicas, each in its newest generation. */
+static struct wire_strs move_list_hosts(const struct move *move, const char *deployment,
+					const char *service)
+{
+	const char *prefix = jaco_arena_printf(move->arena, "/replica/%s/%s/", deployment, service);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_strs hosts = {.n = 0};
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+
+	while (store_next(&move->raftd->node.store, prefix, key, &wire_replica_desc, move->arena,
+			  &replica, NULL, &ignored) > 0)
+		if (replica.generations.n > 0)
+			move_add(move->arena, &hosts,
+				 replica.generations.v[replica.generations.n - 1].host);
+	return hosts;
+}
+
+static const char *move_find_label(const void *ctx, const char *name)
+{
+	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
+}
+
+/* Replicas that each have their own data cannot be placed individually. */
+static int move_check_placement(const struct move *move, const struct wire_service *service,
+				struct jaco_err *err)
+{
+	const struct wire_node *node = &move->target;
+	struct jaco_constraint_node place = {.name = node->host,
+					     .arch = node->arch ? node->arch : "",
+					     .label = move_find_label,
+					     .ctx = node};
+
+	if (jaco_records_has_copies(service))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s has several replicas, and each may have its own data; only "
+				    "a single copy can move",
+				    service->name);
+	if (service->placement == JACO_PLACE_HOSTS && !wire_strs_has(&service->hosts, node->host))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s is pinned to other hosts: add %s to its hosts: first",
+				    service->name, node->host);
+	for (size_t i = 0; i < service->constraints.n; i++)
+		if (!jaco_constraint_holds(service->constraints.v[i], &place))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "%s cannot move to %s because of the constraint %s",
+					    service->name, node->host, service->constraints.v[i]);
+	return 0;
+}
+
+static bool move_has_image_volume(const struct move *move, const char *service)
+{
+	const struct records *records = &move->raftd->node.records;
+	const char *prefix = jaco_arena_printf(move->arena, "/obs/replica/%s-%s-",
+					       move->deployment->name, service);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct record *record = NULL;
+	struct wire_obs_replica seen;
+
+	while ((record = records_next(records, prefix, record ? record->key : NULL)))
+		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n,
+				move->arena, &seen, &ignored) >= 0 &&
+		    jaco_str_eq(seen.deployment, move->deployment->name) &&
+		    jaco_str_eq(seen.service, service) &&
+		    jaco_str_eq(seen.host, move->asked->from_node) && seen.generations.n > 0 &&
+		    seen.generations.v[seen.generations.n - 1].keeps_data)
+			return true;
+	return false;
+}
+
+/* Describe node-local data that the service writes to outside named volumes; NULL if none. */
+static const char *move_find_local_data(const struct move *move, const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (mount->type == JACO_MOUNT_BIND && !mount->read_only && !mount->directory)
+			return jaco_arena_printf(move->arena, "%.200s of %s", mount->source,
+						 move->asked->from_node);
+		if (mount->type == JACO_MOUNT_VOLUME && !mount->source)
+			return jaco_arena_printf(move->arena, "an anonymous volume at %.200s",
+						 mount->target);
+	}
+	return move_has_image_volume(move, service->name)
+		       ? "an anonymous volume declared by its image"
+		       : NULL;
+}
+
+/* A writer on another node has the current data: that on the old node would be a stale copy. */
+static int move_check_service(struct move *move, const struct jaco_service *service,
+			      struct jaco_err *err)
+{
+	const struct wire_service *stored = deploy_service(move->deployment, service->name);
+	struct wire_strs hosts = move_list_hosts(move, move->deployment->name, service->name);
+	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
+
+	if (stored && move_check_placement(move, stored, err) < 0)
+		return -(int)err->code;
+	if (local)
+		move_ask(move, jaco_arena_printf(move->arena,
+						 "%s also writes to %s, which does not move.",
+						 service->name, local));
+	if (service->job)
+		return 0;
+	if (wire_strs_has(&hosts, from))
+		move_add_volumes(move, &move->in_use, service);
+	for (size_t i = 0; i < hosts.n && move_is_user(move, service, true); i++)
+		if (!jaco_str_eq(hosts.v[i], from))
+			return jaco_err_set(err, JACO_CONFLICT, "%s has its data on %s, not on %s",
+					    service->name, hosts.v[i], from);
+	return 0;
+}
+
+/* --- volumes --- */
+
+/* For a volume that the old node does not have. */
+static int move_check_absent(const struct move *move, const struct jaco_volume *volume,
+			     struct jaco_err *err)
+{
+	const struct wire_operation *asked = move->asked;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_node node;
+	int rc;
+
+	if (jaco_str_eq(volume->name, asked->part))
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no data of %s/%s",
+				    asked->from_node, asked->deployment, asked->part);
+	while ((rc = store_next(&move->raftd->node.store, "/node/", key, &wire_node_desc,
+				move->arena, &node, NULL, err)) > 0)
+		if (volume_is_on_node(move->raftd, move->arena, node.host, volume->engine_name))
+			return jaco_err_set(err, JACO_CONFLICT, "%s is on %s, and %s on %s",
+					    asked->part, asked->from_node, volume->name, node.host);
+	return rc;
+}
+
+/* A service without replicas counts, since it will start on the node that has the data. */
+static void move_ask_about_deployment(const struct move *move, const struct wire_deployment *other,
+				      const char *engine_name)
+{
+	const char *from = move->asked->from_node;
+
+	for (size_t i = 0; i < other->services.n; i++) {
+		const struct wire_service *service = &other->services.v[i];
+		struct wire_strs hosts;
+
+		if (!wire_strs_has(&service->volumes, engine_name) &&
+		    !wire_strs_has(&service->directories, engine_name))
+			continue;
+		hosts = move_list_hosts(move, other->name, service->name);
+		if (hosts.n == 0 || wire_strs_has(&hosts, from))
+			move_ask(move,
+				 jaco_arena_printf(
+					 move->arena,
+					 "%s/%s also uses %s on %s. If it writes there, it is "
+					 "stopped for the end of the copy. It stays on %s and "
+					 "will not see what %s writes afterwards.",
+					 other->name, service->name, engine_name, from, from,
+					 move->deployment->name));
+	}
+}
+
+static int move_ask_about_others(const struct move *move, const struct jaco_volume *volume,
+				 struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment other;
+	int rc;
+
+	while ((rc = store_next(&move->raftd->node.store, "/deployment/", key,
+				&wire_deployment_desc, move->arena, &other, NULL, err)) > 0)
+		if (!jaco_str_eq(other.name, move->deployment->name))
+			move_ask_about_deployment(move, &other, volume->engine_name);
+	if (volume->is_external && !volume->is_kept)
+		move_ask(move, jaco_arena_printf(move->arena,
+						 "volume %s is external, so others may be using %s "
+						 "on %s; %s gets its own copy.",
+						 volume->name, volume->engine_name,
+						 move->asked->from_node, move->deployment->name));
+	return rc;
+}
+
+/* The copy takes the place of the directory that the new node has at that path. */
+static int move_check_directory_users(const struct move *move, const struct wire_deployment *other,
+				      const char *path, struct jaco_err *err)
+{
+	for (size_t i = 0; i < other->services.n; i++) {
+		const struct wire_service *service = &other->services.v[i];
+		struct wire_strs hosts;
+
+		if (service->job || !wire_strs_has(&service->directories, path))
+			continue;
+		hosts = move_list_hosts(move, other->name, service->name);
+		if (wire_strs_has(&hosts, move->asked->node))
+			return jaco_err_set(err, JACO_CONFLICT, "%s/%s has its own %s on %s",
+					    other->name, service->name, path, move->asked->node);
+	}
+	return 0;
+}
+
+static int move_check_directory(const struct move *move, const struct jaco_directory *directory,
+				struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment other;
+	int rc;
+
+	while ((rc = store_next(&move->raftd->node.store, "/deployment/", key,
+				&wire_deployment_desc, move->arena, &other, NULL, err)) > 0) {
+		if (jaco_str_eq(other.name, move->deployment->name))
+			continue;
+		if (move_check_directory_users(move, &other, directory->path, err) < 0)
+			return -(int)err->code;
+		move_ask_about_deployment(move, &other, directory->path);
+	}
+	move_add(move->arena, &move->out->volumes, directory->name);
+	return rc;
+}
+
+int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
+			   const struct wire_operation *operation, struct jaco_err *err)
+{
+	struct move move = {.raftd = raftd, .arena = arena, .asked = operation};
+	struct wire_deployment other;
+	int rc = 0;
+
+	for (size_t i = 0; rc >= 0 && i < operation->volumes.n; i++) {
+		const char *path = operation->volumes.v[i].from;
+		char key[JACO_KEY_MAX + 1] = "";
+
+		while (path[0] == '/' &&
+		       (rc = store_next(&raftd->node.store, "/deployment/", key,
+					&wire_deployment_desc, arena, &other, NULL, err)) > 0)
+			if (!jaco_str_eq(other.name, operation->deployment) &&
+			    move_check_directory_users(&move, &other, path, err) < 0)
+				return -(int)err->code;
+	}
+	return rc;
+}
+
+static int move_check_volume(const struct move *move, const char *name, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest = move->manifest;
+	const struct jaco_volume *volume = jaco_manifest_volume(manifest, name);
+	const struct jaco_directory *directory = jaco_manifest_directory(manifest, name);
+
+	if (directory)
+		return move_check_directory(move, directory, err);
+	if (!volume)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s",
+				    move->deployment->name, name);
+	for (size_t i = 0; i < manifest->n_volumes; i++)
+		if (&manifest->volumes[i] != volume &&
+		    jaco_str_eq(manifest->volumes[i].engine_name, volume->engine_name))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "volumes %s and %s both have name: %s in the compose "
+					    "file. Merge them into one volume first",
+					    name, manifest->volumes[i].name, volume->engine_name);
+	if (!wire_strs_has(&move->in_use, name) &&
+	    !volume_is_on_node(move->raftd, move->arena, move->asked->from_node,
+			       volume->engine_name))
+		return move_check_absent(move, volume, err);
+	move_add(move->arena, &move->out->volumes, name);
+	return move_ask_about_others(move, volume, err);
+}
+
+static int move_check_target(struct move *move, struct jaco_err *err)
+{
+	const char *host = move->asked->node;
+	int rc = store_get(&move->raftd->node.store, jaco_keys_node(move->arena, host),
+			   &wire_node_desc, move->arena, &move->target, NULL, err);
+
+	if (rc <= 0)
+		return rc ? rc
+			  : jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
+	if (move->target.intent != JACO_NODE_INTENT_ACTIVE)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s is cordoned. Run: jaco node uncordon %s", host, host);
+	return 0;
+}
+
+int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
+	      struct move_plan *out, struct jaco_err *err)
+{
+	struct move work = {.raftd = raftd,
+			    .arena = arena,
+			    .asked = move,
+			    .deployment = deployment,
+			    .manifest = manifest,
+			    .out = out};
+
+	*out = (struct move_plan){.volumes.n = 0};
+	if (move_check_target(&work, err) < 0)
+		return -(int)err->code;
+	move_collect_volumes(&work);
+	for (size_t i = 0; i < manifest->n_services; i++)
+		if (move_is_user(&work, &manifest->services[i], false) &&
+		    move_check_service(&work, &manifest->services[i], err) < 0)
+			return -(int)err->code;
+	for (size_t i = 0; i < work.together.n; i++)
+		if (move_check_volume(&work, work.together.v[i], err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
+int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
+		 struct jaco_err *err)
+{
+	struct wire_strs copied = {.n = 0};
+	struct move_plan now;
+
+	if (move_plan(raftd, arena, move, deployment, manifest, &now, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; i < move->volumes.n; i++)
+		move_add(arena, &copied, move->volumes.v[i].name);
+	for (size_t i = 0; i < now.volumes.n; i++)
+		if (!wire_strs_has(&copied, now.volumes.v[i]))
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"volume %s came into use during the copy, and would stay "
+				"behind",
+				now.volumes.v[i]);
+	return 0;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * move.h - decides which volumes move together, and whether they may.
+ *
+ * It runs when a move is submitted, and again before its switch: the deployment may have changed
+ * during the copy.  What only the engine knows is checked by the old node (move_send.h). */
+#pragma once
+
+#include "daemons/raftd/request/api.h"
+#include "libjaco/model/manifest/manifest.h"
+
+struct move_plan {
+	struct wire_strs volumes;   /* names in the compose file; those without data are left out */
+	struct wire_strs questions; /* consequences that the user must accept */
+};
+
+/* Plan the move of the volume @move->part from @move->from_node to @move->node.
+ * Errors: PATH_NOT_FOUND - no such volume, or not on that node; NODE_NOT_FOUND; CONFLICT. */
+int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
+	      struct move_plan *out, struct jaco_err *err);
+
+/* Check that no other deployment uses a path on @operation->node that @operation would put one of
+ * its directories at.  Errors: CONFLICT. */
+int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,
+			   const struct wire_operation *operation, struct jaco_err *err);
+
+/* Check that @move may still switch, and leaves no volume behind.  Errors: as move_plan(). */
+int move_recheck(struct raftd *raftd, struct jaco_arena *arena, const struct wire_operation *move,
+		 const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
+		 struct jaco_err *err);

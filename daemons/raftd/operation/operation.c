@@ -1,0 +1,377 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * operation.c - serves operation.submit, .plan, .cancel and .switch: the steps of a restore, a move
+ * or a promotion that need authorization, an audit record, or a new revision. */
+#include <inttypes.h>
+
+#include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/operation/move.h"
+#include "daemons/raftd/operation/operation_draft.h"
+#include "daemons/raftd/operation/promotion.h"
+#include "daemons/raftd/operation/volume_switch.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/wire/records.h"
+
+#define SERIAL         "/serial/operation"
+#define OPERATIONS_MAX 100 /* of a deployment; schedd drops ended ones long before */
+
+static const char *operation_kind(const struct wire_operation *operation)
+{
+	return jaco_enum_word(&jaco_operation_kind_enum, operation->kind);
+}
+
+static void operation_audit(struct draft *txn, const char *identity,
+			    const struct wire_operation *operation, const char *step)
+{
+	draft_audit(txn, JACO_AUDIT_OPERATION, identity,
+		    (const char *const[]){"deployment", operation->deployment, "id",
+					  jaco_arena_printf(txn->arena, "%" PRIu64, operation->id),
+					  operation_kind(operation), operation->part, "step", step,
+					  "node", operation->node ? operation->node : "any",
+					  operation->snapshot ? "backup" : NULL,
+					  operation->snapshot, NULL});
+}
+
+/* --- submit --- */
+
+static bool operation_overlaps(const struct wire_operation *a, const struct wire_operation *b)
+{
+	for (size_t i = 0; i < a->volumes.n; i++)
+		for (size_t k = 0; k < b->volumes.n; k++)
+			if (jaco_str_eq(a->volumes.v[i].name, b->volumes.v[k].name) ||
+			    jaco_str_eq(a->volumes.v[i].from, b->volumes.v[k].from))
+				return true;
+	return false;
+}
+
+/* A move takes its services away, so it also excludes work on their other volumes. */
+static bool operation_conflicts(const struct wire_operation *a, const struct wire_operation *b)
+{
+	bool is_move = a->kind != JACO_OPERATION_RESTORE || b->kind != JACO_OPERATION_RESTORE;
+
+	for (size_t i = 0; is_move && i < a->services.n; i++)
+		if (wire_strs_has(&b->services, a->services.v[i]))
+			return true;
+	return operation_overlaps(a, b);
+}
+
+static bool operation_is_same(const struct wire_operation *running,
+			      const struct wire_operation *asked)
+{
+	return running->kind == asked->kind && jaco_str_eq(running->part, asked->part) &&
+	       jaco_str_eq(running->backup_of, asked->backup_of) &&
+	       (!asked->node || jaco_str_eq(running->node, asked->node)) &&
+	       (!asked->snapshot || jaco_str_eq(running->snapshot, asked->snapshot));
+}
+
+/* Returns 1 and fills @out if another operation has the data of @asked, else 0. */
+static int operation_find_running(struct raftd *raftd, struct jaco_arena *arena,
+				  const struct wire_operation *asked,
+				  struct wire_operation_submitted *out, struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", asked->deployment);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_operation other;
+	int rc, n = 0;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_operation_desc, arena,
+				&other, NULL, err)) > 0) {
+		n++;
+		if (!jaco_operation_is_pending(&other) || !operation_conflicts(&other, asked))
+			continue;
+		out->id = other.id;
+		out->existing = other.created == asked->created && operation_is_same(&other, asked);
+		out->busy = !out->existing;
+		return 1;
+	}
+	if (rc < 0 || n < OPERATIONS_MAX)
+		return rc;
+	return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+			    "%s has %d operations that run, or wait for an unreachable node",
+			    asked->deployment, n);
+}
+
+static void operation_on_submitted(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
+				   void *ctx)
+{
+	jaco_call_reply(call, raftd_operation_submit, (struct wire_operation_submitted *)ctx);
+}
+
+/* Every submit changes the serial number, so two on the same data cannot both commit. */
+int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_operation_submit *req, struct jaco_err *err)
+{
+	struct wire_operation_submitted *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
+	struct draft txn = api_begin(raftd, call);
+	struct wire_counter serial = {.next = 1};
+	struct wire_strs questions = {.n = 0};
+	uint64_t serial_revision = 0, revision;
+	struct wire_deployment deployment;
+	struct wire_operation operation;
+	int rc;
+
+	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
+		return jaco_err_set(err, JACO_PERMISSION_DENIED,
+				    "schedd may only promote standbys");
+	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_OPERATIONS, err) < 0 ||
+	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
+	    store_get(&raftd->node.store, SERIAL, &wire_counter_desc, call->arena, &serial,
+		      &serial_revision, err) < 0 ||
+	    operation_draft(raftd, call, req, &deployment, serial.next, &operation, &questions,
+			    err) < 0)
+		return -(int)err->code;
+	rc = operation_find_running(raftd, call->arena, &operation, answer, err);
+	if (rc == 0 && questions.n > 0 && !req->confirmed) {
+		answer->questions = questions;
+		rc = 1;
+	}
+	if (rc > 0)
+		operation_on_submitted(raftd, call, 0, answer);
+	if (rc != 0)
+		return JACO_MIN(rc, 0);
+	if (operation.standby && promotion_claim(&txn, &operation, err) < 0)
+		return -(int)err->code;
+	answer->id = serial.next++;
+	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
+	draft_replace(&txn, SERIAL, serial_revision, &wire_counter_desc, &serial);
+	draft_put(&txn, jaco_operation_key(req->deployment, operation.id, call->arena),
+		  &wire_operation_desc, &operation);
+	operation_audit(&txn, call->identity, &operation, "start");
+	return api_commit(&txn, call, req, operation_on_submitted, answer, err);
+}
+
+/* A dry run is a method of its own, because an older raftd would ignore a field that asks for one.
+ * The drafts of other kinds tell more than a read-only token may know. */
+int raftd_on_operation_plan(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_operation_submit *req, struct jaco_err *err)
+{
+	struct wire_strs questions = {.n = 0};
+	struct wire_deployment deployment;
+	struct wire_operation plan;
+
+	if (req->kind != JACO_OPERATION_PROMOTE)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only a promotion has a dry run");
+	if (deploy_read(raftd, call, req->deployment, &deployment, NULL, err) < 0 ||
+	    operation_draft(raftd, call, req, &deployment, 0, &plan, &questions, err) < 0)
+		return jaco_err_pass(err);
+	jaco_call_reply(call, raftd_operation_plan, &plan);
+	return 0;
+}
+
+/* --- cancel and switch --- */
+
+static int operation_read(struct raftd *raftd, struct jaco_call *call,
+			  const struct wire_operation_ref *req, struct wire_operation *out,
+			  uint64_t *out_revision, struct jaco_err *err)
+{
+	int rc = store_get(&raftd->node.store,
+			   jaco_operation_key(req->deployment, req->id, call->arena),
+			   &wire_operation_desc, call->arena, out, out_revision, err);
+
+	return rc ? rc
+		  : jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no operation %" PRIu64,
+				 req->deployment, req->id);
+}
+
+static void operation_fail(struct wire_operation *operation, const char *message)
+{
+	operation->phase = JACO_PHASE_FAILED;
+	operation->since = (uint64_t)jaco_time_wall_ms();
+	operation->message = message;
+}
+
+static int operation_commit(struct draft *txn, struct jaco_call *call,
+			    const struct wire_operation_ref *req,
+			    const struct wire_operation *operation, uint64_t revision,
+			    struct jaco_err *err)
+{
+	draft_replace(txn, jaco_operation_key(req->deployment, req->id, call->arena), revision,
+		      &wire_operation_desc, operation);
+	return api_commit(txn, call, req, api_reply_changed, NULL, err);
+}
+
+/* Directories are exchanged by their node, which may be half way through in phase switch. */
+int raftd_on_operation_cancel(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_operation_ref *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct wire_operation operation;
+	uint64_t revision;
+
+	if (operation_read(raftd, call, req, &operation, &revision, err) < 0)
+		return -(int)err->code;
+	if (operation.phase != JACO_PHASE_FAILED &&
+	    (operation.switched ||
+	     (operation.phase == JACO_PHASE_SWITCH &&
+	      (operation.standby || jaco_operation_is_directory(&operation)))))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "the %s of %s/%s cannot be cancelled: it has switched to the "
+				    "new data",
+				    operation_kind(&operation), req->deployment, operation.part);
+	operation_audit(&txn, call->identity, &operation,
+			operation.phase == JACO_PHASE_FAILED ? "dismiss" : "cancel");
+	if (operation.phase != JACO_PHASE_FAILED)
+		operation_fail(&operation,
+			       jaco_arena_printf(call->arena, "cancelled by %s", call->identity));
+	operation.dismissed = true;
+	return operation_commit(&txn, call, req, &operation, revision, err);
+}
+
+/* The services that use a directory have no volume record to follow.  So make @operation->node
+ * their home, and drop their replicas on the node that is lost. */
+static int operation_rehome(struct draft *txn, const struct wire_deployment *deployment,
+			    const struct wire_operation *operation, const char *name,
+			    struct jaco_err *err)
+{
+	const char *prefix =
+		jaco_arena_printf(txn->arena, "/replica/%s/%s/", deployment->name, name);
+	const char *book = jaco_arena_printf(txn->arena, "/counter/%s/%s", deployment->name, name);
+	const struct wire_service *service = deploy_service(deployment, name);
+	struct store *store = &txn->raftd->node.store;
+	struct wire_counter counter = {.next = 0};
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+	uint64_t revision = 0;
+	int rc;
+
+	if (!service || jaco_records_has_copies(service))
+		return 0;
+	if (store_get(store, book, &wire_counter_desc, txn->arena, &counter, &revision, err) < 0)
+		return -(int)err->code;
+	counter.home = operation->node;
+	draft_replace(txn, book, revision, &wire_counter_desc, &counter);
+	while ((rc = store_next(store, prefix, key, &wire_replica_desc, txn->arena, &replica, NULL,
+				err)) > 0)
+		if (!service->job && replica.generations.n > 0 &&
+		    !jaco_str_eq(replica.generations.v[replica.generations.n - 1].host,
+				 operation->node))
+			draft_delete(txn, key);
+	return rc;
+}
+
+static int operation_switch_directories(struct draft *txn, const struct wire_deployment *deployment,
+					struct wire_operation *operation, struct jaco_err *err)
+{
+	const char **paths =
+		jaco_arena_alloc_n(txn->arena, operation->volumes.n + 1, sizeof(*paths));
+
+	for (size_t i = 0; i < operation->volumes.n; i++)
+		paths[i] = operation->volumes.v[i].from;
+	operation->switched = deployment->revision;
+	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
+		return 0; /* a copy on another node; the services stay with the original */
+	if (expected_accept_on(txn, deployment,
+			       &(struct wire_strs){.v = paths, .n = operation->volumes.n},
+			       operation->node, err) < 0)
+		return -(int)err->code;
+	if (!operation->from_node && volume_rehome(txn, deployment->name, paths,
+						   operation->volumes.n, operation->node, err) < 0)
+		return -(int)err->code;
+	for (size_t i = 0; !operation->from_node && i < operation->services.n; i++)
+		if (operation_rehome(txn, deployment, operation, operation->services.v[i], err) < 0)
+			return -(int)err->code;
+	return 0;
+}
+
+/* Replicas on several nodes each have a volume of that name, and stay where they are. */
+static bool operation_is_per_node(const struct wire_deployment *deployment,
+				  const struct wire_operation *operation)
+{
+	for (size_t i = 0; i < operation->services.n; i++) {
+		const struct wire_service *service =
+			deploy_service(deployment, operation->services.v[i]);
+
+		if (service && jaco_records_has_copies(service))
+			return jaco_str_eq(operation->from_node, operation->node);
+	}
+	return false;
+}
+
+static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
+				    const struct wire_deployment *deployment,
+				    struct wire_operation *operation, struct jaco_err *err)
+{
+	const struct jaco_manifest *manifest =
+		operation_draft_manifest(txn->raftd, call, deployment, err);
+	struct wire_pair *pairs =
+		jaco_arena_alloc_n(call->arena, operation->volumes.n + 1, sizeof(*pairs));
+	struct volume_switch change = {
+		.deployment = deployment->name,
+		.volumes = {.v = pairs},
+		.directories.v = jaco_arena_alloc_n(call->arena, operation->volumes.n + 1,
+						    sizeof(*change.directories.v)),
+		.node = operation_is_per_node(deployment, operation) ? NULL : operation->node,
+		.who = call->identity,
+		.why = operation->kind == JACO_OPERATION_MOVE ? "volume move"
+		       : operation->standby                   ? "standby promoted"
+							      : "backup restore"};
+
+	if (!manifest)
+		return -(int)err->code;
+	for (size_t i = 0; i < operation->volumes.n; i++) {
+		const struct wire_operation_volume *one = &operation->volumes.v[i];
+		const struct jaco_volume *volume = jaco_manifest_volume(manifest, one->name);
+
+		if (one->from[0] == '/' && jaco_manifest_directory(manifest, one->from)) {
+			change.directories.v[change.directories.n++] = one->from;
+			continue;
+		}
+		if (!volume || !jaco_str_eq(volume->engine_name, one->from))
+			return jaco_err_set(err, JACO_CONFLICT,
+					    "volume %s was replaced or removed in the meantime",
+					    one->name);
+		pairs[change.volumes.n++] = (struct wire_pair){one->name, one->to};
+	}
+	if (operation->kind == JACO_OPERATION_MOVE &&
+	    move_recheck(txn->raftd, call->arena, operation, deployment, manifest, err) < 0)
+		return -(int)err->code;
+	if (operation->standby && promotion_finish(txn, deployment, manifest, operation, err) < 0)
+		return -(int)err->code;
+	return volume_switch(txn, &change, &operation->switched, err);
+}
+
+static int operation_switch(struct draft *txn, struct jaco_call *call,
+			    struct wire_operation *operation, struct jaco_err *err)
+{
+	struct wire_deployment deployment;
+
+	if (deploy_read(txn->raftd, call, operation->deployment, &deployment, NULL, err) < 0)
+		return -(int)err->code;
+	if (deployment.created != operation->created)
+		return jaco_err_set(err, JACO_CONFLICT, "%s was deleted", operation->deployment);
+	return jaco_operation_is_directory(operation)
+		       ? operation_switch_directories(txn, &deployment, operation, err)
+		       : operation_switch_volumes(txn, call, &deployment, operation, err);
+}
+
+/* The volumes and the record change in one transaction.  A refusal ends the operation. */
+int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
+			      const struct wire_operation_ref *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	struct jaco_err why = JACO_ERR_INIT;
+	struct wire_operation operation;
+	uint64_t revision;
+
+	if (operation_read(raftd, call, req, &operation, &revision, err) < 0)
+		return -(int)err->code;
+	if (operation.phase != JACO_PHASE_SWITCH) {
+		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
+		return 0;
+	}
+	if (operation_switch(&txn, call, &operation, &why) < 0) {
+		txn = api_begin(raftd, call);
+		operation.switched = 0;
+		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));
+	} else {
+		operation.phase = JACO_PHASE_WATCH;
+		operation.since = (uint64_t)jaco_time_wall_ms();
+		operation_audit(&txn, call->identity, &operation, "switch");
+	}
+	return operation_commit(&txn, call, req, &operation, revision, err);
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * volume_switch.c - the files were admitted before, so they are not checked against the cluster
+ * again: a switch must not fail because of a route or a node that is unrelated to the data. */
+#include "daemons/raftd/operation/volume_switch.h"
+
+#include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "daemons/raftd/deploy/rerun.h"
+#include "daemons/raftd/deploy/revision.h"
+#include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/wire/records.h"
+
+struct switching {
+	struct draft *txn;
+	const struct volume_switch *change;
+	struct wire_deployment deployment; /* read, then updated */
+	uint64_t stored;                   /* store revision of its record */
+	struct wire_revision revision;     /* likewise */
+	const struct jaco_manifest *old, *manifest;
+};
+
+static const struct jaco_manifest *switch_parse(const struct switching *sw, struct jaco_err *err)
+{
+	struct wire_revision opened = sw->revision;
+
+	if (secret_open(sw->txn->raftd->seal_key, opened.deployment, &opened.compose,
+			sw->txn->arena, err) < 0)
+		return NULL;
+	return deploy_manifest(&opened, sw->txn->arena, err);
+}
+
+static int switch_read(struct switching *sw, struct jaco_err *err)
+{
+	struct store *store = &sw->txn->raftd->node.store;
+	struct jaco_arena *arena = sw->txn->arena;
+	const char *name = sw->change->deployment;
+	int rc = store_get(store, deploy_key(arena, name), &wire_deployment_desc, arena,
+			   &sw->deployment, &sw->stored, err);
+
+	if (rc > 0 && !sw->deployment.deleting)
+		rc = store_get(store, deploy_revision_key(arena, name, sw->deployment.revision),
+			       &wire_revision_desc, arena, &sw->revision, NULL, err);
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || sw->deployment.deleting)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    name);
+	sw->old = switch_parse(sw, err);
+	return sw->old ? 0 : -(int)err->code;
+}
+
+/* Put the new volumes into the revision, and parse it again. */
+static int switch_choose(struct switching *sw, struct jaco_err *err)
+{
+	struct jaco_arena *arena = sw->txn->arena;
+	struct wire_pair *pairs = jaco_arena_alloc_n(arena, sw->old->n_volumes + 1, sizeof(*pairs));
+	size_t n = 0;
+
+	for (size_t i = 0; i < sw->old->n_volumes; i++) {
+		const struct jaco_volume *volume = &sw->old->volumes[i];
+		const char *name = wire_dict_get(&sw->change->volumes, volume->name);
+
+		name = name ? name : volume->engine_name;
+		if (!jaco_str_eq(name, volume->is_kept ? volume->said_name : volume->engine_name))
+			pairs[n++] = (struct wire_pair){volume->name, name};
+	}
+	sw->revision.compose = volume_strip_list(sw->revision.compose, arena);
+	sw->revision.volumes = (struct wire_dict){.v = pairs, .n = n};
+	sw->manifest = switch_parse(sw, err);
+	return sw->manifest ? 0 : -(int)err->code;
+}
+
+static bool switch_is_same_list(const struct wire_strs *a, const struct wire_strs *b)
+{
+	for (size_t i = 0; i < a->n && i < b->n; i++)
+		if (!jaco_str_eq(a->v[i], b->v[i]))
+			return false;
+	return a->n == b->n;
+}
+
+static bool switch_moves_directory(const struct switching *sw, const struct wire_service *service)
+{
+	for (size_t i = 0; i < service->directories.n; i++)
+		if (wire_strs_has(&sw->change->directories, service->directories.v[i]))
+			return true;
+	return false;
+}
+
+static int switch_put_directories(const struct switching *sw, struct jaco_err *err)
+{
+	const struct volume_switch *change = sw->change;
+	const char *name = sw->deployment.name;
+
+	if (change->directories.n == 0)
+		return 0;
+	for (size_t i = 0; i < change->directories.n; i++) {
+		const struct jaco_directory *one =
+			jaco_manifest_directory(sw->manifest, change->directories.v[i]);
+
+		draft_put(sw->txn,
+			  jaco_arena_printf(sw->txn->arena, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
+					    name, one->name),
+			  &wire_kept_volume_desc,
+			  &(struct wire_kept_volume){.deployment = name,
+						     .volume = one->name,
+						     .engine_name = one->path,
+						     .node = change->node,
+						     .revision = sw->deployment.revision});
+	}
+	return expected_accept_on(sw->txn, &sw->deployment, &change->directories, change->node,
+				  err);
+}
+
+/* Only services with other volumes get another spec, so no other container is replaced. */
+static void switch_update_services(struct switching *sw)
+{
+	struct jaco_arena *arena = sw->txn->arena;
+	struct wire_deployment *fresh = jaco_records_deployment(sw->manifest, arena);
+	bool has_specs = sw->revision.specs.n > 0;
+
+	if (has_specs) {
+		sw->revision.specs = (struct wire_dict){.n = 0};
+		secret_hide_hashes(sw->txn->raftd->seal_key, sw->manifest, &sw->deployment, NULL,
+				   fresh, arena, &sw->revision.specs);
+	}
+	for (size_t i = 0; i < sw->deployment.services.n; i++) {
+		struct wire_service *service = &sw->deployment.services.v[i];
+		const struct wire_service *now = deploy_service(fresh, service->name);
+
+		if (now)
+			service->standby = now->standby;
+		if (now && now->job && service->job)
+			service->job->data = now->job->data;
+		if (now && !switch_is_same_list(&service->volumes, &now->volumes)) {
+			service->volumes = now->volumes;
+			service->spec_hash = now->spec_hash;
+		}
+		if (!service->job && switch_moves_directory(sw, service))
+			service->restart_nonce++; /* its spec stays the same */
+		if (has_specs)
+			rerun_list_hash(sw->manifest, service, &sw->revision.specs, arena);
+	}
+}
+
+/* @is_common: every member knows revision.volumes.  An older schedd would also take an inherited
+ * rollback target for the way back from a failed switch. */
+static void switch_write(struct switching *sw, bool is_common)
+{
+	const struct volume_switch *change = sw->change;
+	struct wire_deployment *now = &sw->deployment;
+	struct draft *txn = sw->txn;
+	uint64_t kept = now->previous;
+	struct wire_revision next = {.deployment = now->name,
+				     .number = now->revision + 1,
+				     .previous = is_common ? now->previous : now->revision,
+				     .jaco = sw->revision.jaco,
+				     .compose = sw->revision.compose,
+				     .volumes = sw->revision.volumes,
+				     .specs = sw->revision.specs,
+				     .networks = sw->revision.networks,
+				     .pooled = sw->revision.pooled,
+				     .author = change->who,
+				     .time = (uint64_t)jaco_time_wall_ms(),
+				     .message = change->why};
+
+	if (!is_common)
+		volume_append_list(&next, txn->arena);
+	now->revision = next.number;
+	now->previous = next.previous;
+	now->undoes = 0;
+	now->message = next.message;
+	now->updated = next.time;
+	draft_replace(txn, deploy_key(txn->arena, now->name), sw->stored, &wire_deployment_desc,
+		      now);
+	draft_put(txn, deploy_revision_key(txn->arena, now->name, next.number), &wire_revision_desc,
+		  &next);
+	revision_prune(txn, kept, now);
+}
+
+static void switch_audit(const struct switching *sw)
+{
+	const char *revision = jaco_arena_printf(sw->txn->arena, "%llu",
+						 (unsigned long long)sw->deployment.revision);
+
+	if (sw->txn->txn.audit.n == 0)
+		draft_audit(sw->txn, JACO_AUDIT_APPLY, sw->change->who,
+			    (const char *const[]){"deployment", sw->deployment.name, "revision",
+						  revision, "message", sw->change->why, NULL});
+}
+
+int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_t *out_revision,
+		  struct jaco_err *err)
+{
+	struct switching sw = {.txn = txn, .change = change};
+	int is_common;
+
+	if (switch_read(&sw, err) < 0 || volume_check_names(sw.old, &change->volumes, err) < 0 ||
+	    switch_choose(&sw, err) < 0 ||
+	    feature_gate_check(txn->raftd, txn->arena, sw.manifest, sw.old, err) < 0)
+		return -(int)err->code;
+	is_common = feature_gate_is_open(txn->raftd, txn->arena, JACO_FEATURE_VOLUMES, err);
+	if (is_common < 0)
+		return is_common;
+	if (change->volumes.n + change->directories.n > 0) {
+		switch_update_services(&sw);
+		switch_write(&sw, is_common);
+		switch_audit(&sw);
+	}
+	if (volume_put(txn, &sw.deployment, sw.manifest, &change->volumes, change->node, err) < 0 ||
+	    switch_put_directories(&sw, err) < 0)
+		return -(int)err->code;
+	if (out_revision)
+		*out_revision = sw.deployment.revision;
+	return 0;
+}

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/fence/data.h"
+
+#include <string.h>
+
+#include "daemons/runtimed/slot/slot.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+
+/* System paths that many containers mount to reach the host or to use its settings. */
+static bool data_is_system_path(const char *path)
+{
+	static const char *const trees[] = {"/dev/", "/etc/", "/proc/",
+					    "/run/", "/sys/", "/var/run/"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
+		if (jaco_str_starts(path, trees[i]))
+			return true;
+	return false;
+}
+
+static bool data_is_same_repository(const char *a, const char *b)
+{
+	const char *slash = strrchr(a, '/');
+	size_t n = (size_t)(slash ? slash - a : 0);
+
+	n += strcspn(a + n, ":@");
+	return strncmp(a, b, n) == 0 && strchr(":@", b[n]) != NULL; /* also matches the NUL */
+}
+
+/* Host directories are often shared on purpose, so they count only if @has_binds. */
+static bool data_mounts_conflict(const struct jaco_mount *a, const struct jaco_mount *b,
+				 bool has_binds)
+{
+	if (a->read_only || b->read_only || a->type != b->type || !a->source || !b->source)
+		return false;
+	return a->type == JACO_MOUNT_VOLUME ? jaco_str_eq(a->engine_name, b->engine_name)
+					    : has_binds && a->type == JACO_MOUNT_BIND &&
+						      !data_is_system_path(a->source) &&
+						      jaco_str_eq(a->source, b->source);
+}
+
+static bool data_slots_conflict(const struct slot *slot, const struct slot *other)
+{
+	const struct jaco_service *a = slot->service, *b = other->service;
+	bool has_binds = a->n_mounts && b->n_mounts &&
+			 (jaco_str_eq(slot->deployment, other->deployment) ||
+			  data_is_same_repository(a->image, b->image));
+
+	for (size_t i = 0; i < a->n_mounts; i++)
+		for (size_t k = 0; k < b->n_mounts; k++)
+			if (data_mounts_conflict(&a->mounts[i], &b->mounts[k], has_binds))
+				return true;
+	return false;
+}
+
+/* True if its service or deployment was deleted.  It may still run for its dependents. */
+static bool data_is_service_deleted(const struct slot *slot)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+
+	for (size_t i = 0; deployment && !deployment->deleting && i < deployment->services.n; i++)
+		if (jaco_str_eq(deployment->services.v[i].name, slot->service_name))
+			return false;
+	return true;
+}
+
+/* True if the next generation of its replica is to run on this node. */
+static bool data_has_successor(const struct slot *slot)
+{
+	for (const struct slot *other = slot_first(slot->rt, slot->id); other;
+	     other = other->sibling)
+		if (other != slot && other->intent == PLAN_RUN)
+			return true;
+	return false;
+}
+
+/* Several replicas of one service on a node share its volumes on purpose. */
+static bool data_is_one_per_node(const struct jaco_service *service)
+{
+	switch (service->placement) {
+	case JACO_PLACE_GLOBAL:
+		return true;
+	case JACO_PLACE_HOSTS:
+		return service->per_host <= 1;
+	case JACO_PLACE_SPREAD:
+	case JACO_PLACE_PACK:
+	case JACO_PLACE_END:
+		break;
+	}
+	return service->replicas <= 1;
+}
+
+/* True if the manifest intends both to run side by side. */
+static bool data_is_companion(const struct slot *slot, const struct slot *other)
+{
+	if (!jaco_str_eq(slot->deployment, other->deployment))
+		return false;
+	return jaco_str_eq(slot->service_name, other->service_name)
+		       ? !data_is_one_per_node(slot->service)
+		       : jaco_manifest_service(slot->spec->manifest, other->service_name) != NULL;
+}
+
+/* True if @slot replaces @other after a service or deployment rename, or a change of placement. */
+static bool data_takes_over_from(const struct slot *slot, const struct slot *other)
+{
+	return other->service && !slot->is_once && data_slots_conflict(slot, other) &&
+	       !data_is_companion(slot, other) &&
+	       (jaco_str_eq(slot->deployment, other->deployment) ||
+		data_is_service_deleted(other)) &&
+	       !data_has_successor(other);
+}
+
+static bool data_is_exclusive_with(const struct slot *slot, const struct slot *other)
+{
+	return jaco_str_eq(other->id, slot->id) &&
+	       (slot->service->is_stateful || slot->service->is_single || other->c.keeps_data ||
+		slot->fence.ms);
+}
+
+/* True if the service uses @volume in the current revision. */
+static bool data_is_current_volume(const struct slot *slot, const char *volume)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+
+	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+
+		for (size_t k = 0; k < service->volumes.n; k++)
+			if (jaco_str_eq(service->name, slot->service_name) &&
+			    jaco_str_eq(service->volumes.v[k], volume))
+				return true;
+	}
+	return false;
+}
+
+/* True if @mount is the volume that the slot's revision names, not one that is being filled. */
+static bool data_is_own_volume(const struct slot *slot, const struct jaco_mount *mount)
+{
+	const struct jaco_volume *volume =
+		mount->type == JACO_MOUNT_VOLUME && mount->source
+			? jaco_manifest_volume(slot->spec->manifest, mount->source)
+			: NULL;
+
+	return volume && jaco_str_eq(volume->engine_name, mount->engine_name);
+}
+
+/* A directory keeps its path, so only the node tells the copy from the original. */
+static bool data_has_left_node(const struct slot *slot, const struct jaco_directory *directory)
+{
+	const struct wire_kept_volume *kept =
+		jaco_view_getf(slot->rt->view, "/volume/%s/" JACO_DIRECTORY_MARK "%s",
+			       slot->deployment, directory->name);
+
+	return kept && jaco_str_eq(kept->engine_name, directory->path) &&
+	       slot->revision < kept->revision && !jaco_str_eq(kept->node, slot->rt->daemon->host);
+}
+
+/* True if a copy on any node has replaced its volume: writes to the old one would be lost. */
+static bool data_has_moved(const struct slot *slot)
+{
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+		const struct wire_kept_volume *kept =
+			!mount->read_only && data_is_own_volume(slot, mount)
+				? jaco_view_getf(slot->rt->view, "/volume/%s/%s", slot->deployment,
+						 mount->source)
+				: NULL;
+
+		if (mount->directory && data_has_left_node(slot, mount->directory))
+			return true;
+		if (kept && !jaco_str_eq(kept->engine_name, mount->engine_name) &&
+		    data_is_current_volume(slot, kept->engine_name))
+			return true;
+	}
+	return false;
+}
+
+/* Test rare conditions first, and view lookups last. */
+static bool data_is_held_by(const struct slot *slot, const struct slot *other)
+{
+	return other != slot && slot_may_run(other) &&
+	       (data_is_exclusive_with(slot, other) || data_takes_over_from(slot, other)) &&
+	       (other->intent != PLAN_RUN || data_is_service_deleted(other));
+}
+
+bool data_is_in_use(const struct slot *slot)
+{
+	const struct slot *other;
+
+	if (slot->is_filling)
+		return false;
+	if (data_has_moved(slot))
+		return true;
+	for (other = slot_first(slot->rt, slot->id); other; other = other->sibling)
+		if (data_is_held_by(slot, other))
+			return true;
+	if (slot->service->n_mounts == 0) /* it shares nothing with other replicas */
+		return false;
+	TAILQ_FOREACH(other, &slot->rt->slots, entry)
+		if (data_is_held_by(slot, other))
+			return true;
+	return false;
+}

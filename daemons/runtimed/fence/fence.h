@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * fence.h - stops a container that must never run twice when this node loses the cluster.
+ *
+ * Its record has fence_ms: once this node has been silent for that long, another node may start it.
+ * So runtimed keeps checking, with a linearizable read, that the record still assigns it here.
+ * Without a confirmation, the container is stopped after permit_stop_ms() (monotonic clock).  A
+ * confirmation counts from the time its request was sent.  If runtimed or the engine fails to do
+ * that, fence/watchdog.h kills it shortly before the fence ends.
+ *
+ * After a restart, runtimed does not know the time of the last confirmation, and allows a sixth of
+ * fence_ms for a new one.  Adding a fence to a container that had none counts as a confirmation. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "libjaco/base/limits.h"
+
+struct slot;
+
+#define FENCE_MAX_MS 86400000
+
+/* The key of the replica's record. */
+void fence_format_key(const struct slot *slot, char out[static JACO_KEY_MAX]);
+
+/* Set fence_ms from the replica's record. */
+void fence_set(struct slot *slot, int64_t ms);
+
+/* Call in every pass; sends a read when one is due.  Returns the next due time, or INT64_MAX. */
+int64_t fence_check(struct slot *slot, int64_t now_ms);
+
+/* True if the fence has expired: the container must be stopped, and must not start. */
+bool fence_is_expired(const struct slot *slot, int64_t now_ms);
+
+/* The grace period for stopping the container, in seconds; -1: the container's own. */
+int fence_grace_s(const struct slot *slot);

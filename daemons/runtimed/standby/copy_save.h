@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copy_save.h - makes Redis and Valkey write their data to disk before a pass of their standby. */
+#pragma once
+
+#include "daemons/runtimed/standby/driver.h"
+#include "daemons/runtimed/standby/pg_script.h"
+
+/* Starts zeroed, and must not move. */
+struct copy_save {
+	struct standby *standby;
+	struct pg_script script;
+	char container[ENGINE_ID_BYTES]; /* the last one that was asked */
+	void (*on_end)(void *ctx);
+	void *ctx;
+};
+
+/* Ask each such server of @standby in turn, then call @on_end, perhaps at once.  A failure becomes
+ * the standby's problem, and does not prevent the pass. */
+void copy_save_begin(struct copy_save *save, struct standby *standby, void (*on_end)(void *ctx),
+		     void *ctx);
+
+/* No callback follows. */
+void copy_save_stop(struct copy_save *save);

@@ -1,0 +1,583 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/schedd/data/standby.h"
+
+#include "daemons/schedd/place/absence.h"
+#include "daemons/schedd/place/constraint.h"
+#include "daemons/schedd/world/record.h"
+#include "libjaco/base/skew.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/loss.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/rules/reversal.h"
+#include "libjaco/rules/standby.h"
+#include "libjaco/status/standby.h"
+#include "libjaco/wire/records.h"
+#include "libjaco/wire/txn.h"
+
+#define DRAINED_MS  INT64_C(900000) /* until the standby leaves an old primary that is drained */
+#define CHANGES_MAX 32  /* in one transaction */
+
+struct keeper {
+	struct standby_plan *out;
+	const struct jaco_view *view;
+	const struct world *world;
+	struct jaco_arena *arena;
+	/* The service at hand.  A record may have lost both. */
+	const struct wire_deployment *deployment;
+	const struct wire_service *owner;
+};
+
+static bool keeper_is_due(const struct keeper *keeper, int64_t since_ms, int64_t wait_ms)
+{
+	int64_t now_ms = keeper->world->now_ms;
+
+	if (jaco_skew_is_future(since_ms, now_ms) || now_ms >= since_ms + wait_ms)
+		return true;
+	keeper->out->next_ms = JACO_MIN(keeper->out->next_ms, since_ms + wait_ms);
+	return false;
+}
+
+/* Was @host removed, or has it been unreachable for @wait_ms?  If that is negative, only the former
+ * counts. */
+static bool keeper_is_gone(const struct keeper *keeper, const char *host, int64_t wait_ms)
+{
+	const struct world_node *node = world_node(keeper->world, host);
+
+	return !node || (!node->is_reachable && wait_ms >= 0 &&
+			 keeper_is_due(keeper, node->unreachable_since_ms, wait_ms));
+}
+
+/* Is @node in a planned absence that is not overdue? */
+static bool keeper_expects(const struct keeper *keeper, const struct world_node *node)
+{
+	return node && node->is_absent &&
+	       !keeper_is_due(keeper, absence_due_ms(node) - JACO_ABSENCE_MS, JACO_ABSENCE_MS);
+}
+
+static void keeper_write(const struct keeper *keeper, const struct wire_standby *record,
+			 bool is_dropped)
+{
+	const char *key = jaco_standby_key(record->deployment, record->id, keeper->arena);
+	const char *owner = jaco_keys_deployment(keeper->arena, record->deployment);
+	const struct jaco_view_entry *stored = jaco_view_entry(keeper->view, key);
+	const struct jaco_view_entry *read = jaco_view_entry(keeper->view, owner);
+	struct wire_txn *txn = &keeper->out->txn;
+	uint64_t revision = stored ? stored->revision : 0;
+
+	if (txn->puts.n + txn->deletes.n >= CHANGES_MAX)
+		return;
+	if (is_dropped)
+		jaco_txn_delete(txn, keeper->arena, key, revision);
+	else
+		(void)jaco_txn_put(txn, keeper->arena, key, revision, &wire_standby_desc, record,
+				   NULL);
+	jaco_txn_compare(txn, keeper->arena, owner, read ? read->revision : 0);
+}
+
+/* --- where the data is, and where its copy goes --- */
+
+/* The reachable node where the service runs on its current data; NULL if there is none. */
+static const struct world_node *keeper_find_home(const struct keeper *keeper)
+{
+	const struct world *world = keeper->world;
+	const char *deployment = keeper->deployment->name, *name = keeper->owner->name;
+	const struct world_service *service = world_service(world, deployment, name);
+	size_t n;
+	const struct world_replica *replica = world_replicas(world, deployment, name, &n);
+	const struct world_observed *seen = n == 1 ? world_seen(world, replica) : NULL;
+	const struct world_node *node = seen ? world_node(world, replica->now.host) : NULL;
+
+	if (!service || !node || !node->is_reachable || seen->state != JACO_REPLICA_RUNNING ||
+	    replica->now.revision < JACO_MAX(service->switched_in, service->born))
+		return NULL;
+	return replica->phase == WORLD_SETTLED || replica->phase == WORLD_MONITORING ? node : NULL;
+}
+
+static bool keeper_is_idle(const struct keeper *keeper)
+{
+	const struct world_service *service =
+		world_service(keeper->world, keeper->deployment->name, keeper->owner->name);
+
+	return service && service->is_stopped;
+}
+
+/* The node from which a new standby can be filled now; or NULL.  Files can also be copied while the
+ * service is stopped, from the node to which a promotion or a move has taken them. */
+static const struct world_node *keeper_find_source(const struct keeper *keeper)
+{
+	const struct wire_standby_policy *policy = keeper->owner->standby;
+	const char *prefix = jaco_keys_volume(
+		keeper->arena, jaco_arena_printf(keeper->arena, "%s/", keeper->deployment->name));
+	const struct jaco_view_entry *entry;
+
+	if (policy->kind != JACO_STANDBY_COPY || !policy->data.n || !keeper_is_idle(keeper))
+		return keeper_find_home(keeper);
+	JACO_VIEW_FOREACH(keeper->view, prefix, entry) {
+		const struct wire_kept_volume *kept = entry->msg;
+		const struct world_node *node =
+			kept->node ? world_node(keeper->world, kept->node) : NULL;
+
+		if (node && node->is_reachable && kept->revision &&
+		    jaco_str_eq(kept->engine_name, policy->data.v[0].value))
+			return node;
+	}
+	return NULL;
+}
+
+static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
+{
+	const struct wire_strs *names = &keeper->owner->standby->services;
+
+	for (size_t i = 0; i < names->n; i++) {
+		const struct world_service *service =
+			world_service(keeper->world, keeper->deployment->name, names->v[i]);
+
+		if (service && !service->job && !constraint_allows(service, node))
+			return false;
+	}
+	return true;
+}
+
+static size_t keeper_count_on(const struct keeper *keeper, const char *host)
+{
+	const struct jaco_view_entry *entry;
+	size_t n = 0;
+
+	JACO_VIEW_FOREACH(keeper->view, "/standby/", entry) {
+		const struct wire_standby *record = entry->msg;
+
+		n += jaco_str_eq(record->node, host) || jaco_str_eq(record->from_node, host);
+	}
+	return n;
+}
+
+/* Does another deployment on @host use a path that a promotion there would take? */
+static bool keeper_has_rival(const struct keeper *keeper, const char *host)
+{
+	const struct wire_dict *data = &keeper->owner->standby->data;
+	const struct jaco_view_entry *entry;
+
+	if (data->n == 0 || data->v[data->n - 1].value[0] != '/')
+		return false;
+	JACO_VIEW_FOREACH(keeper->view, "/replica/", entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_service *service = NULL;
+
+		if (replica->generations.n && jaco_str_eq(replica->generations.v[0].host, host) &&
+		    !jaco_str_eq(replica->deployment, keeper->deployment->name))
+			service = jaco_records_service(
+				jaco_keys_find_deployment(keeper->view, replica->deployment),
+				replica->service);
+		for (size_t i = 0; service && i < data->n; i++)
+			if (wire_strs_has(&service->directories, data->v[i].value))
+				return true;
+	}
+	return false;
+}
+
+/* PostgreSQL's files depend on the architecture. */
+static const struct world_node *keeper_choose_node(const struct keeper *keeper,
+						   const struct world_node *home)
+{
+	bool needs_arch = keeper->owner->standby->kind == JACO_STANDBY_POSTGRES;
+	const struct world_node *best = NULL;
+	size_t least = JACO_LOSS_STANDBYS_MAX -
+		       keeper->out->txn.puts.n; /* these are not in the view yet */
+
+	if (keeper_count_on(keeper, home->name) >= least)
+		return NULL;
+	for (size_t i = 0; i < keeper->world->n_nodes; i++) {
+		const struct world_node *node = &keeper->world->nodes[i];
+		size_t n;
+
+		if (node == home || !node->is_reachable || !node->has_engine || node->is_full ||
+		    !node->has_isolation || node->intent != JACO_NODE_INTENT_ACTIVE ||
+		    (needs_arch && !jaco_str_eq(node->arch, home->arch)) ||
+		    !keeper_allows(keeper, node) || keeper_has_rival(keeper, node->name))
+			continue;
+		n = keeper_count_on(keeper, node->name);
+		if (n < least) {
+			least = n;
+			best = node;
+		}
+	}
+	return best;
+}
+
+/* --- operations --- */
+
+/* The newest operation of the deployment for which @is_wanted holds; or NULL. */
+static const struct wire_operation *
+keeper_find_operation(const struct keeper *keeper, const struct wire_standby *record,
+		      bool (*is_wanted)(const struct wire_operation *, const struct wire_standby *))
+{
+	const char *prefix = jaco_arena_printf(keeper->arena, "/operation/%s/", record->deployment);
+	const struct wire_operation *found = NULL;
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(keeper->view, prefix, entry) {
+		const struct wire_operation *one = entry->msg;
+
+		if (wire_strs_has(&one->services, record->service) && is_wanted(one, record) &&
+		    (!found || one->id > found->id))
+			found = one;
+	}
+	return found;
+}
+
+static bool standby_is_pending(const struct wire_operation *one, const struct wire_standby *record)
+{
+	return jaco_operation_is_pending(one);
+}
+
+static bool standby_is_promoted_by(const struct wire_operation *one,
+				   const struct wire_standby *record)
+{
+	return one->standby == record->id;
+}
+
+static bool standby_follows_takeover(const struct wire_operation *one,
+				     const struct wire_standby *record)
+{
+	return one->abandons && one->switched && one->created == record->created &&
+	       jaco_str_eq(one->node, record->from_node);
+}
+
+/* A directory keeps its path when it is moved or restored.  Restored files may go next to it. */
+static bool standby_is_replaced_by(const struct wire_operation *one,
+				   const struct wire_standby *record)
+{
+	if (!one->switched || one->started < record->started)
+		return false;
+	return one->kind == JACO_OPERATION_MOVE ||
+	       (jaco_operation_is_directory(one) &&
+		(!one->from_node ||
+		 (one->source == JACO_SOURCE_DUMP && jaco_str_eq(one->node, one->from_node))));
+}
+
+/* --- a new standby --- */
+
+/* The time keeps the id from naming the volume of an earlier standby, also of another cluster.  The
+ * store's revision does so when the clock stands still or goes back. */
+static uint64_t keeper_choose_id(const struct keeper *keeper)
+{
+	return (uint64_t)keeper->world->now_ms / 1000 * 1000 +
+	       (keeper->view->revision + keeper->out->txn.puts.n) % 1000;
+}
+
+static void keeper_create(const struct keeper *keeper)
+{
+	const struct wire_standby_policy *policy = keeper->owner->standby;
+	const struct world_node *home = keeper_find_source(keeper);
+	const struct world_node *node = home ? keeper_choose_node(keeper, home) : NULL;
+	struct wire_standby record = {.deployment = keeper->deployment->name,
+				      .service = keeper->owner->name,
+				      .id = keeper_choose_id(keeper),
+				      .kind = policy->kind,
+				      .created = keeper->deployment->created,
+				      .started = (uint64_t)keeper->world->now_ms,
+				      .round = 1};
+
+	if (!node || keeper_find_operation(keeper, &record, standby_is_pending) ||
+	    jaco_view_get(keeper->view,
+			  jaco_standby_key(record.deployment, record.id, keeper->arena)))
+		return;
+	record.from_node = home->name;
+	record.node = node->name;
+	record.volumes.v =
+		jaco_arena_alloc_n(keeper->arena, policy->data.n + 1, sizeof(*record.volumes.v));
+	for (size_t i = 0; i < policy->data.n; i++)
+		record.volumes.v[record.volumes.n++] = (struct wire_operation_volume){
+			.name = policy->data.v[i].key,
+			.from = policy->data.v[i].value,
+			.to = jaco_reversal_name_copy(record.deployment, policy->data.v[i].key,
+						      policy->data.v[i].value, record.id,
+						      keeper->arena)};
+	keeper_write(keeper, &record, false);
+}
+
+/* --- a standby that is no longer right --- */
+
+/* Has a restore or a move given the service other data than the original of @record? */
+static bool keeper_is_superseded(const struct keeper *keeper, const struct wire_standby *record)
+{
+	const struct world_node *home = keeper_find_home(keeper);
+
+	for (size_t i = 0; i < record->volumes.n; i++) {
+		const char *now =
+			wire_dict_get(&keeper->owner->standby->data, record->volumes.v[i].name);
+
+		if (now && !jaco_str_eq(now, record->volumes.v[i].from))
+			return true;
+	}
+	return (home && !jaco_str_eq(home->name, record->from_node)) ||
+	       keeper_find_operation(keeper, record, standby_is_replaced_by);
+}
+
+/* An old primary that was drained keeps the standby for a while, since it often just reboots.  One
+ * that was lost has no usable copy yet, and is waited for only briefly. */
+static bool keeper_is_leaving(const struct keeper *keeper, const struct wire_standby *record,
+			      const struct world_node *node)
+{
+	int64_t after_ms = keeper->world->reschedule_after_ms;
+
+	if (keeper_expects(keeper, node))
+		return false;
+	if (node->intent == JACO_NODE_INTENT_DRAINING && !node->is_absent)
+		return !record->reuses ||
+		       keeper_is_due(keeper, record_ms(record->started), DRAINED_MS);
+	if (record->reuses && !record->complete)
+		return keeper_is_gone(keeper, record->node,
+				      after_ms < 0 ? STANDBY_RETRY_MS : after_ms);
+	return keeper_is_gone(keeper, record->node, STANDBY_PATIENCE * after_ms);
+}
+
+/* Would a new standby be better, and can there be one? */
+static bool keeper_has_better(const struct keeper *keeper, const struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	const struct world_node *node = world_node(keeper->world, record->node), *home;
+	bool is_unfit = !node || keeper_is_leaving(keeper, record, node) ||
+			!keeper_allows(keeper, node) ||
+			(seen->copy.broken &&
+			 keeper_is_due(keeper, record_ms(record->started), STANDBY_RETRY_MS));
+
+	if (!node || !is_unfit)
+		return !node;
+	home = jaco_standby_is_last(seen) ? NULL : keeper_find_source(keeper);
+	return home && keeper_choose_node(keeper, home);
+}
+
+static void keeper_retire(const struct keeper *keeper, const struct wire_standby *record)
+{
+	struct wire_standby next = *record;
+
+	next.has = 0; /* what is cleared is left out */
+	next.retired = true;
+	next.synchronous = false;
+	keeper_write(keeper, &next, false);
+}
+
+static bool keeper_sees_original(const struct keeper *keeper, const struct wire_standby *record)
+{
+	const struct world_node *node = world_node(keeper->world, record->from_node);
+
+	for (size_t i = 0; node && i < record->volumes.n; i++)
+		if (record->volumes.v[i].from[0] != '/' &&
+		    !jaco_str_is_in(record->volumes.v[i].from, node->volumes, node->n_volumes))
+			return false;
+	return node != NULL;
+}
+
+/* Dropping the record keeps its volumes, as unused data of the deployment.  An old primary that has
+ * never followed the new one may have the only data that works. */
+static void keeper_end(const struct keeper *keeper, const struct jaco_standby_seen *seen,
+		       bool is_superseded)
+{
+	bool is_untried = seen->record->reuses && !seen->record->complete;
+
+	if (!is_untried && !jaco_standby_is_last(seen) &&
+	    !(is_superseded && seen->record->complete &&
+	      !keeper_sees_original(keeper, seen->record)))
+		keeper_retire(keeper, seen->record);
+	else if (is_untried || is_superseded || !seen->is_primary_away ||
+		 !world_node(keeper->world, seen->record->from_node))
+		keeper_write(keeper, seen->record, true);
+}
+
+/* --- a standby in service --- */
+
+/* Record what its nodes report.  False: that changes nothing. */
+static bool keeper_update(const struct keeper *keeper, const struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	struct wire_standby next = *record;
+
+	next.has = 0; /* what is cleared is left out */
+	if (seen->copy.checked)
+		next.complete = seen->copy.complete;
+	if (seen->primary.stalled == record->round || (record->synchronous && !next.complete)) {
+		next.synchronous = false;
+		next.round++;
+	} else if (next.complete && seen->primary.in_sync == record->round) {
+		next.synchronous = true;
+	}
+	if (next.complete == record->complete && next.round == record->round &&
+	    next.synchronous == record->synchronous)
+		return false;
+	keeper_write(keeper, &next, false);
+	return true;
+}
+
+static void keeper_check_takeover(const struct keeper *keeper, struct jaco_standby_seen *seen)
+{
+	const struct wire_standby *record = seen->record;
+	const struct world_node *primary = world_node(keeper->world, record->from_node);
+	const struct world_node *node = world_node(keeper->world, record->node);
+	struct standby_plan *out = keeper->out;
+	const struct wire_operation *last;
+	struct jaco_takeover verdict;
+	int64_t since_ms = 0;
+
+	last = seen->facts.is_failing
+		       ? keeper_find_operation(keeper, record, standby_follows_takeover)
+		       : NULL;
+	seen->facts.has_taken_over =
+		last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_CALM_MS);
+	seen->facts.may_lose = keeper->owner->standby->failover;
+	seen->facts.reschedule_after_ms = keeper->world->reschedule_after_ms;
+	verdict = jaco_takeover_decide(&seen->facts);
+	/* A new leader also waits for the first reports of the standby's node. */
+	if (verdict.wait_ms == JACO_TAKEOVER_NEVER || !node || !node->is_reachable ||
+	    !node->has_engine)
+		return;
+	if (verdict.loses && keeper_expects(keeper, primary))
+		return;
+	if (primary) /* the world's times allow for jumps of the clock */
+		since_ms = primary->is_reachable ? primary->no_engine_since_ms
+						 : primary->unreachable_since_ms;
+	if ((verdict.wait_ms && (!since_ms || !keeper_is_due(keeper, since_ms, verdict.wait_ms))) ||
+	    keeper_find_operation(keeper, record, standby_is_pending))
+		return;
+	last = keeper_find_operation(keeper, record, standby_is_promoted_by);
+	if (last && !last->abandons && verdict.cause)
+		last = NULL; /* it failed with its primary, so this is no repetition */
+	if (last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
+		return;
+	out->promotions = jaco_arena_append(keeper->arena, out->promotions, out->n_promotions,
+					    sizeof(*out->promotions));
+	out->promotions[out->n_promotions++] =
+		(struct wire_operation_submit){.deployment = record->deployment,
+					       .kind = JACO_OPERATION_PROMOTE,
+					       .part = record->service,
+					       .abandon = verdict.escapes,
+					       .confirmed = verdict.loses};
+}
+
+static void keeper_release(const struct keeper *keeper, const struct wire_standby *record)
+{
+	struct wire_standby next = *record;
+
+	next.has = next.operation = 0;
+	keeper_write(keeper, &next, false);
+}
+
+/* A stopped PostgreSQL cannot fill a new standby, and has no use for a takeover until it starts. */
+static bool keeper_can_wait(const struct keeper *keeper, const struct jaco_standby_seen *seen)
+{
+	const struct world_node *node = world_node(keeper->world, seen->record->from_node);
+
+	return seen->record->kind == JACO_STANDBY_POSTGRES && keeper_is_idle(keeper) && node &&
+	       (node->intent != JACO_NODE_INTENT_DRAINING || node->is_absent);
+}
+
+static void keeper_check(struct keeper *keeper, const struct wire_standby *record)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(keeper->view, record->deployment);
+	struct jaco_standby_seen seen = jaco_standby_see(keeper->view, record);
+	const struct wire_operation *promotion =
+		jaco_view_get(keeper->view, jaco_operation_key(record->deployment,
+							       record->operation, keeper->arena));
+	bool is_superseded;
+
+	if (record->retired) {
+		if ((seen.primary.cleaned || !world_node(keeper->world, record->from_node)) &&
+		    (seen.copy.cleaned || !world_node(keeper->world, record->node)))
+			keeper_write(keeper, record, true);
+		return;
+	}
+	if (record->operation) {
+		/* a missing one has not reached this view yet */
+		if (promotion && promotion->phase == JACO_PHASE_FAILED)
+			keeper_release(keeper, record);
+		return;
+	}
+	keeper->deployment = deployment;
+	keeper->owner =
+		deployment && !deployment->deleting && deployment->created == record->created
+			? jaco_records_service(deployment, record->service)
+			: NULL;
+	if (!keeper->owner || !keeper->owner->standby) {
+		keeper_end(keeper, &seen, false);
+		return;
+	}
+	is_superseded = keeper_is_superseded(keeper, record);
+	if (is_superseded || !jaco_standby_matches(record, keeper->owner->standby))
+		keeper_end(keeper, &seen, is_superseded);
+	else if (keeper_has_better(keeper, &seen))
+		keeper_retire(keeper, record);
+	else if (!keeper_update(keeper, &seen) && !keeper_can_wait(keeper, &seen))
+		keeper_check_takeover(keeper, &seen);
+}
+
+bool standby_plan(struct standby_plan *out, const struct jaco_view *view,
+		  const struct jaco_view *planned, const struct world *world,
+		  struct jaco_arena *arena)
+{
+	struct keeper keeper = {.out = out, .view = view, .world = world, .arena = arena};
+	const struct jaco_view_entry *entry;
+
+	*out = (struct standby_plan){.next_ms = INT64_MAX};
+	JACO_VIEW_FOREACH(planned, "/standby/", entry)
+		keeper_check(&keeper, entry->msg);
+	JACO_VIEW_FOREACH(planned, "/deployment/", entry) {
+		const struct wire_deployment *deployment = keeper.deployment = entry->msg;
+
+		for (size_t i = 0; !deployment->deleting && i < deployment->services.n; i++) {
+			keeper.owner = &deployment->services.v[i];
+			if (keeper.owner->standby &&
+			    !jaco_standby_find(view, deployment, keeper.owner->name).record)
+				keeper_create(&keeper);
+		}
+	}
+	return out->txn.puts.n + out->txn.deletes.n > 0;
+}
+
+bool standby_is_routine(const struct wire_obs_standbys *a, const struct wire_obs_standbys *b)
+{
+	for (size_t i = 0; i < a->standbys.n && i < b->standbys.n; i++) {
+		const struct wire_obs_standby *x = &a->standbys.v[i], *y = &b->standbys.v[i];
+
+		if (x->id != y->id || !jaco_str_eq(x->deployment, y->deployment) ||
+		    x->cleaned != y->cleaned || x->checked != y->checked ||
+		    x->complete != y->complete || x->foreign != y->foreign ||
+		    x->broken != y->broken || x->sealed != y->sealed ||
+		    x->exchanged != y->exchanged || x->failed != y->failed ||
+		    x->in_sync != y->in_sync || x->stalled != y->stalled)
+			return false;
+	}
+	return a->standbys.n == b->standbys.n;
+}
+
+void standby_predict(struct wire_without_row *row, const struct jaco_view *view,
+		     int64_t reschedule_after_ms, struct jaco_arena *arena)
+{
+	const struct wire_deployment *deployment = jaco_keys_find_deployment(view, row->deployment);
+	struct jaco_standby_seen seen = jaco_standby_find(view, deployment, row->service);
+	const struct wire_service *owner =
+		seen.record ? jaco_records_service(deployment, seen.record->service) : NULL;
+	struct jaco_loss cost;
+	const char *loss;
+
+	if (!owner || !owner->standby)
+		return;
+	seen.facts.may_lose = owner->standby->failover;
+	seen.facts.reschedule_after_ms = reschedule_after_ms;
+	/* The caller knows the voters, and overrules this if they lose their majority. */
+	cost = jaco_loss_decide(&(struct jaco_loss_facts){.standby = &seen.facts});
+	if (cost.outcome == JACO_LOSS_PLACEMENT)
+		return;
+	row->code = "standby";
+	loss = jaco_standby_loss(!cost.loses, cost.copied, arena);
+	if (cost.outcome == JACO_LOSS_TAKEOVER) {
+		row->to = seen.record->node;
+		row->message =
+			jaco_arena_printf(arena, "its standby takes over, and loses %s", loss);
+	} else {
+		row->message = jaco_arena_printf(
+			arena, "it needs `jaco promote %s/%s`, which starts it on %s and loses %s",
+			row->deployment, owner->name, seen.record->node, loss);
+	}
+}

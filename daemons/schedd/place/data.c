@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/schedd/place/data.h"
+
+#include <string.h>
+
+#include "daemons/schedd/place/constraint.h"
+
+static bool data_may_move(const struct world_service *service)
+{
+	return !service->is_stateful || service->is_rescheduled;
+}
+
+static bool data_is_mounted(const struct world_service *service, const char *volume)
+{
+	for (size_t i = 0; i < service->n_volumes; i++)
+		if (strcmp(service->volumes[i], volume) == 0)
+			return true;
+	return false;
+}
+
+void data_add(struct placement *p, const struct world_service *service, size_t node)
+{
+	const struct world_node *at = &p->world->nodes[node];
+
+	if (service->job || service->placement == JACO_PLACE_GLOBAL ||
+	    (data_may_move(service) &&
+	     (!at->is_reachable || at->intent != JACO_NODE_INTENT_ACTIVE)))
+		return;
+	for (size_t i = 0; i < service->n_volumes; i++) {
+		p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
+					    sizeof(*p->shared));
+		p->shared[p->n_shared++] = (struct placement_volume){
+			node, service->volumes[i], service->placement == JACO_PLACE_HOSTS};
+	}
+}
+
+static bool data_mark_shared(struct placement *p, bool pinned)
+{
+	bool is_any = false;
+
+	for (size_t i = 0; i < p->n_shared; i++) {
+		const struct placement_volume *volume = &p->shared[i];
+
+		if (volume->is_pinned != pinned || !data_is_mounted(p->service, volume->name) ||
+		    !constraint_allows(p->service, &p->world->nodes[volume->node]))
+			continue;
+		p->has_data[volume->node] = is_any = true;
+	}
+	return is_any;
+}
+
+/* Each replica needs its own data, but the runs of a job are sequential and share theirs. */
+static bool data_is_in_use(const struct placement *p, size_t i)
+{
+	return p->loads[i].n_of_service > 0 && !p->service->job;
+}
+
+static bool data_is_on_node(const struct placement *p, size_t i)
+{
+	const struct world_service *service = p->service;
+	const struct world_node *node = &p->world->nodes[i];
+
+	if (!constraint_allows(p->service, node) ||
+	    (data_may_move(service) && p->verdict[i] != PLACEMENT_N_RULES))
+		return false;
+	if (service->is_stateful && service->n_volumes == 0)
+		return p->home && strcmp(p->home, node->name) == 0;
+	for (size_t v = 0; v < node->n_volumes; v++)
+		if (data_is_mounted(service, node->volumes[v]))
+			return true;
+	return false;
+}
+
+/* The move is committed with the revision, so it is known before any node reports the volumes. */
+static const struct world_node *data_move_target(const struct placement *p)
+{
+	const struct world_node *node =
+		p->service->data_on ? world_node(p->world, p->service->data_on) : NULL;
+
+	return node && constraint_allows(p->service, node) ? node : NULL;
+}
+
+static bool data_mark_moved(struct placement *p)
+{
+	const struct world_node *node = data_move_target(p);
+	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
+
+	if (!node || data_is_in_use(p, i) ||
+	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
+		return false;
+	p->has_data[i] = true;
+	return true;
+}
+
+bool data_is_gone_from(const struct placement *p, const struct world_shape *shape)
+{
+	const struct world_node *now = data_move_target(p);
+
+	return now && strcmp(now->name, shape->host) != 0 &&
+	       shape->revision < p->service->data_since;
+}
+
+bool data_is_replaced(const struct world_service *service, const struct world_shape *shape)
+{
+	return shape->generation && shape->revision < service->switched_in &&
+	       strcmp(shape->spec_hash, service->spec_hash) != 0;
+}
+
+static bool data_has_directory(const struct world_service *service)
+{
+	return service->n_volumes > 0 && service->volumes[service->n_volumes - 1][0] == '/';
+}
+
+static bool data_writes_directory_of(const struct world_service *writer,
+				     const struct world_service *service)
+{
+	if (!writer->is_stateful || writer->job || writer->is_retired ||
+	    writer->placement == JACO_PLACE_GLOBAL ||
+	    strcmp(writer->deployment, service->deployment) != 0)
+		return false;
+	for (size_t i = 0; i < service->n_volumes; i++)
+		if (service->volumes[i][0] == '/' && data_is_mounted(writer, service->volumes[i]))
+			return true;
+	return false;
+}
+
+/* Nodes do not report directories, so they are where their writer last ran.  NULL: that is unknown,
+ * or a writer is placed, and draws the others to its node. */
+static const char *data_find_directories(const struct world *world,
+					 const struct world_service *service)
+{
+	const char *home = service->left_on;
+
+	for (size_t i = 0; i < world->n_services; i++) {
+		const struct world_service *writer = &world->services[i];
+		const struct world_replica *replicas;
+		const struct world_counter *counter;
+		const struct world_node *node;
+		size_t n;
+
+		if (!data_writes_directory_of(writer, service))
+			continue;
+		replicas = world_replicas(world, writer->deployment, writer->name, &n);
+		for (size_t k = 0; k < n; k++)
+			if (replicas[k].now.generation)
+				return NULL;
+		counter = world_counter(world, writer->deployment, writer->name);
+		node = counter ? world_node(world, counter->home) : NULL;
+		if (node && constraint_allows(writer, node))
+			home = node->name;
+	}
+	return home;
+}
+
+static const char *data_find_home(const struct placement *p)
+{
+	if (p->service->is_stateful && p->home && p->home[0])
+		return p->home;
+	return data_has_directory(p->service) ? data_find_directories(p->world, p->service) : NULL;
+}
+
+/* Fall back to the last replica's node.  Volumes that users created are not reported, nor are those
+ * of a node that has been down since the other nodes started. */
+static bool data_mark_home(struct placement *p, const char *home)
+{
+	const struct world_node *node = home ? world_node(p->world, home) : NULL;
+	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
+
+	if (!node || data_is_in_use(p, i) || !constraint_allows(p->service, node) ||
+	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
+		return false;
+	return p->has_data[i] = true;
+}
+
+static bool data_mark_unused(struct placement *p, const char *last)
+{
+	size_t home = PLACEMENT_NONE, n = 0;
+
+	for (size_t i = 0; i < p->world->n_nodes; i++) {
+		p->has_data[i] = !data_is_in_use(p, i) && data_is_on_node(p, i);
+		n += p->has_data[i];
+		if (p->has_data[i] && last && strcmp(last, p->world->nodes[i].name) == 0)
+			home = i;
+	}
+	if (home != PLACEMENT_NONE) {
+		memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
+		p->has_data[home] = true;
+	}
+	return n > 0 || data_mark_home(p, last);
+}
+
+/* Does a replica on node @i still have the copy that was moved away from there? */
+static bool data_is_stale_on(const struct placement *p, size_t i)
+{
+	for (size_t k = 0; p->service->data_on && k < p->n_replicas; k++)
+		if (strcmp(p->replicas[k].now.host, p->world->nodes[i].name) == 0 &&
+		    data_is_gone_from(p, &p->replicas[k].now))
+			return true;
+	return false;
+}
+
+static bool data_mark_together(struct placement *p)
+{
+	bool is_any = false;
+
+	for (size_t i = 0; i < p->world->n_nodes; i++) {
+		p->has_data[i] = p->loads[i].n_of_service > 0 && !data_is_stale_on(p, i) &&
+				 !(data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES);
+		is_any |= p->has_data[i];
+	}
+	return is_any;
+}
+
+/* Do replicas wait for a node that was removed?  A new one would then start without their data. */
+static bool data_is_stranded(const struct placement *p)
+{
+	if (!p->service->is_together || p->service->replicas <= 1 || data_may_move(p->service))
+		return false;
+	for (size_t k = 0; k < p->n_replicas; k++)
+		if (p->replicas[k].now.generation && !world_node(p->world, p->replicas[k].now.host))
+			return true;
+	return false;
+}
+
+void data_select(struct placement *p)
+{
+	const struct world_service *service = p->service;
+	bool has_own = service->n_volumes || service->is_together ||
+		       (service->is_stateful && p->home && p->home[0]);
+	const char *home;
+	bool is_fixed;
+
+	p->data = DATA_ANYWHERE;
+	if (!has_own || service->placement == JACO_PLACE_GLOBAL || service->per_host)
+		return;
+	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
+	if (service->is_together && data_mark_together(p)) {
+		p->data = DATA_SHARED;
+		return;
+	}
+	home = data_find_home(p);
+	/* a reader that had to start elsewhere must not draw the writer to an empty directory */
+	is_fixed = data_mark_moved(p) || (home && data_has_directory(service) &&
+					  !data_may_move(service) && data_mark_unused(p, home));
+	if (!is_fixed && service->shares_data && service->placement != JACO_PLACE_HOSTS &&
+	    (data_mark_shared(p, false) || data_mark_shared(p, true)))
+		p->data = DATA_SHARED;
+	else if (is_fixed ||
+		 (!(service->is_stateful && service->is_rescheduled) &&
+		  data_mark_unused(p, home)) ||
+		 data_is_stranded(p))
+		p->data = DATA_LEFT;
+}
+
+bool data_allows(const struct placement *p, size_t node)
+{
+	return p->data == DATA_ANYWHERE || p->has_data[node];
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * data.h - restricts the next replica of a service to the nodes that have its data.
+ *
+ * Pure.  The first rule that matches any node applies, and only its nodes are eligible:
+ *
+ *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
+ *   DATA_LEFT      the node that a user moved the data to, if it has no replica of the service yet
+ *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
+ *                  volume; services pinned to hosts count only if there are no others
+ *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
+ *                  replica wrote to
+ *   DATA_ANYWHERE  there is no data, or each replica has its own and no copy is unused
+ *
+ * Data counts only on nodes that the service may use.  A movable service is not tied to a draining
+ * or lost node, and ties no other service to it.  Global and per_host services are exempt. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "daemons/schedd/place/placement.h"
+
+/* Record that @service uses its volumes on @node. */
+void data_add(struct placement *p, const struct world_service *service, size_t node);
+
+/* Select the rule for the current service's next replica.  Call after each placement or removal. */
+void data_select(struct placement *p);
+
+/* Was the current service's data moved from the node of @shape to another eligible node?  False for
+ * a container placed after the move (because that node was lost): it has its own data. */
+bool data_is_gone_from(const struct placement *p, const struct world_shape *shape);
+
+/* Does the container of @shape mount a volume that @service has been switched away from? */
+bool data_is_replaced(const struct world_service *service, const struct world_shape *shape);
+
+/* Does the selected rule allow @node? */
+bool data_allows(const struct placement *p, size_t node);

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * failure.c - decides what follows when a new replica has failed, whatever found it bad.
+ *
+ * Going back is safe only while the data is as the old release left it.  A release has migrated the
+ * data once one of its migrations has completed, or a new image has served from a volume.  The
+ * counter of that service keeps the revision, so later releases and leaders know it too. */
+#include <string.h>
+
+#include "daemons/schedd/pass.h"
+#include "daemons/schedd/place/data.h"
+#include "daemons/schedd/release/verdict.h"
+
+static bool failure_has_data(const struct world_service *service, const struct world_observed *seen)
+{
+	return service->is_stateful || (seen && seen->keeps_data);
+}
+
+/* Does a rollback replace it?  If that fails, the newer release returns. */
+static bool failure_is_rollback(const struct world_service *service,
+				const struct world_replica *replica)
+{
+	return (service->restores || service->is_undo) && replica->old.generation &&
+	       strcmp(replica->old.spec_hash, service->spec_hash) != 0;
+}
+
+bool failure_is_upgrade(const struct world *world, const struct world_service *service,
+			const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(world, replica);
+
+	return replica->old.generation && !service->is_job &&
+	       !failure_is_rollback(service, replica) && failure_has_data(service, seen) &&
+	       !data_is_replaced(service, &replica->old) && content_is_new(replica, seen);
+}
+
+static bool failure_is_in_state(const struct world *world, const struct world_replica *replica,
+				enum jaco_replica_state state)
+{
+	const struct world_observed *seen = world_seen(world, replica);
+
+	return seen && seen->state == state;
+}
+
+void failure_note_migration(struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_service *service = pass->service;
+
+	if (failure_is_upgrade(pass->world, service, replica) &&
+	    failure_is_in_state(pass->world, replica, JACO_REPLICA_RUNNING))
+		pass->migrated = service->revision;
+	if (!service->is_job)
+		return;
+	if (replica->is_done) /* older versions did not record when */
+		pass->migrated = JACO_MAX(pass->migrated, UINT64_C(1));
+	else if (failure_is_in_state(pass->world, replica, JACO_REPLICA_COMPLETED))
+		pass->migrated = JACO_MAX(pass->migrated, replica->now.revision);
+}
+
+static uint64_t failure_last_migration(const struct plan_pass *pass,
+				       const struct world_service *service)
+{
+	const struct world_counter *counter =
+		world_counter(pass->world, service->deployment, service->name);
+
+	return service == pass->service ? pass->migrated : counter ? counter->migrated : 0;
+}
+
+bool failure_is_crossing(const struct plan_pass *pass)
+{
+	for (const struct world_service *service = order_first_service(pass);
+	     service && pass->service->restores; service = order_next_service(pass, service))
+		if (failure_last_migration(pass, service) > pass->service->restores)
+			return true;
+	return false;
+}
+
+/* Could @service be changing the data right now?  A rollback would stop it in the middle. */
+static bool failure_is_migrating(const struct world *world, const struct world_service *service)
+{
+	size_t n;
+	const struct world_replica *replicas =
+		world_replicas(world, service->deployment, service->name, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct world_replica *replica = &replicas[i];
+
+		if ((service->is_job ? !replica->is_done
+				     : failure_is_upgrade(world, service, replica)) &&
+		    (failure_is_in_state(world, replica, JACO_REPLICA_STARTING) ||
+		     failure_is_in_state(world, replica, JACO_REPLICA_RUNNING) ||
+		     failure_is_in_state(world, replica, JACO_REPLICA_COMPLETED)))
+			return true;
+	}
+	return false;
+}
+
+/* A rollback takes back all services of the deployment, so any of them can forbid it. */
+static bool failure_pins_revision(const struct plan_pass *pass)
+{
+	if (!progress_is_active(pass) || !pass->rollout.from_revision)
+		return false;
+	for (const struct world_service *service = order_first_service(pass); service;
+	     service = order_next_service(pass, service))
+		if (failure_last_migration(pass, service) > pass->rollout.from_revision ||
+		    (service != pass->service && failure_is_migrating(pass->world, service)))
+			return true;
+	return false;
+}
+
+/* Has the data changed since the predecessor of @replica was current?  Many compose files list a
+ * migration only for some of the services that use the database, so any migration counts. */
+static bool failure_pins_replica(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_service *own = pass->service;
+	const struct world_observed *seen = world_seen(pass->world, replica);
+	bool was_healthy = (replica->phase != WORLD_STARTING && replica->phase != WORLD_GATING &&
+			    replica->phase != WORLD_PREPARING) ||
+			   (seen && seen->state == JACO_REPLICA_RUNNING);
+	/* a rebuilt image has no revision of its own that could count as migrated */
+	bool had_time = replica->phase == WORLD_GATING && pass->migrated == own->revision &&
+			pass->world->now_ms >= replica->since_ms + own->timeout_ms;
+
+	if (!replica->old.generation || own->is_job || failure_is_rollback(own, replica) ||
+	    (pass_is_current(pass, &replica->old) && !content_is_new(replica, seen)))
+		return false;
+	if (pass->migrated > replica->old.revision ||
+	    ((was_healthy || had_time) && failure_is_upgrade(pass->world, own, replica)))
+		return true;
+	for (const struct world_service *service = order_first_service(pass); service;
+	     service = order_next_service(pass, service))
+		if (service->is_job && failure_last_migration(pass, service) >
+					       JACO_MIN(replica->old.revision, own->revision - 1))
+			return true;
+	return false;
+}
+
+bool failure_is_half_done(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return pass->service->is_job && seen &&
+	       (seen->failures || strcmp(seen->code, "container_exited") == 0);
+}
+
+bool failure_is_starting(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	if (replica->is_compared ||
+	    (replica->phase != WORLD_STARTING && replica->phase != WORLD_GATING))
+		return false;
+	if (!seen) /* its node may only be cut off */
+		return replica->phase == WORLD_GATING && pass->service->is_stateful;
+	return seen->state == JACO_REPLICA_STARTING;
+}
+
+/* The container of the old release that @replica still has in service; or NULL. */
+static const struct world_observed *failure_find_old(const struct plan_pass *pass,
+						     const struct world_replica *replica)
+{
+	if (replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING)
+		return world_observed(pass->world, replica->id, replica->old.generation);
+	return replica->phase == WORLD_SETTLED && replica_is_outdated(pass, replica)
+		       ? world_seen(pass->world, replica)
+		       : NULL;
+}
+
+/* After a migration, the old release is no better unless it is known to work with the data. */
+static enum failure_action failure_weigh_requests(const struct plan_pass *pass,
+						  const struct world_replica *replica,
+						  bool is_old_up)
+{
+	const struct world_requests *own = &world_seen(pass->world, replica)->requests;
+	bool is_any_left = false;
+
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_observed *old = failure_find_old(pass, &pass->work[i]);
+
+		if (!old || pass->is_dropped[i])
+			continue;
+		if (old->state == JACO_REPLICA_RUNNING && verdict_old_works(&old->requests, own))
+			return is_old_up ? FAILURE_RETURN_AND_PAUSE : FAILURE_LEAVE_AND_PAUSE;
+		is_any_left |= &pass->work[i] != replica;
+	}
+	return is_any_left ? FAILURE_GO_ON : FAILURE_SERVE_AND_PAUSE;
+}
+
+enum failure_action failure_decide(const struct plan_pass *pass,
+				   const struct world_replica *replica, bool is_old_up)
+{
+	const struct world_service *service = pass->service;
+	const struct world_observed *seen = world_seen(pass->world, replica);
+	bool is_move = replica->old.generation && pass_is_current(pass, &replica->old) &&
+		       strcmp(replica->old.host, replica->now.host) != 0;
+	bool is_pinned;
+
+	if ((service->is_on_failure_written && service->on_failure != JACO_ON_FAILURE_PAUSE) ||
+	    service->on_failure == JACO_ON_FAILURE_CONTINUE ||
+	    data_is_replaced(service, &replica->old))
+		return FAILURE_RETURN;
+	is_pinned = failure_pins_replica(pass, replica);
+	if (failure_is_starting(pass, replica) && !is_move &&
+	    (service->is_undo || !failure_is_rollback(service, replica)) &&
+	    (is_pinned || service->is_job || failure_has_data(service, seen)))
+		return FAILURE_WAIT;
+	if (!is_pinned)
+		return failure_pins_revision(pass) ? FAILURE_RETURN_AND_PAUSE : FAILURE_RETURN;
+	if (seen && seen->state == JACO_REPLICA_RUNNING)
+		return failure_weigh_requests(pass, replica, is_old_up);
+	return is_old_up ? FAILURE_RETURN_AND_PAUSE : FAILURE_LEAVE_AND_PAUSE;
+}

@@ -1,0 +1,710 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * How one replica is replaced.  Which one is next, and what becomes
+ * of the rollout when one fails, is decided in rollout.c.
+ *
+ *   start-first   SETTLED -> STARTING -> YIELDING -> MONITORING -> SETTLED
+ *   stop-first    SETTLED -> PREPARING -> STOPPING -> GATING -> MONITORING -> SETTLED
+ *   going         any -> LEAVING -> the record is dropped
+ *
+ * The gap of a stop-first replacement is that of a start: its image is pulled and its container
+ * made while the old one serves.  Only one that moves to another node is not prepared.
+ *
+ * In MONITORING the next replica has its turn already.  But the last that is not on trial stays
+ * until another one has stood it: a revision that dies after three seconds must not take all along.
+ * Nor one that dies after minutes: what has settled goes back as well, as long as others are yet to
+ * be replaced.
+ *
+ * A healthy replica that fails its requests (serving.c) neither ends its predecessor nor settles.
+ * With traffic, the first and the last replica stay in STARTING until they have been compared.
+ *
+ * Unless failure.c forbids it, a failed gate returns the replica to what it was: in STARTING and
+ * PREPARING the old container never stopped, in the others its spec is started again as a new
+ * generation; that of a single one only when the failed one has ended, in RETURNING.  It never
+ * starts again on volumes that were replaced.  Where a replica stands is in its record, so a new
+ * leader goes on with the same step; nothing here remembers anything.
+ *
+ * A step never follows from acknowledgements that were counted before its phase was committed:
+ * a replica that changed in this pass is looked at again in the next. */
+#include <string.h>
+
+#include "daemons/schedd/pass.h"
+#include "daemons/schedd/place/absence.h"
+#include "daemons/schedd/place/data.h"
+#include "libjaco/base/assert.h"
+#include "libjaco/base/skew.h"
+#include "libjaco/model/ids.h"
+
+/* How long a replica that serves in no reachable table yet holds up its predecessor's drain. */
+#define USE_WAIT_MS 10000
+
+#define DRAIN_DEFAULT_MS 10000 /* of a service that is no longer known */
+
+/* After its drain, until a container on a node that is not heard is no longer waited for. */
+#define STOP_MAX_MS 60000
+
+/* A program may exit a few times while what it needs is starting. */
+#define CRASH_RESTARTS 2
+
+enum gate { GATE_WAITING, GATE_PASSED, GATE_FAILED };
+
+/* The wait for a certificate does not count. */
+static enum gate gate_deadline(const struct plan_pass *pass, int64_t from_ms, int64_t limit_ms)
+{
+	if (!jaco_skew_is_future(pass->service->certified_ms, pass->world->now_ms))
+		from_ms = JACO_MAX(from_ms, pass->service->certified_ms);
+	return plan_is_due(pass->plan, pass->world, from_ms + limit_ms) ? GATE_FAILED
+									: GATE_WAITING;
+}
+
+/* Has the present generation become healthy?  Time spent pulling does not count.  Only a container
+ * that is running gets the whole timeout. */
+static enum gate gate_of(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *observed = world_seen(pass->world, replica);
+	int64_t timeout_ms = pass->service->timeout_ms, patience_ms = pass->service->patience_ms;
+
+	if (!observed)
+		return gate_deadline(pass, replica->since_ms,
+				     failure_is_starting(pass, replica) ? timeout_ms : patience_ms);
+	if (observed->state == JACO_REPLICA_DEGRADED && observed->failures &&
+	    observed->restarts >= CRASH_RESTARTS)
+		return gate_deadline(pass, replica->since_ms, patience_ms);
+	switch (observed->state) {
+	case JACO_REPLICA_RUNNING:
+		return pass->service->is_job ? GATE_WAITING : GATE_PASSED;
+	case JACO_REPLICA_COMPLETED:
+		return pass->service->is_one_shot ? GATE_PASSED : GATE_FAILED;
+	case JACO_REPLICA_FAILED:
+		return GATE_FAILED;
+	case JACO_REPLICA_PULLING:
+		return GATE_WAITING;
+	case JACO_REPLICA_PENDING:
+		/* it may not start before an older one has stopped, or without its files */
+		if (strcmp(observed->code, JACO_REPLICA_DATA_IN_USE) == 0 ||
+		    strcmp(observed->code, JACO_REPLICA_DATA_MISSING) == 0 ||
+		    strcmp(observed->code, JACO_REPLICA_CERTIFICATE_MISSING) == 0)
+			return GATE_WAITING;
+		if (replica->phase == WORLD_PREPARING &&
+		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)
+			return GATE_PASSED;
+		return gate_deadline(pass, replica->since_ms, patience_ms);
+	case JACO_REPLICA_END:
+		return gate_deadline(pass, replica->since_ms, patience_ms);
+	case JACO_REPLICA_STARTING:
+	case JACO_REPLICA_DEGRADED:
+	case JACO_REPLICA_UPDATING:
+	case JACO_REPLICA_DRAINING:
+	case JACO_REPLICA_STOPPED:
+		return gate_deadline(pass, JACO_MAX(replica->since_ms, observed->since_ms),
+				     timeout_ms);
+	}
+	return GATE_WAITING;
+}
+
+/* Is what drains idle everywhere, or its time over? */
+bool replace_is_drained(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	int64_t drain_ms = pass->service ? pass->service->drain_ms : DRAIN_DEFAULT_MS;
+
+	return (replica->acks_missing == 0 && replica->in_flight == 0) ||
+	       plan_is_due(pass->plan, pass->world, replica->since_ms + drain_ms);
+}
+
+/* Does another container of the service have to wait for the word of the node that has this one? */
+static bool is_alone(const struct plan_pass *pass)
+{
+	return pass->service && pass->service->is_single && !pass->service->is_retired &&
+	       !pass->is_ending;
+}
+
+/* What never gets healthy has failed when its budget is used up, and runs on: of a single that is
+ * one too many, and what leaves is told to have stopped.  A run of a job is not asked for its
+ * health. */
+static bool is_over(const struct plan_pass *pass, const struct world_replica *replica,
+		    const struct world_observed *observed, const struct world_shape *shape)
+{
+	if (observed->state == JACO_REPLICA_FAILED)
+		return !(shape->fence_ms || is_alone(pass) || replica->phase == WORLD_LEAVING) ||
+		       (pass->service && pass->service->job);
+	return observed->state == JACO_REPLICA_STOPPED || observed->state == JACO_REPLICA_COMPLETED;
+}
+
+/* However long a database writes its last pages: its node tells when that is over. */
+static bool has_stopped(const struct plan_pass *pass, const struct world_replica *replica,
+			const struct world_shape *shape)
+{
+	const struct world_observed *observed =
+		world_observed(pass->world, replica->id, shape->generation);
+	const struct world_node *node = world_node(pass->world, shape->host);
+	int64_t drain_ms = pass->service ? pass->service->drain_ms : DRAIN_DEFAULT_MS;
+
+	if (observed && is_over(pass, replica, observed, shape))
+		return true;
+	if (shape->fence_ms && !(node && node->is_reachable))
+		return replica_is_fenced_off(pass, replica, shape);
+	if (node && !node->has_engine && replica_is_disarmed(pass, shape))
+		return true;
+	if (node && is_alone(pass))
+		return false;
+	if (!observed)
+		return true;
+	if (node && node->is_reachable && node->has_engine)
+		return false;
+	return plan_is_due(pass->plan, pass->world, replica->since_ms + drain_ms + STOP_MAX_MS);
+}
+
+/* Has the generation that is replaced stopped?  The next may use its volume and its ports only
+ * then. */
+static bool is_stopped_for_good(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return has_stopped(pass, replica,
+			   replica->old.generation ? &replica->old : &replica->now);
+}
+
+bool replace_has_ended(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return (!replica->now.generation || has_stopped(pass, replica, &replica->now)) &&
+	       (!replica->old.generation || has_stopped(pass, replica, &replica->old));
+}
+
+static const char *reason_text(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *observed = world_seen(pass->world, replica);
+	bool was_healthy = replica->is_compared || replica->phase == WORLD_YIELDING ||
+			   replica->phase == WORLD_MONITORING || replica->phase == WORLD_SETTLED;
+	const char *message = observed && observed->message[0] ? observed->message
+			      : was_healthy ? "it was healthy, but did not keep running"
+					    : "not healthy in time";
+
+	if (serving_judge(pass, replica) == SERVING_BAD)
+		message = serving_describe(pass, replica);
+	return jaco_arena_printf(pass->plan->arena, "%s on %s%s: %s", replica->id,
+				 replica->now.host,
+				 failure_is_half_done(pass, replica)
+					 ? " may have changed part of the data before it failed"
+					 : "",
+				 message);
+}
+
+/* The spec of before, as a new generation where it was.  A number is left out, as if there had been
+ * a later one: it tells that the next try has to wait. */
+static void start_old_again(struct plan_pass *pass, size_t i, const char *why)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	replica->last_generation += 2;
+	replica->now = replica->old;
+	replica->now.generation = replica->last_generation - 1;
+	replica->now.fence_ms = replica_fence_ms(pass);
+	replica->now.fence_before_ms = 0;
+	replica->is_done = pass->service->is_job && pass->migrated; /* it does not run twice */
+	replica->old = (struct world_shape){.host = ""};
+	pass_enter(pass, i, WORLD_SETTLED, why);
+}
+
+static void return_to_old(struct plan_pass *pass, size_t i, const char *why)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	JACO_ASSERT(replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING);
+	replica->last_generation = JACO_MAX(replica->last_generation, replica->now.generation);
+	replica->now = replica->old;
+	replica->old = (struct world_shape){.host = ""};
+	pass_enter(pass, i, WORLD_SETTLED, why);
+}
+
+/* Is it replaced by the same, where it is? */
+static bool is_restart(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return replica->old.generation && pass_is_current(pass, &replica->old) &&
+	       strcmp(replica->old.host, replica->now.host) == 0;
+}
+
+/* Returns true if @action lets the new container continue as if nothing had happened. */
+static bool replace_keep(struct plan_pass *pass, const struct world_replica *replica,
+			 enum failure_action action, const char *reason)
+{
+	switch (action) {
+	case FAILURE_WAIT:
+		if (failure_is_upgrade(pass->world, pass->service, replica))
+			pass->migrated = pass->service->revision; /* it has had time for that */
+		progress_pause(pass, replica->now.host, reason, true);
+		return true;
+	case FAILURE_SERVE_AND_PAUSE:
+		progress_pause(pass, replica->now.host, reason, false);
+		break;
+	case FAILURE_GO_ON:
+		pass->rollout.baseline.is_set = false;
+		break;
+	case FAILURE_RETURN:
+	case FAILURE_RETURN_AND_PAUSE:
+	case FAILURE_LEAVE_AND_PAUSE:
+		return false;
+	}
+	plan_wake(pass->plan, pass->world->now_ms); /* for its next step */
+	return true;
+}
+
+static void fail(struct plan_pass *pass, size_t i)
+{
+	const struct world_service *service = pass->service;
+	struct world_replica *replica = &pass->work[i];
+	const char *reason = plan_text(pass->plan, reason_text(pass, replica));
+	const char *host = replica->now.host;
+	bool was_restart = is_restart(pass, replica);
+	bool is_old_up = replica->phase == WORLD_STARTING || replica->phase == WORLD_PREPARING;
+	bool goes_on = progress_is_active(pass) && service->on_failure == JACO_ON_FAILURE_CONTINUE;
+	bool is_kept = replica_keeps_release(pass, replica); /* no verdict on the new release */
+	enum failure_action action =
+		is_kept ? FAILURE_RETURN : failure_decide(pass, replica, is_old_up);
+
+	if (replace_keep(pass, replica, action, reason))
+		return;
+	if (!is_old_up && (goes_on || action == FAILURE_LEAVE_AND_PAUSE ||
+			   !replica->old.generation || data_is_replaced(service, &replica->old))) {
+		replica->old = (struct world_shape){.host = ""};
+		pass_enter(pass, i, WORLD_SETTLED, "failed, continuing");
+	} else if (is_old_up) {
+		return_to_old(pass, i, "health gate failed");
+	} else if (service->is_single && !has_stopped(pass, replica, &replica->now)) {
+		pass_enter(pass, i, WORLD_RETURNING, "health gate failed");
+	} else {
+		start_old_again(pass, i, "health gate failed");
+	}
+	if (!progress_is_active(pass) || is_kept)
+		return;
+	/* A restart that failed has not happened: who asks once more gets it. */
+	if (was_restart && service->on_failure != JACO_ON_FAILURE_CONTINUE)
+		replica->nonce--;
+	progress_fail(pass, i, host, reason, action != FAILURE_RETURN);
+}
+
+/* Is every other replica that runs still on trial, or about to be? */
+static bool is_last_proven(const struct plan_pass *pass, size_t self)
+{
+	bool is_any_watched = false;
+
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *other = &pass->work[i];
+
+		if (i == self || pass->is_dropped[i])
+			continue;
+		if (other->phase == WORLD_SETTLED && replica_is_running(pass, other))
+			return false;
+		is_any_watched |=
+			other->phase == WORLD_MONITORING ||
+			(other->phase == WORLD_YIELDING && pass->service->monitor_ms > 0);
+	}
+	return is_any_watched;
+}
+
+/* Only its engine ends a container.  What must have ended before the next one starts serves on
+ * until that answers, or the container has ended without it: taken out it would be missed for as
+ * long. */
+static bool must_serve_on(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+	const struct world_observed *observed = world_seen(pass->world, replica);
+
+	return pass->service->is_single && node && !node->has_engine &&
+	       !(observed && observed->is_gone) && !is_stopped_for_good(pass, replica);
+}
+
+/* The old one ends, as soon as enough others run.  On a shared copy that was replaced, all end. */
+static bool stop_old(struct plan_pass *pass, size_t i, const char *why)
+{
+	const struct world_replica *replica = &pass->work[i];
+	bool is_urgent = pass->service->is_together &&
+			 data_is_replaced(pass->service,
+					  replica->old.generation ? &replica->old : &replica->now);
+
+	if (must_serve_on(pass, replica) ||
+	    (!is_urgent && (is_last_proven(pass, i) || hold_must_wait(pass, i))))
+		return false;
+	pass_enter(pass, i, WORLD_STOPPING, why);
+	return true;
+}
+
+/* It may still have to go back: not to what an undo took away, though. */
+static bool is_on_trial(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	return progress_is_active(pass) && !pass->service->is_undo &&
+	       !replica_is_outdated(pass, replica);
+}
+
+static void settle(struct plan_pass *pass, size_t i)
+{
+	if (!is_on_trial(pass, &pass->work[i]))
+		pass->work[i].old = (struct world_shape){.host = ""};
+	pass_enter(pass, i, WORLD_SETTLED, "replaced");
+}
+
+static void watch_or_settle(struct plan_pass *pass, size_t i, const char *why)
+{
+	if (progress_is_active(pass))
+		pass->rollout.since_ms = pass->world->now_ms;
+	if (pass->service->monitor_ms > 0)
+		pass_enter(pass, i, WORLD_MONITORING, why);
+	else
+		settle(pass, i);
+}
+
+/* Another one has failed meanwhile: what is about to be taken back, or waits for a person, replaces
+ * nobody else.  A replica that goes elsewhere since then has its own reason. */
+static bool is_called_off(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_rollout *rollout = &pass->rollout;
+
+	return pass->has_rollout && rollout->revision == pass->service->revision &&
+	       rollout->n_failed > 0 &&
+	       (rollout->state == JACO_ROLLOUT_ROLLED_BACK ||
+		rollout->state == JACO_ROLLOUT_PAUSED) &&
+	       replica->since_ms <= rollout->since_ms;
+}
+
+static void call_off(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	bool was_restart = is_restart(pass, replica);
+
+	return_to_old(pass, i, "another one failed");
+	if (was_restart)
+		replica->nonce--;
+}
+
+/* It was healthy, and has ended or fails its check since. */
+static bool has_relapsed(const struct world_observed *observed)
+{
+	return observed && (observed->state == JACO_REPLICA_FAILED ||
+			    observed->state == JACO_REPLICA_DEGRADED ||
+			    observed->state == JACO_REPLICA_STARTING);
+}
+
+/* Both containers serve until the verdict, so a bad one only has to leave the ingress. */
+static void replace_compare(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	enum serving_verdict verdict = serving_judge(pass, replica);
+
+	if (verdict == SERVING_BAD) {
+		fail(pass, i);
+	} else if (verdict == SERVING_DOUBTED || serving_awaits_check(pass, replica)) {
+		return;
+	} else if (serving_needs_old(pass, replica)) {
+		if (!replica->is_compared)
+			pass->why[i] = "healthy, compared with the old one";
+		replica->is_compared = true;
+	} else if (!is_last_proven(pass, i)) {
+		serving_conclude(pass, replica);
+		pass_enter(pass, i, WORLD_YIELDING, "healthy");
+	}
+}
+
+/* The old one is let go when the new one beside it is healthy, or in PREPARING ready to start. */
+static void advance_starting(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+
+	if (!pass_is_current(pass, &replica->now) && pass_is_current(pass, &replica->old)) {
+		return_to_old(pass, i, "the change was rolled back");
+		replica->nonce = pass->service->nonce;
+		return;
+	}
+	if (is_called_off(pass, replica)) {
+		call_off(pass, i);
+		return;
+	}
+	if (replica_is_superseded(pass, replica) && node) {
+		replica_place(pass, i, (size_t)(node - pass->world->nodes));
+		pass_enter(pass, i, replica->phase, "superseded");
+		return;
+	}
+	if (replica->is_compared && has_relapsed(world_seen(pass->world, replica))) {
+		fail(pass, i);
+		return;
+	}
+	switch (gate_of(pass, replica)) {
+	case GATE_FAILED:
+		fail(pass, i);
+		return;
+	case GATE_WAITING:
+		return;
+	case GATE_PASSED:
+		break;
+	}
+	if (replica->phase == WORLD_PREPARING) {
+		(void)stop_old(pass, i, "prepared");
+		return;
+	}
+	if (replica->uses_missing && pass->world->now_ms < replica->since_ms + USE_WAIT_MS) {
+		plan_wake(pass->plan, replica->since_ms + USE_WAIT_MS);
+		return;
+	}
+	replace_compare(pass, i);
+}
+
+/* On trial since it is healthy, as its node says: the old one may have taken its time to go.  A
+ * clock that differs never makes that longer, nor begin before the new one was placed. */
+static int64_t trial_ends(const struct plan_pass *pass, const struct world_replica *replica,
+			  const struct world_observed *observed)
+{
+	int64_t from = replica->since_ms;
+
+	if (observed && observed->state == JACO_REPLICA_RUNNING && observed->since_ms > 0)
+		from = JACO_MIN(from, JACO_MAX(observed->since_ms, replica->now.placed_ms));
+	return from + pass->service->monitor_ms;
+}
+
+static void advance_yielding(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	if (has_relapsed(world_seen(pass->world, replica)) ||
+	    serving_judge(pass, replica) == SERVING_BAD)
+		fail(pass, i);
+	else if (replace_is_drained(pass, replica))
+		watch_or_settle(pass, i, "old one drained");
+}
+
+static void advance_monitoring(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_observed *observed = world_seen(pass->world, replica);
+	enum serving_verdict verdict = serving_judge(pass, replica);
+	/* it may have got its first request only when the old one left */
+	int64_t due = serving_awaits_requests(pass, replica)
+			      ? replica->since_ms + pass->service->monitor_ms
+			      : trial_ends(pass, replica, observed);
+
+	if (replica_is_outdated(pass, replica)) {
+		settle(pass, i); /* something else is wanted by now */
+	} else if (has_relapsed(observed) || verdict == SERVING_BAD) {
+		fail(pass, i);
+	} else if (plan_is_due(pass->plan, pass->world, due) && verdict == SERVING_GOOD) {
+		settle(pass, i);
+	}
+}
+
+/* Others are yet to be replaced.  An engine or a machine that restarts meanwhile says nothing of
+ * the revision. */
+static void advance_settled(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_observed *observed = world_seen(pass->world, replica);
+
+	if (!replica->old.generation || !is_on_trial(pass, replica))
+		return;
+	if ((has_relapsed(observed) && observed->failures) ||
+	    serving_judge(pass, replica) == SERVING_BAD)
+		fail(pass, i);
+}
+
+static size_t replace_choose_node(struct plan_pass *pass, const struct world_replica *replica)
+{
+	size_t node = absence_find_return(pass->placement, replica);
+	struct placement_reasons reasons;
+
+	return node != PLACEMENT_NONE ? node
+				      : placement_choose(pass->placement, replica->index, &reasons);
+}
+
+/* Where a stop-first replacement goes: where it was, unless that node is to be left. */
+static size_t stop_first_target(struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+	size_t from, target;
+	const char *why;
+
+	if (!node)
+		return PLACEMENT_NONE;
+	from = (size_t)(node - pass->world->nodes);
+	if (!drain_must_move(pass, replica, &why))
+		return from;
+	placement_remove(pass->placement, from);
+	target = replace_choose_node(pass, replica);
+	if (target == PLACEMENT_NONE && data_is_gone_from(pass->placement, &replica->now)) {
+		placement_add(pass->placement, from);
+		return PLACEMENT_NONE; /* here it would begin with nothing */
+	}
+	if (target == PLACEMENT_NONE)
+		target = from;
+	placement_add(pass->placement, target);
+	return target;
+}
+
+static void replace_alone(struct plan_pass *pass, size_t i)
+{
+	struct world_shape old = content_keep(pass, &pass->work[i]);
+	size_t target = stop_first_target(pass, &pass->work[i]);
+
+	if (target == PLACEMENT_NONE)
+		return;
+	if (pass->service->is_job && !pass->work[i].is_done)
+		old = (struct world_shape){.host = ""}; /* nothing to return to */
+	replica_place(pass, i, target);
+	pass->work[i].old = old;
+	pass_enter(pass, i, WORLD_GATING, "stopped");
+}
+
+/* What was prepared has its turn, unless something else is wanted by now. */
+static void replace_stopped(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+	size_t target = node ? (size_t)(node - pass->world->nodes) : PLACEMENT_NONE;
+
+	if (replica->old.generation == 0) {
+		replace_alone(pass, i);
+		return;
+	}
+	if (replica_is_superseded(pass, replica) && node) {
+		if (data_is_gone_from(pass->placement, &replica->now))
+			target = stop_first_target(pass, replica);
+		if (target == PLACEMENT_NONE)
+			return;
+		replica_place(pass, i, target);
+	}
+	pass_enter(pass, i, WORLD_GATING, "stopped");
+}
+
+/* Something else is wanted before the new one was healthy.  On its node that waits for its end, and
+ * a single also elsewhere. */
+static void replace_gated(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	if (is_alone(pass) && data_is_gone_from(pass->placement, &replica->now) &&
+	    !has_stopped(pass, replica, &replica->now)) {
+		replica->old = (struct world_shape){.host = ""};
+		pass_enter(pass, i, WORLD_STOPPING, "its data was moved");
+		return;
+	}
+	replace_stopped(pass, i);
+}
+
+void replace_advance(struct plan_pass *pass, size_t i)
+{
+	struct world_replica *replica = &pass->work[i];
+
+	switch (replica->phase) {
+	case WORLD_STARTING:
+	case WORLD_PREPARING:
+		advance_starting(pass, i);
+		return;
+	case WORLD_YIELDING:
+		advance_yielding(pass, i);
+		return;
+	case WORLD_STOPPING:
+		if (is_stopped_for_good(pass, replica))
+			replace_stopped(pass, i);
+		return;
+	case WORLD_GATING:
+		if (replica_is_superseded(pass, replica))
+			replace_gated(pass, i);
+		else if (gate_of(pass, replica) == GATE_PASSED)
+			watch_or_settle(pass, i, "healthy");
+		else if (gate_of(pass, replica) == GATE_FAILED)
+			fail(pass, i);
+		return;
+	case WORLD_MONITORING:
+		advance_monitoring(pass, i);
+		return;
+	case WORLD_RETURNING:
+		if (has_stopped(pass, replica, &replica->now))
+			start_old_again(pass, i, "the failed one has stopped");
+		return;
+	case WORLD_SETTLED:
+		advance_settled(pass, i);
+		return;
+	case WORLD_PENDING:
+	case WORLD_LEAVING:
+		return;
+	}
+}
+
+/* Has a replica that must leave its node anywhere to go? */
+static bool has_elsewhere(struct plan_pass *pass, const struct world_replica *replica)
+{
+	size_t from = (size_t)(world_node(pass->world, replica->now.host) - pass->world->nodes);
+	size_t target;
+
+	placement_remove(pass->placement, from);
+	target = replace_choose_node(pass, replica);
+	placement_add(pass->placement, from);
+	return target != PLACEMENT_NONE && target != from;
+}
+
+static void begin_start_first(struct plan_pass *pass, size_t i, const char *why)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+	struct world_shape old = content_keep(pass, replica);
+	size_t from = (size_t)(node - pass->world->nodes), target = from;
+	const char *move_why;
+
+	if (drain_must_move(pass, replica, &move_why)) {
+		placement_remove(pass->placement, from);
+		target = replace_choose_node(pass, replica);
+		placement_add(pass->placement, target == PLACEMENT_NONE ? from : target);
+		if (target == PLACEMENT_NONE && !replica_is_superseded(pass, replica))
+			return; /* nowhere to go: it stays */
+		if (target == PLACEMENT_NONE)
+			target = from;
+	}
+	replica_place(pass, i, target);
+	replica->old = old;
+	pass_enter(pass, i, WORLD_STARTING, why);
+}
+
+static void prepare(struct plan_pass *pass, size_t i, const char *why)
+{
+	struct world_replica *replica = &pass->work[i];
+	const struct world_node *node = world_node(pass->world, replica->now.host);
+	struct world_shape old = content_keep(pass, replica);
+
+	replica_place(pass, i, (size_t)(node - pass->world->nodes));
+	replica->old = old;
+	pass_enter(pass, i, WORLD_PREPARING, why);
+}
+
+/* Returns whether the step was begun. */
+bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
+{
+	struct world_replica *replica = &pass->work[i];
+	const char *move_why;
+	bool moves = drain_must_move(pass, replica, &move_why);
+
+	replica->old = (struct world_shape){.host = ""};
+	if (moves && !has_elsewhere(pass, replica)) {
+		if (replica->moves)
+			pass->why[i] = "no better node is available now";
+		replica->moves = false;
+		if (!replica_is_superseded(pass, replica) ||
+		    data_is_gone_from(pass->placement, &replica->now))
+			return false; /* it stays */
+		moves = false;
+	}
+	if (pass->service->is_single && !has_stopped(pass, replica, &replica->now) &&
+	    !replica_is_running(pass, replica)) {
+		if (must_serve_on(pass, replica))
+			return false;
+		pass_enter(pass, i, WORLD_STOPPING, why); /* it may be up, and merely not well */
+		return true;
+	}
+	/* Of one that does not run it is not known whether it keeps data, and nobody misses it.
+	 * A completed migration would run again beside its successor if its container is gone. */
+	if (!replica_is_running(pass, replica) || (pass->service->is_job && replica->is_done)) {
+		replace_alone(pass, i);
+		return pass->why[i] != NULL;
+	}
+	if (!pass->service->is_stop_first && (moves || !hold_passes_volumes(pass, replica))) {
+		begin_start_first(pass, i, why);
+		return pass->why[i] != NULL;
+	}
+	if (moves)
+		return stop_old(pass, i, why);
+	prepare(pass, i, why);
+	return true;
+}

@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * serving.c - gathers what the ingress reports about a new replica and the old ones, for verdict.c.
+ *
+ * The figures of the old replicas are stored when the rollout begins, because they may be gone by
+ * the time the new one fails.
+ *
+ * A service behind another one, such as an application behind nginx, gets no requests from the
+ * ingress.  It is judged by the errors that its dependents have begun to return. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "daemons/schedd/pass.h"
+#include "daemons/schedd/place/data.h"
+#include "daemons/schedd/release/verdict.h"
+
+#define NOTED_MS           60000 /* a doubt that lasts longer is reported */
+#define CHECK_WAIT_MS      5000
+#define ANY_ERROR          INT64_MIN
+#define AWAITED_MIN        3  /* requests of the old replicas that promise one for a new replica */
+#define DEPENDENTS_PERCENT 10 /* failures from which dependents count as broken already */
+
+/* Does @replica get another spec or image?  Restarts, moves and restores are no releases. */
+static bool serving_is_new_release(const struct plan_pass *pass,
+				   const struct world_replica *replica)
+{
+	const struct world_shape *old = &replica->old, *now = &replica->now;
+
+	if (!old->generation || data_is_replaced(pass->service, old))
+		return false;
+	return strcmp(old->spec_hash, now->spec_hash) != 0 ||
+	       (old->content && *old->content && now->content && *now->content &&
+		strcmp(old->content, now->content) != 0);
+}
+
+/* The running container of @replica, if its requests decide the rollout; else NULL. */
+static const struct world_observed *serving_find_subject(const struct plan_pass *pass,
+							 const struct world_replica *replica)
+{
+	const struct world_observed *seen;
+
+	if (!progress_is_active(pass) || !pass->rollout.baseline.is_set || pass->service->is_undo ||
+	    pass->service->on_failure == JACO_ON_FAILURE_CONTINUE ||
+	    replica_is_outdated(pass, replica) || !serving_is_new_release(pass, replica))
+		return NULL;
+	seen = world_seen(pass->world, replica);
+	return seen && seen->state == JACO_REPLICA_RUNNING ? seen : NULL;
+}
+
+static int64_t serving_since(const struct world_replica *replica, const struct world_observed *seen)
+{
+	return JACO_MAX(seen->since_ms, replica->now.placed_ms);
+}
+
+/* The running container of the previous release that belongs to @replica, or NULL. */
+static const struct world_observed *serving_find_old(const struct plan_pass *pass,
+						     const struct world_replica *replica)
+{
+	const struct world_observed *seen = NULL;
+
+	if (replica_is_outdated(pass, replica))
+		seen = world_seen(pass->world, replica);
+	else if (world_has_old_container(replica))
+		seen = world_observed(pass->world, replica->id, replica->old.generation);
+	return seen && seen->state == JACO_REPLICA_RUNNING ? seen : NULL;
+}
+
+/* Of several closed ports, the sum has @closed_port if that is among them. */
+static struct world_requests serving_sum_old(const struct plan_pass *pass, unsigned closed_port)
+{
+	struct world_requests sum = {.ok = 0};
+
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_observed *seen = serving_find_old(pass, &pass->work[i]);
+
+		if (!seen)
+			continue;
+		world_add_requests(&sum, &seen->requests);
+		if (seen->requests.closed_port && (!closed_port || sum.closed_port != closed_port))
+			sum.closed_port = seen->requests.closed_port;
+	}
+	return sum;
+}
+
+/* Since when a replica of @service has been up without interruption; INT64_MAX: none is up. */
+static int64_t serving_up_since(const struct world *world, const struct world_service *service)
+{
+	size_t n;
+	const struct world_replica *replicas =
+		world_replicas(world, service->deployment, service->name, &n);
+	int64_t since_ms = n ? INT64_MAX : INT64_MIN;
+
+	for (size_t i = 0; i < n; i++) {
+		const struct world_replica *replica = &replicas[i];
+		const struct world_node *node = world_node(world, replica->now.host);
+		const struct world_observed *seen = world_seen(world, replica);
+
+		if (node && node->is_reachable && seen && seen->state == JACO_REPLICA_RUNNING)
+			since_ms = JACO_MIN(since_ms, seen->since_ms);
+	}
+	return since_ms;
+}
+
+/* Many compose files do not list their database in depends_on, so any stateful service counts. */
+static int64_t serving_dependencies_since(const struct plan_pass *pass)
+{
+	int64_t since_ms = INT64_MIN;
+
+	for (size_t i = 0; i < pass->world->n_services; i++) {
+		const struct world_service *other = &pass->world->services[i];
+
+		if (other != pass->service && !other->job && !other->is_one_shot &&
+		    !other->is_retired && strcmp(other->deployment, pass->deployment) == 0 &&
+		    (other->is_stateful || order_needs(pass->service, other->name)))
+			since_ms = JACO_MAX(since_ms, serving_up_since(pass->world, other));
+	}
+	return since_ms;
+}
+
+/* 502 and 504 say that a proxy cannot reach the service, for example because it has cached the
+ * address of a replaced replica.  That would be the same with any release. */
+static bool serving_is_passed_on(const struct world_requests *its, int64_t since_ms)
+{
+	return its->first_failed_ms >= since_ms && its->status >= 500 && its->status != 502 &&
+	       its->status != 504;
+}
+
+static void serving_add_dependent(struct world_requests its, int64_t since_ms,
+				  struct world_requests *sum)
+{
+	if (!its.is_failing || (since_ms != ANY_ERROR && !serving_is_passed_on(&its, since_ms)))
+		its.failed = its.sample.regressed = its.sample.failed_clients = 0;
+	its.has_waiting = false;
+	its.hung_ms = 0;
+	world_add_requests(sum, &its);
+}
+
+/* The requests of the service's dependents, estimated for the time since they began to fail.  Their
+ * errors count if they come from the service and began at @since_ms or later, or with ANY_ERROR. */
+static struct world_requests serving_sum_dependents(const struct plan_pass *pass, int64_t since_ms)
+{
+	const struct world *world = pass->world;
+	struct world_requests sum = {.ok = 0};
+
+	for (size_t i = 0; i < world->n_services; i++) {
+		const struct world_service *other = &world->services[i];
+		const struct world_replica *replicas;
+		size_t n;
+
+		if (strcmp(other->deployment, pass->deployment) != 0 ||
+		    !order_needs(other, pass->name))
+			continue;
+		replicas = world_replicas(world, other->deployment, other->name, &n);
+		for (size_t k = 0; k < n; k++) {
+			const struct world_observed *seen = world_seen(world, &replicas[k]);
+
+			if (seen)
+				serving_add_dependent(seen->requests, since_ms, &sum);
+		}
+	}
+	sum.ok = verdict_recent_ok(&sum);
+	return sum;
+}
+
+/* A backend whose dependents already fail takes their figures.  It then no longer counts as a
+ * backend, so these errors are never blamed on the release that is meant to fix them. */
+struct world_baseline serving_baseline(const struct plan_pass *pass)
+{
+	struct world_requests old = serving_sum_old(pass, 0);
+	struct world_requests dependents = serving_sum_dependents(pass, ANY_ERROR);
+	struct world_baseline baseline = verdict_baseline(&old);
+
+	if (baseline.ok + baseline.failed == 0 && dependents.failed &&
+	    dependents.failed * 100 >= (dependents.ok + dependents.failed) * DEPENDENTS_PERCENT) {
+		baseline.ok = dependents.ok;
+		baseline.failed = dependents.failed;
+	} else if (failure_is_crossing(pass)) {
+		baseline.failed += serving_sum_dependents(pass, 0).failed;
+	}
+	return baseline;
+}
+
+/* Must the dependents' requests stand in for those of @own?  Not for a service that stops first:
+ * the gap itself fails requests, and a database must not be downgraded on such evidence.  Old code
+ * on migrated data is suspect enough for them to count beside flawless requests of its own. */
+static bool serving_is_backend(const struct plan_pass *pass, const struct world_requests *own)
+{
+	const struct world_baseline *old = &pass->rollout.baseline;
+
+	if (pass->service->is_stop_first || pass->service->is_stateful)
+		return false;
+	if (old->ok + old->failed + own->ok + own->failed == 0)
+		return !own->has_waiting && !own->hung_ms;
+	return !old->failed && !own->is_failing && failure_is_crossing(pass) &&
+	       serving_sum_dependents(pass, 0).failed > 0;
+}
+
+/* For a @replica whose predecessor still serves. */
+static void serving_gather_progress(const struct plan_pass *pass,
+				    const struct world_replica *replica,
+				    struct verdict_facts *facts)
+{
+	facts->is_first = facts->is_last = true;
+	for (size_t i = 0; i < pass->n_work; i++) {
+		const struct world_replica *other = &pass->work[i];
+		const struct world_observed *seen = serving_find_subject(pass, other);
+
+		if (pass->is_dropped[i] || other->phase == WORLD_LEAVING)
+			continue;
+		if (seen)
+			facts->n_sampled += seen->requests.sample.ok +
+					    seen->requests.sample.failed +
+					    seen->requests.sample.datagrams;
+		if (other == replica)
+			continue;
+		if (seen && other->phase != WORLD_STARTING)
+			facts->is_first = false;
+		if (other->phase != WORLD_YIELDING && serving_find_old(pass, other))
+			facts->is_last = false;
+	}
+}
+
+/* A program that has opened the port of its route on 127.0.0.1 is no longer starting.  One with
+ * data may be: database images initialize it that way. */
+static int64_t serving_start_ms(const struct plan_pass *pass, const struct world_observed *seen)
+{
+	bool is_local = seen->requests.closed_port && seen->listener &&
+			strcmp(seen->listener, jaco_arena_printf(pass->plan->arena, "127.0.0.1:%u",
+								 seen->requests.closed_port)) == 0;
+
+	return is_local && !pass->service->is_stateful ? pass->service->patience_ms
+						       : pass->service->timeout_ms;
+}
+
+static struct verdict_facts serving_gather(const struct plan_pass *pass,
+					   const struct world_replica *replica,
+					   const struct world_observed *seen)
+{
+	struct verdict_facts facts = {.now_ms = pass->world->now_ms,
+				      .since_ms = serving_since(replica, seen),
+				      .monitor_ms = pass->service->monitor_ms,
+				      .timeout_ms = serving_start_ms(pass, seen),
+				      .warm_up_ms = pass->service->patience_ms,
+				      .is_stateful = pass->service->is_stateful,
+				      .own = seen->requests,
+				      .baseline = pass->rollout.baseline};
+
+	if (!facts.own.closed_port && serving_is_backend(pass, &facts.own)) {
+		bool is_crossing = failure_is_crossing(pass);
+
+		/* a rollback often follows a release at once, whose start has left errors */
+		facts.own =
+			serving_sum_dependents(pass, is_crossing ? 0 : pass->rollout.started_ms);
+		facts.timeout_ms = is_crossing ? facts.warm_up_ms : facts.timeout_ms;
+		facts.is_backend = true;
+		facts.own.span_ms =
+			JACO_MIN(facts.own.span_ms, facts.own.last_failed_ms - facts.since_ms);
+		facts.baseline.ok = 1; /* they did not fail before */
+	}
+	if (replica->phase == WORLD_STARTING)
+		serving_gather_progress(pass, replica, &facts);
+	else if (!verdict_has_symptoms(&facts.own))
+		return facts; /* the sums take long for many replicas */
+	facts.old = serving_sum_old(pass, facts.own.closed_port);
+	if (facts.own.failed || facts.own.hung_ms)
+		facts.dependencies_ms = serving_dependencies_since(pass);
+	return facts;
+}
+
+static struct verdict serving_get_verdict(const struct plan_pass *pass,
+					  const struct world_replica *replica)
+{
+	const struct world_observed *seen = serving_find_subject(pass, replica);
+	struct verdict_facts facts;
+	struct verdict verdict;
+
+	if (!seen)
+		return (struct verdict){.fault = VERDICT_NONE};
+	facts = serving_gather(pass, replica, seen);
+	verdict = verdict_judge(&facts);
+	if (verdict.wake_ms)
+		plan_wake(pass->plan, verdict.wake_ms);
+	return verdict;
+}
+
+enum serving_verdict serving_judge(const struct plan_pass *pass,
+				   const struct world_replica *replica)
+{
+	struct verdict verdict = serving_get_verdict(pass, replica);
+
+	return verdict.fault == VERDICT_NONE ? SERVING_GOOD
+	       : verdict.is_proven           ? SERVING_BAD
+					     : SERVING_DOUBTED;
+}
+
+bool serving_needs_old(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	struct verdict verdict = serving_get_verdict(pass, replica);
+
+	for (size_t i = 0; verdict.is_final && i < pass->n_work; i++)
+		if (!pass->is_dropped[i] && &pass->work[i] != replica &&
+		    serving_judge(pass, &pass->work[i]) != SERVING_GOOD)
+			return true;
+	return verdict.needs_old;
+}
+
+void serving_conclude(struct plan_pass *pass, const struct world_replica *replica)
+{
+	if (serving_get_verdict(pass, replica).is_final)
+		pass->rollout.baseline.is_set = false;
+}
+
+/* The wait is part of the monitor time.  Of several replicas, the last old one stays anyway. */
+bool serving_awaits_check(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = serving_find_subject(pass, replica);
+	int64_t wait_ms = JACO_MIN(pass->service->monitor_ms, CHECK_WAIT_MS);
+
+	return seen && seen->requests.is_check_due && pass->rollout.n_total == 1 &&
+	       !plan_is_due(pass->plan, pass->world, serving_since(replica, seen) + wait_ms);
+}
+
+bool serving_awaits_requests(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = serving_find_subject(pass, replica);
+
+	return seen && pass->rollout.baseline.ok >= AWAITED_MIN &&
+	       seen->requests.ok + seen->requests.failed + seen->requests.sample.datagrams == 0;
+}
+
+static const char *serving_describe_failures(const struct verdict_facts *facts,
+					     struct jaco_arena *arena)
+{
+	const struct world_requests *own = &facts->own;
+
+	if (facts->is_backend)
+		return jaco_arena_printf(arena, "the services that depend on it fail requests (%u)",
+					 own->status);
+	if (own->hung_ms && own->ok == 0)
+		return "it does not respond to requests";
+	return jaco_arena_printf(arena, "%" PRIu64 " of %" PRIu64 " requests failed (%s)",
+				 own->failed, own->ok + own->failed,
+				 own->status ? jaco_arena_printf(arena, "%u", own->status)
+					     : "no response");
+}
+
+const char *serving_describe(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+	struct verdict_facts facts = serving_gather(pass, replica, seen);
+	struct verdict verdict = verdict_judge(&facts);
+	struct jaco_arena *arena = pass->plan->arena;
+
+	switch (verdict.fault) {
+	case VERDICT_CLOSED_PORT:
+		return jaco_arena_printf(arena, "the ingress cannot connect to port %u%s%s",
+					 facts.own.closed_port,
+					 seen->listener ? "; the program listens on " : "",
+					 seen->listener ? seen->listener : "");
+	case VERDICT_REFUSING_PORT:
+		return jaco_arena_printf(arena, "port %u/%s is closed, but open in the old release",
+					 verdict.port.number, verdict.port.is_udp ? "udp" : "tcp");
+	case VERDICT_MISSING_PAGES:
+		return jaco_arena_printf(
+			arena, "%" PRIu64 " requests got 404 for pages that the old release serves",
+			facts.own.sample.missing);
+	case VERDICT_SLOW:
+		return jaco_arena_printf(
+			arena, "it is slow: most responses take over %u ms instead of under %u ms",
+			verdict.slow_ms, verdict.old_ms);
+	case VERDICT_FAILURES:
+	case VERDICT_NONE:
+		break;
+	}
+	return serving_describe_failures(&facts, arena);
+}
+
+/* The reason stays as it was first recorded, since each change is a write to the store. */
+void serving_note_doubt(struct plan_pass *pass)
+{
+	static const char code[] = "release_doubted";
+
+	for (size_t i = 0; progress_is_active(pass) && i < pass->n_work; i++) {
+		const struct world_replica *replica = &pass->work[i];
+		const struct world_observed *seen = serving_find_subject(pass, replica);
+
+		if (pass->is_dropped[i] || !pass_is_under_way(replica->phase) || !seen ||
+		    serving_judge(pass, replica) != SERVING_DOUBTED ||
+		    !plan_is_due(pass->plan, pass->world, serving_since(replica, seen) + NOTED_MS))
+			continue;
+		if (!pass->rollout.code[0])
+			(void)progress_wait(pass, code,
+					    jaco_arena_printf(pass->plan->arena, "%s: %s",
+							      replica->id,
+							      serving_describe(pass, replica)));
+		return;
+	}
+	(void)progress_wait(pass, code, NULL);
+}

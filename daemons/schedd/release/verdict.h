@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * verdict.h - decides from the requests of a new replica whether its release is bad.
+ *
+ * Pure.  serving.c gathers the facts; jaco-schedd(8) documents the thresholds. */
+#pragma once
+
+#include "daemons/schedd/world/world.h"
+
+enum verdict_fault {
+	VERDICT_NONE, /* there is no evidence against it */
+	VERDICT_CLOSED_PORT,
+	VERDICT_FAILURES,
+	VERDICT_REFUSING_PORT,
+	VERDICT_MISSING_PAGES,
+	VERDICT_SLOW,
+};
+
+struct verdict_facts {
+	int64_t now_ms;
+	int64_t since_ms; /* when the replica became healthy */
+	int64_t monitor_ms, timeout_ms, warm_up_ms;
+	int64_t dependencies_ms; /* since when all that it needs is up; INT64_MAX: it is not */
+	bool is_stateful;
+	bool is_backend;    /* @own is about the services in front of it */
+	bool is_first;      /* no old container has left yet */
+	bool is_last;       /* only its predecessor is left */
+	uint64_t n_sampled; /* requests in the samples of all new replicas */
+	struct world_requests own;
+	struct world_requests old;      /* of all old containers that still run */
+	struct world_baseline baseline; /* of the old ones when the rollout began */
+};
+
+struct verdict {
+	enum verdict_fault fault;
+	bool is_proven;           /* else the fault is only suspected, and the rollout waits */
+	struct world_port port;   /* of VERDICT_REFUSING_PORT */
+	unsigned slow_ms, old_ms; /* of VERDICT_SLOW: most responses take longer, and took less */
+	bool needs_old;  /* its predecessor must keep serving, although nothing is suspected */
+	bool is_final;   /* once that has left, later failures say nothing about the release */
+	int64_t wake_ms; /* when time alone may change the verdict; 0: never */
+};
+
+struct verdict verdict_judge(const struct verdict_facts *facts);
+
+/* Without these, verdict_judge() finds no fault, whatever the old replicas do. */
+bool verdict_has_symptoms(const struct world_requests *own);
+
+/* After a migration: are the requests @old of an old replica evidence that it still works, or at
+ * least works better than the new one with @own? */
+bool verdict_old_works(const struct world_requests *old, const struct world_requests *own);
+
+/* The baseline for the requests @old of the replicas that a rollout is about to replace. */
+struct world_baseline verdict_baseline(const struct world_requests *old);
+
+/* Estimate the successes of @requests in the time that its failures span. */
+uint64_t verdict_recent_ok(const struct world_requests *requests);

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * path.h - compares paths as text, without a look at the file system.  Pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <string.h>
+
+/* Is @path the first @n bytes of @dir, or below them?  Neither is normalized, and @dir must not
+ * end with a slash: "/" contains only itself, and "" contains every absolute path. */
+static inline bool jaco_path_is_below_n(const char *path, const char *dir, size_t n)
+{
+	return strncmp(path, dir, n) == 0 && (path[n] == '\0' || path[n] == '/');
+}
+
+/* The same for all of @dir.  If true, @path + strlen(@dir) is "" or starts with a slash. */
+static inline bool jaco_path_is_below(const char *path, const char *dir)
+{
+	return jaco_path_is_below_n(path, dir, strlen(dir));
+}

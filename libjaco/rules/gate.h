@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * gate.h - decides from a view whether every member supports a feature.  raftd, which also has the
+ * members' hellos, uses its feature_gate.h. */
+#pragma once
+
+#include "libjaco/daemon/view.h"
+#include "libjaco/model/feature.h"
+#include "libjaco/wire/wire.h"
+
+/* A member whose feature level is too low for @feature; NULL if all support it. */
+static inline const char *jaco_gate_find_old_node(const struct jaco_view *view,
+						  enum jaco_feature feature)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (!jaco_feature_is_supported(feature, node->knows))
+			return node->host;
+	}
+	return NULL;
+}

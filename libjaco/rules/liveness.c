@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/liveness.h"
+
+bool jaco_liveness_is_lost(const struct jaco_view *view, const char *host)
+{
+	const struct wire_obs_liveness *live = jaco_view_getf(view, "/obs/node/%s/liveness", host);
+
+	return live && live->state == JACO_LIVENESS_UNREACHABLE;
+}
+
+const void *jaco_liveness_topic(const struct jaco_view *view, const char *host, const char *topic)
+{
+	return jaco_liveness_is_lost(view, host)
+		       ? NULL
+		       : jaco_view_getf(view, "/obs/node/%s/%s", host, topic);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/shortage.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
+
+const struct wire_obs_pressure *jaco_shortage_find(const struct jaco_view *view, const char *host)
+{
+	const struct wire_obs_pressure *own = jaco_view_getf(view, "/obs/node/%s/pressure", host);
+	const struct jaco_view_entry *entry;
+
+	if (!own || own->short_of)
+		return own;
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_obs_pressure *other =
+			jaco_liveness_topic(view, entry->key + strlen("/node/"), "pressure");
+
+		if (other && other->short_of && own->kernel &&
+		    jaco_str_eq(other->kernel, own->kernel))
+			return other;
+	}
+	return NULL;
+}
+
+static bool shortage_is_schedulable(const struct jaco_view *view, const struct wire_node *node)
+{
+	return node && node->intent == JACO_NODE_INTENT_ACTIVE &&
+	       !jaco_liveness_is_lost(view, node->host);
+}
+
+const struct wire_obs_pressure *jaco_shortage_diverts(const struct jaco_view *view,
+						      const char *host)
+{
+	const struct wire_obs_pressure *shortage = jaco_shortage_find(view, host);
+	const struct jaco_view_entry *entry;
+
+	if (!shortage || !shortage_is_schedulable(view, jaco_keys_find_node(view, host)))
+		return NULL;
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (shortage_is_schedulable(view, node) && !jaco_shortage_find(view, node->host))
+			return shortage;
+	}
+	return NULL;
+}

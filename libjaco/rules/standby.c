@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/standby.h"
+
+#include <inttypes.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/faults.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/rules/liveness.h"
+#include "libjaco/wire/records.h"
+
+#define FAILURES_MIN 4      /* exits in a row, until a service keeps failing */
+#define PROVEN_MS    600000 /* a release that fails later has worked */
+
+const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "/standby/%s/%" PRIu64, deployment, id);
+}
+
+bool jaco_standby_is_of(const struct wire_standby *standby,
+			const struct wire_deployment *deployment, const char *service)
+{
+	return !standby->retired && standby->created == deployment->created &&
+	       jaco_str_eq(standby->service, service);
+}
+
+bool jaco_standby_matches(const struct wire_standby *standby,
+			  const struct wire_standby_policy *policy)
+{
+	if (!policy || policy->kind != standby->kind || policy->data.n != standby->volumes.n)
+		return false;
+	for (size_t i = 0; i < standby->volumes.n; i++)
+		if (!jaco_str_eq(wire_dict_get(&policy->data, standby->volumes.v[i].name),
+				 standby->volumes.v[i].from))
+			return false;
+	return true;
+}
+
+bool jaco_standby_has_directory(const struct wire_standby *standby)
+{
+	return standby->volumes.n > 0 && standby->volumes.v[standby->volumes.n - 1].from[0] == '/';
+}
+
+bool jaco_standby_is_missed_by(const struct wire_standby *standby,
+			       const struct wire_obs_replica *seen)
+{
+	for (size_t i = 0; i < seen->generations.n; i++)
+		if (jaco_str_eq(seen->generations.v[i].code, JACO_REPLICA_DATA_MISSING))
+			return jaco_str_eq(seen->deployment, standby->deployment) &&
+			       jaco_str_eq(seen->service, standby->service) &&
+			       jaco_str_eq(seen->host, standby->from_node);
+	return false;
+}
+
+static bool standby_is_full(struct jaco_standby_node node)
+{
+	return node.engine && jaco_str_eq(node.engine->state, "disk_full");
+}
+
+static enum jaco_takeover_code standby_check_node(struct jaco_standby_node node)
+{
+	if (!node.member)
+		return JACO_TAKEOVER_REMOVED;
+	if (node.liveness && node.liveness->state == JACO_LIVENESS_UNREACHABLE)
+		return JACO_TAKEOVER_UNREACHABLE;
+	if (node.engine && !jaco_str_eq(node.engine->state, "ready") &&
+	    !jaco_str_eq(node.engine->state, "disk_full"))
+		return JACO_TAKEOVER_NO_ENGINE;
+	return JACO_TAKEOVER_OK;
+}
+
+struct jaco_takeover_facts jaco_standby_facts(const struct wire_standby *record,
+					      const struct wire_obs_standby *copy, bool lacks_data,
+					      struct jaco_standby_node primary,
+					      struct jaco_standby_node standby)
+{
+	return (struct jaco_takeover_facts){
+		.primary = standby_check_node(primary),
+		.standby = standby_check_node(standby),
+		.is_primary_draining =
+			primary.member && primary.member->intent == JACO_NODE_INTENT_DRAINING,
+		.is_standby_active =
+			standby.member && standby.member->intent == JACO_NODE_INTENT_ACTIVE,
+		.is_standby_full = standby_is_full(standby),
+		.lacks_data = lacks_data,
+		.is_complete = record->complete,
+		.is_synchronous = record->synchronous,
+		.is_detached = copy->foreign,
+		.is_broken = copy->broken,
+		.copied = copy->copied};
+}
+
+const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
+							const struct wire_obs_standbys *seen)
+{
+	for (size_t i = 0; seen && i < seen->standbys.n; i++)
+		if (seen->standbys.v[i].id == standby->id &&
+		    jaco_str_eq(seen->standbys.v[i].deployment, standby->deployment))
+			return &seen->standbys.v[i];
+	return NULL;
+}
+
+static struct wire_obs_standby
+standby_report_of(const struct jaco_view *view, const struct wire_standby *record, const char *host)
+{
+	const struct wire_obs_standby *report = jaco_standby_find_report(
+		record, jaco_view_getf(view, "/obs/node/%s/standbys", host));
+
+	return report ? *report : (struct wire_obs_standby){.has = 0};
+}
+
+static bool standby_is_away(const struct jaco_view *view, const char *host)
+{
+	return !jaco_keys_find_node(view, host) || jaco_liveness_is_lost(view, host);
+}
+
+static bool standby_lacks_data(const struct jaco_view *view, const struct wire_standby *record)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", record->deployment,
+			      record->service);
+	JACO_VIEW_FOREACH(view, prefix, entry)
+		if (jaco_standby_is_missed_by(record, entry->msg))
+			return true;
+	return false;
+}
+
+static struct jaco_standby_node standby_see_node(const struct jaco_view *view, const char *host)
+{
+	return (struct jaco_standby_node){jaco_keys_find_node(view, host),
+					  jaco_view_getf(view, "/obs/node/%s/liveness", host),
+					  jaco_view_getf(view, "/obs/node/%s/engine", host)};
+}
+
+/* Only the program's own exits count.  A container that is slow, or that JACO stops for its health
+ * check, may be working.  On a full disk, the engine may also refuse the next start. */
+static bool standby_keeps_exiting(const struct wire_obs_gen *seen, bool is_full)
+{
+	if (seen->state != JACO_REPLICA_DEGRADED && seen->state != JACO_REPLICA_FAILED)
+		return false;
+	if (is_full && seen->failures && !seen->started && !seen->fault &&
+	    (jaco_str_eq(seen->code, jaco_code_name(JACO_DOCKER_ERROR)) ||
+	     jaco_str_eq(seen->code, jaco_code_name(JACO_CONTAINER_EXITED))))
+		return true;
+	return seen->failures >= FAILURES_MIN && !seen->started && seen->fault &&
+	       jaco_str_eq(seen->fault->code, jaco_faults_rows[JACO_FAULTS_EXITED].code);
+}
+
+/* A standby is only made of a service that runs, so an older container has worked. */
+static bool standby_replica_fails(const struct jaco_view *view, const struct wire_standby *record,
+				  const struct wire_replica *replica)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_obs_replica *seen = jaco_keys_find_obs_replica(
+		view, jaco_arena_printf(&arena, "%s@%s", replica->id, record->from_node));
+	const struct wire_replica_gen *wanted = replica->generations.v;
+	const struct wire_obs_gen *last;
+	bool is_full;
+
+	if (!seen || !seen->generations.n || replica->generations.n != 1 ||
+	    (replica->phase && !jaco_str_eq(replica->phase, "settled")))
+		return false;
+	last = &seen->generations.v[seen->generations.n - 1];
+	is_full = standby_is_full(standby_see_node(view, record->from_node));
+	return last->generation == wanted->generation && standby_keeps_exiting(last, is_full) &&
+	       (is_full || wanted->placed <= record->started ||
+		wanted->placed + PROVEN_MS <= last->since);
+}
+
+static bool standby_is_failing(const struct jaco_view *view, const struct wire_standby *record)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *name = jaco_arena_printf(&arena, "%s/%s", record->deployment, record->service);
+	const char *prefix = jaco_keys_replica(&arena, jaco_arena_printf(&arena, "%s/", name));
+	const struct wire_rollout *rollout = jaco_keys_find_rollout(view, name);
+	const struct jaco_view_entry *entry;
+
+	if (rollout && rollout->state != JACO_ROLLOUT_COMPLETED &&
+	    rollout->state != JACO_ROLLOUT_ROLLED_BACK)
+		return false;
+	JACO_VIEW_FOREACH(view, prefix, entry)
+		if (standby_replica_fails(view, record, entry->msg))
+			return true;
+	return false;
+}
+
+struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
+					  const struct wire_standby *record)
+{
+	struct jaco_standby_seen seen = {.record = record};
+
+	if (record) {
+		seen.primary = standby_report_of(view, record, record->from_node);
+		seen.copy = standby_report_of(view, record, record->node);
+		seen.is_primary_away = standby_is_away(view, record->from_node);
+		seen.is_copy_away = standby_is_away(view, record->node);
+		seen.facts =
+			jaco_standby_facts(record, &seen.copy, standby_lacks_data(view, record),
+					   standby_see_node(view, record->from_node),
+					   standby_see_node(view, record->node));
+		seen.facts.is_failing = standby_is_failing(view, record);
+	}
+	seen.takeover = jaco_takeover_decide(&seen.facts);
+	return seen;
+}
+
+struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
+					   const struct wire_deployment *deployment,
+					   const char *service)
+{
+	const struct wire_service *user = jaco_records_service(deployment, service);
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	if (!user || !user->standby_of)
+		return jaco_standby_see(view, NULL);
+	(void)jaco_str_format(prefix, sizeof(prefix), "/standby/%s/", deployment->name);
+	JACO_VIEW_FOREACH(view, prefix, entry)
+		if (jaco_standby_is_of(entry->msg, deployment, user->standby_of))
+			return jaco_standby_see(view, entry->msg);
+	return jaco_standby_see(view, NULL);
+}
+
+const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view *view,
+							 const char *deployment,
+							 const char *service)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/operation/%s/", deployment);
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_operation *one = entry->msg;
+
+		if (one->source == JACO_SOURCE_STANDBY && one->phase == JACO_PHASE_WATCH &&
+		    wire_strs_has(&one->services, service) && !standby_is_away(view, one->node))
+			return one;
+	}
+	return NULL;
+}
+
+bool jaco_standby_is_last(const struct jaco_standby_seen *seen)
+{
+	return seen->record && (seen->record->complete || seen->record->reuses) &&
+	       (seen->is_primary_away || seen->takeover.cause == JACO_TAKEOVER_NO_DATA);
+}

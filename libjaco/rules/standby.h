@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * standby.h - interprets the records of standbys.  Pure.
+ *
+ * schedd writes the record (schedd/standby.h), the runtimed of its two nodes keep the copy current
+ * (runtimed/standby/driver.h), and an operation promotes it (raftd/operation/promotion.h). */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/daemon/view.h"
+#include "libjaco/rules/takeover.h"
+#include "libjaco/wire/wire.h"
+
+const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
+
+/* Is @standby that of @service in this life of @deployment, and not retired? */
+bool jaco_standby_is_of(const struct wire_standby *standby,
+			const struct wire_deployment *deployment, const char *service);
+
+/* Is @standby of the kind, and of the very data, that @policy names?  @policy may be NULL. */
+bool jaco_standby_matches(const struct wire_standby *standby,
+			  const struct wire_standby_policy *policy);
+
+bool jaco_standby_has_directory(const struct wire_standby *standby);
+
+/* Does @seen report that the service of @standby does not start, since its data is missing? */
+bool jaco_standby_is_missed_by(const struct wire_standby *standby,
+			       const struct wire_obs_replica *seen);
+
+/* The entry for @standby in the report of a node, which may be NULL; NULL if it has none. */
+const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
+							const struct wire_obs_standbys *seen);
+
+#define JACO_STANDBY_LATE_MS 180000 /* an older copy has missed two passes */
+
+/* The records about a node; each may be NULL. */
+struct jaco_standby_node {
+	const struct wire_node *member;
+	const struct wire_obs_liveness *liveness;
+	const struct wire_obs_engine *engine;
+};
+
+/* @copy: the report of the standby's node.  The caller may add is_forced, and the settings that
+ * allow an automatic takeover. */
+struct jaco_takeover_facts jaco_standby_facts(const struct wire_standby *record,
+					      const struct wire_obs_standby *copy, bool lacks_data,
+					      struct jaco_standby_node primary,
+					      struct jaco_standby_node standby);
+
+struct jaco_standby_seen {
+	const struct wire_standby *record; /* NULL: there is none, and only takeover is set */
+	/* The last reports of from_node and of node; empty if there is none. */
+	struct wire_obs_standby primary, copy;
+	bool is_primary_away, is_copy_away; /* its node is unreachable, or no longer a member */
+	struct jaco_takeover_facts facts;
+	struct jaco_takeover takeover; /* the verdict on these */
+};
+
+struct jaco_standby_seen jaco_standby_see(const struct jaco_view *view,
+					  const struct wire_standby *record);
+
+/* The standby that covers the data of @service and is not retired. */
+struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
+					   const struct wire_deployment *deployment,
+					   const char *service);
+
+/* The promotion that has given @service its data and waits for it to run; or NULL.  The record of
+ * its standby is gone by then. */
+const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view *view,
+							 const char *deployment,
+							 const char *service);
+
+/* Is the copy all that is left of the data, as far as anyone can tell? */
+bool jaco_standby_is_last(const struct jaco_standby_seen *seen);

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * legacy.h - takes apart the texts that come without values.  No other file reads JACO's sentences.
+ *
+ * Older nodes send only text.  So do the records that keep a message: a job's run, a rollout, and
+ * the removal of a node.  The patterns are the words of released versions, and never change. */
+#pragma once
+
+#include "libjaco/wire/faults.h"
+
+/* A fault in parts, from its values or from its text. */
+struct jaco_reported {
+	enum jaco_faults_id id; /* NONE: not known */
+	const char *subject;    /* of an alarm: its node or registry; else NULL */
+	const char *summary;
+	const char *detail;        /* may be NULL */
+	const char *remedy;        /* a template, or NULL */
+	const char *const *values; /* for the remedy; NULL: it has no placeholders */
+};
+
+/* Read "summary: detail; remedy". */
+struct jaco_reported jaco_legacy_split(const char *text, struct jaco_arena *arena);
+/* The same for an alarm of the cluster status, which also gets its id and subject. */
+struct jaco_reported jaco_legacy_alarm(const char *text, struct jaco_arena *arena);
+/* The length of such a text without its remedy. */
+size_t jaco_legacy_summary_bytes(const char *text);
+
+/* The fault in the @message of a replica, or NULL.  It borrows from @message, which may be NULL. */
+struct wire_fault *jaco_legacy_replica(const char *message, struct jaco_arena *arena);
+/* The end of @text that quotes a container which exited or is unhealthy, or NULL. */
+const char *jaco_legacy_output(const char *text);
+
+/* Does @err leave open whether the change was made? */
+bool jaco_legacy_is_uncertain(const struct jaco_err *err);
+/* Does @err say that the store has no such @prefix? */
+bool jaco_legacy_refuses_prefix(const struct jaco_err *err, const char *prefix);
+/* Does @err say that raftd needs a password for a login, or that jaco(1) lacks dial-stdio? */
+bool jaco_legacy_needs_password(const struct jaco_err *err);
+bool jaco_legacy_lacks_dial(const struct jaco_err *err);

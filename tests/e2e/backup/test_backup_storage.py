@@ -1,0 +1,317 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Storage for backups: over SFTP, append-only, and read with restic alone."""
+import base64
+import datetime
+import hashlib
+import json
+import os
+import pty
+import shutil
+import subprocess
+import tarfile
+
+import pytest
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
+from cryptography.hazmat.primitives.poly1305 import Poly1305
+
+import lab
+import lab_backup
+from conditions import commands
+from lab_backup import backups
+
+pytestmark = pytest.mark.newer_engine
+
+APP = """services:
+  web:
+    image: jaco/test:1
+    volumes: ["uploads:/srv"]
+volumes: {uploads: {}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+backup: {schedule: "0 0 29 2 *", retries: 0, volumes: [uploads], drill: off, keep: {last: 1}}
+services: [{name: web, rollout: {monitor: 0s}}]
+"""
+SSHD = """Port 2222
+HostKey %(dir)s/host-key
+AuthorizedKeysFile %(dir)s/authorized_keys
+StrictModes no
+PidFile none
+Subsystem sftp internal-sftp
+"""
+
+
+@pytest.fixture(scope="module")
+def host():
+    with lab_backup.running_host() as h:
+        h.apply(lab.write_manifest(h, "shop", APP, OVERLAY))
+        yield h
+
+
+def inside(host, script):
+    return host.do("exec", "shop/web", "--", "sh", "-c", script)
+
+
+def read_tty(master, until):
+    """What the command says, up to @until or its end."""
+    said = ""
+    while until not in said:
+        try:
+            said += os.read(master, 4096).decode()
+        except OSError:     # the other end is closed
+            break
+    return said
+
+
+def restic(host, recovery, *argv):
+    """With the commands in the recovery file, as on a machine without JACO."""
+    with open(recovery) as f:
+        commands = [line[4:].replace("FILE", recovery) for line in f if line.startswith("#   ")]
+    commands[-1] = commands[-1].replace("restic", lab_backup.RESTIC, 1).replace("snapshots", '"$@"')
+    return subprocess.run(host.enter("sh", "-c", "cd %s; %s" % (host.dir, "".join(commands)), "sh", *argv),
+                          capture_output=True, text=True, timeout=60)
+
+
+@pytest.fixture(scope="module")
+def sshd(host):
+    """Its directory and the address of its storage."""
+    place = host.dir + "/sshd"
+    os.makedirs(place + "/storage")
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", place + "/host-key"], check=True)
+    with open(place + "/config", "w") as f:
+        f.write(SSHD % {"dir": place})
+    server = subprocess.Popen(host.enter("unshare", "-m", "sh", "-c", "mount -t tmpfs jaco /run && mkdir /run/sshd && "
+                                         "exec /usr/sbin/sshd -D -e -f %s/config 2>%s/log" % (place, place)))
+    lab.wait_for("the SSH server", lambda: subprocess.run(host.enter("ssh-keyscan", "-p", "2222", host.address),
+                                                          capture_output=True).stdout)
+    yield place, "sftp://root@%s:2222/%s/storage" % (host.address, place)
+    server.kill()
+    server.wait()
+
+
+def test_a_backup_without_storage_is_refused(host):
+    other = OVERLAY.replace(": shop", ": other").replace("drill: off, ", "")
+    assert "the cluster has no storage for backups" in host.do("apply", lab.write_manifest(host, "other", APP, other))
+    for verb in ("run", "drill"):
+        r = host.jaco("backup", verb, "other")
+        assert r.returncode != 0 and "Run: jaco backup setup REPOSITORY" in r.stderr, r
+    host.delete("other")
+
+
+def test_setup_reports_why_storage_is_unreachable(host):
+    with open(host.dir + "/keys", "w", encoding="ascii") as f:
+        f.write("AWS_ACCESS_KEY_ID=x\nAWS_SECRET_ACCESS_KEY=x\n")
+    for storage in ("rest:http://10.99.0.1:1/", "s3:http://10.99.0.1:1/acme"):
+        r = host.jaco("backup", "setup", storage, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
+        assert r.returncode != 0 and r.stderr.endswith("n1: dial tcp 10.99.0.1:1: connect: connection refused\n"), r
+
+
+@pytest.mark.parametrize("address, env, reason", [
+    ("rclone:remote:acme", "", "restic's image has no rclone"),
+    ("/none", "RESTIC_PASSWORD_COMMAND=pass", "RESTIC_PASSWORD_COMMAND names a file or program"),
+    ("/none", "RESTIC_PASSWORD_FILE=/no/such/file", "RESTIC_PASSWORD_FILE: ")])
+def test_setup_refuses_settings_unavailable_in_the_restic_container(host, address, env, reason):
+    with open(host.dir + "/keys", "w", encoding="ascii") as f:
+        f.write(env)
+    r = host.jaco("backup", "setup", address, "--env-file", host.dir + "/keys", "--recovery", host.dir + "/none")
+    assert r.returncode != 0 and reason in r.stderr, r
+
+
+def test_sftp_setup_shows_keys_and_asks_for_confirmation(host, sshd):
+    """The administrator adds the key to authorized_keys before the answer."""
+    place, address = sshd
+    master, slave = pty.openpty()
+    setup = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "setup", address, "--recovery",
+                                        host.dir + "/sftp.recovery"), stdin=slave, stdout=slave, stderr=slave)
+    os.close(slave)
+    said = read_tty(master, "[y/N]")
+    key = [line for line in said.splitlines() if line.startswith("ssh-ed25519 ")]
+    prints = subprocess.run(["ssh-keygen", "-lf", place + "/host-key.pub"], capture_output=True, text=True)
+    assert prints.stdout.split()[1] in said
+    with open(place + "/authorized_keys", "w") as f:
+        f.write(key[0] + "\n")
+    os.write(master, b"y\n")
+    said += read_tty(master, "no such text")
+    assert setup.wait(60) == 0, said
+    inside(host, "echo one > /srv/a")
+    host.do("backup", "run", "shop/uploads")
+    inside(host, "echo two > /srv/a")
+    assert "These are: shop/uploads" in host.jaco("backup", "restore", "shop/upload").stderr
+    done, = host.get("backup", "restore", "shop/uploads", "--wait")
+    assert (done["part"], done["snapshot"]) == ("uploads", backups(host, "shop/uploads")[0]["id"])
+    assert inside(host, "cat /srv/a") == "one\n"
+
+
+def test_plain_restic_reads_the_storage_with_the_recovery_file(host, sshd):
+    r = restic(host, host.dir + "/sftp.recovery", "dump", "--tag", "shop/uploads", "latest", "/data/a")
+    assert r.stdout == "one\n", r
+
+
+def test_lost_cluster_is_restored_over_sftp(host, sshd):
+    """Its state, for a node below another root.  The recovery file has a relative path."""
+    os.makedirs(host.dir + "/other")
+    shutil.copy(host.root + "/jacod.yaml", host.dir + "/other")
+    r = subprocess.run(host.enter(lab.JACO, "--root", host.dir + "/other", "restore", "--recovery",
+                                  "./sftp.recovery", "--name", "n1"), capture_output=True, text=True, cwd=host.dir,
+                       env=dict(os.environ, DOCKER_HOST="unix://" + host.socket), timeout=60)
+    assert r.returncode == 0, r
+
+
+def test_noninteractive_sftp_setup_needs_an_authorized_key(host, sshd):
+    """With a key that the server accepts."""
+    address = sshd[1].replace("/storage", "/storage/second")
+    r = host.jaco("backup", "setup", address, "--yes", "--recovery", host.dir + "/second")
+    assert r.returncode != 0 and "--yes needs a key" in r.stderr
+    subprocess.run(["ssh-keygen", "-q", "-t", "rsa", "-N", "", "-f", host.dir + "/rsa"], check=True)
+    with open(host.dir + "/rsa") as key, open(host.dir + "/env", "w") as f:
+        f.write("SSH_KEY='%s'\n" % key.read())
+    words = ["backup", "setup", address, "--yes", "--env-file", host.dir + "/env", "--recovery", host.dir + "/second"]
+    r = host.jaco(*words)
+    assert r.returncode != 0 and "Permission denied" in r.stderr, r
+    assert backups(host, "shop/uploads")        # in the storage of before
+    with open(host.dir + "/rsa.pub") as key, open(sshd[0] + "/authorized_keys", "a") as f:
+        f.write(key.read())
+    host.do(*words)
+    assert not backups(host, "shop/uploads")
+
+
+def test_append_only_storage_keeps_all_backups(host):
+    """Until somebody removes old ones with keys that may do so."""
+    place, tls, address = host.dir + "/append", host.dir + "/tls", "%s:8081" % host.address
+    os.mkdir(place)
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=storage", "-addext",
+                    "subjectAltName=IP:" + host.address, "-keyout", tls + ".key", "-out", tls + ".crt"], check=True,
+                   capture_output=True)
+    with open(host.dir + "/env", "w") as f:
+        f.write("RESTIC_CACERT=%s.crt\n" % tls)
+    lab.begin(*host.enter("rclone", "serve", "restic", "--append-only", "--addr", address, "--cert", tls + ".crt",
+                          "--key", tls + ".key", place), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    lab.wait_for("the server", lambda: host.jaco(
+        "backup", "setup", "rest:https://%s/" % address, "--append-only", "--env-file", host.dir + "/env",
+        "--recovery", host.dir + "/append.recovery").returncode == 0)
+    for _ in range(4):
+        host.do("backup", "run", "shop/uploads")
+    keys = host.dir + "/append.recovery"
+    assert "unable to remove" in restic(host, keys, "forget", "latest").stderr
+    assert len(backups(host, "shop/uploads")) == 4
+    metrics = lab.sh(*host.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics"))
+    assert 'jaco_schedd_backup_age_seconds{backup="shop/uploads"} ' in metrics
+    r = restic(host, keys, "-r", place, "forget", "--group-by", "tags", "--keep-last", "1", "--prune")
+    assert r.returncode == 0, r
+    assert len(backups(host, "shop/uploads")) == 1
+
+
+@pytest.fixture(scope="module")
+def recovery(host):
+    """Storage in a directory."""
+    os.mkdir(host.dir + "/storage")
+    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+    return host.dir + "/recovery"
+
+
+def test_existing_storage_needs_its_recovery_file(host, recovery):
+    r = host.jaco("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/none")
+    assert r.returncode != 0 and "already exists and has another password" in r.stderr, r
+    host.do("backup", "setup", host.dir + "/storage", "--env-file", recovery, "--recovery", host.dir + "/copy")
+
+
+def test_the_keys_stay_out_of_the_project_and_its_image(host, recovery, tmp_path):
+    project = tmp_path / "project"
+    project.mkdir()
+    (project / "jaco.yaml").write_text("deployment: site\n")
+    (project / "compose.yaml").write_text("services: {web: {build: ., deploy: {replicas: 0}}}\n")
+    (project / "Dockerfile").write_text("FROM scratch\nCOPY . /www\n")
+    env = dict(os.environ, XDG_CONFIG_HOME=str(tmp_path), DOCKER_HOST="unix://" + host.socket, DOCKER_BUILDKIT="0")
+
+    def jaco(*words):
+        return subprocess.run(host.enter(lab.JACO, "--root", host.root, *words), cwd=project, env=env, text=True,
+                              capture_output=True, stdin=subprocess.DEVNULL)
+
+    for n in 1, 2:
+        r = jaco("backup", "setup", host.dir + "/storage", "--env-file", recovery)
+        assert r.returncode == 0 and "Warning" not in r.stderr, r
+        assert len(list(tmp_path.glob("jaco/*.recovery"))) == n and len(list(project.iterdir())) == 3
+    assert "Warning" in jaco("backup", "key", "jaco.recovery").stderr
+    for ignored in "*.log\n", "*.recovery\n!jaco.*\n":
+        (project / ".dockerignore").write_text(ignored)
+        r = jaco("apply", "--build")
+        assert r.returncode != 0 and "cannot build: " in r.stderr, r
+    (project / ".dockerignore").write_text("**/*.recovery\n")
+    r = jaco("apply", "--build")
+    assert r.returncode == 0 and "jaco.recovery has the keys" in r.stderr, r
+    host.do("delete", "site", "--yes", "--wait")
+
+
+def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, recovery):
+    inside(host, "head -c 100000 /dev/urandom > /srv/big")
+    for _ in range(4):
+        host.do("backup", "run", "shop/uploads")
+    assert len(backups(host, "shop/uploads")) == 3
+    inside(host, "rm /srv/big")
+    for n in (4, 5):
+        r = host.jaco("backup", "run", "shop/uploads")
+        assert r.returncode != 0 and "run: jaco backup prune shop/uploads" in r.stderr, r
+        assert len(backups(host, "shop/uploads")) == n
+        kept = host.condition("backup_shrank", "shop", name="shop/uploads")
+        assert "the data shrank by " in kept["cause"] and commands(kept) == ["jaco backup prune shop/uploads"]
+    host.do("backup", "prune", "shop/uploads")
+    assert len(backups(host, "shop/uploads")) == 3
+    assert not host.condition("backup_shrank", "shop")
+    inside(host, "head -c 100000 /dev/urandom > /srv/big")
+    host.do("backup", "run", "shop/uploads")
+    inside(host, "rm /srv/big")
+    host.do("backup", "prune", "shop/uploads")      # before any backup has reported it
+    assert len(backups(host, "shop/uploads")) == 3
+
+
+def test_a_scheduled_first_backup_saves_the_state_too(host, recovery):
+    def state_runs():
+        return [run for run in host.get("job", "history", "jaco-backup/backup-state") if run["state"] == "succeeded"]
+    host.apply(lab.write_manifest(host, "blog", APP, OVERLAY.replace(": shop", ": blog")))
+    before = state_runs()[0]
+    host.do("run", "blog/backup-uploads")           # the job alone, as its schedule starts it
+    lab.wait_for("a backup of the state", lambda: state_runs()[0] != before)
+    host.delete("blog")
+
+
+def leave_lock(host, recovery, seconds):
+    """As a restic that was killed so long ago while it pruned.  Its hostname is not that of the next container."""
+    keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
+    then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)
+    text = json.dumps({"time": then.isoformat(), "exclusive": True, "hostname": "gone", "username": "root", "pid": 1})
+    nonce = os.urandom(16)
+    mask, part, key = (base64.b64decode(k) for k in (keys["mac"]["k"], keys["mac"]["r"], keys["encrypt"]))
+    sealed = Cipher(algorithms.AES(key), modes.CTR(nonce)).encryptor().update(text.encode())
+    once = part + Cipher(algorithms.AES(mask), modes.ECB()).encryptor().update(nonce)
+    data = nonce + sealed + Poly1305.generate_tag(once, sealed)
+    with open("%s/storage/locks/%s" % (host.dir, hashlib.sha256(data).hexdigest()), "wb") as f:
+        f.write(data)
+
+
+def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):
+    """As when a part of one name changes from a database to a volume."""
+    assert restic(host, recovery, "backup", "--host", "jaco", "--tag", "shop/uploads", "--stdin-filename", "dump",
+                  "--stdin-from-command", "--", "echo", "rows").returncode == 0
+    dump = backups(host, "shop/uploads")[0]["id"]
+    r = host.jaco("backup", "restore", "shop/uploads", "--yes")
+    assert r.returncode != 0 and "is a dump, not files" in r.stderr, r
+    assert inside(host, "ls /srv") == "a\n"
+    assert restic(host, recovery, "forget", dump).returncode == 0
+
+
+def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
+    leave_lock(host, recovery, 0)
+    try:
+        assert backups(host, "shop/uploads")
+        host.do("backup", "restore", "shop/uploads", "--output", host.dir + "/locked.tar")
+        with tarfile.open(host.dir + "/locked.tar") as archive:
+            assert any(name.endswith("/a") for name in archive.getnames())
+    finally:
+        for name in os.listdir(host.dir + "/storage/locks"):
+            os.unlink(host.dir + "/storage/locks/" + name)
+
+
+def test_a_killed_prune_blocks_backups_for_half_an_hour_at_most(host, recovery):
+    leave_lock(host, recovery, 30 * 60 - 15)
+    assert restic(host, recovery, "snapshots").returncode == 11     # locked
+    host.do("backup", "run", "shop/uploads")

@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Data that has a backup is not replaced by an empty volume unnoticed."""
+import base64
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+import lab
+from lab_backup import backups, running_host
+
+pytestmark = pytest.mark.newer_engine
+
+COMPOSE = """services:
+  db: {image: "restic/restic:0.18.1", command: [sleep, "1000000"], stop_grace_period: 0s, volumes: ["%s:/data"]}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: %s
+acme: off
+services: [{name: db, rollout: {monitor: 0s}}]
+backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, volumes: [%s]}
+"""
+
+
+@pytest.fixture(scope="module")
+def host():
+    with running_host() as made:
+        os.makedirs(made.dir + "/storage")
+        made.do("backup", "setup", made.dir + "/storage", "--recovery", made.dir + "/recovery")
+        yield made
+
+
+def apply(host, name, data="data"):
+    return host.apply(lab.write_manifest(host, name, COMPOSE % data, OVERLAY % (name, data)))
+
+
+def inside(host, name, script):
+    return lab.wait_for("a command in " + name, lambda: [host.do("exec", name + "/db", "--", "sh", "-c", script)])[0]
+
+
+def wait_until_expected(host, name, volume, part="data"):
+    def look():
+        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/%s" % (name, part)})).get("entry")
+        return entry and volume.encode() in base64.b64decode(entry["value"]["base64"])
+    lab.wait_for("the record of " + volume, look)
+
+
+def back_up(host, name):
+    host.do("backup", "run", name)
+    wait_until_expected(host, name, "jaco_%s_data" % name)
+
+
+def remove_volume(host, name):
+    volume = next(row["volume"] for row in host.get("get", "volumes", name) if row.get("used_by"))
+    host.do("stop", name, "--wait")
+    lab.wait_for("its containers to go", lambda: not host.containers(jaco__deployment=name))
+    host.api.call("DELETE", "/volumes/" + volume)
+    return volume
+
+
+def wait_until_it_waits(host, name):
+    lab.wait_for("the replica to wait", lambda: [row.get("code") for row in host.replicas(name + "/db")]
+                 == ["data_missing"])
+    assert not host.containers(jaco__deployment=name)
+
+
+def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
+    apply(host, "shop")
+    inside(host, "shop", "echo good > /data/rows")
+    back_up(host, "shop")
+    volume = remove_volume(host, "shop")
+    host.do("get", "volumes")       # the node lists them now, and not in half a minute
+    lab.wait_for("the alarm", lambda: host.condition("data_missing", name="shop/data"))
+    host.do("start", "shop")
+    wait_until_it_waits(host, "shop")
+    assert "its data is missing" in host.jaco("run", "shop/db", "--", "true").stderr
+    status = host.jaco("status", "--exit-code")
+    assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
+    refused = host.jaco("backup", "run", "shop")
+    assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
+    assert "previous data" not in host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
+    assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
+    assert inside(host, "shop", "cat /data/rows") == "good\n"
+    lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
+    assert "no data of shop is missing" in host.jaco("start", "shop", "--empty").stderr
+
+    # The restored volume is expected before its first backup, and a new one of its name is not the data.
+    wait_until_expected(host, "shop", "jaco_shop_data.")
+    host.api.call("POST", "/volumes/create", {"Name": remove_volume(host, "shop")})
+    host.do("start", "shop")
+    wait_until_it_waits(host, "shop")
+    host.do("start", "shop/data", "--empty", "--wait")
+    assert inside(host, "shop", "ls /data") == ""
+    assert "nothing is missing" in host.do("backup", "restore", "--missing", "shop")
+
+
+def test_a_database_does_not_start_on_its_missing_volume_when_it_is_restored(host):
+    overlay = (OVERLAY % ("books", "")).replace(
+        "volumes: []", "databases: [{service: db, dump: cat /data/dump, load: cat > /data/dump}]")
+    compose = "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+    host.apply(lab.write_manifest(host, "books", compose, overlay))
+    inside(host, "books", "echo good > /data/dump")
+    host.do("backup", "run", "books")
+    wait_until_expected(host, "books", "jaco_books_data", "db")
+    volume = remove_volume(host, "books")
+    host.do("start", "books")
+    wait_until_it_waits(host, "books")
+    assert "previous data" not in host.do("backup", "restore", "books", "--yes", "--wait")
+    assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
+    assert inside(host, "books", "cat /data/dump") == "good\n"
+    host.do("delete", "books", "--yes", "--wait")
+
+
+def test_backups_of_deleted_volumes_are_offered_for_restore(host):
+    apply(host, "blog")
+    inside(host, "blog", "echo good > /data/rows")
+    back_up(host, "blog")
+    good = backups(host, "blog")[0]["id"]
+    host.do("delete", "blog", "--volumes", "--yes")
+    assert [row["id"] for row in backups(host, "blog")] == [good]
+    assert "jaco backup restore --missing blog" in apply(host, "blog")
+    assert inside(host, "blog", "ls /data; echo new > /data/rows") == ""
+    host.do("backup", "run", "blog")
+    offer = "jaco backup restore blog/data --id " + good
+    assert offer in host.do("backup", "restore", "--missing", "blog", "--yes")
+    assert inside(host, "blog", "cat /data/rows") == "new\n"
+    assert offer in host.do("backup", "restore", "blog/data", "--yes", "--wait")
+    host.do(*offer.split()[1:], "--yes", "--wait")
+    assert inside(host, "blog", "cat /data/rows") == "good\n"
+    assert offer not in host.do("backup", "restore", "--missing", "blog", "--yes")
+
+
+def test_a_directory_that_is_restored_while_stopped_stays_expected(host):
+    directory = host.dir + "/pictures"
+    assert "cannot see whether " + directory in apply(host, "album", directory)
+    assert directory + " is a host directory" in host.jaco("volume", "move", "album/pictures", "n1").stderr
+    inside(host, "album", "echo good > /data/rows")
+    host.do("backup", "run", "album")
+    host.do("stop", "album", "--wait")
+    said = host.do("backup", "restore", "album", "--yes", "--wait")
+    assert "album still uses " + directory in said and "new data" not in said
+    key = "/expected/album/" + backups(host, "album")[0]["part"].split("/")[1]
+    entry = host.get("rpc", "kv.get", json.dumps({"key": key}))["entry"]
+    assert directory.encode() in base64.b64decode(entry["value"]["base64"])
+    host.do("delete", "album", "--yes", "--wait")
+
+
+def test_directory_is_expected_after_restoring_state_older_than_its_backup(host):
+    """The last test of the file: the host becomes another cluster."""
+    directory = host.dir + "/uploads"
+    apply(host, "files", directory)
+    inside(host, "files", "echo good > /data/rows")
+    host.do("backup", "--output", host.dir + "/state")
+    host.do("backup", "run", "files")
+    host.stop()
+    host.remove_containers()
+    shutil.rmtree(host.root + "/lib")
+    shutil.rmtree(directory)
+    subprocess.run(host.enter(lab.JACO, "--root", host.root, "restore", "--input", host.dir + "/state", "--name", "n1"),
+                   check=True, capture_output=True, timeout=lab.COMMAND_S)
+    host.start()
+    wait_until_it_waits(host, "files")
+    assert inside(host, "blog", "cat /data/rows") == "good\n"      # its volume is still there
+    said = host.do("backup", "restore", "--missing", "--yes", "--wait")
+    assert "files/" in said and "blog/" not in said
+    assert inside(host, "files", "cat /data/rows") == "good\n"

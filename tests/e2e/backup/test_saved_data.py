@@ -1,0 +1,348 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backups of databases, volumes and the cluster itself, with the real restic."""
+import json
+import os
+import re
+import subprocess
+import time
+
+import pytest
+
+import lab
+import lab_backup
+from conditions import is_shown
+from lab_backup import backups
+
+pytestmark = pytest.mark.newer_engine
+
+APP = """services:
+  db:
+    image: jaco/test:1
+    volumes: ["data:/data/"]
+    secrets: [key]
+  web:
+    image: jaco/test:1
+    volumes: ["uploads:/srv"]
+volumes: {data: {}, uploads: {}}
+secrets: {key: {content: hunter2}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+backup:
+  schedule: "0 0 29 2 *"
+  retries: 0
+  databases:
+    - {service: db, dump: "cat /data/dump", load: "cat > /data/dump", check: "grep -v bad /data/dump"}
+  volumes: [uploads]
+services:
+  - {name: db, rollout: {monitor: 0s}}
+  - {name: web, rollout: {monitor: 0s}}
+"""
+
+
+@pytest.fixture(scope="module")
+def host():
+    with lab_backup.running_host() as h:
+        os.makedirs(h.dir + "/storage")
+        print(h.do("backup", "setup", h.dir + "/storage", "--recovery", h.dir + "/recovery"))
+        h.apply(lab.write_manifest(h, "shop", APP, OVERLAY))
+        yield h
+
+
+def inside(host, service, script):
+    return host.do("exec", "shop/" + service, "--", "sh", "-c", script)
+
+
+def leftovers(host):
+    """Volumes, and containers that belong to no job."""
+    volumes = host.api.call("GET", "/volumes")["Volumes"] or []
+    return (sorted(v["Name"] for v in volumes),
+            sorted(c["Names"][0] for c in host.containers() if c["Labels"].get("jaco.service") in ("db", "web")))
+
+
+def test_volume_is_restored(host):
+    inside(host, "web", "echo one > /srv/a; mkdir /srv/deep; echo two > /srv/deep/b; chmod 700 /srv; chown 33 /srv; "
+           "head -c 300000 /dev/urandom > /srv/deep/big")
+    host.do("backup", "run", "shop/uploads")
+    inside(host, "web", "rm -r /srv/a /srv/deep; echo new > /srv/c")
+    said = host.do("backup", "restore", "shop/uploads", "--wait")
+    assert "restored on n1" in said and "the previous data is kept" in said
+    assert inside(host, "web", "cat /srv/a /srv/deep/b; ls /srv; stat -c '%a %u' /srv") \
+        == "one\ntwo\na\ndeep\n700 33\n"
+
+
+def test_latest_and_older_dumps_can_be_restored(host):
+    for text in ("one", "two"):
+        inside(host, "db", "echo %s > /data/dump" % text)
+        host.do("backup", "run", "shop/db")
+    rows = backups(host, "shop/db")
+    assert [r["part"] for r in rows] == ["shop/db"] * 2 and rows[0]["bytes"] == 4
+    assert host.do("backup", "restore", "shop/db", "--output", "-") == "two\n"
+    assert host.do("backup", "restore", "shop/db", "--output", "-", "--id", rows[1]["id"]) == "one\n"
+    r = host.jaco("backup", "restore", "shop/uploads", "--output", "-", "--id", rows[1]["id"])
+    assert r.returncode != 0 and "shop/uploads has no backup" in r.stderr
+
+
+def test_a_dump_is_loaded_into_a_new_volume(host):
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop/db")
+    inside(host, "db", "echo bad > /data/dump; touch /data/more")
+    assert "restored, check passed" in host.do("backup", "restore", "shop/db", "--yes")
+    assert inside(host, "db", "cat /data/dump; ls /data") == "good\ndump\n"
+    inside(host, "db", "echo bad > /data/dump")
+    host.do("backup", "run", "shop/db")
+    inside(host, "db", "echo new > /data/dump")
+    r = host.jaco("backup", "restore", "shop/db", "--yes")
+    assert r.returncode != 0 and "has its previous data: check" in r.stderr, r
+    assert inside(host, "db", "cat /data/dump") == "new\n"
+
+
+def test_older_dump_is_restored_as_a_separate_deployment(host, monkeypatch):
+    monkeypatch.setenv("TZ", "NOON%+d" % (time.gmtime().tm_hour - 12))     # so that all backups are of today
+    inside(host, "db", "echo old > /data/dump")
+    host.do("backup", "run", "shop/db")
+    inside(host, "db", "echo new > /data/dump")
+    day = lab.sh("date", "+%F").strip()
+    said = host.do("backup", "restore", "shop/db", "--at", day, "--as", "shop-old")
+    assert "shop-old/db: restored, check passed" in said and "jaco delete shop-old --volumes" in said
+    assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump", "/run/secrets/key") == "old\nhunter2"
+    assert inside(host, "db", "cat /data/dump") == "new\n"
+    r = host.jaco("backup", "restore", "shop/db", "--as", "shop-old")
+    assert r.returncode != 0 and "shop-old already exists" in r.stderr, r
+    for when in "yesterday", time.strftime("%FT%TZ", time.gmtime(time.time() - 7200)):
+        r = host.jaco("backup", "restore", "shop/db", "--at", when)
+        assert r.returncode != 0 and "shop/db has no backup that old" in r.stderr, r
+    host.do("delete", "shop-old", "--yes", "--wait")
+    r = host.jaco("backup", "restore", "shop/db", "--as", "shop-old")
+    assert r.returncode != 0 and "volumes of an earlier deployment shop-old exist" in r.stderr, r
+    host.do("delete", "shop-old", "--volumes", "--yes")
+
+
+def test_older_volume_is_restored_as_a_separate_deployment(host):
+    inside(host, "web", "echo old > /srv/as")
+    host.do("backup", "run", "shop/uploads")
+    inside(host, "web", "echo new > /srv/as")
+    r = host.jaco("backup", "restore", "shop/uploads", "--as", "../shop")
+    assert r.returncode != 0 and "--as: " in r.stderr, r
+    said = host.do("backup", "restore", "shop/uploads", "--as", "shop-old")
+    assert "jaco exec shop-old/web -- ls /srv" in said
+    assert host.do("exec", "shop-old/web", "--", "cat", "/srv/as") == "old\n"
+    assert inside(host, "web", "cat /srv/as") == "new\n"
+    host.do("delete", "shop-old", "--volumes", "--yes", "--wait")
+
+
+def deploy_directory(host, name):
+    """A service with a host directory that is backed up; its path, and its name in backups."""
+    path = host.dir + "/" + name
+    os.makedirs(path)
+    host.apply(lab.write_manifest(
+        host, name, "services: {web: {image: 'jaco/test:1', volumes: ['%s:/srv']}}\n" % path,
+        "deployment: %s\nbackup: {schedule: '0 0 29 2 *', volumes: [%s]}\n"
+        "services: [{name: web, rollout: {monitor: 0s}}]\n" % (name, path)))
+    return path, name + "/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
+
+
+def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
+    path, part = deploy_directory(host, "files")
+
+    def run(script):
+        return host.do("exec", "files/web", "--", "sh", "-c", script)
+    run("echo old > /srv/a; chown 7:8 /srv; chmod 750 /srv")
+    host.do("backup", "run", part)
+    run("echo new > /srv/a")
+    said = host.do("backup", "restore", part)
+    beside = said.split(" restored to ")[1].split()[0]
+    assert beside.startswith(path + ".") and open(beside + "/a", encoding="ascii").read() == "old\n"
+    assert run("cat /srv/a") == "new\n"
+    run("rm /srv/a; mkdir /srv/lost+found; chown 0:0 /srv")
+    assert "restored to %s on n1" % path in host.do("backup", "restore", part)
+    assert run("cat /srv/a; stat -c '%a %u %g' /srv") == "old\n750 7 8\n"
+    os.rename(path, path + "-real")
+    os.symlink("/dev/shm", path)        # an empty directory of each container
+    beside = host.do("backup", "restore", part).split(" restored to ")[1].split()[0]
+    assert open(beside + "/a", encoding="ascii").read() == "old\n"
+    os.unlink(path)
+    os.rename(path + "-real", path)
+    run("head -c 200000 /dev/urandom > /srv/b")
+    host.do("backup", "run", part)
+    with open(host.dir + "/pid", encoding="ascii") as file:
+        engine = file.read().strip()
+    subprocess.run(["nsenter", "-m", "-t", engine, "mount", "-t", "tmpfs", "-o", "size=100k", "none", path], check=True)
+    r = host.jaco("backup", "restore", part)
+    assert r.returncode != 0 and path + " is incomplete: " in r.stderr and "No space left" in r.stderr, r
+    subprocess.run(["nsenter", "-m", "-t", engine, "umount", path], check=True)
+    host.do("delete", "files", "--yes", "--wait")
+
+
+def test_concurrent_restore_of_a_host_directory_is_refused(host):
+    path, part = deploy_directory(host, "twice")
+    host.do("backup", "run", part)
+    os.makedirs(host.dir + "/.twice.jaco")
+    with subprocess.Popen(["flock", host.dir + "/.twice.jaco", "cat"], stdin=subprocess.PIPE) as other:
+        lab.wait_for("the lock", lambda: subprocess.run(["flock", "-n", host.dir + "/.twice.jaco", "true"]).returncode)
+        r = host.jaco("backup", "restore", part)
+        other.stdin.close()
+    assert r.returncode != 0 and "another restore of %s is in progress" % path in r.stderr, r
+    assert "restored to " + path in host.do("backup", "restore", part)
+    host.do("delete", "twice", "--yes", "--wait")
+
+
+def test_a_failed_restore_leaves_no_deployment(host):
+    inside(host, "db", "echo bad > /data/dump")
+    host.do("backup", "run", "shop/db")
+    r = host.jaco("backup", "restore", "shop/db", "--as", "shop-bad")
+    assert r.returncode != 0 and "check" in r.stderr, r
+    lab.wait_for("the end of shop-bad",
+                 lambda: "shop-bad" not in [d["name"] for d in host.get("get", "deployments")])
+    assert "shop-bad" not in json.dumps(host.get("volume", "list"))
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop/db")
+
+
+def test_drill_loads_the_latest_dump_into_a_temporary_copy(host):
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop/db")
+    inside(host, "db", "echo bad > /data/dump")
+    before = leftovers(host)
+    assert "check passed: good" in host.do("backup", "drill", "shop/db")
+    assert inside(host, "db", "cat /data/dump") == "bad\n"
+    host.do("backup", "run", "shop/db")
+    r = host.jaco("backup", "drill", "shop/db")
+    assert r.returncode != 0 and "check exited with status 1" in r.stderr, r
+    assert "shop/drill-db" in host.do("status") and "check exited with status 1" in host.do("status")
+    lab.wait_for("the end of the copies", lambda: leftovers(host) == before)
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop/db")
+    assert "check passed" in host.do("backup", "drill", "shop/db")
+
+
+def test_a_drill_reads_files_back(host):
+    host.do("backup", "run", "shop/uploads")
+    assert "shop/uploads: read 1 MB back" in host.do("backup", "drill", "shop/uploads")
+
+
+def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
+    app = APP.replace("data: {}", "data: {}, more: {driver_opts: {type: none, o: bind, device: /tmp}}")
+    app = app.replace('"data:/data/"', '"data:/data/", "more:/more"')
+    host.do("apply", lab.write_manifest(host, "shop", app, OVERLAY), "--no-wait")
+    r = host.jaco("backup", "restore", "shop/db", "--yes")
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
+    assert r.returncode != 0 and "cannot be replaced" in r.stderr, r
+
+
+@pytest.mark.parametrize("mounts,why", [
+    ('"data:/other", "/data"', "the data went to /data"),
+    ('"data:/other", "%s/stays:/data"', "writes to /data, which cannot be replaced"),
+])
+def test_dump_loaded_outside_the_volume_fails_restore_and_drill(host, mounts, why):
+    host.apply(lab.write_manifest(host, "shop", APP.replace('"data:/data/"', mounts.replace("%s", host.dir)), OVERLAY))
+    results = [host.jaco("backup", "restore", "shop/db", "--yes"), host.jaco("backup", "drill", "shop/db")]
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
+    assert all(r.returncode != 0 and why in r.stderr for r in results), results
+
+
+@pytest.mark.parametrize("dump,why", [
+    ("echo half; echo no space >&2; exit 3", "exited with status 3: no space"),
+    ("true", "the dump is empty"),
+    ("no-such-program", "exited with status 127"),
+])
+def test_failed_dump_creates_no_backup(host, dump, why):
+    before = backups(host, "shop/db")
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", dump, 1)))
+    r = host.jaco("backup", "run", "shop/db")
+    assert r.returncode != 0 and "the backup of shop/db failed" in r.stderr, r
+    assert why in host.do("job", "history", "shop/backup-db")
+    status, missing = host.do("status", "shop"), host.condition("backup_missing", "shop", name="shop/db")
+    assert " since 20" in missing["effect"] and is_shown(missing, status) and why in status
+    assert backups(host, "shop/db") == before
+
+
+WRITER = """services:
+  web:
+    image: jaco/test:1
+    entrypoint: ["sh", "-c"]
+    command:
+    - |
+      end() { head -c 100000000 /dev/urandom > /srv/big; echo stopped > /srv/state; exit; }
+      trap end TERM
+      echo running > /srv/state
+      while :; do sleep 0.1; done
+    volumes: ["files:/srv"]
+volumes: {files: {}}
+"""
+WRITER_OVERLAY = """deployment: writer
+backup: {schedule: "0 0 29 2 *", retries: 0, volumes: [{name: files, stop: true}]}
+services: [{name: web, rollout: {monitor: 0s}}]
+"""
+
+
+def test_the_writer_is_stopped_while_changes_are_copied(host):
+    def state():
+        return host.jaco("exec", "writer/web", "--", "cat", "/srv/state").stdout
+    host.apply(lab.write_manifest(host, "writer", WRITER, WRITER_OVERLAY))
+    host.do("backup", "run", "writer/files")
+    lab.wait_for("the writer", lambda: state() == "running\n")
+    host.do("backup", "restore", "writer/files", "--output", host.dir + "/files.tar")
+    assert subprocess.run(["tar", "-xOf", host.dir + "/files.tar", "--wildcards", "*state"],
+                          capture_output=True, text=True).stdout == "stopped\n"
+    before = backups(host, "writer/files")
+    assert len(before) == 1
+    run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "writer/files"),
+                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    web = {"jaco.deployment": "writer", "jaco.service": "web"}
+    lab.wait_for("the writer's end", lambda: all(c["State"] != "running" for c in host.containers(**web)))
+    host.kill("runtimed")
+    assert run.wait(60) != 0
+    lab.wait_for("the writer", lambda: state() == "running\n")
+    assert backups(host, "writer/files") == before
+    host.do("delete", "writer", "--volumes", "--yes")
+
+
+def test_runtimed_crash_during_a_dump_creates_no_backup(host):
+    before, sleep = backups(host, "shop/db"), "sleep 1%d" % os.getpid()    # nobody else's
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY.replace("cat /data/dump", "echo half; " + sleep, 1)))
+    run = subprocess.Popen(host.enter(lab.JACO, "--root", host.root, "backup", "run", "shop/db"),
+                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    lab.wait_for("the dump", lambda: any(sleep in line for line in subprocess.run(
+        ["ps", "-eo", "args"], capture_output=True, text=True, check=True).stdout.splitlines()))
+    host.kill("runtimed")
+    assert run.wait(60) != 0
+    assert backups(host, "shop/db") == before
+
+
+def test_backup_job_does_not_expose_storage_credentials(host):
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
+    host.do("backup", "run", "shop/db")
+    replica = json.loads(host.do("job", "history", "shop/backup-db", "-o", "json"))[0]["replica"]
+    for words in (["run"], ["exec"]):
+        r = host.jaco(*words, replica, "--", "cat", "/jaco/storage")
+        assert r.returncode != 0 and "RESTIC" not in r.stdout, r
+    with open(host.dir + "/recovery") as f:
+        password = [line for line in f if line.startswith("RESTIC_PASSWORD")][0].split("'")[1]
+    assert password not in host.do("rpc", "kv.range", '{"prefix": "/revision/"}')
+
+
+def test_cluster_is_restored_from_its_recovery_file(host):
+    """The last test of the file: the host becomes another cluster."""
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop")
+    host.do("backup", "run", "jaco-backup")
+    before = host.get("get", "deployments")
+    host.stop()
+    subprocess.run(["rm", "-rf", host.root + "/lib"], check=True)
+    host.remove_containers()
+    for volume in host.api.call("GET", "/volumes")["Volumes"]:
+        host.api.call("DELETE", "/volumes/" + volume["Name"])
+    r = subprocess.run(host.enter(lab.JACO, "--root", host.root, "restore", "--recovery", host.dir + "/recovery",
+                                  "--name", "n1"), env=dict(os.environ, DOCKER_HOST="unix://" + host.socket),
+                       capture_output=True, text=True, timeout=60)
+    assert r.returncode == 0, r.stderr
+    host.start()
+    assert [d["name"] for d in host.get("get", "deployments")] == [d["name"] for d in before]
+    lab.wait_for("both to wait", lambda: all([row.get("code") for row in host.replicas(ref)] == ["data_missing"]
+                                             for ref in ("shop/db", "shop/web")))
+    said = host.do("backup", "restore", "--missing", "--yes", "--wait")
+    assert "restored on n1" in said and "shop/db: restored" in said
+    assert inside(host, "web", "cat /srv/a") == "one\n"
+    assert inside(host, "db", "cat /data/dump") == "good\n"
+    assert "nothing is missing" in host.do("backup", "restore", "--missing")

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A replica that must never run twice, on a node whose daemons or engine cannot stop it."""
+import contextlib
+import glob
+import os
+import signal
+
+import pytest
+
+from lab import at_end_of_test, wait_for, write_manifest
+from lab_cluster import Cluster
+from lab_engine import EngineError
+from test_moves import APP, SINGLE, another, assert_one_at_a_time, lives
+
+FENCE_S = 20
+
+
+def watchdogs(host):
+    return {c["Id"]: c["State"] for c in host.api.call("GET", "/containers/json?all=1")
+            if c["Names"][0].startswith("/jaco-copy.watchdog.")}
+
+
+class Writer:
+    """Each of its containers appends the time to one log."""
+
+    def __init__(self, cluster, directory):
+        os.chmod(directory, 0o777)
+        self.cluster, self.log = cluster, str(directory / "log")
+        self.compose = APP % directory + "    stop_grace_period: 10m\n"
+        cluster.n1.apply(write_manifest(cluster.n1, "app", self.compose, SINGLE))
+
+    def await_home(self):
+        for host in self.cluster:
+            self.cluster.wait_state(host.name, "ready", by=self.cluster.n1)
+
+        def look():
+            row, = self.cluster.n1.running("app/one", 1) or ()
+            home = getattr(self.cluster, row["node"])
+            return (list(watchdogs(home).values()) == ["running"] and lives(self.log) and
+                    [c["State"] for c in home.containers(jaco__deployment="app")] == ["running"] and home)
+        return wait_for("the replica and its watchdog", look)
+
+    def await_writes(self, seconds):
+        """The newest container continues for that long."""
+        name, (_, last) = max(lives(self.log).items(), key=lambda life: life[1])
+        wait_for("%d s of writes" % seconds, lambda: lives(self.log)[name][1] > last + seconds)
+
+    def await_successor(self):
+        before = len(lives(self.log))
+        wait_for("another writer", lambda: len(lives(self.log)) > before)
+        self.await_writes(1)
+        assert_one_at_a_time(self.log)
+
+
+@pytest.fixture(scope="module")
+def writer(tmp_path_factory):
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and engines")
+    with Cluster(config="unreachable_after: 3s\nreschedule_after: %ds\n" % FENCE_S) as cluster:
+        yield Writer(cluster, tmp_path_factory.mktemp("shared"))
+
+
+def test_replica_outlasts_a_hung_runtimed_and_an_apply_meanwhile(writer):
+    home = writer.await_home()
+    first = watchdogs(home)
+    home.pause("runtimed")
+    try:
+        home.do("apply", "--no-wait", write_manifest(
+            home, "app", writer.compose + "  none: {image: 'jaco/test:1', deploy: {replicas: 0}}\n", SINGLE))
+        writer.await_writes(FENCE_S + 2)
+    finally:
+        home.kill("runtimed")
+    wait_for("the watchdog to be replaced", lambda: list(watchdogs(home).values()) == ["running"] and
+             watchdogs(home) != first)
+
+
+def test_replica_ends_before_its_successor_starts_when_jaco_is_stopped(writer):
+    home = writer.await_home()
+    old, = (c["Id"] for c in home.containers(jaco__deployment="app"))
+    permit, = wait_for("the answer to its start", lambda: len(
+        files := glob.glob(home.root + "/run/runtimed/permits/*")) == 1 and files)
+    home.stop()
+    try:
+        open(permit + ".starting", "w").close()     # as if the engine still owed the answer to a start
+        writer.await_successor()
+        os.unlink(permit + ".killed")
+        with contextlib.suppress(EngineError):      # usually the kill comes before the program runs
+            home.api.call("POST", "/containers/%s/start" % old)
+        wait_for("the kill of the late start", lambda: os.path.exists(permit + ".killed"))
+        wait_for("its end", lambda: [c["State"] for c in home.containers(jaco__deployment="app")] == ["exited"])
+        os.truncate(writer.log, 0)
+        os.unlink(permit + ".starting")
+        wait_for("the watchdog to exit", lambda: list(watchdogs(home).values()) == ["exited"])
+    finally:
+        home.start()
+    wait_for("the report", lambda: "killed by the watchdog" in home.log("runtimed"))
+
+
+def test_replica_ends_before_its_successor_starts_when_the_engine_hangs_in_a_partition(writer):
+    home = writer.await_home()
+    home.engine.send_signal(signal.SIGSTOP)
+    at_end_of_test.append(lambda: home.engine.send_signal(signal.SIGCONT))
+    writer.cluster.wire.cut(home.name)
+    writer.await_successor()
+
+
+def test_status_reports_a_watchdog_that_keeps_failing(writer):
+    home = writer.await_home()
+    permits = home.root + "/run/runtimed/permits"
+    runtimed = home.pause("runtimed")   # or it might create the directory in between
+    os.rename(permits, permits + ".away")
+    os.symlink("/dev/null", permits)
+    os.kill(runtimed, signal.SIGCONT)
+    try:
+        wait_for("the alarm", lambda: "the watchdog keeps failing" in home.do("status"))
+    finally:
+        os.unlink(permits)
+    writer.await_home()
+    wait_for("its end", lambda: "watchdog" not in home.do("status"))
+
+
+def test_planned_stop_keeps_its_long_grace_period_until_a_partition(writer):
+    home = writer.await_home()
+    home.do("restart", "app/one", "--no-wait")
+    writer.await_writes(FENCE_S + 2)
+    writer.cluster.wire.cut(home.name)
+    writer.await_successor()
+
+
+def test_watchdogs_are_removed_when_the_service_is_no_longer_single(writer):
+    other = another(writer.cluster, writer.await_home().name)
+    other.apply(write_manifest(other, "app", writer.compose, SINGLE.replace("single: true, ", "")))
+    wait_for("the cleanup", lambda: not any(watchdogs(host) for host in writer.cluster))
+    wait_for("the replica", lambda: other.running("app/one", 1))

@@ -1,0 +1,313 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Directories next to the compose file, applied from a laptop: read-only ones are sent, and writable ones are data.
+
+The hosts share one file system.  So a test removes its project before a node may look for a directory there."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+
+import lab_backup
+import lab_cluster
+from lab import COMMAND_S, JACO, sh, wait_for
+
+FLEET = str(pathlib.Path(__file__).parents[3] / "cli" / "fleet")
+IMAGE = {"image": "jaco/test:1", "stop_signal": "KILL"}
+PAGES = {"site/%d.html" % n: "page %d" % n for n in range(101)}
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with lab_cluster.Cluster() as c:
+        yield c
+
+
+class Laptop:
+    def __init__(self, host, name, *rights):
+        self.host, self.name = host, name
+        self.home = "%s/laptop-%s" % (host.dir, name)
+        self.project, self.repository = self.home + "/project", "%s/git/%s" % (host.dir, name)
+        self.token = host.get("token", "issue", "--name", name, "--context", *rights)["context"]
+
+    def write(self, files):
+        for name, text in files.items():
+            os.makedirs(os.path.dirname("%s/%s" % (self.project, name)), exist_ok=True)
+            with open("%s/%s" % (self.project, name), "w") as f:
+                f.write(text)
+
+    def describe(self, services, more=None, **overlay):
+        self.write({"compose.yaml": json.dumps({"services": {name: dict(IMAGE, volumes=volumes)
+                                                             for name, volumes in services.items()}, **(more or {})}),
+                    "jaco.yaml": json.dumps({"deployment": self.name, "acme": "off", "services": [
+                        {"name": name, "rollout": {"monitor": "0s"}} for name in services], **overlay})})
+
+    def jaco(self, *argv):
+        env = {"PATH": os.environ["PATH"], "HOME": self.home, "JACO_TOKEN": self.token}
+        for _ in range(10):     # 75: an election came in between
+            r = subprocess.run(self.host.enter(JACO, *argv), capture_output=True, text=True, timeout=COMMAND_S, env=env)
+            if r.returncode != 75:
+                break
+        return r
+
+    def apply(self, *options):
+        r = self.jaco("apply", self.project, "--wait", *options)
+        assert r.returncode == 0, r.stdout + r.stderr
+        return r.stdout + r.stderr
+
+    def push(self, status=0):
+        """To a repository with the hooks of jaco server git."""
+        script = """git init -q --bare "$1"; install "$2/deploy.sh" "$1/hooks/pre-receive"
+            install "$2/mounts.sh" "$1/hooks/mounts"; git init -qb main; git add -A
+            git -c user.name=a -c user.email=a@a.test commit -qm change --allow-empty; git push "$1" main"""
+        env = {"PATH": os.path.dirname(JACO) + ":" + os.environ["PATH"], "HOME": self.home, "JACO_TOKEN": self.token}
+        # The hook watches the parent of its session, and signals its process group.
+        r = subprocess.run(self.host.enter("sh", "-ec", script, "sh", self.repository, FLEET), cwd=self.project,
+                           env=env, start_new_session=True, capture_output=True, text=True, timeout=COMMAND_S)
+        assert r.returncode == status, r.stdout + r.stderr
+        return r.stderr
+
+
+def read_tree(path):
+    found = {}
+    for parent, _, names in os.walk(path):
+        for name in names:
+            full = os.path.join(parent, name)
+            with open(full) as f:
+                found[os.path.relpath(full, path)] = "-> " + os.readlink(full) if os.path.islink(full) else f.read()
+    return found
+
+
+def mounted(cluster, replica, target):
+    """Once the containers of earlier revisions have stopped."""
+    wait_for("one container of " + replica, lambda: replica in cluster.where() and [
+        c["State"] for host in cluster for c in host.containers(jaco__replica_id=replica)].count("running") == 1)
+    return cluster.mounted(replica, target)
+
+
+def sent_images(host, deployment):
+    return {tag for image in host.api.call("GET", "/images/json") for tag in image["RepoTags"] or ()
+            if tag.startswith("jaco.local/%s/" % deployment)}
+
+
+def unpacked(host):
+    return [v["Name"] for v in host.api.call("GET", "/volumes")["Volumes"] or () if v["Name"].startswith("jaco-files.")]
+
+
+@pytest.mark.newer_engine
+def test_backup_has_the_writable_directory_and_the_sent_files():
+    """It comes first: its host has the name of one of the cluster."""
+    with lab_backup.running_host() as host:
+        laptop = Laptop(host, "blog", "--allow-privileged")
+        os.mkdir(host.dir + "/storage")
+        host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+        laptop.write(PAGES)
+        laptop.describe({"app": ["./data:/data", "./site:/site:ro"]},
+                        backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
+        laptop.apply()
+        laptop.write({"data/post": "hello"})
+        host.do("backup", "run", "blog")
+        host.do("backup", "restore", "blog/data", "--output", laptop.home + "/data.tar")
+        assert sh("tar", "-xOf", laptop.home + "/data.tar", "data/post") == "hello"
+
+        image, = sent_images(host, "blog")
+        host.api.call("DELETE", "/images/" + image)
+        host.do("backup", "restore", "blog", "--missing", "--yes")
+        assert sent_images(host, "blog") == {image}
+
+
+@pytest.mark.newer_engine
+def test_pushed_directory_is_backed_up_and_restored():
+    """It also comes before the cluster."""
+    with lab_backup.running_host() as host:
+        laptop = Laptop(host, "blog", "--allow-privileged")
+        os.mkdir(host.dir + "/storage")
+        host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+        services = {"app": ["./data:/data", "./src:/src"]}
+        laptop.write({"src/main": "code"})
+        laptop.describe(services)
+        assert "volumes: [./data]" in laptop.push()
+        data = laptop.repository + "/tree/data"
+        pathlib.Path(data, "post").write_text("hello")
+        container, = host.containers(jaco__replica_id="blog-app-0")
+
+        laptop.describe(services, backup={"volumes": ["./src"]})
+        assert "./src has committed files" in laptop.push(status=1)
+        laptop.describe(services, backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
+        laptop.push()
+        assert [c["Id"] for c in host.containers(jaco__replica_id="blog-app-0")] == [container["Id"]]
+        host.do("backup", "run", "blog")
+        pathlib.Path(data, "post").write_text("damaged")
+        host.do("backup", "restore", "blog/data", "--yes", "--wait")
+        restored, = pathlib.Path(data).parent.glob("data.*")
+        assert (read_tree(restored), read_tree(data)) == ({"post": "hello"}, {"post": "damaged"})
+
+
+def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(cluster):
+    laptop = Laptop(cluster.n1, "site", "--deployment", "site")
+    site = laptop.project + "/site"
+    laptop.write({**PAGES, "site/old/a": "a", "site/kind/a": "a", "site/large": "x" * 3000000, "geo.db": "g" * 200000})
+    os.symlink("1.html", site + "/index.html")
+    laptop.describe({"web": ["./site:/site:ro", "./geo.db:/geo.db:ro", "/site/cache"]})
+    plan = json.loads(laptop.jaco("diff", laptop.project, "-o", "json").stdout)["plan"]
+    assert not sent_images(cluster.n1, "site")
+    said = laptop.apply("--plan", plan)
+    assert "site: sent 105 files, 3.1 MB" in said and "warning" not in said, said
+    first = read_tree(site)
+    _, path = mounted(cluster, "site-web-0", "/site")
+    assert read_tree(path) == first and not path.startswith(laptop.home)
+    assert os.path.getsize(mounted(cluster, "site-web-0", "/geo.db")[1]) == 200000
+    for node in cluster:
+        wait_for("spare copies on " + node.name, lambda: len(sent_images(node, "site")) == 2)
+    oldest = {name for name in sent_images(cluster.n1, "site") if "/files/" in name}
+
+    shutil.rmtree(site + "/old")
+    shutil.rmtree(site + "/kind")
+    laptop.write({"site/2.html": "changed", "site/kind": "a file", "site/new/b": "b"})
+    said = laptop.apply()
+    assert "site: sent 3 changed files, 0.0 MB" in said and "geo.db" not in said, said
+    assert read_tree(mounted(cluster, "site-web-0", "/site")[1]) == read_tree(site)
+
+    shutil.rmtree(laptop.home + "/.cache")      # as on another machine
+    os.utime(site + "/1.html", (1, 1))
+    said = laptop.apply()
+    assert "is up to date" in said and ": sent" not in said, said
+
+    shutil.rmtree(site)
+    cluster.n1.do("rollback", "site", "--wait")
+    assert read_tree(mounted(cluster, "site-web-0", "/site")[1]) == first
+
+    # the dashboard's editor applies the stored documents
+    literal = cluster.n1.get("get", "deployment", "site")["literal"]
+    laptop.write({"compose.yaml": literal["compose"], "jaco.yaml": literal["jaco"]})
+    assert "is up to date" in laptop.apply()
+    thief = Laptop(cluster.n1, "thief", "--deployment", "thief")
+    thief.write({"compose.yaml": literal["compose"], "jaco.yaml": "deployment: thief\n"})
+    r = thief.jaco("apply", thief.project)
+    assert r.returncode and 'an image of deployment "site"' in r.stderr, r
+
+    cluster.n1.delete("site")
+    wait_for("the unpacked files to be removed", lambda: not any(unpacked(node) for node in cluster))
+    wait_for("the first copy to be pruned",     # an apply protects those that it has found, for an hour
+             lambda: cluster.n1.jaco("image", "prune") and not oldest & sent_images(cluster.n2, "site"))
+
+
+def sizes(host):
+    rows = map(json.loads, host.do("rpc", "volume.sizes", "-o", "json").splitlines())
+    return {(row.get("volume"), row["node"]): row.get("bytes") for row in rows}
+
+
+def test_writable_directory_starts_with_tracked_files_and_moves_with_its_services(cluster):
+    laptop = Laptop(cluster.n1, "wiki", "--allow-privileged")
+    data = laptop.project + "/data"
+    laptop.write({"data/conf/settings": "tracked", "data/scratch": "untracked"})
+    os.chown(data + "/conf/settings", 1000, 1000)
+    sh("git", "init", "-q", laptop.project)
+    sh("git", "-C", laptop.project, "add", "data/conf")
+    laptop.describe({"app": ["./data:/data", "index:/index"], "web": ["./data/conf:/conf:ro"]},
+                    {"volumes": {"index": {}}})
+    try:
+        for host in cluster:
+            cluster.n1.do("node", "cordon", host.name)
+        r = laptop.jaco("apply", laptop.project, "--no-wait")
+        assert r.returncode == 0 and "/data" not in r.stderr, r.stderr
+        laptop.project = shutil.move(laptop.project, laptop.home + "/elsewhere")
+    finally:
+        for host in cluster:
+            cluster.n1.do("node", "uncordon", host.name)
+    home, path = mounted(cluster, "wiki-app-0", "/data")
+    assert path == data and read_tree(data) == {"conf/settings": "tracked"}
+    assert os.stat(data + "/conf/settings").st_uid == 1000
+    assert mounted(cluster, "wiki-web-0", "/conf")[0] is home
+    wait_for("the directory to be listed", lambda: any(
+        (row["volume"], row["node"]) == (data, home.name) for row in cluster.n1.get("get", "volumes", "wiki")))
+
+    with open(data + "/conf/settings", "w") as f:
+        f.write("saved by the application")
+    wait_for("its size", lambda: sizes(cluster.n1).get((data, home.name)) == len("saved by the application"))
+    os.rename(data, data + ".away")
+    assert (data, home.name) not in sizes(cluster.n1) and not os.path.exists(data), "measuring creates no directory"
+    os.rename(data + ".away", data)
+    laptop.write({"data/conf/settings": "changed in Git"})
+    plan = laptop.jaco("diff", laptop.project, "--exit-code")
+    assert plan.returncode == 10 and "directory ./data" in plan.stdout, plan
+    assert "files in ./data have changed here, but the node keeps its own" in laptop.apply()
+    assert mounted(cluster, "wiki-app-0", "/data") == (home, data)
+
+    target = next(host for host in cluster if host is not home)
+    inode = os.stat(data).st_ino
+    wait_for("the volume to be listed", lambda: len(cluster.n1.get("get", "volumes", "wiki")) == 2)
+    cluster.n1.do("volume", "move", "wiki/./data", target.name)
+    wait_for("both services on " + target.name, lambda: list(cluster.where("wiki").values()) == [target.name] * 2)
+    assert read_tree(data) == {"conf/settings": "saved by the application"} and os.stat(data).st_ino != inode
+    assert [name.split("-")[0] for name in sorted(os.listdir(os.path.dirname(data)))] == ["data", "data.before"]
+    cluster.n1.do("stop", "wiki", "--wait")
+    assert (data, target.name) in [(row["volume"], row["node"]) for row in cluster.n1.get("get", "volumes", "wiki")]
+    cluster.n1.delete("wiki")
+
+
+def test_move_also_stops_a_service_that_mounts_the_parent_of_the_directory(cluster):
+    laptop = Laptop(cluster.n1, "notes", "--allow-privileged")
+    laptop.describe({"db": ["./data:/data"], "app": [laptop.project + ":/app"]})
+    others = [host.name for host in cluster if host is not cluster.n1]
+    try:
+        for name in others:
+            cluster.n1.do("node", "cordon", name)
+        laptop.apply()
+    finally:
+        for name in others:
+            cluster.n1.do("node", "uncordon", name)
+
+    def starts():
+        return [cluster.n1.api.call("GET", "/containers/%s/json" % one["Id"])["State"]["StartedAt"]
+                for one in cluster.n1.containers(jaco__replica_id="notes-app-0") if one["State"] == "running"]
+
+    before = starts()
+    assert before
+    wait_for("the directory to be listed", lambda: cluster.n1.get("get", "volumes", "notes"))
+    cluster.n1.do("volume", "move", "notes/./data", others[0])
+    wait_for("the service to start again", lambda: starts() not in ([], before))
+    cluster.n1.delete("notes")
+
+
+def test_directory_keeps_its_node_through_stop_rename_and_delete(cluster):
+    """Each time, placement would prefer another node."""
+    laptop, home = Laptop(cluster.n1, "shop", "--allow-privileged"), cluster.n3
+    ballast = Laptop(cluster.n1, "ballast")
+    ballast.describe({"idle": []})
+    ballast.write({"jaco.yaml": "deployment: ballast\nservices: [{name: idle, placement: hosts, hosts: [n3], "
+                                "rollout: {monitor: 0s}}]\n"})
+    ballast.apply()
+
+    def expect(*services):
+        wanted = {"shop-%s-0" % name: home.name for name in services}
+        wait_for("the replicas on " + home.name, lambda: cluster.where("shop") == wanted)
+
+    laptop.write({"data/rows": "from docker compose"})
+    laptop.describe({"nginx": ["./data:/data:ro"], "php": ["./data:/data"]})
+    r = home.try_apply(laptop.project)      # on the node that has the files
+    assert r.returncode == 0 and "not sent" not in r.stderr, r
+    expect("nginx", "php")
+    cluster.n1.do("stop", "shop", "--wait")
+    cluster.n1.do("start", "shop", "--wait")
+    expect("nginx", "php")
+    cluster.n1.delete("shop")
+
+    laptop.describe({"old": ["./other:/data"]})
+    try:
+        for host in cluster.n1, cluster.n2:
+            cluster.n1.do("node", "cordon", host.name)
+        laptop.apply()
+    finally:
+        for host in cluster.n1, cluster.n2:
+            cluster.n1.do("node", "uncordon", host.name)
+    laptop.describe({"new": ["./other:/data"]})
+    laptop.apply()
+    expect("new")
+    cluster.n1.delete("shop")
+    laptop.apply()
+    expect("new")

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A volume moves between a node with Docker and a node with Podman, and data is restored on Podman."""
+import fcntl
+import json
+import os
+import subprocess
+
+import pytest
+
+import lab_backup
+import lab_cluster
+from lab import Host, wait_for, write_manifest
+from trees import describe, plant, write
+
+COMPOSE = """services:
+  db: {image: "jaco/test:1", stop_signal: KILL,
+       volumes: ["data:/data", "./own:/own", "./site:/site:ro", "./geo:/geo:ro"]}
+volumes: {data: {}}
+"""
+
+
+class SecondHasPodman(Host):
+    def start_engine(self):
+        """With the options of lab_podman.py."""
+        if self.name == "n1":
+            return super().start_engine()
+        d = self.dir
+        with open(d + "/containers.conf", "w") as file:
+            file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
+        with open(d + "/podman.log", "a") as log:
+            self.engine = subprocess.Popen(
+                self.enter("podman", "--root", d + "/data", "--runroot", d + "/run", "--tmpdir", d + "/tmp",
+                           "--network-config-dir", d + "/networks", "--cgroup-manager", "cgroupfs", "--runtime", "runc",
+                           "--events-backend", "file", "system", "service", "--time=0", "unix://" + self.socket),
+                env=dict(os.environ, CONTAINERS_CONF=d + "/containers.conf", TMPDIR=d), stdout=log, stderr=log)
+        wait_for("Podman's answer", lambda: self.api.call("GET", "/version"))
+
+
+@pytest.fixture
+def cluster(monkeypatch):
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    monkeypatch.setattr(lab_cluster, "Host", SecondHasPodman)
+    with open("/run/jaco-test-podman.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with lab_cluster.Cluster(2, config="") as c:
+            yield c
+
+
+def promote_both_ways(cluster):
+    """The volume is busy, so each engine's container is frozen once."""
+    script = "trap exit TERM; while sleep 0.1; do cat /proc/uptime >>/data/log; done"
+    compose = {"volumes": {"data": {}}, "services": {
+        "db": {"image": "jaco/test:1", "entrypoint": ["sh", "-c", script], "volumes": ["data:/data"]}}}
+    overlay = {"deployment": "busy", "acme": "off",
+               "services": [{"name": "db", "standby": True, "rollout": {"monitor": "0s"}}]}
+    cluster.n1.apply(write_manifest(cluster.n1, "busy", json.dumps(compose), json.dumps(overlay)))
+
+    def standbys():
+        rows = json.loads(cluster.n1.jaco("status", "busy", "-o", "json").stdout)["standbys"]
+        return [(row["state"], row.get("primary")) for row in rows]
+    for _ in cluster:
+        home, old = cluster.mounted("busy-db-0", "/data")
+        wait_for("a copy", lambda: standbys() == [("current", home.name)])
+        cluster.n1.do("promote", "busy/db", "--yes")
+        host, new = cluster.mounted("busy-db-0", "/data")
+        with open(old + "/log") as before, open(new + "/log") as after:
+            earlier = before.read()     # first, since it now follows the other
+            assert host is not home and after.read().startswith(earlier)
+    cluster.n1.delete("busy")
+
+
+def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, monkeypatch):
+    overlay = write_manifest(cluster.n1, "shop", COMPOSE,
+                             "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
+    project = os.path.dirname(overlay)
+    monkeypatch.setenv("XDG_CACHE_HOME", cluster.n1.dir)
+    os.mkdir(project + "/site")
+    for name in "site/large", "geo":
+        write("%s/%s" % (project, name), bytes(200000))
+    cluster.n2.apply(overlay)
+    write(project + "/site/new", b"new")
+    assert "site: sent 2 files" in cluster.n2.apply(overlay)    # Podman takes no image without its lower layers
+    home, path = cluster.mounted("shop-db-0", "/data")
+    plant(path)
+    write(path + "/big", os.urandom(20 << 20))
+    original = describe(path)
+    for target in (next(host for host in cluster if host is not home), home):
+        cluster.n1.do("volume", "move", "shop/data", target.name)
+        host, path = cluster.mounted("shop-db-0", "/data")
+        assert host is target and describe(path) == original
+        assert sorted(os.listdir(cluster.mounted("shop-db-0", "/site")[1])) == ["large", "new"]
+        assert os.path.getsize(cluster.mounted("shop-db-0", "/geo")[1]) == 200000
+    cluster.n1.delete("shop")
+    promote_both_ways(cluster)
+
+
+@pytest.mark.newer_engine
+def test_volumes_and_databases_are_restored_on_podman(cluster):
+    host, names = cluster.n2, ("files", "db", "dir")
+    cluster.each(lab_backup.make_image)
+    os.mkdir(host.dir + "/storage")
+    cluster.n1.do("node", "cordon", "n1")
+    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+    mounts = {"files": "uploads", "db": "data", "dir": host.dir + "/dir"}
+    compose = {"volumes": {"uploads": {}, "data": {}}, "services": {
+        name: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": [mounts[name] + ":/data"]} for name in names}}
+    overlay = {"deployment": "shop", "acme": "off", "backup": {
+        "schedule": "0 0 29 2 *", "volumes": ["uploads"],
+        "databases": [{"service": name, "dump": "cat /data/rows", "load": "cat >/data/rows"} for name in names[1:]]}}
+    host.apply(write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay)))
+
+    def in_each(script):
+        return [host.do("exec", "shop/" + name, "--", "sh", "-c", script) for name in names]
+    in_each("echo good >/data/rows")
+    host.do("backup", "run", "shop")
+    in_each("echo bad >/data/rows")
+    host.do("backup", "restore", "shop", "--yes", "--wait")
+    assert in_each("cat /data/rows") == ["good\n"] * 3
+    host.delete("shop")

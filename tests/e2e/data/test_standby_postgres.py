@@ -1,0 +1,365 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`standby: true` for a real PostgreSQL.  The tests share one database, and each leaves it with a synchronous standby.
+
+A client on every node inserts rows all the time, and appends each acknowledged one to a file."""
+import base64
+import glob
+import json
+import os
+import signal
+import subprocess
+
+import msgpack
+import pytest
+
+import lab_databases
+from lab import Refused, sh, wait_for, write_manifest
+from lab_cluster import Cluster
+
+pytestmark = pytest.mark.newer_engine
+
+# As little as possible is at its default.  The database has 1 MB segments, and its data in a subdirectory.
+# Root may read the data, but may neither change it nor signal the server.
+COMPOSE = """services:
+  db:
+    image: postgres:%s
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_READ_SEARCH, FOWNER, SETGID, SETUID]
+    command: [postgres, -c, port=5433, -c, archive_mode=on, -c, "archive_command=touch $$PGDATA/archived.%%f"]
+    environment:
+      POSTGRES_USER: shop
+      POSTGRES_PASSWORD_FILE: /run/secrets/password
+      POSTGRES_INITDB_ARGS: --auth=scram-sha-256
+      DATA: /var/lib/postgresql/data/pg
+      PGDATA: /var/lib/postgresql/data/pg
+    secrets: [password]
+    volumes: ["data:/var/lib/postgresql/data"]
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1s, retries: 60}
+  client:
+    image: postgres:test
+    deploy: {mode: global}
+    stop_signal: SIGKILL
+    environment: {PGPASSWORD: tiger}
+    volumes: ["%s:/acks"]
+    entrypoint:
+      - sh
+      - -c
+      - |
+        while sleep 0.2; do
+          printf '%%s\\n' "insert into rows default values returning server, token \\watch 0.1" |
+            psql -qAt -F ' ' "host=db port=5433 user=shop connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1
+              keepalives_interval=1" >>/acks/$$(hostname)
+        done 2>/dev/null
+secrets: {password: {file: ./password}}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: shop
+acme: off
+services: [{name: db, standby: %s, rollout: {monitor: 0s}}, {name: client, rollout: {monitor: 0s}}]
+"""
+PSQL = ("env", "PGPASSWORD=tiger", "psql", "-qAt", "-v", "ON_ERROR_STOP=1", "-p", "5433", "-U", "shop")
+
+
+class Shop:
+    def __init__(self, cluster):
+        self.cluster, self.acks = cluster, cluster.n1.dir + "/acks"
+        self.by = cluster.n1    # a node that has a majority
+        self.tag = "test"       # of the database's image
+        os.mkdir(self.acks)
+
+    def apply(self, standby):
+        path = write_manifest(self.by, "shop", COMPOSE % (self.tag, self.acks), OVERLAY % standby)
+        with open(os.path.dirname(path) + "/password", "w") as f:
+            f.write("tiger")
+        self.by.apply(path)
+
+    def records(self):
+        found = self.by.get("rpc", "kv.range", json.dumps({"prefix": "/standby/shop/"}))
+        return [msgpack.unpackb(base64.b64decode(entry["value"]["base64"])) for entry in found.get("entries", [])]
+
+    def wait_record(self, what, holds):
+        def look():
+            records = [record for record in self.records() if not record.get("retired")]
+            if len(records) != 1 or not holds(records[0]):
+                raise ValueError(records, self.by.jaco("status").stdout)
+            return records[0]
+        return wait_for(what, look)
+
+    def wait_synchronous(self, primary=None):
+        """(the node of the primary, that of the standby)"""
+        record = self.wait_record("a synchronous standby", lambda r: r.get("synchronous") and not r.get("operation")
+                                  and (not primary or r["from_node"] == primary.name))
+        return getattr(self.cluster, record["from_node"]), getattr(self.cluster, record["node"])
+
+    def container(self, host, is_standby=False):
+        return [c for c in host.containers(jaco__service="db")
+                if c["State"] == "running" and ("-standby-" in c["Labels"]["jaco.replica_id"]) == is_standby][0]["Id"]
+
+    def run(self, host, *argv):
+        def attempt():
+            code, out = host.exec(self.container(host), "gosu", "server:server", *argv)
+            if code != 0:
+                raise Refused(out)
+            return [out]
+        return wait_for(" ".join(argv), attempt)[0]
+
+    def sql(self, host, *statements):
+        return self.run(host, *PSQL, *(word for statement in statements for word in ("-c", statement))).strip()
+
+    def plant_old_cluster(self, host, standby):
+        """What an upgrade leaves next to the data directory."""
+        assert host.exec(self.container(host), "sh", "-c", "mkdir -p $PGDATA/../old/global && cd $PGDATA/../old && "
+                         "touch -t 202001010000 global/pg_control postgresql.auto.conf") == (0, "")
+        self.wait_partial(host, standby, True)
+
+    def remove_old_cluster(self, host, standby):
+        assert host.exec(self.container(host), "sh", "-c", "rm -r $PGDATA/../old") == (0, "")
+        self.wait_partial(host, standby, False)
+
+    def wait_partial(self, host, standby, is_partial):
+        """Until @standby reports whether the volume on @host has other files."""
+        def look():
+            entry = standby.call("kv.get", key="/obs/node/%s/standbys" % standby.name)["entry"]
+            return any(report.get("partial") for report in msgpack.unpackb(entry["value"])["standbys"]) == is_partial
+        self.sql(host, "select pg_reload_conf()")       # otherwise, JACO looks only once a minute
+        wait_for("the report on other files", look, 180)
+
+    def watch_reuse(self, old, new):
+        """Call it before a switch.  Returns a check that @old becomes synchronous, with the files that it had."""
+        volume = self.wait_record("the record", lambda r: True)["volumes"][0]["from"]
+        path = "%s/pg/%s" % (old.api.call("GET", "/volumes/" + volume)["Mountpoint"],
+                             self.sql(old, "select pg_relation_filepath('pg_proc')"))
+        kept = os.open(path, os.O_RDONLY)     # so that no new file gets its inode
+        third, = (host for host in self.cluster if host not in (old, new))
+        self.by.do("node", "cordon", third.name)      # it would get the standby if @old is slow to return
+
+        def check():
+            assert self.wait_synchronous(new) == (new, old)
+            assert os.path.samestat(os.fstat(kept), os.stat(path)), old.log("runtimed")
+            os.close(kept)
+            self.by.do("node", "uncordon", third.name)
+        return check
+
+    def acknowledged(self):
+        """Token -> address of the server, of every row that a client was told of."""
+        rows = {}
+        for path in glob.glob(self.acks + "/*"):
+            with open(path) as f:
+                rows.update(line.split()[::-1] for line in f if line.endswith("\n") and len(line.split()) == 2)
+        return rows
+
+    def wait_commits(self, host):
+        """Rows that are inserted from now on are acknowledged by the database on @host."""
+        earlier = set(self.sql(host, "select token from rows").split())
+        networks = host.api.call("GET", "/containers/%s/json" % self.container(host))["NetworkSettings"]["Networks"]
+        address = next(iter(networks.values()))["IPAddress"]
+        wait_for("commits", lambda: [token for token, server in self.acknowledged().items()
+                                     if server == address and token not in earlier])
+
+    def assert_nothing_lost(self, host):
+        self.wait_commits(host)
+        acknowledged = set(self.acknowledged())
+        assert not acknowledged - set(self.sql(host, "select token from rows").split())
+
+
+@pytest.fixture(scope="module")
+def shop():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with Cluster(config="unreachable_after: 3s\n") as cluster:    # a shorter fence would stop the database
+        lab_databases.make_image(cluster.n1.socket, "postgres")
+        shop = Shop(cluster)
+        shop.apply("true")
+        shop.sql(getattr(cluster, cluster.where("shop/db")["shop-db-0"]),
+                 "create table if not exists rows(token uuid default gen_random_uuid(),"
+                 "server text default host(inet_server_addr()))")
+        yield shop
+
+
+def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.wait_commits(primary)
+    wait_for("the replication", lambda: shop.sql(primary, "select sync_state from pg_stat_replication") == "sync")
+    assert not shop.by.replicas("shop/db")[0].get("restarts")
+    helper = shop.container(standby, is_standby=True)
+    password = standby.exec(helper, "sh", "-c", "cat $PGDATA/jaco_standby/password")[1].strip().split(":")[-1]
+    assert len(password) == 64
+    shown = [sh("ps", "axeww"), json.dumps(standby.api.inspected()), standby.log("runtimed"), primary.log("runtimed"),
+             shop.by.do("rpc", "kv.range", '{"prefix": "/obs/"}'), json.dumps(shop.records())]
+    assert password not in "".join(shown)
+    asked = shop.by.jaco("rpc", "standby.source",
+                         json.dumps({"node": primary.name, "deployment": "shop", "id": 1, "started": 1}))
+    assert "it is for nodes" in asked.stderr
+    assert "standby-run" not in shop.by.do("logs", "shop/db")
+
+
+def test_metric_and_report_on_a_lost_node_show_the_standby(shop):
+    primary, standby = shop.wait_synchronous()
+    wait_for("the metric", lambda: 'standby_lag_seconds{deployment="shop",service="db"} 0\n' in sh(
+        *shop.by.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics")) + "\n")
+    wait_for("the report", lambda: any(row["service"] == "db" and row.get("to") == standby.name for row in
+                                       shop.by.get("status", "--without", primary.name)["replicas"]))
+
+
+def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
+    primary, standby = shop.wait_synchronous()
+    before = shop.wait_record("the record", lambda r: True)
+    helper = shop.container(standby, is_standby=True)
+    runtimed = standby.pause("runtimed")
+    try:
+        standby.api.call("POST", "/containers/%s/kill" % helper)
+        shop.wait_record("a new round", lambda r: r["round"] > before["round"] and not r.get("synchronous"))
+        shop.wait_commits(primary)
+    finally:
+        os.kill(runtimed, signal.SIGKILL)
+    shop.wait_record("the same standby", lambda r: r.get("synchronous") and r["id"] == before["id"])
+
+
+def test_commits_stop_waiting_if_runtimed_loses_its_session_and_cannot_log_in(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.plant_old_cluster(primary, standby)
+    shop.sql(primary, r"\! sed -i '1i local all all reject\nhost all all 127.0.0.1/32 reject' $PGDATA/pg_hba.conf",
+             "select pg_reload_conf(), pg_sleep(1)",
+             "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'jaco'")
+    try:
+        shop.run(primary, "sh", "-c", "! grep jaco_round_ $PGDATA/postgresql.auto.conf")
+        assert not shop.wait_record("the record", lambda r: True).get("synchronous")
+    finally:
+        shop.run(primary, "sh", "-c", "sed -i /reject$/d $PGDATA/pg_hba.conf; "
+                 "kill -HUP $(head -n 1 $PGDATA/postmaster.pid)")
+    shop.remove_old_cluster(primary, standby)
+
+
+def test_drain_promotes_and_keeps_rows_and_settings_and_archives_a_new_timeline(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.run(primary, "sh", "-c", "cd $PGDATA; echo key >'new key'; mkdir -p more; echo temp_buffers=9MB >more/a.conf; "
+             "touch empty.conf; printf '%s\\n' \"include_dir 'more'\" \"include 'empty.conf'\" >>postgresql.conf")
+    shop.sql(primary, "alter system set ssl_key_file = 'new key'", "alter system set work_mem = '7MB'",
+             "select pg_reload_conf()")
+    wait_for("the setting on the standby", lambda: standby.exec(
+        shop.container(standby, is_standby=True), "sh", "-c",
+        "cd $PGDATA; grep 7MB jaco_standby/*.auto.conf && grep ^include postgresql.conf && "
+        "ls new?key */a.conf empty.conf")[0] == 0)
+    assert "standby on %s takes over" % standby.name in shop.by.do("node", "drain", primary.name, "--dry-run")
+    assert_reused = shop.watch_reuse(primary, standby)
+    shop.by.do("node", "drain", primary.name)
+    shop.by.do("node", "uncordon", primary.name)
+    assert shop.container(standby)
+    shop.assert_nothing_lost(standby)
+    assert shop.sql(standby, "show work_mem", "show temp_buffers").split() == ["7MB", "9MB"]
+    assert shop.run(standby, "sh", "-c", "cat $PGDATA/new?key") == "key\n"
+    shop.run(standby, "sh", "-c", "ls $PGDATA/archived.00000002.history")
+    assert_reused()
+    assert len([row for row in shop.by.get("get", "volumes", "shop") if "_data" in row["volume"]]) == 2
+
+
+def test_standby_is_not_synchronous_if_commits_do_not_wait_and_is_still_promoted_without_loss(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.plant_old_cluster(primary, standby)
+    shop.sql(primary, "alter database shop set synchronous_commit = off")
+    shop.wait_record("an asynchronous standby", lambda r: not r.get("synchronous"))
+    shop.sql(primary, "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
+    shop.wait_commits(primary)
+    assert not shop.wait_record("the record", lambda r: True).get("synchronous")
+    said = shop.by.do("promote", "shop/db")
+    assert "shop/db is now on " + standby.name in said and "becomes its standby" not in said
+    shop.assert_nothing_lost(standby)
+    shop.sql(standby, "alter database shop reset synchronous_commit",
+             "select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'")
+
+
+def test_standby_follows_a_new_image_and_its_forced_promotion_loses_no_row(shop):
+    primary, standby = shop.wait_synchronous()
+    before = shop.wait_record("the record", lambda r: True)
+    shop.cluster.each(lambda host: host.api.call("POST", "/images/postgres:test/tag?repo=postgres&tag=next"))
+    shop.tag = "next"
+    shop.apply("true")
+    wait_for("the new image", lambda: [c["Image"] for c in standby.containers(jaco__service="db")] == ["postgres:next"])
+    shop.wait_commits(primary)
+    shop.wait_record("the same standby", lambda r: r.get("synchronous") and r["id"] == before["id"])
+    # It asks, and so fails, if a busy machine has made the standby asynchronous.
+    wait_for("the promotion", lambda: shop.by.do("promote", "shop/db", "--force"))
+    shop.assert_nothing_lost(standby)
+
+
+def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):
+    primary, standby = shop.wait_synchronous()
+    original = shop.wait_record("the record", lambda r: True)["volumes"][0]["from"]
+    shop.by.do("stop", "shop", "--wait")
+    assert [row["volume"] for row in shop.by.get("get", "volumes", "shop") if row.get("data_of")] == [original]
+    primary.api.call("DELETE", "/volumes/" + original)
+    shop.by.do("start", "shop")
+    wait_for("a detached standby", lambda: "detached" in shop.by.jaco("status", "shop").stdout)
+    shop.by.do("promote", "shop/db", "--yes")
+    shop.assert_nothing_lost(standby)
+
+
+def test_standby_takes_over_from_a_crashed_engine_and_no_row_is_lost(shop):
+    """The old primary keeps running without its engine."""
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
+    primary.stop_engine(signal.SIGKILL)
+    try:
+        wait_for("the takeover", lambda: shop.container(standby), 240)
+        shop.assert_nothing_lost(standby)
+    finally:
+        primary.start_engine()
+
+
+def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
+    primary.power_cut()
+    try:
+        shop.assert_nothing_lost(standby)
+    finally:
+        primary.power_on()
+
+
+def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
+    wait_for("the slot for pg_rewind", lambda: shop.sql(primary, "select count(*) from pg_replication_slots") == "2")
+    assert_reused = shop.watch_reuse(primary, standby)
+    # Without its runtimed and its watchdog, no fence stops the old primary.
+    runtimed = primary.pause("runtimed")
+    sh("sh", "-c", "rm -f %s/run/runtimed/permits/*" % primary.root)
+    shop.cluster.wire.cut(primary.name)
+    try:
+        shop.wait_commits(standby)
+        command = ["docker", "-H", "unix://" + primary.socket, "exec", shop.container(primary), *PSQL, "-c",
+                   "/* late */ insert into rows(server) values ('late')"]
+        late = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        wait_for("the commit to wait", lambda: shop.sql(
+            primary, "select pid from pg_stat_activity where wait_event = 'SyncRep' and query like '/* late%'"))
+    finally:
+        shop.cluster.wire.mend()
+        os.kill(runtimed, signal.SIGCONT)
+    assert late.wait(120) != 0
+    shop.assert_nothing_lost(standby)
+    assert_reused()
+    # The rewound data is complete, and lacks the rows that only the old primary had.
+    assert standby.name + " becomes its standby" in shop.by.do("promote", "shop/db")
+    shop.assert_nothing_lost(primary)
+    assert shop.sql(primary, "select count(*) from rows where server = 'late'") == "0"
+
+
+def test_removed_standby_leaves_nothing_in_the_database(shop):
+    primary, standby = shop.wait_synchronous()
+    copy = shop.wait_record("the record", lambda r: True)["volumes"][0]["to"]
+    shop.apply("false")
+    wait_for("the end of the records", lambda: not shop.records())
+    shop.assert_nothing_lost(primary)
+    traces = """select current_setting('synchronous_standby_names'), (select count(*) from pg_replication_slots),
+        (select count(*) from pg_file_settings where name = 'wal_log_hints'),
+        (select count(*) from pg_roles where rolname ~ 'jaco'),
+        (select count(*) from pg_hba_file_rules where user_name::text ~ 'jaco')"""
+    wait_for("a database without traces", lambda: shop.sql(primary, traces) == "|0|0|0|0")
+    wait_for("the end of the container", lambda: not standby.containers(jaco__service="db"))
+    assert copy not in json.dumps(standby.api.call("GET", "/volumes"))

@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A release that passes its health check but does not serve is rolled back, and apply says what became of it."""
+import concurrent.futures
+import contextlib
+import json
+import subprocess
+
+import pytest
+
+import lab
+
+COMPOSE = """services:
+  web:
+    image: jaco/test:1
+    stop_grace_period: 1s
+    healthcheck: {test: [CMD, /bin/sh, -c, "%s"]}
+    entrypoint: [/bin/sh, -c, "%s"]
+"""
+OVERLAY = """deployment: %s
+routes: [{domain: %s.localhost, service: web, port: 8080, tls: off}]
+services: [{name: web, rollout: {%s}}]
+"""
+SERVE = ("mkdir -p /tmp/cgi-bin; echo '#!/bin/sh' >/tmp/cgi-bin/x; echo 'echo Status: %d x; echo' >>/tmp/cgi-bin/x; "
+         "chmod +x /tmp/cgi-bin/x; exec busybox httpd -f -p %s:8080 -h /tmp")
+PATH = "/cgi-bin/x"
+
+
+@pytest.fixture(scope="module")
+def alone():
+    with lab.one_node("test") as host:
+        yield host
+
+
+def release(host, name, status=200, address="0.0.0.0", check="exit 0", rollout="", folder=None):
+    return lab.write_manifest(host, folder or name, COMPOSE % (check, SERVE % (status, address)),
+                              OVERLAY % (name, name, rollout))
+
+
+@contextlib.contextmanager
+def clients(host, name):
+    url = "http://127.0.0.1%s?[1-10000]" % PATH
+    with subprocess.Popen(host.enter("curl", "-s", "--rate", "5/s", "-H", "Host: %s.localhost" % name, url),
+                          stdout=subprocess.DEVNULL) as curl:
+        try:
+            yield
+        finally:
+            curl.kill()
+
+
+def test_release_that_fails_requests_is_rolled_back(alone):
+    """The long monitor time costs nothing, and gives a slow machine time for the first request."""
+    alone.apply(release(alone, "shop"))
+    with clients(alone, "shop"):
+        r = alone.try_apply(release(alone, "shop", 500, rollout="order: stop-first, monitor: 60s"))
+    assert r.returncode == 1 and "requests failed (500)" in r.stderr, r
+    assert "revision 2 was rolled back; revision 3 (rollback to revision 1) is serving" in r.stderr, r
+    lab.wait_for("the old release", lambda: alone.http("shop.localhost", PATH)[0] == 200)
+    alone.delete("shop")
+
+
+def test_only_replica_of_a_busy_site_serves_until_the_verdict(alone):
+    alone.apply(release(alone, "busy"))
+    before = alone.running("busy", 1)[0]["generation"]
+    for _ in range(30):
+        assert alone.http("busy.localhost", PATH)[0] == 200
+    with clients(alone, "busy"):
+        r = alone.try_apply(release(alone, "busy", 500))
+    assert r.returncode == 1 and "requests failed (500)" in r.stderr, r
+    assert lab.wait_for("one container", lambda: alone.running("busy", 1))[0]["generation"] == before
+    alone.delete("busy")
+
+
+def test_release_that_listens_on_localhost_is_rolled_back_without_traffic(alone):
+    alone.apply(release(alone, "quiet"))
+    r = alone.jaco("apply", release(alone, "quiet", address="127.0.0.1", rollout="timeout: 40s, monitor: 60s"),
+                   "--wait", "-o", "json")
+    assert r.returncode == 1 and "the ingress cannot connect to port 8080" in r.stderr, r
+    details = json.loads(r.stdout)["details"]
+    assert (details["rolled_back"], details["serving"]) == ("2", "3")
+    lab.wait_for("the old release", lambda: alone.http("quiet.localhost", PATH)[0] == 200)
+    alone.delete("quiet")
+
+
+def test_apply_fails_when_a_later_apply_replaces_its_revision(alone):
+    alone.apply(release(alone, "two"))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        first = pool.submit(alone.try_apply, release(alone, "two", check="exit 1", rollout="timeout: 5m", folder="a"))
+        lab.wait_for("its revision", lambda: len(alone.get("history", "two")) == 2)
+        alone.apply(release(alone, "two", 204, rollout="monitor: 1s"))
+    r = first.result()
+    assert r.returncode == 1 and "revision 2 of two was replaced by revision 3" in r.stderr, r
+    alone.delete("two")

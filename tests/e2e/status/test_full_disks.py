@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Disks that somebody has filled, the engine's and JACO's own: what is said, that nothing is lost, and that all
+goes on by itself when there is room."""
+import os
+
+import pytest
+from conditions import is_shown
+from lab import DATA, STATE, Host, wait_for, write_manifest
+from lab_cluster import SWIFT, Cluster
+from test_images import docker
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network namespaces")
+
+COMPOSE = "services: {a: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+
+
+def apply(host, name):
+    return write_manifest(host, name, COMPOSE, "deployment: %s\n" % name)
+
+
+def is_told(host, *words, about=()):
+    said = host.do("status", *about)
+    return all(word in said for word in words) and "all is well" not in said
+
+
+def wait_full(host, node, cause=""):
+    """The condition, once `jaco status` shows that @node has a full disk."""
+    def look():
+        full = host.condition("disk_full", node=node, is_fault=True)
+        return full and cause in full["cause"] and is_shown(full, host.do("status"), "effect", "remedy") and full
+    return wait_for("it to be told by " + host.name, look)
+
+
+def to_do(host, about):
+    return host.jaco("explain", about).stdout.partition("To do: ")[2]
+
+
+def is_well(host):
+    return "all is well" in host.do("status")
+
+
+@pytest.fixture(scope="module")
+def host():
+    h = Host("n9", disks={DATA: "160m", STATE: "48m"})
+    try:
+        h.start()
+        h.init()
+        h.apply(apply(h, "first"))
+        yield h
+    finally:
+        h.close()
+
+
+def test_full_engine_disk_is_reported_and_containers_keep_running(host):
+    """What runs goes on, and starts again when there is room, should it end meanwhile."""
+    host.apply(apply(host, "ends"))
+    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
+    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f")
+    host.fill(DATA)
+    full = wait_full(host, "n9", "the engine's disk is full")
+    assert [(n["state"], n["message"].split(":")[0]) for n in host.get("get", "nodes")] == [
+        ("ready", "the engine's disk is full")]
+    host.do("apply", apply(host, "second"), "--no-wait")
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["second"]))
+    assert is_shown(full, to_do(host, "second"), "remedy")
+    host.api.call("POST", "/containers/ends-a-0/kill", ok=(204, 500))
+    wait_for("why it does not start", lambda: is_told(host, "no space left", about=["ends"]))
+    assert "To do: free disk space for the engine on n9" in host.jaco("explain", "ends").stdout
+    host.make_room(DATA)
+    wait_for("all to be well", lambda: host.running("second", 1) and host.running("ends", 1) and is_well(host))
+    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
+    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
+
+
+def refusal(host):
+    """Changes are taken as long as the log has room.  What the first is told that is not."""
+    def look():
+        path = write_manifest(host, "large", "services: {a: {image: 'jaco/test:1', environment: [X=%s]}}"
+                              % os.urandom(40000).hex(), "deployment: large\nservices: [{name: a, replicas: 0}]\n")
+        r = host.jaco("apply", path, "--no-wait")
+        return r.stderr if r.returncode != 0 else None
+    return wait_for("a refusal", look)
+
+
+def test_full_state_disk_on_a_single_node_is_reported_and_recovers(host):
+    before = [c["Id"] for c in host.containers(jaco__deployment="first")]
+    host.fill(STATE)
+    wait_for("it to be told", lambda: is_told(host, "new containers get no address, its disk is full; free up"))
+    full = wait_full(host, "n9", "JACO's own disk is full")
+    host.do("apply", apply(host, "third"), "--no-wait")
+    wait_for("why not", lambda: is_told(host, "with a full disk", about=["third"]))
+    assert is_shown(full, to_do(host, "third"), "remedy")
+    said = refusal(host)
+    assert "no room to write" in said or "state: committing" in said, said
+    wait_for("it to be told", lambda: is_told(host, "nothing can be changed, its disk is full; free up"))
+    host.kill("raftd")
+    host.kill("ipamd")
+    wait_for("it to be told", lambda: is_told(host, "nothing can be changed") and host.running("first", 1))
+    host.make_room(STATE)
+    wait_for("writes", lambda: host.jaco("apply", apply(host, "third"), "--no-wait").returncode == 0)
+    wait_for("all to be well", lambda: host.running("third", 1) and is_well(host))
+    assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
+
+
+def test_full_state_disk_on_the_leader_transfers_leadership():
+    """The others have room, so the cluster goes on."""
+    with Cluster(config=SWIFT, disks={"n1": {STATE: "48m"}}) as c:
+        assert c.leader().name == "n1"
+        c.n1.fill(STATE)
+        refusal(c.n1)
+        wait_for("another leader", lambda: c.leader().name != "n1")
+        for host in c:
+            wait_for("it to be told by " + host.name, lambda: is_told(
+                host, "it cannot store changes, its disk is full"))
+            wait_full(host, "n1")
+        assert "n1 is behind the cluster because its disk is full" in refusal(c.n1)
+        for host in (c.n2, c.n3):
+            host.apply(apply(host, "by-" + host.name))
+        c.n1.make_room(STATE)
+        c.n1.apply(apply(c.n1, "by-n1"))
+        wait_for("all to be well", lambda: all(is_well(host) for host in c))
+        for host in c:
+            assert {d["name"] for d in host.get("get", "deployments")} >= {"by-n1", "by-n2", "by-n3"}
+
+
+def build(host, image, mib):
+    """One that does not compress."""
+    path = host.dir + "/random"
+    with open(path, "wb") as f:
+        f.write(os.urandom(mib << 20))
+    made = docker(host, "create", "jaco/test:1")
+    docker(host, "cp", path, made + ":/data/file")
+    docker(host, "commit", made, image)
+    docker(host, "rm", made)
+
+
+def test_old_images_are_pruned_for_space_and_an_oversized_image_fails_the_rollout():
+    """Those of old revisions make way.  One that is too large fails the rollout, also under the name of before."""
+    compose = "services: {web: {image: 'shop/web:%d'}}\n"
+    app = ("deployment: shop\nacme: off\n"
+           "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 60s}}]\n")
+    with Cluster(count=2, disks={"n2": {DATA: "80m"}}) as c:
+        for i in range(1, 4):
+            build(c.n1, "shop/web:%d" % i, 20)
+            path = write_manifest(c.n1, "shop", compose % i, app)
+            c.n1.apply(path)
+        assert "shop/web:1" not in docker(c.n2, "image", "ls", "--format", "{{.Repository}}:{{.Tag}}").split()
+        before = [x["Id"] for x in c.n2.containers(jaco__deployment="shop")]
+        build(c.n1, "shop/web:3", 74)
+        said = c.n1.jaco("apply", path, "--wait")
+        for text in said.stderr, c.n1.do("status"):
+            assert "no room for image" in text or "disk is full" in text, text
+        assert said.returncode != 0
+        assert [x["Id"] for x in c.n2.containers(jaco__deployment="shop")] == before

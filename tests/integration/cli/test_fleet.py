@@ -1,0 +1,535 @@
+# SPDX-License-Identifier: Apache-2.0
+"""jaco server when machines are silent, strange or half done: ssh(1) is a table of what they say, and nothing runs."""
+import glob
+import json
+import os
+import resource
+import shutil
+import subprocess
+import time
+
+import pytest
+
+from fake_raftd import FakeRaftd, Store
+from lab_daemon import BUILD
+
+SSH = """#!/usr/bin/python3
+import json, os, shlex, sys
+with open(os.environ["MACHINES"]) as f:
+    machines = json.load(f)
+host, script = sys.argv[-2], shlex.split(sys.argv[-1])[-1]
+with open(os.environ["MACHINES"] + ".log", "a") as f:
+    f.write(json.dumps([host, script]) + "\\n")
+if host not in machines:
+    sys.stderr.write("ssh: connect to host %s: No route to host\\n" % host)
+    sys.exit(255)
+for part, said in machines[host].items():
+    if part in script:
+        print(said.get("out", ""), end="")
+        sys.stderr.write(said.get("err", ""))
+        if "run" in said:
+            os.execv(said["run"][0], said["run"])
+        if "shell" in said:
+            own = "mount -t tmpfs tmpfs /var/cache; exec sh -c \\"$0\\""
+            os.execve("/usr/bin/unshare", ["unshare", "--mount", "/bin/sh", "-c", own, sys.argv[-1]], said["shell"])
+        sys.exit(said.get("status", 0))
+"""
+
+
+def member(host, members=1, **more):
+    """What `jaco cluster status -o json` says there."""
+    info = {"initialised": True, "host": host, "cluster_id": "0c-1", "name": "prod", "members": [{}] * members}
+    return {"cluster status": {"out": json.dumps(dict(info, **more))}}
+
+
+def machine(**more):
+    """A server as it comes; @more: installed."""
+    facts = {"system": "debian", "release": "12", "architecture": "amd64", "systemd": "yes", "time": int(time.time()),
+             "free": 99999999, "installed": "", "engine": "docker", "private": "yes"}
+    return {"os-release": {"out": "".join("%s %s\n" % pair for pair in dict(facts, **more).items())},
+            "doctor": {"out": "[]"}}
+
+
+class Fleet:
+    def __init__(self, path):
+        self.path, self.machines = path, {}
+        (path / "ssh").write_text(SSH)
+        (path / "ssh").chmod(0o755)
+        (path / "dist").mkdir()
+        (path / "dist" / "jaco_1.9~deb12_amd64.deb").write_text("")
+        self.env = {"HOME": str(path), "XDG_RUNTIME_DIR": str(path), "MACHINES": str(path / "machines"),
+                    "PATH": str(path)}      # no other ssh is found
+
+    def jaco(self, *words):
+        (self.path / "machines").write_text(json.dumps(self.machines))
+        (self.path / "machines.log").write_text("")
+        return subprocess.run([os.path.join(BUILD, "cli", "jaco"), *words], cwd=self.path, env=self.env, text=True,
+                              stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False)
+
+    def use(self, name, *hosts):
+        assert self.jaco("context", "add", name, *["--server=ssh://" + h for h in hosts]).returncode == 0
+
+    def contexts(self):
+        return {c["name"]: c["servers"] for c in json.loads(self.jaco("context", "list", "-o", "json").stdout)}
+
+    def asked(self, part):
+        """Hosts that got such a script, in their order."""
+        with open(self.path / "machines.log") as log:
+            return [host for host, script in map(json.loads, log) if part in script]
+
+
+@pytest.fixture
+def fleet(tmp_path):
+    return Fleet(tmp_path)
+
+
+def test_only_responding_server_can_still_be_removed(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": member("n1", 2)}
+    done = fleet.jaco("server", "remove", "--purge", "--yes", "a")
+    assert done.returncode == 0, done.stderr
+    assert fleet.asked("node remove") == ["a"] and fleet.asked("apt-get purge") == ["a"]
+    assert fleet.contexts() == {"prod": ["ssh://b"]}
+
+
+def test_a_member_that_cannot_leave_is_not_purged(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": member("n1", 2), "b": {"node remove": {"status": 1, "err": "no_leader"}}}
+    assert "no_leader" in fleet.jaco("server", "remove", "--purge", "--yes", "a").stderr
+    assert not fleet.asked("purge")
+
+
+def test_failure_shows_the_remote_reason_and_hint(fleet):
+    fleet.use("prod", "a")
+    said = "Error: unavailable: raftd is not responding\nHint: run: systemctl status jaco-raftd\n"
+    fleet.machines = {"a": {"cluster status": {"status": 1, "err": said + "no private address: set cluster_addr\n"}}}
+    done = fleet.jaco("server", "remove", "--yes", "a")
+    assert done.stderr == ("Error: internal: the daemons are not responding: unavailable: raftd is not responding; "
+                           "no private address: set cluster_addr\nHint: run: systemctl status jaco-raftd\n")
+
+
+def test_failed_doctor_shows_its_error(fleet):
+    fleet.machines = {"a": {"initialised": {}, **machine(installed="1.9~deb12"), **member("n1"),
+                            "doctor": {"out": '{"code": "parse_failed", "message": "jacod.yaml:3: no such key"}'}}}
+    said = fleet.jaco("server", "add", "--package", "dist", "a").stdout
+    assert "a  FAILED: jaco doctor failed: jacod.yaml:3: no such key\n" in said
+
+
+def test_interrupted_removal_resumes(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": member("n1", 2, removed="n1 was removed"), "b": {}}
+    assert fleet.jaco("server", "remove", "--purge", "--yes", "a").returncode == 0
+    assert not fleet.asked("node remove") and fleet.asked("apt-get purge") == ["a"]
+
+
+def test_remote_host_name_cannot_inject_a_command(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": member("n1; reboot", 2), "b": {}}
+    assert "is not a host name" in fleet.jaco("server", "remove", "--yes", "a").stderr
+    assert not fleet.asked("reboot")
+
+
+def test_unresponsive_cluster_does_not_cause_a_second_init(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"c": dict(machine(), **member("n3", initialised=False))}
+    done = fleet.jaco("server", "add", "--package", "dist", "c")
+    assert done.returncode != 0 and "no server of cluster prod is responding" in done.stderr
+    assert not fleet.asked("apt-get") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+def test_machines_of_two_clusters_are_not_mixed(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": member("n1"), "c": dict(machine(), **member("n3", cluster_id="0c-2"))}
+    assert "belong to different clusters" in fleet.jaco("server", "add", "--package", "dist", "c").stderr
+    assert fleet.contexts() == {"prod": ["ssh://a"]}
+
+
+def test_new_cluster_does_not_overwrite_an_existing_context(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"c": dict(machine(), **member("n3"))}
+    done = fleet.jaco("--context", "local", "server", "add", "--package", "dist", "c")
+    assert done.returncode == 0, done.stderr
+    assert "jaco context use prod-2" in done.stdout
+    assert "Firewalls must allow TCP 80, TCP 443 and published ports from everyone" in done.stdout
+    assert fleet.contexts() == {"prod": ["ssh://a"], "prod-2": ["ssh://c"]}
+
+
+def test_a_server_whose_port_80_is_taken_is_not_ready(fleet):
+    """The doctor there knows what the cluster reports of its node."""
+    row = {"check": "cluster", "result": "failed", "message": "n1 serves no requests on port 80",
+           "remedy": "stop nginx"}
+    fleet.machines = {"a": dict(machine(), **member("n1"), doctor={"out": json.dumps([row])})}
+    done = fleet.jaco("server", "add", "--package", "dist", "a")
+    assert "a  FAILED: n1 serves no requests on port 80\na  Hint: stop nginx\n" in done.stdout
+    assert done.returncode != 0 and "ready" not in done.stdout
+
+
+def test_recently_freed_port_is_not_a_fault(fleet):
+    """proxyd takes it within seconds."""
+    row = {"check": "cluster", "result": "failed", "message": "n1 serves no requests on port 80"}
+    (fleet.path / "there").mkdir()
+    (fleet.path / "there" / "jaco").write_text(
+        "#!/bin/sh\n[ $1 = daemons ] || [ -e %s/free ] && echo [] && exit\n: >%s/free; echo '%s'; exit 1\n"
+        % (fleet.path, fleet.path, json.dumps([row])))
+    (fleet.path / "there" / "jaco").chmod(0o755)
+    fleet.machines = {"a": {"jaco daemons": {"shell": {"PATH": "%s/there:/usr/bin:/bin" % fleet.path}},
+                            **machine(), **member("n1")}}
+    done = fleet.jaco("server", "add", "--package", "dist", "a")
+    assert "1 server is ready" in done.stdout, done
+
+
+def test_an_interrupted_installation_is_repeated(fleet):
+    """JACO is installed, but Docker may not be yet."""
+    fleet.machines = {"a": {"initialised": {}, **machine(installed="1.9~deb12", unfinished="yes"), **member("n1")}}
+    assert fleet.jaco("server", "add", "--package", "dist", "a").returncode == 0
+    assert fleet.asked("jaco-packages") == ["a"]
+
+
+def test_a_machine_with_three_names_is_one_server(fleet):
+    fleet.use("prod", "10.0.0.1")
+    one = dict(machine(), **member("n1"))
+    fleet.machines = {"10.0.0.1": one, "root@n1": one, "c": dict(machine(), **member("n3")),
+                      "admin@c": dict(machine(), **member("n3"))}
+    done = fleet.jaco("server", "add", "--package", "dist", "root@n1", "c", "admin@c")
+    assert done.returncode == 0, done.stderr
+    assert "root@n1 is the same server as 10.0.0.1\nadmin@c is the same server as c\n" in done.stdout
+    assert "\n1 server is ready" in done.stdout
+    assert fleet.contexts() == {"prod": ["ssh://10.0.0.1", "ssh://c"]}
+
+
+def test_concurrent_context_changes_are_preserved(fleet):
+    """The second adds and removes while the first prepares a machine."""
+    fleet.use("prod", "a", "b")
+    jaco = os.path.join(BUILD, "cli", "jaco")
+    other = "%s context add more --server ssh://x; %s context add prod --force --server ssh://a,ssh://d"
+    there = dict(machine(), **member("n3"))
+    fleet.machines = {"a": member("n1"), "b": member("n2"),
+                      "c": {"initialised": {}, **there,
+                            "jaco-packages": {"run": ["/bin/sh", "-c", other % (jaco, jaco)]}}}
+    done = fleet.jaco("server", "add", "--package", "dist", "c")
+    assert done.returncode == 0, done.stderr
+    assert fleet.contexts() == {"more": ["ssh://x"], "prod": ["ssh://a", "ssh://d", "ssh://c"]}
+
+
+def test_daemons_restart_after_cluster_addr_is_written(fleet):
+    """By daemons that a first try has started already."""
+    public = machine(installed="1.9~deb12", address="203.0.113.5")
+    fleet.machines = {"c": {"initialised": {}, **public, **member("n3")}}
+    assert fleet.jaco("server", "add", "--public", "--package", "dist", "c").returncode == 0
+    assert fleet.asked('cluster_addr: "203.0.113.5:7001"') == fleet.asked("try-restart") == ["c"]
+
+
+def test_servers_of_a_new_cluster_use_one_address_family(fleet):
+    """Those of older versions do not tell theirs."""
+    def fresh(name, **more):
+        return {"initialised": {}, **machine(installed="1.9~deb12"), "ip -6": {"out": "2001:db8::1\n"},
+                **member(name, initialised=False, **more)}
+    fleet.machines = {"a": fresh("n1", peer_addr="10.0.0.1:7001"), "b": fresh("n2"),
+                      "c": fresh("n3", peer_addr="[2001:db8::3]:7001")}
+    fleet.jaco("server", "add", "--package", "dist", "a", "b", "c")
+    assert fleet.asked("cluster init") == ["a"]
+    assert fleet.asked("ip -6") == fleet.asked('cluster_addr: "[2001:db8::1]:7001"') == ["a"]
+    fleet.machines["c"] = fresh("n3", peer_addr="10.0.0.3:7001")
+    fleet.jaco("server", "add", "--package", "dist", "a", "b", "c")
+    assert fleet.asked("cluster init") == ["a"] and fleet.asked("cluster_addr: ") == []
+
+
+def test_sudo_preserves_ssh_connection(fleet):
+    """This sudo(8) clears the environment, as the real one does."""
+    programs = {"id": "echo 1000", "sudo": 'shift; exec env -i PATH="$PATH" "$@"'}
+    for name, text in programs.items():
+        (fleet.path / "there").mkdir(exist_ok=True)
+        (fleet.path / "there" / name).write_text("#!/bin/sh\n%s\n" % text)
+        (fleet.path / "there" / name).chmod(0o755)
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {"": {"shell": {"PATH": "%s/there:/usr/bin:/bin" % fleet.path,
+                                           "SSH_CONNECTION": "198.51.100.1 50000 203.0.113.5 22"}}}}
+    done = fleet.jaco("server", "exec", "--", "set -- $SSH_CONNECTION; echo $3")
+    assert done.stdout == "a  203.0.113.5\n", done.stderr
+
+
+def test_upgrade_starts_only_when_all_servers_are_healthy(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {host: dict({"get nodes": {"status": 1, "err": "not ready"}}, **machine(installed="1.8~deb12"))
+                      for host in "ab"}
+    assert "nothing was changed" in fleet.jaco("server", "upgrade", "dist").stderr
+    assert not fleet.asked("apt-get")
+
+
+def test_upgrade_does_not_downgrade_implicitly(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": dict(machine(installed="1.10~deb12"), **member("n1"))}
+    assert "keeps 1.10~deb12" in fleet.jaco("server", "upgrade").stdout
+    assert not fleet.asked("apt-get")
+    fleet.jaco("server", "upgrade", "dist")
+    assert fleet.asked("apt-get") == ["a"]
+
+
+def test_an_upgrade_without_a_package_advises_no_downgrade(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": dict(machine(installed="1.8~deb99", release="99", machine="riscv64"), **member("n1"))}
+    done = fleet.jaco("server", "upgrade")
+    said = done.stdout + done.stderr
+    assert done.returncode and "jaco server upgrade PATH" in said and "downgrade" not in said, said
+
+
+def test_server_add_does_not_downgrade_a_stopped_member(fleet):
+    fleet.machines = {"a": {"initialised": {}, **machine(installed="1.10~deb12"), **member("n1")}}
+    assert "keeps 1.10~deb12" in fleet.jaco("server", "add", "--package", "dist", "a").stdout
+    assert not fleet.asked("apt-get")
+
+
+def test_the_command_and_each_daemon_print_the_full_version(fleet):
+    build = json.loads(fleet.jaco("version", "-o", "json").stdout)
+    tree = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
+    made = subprocess.run([tree + "/contrib/version"], capture_output=True, text=True, check=True).stdout
+    assert build["build"].split("+")[0] == made.strip().split("+")[0] == build["version"]
+    assert "+" not in made or ".g" in build["build"]
+    assert fleet.jaco("version").stdout == fleet.jaco("--version").stdout == build["build"] + "\n"
+    daemons = [path for path in glob.glob(BUILD + "/daemons/*/jaco-*") if path.endswith("-" + path.split("/")[-2])]
+    assert len(daemons) == 10
+    assert {subprocess.check_output([path, "--version"], text=True) for path in daemons} == {build["build"] + "\n"}
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /var/cache of its own")
+@pytest.mark.parametrize("has,wants", [([], "docker.io docker-cli"), (["dockerd"], "docker-cli"), (["docker"], "")])
+def test_new_machine_gets_an_engine_and_its_cli(fleet, has, wants):
+    """An earlier installation was interrupted, and the first update of its package lists finds them locked."""
+    there = fleet.path / "there"
+    there.mkdir()
+    for tool in ("sh", "cat", "mv", "mkdir", "mount", "grep", "head", "ls", "tail", "xargs", "rm", "id",
+                 "sha256sum"):
+        os.symlink("/usr/bin/" + tool, there / tool)
+    apt = """case "$*" in
+update*) echo x >>{0}/tries; [ $(grep -c x {0}/tries) -gt 1 ] || {{
+    echo "E: Could not get lock /var/lib/apt/lists/lock. It is held by process 7 (apt-get)"; exit 100; }} ;;
+*) [ -e {0}/configured ] || {{ echo "E: dpkg was interrupted, you must manually run 'dpkg --configure -a'"; exit 100; }}
+    [ -e {0}/tries ] || {{ echo "E: Unable to locate package"; exit 100; }}; echo "$*" >>{0}/got ;;
+esac""".format(fleet.path)
+    for name, text in dict({"apt-get": apt, "apt-cache": "echo docker-cli", "sleep": "",
+                            "dpkg": ": >%s/configured" % fleet.path, "dpkg-deb": "echo jaco_1.9~deb12_amd64.deb"},
+                           **{name: "" for name in has}).items():
+        (there / name).write_text("#!/bin/sh\n%s\n" % text)
+        (there / name).chmod(0o755)
+    fleet.machines = {"a": {"initialised": {}, "jaco-packages": {"shell": {"PATH": str(there)}},
+                            **machine(engine="docker" if "docker" in has else ""), **member("n1")}}
+    done = fleet.jaco("server", "add", "--package", "dist", "a")
+    assert done.returncode == 0, done.stdout + done.stderr
+    got = (fleet.path / "got").read_text()
+    assert got.split("Timeout=120 ")[1].split("/var/cache")[0].strip() == wants
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /var/cache of its own")
+def test_unreachable_package_source_is_reported(fleet):
+    (fleet.path / "there").mkdir()
+    (fleet.path / "there" / "apt-get").write_text("""#!/bin/sh
+[ "$1" != update ] || exec echo "W: Failed to fetch http://mirror.test/  Could not resolve 'mirror.test'"
+echo "E: Package 'docker.io' has no installation candidate"; exit 100
+""")
+    (fleet.path / "there" / "dpkg-deb").write_text("#!/bin/sh\necho jaco_1.9~deb12_amd64.deb\n")
+    for tool in (fleet.path / "there").iterdir():
+        tool.chmod(0o755)
+    shell = {"PATH": "%s/there:/usr/bin:/bin" % fleet.path}
+    fleet.machines = {"a": {"initialised": {}, "jaco-packages": {"shell": shell}, **machine()}}
+    said = fleet.jaco("server", "add", "--package", "dist", "a").stdout
+    assert "no installation candidate; W: Failed to fetch http://mirror.test/  Could not resolve" in said
+
+
+@pytest.mark.parametrize("more,part", [
+    ({"system": "fedora", "release": "41", "architecture": "x86_64"}, "install --engine"),
+    ({"release": "14"}, "install --engine"), ({}, "apt-get install")])
+def test_other_distributions_get_the_archive(fleet, more, part):
+    """Debian its own package, and the archive where there is none for that release."""
+    fleet.machines = {"a": {"initialised": {}, "jaco-packages": {}, **machine(machine="x86_64", **more),
+                            **member("n1")}}
+    if more:
+        said = fleet.jaco("server", "add", "--package", "dist", "a")
+        assert "found no package for" in said.stdout + said.stderr
+    (fleet.path / "dist" / "jaco_1.9_linux-x86_64.tar.gz").write_text("")
+    said = fleet.jaco("server", "add", "--package", "dist", "a")
+    assert fleet.asked(part) == ["a"], said
+
+
+def test_a_server_is_found_by_its_address_and_a_failed_login_is_not_called_an_unknown_name(fleet):
+    fleet.use("prod", "root@10.0.0.1", "root@10.0.0.2")
+    fleet.machines = {"root@10.0.0.1": {}, "root@10.0.0.2": {}}
+    assert fleet.jaco("server", "exec", "--on", "10.0.0.2", "--", "uptime").returncode == 0
+    assert fleet.asked("uptime") == ["root@10.0.0.2"]
+    fleet.machines = {}
+    done = fleet.jaco("server", "exec", "--on", "n1", "--", "uptime")
+    assert done.returncode == 69 and "ssh: connect" in done.stderr, done
+
+
+def test_a_repository_stays_on_its_server(fleet):
+    fleet.use("prod", "a", "root@[fd00::2]:22", "root@fd00::3")
+    fleet.machines = {"a": {}, "root@fd00::3": {"test -e": {"out": "found\n"}}}
+    done = fleet.jaco("server", "git", "shop")
+    assert done.stdout.startswith("git remote add jaco ssh://root@[fd00::3]/var/lib/jaco/git/shop\n"), done
+    assert fleet.asked("pre-receive") == ["root@fd00::3"]
+    del fleet.machines["root@fd00::3"]
+    done = fleet.jaco("server", "git", "shop")
+    assert done.returncode and "whether root@fd00::3 has the repository of shop: ssh: connect" in done.stderr, done
+    fleet.machines = {"a": {}, "ssh://root@[fd00::2]:22": {}, "root@fd00::3": {}}
+    assert "ssh://a/var/lib/jaco/git/shop\n" in fleet.jaco("server", "git", "shop").stdout
+
+
+def test_server_git_installs_missing_git(fleet):
+    there = fleet.path / "there"
+    there.mkdir()
+    for name in "sh", "id", "mount", "grep", "tail":
+        (there / name).symlink_to(shutil.which(name))
+    (there / "apt-get").write_text('#!/bin/sh\necho "$*" >>%s/calls; [ $1 = update ] || grep update %s/calls\n'
+                                   % (there, there))
+    (there / "apt-get").chmod(0o755)
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {"echo missing": {"out": "missing\n"}, "apt-get": {"shell": {"PATH": str(there)}}}}
+    done = fleet.jaco("server", "git", "shop")
+    calls = (there / "calls").read_text().splitlines()
+    assert done.returncode == 0 and [c.split()[0] for c in calls] == ["install", "update", "install"], (done, calls)
+    assert calls[-1].endswith(" git")
+
+
+def test_server_exec_preserves_argument_boundaries(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {}}
+    fleet.jaco("server", "exec", "--", "rm", "-r", "/srv/my data")
+    assert fleet.asked("'/srv/my data'") == ["a"]
+    fleet.jaco("server", "exec", "--", "uptime | cat")
+    assert fleet.asked("uptime | cat") == ["a"]
+
+
+def test_server_exec_streams_all_output_without_buffering(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": {"hostname": {"out": "no newline"},
+                            "zeros": {"run": ["/bin/sh", "-c", "/usr/bin/head -c 300000000 /dev/zero | "
+                                                               "/usr/bin/tr '\\0' x"]}}}
+    assert fleet.jaco("server", "exec", "--", "hostname").stdout == "a  no newline\n"
+    done = subprocess.run([os.path.join(BUILD, "cli", "jaco"), "server", "exec", "--", "zeros"], env=fleet.env,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, timeout=120, check=False,
+                          preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (250000000, 250000000)))
+    assert done.returncode == 0
+
+
+class Raftd(FakeRaftd):
+    """Hangs up when its caller has."""
+
+    def serve(self, conn):
+        super().serve(conn)
+        conn.close()
+
+
+def test_server_without_raftd_is_skipped(fleet):
+    fleet.use("prod", "a", "b")
+    raftd = Raftd(str(fleet.path / "run"), "n2", Store(), roles=("any",))
+    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
+    jaco = os.path.join(BUILD, "cli", "jaco")
+    fleet.machines = {"a": {"dial-stdio": {"run": [jaco, "--root", str(fleet.path / "none"), "dial-stdio"]}},
+                      "b": {"dial-stdio": {"run": [jaco, "--root", str(fleet.path), "dial-stdio"]}}}
+    done = fleet.jaco("cluster", "status", "-o", "json")
+    raftd.close()
+    assert done.returncode == 0, done.stderr
+    assert json.loads(done.stdout)["host"] == "n2"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root: a /run with systemd's mark")
+def test_servers_of_an_old_version_have_to_be_upgraded_first(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = dict.fromkeys("ab", {"dial-stdio": {
+        "status": 64, "err": 'validation_failed: no command "dial-stdio"; see jaco --help\n'}})
+    said = fleet.jaco("status").stderr
+    assert "older version of JACO" in said and "Hint: run: jaco server upgrade\n" in said
+
+
+def test_cluster_init_enables_the_node_at_boot(fleet):
+    """What a unit's command leaves behind ends with it."""
+    class Founder(FakeRaftd):
+        def answer(self, send, mid, method, req):
+            if method == "cluster.init":
+                send([1, mid, None, {"cluster_id": "0c-1", "host": "n1", "name": "prod", "identity": "x",
+                                     "token": "00"}])
+            else:
+                super().answer(send, mid, method, req)
+
+    systemctl = fleet.path / "systemctl"
+    systemctl.write_text('#!/bin/sh\n/bin/sleep 0.2; echo "$*" >>%s/enabled; exit $STATUS\n' % fleet.path)
+    systemctl.chmod(0o755)
+    raftd = Founder(str(fleet.path / "run"), "n1", Store(), roles=("any",))
+    os.link(str(fleet.path / "run" / "raftd" / "any.sock"), str(fleet.path / "run" / "jaco.sock"))
+    init = ["/usr/bin/unshare", "--mount", "/bin/sh", "-c", "/bin/mount -t tmpfs tmpfs /run; "
+            "/bin/mkdir -p /run/systemd/system; \"$@\"; /bin/cat %s/enabled" % fleet.path,
+            "sh", os.path.join(BUILD, "cli", "jaco"), "--root", str(fleet.path), "cluster", "init", "-o", "name"]
+    done = subprocess.run(init, env=dict(fleet.env, STATUS="0"), capture_output=True, text=True, check=False)
+    assert done.stdout == "0c-1\n--quiet --no-ask-password enable jaco.target\n" and not done.stderr, done
+    done = subprocess.run(init, env=dict(fleet.env, STATUS="1"), capture_output=True, text=True, check=False)
+    raftd.close()
+    assert "does not start at the next boot" in done.stderr
+
+
+def test_server_that_dies_during_its_removal_counts_as_unreachable(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": dict(member("n1", 2), **{"": {"status": 255}}),      # it answers only the first query
+                      "b": dict(member("n2", 2), **{"known=": {}, "node remove": {"status": 69, "err": "no answer"}})}
+    asked = fleet.jaco("server", "remove", "--yes", "a")
+    assert asked.returncode and "if it is gone for good, add --force" in asked.stderr, asked.stderr
+    done = fleet.jaco("server", "remove", "--yes", "--force", "a")
+    assert done.returncode == 0 and fleet.asked("known=") == ["b"], done.stderr
+
+
+def test_unreachable_server_is_removed_through_the_others(fleet):
+    """The script runs at b, where jaco(1) is a table too."""
+    jaco = fleet.path / "jaco"
+    jaco.write_text("""#!/bin/sh
+case "$*" in
+"get nodes"*) echo n1; echo n2; echo n3 ;;
+"get node "*) echo '{"state": "'$(cat %s)'"}' ;;
+*) echo "$*" >>%s ;;
+esac
+""" % (fleet.path / "state", fleet.path / "said"))
+    jaco.chmod(0o755)
+    (fleet.path / "sleep").write_text('#!/bin/sh\n[ -z "$LATER" ] || echo $LATER >%s/state\n' % fleet.path)
+    (fleet.path / "sleep").chmod(0o755)
+    (fleet.path / "state").write_text("ready")
+    fleet.use("prod", "a", "b", "c")
+    run = {"run": ["/bin/sh", "-c", "/usr/bin/tail -1 %s/machines.log | /usr/bin/python3 -c "
+                   "'import json, sys; print(json.load(sys.stdin)[1])' | PATH=%s:/usr/bin:/bin /bin/sh"
+                   % (fleet.path, fleet.path)]}
+    fleet.machines = {"a": member("n1", 3), "b": dict(member("n2", 3), **{"known=": run})}
+    asked = fleet.jaco("server", "remove", "--yes", "c")
+    assert asked.returncode and "--force" in asked.stderr and len(fleet.contexts()["prod"]) == 3, asked.stderr
+    alive = fleet.jaco("server", "remove", "--yes", "--force", "c")
+    assert alive.returncode and "n3 answers the other members" in alive.stderr, alive.stderr
+    fleet.env["LATER"] = "unreachable"      # it has only just died
+    done = fleet.jaco("server", "remove", "--yes", "--force", "c")
+    assert done.returncode == 0 and "c is unreachable" in done.stdout, done.stderr
+    assert "until the other members count n3 as unreachable" in done.stdout
+    assert (fleet.path / "said").read_text() == "node remove n3 --force\n"
+    assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+@pytest.mark.parametrize("state, options, is_removed", [("unreachable", ["--force"], True), ("unreachable", [], False),
+                                                        ("ready", ["--force"], False)])
+def test_server_that_answers_ssh_is_removed_by_force_only_if_it_is_cut_off(fleet, state, options, is_removed):
+    jaco = fleet.path / "jaco"
+    jaco.write_text("""#!/bin/sh
+case "$*" in
+"get nodes"*) echo n1; echo n2 ;;
+"get node "*) echo '{"state": "%s"}' ;;
+"node remove n1") echo its data is there >&2; exit 69 ;;
+esac
+""" % state)
+    (fleet.path / "sleep").symlink_to("/bin/true")
+    jaco.chmod(0o755)
+    fleet.use("prod", "a", "b")
+    shell = {"shell": {"PATH": "%s:/usr/bin:/bin" % fleet.path}}
+    fleet.machines = {"a": member("n1", 2), "b": dict(member("n2", 2), **{"node remove": shell})}
+    done = fleet.jaco("server", "remove", "--yes", *options, "a")
+    assert ("ssh://a" not in fleet.contexts()["prod"]) == is_removed, done.stderr
+    assert is_removed or "its data is there" in done.stderr
+
+
+def test_a_token_is_refused_over_ssh(fleet):
+    fleet.use("prod", "a")
+    fleet.machines = {"a": member("n1")}
+    for words in (["get", "nodes"], ["server", "exec", "--", "true"], ["server", "list"], ["server", "add", "a"]):
+        done = fleet.jaco("--token", "garbage", *words)
+        assert done.returncode == 65 and "through SSH" in done.stderr and not fleet.asked(""), done

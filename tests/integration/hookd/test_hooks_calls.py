@@ -1,0 +1,248 @@
+# SPDX-License-Identifier: Apache-2.0
+"""hooks: of jacod.yaml with a real HTTP server and a real command: who is called, about what, how often."""
+import json
+import os
+import subprocess
+import sys
+import time
+
+import pytest
+
+from conditions import commands, find, is_shown
+from fake_raftd import FakeRaftd, Store
+from lab_daemon import BUILD, Daemon
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "lib"))
+from receiver import Receiver  # noqa: E402
+from waiting import wait_for  # noqa: E402
+
+JACO = os.path.join(BUILD, "cli", "jaco")
+
+
+class Phone(Receiver):
+    """What administrators look at."""
+
+    def __init__(self):
+        self.told = []
+        super().__init__()
+
+    @property
+    def url(self):
+        return super().url + "/secret"
+
+    def texts(self):
+        return [call["text"] for call in self.told]
+
+    def take(self, request, body):
+        if self.status == 200:
+            self.told.append(json.loads(body))
+        return self.status, {}
+
+
+class Node:
+    def __init__(self, root, name, store, hooks):
+        self.root, self.store = root / name, store
+        self.raftd = FakeRaftd(str(self.root / "run"), name, store, roles=("hookd", "any"))
+        os.link(str(self.root / "run" / "raftd" / "any.sock"), str(self.root / "run" / "jaco.sock"))
+        self.daemon = Daemon("hookd", self.root, "node_name: %s\nhooks:\n  settle: 200ms\n%s" % (name, hooks)).start()
+
+    def jaco(self, *argv):
+        return subprocess.run([JACO, "--root", str(self.root), *argv], capture_output=True, text=True, timeout=60,
+                              check=False)
+
+    def close(self):
+        self.daemon.kill()
+        self.raftd.close()
+
+
+@pytest.fixture
+def phone():
+    made = Phone()
+    yield made
+    made.close()
+
+
+@pytest.fixture
+def store():
+    made = Store()
+    made.put("/cluster/meta", {"id": "x", "name": "prod", "ca_cert": "x", "created": 1, "cluster_epoch": 1})
+    for n in (1, 2, 3):
+        made.put("/node/n%d" % n, {"host": "n%d" % n, "raft_id": n, "intent": "active"})
+    return made
+
+
+@pytest.fixture
+def start(tmp_path, store):
+    nodes = []
+
+    def begin(name, hooks):
+        nodes.append(Node(tmp_path, name, store, hooks))
+        return nodes[-1]
+    yield begin
+    for node in nodes:
+        node.close()
+
+
+def wait(what, why):
+    wait_for("the condition", what, pause=0.05, log=why)
+
+
+def lose(store, name, state="unreachable"):
+    store.put("/obs/node/%s/liveness" % name, {"state": state, "since": int(time.time() * 1000)})
+
+
+def test_lost_node_notifies_url_and_command_with_the_status_text(start, store, phone, tmp_path):
+    script, notes = tmp_path / "call", tmp_path / "notes"
+    script.write_text('#!/bin/sh\necho "$JACO_EVENT $JACO_STATE $JACO_CLUSTER $1|$JACO_REMEDY" >> %s\n' % notes)
+    script.chmod(0o755)
+    node = start("n1", "  command: %s\n  url: %s\n" % (script, phone.url))
+    lose(store, "n2")
+    wait(lambda: phone.told and notes.exists(), node.daemon.log)
+    sentence, = json.loads(node.jaco("status", "-o", "json").stdout)["alarms"]
+    call, = phone.told
+    assert call["text"] == sentence and call["remedy"] and sentence.endswith("; " + call["remedy"])
+    assert [call[key] for key in ("event", "state", "about", "cluster", "node")] == [
+        "node", "begun", "node n2", "prod", "n1"]
+    assert notes.read_text() == "node begun prod %s|%s\n" % (sentence, call["remedy"])
+    lose(store, "n2", "alive")
+    wait(lambda: len(phone.told) == 2, node.daemon.log)
+    assert phone.told[1]["text"] == "n2 is back" and phone.told[1]["about"] == "node n2"
+
+
+def test_failing_url_is_retried_and_shown_in_status(start, store, phone):
+    phone.status = 503
+    node = start("n1", "  url: %s\n" % phone.url)
+    lose(store, "n3")
+
+    def failing():
+        return find(node.jaco("status", "-o", "json").stdout, "hooks_failing", node="n1")
+    wait(failing, node.daemon.log)
+    said, told = node.jaco("status").stdout, failing()
+    assert "/... " in told["effect"] and told["cause"] == "it returned status 503"
+    assert is_shown(told, said, "effect", "cause", "remedy") and commands(told) == ["jaco hooks test"]
+    assert "secret" not in said + node.daemon.log()
+    phone.status = 200
+    wait(lambda: phone.told, node.daemon.log)
+    wait(lambda: not failing(), node.daemon.log)
+    assert [call["about"] for call in phone.told] == ["node n3"]
+
+
+def test_failing_url_does_not_block_other_urls(start, store, phone):
+    away = Phone()
+    away.status = 503
+    node = start("n1", "  url: ['%s', '%s']\n" % (away.url, phone.url))
+    for state in ("unreachable", "alive"):
+        lose(store, "n2", state)
+        wait(lambda: len(phone.told) == 1 + (state == "alive"), node.daemon.log)
+    away.status = 200
+    wait(lambda: len(away.told) == 2, node.daemon.log)
+    away.close()
+    assert [call["state"] for call in phone.told] == [call["state"] for call in away.told] == ["begun", "over"]
+
+
+def test_url_failing_on_all_nodes_does_not_block_other_urls(start, store, phone):
+    """Both nodes find the dead one dead, and take over from each other, for it alone."""
+    away = Phone()
+    away.status = 503
+    nodes = [start(name, "  url: ['%s', '%s']\n" % (away.url, phone.url)) for name in ("n1", "n2")]
+
+    def failing(name):
+        return (store.get("/obs/node/%s/hooks" % name) or {}).get("failing")
+
+    lose(store, "n3")
+    store.wait(lambda: failing("n1") and failing("n2"), 60, "both have tried")
+    lose(store, "n3", "alive")
+    wait(lambda: len(phone.told) == 2, nodes[0].daemon.log)
+    assert [(call["node"], call["state"]) for call in phone.told] == [("n1", "begun"), ("n1", "over")]
+    away.status = 200
+    wait(lambda: away.told and away.told[-1]["state"] == "over", nodes[1].daemon.log)
+    away.close()
+    assert {call["state"] for call in away.told} == {"begun", "over"} and len(phone.told) == 2
+
+
+def test_single_node_notifies_when_raftd_stops_and_returns(start, store, phone):
+    for name in ("n2", "n3"):
+        store.commit([("/node/" + name, None)])
+    node = start("n1", "  url: %s\n" % phone.url)
+    store.wait(lambda: store.get("/obs/node/n1/hooks"), why="n1 has hooks")
+    node.raftd.close()
+    wait(lambda: phone.told, node.daemon.log)
+    node.raftd = FakeRaftd(str(node.root / "run"), "n1", store, roles=("hookd", "any"))
+    wait(lambda: len(phone.told) == 2, node.daemon.log)
+    assert [(call["about"], call["state"]) for call in phone.told] == [
+        ("daemon raftd of n1", "begun"), ("daemon raftd of n1", "over")]
+    assert "systemctl restart jaco-raftd" in phone.told[0]["remedy"]
+
+
+def test_next_node_takes_over_notifications_without_repeating_them(start, store, phone):
+    one, two = (start(name, "  url: %s\n" % phone.url) for name in ("n1", "n2"))
+    lose(store, "n3")
+    wait(lambda: phone.told, one.daemon.log)
+    store.wait(lambda: "told" in (store.get("/obs/node/n2/hooks") or {}), why="n2 knows what was told")
+    one.daemon.kill()
+    lose(store, "n1")
+    wait(lambda: len(phone.told) == 2, two.daemon.log)
+    assert [(call["node"], call["about"]) for call in phone.told] == [("n1", "node n3"), ("n2", "node n1")]
+
+
+def test_older_node_without_a_hook_list_notifies_all_hooks(start, store, phone):
+    store.put("/obs/node/n1/hooks", {})
+    two = start("n2", "  url: %s\n" % phone.url)
+    two.daemon.wait_status("n1 calls")
+    store.put("/obs/node/n1/hooks", {"message": "it does not answer"})
+    two.daemon.wait_status("n2 calls")
+
+
+def test_next_node_notifies_when_the_first_loses_its_hooks(start, store, phone):
+    one, two = (start(name, "  url: %s\n" % phone.url) for name in ("n1", "n2"))
+    store.wait(lambda: None not in [store.get("/obs/node/%s/hooks" % name) for name in ("n1", "n2")], why="hooks")
+    one.daemon.kill()
+    one.daemon.configure("node_name: n1\n")
+    one.daemon.start()
+    store.wait(lambda: store.get("/obs/node/n1/hooks") is None, why="n1 has none")
+    lose(store, "n3")
+    wait(lambda: phone.told, two.daemon.log)
+    assert [(call["node"], call["about"]) for call in phone.told] == [("n2", "node n3")]
+
+
+def test_rollouts_and_certificate_failures_are_notified(start, store, phone):
+    node = start("n1", "  url: %s\n" % phone.url)
+    now = int(time.time() * 1000)
+    web = {"name": "web", "spec_hash": "s", "replicas": 0, "placement": "spread"}
+    rollout = {"deployment": "shop", "service": "web", "state": "completed", "to_revision": 2, "done": 1, "total": 1,
+               "started": now, "updated": now}
+    store.put("/rollout/shop/web", rollout)
+    store.put("/deployment/shop", {"name": "shop", "revision": 2, "updated": now, "services": [web]})
+    wait(lambda: "shop: revision 2 is running" in phone.texts(), node.daemon.log)
+    store.put("/rollout/shop/web", dict(rollout, state="rolled_back", from_revision=2, to_revision=3,
+                                        code="health_gate_failed", reason="exit 1"))
+    store.put("/deployment/shop", {"name": "shop", "revision": 4, "undoes": 3, "updated": now, "services": [web]})
+    wait(lambda: any("revision 3 failed and was rolled back: exit 1; fix this" in t for t in phone.texts()),
+         lambda: (phone.told, node.daemon.log()))
+    store.put("/route/a.test/", {"deployment": "shop", "domain": "a.test", "path": "/", "service": "web", "port": 80,
+                                 "tls": "auto", "revision": 1})
+    store.put("/obs/node/n1/certs", {"waiting": [{"domain": "a.test", "state": "failed", "message": "no such name",
+                                                  "since": now, "next": now}]})
+    wait(lambda: any(call["about"] == "certificate of a.test" and "no such name" in call["text"]
+                     for call in phone.told),
+         lambda: (phone.told, node.daemon.log()))
+    assert [call["event"] for call in phone.told] == ["rollout", "rollout", "certificate"]
+
+
+def test_burst_of_events_is_batched(start, store, phone):
+    phone.status = 503
+    node = start("n1", "  url: %s\n" % phone.url)
+    for n in range(100, 160):
+        store.put("/node/n%d" % n, {"host": "n%d" % n, "raft_id": n, "intent": "active"})
+        lose(store, "n%d" % n)
+    wait(lambda: "status 503" in node.daemon.log(), node.daemon.log)
+    phone.status = 200
+    wait(lambda: any("more changes" in text for text in phone.texts()), lambda: (phone.told, node.daemon.log()))
+    assert len(phone.told) < 20
+
+
+def test_hooks_test_reports_the_result_of_each_hook(start, phone):
+    node = start("n1", "  command: /no/such/program\n  url: %s\n" % phone.url)
+    done = node.daemon.call("hooks.test")["results"]
+    assert [bool(row["told"]) for row in done] == [False, True] and "jaco-hookd cannot run it" in done[0]["message"]
+    assert phone.told[0]["event"] == "test" and "secret" not in str(done)

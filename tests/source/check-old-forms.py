@@ -1,0 +1,30 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Two old idioms may only become rarer: keys of the store as string literals, and errors passed up by hand."""
+import re
+
+import source
+
+SLACK = 10  # a limit this far above its count would let the idiom spread again
+
+PREFIXES = re.findall(r'^KEYSPACE\(\w+, +"([^"]+)"', source.text("libjaco/wire/def/state.def"), re.M)
+FORMS = (  # pattern, limit, the form to use
+    ('"(?:%s)(?!(?<=/)")' % "|".join(PREFIXES), 278, "libjaco/daemon/keys.h"),  # a bare prefix is no key
+    (r"-\(int\)[\w>-]*\berr->code", 977, "jaco_err_pass()"),
+)
+
+
+def main():
+    verdict = source.Verdict()
+    texts = [source.text(name) for name in source.tracked(".c", ".h") if not name.startswith("tests/")]
+    for pattern, limit, better in FORMS:
+        count = sum(len(re.findall(pattern, text)) for text in texts)
+        verdict.checked += count
+        if count > limit:
+            verdict.wrong("this change", f"{count} places do without {better}, and the limit is {limit}")
+        elif count < limit - SLACK:
+            verdict.wrong("tests/source/check-old-forms.py", f"lower the limit {limit} to {count}")
+    verdict.end()
+
+
+main()
