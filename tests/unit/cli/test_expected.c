@@ -415,6 +415,7 @@ JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(backup_of_a_directory_wakes_its_service),
 	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
 	JT_RUN(an_old_listing_does_not_bring_back_data_that_was_given_up),
+	JT_RUN(data_that_was_just_given_up_is_not_expected_until_it_is_listed_again),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
 	JT_RUN(status_names_the_data_of_a_lost_node_and_then_the_restore),
 	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup))
