@@ -29,9 +29,9 @@ libproxyd = static_library('proxyd',
     files('replica/check.c', 'replica/h2c.c', 'replica/hang.c', 'replica/hold.c', 'replica/knock.c',
           'replica/probe.c', 'replica/queue.c', 'replica/tls_client.c', 'replica/transparent.c', 'replica/upstream.c'),
     files('worker/part.c', 'worker/pipes.c', 'worker/worker.c'),
-    dependencies: [dep_jaco, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread],
+    dependencies: [dep_rules, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread],
     c_args: proxyd_args, implicit_include_directories: false)
 dep_proxyd = declare_dependency(link_with: libproxyd,
-    dependencies: [dep_jaco, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread])
+    dependencies: [dep_rules, dep_proxyd_pure, dep_openssl, dep_crypt, dep_nghttp2, dep_thread])
 daemon_programs += executable('jaco-proxyd', build_version, files('main.c'), dependencies: dep_proxyd, install: true,
     install_dir: libexecdir)

@@ -37,6 +37,12 @@ bool jaco_operation_holds(const struct wire_operation *operation, const char *ho
 	       operation->phase == JACO_PHASE_SWITCH && jaco_str_eq(operation->node, host);
 }
 
+bool jaco_operation_pauses(const struct wire_operation *operation)
+{
+	return operation->source == JACO_SOURCE_STANDBY && !operation->abandons &&
+	       operation->phase != JACO_PHASE_DONE && operation->phase != JACO_PHASE_FAILED;
+}
+
 const char *jaco_operation_previous(const struct wire_operation *operation,
 				    const struct wire_operation_volume *volume,
 				    struct jaco_arena *arena)

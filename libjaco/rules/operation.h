@@ -21,6 +21,10 @@ bool jaco_operation_is_directory(const struct wire_operation *operation);
  * copy of a move or a promotion, and while the directories of a database are exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
+/* Is it a planned promotion whose services do not run again yet?  That takes seconds, so the
+ * ingress delays the deployment's requests instead of letting them fail. */
+bool jaco_operation_pauses(const struct wire_operation *operation);
+
 /* The name under which the previous data of @volume is kept after the switch.  For a directory,
  * that is the data which the operation's node had at its path. */
 const char *jaco_operation_previous(const struct wire_operation *operation,

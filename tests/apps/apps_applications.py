@@ -60,10 +60,10 @@ class Application:
                     "%s: found %s instead of %s" % (place, sorted(found), self.entries))
         return True
 
-    def add_entry(self):
+    def add_entry(self, write=None):
         entry = "entry%dx" % next(self.numbers)
         self.unacknowledged.add(entry)
-        self.write(entry)
+        (write or self.write)(entry)
         self.unacknowledged.remove(entry)
         self.entries.append(entry)
 
@@ -115,9 +115,15 @@ class Notes(Application):
         self.jaco("run -e DJANGO_SUPERUSER_PASSWORD=%s notes/web -- python manage.py createsuperuser --noinput "
                   "--username %s --email me@example.com" % (PASSWORD, USER))
 
-    def write(self, entry):
+    def log_in(self):
         browser = self.browser()
         browser.submit("/accounts/login/", username=USER, password=PASSWORD)
+        return browser
+
+    def write(self, entry):
+        self.post(self.log_in(), entry)
+
+    def post(self, browser, entry):
         field = "body" if 'name="body"' in browser.open("/new/") else "text"
         require(entry in browser.submit("/new/", **{field: "about " + entry}), "the new note is not shown")
 

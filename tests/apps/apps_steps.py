@@ -5,10 +5,12 @@ import contextlib
 import re
 import shlex
 import threading
+import time
 import traceback
 
 from apps_applications import Git, Notes, Wiki, require
 from lab import Refused, wait_for
+from lab_firmware import firmware
 from lab_world import each
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
@@ -190,9 +192,57 @@ def reboot_each_server(cluster, applications):
             cluster.wait_until_well()
         cluster.use(servers)
         for_each(applications, lambda application: application.use())
-    for application in notes:
-        with known_fault(application, "requests that use the database fail while it switches", is_certain=False):
-            require(not any(errors), "%d requests failed" % sum(map(len, errors)))
+    for_each(notes, lambda _: require(not any(errors), "%d requests failed" % sum(map(len, errors))))
+
+
+@contextlib.contextmanager
+def author(application):
+    """Writes notes over and over.  Yields the list of its errors, and that of the times of its successes."""
+    errors, times, done, browser = [], [], threading.Event(), application.log_in()
+
+    def write():
+        while not done.wait(0.2):
+            try:
+                application.add_entry(lambda entry: application.post(browser, entry))
+                times.append(time.monotonic())
+            except Refused as e:
+                errors.append(str(e))
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield errors, times
+    finally:
+        done.set()
+        thread.join()
+
+
+def unused_volumes(cluster):
+    return {(row["node"], row["volume"]) for row in cluster.get("volume list")
+            if not {"used_by", "data_of", "standby_of"} & set(row)}
+
+
+@step_of_cluster
+def reboot_with_one_command(cluster, applications):
+    @contextlib.contextmanager
+    def outage(server):
+        cluster.use(cluster.without(server))
+        yield
+        cluster.use(servers)
+
+    servers, notes = cluster.servers, [application for application in applications if isinstance(application, Notes)]
+    unused = unused_volumes(cluster)
+    with contextlib.ExitStack() as stack:
+        clients = [(stack.enter_context(visitor(one)), *stack.enter_context(author(one))) for one in notes]
+        with firmware(servers, outage) as rebooted:
+            cluster.jaco("server reboot")
+    require(len(rebooted) == len(servers), "%d servers rebooted" % len(rebooted))
+    for application, (reads, writes, times) in zip(notes, clients):
+        cluster.say("%d notes; %d failed; pauses: %s" % (len(times), len(writes), ", ".join(
+            "%.1f s" % (b - a) for a, b in zip(times, times[1:]) if b - a > 1.5)), "".join(writes[:3]))
+        for_each([application], lambda _: require(not reads, "%d reads failed: %s" % (len(reads), reads[:1])))
+    cluster.wait_until_well()
+    for_each(applications, lambda application: application.use())
+    require(unused_volumes(cluster) <= unused, "a volume is left over")
 
 
 def lose_server(cluster, applications, server):

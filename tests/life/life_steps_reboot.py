@@ -1,48 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Planned reboots, which must cost the customers next to nothing."""
-import contextlib
-import threading
 import time
 
-from lab import NOT_YET, wait_for
+from lab_firmware import firmware
 from life_clients import is_good, summarize
 from life_judge import must_hold
 from life_step import ALONE, Violation, is_running, step
 from life_steps_standby import ready_standbys
-
-
-def is_stopping(server):
-    try:
-        return "stopping" in server.run("systemctl is-system-running; true")
-    except (*NOT_YET, OSError, IndexError):
-        return server.process.poll() is not None
-
-
-@contextlib.contextmanager
-def firmware(act):
-    """Boots each server that shuts down.  Clients leave it out meanwhile.  Yields the servers in that order."""
-    company, over, rebooted = act.company, threading.Event(), []
-
-    def attend(server):
-        while not over.wait(0.3):
-            if is_stopping(server):
-                with act.outage(server):
-                    rebooted.append(server)
-                    server.process.wait()
-                    server.power_cut()
-                    server.power_on()
-                    wait_for("the return of " + server.name, lambda: any(
-                        row["host"] == server.name and row["state"] in ("ready", "cordoned")
-                        for row in server.get("get nodes")), 120)
-    threads = [threading.Thread(target=attend, args=(server,), daemon=True) for server in company.connected()]
-    for thread in threads:
-        thread.start()
-    try:
-        yield rebooted
-    finally:
-        over.set()
-        for thread in threads:
-            thread.join(180)
 
 
 def stateless_places(company):
@@ -67,7 +31,7 @@ def reboot_servers(act):
     company, start = act.company, time.monotonic()
     places, unused, standbys = stateless_places(company), unused_volumes(company), ready_standbys(company)
     has_room = len(company.uncordoned()) == len(company.connected()) > 2
-    with firmware(act) as rebooted:
+    with firmware(act.company.connected(), act.outage) as rebooted:
         act.insist("jaco server reboot --run 'touch /run/reboot-required' --if-needed")
     outcomes = company.clients.outcomes(start)
     report_cost(company, outcomes)
@@ -113,7 +77,7 @@ def stop_jaco_on_primary(act):
 @step(ALONE, weight=0.5, has_command=False)
 def reboot_all_at_once(act):
     """No server finds another one to take over, and none may wait for that."""
-    with firmware(act) as rebooted:
+    with firmware(act.company.connected(), act.outage) as rebooted:
         servers = act.company.connected()
         for server in servers:
             server.run("systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot")

@@ -8,6 +8,8 @@
 #include "daemons/proxyd/control/config.h"
 #include "daemons/proxyd/control/pages.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ingress.h"
 #include "libjaco/wire/records.h"
 
@@ -37,6 +39,25 @@ static uint32_t routing_hold_ms(const struct builder *b, const char *deployment,
 			       routing_sleep_state(b->view, deployment, service) != ROUTE_STAYS_UP
 		       ? hold_ms
 		       : 0;
+}
+
+/* The end of the pause for a planned switch in @deployment, in monotonic time; 0: none.  It takes
+ * at most half of @hold_ms, so no request is refused for having waited. */
+static int64_t routing_pause_end_ms(struct builder *b, const char *deployment, uint32_t hold_ms)
+{
+	const char *prefix =
+		jaco_keys_operation(&b->arena, jaco_arena_printf(&b->arena, "%s/", deployment));
+	int64_t most_ms = JACO_MIN(hold_ms / 2, (uint32_t)ROUTE_PAUSE_MS), left_ms = 0;
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(b->view, prefix, entry) { /* tables_trim() has dropped all others */
+		const struct wire_operation *operation = entry->msg;
+		int64_t age_ms = jaco_time_wall_ms() - (int64_t)operation->started;
+
+		if (age_ms > -most_ms) /* else a clock is wrong */
+			left_ms = JACO_MAX(left_ms, most_ms - JACO_MAX(age_ms, 0));
+	}
+	return left_ms ? jaco_time_now().ns / JACO_MS + left_ms : 0;
 }
 
 static const uint32_t *routing_targets(struct builder *b, const char *deployment,
@@ -285,6 +306,7 @@ static void routing_set_service(struct builder *b, const struct wire_route *r, u
 	route->is_compared = routing_is_compared(b->tables, r->deployment, r->service);
 	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
 	route->hold_ms = routing_hold_ms(b, r->deployment, r->service, hold_ms);
+	route->paused_until_ms = routing_pause_end_ms(b, r->deployment, route->hold_ms);
 	route->send_proxy = routing_expects_proxy(b->tables, r);
 }
 

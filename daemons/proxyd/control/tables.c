@@ -14,6 +14,7 @@
 #include "libjaco/daemon/trim.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/wire.h"
 
@@ -39,6 +40,8 @@ enum jaco_view_need tables_trim(const struct jaco_desc *desc, void *msg, const c
 	if (desc == &wire_obs_replica_desc)
 		return jaco_trim_observed(msg);
 	if (desc == &wire_subnet_desc && !jaco_str_eq(subnet->host, host))
+		return JACO_VIEW_NOTHING;
+	if (desc == &wire_operation_desc && !jaco_operation_pauses(msg))
 		return JACO_VIEW_NOTHING;
 	if (desc != &wire_obs_firewall_desc)
 		return JACO_VIEW_WHOLE;
@@ -223,8 +226,9 @@ static void tables_digest_targets(struct jaco_buf *buf, const struct tables *tab
 
 static void tables_digest(const struct jaco_view *view, struct tables *out)
 {
-	static const char *const prefixes[] = {"/route/",  "/tcproute/", "/cert/",
-					       "/domain/", "/sleep/",    TABLES_CHALLENGES};
+	static const char *const prefixes[] = {"/route/",        "/tcproute/", "/cert/",
+					       "/domain/",       "/sleep/",    "/operation/",
+					       TABLES_CHALLENGES};
 	jaco_auto(jaco_buf) struct jaco_buf buf = JACO_BUF_INIT;
 	char text[JACO_NETMATCH_TEXT_BYTES];
 	const struct jaco_view_entry *entry;

@@ -398,6 +398,7 @@ static struct route *route_copy_login(struct route_table *table, const struct ro
 		.n_cors = guarded->n_cors,
 		.connect_ms = guarded->connect_ms,
 		.hold_ms = spec->hold_ms,
+		.paused_until_ms = spec->paused_until_ms,
 		.response_ms = JACO_MIN(route_response_ms(guarded, false), (uint32_t)ROUTE_AUTH_MS),
 		.idle_ms = ROUTE_AUTH_MS,
 		.balance = BALANCE_LEAST,

@@ -26,6 +26,7 @@
 
 /* Defaults. */
 #define ROUTE_CONNECT_MS   5000
+#define ROUTE_PAUSE_MS           15000   /* for a planned switch of the deployment's data */
 #define ROUTE_HOLD_MS      30000   /* from the loss of the last replica */
 #define ROUTE_RESPONSE_MS  60000   /* until the response head */
 #define ROUTE_IDLE_MS            300000  /* silence within a response */
@@ -140,6 +141,7 @@ struct route {
 	struct bucket_rule rate; /* per client; burst 0: unlimited */
 	uint32_t connect_ms;
 	uint32_t hold_ms;              /* how long requests may wait for a replica; 0: not at all */
+	int64_t paused_until_ms;       /* requests wait until then, even if there are replicas */
 	uint32_t response_ms, idle_ms; /* 0: default; see route_response_ms(), route_idle_ms() */
 	enum balance_kind balance;
 	const char *hash_header;   /* NULL: by client address */

@@ -111,13 +111,19 @@ static const struct route *choice_find_successor(const struct route_table *table
 	return old->guarded ? route_login(route) : route;
 }
 
+const struct route *choice_find_current(const struct stream *s)
+{
+	const struct hold *now = s->part.worker->hold;
+
+	return now == s->hold ? s->route : choice_find_successor(now->table, s->route);
+}
+
 void choice_refresh(struct stream *s)
 {
 	struct hold *now = s->part.worker->hold;
-	const struct route *route =
-		now == s->hold ? NULL : choice_find_successor(now->table, s->route);
+	const struct route *route = choice_find_current(s);
 
-	if (!route)
+	if (!route || now == s->hold)
 		return;
 	if (route->queue != s->route->queue) /* the route now leads to another service */
 		queue_leave(&s->waiter);

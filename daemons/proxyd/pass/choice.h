@@ -12,6 +12,9 @@
 /* Read the request's balance key, sticky cookie, canary group and CORS origin. */
 void choice_begin(struct stream *stream, const struct stream_start *start);
 
+/* The route of @stream in the current table; NULL if it was removed or cannot take the request. */
+const struct route *choice_find_current(const struct stream *stream);
+
 /* Switch to the current route table: replicas may change between attempts. */
 void choice_refresh(struct stream *stream);
 

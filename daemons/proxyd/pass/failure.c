@@ -88,6 +88,31 @@ bool failure_wait(struct stream *s)
 	return true;
 }
 
+static bool failure_is_paused(const struct stream *s, const struct route *route)
+{
+	return route && route->paused_until_ms > s->part.worker->now_ms;
+}
+
+/* Pauses that overlap can outlast the hold time, at whose end the request would be refused. */
+bool failure_pause(struct stream *s)
+{
+	bool is_late =
+		s->waiter.line && s->waiter.until_ms - s->part.worker->now_ms < ATTEMPT_CHECK_MS;
+
+	if (is_late || !failure_is_paused(s, s->route) || !failure_wait(s))
+		return false;
+	s->was_paused = true;
+	return true;
+}
+
+/* Either the database stopped under the request, or the request is one of the first afterwards,
+ * and got a connection to the old database from the application's pool. */
+bool failure_blames_switch(struct stream *s)
+{
+	return attempt_is_repeatable(s) && attempt_may_retry(s) &&
+	       (s->was_paused || failure_is_paused(s, choice_find_current(s)));
+}
+
 bool failure_resume(struct stream *s)
 {
 	attempt_reset(s);

@@ -21,6 +21,13 @@ void failure_unavailable(struct stream *stream);
 /* Queue the request until its service has a replica.  Returns false if it may not wait. */
 bool failure_wait(struct stream *stream);
 
+/* Queue the request if its route is paused.  Returns false if it goes to a replica now. */
+bool failure_pause(struct stream *stream);
+
+/* The replica has responded with a server error.  Returns true if a switch of the deployment's data
+ * may be the cause, and the caller sends the request again. */
+bool failure_blames_switch(struct stream *stream);
+
 /* The queue lets the request try again.  Returns "retry". */
 bool failure_resume(struct stream *stream);
 

@@ -237,6 +237,10 @@ static bool stream_process_head(struct stream *s, int bytes)
 		return false;
 	}
 	balance_succeeded(&s->upstream->peer);
+	if (JACO_UNLIKELY(head->status >= 500) && failure_blames_switch(s)) {
+		stream_retry(s);
+		return false;
+	}
 	queue_leave(&s->waiter);
 	s->status = head->status;
 	s->is_started = true;
@@ -472,12 +476,15 @@ static void stream_attempt(struct stream *s)
 				     .server_name = s->route->server_name,
 				     .preface = s->preface,
 				     .preface_n = s->preface_n};
-	struct upstream *chosen = choice_of(s);
+	struct upstream *chosen;
 
 	s->tries++;
 	if (s->upstream)
 		upstream_unref(s->upstream);
 	s->upstream = NULL;
+	if (JACO_UNLIKELY(s->route->paused_until_ms) && failure_pause(s))
+		return;
+	chosen = choice_of(s);
 	if (!chosen) {
 		if (!failure_wait(s))
 			failure_unavailable(s);

@@ -88,6 +88,7 @@ struct stream {
 	bool keep_uconn;         /* the replica allows reuse of the connection */
 	bool is_canary;          /* the client is in the route's canary group */
 	bool is_upload_broken;   /* sending the request to the replica failed */
+	bool was_paused;         /* it has waited for a switch of the deployment's data */
 	bool only_new;           /* retry: other pooled connections may be closed too */
 	bool owes_end;           /* h2c: the end of the request is not sent yet */
 	bool up_shut, down_shut; /* tunnel: half-closed */

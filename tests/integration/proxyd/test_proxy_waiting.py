@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Requests and connections wait for a replica while their service has none."""
+import queue
 import resource
+import select
 import socket
 import threading
 import time
@@ -117,3 +119,74 @@ def test_requests_wait_only_for_a_service_with_desired_replicas(node, lab):  # n
     peer.send(GET)
     put_replica(store, 0, "127.0.0.1", state="pulling", generation=2, intent="drain")  # scaled to 0
     assert peer.response()[0] == 503
+
+
+def switch(store, phase, deployment="shop", **more):
+    """A promotion, and the wait until proxyd has it."""
+    store.put("/operation/%s/1" % deployment, {
+        "deployment": deployment, "id": 1, "kind": "promotion", "source": "standby", "phase": phase, "part": "db",
+        "volumes": [], "created": 1, "started": int(time.time() * 1000), "since": 1, **more})
+    put_replica(store, 0, "127.0.0.1")
+    store.wait(lambda: ingress(store).get("generation", 0) >= store.desired)
+
+
+def ask_node(node, raw=GET):  # noqa: F811
+    peer = Peer(socket.create_connection(("127.0.0.1", node.port), LIMIT))
+    peer.send(raw)
+    return peer
+
+
+def is_silent(peer):
+    return not select.select([peer.sock], [], [], 0.5)[0]
+
+
+POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 4\r\n\r\nbody"
+
+
+def test_requests_wait_only_for_a_planned_switch_of_their_own_deployment(node, lab):  # noqa: F811
+    route(node.store, "a.test", lab.replica())
+    switch(node.store, "hold", deployment="blog")
+    switch(node.store, "hold", abandons=True)
+    assert ask_node(node).response()[0] == 200
+    switch(node.store, "hold")
+    reader, writer = ask_node(node), ask_node(node, POST)
+    switch(node.store, "watch")
+    assert is_silent(reader) and is_silent(writer)
+    switch(node.store, "done")
+    assert reader.response()[0] == 200 and writer.response()[2].endswith(b"body")
+
+
+def test_requests_are_passed_on_if_a_switch_does_not_end(node, lab):  # noqa: F811
+    route(node.store, "a.test", lab.replica(), hold_ms=6000)
+    switch(node.store, "hold")
+    assert ask_node(node).response()[0] == 200
+
+
+def test_only_a_read_that_fails_around_a_switch_is_sent_again(node, lab):  # noqa: F811
+    statuses, arrived = queue.Queue(), queue.Queue()
+
+    def serve(peer, n):
+        while True:
+            arrived.put(peer.head())
+            peer.send("HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % statuses.get(timeout=LIMIT))
+
+    def answer(status):
+        arrived.get(timeout=LIMIT)
+        statuses.put(status)
+
+    route(node.store, "a.test", lab.replica(serve))
+    switch(node.store, "done")
+    reader = ask_node(node)
+    answer(500)
+    assert reader.response()[0] == 500
+    reader, writer = ask_node(node), ask_node(node, "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n")
+    for _ in range(2):
+        arrived.get(timeout=LIMIT)
+    switch(node.store, "hold")
+    for _ in range(2):
+        statuses.put(500)   # the database has stopped under both
+    assert writer.response()[0] == 500 and is_silent(reader)
+    switch(node.store, "done")
+    answer(500)             # a pooled connection to the old one
+    answer(200)
+    assert reader.response()[0] == 200
