@@ -17,7 +17,7 @@
 enum { RANK_WORD = 1, RANK_STDERR = 2, RANK_TRACE = 4 };
 
 /* The reason is quoted in messages and sent to hooks, where colors would be noise. */
-static void words_sanitize(char *line)
+void last_output_sanitize(char *line)
 {
 	bool is_utf8 = jaco_str_is_utf8(line, strlen(line));
 	char *out = line;
@@ -93,7 +93,7 @@ bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, con
 	if (words_skip_meter(&text, &n))
 		return false;
 	jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, LINE_BYTES), text);
-	words_sanitize(line);
+	last_output_sanitize(line);
 	if (!line[0] || words_is_repeat(words, used, line))
 		return line[0];
 	room = LAST_OUTPUT_BYTES - 1 - strlen(line) - strlen(SEPARATOR);

@@ -22,6 +22,9 @@
 bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, const char *text,
 		     size_t n);
 
+/* Make @line printable in place, as last_output_add() does. */
+void last_output_sanitize(char *line);
+
 /* The end of a program's output without its stack traces, and with the line that states the error.
  * Starts zeroed. */
 struct last_output {

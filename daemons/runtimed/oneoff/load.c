@@ -12,6 +12,7 @@
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 
 #define POLL_MS     1
 #define READ_BYTES  65536
@@ -72,7 +73,8 @@ struct load {
 	struct runtimed *rt;
 	struct jaco_arena arena;
 	const char *load, *check;
-	bool is_kept;
+	bool is_kept, may_omit;
+	const char *omitted; /* what the load could not make; NULL: nothing */
 	enum load_step step;
 	struct once *once; /* the database; NULL: it has exited */
 	struct engine_attach *attach;
@@ -88,7 +90,7 @@ struct load {
 	struct jaco_timer room;
 	char log[LAST_OUTPUT_BYTES];   /* last stderr lines of the database */
 	char words[LAST_OUTPUT_BYTES]; /* last stderr lines of the command */
-	char found[LAST_OUTPUT_BYTES]; /* last stdout line of the check */
+	char found[LAST_OUTPUT_BYTES]; /* last line of the check, or last error of the load */
 	bool is_new_line;
 	load_done_fn *done;
 	void *ctx;
@@ -129,8 +131,11 @@ static void load_finish(struct load *load, const char *problem)
 	char found[LAST_OUTPUT_BYTES] = "";
 
 	load_stop_all(load);
-	(void)last_output_add(found, "", load->found, strlen(load->found));
-	load->done(load->ctx, problem, found);
+	if (load->check)
+		(void)last_output_add(found, "", load->found, strlen(load->found));
+	load->done(load->ctx, problem,
+		   load->omitted ? jaco_arena_printf(&load->arena, "%s; %s", found, load->omitted)
+				 : found);
 }
 
 static void load_fail_status(struct load *load, const char *what, int status, const char *words)
@@ -165,7 +170,7 @@ static void load_on_output(void *ctx, bool is_stderr, const void *data, size_t n
 
 	if (is_stderr)
 		(void)last_output_add(load->words, "", data, n);
-	else if (load->step == LOAD_CHECK)
+	if (load->step == (is_stderr ? LOAD_LOAD : LOAD_CHECK))
 		load_keep_last_line(load, data, n);
 }
 
@@ -181,6 +186,19 @@ static void load_on_start(void *ctx)
 
 static void load_advance(struct load *load);
 
+/* The line is longer than last_output_add() keeps, and names objects of the dump. */
+static void load_note_omitted(struct load *load)
+{
+	char *text = jaco_arena_strdup(&load->arena, load->found);
+
+	last_output_sanitize(text);
+	load->omitted = text;
+	if (load->may_omit)
+		load_advance(load);
+	else
+		load_finish(load, text);
+}
+
 static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct load *load = ctx;
@@ -192,6 +210,8 @@ static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 		load_finish(load, err->text);
 	else if (status == 0 || load->step == LOAD_AWAIT)
 		load_advance(load);
+	else if (load->step == LOAD_LOAD && status == JACO_RECIPE_PARTLY)
+		load_note_omitted(load);
 	else if (load->step == LOAD_PLACES)
 		load_finish(load, *load->words ? load->words : "cannot list the loaded files");
 	else
@@ -224,6 +244,8 @@ static void load_run(struct load *load, enum load_step step, const char *script,
 		jaco_strings_add(&load->arena, &argv, args->items[i]);
 	load->step = step;
 	load->words[0] = '\0';
+	if (step == LOAD_CHECK)
+		load->found[0] = '\0';
 	load->attach = engine_attach(load->rt->engine, container,
 				     &(struct engine_attach_spec){.command = &argv, .env = &env},
 				     &command_ops, load);
@@ -454,6 +476,7 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	load->load = jaco_arena_strdup(&load->arena, spec->load);
 	load->check = spec->check ? jaco_arena_strdup(&load->arena, spec->check) : NULL;
 	load->is_kept = spec->places != NULL;
+	load->may_omit = spec->may_omit;
 	load->done = done;
 	load->ctx = ctx;
 	jaco_life_begin(&load->life, load->rt->loop, load_on_over);

@@ -13,6 +13,8 @@ struct load_spec {
 	const char *load, *check; /* shell commands; @check may be NULL */
 	/* Where the data goes: once_replace_mounts().  NULL: nowhere, for a drill. */
 	const struct jaco_pairs *places;
+	/* JACO_RECIPE_PARTLY is no failure, and what is missing is appended to @found. */
+	bool may_omit;
 };
 
 /* @problem is "" if the dump was loaded; @found is then the last line that the check printed. */

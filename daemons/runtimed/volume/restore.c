@@ -197,6 +197,7 @@ static void restore_on_found(struct fill *fill)
 	}
 	spec.load = backup->load;
 	spec.check = backup->check;
+	spec.may_omit = backup->recipe != NULL;
 	restore->load = load_begin(&spec, fd, restore_on_loaded, fill);
 }
 

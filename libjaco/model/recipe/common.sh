@@ -15,6 +15,12 @@ fail() {
 	exit 1
 }
 
+# End a load that has all rows, but not all that belongs to them.
+fail_partly() {
+	printf '%s\n' "$*" >&2
+	exit 81 # JACO_RECIPE_PARTLY
+}
+
 # Print the first of these programs that the image has.
 find_program() {
 	for program; do

@@ -232,8 +232,10 @@ static void initial_check_mysql(struct initial *initial)
 /* While there is no user, the server lets a local client create the first one. */
 static void initial_check_mongo(struct initial *initial)
 {
-	struct initial_setting user = initial_get(initial, "MONGO_INITDB_ROOT_USERNAME", NULL);
-	struct initial_setting password = initial_get(initial, "MONGO_INITDB_ROOT_PASSWORD", NULL);
+	struct initial_setting user =
+		initial_get(initial, "MONGO_INITDB_ROOT_USERNAME", "MONGODB_INITDB_ROOT_USERNAME");
+	struct initial_setting password =
+		initial_get(initial, "MONGO_INITDB_ROOT_PASSWORD", "MONGODB_INITDB_ROOT_PASSWORD");
 	const char *account = initial_name(user.after, "USER"), *login = account;
 
 	if (initial_note_change(initial, user)) {

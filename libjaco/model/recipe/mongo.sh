@@ -31,16 +31,25 @@ is_ready() {
 	is_final_server && "$shell" --quiet --norc --host 127.0.0.1 --port "$port" --eval 'quit(0)'
 }
 
+# Use the variables that begin with $1, or else $2.  Unlike the list of databases, the query fails for a user who may
+# see only some of them.
+log_in() {
+	user=$(setting "$1_INITDB_ROOT_USERNAME") password=$(setting "$1_INITDB_ROOT_PASSWORD")
+	[ "$user" ] || user=$(setting "$2_INITDB_ROOT_USERNAME")
+	[ "$password" ] || password=$(setting "$2_INITDB_ROOT_PASSWORD")
+	kind=$(query 'must(db.adminCommand({getCmdLineOpts: 1})); var hello = db.isMaster();
+		print(hello.setName || hello.isreplicaset ? "replica" : "single")' 2>&1)
+}
+
+# MongoDB's own image prefers the variables that begin with MONGODB, and Docker's ignores them.
 connect() {
 	find_program mongodump >/dev/null
 	shell=$(find_program mongosh mongo)
-	port=$(option port) user=$(setting MONGO_INITDB_ROOT_USERNAME) password=$(setting MONGO_INITDB_ROOT_PASSWORD)
+	port=$(option port)
 	port=${port:-27017}
 	export HOME=/tmp # mongosh writes there
 	await is_ready
-	# Unlike the list of databases, this fails for a user who may see only some of them.
-	kind=$(query 'must(db.adminCommand({getCmdLineOpts: 1})); var hello = db.isMaster();
-		print(hello.setName || hello.isreplicaset ? "replica" : "single")' 2>&1) ||
+	log_in MONGO MONGODB || log_in MONGODB MONGO || log_in MONGO MONGO ||
 		fail "cannot log in with MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD: $kind"
 	[ "$kind" = single ] || fail "a replica set cannot be restored from a dump. Back up its volume with stop: true"
 }

@@ -19,7 +19,9 @@ connect() {
 	[ "$password" ] || password=$(setting MYSQL_ROOT_PASSWORD)
 	export MYSQL_PWD="${password:-${MYSQL_PWD:-}}"
 	await is_ready
-	answer=$(sql -e 'select 1 from mysql.user limit 0' 2>&1) ||
+	answer=$(sql -e 'select 1 from mysql.user limit 0' 2>&1) && return
+	unset MYSQL_PWD # linuxserver's image gives it only to root@%, and root@localhost then refuses any password
+	sql -e 'select 1 from mysql.user limit 0' >/dev/null 2>&1 ||
 		fail "cannot log in as root with MARIADB_ROOT_PASSWORD or MYSQL_ROOT_PASSWORD: ${answer#ERROR*: }"
 }
 

@@ -4,7 +4,9 @@
 # pg_dumpall would leave out the settings of the database "postgres", or drop the role that loads it.
 header='-- JACO dump of PostgreSQL, format 1'
 end_of_roles='-- JACO: end of roles'
-scratch=jaco_restore # the database that load connects to while it replaces all others
+extension='-- JACO: extension' # before the roles: the number of its database, its name and its version
+scratch=jaco_restore           # the database that load connects to while it replaces all others
+omissions=jaco-not-restored.txt
 
 sql() {
 	psql -X -w -qAt -v ON_ERROR_STOP=1 "$@"
@@ -58,11 +60,26 @@ dump_roles() {
 	fi
 }
 
+dump_extensions() {
+	number=$((number + 1))
+	sql -F ' ' -c "select '$extension $number', extname, extversion from pg_extension
+		where extname || extversion ~ '^[A-Za-z0-9_.+-]+\$' order by 2"
+}
+
+# No row can look like the line with the number, because COPY doubles a backslash.
+dump_database() {
+	number=$((number + 1))
+	printf '%s\n' "\\set jaco_database $number"
+	pg_dump -w --create
+}
+
 dump() {
+	number=0
 	echo "$header"
+	for_each_database dump_extensions
 	dump_roles
 	echo "$end_of_roles"
-	for_each_database pg_dump -w --create
+	for_each_database dump_database
 	printf '%s\n' '\echo end of dump'
 }
 
@@ -80,46 +97,193 @@ clear_server() {
 	EOF
 }
 
-# Copy the roles from the dump.  The superuser exists already, and keeps the password that the service sets now.
-# The role of a standby belongs to the data that was dumped.
-copy_roles() {
+# pg_dump creates an extension in its default version.  Add a command to $edits that asks for the dumped one, or add
+# that to $absent.  The rows of TimescaleDB's catalog fit only the version that wrote them.
+choose_version() { # number of the database, name, version
+	case $1$2$3 in *[!A-Za-z0-9_.+-]*) return ;; esac
+	case $(sql -d $scratch -c "select version = default_version from pg_available_extension_versions
+		join pg_available_extensions using (name) where name = '$2' and version = '$3'" </dev/null) in
+	t) ;;
+	f) edits="$edits
+		/^\\\\set jaco_database $1\$/,/^CREATE [FPTV]/s/^\\(CREATE EXTENSION IF NOT EXISTS \"*$2\"* .*\\);\$/\\1 VERSION '$3';/
+		" ;;
+	*)
+		[ "$2" != timescaledb ] || fail "the backup needs $2 $3, which the image lacks. Use an image that has it"
+		case $absent in *" $2 $3"*) ;; *) absent="${absent:+$absent,} $2 $3" ;; esac
+		;;
+	esac
+}
+
+# Read the dump up to the end of the roles, into $roles.  The superuser $1 exists already, and keeps the password that
+# the service sets now.  The role of a standby belongs to the data that was dumped.
+read_roles() {
 	while IFS= read -r line && [ "$line" != "$end_of_roles" ]; do
 		case $line in
+		"$extension "*" "*" "*)
+			line=${line#"$extension "} name=${line#* }
+			choose_version "${line%% *}" "${name%% *}" "${line##* }"
+			continue
+			;;
 		"CREATE ROLE $1;" | "CREATE ROLE jaco_standby;" | "ALTER ROLE jaco_standby "*) continue ;;
 		"ALTER ROLE $1 WITH "*" PASSWORD '"*) [ -z "$password" ] || line="${line%% PASSWORD \'*};" ;;
 		esac
-		printf '%s\n' "$line"
+		roles="$roles$line
+"
 	done
+}
+
+# A dump runs with an empty search_path, and since version 17 so does every CREATE INDEX.  A function that names
+# something without its schema then fails in an index, a view or a constraint.  So each function gets a path of its
+# own until the end of the load.  The dump's own statements keep the empty one, so nobody can redirect their names.
+lend_paths=$(tr '\n\t' '  ' <<'SQL'
+drop schema if exists jaco_restore cascade; create schema jaco_restore;
+create function jaco_restore.lend() returns event_trigger language plpgsql set search_path = pg_catalog as $$
+declare f record; begin
+	for f in select p.oid::regprocedure::text as name, concat_ws(', ', pronamespace::regnamespace,
+			(select nullif(reset_val, '') from pg_settings where name = 'search_path'),
+			(select string_agg(substr(s, 13), ', ') from pg_db_role_setting, unnest(setconfig) s
+				where s like 'search_path=_%' and setdatabase in
+					(0, (select oid from pg_database where datname = current_database()))),
+			(select string_agg(distinct extnamespace::regnamespace::text, ', ') from pg_extension
+				where extnamespace >= 16384), 'public, jaco_restore') as path
+		from pg_proc p join pg_language l on l.oid = prolang
+		where lanname not in ('c', 'internal') and prokind = 'f'
+			and coalesce(proconfig::text, '') not like '%search_path=%' and p.oid in (
+			select objid from pg_event_trigger_ddl_commands()
+				where classid = 'pg_proc'::regclass and not in_extension
+			union all select d.objid from pg_event_trigger_ddl_commands() c
+				join pg_depend d on (d.refclassid, d.refobjid) = (c.classid, c.objid)
+				where d.classid = 'pg_proc'::regclass and deptype = 'e')
+	loop
+		execute format('select set_config(%L, %L, true); alter function %s set search_path from current;
+			set local search_path = pg_catalog', 'search_path', f.path, f.name);
+	end loop;
+end $$;
+create event trigger jaco_restore on ddl_command_end when tag in ('CREATE FUNCTION', 'CREATE EXTENSION')
+	execute procedure jaco_restore.lend();
+SQL
+)
+
+# ANALYZE calls the functions of indexes too.  The event triggers of the application must not see the changes.
+finish_database() {
+	sql -c analyze >/dev/null 2>&1 || true
+	sql <<-'EOF'
+		set session_replication_role = replica; set search_path = '';
+		drop schema if exists jaco_restore cascade;
+		select format('alter function %s reset search_path', oid::regprocedure) from pg_proc
+			where proconfig::text like '%public, jaco_restore"%' \gexec
+	EOF
+}
+
+# Print what the failed statement $1 makes, or fail if rows may depend on it.
+name_omission() {
+	set -f
+	# shellcheck disable=SC2086
+	set -- $1
+	case $* in
+	'CREATE INDEX '*) echo "index $3" ;;
+	'CREATE UNIQUE INDEX '*) echo "unique index $4" ;;
+	'CREATE VIEW '*) echo "view $3" ;;
+	'CREATE OR REPLACE VIEW '*) echo "view $5" ;;
+	'CREATE MATERIALIZED VIEW '* | 'REFRESH MATERIALIZED VIEW '*) echo "view ${4%;}" ;;
+	'CREATE FUNCTION '* | 'CREATE TRIGGER '* | 'CREATE RULE '* | 'CREATE STATISTICS '*)
+		echo "$(echo "$2" | tr '[:upper:]' '[:lower:]') ${3%%\(*}"
+		;;
+	'ALTER TABLE '*' ADD CONSTRAINT '*) set -- "$*" && set -- "${1#* ADD CONSTRAINT }" && echo "constraint ${1%% *}" ;;
+	'GRANT '*' ON '* | 'REVOKE '*' ON '*) set -- "$*" && set -- "${1#* ON * }" && echo "grants on ${1%%[ (]*}" ;;
+	'ALTER DEFAULT PRIVILEGES '*) echo 'default privileges' ;;
+	'ALTER '*' OWNER TO '* | 'ALTER INDEX '* | 'ALTER TABLE '*' CLUSTER ON '* | 'COMMENT ON '*) ;;
+	*) return 1 ;;
+	esac
+}
+
+# Print the reason, and end psql, which would take the rows of a missing table for statements.
+abort_load() {
+	kill -PIPE "$psql" 2>/dev/null || true # the shell would report any other signal
+	printf '%s\n' "${absent:+the image lacks$absent: }$1"
+	exit 1
+}
+
+# Decide about the error that psql has reported last.  A lack of memory or disk space is no property of the backup.
+judge_error() {
+	[ "$error" ] || return 0
+	case $is_archive$error in
+	true'42704: role "'*) ;; # an archive has no roles
+	*)
+		case $error in 5[378]* | XX*) abort_load "${error#*: }" ;; esac
+		name=$(name_omission "$statement") || abort_load "${error#*: }"
+		printf '%s\n' "-- ${error#*: }" "$statement" '' >>"$data/$omissions"
+		reason=${reason:-${error#*: }}
+		case ", $names, " in *", $name, "*) ;; *) names=${names:+$names${name:+, }}$name ;; esac
+		;;
+	esac
+	error='' statement=
+}
+
+# Read the process id and the output of psql.  Print what is missing; or fail, and print why.
+judge_load() {
+	read -r psql
+	error='' statement='' names='' reason='' last=
+	while IFS= read -r line; do
+		case $line in
+		psql:*': ERROR:  '*) judge_error && error=${line#*: ERROR:  } ;;
+		psql:*': STATEMENT:  '*) statement=${line#*: STATEMENT:  } ;;
+		psql:*': FATAL:  '* | psql:*': PANIC:  '* | psql:*': error: '*) judge_error && abort_load "${line#psql:*: }" ;;
+		'end of dump') judge_error ;;
+		*) [ -z "$statement" ] || statement="$statement
+$line" ;;
+		esac
+		case $statement in COPY* | CREATE*' TABLE '*'(') judge_error ;; esac
+		last=$line
+	done
+	judge_error
+	[ "$last" = 'end of dump' ] || abort_load "the dump is incomplete"
+	[ "$reason" ] || return 0
+	[ ${#names} -le 110 ] || names="$(printf %.110s "$names" | sed 's/, [^,]*$//') and more"
+	printf '%s (%.80s)\n' "cannot make ${names:-owners or comments}" "${absent:+the image lacks$absent: }$reason"
+}
+
+# Run the script on standard input in the database $1, and set $missing.
+run_script() {
+	# shellcheck disable=SC2016
+	missing=$({ printf %s "$roles" && cat; } | LC_ALL=C sed "$edits"'
+		/^\\connect /,/^SELECT pg_catalog.set_config(.search_path/{
+			/^SELECT pg_catalog.set_config(.search_path/a\
+'"$lend_paths
+		}" | LC_ALL=C PGOPTIONS="$PGOPTIONS -c lc_messages=C" sh -c 'echo $$ && exec "$@" 2>&1' sh \
+		psql -X -w -qb -v VERBOSITY=verbose -o /dev/null -f - -d "$1" | judge_load) || fail "$missing"
 }
 
 load_script() {
 	clear_server >/dev/null
-	superuser=$(sql -d $scratch -c 'select quote_ident(user)')
-	last=$({ copy_roles "$superuser" && cat; } | sql -d $scratch -o /dev/null)
-	[ "$last" = 'end of dump' ] || fail "the dump is incomplete"
+	read_roles "$(sql -d $scratch -c 'select quote_ident(user)')"
+	run_script $scratch
 	sql -c "drop database $scratch"
 }
 
-# The archive of pg_dump -Fc has one database and no roles, so it may name roles that do not exist.
+# The archive of pg_dump -Fc has one database and no roles.
 load_archive() {
-	errors=$({ printf PGDMP && cat; } | LC_ALL=C PGOPTIONS="$PGOPTIONS -c lc_messages=C" \
-		pg_restore -w --clean --if-exists --create -d template1 2>&1) && return
-	missing='ERROR:  role ".*" does not exist$'
-	! echo "$errors" | grep -E '^pg_restore: (error:|\[)' | grep -vE "$missing|Error (while|from TOC)" >&2 || exit 1
-	echo "$errors" | grep -q 'errors ignored on restore' || fail "$errors"
-	echo "$errors" | grep -o "$missing" | sort -u | sed 's/^ERROR: /warning:/' >&2
+	is_archive=true
+	missing=$({ printf PGDMP && cat; } | { pg_restore --clean --if-exists --create -f - && printf '%s\n' '\echo end of dump'; } |
+		{ run_script template1 && printf %s "$missing"; })
 }
 
 # With timescaledb.restoring, TimescaleDB neither runs its jobs nor intercepts commands.  Other servers ignore it.
 load() {
-	require_volume "$(sql -c 'show data_directory')"
+	data=$(sql -c 'show data_directory')
+	require_volume "$data"
 	start=$(dd bs=1 count=5 2>/dev/null)
 	[ "$start" = PGDMP ] || { IFS= read -r line && [ "$start$line" = "$header" ]; } || fail_format PostgreSQL
+	roles='' edits='' absent='' is_archive=false
+	rm -f "$data/$omissions"
 	sql -c 'set timescaledb.restoring = on; alter role all set timescaledb.restoring = on'
 	if [ "$start" = PGDMP ]; then load_archive; else load_script; fi
+	for_each_database finish_database
 	sql -c 'alter role all reset timescaledb.restoring'
-	for_each_database sql -c analyze
 	sql -c checkpoint
+	[ "$missing" ] || return 0
+	chown "$(stat -c %u:%g "$data")" "$data/$omissions" || true
+	fail_partly "$missing"
 }
 
 # Tables of extensions do not count, nor do the default databases while they are empty.

@@ -21,6 +21,9 @@ struct jaco_recipe {
 	const char *(*find_obstacle)(const struct jaco_service *service, const char **remedy);
 };
 
+/* Exit status of load: all rows were loaded, but the last line on stderr names what is missing. */
+#define JACO_RECIPE_PARTLY 81
+
 #define JACO_RECIPE_TYPES "postgres, mariadb, mysql, mongo, redis or valkey"
 
 /* NULL if there is no such type. */

@@ -171,6 +171,62 @@ def test_postgres_loads_the_archive_of_one_database(host):
     new.refuses("load", dump[:-2000])
 
 
+PG_PATHS = """
+    create extension unaccent; create extension earthdistance cascade; create extension hstore version '1.4';
+    create schema "Util"; alter database "Shop" set search_path = public, "Util"; set search_path = public, "Util";
+    create function "Util".trimmed(text) returns text immutable language sql as 'select btrim($1)';
+    create function plain(text) returns text immutable language sql as $$select unaccent('unaccent', trimmed($1))$$;
+    create table places(name text check (plain(name) <> ''), x float, y float,
+                        short text generated always as (plain(name)) stored);
+    insert into places values ('Zürich', 47, 8);
+    create index by_name on places(plain(name)); create index by_place on places using gist(ll_to_earth(x, y));
+    create function total() returns bigint language plpgsql as $$begin
+--
+-- Name: t; Type: INDEX; Schema: public; Owner: -
+--
+        return (select count(*) from places); end$$;
+    create materialized view totals as select total();
+    create function own() returns int language sql set search_path = public as 'select 1';
+    \\c postgres
+    create extension hstore;
+"""
+PG_SCHEMA = 'PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -s Shop | grep -v "^.[un]*restrict "'
+# As in Supabase, the dump has a grant on a function that belongs to an extension, whose script does not make it.
+PG_OMITTED = """
+    create function extra(int) returns int immutable language sql as 'select $1';
+    alter extension unaccent add function extra; grant execute on function extra to reader;
+    create unique index by_extra on orders(extra(id)); create view extras as select extra(id) from orders;
+    comment on view extras is 'two\nlines'; create index last on orders(t);
+"""
+
+
+def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
+    old = postgres(host).wait()
+    psql(old, PG_PATHS)
+    dump = old.run("dump")
+    new = postgres(host)
+    new.run("load", dump)
+    assert new.sh(PG_SCHEMA) == old.sh(PG_SCHEMA)
+    version = "select extversion from pg_extension where extname = 'hstore';"
+    assert psql(new, version + "select short from places; table totals; "
+                "select proname from pg_proc where proconfig is not null") == ["1.4", "Zurich", "1", "own"]
+    assert psql(new, version, database="postgres") == psql(old, version, database="postgres") != ["1.4"]
+
+    new.run("load", old.sh("PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -Fc Shop"))
+    assert psql(new, "table totals") == ["1"]
+    new.run("load", re.sub(rb"(?m)^(-- JACO: extension|.set jaco_database) .*\n", b"", dump))  # an older backup
+    new.run("load", dump.replace(b" hstore 1.4\n", b" hstore 0.9\n"))
+
+    psql(old, PG_OMITTED)
+    partial = old.run("dump")
+    done = new.attempt("load", partial)
+    assert done.returncode == 81, done
+    assert done.stderr.startswith(b"cannot make view public.extras, unique index by_extra, grants on public.extra (")
+    assert psql(new, "select t from orders; select 'last'::regclass") == ["seed", "last"]
+    assert b"CREATE UNIQUE INDEX by_extra ON" in new.sh("cat $PGDATA/jaco-not-restored.txt")
+    assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
+
+
 def test_data_outside_the_volumes_is_refused(host):
     """The image's own volume hides the one that the service mounts above it."""
     server = postgres(host, mount="/var/lib/postgresql")
@@ -221,15 +277,17 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert "is not a dump of MariaDB" in new.refuses("load")
     assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
     assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))
-    mysql(old, "alter user root@localhost identified by 'changed'", "old")
+    mysql(old, "alter user root@localhost identified by ''", "old")  # as in linuxserver's image
+    assert b"end of dump" in old.run("dump")
+    mysql(old, "alter user root@localhost identified by 'changed'", "")
     assert "cannot log in as root" in old.refuses("dump")
 
 
 # --- MongoDB ---
 
-def mongo(host, password):
+def mongo(host, password, **more):
     env = {"MONGO_INITDB_ROOT_USERNAME": "root", "MONGO_INITDB_ROOT_PASSWORD_FILE": "/run/password",
-           "MONGO_INITDB_DATABASE": "shop"}
+           "MONGO_INITDB_DATABASE": "shop", **more}
     init = """db.orders.insertOne({_id: 1, t: 'seed'}); db.dropped_later.insertOne({}); sleep(1000);
               db.createUser({user: 'app', pwd: 'first', roles: ['read']})"""
     return Server(host, "mongo", env, files={"/run/password": password, "/docker-entrypoint-initdb.d/init.js": init})
@@ -246,7 +304,7 @@ def test_mongo_replaces_documents_and_users(host):
         db.changeUserPassword('app', 'app'); db.orders.createIndex({t: 1});
         db.getSiblingDB('other').t.insertMany([{_id: 'first-id'}, {_id: 'other-id'}])""")
     dump = old.run("dump")
-    new = mongo(host, "new")
+    new = mongo(host, "unused", MONGODB_INITDB_ROOT_USERNAME="root", MONGODB_INITDB_ROOT_PASSWORD="new")
     assert new.restore(dump).startswith("2 databases, 2 collections, ")
     assert mongo_shell(new, "-u app -p app",
                        "print(db.orders.findOne().t, db.getCollectionNames().join(), db.orders.getIndexes().length)") \
@@ -322,7 +380,7 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     done = host.jaco("apply", path, "--wait")
     advice = "backup:\n  databases: [db]\n  volumes: [{name: notes, stop: true}]\n"
     assert done.returncode == 0 and advice in done.stdout + done.stderr, done
-    parts = "backup: {schedule: '0 0 29 2 *', databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
+    parts = "backup: {schedule: '0 0 29 2 *', retries: 0, databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
     host.apply(lab.write_manifest(host, "shop", SHOP, OVERLAY + parts))
     sql("insert into orders select generate_series(1, 1000)")
     host.do("backup", "run", "shop/db")
@@ -331,6 +389,16 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     assert done.returncode == 0 and "1 database, 1 table, " in done.stdout + done.stderr, done
     assert sql("select count(*) from orders") == "0"
     host.do("backup", "restore", "shop/db", "--yes")
+    assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
+
+    sql("create extension citext; create function extra(int) returns int immutable language sql as 'select $1';"
+        "alter extension citext add function extra; create index by_extra on orders(extra(id))")
+    host.do("backup", "run", "shop/db")
+    sql("delete from orders")
+    done = host.jaco("backup", "drill", "shop/db")
+    assert done.returncode != 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
+    done = host.jaco("backup", "restore", "shop/db", "--yes")
+    assert done.returncode == 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
     assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
 
     # The application is killed in the middle of its writes, and the latest ones are only in the WAL.
