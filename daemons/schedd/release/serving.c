@@ -182,15 +182,17 @@ struct world_baseline serving_baseline(const struct plan_pass *pass)
 
 /* Must the dependents' requests stand in for those of @own?  Not for a service that stops first:
  * the gap itself fails requests, and a database must not be downgraded on such evidence.  Old code
- * on migrated data is suspect enough for them to count beside flawless requests of its own. */
-static bool serving_is_backend(const struct plan_pass *pass, const struct world_requests *own)
+ * on migrated data is suspect enough for them to count beside flawless requests of its own.
+ * The baseline lacks requests that were reported after the rollout began. */
+static bool serving_is_backend(const struct plan_pass *pass, const struct verdict_facts *facts)
 {
-	const struct world_baseline *old = &pass->rollout.baseline;
+	const struct world_baseline *old = &facts->baseline;
+	const struct world_requests *own = &facts->own;
 
 	if (pass->service->is_stop_first || pass->service->is_stateful)
 		return false;
 	if (old->ok + old->failed + own->ok + own->failed == 0)
-		return !own->has_waiting && !own->hung_ms;
+		return !own->has_waiting && !own->hung_ms && !facts->old.ok;
 	return !old->failed && !own->is_failing && failure_is_crossing(pass) &&
 	       serving_sum_dependents(pass, 0).failed > 0;
 }
@@ -245,7 +247,11 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 				      .own = seen->requests,
 				      .baseline = pass->rollout.baseline};
 
-	if (!facts.own.closed_port && serving_is_backend(pass, &facts.own)) {
+	if (replica->phase == WORLD_STARTING) {
+		serving_gather_progress(pass, replica, &facts);
+		facts.old = serving_sum_old(pass, facts.own.closed_port);
+	}
+	if (!facts.own.closed_port && serving_is_backend(pass, &facts)) {
 		bool is_crossing = failure_is_crossing(pass);
 
 		/* a rollback often follows a release at once, whose start has left errors */
@@ -257,11 +263,11 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 			JACO_MIN(facts.own.span_ms, facts.own.last_failed_ms - facts.since_ms);
 		facts.baseline.ok = 1; /* they did not fail before */
 	}
-	if (replica->phase == WORLD_STARTING)
-		serving_gather_progress(pass, replica, &facts);
-	else if (!verdict_has_symptoms(&facts.own))
-		return facts; /* the sums take long for many replicas */
-	facts.old = serving_sum_old(pass, facts.own.closed_port);
+	if (replica->phase != WORLD_STARTING) {
+		if (!verdict_has_symptoms(&facts.own))
+			return facts; /* the sums take long for many replicas */
+		facts.old = serving_sum_old(pass, facts.own.closed_port);
+	}
 	if (facts.own.failed || facts.own.hung_ms)
 		facts.dependencies_ms = serving_dependencies_since(pass);
 	return facts;
