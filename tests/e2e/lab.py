@@ -167,6 +167,10 @@ class Host:
     def stop_engine(self, signo=signal.SIGTERM):
         self.engine.send_signal(signo)
         self.engine.wait(WAIT_S)
+        # A killed engine leaves these.  It does not start again if another process has got one of the ids.
+        for name in ("/pid", "/exec/containerd/containerd.pid"):
+            if os.path.exists(self.dir + name):
+                os.unlink(self.dir + name)
 
     def containers(self, **labels):
         return self.api.containers(**labels)
