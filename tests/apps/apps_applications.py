@@ -31,7 +31,7 @@ class Application:
         self.cluster, self.directory = cluster, cluster.home + "/" + self.name
         self.entries, self.unacknowledged, self.numbers = [], set(), itertools.count(1)
         self.domain = self.name + ".my-company.net"
-        self.failure, self.known_faults = None, []
+        self.failure = None
         shutil.copytree(HERE + "/projects/" + self.name, self.directory)
 
     def browser(self):

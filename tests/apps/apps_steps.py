@@ -15,9 +15,8 @@ from lab_world import each
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
 ONLY = {"slow_upgrade": Wiki}
-PASSED, EXPECTED, FAILED, NOT_RUN = "passed", "expected failure", "FAILED", "not run"
+PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
-PATIENCE_S = 30     # for something that a known fault prevents
 
 
 def for_each(applications, function):
@@ -39,18 +38,6 @@ def step_of_cluster(function):
 def step(function):
     STEPS[function.__name__] = lambda cluster, applications: for_each(applications, function)
     return function
-
-
-@contextlib.contextmanager
-def known_fault(application, reason, is_certain=True):
-    """The block should succeed, but JACO does not achieve that yet.  The step continues after it."""
-    try:
-        yield
-    except (Refused, AssertionError) as e:
-        application.cluster.say("%s: as expected, %s" % (application.name, reason), str(e))
-        application.known_faults.append(reason)
-    else:
-        assert not is_certain, "this fault is fixed, so remove its known_fault(): " + reason
 
 
 @contextlib.contextmanager
@@ -290,7 +277,5 @@ def play(cluster, name):
         for application in players:
             application.failure = application.failure or str(e)
     for application in players:
-        known, application.known_faults = "; ".join(dict.fromkeys(application.known_faults)), []
-        results[application.name] = (Result(FAILED, application.failure) if application.failure else
-                                     Result(EXPECTED, known) if known else Result(PASSED))
+        results[application.name] = Result(FAILED, application.failure) if application.failure else Result(PASSED)
     return results

@@ -8,7 +8,7 @@ import pytest
 
 from apps_applications import APPLICATIONS, Git
 from apps_cluster import Cluster
-from apps_steps import EXPECTED, FAILED, PASSED, play
+from apps_steps import FAILED, PASSED, play
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
@@ -41,6 +41,4 @@ def test_the_application_works_after_the_step(results_of, step, kind):
     if kind not in AVAILABLE:
         pytest.skip("micromamba is missing. Install it: tests take Gitea from conda-forge")
     verdict, reason = results_of(step)[kind.name]
-    if verdict == EXPECTED:
-        pytest.xfail(reason)
     assert verdict == PASSED, reason
