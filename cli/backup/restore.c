@@ -16,6 +16,7 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "cli/volume/operation.h"
+#include "cli/volume/shared.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -112,7 +113,8 @@ static int restore_read(struct cli *cli, struct restore *restore, struct jaco_er
 	return 0;
 }
 
-/* A volume that no reachable node has needs no check. */
+/* A volume that no reachable node has needs no check.  Copies that earlier replicas left behind do
+ * not count: schedd restores where the data is in use. */
 static int restore_check_volume(struct cli *cli, const char *deployment, const char *name,
 				struct jaco_err *err)
 {
@@ -120,8 +122,13 @@ static int restore_check_volume(struct cli *cli, const char *deployment, const c
 	int rc = data_find(cli, jaco_arena_printf(&cli->arena, "%s/%s", deployment, name), &volume,
 			   err);
 
-	if (rc >= 0 && volume.exists)
-		rc = data_check_replace(cli, &volume, err);
+	if (rc == -JACO_CONFLICT && !volume.has_copies) {
+		jaco_err_clear(err);
+		rc = shared_check_import(cli, &volume, err);
+	} else if (rc >= 0 && volume.exists) {
+		rc = volume.has_copies ? data_check_replace(cli, &volume, err)
+				       : shared_check_import(cli, &volume, err);
+	}
 	if (rc != -JACO_UNAVAILABLE)
 		return rc;
 	jaco_err_clear(err);

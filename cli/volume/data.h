@@ -15,6 +15,7 @@ struct data_volume {
 	const struct jaco_directory *directory; /* instead of @engine_name */
 	const char *node; /* the node that has it, or the node of a replica that uses it */
 	bool exists;
+	bool has_copies;                      /* its services use it on several nodes, or may */
 	size_t n_nodes;                       /* nodes with a separate volume of this name */
 	struct wire_revision revision;        /* the current revision */
 	const struct jaco_manifest *manifest; /* of that revision */

@@ -22,6 +22,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/status/report.h"
+#include "libjaco/wire/records.h"
 
 #define SETTLE_MS 30000 /* time to confirm that the new volume is in use */
 #define PAUSE_MS  100
@@ -95,25 +96,33 @@ static int volume_find_engine_name(struct cli *cli, const struct jaco_view *view
 	return 0;
 }
 
-/* The node of a replica that mounts the volume, or NULL. */
+/* The node of a replica that mounts the volume, or NULL.  Sets has_copies of @volume. */
 static const char *volume_find_user_node(struct cli *cli, const struct jaco_view *view,
-					 const struct data_volume *volume)
+					 struct data_volume *volume)
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(view, volume->deployment);
+	const char *first = NULL, *serving = NULL;
 	struct wire_replica_row *rows;
 	size_t n;
 
 	for (size_t i = 0; record && i < record->services.n; i++) {
-		if (!wire_strs_has(&record->services.v[i].volumes, volume->engine_name))
+		const struct wire_service *service = &record->services.v[i];
+
+		if (!wire_strs_has(&service->volumes, volume->engine_name))
 			continue;
-		rows = jaco_report_replicas(view, record->name, record->services.v[i].name,
-					    &cli->arena, &n);
+		rows = jaco_report_replicas(view, record->name, service->name, &cli->arena, &n);
 		while (n > 0 && jaco_str_eq(rows[n - 1].node, "-")) /* not scheduled yet */
 			n--;
-		if (n > 0)
-			return jaco_arena_strdup(&cli->arena, rows[n - 1].node);
+		if (n > 0 && !first)
+			first = jaco_arena_strdup(&cli->arena, rows[n - 1].node);
+		if (service->job)
+			continue;
+		if (n > 0 && !serving)
+			serving = rows[n - 1].node;
+		volume->has_copies |= jaco_records_has_copies(service) ||
+				      (n > 0 && !jaco_str_eq(serving, rows[n - 1].node));
 	}
-	return NULL;
+	return first;
 }
 
 /* A volume that a user created may be in no listing; only a replica that mounts it reveals it. */

@@ -45,17 +45,23 @@ static const char *choice_find_replica(const struct choice *choice,
 {
 	const struct world_counter *counter =
 		world_counter(choice->world, service->deployment, service->name);
-	const char *found = NULL;
+	const struct world_replica *found = NULL;
 	size_t n;
 	const struct world_replica *replicas =
 		world_replicas(choice->world, service->deployment, service->name, &n);
 
-	for (size_t i = 0; i < n; i++)
-		if (choice_is_up(choice, replicas[i].now.host) &&
-		    (!found || jaco_str_eq(replicas[i].now.host, choice->operation->node)))
-			found = replicas[i].now.host;
-	if (found || n > 0)
-		return found;
+	for (size_t i = 0; i < n; i++) {
+		const char *host = replicas[i].now.host;
+
+		if (!choice_is_up(choice, host))
+			continue;
+		if (jaco_str_eq(host, choice->operation->node))
+			return host;
+		if (!found || found->phase == WORLD_LEAVING)
+			found = &replicas[i];
+	}
+	if (n > 0)
+		return found ? found->now.host : NULL;
 	if (service->data_on)
 		return choice_is_up(choice, service->data_on) ? service->data_on : NULL;
 	return counter && choice_is_up(choice, counter->home) ? counter->home : NULL;
