@@ -7,7 +7,7 @@
  *
  * Sections "=== name" of a text file instead of the disk; prints findings and the normal form.
  * "=== options" holds lines "profile P", "set K=V", "compose FILE", "env-file FILE", "cwd DIR",
- * "preview NAME", "strict", "server"; "=== cluster" is as in mani_cluster.h.
+ * "home DIR", "preview NAME", "strict", "server"; "=== cluster" is as in mani_cluster.h.
  *
  *   mani-check --corpus DIR
  *
@@ -223,6 +223,8 @@ static void read_options(const struct input *input, struct jaco_arena *arena, st
 			options->preview = word;
 		else if (strcmp(line, "cwd") == 0)
 			options->cwd = word;
+		else if (strcmp(line, "home") == 0)
+			options->home = word;
 		else if (strcmp(line, "profile") == 0 && options->n_profiles < WORDS_MAX)
 			out->profiles[options->n_profiles++] = word;
 		else if (strcmp(line, "set") == 0 && options->n_set < WORDS_MAX)

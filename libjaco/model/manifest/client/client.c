@@ -113,13 +113,15 @@ static void prepare_jaco(struct jaco_client *client, struct layers *layers,
 	bool is_map = jaco && jaco->kind == JACO_YAML_MAP;
 	const char *written = jaco_load_deployment(jaco);
 	bool is_preview = is_map && client->options->preview;
+	bool is_changed = jaco_client_anchor_backups(client, jaco);
 
 	if (is_map && jaco_client_rename(client, jaco))
 		out->original = written;
 	fill_layers(client, layers, jaco);
 	client->vars = &layers->defaults;
 	jaco_client_find_env(client, jaco, &layers->defaults);
-	if (!(is_map && jaco_client_expand_domains(client, jaco)) && !is_preview && !out->original)
+	is_changed |= is_map && jaco_client_expand_domains(client, jaco);
+	if (!is_changed && !is_preview && !out->original)
 		return;
 	if (is_preview)
 		jaco_client_preview(client, jaco);

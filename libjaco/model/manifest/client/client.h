@@ -100,6 +100,9 @@ int jaco_client_read_env(struct jaco_client *client, const char *path, bool is_r
  * bind mounts absolute, files of the client as @dir is written. */
 void jaco_client_anchor(struct jaco_client *client, struct jaco_yaml_node *root, const char *dir);
 
+/* Expand ~ in backup.volumes of @jaco, as in the mounts.  False if there is none. */
+bool jaco_client_anchor_backups(struct jaco_client *client, struct jaco_yaml_node *jaco);
+
 /* A compose document with its includes and extends resolved; NULL after a report.  @dir is what its
  * paths are relative to. */
 struct jaco_yaml_node *jaco_client_load(struct jaco_client *client,

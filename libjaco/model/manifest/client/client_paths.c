@@ -163,6 +163,32 @@ static void anchor_device(struct jaco_client *client, const struct jaco_yaml_nod
 		device->text = path;
 }
 
+bool jaco_client_anchor_backups(struct jaco_client *client, struct jaco_yaml_node *jaco)
+{
+	struct jaco_yaml_node *all = jaco_yaml_get(jaco_yaml_get(jaco, "backup"), "volumes");
+	size_t n = !all ? 0 : all->kind == JACO_YAML_SEQ ? all->n : 1;
+	bool is_changed = false;
+
+	for (size_t i = 0; i < n; i++) {
+		struct jaco_yaml_node *item =
+			all->kind == JACO_YAML_SEQ ? all->entries[i].value : all;
+		struct jaco_yaml_node *name =
+			item->kind == JACO_YAML_MAP ? jaco_yaml_get(item, "name") : item;
+		const char *path;
+
+		if (!name || name->kind != JACO_YAML_SCALAR || jaco_yaml_is_null(name) ||
+		    *name->text != '~')
+			continue;
+		path = anchor_absolute(client, name->text, "");
+		if (!path)
+			continue;
+		name->text = path;
+		name->is_plain = false;
+		is_changed = true;
+	}
+	return is_changed;
+}
+
 void jaco_client_anchor(struct jaco_client *client, struct jaco_yaml_node *root, const char *dir)
 {
 	static const char *const blobs[] = {"configs", "secrets"};
