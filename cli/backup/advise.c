@@ -6,6 +6,7 @@
 #include "cli/backup/storage.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/records.h"
@@ -37,6 +38,15 @@ static bool advise_mentions_sqlite(const struct jaco_service *service)
 	return false;
 }
 
+static void advise_add_dump(struct advice *advice, const struct jaco_service *service)
+{
+	jaco_strings_add(advice->arena, &advice->databases, service->name);
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (jaco_mounts_is_outside_dump(service, &service->mounts[i]))
+			jaco_strings_add(advice->arena, &advice->volumes,
+					 jaco_mounts_backup_name(&service->mounts[i]));
+}
+
 static void advise_add_service(struct advice *advice, const struct jaco_service *service)
 {
 	const struct jaco_recipe *recipe = jaco_recipe_find(service);
@@ -49,7 +59,7 @@ static void advise_add_service(struct advice *advice, const struct jaco_service 
 		obstacle = recipe->find_obstacle(service, &remedy);
 	if (recipe && recipe->script && !obstacle) {
 		if (!service->job)
-			jaco_strings_add(advice->arena, &advice->databases, service->name);
+			advise_add_dump(advice, service);
 		return;
 	}
 	if (obstacle && !service->job)
@@ -58,13 +68,13 @@ static void advise_add_service(struct advice *advice, const struct jaco_service 
 						  advice->notes, service->name, obstacle);
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
-		const char *name = mount->directory                   ? mount->directory->source
-				   : mount->type == JACO_MOUNT_VOLUME ? mount->source
-								      : NULL;
+		bool is_data = mount->directory || mount->type == JACO_MOUNT_VOLUME ||
+			       (recipe && jaco_mounts_role(service, mount) == JACO_MOUNTS_DATA);
 
-		if (name && !mount->read_only)
+		if (is_data && mount->source && !mount->read_only)
 			jaco_strings_add(advice->arena,
-					 is_database ? &advice->stopped : &advice->volumes, name);
+					 is_database ? &advice->stopped : &advice->volumes,
+					 jaco_mounts_backup_name(mount));
 	}
 }
 

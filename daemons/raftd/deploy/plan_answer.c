@@ -159,6 +159,23 @@ static const char *plan_add_sharing(const struct plan *plan, const struct jaco_c
 				 effect, data);
 }
 
+/* @effect, and the kind of the service's standby if that is new. */
+static const char *plan_add_standby(const struct plan *plan, const struct jaco_change_item *item,
+				    const char *effect)
+{
+	const struct jaco_service *service = jaco_manifest_service(plan->manifest, item->name);
+	bool is_new = item->change == JACO_CHANGE_ADDED;
+
+	for (size_t i = 0; i < item->n_fields; i++)
+		is_new |= jaco_str_eq(item->fields[i].key, "standby");
+	if (item->kind != JACO_CHANGE_SERVICE || !service || !service->standby || !is_new)
+		return effect;
+	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
+				 service->standby->kind == JACO_STANDBY_POSTGRES
+					 ? "replication"
+					 : "a copy every minute");
+}
+
 /* Bytes @n of the answer's message, if there is still room. */
 static bool take_room(size_t *room, size_t n)
 {
@@ -177,9 +194,10 @@ static bool add_change(const struct plan *plan, const struct jaco_change_item *i
 		       struct wire_applied *out)
 {
 	struct jaco_arena *arena = plan->arena;
+	const char *effect = plan_add_sharing(plan, item, effect_of(plan, item));
 	struct wire_change change = {.kind = to_difference(item->change),
 				     .object = object_name(item, arena),
-				     .effect = plan_add_sharing(plan, item, effect_of(plan, item))};
+				     .effect = plan_add_standby(plan, item, effect)};
 
 	if (!take_room(room, ROW_BYTES + bytes_of(change.object) + bytes_of(change.effect)))
 		return false;

@@ -6,6 +6,7 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
 
 /* Is @path one of the NULL-terminated @trees, or below one? */
 static bool mounts_is_below(const char *path, const char *const *trees)
@@ -62,6 +63,38 @@ enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 		return role;
 	return mounts_is_replaceable(service, mount->source) ? JACO_MOUNTS_DATA
 							     : JACO_MOUNTS_FOREIGN;
+}
+
+bool jaco_mounts_is_configuration(const struct jaco_mount *mount)
+{
+	return mounts_is_named(mount) && mounts_target_role(mount->target) == JACO_MOUNTS_INPUT;
+}
+
+static bool mounts_is_durable(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	enum jaco_mounts_role role = jaco_mounts_role(service, mount);
+
+	return role == JACO_MOUNTS_DATA || (role == JACO_MOUNTS_FOREIGN && mount->directory);
+}
+
+/* If no mount is known to have the databases, each of them may. */
+bool jaco_mounts_is_outside_dump(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	if (!mounts_is_durable(service, mount) || jaco_recipe_is_data_directory(service, mount))
+		return jaco_mounts_is_configuration(mount);
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *other = &service->mounts[i];
+
+		if (mounts_is_durable(service, other) &&
+		    jaco_recipe_is_data_directory(service, other))
+			return !jaco_str_eq(other->source, mount->source);
+	}
+	return false;
+}
+
+const char *jaco_mounts_backup_name(const struct jaco_mount *mount)
+{
+	return mount->directory ? mount->directory->source : mount->source;
 }
 
 const char *jaco_mounts_find_server(const struct jaco_volume *volume)

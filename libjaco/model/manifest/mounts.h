@@ -17,6 +17,17 @@ enum jaco_mounts_role {
 enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,
 				       const struct jaco_mount *mount);
 
+/* Is @mount a writable named volume with configuration?  A program may keep keys there. */
+bool jaco_mounts_is_configuration(const struct jaco_mount *mount);
+
+/* Does the database @service write files to @mount that its dump lacks?  Logs and sockets do not
+ * count. */
+bool jaco_mounts_is_outside_dump(const struct jaco_service *service,
+				 const struct jaco_mount *mount);
+
+/* The name of @mount's volume or directory under backup.volumes. */
+const char *jaco_mounts_backup_name(const struct jaco_mount *mount);
+
 /* The type of the file server that the compose file names for @volume, such as "nfs"; or NULL. */
 const char *jaco_mounts_find_server(const struct jaco_volume *volume);
 

@@ -7,6 +7,7 @@
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 static const char *recipe_find_root_obstacle(const struct jaco_service *service,
 					     const char **remedy)
@@ -62,6 +63,12 @@ static const struct jaco_recipe recipes[] = {
 		 "neo4j mssql/server cockroach meilisearch",
 	 .paths = "/var/lib/clickhouse /var/lib/cassandra /opt/couchdb/data /var/lib/influxdb2 "
 		  "/usr/share/elasticsearch/data /var/opt/mssql"},
+
+	/* Bitnami's images have other variables, and their configuration outside the data. */
+	{.images = "postgresql postgresql-repmgr",
+	 .paths = "/bitnami/postgresql",
+	 .unfit = "postgres"},
+	{.images = "mongodb mongodb-sharded", .paths = "/bitnami/mongodb", .unfit = "mongo"},
 };
 
 /* --- recognition --- */
@@ -101,21 +108,72 @@ const struct jaco_recipe *jaco_recipe_find_type(const char *type)
 	return NULL;
 }
 
-const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
+static bool recipe_has_image(const struct jaco_service *service, const char *names)
 {
 	char repository[JACO_REGKEY_BYTES];
 
+	return service->image && jaco_imageref_repository(service->image, repository) &&
+	       recipe_matches_any(repository, names, recipe_is_last_part);
+}
+
+const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
+{
+	const struct jaco_recipe *named = NULL;
+	char repository[JACO_REGKEY_BYTES];
+
 	if (service->image && jaco_imageref_repository(service->image, repository))
-		for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
+		for (size_t i = 0; !named && i < JACO_ARRAY_SIZE(recipes); i++)
 			if (recipe_matches_any(repository, recipes[i].images, recipe_is_last_part))
-				return &recipes[i];
+				named = &recipes[i];
+	if (named && !named->unfit)
+		return named;
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
 		for (size_t k = 0; !recipes[i].is_sqlite && k < service->n_mounts; k++)
 			if (recipe_is_storage(&service->mounts[k]) &&
 			    recipe_matches_any(service->mounts[k].target, recipes[i].paths,
 					       jaco_path_is_below_n))
 				return &recipes[i];
+	return named;
+}
+
+const char *jaco_recipe_find_unlogged_extension(const struct jaco_service *service)
+{
+	static const struct {
+		const char *name, *image, *library;
+	} extensions[] = {{"pgvecto.rs", "pgvecto-rs", "vectors.so"},
+			  {"pg_search", "paradedb", "pg_search"}};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(extensions); i++) {
+		bool is_used = recipe_has_image(service, extensions[i].image);
+
+		for (size_t k = 0; k < service->command.n; k++)
+			is_used |= strstr(service->command.items[k], extensions[i].library) != NULL;
+		if (is_used)
+			return extensions[i].name;
+	}
 	return NULL;
+}
+
+/* Redis and MongoDB have /data. */
+bool jaco_recipe_is_data_directory(const struct jaco_service *service,
+				   const struct jaco_mount *mount)
+{
+	static const char *const variables[] = {"PGDATA", "POSTGRES_INITDB_WALDIR"};
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(variables); i++) {
+		const char *path = jaco_pairs_get(&service->environment, variables[i]);
+
+		if (path && jaco_recipe_find_mount(service, path) == mount)
+			return true;
+	}
+	if (!recipe)
+		return false;
+	if (recipe->script == recipe_mysql_sh)
+		recipe = jaco_recipe_find_type("mysql");
+	else if (recipe->script != recipe_postgres_sh && jaco_path_is_below(mount->target, "/data"))
+		return true;
+	return recipe_matches_any(mount->target, recipe->paths, jaco_path_is_below_n);
 }
 
 const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *service,

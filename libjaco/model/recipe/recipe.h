@@ -15,6 +15,9 @@ struct jaco_recipe {
 	const char *images; /* ends of repository names, separated by spaces */
 	const char *paths;  /* where such an image has its data, likewise; or NULL */
 	const char *script; /* defines connect, dump, load and check; NULL: no commands */
+	/* The type that does not fit these images of the same server.  Their names count only if no
+	 * other row matches. */
+	const char *unfit;
 	bool is_sqlite;     /* an application that keeps an SQLite file under @paths */
 	bool is_offline;    /* the server does not serve the data after load */
 	/* Why the recipe cannot work for this service, or NULL.  Sets @remedy. */
@@ -37,6 +40,13 @@ const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service);
  * there is none. */
 const struct jaco_mount *jaco_recipe_find_mount(const struct jaco_service *service,
 						const char *path);
+
+/* The extension of this PostgreSQL whose indexes are not in the write-ahead log, or NULL. */
+const char *jaco_recipe_find_unlogged_extension(const struct jaco_service *service);
+
+/* Is @mount where @service is known to keep its databases?  Also reads the environment. */
+bool jaco_recipe_is_data_directory(const struct jaco_service *service,
+				   const struct jaco_mount *mount);
 
 /* Set dump, load and check of @backup.  Its own_check runs before the recipe's. */
 void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,

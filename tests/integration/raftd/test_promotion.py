@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What raftd decides about a promotion and a restore, and for whom.  The tests write the standbys and the reports."""
 import json
+import re
 
 import msgpack
 import pytest
@@ -87,6 +88,21 @@ def test_promotion_without_the_original_asks_first_and_a_restore_names_the_stand
     assert cause in jaco(shop.node, "promote", name + "/db", code=65)
     operation = shop.promote(confirmed=True)
     assert operation["abandons"] and not operation.get("lossless")
+
+
+def test_plan_names_the_kind_of_standby_and_advice_covers_every_volume(two, tmp_path):
+    (tmp_path / "jaco.yaml").write_text("deployment: kinds\nservices: [{name: a, standby: on}, {name: b, standby: on}]")
+    (tmp_path / "compose.yaml").write_text("""services:
+  a: {image: supabase/postgres, volumes: ["a:/var/lib/postgresql/data", "keys:/etc/postgresql-custom"]}
+  b: {image: bitnami/postgresql, volumes: ["b:/bitnami"]}
+  c: {image: bitnami/mongodb, volumes: ["/srv/c:/bitnami/mongodb"]}
+volumes: {a: {}, b: {}, keys: {}}
+""")
+    node = two.nodes[0]
+    node.rpc().call("deploy.apply", jaco=b"deployment: jaco-backup", compose=b"services: {a: {image: a}}")
+    said = jaco(node, "apply", str(tmp_path), "--no-wait")
+    assert re.search("service a .*standby by replication.*service b .*standby by a copy", said, re.S), said
+    assert "databases: [a]\n  volumes: [keys, {name: /srv/c, stop: true}, {name: b, stop: true}]" in said
 
 
 def test_dry_runs_refuse_what_raftd_refuses_and_change_nothing(two):

@@ -7,7 +7,9 @@
  * runtimed provides the script, JACO_BACKUP_RUN, and the keys of the storage. */
 #include <string.h>
 
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 struct backups {
@@ -226,6 +228,38 @@ static void backup_mark_job(struct resolve *resolve, struct jaco_service *s,
 	s->n_gates = 1;
 }
 
+static bool backup_copies(const struct overlay_backup *backup, const struct jaco_mount *mount)
+{
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		const struct jaco_backup *part = &backup->parts[i];
+
+		if (part->kind == JACO_BACKUP_VOLUME &&
+		    (part->path ? jaco_path_is_below(mount->source, part->path)
+				: jaco_str_eq(mount->source, part->part)))
+			return true;
+	}
+	return false;
+}
+
+/* Commands of the user may save anything, so only a recipe is known to leave files out. */
+static void backup_warn_outside_dump(struct resolve *resolve, const struct jaco_backup *part,
+				     const struct jaco_service *service)
+{
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+
+		if (!jaco_mounts_is_outside_dump(service, mount) ||
+		    backup_copies(&resolve->overlay->backup, mount))
+			continue;
+		jaco_findings_warn(resolve->read->findings, part->pos, "backup.databases",
+				   jaco_arena_printf(resolve->read->arena,
+						     "if they matter, add %.200s to backup.volumes",
+						     jaco_mounts_backup_name(mount)),
+				   "the dump of %.63s lacks the files in %.200s", service->name,
+				   mount->target);
+	}
+}
+
 void jaco_resolve_backups(struct resolve *resolve)
 {
 	const struct overlay_backup *backup = &resolve->overlay->backup;
@@ -235,6 +269,11 @@ void jaco_resolve_backups(struct resolve *resolve)
 		const char *name = backup_job_name(resolve->read->arena, &backup->parts[i]);
 
 		backup_reject_sharing(resolve, name);
+		for (size_t k = 0; k < manifest->n_services; k++)
+			if (backup->parts[i].recipe && !backup->parts[i].is_drill &&
+			    jaco_str_eq(manifest->services[k].name, backup->parts[i].service))
+				backup_warn_outside_dump(resolve, &backup->parts[i],
+							 &manifest->services[k]);
 		for (size_t k = 0; k < manifest->n_services; k++)
 			if (strcmp(manifest->services[k].name, name) == 0)
 				backup_mark_job(resolve, &manifest->services[k], &backup->parts[i]);

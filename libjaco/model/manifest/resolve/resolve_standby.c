@@ -79,14 +79,34 @@ static const char *standby_find_obstacle(const struct group *group, const char *
 	return *out_name ? NULL : "its data is not in a volume";
 }
 
+static void standby_warn_unreplicated(const struct group *group)
+{
+	const struct jaco_service *owner = group->owner;
+	const char *extension = jaco_recipe_find_unlogged_extension(owner);
+
+	for (size_t i = 0; i < owner->n_mounts; i++)
+		if (jaco_mounts_is_configuration(&owner->mounts[i]))
+			jaco_resolve_warn(group->resolve, group->pos, owner->name, "standby",
+					  "PostgreSQL's replication does not copy volume %s at %s. "
+					  "If it has keys or settings, mount them as secrets or "
+					  "configs, or a promotion starts without them",
+					  owner->mounts[i].source, owner->mounts[i].target);
+	if (extension)
+		jaco_resolve_warn(group->resolve, group->pos, owner->name, "standby",
+				  "PostgreSQL's replication does not update the indexes of %s. "
+				  "After each promotion, rebuild them with REINDEX",
+				  extension);
+}
+
 static bool standby_choose_postgres(struct group *group)
 {
 	const struct jaco_recipe *recipe = jaco_recipe_find(group->owner);
-	const char *obstacle, *name;
+	const char *obstacle, *name = NULL;
 
-	if (!recipe || !jaco_str_eq(recipe->type, "postgres"))
+	if (!recipe || !jaco_str_eq(recipe->unfit ? recipe->unfit : recipe->type, "postgres"))
 		return false;
-	obstacle = standby_find_obstacle(group, &name);
+	obstacle = recipe->unfit ? "JACO does not support the layout of this image"
+				 : standby_find_obstacle(group, &name);
 	if (obstacle) {
 		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
 				  "PostgreSQL's replication is not used, because %s. The files are "
@@ -94,6 +114,7 @@ static bool standby_choose_postgres(struct group *group)
 				  obstacle);
 		return false;
 	}
+	standby_warn_unreplicated(group);
 	group->standby.kind = JACO_STANDBY_POSTGRES;
 	group->standby.data = (struct jaco_strings){.n = 0};
 	standby_add(group, &group->standby.data, name);
