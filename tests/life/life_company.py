@@ -208,6 +208,7 @@ class Company:
         self.do("exec shop/db -- psql -qc " + shlex.quote(life_shop.SCHEMA + "; " + rows))
         self.do("exec shop/files -- sh -c 'printf w000001w >/srv/uploads/w000001w'")
         self.do("backup run shop")
+        self.do("backup drill shop")  # or it would follow by itself, during a random step
         self.do("apply --wait", life_shop.write_shop(self.home + "/r1", "r1"))
         self.say("the shop is deployed")
         each(Server.power_cut, self.founders)

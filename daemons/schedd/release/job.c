@@ -11,6 +11,7 @@
 #include "daemons/schedd/data/operation.h"
 #include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/data.h"
+#include "daemons/schedd/release/drill.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/zone.h"
@@ -293,6 +294,8 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 	run->due_ms = due_ms;
 	run->retry = retry;
 	jobs->cron.retry_ms = 0;
+	jobs->cron.tested = drill_get_tested(jobs->pass->plan, jobs->pass->world,
+					     jobs->pass->service, jobs->cron.tested);
 }
 
 /* --- starting runs --- */
@@ -436,6 +439,9 @@ static void job_start_due_runs(struct jobs *jobs)
 		job_start_retry(jobs);
 	if (!jobs->active && job_is_state_due(jobs))
 		job_start_run(jobs, 0, 0);
+	if (!jobs->active &&
+	    drill_is_due(jobs->pass->plan, jobs->pass->world, jobs->pass->service, cron->tested))
+		job_start_run(jobs, now_ms, 0);
 	if (cron->next_ms > now_ms)
 		plan_wake(jobs->pass->plan, cron->next_ms);
 	if (cron->retry_ms > now_ms)

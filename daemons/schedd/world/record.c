@@ -384,6 +384,7 @@ struct world_cron record_cron(const struct wire_cron *cron, uint64_t mod, struct
 		.problem = text(cron->problem),
 		.runs = jaco_arena_alloc_n(arena, WORLD_RUNS_MAX, sizeof(*out.runs)),
 		.succeeded_ms = record_ms(cron->succeeded),
+		.tested = cron->tested,
 		.mod = mod,
 	};
 
@@ -559,6 +560,7 @@ struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_are
 		.asked = cron->asked,
 		.problem = given(cron->problem),
 		.succeeded = (uint64_t)cron->succeeded_ms,
+		.tested = cron->tested,
 	};
 
 	out.runs.v = jaco_arena_alloc_n(arena, cron->n_runs + 1, sizeof(*out.runs.v));

@@ -254,6 +254,7 @@ struct world_cron {
 	struct world_run *runs; /* oldest first, at most WORLD_RUNS_MAX */
 	size_t n_runs;
 	int64_t succeeded_ms; /* end of the last successful run; 0: none */
+	const char *tested;   /* see drill.h; NULL: it has tested no backup */
 	uint64_t mod;
 };
 

@@ -66,7 +66,7 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
     storage, recovery, source = (str(tmp_path / name) for name in ("storage", "recovery", "shop"))
     shutil.copytree(os.path.join(lab.TOP, "contrib", "examples", "shop"), source)
     with open(source + "/jaco.yaml", "a", encoding="ascii") as file:
-        file.write("backup: {volumes: [data]}\n")
+        file.write("backup: {drill: off, volumes: [data]}\n")
     open(source + "/.env", "w", encoding="ascii").close()
     os.makedirs(storage)
     with Cluster(count=1, images=("test", "web")) as old:

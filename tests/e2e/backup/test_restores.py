@@ -27,6 +27,7 @@ acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
 backup:
   schedule: "0 0 29 2 *"
+  drill: off
   databases:
     - service: db
       dump: cat /data/rows
@@ -186,6 +187,27 @@ def test_a_stopped_deployment_is_restored_and_a_deletion_ends_a_restore(shop):
     shop.await_record(cleaned=True)
 
 
+def test_a_restore_needs_a_node_only_while_several_copies_are_in_use(three):
+    host, app = three.n1, APP % ("data", "/tmp")
+    overlay = """deployment: wide
+acme: off
+services: [{name: db, placement: spread, rollout: {monitor: 0s}}]
+backup: {schedule: "0 0 29 2 *", drill: off, databases: [{service: db, dump: echo saved, load: cat >/data/rows}]}
+"""
+    host.apply(lab.write_manifest(host, "wide", app, overlay))
+    host.do("backup", "run", "wide/db")
+    host.do("scale", "wide/db", "2", "--wait")
+    lab.wait_for("both copies",
+                 lambda: sum(row["volume"] == "jaco_wide_data" for row in host.get("volume", "list")) == 2)
+    refused = host.jaco("backup", "restore", "wide/db", "--yes")
+    assert refused.returncode != 0 and "--node" in refused.stderr, refused
+    host.do("scale", "wide/db", "1", "--no-wait")
+    node = host.replicas("wide/db")[0]["node"]
+    assert "jaco_wide_data --node " + node in host.do("backup", "restore", "wide/db", "--yes", "--wait")
+    assert host.do("exec", "wide/db", "--", "cat", "/data/rows") == "saved\n"
+    host.do("delete", "wide", "--yes")
+
+
 def test_a_load_waits_for_the_final_server_and_ignores_a_volume_of_the_image(three):
     """Like the official images, this one first runs a server on a loopback address."""
     host = three.n1
@@ -201,7 +223,8 @@ volumes: {data: {}}
     host.apply(lab.write_manifest(host, "slow", app, """deployment: slow
 acme: off
 services: [{name: db, rollout: {monitor: 0s}}]
-backup: {schedule: "0 0 29 2 *", databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
+backup: {schedule: "0 0 29 2 *", drill: off,
+         databases: [{service: db, dump: echo saved, load: "ls /tmp/final && cat >/srv/rows"}]}
 """))
     host.do("backup", "run", "slow")
     host.do("backup", "restore", "slow", "--yes")

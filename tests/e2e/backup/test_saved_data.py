@@ -60,6 +60,24 @@ def leftovers(host):
             sorted(c["Names"][0] for c in host.containers() if c["Labels"].get("jaco.service") in ("db", "web")))
 
 
+def test_a_drill_follows_the_first_backup_and_a_new_image(host):
+    """It comes first, so that these drills disturb no other test."""
+    def drills(part):
+        return [run["state"] for run in host.get("job", "history", "shop/drill-" + part)]
+
+    inside(host, "db", "echo first > /data/dump")
+    host.do("backup", "run", "shop")
+    lab.wait_for("the first drills", lambda: drills("db") == drills("uploads") == ["succeeded"], 180)
+    assert "check passed: first" in host.do("logs", "shop/drill-db")
+    container, = host.containers(jaco__service="db")
+    host.api.call("POST", "/commit?container=%s&repo=jaco/next&tag=1" % container["Id"], {})
+    host.apply(lab.write_manifest(host, "shop", APP.replace("jaco/test:1", "jaco/next:1", 1), OVERLAY))
+    lab.wait_for("the drill of the new image", lambda: drills("db") == ["succeeded"] * 2, 180)
+    assert drills("uploads") == ["succeeded"]
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
+    lab.wait_for("the drill of the old image", lambda: drills("db") == ["succeeded"] * 3, 180)
+
+
 def test_volume_is_restored(host):
     inside(host, "web", "echo one > /srv/a; mkdir /srv/deep; echo two > /srv/deep/b; chmod 700 /srv; chown 33 /srv; "
            "head -c 300000 /dev/urandom > /srv/deep/big")
@@ -137,7 +155,7 @@ def deploy_directory(host, name):
     os.makedirs(path)
     host.apply(lab.write_manifest(
         host, name, "services: {web: {image: 'jaco/test:1', volumes: ['%s:/srv']}}\n" % path,
-        "deployment: %s\nbackup: {schedule: '0 0 29 2 *', volumes: [%s]}\n"
+        "deployment: %s\nbackup: {schedule: '0 0 29 2 *', drill: off, volumes: [%s]}\n"
         "services: [{name: web, rollout: {monitor: 0s}}]\n" % (name, path)))
     return path, name + "/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
 
@@ -271,7 +289,7 @@ WRITER = """services:
 volumes: {files: {}}
 """
 WRITER_OVERLAY = """deployment: writer
-backup: {schedule: "0 0 29 2 *", retries: 0, volumes: [{name: files, stop: true}]}
+backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, volumes: [{name: files, stop: true}]}
 services: [{name: web, rollout: {monitor: 0s}}]
 """
 

@@ -1,4 +1,5 @@
-foreach t : ['clock', 'commit', 'focus', 'operation', 'placement', 'record', 'remembered', 'requests', 'standby', 'verdict']
+foreach t : ['clock', 'commit', 'drill', 'focus', 'operation', 'placement', 'record', 'remembered', 'requests',
+             'standby', 'verdict']
     test('schedd ' + t, executable('test_schedd_' + t, 'test_' + t + '.c',
          dependencies: [dep_schedd, dep_proxyd_pure, dep_cmocka]), suite: 'unit')
 endforeach

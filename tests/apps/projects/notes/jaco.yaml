@@ -4,4 +4,5 @@ routes:
 services:
   - {name: db, standby: true}
 backup:
+  drill: off   # the first one would start in the middle of a later step
   databases: [db]
