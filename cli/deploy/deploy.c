@@ -17,7 +17,9 @@
 #include "cli/deploy/mounted.h"
 #include "cli/terminal/out.h"
 #include "cli/deploy/pushed.h"
+#include "cli/deploy/upgrade.h"
 #include "cli/follow/revision.h"
+#include "cli/volume/operation.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/changes.h"
 #include "libjaco/status/report.h"
@@ -319,6 +321,27 @@ static int deploy_resolve(struct cli *cli, struct manifest_request *files, bool 
 	return manifest_resolve_fitting(cli, files, findings, out, err);
 }
 
+/* Send @req.  If it converts a database, show its plan and ask first. */
+static int deploy_send(struct cli *cli, struct wire_apply req, struct wire_applied *out,
+		       struct jaco_err *err)
+{
+	int rc = cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
+
+	if (rc >= 0 || !upgrade_is_question(err))
+		return rc;
+	jaco_err_clear(err);
+	req.dry_run = true;
+	if (cli_call(cli, &wire_raftd_deploy_apply, &req, out, err) < 0)
+		return jaco_err_pass(err);
+	print_plan(cli, out);
+	if (upgrade_confirm(cli, out, err) < 0)
+		return jaco_err_pass(err);
+	req.dry_run = false;
+	req.upgrade = true;
+	req.plan = out->plan;
+	return cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
+}
+
 /* @traffic is measured from when the files are sent; NULL: only plan. */
 static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
 		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
@@ -356,7 +379,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	if (rc == 0 && traffic && traffic->is_wanted)
 		traffic_begin(cli, traffic, resolved.manifest->deployment);
 	if (rc == 0)
-		rc = cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
+		rc = deploy_send(cli, req, out, err);
 	if (rc >= 0 && out->same)
 		manifest_remind(cli, &findings);
 	else
@@ -409,6 +432,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 	if (rc != 0)
 		return rc;
 	print_plan(cli, &got);
+	upgrade_say_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, deploy_describe_plan(&got),
 		got.plan ? got.plan : "-");
@@ -440,11 +464,16 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 	traffic.is_wanted = request.wait_ms >= 0;
 	if (rc == 0)
 		rc = apply(cli, &request, &traffic, &got, &manifest, err);
+	if (rc == 0 && got.upgrade)
+		rc = upgrade_follow(cli, &got, request.wait_ms, err);
 	if (rc != 0) {
 		traffic_fini(&traffic);
 		return rc;
 	}
-	print_plan(cli, &got);
+	if (got.upgrade && request.wait_ms < 0)
+		return end(cli, &got, request.wait_ms, &traffic, err);
+	if (!got.upgrade)
+		print_plan(cli, &got);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		deploy_describe_result(&got));
 	say_overrides(cli, &got, manifest);
@@ -476,6 +505,8 @@ int deploy_apply(struct cli *cli, struct jaco_err *err)
 {
 	struct deploy_request request = deploy_request_parse(cli);
 
+	if (cli_opt(cli, "cancel"))
+		return operation_cancel(cli, JACO_OPERATION_UPGRADE, cli_arg(cli, 0), err);
 	/* a bad option is refused before anything has happened */
 	if (wait_asked(cli, &request.wait_ms, err) < 0)
 		return -(int)err->code;
@@ -562,9 +593,15 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
-	if (change(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
-		   ms >= 0 ? &traffic : NULL, err) < 0)
-		return -(int)err->code;
+	while (change(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
+		      ms >= 0 ? &traffic : NULL, err) < 0) {
+		if (req.discard || !upgrade_is_question(err) ||
+		    upgrade_confirm_return(cli, err) < 0)
+			return jaco_err_pass(err);
+		traffic = (struct traffic){.is_wanted = true};
+		req.discard = true;
+	}
+	upgrade_say_unused(cli, &got);
 	warn_crossed(&got);
 	choice = say_choice(cli, &got);
 	out_say(cli, "%s: revision %llu applied%s", got.deployment,

@@ -235,11 +235,11 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
 			    operation->deployment, operation->part,
 			    operation->switched ? "" : "not ",
-			    operation->kind == JACO_OPERATION_MOVE ? "moved"
-			    : operation->standby                   ? "promoted"
-								   : "restored",
-			    state,
-			    operation->message ? operation->message : "no reason is known");
+			    operation->kind == JACO_OPERATION_MOVE      ? "moved"
+			    : operation->kind == JACO_OPERATION_UPGRADE ? "upgraded"
+			    : operation->standby                        ? "promoted"
+									: "restored",
+			    state, operation->message ? operation->message : "no reason is known");
 }
 
 /* The service may have been waiting for @volume, because it was missing.  The node is asked, since

@@ -99,11 +99,11 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(RUN, STOPPED, "stopped") W(RUN, SKIPPED, "skipped")
 #define JACO_WORDS_operation_kind(W)                                                               \
 	W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")                                \
-	W(OPERATION, PROMOTE, "promotion")
+	W(OPERATION, PROMOTE, "promotion") W(OPERATION, UPGRADE, "upgrade")
 #define JACO_WORDS_standby_kind(W) W(STANDBY, COPY, "copy") W(STANDBY, POSTGRES, "postgres")
 #define JACO_WORDS_operation_source(W)                                                             \
 	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")                  \
-	W(SOURCE, STANDBY, "standby")
+	W(SOURCE, STANDBY, "standby") W(SOURCE, SERVER, "server")
 #define JACO_WORDS_operation_phase(W)                                                              \
 	W(PHASE, FILL, "fill") W(PHASE, HOLD, "hold") W(PHASE, CHECK, "check")                     \
 	W(PHASE, SWITCH, "switch") W(PHASE, WATCH, "watch") W(PHASE, DONE, "done")                 \

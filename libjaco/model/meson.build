@@ -1,8 +1,11 @@
 recipe_scripts = custom_target('recipe_scripts.c', output: 'recipe_scripts.c', capture: true,
     input: files('recipe/common.sh', 'recipe/mongo.sh', 'recipe/mysql.sh', 'recipe/postgres.sh', 'recipe/redis.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/recipe.h', '@INPUT@'])
+major_script = custom_target('major_script.c', output: 'major_script.c', capture: true,
+    input: files('recipe/postgres_upgrade.sh'),
+    command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/major.h', '@INPUT@'])
 libjaco_model = static_library('jaco-model',
-    recipe_scripts,
+    recipe_scripts, major_script,
     files('cidr.c', 'constraint.c', 'cron.c', 'enums.c', 'faults.c', 'ids.c', 'image_filter.c', 'imageref.c',
           'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c', 'txtproof.c'),
     files('manifest/admit.c', 'manifest/admit_confined.c', 'manifest/canon.c', 'manifest/diff.c',
@@ -42,7 +45,7 @@ libjaco_model = static_library('jaco-model',
     files('manifest/yaml/lists.c', 'manifest/yaml/read.c', 'manifest/yaml/read_rows.c', 'manifest/yaml/textfile.c',
           'manifest/yaml/yaml.c', 'manifest/yaml/yaml_remedy.c', 'manifest/yaml/yaml_render.c',
           'manifest/yaml/yaml_tree.c'),
-    files('recipe/initial.c', 'recipe/recipe.c'),
+    files('recipe/initial.c', 'recipe/major.c', 'recipe/recipe.c'),
     implicit_include_directories: false,
     include_directories: inc_root,
     dependencies: [dep_base, dep_yaml])

@@ -10,6 +10,13 @@ const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_
 	return jaco_arena_printf(arena, "/operation/%s/%" PRIu64, deployment, id);
 }
 
+const char *jaco_operation_name_volume(const struct wire_operation *operation, const char *name,
+				       struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "jaco_%s_%s.%" PRIu64 ".%" PRIu64, operation->deployment,
+				 name, operation->id, operation->started / 1000);
+}
+
 bool jaco_operation_is_pending(const struct wire_operation *operation)
 {
 	return !operation->switched && operation->phase != JACO_PHASE_FAILED;
@@ -23,13 +30,14 @@ static bool operation_is_from_node(enum jaco_operation_source source)
 
 bool jaco_operation_is_directory(const struct wire_operation *operation)
 {
-	return !operation_is_from_node(operation->source) && operation->volumes.n > 0 &&
+	return !operation_is_from_node(operation->source) &&
+	       operation->source != JACO_SOURCE_SERVER && operation->volumes.n > 0 &&
 	       operation->volumes.v[0].from[0] == '/';
 }
 
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host)
 {
-	if (operation_is_from_node(operation->source))
+	if (operation_is_from_node(operation->source) || operation->source == JACO_SOURCE_SERVER)
 		return jaco_str_eq(operation->from_node, host) &&
 		       (operation->phase == JACO_PHASE_HOLD ||
 			operation->phase == JACO_PHASE_SWITCH);

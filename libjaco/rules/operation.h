@@ -9,7 +9,16 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/wire/wire.h"
 
+#define JACO_OPERATION_SERIAL "/serial/operation"
+
+/* The number under which the files of an upgrade are stored until its switch applies them. */
+#define JACO_REVISION_STAGED UINT32_MAX
+
 const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
+
+/* The engine name of the volume that @operation fills for the volume @name of the compose file. */
+const char *jaco_operation_name_volume(const struct wire_operation *operation, const char *name,
+				       struct jaco_arena *arena);
 
 /* Has it neither switched nor failed?  Other operations on its data wait for that. */
 bool jaco_operation_is_pending(const struct wire_operation *operation);
@@ -18,7 +27,8 @@ bool jaco_operation_is_pending(const struct wire_operation *operation);
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
 /* Must the containers on @host that write to its old data be stopped?  That is so for the last
- * copy of a move or a promotion, and while the directories of a database are exchanged. */
+ * copy of a move or a promotion, for the conversion of an upgrade, and while the directories of a
+ * database are exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
 /* Is it a planned promotion whose services do not run again yet?  That takes seconds, so the

@@ -26,6 +26,12 @@ static const char *report_operation_filling(const struct wire_operation *operati
 			   : operation->source == JACO_SOURCE_DUMP ? "loading the dump on"
 								   : "restoring on";
 
+	if (operation->source == JACO_SOURCE_SERVER && operation->phase == JACO_PHASE_FILL)
+		return jaco_arena_printf(arena, "preparing the new version on %s", operation->node);
+	if (operation->source == JACO_SOURCE_SERVER && work->phase == JACO_PHASE_FILL)
+		return "stopping the database";
+	if (operation->source == JACO_SOURCE_SERVER)
+		what = "converting the data on";
 	if (work->phase == JACO_PHASE_CHECK)
 		return jaco_arena_printf(arena, "checking the data on %s", operation->node);
 	if (work->finished)
@@ -93,6 +99,7 @@ const char *jaco_report_operation_cancel(const struct wire_operation *operation,
 	return jaco_arena_printf(arena, "jaco %s %s/%s --cancel",
 				 operation->kind == JACO_OPERATION_MOVE      ? "volume move"
 				 : operation->kind == JACO_OPERATION_PROMOTE ? "promote"
+				 : operation->kind == JACO_OPERATION_UPGRADE ? "apply"
 									     : "backup restore",
 				 operation->deployment, operation->part);
 }

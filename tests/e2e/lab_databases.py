@@ -35,8 +35,8 @@ IMAGES = {
 }
 
 
-def find_conda_server(name):
-    done = subprocess.run([lab.TOP + "/tests/tools/conda-servers"], capture_output=True, text=True)
+def find_conda_server(name, *arguments):
+    done = subprocess.run([lab.TOP + "/tests/tools/conda-servers", *arguments], capture_output=True, text=True)
     if "micromamba is missing" in done.stderr:
         pytest.skip(done.stderr)
     assert done.returncode == 0, done.stderr
@@ -70,9 +70,21 @@ def find_files(name):
             glob.glob(home + "/share/mysql") + glob.glob(home + "/lib/plugin/component_reference_cache.so"))
 
 
-def fill_root(root, name):
-    image = IMAGES[name]
-    programs, files = find_files(name)
+def find_postgres_files(major):
+    """As find_files(), for any major version."""
+    programs, files = find_files("postgres")
+    if "/%d/" % major in programs["postgres"]:
+        return programs, files
+    home = find_conda_server("postgres-%d" % major, "postgres", str(major))
+    shared = "*.sql *.txt *.bki *.sample extension timezonesets tsearch_data zoneinfo"
+    return ({program: home + "/bin/" + program for program in programs},
+            [home + "/lib/" + os.path.basename(path) for path in files if path.endswith(".so")]
+            + [path for pattern in shared.split() for path in glob.glob(home + "/share/" + pattern)])
+
+
+def fill_root(root, name, image=None, found=None):
+    image = image or IMAGES[name]
+    programs, files = found or find_files(name)
     programs["sh"] = "/bin/" + image.shell
     for path in ["bin", "etc", "docker-entrypoint-initdb.d"] + [volume[1:] for volume in image.volumes]:
         os.makedirs(root + "/" + path)
@@ -92,14 +104,16 @@ def fill_root(root, name):
     lab.sh("chmod", "-R", "a+rX", root)
 
 
-def make_image(socket, name):
-    """Imports NAME:test into the engine at @socket."""
-    image = IMAGES[name]
-    changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (image.volumes[0], image.volumes[0]), 'ENTRYPOINT ["entrypoint"]',
+def make_image(socket, name, major=None):
+    """Imports NAME:test into the engine at @socket, or postgres:MAJOR with the paths of that official image."""
+    image, data = IMAGES[name], IMAGES[name].volumes[0]
+    if major and major >= 18:
+        image, data = image._replace(volumes=["/var/lib/postgresql"]), "/var/lib/postgresql/%d/docker" % major
+    changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (data, data), 'ENTRYPOINT ["entrypoint"]',
                'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes)]
     if image.stop_signal != "SIGTERM":  # the default; Debian 12's Docker cannot import another one
         changes.append("STOPSIGNAL " + image.stop_signal)
     with tempfile.TemporaryDirectory() as root:
-        fill_root(root, name)
+        fill_root(root, name, image, major and find_postgres_files(major))
         lab.sh("sh", "-c", 'tar -C "$0" -c . | docker "$@"', root, "-H", "unix://" + socket, "import",
-               *("--change=" + change for change in changes), "-", name + ":test")
+               *("--change=" + change for change in changes), "-", "%s:%s" % (name, major or "test"))

@@ -7,6 +7,13 @@
 #include "daemons/raftd/deploy/sharing.h"
 #include "daemons/raftd/request/deployment.h"
 
+/* A database that gets another major version, see upgrade.h. */
+struct apply_upgrade {
+	struct wire_upgrade_plan plan; /* without a service: there is none */
+	const char *volume;            /* gets the converted data; its name in the compose file */
+	bool is_back;                  /* it returns to the data from before an upgrade */
+};
+
 struct apply {
 	struct raftd *raftd;
 	struct jaco_call *call;
@@ -27,6 +34,7 @@ struct apply {
 	struct wire_strs kept_secrets;
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
 	struct sharing sharing;
+	struct apply_upgrade upgrade;
 	struct jaco_diff diff;
 	char plan[JACO_HASH_MAX + 1];
 };

@@ -8,9 +8,15 @@
 #include "daemons/raftd/deploy/rerun.h"
 #include "daemons/raftd/deploy/revision.h"
 #include "daemons/raftd/deploy/secret.h"
+#include "daemons/raftd/deploy/upgrade.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/time.h"
 #include "libjaco/wire/records.h"
+
+static const char *commit_author(const struct apply *apply)
+{
+	return apply->cause->author ? apply->cause->author : apply->call->identity;
+}
 
 static void put_revision(struct draft *txn, const struct apply *apply,
 			 const struct wire_deployment *now)
@@ -26,7 +32,7 @@ static void put_revision(struct draft *txn, const struct apply *apply,
 					 .specs = apply->next.specs,
 					 .networks = sharing_names(apply->manifest, txn->arena),
 					 .pooled = is_pooled(apply->manifest),
-					 .author = apply->call->identity,
+					 .author = commit_author(apply),
 					 .time = (uint64_t)jaco_time_wall_ms(),
 					 .message = req->message};
 
@@ -76,7 +82,7 @@ static void put_audit(struct draft *txn, const struct apply *apply, uint64_t num
 		pairs[n++] = networks;
 	}
 	pairs[n] = NULL;
-	draft_audit(txn, apply->cause->audit, apply->call->identity, pairs);
+	draft_audit(txn, apply->cause->audit, commit_author(apply), pairs);
 }
 
 static void on_applied(struct raftd *raftd, struct jaco_call *call, uint64_t revision, void *ctx)
@@ -140,11 +146,13 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 		       apply->req->volumes_at, err) < 0 ||
 	    claim_ingress(&txn, apply, deployment->revision, err) < 0)
 		return -(int)err->code;
+	upgrade_put(&txn, apply, deployment);
 	put_audit(&txn, apply, deployment->revision);
 	api_request_id(&txn, call, apply->req->request_id);
 	if (apply->may_seal && secret_seal_older(&txn, deployment, err) < 0)
 		return -(int)err->code;
-	return api_commit(&txn, call, apply->cause->req, on_applied, answer, err);
+	return api_commit(&txn, call, apply->cause->req,
+			  apply->cause->upgrade ? api_reply_changed : on_applied, answer, err);
 }
 
 int commit_resume(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)

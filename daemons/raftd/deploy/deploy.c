@@ -21,6 +21,7 @@
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/deploy/sharing.h"
 #include "daemons/raftd/deploy/together.h"
+#include "daemons/raftd/deploy/upgrade.h"
 #include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
@@ -200,6 +201,13 @@ static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco
 	return apply->volumes.n > 0 ? load(apply, err) : 0;
 }
 
+static int deploy_choose_upgrade(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+{
+	int rc = upgrade_decide(apply, req, err);
+
+	return rc > 0 ? load(apply, err) : rc;
+}
+
 /* The parsed manifest of a stored revision; NULL if this version cannot read it. */
 static const struct jaco_manifest *read_revision(struct apply *apply,
 						 const struct wire_revision *revision)
@@ -254,7 +262,8 @@ static int keep_secrets(struct apply *apply, struct wire_apply *req, struct jaco
 {
 	struct wire_bin sent = req->compose;
 
-	if (apply->cause->restored || apply->cause->sets_secret || !apply->old_text.compose.n)
+	if (apply->cause->restored || apply->cause->sets_secret || apply->cause->upgrade ||
+	    !apply->old_text.compose.n)
 		return 0;
 	if (secret_keep(apply->raftd->seal_key, apply->manifest->deployment,
 			apply->old_text.compose, &req->compose, &apply->kept_secrets,
@@ -353,19 +362,20 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	struct apply *apply = jaco_arena_alloc(call->arena, sizeof(*apply));
 	struct wire_applied *answer = jaco_arena_alloc(call->arena, sizeof(*answer));
 	struct wire_apply *own = jaco_arena_alloc(call->arena, sizeof(*own));
+	int rc;
 
 	*own = *req;
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
 	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
 	    keep_anonymous(apply, own, err) < 0 || keep_volumes(apply, own, err) < 0 ||
-	    check_size(apply, err) < 0 || check_previews(apply, err) < 0 ||
-	    check_certificates(apply, err) < 0 || keep_images(apply, own, err) < 0 ||
-	    keep_secrets(apply, own, err) < 0 || seal_secrets(apply, err) < 0 ||
-	    share_networks(apply, err) < 0 ||
+	    deploy_choose_upgrade(apply, own, err) < 0 || check_size(apply, err) < 0 ||
+	    check_previews(apply, err) < 0 || check_certificates(apply, err) < 0 ||
+	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
+	    seal_secrets(apply, err) < 0 || share_networks(apply, err) < 0 ||
 	    /* what was in force before may come back, whoever has joined or stayed old since */
 	    (!cause->restored && feature_gate_check(raftd, call->arena, apply->manifest,
 						    apply->old_manifest, err) < 0) ||
-	    (!cause->undoes &&
+	    (!cause->undoes && !cause->upgrade &&
 	     held_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
 	    deploy_count_replicas(apply, err) < 0 || check_room(apply, err) < 0 ||
 	    protection_warn(apply, err) < 0)
@@ -400,10 +410,14 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	if (cause->rolled_back)
 		revision_find_crossed(apply, cause->rolled_back);
 	answer->kept_secrets = apply->kept_secrets;
+	upgrade_describe(apply, answer);
 	if (req->dry_run) {
 		jaco_call_reply(call, raftd_deploy_apply, answer);
 		return 0;
 	}
+	rc = upgrade_start(apply, answer, err);
+	if (rc != 0)
+		return JACO_MIN(rc, 0);
 	/* taking one back makes a new one even of the same text: the scheduler waits for it */
 	return is_same_text(apply) && !cause->undoes ? commit_resume(apply, answer, err)
 						     : commit_revision(apply, answer, err);

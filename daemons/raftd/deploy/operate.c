@@ -15,6 +15,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/time.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/rules/operation.h"
 
 #define HISTORY_MAX 100
 
@@ -34,8 +35,8 @@ static int has_replicas(struct raftd *raftd, struct jaco_call *call, const char 
  * packet of its containers. */
 static void forget(struct draft *txn, const char *deployment)
 {
-	static const char *const below[] = {"/revision/", "/rollout/", "/counter/", "/cron/",
-					    "/sleep/"};
+	static const char *const below[] = {"/revision/", "/rollout/", "/counter/",
+					    "/cron/",     "/sleep/",   "/upgraded/"};
 
 	draft_compare_empty(txn, jaco_arena_printf(txn->arena, "/replica/%s/", deployment));
 	draft_delete(txn, deploy_key(txn->arena, deployment));
@@ -295,6 +296,7 @@ int raftd_on_deploy_history(struct raftd *raftd, struct jaco_call *call,
 		struct wire_revision *revision = &history.revisions.v[history.revisions.n++];
 
 		revision->jaco = revision->compose = (struct wire_bin){.data = "", .n = 0};
+		history.revisions.n -= revision->number == JACO_REVISION_STAGED;
 	}
 	if (rc < 0)
 		return rc;

@@ -10,6 +10,7 @@
 #include "daemons/raftd/deploy/secret.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/operation.h"
 
 static int redeploy_read_current(struct raftd *raftd, struct jaco_call *call,
 				 const struct wire_deployment *now, struct wire_revision *out,
@@ -69,6 +70,9 @@ static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *
 					      "healthy. To list them, run jaco history; to choose "
 					      "one, add --to N",
 				    req->deployment);
+	if (to == JACO_REVISION_STAGED)
+		return jaco_err_set(err, JACO_REVISION_NOT_FOUND, "%s has no revision %llu",
+				    req->deployment, (unsigned long long)to);
 	answer->revision = to;
 	if (!req->to && revision_skipped(raftd, call, &now, answer, err) < 0)
 		return -(int)err->code;
@@ -84,6 +88,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 				     .restored = &restored,
 				     .rolled_back = rolled_back,
 				     .undoes = req->undoes,
+				     .may_discard = req->discard,
 				     .req = req};
 	struct wire_apply apply = {.has = 0};
 

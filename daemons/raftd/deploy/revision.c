@@ -265,7 +265,7 @@ void revision_find_crossed(const struct apply *apply, struct wire_rolled_back *o
 		const struct jaco_service *now = jaco_manifest_service(apply->old_manifest, name);
 
 		has_backup |= service->job && service->job->backup;
-		if (!now || service->job)
+		if (!now || service->job || jaco_str_eq(name, apply->upgrade.plan.service))
 			continue;
 		if (revision_is_downgrade(now, jaco_manifest_service(apply->manifest, name), arena))
 			out->downgraded.v[out->downgraded.n++] = name;

@@ -439,7 +439,7 @@ int secret_is_any_sealed(struct raftd *raftd, struct jaco_arena *arena, struct j
 
 /* --- for containers --- */
 
-/* Does a restore load a dump into a copy of the service on this node? */
+/* Does a restore or an upgrade load a dump into a copy of the service on this node? */
 static bool secret_is_restored_here(struct raftd *raftd, struct jaco_arena *arena,
 				    const struct wire_secrets_query *req)
 {
@@ -450,7 +450,8 @@ static bool secret_is_restored_here(struct raftd *raftd, struct jaco_arena *aren
 
 	while (store_next(&raftd->node.store, prefix, key, &wire_operation_desc, arena, &one, NULL,
 			  &ignored) > 0)
-		if (one.phase == JACO_PHASE_FILL && one.source == JACO_SOURCE_DUMP &&
+		if (one.phase <= JACO_PHASE_HOLD &&
+		    (one.source == JACO_SOURCE_DUMP || one.source == JACO_SOURCE_SERVER) &&
 		    jaco_str_eq(one.node, raftd->node.host) &&
 		    wire_strs_has(&one.services, req->service))
 			return true;

@@ -17,7 +17,6 @@
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 
-#define SERIAL         "/serial/operation"
 #define OPERATIONS_MAX 100 /* of a deployment; schedd drops ended ones long before */
 
 static const char *operation_kind(const struct wire_operation *operation)
@@ -118,10 +117,12 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 	if (call->role == ROLE_SCHEDD && req->kind != JACO_OPERATION_PROMOTE)
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "schedd may only promote standbys");
+	if (req->kind == JACO_OPERATION_UPGRADE)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "only an apply starts an upgrade");
 	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_OPERATIONS, err) < 0 ||
 	    deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
-	    store_get(&raftd->node.store, SERIAL, &wire_counter_desc, call->arena, &serial,
-		      &serial_revision, err) < 0 ||
+	    store_get(&raftd->node.store, JACO_OPERATION_SERIAL, &wire_counter_desc, call->arena,
+		      &serial, &serial_revision, err) < 0 ||
 	    operation_draft(raftd, call, req, &deployment, serial.next, &operation, &questions,
 			    err) < 0)
 		return -(int)err->code;
@@ -138,7 +139,7 @@ int raftd_on_operation_submit(struct raftd *raftd, struct jaco_call *call,
 		return -(int)err->code;
 	answer->id = serial.next++;
 	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
-	draft_replace(&txn, SERIAL, serial_revision, &wire_counter_desc, &serial);
+	draft_replace(&txn, JACO_OPERATION_SERIAL, serial_revision, &wire_counter_desc, &serial);
 	draft_put(&txn, jaco_operation_key(req->deployment, operation.id, call->arena),
 		  &wire_operation_desc, &operation);
 	operation_audit(&txn, call->identity, &operation, "start");
@@ -349,6 +350,30 @@ static int operation_switch(struct draft *txn, struct jaco_call *call,
 		       : operation_switch_volumes(txn, call, &deployment, operation, err);
 }
 
+/* Apply the staged files with the new volume.  That commits the record too, and replies. */
+static int operation_switch_upgrade(struct raftd *raftd, struct jaco_call *call,
+				    const struct wire_operation_ref *req,
+				    const struct wire_operation *operation, uint64_t revision,
+				    struct jaco_err *err)
+{
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY,
+				     .upgrade = operation,
+				     .upgrade_revision = revision,
+				     .req = req};
+	struct wire_revision staged;
+
+	if (deploy_read_revision(raftd, call, operation->deployment, JACO_REVISION_STAGED, &staged,
+				 err) < 0)
+		return jaco_err_pass(err);
+	cause.is_pooled = staged.pooled;
+	cause.author = staged.author;
+	return deploy_run(raftd, call,
+			  &(struct wire_apply){.jaco = staged.jaco,
+					       .compose = staged.compose,
+					       .message = staged.message},
+			  &cause, err);
+}
+
 /* The volumes and the record change in one transaction.  A refusal ends the operation. */
 int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 			      const struct wire_operation_ref *req, struct jaco_err *err)
@@ -364,7 +389,11 @@ int raftd_on_operation_switch(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, raftd->node.store.machine.applied, NULL);
 		return 0;
 	}
-	if (operation_switch(&txn, call, &operation, &why) < 0) {
+	if (operation.kind == JACO_OPERATION_UPGRADE &&
+	    operation_switch_upgrade(raftd, call, req, &operation, revision, &why) >= 0)
+		return 0;
+	if (operation.kind == JACO_OPERATION_UPGRADE ||
+	    operation_switch(&txn, call, &operation, &why) < 0) {
 		txn = api_begin(raftd, call);
 		operation.switched = 0;
 		operation_fail(&operation, jaco_arena_strdup(call->arena, why.text));

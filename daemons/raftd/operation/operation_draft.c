@@ -15,6 +15,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/rules/operation.h"
 
 #define VOLUMES_MAX 64 /* of the record */
 
@@ -74,9 +75,7 @@ static int draft_add_volume(const struct operation_draft *draft, const char *nam
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no volume %s",
 				    out->deployment, name);
 	return draft_add(draft, name, volume->engine_name,
-			 jaco_arena_printf(draft->call->arena, "jaco_%s_%s.%" PRIu64 ".%" PRIu64,
-					   out->deployment, name, out->id, out->started / 1000),
-			 err);
+			 jaco_operation_name_volume(out, name, draft->call->arena), err);
 }
 
 /* The new directory is next to the old one, so that a rename can exchange them. */

@@ -59,6 +59,10 @@ struct deploy_cause {
 	bool is_pooled;                       /* as the stored revision that is applied again */
 	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
 	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
+	bool may_discard;                     /* rollback: rollback.discard */
+	const struct wire_operation *upgrade; /* its switch applies the staged files */
+	uint64_t upgrade_revision;            /* store revision of that record */
+	const char *author;                   /* of those files; NULL: the caller */
 	const void *req;                      /* request to run again after a conflict */
 };
 

@@ -17,6 +17,8 @@
 #define POLL_MS     1
 #define READ_BYTES  65536
 #define SHUTDOWN_S  120 /* at least, for a server to write what it has in memory */
+#define KILLED      137 /* exit status of a command whose container ends */
+#define KILLED_MS   5000 /* until the engine has reported that end, with the reason */
 #define NO_LISTENER 3   /* exit status of await_script */
 
 /* On empty volumes, the entry point of a database image first runs a temporary server, which
@@ -73,7 +75,7 @@ struct load {
 	struct runtimed *rt;
 	struct jaco_arena arena;
 	const char *load, *check;
-	bool is_kept, may_omit;
+	bool is_kept, may_omit, has_summary;
 	const char *omitted; /* what the load could not make; NULL: nothing */
 	enum load_step step;
 	struct once *once; /* the database; NULL: it has exited */
@@ -87,7 +89,7 @@ struct load {
 	uint64_t bytes;
 	bool is_read;
 	struct jaco_io io;
-	struct jaco_timer room;
+	struct jaco_timer room, killed;
 	char log[LAST_OUTPUT_BYTES];   /* last stderr lines of the database */
 	char words[LAST_OUTPUT_BYTES]; /* last stderr lines of the command */
 	char found[LAST_OUTPUT_BYTES]; /* last line of the check, or last error of the load */
@@ -116,6 +118,7 @@ static void load_stop_all(struct load *load)
 	load->once = NULL;
 	jaco_io_stop(&load->io);
 	jaco_timer_disarm(&load->room);
+	jaco_timer_disarm(&load->killed);
 }
 
 void load_end(struct load *load)
@@ -131,7 +134,7 @@ static void load_finish(struct load *load, const char *problem)
 	char found[LAST_OUTPUT_BYTES] = "";
 
 	load_stop_all(load);
-	if (load->check)
+	if (load->check || load->has_summary)
 		(void)last_output_add(found, "", load->found, strlen(load->found));
 	load->done(load->ctx, problem,
 		   load->omitted ? jaco_arena_printf(&load->arena, "%s; %s", found, load->omitted)
@@ -170,7 +173,7 @@ static void load_on_output(void *ctx, bool is_stderr, const void *data, size_t n
 
 	if (is_stderr)
 		(void)last_output_add(load->words, "", data, n);
-	if (load->step == (is_stderr ? LOAD_LOAD : LOAD_CHECK))
+	if (load->step == (is_stderr || load->has_summary ? LOAD_LOAD : LOAD_CHECK))
 		load_keep_last_line(load, data, n);
 }
 
@@ -208,6 +211,8 @@ static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 		load->is_server = status != NO_LISTENER;
 	if (err)
 		load_finish(load, err->text);
+	else if (status == KILLED && load->step == LOAD_AWAIT)
+		jaco_timer_arm(&load->killed, KILLED_MS);
 	else if (status == 0 || load->step == LOAD_AWAIT)
 		load_advance(load);
 	else if (load->step == LOAD_LOAD && status == JACO_RECIPE_PARTLY)
@@ -288,6 +293,11 @@ static void load_advance(struct load *load)
 		load_run(load, LOAD_PLACES, place_script, &load->places);
 	else
 		load_shut_down(load);
+}
+
+static void load_on_killed(struct jaco_timer *timer, void *ctx)
+{
+	load_advance(ctx);
 }
 
 /* --- the dump --- */
@@ -477,11 +487,13 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	load->check = spec->check ? jaco_arena_strdup(&load->arena, spec->check) : NULL;
 	load->is_kept = spec->places != NULL;
 	load->may_omit = spec->may_omit;
+	load->has_summary = spec->has_summary;
 	load->done = done;
 	load->ctx = ctx;
 	jaco_life_begin(&load->life, load->rt->loop, load_on_over);
 	jaco_life_watch(&load->life, &load->io, load->fd, 0, load_on_dump, load);
 	jaco_life_timer(&load->life, &load->room, load_on_room, load);
+	jaco_life_timer(&load->life, &load->killed, load_on_killed, load);
 	load->once = once_begin(spec->of, &(struct engine_attach_spec){.command = NULL},
 				&database_ops, load);
 	if (spec->places) {

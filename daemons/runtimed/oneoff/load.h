@@ -15,6 +15,7 @@ struct load_spec {
 	const struct jaco_pairs *places;
 	/* JACO_RECIPE_PARTLY is no failure, and what is missing is appended to @found. */
 	bool may_omit;
+	bool has_summary; /* without a check: @found is the last line that @load printed */
 };
 
 /* @problem is "" if the dump was loaded; @found is then the last line that the check printed. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fill.h - the interface between the executor of operations (operation.h) and the sources that
- * fill their new volumes: a backup, a dump, or another node. */
+ * fill their new volumes: a backup, a dump, another node, or an older database server. */
 #pragma once
 
 #include "daemons/runtimed/slot/state.h"
@@ -26,8 +26,8 @@ struct fill {
 struct fill_source {
 	/* Phase fill.  The new volumes exist and are empty; directories are left to the source. */
 	void (*fill)(struct fill *fill);
-	/* Phase hold, of a move, always after fill() in the same process.  The other node stops the
-	 * writers as soon as it sees that phase: operation_has_writers(). */
+	/* Phase hold, of a move or an upgrade, always after fill() in the same process.  The node
+	 * of the writers stops them as soon as it sees that phase: operation_has_writers(). */
 	void (*hold)(struct fill *fill);
 	/* Phase switch, for directories: put the new ones in place, with writers stopped.  Another
 	 * process may repeat it, and it fails only if nothing was changed.  May be NULL. */

@@ -6,6 +6,7 @@
 #include "daemons/runtimed/volume/fill.h"
 #include "daemons/runtimed/volume/fill_node.h"
 #include "daemons/runtimed/volume/restore.h"
+#include "daemons/runtimed/volume/upgrade.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -23,6 +24,7 @@ static const struct fill_source *const sources[JACO_SOURCE_END] = {
 	[JACO_SOURCE_FILES] = &restore_files_source,
 	[JACO_SOURCE_DUMP] = &restore_dump_source,
 	[JACO_SOURCE_NODE] = &fill_node_source,
+	[JACO_SOURCE_SERVER] = &upgrade_source,
 };
 
 /* The progress of the current phase. */
@@ -59,35 +61,17 @@ struct operations {
 
 /* --- writers --- */
 
-/* A container keeps the directory that it mounted, so its readers must restart too. */
-static bool operation_is_used_by(const struct wire_operation *record, const struct slot *slot)
-{
-	for (size_t i = 0; !slot->is_filling && i < record->volumes.n; i++)
-		if (slot_writes(slot, record->deployment, record->volumes.v[i].from) !=
-		    JACO_WRITER_NO)
-			return true;
-	return false;
-}
-
 bool operation_blocks(const struct slot *slot)
 {
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(slot->rt->view, "/operation/", entry)
-		if (slot->service && jaco_operation_holds(entry->msg, slot->rt->daemon->host) &&
+		if (slot->service &&
+		    (jaco_operation_holds(entry->msg, slot->rt->daemon->host) ||
+		     upgrade_blocks(entry->msg, slot)) &&
 		    operation_is_used_by(entry->msg, slot))
 			return true;
 	return false;
-}
-
-bool operation_has_writers(const struct runtimed *rt, const struct wire_operation *record)
-{
-	const struct slot *slot;
-
-	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (slot->is_listed || (slot_may_run(slot) && operation_is_used_by(record, slot)))
-			return true;
-	return !rt->is_engine_up;
 }
 
 /* True while a one-off container of an earlier attempt, or an earlier process, is still there. */

@@ -66,6 +66,11 @@ static const struct world_service *step_service(const struct step *step, size_t 
 
 /* --- before the switch --- */
 
+static bool operation_has_hold(const struct world_operation *operation)
+{
+	return operation->source == JACO_SOURCE_NODE || operation->source == JACO_SOURCE_SERVER;
+}
+
 /* Why @host cannot work, and since when; NULL if it can. */
 static const char *step_find_trouble(const struct step *step, const struct world_node *node,
 				     int64_t *out_since_ms)
@@ -93,7 +98,7 @@ static void step_check_node(struct step *step, const char *host)
 	const struct world_node *node = world_node(step->world, host);
 	bool is_promotion = one->source == JACO_SOURCE_STANDBY;
 	bool is_holding =
-		is_promotion || (one->source == JACO_SOURCE_NODE && one->phase != JACO_PHASE_FILL);
+		is_promotion || (operation_has_hold(one) && one->phase != JACO_PHASE_FILL);
 	bool has_directory = is_promotion ? one->volumes[one->n_volumes - 1][0] == '/'
 					  : one->is_directory;
 	int64_t since_ms = 0;
@@ -179,9 +184,7 @@ static void step_on_finished(struct step *step)
 		return;
 	one->bytes = one->work.bytes;
 	one->result = one->work.result;
-	step_enter(step,
-		   is_filled && one->source == JACO_SOURCE_NODE ? JACO_PHASE_HOLD
-								: JACO_PHASE_SWITCH,
+	step_enter(step, is_filled && operation_has_hold(one) ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
 		   "its node has the data");
 }
 
@@ -254,7 +257,8 @@ static void step_pending(struct step *step)
 	if (!operation_has_ended(one) && one->source == JACO_SOURCE_NODE &&
 	    one->phase != JACO_PHASE_SWITCH)
 		step_check_node(step, one->from_node);
-	if (one->phase == JACO_PHASE_HOLD && step_is_due(step, one->since_ms, OPERATION_HOLD_MS))
+	if (one->phase == JACO_PHASE_HOLD && one->source == JACO_SOURCE_NODE &&
+	    step_is_due(step, one->since_ms, OPERATION_HOLD_MS))
 		step_fail(step, "copying the last changes took longer than 15 minutes");
 	if (one->phase == JACO_PHASE_SWITCH)
 		step_switch(step);

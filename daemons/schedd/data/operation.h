@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * operation.h - advances restores, moves and promotions, one phase at a time.  Pure.
+ * operation.h - advances restores, moves, promotions and upgrades, one phase at a time.  Pure.
  *
  *   fill     the node fills new volumes and checks them; the services keep running
- *   hold     a move only: the writers are stopped, and the node copies what has changed
+ *   hold     the writers are stopped: a move copies what has changed, an upgrade converts the data
  *   switch   raftd makes the deployment use the new volumes; the node exchanges directories first
  *   watch    the services start on the new data
  *

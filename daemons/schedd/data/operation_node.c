@@ -3,6 +3,7 @@
 
 #include "daemons/schedd/place/constraint.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 
 struct choice {
 	struct world_operation *operation;
@@ -213,6 +214,28 @@ static const char *choice_check_leaving(const struct choice *choice, const char 
 	return NULL;
 }
 
+/* An upgrade stays on the node of the data in use.  Its first service is the database. */
+static const char *choice_stay(const struct choice *choice)
+{
+	struct world_operation *operation = choice->operation;
+	const struct world_service *service = choice_service(choice, 0);
+	const struct world_replica *replicas = NULL;
+	size_t n = 0;
+
+	operation->node = service ? choice_find_replica(choice, service) : NULL;
+	operation->from_node = operation->node;
+	if (!operation->node)
+		return "the node with its data is unreachable. See jaco node list";
+	replicas = world_replicas(choice->world, service->deployment, service->name, &n);
+	for (size_t i = 0; i < n; i++) {
+		const struct world_observed *seen = world_seen(choice->world, &replicas[i]);
+
+		if (seen && jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
+			return "its data is missing. Restore it first";
+	}
+	return NULL;
+}
+
 const char *operation_node_choose(struct world_operation *operation, const struct world *world,
 				  const struct world_operation *all, struct jaco_arena *arena)
 {
@@ -220,6 +243,8 @@ const char *operation_node_choose(struct world_operation *operation, const struc
 	const struct world_node *node;
 	const char *why = NULL;
 
+	if (operation->source == JACO_SOURCE_SERVER)
+		return choice_stay(&choice);
 	if (operation->source != JACO_SOURCE_NODE) {
 		const char *home = operation->from_node = choice_find_home(&choice);
 

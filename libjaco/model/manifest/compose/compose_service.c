@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/recipe/major.h"
 
 static void fill_image(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
@@ -311,6 +312,8 @@ const struct jaco_key_row jaco_compose_service_rows[] = {
 void jaco_compose_read_service(struct jaco_read *read, const struct jaco_yaml_node *map,
 			       struct compose_service *out)
 {
+	const struct jaco_mount *moved;
+
 	out->map = map;
 	out->s.rollout = (struct jaco_rollout){.parallel = 1,
 					       .timeout_ms = 600000,
@@ -320,4 +323,11 @@ void jaco_compose_read_service(struct jaco_read *read, const struct jaco_yaml_no
 	jaco_read_rows(read, map, jaco_compose_service_rows, out, "a service");
 	jaco_compose_check_hostname(read, out);
 	jaco_compose_check_templates(read, out);
+	moved = jaco_major_move_mount(&out->s);
+	if (moved)
+		jaco_read_warn_remedy(
+			read, map->pos, "write that path in the compose file",
+			"volume %.63s is mounted at %s, where PostgreSQL 18 and later "
+			"keep their data",
+			moved->source, moved->target);
 }

@@ -1,0 +1,628 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/raftd/deploy/upgrade.h"
+
+#include <inttypes.h>
+
+#include "daemons/raftd/access/exec.h"
+#include "daemons/raftd/deploy/feature_gate.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/recipe/major.h"
+#include "libjaco/rules/operation.h"
+#include "libjaco/wire/records.h"
+
+/* A PostgreSQL service before and after the apply. */
+struct database {
+	const struct jaco_service *before, *after;
+	const struct jaco_mount *old, *new; /* of its data */
+	uint32_t from, to;
+	struct wire_upgraded last; /* version 0: JACO has not upgraded the data in use */
+};
+
+static const char *upgrade_key(const struct apply *apply, const char *service)
+{
+	struct jaco_arena *arena = apply->call->arena;
+
+	return jaco_keys_upgraded(arena,
+				  jaco_arena_printf(arena, "%s/%s", apply->old.name, service));
+}
+
+/* In minutes for an hour, in hours for two days, then in days. */
+static const char *upgrade_describe_age(const struct apply *apply, uint64_t wall_ms)
+{
+	int64_t minutes = JACO_MAX((jaco_time_wall_ms() - (int64_t)wall_ms) / 60000, INT64_C(1));
+	int64_t unit = minutes >= 48 * 60 ? 24 * 60 : minutes >= 60 ? 60 : 1;
+	char age[JACO_DURATION_TEXT_BYTES];
+
+	jaco_duration_render(age, minutes / unit * unit * 60000);
+	return jaco_arena_strdup(apply->call->arena, age);
+}
+
+static const char *upgrade_data(const struct jaco_mount *mount)
+{
+	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
+}
+
+/* Returns the node that reports @volume, or NULL.  @out_is_sure: all nodes have reported. */
+static const char *upgrade_find_node(const struct apply *apply, const char *volume,
+				     bool *out_is_sure)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_obs_volumes seen;
+	struct wire_node node;
+
+	*out_is_sure = true;
+	while (store_next(&apply->raftd->node.store, jaco_keys_node(arena, ""), key,
+			  &wire_node_desc, arena, &node, NULL, &ignored) > 0) {
+		if (volume_is_on_node(apply->raftd, arena, node.host, volume))
+			return node.host;
+		*out_is_sure &= read_observed(&apply->raftd->node.records, node.host, "volumes",
+					      &wire_obs_volumes_desc, arena, &seen);
+	}
+	return NULL;
+}
+
+/* Has a container of @service been created?  A node lists its volume only a moment later. */
+static bool upgrade_has_container(const struct apply *apply, const char *service)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const char *prefix = jaco_keys_obs_replica(arena, apply->old.name);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct record *record = NULL;
+	struct wire_obs_replica seen;
+
+	while ((record = records_next(&apply->raftd->node.records, prefix,
+				      record ? record->key : NULL))) {
+		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
+				&seen, &ignored) < 0 ||
+		    !jaco_str_eq(seen.deployment, apply->old.name) ||
+		    !jaco_str_eq(seen.service, service))
+			continue;
+		for (size_t i = 0; i < seen.generations.n; i++)
+			if (seen.generations.v[i].container_id)
+				return true;
+	}
+	return false;
+}
+
+/* Returns 1 if @after is a PostgreSQL with data whose major version changes, else 0. */
+static int upgrade_read_database(const struct apply *apply, const struct jaco_service *after,
+				 struct database *out, struct jaco_err *err)
+{
+	int rc;
+
+	*out = (struct database){.before = jaco_manifest_service(apply->old_manifest, after->name),
+				 .after = after,
+				 .to = jaco_major_of_postgres(after)};
+	out->from = jaco_major_of_postgres(out->before);
+	if (!out->from || !out->to || out->from == out->to)
+		return 0;
+	out->old = jaco_major_find_data(out->before);
+	out->new = jaco_major_find_data(after);
+	rc = store_get(&apply->raftd->node.store, upgrade_key(apply, after->name),
+		       &wire_upgraded_desc, apply->call->arena, &out->last, NULL, err);
+	if (rc <= 0 || out->last.created != apply->old.created || out->last.version != out->from)
+		out->last = (struct wire_upgraded){.version = 0};
+	return rc < 0 ? rc : out->old && out->new;
+}
+
+static bool upgrade_is_same_data(const struct database *db)
+{
+	return jaco_str_eq(upgrade_data(db->old), upgrade_data(db->new));
+}
+
+/* --- back to the old data --- */
+
+static void upgrade_use_volume(struct apply *apply, struct wire_apply *req, const char *name,
+			       const char *engine_name)
+{
+	const struct jaco_volume *volume = jaco_manifest_volume(apply->manifest, name);
+	struct jaco_arena *arena = apply->call->arena;
+	struct wire_pair *chosen = jaco_arena_alloc_n(arena, apply->volumes.n + 1, sizeof(*chosen));
+	struct wire_pair pair = {name, engine_name};
+	size_t n = 0;
+
+	for (size_t i = 0; i < apply->volumes.n; i++)
+		if (!jaco_str_eq(apply->volumes.v[i].key, name))
+			chosen[n++] = apply->volumes.v[i];
+	if (!jaco_str_eq(engine_name, volume->is_kept ? volume->said_name : volume->engine_name))
+		chosen[n++] = pair;
+	apply->volumes = (struct wire_dict){.v = chosen, .n = n};
+	req->volumes =
+		(struct wire_dict){.v = jaco_arena_memdup(arena, &pair, sizeof(pair)), .n = 1};
+}
+
+/* A volume that @db needs, and that the node of its old data lacks.  A directory does not draw the
+ * service to its node, so the data in use must still be there. */
+static const char *upgrade_find_missing(const struct apply *apply, const struct database *db)
+{
+	if (db->new->type == JACO_MOUNT_BIND &&
+	    !volume_is_on_node(apply->raftd, apply->call->arena, db->last.node,
+			       upgrade_data(db->old)))
+		return upgrade_data(db->old);
+	for (size_t i = 0; i < db->after->n_mounts; i++) {
+		const struct jaco_mount *mount = &db->after->mounts[i];
+		const char *name = mount == db->new ? db->last.data : mount->engine_name;
+
+		if (mount->type == JACO_MOUNT_VOLUME && mount->source &&
+		    !volume_is_on_node(apply->raftd, apply->call->arena, db->last.node, name))
+			return name;
+	}
+	return NULL;
+}
+
+static int upgrade_ask_discard(const struct apply *apply, const struct database *db,
+			       struct jaco_err *err)
+{
+	char when[JACO_RFC3339_BYTES];
+
+	jaco_rfc3339_render(when, (int64_t)db->last.switched);
+	jaco_err_set(
+		err, JACO_VALIDATION_FAILED,
+		"%s/%s returns to PostgreSQL %u with its data from before the upgrade. It loses "
+		"everything that was written since %s (%s ago); that stays only in volume %s.",
+		apply->old.name, db->after->name, db->to, when,
+		upgrade_describe_age(apply, db->last.switched), upgrade_data(db->old));
+	jaco_err_detail(err, JACO_DETAIL_NEEDS, "discard");
+	return jaco_err_pass(err);
+}
+
+/* Only a rollback that a person confirms gives up writes; outdated files must not. */
+static int upgrade_go_back(struct apply *apply, struct wire_apply *req, const struct database *db,
+			   struct jaco_err *err)
+{
+	const char *name =
+		jaco_arena_printf(apply->call->arena, "%s/%s", apply->old.name, db->after->name);
+	bool is_volume = db->new->type == JACO_MOUNT_VOLUME;
+	const char *missing;
+
+	if (db->last.previous != db->to || is_volume == (db->last.data[0] == '/'))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"the data of %s is that of PostgreSQL %u, which version %u cannot "
+			"read. %s",
+			name, db->from, db->to,
+			db->to > db->from ? "To convert it, apply files with that version"
+					  : "Keep the version, or give it another volume");
+	if (!apply->cause->restored || apply->cause->undoes)
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"%s was upgraded to PostgreSQL %u, and version %u cannot read its "
+			"data. To return to the data from before the upgrade, run `jaco "
+			"rollback %s --to %" PRIu64 "`",
+			name, db->from, db->to, apply->old.name, db->last.revision);
+	missing = upgrade_find_missing(apply, db);
+	if (missing)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "%s cannot return to PostgreSQL %u: %s is unreachable, or no "
+				    "longer has volume %s",
+				    name, db->to, db->last.node, missing);
+	if (!apply->cause->may_discard)
+		return upgrade_ask_discard(apply, db, err);
+	apply->upgrade = (struct apply_upgrade){.plan = {.service = db->after->name,
+							 .from = db->from,
+							 .to = db->to,
+							 .data = upgrade_data(db->old)},
+						.is_back = true};
+	if (!is_volume)
+		return 0;
+	upgrade_use_volume(apply, req, db->new->source, db->last.data);
+	req->volumes_at = db->last.node;
+	return 1;
+}
+
+/* --- forward --- */
+
+/* Another volume is the user's own way to upgrade.  But data can leave a host directory only by a
+ * conversion into a volume that does not exist yet. */
+static bool upgrade_needs_conversion(const struct apply *apply, const struct database *db)
+{
+	bool is_sure;
+
+	if (db->old->type == JACO_MOUNT_BIND && db->new->type == JACO_MOUNT_VOLUME)
+		return db->last.version ||
+		       !upgrade_find_node(apply, db->new->engine_name, &is_sure);
+	if (!upgrade_is_same_data(db))
+		return false;
+	return db->old->type == JACO_MOUNT_BIND ||
+	       upgrade_find_node(apply, db->old->engine_name, &is_sure) || !is_sure ||
+	       upgrade_has_container(apply, db->after->name);
+}
+
+static int upgrade_check_database(const struct apply *apply, const struct database *db,
+				  struct jaco_err *err)
+{
+	const struct wire_service *record = deploy_service(&apply->old, db->after->name);
+
+	if (apply->upgrade.plan.service)
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"%s gets a new major version too. Upgrade one database at a time",
+			apply->upgrade.plan.service);
+	if (db->new->type != JACO_MOUNT_VOLUME)
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"its data is converted into a volume, not a host directory. "
+			"Replace %.200s with a new named volume in the compose file; the "
+			"directory is read and kept",
+			db->new->source);
+	if (jaco_mounts_role(db->before, db->old) != JACO_MOUNTS_DATA)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "its data is in %.200s, and it has other volumes. Apply it "
+				    "without those first",
+				    upgrade_data(db->old));
+	if (record && (record->replicas > 1 || jaco_records_has_copies(record)))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "it has several replicas. Scale it to one first");
+	if (!apply->cause->upgrade && apply->req->volumes.n > 0)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "volume %s changes too. Apply that first",
+				    apply->req->volumes.v[0].key);
+	if (!apply->cause->upgrade && !apply->call->allow_privileged &&
+	    exec_is_privileged(apply->call, apply->old_manifest, db->before->name))
+		return jaco_err_set(
+			err, JACO_PERMISSION_DENIED,
+			"it has access outside of its deployment, and the token of %s was "
+			"issued without --allow-privileged",
+			apply->call->identity);
+	if (jaco_mounts_check(apply->old_manifest, db->before, err) < 0 ||
+	    jaco_mounts_check(apply->manifest, db->after, err) < 0)
+		return jaco_err_pass(err);
+	return feature_gate_require(apply->raftd, apply->call->arena, JACO_FEATURE_UPGRADE, err);
+}
+
+static int upgrade_plan(struct apply *apply, const struct database *db, struct jaco_err *err)
+{
+	bool is_sure;
+
+	if (upgrade_check_database(apply, db, err) < 0)
+		return jaco_err_wrap(err, "cannot upgrade %s/%s from PostgreSQL %u to %u",
+				     apply->old.name, db->after->name, db->from, db->to);
+	apply->upgrade = (struct apply_upgrade){
+		.plan = {.service = db->after->name,
+			 .from = db->from,
+			 .to = db->to,
+			 .data = upgrade_data(db->old),
+			 .node = upgrade_find_node(apply, upgrade_data(db->old), &is_sure)},
+		.volume = db->new->source};
+	return 0;
+}
+
+/* Without a record, an older tag may well be the version of the data, as after a failed apply. */
+static int upgrade_decide_for(struct apply *apply, struct wire_apply *req,
+			      const struct database *db, struct jaco_err *err)
+{
+	bool is_rollback = apply->cause->restored != NULL;
+
+	if (db->to > db->from && !is_rollback)
+		return upgrade_needs_conversion(apply, db) ? upgrade_plan(apply, db, err) : 0;
+	if (!db->last.version ||
+	    (!is_rollback && !upgrade_is_same_data(db) && db->new->type == JACO_MOUNT_VOLUME))
+		return 0;
+	if (apply->upgrade.plan.service)
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"%s and %s both get another major version. Change one at a time",
+			apply->upgrade.plan.service, db->after->name);
+	return upgrade_go_back(apply, req, db, err);
+}
+
+static int upgrade_decide_switch(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+{
+	const struct wire_operation *operation = apply->cause->upgrade;
+	const struct wire_operation_volume *volume = &operation->volumes.v[0];
+	const struct jaco_service *after = jaco_manifest_service(apply->manifest, operation->part);
+	struct database db;
+	int rc = after && apply->old_manifest ? upgrade_read_database(apply, after, &db, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	if (rc == 0 || apply->old.created != operation->created ||
+	    !jaco_str_eq(upgrade_data(db.old), volume->from))
+		return jaco_err_set(err, JACO_CONFLICT, "its data was replaced in the meantime");
+	if (upgrade_plan(apply, &db, err) < 0)
+		return jaco_err_pass(err);
+	upgrade_use_volume(apply, req, volume->name, volume->to);
+	req->volumes_at = operation->node;
+	return 1;
+}
+
+int upgrade_decide(struct apply *apply, struct wire_apply *req, struct jaco_err *err)
+{
+	int is_changed = 0;
+
+	if (apply->cause->upgrade)
+		return upgrade_decide_switch(apply, req, err);
+	for (size_t i = 0; apply->old_manifest && i < apply->manifest->n_services; i++) {
+		struct database db;
+		int rc = upgrade_read_database(apply, &apply->manifest->services[i], &db, err);
+
+		if (rc > 0)
+			rc = upgrade_decide_for(apply, req, &db, err);
+		if (rc < 0)
+			return rc;
+		is_changed |= rc;
+	}
+	return is_changed;
+}
+
+/* --- the plan --- */
+
+/* Does @job back up the database @service, or a volume of it? */
+static bool upgrade_is_saved_by(const struct jaco_service *service, const struct jaco_service *job)
+{
+	const struct jaco_backup *backup = job->backup;
+
+	for (size_t i = 0; backup && backup->kind == JACO_BACKUP_VOLUME && i < service->n_mounts;
+	     i++)
+		if (jaco_str_eq(service->mounts[i].source,
+				backup->path ? backup->path : backup->part))
+			return true;
+	return backup && backup->kind == JACO_BACKUP_DUMP &&
+	       jaco_str_eq(backup->service, service->name);
+}
+
+static const char *upgrade_describe_backup(const struct apply *apply,
+					   const struct jaco_service *service)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	uint64_t last = 0;
+
+	for (size_t i = 0; i < apply->old_manifest->n_services; i++) {
+		const struct jaco_service *job = &apply->old_manifest->services[i];
+		struct wire_cron cron;
+
+		if (upgrade_is_saved_by(service, job) && !job->backup->is_drill &&
+		    store_get(&apply->raftd->node.store,
+			      jaco_keys_cron(arena, jaco_arena_printf(arena, "%s/%s",
+								      apply->old.name, job->name)),
+			      &wire_cron_desc, arena, &cron, NULL, &ignored) > 0)
+			last = JACO_MAX(last, cron.succeeded);
+	}
+	if (!last)
+		return "it has no backup";
+	return jaco_arena_printf(arena, "its last backup is %s old",
+				 upgrade_describe_age(apply, last));
+}
+
+static const char *upgrade_describe_service(const struct apply *apply,
+					    const struct jaco_service *after, const char *effect)
+{
+	const struct jaco_service *before = jaco_manifest_service(apply->old_manifest, after->name);
+	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
+	struct jaco_arena *arena = apply->call->arena;
+	const char *version = jaco_major_find_one_way(before, after, arena);
+
+	if (jaco_str_eq(plan->service, after->name))
+		return jaco_arena_printf(
+			arena,
+			apply->upgrade.is_back
+				? "it leaves the data of PostgreSQL %u, and returns to that of %u"
+				: "its data is converted from PostgreSQL %u to %u; reads and "
+				  "writes "
+				  "pause meanwhile",
+			plan->from, plan->to);
+	if (!version || apply->cause->restored)
+		return effect;
+	return jaco_arena_printf(arena,
+				 "%s; version %.32s upgrades the files in place, which a rollback "
+				 "cannot undo, and %s",
+				 effect, version, upgrade_describe_backup(apply, before));
+}
+
+void upgrade_describe(const struct apply *apply, struct wire_applied *answer)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
+
+	/* the changes are in the order of the differences */
+	for (size_t i = 0; apply->old_manifest && !answer->omitted && i < apply->diff.n; i++) {
+		const struct jaco_change_item *item = &apply->diff.items[i];
+		struct wire_change *change = &answer->changes.v[i];
+
+		if (item->kind == JACO_CHANGE_SERVICE && item->change == JACO_CHANGE_CHANGED)
+			change->effect = upgrade_describe_service(
+				apply, jaco_manifest_service(apply->manifest, item->name),
+				change->effect);
+	}
+	if (apply->upgrade.is_back)
+		apply->cause->rolled_back->unused = (struct wire_strs){
+			.v = jaco_arena_memdup(arena, &plan->data, sizeof(plan->data)), .n = 1};
+	else if (plan->service)
+		answer->upgrade = jaco_arena_memdup(arena, plan, sizeof(*plan));
+}
+
+/* --- the operation --- */
+
+static const char *upgrade_staged_key(const struct apply *apply)
+{
+	return deploy_revision_key(apply->call->arena, apply->old.name, JACO_REVISION_STAGED);
+}
+
+static struct wire_revision upgrade_staged(const struct apply *apply)
+{
+	return (struct wire_revision){.deployment = apply->old.name,
+				      .number = JACO_REVISION_STAGED,
+				      .jaco = apply->req->jaco,
+				      .compose = apply->stored,
+				      .volumes = apply->volumes,
+				      .networks =
+					      sharing_names(apply->manifest, apply->call->arena),
+				      .pooled = is_pooled(apply->manifest),
+				      .author = apply->call->identity,
+				      .time = (uint64_t)jaco_time_wall_ms(),
+				      .message = apply->req->message};
+}
+
+/* Returns 1 with a running upgrade of the deployment, or any operation on @service, else 0. */
+static int upgrade_find_running(const struct apply *apply, const char *service,
+				struct wire_operation *out, struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	const char *prefix =
+		jaco_keys_operation(arena, jaco_arena_printf(arena, "%s/", apply->old.name));
+	char key[JACO_KEY_MAX + 1] = "";
+	int rc;
+
+	while ((rc = store_next(&apply->raftd->node.store, prefix, key, &wire_operation_desc, arena,
+				out, NULL, err)) > 0)
+		if (jaco_operation_is_pending(out) && out->created == apply->old.created &&
+		    (out->kind == JACO_OPERATION_UPGRADE ||
+		     (service && wire_strs_has(&out->services, service))))
+			return 1;
+	return rc;
+}
+
+/* The database comes first: the operation runs on its node. */
+static struct wire_strs upgrade_list_services(const struct apply *apply)
+{
+	const struct jaco_manifest *old = apply->old_manifest;
+	const struct jaco_service *db = jaco_manifest_service(old, apply->upgrade.plan.service);
+	struct wire_strs names = {
+		.v = jaco_arena_alloc_n(apply->call->arena, old->n_services, sizeof(*names.v))};
+
+	names.v[names.n++] = db->name;
+	for (size_t i = 0; i < old->n_services; i++) {
+		const struct jaco_service *other = &old->services[i];
+		bool is_user = upgrade_is_saved_by(db, other);
+
+		for (size_t k = 0; k < other->n_mounts; k++)
+			is_user |= jaco_str_eq(upgrade_data(&other->mounts[k]),
+					       apply->upgrade.plan.data);
+		if (is_user && other != db)
+			names.v[names.n++] = other->name;
+	}
+	return names;
+}
+
+static void upgrade_on_started(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
+			       void *ctx)
+{
+	struct wire_applied *answer = ctx;
+
+	answer->store_revision = revision;
+	jaco_call_reply(call, raftd_deploy_apply, answer);
+}
+
+/* Rewriting the deployment's record makes a concurrent apply run again and find the operation. */
+static int upgrade_submit(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+{
+	struct jaco_arena *arena = apply->call->arena;
+	struct draft txn = api_begin(apply->raftd, apply->call);
+	struct wire_revision staged = upgrade_staged(apply);
+	struct wire_operation_volume volume = {.name = apply->upgrade.volume,
+					       .from = apply->upgrade.plan.data};
+	struct wire_operation operation = {.deployment = apply->old.name,
+					   .kind = JACO_OPERATION_UPGRADE,
+					   .source = JACO_SOURCE_SERVER,
+					   .phase = JACO_PHASE_FILL,
+					   .part = apply->upgrade.plan.service,
+					   .volumes = {.v = &volume, .n = 1},
+					   .services = upgrade_list_services(apply),
+					   .created = apply->old.created,
+					   .started = staged.time,
+					   .since = staged.time};
+	struct wire_counter serial = {.next = 1};
+	uint64_t serial_revision = 0;
+
+	if (store_get(&apply->raftd->node.store, JACO_OPERATION_SERIAL, &wire_counter_desc, arena,
+		      &serial, &serial_revision, err) < 0)
+		return jaco_err_pass(err);
+	answer->upgrade->operation = operation.id = serial.next++;
+	volume.to = jaco_operation_name_volume(&operation, volume.name, arena);
+	apply->old.asked = staged.time;
+	draft_replace(&txn, deploy_key(arena, apply->old.name), apply->old_revision,
+		      &wire_deployment_desc, &apply->old);
+	draft_replace(&txn, JACO_OPERATION_SERIAL, serial_revision, &wire_counter_desc, &serial);
+	draft_put(&txn, upgrade_staged_key(apply), &wire_revision_desc, &staged);
+	draft_put(&txn, jaco_operation_key(operation.deployment, operation.id, arena),
+		  &wire_operation_desc, &operation);
+	draft_audit(&txn, JACO_AUDIT_OPERATION, apply->call->identity,
+		    (const char *const[]){"deployment", operation.deployment, "id",
+					  jaco_arena_printf(arena, "%" PRIu64, operation.id),
+					  "upgrade", operation.part, "step", "start", NULL});
+	return api_commit(&txn, apply->call, apply->cause->req, upgrade_on_started, answer, err);
+}
+
+/* The same files follow the running upgrade.  Its switch would undo any other change. */
+static int upgrade_join(struct apply *apply, const struct wire_operation *running,
+			struct wire_applied *answer, struct jaco_err *err)
+{
+	struct wire_revision asked = upgrade_staged(apply), staged;
+	struct jaco_arena *arena = apply->call->arena;
+
+	if (running->kind != JACO_OPERATION_UPGRADE)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "the %s of %s/%s is in progress. Apply again when it has ended",
+				    jaco_enum_word(&jaco_operation_kind_enum, running->kind),
+				    running->deployment, running->part);
+	if (deploy_read_revision(apply->raftd, apply->call, apply->old.name, JACO_REVISION_STAGED,
+				 &staged, err) < 0)
+		return jaco_err_pass(err);
+	if (!answer->upgrade || !volume_has_same_files(&asked, &staged, arena))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s/%s is being upgraded. Wait for that, or run `jaco apply "
+				    "%s/%s --cancel`",
+				    running->deployment, running->part, running->deployment,
+				    running->part);
+	answer->upgrade->operation = running->id;
+	jaco_call_reply(apply->call, raftd_deploy_apply, answer);
+	return 1;
+}
+
+int upgrade_start(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
+{
+	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
+	struct wire_operation running;
+	int rc;
+
+	if (apply->cause->upgrade || !apply->old_manifest)
+		return 0;
+	rc = upgrade_find_running(apply, plan->service, &running, err);
+	if (rc != 0)
+		return rc < 0 ? rc : upgrade_join(apply, &running, answer, err);
+	if (!answer->upgrade)
+		return 0;
+	if (apply->req->upgrade)
+		return upgrade_submit(apply, answer, err) < 0 ? jaco_err_pass(err) : 1;
+	jaco_err_set(err, JACO_VALIDATION_FAILED,
+		     "the data of %s/%s must be converted from PostgreSQL %u to %u. To agree, run "
+		     "`jaco apply --yes`",
+		     apply->old.name, plan->service, plan->from, plan->to);
+	jaco_err_detail(err, JACO_DETAIL_NEEDS, "upgrade");
+	return jaco_err_pass(err);
+}
+
+void upgrade_put(struct draft *txn, const struct apply *apply, const struct wire_deployment *now)
+{
+	const struct wire_upgrade_plan *plan = &apply->upgrade.plan;
+	struct wire_upgraded record = {.created = now->created, .version = plan->to};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision staged;
+
+	if (apply->had_old &&
+	    store_get(&apply->raftd->node.store, upgrade_staged_key(apply), &wire_revision_desc,
+		      txn->arena, &staged, NULL, &ignored) > 0)
+		draft_delete(txn, upgrade_staged_key(apply)); /* also that of a failed upgrade */
+	if (apply->cause->upgrade) {
+		struct wire_operation operation = *apply->cause->upgrade;
+
+		operation.phase = JACO_PHASE_WATCH;
+		operation.since = now->updated;
+		operation.switched = now->revision;
+		draft_replace(txn, jaco_operation_key(now->name, operation.id, txn->arena),
+			      apply->cause->upgrade_revision, &wire_operation_desc, &operation);
+		record.previous = plan->from;
+		record.data = plan->data;
+		record.node = operation.node;
+		record.switched = now->updated;
+		record.revision = apply->old.revision;
+	}
+	if (plan->service)
+		draft_put(txn, upgrade_key(apply, plan->service), &wire_upgraded_desc, &record);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * upgrade.h - handles an apply or a rollback that gives PostgreSQL another major version.
+ *
+ * Such an apply changes nothing at first.  Its files are stored as JACO_REVISION_STAGED, and an
+ * operation converts the data into a new volume.  The operation's switch applies those files with
+ * that volume, in one transaction.  The record /upgraded/<deployment>/<service> then leads a
+ * rollback to the old data. */
+#pragma once
+
+#include "daemons/raftd/deploy/apply.h"
+
+/* Set @apply->upgrade, once the volumes are chosen.  Returns 1 if it has changed them, for a
+ * switch or a rollback, and the files must be parsed again; else 0.
+ * Errors: VALIDATION_FAILED, with JACO_DETAIL_NEEDS if rollback.discard would allow it. */
+int upgrade_decide(struct apply *apply, struct wire_apply *req, struct jaco_err *err);
+
+/* Add to @answer what the plan says about the major versions of all databases. */
+void upgrade_describe(const struct apply *apply, struct wire_applied *answer);
+
+/* Start the conversion that @apply needs, or find it running, and reply; then returns 1.  Returns 0
+ * if the apply is to be committed as usual.
+ * Errors: CONFLICT - an operation is in the way; VALIDATION_FAILED - the user has not agreed. */
+int upgrade_start(struct apply *apply, struct wire_applied *answer, struct jaco_err *err);
+
+/* Add the records of a switch, or of a return to the old data, to the commit of @now. */
+void upgrade_put(struct draft *txn, const struct apply *apply, const struct wire_deployment *now);

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * major.h - reads the major version of a database from the tag of its image, and makes the commands
+ * that convert PostgreSQL's data to another one. */
+#pragma once
+
+#include "libjaco/base/arena.h"
+#include "libjaco/model/manifest/service.h"
+
+/* The detail of an error that the same request avoids if it sets the field of that name. */
+#define JACO_DETAIL_NEEDS "needs"
+
+/* The major version of PostgreSQL in the image of @service, which may be NULL.  0: it is something
+ * else, its tag does not tell, or it upgrades its files itself. */
+uint32_t jaco_major_of_postgres(const struct jaco_service *service);
+
+/* The writable volume or directory that holds the data of that PostgreSQL; NULL if it has none. */
+const struct jaco_mount *jaco_major_find_data(const struct jaco_service *service);
+
+/* Since version 18, the official image refuses a volume at /var/lib/postgresql/data.  Move such a
+ * mount to where that image expects it, so that both spellings mean the same data.  Returns
+ * it, or NULL. */
+const struct jaco_mount *jaco_major_move_mount(struct jaco_service *service);
+
+/* If @after is a database that upgrades the files of @before in place, for a new major version:
+ * that version.  Otherwise NULL. */
+const char *jaco_major_find_one_way(const struct jaco_service *before,
+				    const struct jaco_service *after, struct jaco_arena *arena);
+
+/* The shell commands of a conversion.  The first runs in the old server and writes to stdout.  The
+ * second reads that in the new server, fails unless it then has the same tables and rows, and
+ * prints a summary. */
+const char *jaco_major_export(const struct jaco_service *service, struct jaco_arena *arena);
+const char *jaco_major_import(const struct jaco_service *service, struct jaco_arena *arena);
+
+/* Embedded by the build. */
+extern const char major_postgres_upgrade_sh[];
