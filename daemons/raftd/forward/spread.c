@@ -13,6 +13,7 @@
 #include "libjaco/io/life.h"
 
 #define POLL_MS          20
+#define AGAIN_MS         2000         /* until an endless stream asks a node again */
 #define ERRANDS_PER_PEER 320          /* 64 commands that are talked to, four pieces for each */
 #define PARAMS_MAX       65536	      /* wire_raft_ask.params */
 #define EVENT_MAX        (256 * 1024) /* one event; a log line is at most 64 KiB */
@@ -22,6 +23,8 @@ struct leg {
 	bool is_over;
 	bool matters;   /* a replica that is asked for belongs there */
 	uint64_t taken; /* bytes passed on and not yet confirmed to the sender */
+	bool has_failed;
+	uint64_t heard_ms; /* wall: its last event, or when it was first asked */
 };
 
 struct gathering {
@@ -32,6 +35,8 @@ struct gathering {
 	struct jaco_call *call; /* NULL: over */
 	bool is_stream; /* of many: one that fails does not end it */
 	bool is_rows;   /* with a node and its problem, not log lines */
+	const struct wire_logs_query *endless; /* for containers that may start on any node */
+	struct jaco_timer again;
 	size_t n_legs;
 	struct leg legs[JACO_NODES_MAX];
 	struct jaco_client client; /* to the daemon of this node, the last leg; or never opened */
@@ -198,6 +203,8 @@ static void pass_on(struct gathering *g, struct leg *leg, const void *packed, si
 
 	(void)jaco_call_event_raw(g->call, packed, n, &lag);
 	leg->taken += n;
+	leg->heard_ms = (uint64_t)jaco_time_wall_ms();
+	leg->matters = true;
 	if (!lags(g)) {
 		if (leg->taken >= SPREAD_WINDOW / 4 && leg != &g->legs[g->n_legs - 1])
 			send_taken(g, leg, false);
@@ -216,8 +223,12 @@ static void leg_failed(struct gathering *g, struct leg *leg, const char *code, c
 	struct wire_image_row row = {.node = leg->host, .problem = text};
 	struct jaco_err err = JACO_ERR_INIT;
 
+	leg->has_failed = true;
+	if (g->endless)
+		jaco_timer_arm_if_idle(&g->again, AGAIN_MS);
 	if (!leg->matters)
 		return;
+	leg->matters = false; /* the next failure is no news */
 	if (!g->is_stream)
 		jaco_err_set(&g->failure, code ? jaco_code_find(code) : JACO_UNAVAILABLE,
 			     "%s: %s", leg->host, text);
@@ -246,6 +257,12 @@ static void on_local_reply(void *ctx, const void *packed, size_t n, const struct
 		leg_failed(g, leg, NULL, err->text); /* an engine is away, here as elsewhere */
 	else if (err && err->code != JACO_OK)
 		g->failure = *err; /* what is wrong with the question is wrong everywhere */
+	if (g->endless && g->failure.code != JACO_OK) { /* its reader must learn of it */
+		jaco_call_on_cancel(g->call, NULL, NULL);
+		jaco_call_fail(g->call, &g->failure);
+		gathering_end(g);
+		return;
+	}
 	answer_if_over(g);
 }
 
@@ -294,6 +311,7 @@ static void ask_peer(struct gathering *g, struct link_peer *peer, const char *me
 
 	(void)jaco_str_copy(leg->host, sizeof(leg->host), peer->host);
 	leg->matters = leg_matters(g, params, n, peer->host);
+	leg->heard_ms = (uint64_t)jaco_time_wall_ms();
 	if (peer->liveness != JACO_LIVENESS_UNREACHABLE && link_is_up(peer)) {
 		link_send(peer, "raft.ask", &wire_raft_ask_desc, &msg);
 		return;
@@ -302,6 +320,55 @@ static void ask_peer(struct gathering *g, struct link_peer *peer, const char *me
 	leg_failed(g, leg, NULL,
 		   g->is_stream ? "is not responding: its entries are missing here"
 				: "is not responding, so nothing can be done there");
+}
+
+/* A node that returns, for example from a reboot, continues with what has been missed. */
+static void spread_on_again(struct jaco_timer *timer, void *ctx)
+{
+	struct gathering *g = ctx;
+
+	for (size_t i = 0; g->call && i + 1 < g->n_legs; i++) {
+		jaco_auto(jaco_buf) struct jaco_buf params = JACO_BUF_INIT;
+		struct leg *leg = &g->legs[i];
+		struct link_peer *peer = link_find(g->spread->link, leg->host);
+		struct wire_logs_query query = {.deployment = g->endless->deployment,
+						.service = g->endless->service,
+						.replica = g->endless->replica,
+						.follow = true,
+						.later = true,
+						.timestamps = g->endless->timestamps,
+						.since = leg->heard_ms};
+		struct jaco_err ignored = JACO_ERR_INIT;
+
+		if (!leg->has_failed || !peer)
+			continue;
+		if (!link_is_up(peer) ||
+		    jaco_pack(&params, &wire_logs_query_desc, &query, &ignored) < 0) {
+			jaco_timer_arm_if_idle(timer, AGAIN_MS);
+			continue;
+		}
+		leg->is_over = leg->has_failed = false;
+		leg->taken = 0;
+		link_send(peer, "raft.ask", &wire_raft_ask_desc,
+			  &(struct wire_raft_ask){.id = g->id,
+						  .method = g->call->method_name,
+						  .identity = g->call->identity,
+						  .params = {.data = params.data, .n = params.n}});
+	}
+}
+
+static const struct wire_logs_query *spread_find_endless(struct jaco_call *call, const void *params,
+							 size_t n)
+{
+	struct wire_logs_query *query = jaco_arena_alloc(call->arena, sizeof(*query));
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return jaco_str_eq(call->method_name, wire_runtimed_logs_stream.name) &&
+			       jaco_unpack(&wire_logs_query_desc, params, n, call->arena, query,
+					   &ignored) >= 0 &&
+			       query->follow && query->later
+		       ? query
+		       : NULL;
 }
 
 static struct gathering *gathering_new(struct spread *spread, struct jaco_call *call)
@@ -319,6 +386,7 @@ static struct gathering *gathering_new(struct spread *spread, struct jaco_call *
 	TAILQ_INSERT_TAIL(&spread->gatherings, g, next);
 	jaco_life_begin(&g->life, &spread->node->daemon->loop, on_gathering_over);
 	jaco_life_timer(&g->life, &g->poll, on_poll, g);
+	jaco_life_timer(&g->life, &g->again, spread_on_again, g);
 	return g;
 }
 
@@ -360,6 +428,7 @@ int spread_call(struct spread *spread, struct jaco_call *call, const char *daemo
 	if (spread_takes_one(call->method_name))
 		return ask_one(spread, call, params, n, err);
 	g = gathering_new(spread, call);
+	g->endless = spread_find_endless(call, params, n);
 	if (!open_client(spread->node, &g->client, daemon, g)) {
 		gathering_end(g);
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not running on this node",

@@ -5,6 +5,7 @@
 #include "daemons/runtimed/reconcile/reconcile.h"
 #include "daemons/runtimed/session/feed.h"
 #include "daemons/runtimed/telemetry/log_export.h"
+#include "daemons/runtimed/telemetry/logs.h"
 
 #include "daemons/runtimed/decide/world.h"
 #include "daemons/runtimed/fence/data.h"
@@ -645,6 +646,7 @@ void reconcile(struct runtimed *rt)
 	operation_sweep(rt);
 	move_send_sweep(rt);
 	standby_sweep(rt);
+	logs_follow_slots(rt);
 	if (changes.is_all || rt->log_export)
 		log_export_update(rt);
 	if (changes.is_all)

@@ -8,6 +8,7 @@
 
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/telemetry/log_archive.h"
+#include "daemons/runtimed/telemetry/log_record.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"
@@ -21,7 +22,11 @@ struct log_source {
 	TAILQ_ENTRY(log_source) entry;
 	struct log_stream *stream;
 	char replica[JACO_REPLICA_ID_BYTES];
+	char container[ENGINE_ID_BYTES];
 	struct engine_call *call; /* NULL: ended */
+	int64_t run_ms;           /* when the run began that @call was opened for */
+	uint64_t skip_ns;         /* lines up to here were read before @call */
+	uint64_t line_ns;         /* the last line */
 };
 
 struct log_stream {
@@ -29,9 +34,9 @@ struct log_stream {
 	TAILQ_ENTRY(log_stream) entry;
 	struct runtimed *rt;
 	struct jaco_call *call;
-	const struct wire_logs_query *req; /* until the containers are asked; then NULL */
+	struct wire_logs_query req;
 	struct log_archive_cursor archive;
-	bool timestamps;
+	uint64_t opened_ns; /* wall: when the containers were asked; 0: not yet */
 	bool is_paused;
 	struct jaco_timer timer;
 	TAILQ_HEAD(, log_source) sources;
@@ -94,10 +99,13 @@ static void on_line(void *ctx, bool is_stderr, const char *text, size_t n)
 
 	if (prefix > 0) {
 		jaco_str_format(time, sizeof(time), "%.*s", (int)prefix, text);
+		source->line_ns = log_record_time(text, prefix);
 		text += prefix + 1;
 		n -= prefix + 1;
 	}
-	line.time = stream->timestamps ? time : NULL;
+	if (source->skip_ns && source->line_ns <= source->skip_ns)
+		return;
+	line.time = stream->req.timestamps ? time : NULL;
 	line.text = demux_as_utf8(&scratch, text, n);
 	if (jaco_call_event(stream->call, runtimed_logs_stream, &line, &err) < 0)
 		return; /* beyond the server's own bound: the line is lost, the stream goes on */
@@ -144,22 +152,69 @@ static bool is_asked(const struct slot *slot, const struct wire_logs_query *req)
 	       (!req->service || jaco_str_eq(slot->service_name, req->service));
 }
 
-static void add_source(struct log_stream *stream, const struct slot *slot,
-		       const struct wire_logs_query *req)
+static void logs_read(struct log_source *source, const struct slot *slot, int64_t tail)
 {
-	struct log_source *source = jaco_alloc(sizeof(*source));
+	struct log_stream *stream = source->stream;
 	struct engine_logs_options options = {
-		.follow = req->follow,
-		.since_s = (int64_t)(req->since / 1000),
-		.tail = JACO_HAS(req, logs_query, tail) ? (int64_t)req->tail : -1,
+		.follow = stream->req.follow,
+		.since_s = (int64_t)JACO_MAX(stream->req.since / 1000, source->line_ns / JACO_S),
+		.tail = tail,
 		.is_raw = slot->service && slot->service->tty};
 
-	source->stream = stream;
-	jaco_str_copy(source->replica, sizeof(source->replica), slot->id);
-	TAILQ_INSERT_TAIL(&stream->sources, source, entry);
+	source->run_ms = slot->c.started_ms;
+	source->skip_ns = source->line_ns;
 	stream->n_open++;
 	source->call =
 		engine_logs(stream->rt->engine, slot->c.id, &options, on_line, on_end, source);
+	if (stream->is_paused)
+		engine_pause(source->call, true);
+}
+
+static struct log_source *logs_add_source(struct log_stream *stream, const struct slot *slot)
+{
+	struct log_source *source = jaco_alloc(sizeof(*source));
+
+	source->stream = stream;
+	jaco_str_copy(source->replica, sizeof(source->replica), slot->id);
+	jaco_str_copy(source->container, sizeof(source->container), slot->c.id);
+	TAILQ_INSERT_TAIL(&stream->sources, source, entry);
+	return source;
+}
+
+static struct log_source *logs_find_source(struct log_stream *stream, const struct slot *slot)
+{
+	struct log_source *source;
+
+	TAILQ_FOREACH(source, &stream->sources, entry)
+		if (jaco_str_eq(source->container, slot->c.id))
+			break;
+	return source;
+}
+
+/* Read each run that has begun since the stream was opened, even if it is over already. */
+static void logs_open_later(struct log_stream *stream)
+{
+	struct log_source *source, *next;
+	struct slot *slot;
+
+	for (source = TAILQ_FIRST(&stream->sources); source; source = next) {
+		next = TAILQ_NEXT(source, entry);
+		if (source->call || slot_find_container(stream->rt, source->container))
+			continue;
+		TAILQ_REMOVE(&stream->sources, source, entry);
+		jaco_free(source);
+	}
+	TAILQ_FOREACH(slot, &stream->rt->slots, entry) {
+		if (!slot->c.started_ms || !is_asked(slot, &stream->req))
+			continue;
+		source = logs_find_source(stream, slot);
+		source = source ? source : logs_add_source(stream, slot);
+		if (source->call || source->run_ms == slot->c.started_ms)
+			continue;
+		if (!source->line_ns && source->run_ms) /* its earlier lines were not asked for */
+			source->line_ns = stream->opened_ns;
+		logs_read(source, slot, -1);
+	}
 }
 
 static void logs_on_saved_line(void *ctx, bool is_stderr, const char *text, size_t n)
@@ -173,16 +228,17 @@ static void logs_on_saved_line(void *ctx, bool is_stderr, const char *text, size
 /* Removed containers come first, one in each pass of the loop.  False: more of them may follow. */
 static bool logs_open_sources(struct log_stream *stream)
 {
-	const struct wire_logs_query *req = stream->req;
+	const struct wire_logs_query *req = &stream->req;
+	int64_t tail = JACO_HAS(req, logs_query, tail) ? (int64_t)req->tail : -1;
 	struct slot *slot;
 
-	if (req->since && !JACO_HAS(req, logs_query, tail) &&
+	if (req->since && tail < 0 &&
 	    log_archive_read_next(stream->rt, req, &stream->archive, logs_on_saved_line, stream))
 		return false;
-	stream->req = NULL;
+	stream->opened_ns = (uint64_t)jaco_time_wall_ms() * JACO_MS;
 	TAILQ_FOREACH(slot, &stream->rt->slots, entry)
 		if (is_asked(slot, req))
-			add_source(stream, slot, req);
+			logs_read(logs_add_source(stream, slot), slot, tail);
 	return true;
 }
 
@@ -190,14 +246,17 @@ static void on_poll(struct jaco_timer *timer, void *ctx)
 {
 	struct log_stream *stream = ctx;
 
-	if ((stream->is_paused || stream->req) && jaco_call_queued(stream->call) > WATER_LOW) {
+	if ((stream->is_paused || !stream->opened_ns) &&
+	    jaco_call_queued(stream->call) > WATER_LOW) {
 		jaco_timer_arm(timer, POLL_MS);
 		return;
 	}
 	if (stream->is_paused)
 		pause_all(stream, false);
-	if (stream->req && !logs_open_sources(stream))
+	if (!stream->opened_ns && !logs_open_sources(stream))
 		jaco_timer_arm(timer, 0);
+	else if (stream->req.later)
+		logs_open_later(stream);
 	else
 		end_when_done(stream);
 }
@@ -225,8 +284,8 @@ int runtimed_on_logs_stream(struct runtimed *rt, struct jaco_call *call,
 	stream = jaco_alloc(sizeof(*stream));
 	stream->rt = rt;
 	stream->call = call;
-	stream->req = jaco_arena_memdup(call->arena, req, sizeof(*req));
-	stream->timestamps = req->timestamps;
+	stream->req = *req;
+	stream->req.later &= req->follow;
 	TAILQ_INIT(&stream->sources);
 	jaco_life_begin(&stream->life, rt->loop, on_stream_over);
 	jaco_life_timer(&stream->life, &stream->timer, on_poll, stream);
@@ -235,6 +294,15 @@ int runtimed_on_logs_stream(struct runtimed *rt, struct jaco_call *call,
 	/* A node without such a replica answers with nothing at once: the asker merges nodes. */
 	jaco_timer_arm_if_idle(&stream->timer, 0);
 	return 0;
+}
+
+void logs_follow_slots(struct runtimed *rt)
+{
+	struct log_stream *stream;
+
+	TAILQ_FOREACH(stream, &rt->streams, entry)
+		if (stream->req.later)
+			jaco_timer_arm_if_idle(&stream->timer, 0);
 }
 
 void logs_stop_all(struct runtimed *rt, const struct jaco_err *why)

@@ -24,6 +24,9 @@ APP = """services:
     image: jaco/test:1
     volumes: ["/tmp:/host"]
 """
+TALK = """services:
+  web: {image: "jaco/test:1", stop_signal: SIGKILL, entrypoint: [sh, -c, "echo release %d; exec kit pause"]}
+"""
 HOSTS = """deployment: app
 acme: off
 services:
@@ -164,3 +167,37 @@ def test_exec_checks_token_permissions_and_is_audited(cluster):
     assert as_token("--allow-privileged", ref="app/root").stdout == "in\n"
     records = [json.loads(line)["event"] for line in host.do("audit", "--type", "exec", "-o", "json").splitlines()]
     assert records[-1]["payload"] == {"replica": "app-root-0", "node": "n2", "command": "echo"}
+
+
+def test_followed_log_continues_through_a_release_a_crash_and_scaling_until_the_stop(cluster):
+    def apply(release, node):
+        overlay = "deployment: talk\nservices: [{name: web, placement: hosts, hosts: [%s], rollout: {monitor: 0s}}]\n"
+        cluster.n1.apply(write_manifest(cluster.n1, "talk", TALK % release, overlay % node))
+
+    def wait_lines(*wanted):
+        def look():
+            lines = re.findall(r"@(n.)\] (\S+) release (.)", open(path).read())
+            # after a node's return, the lines of its last second may come again
+            seen = [(node, int(release)) for node, _, release in (dict.fromkeys(lines) if wanted[3:] else lines)]
+            if seen != list(wanted):
+                raise ValueError(open(path).read())
+            return True
+        wait_for("the lines %s" % (wanted,), look)
+    path = cluster.n1.dir + "/followed"
+    apply(1, "n1")
+    with open(path, "w") as out:
+        follower = begin(*cluster.n1.enter(JACO, "--root", cluster.n1.root, "logs", "talk", "-f", "-t"),
+                         stdout=out, stderr=out)
+    wait_lines(("n1", 1))
+    apply(2, "n2")
+    wait_lines(("n1", 1), ("n2", 2))
+    box, = (c["Id"] for c in cluster.n2.containers(jaco__deployment="talk"))
+    os.kill(cluster.n2.api.call("GET", "/containers/%s/json" % box)["State"]["Pid"], signal.SIGKILL)
+    wait_lines(("n1", 1), ("n2", 2), ("n2", 2))
+    cluster.n1.do("scale", "talk/web", "0", "--wait")
+    os.kill(cluster.n2.pause("raftd"), signal.SIGKILL)
+    wait_for("the scaling", lambda: cluster.n1.do("scale", "talk/web", "--reset") or True)
+    wait_lines(("n1", 1), ("n2", 2), ("n2", 2), ("n2", 2))
+    cluster.n1.do("stop", "talk", "--wait")
+    assert follower.wait(60) == 0
+    cluster.n1.delete("talk")

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/inspect/logs.c"
+#include "cli/container/logs.c"
 #include "tests/lib/test.h"
 
 JT_CASE(timestamps_compare_correctly_at_any_precision)

@@ -9,13 +9,16 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/follow/await.h"
 #include "cli/terminal/out.h"
 #include "cli/command/when.h"
 #include "libjaco/status/report.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 
 #define QUIET_MS   150 /* until what has come is in order: the nodes send side by side */
+#define LAST_MS    1000 /* without a line, when the containers have ended */
 #define HELD_MAX   (32u << 20)
 #define HELD_LINES 100000
 
@@ -35,6 +38,10 @@ struct logs {
 	struct held *held;
 	size_t n, cap, bytes;
 	size_t width; /* of the longest name so far, on a terminal */
+	const char *deployment, *service, *replica; /* what is followed; NULL: any */
+	bool has_ended;                             /* the stream, with @failure or without */
+	struct jaco_err failure;
+	struct jaco_time heard; /* the last line */
 };
 
 /* On a terminal, each replica has its color, and the texts begin in one column. */
@@ -147,6 +154,7 @@ static void on_line(void *ctx, const void *msg)
 	struct logs *logs = ctx;
 	const struct wire_log_line *line = msg;
 
+	logs->heard = jaco_time_now();
 	if (logs->has_filter && regexec(&logs->filter, line->text, 0, NULL, 0) != 0)
 		return;
 	if (logs->is_single || !line->time || !*line->time) { /* none: why a log ended */
@@ -177,11 +185,83 @@ static bool is_past_run(const struct jaco_view *view, const char *id)
 	return false;
 }
 
+static bool logs_has_finished(const struct wire_replica_row *row)
+{
+	return row->state == JACO_REPLICA_COMPLETED || row->state == JACO_REPLICA_STOPPED ||
+	       row->state == JACO_REPLICA_FAILED;
+}
+
+/* Can @logs get further lines?  What may complete ends with its containers; a job does always. */
+static bool logs_is_lasting(const struct logs *logs, const struct jaco_view *view)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct wire_deployment *deployment =
+		logs->deployment ? jaco_keys_find_deployment(view, logs->deployment) : NULL;
+
+	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		bool is_wanted = !deployment->stopped && !deployment->deleting;
+		const struct wire_replica_row *rows;
+		size_t n;
+
+		if (service->job || (logs->service && !jaco_str_eq(service->name, logs->service)))
+			continue;
+		if (is_wanted && !service->one_shot && !logs->replica)
+			return true;
+		rows = jaco_report_replicas(view, logs->deployment, service->name, &arena, &n);
+		if (is_wanted && n == 0 && !logs->replica)
+			return true;
+		for (size_t k = 0; k < n; k++)
+			if ((!logs->replica || jaco_str_eq(rows[k].id, logs->replica)) &&
+			    ((is_wanted && !service->one_shot) || !logs_has_finished(&rows[k])))
+				return true;
+	}
+	return false;
+}
+
+static int logs_is_over(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct logs *logs = ctx;
+
+	return logs->has_ended || !logs_is_lasting(logs, view);
+}
+
+static void logs_on_end(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct logs *logs = ctx;
+
+	logs->has_ended = true;
+	if (err)
+		logs->failure = *err;
+}
+
+/* The nodes cannot tell when no container will follow. */
+static int logs_follow(struct logs *logs, const struct wire_logs_query *req, struct jaco_err *err)
+{
+	jaco_auto(await) struct await await = {.cli = logs->cli, .deployment = logs->deployment};
+	int rc;
+
+	(void)jaco_client_stream(&logs->cli->client, &wire_runtimed_logs_stream, req, on_line,
+				 logs_on_end, logs);
+	rc = await_until(&await, AWAIT_FOREVER, logs_is_over, logs, err);
+	logs->heard = jaco_time_now();
+	while (rc > 0 && !logs->has_ended &&
+	       jaco_time_diff_ms(jaco_time_now(), logs->heard) < LAST_MS)
+		jaco_loop_once(&logs->cli->loop, QUIET_MS);
+	if (rc > 0 && logs->failure.code != JACO_OK) {
+		*err = logs->failure;
+		rc = jaco_err_pass(err);
+	}
+	jaco_client_close(&logs->cli->client); /* no line may arrive after @logs is gone */
+	return JACO_MIN(rc, 0);
+}
+
 /* Whether there is such a thing; one word is a deployment or else a replica.  Of what was deleted
  * the last lines may be there still, while its replicas are. */
-static int check_query(struct cli *cli, struct wire_logs_query *req, const char *ref,
+static int check_query(struct logs *logs, struct wire_logs_query *req, const char *ref,
 		       struct jaco_err *err)
 {
+	struct cli *cli = logs->cli;
 	struct wire_replica_row *rows;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	bool is_known;
@@ -191,13 +271,21 @@ static int check_query(struct cli *cli, struct wire_logs_query *req, const char 
 		return -(int)err->code;
 	rows = jaco_report_replicas(&view, req->deployment, req->service, &cli->arena, &n);
 	is_known = n > 0 || jaco_report_find(&view, req->deployment, req->service, err) == 0;
+	logs->deployment = req->deployment;
+	logs->service = req->service;
 	if (!is_known && !req->service) {
 		jaco_view_close(&view);
 		if (cli_view_report(cli, &view, err) < 0)
 			return jaco_err_pass(err);
 		rows = jaco_report_replicas(&view, NULL, NULL, &cli->arena, &n);
-		for (size_t i = 0; i < n && !is_known; i++)
+		logs->replica = ref;
+		for (size_t i = 0; i < n && !is_known; i++) {
 			is_known = jaco_str_eq(rows[i].id, ref);
+			logs->deployment =
+				is_known ? jaco_arena_strdup(&cli->arena, rows[i].deployment)
+					 : NULL;
+			logs->service = jaco_arena_strdup(&cli->arena, rows[i].service);
+		}
 		is_known = is_known || is_past_run(&view, ref);
 		if (is_known)
 			*req = (struct wire_logs_query){.replica = ref};
@@ -211,24 +299,26 @@ static int check_query(struct cli *cli, struct wire_logs_query *req, const char 
 	    jaco_report_asleep(&view, req->deployment, req->service))
 		(void)fprintf(stderr, "%s/%s is stopped until the next request\n", req->deployment,
 			      req->service);
+	req->follow = cli_opt(cli, "follow") != NULL;
+	req->later = req->follow && logs_is_lasting(logs, &view);
 	return is_known ? 0 : -(int)err->code;
 }
 
-static int take_query(struct cli *cli, struct wire_logs_query *req, struct jaco_err *err)
+static int take_query(struct logs *logs, struct wire_logs_query *req, struct jaco_err *err)
 {
+	struct cli *cli = logs->cli;
 	const char *tail = cli_opt(cli, "tail");
 	const char *ref = cli_arg(cli, 0);
 	uint64_t n;
 
 	if (cli_split_ref(cli, ref, &req->deployment, &req->service, err) < 0 ||
-	    check_query(cli, req, ref, err) < 0 || when_option(cli, "since", &req->since, err) < 0)
+	    check_query(logs, req, ref, err) < 0 || when_option(cli, "since", &req->since, err) < 0)
 		return -(int)err->code;
 	if (tail && !jaco_str_to_u64(tail, 1000000, &n))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--tail %s is not a number of lines", tail);
 	if (tail)
 		JACO_SET(req, logs_query, tail, (uint32_t)n);
-	req->follow = cli_opt(cli, "follow") != NULL;
 	req->timestamps = true; /* they are in order by it */
 	return 0;
 }
@@ -240,7 +330,7 @@ int logs_stream(struct cli *cli, struct jaco_err *err)
 	const char *pattern = cli_opt(cli, "grep");
 	int rc;
 
-	if (take_query(cli, &req, err) < 0)
+	if (take_query(&logs, &req, err) < 0)
 		return -(int)err->code;
 	if (pattern && regcomp(&logs.filter, pattern, REG_EXTENDED | REG_NOSUB) != 0)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
@@ -250,7 +340,8 @@ int logs_stream(struct cli *cli, struct jaco_err *err)
 	logs.is_followed = req.follow;
 	logs.is_single = req.replica != NULL;
 	jaco_timer_init(&cli->loop, &logs.timer, on_quiet, &logs);
-	rc = cli_stream(cli, &wire_runtimed_logs_stream, &req, on_line, &logs, err);
+	rc = req.later ? logs_follow(&logs, &req, err)
+		       : cli_stream(cli, &wire_runtimed_logs_stream, &req, on_line, &logs, err);
 	jaco_timer_fini(&logs.timer);
 	release(&logs, logs.n);
 	jaco_free(logs.held);
