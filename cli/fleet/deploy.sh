@@ -47,8 +47,11 @@ while read -r old new ref; do
 	esac
 done
 [ -n "$commit" ] || exit 0
-exec 9>lock
+exec 9>>lock
 flock -w 5 9 || die "Another push is being deployed. Push again when it has finished."
+# git moves the branch only after the hook has released the lock.
+for _ in 1 2 3 4 5; do [ "$(cat "/proc/$(cat lock)/comm" 2>/dev/null)" = git-receive-pac ] && sleep 1 || break; done
+echo $PPID >lock
 [ "$(git rev-parse -q --verify "$branch" || echo "$before")" = "$before" ] ||
 	die "Another push was deployed in the meantime. Run: git pull jaco ${branch#refs/heads/}"
 ! git ls-tree -r "$commit" | grep -q '^160000 ' ||
@@ -74,8 +77,9 @@ project=$(find_project)
 own=$(deployment_of "checkout/$project/jaco.yaml")
 [ ! -e index ] || [ -e files/named ] || [ "$own" = "$name" ] || check_earlier_name "$own"
 echo "$project" >"$version/project"
+env_hash=$([ ! -e env ] || git hash-object env)
 [ ! -e env ] || for file in .env "$project/.env"; do
-	git update-index --add --replace --cacheinfo "100644,$(git hash-object env),${file#./}"
+	git update-index --add --replace --cacheinfo "100644,$env_hash,${file#./}"
 done
 
 # shellcheck disable=SC2046
@@ -90,4 +94,5 @@ trap 'kill $!' EXIT
 cd "checkout/$project"
 "$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait --name "$name" --set JACO_COMMIT="$commit" -m "$message"
 : >"$repository/files/named"
+echo "$env_hash" >"$repository/files/env-hash"
 "$@" "$repository/hooks/mounts" finish || echo "The commit is deployed, but old files could not be cleaned up."

@@ -7,10 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/command/deployment_view.h"
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "cli/fleet/fleet.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/name.h"
 
@@ -72,10 +75,13 @@ static int git_prepare_server(struct cli *cli, const char *host, struct jaco_err
 		       : 0;
 }
 
-/* A push may be running, so each hook is replaced by a rename. */
+/* A push may be running, so each hook is replaced by a rename.  Without shallowUpdate, git rejects
+ * the push of a shallow checkout after the hook has deployed it. */
 static void git_write_hooks(struct jaco_buf *script)
 {
-	jaco_buf_add_str(script, "hook() { printf %s \"$2\" >hooks/new; chmod 700 hooks/new; "
+	jaco_buf_add_str(script, "grep -qi shallowUpdate config || "
+				 "printf '[receive]\\n\\tshallowUpdate = true\\n' >>config\n"
+				 "hook() { printf %s \"$2\" >hooks/new; chmod 700 hooks/new; "
 				 "chown --reference=. hooks/new; mv hooks/new hooks/$1; }\n"
 				 "hook mounts ");
 	ssh_add_quoted(script, git_mounts_sh);
@@ -120,6 +126,62 @@ static void git_print_remote(const char *host, const char *name)
 	       (int)(address - host), host, is_ipv6 ? "[" : "", address, is_ipv6 ? "]" : "", name);
 }
 
+/* Prints what to do about the stored env file: nothing, "wait", or the hook's input.  $message is
+ * that of the current revision, which a push sets to its commit. */
+static const char env_script[] =
+	"git() { command git -c safe.directory='*' --git-dir=. \"$@\"; }\n"
+	"[ -e files/named ] || exit 0\n"
+	"[ \"$(git hash-object env)\" != \"$(cat files/env-hash 2>/dev/null)\" ] || exit 0\n"
+	"for branch in refs/heads/main refs/heads/master; do\n"
+	"c=$(git rev-parse -q --verify $branch) || continue\n"
+	"[ ${#message} -lt 4 ] || case $c in \"$message\"*) printf %s \"$c $c $branch\"; exit ;; "
+	"esac\n"
+	"done; printf wait";
+
+/* A new env file takes effect at once, unless that would undo a rollback, a stop or an apply. */
+static int git_deploy_env(struct cli *cli, const char *host, const char *name, struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/deployment/", NULL};
+	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	const struct wire_deployment *deployment;
+
+	if (deployment_view_load(cli, &view, prefixes, name, err) < 0)
+		return jaco_err_pass(err);
+	deployment = jaco_keys_find_deployment(&view, name);
+	if (!deployment || deployment->deleting)
+		return 0;
+	jaco_buf_printf(&script, "set -e; cd " REPOSITORIES "%s; message=", name);
+	ssh_add_quoted(&script,
+		       deployment->message && !deployment->stopped ? deployment->message : "");
+	jaco_buf_printf(&script, "\n%s", env_script);
+	if (ssh_run(host, jaco_buf_str(&script), -1, &output, err) < 0)
+		return jaco_err_pass(err);
+	if (output.n == 0)
+		return 0;
+	if (jaco_str_eq(jaco_buf_str(&output), "wait")) {
+		fprintf(stderr,
+			"%s does not run the last pushed commit, so it gets the new variables "
+			"with the next commit that you push.\n",
+			name);
+		return 0;
+	}
+	out_say(cli, "Deploying the last pushed commit with the new variables.");
+	fflush(stdout);
+	jaco_buf_reset(&script);
+	jaco_buf_printf(&script, "cd " REPOSITORIES "%s && echo ", name);
+	ssh_add_quoted(&script, jaco_buf_str(&output));
+	jaco_buf_add_str(
+		&script,
+		" | runuser -u \"$(stat -c %U .)\" -- env GIT_DIR=. hooks/pre-receive 2>&1");
+	if (ssh_run(host, jaco_buf_str(&script), -1, cli->is_quiet ? &output : NULL, err) < 0)
+		return jaco_err_set(err, err->code,
+				    "the new variables are stored, but %s could not be "
+				    "deployed with them",
+				    name);
+	return 1;
+}
+
 int server_git(struct cli *cli, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT, output = JACO_BUF_INIT;
@@ -144,6 +206,9 @@ int server_git(struct cli *cli, struct jaco_err *err)
 	    ssh_run(host, jaco_buf_str(&script), fd, &output, err) < 0)
 		return jaco_err_wrap(err, "%s", host);
 	git_print_remote(host, name);
+	n = env ? git_deploy_env(cli, host, name, err) : 0;
+	if (n != 0)
+		return JACO_MIN(n, 0);
 	out_say(cli, "Then deploy with: git push jaco main");
 	out_say(cli, "If your checkout already has a remote named jaco, use another name in both "
 		     "commands.");

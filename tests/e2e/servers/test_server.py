@@ -216,6 +216,16 @@ def test_git_push_deploys_or_is_rejected(fleet):
     status, said = push("ENV A=1\n")
     assert status == 0 and "shop: all replicas are running" in said, said
     assert "COLOUR=blue" in fleet.laptop.must("server", "exec", "--", "docker inspect $(docker ps -q)")
+    with open(folder + "/.env", "w") as f:
+        f.write("COLOUR=green\n")
+    for is_new in True, False:
+        said = fleet.laptop.must("server", "git", "shop", "--env-file", folder + "/.env")
+        assert ("all replicas are running" in said) == is_new, said
+    assert "COLOUR=green" in fleet.laptop.must("server", "exec", "--", "docker inspect $(docker ps -q)")
+    status, said = push("ENV A=1\n\n", "git -c user.name=a -c user.email=a@b.c commit -qm more --allow-empty; "
+                        "git clone -q --depth 1 file://$PWD ../ci; "
+                        "git -C ../ci push --force $(git remote get-url jaco) main")
+    assert status == 0, said
     status, said = push("CMD exit 1\n")
     assert status and "exited with status 1" in said and "rejected" in said, said
     status, said = push("ENV A=2\n", "git push jaco main:feature")
