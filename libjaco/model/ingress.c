@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/base/limits.h"
 
 #define BCRYPT_MAX     14
 #define SHA_ROUNDS_MAX 1000000
@@ -103,6 +104,21 @@ bool jaco_ingress_may_copy(const char *header)
 		if (jaco_str_eq_nocase(header, names[i]))
 			return false;
 	return !jaco_ingress_is_framing(header);
+}
+
+bool jaco_ingress_is_sign_in(const char *text)
+{
+	const char *asked = strstr(text, JACO_INGRESS_ASKED_URL);
+
+	for (const char *c = text; *c; c++) {
+		if (c == asked)
+			c += strlen(JACO_INGRESS_ASKED_URL) - 1;
+		else if (*c <= ' ' || *c > '~' || strchr("\"<>\\^`{|}", *c))
+			return false;
+	}
+	return strlen(text) < JACO_PATH_MAX &&
+	       ((text[0] == '/' && text[1] != '/') || jaco_str_starts(text, "https://") ||
+		jaco_str_starts(text, "http://"));
 }
 
 bool jaco_ingress_is_credential(const char *header)

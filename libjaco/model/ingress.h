@@ -40,6 +40,12 @@ bool jaco_ingress_may_copy(const char *header);
 bool jaco_ingress_login_is_domain(const char *service, uint16_t port);
 #define JACO_INGRESS_LOGIN_FORM "write forward_auth: http://SERVICE.DEPLOYMENT:PORT/PATH"
 
+/* In the address of a sign-in page, this stands for the URL that the client asked for. */
+#define JACO_INGRESS_ASKED_URL "{url}"
+
+/* Is @text an absolute path or a URL for Location, with JACO_INGRESS_ASKED_URL at most once? */
+bool jaco_ingress_is_sign_in(const char *text);
+
 /* Do clients log in with @header?  Then the login service must receive it. */
 bool jaco_ingress_is_credential(const char *header);
 

@@ -591,7 +591,9 @@ static void set_forward_auth(struct wire_route *out, const struct jaco_forward_a
 					 .port = auth->port,
 					 .path = auth->path,
 					 .https = auth->https,
-					 .headers = to_strs(&auth->headers, arena)};
+					 .headers = to_strs(&auth->headers, arena),
+					 .exempt = to_strs(&auth->exempt, arena),
+					 .sign_in = auth->sign_in};
 
 	out->forward_auth = jaco_arena_memdup(arena, &record, sizeof(record));
 	out->basic_auth.v[0] = (struct wire_basic_user){.user = "nobody", .password_hash = "$1$x$"};

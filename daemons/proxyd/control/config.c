@@ -304,6 +304,7 @@ static int config_read_auth(struct reader *r, const struct wire_file_auth *file,
 {
 	struct jaco_arena *arena = &r->config->arena;
 	struct route_header *copied;
+	struct jaco_netmatch *exempt;
 	struct route_auth *auth;
 	struct route *login;
 
@@ -311,6 +312,10 @@ static int config_read_auth(struct reader *r, const struct wire_file_auth *file,
 		return 0;
 	if (!route_health_path(file->path))
 		return config_invalid(r, "forward_auth.path", "must be an absolute path");
+	if (file->sign_in && !jaco_ingress_is_sign_in(file->sign_in))
+		return config_invalid(r, "forward_auth.sign_in", "must be a path or a URL");
+	if (config_read_networks(r, &file->exempt, "forward_auth.exempt", &exempt) < 0)
+		return jaco_err_pass(r->err);
 	copied = jaco_arena_alloc_n(arena, file->headers.n + 1, sizeof(*copied));
 	for (size_t i = 0; i < file->headers.n; i++) {
 		copied[i].name = file->headers.v[i];
@@ -332,6 +337,9 @@ static int config_read_auth(struct reader *r, const struct wire_file_auth *file,
 	*auth = (struct route_auth){.login = login,
 				    .host = "localhost",
 				    .path = file->path,
+				    .sign_in = file->sign_in,
+				    .exempt = exempt,
+				    .n_exempt = (uint16_t)file->exempt.n,
 				    .copied = copied,
 				    .n_copied = (uint16_t)file->headers.n};
 	return 0;

@@ -322,6 +322,19 @@ routing_header_names(struct builder *b, const struct wire_strs *names, uint16_t 
 	return list;
 }
 
+/* What is malformed exempts nobody. */
+static void routing_add_exempt(struct builder *b, const struct wire_strs *list,
+			       struct route_auth *auth)
+{
+	struct jaco_netmatch *exempt = jaco_arena_alloc_n(&b->arena, list->n + 1, sizeof(*exempt));
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	auth->exempt = exempt;
+	for (size_t i = 0; i < list->n; i++)
+		if (jaco_netmatch_parse(list->v[i], &exempt[auth->n_exempt], &ignored) >= 0)
+			auth->n_exempt++;
+}
+
 /* A malformed login leaves the route without one that could answer.  Dropping the route instead
  * would give its requests to one with a shorter path. */
 static void routing_add_auth(struct builder *b, const struct wire_route *r, uint32_t hold_ms,
@@ -339,6 +352,9 @@ static void routing_add_auth(struct builder *b, const struct wire_route *r, uint
 		.deployment = stored->deployment, .service = stored->service, .port = stored->port};
 	auth->host = jaco_arena_printf(&b->arena, "%s:%u", stored->service, stored->port);
 	auth->path = stored->path;
+	if (stored->sign_in && jaco_ingress_is_sign_in(stored->sign_in))
+		auth->sign_in = stored->sign_in;
+	routing_add_exempt(b, &stored->exempt, auth);
 	auth->copied = routing_header_names(b, &stored->headers, &auth->n_copied);
 	auth->login = jaco_arena_alloc(&b->arena, sizeof(*auth->login));
 	auth->login->https = stored->https;

@@ -3,6 +3,12 @@
  * auth_request.c - see auth_request.h. */
 #include "daemons/proxyd/decide/auth_request.h"
 
+#include "libjaco/base/buf.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/ingress.h"
+
+#define ASKED_MAX   2048 /* of a longer URL, the sign-in page learns only the host */
 #define COOKIE      "Set-Cookie: "
 #define LINES_BYTES 128 /* X-Forwarded-Method and -Uri, without the URI */
 
@@ -106,6 +112,69 @@ size_t auth_request_bound(size_t head_bytes, const struct route *route)
 {
 	return forward_bound(head_bytes, route->auth->login) + strlen(route->auth->path) +
 	       LINES_BYTES;
+}
+
+static const struct http1_field *auth_request_find(const struct http1_head *head, const char *lower)
+{
+	for (size_t i = 0; i < head->n_fields; i++)
+		if (http1_is_named(&head->fields[i], lower))
+			return &head->fields[i];
+	return NULL;
+}
+
+static void auth_request_add_escaped(struct jaco_buf *out, struct http1_span text)
+{
+	for (uint32_t i = 0; i < text.n; i++) {
+		char c = http1_lower(text.p[i]);
+
+		if ((c >= 'a' && c <= 'z') || jaco_ascii_is_digit(c) || (c && strchr("-._~", c)))
+			jaco_buf_add(out, &text.p[i], 1);
+		else
+			jaco_buf_printf(out, "%%%02X", (unsigned char)c);
+	}
+}
+
+char *auth_request_sign_in(const struct http1_head *head, bool is_tls,
+			   const struct route_auth *auth)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	const struct http1_field *accept = auth->sign_in ? auth_request_find(head, "accept") : NULL;
+	const char *page = auth->sign_in, *asked;
+
+	if (!accept || head->method != HTTP1_M_GET ||
+	    !memmem(accept->value, accept->value_n, "text/html", strlen("text/html")))
+		return NULL;
+	/* the page itself needs a login by mistake: a redirect would never end */
+	if (strcspn(page, "?") == head->path.n && memcmp(page, head->path.p, head->path.n) == 0)
+		return NULL;
+	asked = strstr(page, JACO_INGRESS_ASKED_URL);
+	if (!asked)
+		return jaco_strdup(page);
+	jaco_buf_printf(&out, "%.*shttp%s%%3A%%2F%%2F", (int)(asked - page), page,
+			is_tls ? "s" : "");
+	auth_request_add_escaped(&out, head->authority);
+	if (head->path.n + head->query.n <= ASKED_MAX) {
+		auth_request_add_escaped(&out, head->path);
+		auth_request_add_escaped(&out, head->query);
+	}
+	jaco_buf_add_str(&out, asked + strlen(JACO_INGRESS_ASKED_URL));
+	return jaco_strdup(jaco_buf_str(&out));
+}
+
+void auth_request_redirect(struct http1_head *response, const char *location)
+{
+	if (response->status != 401 || response->n_fields == HTTP1_FIELDS_MAX ||
+	    auth_request_find(response, "www-authenticate") ||
+	    auth_request_find(response, "location"))
+		return;
+	response->status = 302;
+	response->reason = (struct http1_span){"Found", 5};
+	response->fields[response->n_fields++] =
+		(struct http1_field){.name = "Location",
+				     .name_n = sizeof("Location") - 1,
+				     .value = location,
+				     .value_n = (uint16_t)strlen(location),
+				     .id = HTTP1_F_OTHER};
 }
 
 void auth_request_put_copied(struct forward_out *out, const struct http1_head *response,

@@ -19,6 +19,15 @@ void auth_request_write(struct forward_out *out, const struct http1_head *head,
 /* An upper bound on what auth_request_write() writes for a head of @head_bytes. */
 size_t auth_request_bound(size_t head_bytes, const struct route *route);
 
+/* Returns the sign-in page of @auth for the request @head, from the heap.  NULL: there is none, or
+ * the request is no visit of a browser, which alone can sign in. */
+char *auth_request_sign_in(const struct http1_head *head, bool is_tls,
+			   const struct route_auth *auth);
+
+/* Turn @response into a redirect to @location if it is a 401 that names no way to log in.  It then
+ * borrows from @location. */
+void auth_request_redirect(struct http1_head *response, const char *location);
+
 /* Write the field lines of the login service's @response that the application gets. */
 void auth_request_put_copied(struct forward_out *out, const struct http1_head *response,
 			     const struct route *route);

@@ -432,6 +432,16 @@ static const struct route_auth *route_copy_auth(struct route_table *table,
 	if (!auth->login)
 		return auth;
 	auth->login = route_copy_login(table, route, auth);
+	auth->sign_in = copy(table, auth->sign_in);
+	if (auth->n_exempt)
+		auth->exempt = jaco_arena_memdup(&table->arena, auth->exempt,
+						 auth->n_exempt * sizeof(*auth->exempt));
+	for (size_t i = 0; i < auth->n_exempt; i++) {
+		char text[JACO_NETMATCH_TEXT_BYTES];
+
+		jaco_netmatch_render(text, &auth->exempt[i]);
+		auth->id = jaco_hash_text(auth->id, text);
+	}
 	for (size_t i = 0; i < auth->n_copied; i++)
 		auth->id = jaco_hash_text(auth->id, auth->copied[i].name);
 	auth->id = jaco_hash_text(jaco_hash_text(auth->id, auth->login->service), auth->path);

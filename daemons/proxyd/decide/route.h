@@ -110,7 +110,9 @@ struct route_auth {
 	const char *path;                    /* with its query */
 	const struct route_header *copied;   /* from the login service's response; values unused */
 	const struct route_header *identity; /* removed from what clients send; values unused */
-	uint16_t n_copied, n_identity;
+	const struct jaco_netmatch *exempt;  /* clients that need no login */
+	const char *sign_in;                 /* jaco_ingress_is_sign_in(); NULL: none */
+	uint16_t n_copied, n_identity, n_exempt;
 	uint64_t id; /* equal in two tables if all of this is; set by route_table_add() */
 };
 

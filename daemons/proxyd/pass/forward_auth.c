@@ -31,6 +31,7 @@ struct forward_auth {
 	const struct stream_ops *client;
 	struct request other;  /* the one that the stream does not send at the moment */
 	struct iobuf *cookies; /* Set-Cookie lines, terminated; NULL: none */
+	char *sign_in;         /* the page for this request; NULL: none */
 };
 
 static struct forward_auth *forward_auth_of(const struct stream *s)
@@ -45,6 +46,7 @@ static void forward_auth_fini(struct stream *s)
 	iobuf_put(&s->part.worker->bufs, &a->other.out);
 	iobuf_put(&s->part.worker->bufs, &a->cookies);
 	jaco_free(a->other.preface);
+	jaco_free(a->sign_in);
 	jaco_free(a);
 }
 
@@ -127,6 +129,13 @@ static void forward_auth_pass_refusal(struct stream *s, const struct http1_head 
 	if (a->other.method == HTTP1_M_HEAD) { /* the login service got a GET, and sends a body */
 		refusal.framing = HTTP1_NO_BODY;
 		s->keep_uconn = false;
+	}
+	if (a->sign_in) {
+		auth_request_redirect(&refusal, a->sign_in);
+		s->status = refusal.status;
+		bytes += sizeof("Found"
+				"Location: \r\n") +
+			 strlen(a->sign_in);
 	}
 	s->ops->head(s, &refusal, bytes);
 }
@@ -270,6 +279,7 @@ static void forward_auth_ask(struct stream *s, const struct stream_start *start)
 	get->n = (uint32_t)(out.p - get->data);
 	*a = (struct forward_auth){
 		.ops = asking_ops, .client = s->ops, .other = {.out = get, .method = HTTP1_M_GET}};
+	a->sign_in = auth_request_sign_in(start->head, start->client->is_tls, s->route->auth);
 	relay_init(&a->other.up, bufs, HTTP1_NO_BODY, HTTP1_NO_BODY, 0);
 	s->ops = &a->ops;
 	s->route = route_login(s->route);
@@ -303,7 +313,8 @@ void forward_auth_start(struct worker *w, const struct stream_start *start)
 	s = stream_open(w, &own);
 	s->up.drops_trailers = true; /* some servers read them as headers */
 	own.head = &head;
-	if (route_login(route))
+	if (route_login(route) &&
+	    !jaco_netmatch_any(route->auth->exempt, route->auth->n_exempt, start->client_ip))
 		forward_auth_ask(s, &own);
 	stream_send(s);
 }

@@ -579,6 +579,8 @@ static void add_access(struct canon *canon, const struct jaco_route *route)
 		    jaco_arena_printf(canon->arena, "%s://%s:%u%s", auth->https ? "https" : "http",
 				      auth->host, auth->port, auth->path));
 	add_set(canon, "forward_auth.headers", &auth->headers);
+	add_set(canon, "forward_auth.exempt", &auth->exempt);
+	add(canon, "forward_auth.sign_in", auth->sign_in);
 }
 
 struct jaco_pairs jaco_route_canon(const struct jaco_route *route, struct jaco_arena *arena)

@@ -64,6 +64,8 @@ struct jaco_forward_auth {
 	uint16_t port;
 	bool https;
 	struct jaco_strings headers; /* in lower case, sorted */
+	struct jaco_strings exempt;  /* networks of clients that need no login */
+	const char *sign_in;         /* where browsers go after a bare 401; NULL: nowhere */
 };
 
 struct jaco_route {

@@ -38,9 +38,11 @@ def values(head, name):
 @pytest.fixture
 def guarded(lab, h2):  # noqa: F811
     """guarded(login handler, application handler, ...) is a proxy with the attributes login and app."""
-    def make(login=decide, app=echo, headers=("Remote-User", "Remote-Groups"), route=None, **doc):  # noqa: F811
+    def make(login=decide, app=echo, headers=("Remote-User", "Remote-Groups"), route=None, options=None,  # noqa: F811
+             **doc):
         login, app = (lab.replica(one) if callable(one) else one for one in (login, app))
-        auth = {"service": "sso/login", "port": getattr(login, "port", login), "path": "/check?x=1", "headers": headers}
+        auth = {"service": "sso/login", "port": getattr(login, "port", login), "path": "/check?x=1", "headers": headers,
+                **(options or {})}
         here = {"replicas": [{"address": "127.0.0.1"}]}
         p = h2(services={"a/web": here, "sso/login": here}, **doc, route={
             "port": getattr(app, "port", app), "tls": "off", "forward_auth": auth, **(route or {})})
@@ -79,6 +81,35 @@ def test_granted_request_gets_the_named_headers_and_its_response_the_cookies(gua
     assert status == 200 and values(head, "set-cookie") == ["a=1", "b=2"] and "Remote-User" not in head
     assert values(body.decode(), "remote-user") == ["ada"] and b"X-Private" not in body
     assert "root" not in p.app.heads[0] + p.login.heads[0]
+
+
+def test_only_browsers_are_sent_from_a_bare_401_to_the_sign_in_page(guarded):
+    def refuse(peer, n):
+        while head := peer.head():
+            challenge = b"WWW-Authenticate: Basic\r\n" if "/basic" in head else b""
+            peer.send(b"HTTP/1.1 401 No\r\n%sContent-Length: 2\r\n\r\nno" % challenge)
+    p, browser = guarded(refuse, options={"sign_in": "/in?rd={url}&a=1"}), "Accept: text/html,*/*\r\n"
+    status, head, _ = p.ask(request("GET /A%20b?c=d&e", browser))
+    assert (status, values(head, "location")) == (302, ["/in?rd=http%3A%2F%2Fa.test%2FA%2520b%3Fc%3Dd%26e&a=1"])
+    assert values(p.ask(request("GET /" + "x" * 4000, browser))[1], "location") == ["/in?rd=http%3A%2F%2Fa.test&a=1"]
+    assert p.ask(request("GET /?" + "/" * 2000, browser))[0] == 302
+    for line, fields in (("GET /", "Accept: */*\r\n"), ("DELETE /", browser), ("GET /basic", browser),
+                         ("GET /in?rd=x", browser)):
+        assert p.ask(request(line, fields))[0] == 401, line
+    assert not p.app.heads
+
+
+def test_exempt_client_needs_no_login_and_cannot_claim_an_identity(guarded):
+    p = guarded(options={"exempt": ["127.0.0.0/8", "192.0.2.7"]}, trusted_proxies=["127.0.0.0/8"])
+    for fields in ("", "X-Forwarded-For: 192.0.2.7\r\n"):
+        status, _, body = p.ask(request(fields=fields + "Remote-User: root\r\n"))
+        assert status == 200 and b"root" not in body
+    assert not p.login.heads
+    assert p.ask(request(fields="X-Forwarded-For: 192.0.2.7, 192.0.2.8\r\n"))[0] == 302
+
+
+def test_client_cannot_name_an_exempt_address(guarded):
+    assert guarded(options={"exempt": ["192.0.2.7"]}).ask(request(fields="X-Forwarded-For: 192.0.2.7\r\n"))[0] == 302
 
 
 def test_trailers_cannot_forge_the_headers(guarded):

@@ -63,10 +63,12 @@ def oauth2_proxy(lab):  # noqa: F811
 
 
 @pytest.mark.skipif(not shutil.which("chromedriver"), reason="needs chromium-driver")
-def test_one_login_opens_two_applications_until_the_logout(lab, oauth2_proxy, tmp_path):  # noqa: F811
+@pytest.mark.parametrize("recipe", [{"path": "/"}, {"path": "/oauth2/auth", "sign_in": "/oauth2/sign_in?rd={url}"}],
+                         ids=["upstream", "sign_in"])
+def test_one_login_opens_two_applications_until_the_logout(lab, oauth2_proxy, tmp_path, recipe):  # noqa: F811
     port, app = free_port(), lab.replica()
     here = {"replicas": [{"address": "127.0.0.1"}]}
-    auth = {"service": "sso/proxy", "port": oauth2_proxy, "path": "/", "headers": ["X-Auth-Request-Email"]}
+    auth = {"service": "sso/proxy", "port": oauth2_proxy, "headers": ["X-Auth-Request-Email"], **recipe}
     lab.proxy(more_listeners=[{"kind": "https", "address": "127.0.0.1:%d" % port}],
               certificates=[make_cert(tmp_path, "*.example.test")], services={"a/web": here, "sso/proxy": here},
               routes=[{"domain": "*.example.test", "service": "a/web", "port": app.port, "forward_auth": auth},

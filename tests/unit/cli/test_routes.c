@@ -25,6 +25,14 @@
 #define PASSWORD(name)     ROUTER(name ".middlewares: p") MIDDLEWARE("p.basicauth.users: u:$1$a")
 #define REDIRECT(name)     USES(name, "redirectscheme.scheme: https")
 #define LOGIN(url)         USES("a", "forwardauth.address: " url)
+#define ERRORS(status, service)                                                                    \
+	ROOT("a")                                                                                  \
+	ROUTER("a.middlewares: e, m")                                                              \
+	MIDDLEWARE("m.forwardauth.address: http://api:7000/")                                      \
+		MIDDLEWARE("e.errors.status: " status) MIDDLEWARE("e.errors.service: " service)    \
+			MIDDLEWARE("e.errors.query: /in?rd={url}")
+#define AT_HOME(rule)      ROOT("a") LOGIN("http://api:7000/") ROUTER("b.rule: " HOST_AND rule)
+#define HOST_AND           "Host(`a.com`) && "
 #define STICKY(option)     SERVICE("a.loadbalancer.sticky.cookie." option)
 #define CADDY(directive)                                                                           \
 	WEB "      caddy: a.com\n      caddy.reverse_proxy: '{{upstreams 9000}}'\n"                \
@@ -213,6 +221,23 @@ static const struct {
 	{WEB ROOT("a") ROUTER("a.middlewares: c") MIDDLEWARE("c.chain.middlewares: m@docker")
 	 MIDDLEWARE("m.forwardauth.address: http://api:7000/") API, "[" TO_WEB WITH_LOGIN "]", NULL},
 	{WEB ROOT("a") USES("a", "chain.middlewares: m"), "[]", "too many middlewares"},
+	{WEB ERRORS("401-403", "sso@docker") API PORT("sso", "7000"),
+	 "[" TO_WEB ", forward_auth: {url: http://api:7000/, sign_in: \"/in?rd={url}\"}}]", NULL},
+	{WEB ERRORS("500-599", "sso") API PORT("sso", "7000"), "[" TO_WEB WITH_LOGIN "]", "write sign_in"},
+	{WEB ERRORS("401", "pages") API, "[" TO_WEB WITH_LOGIN "]", "write sign_in"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`, `fd00::1`)") API,
+	 "[" TO_WEB ", forward_auth: {url: http://api:7000/, exempt: [\"10.0.0.0/8\", fd00::1]}}]", NULL},
+	{WEB AT_HOME("!ClientIP(`10.0.0.0/8`)") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`) && Method(`GET`)") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`) && PathPrefix(`/x`)") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`)") ROUTER("b.priority: 1") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`)") PASSWORD("b") API, "[]", "routers.b.rule"},
+	{WEB ROUTER("b.rule: Host(`a.com`) && ClientIP(`10.0.0.1`)"), "[]", "routers.b.rule"},
+	{WEB ROOT("a") LOGIN("http://api:7000/") "      tinyauth.apps.x.users.allow: ada\n" API, "[]", "own configuration"},
+	{WEB ROOT("a") LOGIN("http://api:7000/") API "      tinyauth.apps.a.users.allow: ada\n", "[]", "own configuration"},
+	{WEB ROOT("a") LOGIN("http://api:7000/") API "      tinyauth.apps.b.users.allow: ada\n", "[" TO_WEB WITH_LOGIN "]", NULL},
+	{WEB ROOT("b") BELOW("a", "/x") LOGIN("http://api:7000/") "      tinyauth.users: ada\n" API, "[]", "own configuration"},
+	{CADDY("forward_auth: api:7000") "      caddy.forward_auth.uri: /\n      tinyauth.users: ada\n" API, "[]", "own configuration"},
 	{WEB ROOT("a") LOGIN("http://sso:9091/v"), "[]", "http://sso.DEPLOYMENT:9091/v"},
 	{WEB ROOT("a") LOGIN("https://api.example.com/v") API, "[]", "no service api.example.com"},
 	{WEB ROOT("a") LOGIN("http://api:7000/") MIDDLEWARE("m.forwardauth.authResponseHeadersRegex: ^X-") API,

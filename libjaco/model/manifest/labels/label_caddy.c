@@ -130,6 +130,7 @@ static void caddy_apply_site(struct label_reader *reader, const struct label *si
 		if (why)
 			label_leave_out(reader, site, why);
 		label_login_add_headers(reader, route, headers ? headers : "");
+		label_login_check_rules(reader, route);
 	}
 }
 

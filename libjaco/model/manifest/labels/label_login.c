@@ -6,6 +6,9 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/ingress.h"
+#include "libjaco/model/manifest/labels/label_router.h"
+#include "libjaco/model/netmatch.h"
 
 /* The service of the compose file that other containers reach as @host, or NULL. */
 static const char *login_find_service(const struct jaco_manifest *manifest, const char *host)
@@ -70,5 +73,93 @@ void label_login_add_headers(struct label_reader *reader, struct jaco_yaml_node 
 		if (i == headers->n)
 			jaco_yaml_append(reader->arena, headers, NULL, route->pos,
 					 jaco_yaml_new_text(reader->arena, name, route->pos));
+	}
+}
+
+bool label_login_add_exempt(struct label_reader *reader, struct jaco_yaml_node *route,
+			    const char *client)
+{
+	struct jaco_yaml_node *auth = jaco_yaml_get(route, "forward_auth");
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_netmatch network;
+
+	if (!auth || jaco_netmatch_parse(client, &network, &ignored) < 0)
+		return false;
+	jaco_yaml_append(reader->arena, label_child(reader, auth, "exempt", JACO_YAML_SEQ), NULL,
+			 route->pos, jaco_yaml_new_text(reader->arena, client, route->pos));
+	return true;
+}
+
+static const char *login_get_errors(struct label_reader *reader, const char *name,
+				    const char *option)
+{
+	const char *value = label_get(
+		reader, NULL,
+		jaco_arena_printf(reader->arena, LABEL_MIDDLEWARE "%s.errors.%s", name, option));
+
+	return value ? value : "";
+}
+
+/* @list is like "401-403, 500". */
+static bool login_lists_401(struct label_reader *reader, const char *list)
+{
+	const char *range;
+
+	while ((range = label_next(reader->arena, &list, ","))) {
+		const char *first = label_next(reader->arena, &range, "-");
+		const char *last = label_next(reader->arena, &range, "-");
+		uint64_t from, to;
+
+		if (first && jaco_str_to_u64(first, 401, &from) &&
+		    jaco_str_to_u64(last ? last : first, 999, &to) && to >= 401)
+			return true;
+	}
+	return false;
+}
+
+/* The compose service that defines Traefik's service @name, or else has that name. */
+static const char *login_find_owner(const struct label_reader *reader, const char *name)
+{
+	for (size_t i = 0; i < reader->n_labels; i++)
+		if (label_option(reader->labels[i].key, LABEL_SERVICE, name))
+			return label_network_owner(reader, reader->labels[i].service);
+	return name;
+}
+
+bool label_login_set_sign_in(struct label_reader *reader, struct jaco_yaml_node *route,
+			     const char *name)
+{
+	struct jaco_yaml_node *auth = jaco_yaml_get(route, "forward_auth");
+	const char *url = jaco_yaml_text(auth, "url"), *host = url ? strstr(url, "//") + 2 : "";
+	const char *page = login_get_errors(reader, name, "query");
+	const char *service = label_reference(reader, login_get_errors(reader, name, "service"));
+
+	if (!url || *page != '/' || !jaco_ingress_is_sign_in(page) ||
+	    !login_lists_401(reader, login_get_errors(reader, name, "status")) ||
+	    !jaco_str_eq(login_find_owner(reader, service),
+			 label_next(reader->arena, &host, ":/?")))
+		return false;
+	label_set(reader, auth, "sign_in", page);
+	return true;
+}
+
+/* The labels may be on any container.  They name an application by its domain or its first word. */
+void label_login_check_rules(struct label_reader *reader, struct jaco_yaml_node *route)
+{
+	const char *domain = label_text(route, "domain");
+	const char *word = jaco_arena_strndup(reader->arena, domain, strcspn(domain, "."));
+
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const struct label *label = &reader->labels[i];
+
+		if (!jaco_str_starts(label->key, LABEL_TINYAUTH) ||
+		    !jaco_yaml_get(route, "forward_auth") ||
+		    (!jaco_str_eq(label_network_owner(reader, label->service),
+				  label_text(route, "service")) &&
+		     !jaco_str_eq_nocase(label->value, domain) &&
+		     !label_option(label->key, LABEL_TINYAUTH "apps.", word)))
+			continue;
+		label_leave_out(reader, label, LABEL_TINYAUTH_PROBLEM "; " LABEL_TINYAUTH_REMEDY);
+		label_drop(reader, route);
 	}
 }

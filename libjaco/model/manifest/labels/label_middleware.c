@@ -8,9 +8,9 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
 #include "libjaco/model/manifest/labels/label_login.h"
+#include "libjaco/model/manifest/labels/label_router.h"
 #include "libjaco/model/netmatch.h"
 
-#define MIDDLEWARE      "traefik.http.middlewares."
 #define MIDDLEWARES_MAX 16 /* per router */
 
 /* Options that change neither who has access nor the path that the container sees. */
@@ -210,6 +210,24 @@ static const char *middleware_apply_option(struct label_reader *reader,
 	return LABEL_UNKNOWN;
 }
 
+/* It comes last, since it depends on the route's login service. */
+static void middleware_apply_errors(struct label_reader *reader, const char *name,
+				    struct jaco_yaml_node *route)
+{
+	if (label_login_set_sign_in(reader, route, name))
+		return;
+	for (size_t i = 0; i < reader->n_labels; i++) {
+		const char *option = label_option(reader->labels[i].key, LABEL_MIDDLEWARE, name);
+
+		if (option && jaco_str_starts(option, "errors."))
+			label_leave_out(
+				reader, &reader->labels[i],
+				jaco_yaml_get(route, "forward_auth")
+					? "for a sign-in page, write sign_in: under forward_auth:"
+					: LABEL_UNKNOWN);
+	}
+}
+
 void label_middleware_apply(struct label_reader *reader,
 			    const struct label_middlewares *middlewares, const struct label *router,
 			    const char *prefix, struct jaco_yaml_node *node)
@@ -227,12 +245,14 @@ void label_middleware_apply(struct label_reader *reader,
 
 		for (size_t i = 0; i < reader->n_labels; i++) {
 			const struct label *label = &reader->labels[i];
-			const char *option = label_option(label->key, MIDDLEWARE, name);
+			const char *option = label_option(label->key, LABEL_MIDDLEWARE, name);
 			const char *why;
 
 			if (!option)
 				continue;
 			is_known = true;
+			if (jaco_str_starts(option, "errors."))
+				continue;
 			why = middleware_apply_option(reader, &route, option, label->value);
 			if (why)
 				label_leave_out(reader, label, why);
@@ -244,6 +264,8 @@ void label_middleware_apply(struct label_reader *reader,
 			reader, router,
 			jaco_arena_printf(reader->arena, "the file has no middleware %s", name));
 	}
+	for (size_t n = 0; n < middlewares->names.n; n++)
+		middleware_apply_errors(reader, middlewares->names.items[n], node);
 }
 
 void label_middleware_add(struct label_reader *reader, struct label_middlewares *middlewares,
@@ -258,7 +280,8 @@ void label_middleware_add(struct label_reader *reader, struct label_middlewares 
 
 		name = label_reference(reader, name);
 		for (size_t i = 0; i < reader->n_labels; i++) {
-			const char *option = label_option(reader->labels[i].key, MIDDLEWARE, name);
+			const char *option =
+				label_option(reader->labels[i].key, LABEL_MIDDLEWARE, name);
 
 			if (!option)
 				continue;

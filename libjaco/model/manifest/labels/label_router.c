@@ -7,6 +7,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/labels/label_check.h"
+#include "libjaco/model/manifest/labels/label_login.h"
 
 #define ENTRY_POINT "--entrypoints."
 #define STICKY      "loadbalancer.sticky"
@@ -248,5 +249,6 @@ void label_router_apply(struct label_reader *reader, const struct label_router *
 			label_leave_out(reader, label, LABEL_UNKNOWN);
 	}
 	label_middleware_apply(reader, &router->middlewares, &router->rule, prefix, route);
+	label_login_check_rules(reader, route);
 	label_check_route(reader, route);
 }

@@ -7,6 +7,7 @@
 
 #include "libjaco/model/manifest/labels/label_middleware.h"
 
+#define LABEL_MIDDLEWARE "traefik.http.middlewares."
 #define LABEL_ROUTER  "traefik.http.routers."
 #define LABEL_SERVICE "traefik.http.services."
 

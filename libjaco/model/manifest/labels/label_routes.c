@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/labels/label_check.h"
+#include "libjaco/model/manifest/labels/label_login.h"
 
 /* The readers take quadratic time in the number of labels. */
 #define LABELS_MAX      1024
@@ -133,7 +134,7 @@ static void label_read_nginx(struct label_reader *reader, const struct label *la
 
 /* --- all proxies --- */
 
-static const char *const label_keys[] = {"traefik.", "caddy", NGINX_LABEL, NULL};
+static const char *const label_keys[] = {"traefik.", "caddy", NGINX_LABEL, LABEL_TINYAUTH, NULL};
 static const char *const label_flags[] = {"--entrypoints.", "--providers.", NULL};
 static const char *const label_variables[] = {
 	"virtual_",   "network_access", "external_http",  "https_method", "hsts",
@@ -237,6 +238,10 @@ struct jaco_label_routes jaco_label_routes(const struct jaco_manifest *manifest,
 			label_leave_out(&reader, &labels[i], "write one route for each port");
 	for (size_t i = 0; i < out.routes->n; i++)
 		label_check_route(&reader, out.routes->entries[i].value);
+	for (size_t i = 0; i < reader.n_labels; i++)
+		if (jaco_str_starts(labels[i].key, LABEL_TINYAUTH) &&
+		    !jaco_strings_has(&out.ruled, labels[i].service))
+			jaco_strings_add(arena, &out.ruled, labels[i].service);
 	label_remove_dropped(&reader);
 	label_check_tls(&reader);
 	return out;
@@ -281,6 +286,16 @@ void jaco_client_tell_labels(struct jaco_client *client, const struct jaco_manif
 		manifest, compose, jaco_yaml_get(client->jaco, "routes"), client->arena);
 	const char *last_warned = "";
 
+	for (size_t i = 0; i < found.ruled.n; i++)
+		jaco_findings_add(
+			client->findings,
+			&(struct jaco_finding){
+				.severity = JACO_SEVERITY_WARNING,
+				.pos = jaco_manifest_service(manifest, found.ruled.items[i])->pos,
+				.path = jaco_arena_printf(client->arena, "services.%s.labels",
+							  found.ruled.items[i]),
+				.message = LABEL_TINYAUTH_PROBLEM,
+				.remedy = LABEL_TINYAUTH_REMEDY});
 	for (size_t i = 0; i < found.routes->n && found.proxies.n == 0; i++) {
 		const struct jaco_yaml_node *route = found.routes->entries[i].value;
 		const char *service = label_text(route, "service");

@@ -15,6 +15,7 @@ struct jaco_label_routes {
 	struct jaco_strings sources;   /* one per route: "Traefik labels" */
 	struct jaco_strings left_out;  /* "web: traefik.tcp.routers.db.rule: what to do" */
 	struct jaco_strings proxies;   /* services that are such a proxy; JACO replaces them */
+	struct jaco_strings ruled;     /* services whose labels have access rules for tinyauth */
 };
 
 /* Translate the resolved document @compose of @manifest.  Routes that are already in @routes (from

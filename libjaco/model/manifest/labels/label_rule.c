@@ -48,7 +48,7 @@ static const char *rule_read_text(struct rule_text *text)
 static bool rule_read_matcher(struct rule_text *text, struct label_rule *out)
 {
 	size_t n;
-	bool is_host, is_prefix, is_path;
+	bool is_host, is_prefix, is_path, is_client;
 
 	while (jaco_ascii_is_space(*text->at))
 		text->at++;
@@ -56,6 +56,7 @@ static bool rule_read_matcher(struct rule_text *text, struct label_rule *out)
 	is_host = n == 4 && strncasecmp(text->at, "host", n) == 0;
 	is_path = n == 4 && strncasecmp(text->at, "path", n) == 0;
 	is_prefix = n == 10 && strncasecmp(text->at, "pathprefix", n) == 0;
+	is_client = n == 8 && strncasecmp(text->at, "clientip", n) == 0;
 	text->at += n;
 	if (!rule_accept(text, "("))
 		return false;
@@ -69,7 +70,9 @@ static bool rule_read_matcher(struct rule_text *text, struct label_rule *out)
 		out->parts[out->n++] = (struct label_rule_part){
 			.host = is_literal && is_host ? value : NULL,
 			.path = has_path ? value : NULL,
-			.is_narrower = !(is_literal && is_host) && !(has_path && is_prefix),
+			.client = is_client ? value : NULL,
+			.is_narrower =
+				!is_client && !(is_literal && is_host) && !(has_path && is_prefix),
 		};
 	} while (rule_accept(text, ","));
 	return rule_accept(text, ")");
@@ -104,8 +107,10 @@ static bool rule_join(struct label_rule *out, const struct label_rule *with)
 			both.parts[both.n++] = (struct label_rule_part){
 				.host = a->host ? a->host : b->host,
 				.path = a->path ? a->path : b->path,
+				.client = a->client ? a->client : b->client,
 				.is_narrower = a->is_narrower || b->is_narrower ||
-					       (a->host && b->host) || (a->path && b->path),
+					       (a->client && b->client) || (a->host && b->host) ||
+					       (a->path && b->path),
 			};
 		}
 	*out = both;

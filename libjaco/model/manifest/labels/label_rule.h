@@ -15,6 +15,7 @@
 struct label_rule {
 	struct label_rule_part {
 		const char *host, *path; /* NULL: any */
+		const char *client;      /* the address or network of ClientIP; NULL: any */
 		bool is_narrower;        /* it has a pattern, a negation or another matcher too */
 	} parts[LABEL_RULE_PARTS_MAX];
 	size_t n;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/labels/label_login.h"
 #include "libjaco/model/manifest/labels/label_router.h"
 #include "libjaco/model/manifest/labels/label_rule.h"
 
@@ -20,6 +21,7 @@ struct traefik_match {
 	const char *host;      /* NULL: any */
 	const char *path;      /* as in the rule */
 	const char *directory; /* the path with a final slash */
+	const char *client;    /* it matches exactly the requests from there; NULL: see @is_exact */
 	bool is_exact;         /* false: it matches only some of these requests */
 	bool is_unused;        /* it only redirects, or another router gets all its requests */
 	bool may_only_redirect;
@@ -105,6 +107,24 @@ static bool traefik_is_twin(const struct traefik_match *match, const struct trae
 	       (strcmp(a->name, b->name) == 0 || traefik_is_more_secure(b, a));
 }
 
+/* A router without guards, for some clients of a route with a login, exempts them from it. */
+static bool traefik_add_exempt(const struct traefik *all, const struct traefik_match *match)
+{
+	const struct label_router *router = match->router;
+
+	if (!match->client || !router->is_public || router->problem || router->middlewares.guards.n)
+		return false;
+	for (const struct traefik_match *other = all->matches; other < all->matches + all->n;
+	     other++)
+		if (other->route && jaco_str_eq_nocase(other->host, match->host) &&
+		    strcmp(other->directory, match->directory) == 0 &&
+		    strcmp(other->router->target, router->target) == 0 &&
+		    jaco_str_eq(other->router->port, router->port) &&
+		    traefik_outranks(router, other->router))
+			return label_login_add_exempt(all->reader, other->route, match->client);
+	return false;
+}
+
 static void traefik_add_route(struct traefik *all, struct traefik_match *match)
 {
 	struct label_reader *reader = all->reader;
@@ -113,6 +133,8 @@ static void traefik_add_route(struct traefik *all, struct traefik_match *match)
 	struct label target = router->rule;
 
 	if (match->is_unused || router->is_dashboard)
+		return;
+	if (match->host && traefik_add_exempt(all, match))
 		return;
 	if (!match->is_exact || !match->host) {
 		label_leave_out(reader, &router->rule,
@@ -209,7 +231,8 @@ static void traefik_add_matches(struct traefik *all, const struct label *label)
 			.host = rule.parts[i].host,
 			.path = path,
 			.directory = label_directory(reader, path),
-			.is_exact = !rule.parts[i].is_narrower,
+			.client = rule.parts[i].is_narrower ? NULL : rule.parts[i].client,
+			.is_exact = !rule.parts[i].is_narrower && !rule.parts[i].client,
 		};
 	}
 }
@@ -324,7 +347,11 @@ void label_read_traefik(struct label_reader *reader)
 	for (size_t i = 0; i < all.n; i++)
 		traefik_check_redirect(&all, &all.matches[i]);
 	for (size_t i = 0; i < all.n; i++)
-		traefik_add_route(&all, &all.matches[i]);
+		if (!all.matches[i].client)
+			traefik_add_route(&all, &all.matches[i]);
+	for (size_t i = 0; i < all.n; i++)
+		if (all.matches[i].client)
+			traefik_add_route(&all, &all.matches[i]);
 	while (has_dropped) { /* the requests of a dropped route go to the next shorter path */
 		has_dropped = false;
 		for (size_t i = 0; i < all.n; i++)

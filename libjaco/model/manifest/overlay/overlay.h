@@ -103,6 +103,7 @@ const char *jaco_misplaced_in_compose(struct jaco_read *read, const struct jaco_
 jaco_fill_fn jaco_overlay_fill_certificates;
 jaco_fill_fn jaco_overlay_fill_routes;
 jaco_fill_fn jaco_overlay_fill_forward_auth; /* a struct jaco_forward_auth */
+jaco_fill_fn jaco_overlay_fill_clients;      /* addresses and networks, as jaco_strings */
 jaco_fill_fn jaco_overlay_fill_jobs;
 jaco_fill_fn jaco_overlay_fill_backup;
 

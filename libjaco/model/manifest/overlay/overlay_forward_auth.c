@@ -82,9 +82,24 @@ static void forward_auth_fill_headers(struct jaco_read *read, const struct jaco_
 	jaco_strings_sort(headers, true);
 }
 
+static void forward_auth_fill_sign_in(struct jaco_read *read, const struct jaco_yaml_node *node,
+				      void *out)
+{
+	const char **text = out;
+
+	if (jaco_read_text(read, node, text) && *text && !jaco_ingress_is_sign_in(*text))
+		jaco_read_error(read, node->pos,
+				"write a path or a URL, such as \"/oauth2/sign_in?rd={url}\"",
+				"\"%.80s\" is not the address of a page", *text);
+}
+
 static const struct jaco_key_row forward_auth_rows[] = {
+	{"exempt", JACO_HONOURED, jaco_overlay_fill_clients,
+	 offsetof(struct jaco_forward_auth, exempt), .since = JACO_FEATURE_LOGIN_OPTIONS},
 	{"headers", JACO_HONOURED, forward_auth_fill_headers,
 	 offsetof(struct jaco_forward_auth, headers)},
+	{"sign_in", JACO_HONOURED, forward_auth_fill_sign_in,
+	 offsetof(struct jaco_forward_auth, sign_in), .since = JACO_FEATURE_LOGIN_OPTIONS},
 	{"url", JACO_HONOURED, forward_auth_fill_url},
 	{NULL},
 };

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/overlay/overlay.h"
+#include "libjaco/model/netmatch.h"
 
 /* A mapping gets its own error: users write one because the compose file does. */
 bool jaco_overlay_is_list(struct jaco_read *read, const struct jaco_yaml_node *node)
@@ -160,4 +161,29 @@ void jaco_overlay_read_probe(struct jaco_read *read, const struct jaco_yaml_node
 	if (probe->interval_ms < 100 || probe->timeout_ms < 1)
 		jaco_read_error(read, node->pos, NULL,
 				"the interval must be at least 100ms and the timeout at least 1ms");
+}
+
+void jaco_overlay_fill_clients(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct jaco_strings *allow = out;
+
+	if (!jaco_read_strings(read, node, allow))
+		return;
+	for (size_t i = 0; i < allow->n; i++) {
+		char text[JACO_NETMATCH_TEXT_BYTES];
+		struct jaco_netmatch net;
+		struct jaco_err err;
+
+		if (jaco_netmatch_parse(allow->items[i], &net, &err) < 0) {
+			jaco_read_error(read,
+					node->kind == JACO_YAML_SEQ ? node->entries[i].value->pos
+								    : node->pos,
+					NULL, "%s", err.text);
+			continue;
+		}
+		if (strchr(allow->items[i], ':'))
+			jaco_read_since(read, JACO_FEATURE_ALLOW_IPV6, "allow with IPv6 addresses");
+		jaco_netmatch_render(text, &net);
+		allow->items[i] = jaco_arena_strdup(read->arena, text);
+	}
 }

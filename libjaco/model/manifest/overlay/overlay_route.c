@@ -8,7 +8,6 @@
 #include "libjaco/model/ingress.h"
 #include "libjaco/model/manifest/overlay/overlay.h"
 #include "libjaco/model/name.h"
-#include "libjaco/model/netmatch.h"
 #include "libjaco/model/rate.h"
 
 struct route_form {
@@ -270,31 +269,6 @@ static void fill_basic_auth(struct jaco_read *read, const struct jaco_yaml_node 
 	}
 }
 
-static void fill_allow(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
-{
-	struct jaco_strings *allow = out;
-
-	if (!jaco_read_strings(read, node, allow))
-		return;
-	for (size_t i = 0; i < allow->n; i++) {
-		char text[JACO_NETMATCH_TEXT_BYTES];
-		struct jaco_netmatch net;
-		struct jaco_err err;
-
-		if (jaco_netmatch_parse(allow->items[i], &net, &err) < 0) {
-			jaco_read_error(read,
-					node->kind == JACO_YAML_SEQ ? node->entries[i].value->pos
-								    : node->pos,
-					NULL, "%s", err.text);
-			continue;
-		}
-		if (strchr(allow->items[i], ':'))
-			jaco_read_since(read, JACO_FEATURE_ALLOW_IPV6, "allow with IPv6 addresses");
-		jaco_netmatch_render(text, &net);
-		allow->items[i] = jaco_arena_strdup(read->arena, text);
-	}
-}
-
 static void fill_cors(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
 {
 	struct jaco_strings *cors = out;
@@ -447,7 +421,7 @@ static void fill_weight(struct jaco_read *read, const struct jaco_yaml_node *nod
 }
 
 const struct jaco_key_row jaco_overlay_route_rows[] = {
-	{"allow", JACO_HONOURED, fill_allow, offsetof(struct jaco_route, allow)},
+	{"allow", JACO_HONOURED, jaco_overlay_fill_clients, offsetof(struct jaco_route, allow)},
 	{"ask", JACO_HONOURED, fill_ask, .since = JACO_FEATURE_ASK},
 	{"balance", JACO_HONOURED, fill_balance},
 	{"basic_auth", JACO_HONOURED, fill_basic_auth},
