@@ -4,6 +4,7 @@
 # The commit is read and built in checkout/, which no container mounts; see mounts.sh for what they do mount.
 set -e
 umask 022 # images keep these file modes
+unset GIT_SHALLOW_FILE # it makes read-tree of git 2.39 abort, and nothing here reads history
 
 die() { echo "$*"; exit 1; }
 deployment_of() { sed -n "s/^\(.*[{,] *\)\{0,1\}deployment: *[\"']\{0,1\}\([a-z0-9-]*\).*/\2/p" "$1" | head -n 1; }
@@ -50,7 +51,7 @@ done
 exec 9>>lock
 flock -w 5 9 || die "Another push is being deployed. Push again when it has finished."
 # git moves the branch only after the hook has released the lock.
-for _ in 1 2 3 4 5; do [ "$(cat "/proc/$(cat lock)/comm" 2>/dev/null)" = git-receive-pac ] && sleep 1 || break; done
+for _ in 1 2 3 4 5; do ! grep -qsx git-receive-pac "/proc/$(cat lock)/comm" || sleep 1; done
 echo $PPID >lock
 [ "$(git rev-parse -q --verify "$branch" || echo "$before")" = "$before" ] ||
 	die "Another push was deployed in the meantime. Run: git pull jaco ${branch#refs/heads/}"
