@@ -19,10 +19,9 @@ if cc.get_id() == 'clang'
     # gcc knows that a va_list function of printf's kind passes its format on, clang wants it said
     add_project_arguments('-Wno-format-nonliteral', language: 'c')
 endif
-# A program carries what it calls; relocations of tables are packed (DT_RELR, glibc 2.36).
+# A program carries what it calls.  Packed relocations (DT_RELR) would need glibc 2.36.
 add_project_arguments('-ffunction-sections', '-fdata-sections', language: 'c')
-add_project_link_arguments(
-    cc.get_supported_link_arguments('-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'), language: 'c')
+add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--gc-sections'), language: 'c')
 if get_option('buildtype') != 'plain' and not get_option('sanitize')
     add_project_arguments('-D_FORTIFY_SOURCE=2', '-fstack-protector-strong', language: 'c')
 endif
