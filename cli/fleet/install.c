@@ -42,9 +42,10 @@ static const char accept_script[] =
 	"refuse \"was renamed: it contains $name\" 'restore its name, or use another package'\n"
 	"mv $d/new.$$ $d/$p\n";
 
+/* /tmp may be mounted with noexec. */
 static const char archive_script[] =
 	"t=$(mktemp -d); trap 'rm -rf $t' EXIT; tar -xzf $d/$p -C $t; "
-	"$t/*/install --engine >$d/log 2>&1 || { tail -n 3 $d/log >&2; exit 1; }\n";
+	"sh $t/*/install --engine >$d/log 2>&1 || { tail -n 3 $d/log >&2; exit 1; }\n";
 
 /* Since Debian 13, docker.io does not include the docker command.  An installed engine is not
  * upgraded as a side effect, since that would restart it.  A new machine updates its package lists

@@ -24,7 +24,7 @@ static const char read_script[] = "[ -e " TRUST_KEY_PATH " ] || exit 0\n"
 
 static const char write_script[] = "set -e; umask 022; mkdir -p /etc/jaco; f=" TRUST_KEY_PATH "; "
 				   "printf 'untrusted comment: minisign public key %s\\n%s\\n' "
-				   ">$f.new; sync $f.new; mv $f.new $f";
+				   ">$f.new; sync -d $f.new; mv $f.new $f";
 
 /* The key is in force even if the daemons are down, or too old to record it. */
 static const char audit_script[] =

@@ -23,9 +23,9 @@ now() { cut -d . -f 1 /proc/uptime; }
 ask() { timeout 20 jaco "$@" -o json 2>/dev/null; }
 property() { systemctl show --value -p "$1" "$2"; }
 
-# Each step is on the disk before the next one begins.
+# Each step is on the disk before the next one begins.  Without an option, the sync of uutils flushes all file systems.
 note() { # FILE TEXT
-	echo "$2" >"$work/$1.new" && sync "$work/$1.new" && mv "$work/$1.new" "$work/$1" && sync "$work"
+	echo "$2" >"$work/$1.new" && sync -d "$work/$1.new" && mv "$work/$1.new" "$work/$1" && sync -f "$work"
 }
 
 # Not all file systems: a network mount may hang.
@@ -136,7 +136,7 @@ is_deb_untouched() {
 try_new_version() {
 	mkdir -p "${trial%/*}"
 	printf '[Service]\nEnvironment=JACO_UPGRADE_TRIAL=1\n' >$trial
-	sync $trial
+	sync -d $trial
 	systemctl daemon-reload
 	old_pids=$(each_daemon MainPID)
 	if ! errors=$(sh "$work/install.sh" 2>&1 >/dev/null); then
@@ -209,7 +209,7 @@ note_way_back() {
 	case $previous in
 	'') return ;;
 	*.deb) way="dpkg --force-confold -i $previous" ;;
-	*) way="cd \$(mktemp -d) && tar -xzf $previous --strip-components=1 && ./install" ;;
+	*) way="cd \$(mktemp -d) && tar -xzf $previous --strip-components=1 && sh install" ;;
 	esac
 	note advice "to go back to $installed, run on this server: $way && systemctl restart jaco.target"
 }
@@ -284,7 +284,7 @@ save_previous() { # PACKAGE
 	fi
 	path=$(XDG_CACHE_HOME=$work sh "$work/repack.sh" "$installer") || return 1
 	[ -n "$path" ] || return 0
-	[ "${path%/*}" = $cache ] || { sync "$path" && mv "$path" $cache/; } || return 1
+	[ "${path%/*}" = $cache ] || { sync -d "$path" && mv "$path" $cache/; } || return 1
 	echo "$cache/${path##*/}"
 }
 
@@ -332,8 +332,8 @@ start() { # PACKAGE VERSION INSTALLED
 		running_daemons >"$work/daemons" && passed_checks >"$work/checks" && installed_daemons >"$work/known" &&
 			{ [ ! -d /var/lib/jaco ] || ls /var/lib/jaco; } >"$work/state" &&
 			printf '%s\n' "$1" "$2" "${3:-none}" "$previous" >"$work/plan" &&
-			sync "$cache/$1" "$work"/* && write_unit && systemctl enable --quiet $unit &&
-			sync /etc/systemd/system/$unit && systemctl start $unit
+			sync -f "$cache/$1" "$work" && write_unit && systemctl enable --quiet $unit &&
+			sync -f /etc/systemd/system/$unit && systemctl start $unit
 	} || { remove_unit; die "nothing was changed: cannot start $unit"; }
 	echo "if you interrupt this command, the server still completes or undoes its upgrade"
 	until property ActiveState $unit | grep -qxE 'inactive|failed'; do sleep 0.5; done

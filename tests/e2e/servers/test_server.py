@@ -352,7 +352,9 @@ def test_self_upgrade_from_a_url_undoes_an_archive_that_does_not_start(fleet):
                                              os.path.dirname(broken))) as server:
         try:
             wait_for("the web server", lambda: machine.run("curl -sfI " + url))
+            machine.run("mount --bind /tmp /tmp && mount -o remount,bind,noexec /tmp")  # as on a hardened server
             said = machine.run("! jaco self-upgrade %s 2>&1" % url)
+            machine.run("umount /tmp")
         finally:
             server.kill()
     print(said)
