@@ -87,9 +87,11 @@ static bool step_apply_keys(struct jaco_client *client, struct jaco_yaml_node *s
 		while (k < JACO_ARRAY_SIZE(keys) && strcmp(keys[k], entry->key) != 0)
 			k++;
 		if (k == JACO_ARRAY_SIZE(keys)) {
-			jaco_findings_error(client->findings, JACO_VALIDATION_FAILED, entry->pos,
-					    path, "remove it, or write a service for the step",
-					    "unknown key \"%.80s\" in a hook", entry->key);
+			jaco_findings_error(
+				client->findings, JACO_VALIDATION_FAILED, entry->pos, path,
+				"write the step as a service, and add it to depends_on with "
+				"condition: service_completed_successfully",
+				"a step of pre_start does not support \"%.80s\"", entry->key);
 			return false;
 		}
 		if (strcmp(entry->key, "per_replica") == 0) {

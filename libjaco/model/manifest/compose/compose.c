@@ -409,6 +409,8 @@ static void fill_include(struct jaco_read *read, const struct jaco_yaml_node *no
 static const struct jaco_key_row document_rows[] = {
 	{"configs", JACO_HONOURED, fill_configs},
 	{"include", JACO_HONOURED, fill_include},
+	{"jobs", JACO_REFUSED, NULL, 0,
+	 "move each job to services:, and list it with its schedule under jobs: in jaco.yaml"},
 	{"models", JACO_REFUSED, NULL, 0, "run the model as a service"},
 	{"name", JACO_IGNORED, NULL}, /* the deployment has one */
 	{"networks", JACO_HONOURED, fill_networks},
