@@ -391,6 +391,7 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .single = service->is_single || service->standby_of,
 				     .standby = to_standby(manifest, service, arena),
 				     .standby_of = service->standby_of,
+				     .host_users = jaco_str_eq(service->userns_mode, "host"),
 				     .max_per_node = service->max_replicas_per_node,
 				     .rollout = to_rollout(service, arena),
 				     .built = service->build.is_set,

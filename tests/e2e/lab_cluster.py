@@ -143,12 +143,12 @@ class Cluster:
     """@count hosts n1, n2, ... with an engine and eight daemons each, started at once and joined by
     the real commands.  Leader at first: n1.  @disks: those of Host, by name of the host."""
 
-    def __init__(self, count=3, images=("test",), config=SWIFT, join=True, disks=None):
+    def __init__(self, count=3, images=("test",), config=SWIFT, join=True, disks=None, engine=None):
         self.wire = Wire()
         self.hosts = []
         try:
             for i in range(1, count + 1):
-                self.hosts.append(Host("n%d" % i, NET + str(i), (), config, self.wire,
+                self.hosts.append(Host("n%d" % i, NET + str(i), (), config, self.wire, engine,
                                        disks=(disks or {}).get("n%d" % i)))
             self.each(lambda h: h.power_on())
             self.load(*images)

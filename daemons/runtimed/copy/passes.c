@@ -71,8 +71,8 @@ static int passes_run_standby(struct sender *sender, int base, char command, str
 		if (passes_warm(sender, true, err) < 0)
 			return jaco_err_pass(err);
 		return send_note(sender,
-				 send_was_quiet(sender) ? RECORD_NOTE_QUIET : RECORD_NOTE_WARM, "",
-				 err);
+				 send_was_quiet(sender) ? RECORD_NOTE_QUIET : RECORD_NOTE_WARM,
+				 send_find_slow_file_system(sender), err);
 	case 'f':
 	case 'l':
 		return send_snapshot(sender, command == 'f', err);

@@ -39,7 +39,7 @@ enum record_type {
 enum record_note {
 	RECORD_NOTE_ORIGIN,    /* the text is the identity of the original */
 	RECORD_NOTE_LOADED,    /* it knows what the copy has */
-	RECORD_NOTE_WARM,      /* the copy is close to the original */
+	RECORD_NOTE_WARM,      /* the copy is close; the text is send_find_slow_file_system() */
 	RECORD_NOTE_QUIET,     /* two walks found the same, which is thus the state of one moment */
 	RECORD_NOTE_STILL,     /* nothing changed during the walk */
 	RECORD_NOTE_DISTURBED, /* the text is the path of a file that did */

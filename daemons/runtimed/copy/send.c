@@ -23,6 +23,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 
+#define ZFS_MAGIC 0x2fc12fc1 /* not in linux/magic.h */
+
 #define DEPTH_MAX   900 /* each level keeps a descriptor open */
 #define FLUSH_BYTES (32U << 10)
 #define HOLD_BYTES  (256U << 20)
@@ -48,6 +50,7 @@ struct sender {
 	struct jaco_arena arena;   /* for @owners */
 	bool is_standby;
 	bool is_quiet;
+	const char *slow; /* see send_find_slow_file_system() */
 
 	/* send_snapshot() */
 	bool is_checking;
@@ -155,21 +158,36 @@ static int send_attrs(struct sender *sender, int fd, const struct stat *st, stru
 }
 
 /* On these file systems, a write through mmap(2) changes the ctime if the page was clean.  tmpfs,
- * for one, never updates it. */
-static bool send_has_reliable_times(int fd)
+ * for one, never updates it, and ZFS has not been tested.  Returns the name of any other one. */
+static const char *send_find_unreliable_times(int fd)
 {
-	struct statfs fs;
+	struct statfs fs = {.f_type = 0};
 
-	return fstatfs(fd, &fs) == 0 &&
-	       (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
-		fs.f_type == BTRFS_SUPER_MAGIC);
+	(void)fstatfs(fd, &fs);
+	if (fs.f_type == EXT4_SUPER_MAGIC || fs.f_type == XFS_SUPER_MAGIC ||
+	    fs.f_type == BTRFS_SUPER_MAGIC)
+		return NULL;
+	return fs.f_type == ZFS_MAGIC     ? "ZFS"
+	       : fs.f_type == TMPFS_MAGIC ? "tmpfs"
+					  : "this file system";
 }
 
 /* Write the dirty pages back, unless that would keep the writers waiting. */
-static bool send_clean_pages(const struct sender *sender, int fd)
+static bool send_clean_pages(struct sender *sender, int fd)
 {
-	return !sender->is_holding && send_has_reliable_times(fd) &&
-	       sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0;
+	const char *slow;
+
+	if (sender->is_holding)
+		return false;
+	slow = send_find_unreliable_times(fd);
+	if (slow)
+		sender->slow = slow;
+	return !slow && sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) == 0;
+}
+
+const char *send_find_slow_file_system(const struct sender *sender)
+{
+	return sender->slow ? sender->slow : "";
 }
 
 static int send_contents(struct sender *sender, struct entry *entry, int path_fd,
@@ -242,8 +260,8 @@ static int send_file(struct sender *sender, struct entry *entry, int fd, const s
 	send_remember(entry, st, now);
 	if ((S_ISREG(st->st_mode) && send_contents(sender, entry, fd, st, err) < 0) ||
 	    (S_ISDIR(st->st_mode) &&
-	     send_children(sender, entry, fd, is_unchanged && send_has_reliable_times(fd), err) <
-		     0) ||
+	     send_children(sender, entry, fd, is_unchanged && !send_find_unreliable_times(fd),
+			   err) < 0) ||
 	    ((!is_unchanged || sender->bytes != before) && send_attrs(sender, fd, st, err) < 0))
 		return -(int)err->code;
 	send_check_still(sender, fd);

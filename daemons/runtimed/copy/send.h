@@ -30,6 +30,9 @@ int send_end(struct sender *sender, enum record_end end, struct jaco_err *err);
 /* True if the last pass found every file as the one before it did, and had to read none. */
 bool send_was_quiet(const struct sender *sender);
 
+/* The name of a file system on which each pass had to read every file; "" if there was none. */
+const char *send_find_slow_file_system(const struct sender *sender);
+
 /* --- for standbys --- */
 
 /* Instead of a copy, send what a sender needs to continue this one: its names and hashes. */

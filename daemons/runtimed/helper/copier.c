@@ -16,6 +16,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
 
@@ -316,6 +317,8 @@ static void copier_write_request(struct copier *copier, const struct copier_spec
 					 "SIGKILL"));
 	if (spec->is_freezer || spec->is_watchdog)
 		copier_share_processes(host);
+	else if (spec->has_host_users)
+		json_out_str(host, "UsernsMode", "host");
 }
 
 static struct copier *copier_new(struct runtimed *rt)
@@ -346,6 +349,22 @@ struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
 	copier_write_request(copier, spec);
 	jaco_timer_arm(&copier->poll, 0);
 	return copier;
+}
+
+bool copier_needs_host_users(const struct runtimed *rt, const char *deployment,
+			     const struct wire_operation_volume *volumes, size_t n)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(rt->view, deployment);
+
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+
+		for (size_t k = 0; service->host_users && k < n; k++)
+			if (wire_strs_has(&service->volumes, volumes[k].from) ||
+			    wire_strs_has(&service->directories, volumes[k].from))
+				return true;
+	}
+	return false;
 }
 
 bool copier_has_volume(const struct runtimed *rt, const char *name)

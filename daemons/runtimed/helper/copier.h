@@ -21,6 +21,7 @@ struct copier_spec {
 	bool is_sender;             /* the volumes are read-only then */
 	bool is_freezer;            /* it has no volumes, and may trace the node's processes */
 	bool is_watchdog;           /* jaco-watchdog, which may kill the node's processes */
+	bool has_host_users;        /* the engine's userns-remap does not apply */
 	const char *const *volumes; /* engine names, which must exist; or paths of the node */
 	size_t n_volumes;           /* in the same order on both nodes */
 	const char *task;           /* instead of send or receive, see copy/main.c; may be NULL */
@@ -40,6 +41,11 @@ struct copier_ops {
 /* @spec is borrowed for this call, @ops until copier_end().  Callbacks come from the loop. */
 struct copier *copier_begin(struct runtimed *rt, const struct copier_spec *spec,
 			    const struct copier_ops *ops, void *ctx);
+
+/* Does a service with userns_mode: host mount the original of one of @volumes?  A remapped helper
+ * could neither read its private files nor give them their owners. */
+bool copier_needs_host_users(const struct runtimed *rt, const char *deployment,
+			     const struct wire_operation_volume *volumes, size_t n);
 
 /* Write to the program's stdin.  Wait for copier_has_room() to bound the queue. */
 void copier_write(struct copier *copier, const void *data, size_t n);

@@ -253,6 +253,8 @@ static struct copier *follow_begin_copier(struct copy_follow *follow, struct cop
 		volumes[i] = record->volumes.v[i].to;
 	spec.volumes = volumes;
 	spec.n_volumes = record->volumes.n;
+	spec.has_host_users = copier_needs_host_users(follow->standby->rt, record->deployment,
+						      record->volumes.v, record->volumes.n);
 	return copier_begin(follow->standby->rt, &spec, ops, follow);
 }
 

@@ -42,6 +42,7 @@ struct copy_serve {
 	struct relay_out out;  /* the call of the pass, and the sender */
 	struct jaco_buf input; /* an incomplete record of the sender */
 	char origin[RECORD_IDENTITY_BYTES];
+	char slow[32]; /* a file system on which all files are read in the freeze, or "" */
 	struct engine_call *engine;
 	size_t n_found; /* volumes */
 	struct relay_in *description;
@@ -116,6 +117,8 @@ static struct copier *serve_begin_reader(struct copy_serve *serve, const char *t
 
 	for (size_t i = 0; i < record->volumes.n; i++)
 		volumes[i] = record->volumes.v[i].from;
+	spec.has_host_users = copier_needs_host_users(serve->standby->rt, record->deployment,
+						      record->volumes.v, record->volumes.n);
 	return copier_begin(serve->standby->rt, &spec, ops, serve);
 }
 
@@ -175,6 +178,13 @@ static void serve_on_freezer_line(void *ctx, char *line)
 		jaco_err_set(&serve->flaw, JACO_INTERNAL, "cannot freeze the writers: %s",
 			     line + strlen("failed "));
 		serve->may_retry = true;
+	} else if (!jaco_str_eq(line, "thawed") && serve->slow[0]) {
+		jaco_err_set(
+			&serve->flaw, JACO_TIMEOUT,
+			"on %s, all data must be read within a freeze of one second, and it is "
+			"too much. Move it to ext4, XFS or Btrfs",
+			serve->slow);
+		serve->may_retry = false;
 	} else if (!jaco_str_eq(line, "thawed")) {
 		jaco_err_set(&serve->flaw, JACO_TIMEOUT,
 			     "the changes could not be read within a freeze of one second");
@@ -349,6 +359,7 @@ static void serve_on_note(struct copy_serve *serve, const struct record *note)
 		break;
 	case RECORD_NOTE_WARM:
 	case RECORD_NOTE_QUIET:
+		(void)jaco_str_copy(serve->slow, sizeof(serve->slow), note->data);
 		serve_conclude(serve, note->a == RECORD_NOTE_QUIET);
 		break;
 	case RECORD_NOTE_STILL:

@@ -518,7 +518,8 @@ static void pg_primary_release(void *ctx, const struct jaco_err *err)
 					      .on_failure = pg_primary_on_released};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct pg_primary *primary = ctx;
-	const char *place = primary->standby->record->volumes.v[0].from;
+	const struct wire_standby *record = primary->standby->record;
+	const char *place = record->volumes.v[0].from;
 	const char *slash = strrchr(place, '/');
 	struct copier_spec spec = {.task = "release", .volumes = &place, .n_volumes = 1};
 
@@ -531,6 +532,8 @@ static void pg_primary_release(void *ctx, const struct jaco_err *err)
 	jaco_strings_add(&arena, &spec.args, primary->name);
 	if (slash)
 		place = jaco_arena_strndup(&arena, place, (size_t)(slash + 1 - place));
+	spec.has_host_users = copier_needs_host_users(primary->standby->rt, record->deployment,
+						      record->volumes.v, record->volumes.n);
 	primary->copier = copier_begin(primary->standby->rt, &spec, &ops, primary);
 }
 

@@ -28,5 +28,7 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 	}
 	spec.volumes = parents.items;
 	spec.n_volumes = parents.n;
+	spec.has_host_users = copier_needs_host_users(rt, record->deployment, record->volumes.v,
+						      record->volumes.n);
 	return parents.n > 0 ? copier_begin(rt, &spec, ops, ctx) : NULL;
 }

@@ -182,6 +182,8 @@ static void fill_node_on_retry(struct jaco_timer *timer, void *ctx)
 
 	for (size_t i = 0; i < record->volumes.n; i++)
 		volumes[i] = record->volumes.v[i].to;
+	spec.has_host_users = copier_needs_host_users(node->fill->rt, record->deployment,
+						      record->volumes.v, record->volumes.n);
 	if (node->copier)
 		fill_node_open_stream(node);
 	else

@@ -27,6 +27,7 @@ struct move_send {
 	const struct wire_volume_send *req; /* owned by the call, like @volumes and @names */
 	const char **volumes, **names;      /* in the engine, and in the compose file */
 	size_t n_volumes;
+	bool has_host_users;
 	enum send_stage stage;
 	size_t at; /* the volume that is being checked */
 	struct engine_call *engine;
@@ -81,8 +82,10 @@ static void move_send_proceed(struct move_send *send)
 	static const struct copier_ops ops = {.on_start = move_send_on_start,
 					      .on_output = move_send_on_output,
 					      .on_failure = move_send_fail};
-	struct copier_spec spec = {
-		.is_sender = true, .volumes = send->volumes, .n_volumes = send->n_volumes};
+	struct copier_spec spec = {.is_sender = true,
+				   .volumes = send->volumes,
+				   .n_volumes = send->n_volumes,
+				   .has_host_users = send->has_host_users};
 
 	if (send->stage == SEND_CHECKING) {
 		send->stage = SEND_STARTING;
@@ -237,6 +240,8 @@ static void move_send_begin(struct runtimed *rt, struct jaco_call *call,
 		.volumes = jaco_arena_alloc_n(call->arena, record->volumes.n + 1, sizeof(char *)),
 		.names = jaco_arena_alloc_n(call->arena, record->volumes.n + 1, sizeof(char *)),
 		.n_volumes = record->volumes.n};
+	send->has_host_users = copier_needs_host_users(rt, record->deployment, record->volumes.v,
+						       record->volumes.n);
 	for (size_t i = 0; i < record->volumes.n; i++) {
 		send->volumes[i] = jaco_arena_strdup(call->arena, record->volumes.v[i].from);
 		send->names[i] = jaco_arena_strdup(call->arena, record->volumes.v[i].name);

@@ -153,7 +153,7 @@ static void sizes_measure_directories(struct runtimed *rt)
 	static const struct copier_ops ops = {.on_line = sizes_on_line,
 					      .on_failure = sizes_on_failure};
 	struct sizes *sizes = rt->sizes;
-	struct copier_spec spec = {.is_sender = true, .task = "measure"};
+	struct copier_spec spec = {.is_sender = true, .task = "measure", .has_host_users = true};
 	struct jaco_strings parents = {.n = 0};
 
 	for (size_t i = 0; i < sizes->paths.n; i++) {

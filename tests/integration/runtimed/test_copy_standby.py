@@ -125,6 +125,15 @@ def test_old_files_make_a_quiet_pass_that_reads_nothing(pair):
         assert is_quiet == (sender.bytes_read() - before < 4096) == (kind in ("ext2/ext3", "xfs", "btrfs"))
 
 
+def test_a_file_system_that_is_read_in_every_pass_is_named(pair):
+    with mounted(pair.source + "/0", "-t", "tmpfs", "jaco"):
+        write(pair.at("0/old"), b"old")
+        wait_until("a timestamp that is old", lambda: time.time() > os.stat(pair.at("0/old")).st_ctime + 2.1)
+        with pair.sender() as sender:
+            tell(sender.process, b"w")
+            assert sender.read() == ("warm", "tmpfs")
+
+
 def test_write_during_the_last_walk_is_reported(pair):
     """The sender blocks on its full pipe in 0/a, so the write comes before it reaches 1/late."""
     with pair.sender() as sender:
