@@ -2,7 +2,7 @@
  *
  * doctor.c - jaco doctor: would JACO work on this machine, and if not, what to do.
  *
- * Looks, and changes only what --fix is said to.  Every check is a function that fills one row. */
+ * It leaves nothing changed, except with --fix.  Every check is a function that fills one row. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/genetlink.h>
@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
@@ -24,12 +23,15 @@
 #include "cli/connect/target.h"
 #include "cli/host/accept_ra.h"
 #include "cli/host/firewall.h"
+#include "cli/host/trial_engine.h"
+#include "cli/host/trial_kernel.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/config.h"
 #include "libjaco/daemon/uplink.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/interface.h"
+#include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/status/conditions.h"
@@ -46,36 +48,14 @@ struct doctor {
 	struct cli *cli;
 	struct jaco_config config;
 	const char *engine; /* socket of the one that answers; NULL: none */
+	const char *engine_root; /* its data directory; NULL: unknown */
+	bool has_containers;     /* that are running */
 	bool is_supervised; /* the daemons run below --root, without the bounds of their units */
 };
 
 static struct wire_doctor_row row(const char *result, const char *message, const char *remedy)
 {
 	return (struct wire_doctor_row){.result = result, .message = message, .remedy = remedy};
-}
-
-/* One netlink request; 0 or -errno. */
-static int ask_netlink(int family, const struct nlmsghdr *nlh)
-{
-	const struct sockaddr_nl kernel = {.nl_family = AF_NETLINK};
-	jaco_auto(jaco_fd) int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, family);
-	struct {
-		struct nlmsghdr head;
-		struct nlmsgerr error;
-		char rest[8192];
-	} reply;
-	ssize_t n;
-
-	if (fd < 0 || sendto(fd, nlh, nlh->nlmsg_len, 0, (const struct sockaddr *)&kernel,
-			     sizeof(kernel)) < 0)
-		return -errno;
-	n = recv(fd, &reply, sizeof(reply), 0);
-	if (n < 0)
-		return -errno;
-	return n >= (ssize_t)(sizeof(reply.head) + sizeof(int)) &&
-			       reply.head.nlmsg_type == NLMSG_ERROR
-		       ? reply.error.error
-		       : 0;
 }
 
 static struct wire_doctor_row check_nftables(struct doctor *doctor)
@@ -87,13 +67,34 @@ static struct wire_doctor_row check_nftables(struct doctor *doctor)
 			  .nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN,
 			  .nlmsg_flags = NLM_F_REQUEST},
 		 .nfg = {.nfgen_family = AF_UNSPEC, .version = NFNETLINK_V0}};
-	int rc = ask_netlink(NETLINK_NETFILTER, &ask.head);
+	int rc = trial_kernel_ask(NETLINK_NETFILTER, &ask.head);
+	const char *refusal = rc == 0 ? firewall_try_table(&doctor->cli->arena) : NULL;
 
+	if (refusal && *refusal)
+		return row("failed",
+			   jaco_arena_printf(&doctor->cli->arena,
+					     "the kernel refuses JACO's nftables rules: %s",
+					     refusal),
+			   "if the kernel was updated, reboot; otherwise install its modules for "
+			   "nftables, with conntrack and NAT");
+	if (refusal)
+		return row("ok", "the kernel accepts JACO's nftables rules", NULL);
 	if (rc == -EPERM)
 		return row("warning", "nftables: no permission to query it", "run as root");
 	return rc == 0 ? row("ok", "the kernel has nftables", NULL)
 		       : row("failed", "the kernel has no nftables",
 			     "run modprobe nf_tables, or install a kernel that has nftables");
+}
+
+static bool doctor_can_run_wireguard_go(void)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_BOUND(4096);
+	const char *const argv[] = {"wireguard-go", "--version", NULL};
+	const struct jaco_proc_options options = {.argv = argv, .out_fd = -1};
+	int rc = trial_kernel_link("tun");
+
+	return (rc == 0 || (rc == -EPERM && access("/dev/net/tun", R_OK | W_OK) == 0)) &&
+	       jaco_proc_run(&options, &output, NULL) == 0;
 }
 
 static struct wire_doctor_row check_wireguard(struct doctor *doctor)
@@ -110,12 +111,11 @@ static struct wire_doctor_row check_wireguard(struct doctor *doctor)
 		 .attr = {.nla_len = NLA_HDRLEN + sizeof("wireguard"),
 			  .nla_type = CTRL_ATTR_FAMILY_NAME},
 		 .name = "wireguard"};
+	int rc = trial_kernel_link("wireguard");
 
-	if (ask_netlink(NETLINK_GENERIC, &ask.head) == 0)
+	if (rc == 0 || (rc == -EPERM && trial_kernel_ask(NETLINK_GENERIC, &ask.head) == 0))
 		return row("ok", "the kernel has WireGuard", NULL);
-	if (access("/dev/net/tun", R_OK | W_OK) == 0 &&
-	    (access("/usr/bin/wireguard-go", X_OK) == 0 ||
-	     access("/usr/local/bin/wireguard-go", X_OK) == 0))
+	if (doctor_can_run_wireguard_go())
 		return row("ok", "userspace WireGuard: TUN and wireguard-go", NULL);
 	return row("warning",
 		   "no WireGuard: one node works, but several nodes cannot reach each other",
@@ -124,16 +124,24 @@ static struct wire_doctor_row check_wireguard(struct doctor *doctor)
 
 static struct wire_doctor_row check_bridge(struct doctor *doctor)
 {
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	unsigned long args[3] = {0};
-	int rc;
+	static const char *const kinds[] = {"bridge", "veth"};
+	struct jaco_arena *arena = &doctor->cli->arena;
 
-	/* BRCTL_GET_VERSION asks the bridge module and changes nothing (linux/if_bridge.h). */
-	rc = ioctl(fd, 0x8940 /* SIOCGIFBR */, args);
-	(void)close(fd);
-	return rc >= 0 || errno != ENOPKG
-		       ? row("ok", "the kernel has bridges", NULL)
-		       : row("failed", "the kernel has no bridges", "modprobe bridge");
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(kinds); i++) {
+		int rc = trial_kernel_link(kinds[i]);
+
+		if (rc == -EPERM)
+			return row("warning", "no permission to create a test bridge",
+				   "run as root; in a container, allow nesting");
+		if (rc < 0)
+			return row("failed",
+				   jaco_arena_printf(arena, "cannot create a %s interface: %s",
+						     kinds[i], strerror(-rc)),
+				   jaco_arena_printf(
+					   arena, "modprobe %s; if the kernel was updated, reboot",
+					   kinds[i]));
+	}
+	return row("ok", "the kernel has bridges", NULL);
 }
 
 static struct wire_doctor_row check_cgroups(struct doctor *doctor)
@@ -146,37 +154,17 @@ static struct wire_doctor_row check_cgroups(struct doctor *doctor)
 		   "mount -t cgroup2 none /sys/fs/cgroup");
 }
 
-/* In plain HTTP/1.0: the text that @key has in the engine's JSON at @what. */
+/* The text that @key has in the engine's JSON at @what. */
 static bool ask_engine(const char *path, const char *what, const char *key, char *out,
 		       size_t out_bytes)
 {
-	const struct timeval patience = {.tv_sec = 30};
-	char request[128], field[64];
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_BOUND(65536);
-	jaco_auto(jaco_fd) int fd = -1;
-	struct jaco_addr addr;
-	bool pending;
-	const char *at;
-	char chunk[4096];
-	ssize_t n;
+	json_t *answer = trial_engine_get(path, what);
+	const char *text = json_string_value(json_object_get(answer, key));
 
-	(void)jaco_str_format(request, sizeof(request), "GET %s HTTP/1.0\r\nHost: engine\r\n\r\n",
-			      what);
-	(void)jaco_str_format(field, sizeof(field), "\"%s\":\"", key);
-	if (jaco_addr_unix(&addr, path, NULL) < 0 ||
-	    (fd = jaco_sock_connect(&addr, &pending, NULL)) < 0 ||
-	    jaco_fd_set_nonblock(fd, false, NULL) < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
-	    send(fd, request, strlen(request), MSG_NOSIGNAL) < 0)
-		return false;
-	while ((n = read(fd, chunk, sizeof(chunk))) > 0)
-		jaco_buf_add(&text, chunk, (size_t)n);
-	at = strstr(jaco_buf_str(&text), field);
-	if (!at)
-		return false;
-	at += strlen(field);
-	(void)jaco_str_format(out, out_bytes, "%.*s", (int)strcspn(at, "\""), at);
-	return true;
+	if (text)
+		(void)jaco_str_format(out, out_bytes, "%s", text);
+	json_decref(answer);
+	return text != NULL;
 }
 
 /* Root reaches every socket; runtimed runs as a user of its own, where it is installed. */
@@ -200,6 +188,17 @@ static bool is_open_to_runtimed(const char *path)
 	return pid < 0 || waitpid(pid, &status, 0) != pid || status == 0;
 }
 
+static void doctor_read_engine(struct doctor *doctor, const char *path)
+{
+	json_t *info = trial_engine_get(path, "/info");
+	const char *root = json_string_value(json_object_get(info, "DockerRootDir"));
+
+	doctor->engine = jaco_arena_strdup(&doctor->cli->arena, path);
+	doctor->engine_root = root ? jaco_arena_strdup(&doctor->cli->arena, root) : NULL;
+	doctor->has_containers = json_integer_value(json_object_get(info, "ContainersRunning")) > 0;
+	json_decref(info);
+}
+
 static struct wire_doctor_row check_engine(struct doctor *doctor)
 {
 	struct jaco_arena *arena = &doctor->cli->arena;
@@ -207,13 +206,20 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 			       "/run/podman/podman.sock"};
 	const char *closed = NULL;
 	char version[64];
+	bool is_open;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(paths); i++) {
 		if (!*paths[i] ||
 		    !ask_engine(paths[i], "/version", "Version", version, sizeof(version)))
 			continue;
-		doctor->engine = jaco_arena_strdup(arena, paths[i]);
-		if (is_open_to_runtimed(paths[i]))
+		doctor_read_engine(doctor, paths[i]);
+		is_open = is_open_to_runtimed(paths[i]);
+		if (doctor->engine_root && jaco_str_starts(doctor->engine_root, "/var/snap/"))
+			return row(is_open ? "warning" : "failed",
+				   "Docker is a snap, which cannot mount directories such as /srv",
+				   "copy what you need out of its volumes, then run: snap remove "
+				   "docker && apt-get install docker.io");
+		if (is_open)
 			return row("ok",
 				   jaco_arena_printf(arena, "engine %s at %s", version, paths[i]),
 				   NULL);
@@ -229,6 +235,27 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 			   "&& systemctl restart podman.socket");
 	return row("failed", "no container engine is responding",
 		   "apt-get install docker.io and start it, or set engine_socket");
+}
+
+/* An engine may answer and yet start nothing, as in a container without nesting. */
+static struct wire_doctor_row check_containers(struct doctor *doctor)
+{
+	const char *own = doctor->config.engine_socket;
+	struct jaco_err err = JACO_ERR_INIT;
+	int rc;
+
+	if (!doctor->engine || (*own && !jaco_str_eq(own, doctor->engine)))
+		return row("warning", "no container was tried: JACO's engine is not responding",
+			   NULL);
+	if (doctor->has_containers)
+		return row("ok", "the engine runs containers", NULL);
+	rc = trial_engine_run(doctor->engine, &err);
+	if (rc >= 0)
+		return row("ok", "the engine ran a test container", NULL);
+	return row(
+		rc == -JACO_DOCKER_ERROR ? "failed" : "warning",
+		jaco_arena_printf(&doctor->cli->arena, "cannot run a test container: %s", err.text),
+		"see the engine's log; if this machine is a container, allow nesting");
 }
 
 /* What the raftd of this machine knows; false: there is none, or another cluster is in use. */
@@ -412,11 +439,10 @@ static struct wire_doctor_row check_disk(struct doctor *doctor)
 	const char *data = doctor->config.data_dir;
 	struct wire_doctor_row ours = judge_disk(doctor, jaco_fs_exists(data) ? data : "/var/lib");
 	struct wire_doctor_row engines;
-	char root[1024];
 
 	if (!jaco_str_eq(ours.result, "ok") || !doctor->engine)
 		return ours;
-	if (!ask_engine(doctor->engine, "/info", "DockerRootDir", root, sizeof(root)))
+	if (!doctor->engine_root)
 		return row(
 			"warning",
 			jaco_arena_printf(&doctor->cli->arena,
@@ -424,7 +450,7 @@ static struct wire_doctor_row check_disk(struct doctor *doctor)
 					  ours.message),
 			"a storage driver or the server of a volume may be stuck. Check df and "
 			"dmesg, then restart the engine");
-	engines = judge_disk(doctor, root);
+	engines = judge_disk(doctor, doctor->engine_root);
 	if (jaco_str_eq(engines.result, "ok"))
 		ours.message = jaco_arena_printf(&doctor->cli->arena, "%s, %s", ours.message,
 						 engines.message);
@@ -607,6 +633,7 @@ static const struct {
 	{"bridge", check_bridge},
 	{"cgroups", check_cgroups},
 	{"engine", check_engine},
+	{"containers", check_containers},
 	{"ports", check_ports},
 	{"addresses", check_addresses},
 	{"pool", check_pool},

@@ -98,6 +98,19 @@ int firewall_probe(const char *ports, struct jaco_arena *arena, struct firewall_
 	return 0;
 }
 
+const char *firewall_try_table(struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_BOUND(4096);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char path[4096];
+	const char *const argv[] = {path, "--trial", NULL};
+
+	if (supervise_find_binary(NULL, "fwd-nft", path, &ignored) < 0 ||
+	    firewall_run_command(argv, &output, &ignored) < 0)
+		return NULL;
+	return jaco_arena_strdup(arena, jaco_buf_str(&output));
+}
+
 int firewall_open(const struct firewall_answer *answer, struct jaco_err *err)
 {
 	const char *const argv[] = {"sh", "-c", answer->remedy, NULL};

@@ -26,3 +26,6 @@ int firewall_probe(const char *ports, struct jaco_arena *arena, struct firewall_
 
 /* Run @answer->remedy. */
 int firewall_open(const struct firewall_answer *answer, struct jaco_err *err);
+
+/* Why the kernel refuses JACO's table; "" if it takes it, NULL if that cannot be tried. */
+const char *firewall_try_table(struct jaco_arena *arena);

@@ -13,11 +13,14 @@
  *   decides  in build.c and rules.c                  start reading there
  */
 #include <malloc.h>
+#include <sched.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "daemons/fwd-nft/fwd.h"
 #include "daemons/fwd-nft/host/port_probe.h"
+#include "daemons/fwd-nft/kernel/selftest.h"
+#include "daemons/fwd-nft/rules/build.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/daemon.h"
 
@@ -29,6 +32,8 @@ static const struct jaco_option fwd_options[] = {
 	 "remove table inet jaco and JACO's rules in the engine's chains, then exit"},
 	{"knock", "PORTS",
 	 "send a test packet to each of PORTS (tcp/80,udp/53), print what blocks it, then exit"},
+	{"trial", NULL,
+	 "load a table into a temporary network namespace, print why that fails, then exit"},
 	{NULL, NULL, NULL},
 };
 
@@ -68,6 +73,25 @@ static int print_port_probes(const char *list, struct jaco_err *err)
 	return 0;
 }
 
+/* The kernel's refusal is the answer, so only a missing namespace is a failure. */
+static int print_trial(void)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(ruleset) struct ruleset desired = RULESET_INIT;
+	jaco_auto(nft) struct nft nft = NFT_INIT;
+	const struct ruleset_input input = {
+		.pool = {0x0af40000, 16}, .prefix = 24, .mesh = "wg-jaco"};
+	struct jaco_err err = JACO_ERR_INIT;
+	struct selftest test;
+
+	if (unshare(CLONE_NEWNET) < 0 || !selftest_plan(&test, &input, &arena))
+		return 1;
+	if (build_ruleset(&desired, &test.input, NULL, &err) < 0 || nft_open(&nft, &err) < 0 ||
+	    nft_refresh(&nft, &err) < 0 || nft_apply(&nft, &desired, &err) < 0)
+		printf("%s", err.text);
+	return 0;
+}
+
 static int fwd_main(struct jaco_daemon *daemon, struct fwd *fwd, struct jaco_err *err)
 {
 	if (jaco_daemon_option(daemon, "remove"))
@@ -92,6 +116,8 @@ int main(int argc, char **argv)
 		fprintf(stderr, "%s\n", err.text);
 		return jaco_code_exit(err.code);
 	}
+	if (argc == 2 && jaco_str_eq(argv[1], "--trial"))
+		return print_trial();
 	/* memory of one pass serves the next without page faults (nft.h) */
 	(void)mallopt(M_MMAP_THRESHOLD, NFT_KEEP_BYTES);
 	(void)mallopt(M_TRIM_THRESHOLD, NFT_KEEP_BYTES);
