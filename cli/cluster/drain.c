@@ -200,9 +200,45 @@ static int drain(struct cli *cli, const struct wire_node_ref *req, bool is_remov
 	return follow(cli, req->host, is_removal, err);
 }
 
+/* One row for each service that cannot leave @host.  An older schedd lists what a handover would
+ * leave there, which differs; a confined token may not ask. */
+static struct wire_without_answer drain_list_blockers(struct cli *cli, const char *host)
+{
+	struct wire_without_query req = {.host = host, .planned = true, .drain = true};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_without_answer got;
+	size_t n = 0;
+
+	if (cli_call(cli, &wire_schedd_without, &req, &got, &ignored) < 0)
+		return (struct wire_without_answer){.has = 0};
+	for (size_t i = 0; i < got.replicas.n; i++) {
+		const struct wire_without_row *row = &got.replicas.v[i];
+		const struct wire_without_row *last = n ? &got.replicas.v[n - 1] : NULL;
+
+		if (jaco_str_eq(row->code, "blocks") &&
+		    !(last && jaco_str_eq(last->deployment, row->deployment) &&
+		      jaco_str_eq(last->service, row->service)))
+			got.replicas.v[n++] = *row;
+	}
+	got.replicas.n = n;
+	return got;
+}
+
+static void drain_print_blockers(const struct wire_without_answer *blockers)
+{
+	if (blockers->replicas.n > 0)
+		printf("These services will block the drain:\n");
+	for (size_t i = 0; i < blockers->replicas.n; i++)
+		printf("  %s/%s: %s\n", blockers->replicas.v[i].deployment,
+		       blockers->replicas.v[i].service, blockers->replicas.v[i].message);
+	if (blockers->replicas.n > 0 && blockers->omitted)
+		printf("  ... and %u more replicas\n", blockers->omitted);
+}
+
 /* raftd's @plan, with the data that the command line has found. */
 static void drain_print_json(const struct cli *cli, const struct wire_drain_plan *plan,
-			     const struct leftover_moves *moves, const char *warning)
+			     const struct leftover_moves *moves,
+			     const struct wire_without_answer *blockers, const char *warning)
 {
 	json_t *out = out_to_json(&wire_drain_plan_desc, plan), *rows = json_array();
 
@@ -210,6 +246,11 @@ static void drain_print_json(const struct cli *cli, const struct wire_drain_plan
 		json_array_append_new(rows, json_pack("{s:s, s:s}", "data", moves->data[i], "node",
 						      moves->target));
 	json_object_set_new(out, "moves", rows);
+	rows = json_array();
+	for (size_t i = 0; i < blockers->replicas.n; i++)
+		json_array_append_new(
+			rows, out_to_json(&wire_without_row_desc, &blockers->replicas.v[i]));
+	json_object_set_new(out, "blockers", rows);
 	if (warning)
 		json_object_set_new(out, "warning", json_string(warning));
 	out_json(cli, out, false);
@@ -221,6 +262,7 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_drain_plan plan = {.has = 0};
 	const char *host = req->host, *names, *warning;
+	struct wire_without_answer blockers;
 	struct leftover_moves moves;
 	int rc = cli_call(cli, &wire_raftd_node_drain_plan, req, &plan, err);
 
@@ -231,12 +273,14 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 	names = inventory_anonymous_users(cli, &view, host);
 	warning = *names ? jaco_arena_printf(&cli->arena, ANONYMOUS_STAYS, names, host) : NULL;
 	moves = leftover_find_moves(cli, &view, host);
+	blockers = drain_list_blockers(cli, host);
 	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
-		drain_print_json(cli, &plan, &moves, warning);
+		drain_print_json(cli, &plan, &moves, &blockers, warning);
 		return 0;
 	}
 	if (warning)
 		printf("Warning: %s\n", warning);
+	drain_print_blockers(&blockers);
 	drain_print_moves(stdout, host, &moves);
 	for (size_t i = 0; i < plan.standbys.n; i++)
 		printf("%s/%s is stopped briefly, and its standby on %s takes over.\n",
@@ -246,7 +290,7 @@ static int drain_print_plan(struct cli *cli, const struct wire_node_ref *req, st
 		out_say(cli, "this older JACO cannot tell which standbys would take over");
 	if (plan.refusal && !req->force)
 		printf("The drain would be refused: %s\n", plan.refusal);
-	else if (!warning && !moves.n && !plan.refusal)
+	else if (!warning && !moves.n && !plan.refusal && !blockers.replicas.n)
 		out_say(cli, "%s has no data that needs to move first", host);
 	return 0;
 }

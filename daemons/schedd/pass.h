@@ -157,6 +157,8 @@ bool hold_passes_volumes(const struct plan_pass *pass, const struct world_replic
 void drain_nodes(struct plan *plan, const struct world *world);
 void drain_lost(struct plan_pass *pass);
 void drain_follow_absences(struct plan_pass *pass); /* last in a pass */
+/* Does @replica stay in any drain?  Its data is there, or none of its other hosts is a member. */
+bool drain_is_bound(const struct world *world, const struct world_replica *replica);
 bool drain_must_move(const struct plan_pass *pass, const struct world_replica *replica,
 		     const char **out_why);
 

@@ -468,8 +468,9 @@ int schedd_on_without(struct schedd *schedd, struct jaco_call *call,
 	schedd_fill_world(schedd, &world, call->arena);
 	if (!world_node(&world, req->host))
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", req->host);
-	rows = (req->planned ? without_node_planned : without_node)(&world, req->host, call->arena,
-								    &n);
+	rows = (!req->planned ? without_node
+		: req->drain  ? without_node_drained
+			      : without_node_planned)(&world, req->host, call->arena, &n);
 	answer.replicas.n = JACO_MIN(n, (size_t)WITHOUT_MAX);
 	answer.omitted = (uint32_t)(n - answer.replicas.n);
 	for (size_t i = answer.replicas.n; i < n; i++)

@@ -347,9 +347,7 @@ static bool has_container_on(const struct world_replica *replica, const char *ho
 	       (world_has_old_container(replica) && strcmp(replica->old.host, host) == 0);
 }
 
-/* Nothing that a drain does can take it away: its data is there, or every other place it may be at
- * is no member. */
-static bool is_bound(const struct world *world, const struct world_replica *replica)
+bool drain_is_bound(const struct world *world, const struct world_replica *replica)
 {
 	const struct world_service *service =
 		world_service(world, replica->deployment, replica->service);
@@ -385,7 +383,7 @@ static const char *why_left(const struct world *world, const struct world_node *
 	const struct world_service *service =
 		world_service(world, replica->deployment, replica->service);
 
-	if (is_bound(world, replica))
+	if (drain_is_bound(world, replica))
 		return "bound to it";
 	if (replica->phase != WORLD_SETTLED)
 		return "its successor is not ready";
@@ -425,7 +423,7 @@ static unsigned count_left(const struct world *world, const struct world_node *n
 			continue;
 		}
 		why = why_left(world, node, replica);
-		if (node->drain_force && is_bound(world, replica))
+		if (node->drain_force && drain_is_bound(world, replica))
 			name_left(out_stay, n_stay++, replica->id, why);
 		else
 			name_left(out_names, n++, replica->id, why);

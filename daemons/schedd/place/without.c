@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "daemons/schedd/pass.h"
 #include "daemons/schedd/place/absence.h"
 #include "daemons/schedd/plan.h"
 
@@ -114,6 +115,114 @@ struct without_row *without_node_planned(struct world *world, const char *host,
 				.service = replica->service,
 				.code = replica->is_global ? "global" : "stays",
 				.message = why};
+	}
+	return rows;
+}
+
+/* --- a drain --- */
+
+static bool without_has_promotion(const struct world *world, const char *deployment,
+				  const char *host)
+{
+	for (size_t i = 0; i < world->n_replicas; i++) {
+		const struct world_replica *replica = &world->replicas[i];
+		const struct world_service *service =
+			world_service(world, replica->deployment, replica->service);
+
+		if (service && service->is_promotable && strcmp(replica->now.host, host) == 0 &&
+		    strcmp(replica->deployment, deployment) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Move @replica in @placement, so that it takes up room there; or return why no node takes it.
+ * Readers of data follow its standby. */
+static const char *without_move(struct placement *placement, const struct world_service *service,
+				const struct world_replica *replica)
+{
+	const struct world *world = placement->world;
+	size_t n, from = (size_t)(world_node(world, replica->now.host) - world->nodes), to;
+	const struct world_replica *all =
+		world_replicas(world, service->deployment, service->name, &n);
+	struct placement_reasons reasons;
+
+	placement_begin(placement, service, all, n);
+	placement_remove(placement, from);
+	to = placement_choose(placement, replica->index, &reasons);
+	placement_add(placement, to == PLACEMENT_NONE ? from : to);
+	if (to != PLACEMENT_NONE ||
+	    (reasons.rejected[PLACEMENT_DATA] &&
+	     without_has_promotion(world, replica->deployment, replica->now.host)))
+		return NULL;
+	return jaco_arena_printf(placement->arena, "no other node can take it (%s)",
+				 placement_explain(placement, &reasons));
+}
+
+static bool without_is_listed(const struct without_row *rows, size_t n, const char *deployment,
+			      const char *service)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(rows[i].deployment, deployment) == 0 &&
+		    strcmp(rows[i].service, service) == 0)
+			return true;
+	return false;
+}
+
+static bool without_is_guest(const struct world_service *service)
+{
+	return service->network_of && service->network_of[0];
+}
+
+/* A job's run ends by itself, and a service in the network of another one follows that. */
+static const char *without_why_blocks(struct placement *placement,
+				      const struct world_service *service,
+				      const struct world_replica *replica, bool owner_stays)
+{
+	if (drain_is_bound(placement->world, replica))
+		return service->is_stateful && !service->is_rescheduled
+			       ? "its data is on that node"
+			       : "it may run on no other node";
+	if (service->job || service->is_promotable)
+		return NULL;
+	if (!without_is_guest(service))
+		return without_move(placement, service, replica);
+	return owner_stays ? jaco_arena_printf(placement->arena, "it runs next to %s",
+					       service->network_of)
+			   : NULL;
+}
+
+struct without_row *without_node_drained(struct world *world, const char *host,
+					 struct jaco_arena *arena, size_t *out_n)
+{
+	struct without_row *rows = jaco_arena_alloc_n(arena, world->n_replicas + 1, sizeof(*rows));
+	struct placement placement;
+
+	*out_n = 0;
+	world_node(world, host)->intent = JACO_NODE_INTENT_DRAINING;
+	placement_init(&placement, world, arena);
+	for (size_t i = 0; i < 2 * world->n_replicas; i++) { /* those that follow come second */
+		const struct world_replica *replica = &world->replicas[i % world->n_replicas];
+		const struct world_service *service =
+			world_service(world, replica->deployment, replica->service);
+		const char *why;
+
+		if (!service || replica->is_done || replica->is_global ||
+		    !replica->now.generation || replica->phase == WORLD_LEAVING ||
+		    strcmp(replica->now.host, host) != 0 ||
+		    without_is_guest(service) != (i >= world->n_replicas))
+			continue;
+		why = without_why_blocks(&placement, service, replica,
+					 without_is_guest(service) &&
+						 without_is_listed(rows, *out_n,
+								   replica->deployment,
+								   service->network_of));
+		if (why)
+			rows[(*out_n)++] = (struct without_row){.id = replica->id,
+								.deployment = replica->deployment,
+								.service = replica->service,
+								.code = "blocks",
+								.message = why};
 	}
 	return rows;
 }

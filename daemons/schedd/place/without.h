@@ -20,3 +20,7 @@ struct without_row *without_node(struct world *world, const char *host, struct j
 /* Only the replicas that would stay on the member @host after its handover.  Changes @world. */
 struct without_row *without_node_planned(struct world *world, const char *host,
 					 struct jaco_arena *arena, size_t *out_n);
+
+/* Only the replicas that would block a drain of the member @host.  Changes @world. */
+struct without_row *without_node_drained(struct world *world, const char *host,
+					 struct jaco_arena *arena, size_t *out_n);
