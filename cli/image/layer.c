@@ -13,6 +13,7 @@
 #define SLACK_BYTES  (64u << 20) /* of replaced files, besides the size of the current ones */
 #define DIGEST       "sha256:"
 #define ENTRY_DIGITS 24 /* of a file's digest in the record */
+#define REAL_TIME_S  631152000 /* 1990: reproducible builds give all files an earlier time */
 
 /* --- differences --- */
 
@@ -62,6 +63,22 @@ static void layer_find_removed(struct layer *layer, const json_t *before, struct
 		layer_mark(layer, (size_t)(parent - entries));
 		jaco_strings_add(arena, &layer->removed,
 				 jaco_arena_printf(arena, "%s/.wh.%s", parent->name, slash + 1));
+	}
+}
+
+/* Web servers make their ETag from a file's time, which `cp -p` or a build may have kept. */
+static void layer_renew_times(const struct tree *tree, const json_t *before)
+{
+	int64_t now_s = jaco_time_wall_ms() / 1000;
+
+	for (size_t i = 0; i < tree->n; i++) {
+		struct tree_entry *entry = &tree->entries[i];
+		const char *digest = json_string_value(json_object_get(before, entry->name));
+
+		if (S_ISREG(entry->mode) &&
+		    (entry->mtime_s < REAL_TIME_S ||
+		     (digest && strncmp(digest, entry->digest, ENTRY_DIGITS) != 0)))
+			entry->mtime_s = JACO_MAX(entry->mtime_s, now_s);
 	}
 }
 
@@ -192,6 +209,7 @@ int layer_build(struct layer *out, const struct tree *tree, const json_t *base,
 	json_t *layers, *files;
 	int rc;
 
+	layer_renew_times(tree, json_object_get(base, "files"));
 	base = layer_is_usable(base, tree) ? base : NULL;
 	*out = (struct layer){.tree = tree};
 	files = layer_compare(out, json_object_get(base, "files"), arena);

@@ -25,11 +25,10 @@ static bool set_path(struct jaco_tar_head *h, const char *path)
 	return true;
 }
 
-bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid, uint32_t gid,
-	     const void *data, size_t n)
+static bool tar_add_entry(struct jaco_buf *out, const char *path, struct jaco_tar_head head,
+			  const void *data, size_t n)
 {
 	static const char zeros[JACO_TAR_BLOCK];
-	struct jaco_tar_head head = jaco_tar_head('0', mode, uid, gid, n, 0);
 
 	while (*path == '/')
 		path++;
@@ -40,6 +39,12 @@ bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid
 	jaco_buf_add(out, data, n);
 	jaco_buf_add(out, zeros, -n % JACO_TAR_BLOCK);
 	return true;
+}
+
+bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid, uint32_t gid,
+	     const void *data, size_t n)
+{
+	return tar_add_entry(out, path, jaco_tar_head('0', mode, uid, gid, n, 0), data, n);
 }
 
 void tar_end(struct jaco_buf *out)
@@ -81,7 +86,7 @@ bool tar_reaches(const struct jaco_service *service, const struct jaco_file *fil
 	return true;
 }
 
-bool tar_files(const struct jaco_service *service, struct jaco_buf *out)
+bool tar_files(const struct jaco_service *service, int64_t mtime_s, struct jaco_buf *out)
 {
 	bool is_any = false;
 
@@ -89,8 +94,11 @@ bool tar_files(const struct jaco_service *service, struct jaco_buf *out)
 		const struct jaco_file *f = &service->files[i];
 
 		if (f->content && tar_reaches(service, f))
-			is_any |= tar_add(out, f->target, f->mode, tar_number(f->uid),
-					  tar_number(f->gid), f->content, f->content_bytes);
+			is_any |= tar_add_entry(out, f->target,
+						jaco_tar_head('0', f->mode, tar_number(f->uid),
+							      tar_number(f->gid), f->content_bytes,
+							      mtime_s),
+						f->content, f->content_bytes);
 	}
 	tar_end(out);
 	return is_any;

@@ -18,8 +18,9 @@ bool tar_reaches(const struct jaco_service *service, const struct jaco_file *fil
 uint32_t tar_number(const char *text);
 
 /* Append the whole archive.  Files without content (external ones) and those that it does not reach
- * are left out; false when none is in it. */
-bool tar_files(const struct jaco_service *service, struct jaco_buf *out);
+ * are left out; false when none is in it.  Web servers make their ETag from @mtime_s, so it should
+ * be the same for all replicas, and change with the content. */
+bool tar_files(const struct jaco_service *service, int64_t mtime_s, struct jaco_buf *out);
 
 /* Append one file; @path is absolute and at most 255 bytes.  False: it does not fit the format. */
 bool tar_add(struct jaco_buf *out, const char *path, uint32_t mode, uint32_t uid, uint32_t gid,

@@ -98,7 +98,8 @@ static void container_continue_setup(struct slot *slot)
 		slot->at++;
 		return;
 	}
-	if (slot->at == in.n_networks && tar_files(slot->service, &body)) {
+	if (slot->at == in.n_networks &&
+	    tar_files(slot->service, slot->spec->time_ms / 1000, &body)) {
 		slot->call = engine_container_put(slot->rt->engine, slot->c.id, &body,
 						  container_on_setup_step, slot);
 		slot->at++;

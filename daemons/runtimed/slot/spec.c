@@ -36,6 +36,7 @@ static void parse(struct spec *spec, const struct wire_revision *record)
 	struct wire_revision own = *record;
 	struct jaco_err err = JACO_ERR_INIT;
 
+	spec->time_ms = (int64_t)record->time;
 	/* The texts of a manifest point into its documents, and the view may drop the record. */
 	own.jaco.data = jaco_arena_strndup(&spec->arena, record->jaco.data, record->jaco.n);
 	own.compose.data =

@@ -16,6 +16,7 @@ struct spec {
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	uint64_t revision;
 	uint64_t stored; /* revision of the store the record was written at */
+	int64_t time_ms; /* when it was applied */
 	struct jaco_arena arena;
 	const struct jaco_manifest *manifest; /* NULL: @error says why */
 	char error[JACO_ERR_TEXT_MAX];

@@ -198,6 +198,13 @@ static void unpack_on_written(void *ctx, int status, const struct jaco_err *err)
 	unpack_on_step(ctx, err);
 }
 
+/* Docker refuses a link that leads out of the directory it unpacks into, and none leads out of the
+ * container's root.  Podman accepts such links, and finds a volume only by that directory. */
+static bool unpack_starts_at_root(const struct unpack *unpack)
+{
+	return !unpack_is_one_file(unpack) && !engine_info(unpack->rt->engine)->is_podman;
+}
+
 static void unpack_on_kind(void *ctx, bool is_dir)
 {
 }
@@ -212,9 +219,11 @@ static void unpack_on_writable(void *ctx)
 						     .on_start = unpack_on_reading,
 						     .on_end = unpack_on_read};
 	struct unpack *unpack = ctx;
-	struct engine_archive_spec spec = {
-		.path = unpack_is_one_file(unpack) ? ROOT "/" JACO_SENT_FILE : ROOT "/.",
-		.on_kind = unpack_on_kind};
+	struct engine_archive_spec spec = {.path = unpack_is_one_file(unpack) ? ROOT
+							   "/" JACO_SENT_FILE
+						   : unpack_starts_at_root(unpack) ? ROOT
+										   : ROOT "/.",
+					   .on_kind = unpack_on_kind};
 
 	unpack->bytes = 0;
 	unpack->reader = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, false),
@@ -225,8 +234,9 @@ static void unpack_copy(struct unpack *unpack)
 {
 	static const struct engine_attach_ops ops = {.on_start = unpack_on_writable,
 						     .on_end = unpack_on_written};
-	static const struct engine_archive_spec spec = {
-		.path = ROOT, .is_written = true, .on_kind = unpack_on_kind};
+	const struct engine_archive_spec spec = {.path = unpack_starts_at_root(unpack) ? "/" : ROOT,
+						 .is_written = true,
+						 .on_kind = unpack_on_kind};
 
 	unpack->writer = engine_archive(unpack->rt->engine, unpack_select_helper(unpack, true),
 					&spec, &ops, unpack);

@@ -76,11 +76,12 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
     project = os.path.dirname(overlay)
     monkeypatch.setenv("XDG_CACHE_HOME", cluster.n1.dir)
     os.mkdir(project + "/site")
+    os.symlink("../../../outside", project + "/site/link")
     for name in "site/large", "geo":
         write("%s/%s" % (project, name), bytes(200000))
     cluster.n2.apply(overlay)
     write(project + "/site/new", b"new")
-    assert "site: sent 2 files" in cluster.n2.apply(overlay)    # Podman takes no image without its lower layers
+    assert "site: sent 3 files" in cluster.n2.apply(overlay)    # Podman takes no image without its lower layers
     home, path = cluster.mounted("shop-db-0", "/data")
     plant(path)
     write(path + "/big", os.urandom(20 << 20))
@@ -89,7 +90,7 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
         cluster.n1.do("volume", "move", "shop/data", target.name)
         host, path = cluster.mounted("shop-db-0", "/data")
         assert host is target and describe(path) == original
-        assert sorted(os.listdir(cluster.mounted("shop-db-0", "/site")[1])) == ["large", "new"]
+        assert sorted(os.listdir(cluster.mounted("shop-db-0", "/site")[1])) == ["large", "link", "new"]
         assert os.path.getsize(cluster.mounted("shop-db-0", "/geo")[1]) == 200000
     cluster.n1.delete("shop")
     promote_both_ways(cluster)
