@@ -4,6 +4,7 @@
  *
  * The client reads the files, interpolates and folds; the server gets bytes. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #include "cli/deploy/deploy.h"
 #include "cli/backup/advise.h"
 #include "cli/backup/missing.h"
+#include "cli/deploy/left.h"
 #include "cli/deploy/mounted.h"
 #include "cli/terminal/out.h"
 #include "cli/deploy/pushed.h"
@@ -37,10 +39,54 @@ static const struct out_column change_columns[] = {
 	{"CHANGE", "kind"},   {"OBJECT", "object"}, {"EFFECT", "effect"},
 	{"FIELDS", "fields"}, {NULL, NULL}, /* last: there may be many */
 };
+/* Only the last column wraps, so a narrow terminal gets the fields as part of the effect. */
+static const struct out_column narrow_columns[] = {
+	{"CHANGE", "kind"}, {"OBJECT", "object"}, {"EFFECT", "effect"}, {NULL, NULL}};
 static const struct out_column history_columns[] = {
 	{"REVISION", "number"}, {"AGE", "time"},      {"AUTHOR", "author"},
 	{"MESSAGE", "message"}, {"ROLLOUT", "skips"}, {NULL, NULL},
 };
+
+static bool deploy_fits_terminal(const struct cli *cli, const struct wire_change *rows, size_t n)
+{
+	size_t object = 0, effect = 0, fields = strlen("FIELDS");
+
+	for (size_t i = 0; i < n; i++) {
+		size_t width = 0;
+
+		for (size_t k = 0; k < rows[i].fields.n; k++)
+			width += strlen(rows[i].fields.v[k]) + strlen(", ");
+		object = JACO_MAX(object, strlen(rows[i].object));
+		effect = JACO_MAX(effect, rows[i].effect ? strlen(rows[i].effect) : 0);
+		fields = JACO_MAX(fields, width);
+	}
+	return !cli->width || strlen("CHANGED      ") + object + effect + fields <= cli->width;
+}
+
+static void deploy_fold_fields(struct jaco_arena *arena, struct wire_change *row)
+{
+	const char *fields = "";
+
+	for (size_t k = 0; k < row->fields.n; k++)
+		fields =
+			jaco_arena_printf(arena, "%s%s%s", fields, k ? ", " : "", row->fields.v[k]);
+	if (*fields)
+		row->effect = row->effect ? jaco_arena_printf(arena, "%s (%s)", row->effect, fields)
+					  : fields;
+}
+
+static void deploy_add_kept_data(struct jaco_buf *out, struct cli *cli,
+				 const struct wire_dict *kept)
+{
+	const char *text = "";
+
+	for (size_t i = 0; i < kept->n; i++)
+		text = jaco_arena_printf(&cli->arena, "%s%s%s on %s", text, i ? ", " : "",
+					 kept->v[i].key, kept->v[i].value);
+	if (kept->n > 0)
+		out_add_message(out, cli->width,
+				"unchanged data: ", out_printable(&cli->arena, text));
+}
 
 /* Most of the server's warnings are those of the same library the client has already printed; all
  * of them are for -o json. */
@@ -49,11 +95,17 @@ static void print_plan(struct cli *cli, const struct wire_applied *got)
 	size_t n = got->changes.n;
 	struct wire_change *rows = jaco_arena_alloc_n(&cli->arena, n + 1, sizeof(*rows));
 	jaco_auto(jaco_buf) struct jaco_buf table = JACO_BUF_INIT;
+	bool is_narrow;
 
 	if (n && !cli->is_quiet && cli->format == CLI_TABLE) {
 		memcpy(rows, got->changes.v, n * sizeof(*rows)); /* as they came for -o json */
 		n = jaco_changes_join(rows, n, &cli->arena);
-		out_table(&table, cli, &wire_change_desc, rows, n, change_columns);
+		is_narrow = !deploy_fits_terminal(cli, rows, n);
+		for (size_t i = 0; is_narrow && i < n; i++)
+			deploy_fold_fields(&cli->arena, &rows[i]);
+		out_table(&table, cli, &wire_change_desc, rows, n,
+			  is_narrow ? narrow_columns : change_columns);
+		deploy_add_kept_data(&table, cli, &got->kept_data);
 		fputs(jaco_buf_str(&table), stdout);
 	}
 	if (got->omitted)
@@ -342,6 +394,35 @@ static int deploy_send(struct cli *cli, struct wire_apply req, struct wire_appli
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
 }
 
+static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolved,
+			     struct wire_apply *req)
+{
+	/* the dashboard applies stored files, which have lost their own name */
+	if (resolved->original || !getenv("JACO_NO_FILES"))
+		JACO_SET(req, apply, renamed, resolved->original != NULL);
+	req->jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
+	req->compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
+	req->sources.v = NULL;
+	req->sources.n = 0;
+	mounted_list_sources(cli, resolved, req);
+}
+
+/* A directory that takes its data along has another path, so the files are read again. */
+static int deploy_keep_data(struct cli *cli, struct deploy_request *request,
+			    struct jaco_findings *findings, struct jaco_resolved *resolved,
+			    struct wire_apply *req, struct jaco_err *err)
+{
+	int rc = left_offer(cli, request, resolved->manifest, req, err);
+
+	if (rc <= 0)
+		return rc;
+	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
+	if (deploy_resolve(cli, &request->files, req->dry_run, findings, resolved, err) < 0)
+		return jaco_err_pass(err);
+	deploy_set_files(cli, resolved, req);
+	return 0;
+}
+
 /* @traffic is measured from when the files are sent; NULL: only plan. */
 static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
 		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
@@ -351,27 +432,29 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
 	struct jaco_resolved resolved;
 	struct adoption adoption;
-	struct wire_apply req = {
-		.message = request->message, .dry_run = dry_run, .plan = request->plan};
+	struct wire_apply req = {.message = request->message,
+				 .dry_run = dry_run,
+				 .plan = request->plan,
+				 .networks = request->networks};
 	int rc = deploy_resolve(cli, &request->files, dry_run, &findings, &resolved, err);
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
-	*out_manifest = resolved.manifest;
 	recovery_file_warn_beside(cli, request->files.path);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
-	req.renamed = resolved.original != NULL;
-	req.jaco = (struct wire_bin){resolved.jaco.data, resolved.jaco.n};
-	req.compose = (struct wire_bin){resolved.compose.data, resolved.compose.n};
+	deploy_set_files(cli, &resolved, &req);
 	if (mounted_check_deployed(cli, resolved.manifest, !dry_run, err) < 0 ||
 	    mounted_check_copy(cli, &resolved, err) < 0 ||
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
 	adopt_add_anonymous(cli, &request->anonymous, &req);
+	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
+	*out_manifest = resolved.manifest;
 	adopt_add_directories(cli, resolved.manifest, &adoption, &req);
-	rc = request->files.is_strict ? check_strict(cli, req, &resolved, &findings, err) : 0;
+	if (rc == 0 && request->files.is_strict)
+		rc = check_strict(cli, req, &resolved, &findings, err);
 	if (rc == 0 && !dry_run)
 		rc = deploy_check_databases(cli, req, resolved.manifest, err);
 	if (rc == 0 && !dry_run)

@@ -103,8 +103,10 @@ static int look(void *ctx, const char *path, struct jaco_file_info *out_info)
 
 	if (!may_read(path) || stat(path, &st) < 0)
 		return -1;
-	*out_info =
-		(struct jaco_file_info){.bytes = (uint64_t)st.st_size, .mode = st.st_mode & 0777};
+	*out_info = (struct jaco_file_info){.bytes = (uint64_t)st.st_size,
+					    .mode = st.st_mode & 0777,
+					    .uid = st.st_uid,
+					    .gid = st.st_gid};
 	return S_ISREG(st.st_mode);
 }
 
@@ -378,6 +380,9 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.pack = getenv("JACO_NO_FILES") ? NULL : manifest_pack,
 		.look = look,
 		.list = list,
+		.is_tracked = mounted_is_tracked,
+		.imported_on = request->is_imported ? mounted_find_own_node(cli) : NULL,
+		.kept_paths = request->kept_paths,
 		.checkout = pushed_checkout(cli),
 		.place = request->is_building ? NULL : pushed_place,
 	};

@@ -18,6 +18,8 @@ struct manifest_request {
 	enum parcel_mode parcels;
 	bool is_building;                /* only to see what there is to build, or was */
 	const struct jaco_builts *built; /* after that: each service and its image */
+	bool is_imported;                /* docker compose has run the files on this machine */
+	struct jaco_pairs kept_paths;    /* see jaco_manifest_options */
 };
 
 /* For @path: a jaco.yaml or its directory; NULL: the current directory. */

@@ -3,15 +3,24 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/connect/target.h"
 #include "cli/follow/revision.h"
+#include "cli/image/tree.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/io/proc.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/sources.h"
 #include "libjaco/rules/gate.h"
+
+#define SOURCES_MAX   256 /* def/raftd.def */
+#define SOURCES_BYTES (32u << 10)
+#define GIT_NAMES_MAX (64u << 20)
 
 /* NULL if nothing is deployed or the revision cannot be read. */
 static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const char *deployment)
@@ -28,21 +37,6 @@ static const struct jaco_manifest *mounted_read_deployed(struct cli *cli, const 
 	return manifest;
 }
 
-static enum jaco_mounted mounted_in_service(const struct jaco_service *service, const char *target)
-{
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		const struct jaco_mount *mount = &service->mounts[i];
-
-		if ((mount->type == JACO_MOUNT_BIND || mount->is_sent) &&
-		    strcmp(mount->target, target) == 0)
-			return mount->is_sent ? JACO_MOUNTED_COPY : JACO_MOUNTED_PATH;
-	}
-	for (size_t i = 0; i < service->n_files; i++)
-		if (jaco_path_is_below(service->files[i].target, target))
-			return JACO_MOUNTED_COPY;
-	return JACO_MOUNTED_NOTHING;
-}
-
 const struct jaco_manifest *mounted_deployed(void *ctx, const char *deployment)
 {
 	struct cli *cli = ctx;
@@ -57,10 +51,13 @@ enum jaco_mounted mounted_at(void *ctx, const char *deployment, const char *serv
 			     const char *target)
 {
 	const struct jaco_manifest *deployed = mounted_deployed(ctx, deployment);
-	const struct jaco_service *found =
-		deployed ? jaco_manifest_service(deployed, service) : NULL;
+	struct jaco_use use = jaco_sources_get(
+		deployed, deployed ? jaco_manifest_service(deployed, service) : NULL, target);
 
-	return found ? mounted_in_service(found, target) : JACO_MOUNTED_NOTHING;
+	if (use.kind == JACO_USE_COPY)
+		return JACO_MOUNTED_COPY;
+	return use.mount && use.mount->type == JACO_MOUNT_BIND ? JACO_MOUNTED_PATH
+							       : JACO_MOUNTED_NOTHING;
 }
 
 int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest, bool is_latest,
@@ -107,17 +104,114 @@ const char *mounted_find_own_node(struct cli *cli)
 }
 
 /* A database's directory is often closed to the caller. */
-static bool mounted_has_files(const char *path)
+bool mounted_has_files(const char *path)
 {
 	DIR *dir = opendir(path);
-	size_t n = 0;
+	const struct dirent *file;
+	bool has_any = false;
+	struct stat st;
 
 	if (!dir)
-		return errno == EACCES;
-	while (n < 3 && readdir(dir))
-		n++;
+		return errno == EACCES || (stat(path, &st) == 0 && st.st_size > 0);
+	while (!has_any && (file = readdir(dir)))
+		has_any = !jaco_str_eq(file->d_name, ".") && !jaco_str_eq(file->d_name, "..") &&
+			  !tree_is_placeholder(file->d_name);
 	(void)closedir(dir);
-	return n == 3; /* more than "." and ".." */
+	return has_any;
+}
+
+/* Returns 1 if `git ls-files @which` lists a file at or below @path, and 0 if it lists none. */
+static int mounted_list_git(struct cli *cli, const char *path, const char *which)
+{
+	const char *name = strrchr(path, '/') + 1;
+	struct stat st;
+	bool is_directory = stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	const char *const argv[] = {
+		"git",
+		"--literal-pathspecs",
+		"-C",
+		is_directory ? path : jaco_arena_strndup(&cli->arena, path, (size_t)(name - path)),
+		"ls-files",
+		"-z",
+		which,
+		"--",
+		is_directory ? "." : name,
+		NULL};
+	jaco_auto(jaco_fd) int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+	jaco_auto(jaco_buf) struct jaco_buf names = JACO_BUF_BOUND(GIT_NAMES_MAX);
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (jaco_proc_run(&(struct jaco_proc_options){.argv = argv, .err_fd = null}, &names,
+			  &ignored) != 0)
+		return -1;
+	for (size_t at = 0; at < names.n; at += strlen(names.data + at) + 1)
+		if (!tree_is_placeholder(names.data + at))
+			return 1;
+	return 0;
+}
+
+bool mounted_is_tracked(void *cli, const char *path)
+{
+	return mounted_list_git(cli, path, "--cached") == 1 &&
+	       mounted_list_git(cli, path, "--others") == 0 &&
+	       mounted_list_git(cli, path, "--modified") == 0;
+}
+
+static void mounted_add_source(struct cli *cli, struct wire_apply *req, size_t *bytes,
+			       struct wire_mount_source source)
+{
+	*bytes += strlen(source.service) + strlen(source.target) + strlen(source.source);
+	if (req->sources.n == SOURCES_MAX || *bytes > SOURCES_BYTES ||
+	    strlen(source.target) > JACO_PATH_MAX || strlen(source.source) > JACO_PATH_MAX)
+		return;
+	req->sources.v =
+		jaco_arena_append(&cli->arena, req->sources.v, req->sources.n, sizeof(source));
+	req->sources.v[req->sources.n++] = source;
+}
+
+/* @node if it has files in the data of @use. */
+static const char *mounted_find_filled(const struct jaco_use *use, const char *node)
+{
+	return node && use->kind == JACO_USE_DATA && use->mount->type == JACO_MOUNT_BIND &&
+			       mounted_has_files(use->mount->source)
+		       ? node
+		       : NULL;
+}
+
+void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
+			  struct wire_apply *req)
+{
+	const struct jaco_manifest *manifest = resolved->manifest;
+	const char *node = mounted_find_own_node(cli);
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < resolved->n_sources; i++) {
+		const struct jaco_source *one = &resolved->sources[i];
+		struct jaco_use use = jaco_sources_get(
+			manifest, jaco_manifest_service(manifest, one->service), one->target);
+
+		if (use.kind)
+			mounted_add_source(cli, req, &bytes,
+					   (struct wire_mount_source){
+						   .service = one->service,
+						   .target = one->target,
+						   .source = one->source,
+						   .node = mounted_find_filled(&use, node)});
+	}
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &manifest->services[i];
+			struct jaco_use use =
+				jaco_sources_get(manifest, service, service->mounts[k].target);
+
+			if (mounted_find_filled(&use, node))
+				mounted_add_source(
+					cli, req, &bytes,
+					(struct wire_mount_source){.service = service->name,
+								   .target = use.mount->target,
+								   .source = use.mount->source,
+								   .node = node});
+		}
 }
 
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest)
@@ -168,9 +262,11 @@ int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, st
 			jaco_err_set(err, JACO_CONFLICT, "%s/%s would write to %.200s, as %s does",
 				     copy->deployment, copy->services[i].name, data,
 				     original->deployment);
-			jaco_err_detail(err, "hint",
-					"use a volume without name:, put ${COMPOSE_PROJECT_NAME} "
-					"in the name or path, or mount it with :ro");
+			jaco_err_detail(
+				err, "hint",
+				"append ${SUFFIX:-} to its name or path, and apply only the "
+				"copy with --set SUFFIX=-%s; or mount it with :ro",
+				copy->deployment);
 			return -JACO_CONFLICT;
 		}
 	return 0;

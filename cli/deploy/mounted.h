@@ -25,8 +25,16 @@ const char *mounted_find_own_node(struct cli *cli);
 /* That node, if it has files in a writable directory of @manifest; else NULL. */
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest);
 
+/* Is @path a file with content, or a directory with more than placeholders? */
+bool mounted_has_files(const char *path);
+
+/* Add to @req what the plan needs to know about the bind mounts of @resolved. */
+void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
+			  struct wire_apply *req);
+
 /* Callbacks for struct jaco_manifest_options; @cli is a struct cli.  A remote cluster is queried
  * only if the command is already connected to it. */
 enum jaco_mounted mounted_at(void *cli, const char *deployment, const char *service,
 			     const char *target);
 const struct jaco_manifest *mounted_deployed(void *cli, const char *deployment);
+bool mounted_is_tracked(void *cli, const char *path);

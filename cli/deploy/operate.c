@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/backup/missing.h"
+#include "cli/deploy/users.h"
 #include "cli/follow/await.h"
 #include "cli/follow/gone.h"
 #include "cli/follow/restart.h"
@@ -116,8 +117,11 @@ int operate_stop(struct cli *cli, struct jaco_err *err)
 	int64_t ms;
 
 	if (wait_asked(cli, &ms, err) < 0 ||
-	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0 ||
-	    cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
+	    cli_split_ref(cli, cli_arg(cli, 0), &req.deployment, &req.service, err) < 0)
+		return jaco_err_pass(err);
+	if (!req.service) /* raftd refuses to stop one service */
+		users_warn(cli, req.deployment);
+	if (cli_call(cli, &wire_raftd_deploy_stop, &req, &got, err) < 0 ||
 	    (ms >= 0 && gone_wait(cli, req.deployment, ms, err) < 0))
 		return -(int)err->code;
 	out_say(cli, "%s %s; to start it again, run: jaco start %s", req.deployment,
@@ -213,6 +217,7 @@ int operate_delete(struct cli *cli, struct jaco_err *err)
 	struct wire_changed got;
 	int rc;
 
+	users_warn(cli, req.deployment);
 	rc = cli_confirm(cli, question, "yes", err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;

@@ -21,3 +21,6 @@ int pushed_place(void *cli, const char *deployment, const struct jaco_strings *b
 /* Check that no service which mounts committed files is tied to another node by its data: it would
  * stay there, and find the directory empty.  Errors: CONFLICT. */
 int pushed_check_nodes(struct cli *cli, const struct jaco_manifest *manifest, struct jaco_err *err);
+
+/* Is @path, of the node, among the committed files that a push has put there? */
+bool pushed_is_committed(struct cli *cli, const char *path);

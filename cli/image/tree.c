@@ -30,8 +30,8 @@ struct scan {
 	bool has_content; /* more than directories and placeholders */
 };
 
-/* These only keep an empty directory in Git, and a database would refuse to start next to them. */
-static bool tree_is_placeholder(const char *path)
+/* A database would refuse to start next to them. */
+bool tree_is_placeholder(const char *path)
 {
 	static const char *const names[] = {".gitkeep", ".keep", ".gitignore"};
 	const char *slash = strrchr(path, '/');

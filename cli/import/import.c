@@ -16,6 +16,7 @@
 #include "cli/import/anonymous.h"
 #include "cli/import/import.h"
 #include "cli/import/import_compare.h"
+#include "cli/import/networks.h"
 #include "cli/import/stack.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
@@ -360,6 +361,7 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 				 err) < 0 ||
 	    import_request(cli, project->dir, &project->request, err) < 0)
 		return jaco_err_pass(err);
+	project->request.files.is_imported = true;
 	project_add_file_options(cli, project);
 	project_infer_profiles(cli, project);
 	rc = project_check_files(cli, project, err);
@@ -369,6 +371,8 @@ static int import_project(struct cli *cli, struct project *project, struct jaco_
 	if (rc != 0)
 		return rc;
 	if (anonymous_find(cli, &project->of, true, &project->request.anonymous, err) < 0)
+		return jaco_err_pass(err);
+	if (networks_find_shared(cli, &project->of, &project->request.networks, err) < 0)
 		return jaco_err_pass(err);
 	rc = deploy_plan(cli, project->request, err);
 	if (rc != 0 || cli_opt(cli, "dry-run"))

@@ -12,6 +12,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/short_name.h"
 #include "libjaco/wire/records.h"
 
 #define KEY_BYTES (JACO_REPLICA_ID_MAX + JACO_HOST_MAX + JACO_NAME_MAX + 16)
@@ -281,7 +282,6 @@ static void read_deployments(struct reader *r)
 	}
 }
 
-/* The declarer owns a contested name, then the oldest member, so a join never takes one away. */
 static void read_memberships(struct reader *r)
 {
 	for (size_t i = 0; i < r->out->n_scopes; i++) {
@@ -292,7 +292,8 @@ static void read_memberships(struct reader *r)
 		if (!membership)
 			continue;
 		scope->shared = membership->shared;
-		scope->rank = membership->external ? membership->joined : 0;
+		scope->rank = jaco_short_name_rank(membership->external, membership->joined);
+		scope->is_copy = membership->copy;
 	}
 }
 
@@ -358,8 +359,8 @@ static void digest_scope(struct jaco_buf *text, const struct zone_spec *scope)
 	jaco_buf_printf(text, "\n%s/%s %d %d", scope->deployment, scope->network, scope->is_served,
 			scope->is_internal);
 	if (scope->shared)
-		jaco_buf_printf(text, " in %s %llu", scope->shared,
-				(unsigned long long)scope->rank);
+		jaco_buf_printf(text, " in %s %llu %d", scope->shared,
+				(unsigned long long)scope->rank, scope->is_copy);
 	for (size_t i = 0; i < scope->n_subnets; i++) {
 		jaco_netmatch_render(address, &scope->subnets[i]);
 		jaco_buf_printf(text, " %s", address);

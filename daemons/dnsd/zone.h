@@ -73,6 +73,7 @@ struct zone_spec {
 	bool is_internal; /* no way out, and names are one: others' names are refused */
 	const char *shared; /* the shared network that it is a member of, or NULL */
 	uint64_t rank;      /* among the members */
+	bool is_copy;       /* see libjaco/model/short_name.h */
 	bool has_ipv6;      /* on this node */
 };
 

@@ -13,6 +13,7 @@
 
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/short_name.h"
 
 /* A set of replicas, shared by all the names that resolve to it. */
 struct group {
@@ -166,7 +167,8 @@ static void zone_bind_forms(struct builder *b, const char *label, struct group *
 {
 	char text[PACKET_NAME_MAX + 1];
 	const char *d = b->spec->deployment;
-	bool has_short_forms = zone_may_append(b, label);
+	bool has_short_forms = zone_may_append(b, label) &&
+			       jaco_short_name_may_own(label, d, b->owner != 0 && b->spec->is_copy);
 
 	if (has_short_forms)
 		zone_bind_name(b, label, group);

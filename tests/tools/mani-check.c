@@ -7,7 +7,8 @@
  *
  * Sections "=== name" of a text file instead of the disk; prints findings and the normal form.
  * "=== options" holds lines "profile P", "set K=V", "compose FILE", "env-file FILE", "cwd DIR",
- * "home DIR", "preview NAME", "strict", "server"; "=== cluster" is as in mani_cluster.h.
+ * "home DIR", "preview NAME", "strict", "server"; "=== cluster" is as in mani_cluster.h, and
+ * "=== deployed" is the compose document of the current revision.
  *
  *   mani-check --corpus DIR
  *
@@ -50,6 +51,7 @@ struct section {
 struct input {
 	struct section sections[SECTIONS_MAX];
 	size_t n;
+	const struct jaco_manifest *deployed;
 };
 
 static const struct section *find_section(const struct input *input, const char *name)
@@ -85,6 +87,37 @@ static int list_sections(void *ctx, const char *path, struct jaco_arena *arena,
 		    input->sections[i].name[n] == '/')
 			out_names->items[out_names->n++] = input->sections[i].name + n + 1;
 	return out_names->n ? 0 : -1;
+}
+
+static int look_at_section(void *ctx, const char *path, struct jaco_file_info *out_info)
+{
+	const struct section *section = find_section(ctx, path);
+
+	*out_info = (struct jaco_file_info){.bytes = section ? section->n : 0, .mode = 0644};
+	return section ? 1 : -1;
+}
+
+static const struct jaco_manifest *get_deployed(void *ctx, const char *deployment)
+{
+	return ((const struct input *)ctx)->deployed;
+}
+
+static void load_deployed(struct input *input, struct jaco_arena *arena,
+			  struct jaco_manifest_options *options)
+{
+	const struct section *jaco = find_section(input, "jaco.yaml");
+	const struct section *compose = find_section(input, "deployed");
+	struct jaco_findings findings = JACO_FINDINGS_INIT(arena);
+	struct jaco_err err = JACO_ERR_INIT;
+
+	if (!compose)
+		return;
+	if (jaco_manifest_load(&(struct jaco_document){"jaco.yaml", jaco->text, jaco->n},
+			       &(struct jaco_document){"deployed", compose->text, compose->n},
+			       &findings, &input->deployed, &err) < 0)
+		printf("NOT DEPLOYED: %s\n", err.text);
+	options->deployed = get_deployed;
+	options->look = look_at_section;
 }
 
 static void split_sections(char *text, struct input *out)
@@ -277,6 +310,7 @@ static int run_golden(const char *path)
 	split_sections(jaco_arena_strndup(&arena, document.data, document.n), &input);
 	read_options(&input, &arena, &request);
 	request.options.read_ctx = &input;
+	load_deployed(&input, &arena, &request.options);
 	if (request.is_server) {
 		const struct section *jaco = find_section(&input, "jaco.yaml");
 		const struct section *compose = find_section(&input, "compose.yaml");

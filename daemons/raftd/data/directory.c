@@ -25,18 +25,17 @@ static const struct wire_service *directory_find_writer(const struct wire_deploy
 	return NULL;
 }
 
-/* Where @service runs or last ran.  *@out is NULL if it was never placed. */
-static int directory_find_node(struct draft *txn, const char *deployment, const char *service,
-			       const char **out, struct jaco_err *err)
+int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			const char *service, const char **out, struct jaco_err *err)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, "/replica/%s/%s/", deployment, service);
-	struct store *store = &txn->raftd->node.store;
+	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", deployment, service);
+	struct store *store = &raftd->node.store;
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_replica replica;
 	struct wire_counter counter;
 	int rc;
 
-	while ((rc = store_next(store, prefix, key, &wire_replica_desc, txn->arena, &replica, NULL,
+	while ((rc = store_next(store, prefix, key, &wire_replica_desc, arena, &replica, NULL,
 				err)) > 0)
 		if (replica.generations.n > 0) {
 			*out = replica.generations.v[replica.generations.n - 1].host;
@@ -44,8 +43,8 @@ static int directory_find_node(struct draft *txn, const char *deployment, const 
 		}
 	if (rc == 0)
 		rc = store_get(store,
-			       jaco_arena_printf(txn->arena, "/counter/%s/%s", deployment, service),
-			       &wire_counter_desc, txn->arena, &counter, NULL, err);
+			       jaco_arena_printf(arena, "/counter/%s/%s", deployment, service),
+			       &wire_counter_desc, arena, &counter, NULL, err);
 	*out = rc > 0 ? counter.home : NULL;
 	return rc;
 }
@@ -86,7 +85,8 @@ int directory_keep(struct draft *txn, const struct wire_deployment *old,
 			    (now &&
 			     directory_is_written_by(deploy_service(now, service->name), path)))
 				continue;
-			if (directory_find_node(txn, old->name, service->name, &node, err) < 0 ||
+			if (directory_find_node(txn->raftd, txn->arena, old->name, service->name,
+						&node, err) < 0 ||
 			    (node && directory_put(txn, old->name, path, node, true, err) < 0))
 				return -(int)err->code;
 		}

@@ -17,3 +17,7 @@ int directory_keep(struct draft *txn, const struct wire_deployment *old,
  * and @node may be NULL.  Errors: INTERNAL. */
 int directory_adopt(struct draft *txn, const struct wire_deployment *old,
 		    const struct wire_deployment *now, const char *node, struct jaco_err *err);
+
+/* Where @service runs or last ran.  *@out is NULL if it was never placed. */
+int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			const char *service, const char **out, struct jaco_err *err);

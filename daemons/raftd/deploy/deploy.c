@@ -309,6 +309,7 @@ static int share_networks(struct apply *apply, struct jaco_err *err)
 	apply->sharing =
 		(struct sharing){.raftd = apply->raftd,
 				 .call = apply->call,
+				 .req = apply->req,
 				 .manifest = apply->manifest,
 				 .old_manifest = apply->old_manifest,
 				 .old = apply->had_old && !apply->is_born ? &apply->old : NULL,
@@ -398,10 +399,11 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 				    "deployment changed. Run jaco diff again",
 				    req->plan);
 	jaco_initial_warn(apply->old_manifest, apply->manifest, &apply->findings);
-	plan_answer_fill(apply->old_manifest, apply->manifest, apply->after, &apply->diff,
-			 &apply->findings, call->arena, answer);
+	sharing_complete(&apply->sharing, apply->after);
+	if (plan_answer_fill(apply, answer, err) < 0)
+		return jaco_err_pass(err);
 	answer->plan = apply->plan;
-	answer->changed = apply->diff.n > 0;
+	answer->changed = apply->diff.n > 0 || answer->changes.n > 0;
 	answer->dry_run = req->dry_run;
 	JACO_SET(answer, applied, same, is_same_text(apply));
 	answer->revision = apply->had_old ? apply->old.revision : 0;

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "daemons/raftd/deploy/plan_rows.h"
 #include "daemons/raftd/deploy/together.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
@@ -23,6 +24,7 @@ struct plan {
 	const struct jaco_manifest *manifest;
 	const struct wire_deployment *record; /* of @manifest */
 	struct jaco_arena *arena;
+	struct plan_rows mounts, neighbours;
 };
 
 static const char *object_name(const struct jaco_change_item *item, struct jaco_arena *arena)
@@ -83,6 +85,11 @@ static const char *effect_on_network(const struct plan *plan, const char *name)
 	if (before)
 		return jaco_arena_printf(plan->arena, "leaves the shared network %s",
 					 before->public_name);
+	if (after && jaco_records_network(plan->record, name)->copy)
+		return jaco_arena_printf(plan->arena,
+					 "%s the shared network %s as a copy: its members reach it "
+					 "only as SERVICE.%s",
+					 verb, after->public_name, plan->manifest->deployment);
 	return after ? jaco_arena_printf(plan->arena,
 					 "%s the shared network %s: its members can reach each "
 					 "other",
@@ -98,10 +105,12 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return service ? jaco_arena_printf(plan->arena, "runs at %s, %s",
 						   service->job->schedule, service->job->timezone)
 			       : "it no longer runs";
-	if (item->kind == JACO_CHANGE_VOLUME && item->change != JACO_CHANGE_ADDED)
-		return item->change == JACO_CHANGE_REMOVED
-			       ? "its data is kept, even if the volume was only renamed"
-			       : "another volume replaces it; the data of the old one is kept";
+	if (item->kind == JACO_CHANGE_VOLUME) {
+		const struct wire_change *row =
+			plan_rows_find(&plan->mounts, object_name(item, plan->arena));
+
+		return row ? row->effect : NULL;
+	}
 	if (item->kind == JACO_CHANGE_DIRECTORY)
 		return "its data is kept; these files are used only if it is empty";
 	if (item->kind == JACO_CHANGE_NETWORK)
@@ -222,20 +231,47 @@ static bool add_finding(const struct plan *plan, const struct jaco_finding *find
 	return true;
 }
 
-void plan_answer_fill(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      const struct wire_deployment *record, const struct jaco_diff *diff,
-		      const struct jaco_findings *findings, struct jaco_arena *arena,
-		      struct wire_applied *out)
+/* A volume that the manifests show as changed has its row already. */
+static void plan_add_rows(const struct plan_rows *rows, size_t n_compared, size_t *room,
+			  struct wire_applied *out)
 {
-	struct plan plan = {old, manifest, record, arena};
-	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE;
+	const struct plan_rows compared = {out->changes.v, n_compared};
 
-	out->deployment = manifest->deployment;
+	for (size_t i = 0; i < rows->n; i++) {
+		const struct wire_change *row = &rows->v[i];
+
+		if (plan_rows_find(&compared, row->object))
+			continue;
+		if (out->changes.n < CHANGES_MAX &&
+		    take_room(room, ROW_BYTES + bytes_of(row->object) + bytes_of(row->effect)))
+			out->changes.v[out->changes.n++] = *row;
+		else
+			out->omitted++;
+	}
+}
+
+int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct jaco_err *err)
+{
+	const struct jaco_findings *findings = &apply->findings;
+	const struct jaco_diff *diff = &apply->diff;
+	struct jaco_arena *arena = apply->call->arena;
+	struct plan plan = {apply->old_manifest, apply->manifest, apply->after, arena};
+	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
+
+	if (plan_mounts_list(apply, &plan.mounts, out, err) < 0 ||
+	    plan_neighbours_list(apply, &plan.neighbours, err) < 0)
+		return jaco_err_pass(err);
+	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));
 	for (size_t i = 0; i < findings->n; i++)
 		out->omitted += !add_finding(&plan, &findings->items[i], &room, out);
-	out->changes.v = jaco_arena_alloc_n(arena, diff->n + 1, sizeof(*out->changes.v));
+	out->changes.v = jaco_arena_alloc_n(arena, diff->n + plan.mounts.n + plan.neighbours.n + 1,
+					    sizeof(*out->changes.v));
 	for (size_t i = 0; i < diff->n; i++)
 		out->omitted += out->changes.n >= CHANGES_MAX ||
 				!add_change(&plan, &diff->items[i], &room, out);
+	n_compared = out->changes.n;
+	plan_add_rows(&plan.mounts, n_compared, &room, out);
+	plan_add_rows(&plan.neighbours, n_compared, &room, out);
+	return 0;
 }

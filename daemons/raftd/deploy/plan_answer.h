@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * plan_answer.h - what an apply changes, as its answer tells it.  Pure. */
+ * plan_answer.h - writes the plan of an admitted apply into its answer. */
 #pragma once
 
-#include "libjaco/model/manifest/manifest.h"
-#include "libjaco/wire/wire.h"
+#include "daemons/raftd/deploy/apply.h"
 
-/* Fill deployment, changes and findings of @out, from @arena.  What has no room in one message is
- * counted in omitted: an answer must not fail once everything is committed. */
-void plan_answer_fill(const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-		      const struct wire_deployment *record, const struct jaco_diff *diff,
-		      const struct jaco_findings *findings, struct jaco_arena *arena,
-		      struct wire_applied *out);
+/* Fill the deployment, the changes, the findings and the data of @out, as far as one message has
+ * room.  Errors: INTERNAL - the store cannot be read. */
+int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct jaco_err *err);

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/sharing.h"
 
+#include <string.h>
+
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/request/network_members.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
+#include "libjaco/rules/neighbours.h"
 #include "libjaco/wire/records.h"
 
 /* Every change of a membership moves this key, so two deployments cannot declare a name at once. */
@@ -43,13 +47,14 @@ static void sharing_warn_unused_name(const struct candidate *c, const char *why,
 	jaco_findings_add(c->sharing->findings, &finding);
 }
 
-static const struct wire_network *sharing_find_membership(const struct wire_deployment *deployment,
-							  const char *name)
+/* A membership keeps what it joined as, unless the files are applied under their own name. */
+static bool sharing_is_copy(const struct sharing *sharing, const struct wire_network *before)
 {
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (jaco_str_eq(deployment->networks.v[i].shared, name))
-			return &deployment->networks.v[i];
-	return NULL;
+	const struct wire_apply *req = sharing->req;
+
+	if (JACO_HAS(req, apply, renamed) && !req->renamed)
+		return false;
+	return before ? before->copy : req->renamed || (sharing->old && sharing->old->renamed);
 }
 
 struct wire_strs sharing_names(const struct jaco_manifest *manifest, struct jaco_arena *arena)
@@ -87,10 +92,11 @@ static bool sharing_is_possible(const struct candidate *c)
 }
 
 /* Copies of one file, such as staging and production, all declare its names.  Only the first one
- * gets a name; the others would have to ask for it with external:. */
+ * gets a name, or else the original; the others would have to ask for it with external:. */
 static bool sharing_is_available(const struct candidate *c)
 {
-	if (!c->network->is_external && c->others.declarer) {
+	if (!c->network->is_external && c->others.declarer &&
+	    (!c->others.is_declarer_copy || sharing_is_copy(c->sharing, c->before))) {
 		sharing_warn_unused_name(
 			c, jaco_arena_printf(c->arena, "%s declares it", c->others.declarer),
 			"to join it, add external: true");
@@ -180,18 +186,64 @@ static void sharing_warn_services(const struct candidate *c)
 	}
 }
 
-static int sharing_decide_one(const struct sharing *sharing, struct jaco_network *network,
+/* Is the request to create @name valid?  Only a token for all deployments may create networks. */
+static bool sharing_is_requested(const struct sharing *sharing, const char *name)
+{
+	return !sharing->call->scope && wire_strs_has(&sharing->req->networks, name);
+}
+
+/* docker compose calls a network without name: "<project>_<key>", and other projects join that. */
+static bool sharing_is_compose_name(const char *name, const struct sharing *sharing,
+				    const struct jaco_network *network)
+{
+	struct jaco_arena *arena = sharing->call->arena;
+	bool is_default = jaco_str_eq(network->name, JACO_DEFAULT_NETWORK);
+	const char *end = jaco_arena_printf(arena, "_%s", is_default ? "default" : network->name);
+	char deployment[JACO_DEPLOYMENT_MAX + 1];
+
+	if (!jaco_str_ends(name, end))
+		return false;
+	jaco_name_derive_deployment(jaco_arena_strndup(arena, name, strlen(name) - strlen(end)),
+				    deployment);
+	return jaco_str_eq(deployment, sharing->manifest->deployment);
+}
+
+/* Such a name counts only if an administrator has created it: else any deployment could declare it,
+ * and draw another one's private network into its own. */
+static int sharing_find_compose_name(const struct sharing *sharing, struct jaco_network *network,
+				     struct jaco_err *err)
+{
+	struct jaco_arena *arena = sharing->call->arena;
+	const struct wire_strs *asked = &sharing->req->networks;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_shared_network record;
+	int rc;
+
+	for (size_t i = 0; i < asked->n; i++)
+		if (sharing_is_requested(sharing, asked->v[i]) &&
+		    sharing_is_compose_name(asked->v[i], sharing, network))
+			network->public_name = asked->v[i];
+	while ((rc = store_next(&sharing->raftd->node.store, jaco_keys_network(arena, ""), key,
+				&wire_shared_network_desc, arena, &record, NULL, err)) > 0)
+		if (sharing_is_compose_name(record.name, sharing, network))
+			network->public_name = record.name;
+	return rc;
+}
+
+static int sharing_decide_one(struct sharing *sharing, struct jaco_network *network,
 			      struct jaco_err *err)
 {
 	struct jaco_arena *arena = sharing->call->arena;
 	bool is_default = jaco_str_eq(network->name, JACO_DEFAULT_NETWORK);
-	struct candidate c = {.sharing = sharing,
-			      .network = network,
-			      .name = network->public_name,
-			      .path = jaco_arena_printf(arena, "networks.%s",
-							is_default ? "default" : network->name),
-			      .before = sharing_find_membership(sharing->old, network->public_name),
-			      .arena = arena};
+	struct candidate c = {
+		.sharing = sharing,
+		.network = network,
+		.name = network->public_name,
+		.path = jaco_arena_printf(arena, "networks.%s",
+					  is_default ? "default" : network->name),
+		.before = jaco_neighbours_find_membership(sharing->old, network->public_name),
+		.arena = arena};
+	bool is_created;
 	int rc;
 
 	if (!sharing_may_join(&c) || !sharing_is_possible(&c))
@@ -199,9 +251,13 @@ static int sharing_decide_one(const struct sharing *sharing, struct jaco_network
 	if (network_members_read(sharing->raftd, c.name, sharing->manifest->deployment, arena,
 				 &c.others, err) < 0)
 		return jaco_err_pass(err);
+	is_created = !c.others.created && sharing_is_requested(sharing, c.name);
+	c.others.created |= is_created;
 	rc = sharing_is_available(&c) ? sharing_check_right(&c, err) : 0;
 	if (rc <= 0)
 		return rc;
+	if (is_created)
+		jaco_neighbours_add(&sharing->created, c.name, arena);
 	network->is_shared = true;
 	sharing_inherit_ipv6(&c);
 	sharing_warn_services(&c);
@@ -249,6 +305,8 @@ int sharing_decide(struct sharing *sharing, struct jaco_err *err)
 	for (size_t i = 0; i < manifest->n_networks; i++) {
 		struct jaco_network *network = &manifest->networks[i];
 
+		if (!network->public_name && sharing_find_compose_name(sharing, network, err) < 0)
+			return jaco_err_pass(err);
 		if (network->public_name && sharing_decide_one(sharing, network, err) < 0)
 			return jaco_err_pass(err);
 		sharing->is_changed |= sharing_differs(sharing->old, network);
@@ -288,20 +346,32 @@ static void sharing_keep_former(const struct wire_deployment *old,
 	deployment->former_networks.n = kept;
 }
 
-void sharing_put(const struct sharing *sharing, struct wire_deployment *deployment,
-		 struct draft *txn)
+void sharing_complete(const struct sharing *sharing, struct wire_deployment *deployment)
 {
-	const struct wire_counter marker = {.next = 0};
-
 	for (size_t i = 0; i < deployment->networks.n; i++) {
 		struct wire_network *network = &deployment->networks.v[i];
 		const struct wire_network *before;
 
 		if (!network->shared)
 			continue;
-		before = sharing_find_membership(sharing->old, network->shared);
+		before = jaco_neighbours_find_membership(sharing->old, network->shared);
 		network->joined = before ? before->joined : (uint64_t)jaco_time_wall_ms();
+		network->copy = sharing_is_copy(sharing, before);
 	}
+}
+
+void sharing_put(const struct sharing *sharing, struct wire_deployment *deployment,
+		 struct draft *txn)
+{
+	const struct wire_counter marker = {.next = 0};
+
+	sharing_complete(sharing, deployment);
+	for (size_t i = 0; i < sharing->created.n; i++)
+		draft_replace(
+			txn, jaco_keys_network(txn->arena, sharing->created.v[i]), 0,
+			&wire_shared_network_desc,
+			&(struct wire_shared_network){.name = sharing->created.v[i],
+						      .created = (uint64_t)jaco_time_wall_ms()});
 	if (sharing->old)
 		sharing_keep_former(sharing->old, deployment, txn);
 	if (sharing->is_changed)

@@ -13,6 +13,7 @@
 struct sharing {
 	struct raftd *raftd;
 	struct jaco_call *call;
+	const struct wire_apply *req;
 	const struct jaco_manifest *manifest;
 	const struct jaco_manifest *old_manifest; /* NULL: none */
 	const struct wire_deployment *old;        /* NULL: none, or it is being deleted */
@@ -20,6 +21,7 @@ struct sharing {
 	bool may_join; /* a user sent the files; otherwise memberships are only kept */
 	struct jaco_findings *findings;
 
+	struct wire_strs created; /* those of req->networks that do not exist yet */
 	bool is_changed; /* result: the memberships differ from those of @old */
 	uint64_t marker; /* store revision of the marker when the decision was made */
 };
@@ -35,3 +37,6 @@ void sharing_put(const struct sharing *sharing, struct wire_deployment *deployme
 
 /* The names of the shared networks that @manifest is a member of. */
 struct wire_strs sharing_names(const struct jaco_manifest *manifest, struct jaco_arena *arena);
+
+/* Only fill in the memberships of @deployment, as sharing_put() does. */
+void sharing_complete(const struct sharing *sharing, struct wire_deployment *deployment);

@@ -14,7 +14,8 @@ static void members_add(struct network_members *members, const struct wire_deplo
 			continue;
 		members->any = jaco_arena_strdup(arena, deployment->name);
 		members->has_ipv6 |= network->ipv6;
-		if (!network->external) {
+		if (!network->external && !(network->copy && members->declarer)) {
+			members->is_declarer_copy = network->copy;
 			members->declarer = members->any;
 			members->is_internal = network->internal;
 		}

@@ -13,6 +13,7 @@ struct network_members {
 	const char *any;      /* one of the member deployments; NULL: there is none */
 	const char *declarer; /* the member that declares it with name:, or NULL */
 	bool is_internal;     /* the declarer says internal: true */
+	bool is_declarer_copy; /* no member but a copy declares it */
 	bool has_ipv6;        /* some member has IPv6 in it */
 };
 

@@ -6,11 +6,12 @@
  *   jaco-copy receive DIR   applies the records on stdin, and reports its progress on stdout
  *   jaco-copy measure DIR NAME...  prints a line for each subdirectory: the bytes in its NAME
  *   jaco-copy seed DIR      gives a directory its first files, see place.h
+ *   jaco-copy create DIR TYPE NAME ATTRS    creates the source of a mount, see place.h
  *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
  *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
  *   jaco-copy release DIR PATH STANDBY      ends PostgreSQL's waiting for a standby, see release.h
  *
- * The last four print "placed" when they have finished.  For standbys:
+ * The last five print "placed" when they have finished.  For standbys:
  *
  *   jaco-copy serve DIR            like send, see passes.h
  *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
@@ -133,6 +134,9 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return main_measure(base, args, n, err);
 	if (n == 0 && jaco_str_eq(role, "seed"))
 		return main_report(place_seed(base, err), "placed", err);
+	if (n == 3 && jaco_str_eq(role, "create"))
+		return main_report(place_create(base, args[0], args[1], args[2], err), "placed",
+				   err);
 	if (n == 2 && jaco_str_eq(role, "release"))
 		return main_report(release_data(base, args[0], args[1], err), "placed", err);
 	if (n % 3 == 0 && (jaco_str_eq(role, "discard") || jaco_str_eq(role, "demote") ||

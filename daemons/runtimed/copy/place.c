@@ -147,6 +147,60 @@ int place_seed(int base, struct jaco_err *err)
 	return fsync(to) < 0 ? jaco_err_errno(err, "cannot flush the directory to disk") : 0;
 }
 
+/* The container may work as it is, so a file system that has no owners is no error. */
+static int place_create_directory(int dir, const struct stat *wanted, struct jaco_err *err)
+{
+	struct stat st;
+	int rc;
+
+	if (fstat(dir, &st) < 0 || st.st_uid != 0 || st.st_gid != 0 || (st.st_mode & 07777) != 0755)
+		return 0;
+	rc = place_find_data(dir, err);
+	if (rc == 0 && fchmod(dir, wanted->st_mode) == 0)
+		(void)!fchown(dir, wanted->st_uid, wanted->st_gid);
+	return JACO_MIN(rc, 0);
+}
+
+/* It gets its name last, so that an interrupted run leaves no file with the wrong owner. */
+static int place_create_file(int dir, const char *name, const struct stat *wanted,
+			     struct jaco_err *err)
+{
+	jaco_auto(names_fd) int fd = -1;
+	char staged[NAME_MAX + 1];
+
+	(void)jaco_str_format(staged, sizeof(staged), PLACE_SEEDING ".%.200s", name);
+	(void)unlinkat(dir, staged, 0);
+	fd = openat(dir, staged, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	if (fd >= 0 && fchmod(fd, wanted->st_mode) == 0)
+		(void)!fchown(fd, wanted->st_uid, wanted->st_gid);
+	if (fd < 0 || renameat(dir, staged, dir, name) < 0 || fsync(dir) < 0)
+		return jaco_err_errno(err, "cannot create the file");
+	return 0;
+}
+
+int place_create(int base, const char *type, const char *name, const char *attrs,
+		 struct jaco_err *err)
+{
+	jaco_auto(names_fd) int dir = openat(base, "0", DIR_FLAGS);
+	struct stat wanted, st;
+
+	if (dir < 0) /* the node may have a file instead of the directory */
+		return errno == ENOTDIR ? 0 : jaco_err_errno(err, "cannot open the directory");
+	if (sscanf(attrs, "%u:%u:%u", &wanted.st_uid, &wanted.st_gid, &wanted.st_mode) != 3)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "malformed owner and mode");
+	if (jaco_str_eq(type, "directory"))
+		return place_create_directory(dir, &wanted, err);
+	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+		return 0;
+	if (errno != ENOENT)
+		return jaco_err_errno(err, "cannot look for the file");
+	if (jaco_str_eq(type, "file"))
+		return place_create_file(dir, name, &wanted, err);
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "the file is missing on this node. Copy it there, or add :ro to its "
+			    "mount so that apply sends it");
+}
+
 /* An earlier attempt of the same move may have used the name. */
 static int place_set_aside(int parent, const char *name, const char *kept)
 {

@@ -10,6 +10,15 @@
 /* Copy @base/0/seed to @base/1, unless that has data. */
 int place_seed(int base, struct jaco_err *err);
 
+/* Create a mount's source with the owner and mode in @attrs, "UID:GID:MODE" in decimal.  What
+ * exists stays as it is.  By @type:
+ *
+ *   directory  @base/0 is that directory, which the engine has just created if it was missing
+ *   file       @name in @base/0, empty
+ *   required   nothing: it is an error that @name is missing */
+int place_create(int base, const char *type, const char *name, const char *attrs,
+		 struct jaco_err *err);
+
 /* What @name in @parent is, if it cannot be replaced; else NULL. */
 const char *place_find_obstacle(int parent, const char *name);
 

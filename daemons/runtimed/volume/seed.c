@@ -4,17 +4,22 @@
 #include "daemons/runtimed/volume/seed.h"
 
 #include <dirent.h>
+#include <string.h>
+#include <sys/stat.h>
 
 #include "daemons/runtimed/copy/place.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/compose/compose.h"
 
 struct seed {
 	TAILQ_ENTRY(seed) entry;
 	struct runtimed *rt;
 	char path[JACO_PATH_MAX + 1];
+	bool is_creation; /* of a jaco_node_path, without files */
 	struct copier *copier;
 	bool is_done;
 	struct backoff backoff;
@@ -39,16 +44,26 @@ static bool seed_sees_data(const char *path)
 	return has_data && !is_partial;
 }
 
-static struct seed *seed_get(struct runtimed *rt, const char *path)
+/* Likewise.  An empty directory of root may be one that the engine has created. */
+static bool seed_sees_source(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 &&
+	       (!S_ISDIR(st.st_mode) || st.st_uid != 0 || seed_sees_data(path));
+}
+
+static struct seed *seed_get(struct runtimed *rt, const char *path, bool is_creation)
 {
 	struct seed *seed;
 
 	TAILQ_FOREACH(seed, &rt->seeds, entry)
-		if (jaco_str_eq(seed->path, path))
+		if (jaco_str_eq(seed->path, path) && seed->is_creation == is_creation)
 			return seed;
 	seed = jaco_alloc(sizeof(*seed));
 	seed->rt = rt;
-	seed->is_done = seed_sees_data(path);
+	seed->is_creation = is_creation;
+	seed->is_done = is_creation ? seed_sees_source(path) : seed_sees_data(path);
 	(void)jaco_str_copy(seed->path, sizeof(seed->path), path);
 	TAILQ_INSERT_TAIL(&rt->seeds, seed, entry);
 	return seed;
@@ -73,32 +88,72 @@ static void seed_on_failure(void *ctx, const struct jaco_err *err)
 {
 	struct seed *seed = ctx;
 
-	(void)jaco_str_format(seed->error, sizeof(seed->error),
-			      "cannot write the first files of %.200s: %s", seed->path, err->text);
+	(void)jaco_str_format(seed->error, sizeof(seed->error), "cannot %s %.200s: %s",
+			      seed->is_creation ? "mount" : "write the first files of", seed->path,
+			      err->text);
 	backoff_fail(&seed->backoff, runtimed_now(seed->rt), BACKOFF_RESTART_MAX_MS);
 	unpack_doubt(seed->rt);
 	seed_stop(seed);
 }
 
-static bool seed_directory(struct runtimed *rt, const struct jaco_directory *directory,
-			   bool may_start, struct sent_wait *out)
+static void seed_run(struct seed *seed, const struct copier_spec *spec, bool may_start,
+		     struct sent_wait *out)
 {
 	static const struct copier_ops ops = {.on_output = seed_on_done,
 					      .on_failure = seed_on_failure};
-	struct seed *seed = seed_get(rt, directory->path);
-	bool is_due = backoff_is_due(&seed->backoff, runtimed_now(rt));
+	bool is_due = backoff_is_due(&seed->backoff, runtimed_now(seed->rt));
+
+	*out = (struct sent_wait){.error = seed->error[0] ? seed->error : NULL,
+				  .retry_ms = is_due ? 0 : seed->backoff.next_ms};
+	if (may_start && is_due && !seed->copier)
+		seed->copier = copier_begin(seed->rt, spec, &ops, seed);
+}
+
+static bool seed_directory(struct runtimed *rt, const struct jaco_directory *directory,
+			   bool may_start, struct sent_wait *out)
+{
+	struct seed *seed = seed_get(rt, directory->path, false);
 	const char *volumes[2] = {NULL, directory->path};
 	struct copier_spec spec = {.task = "seed", .volumes = volumes, .n_volumes = 2};
 
 	if (seed->is_done)
 		return true;
 	volumes[0] = unpack_volume(rt, directory->seed, may_start, out);
-	if (!volumes[0])
-		return false;
-	*out = (struct sent_wait){.error = seed->error[0] ? seed->error : NULL,
-				  .retry_ms = is_due ? 0 : seed->backoff.next_ms};
-	if (may_start && is_due && !seed->copier)
-		seed->copier = copier_begin(rt, &spec, &ops, seed);
+	if (volumes[0])
+		seed_run(seed, &spec, may_start, out);
+	return false;
+}
+
+/* The engine would create a directory that belongs to root, also for a file. */
+static bool seed_create(struct runtimed *rt, const struct jaco_node_path *one, bool may_start,
+			struct sent_wait *out)
+{
+	struct seed *seed = seed_get(rt, one->path, true);
+	const char *name = strrchr(one->path, '/') + 1;
+	char dir[JACO_PATH_MAX + 1], attrs[40];
+	const char *volumes[] = {dir}, *args[] = {jaco_compose_path_type(one->type), name, attrs};
+	struct copier_spec spec = {.task = "create",
+				   .volumes = volumes,
+				   .n_volumes = 1,
+				   .args = {args, JACO_ARRAY_SIZE(args)}};
+
+	if (seed->is_done)
+		return true;
+	(void)jaco_str_copy(dir, sizeof(dir), one->path);
+	if (one->type != JACO_PATH_DIRECTORY)
+		dir[name - one->path] = '\0';
+	(void)jaco_str_format(attrs, sizeof(attrs), "%u:%u:%u", one->uid, one->gid, one->mode);
+	seed_run(seed, &spec, may_start, out);
+	return false;
+}
+
+/* Does @slot mount @path, or something in it? */
+static bool seed_is_mounted(const struct slot *slot, const char *path)
+{
+	for (size_t i = 0; slot->service && i < slot->service->n_mounts; i++)
+		if (slot->service->mounts[i].type == JACO_MOUNT_BIND &&
+		    jaco_path_is_below(slot->service->mounts[i].source, path))
+			return true;
 	return false;
 }
 
@@ -114,19 +169,33 @@ static const struct jaco_directory *seed_of_mount(const struct slot *slot, size_
 
 bool seed_is_ready(const struct slot *slot, bool may_start, struct sent_wait *out)
 {
+	const struct jaco_manifest *manifest = slot->spec->manifest;
+
 	for (size_t i = 0; i < slot->service->n_mounts; i++) {
 		const struct jaco_directory *directory = seed_of_mount(slot, i);
 
 		if (directory && !seed_directory(slot->rt, directory, may_start, out))
 			return false;
 	}
+	for (size_t i = 0; !slot->is_filling && !slot->service->backup && i < manifest->n_paths;
+	     i++) {
+		const struct jaco_node_path *one = &manifest->paths[i];
+
+		if (one->type != JACO_PATH_IMPORTED && seed_is_mounted(slot, one->path) &&
+		    !seed_create(slot->rt, one, may_start, out))
+			return false;
+	}
 	return true;
 }
 
+/* A source that is mounted exists, so a release needs no helper for it. */
 static bool seed_is_awaited(const struct seed *seed)
 {
 	const struct slot *slot;
 
+	TAILQ_FOREACH(slot, &seed->rt->slots, entry)
+		if (seed->is_creation && seed_is_mounted(slot, seed->path))
+			return true;
 	TAILQ_FOREACH(slot, &seed->rt->slots, entry)
 		for (size_t i = 0; slot->service && !slot->has_container &&
 				   slot->intent == PLAN_RUN && i < slot->service->n_mounts;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * seed.h - gives a writable directory its first files if it is missing or empty on this node. */
+ * seed.h - gives a writable directory its first files if it is missing or empty on this node, and
+ * creates other missing sources with the type, owner and mode that they have on the client. */
 #pragma once
 
 #include "daemons/runtimed/image/sent.h"

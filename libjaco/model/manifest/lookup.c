@@ -36,3 +36,13 @@ const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest 
 	}
 	return NULL;
 }
+
+const struct jaco_node_path *jaco_manifest_path(const struct jaco_manifest *manifest,
+						const char *name)
+{
+	for (size_t i = 0; i < manifest->n_paths; i++)
+		if (jaco_str_eq(manifest->paths[i].source, name) ||
+		    jaco_str_eq(manifest->paths[i].path, name))
+			return &manifest->paths[i];
+	return NULL;
+}

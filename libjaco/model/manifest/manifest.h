@@ -28,6 +28,7 @@
 #define JACO_ANONYMOUS_KEY    "x-jaco-anonymous"
 #define JACO_IMAGES_KEY       "x-jaco-platforms" /* images of a service, by platform */
 #define JACO_DIRECTORIES_KEY  "x-jaco-directories" /* struct jaco_directory, by name */
+#define JACO_PATHS_KEY        "x-jaco-paths"       /* struct jaco_node_path, by source */
 #define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
@@ -144,6 +145,22 @@ struct jaco_volume {
 	struct jaco_pos pos;
 };
 
+enum jaco_path_type {
+	JACO_PATH_DIRECTORY, /* the node creates it if it is missing */
+	JACO_PATH_FILE,      /* the same; it starts empty */
+	JACO_PATH_REQUIRED,  /* a file whose content was not sent: the node must have it */
+	JACO_PATH_IMPORTED,  /* programs of the node may update it, so it is never sent */
+};
+
+/* A source next to the compose file that is mounted by its path, and needs more than that path. */
+struct jaco_node_path {
+	const char *source; /* relative to jaco.yaml: "./app.db" */
+	const char *path;   /* on the node */
+	enum jaco_path_type type;
+	uint32_t uid, gid, mode; /* of what is created */
+	const char *node;        /* JACO_PATH_IMPORTED: the node that has it */
+};
+
 /* A cluster-wide or host port with the service behind it. */
 struct jaco_published {
 	const char *service;
@@ -168,6 +185,8 @@ struct jaco_manifest {
 	size_t n_volumes;
 	struct jaco_directory *directories; /* all that some service writes to */
 	size_t n_directories;
+	struct jaco_node_path *paths; /* those that some service mounts, parents first */
+	size_t n_paths;
 	struct jaco_published *published; /* sorted by published port, protocol */
 	size_t n_published;
 	bool has_backup;    /* backup: is written, also as off */
@@ -211,6 +230,7 @@ typedef int (*jaco_manifest_read_fn)(void *ctx, const char *path, struct jaco_ar
 struct jaco_file_info {
 	uint64_t bytes;
 	uint32_t mode; /* permission bits */
+	uint32_t uid, gid;
 };
 
 /* What a service of the deployed revision has at a place in its containers. */
@@ -281,6 +301,9 @@ struct jaco_manifest_options {
 	bool is_strict;   /* warnings are errors */
 	bool is_at_home;  /* the only node has the caller's files */
 	bool is_remote;   /* no node has them */
+	const char *imported_on; /* the node on which docker compose has run the files, or NULL */
+	/* Sources whose data is that of the deployed revision at another path: "./new" -> path. */
+	struct jaco_pairs kept_paths;
 	/* The files may be those of a revision.  Its compose file has what environment: and
 	 * error_pages: of jaco.yaml named, so these are not read. */
 	bool has_no_directory;
@@ -296,6 +319,8 @@ struct jaco_manifest_options {
 	 * NULL: directories stay where they are. */
 	int (*list)(void *ctx, const char *path, struct jaco_arena *arena,
 		    struct jaco_strings *out_names);
+	/* With imported_on: are the files at @path those of a Git checkout, and unchanged? */
+	bool (*is_tracked)(void *ctx, const char *path);
 	/* The deployed revision, or NULL.  The callback may be NULL too. */
 	const struct jaco_manifest *(*deployed)(void *ctx, const char *deployment);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
@@ -309,6 +334,12 @@ struct jaco_manifest_options {
 		     struct jaco_err *err);
 };
 
+/* A bind mount of what is next to the compose file, whatever has become of it. */
+struct jaco_source {
+	const char *service, *target;
+	const char *source; /* relative to jaco.yaml: "./data" */
+};
+
 struct jaco_resolved {
 	const struct jaco_manifest *manifest;
 	struct jaco_document jaco; /* literal bytes of jaco.yaml: send this */
@@ -320,6 +351,8 @@ struct jaco_resolved {
 	const char *env; /* which variables are from a .env that nobody names; NULL: none */
 	const char *original; /* the name in jaco.yaml, if --name is another one; else NULL */
 	struct jaco_strings profiles; /* of chosen services: service, profile, service, ... */
+	struct jaco_source *sources;
+	size_t n_sources;
 };
 
 /* Where people wrote what stands at @line and @column of the resolved compose document; file NULL
@@ -348,6 +381,10 @@ const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manif
 /* @name may also be its path, or its source. */
 const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,
 						     const char *name);
+
+/* @name is its source or its path. */
+const struct jaco_node_path *jaco_manifest_path(const struct jaco_manifest *manifest,
+						const char *name);
 
 /* A member's engine, as far as its node has told. */
 struct jaco_engine_fact {

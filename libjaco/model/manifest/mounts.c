@@ -34,18 +34,22 @@ static enum jaco_mounts_role mounts_target_role(const char *target)
 						  : JACO_MOUNTS_DATA;
 }
 
-/* Directories of the host itself, such as /tmp or /run/x, are never renamed. */
-static bool mounts_is_replaceable(const struct jaco_service *service, const char *path)
+bool jaco_mounts_is_system(const char *path)
 {
 	static const char *const system[] = {"/dev", "/etc",     "/proc", "/run",
 					     "/sys", "/var/run", NULL};
 
+	return mounts_is_below(path, system) || jaco_str_eq(path, "/tmp") || jaco_str_eq(path, "/");
+}
+
+/* Directories of the host itself are never renamed. */
+static bool mounts_is_replaceable(const struct jaco_service *service, const char *path)
+{
 	for (size_t i = 0; i < service->n_mounts; i++)
 		if (mounts_is_named(&service->mounts[i]) &&
 		    mounts_target_role(service->mounts[i].target) == JACO_MOUNTS_DATA)
 			return false;
-	return !mounts_is_below(path, system) && !jaco_str_eq(path, "/tmp") &&
-	       !jaco_str_eq(path, "/") && !strchr(path, ':');
+	return !jaco_mounts_is_system(path) && !strchr(path, ':');
 }
 
 enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The shop as docker compose runs it, with data, becomes a deployment on two nodes: with its data, where that
 lies, and back."""
+import json
 import os
 import re
+import shutil
 import subprocess
 
 import pytest
@@ -189,3 +191,47 @@ def test_data_left_behind_is_reported_with_a_way_to_reuse_it(cluster):
     n1.apply(write_manifest(n1, "books", ONE % line[1], "deployment: books\nacme: off\n"))
     assert n1.do("exec", "books/db", "--", "cat", "/data/note") == "kept\n"
     n1.delete("books")
+
+
+def test_imported_projects_keep_their_networks_and_the_files_that_the_server_renews(cluster, tmp_path):
+    """The application comes first, though it joins the default network of the database's project."""
+    n1 = cluster.n1
+    service = {"image": "jaco/test:1", "stop_signal": "SIGKILL"}
+    projects = {"base": {"services": {"db": service}},
+                "mail": {"services": {"smtp": dict(service, networks=["base_default"],
+                                                   volumes=["./certs:/certs:ro", "./main.cf:/main.cf:ro"])},
+                         "networks": {"base_default": {"external": True}}}}
+
+    def inside(name, *argv):
+        r = subprocess.run(n1.enter(*argv), env=dict(os.environ, DOCKER_HOST="unix://" + n1.socket), cwd=tmp_path / name,
+                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
+        assert r.returncode == 0, r.stdout
+        return r.stdout
+
+    (tmp_path / "base").mkdir()
+    (tmp_path / "mail/certs").mkdir(parents=True)
+    for name in "certs/README", "certs/cert.pem", "main.cf":
+        (tmp_path / "mail" / name).write_text("old\n")
+    inside("mail", "sh", "-c", "git init -q && git add main.cf certs/README")
+    for name, project in projects.items():
+        (tmp_path / name / "docker-compose.yml").write_text(json.dumps({"version": "3", **project}))
+        inside(name, "/usr/bin/docker-compose", "up", "-d")
+
+    jaco = (JACO, "--root", n1.root)
+    said = inside("mail", *jaco, "import", "mail", "--dry-run")
+    assert "project base shares the network base_default" in said and "jaco import base" in said, said
+    assert re.search(r"mount ./certs +the path %s/mail/certs on n1" % tmp_path, said), said
+    assert re.search(r"mount ./main.cf +copy", said), said
+    assert "base_default" not in n1.do("net")
+    inside("mail", *jaco, "import", "mail", "--yes", "--wait")
+    assert "warning" not in inside("base", *jaco, "import", "base", "--yes", "--wait")
+    wait_for("the database", lambda: n1.do("exec", "mail/smtp", "--", "/bin/kit", "probe", "tcp", "db", "8080") or True)
+
+    (tmp_path / "mail/certs/cert.pem").write_text("new\n")
+    assert n1.do("exec", "mail/smtp", "--", "cat", "/certs/cert.pem") == "new\n"
+    for name in projects:
+        assert "is up to date" in inside(name, *jaco, "apply")
+    shutil.copytree(tmp_path / "mail", tmp_path / "checkout", ignore=shutil.ignore_patterns("cert.pem"))
+    assert "where it was imported" in inside("checkout", *jaco, "diff", "--exit-code")
+    for name in projects:
+        n1.delete(name)

@@ -143,6 +143,19 @@ def test_net_shows_the_members_and_net_can_knows_them(three):
             wait_for("the verdict", lambda: host.jaco("net", "can", source, target).returncode == status)
 
 
+def test_a_staging_copy_is_reached_only_under_its_qualified_name(three):
+    compose = 'services: {api: {image: "jaco/test:1", stop_signal: KILL}}\nnetworks: {default: {name: databases, external: true}}\n'
+    path = write_manifest(three.n1, "api", compose, "deployment: live\nservices:\n" + ON % ("api", "n2"))
+    client = boxes(three, "wiki/web")[0]
+    three.n1.do("apply", path, "--name", "staging", "--wait")
+    expect_name(client, "api.staging", *boxes(three, "staging/api"))
+    assert "rcode 3" in resolve(client, "api")
+    three.n1.apply(path)
+    expect_name(client, "api", *boxes(three, "live/api"))
+    for name in "staging", "live":
+        three.n1.delete(name)
+
+
 def test_a_member_that_leaves_is_cut_off_and_the_others_outlive_the_declarer(three):
     shop, wiki = boxes(three, "shop/web"), boxes(three, "wiki/web")
     pairs = [(box, address) for box in wiki for other in shop for address in other.both["databases"]]

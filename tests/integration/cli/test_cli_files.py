@@ -91,10 +91,11 @@ def test_text_files_are_inlined_even_for_writable_mounts(work):
     # databases run what lies there
     for source in "nginx.conf:/docker-entrypoint-initdb.d/1.sql", "conf.d:/docker-entrypoint-initdb.d/":
         assert config("./" + source) == (1, ""), source
+    assert config("./log:/log") == (0, "")      # it is empty, so the node creates it
     # data, and what no container could write if it were sent
     as_file = "if the container only reads the file, add :ro"
     for volumes, more, remedy in (
-            ("./app.db:/app.db", "", as_file), ("./log:/log", "", as_file),
+            ("./app.db:/app.db", "", as_file),
             ("'data:/data', './nginx.conf:/data/redis.conf'", "", as_file),
             ("./nginx.conf:/run/a", ", tmpfs: '/run:size=1m'", as_file),
             ("./nginx.conf:/a", ", read_only: true", as_file)):

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which applies make a deployment a member of a shared network, and which must not."""
 import json
+import subprocess
 
 import msgpack
 import pytest
 
-from lab_raftds import Cluster, audit, cluster, fails, jaco, wait  # noqa: F401 - one is a fixture
+from lab_raftds import JACO, Cluster, audit, cluster, fails, jaco, wait  # noqa: F401 - one is a fixture
 from lab_remote import Remote, issue
 
 
@@ -149,6 +150,61 @@ def test_a_copy_of_the_declaring_files_stays_private_even_with_strict(node, tmp_
         jaco(node, "apply", str(tmp_path), "--name", name, "--strict", "--no-wait")
     assert members(node)["backend"] == ["production"]
     assert "production declares it; to join it, add external" in warnings(apply(node.rpc(), "copy", "name: backend"))
+
+
+def test_the_original_gets_its_network_after_a_copy_has_declared_it(node):
+    rpc = node.rpc()
+    assert "as a copy" in effects(apply(rpc, "trial", "name: inner", renamed=True))[0]
+    assert not warnings(apply(rpc, "real", "name: inner", renamed=False))
+    assert effects(apply(rpc, "trial", "name: inner", renamed=True)) == ["leaves the shared network inner"]
+    assert members(node)["inner"] == ["real"]
+
+
+def test_the_plan_says_who_gets_a_name_and_who_loses_it(node):
+    def names(deployment, service, network=joins("names"), **more):
+        answer = node.rpc().call("deploy.apply", jaco=b"deployment: " + deployment.encode(),
+                                 compose=compose(network).replace(b"web:", service.encode() + b":"), **more)
+        return {c["object"]: c["effect"] for c in answer.get("changes", ()) if c["object"].startswith("name ")}
+
+    jaco(node, "net", "create", "names")
+    assert names("front", "nginx") == names("beta", "api", renamed=True) == names("first", "api") == {}
+    assert names("second", "api") == {"name api": "in network names it stays with first; this one is api.second"}
+    assert names("first", "rest") == {
+        "name api": "in network names it moves from first to second; used by beta, front, second"}
+    assert names("second", "api", None) == {"name api": "beta, first, front can no longer reach api.second in network names"}
+
+
+def test_stop_delete_and_apply_name_the_deployments_that_use_a_service(node):
+    def warned(*argv):
+        return subprocess.run([JACO, "--socket", node.path(), *argv], stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=120, check=True).stderr
+
+    rpc = node.rpc()
+    apply(rpc, "sso", "name: login")
+    rpc.call("deploy.apply", jaco=b"deployment: crm\n", compose=compose(joins("login")).replace(b"web:", b"app:"))
+    apply(rpc, "docs", None, overlay="routes: [{domain: docs.test, service: web, port: 80, "
+                                     "forward_auth: {url: 'http://web.sso:9091/'}}]")
+    plan = rpc.call("deploy.apply", jaco=b"deployment: sso\n", compose=compose("name: login").replace(b"web:", b"auth:"),
+                    dry_run=True)
+    effect = {change["object"]: change.get("effect") for change in plan["changes"]}
+    assert "crm can no longer reach web.sso" in effect["name web"] and "routes of docs" in effect["login service web"]
+    for argv in ("stop", "sso"), ("delete", "sso", "--yes"):
+        said = warned(*argv)
+        assert "crm will no longer reach web of sso in network login" in said and "routes of docs" in said, said
+    assert "warning" not in warned("stop", "docs")
+
+
+def test_only_an_administrator_shares_a_network_under_its_compose_name(node):
+    rpc = node.rpc()
+    apply(rpc, "private", "")
+    apply(rpc, "prowler", "name: private_net")
+    assert not apply(rpc, "private", "")["changed"]
+    apply(rpc, "owner", "", networks=["owner_net"])
+    apply(rpc, "guest", joins("owner_net"))
+    assert not apply(rpc, "owner", "")["changed"] and members(node)["owner_net"] == ["guest", "owner"]
+    confined = Remote(node, issue(node, "lodger", deployments=["lodger"]))
+    apply(confined, "lodger", "", networks=["lodger_net"])
+    assert "lodger_net" not in members(node)
 
 
 def test_a_preview_neither_joins_nor_declares(node, tmp_path):

@@ -387,6 +387,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 		if (options->checkout && options->place)
 			jaco_client_place_mounts(&client, root);
 		jaco_client_list_directories(&client, root);
+		jaco_client_list_sources(&client, root, &resolved);
 	}
 	resolved.env = jaco_client_tell_env(&client);
 	is_assumed = jaco_client_assume_backend(&client, jaco);

@@ -22,6 +22,16 @@ struct jaco_client_directory {
 	bool is_deployed; /* the deployed revision mounts a path of the node there */
 };
 
+/* A bind mount of what is next to the compose file. */
+struct jaco_client_source {
+	struct jaco_source s;
+	const char *path;            /* on this machine */
+	struct jaco_yaml_node *item; /* of volumes: */
+	bool is_written;
+	struct jaco_node_path
+		imported; /* its path is NULL unless it stays what it was imported as */
+};
+
 struct jaco_client {
 	const struct jaco_manifest_options *options;
 	struct jaco_arena *arena;
@@ -49,6 +59,8 @@ struct jaco_client {
 	size_t n_shipped;               /* bytes of files that containers read, bounded */
 	struct jaco_client_directory *directories; /* none contains another */
 	size_t n_directories;
+	struct jaco_client_source *sources;
+	size_t n_sources;
 };
 
 /* Make @jaco that of the preview that the options name (client_preview.c). */
@@ -64,6 +76,9 @@ void jaco_client_render_jaco(struct jaco_client *client, const struct jaco_yaml_
 /* Is @path in the options' checkout?  Mounts of such paths get their places (client_places.c). */
 bool jaco_client_is_placed(const struct jaco_client *client, const char *path);
 void jaco_client_place_mounts(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* Constrain @service to the node @host. */
+void jaco_client_pin(struct jaco_arena *arena, struct jaco_yaml_node *service, const char *host);
 
 /* Correct the errors about backups and standbys of directories that have committed files. */
 void jaco_client_explain_places(struct jaco_client *client);
@@ -129,7 +144,31 @@ void jaco_client_fold_hooks(struct jaco_client *client, struct jaco_yaml_node *s
 /* Bind mounts of what lies on the client: shipped, or told to be a path of the nodes. */
 void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services);
 
+/* --- client_sources.c --- */
+
+/* Remember the mount @item before it is folded.  The result is valid until the next call. */
+struct jaco_client_source *jaco_client_add_source(struct jaco_client *client, const char *service,
+						  struct jaco_yaml_node *item, const char *path,
+						  const char *target);
+
+/* Keep @source a path of the node that it was imported on, if it should be.  Returns that node. */
+const char *jaco_client_keep_imported(struct jaco_client *client,
+				      struct jaco_client_source *source);
+
+/* Is the writable source at @path a file that starts empty on its node? */
+bool jaco_client_is_created(const struct jaco_client *client, const char *path);
+
+/* Last: write what the nodes must know about the sources into @root, and list them in @out. */
+void jaco_client_list_sources(struct jaco_client *client, struct jaco_yaml_node *root,
+			      struct jaco_resolved *out);
+
 /* --- client_directories.c --- */
+
+/* @path as seen from the directory of jaco.yaml: "./data", "../shared" or ".". */
+const char *jaco_client_relative(const struct jaco_client *client, const char *path);
+
+/* The deployed revision, or NULL. */
+const struct jaco_manifest *jaco_client_deployed(const struct jaco_client *client);
 
 void jaco_client_add_directory(struct jaco_client *client, const char *path, const char *service,
 			       struct jaco_pos pos, bool is_deployed);

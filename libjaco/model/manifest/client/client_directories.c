@@ -8,6 +8,7 @@
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 #define NAME_CHARS 32 /* leaves room for the names of backup jobs */
 
@@ -16,8 +17,7 @@ static bool directories_contains(const char *dir, const char *path)
 	return jaco_str_starts(path, dir) && strchr("/:", path[strlen(dir)]);
 }
 
-/* @path as seen from the directory of jaco.yaml: "./data", "../shared" or ".". */
-static const char *directories_relative(const struct jaco_client *client, const char *path)
+const char *jaco_client_relative(const struct jaco_client *client, const char *path)
 {
 	const struct jaco_manifest_options *options = client->options;
 	struct jaco_arena *arena = client->arena;
@@ -54,7 +54,7 @@ void jaco_client_add_directory(struct jaco_client *client, const char *path, con
 		client->directories = jaco_arena_alloc_n(client->arena, COMPOSE_DIRECTORIES_MAX,
 							 sizeof(*client->directories));
 	client->directories[kept] = (struct jaco_client_directory){
-		.d = {.source = directories_relative(client, path), .path = path, .pos = pos},
+		.d = {.source = jaco_client_relative(client, path), .path = path, .pos = pos},
 		.service = service,
 		.is_deployed = is_deployed};
 	client->n_directories = kept + 1;
@@ -86,7 +86,7 @@ void jaco_client_refuse_parcel(struct jaco_client *client, struct jaco_pos pos, 
 			    "cannot send the mounted files: %.400s", err->text);
 }
 
-static const struct jaco_manifest *directories_read_deployed(const struct jaco_client *client)
+const struct jaco_manifest *jaco_client_deployed(const struct jaco_client *client)
 {
 	const struct jaco_manifest_options *options = client->options;
 
@@ -95,7 +95,7 @@ static const struct jaco_manifest *directories_read_deployed(const struct jaco_c
 
 static void directories_seed(struct jaco_client *client, struct jaco_client_directory *one)
 {
-	const struct jaco_manifest *deployed = directories_read_deployed(client);
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
 	const struct jaco_directory *before =
 		deployed ? jaco_manifest_directory(deployed, one->d.source) : NULL;
 	struct jaco_parcel parcel = {
@@ -184,8 +184,13 @@ static const char *directories_derive_path(struct jaco_arena *arena,
 /* NULL if @source is new. */
 static const char *directories_find_deployed_path(struct jaco_client *client, const char *source)
 {
-	const struct jaco_manifest *deployed = directories_read_deployed(client);
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
+	const char *kept = jaco_pairs_get(&client->options->kept_paths, source);
+	const struct jaco_directory *same =
+		deployed ? jaco_manifest_directory(deployed, source) : NULL;
 
+	if (kept || same)
+		return kept ? kept : same->path;
 	for (size_t i = 0; deployed && i < deployed->n_directories; i++) {
 		const struct jaco_directory *before = &deployed->directories[i];
 		const char *path = directories_derive_path(client->arena, before, source);

@@ -4,8 +4,8 @@
  * that has no such file.  What it only reads is sent: in the document if it is small, else as an
  * image.  So is a text that it might write, of which each container has a copy, unless the file
  * itself is on every node that may run it, or the containers of the last revision wrote to it.  A
- * writable directory is data (client_directories.c).  The rest stays a path of the node, with a
- * warning. */
+ * writable directory is data (client_directories.c).  What an import found outside Git stays on
+ * its node (client_sources.c).  The rest stays a path of the node, with a warning. */
 #include <stdio.h>
 #include <string.h>
 
@@ -524,6 +524,26 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 
 /* -- one mount after another ---------------------------------------------------------------- */
 
+/* What services write to is data anyway, and a database reads its scripts only once. */
+static void fold_source(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
+{
+	struct jaco_client *client = folding->client;
+	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
+	struct source source = read_source(client, item);
+	struct jaco_client_source *noted;
+	const char *node;
+
+	if (source_of(item)->path != JACO_YAML_PATH_BESIDE || *source.target != '/')
+		return;
+	noted = jaco_client_add_source(client, service->key, item, source.path, source.target);
+	noted->is_written = !source.is_read_only && !source.is_script;
+	if (source.is_script || is_written(&folding->written, source.path))
+		return;
+	node = jaco_client_keep_imported(client, noted);
+	if (node && !is_pinned(client, service->key))
+		jaco_client_pin(client->arena, service->value, node);
+}
+
 static void fold_reader(struct folding *folding, const struct jaco_yaml_entry *service, size_t at)
 {
 	struct jaco_yaml_node *item = jaco_yaml_get(service->value, "volumes")->entries[at].value;
@@ -575,6 +595,8 @@ static void fold_rest(struct folding *folding, const struct jaco_yaml_entry *ser
 
 	if (is_as_written(client, &source) || jaco_client_is_placed(client, source.path) ||
 	    (!source.is_read_only && client->options->preview) || /* it is left out there */
+	    (is_beside && !source.is_read_only && !source.is_script &&
+	     jaco_client_is_created(client, source.path)) ||
 	    jaco_client_is_data(client, source.path, is_directory(client, source.path)))
 		return;
 	tell(client, item->pos, service->key,
@@ -605,6 +627,7 @@ void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_
 				  .told = JACO_VARS_INIT(client->arena),
 				  .obstacles = JACO_VARS_INIT(client->arena)};
 
+	fold_all(&folding, services, fold_source);
 	fold_all(&folding, services, fold_reader);
 	fold_all(&folding, services, fold_writer);
 	jaco_client_seed_directories(client);

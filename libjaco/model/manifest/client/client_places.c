@@ -61,6 +61,7 @@ static struct jaco_yaml_node *places_new_bind(struct jaco_arena *arena,
 	}
 	jaco_yaml_set(arena, item, "source", item->pos,
 		      jaco_yaml_new_text(arena, bind.source, item->pos));
+	jaco_yaml_get(item, "source")->path = jaco_yaml_get(like, "source")->path;
 	jaco_yaml_set(arena, item, "target", item->pos,
 		      jaco_yaml_new_text(arena, bind.target, item->pos));
 	return item;
@@ -99,13 +100,16 @@ static struct jaco_yaml_node *places_ensure(struct jaco_arena *arena, struct jac
 	return value && value->kind == kind ? value : NULL;
 }
 
-static void places_pin(struct jaco_arena *arena, struct jaco_yaml_node *service, const char *host)
+void jaco_client_pin(struct jaco_arena *arena, struct jaco_yaml_node *service, const char *host)
 {
 	struct jaco_yaml_node *node = places_ensure(arena, service, "deploy", JACO_YAML_MAP);
 	const char *constraint = jaco_arena_printf(arena, "node.hostname == %s", host);
 
 	node = places_ensure(arena, node, "placement", JACO_YAML_MAP);
 	node = places_ensure(arena, node, "constraints", JACO_YAML_SEQ);
+	for (size_t i = 0; node && i < node->n; i++)
+		if (jaco_str_eq(node->entries[i].value->text, constraint))
+			return;
 	if (node)
 		jaco_yaml_append(arena, node, NULL, node->pos,
 				 jaco_yaml_new_text(arena, constraint, node->pos));
@@ -139,7 +143,7 @@ static void places_rewrite_service(struct jaco_arena *arena, struct jaco_yaml_no
 		}
 	}
 	if (host)
-		places_pin(arena, service, host);
+		jaco_client_pin(arena, service, host);
 }
 
 static struct jaco_yaml_node *places_get_device(const struct jaco_yaml_node *volume)

@@ -424,6 +424,7 @@ static const struct jaco_key_row document_rows[] = {
 	{JACO_FOLLOWED_KEY, JACO_HONOURED, fill_followed, 0, NULL},
 	{JACO_PAGES_KEY, JACO_HONOURED, jaco_compose_fill_pages,
 	 offsetof(struct compose_doc, error_pages), NULL},
+	{JACO_PATHS_KEY, JACO_HONOURED, jaco_compose_fill_paths},
 	{"x-jaco-volumes", JACO_HONOURED, fill_kept},
 	{NULL},
 };

@@ -87,6 +87,8 @@ struct compose_doc {
 	size_t n_volumes;
 	struct jaco_directory *directories;
 	size_t n_directories;
+	struct jaco_node_path *paths;
+	size_t n_paths;
 	struct compose_blob *blobs;
 	size_t n_blobs;
 	struct jaco_pairs error_pages;
@@ -117,6 +119,9 @@ jaco_fill_fn jaco_compose_fill_pages;
 #define COMPOSE_DIRECTORIES_MAX    64
 #define COMPOSE_DIRECTORY_PATH_MAX 255
 jaco_fill_fn jaco_compose_fill_directories; /* @out is the compose_doc */
+#define COMPOSE_PATHS_MAX 256
+jaco_fill_fn jaco_compose_fill_paths;                         /* @out is the compose_doc */
+const char *jaco_compose_path_type(enum jaco_path_type type); /* as written: "file" */
 jaco_fill_fn jaco_compose_fill_configs;
 jaco_fill_fn jaco_compose_fill_secrets;
 jaco_fill_fn jaco_compose_fill_networks;

@@ -7,13 +7,13 @@
 #include "libjaco/model/manifest/resolve/resolve.h"
 
 /* Admission checks mounts, so a directory that no service mounts must have no effect. */
-static bool directories_is_written(const struct compose_doc *doc, const char *path)
+static bool directories_is_mounted(const struct compose_doc *doc, const char *path, bool must_write)
 {
 	for (size_t i = 0; i < doc->n_services; i++)
 		for (size_t k = 0; k < doc->services[i]->s.n_mounts; k++) {
 			const struct jaco_mount *mount = &doc->services[i]->s.mounts[k];
 
-			if (mount->type == JACO_MOUNT_BIND && !mount->read_only &&
+			if (mount->type == JACO_MOUNT_BIND && !(must_write && mount->read_only) &&
 			    jaco_str_eq(mount->source, path))
 				return true;
 		}
@@ -31,6 +31,21 @@ static void directories_link(const struct jaco_manifest *manifest, struct jaco_m
 	}
 }
 
+static void directories_resolve_paths(struct resolve *resolve)
+{
+	const struct compose_doc *doc = resolve->compose;
+	struct jaco_manifest *manifest = resolve->manifest;
+
+	manifest->paths = jaco_arena_alloc_n(resolve->read->arena, doc->n_paths + 1,
+					     sizeof(*manifest->paths));
+	for (size_t i = 0; i < doc->n_paths; i++)
+		if (directories_is_mounted(doc, doc->paths[i].path,
+					   doc->paths[i].type != JACO_PATH_IMPORTED))
+			manifest->paths[manifest->n_paths++] = doc->paths[i];
+	jaco_sort_by_text(manifest->paths, manifest->n_paths, sizeof(*manifest->paths),
+			  offsetof(struct jaco_node_path, path));
+}
+
 void jaco_resolve_directories(struct resolve *resolve)
 {
 	const struct compose_doc *doc = resolve->compose;
@@ -39,10 +54,11 @@ void jaco_resolve_directories(struct resolve *resolve)
 	manifest->directories = jaco_arena_alloc_n(resolve->read->arena, doc->n_directories + 1,
 						   sizeof(*manifest->directories));
 	for (size_t i = 0; i < doc->n_directories; i++)
-		if (directories_is_written(doc, doc->directories[i].path) &&
+		if (directories_is_mounted(doc, doc->directories[i].path, true) &&
 		    !jaco_resolve_volume(resolve, doc->directories[i].name))
 			manifest->directories[manifest->n_directories++] = doc->directories[i];
 	for (size_t i = 0; i < doc->n_services; i++)
 		for (size_t k = 0; k < doc->services[i]->s.n_mounts; k++)
 			directories_link(manifest, &doc->services[i]->s.mounts[k]);
+	directories_resolve_paths(resolve);
 }

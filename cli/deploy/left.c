@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/deploy/left.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/deploy/mounted.h"
+#include "cli/deploy/pushed.h"
+#include "cli/terminal/out.h"
+#include "cli/volume/inventory.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/yaml/read.h"
+
+struct left {
+	const struct wire_left_data *data;
+	struct jaco_use now; /* what would replace it */
+	const char *deployment;
+};
+
+static bool left_is_volume(const struct left *left)
+{
+	return *left->data->place != '/';
+}
+
+/* A volume can stand for another volume, and a relative source for any path. */
+static bool left_can_take(const struct left *left)
+{
+	const struct jaco_use *now = &left->now;
+
+	if (now->mount->type == JACO_MOUNT_VOLUME)
+		return left_is_volume(left);
+	return !left_is_volume(left) && *now->name == '.' &&
+	       jaco_str_eq(now->mount->source, now->place);
+}
+
+/* The service may never have started.  A directory can only be checked on its own node. */
+static bool left_has_data(struct cli *cli, const struct left *left)
+{
+	const struct wire_left_data *data = left->data;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct inventory_users found;
+
+	if (left_is_volume(left))
+		return inventory_users(cli, data->node, data->place, false, &found, &ignored) < 0 ||
+		       found.exists;
+	return !jaco_str_eq(data->node, mounted_find_own_node(cli)) ||
+	       (mounted_has_files(data->place) && !pushed_is_committed(cli, data->place));
+}
+
+/* raftd has not heard of a volume that the user has only just created and filled. */
+static bool left_has_successor(struct cli *cli, const struct left *left)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct inventory seen;
+
+	if (left->now.mount->type != JACO_MOUNT_VOLUME ||
+	    cli_view(cli, &view, inventory_prefixes, NULL, NULL, &ignored) < 0)
+		return false;
+	seen = inventory_query(cli, &view);
+	for (size_t i = 0; i < seen.n; i++)
+		if (inventory_node_has(seen.v[i].volumes, left->now.place))
+			return true;
+	return false;
+}
+
+/* The cluster has no record of an absolute path, so it may have files. */
+static const char *left_describe(struct cli *cli, const struct left *left)
+{
+	const struct wire_left_data *data = left->data;
+	const struct jaco_use *now = &left->now;
+	const char *kind = *now->name == '/' ? "" : "an empty ", *name = now->name;
+
+	if (now->mount->type == JACO_MOUNT_VOLUME) {
+		kind = "an empty volume ";
+		name = jaco_str_eq(now->name, data->name) ? now->place : now->name;
+	} else if (!jaco_str_eq(now->place, now->mount->source)) {
+		name = now->mount->source;
+	}
+	return jaco_arena_printf(
+		&cli->arena,
+		"%s/%s would start with %s%.100s%s, and leave its data in %s%.150s on %s",
+		left->deployment, data->service, kind, name, *kind ? "" : ", which may be empty",
+		left_is_volume(left) ? "volume " : "", data->place, data->node);
+}
+
+/* A push and the dashboard have no options. */
+static const char *left_advise(struct cli *cli, const struct left *left)
+{
+	bool has_options = !pushed_checkout(cli) && !getenv("JACO_NO_FILES");
+	const char *take, *empty = "To start empty, add --no-adopt";
+
+	if (!has_options)
+		empty = "To start empty, first deploy once without that mount";
+	else if (!left_is_volume(left))
+		empty = "To start empty, or if you have moved the data, add --no-adopt";
+	if (has_options && left_can_take(left))
+		take = "add --adopt";
+	else if (left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
+		take = "save it with jaco cp, start empty, and copy it back";
+	else if (left_is_volume(left))
+		take = jaco_arena_printf(&cli->arena, "give the volume name: %.100s",
+					 left->data->place);
+	else
+		take = jaco_arena_printf(
+			&cli->arena, "stop the deployment and move the data to %.100s on that node",
+			left->now.mount->source);
+	return jaco_arena_printf(&cli->arena, "To take the data along, %s. %s", take, empty);
+}
+
+/* Returns 1 to take the data along, 0 to start empty.  An option decides for all data, so the user
+ * must hear of the rest too, once @err is set. */
+static int left_decide(struct cli *cli, const struct left *left, struct adopt_choice choice,
+		       bool dry_run, bool has_failed, struct jaco_err *err)
+{
+	const char *what = left_describe(cli, left);
+
+	if (choice.is_accepted && left_can_take(left))
+		return 1;
+	if (dry_run || has_failed) {
+		if (!cli->is_quiet && cli->format == CLI_TABLE)
+			fprintf(stderr, "warning: %s%s\n", out_printable(&cli->arena, what),
+				has_failed ? ""
+					   : out_printable(&cli->arena,
+							   jaco_arena_printf(
+								   &cli->arena,
+								   ", so jaco apply will stop. %s",
+								   left_advise(cli, left))));
+		return 0;
+	}
+	if (isatty(STDIN_FILENO) && cli->is_tty && !choice.is_accepted) {
+		printf("%s.\n", out_printable(&cli->arena, what));
+		if (left_can_take(left) &&
+		    cli_confirm(cli, "Take the data along?", "adopt", err) > 0)
+			return 1;
+		if (cli_confirm(cli, "Start empty?", "no-adopt", err) > 0)
+			return 0;
+	}
+	jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
+	jaco_err_detail(err, "hint", "%s", left_advise(cli, left));
+	return jaco_err_pass(err);
+}
+
+static void left_add_volume(struct cli *cli, const struct left *left, struct wire_apply *req)
+{
+	struct wire_pair *all = jaco_arena_alloc_n(&cli->arena, req->volumes.n + 1, sizeof(*all));
+
+	for (size_t i = 0; i < req->volumes.n; i++)
+		all[i] = req->volumes.v[i];
+	all[req->volumes.n++] = (struct wire_pair){left->now.name, left->data->place};
+	req->volumes.v = all;
+}
+
+static void left_add_path(struct cli *cli, const struct left *left, struct jaco_pairs *paths)
+{
+	paths->items =
+		jaco_arena_append(&cli->arena, paths->items, paths->n, sizeof(*paths->items));
+	paths->items[paths->n++] = (struct jaco_pair){left->now.name, left->data->place};
+	jaco_pairs_sort(paths);
+}
+
+/* Only the cluster knows what exists, but most applies need not ask it. */
+static bool left_is_possible(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	size_t n;
+
+	(void)jaco_sources_list_replaced(mounted_deployed(cli, manifest->deployment), manifest,
+					 &cli->arena, &n);
+	return n > 0;
+}
+
+int left_offer(struct cli *cli, struct deploy_request *request,
+	       const struct jaco_manifest *manifest, struct wire_apply *req, struct jaco_err *err)
+{
+	struct jaco_pairs *paths = &request->files.kept_paths;
+	size_t n_paths = paths->n;
+	struct wire_apply trial = *req;
+	struct wire_applied got;
+	bool has_failed = false;
+
+	if (request->adopt.is_declined || !left_is_possible(cli, manifest))
+		return 0;
+	trial.dry_run = true;
+	trial.plan = NULL;
+	if (cli_call(cli, &wire_raftd_deploy_apply, &trial, &got, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < got.left.n; i++) {
+		const struct wire_left_data *data = &got.left.v[i];
+		struct left left = {
+			.data = data,
+			.now = jaco_sources_get(manifest,
+						jaco_manifest_service(manifest, data->service),
+						data->target),
+			.deployment = manifest->deployment};
+		int rc;
+
+		if (left.now.kind != JACO_USE_DATA || !left_has_data(cli, &left) ||
+		    left_has_successor(cli, &left))
+			continue;
+		rc = left_decide(cli, &left, request->adopt, req->dry_run, has_failed, err);
+		has_failed |= rc < 0;
+		if (rc > 0 && left_is_volume(&left))
+			left_add_volume(cli, &left, req);
+		else if (rc > 0)
+			left_add_path(cli, &left, paths);
+	}
+	return has_failed ? jaco_err_pass(err) : paths->n > n_paths;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * left.h - stops an apply that would give a service an empty volume or directory instead of its
+ * data, and lets the user take that data along. */
+#pragma once
+
+#include "cli/deploy/deploy.h"
+
+/* Decide about each such volume or directory of @req, by request->adopt or by asking.  A dry run
+ * only warns.  Data that is taken along stays where it is, and the new name refers to it: volumes
+ * are added to @req, and directories to request->files.kept_paths.
+ *
+ * Returns 1 if the files must be read again, else 0.
+ * Errors: VALIDATION_FAILED - nobody has decided. */
+int left_offer(struct cli *cli, struct deploy_request *request,
+	       const struct jaco_manifest *manifest, struct wire_apply *req, struct jaco_err *err);

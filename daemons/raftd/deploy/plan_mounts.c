@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan_mounts.c - says in the plan what each new or changed mount is, on which node, and whether it
+ * starts empty.  Also finds the data that an empty volume or directory would replace. */
+#include <string.h>
+
+#include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/deploy/plan_rows.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/sources.h"
+#include "libjaco/wire/records.h"
+
+#define LEFT_MAX 8 /* def/raftd.def */
+#define KEPT_MAX 64
+
+struct mount_plan {
+	const struct apply *apply;
+	const struct jaco_manifest *old, *now; /* @old may be NULL */
+	struct jaco_arena *arena;
+	struct wire_strs members;
+	struct wire_dict directories; /* the recorded nodes, by path */
+	struct plan_rows *rows;
+	struct jaco_err *err; /* of the first read that failed */
+	int rc;
+};
+
+/* --- where data is --- */
+
+static int mounts_read_cluster(struct mount_plan *plan)
+{
+	struct store *store = &plan->apply->raftd->node.store;
+	struct jaco_arena *arena = plan->arena;
+	const char *prefix = jaco_keys_volume(
+		arena, jaco_arena_printf(arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
+	struct wire_dict *directories = &plan->directories;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	struct wire_node node;
+	int rc;
+
+	while ((rc = store_next(store, jaco_keys_node(arena, ""), key, &wire_node_desc, arena,
+				&node, NULL, plan->err)) > 0) {
+		plan->members.v =
+			jaco_arena_append(arena, plan->members.v, plan->members.n, sizeof(char *));
+		plan->members.v[plan->members.n++] = node.host;
+	}
+	key[0] = '\0';
+	while (rc >= 0 && (rc = store_next(store, prefix, key, &wire_kept_volume_desc, arena, &kept,
+					   NULL, plan->err)) > 0) {
+		directories->v = jaco_arena_append(arena, directories->v, directories->n,
+						   sizeof(*directories->v));
+		directories->v[directories->n++] = (struct wire_pair){kept.engine_name, kept.node};
+	}
+	return rc;
+}
+
+/* Where @service, which may be NULL, runs or last ran; NULL if nowhere. */
+static const char *mounts_find_home(struct mount_plan *plan, const struct jaco_service *service)
+{
+	const char *node = NULL;
+
+	if (service && plan->rc >= 0)
+		plan->rc =
+			directory_find_node(plan->apply->raftd, plan->arena, plan->now->deployment,
+					    service->name, &node, plan->err);
+	return node;
+}
+
+static const struct wire_mount_source *mounts_find_source(const struct mount_plan *plan,
+							  const char *service, const char *target)
+{
+	const struct wire_apply *req = plan->apply->req;
+
+	for (size_t i = 0; i < req->sources.n; i++)
+		if (jaco_str_eq(req->sources.v[i].service, service) &&
+		    jaco_str_eq(req->sources.v[i].target, target))
+			return &req->sources.v[i];
+	return NULL;
+}
+
+/* A node that is down reports nothing, so the last user of the volume counts too. */
+static const char *mounts_find_volume(struct mount_plan *plan, const char *engine_name)
+{
+	const char *home = mounts_find_home(plan, jaco_sources_find_user(plan->old, engine_name));
+
+	for (size_t i = 0; !home && i < plan->members.n; i++) {
+		jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
+
+		if (volume_is_on_node(plan->apply->raftd, &scratch, plan->members.v[i],
+				      engine_name))
+			return plan->members.v[i];
+	}
+	return home;
+}
+
+/* The node that has the data of @use already; NULL if none is known to. */
+static const char *mounts_find_data(struct mount_plan *plan, const struct jaco_use *use)
+{
+	const struct wire_apply *req = plan->apply->req;
+	const struct wire_mount_source *source;
+	const char *node;
+
+	if (use->mount->type == JACO_MOUNT_VOLUME)
+		return req->volumes_at && jaco_str_eq(wire_dict_get(&req->volumes, use->name),
+						      use->place)
+			       ? req->volumes_at
+			       : mounts_find_volume(plan, use->place);
+	node = mounts_find_home(plan, jaco_sources_find_user(plan->old, use->place));
+	if (!node)
+		node = wire_dict_get(&plan->directories, use->place);
+	source = mounts_find_source(plan, use->service->name, use->mount->target);
+	return node || !source ? node : source->node;
+}
+
+/* "n1", or words for it while the scheduler has not chosen. */
+static const char *mounts_describe_node(struct mount_plan *plan, const struct jaco_service *service)
+{
+	const struct wire_service *record = jaco_records_service(plan->apply->after, service->name);
+	const struct wire_service *old =
+		jaco_records_service(plan->apply->sharing.old, service->name);
+	const char *home;
+
+	if (plan->members.n == 1)
+		return plan->members.v[0];
+	if (service->hosts.n == 1)
+		return service->hosts.items[0];
+	for (size_t i = 0; i < service->n_constraints; i++)
+		if (service->constraints[i].subject == JACO_CONSTRAINT_HOSTNAME &&
+		    !service->constraints[i].is_negated)
+			return service->constraints[i].value;
+	if (jaco_records_has_copies(record))
+		return jaco_arena_printf(plan->arena, "each node of %s", service->name);
+	home = old && old->stateful ? mounts_find_home(plan, service) : NULL;
+	return home ? home : jaco_arena_printf(plan->arena, "the node of %s", service->name);
+}
+
+/* --- rows --- */
+
+/* A push mounts its committed files by a path that changes with them, so they are no data. */
+static struct jaco_use mounts_get_use(const struct mount_plan *plan,
+				      const struct jaco_manifest *manifest, const char *service,
+				      const char *target)
+{
+	const struct wire_mount_source *source = mounts_find_source(plan, service, target);
+	struct jaco_use use = jaco_sources_get(
+		manifest, manifest ? jaco_manifest_service(manifest, service) : NULL, target);
+
+	if (use.kind == JACO_USE_DATA && *use.name == '/' && source && *source->source != '/')
+		use.kind = JACO_USE_PATH;
+	return use;
+}
+
+static const char *mounts_name_object(const struct mount_plan *plan, const struct jaco_use *use)
+{
+	const char *kind = use->mount->type == JACO_MOUNT_VOLUME ? "volume"
+			   : use->path && !use->mount->directory ? "file"
+								 : "directory";
+
+	return jaco_arena_printf(plan->arena, "%s %.200s", kind, use->name);
+}
+
+/* "on n1", or "in /srv/shop/data on n1" */
+static const char *mounts_describe_place(const struct mount_plan *plan, const struct jaco_use *use,
+					 const char *node)
+{
+	return *use->place == '/' && *use->name != '/'
+		       ? jaco_arena_printf(plan->arena, "in %.300s on %s", use->place, node)
+		       : jaco_arena_printf(plan->arena, "on %s", node);
+}
+
+static bool mounts_is_given(const struct jaco_volume *volume)
+{
+	return volume && (volume->is_external || volume->is_kept || volume->driver_opts.n > 0);
+}
+
+static const struct jaco_volume *mounts_find_declared(const struct mount_plan *plan,
+						      const struct jaco_use *use)
+{
+	return use->mount->type == JACO_MOUNT_VOLUME ? jaco_manifest_volume(plan->now, use->name)
+						     : NULL;
+}
+
+static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
+{
+	const struct jaco_volume *volume = mounts_find_declared(plan, use);
+	const struct jaco_service *user = jaco_sources_find_user(plan->now, use->place);
+	const char *server = volume ? jaco_mounts_find_server(volume) : NULL;
+	const char *node = mounts_find_data(plan, use);
+	struct jaco_use alias = jaco_sources_find_alias(plan->now, use);
+	const char *state = "starts empty";
+
+	if (server)
+		return jaco_arena_printf(plan->arena, "data, on its %s server", server);
+	if (alias.kind)
+		state = jaco_arena_printf(plan->arena, "the same as %s,",
+					  mounts_name_object(plan, &alias));
+	else if (node)
+		state = "exists";
+	else if (mounts_is_given(volume) || *use->name == '/')
+		state = "used as it is";
+	else if (use->mount->directory && use->mount->directory->seed)
+		state = "starts with its files from Git";
+	if (!node)
+		node = mounts_describe_node(plan, user ? user : use->service);
+	return jaco_arena_printf(plan->arena, "data, %s %s", state,
+				 mounts_describe_place(plan, use, node));
+}
+
+static const char *mounts_describe_path(struct mount_plan *plan, const struct jaco_use *use)
+{
+	const char *node = use->path && use->path->node ? use->path->node
+							: mounts_describe_node(plan, use->service);
+
+	return jaco_arena_printf(plan->arena, "the path %.300s on %s%s", use->place, node,
+				 !use->path                              ? ", not a copy"
+				 : use->path->type == JACO_PATH_IMPORTED ? ", with its updates"
+									 : ", which must have it");
+}
+
+/* Does @manifest, which may be NULL, have data with the name of @use? */
+static bool mounts_has_name(const struct jaco_manifest *manifest, const struct jaco_use *use)
+{
+	if (!manifest)
+		return false;
+	if (use->mount->type == JACO_MOUNT_VOLUME)
+		return jaco_manifest_volume(manifest, use->name);
+	return *use->name == '/' ? jaco_sources_find_user(manifest, use->place) != NULL
+				 : jaco_manifest_directory(manifest, use->name) ||
+					   jaco_manifest_path(manifest, use->name);
+}
+
+static void mounts_add_data(struct mount_plan *plan, const struct jaco_use *use)
+{
+	const char *object = mounts_name_object(plan, use);
+	bool had_name = mounts_has_name(plan->old, use);
+
+	if (plan_rows_find(plan->rows, object) ||
+	    (had_name && jaco_sources_find_user(plan->old, use->place) && *use->name != '.'))
+		return;
+	plan_rows_add(plan->rows, plan->arena, had_name ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
+		      object, mounts_describe_data(plan, use));
+}
+
+/* A copy or a path.  Services that mount the same share a row. */
+static void mounts_add_source(struct mount_plan *plan, const struct wire_mount_source *source)
+{
+	struct jaco_use old = mounts_get_use(plan, plan->old, source->service, source->target);
+	struct jaco_use now = mounts_get_use(plan, plan->now, source->service, source->target);
+	const char *object = jaco_arena_printf(plan->arena, "mount %.200s", source->source);
+	const char *effect = "copy, sent to every node that needs it";
+
+	if (!now.kind || now.kind == JACO_USE_DATA ||
+	    jaco_sources_are_same(&old, &now, source->target))
+		return;
+	if (now.kind == JACO_USE_PATH)
+		effect = mounts_describe_path(plan, &now);
+	for (size_t i = 0; i < plan->rows->n; i++)
+		if (jaco_str_eq(plan->rows->v[i].object, object) &&
+		    jaco_str_eq(plan->rows->v[i].effect, effect))
+			return;
+	plan_rows_add(plan->rows, plan->arena, old.kind ? JACO_DIFF_CHANGED : JACO_DIFF_ADDED,
+		      object, effect);
+}
+
+/* Data that the new files no longer mount.  If its name stands for other data now, it gets a row
+ * under its place. */
+static void mounts_add_dropped(struct mount_plan *plan, const struct jaco_use *use)
+{
+	struct jaco_use dropped = *use;
+	const char *object = mounts_name_object(plan, use), *node;
+	const struct wire_change *row = plan_rows_find(plan->rows, object);
+
+	if (row && row->kind != JACO_DIFF_REMOVED) {
+		dropped.name = use->place;
+		object = mounts_name_object(plan, &dropped);
+		row = plan_rows_find(plan->rows, object);
+	}
+	if (row)
+		return;
+	node = mounts_find_data(plan, use);
+	plan_rows_add(plan->rows, plan->arena, JACO_DIFF_REMOVED, object,
+		      node ? jaco_arena_printf(plan->arena, "its data is kept %s, unused",
+					       mounts_describe_place(plan, &dropped, node))
+			   : "its data is kept, unused");
+}
+
+static void mounts_on_kept(struct mount_plan *plan, const struct jaco_use *use,
+			   struct wire_applied *out)
+{
+	struct wire_dict *kept = &out->kept_data;
+	const char *object = mounts_name_object(plan, use), *node;
+
+	if (kept->n == KEPT_MAX || plan_rows_find(plan->rows, object) ||
+	    wire_dict_get(kept, object))
+		return;
+	node = mounts_find_data(plan, use);
+	if (node &&
+	    jaco_records_has_copies(jaco_records_service(plan->apply->after, use->service->name)))
+		node = mounts_describe_node(plan, use->service);
+	if (node)
+		kept->v[kept->n++] = (struct wire_pair){object, node};
+}
+
+/* Call @visit for each mount of data in @manifest. */
+static void mounts_visit_data(struct mount_plan *plan, const struct jaco_manifest *manifest,
+			      void (*visit)(struct mount_plan *, const struct jaco_use *,
+					    struct wire_applied *),
+			      struct wire_applied *out)
+{
+	for (size_t i = 0; manifest && i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+
+		for (size_t k = 0; !service->backup && k < service->n_mounts; k++) {
+			struct jaco_use use = mounts_get_use(plan, manifest, service->name,
+							     service->mounts[k].target);
+
+			if (use.kind == JACO_USE_DATA)
+				visit(plan, &use, out);
+		}
+	}
+}
+
+static void mounts_on_new(struct mount_plan *plan, const struct jaco_use *use,
+			  struct wire_applied *out)
+{
+	const char *target = use->mount->target;
+	struct jaco_use old = mounts_get_use(plan, plan->old, use->service->name, target);
+
+	if (!jaco_sources_are_same(&old, use, target))
+		mounts_add_data(plan, use);
+}
+
+static void mounts_on_old(struct mount_plan *plan, const struct jaco_use *use,
+			  struct wire_applied *out)
+{
+	const char *object = mounts_name_object(plan, use);
+	struct jaco_use heir = jaco_sources_find_alias(plan->now, use);
+
+	if (!jaco_sources_find_user(plan->now, use->place))
+		mounts_add_dropped(plan, use);
+	else if (heir.kind && !mounts_has_name(plan->now, use) &&
+		 !plan_rows_find(plan->rows, object))
+		plan_rows_add(plan->rows, plan->arena, JACO_DIFF_REMOVED, object,
+			      jaco_arena_printf(plan->arena, "its data is now %s",
+						mounts_name_object(plan, &heir)));
+}
+
+/* --- data that is left behind --- */
+
+/* The files that a client sees on another node than that of the old data are only its checkout. */
+static bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *use,
+				const char *old_node)
+{
+	const struct wire_mount_source *source =
+		mounts_find_source(plan, use->service->name, use->mount->target);
+
+	if (use->mount->type == JACO_MOUNT_VOLUME)
+		return !mounts_is_given(mounts_find_declared(plan, use)) &&
+		       !mounts_find_data(plan, use);
+	return mounts_get_use(plan, plan->now, use->service->name, use->mount->target).kind ==
+		       JACO_USE_DATA &&
+	       !wire_dict_get(&plan->directories, use->mount->source) &&
+	       !(source && jaco_str_eq(source->node, old_node));
+}
+
+static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
+{
+	size_t n;
+	const struct jaco_replacement *list =
+		jaco_sources_list_replaced(plan->old, plan->now, plan->arena, &n);
+
+	out->left.v = jaco_arena_alloc_n(plan->arena, LEFT_MAX, sizeof(*out->left.v));
+	for (size_t i = 0; i < n && out->left.n < LEFT_MAX; i++) {
+		const struct jaco_use *old = &list[i].before, *now = &list[i].after;
+		const char *node = mounts_find_home(plan, old->service);
+		const char *place = old->mount->engine_name ? old->place : old->mount->source;
+
+		if (!node && old->mount->type == JACO_MOUNT_VOLUME)
+			node = mounts_find_volume(plan, place);
+		if (!node || !mounts_starts_empty(plan, now, node) ||
+		    strlen(place) > JACO_PATH_MAX || strlen(old->name) > JACO_PATH_MAX ||
+		    strlen(now->mount->target) > JACO_PATH_MAX)
+			continue;
+		out->left.v[out->left.n++] = (struct wire_left_data){.service = now->service->name,
+								     .target = now->mount->target,
+								     .name = old->name,
+								     .place = place,
+								     .node = node};
+	}
+}
+
+int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out,
+		     struct jaco_err *err)
+{
+	const struct wire_apply *req = apply->req;
+	struct mount_plan plan = {.apply = apply,
+				  .old = apply->old_manifest,
+				  .now = apply->manifest,
+				  .arena = apply->call->arena,
+				  .rows = rows,
+				  .err = err};
+
+	if (!jaco_sources_are_few(plan.old) || !jaco_sources_are_few(plan.now))
+		return 0;
+	if (mounts_read_cluster(&plan) < 0)
+		return jaco_err_pass(err);
+	mounts_visit_data(&plan, plan.now, mounts_on_new, out);
+	mounts_visit_data(&plan, plan.old, mounts_on_old, out);
+	for (size_t i = 0; i < req->sources.n; i++)
+		if (*req->sources.v[i].source != '/')
+			mounts_add_source(&plan, &req->sources.v[i]);
+	out->kept_data.v = jaco_arena_alloc_n(plan.arena, KEPT_MAX, sizeof(*out->kept_data.v));
+	if (apply->diff.n > 0)
+		mounts_visit_data(&plan, plan.now, mounts_on_kept, out);
+	mounts_list_left(&plan, out);
+	return JACO_MIN(plan.rc, 0);
+}

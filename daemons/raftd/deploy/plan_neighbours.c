@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan_neighbours.c - says what an apply changes for other deployments: the names in its shared
+ * networks, and the login services of their routes. */
+#include "daemons/raftd/deploy/plan_rows.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/neighbours.h"
+
+struct name_plan {
+	struct jaco_arena *arena;
+	const struct wire_deployment *old, *now; /* @old may be NULL */
+	struct jaco_neighbours others;           /* those in some shared network */
+	struct plan_rows *rows;
+};
+
+static bool neighbours_is_member(const struct wire_deployment *deployment)
+{
+	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
+		if (deployment->networks.v[i].shared)
+			return true;
+	return false;
+}
+
+static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct jaco_err *err)
+{
+	struct jaco_neighbours *others = &plan->others;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_deployment one;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, jaco_keys_deployment(plan->arena, ""), key,
+				&wire_deployment_desc, plan->arena, &one, NULL, err)) > 0) {
+		if (one.deleting || jaco_str_eq(one.name, plan->now->name) ||
+		    !neighbours_is_member(&one))
+			continue;
+		others->v = jaco_arena_append(plan->arena, others->v, others->n,
+					      sizeof(const struct wire_deployment *));
+		others->v[others->n++] = jaco_arena_memdup(plan->arena, &one, sizeof(one));
+	}
+	return rc;
+}
+
+/* @had and @has: some service of the deployment has that name, before and after. */
+static void neighbours_add_name(const struct name_plan *plan, const char *network,
+				const char *users, const char *name, bool had, bool has)
+{
+	const char *before = jaco_neighbours_find_owner(&plan->others, plan->old, network, name);
+	const char *after = jaco_neighbours_find_owner(&plan->others, plan->now, network, name);
+	const char *own = plan->now->name;
+	struct jaco_arena *arena = plan->arena;
+	const char *object = jaco_arena_printf(arena, "name %.200s", name);
+
+	if (before && after && !jaco_str_eq(before, after))
+		plan_rows_add(plan->rows, arena, JACO_DIFF_CHANGED, object,
+			      jaco_arena_printf(arena,
+						"in network %s it moves from %s to %s; used by %s",
+						network, before, after, users));
+	else if (had && !has)
+		plan_rows_add(plan->rows, arena, JACO_DIFF_REMOVED, object,
+			      jaco_arena_printf(arena,
+						"%s can no longer reach %.100s.%s in network %s",
+						users, name, own, network));
+	else if (has && !had && after && !jaco_str_eq(after, own))
+		plan_rows_add(
+			plan->rows, arena, JACO_DIFF_ADDED, object,
+			jaco_arena_printf(arena,
+					  "in network %s it stays with %s; this one is %.100s.%s",
+					  network, after, name, own));
+}
+
+static void neighbours_add_network(const struct name_plan *plan, const char *network)
+{
+	struct wire_strs members =
+		jaco_neighbours_list_members(&plan->others, network, plan->arena);
+	struct wire_strs old = jaco_neighbours_list_names(plan->old, network, plan->arena);
+	struct wire_strs now = jaco_neighbours_list_names(plan->now, network, plan->arena);
+	const char *users = jaco_neighbours_join(&members, plan->arena);
+
+	for (size_t i = 0; members.n > 0 && i < old.n; i++)
+		if (!wire_strs_has(&now, old.v[i]))
+			neighbours_add_name(plan, network, users, old.v[i], true, false);
+	for (size_t i = 0; members.n > 0 && i < now.n; i++)
+		neighbours_add_name(plan, network, users, now.v[i], wire_strs_has(&old, now.v[i]),
+				    true);
+}
+
+static int neighbours_add_login(struct raftd *raftd, const struct name_plan *plan,
+				const char *service, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
+	struct wire_strs users = {.n = 0};
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_route route;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/route/", key, &wire_route_desc, &scratch,
+				&route, NULL, err)) > 0) {
+		if (jaco_str_eq(jaco_neighbours_find_login(&route, plan->now->name), service))
+			jaco_neighbours_add(&users, route.deployment, plan->arena);
+		jaco_arena_reset(&scratch);
+	}
+	if (users.n > 0)
+		plan_rows_add(plan->rows, plan->arena, JACO_DIFF_REMOVED,
+			      jaco_arena_printf(plan->arena, "login service %s", service),
+			      jaco_arena_printf(plan->arena,
+						"the routes of %s that use it refuse all requests",
+						jaco_neighbours_join(&users, plan->arena)));
+	return rc;
+}
+
+int plan_neighbours_list(const struct apply *apply, struct plan_rows *rows, struct jaco_err *err)
+{
+	struct name_plan plan = {.arena = apply->call->arena,
+				 .old = apply->sharing.old,
+				 .now = apply->after,
+				 .rows = rows};
+
+	if ((neighbours_is_member(plan.old) || neighbours_is_member(plan.now)) &&
+	    neighbours_read(apply->raftd, &plan, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < plan.now->networks.n; i++)
+		if (plan.now->networks.v[i].shared)
+			neighbours_add_network(&plan, plan.now->networks.v[i].shared);
+	for (size_t i = 0; plan.old && i < plan.old->networks.n; i++) {
+		const char *network = plan.old->networks.v[i].shared;
+
+		if (network && !jaco_neighbours_find_membership(plan.now, network))
+			neighbours_add_network(&plan, network);
+	}
+	for (size_t i = 0; plan.old && i < plan.old->services.n; i++) {
+		const struct wire_service *service = &plan.old->services.v[i];
+
+		if (!service->job && !jaco_records_service(plan.now, service->name) &&
+		    neighbours_add_login(apply->raftd, &plan, service->name, err) < 0)
+			return jaco_err_pass(err);
+	}
+	return 0;
+}

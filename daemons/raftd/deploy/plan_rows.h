@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * plan_rows.h - the rows of a plan that need more than the two manifests. */
+#pragma once
+
+#include "daemons/raftd/deploy/apply.h"
+#include "libjaco/base/str.h"
+
+struct plan_rows {
+	struct wire_change *v;
+	size_t n;
+};
+
+static inline const struct wire_change *plan_rows_find(const struct plan_rows *rows,
+						       const char *object)
+{
+	for (size_t i = 0; i < rows->n; i++)
+		if (jaco_str_eq(rows->v[i].object, object))
+			return &rows->v[i];
+	return NULL;
+}
+
+static inline void plan_rows_add(struct plan_rows *rows, struct jaco_arena *arena,
+				 enum jaco_difference kind, const char *object, const char *effect)
+{
+	rows->v = jaco_arena_append(arena, rows->v, rows->n, sizeof(*rows->v));
+	rows->v[rows->n++] = (struct wire_change){.kind = kind, .object = object, .effect = effect};
+}
+
+/* plan_mounts.c: a row for each new or changed volume and mount; @out gets left and kept_data. */
+int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out,
+		     struct jaco_err *err);
+
+/* plan_neighbours.c: rows for the names and login services that other deployments use. */
+int plan_neighbours_list(const struct apply *apply, struct plan_rows *rows, struct jaco_err *err);

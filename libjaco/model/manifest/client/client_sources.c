@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * client_sources.c - lists the sources next to the compose file, and tells the nodes about those
+ * that are mounted by their path: how to create a missing one, and which ones were imported. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/client/client.h"
+#include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/manifest/yaml/read.h"
+
+#define ENGINE_MODE 0755 /* of a directory that the engine creates, for root */
+
+struct jaco_client_source *jaco_client_add_source(struct jaco_client *client, const char *service,
+						  struct jaco_yaml_node *item, const char *path,
+						  const char *target)
+{
+	client->sources = jaco_arena_append(client->arena, client->sources, client->n_sources,
+					    sizeof(*client->sources));
+	client->sources[client->n_sources] = (struct jaco_client_source){
+		.s = {.service = service,
+		      .target = jaco_compose_clean_path(client->arena, target),
+		      .source = jaco_client_relative(client, path)},
+		.path = path,
+		.item = item};
+	return &client->sources[client->n_sources++];
+}
+
+/* The text that begins with the path of @source; NULL if its files are sent. */
+static struct jaco_yaml_node *sources_get_text(const struct jaco_client_source *source)
+{
+	const char *type = jaco_yaml_text(source->item, "type");
+
+	if (source->item->kind != JACO_YAML_MAP)
+		return source->item;
+	return jaco_yaml_get(source->item, "content") || (type && !jaco_str_eq(type, "bind"))
+		       ? NULL
+		       : jaco_yaml_get(source->item, "source");
+}
+
+static void sources_move(struct jaco_client *client, const struct jaco_client_source *source,
+			 const char *path)
+{
+	struct jaco_yaml_node *text = sources_get_text(source);
+
+	text->text =
+		jaco_arena_printf(client->arena, "%s%s", path, text->text + strlen(source->path));
+	text->path = JACO_YAML_PATH_WRITTEN;
+}
+
+static bool sources_can_list(const char *path)
+{
+	return path[1] && !strchr(path, ':') && strlen(path) <= COMPOSE_DIRECTORY_PATH_MAX;
+}
+
+static const struct jaco_node_path *sources_find_deployed(const struct jaco_client *client,
+							  const struct jaco_client_source *source)
+{
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
+
+	return deployed ? jaco_manifest_path(deployed, source->s.source) : NULL;
+}
+
+static int sources_look(const struct jaco_client *client, const char *path,
+			struct jaco_file_info *out)
+{
+	const struct jaco_manifest_options *options = client->options;
+
+	return options->look ? options->look(options->read_ctx, path, out) : -1;
+}
+
+/* --- imported sources --- */
+
+static const char *sources_key(const struct jaco_client *client,
+			       const struct jaco_client_source *source)
+{
+	return jaco_arena_printf(client->arena, "services.%.63s.volumes", source->s.service);
+}
+
+/* Nothing shows which files a cron job renews, but it is not those of a Git checkout.  Only the
+ * import decides: another checkout may lack what the node has next to the tracked files. */
+const char *jaco_client_keep_imported(struct jaco_client *client, struct jaco_client_source *source)
+{
+	const struct jaco_manifest_options *options = client->options;
+	const struct jaco_node_path *before = sources_find_deployed(client, source);
+	struct jaco_file_info info;
+
+	if (before && before->type != JACO_PATH_IMPORTED)
+		before = NULL;
+	if (options->preview || !sources_can_list(source->path))
+		return NULL;
+	if (!before &&
+	    (!options->imported_on || options->is_tracked(options->read_ctx, source->path)))
+		return NULL;
+	source->imported = before ? *before
+				  : (struct jaco_node_path){.source = source->s.source,
+							    .path = source->path,
+							    .type = JACO_PATH_IMPORTED,
+							    .node = options->imported_on};
+	if ((options->is_remote || !jaco_str_eq(source->imported.path, source->path)) &&
+	    sources_look(client, source->path, &info) >= 0)
+		jaco_findings_warn(client->findings, source->item->pos, sources_key(client, source),
+				   "to send the files from here, give them another name",
+				   "%.150s stays %.150s on %s, where it was imported",
+				   source->s.source, source->imported.path, source->imported.node);
+	sources_move(client, source, source->imported.path);
+	return source->imported.node;
+}
+
+/* --- sources that a node creates --- */
+
+static bool sources_is_mounted(const struct jaco_manifest *manifest, const char *path)
+{
+	for (size_t i = 0; manifest && i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
+			if (jaco_str_eq(manifest->services[i].mounts[k].source, path))
+				return true;
+	return false;
+}
+
+/* The first files of a directory bring its owner and mode. */
+static bool sources_has_seed(const struct jaco_client *client, const char *source)
+{
+	for (size_t i = 0; i < client->n_directories; i++)
+		if (jaco_str_eq(client->directories[i].d.source, source))
+			return client->directories[i].d.seed != NULL;
+	return false;
+}
+
+bool jaco_client_is_created(const struct jaco_client *client, const char *path)
+{
+	const struct jaco_manifest *deployed = jaco_client_deployed(client);
+	const struct jaco_node_path *before =
+		deployed ? jaco_manifest_path(deployed, jaco_client_relative(client, path)) : NULL;
+	struct jaco_file_info info;
+
+	if (before)
+		return before->type == JACO_PATH_FILE;
+	return sources_can_list(path) && !sources_is_mounted(deployed, path) &&
+	       sources_look(client, path, &info) > 0 && info.bytes == 0;
+}
+
+/* An empty file must not stand in for content, such as a configuration with a password. */
+static bool sources_describe_new(const struct jaco_client *client,
+				 const struct jaco_client_source *source,
+				 struct jaco_node_path *out)
+{
+	struct jaco_file_info info = {.bytes = 0};
+	int found = sources_look(client, source->path, &info);
+
+	if (found < 0 || client->options->is_at_home ||
+	    (found == 0 && (sources_has_seed(client, source->s.source) ||
+			    (!info.uid && !info.gid && info.mode == ENGINE_MODE))))
+		return false;
+	*out = (struct jaco_node_path){.type = found == 0       ? JACO_PATH_DIRECTORY
+					       : info.bytes > 0 ? JACO_PATH_REQUIRED
+								: JACO_PATH_FILE,
+				       .uid = info.uid,
+				       .gid = info.gid,
+				       .mode = info.mode};
+	return true;
+}
+
+/* The first apply of a source decides, so that another checkout changes nothing.  A file keeps its
+ * deployed path, as directories do, unless the project was moved on the only node. */
+static bool sources_describe(struct jaco_client *client, const struct jaco_client_source *source,
+			     struct jaco_node_path *out)
+{
+	const struct jaco_node_path *before = sources_find_deployed(client, source);
+	const char *kept = jaco_pairs_get(&client->options->kept_paths, source->s.source);
+	const struct jaco_yaml_node *text = sources_get_text(source);
+	struct jaco_file_info info;
+	const char *path;
+
+	if (!text || !source->is_written || client->options->preview ||
+	    jaco_client_is_placed(client, source->path) || !sources_can_list(source->path))
+		return false;
+	path = jaco_arena_strndup(client->arena, text->text, strcspn(text->text, ":"));
+	if (before && before->type != JACO_PATH_IMPORTED &&
+	    !(client->options->is_at_home && sources_look(client, before->path, &info) < 0)) {
+		*out = *before;
+		kept = before->path;
+	} else if (sources_is_mounted(jaco_client_deployed(client), path) ||
+		   !sources_describe_new(client, source, out)) {
+		return false;
+	}
+	if (kept && out->type != JACO_PATH_DIRECTORY && jaco_str_eq(path, source->path))
+		sources_move(client, source, path = kept);
+	out->source = source->s.source;
+	out->path = path;
+	return true;
+}
+
+/* --- the document --- */
+
+static void sources_set(struct jaco_arena *arena, struct jaco_yaml_node *map, const char *key,
+			const char *text)
+{
+	jaco_yaml_set(arena, map, key, map->pos, jaco_yaml_new_text(arena, text, map->pos));
+}
+
+static void sources_write(struct jaco_arena *arena, struct jaco_yaml_node *root,
+			  const struct jaco_node_path *one, struct jaco_pos pos)
+{
+	struct jaco_yaml_node *all = jaco_yaml_get(root, JACO_PATHS_KEY);
+	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+
+	if (!all || all->kind != JACO_YAML_MAP) {
+		all = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
+		jaco_yaml_set(arena, root, JACO_PATHS_KEY, pos, all);
+	}
+	sources_set(arena, map, "path", one->path);
+	sources_set(arena, map, "type", jaco_compose_path_type(one->type));
+	if (one->type == JACO_PATH_IMPORTED) {
+		sources_set(arena, map, "node", one->node);
+	} else {
+		sources_set(arena, map, "uid", jaco_arena_printf(arena, "%u", one->uid));
+		sources_set(arena, map, "gid", jaco_arena_printf(arena, "%u", one->gid));
+		sources_set(arena, map, "mode", jaco_arena_printf(arena, "%04o", one->mode));
+	}
+	if (all->n < COMPOSE_PATHS_MAX)
+		jaco_yaml_set(arena, all, one->source, pos, map);
+}
+
+void jaco_client_list_sources(struct jaco_client *client, struct jaco_yaml_node *root,
+			      struct jaco_resolved *out)
+{
+	out->sources =
+		jaco_arena_alloc_n(client->arena, client->n_sources + 1, sizeof(*out->sources));
+	for (size_t i = 0; i < client->n_sources; i++) {
+		const struct jaco_client_source *source = &client->sources[i];
+		struct jaco_node_path one = source->imported;
+
+		out->sources[out->n_sources++] = source->s;
+		if (one.path || sources_describe(client, source, &one))
+			sources_write(client->arena, root, &one, source->item->pos);
+	}
+}

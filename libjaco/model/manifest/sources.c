@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/model/manifest/sources.h"
+
+#include <string.h>
+
+#include "libjaco/base/path.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/imageref.h"
+#include "libjaco/model/manifest/mounts.h"
+
+#define MOUNTS_MAX 2000
+
+bool jaco_sources_are_few(const struct jaco_manifest *manifest)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; manifest && i < manifest->n_services; i++)
+		n += manifest->services[i].n_mounts;
+	return n <= MOUNTS_MAX;
+}
+
+/* Nothing tells whether an absolute source is a directory, so a name such as app.conf decides. */
+static bool sources_is_host_data(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	enum jaco_mounts_role role = jaco_mounts_role(service, mount);
+
+	return (role == JACO_MOUNTS_DATA || role == JACO_MOUNTS_FOREIGN) &&
+	       !jaco_mounts_is_system(mount->source) &&
+	       (!strchr(strrchr(mount->target, '/'), '.') || strstr(mount->target, "/."));
+}
+
+static struct jaco_use sources_describe(const struct jaco_manifest *manifest,
+					const struct jaco_service *service,
+					const struct jaco_mount *mount)
+{
+	struct jaco_use use = {.kind = JACO_USE_DATA, .service = service, .mount = mount};
+
+	if (mount->is_sent) {
+		use.kind = JACO_USE_COPY;
+	} else if (mount->type == JACO_MOUNT_VOLUME && mount->source) {
+		use.name = mount->source;
+		use.place = mount->engine_name;
+	} else if (mount->type != JACO_MOUNT_BIND) {
+		use = (struct jaco_use){.service = service};
+	} else {
+		use.path = jaco_manifest_path(manifest, mount->source);
+		use.place = mount->directory ? mount->directory->path : mount->source;
+		use.name = mount->directory ? mount->directory->source
+			   : use.path       ? use.path->source
+					    : mount->source;
+		if (!mount->directory && (use.path ? use.path->type != JACO_PATH_FILE
+						   : !sources_is_host_data(service, mount)))
+			use.kind = JACO_USE_PATH;
+	}
+	return use;
+}
+
+struct jaco_use jaco_sources_get(const struct jaco_manifest *manifest,
+				 const struct jaco_service *service, const char *target)
+{
+	struct jaco_use use = {.service = service};
+
+	for (size_t i = 0; service && i < service->n_mounts && !use.kind; i++)
+		if (jaco_str_eq(service->mounts[i].target, target))
+			use = sources_describe(manifest, service, &service->mounts[i]);
+	for (size_t i = 0; service && i < service->n_files && !use.kind; i++)
+		if (jaco_path_is_below(service->files[i].target, target))
+			use.kind = JACO_USE_COPY;
+	return use;
+}
+
+/* --- copies --- */
+
+static bool sources_has_file(const struct jaco_service *service, const struct jaco_file *file)
+{
+	for (size_t i = 0; i < service->n_files; i++) {
+		const struct jaco_file *own = &service->files[i];
+
+		if (jaco_str_eq(own->target, file->target))
+			return own->mode == file->mode && own->content && file->content &&
+			       own->content_bytes == file->content_bytes &&
+			       memcmp(own->content, file->content, file->content_bytes) == 0;
+	}
+	return false;
+}
+
+static bool sources_has_files(const struct jaco_service *service, const struct jaco_service *of,
+			      const char *target)
+{
+	for (size_t i = 0; i < of->n_files; i++)
+		if (!of->files[i].is_secret && of->files[i].content_bytes > 0 &&
+		    jaco_path_is_below(of->files[i].target, target) &&
+		    !sources_has_file(service, &of->files[i]))
+			return false;
+	return true;
+}
+
+bool jaco_sources_are_same(const struct jaco_use *a, const struct jaco_use *b, const char *target)
+{
+	if (a->kind != b->kind || !a->mount != !b->mount)
+		return false;
+	if (a->kind == JACO_USE_COPY)
+		return a->mount ? jaco_imageref_is_same_content(a->mount->source, b->mount->source)
+				: sources_has_files(a->service, b->service, target) &&
+					  sources_has_files(b->service, a->service, target);
+	return !a->mount || (jaco_str_eq(a->mount->source, b->mount->source) &&
+			     jaco_str_eq(a->place, b->place) && jaco_str_eq(a->name, b->name));
+}
+
+/* --- data --- */
+
+static const char *sources_get_place(const struct jaco_mount *mount)
+{
+	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
+}
+
+/* A service that mounts all of /srv to back it up does not keep the data in use. */
+static const struct jaco_service *sources_find(const struct jaco_manifest *manifest,
+					       const char *place, bool must_write)
+{
+	for (size_t i = 0; manifest && i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+
+		for (size_t k = 0; k < service->n_mounts; k++) {
+			const char *own = sources_get_place(&service->mounts[k]);
+
+			if (own && jaco_path_is_below(place, own) &&
+			    !(must_write && (service->job || service->mounts[k].read_only)))
+				return service;
+		}
+	}
+	return NULL;
+}
+
+const struct jaco_service *jaco_sources_find_user(const struct jaco_manifest *manifest,
+						  const char *place)
+{
+	const struct jaco_service *writer = sources_find(manifest, place, true);
+
+	return writer ? writer : sources_find(manifest, place, false);
+}
+
+struct jaco_use jaco_sources_find_alias(const struct jaco_manifest *manifest,
+					const struct jaco_use *use)
+{
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &manifest->services[i];
+			const struct jaco_mount *mount = &service->mounts[k];
+			bool is_named = mount->directory || mount->type == JACO_MOUNT_VOLUME;
+
+			if (is_named && mount->source &&
+			    jaco_str_eq(mount->directory ? mount->directory->path
+							 : mount->engine_name,
+					use->place) &&
+			    !jaco_str_eq(mount->directory ? mount->directory->source
+							  : mount->source,
+					 use->name))
+				return sources_describe(manifest, service, mount);
+		}
+	return (struct jaco_use){.kind = JACO_USE_NOTHING};
+}
+
+static bool sources_is_precious(const struct jaco_use *use)
+{
+	enum jaco_mounts_role role;
+
+	if (use->kind != JACO_USE_DATA || use->mount->read_only || use->service->job)
+		return false;
+	role = jaco_mounts_role(use->service, use->mount);
+	/* what a service writes below /etc is its configuration, such as certificates */
+	return role == JACO_MOUNTS_DATA || role == JACO_MOUNTS_FOREIGN ||
+	       jaco_path_is_below(use->mount->target, "/etc");
+}
+
+/* From ./data:/data to ./data/db:/data/db, the container finds the same files in the same place. */
+static bool sources_is_narrowed(const struct jaco_mount *old, const struct jaco_mount *now)
+{
+	return old->type == JACO_MOUNT_BIND && now->type == JACO_MOUNT_BIND &&
+	       jaco_path_is_below(now->source, old->source) &&
+	       jaco_path_is_below(now->target, old->target) &&
+	       jaco_str_eq(now->source + strlen(old->source), now->target + strlen(old->target));
+}
+
+struct uses {
+	struct jaco_use *v;
+	size_t n;
+};
+
+/* The data of @before that no service of @after writes to. */
+static struct uses sources_list_lost(const struct jaco_manifest *before,
+				     const struct jaco_manifest *after, struct jaco_arena *arena)
+{
+	struct uses lost = {.n = 0};
+
+	for (size_t i = 0; i < before->n_services; i++)
+		for (size_t k = 0; k < before->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &before->services[i];
+			struct jaco_use old =
+				sources_describe(before, service, &service->mounts[k]);
+
+			if (!sources_is_precious(&old) ||
+			    sources_find(after, sources_get_place(old.mount), true))
+				continue;
+			lost.v = jaco_arena_append(arena, lost.v, lost.n, sizeof(old));
+			lost.v[lost.n++] = old;
+		}
+	return lost;
+}
+
+static bool sources_replaces(const struct jaco_mount *old, const struct jaco_mount *now)
+{
+	return (jaco_path_is_below(old->target, now->target) ||
+		jaco_path_is_below(now->target, old->target)) &&
+	       !sources_is_narrowed(old, now);
+}
+
+/* The data that @now replaces: of the service @same or, if that is NULL, of one that @after lacks.
+ * Data at the same target comes first. */
+static struct jaco_use sources_find_replaced(const struct uses *lost,
+					     const struct jaco_service *same,
+					     const struct jaco_manifest *after,
+					     const struct jaco_mount *now)
+{
+	struct jaco_use found = {.kind = JACO_USE_NOTHING};
+
+	for (size_t i = 0; i < lost->n; i++) {
+		const struct jaco_use *old = &lost->v[i];
+
+		if (!sources_replaces(old->mount, now) ||
+		    (same ? old->service != same
+			  : jaco_manifest_service(after, old->service->name) != NULL))
+			continue;
+		if (jaco_str_eq(old->mount->target, now->target))
+			return *old;
+		if (!found.kind)
+			found = *old;
+	}
+	return found;
+}
+
+static bool sources_is_listed(const struct jaco_replacement *list, size_t n,
+			      const struct jaco_use *use)
+{
+	for (size_t i = 0; i < n; i++)
+		if (jaco_str_eq(sources_get_place(list[i].after.mount),
+				sources_get_place(use->mount)))
+			return true;
+	return false;
+}
+
+/* Did the files have the data of @use at its target, or for another purpose? */
+static bool sources_is_known(const struct jaco_manifest *before, const struct jaco_use *use)
+{
+	for (size_t i = 0; i < before->n_services; i++)
+		for (size_t k = 0; k < before->services[i].n_mounts; k++)
+			if (jaco_str_eq(sources_get_place(&before->services[i].mounts[k]),
+					sources_get_place(use->mount)))
+				return true;
+	return false;
+}
+
+struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *before,
+						    const struct jaco_manifest *after,
+						    struct jaco_arena *arena, size_t *out_n)
+{
+	struct jaco_replacement *list = NULL;
+	struct uses lost = {.n = 0};
+
+	*out_n = 0;
+	if (before && !after->preview_of && jaco_sources_are_few(before) &&
+	    jaco_sources_are_few(after))
+		lost = sources_list_lost(before, after, arena);
+	for (size_t i = 0; lost.n > 0 && i < after->n_services; i++)
+		for (size_t k = 0; k < after->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &after->services[i];
+			struct jaco_replacement one = {
+				.after = sources_describe(after, service, &service->mounts[k])};
+
+			if (!sources_is_precious(&one.after) ||
+			    sources_is_known(before, &one.after) ||
+			    sources_is_listed(list, *out_n, &one.after))
+				continue;
+			one.before = sources_find_replaced(
+				&lost, jaco_manifest_service(before, service->name), after,
+				one.after.mount);
+			if (!one.before.kind)
+				continue;
+			list = jaco_arena_append(arena, list, *out_n, sizeof(*list));
+			list[(*out_n)++] = one;
+		}
+	return list;
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/neighbours.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/short_name.h"
+
+#define JOINED_BYTES 500
+
+void jaco_neighbours_add(struct wire_strs *names, const char *name, struct jaco_arena *arena)
+{
+	if (wire_strs_has(names, name))
+		return;
+	names->v = jaco_arena_append(arena, names->v, names->n, sizeof(*names->v));
+	names->v[names->n++] = jaco_arena_strdup(arena, name);
+}
+
+const char *jaco_neighbours_join(const struct wire_strs *names, struct jaco_arena *arena)
+{
+	const char *text = "";
+
+	for (size_t i = 0; i < names->n; i++) {
+		if (strlen(text) > JOINED_BYTES)
+			return jaco_arena_printf(arena, "%s and %zu more", text, names->n - i);
+		text = jaco_arena_printf(arena, "%s%s%s", text, i ? ", " : "", names->v[i]);
+	}
+	return text;
+}
+
+const struct wire_network *jaco_neighbours_find_membership(const struct wire_deployment *deployment,
+							   const char *network)
+{
+	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
+		if (jaco_str_eq(deployment->networks.v[i].shared, network))
+			return &deployment->networks.v[i];
+	return NULL;
+}
+
+static const struct wire_service_network *
+neighbours_find_link(const struct wire_service *service, const struct wire_network *membership)
+{
+	for (size_t i = 0; !service->job && i < service->networks.n; i++)
+		if (jaco_str_eq(service->networks.v[i].name, membership->name))
+			return &service->networks.v[i];
+	return NULL;
+}
+
+struct wire_strs jaco_neighbours_list_names(const struct wire_deployment *deployment,
+					    const char *network, struct jaco_arena *arena)
+{
+	const struct wire_network *membership =
+		jaco_neighbours_find_membership(deployment, network);
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; membership && i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		const struct wire_service_network *link = neighbours_find_link(service, membership);
+
+		if (link)
+			jaco_neighbours_add(&names, service->name, arena);
+		for (size_t k = 0; link && k < link->aliases.n; k++)
+			jaco_neighbours_add(&names, link->aliases.v[k], arena);
+	}
+	return names;
+}
+
+static bool neighbours_claims(const struct wire_deployment *deployment,
+			      const struct wire_network *membership, const char *name)
+{
+	if (strchr(name, '.') || !jaco_short_name_may_own(name, deployment->name, membership->copy))
+		return false;
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+		const struct wire_service_network *link = neighbours_find_link(service, membership);
+
+		if (link &&
+		    (jaco_str_eq(service->name, name) || wire_strs_has(&link->aliases, name)))
+			return true;
+	}
+	return false;
+}
+
+const char *jaco_neighbours_find_owner(const struct jaco_neighbours *others,
+				       const struct wire_deployment *own, const char *network,
+				       const char *name)
+{
+	const char *owner = NULL;
+	uint64_t lowest = 0;
+
+	for (size_t i = 0; i <= others->n; i++) {
+		const struct wire_deployment *one = i < others->n ? others->v[i] : own;
+		const struct wire_network *membership =
+			jaco_neighbours_find_membership(one, network);
+		uint64_t rank;
+
+		if (!membership || !neighbours_claims(one, membership, name))
+			continue;
+		rank = jaco_short_name_rank(membership->external, membership->joined);
+		if (!owner || rank < lowest || (rank == lowest && strcmp(one->name, owner) < 0)) {
+			owner = one->name;
+			lowest = rank;
+		}
+	}
+	return owner;
+}
+
+struct wire_strs jaco_neighbours_list_members(const struct jaco_neighbours *others,
+					      const char *network, struct jaco_arena *arena)
+{
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; i < others->n; i++)
+		if (!others->v[i]->deleting &&
+		    jaco_neighbours_find_membership(others->v[i], network))
+			jaco_neighbours_add(&names, others->v[i]->name, arena);
+	return names;
+}
+
+const char *jaco_neighbours_find_login(const struct wire_route *route, const char *deployment)
+{
+	const struct wire_route_auth *auth = route->forward_auth;
+
+	return auth && jaco_str_eq(auth->deployment, deployment) &&
+			       !jaco_str_eq(route->deployment, deployment)
+		       ? auth->service
+		       : NULL;
+}

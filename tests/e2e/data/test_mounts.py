@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What becomes of mounts that are applied from a laptop, what the plan says of them, and data that a changed name would
+leave behind."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import stat
+import subprocess
+
+import pytest
+
+import lab_cluster
+from lab import COMMAND_S, JACO, TOP, sh, wait_for
+from lab_terminal import Terminal
+
+# The hosts share one file system, so the command sees its files at a path where the nodes see none.
+ELSEWHERE = 'mount --bind "$0/files" "$0/project" && cd "$0/project" && exec "$@"'
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with lab_cluster.Cluster(count=2) as c:
+        yield c
+
+
+class Project:
+    def __init__(self, cluster, name):
+        self.host, self.name = cluster.n1, name
+        self.home = pathlib.Path(self.host.dir, "laptop-" + name)
+        self.files, self.on_node = self.home / "files", self.home / "project"
+        self.files.mkdir(parents=True)
+        self.on_node.mkdir()
+        self.token = self.host.get("token", "issue", "--name", name, "--context", "--allow-privileged")["context"]
+
+    def describe(self, mounts, service="app", more=None, **keys):
+        self.service = "%s/%s" % (self.name, service)
+        volumes = {mount.split(":")[0]: {} for mount in mounts if mount[0].isalpha()}
+        (self.files / "compose.yaml").write_text(json.dumps({"volumes": volumes, **(more or {}), "services": {
+            service: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": mounts, **keys}}}))
+        (self.files / "jaco.yaml").write_text(json.dumps({"deployment": self.name, "acme": "off", "services": [
+            {"name": service, "rollout": {"monitor": "0s"}}]}))
+
+    def jaco(self, *argv, status=0):
+        env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "JACO_TOKEN": self.token}
+        for _ in range(10):     # 75: an election came in between
+            r = subprocess.run(self.host.enter("unshare", "-m", "sh", "-c", ELSEWHERE, str(self.home), JACO, *argv),
+                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_S, env=env)
+            if r.returncode != 75:
+                break
+        assert r.returncode == status, r.stdout + r.stderr
+        return r
+
+    def apply(self, *options):
+        """The effects in the plan, by object."""
+        self.answer = json.loads(self.jaco("apply", "--wait", "-o", "json", *options).stdout)
+        return {change["object"]: change.get("effect") for change in self.answer.get("changes", ())}
+
+    def run(self, script):
+        return self.host.do("exec", self.service, "--", "sh", "-ec", script)
+
+    def node(self):
+        return self.host.replicas(self.service)[0]["node"]
+
+
+def attributes(path):
+    found = path.lstat()
+    return stat.filemode(found.st_mode), found.st_uid, found.st_gid
+
+
+@pytest.mark.newer_engine
+def test_node_creates_sources_as_the_laptop_has_them_and_changed_files_get_a_later_time(cluster):
+    project = Project(cluster, "site")
+    files = project.files
+    (files / "data").mkdir(mode=0o750)
+    (files / "app.db").touch(mode=0o600)
+    for name in "data", "app.db":
+        os.chown(files / name, 1000, 1001)
+    (files / "public").mkdir()
+    links = {"storage": "../storage/app/public", "far": "../../../../../etc", "absolute": "/etc/passwd"}
+    for name, target in links.items():
+        (files / "public" / name).symlink_to(target)
+
+    def release(number):
+        for name in "config.js", "public/app.js", "setting":
+            (files / name).write_text("version %d" % number)
+            os.utime(files / name, (1e9, 1e9))      # as a reproducible build does
+        plan = project.apply()
+        return plan, [int(time) for time in project.run("stat -c %Y /config.js /app/public/app.js /setting").split()]
+
+    project.describe(["./data:/data", "./app.db:/app.db", "./public:/app/public:ro", "./config.js:/config.js:ro"],
+                     more={"configs": {"setting": {"file": "setting"}}}, configs=["setting"], user="1000:1001")
+    plan, before = release(1)
+    assert not project.answer.get("findings")
+    assert plan["directory ./data"] == "data, starts empty in %s/data on the node of app" % project.on_node
+    assert plan["file ./app.db"].startswith("data, starts empty")
+    assert plan["mount ./public"].startswith("copy") and plan["mount ./config.js"].startswith("copy")
+    for name in "data", "app.db":
+        assert attributes(project.on_node / name) == attributes(files / name)
+    assert project.run("cd /app/public; for x in %s; do readlink $x; done" % " ".join(links)).split() == [*links.values()]
+    project.run("echo row | tee /data/rows /app.db; sleep 1")
+
+    os.chown(files / "data", 0, 0)
+    plan, after = release(2)
+    assert all(late > early for early, late in zip(before, after)), (before, after)
+    assert sorted(plan) == ["mount ./config.js", "mount ./public", "service app"]
+    assert project.answer["kept_data"] == {"directory ./data": project.node(), "file ./app.db": project.node()}
+    assert project.run("cat /data/rows /app.db") == "row\nrow\n" and attributes(project.on_node / "data")[1] == 1000
+    cluster.n1.delete("site")
+
+
+def test_file_with_content_is_never_replaced_by_an_empty_one(cluster):
+    project = Project(cluster, "geo")
+    (project.files / "geo.db").write_bytes(b"\0rows")
+    project.describe(["./geo.db:/geo.db"])
+    assert "which must have it" in project.jaco("apply", "--no-wait").stdout
+    wait_for("the reason", lambda: "the file is missing on this node" in json.dumps(cluster.n1.replicas("geo")))
+    assert not (project.on_node / "geo.db").exists()
+    shutil.copy(project.files / "geo.db", project.on_node)
+    wait_for("the replica", lambda: cluster.n1.running("geo", 1))
+    cluster.n1.delete("geo")
+
+
+def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
+    project = Project(cluster, "shop")
+    project.describe(["./data:/data", "db:/db"])
+    project.apply()
+    project.run("echo row | tee /data/rows /db/rows")
+    home = project.node()
+    ballast = Project(cluster, "ballast")       # so that placement would prefer the other node
+    ballast.describe([], deploy={"placement": {"constraints": ["node.hostname == " + home]}})
+    ballast.apply()
+
+    project.describe(["./data-shop:/data", "store:/db"], service="web")
+    left = json.loads(project.jaco("diff", "-o", "json").stdout)["left"]
+    assert [(one["place"], one["node"]) for one in left] == [("%s/data" % project.on_node, home), ("jaco_shop_db", home)]
+    said = project.jaco("apply", status=65).stderr
+    assert all(word in said for word in ("project/data on " + home, "jaco_shop_db", "--adopt", "--no-adopt")), said
+    assert len(cluster.n1.get("history", "shop")) == 1
+
+    plan = project.apply("--adopt")
+    assert plan["volume store"] == "data, exists on " + home and plan["volume db"] == "its data is now volume store"
+    assert project.node() == home and project.run("cat /data/rows /db/rows") == "row\nrow\n"
+    assert project.apply() == {}
+
+    # the old name still means that volume, and another target loses nothing
+    project.describe(["./data-shop:/data", "store:/db/18", "db:/other"], service="web")
+    plan = json.loads(project.jaco("diff", "-o", "json").stdout)
+    assert "left" not in plan and "the same as volume store" in json.dumps(plan)
+
+    project.describe(["./data-shop:/data", "./db:/db"], service="web")
+    assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
+    assert project.apply("--no-adopt")["volume store"] == "its data is kept on %s, unused" % home
+    assert project.run("ls /db") == ""
+    cluster.n1.do("rollback", "shop", "--wait")
+    assert project.run("cat /db/rows") == "row\n"
+    for name in "shop", "ballast":
+        cluster.n1.delete(name)
+
+
+def test_terminal_offers_to_take_the_data_along(cluster):
+    """On the node itself, which also sees whether a directory has anything to lose."""
+    project = Project(cluster, "blog")
+    here = {"deploy": {"placement": {"constraints": ["node.hostname == n1"]}}}
+    old, new = str(project.on_node / "old"), str(project.on_node / "new")
+    project.describe(["posts:/posts", "./cache:/cache", old + ":/files"], **here)
+    cluster.n1.apply(str(project.files))
+    project.run("echo row | tee /posts/rows /files/rows")
+
+    project.describe(["posts:/posts", "./cache:/cache", new + ":/files"], **here)
+    assert "leave its data in %s on n1" % old in cluster.n1.try_apply(str(project.files)).stderr
+    shutil.copytree(old, new)
+    project.describe(["articles:/posts", "./tmp:/cache", new + ":/files"], **here)
+    terminal = Terminal(cluster.n1, "apply", str(project.files), "--wait")
+    terminal.expect("jaco_blog_posts on n1(?s:.*)Take the data along")
+    terminal.type("y\n")
+    assert terminal.exit_status() == 0, terminal.text
+    assert project.run("cat /posts/rows /files/rows") == "row\nrow\n"
+
+    sh("docker", "-H", "unix://" + cluster.n1.socket, "volume", "create", "prepared")
+    project.describe(["articles:/posts"], more={"volumes": {"articles": {"name": "prepared"}}}, **here)
+    assert "will stop" not in cluster.n1.jaco("diff", str(project.files)).stderr
+
+    blockers = cluster.n1.get("node", "drain", "n1", "--dry-run")["blockers"]
+    assert ("blog", "app") in [(row["deployment"], row["service"]) for row in blockers]
+    assert "  blog/app: " in cluster.n2.do("node", "drain", "n1", "--dry-run")
+    cluster.n1.delete("blog")
+
+
+@pytest.mark.parametrize("name, data", [("git", {"directory ./data": "server"}), ("notes", {"volume pgdata": "db"}),
+                                        ("wiki", {"volume db": "database", "volume images": "mediawiki"})])
+def test_plan_of_an_application_names_its_data_and_fits_on_one_screen(cluster, name, data):
+    """The images are stand-ins: only the placement matters."""
+    def show():
+        terminal = Terminal(cluster.n1, "diff", path, rows=24, columns=80)
+        assert terminal.exit_status() == 0, terminal.text
+        terminal.expect(r"\A(?=(?s:.*)changes; plan)")      # consumes nothing
+        lines = re.sub(r"\x1b\[[0-9;]*m", "", terminal.text).splitlines()
+        print(*lines, sep="\n")
+        assert sum(1 + max(len(line) - 1, 0) // 80 for line in lines) < 24, lines
+        return " ".join(" ".join(lines).split())
+
+    path = shutil.copytree(TOP + "/tests/apps/projects/" + name, "%s/%s" % (cluster.n1.dir, name))
+    compose = pathlib.Path(path, "compose.yaml")
+    for host in cluster:
+        for image in re.findall(r"image: (\S+)", compose.read_text()):
+            sh("docker", "-H", "unix://" + host.socket, "tag", "jaco/test:1", image)
+    plan = show()
+    for one, service in data.items():
+        assert re.search(r"%s data, starts empty (in \S+ )?on the node of %s " % (one, service), plan), plan
+
+    cluster.n1.do("apply", path, "--no-wait")
+    nodes = {one: wait_for("a node for " + service, lambda: cluster.n1.replicas(name + "/" + service)[0]["node"])
+             for one, service in data.items()}
+    compose.write_text(compose.read_text().replace("First title", "Second title"))
+    plan = show()
+    assert all("%s on %s" % pair in plan.partition("unchanged data:")[2] for pair in nodes.items()), plan
+    cluster.n1.do("delete", name, "--yes")
