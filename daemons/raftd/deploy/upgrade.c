@@ -415,6 +415,22 @@ static const char *upgrade_describe_service(const struct apply *apply,
 				 effect, version, upgrade_describe_backup(apply, before));
 }
 
+/* Data that is converted is not left behind, and its new volume does not start empty. */
+static void upgrade_describe_volume(const struct apply *apply, struct wire_applied *answer)
+{
+	const char *object =
+		jaco_arena_printf(apply->call->arena, "volume %s", apply->upgrade.volume);
+	size_t n = 0;
+
+	for (size_t i = 0; i < answer->changes.n; i++)
+		if (jaco_str_eq(answer->changes.v[i].object, object))
+			answer->changes.v[i].effect = "data, filled by the conversion";
+	for (size_t i = 0; i < answer->left.n; i++)
+		if (!jaco_str_eq(answer->left.v[i].place, apply->upgrade.plan.data))
+			answer->left.v[n++] = answer->left.v[i];
+	answer->left.n = n;
+}
+
 void upgrade_describe(const struct apply *apply, struct wire_applied *answer)
 {
 	struct jaco_arena *arena = apply->call->arena;
@@ -430,6 +446,8 @@ void upgrade_describe(const struct apply *apply, struct wire_applied *answer)
 				apply, jaco_manifest_service(apply->manifest, item->name),
 				change->effect);
 	}
+	if (apply->upgrade.volume)
+		upgrade_describe_volume(apply, answer);
 	if (apply->upgrade.is_back)
 		apply->cause->rolled_back->unused = (struct wire_strs){
 			.v = jaco_arena_memdup(arena, &plan->data, sizeof(plan->data)), .n = 1};

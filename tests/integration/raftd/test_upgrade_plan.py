@@ -83,9 +83,12 @@ def test_only_existing_data_is_converted_and_only_by_an_apply(node):
           lambda: node.rpc().call("operation.submit", deployment="moved", kind="upgrade", part="db"))
 
 
-def test_confined_token_cannot_read_a_host_directory_by_converting_it(node):
+def test_host_directory_is_converted_into_a_volume_but_not_by_a_confined_token(node):
     shop = Shop(node, "host", source="/srv/postgres")
-    assert shop.apply("postgres:17", "other", dry_run=True)["upgrade"]["data"] == "/srv/postgres"
+    shop.put("/counter/host/db", {"next": 1, "home": "n1"})
+    assert shop.apply("postgres:15", "other", dry_run=True)["left"]
+    plan = shop.apply("postgres:17", "other", dry_run=True)
+    assert plan["upgrade"]["data"] == "/srv/postgres" and not plan.get("left")
     fails("permission_denied", "--allow-privileged", shop.apply, "postgres:17", "other", upgrade=True,
           rpc=Remote(node, issue(node, "confined", deployments=["host"])))
 
