@@ -9,6 +9,7 @@ from lab import sh
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 IMAGE = "life/app:1"
+DB_IMAGES = "life/app:pg15", "life/app:pg16"      # the same programs; JACO goes by the tag
 RESTIC_IMAGE = "restic/restic:0.18.1"
 SHOP, DOCS, BLOG, PREVIEW = "shop.test", "docs.test", "blog.test", "shop-pr-1.preview.test"
 API, MAIL = "api.test", "mail.test"
@@ -20,7 +21,7 @@ COMPOSE = """x-app: &app
   environment: {RELEASE: "%(release)s", PGHOST: db, PGUSER: postgres, ORDER_KEY: %(order_key)s}
 services:
   db:
-    image: %(image)s
+    image: %(db_image)s
     entrypoint: [start-database]
     command: [postgres, -c, shared_buffers=8MB, -c, max_wal_size=16MB, -c, min_wal_size=2MB]
     environment: {PGDATA: /var/lib/postgresql/data, PGUSER: postgres}
@@ -166,7 +167,7 @@ def write_shop(directory, release, traits=()):
     """Traits are habits of an application (plain_nginx, self_migrating, persistent_worker, and DATA_TRAITS), or
     faults of one release."""
     compose = COMPOSE % {
-        "image": IMAGE, "release": release,
+        "image": IMAGE, "db_image": DB_IMAGES["upgraded" in traits], "release": release,
         "web": next((command for fault, command in BROKEN_WEB.items() if fault in traits), SERVE % ""),
         "web_check": LOCAL_CHECK if "localhost" in traits else "",
         "docs": "exit 1" if "crashing_docs" in traits else SERVE_PAGE,
@@ -210,6 +211,7 @@ def make_image(server, archive, script):
     with tempfile.TemporaryDirectory() as root:
         sh(script, root)
         sh("tar", "-C", root, "-cf", archive, ".")
-    server.run("docker import -c 'ENV PATH=/bin' - {0} && docker tag {0} {1}".format(IMAGE, RESTIC_IMAGE), archive)
+    server.run("docker import -c 'ENV PATH=/bin' - {0} && for name in {1}; do docker tag {0} $name; done"
+               .format(IMAGE, " ".join((RESTIC_IMAGE, *DB_IMAGES))), archive)
     with open(archive, "wb") as f:
-        subprocess.run(server.enter("docker", "save", IMAGE, RESTIC_IMAGE), stdout=f, check=True)
+        subprocess.run(server.enter("docker", "save", IMAGE, RESTIC_IMAGE, *DB_IMAGES), stdout=f, check=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Releases that migrate the shop's database, so that earlier releases cannot store an order."""
+"""Releases that migrate the shop's database, so that earlier releases cannot store an order, or upgrade it."""
 import life_shop
 from life_step import ALONE, is_running, step
 from life_steps_app import WAIT, deploy, deploy_smoothly
@@ -45,4 +45,21 @@ def migrate_and_roll_back(act):
         act.attempt("jaco rollback shop" + WAIT, may_fail=True)
     act.expect("orders after the rollback", act.company.serving)
     deploy(act)
+    leave_old_schema_behind(act)
+
+
+def database_volumes(company):
+    return next(one["volumes"] for one in company.get("get deployment shop")["services"] if one["name"] == "db")
+
+
+@step(ALONE, applies=lambda company: is_running(company) and "upgraded" not in company.habits, weight=0.5)
+def upgrade_db(act):
+    """A new major version of PostgreSQL.  The same command follows an upgrade whose first one was killed."""
+    company = act.company
+    before = database_volumes(company)
+    company.habits.add("upgraded")
+    name, company.checkout = company.write_release()
+    act.insist("jaco apply --yes" + WAIT, cwd=company.checkout)
+    act.expect("the new release", lambda: {release for release, _ in company.serving()} == {name})
+    act.expect("the converted data", lambda: database_volumes(company) != before)
     leave_old_schema_behind(act)
