@@ -125,16 +125,18 @@ static bool seed_directory(struct runtimed *rt, const struct jaco_directory *dir
 }
 
 /* The engine would create a directory that belongs to root, also for a file. */
-static bool seed_create(struct runtimed *rt, const struct jaco_node_path *one, bool may_start,
+static bool seed_create(const struct slot *slot, const struct jaco_node_path *one, bool may_start,
 			struct sent_wait *out)
 {
-	struct seed *seed = seed_get(rt, one->path, true);
+	struct seed *seed = seed_get(slot->rt, one->path, true);
 	const char *name = strrchr(one->path, '/') + 1;
 	char dir[JACO_PATH_MAX + 1], attrs[40];
 	const char *volumes[] = {dir}, *args[] = {jaco_compose_path_type(one->type), name, attrs};
 	struct copier_spec spec = {.task = "create",
 				   .volumes = volumes,
 				   .n_volumes = 1,
+				   .has_host_users =
+					   jaco_str_eq(slot->service->userns_mode, "host"),
 				   .args = {args, JACO_ARRAY_SIZE(args)}};
 
 	if (seed->is_done)
@@ -182,7 +184,7 @@ bool seed_is_ready(const struct slot *slot, bool may_start, struct sent_wait *ou
 		const struct jaco_node_path *one = &manifest->paths[i];
 
 		if (one->type != JACO_PATH_IMPORTED && seed_is_mounted(slot, one->path) &&
-		    !seed_create(slot->rt, one, may_start, out))
+		    !seed_create(slot, one, may_start, out))
 			return false;
 	}
 	return true;
