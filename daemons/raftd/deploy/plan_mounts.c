@@ -336,7 +336,15 @@ static void mounts_on_old(struct mount_plan *plan, const struct jaco_use *use,
 {
 	const char *object = mounts_name_object(plan, use);
 	struct jaco_use heir = jaco_sources_find_alias(plan->now, use);
+	const char *target = use->mount->target;
+	struct jaco_use now = mounts_get_use(plan, plan->now, use->service->name, target);
+	const struct wire_mount_source *source =
+		mounts_find_source(plan, use->service->name, target);
 
+	/* a push that commits files to a directory links its data into their new path */
+	if (now.kind == JACO_USE_PATH && !now.mount->read_only && source &&
+	    jaco_str_eq(source->source, use->name))
+		return;
 	if (!jaco_sources_find_user(plan->now, use->place))
 		mounts_add_dropped(plan, use);
 	else if (heir.kind && !mounts_has_name(plan->now, use) &&
