@@ -196,15 +196,18 @@ def test_data_left_behind_is_reported_with_a_way_to_reuse_it(cluster):
 def test_imported_projects_keep_their_networks_and_the_files_that_the_server_renews(cluster, tmp_path):
     """The application comes first, though it joins the default network of the database's project."""
     n1 = cluster.n1
-    service = {"image": "jaco/test:1", "stop_signal": "SIGKILL"}
+    # a name that only n1 has, or a rollout may move it to the other node's newer image
+    n1.api.call("POST", "/images/jaco/test:1/tag?repo=imported&tag=1", ok=(201,))
+    service = {"image": "imported:1", "stop_signal": "SIGKILL"}
     projects = {"base": {"services": {"db": service}},
                 "mail": {"services": {"smtp": dict(service, networks=["base_default"],
                                                    volumes=["./certs:/certs:ro", "./main.cf:/main.cf:ro"])},
                          "networks": {"base_default": {"external": True}}}}
 
     def inside(name, *argv):
-        r = subprocess.run(n1.enter(*argv), env=dict(os.environ, DOCKER_HOST="unix://" + n1.socket), cwd=tmp_path / name,
-                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
+        r = subprocess.run(n1.enter(*argv), env=dict(os.environ, DOCKER_HOST="unix://" + n1.socket),
+                           cwd=tmp_path / name, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                           stderr=subprocess.STDOUT, text=True, timeout=300)
         assert r.returncode == 0, r.stdout
         return r.stdout
 

@@ -100,7 +100,8 @@ def test_node_creates_sources_as_the_laptop_has_them_and_changed_files_get_a_lat
     assert plan["mount ./public"].startswith("copy") and plan["mount ./config.js"].startswith("copy")
     for name in "data", "app.db":
         assert attributes(project.on_node / name) == attributes(files / name)
-    assert project.run("cd /app/public; for x in %s; do readlink $x; done" % " ".join(links)).split() == [*links.values()]
+    targets = project.run("cd /app/public; for x in %s; do readlink $x; done" % " ".join(links))
+    assert targets.split() == [*links.values()]
     project.run("echo row | tee /data/rows /app.db; sleep 1")
 
     os.chown(files / "data", 0, 0)
@@ -136,7 +137,8 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
 
     project.describe(["./data-shop:/data", "store:/db"], service="web")
     left = json.loads(project.jaco("diff", "-o", "json").stdout)["left"]
-    assert [(one["place"], one["node"]) for one in left] == [("%s/data" % project.on_node, home), ("jaco_shop_db", home)]
+    assert [(one["place"], one["node"]) for one in left] == [
+        ("%s/data" % project.on_node, home), ("jaco_shop_db", home)]
     said = project.jaco("apply", status=65).stderr
     assert all(word in said for word in ("project/data on " + home, "jaco_shop_db", "--adopt", "--no-adopt")), said
     assert len(cluster.n1.get("history", "shop")) == 1

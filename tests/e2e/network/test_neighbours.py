@@ -144,7 +144,8 @@ def test_net_shows_the_members_and_net_can_knows_them(three):
 
 
 def test_a_staging_copy_is_reached_only_under_its_qualified_name(three):
-    compose = 'services: {api: {image: "jaco/test:1", stop_signal: KILL}}\nnetworks: {default: {name: databases, external: true}}\n'
+    compose = json.dumps({"services": {"api": {"image": "jaco/test:1", "stop_signal": "KILL"}},
+                          "networks": {"default": {"name": "databases", "external": True}}})
     path = write_manifest(three.n1, "api", compose, "deployment: live\nservices:\n" + ON % ("api", "n2"))
     client = boxes(three, "wiki/web")[0]
     three.n1.do("apply", path, "--name", "staging", "--wait")

@@ -171,7 +171,8 @@ def test_the_plan_says_who_gets_a_name_and_who_loses_it(node):
     assert names("second", "api") == {"name api": "in network names it stays with first; this one is api.second"}
     assert names("first", "rest") == {
         "name api": "in network names it moves from first to second; used by beta, front, second"}
-    assert names("second", "api", None) == {"name api": "beta, first, front can no longer reach api.second in network names"}
+    assert names("second", "api", None) == {
+        "name api": "beta, first, front can no longer reach api.second in network names"}
 
 
 def test_stop_delete_and_apply_name_the_deployments_that_use_a_service(node):
@@ -184,8 +185,8 @@ def test_stop_delete_and_apply_name_the_deployments_that_use_a_service(node):
     rpc.call("deploy.apply", jaco=b"deployment: crm\n", compose=compose(joins("login")).replace(b"web:", b"app:"))
     apply(rpc, "docs", None, overlay="routes: [{domain: docs.test, service: web, port: 80, "
                                      "forward_auth: {url: 'http://web.sso:9091/'}}]")
-    plan = rpc.call("deploy.apply", jaco=b"deployment: sso\n", compose=compose("name: login").replace(b"web:", b"auth:"),
-                    dry_run=True)
+    plan = rpc.call("deploy.apply", jaco=b"deployment: sso\n", dry_run=True,
+                    compose=compose("name: login").replace(b"web:", b"auth:"))
     effect = {change["object"]: change.get("effect") for change in plan["changes"]}
     assert "crm can no longer reach web.sso" in effect["name web"] and "routes of docs" in effect["login service web"]
     for argv in ("stop", "sso"), ("delete", "sso", "--yes"):
