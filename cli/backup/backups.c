@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * backups.c - implements jaco backup run, drill, prune and list for the backups of deployments.
+ * backups.c - implements jaco backup run, drill and prune, and reads the backups of deployments.
  *
  * A node fetches the backups from the storage; this command only relays them. */
 #include "cli/backup/backups.h"
@@ -23,9 +23,6 @@
 #define LIST_MAX (16u << 20)
 
 static const char *const prefixes[] = {"/deployment/", "/node/", "/obs/node/", NULL};
-
-static const struct out_column backup_columns[] = {
-	{"PART", "part"}, {"ID", "id"}, {"AGE", "time"}, {"SIZE", "bytes"}, {NULL, NULL}};
 
 /* The first reachable node. */
 static const char *backups_pick_node(const struct jaco_view *view)
@@ -319,56 +316,5 @@ int backups_read_rows(struct cli *cli, const char *node, const struct backup_par
 		backups_fill_row(cli, part, json_array_get(list, k), &rows->items[rows->n++]);
 	}
 	json_decref(list);
-	return 0;
-}
-
-/* Add the parts of deleted deployments that @ref names. */
-static void backups_add_deleted(struct cli *cli, const char *ref, struct backup_parts *parts)
-{
-	static const char *const records[] = {"/deployment/", "/expected/", NULL};
-	const char *deployment = NULL, *only = NULL;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
-
-	if ((ref && cli_split_ref(cli, ref, &deployment, &only, &ignored) < 0) ||
-	    deployment_view_load(cli, &view, records, deployment, &ignored) < 0)
-		return;
-	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
-		const struct wire_expected *record = entry->msg;
-
-		if (jaco_keys_find_deployment(&view, record->deployment) ||
-		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
-		    (only && !jaco_str_eq(record->part, only)))
-			continue;
-		parts->items = jaco_arena_append(&cli->arena, parts->items, parts->n,
-						 sizeof(*parts->items));
-		parts->items[parts->n++] = (struct backup_part){
-			.deployment = jaco_arena_strdup(&cli->arena, record->deployment),
-			.name = jaco_arena_strdup(&cli->arena, record->part)};
-	}
-}
-
-int backups_list(struct cli *cli, struct jaco_err *err)
-{
-	struct backup_rows rows = {.n = 0};
-	struct backup_parts parts;
-	size_t n_denied = 0;
-	int rc = backups_find_parts(cli, cli_arg(cli, 0), &parts, err);
-
-	if (rc < 0 && err->code != JACO_PATH_NOT_FOUND)
-		return rc;
-	backups_add_deleted(cli, cli_arg(cli, 0), &parts);
-	if (rc < 0 && parts.n == 0)
-		return rc;
-	jaco_err_clear(err);
-	for (size_t i = 0; i < parts.n; i++) {
-		rc = backups_read_rows(cli, parts.node, &parts.items[i], &rows, err);
-		if (rc < 0 &&
-		    (rc != -JACO_PERMISSION_DENIED || cli_arg(cli, 0) || ++n_denied == parts.n))
-			return rc;
-		jaco_err_clear(err); /* a confined token lists what it covers */
-	}
-	out_rows(cli, &wire_saved_row_desc, rows.items, rows.n, backup_columns);
 	return 0;
 }

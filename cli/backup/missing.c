@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cli/backup/spans.h"
 #include "cli/command/deployment_view.h"
 #include "cli/follow/await.h"
 #include "cli/terminal/out.h"
@@ -160,6 +161,7 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 {
 	bool is_missing = known.state == JACO_EXPECTED_MISSING;
 	struct backup_rows rows = {.n = 0};
+	struct spans spans;
 
 	missing_offer_earlier(cli, node, part, &known);
 	if (known.state == JACO_EXPECTED_AWAY) {
@@ -174,6 +176,10 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	jaco_err_clear(err);
 	if (rows.n > 0)
 		known.saved = rows.items[0].time;
+	if (is_missing && spans_read(cli, node, part, &spans, err) < 0)
+		return jaco_err_pass(err);
+	if (is_missing && spans.rows.n > 0)
+		known.saved = JACO_MAX(known.saved, spans.rows.items[0].until);
 	if (!is_missing && (known.accepted > known.saved ||
 			    !missing_is_part_lost(cli, view, seen, part, known.saved)))
 		return 0;
@@ -244,14 +250,26 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 	missing_offer_earlier(cli, node, part, &known);
 }
 
-bool missing_is_lost(struct cli *cli, const struct backup_part *part)
+static enum jaco_expected_state missing_read_state(struct cli *cli, const struct backup_part *part)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) >= 0 &&
-	       missing_read(cli, &view, part->deployment, part->name).state ==
-		       JACO_EXPECTED_MISSING;
+	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0
+		       ? JACO_EXPECTED_PRESENT
+		       : missing_read(cli, &view, part->deployment, part->name).state;
+}
+
+bool missing_is_lost(struct cli *cli, const struct backup_part *part)
+{
+	return missing_read_state(cli, part) == JACO_EXPECTED_MISSING;
+}
+
+bool missing_is_gone(struct cli *cli, const struct backup_part *part)
+{
+	enum jaco_expected_state state = missing_read_state(cli, part);
+
+	return state == JACO_EXPECTED_MISSING || state == JACO_EXPECTED_AWAY;
 }
 
 /* The records are read, not the deployment, which this node may not have yet. */

@@ -18,6 +18,9 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 /* Does the cluster know that data of @part is missing? */
 bool missing_is_lost(struct cli *cli, const struct backup_part *part);
 
+/* The same, or its node is unreachable. */
+bool missing_is_gone(struct cli *cli, const struct backup_part *part);
+
 /* After an apply: name the command that restores the missing or deleted data of @deployment. */
 void missing_offer(struct cli *cli, const char *deployment);
 

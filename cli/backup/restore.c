@@ -10,6 +10,7 @@
 #include "cli/backup/clone.h"
 #include "cli/backup/images.h"
 #include "cli/backup/missing.h"
+#include "cli/backup/spans.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
@@ -28,6 +29,7 @@
 struct restore {
 	const struct backup_part *part;
 	const char *id; /* of its backup; NULL: the latest */
+	uint64_t at;    /* instead: the log is replayed up to this time */
 	struct wire_revision revision;
 	const struct jaco_manifest *manifest;
 	const struct jaco_backup *backup;
@@ -211,15 +213,20 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 		return 0;
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,
 				    &running, err);
-	if (rc < 0 || (rc > 0 && (!restore->id || jaco_str_eq(restore->id, running.snapshot))))
+	if (rc < 0 || (rc > 0 && (!restore->at || restore->at == running.at) &&
+		       (!restore->id || jaco_str_eq(restore->id, running.snapshot))))
 		return rc;
-	return restore_confirm(cli,
-			       jaco_arena_printf(&cli->arena,
-						 "The backup replaces the data of %s/%s; the "
-						 "current data is kept aside. %sContinue?",
-						 part->deployment, part->name,
-						 restore_mention_standby(cli, restore)),
-			       err);
+	return restore_confirm(
+		cli,
+		jaco_arena_printf(
+			&cli->arena,
+			"%s replaces the data of %s/%s; the "
+			"current data is kept aside. %sContinue?",
+			restore->at ? jaco_arena_printf(&cli->arena, "The state of %s",
+							spans_format_time(cli, restore->at))
+				    : "The backup",
+			part->deployment, part->name, restore_mention_standby(cli, restore)),
+		err);
 }
 
 static int restore_submit(struct cli *cli, const struct restore *restore,
@@ -231,6 +238,7 @@ static int restore_submit(struct cli *cli, const struct restore *restore,
 					    .part = restore->part->name,
 					    .node = cli_opt(cli, "node"),
 					    .snapshot = restore->id,
+					    .at = restore->at,
 					    .backup_of = name ? deployment : NULL};
 	int is_created = name ? restore_prepare_clone(cli, restore, name, err) : 0;
 
@@ -252,7 +260,10 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 	const char *result = done->result ? done->result : "";
 	const char *backup = done->snapshot ? done->snapshot : "-";
 
-	if (done->source == JACO_SOURCE_DUMP)
+	if (done->at)
+		out_say(cli, "%s/%s: restored to %s, check passed: %s (on %s)", done->deployment,
+			done->part, spans_format_time(cli, done->at), result, done->node);
+	else if (done->source == JACO_SOURCE_DUMP)
 		out_say(cli, "%s/%s: restored%s%s%s (backup %s, on %s)", done->deployment,
 			done->part, restore->backup->check ? ", check passed" : "",
 			*result ? ": " : "", result, backup, done->node);
@@ -371,6 +382,20 @@ static int restore_part_to_file(struct cli *cli, const struct backup_part *part,
 	return rc;
 }
 
+/* "2026-12-20 14:02", perhaps with seconds, in the local time zone.  mktime() would turn a time
+ * that does not exist into another one. */
+static bool restore_parse_local(const char *text, int64_t *out_ms)
+{
+	struct tm asked = {.tm_isdst = -1}, found;
+	const char *end = strptime(text, "%Y-%m-%d %H:%M", &asked);
+
+	if (end && *end)
+		end = strptime(end, ":%S", &asked);
+	found = asked;
+	*out_ms = (int64_t)mktime(&found) * 1000;
+	return end && !*end && found.tm_mday == asked.tm_mday && found.tm_hour == asked.tm_hour;
+}
+
 /* The time that @text names, or the end of its day: "yesterday", or "2026-12-20". */
 static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err *err)
 {
@@ -379,7 +404,7 @@ static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err
 	struct tm day;
 	int64_t ms;
 
-	if (jaco_rfc3339_parse(text, &ms)) {
+	if (jaco_rfc3339_parse(text, &ms) || restore_parse_local(text, &ms)) {
 		*out_ms = (uint64_t)JACO_MAX(ms, 0);
 		return 0;
 	}
@@ -389,7 +414,8 @@ static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err
 	if (!end || *end)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--at %s is not a day. Write yesterday, a date such as "
-				    "2026-12-20, or a time such as 2026-12-20T14:30:00Z",
+				    "2026-12-20, or a time such as \"2026-12-20 14:02\" or "
+				    "2026-12-20T14:02:00Z",
 				    text);
 	day.tm_mday += !jaco_str_eq(text, "yesterday");
 	day.tm_hour = day.tm_min = day.tm_sec = 0;
@@ -398,28 +424,78 @@ static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err
 	return 0;
 }
 
-/* The id of the latest backup of @part, or the one that --id or --at selects; NULL on error. */
-static const char *restore_choose_backup(struct cli *cli, const char *node,
-					 const struct backup_part *part, struct jaco_err *err)
+/* A restore to "now" that is running is continued, although now is later. */
+static uint64_t restore_find_running_time(struct cli *cli, const struct backup_part *part,
+					  uint64_t ms)
+{
+	const char *name = cli_opt(cli, "as");
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_operation running;
+
+	return operation_find_pending(cli, JACO_OPERATION_RESTORE, name ? name : part->deployment,
+				      part->name, &running, &ignored) > 0 &&
+			       running.at && ms > (uint64_t)jaco_time_wall_ms()
+		       ? running.at
+		       : 0;
+}
+
+/* The time up to @ms to which the log is replayed; 0 if @dump, the last one before @ms, is better.
+ * Without --at, the end of the log only helps if the data is gone: it is the current state.  And
+ * --missing must not take the log of the empty database that has replaced it. */
+static uint64_t restore_choose_time(struct cli *cli, const struct backup_part *part,
+				    const struct spans *spans, const struct wire_saved_row *dump,
+				    uint64_t ms)
+{
+	uint64_t wanted = JACO_MIN(ms, (uint64_t)jaco_time_wall_ms());
+	uint64_t at = restore_find_running_time(cli, part, ms), begun = UINT64_MAX;
+
+	if (at)
+		return at;
+	if (!cli_opt(cli, "at") && dump && !missing_is_gone(cli, part))
+		begun = cli_opt(cli, "missing") ? dump->time : 0;
+	at = spans_find_time(spans, wanted, begun);
+	if (dump && dump->time > at)
+		at = 0;
+	if (cli_opt(cli, "at") && at != wanted && (at || dump))
+		out_say(cli,
+			"%s/%s: the log does not cover %s. The latest state before it is of %s",
+			part->deployment, part->name, spans_format_time(cli, wanted),
+			spans_format_time(cli, at ? at : dump->time));
+	return at;
+}
+
+/* Set the id or the time of @restore from --id or --at; neither means the latest backup. */
+static int restore_choose(struct cli *cli, const char *node, struct restore *restore,
+			  struct jaco_err *err)
 {
 	const char *id = cli_opt(cli, "id"), *day = cli_opt(cli, "at");
+	const struct backup_part *part = restore->part;
+	bool is_file = cli_opt_of(cli, "output", true) != NULL;
+	const struct wire_saved_row *dump = NULL;
+	struct spans spans = {.is_growing = false};
 	struct backup_rows rows = {.n = 0};
-	uint64_t end_ms = 0;
+	uint64_t end_ms = UINT64_MAX;
 
-	if (!day && !id && !cli_opt(cli, "missing") && !cli_opt_of(cli, "output", true))
+	if (!day && !id && !cli_opt(cli, "missing") && !is_file)
 		missing_warn(cli, node, part);
-	if (!day)
-		return id ? id : "latest";
-	if (restore_parse_day(day, &end_ms, err) < 0 ||
-	    backups_read_rows(cli, node, part, &rows, err) < 0)
-		return NULL;
-	for (size_t i = 0; i < rows.n; i++)
-		if (rows.items[i].time < end_ms)
-			return rows.items[i].id;
-	jaco_err_set(err, JACO_PATH_NOT_FOUND,
-		     "%s/%s has no backup that old. To see all, run: jaco backup list %s/%s",
-		     part->deployment, part->name, part->deployment, part->name);
-	return NULL;
+	restore->id = jaco_str_eq(id, "latest") ? NULL : id;
+	if ((day && restore_parse_day(day, &end_ms, err) < 0) ||
+	    (!id && !is_file && spans_read(cli, node, part, &spans, err) < 0) ||
+	    ((day || spans.rows.n > 0) && backups_read_rows(cli, node, part, &rows, err) < 0))
+		return jaco_err_pass(err);
+	for (size_t i = 0; !dump && i < rows.n; i++)
+		dump = rows.items[i].time < end_ms ? &rows.items[i] : NULL;
+	if (spans.rows.n > 0)
+		restore->at = restore_choose_time(cli, part, &spans, dump, end_ms);
+	if (restore->at || !day)
+		return 0;
+	if (!dump)
+		return jaco_err_set(
+			err, JACO_PATH_NOT_FOUND,
+			"%s/%s has no backup that old. To see all, run: jaco backup list %s/%s",
+			part->deployment, part->name, part->deployment, part->name);
+	restore->id = dump->id;
+	return 0;
 }
 
 /* Reject options that conflict, or that require a single part. */
@@ -478,13 +554,15 @@ static int restore_parts(struct cli *cli, const struct backup_parts *parts, int6
 	for (size_t i = 0; i < parts->n; i++) {
 		const struct backup_part *part = &parts->items[i];
 		struct jaco_err why = JACO_ERR_INIT;
-		const char *id = restore_choose_backup(cli, parts->node, part, &why);
+		int rc;
 
-		if (id && path)
-			return restore_part_to_file(cli, part, parts->node, id, path, err);
-		restores[n] =
-			(struct restore){.part = part, .id = jaco_str_eq(id, "latest") ? NULL : id};
-		if (id && restore_prepare(cli, &restores[n], &why) >= 0) {
+		restores[n] = (struct restore){.part = part};
+		rc = restore_choose(cli, parts->node, &restores[n], &why);
+		if (rc >= 0 && path)
+			return restore_part_to_file(cli, part, parts->node,
+						    restores[n].id ? restores[n].id : "latest",
+						    path, err);
+		if (rc >= 0 && restore_prepare(cli, &restores[n], &why) >= 0) {
 			n++;
 			continue;
 		}

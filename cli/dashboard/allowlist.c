@@ -21,7 +21,7 @@ static const struct {
 	{"backup list", ""},
 	{"backup list *", "-o json"},
 	{"backup prune *", ""},
-	{"backup restore *", "--id *,--as *,--node *,--missing,--cancel,--wait,--yes"},
+	{"backup restore *", "--id *,--at *,--as *,--node *,--missing,--cancel,--wait,--yes"},
 	{"backup run *", ""},
 	{"cert renew *", ""},
 	{"config" FILES, "--env-file /dev/fd/4,-o json"},

@@ -1,5 +1,6 @@
 recipe_scripts = custom_target('recipe_scripts.c', output: 'recipe_scripts.c', capture: true,
-    input: files('recipe/common.sh', 'recipe/mongo.sh', 'recipe/mysql.sh', 'recipe/postgres.sh', 'recipe/redis.sh'),
+    input: files('recipe/common.sh', 'recipe/mongo.sh', 'recipe/mysql.sh', 'recipe/postgres.sh',
+        'recipe/postgres_log.sh', 'recipe/redis.sh'),
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/recipe.h', '@INPUT@'])
 major_script = custom_target('major_script.c', output: 'major_script.c', capture: true,
     input: files('recipe/postgres_upgrade.sh'),

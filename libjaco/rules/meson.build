@@ -1,5 +1,5 @@
 libjaco_rules = static_library('jaco-rules',
-    files('expected.c', 'liveness.c', 'loss.c', 'neighbours.c', 'operation.c', 'reversal.c',
+    files('archive.c', 'expected.c', 'liveness.c', 'loss.c', 'neighbours.c', 'operation.c', 'reversal.c',
           'shortage.c', 'standby.c', 'takeover.c', 'writer.c'),
     dependencies: dep_jaco)
 dep_rules = declare_dependency(link_with: libjaco_rules, dependencies: dep_jaco)

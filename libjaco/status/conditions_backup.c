@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * conditions_backup.c - detects backups that fail, do not start, or shrink sharply. */
+ * conditions_backup.c - detects backups that fail, do not start, or shrink sharply, and logs of
+ * databases that are not saved. */
 #include <string.h>
 
 #include "libjaco/base/skew.h"
@@ -8,6 +9,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/archive.h"
 #include "libjaco/status/explain_chain.h"
 #include "libjaco/status/legacy.h"
 
@@ -130,6 +132,24 @@ static void backup_check_runs(struct jaco_conditions *list, const struct wire_cr
 	one->deployment = cron->deployment;
 }
 
+static void backup_check_log(struct jaco_conditions *list, const struct wire_cron *cron,
+			     const char *part)
+{
+	const struct wire_obs_archive *seen = jaco_archive_find(
+		list->view, cron->deployment, cron->job + strlen(JACO_BACKUP_JOB));
+	struct jaco_conditions_item *one;
+
+	if (!seen || (!seen->problem && !seen->gap))
+		return;
+	one = jaco_conditions_item_add(
+		list, seen->problem ? JACO_CONDITIONS_LOG_NOT_SAVED : JACO_CONDITIONS_LOG_GAP, NULL,
+		part, NULL, seen->saved);
+	one->cause = seen->problem
+			     ? seen->problem
+			     : "the database no longer had the part that was to be saved next";
+	one->deployment = cron->deployment;
+}
+
 void jaco_conditions_backup_add(struct jaco_conditions *list, const struct wire_cron *cron)
 {
 	const char *part = jaco_report_backup_part(cron->deployment, cron->job, list->arena);
@@ -138,4 +158,5 @@ void jaco_conditions_backup_add(struct jaco_conditions *list, const struct wire_
 		return;
 	backup_check_runs(list, cron, part);
 	backup_check_size(list, cron, part);
+	backup_check_log(list, cron, part);
 }

@@ -7,6 +7,7 @@ import life_steps_app  # noqa: F401
 import life_steps_cluster  # noqa: F401
 import life_steps_data  # noqa: F401
 import life_steps_faults  # noqa: F401
+import life_steps_log  # noqa: F401
 import life_steps_migration  # noqa: F401
 import life_steps_reboot  # noqa: F401
 import life_steps_standby  # noqa: F401

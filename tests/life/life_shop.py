@@ -82,7 +82,7 @@ backup:
   retries: 0
   drill: "0 0 29 2 *"
   databases: [db]
-  volumes: [uploads]
+  volumes: [uploads]%(log)s
 """
 ACCOUNTING = """services:
   writer:
@@ -176,6 +176,7 @@ def write_shop(directory, release, traits=()):
         "db_networks": "\n    networks: [default, databases]" if "shared_database" in traits else "",
         "init_script": ', "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"' if "init_script" in traits else ""}
     overlay = OVERLAY % {"standby": ", standby: true" * ("standbys" in traits),
+                         "log": "\n  point_in_time: 1d" * ("point_in_time" in traits),
                          "workers": ", placement: global" * ("persistent_worker" in traits)}
     write_files(directory + "/site", {"release": release, "large": "x" * 200000})    # too large for the revision
     return write_files(directory, {

@@ -29,7 +29,7 @@ FIXED = {
 }
 # They change the shop for good or take minutes, so the seed leaves them out.
 LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary", "reboot_servers",
-              "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db"]
+              "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time"]
 SEED, SEED_STEPS = 55, 3
 
 

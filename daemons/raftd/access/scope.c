@@ -159,17 +159,17 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 {
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_desc *desc = jaco_str_ends(entry->key, "/operations")
-					       ? &wire_obs_operations_desc
-				       : jaco_str_ends(entry->key, "/standbys")
-					       ? &wire_obs_standbys_desc
-				       : jaco_str_ends(entry->key, "/requests")
-					       ? &wire_obs_requests_desc
-				       : jaco_str_ends(entry->key, "/dns") ? &wire_obs_dns_desc
-									   : NULL;
+	const struct jaco_desc *desc =
+		jaco_str_ends(entry->key, "/operations") ? &wire_obs_operations_desc
+		: jaco_str_ends(entry->key, "/standbys") ? &wire_obs_standbys_desc
+		: jaco_str_ends(entry->key, "/archives") ? &wire_obs_archives_desc
+		: jaco_str_ends(entry->key, "/requests") ? &wire_obs_requests_desc
+		: jaco_str_ends(entry->key, "/dns")      ? &wire_obs_dns_desc
+							 : NULL;
 	union {
 		struct wire_obs_operations operations;
 		struct wire_obs_standbys standbys;
+		struct wire_obs_archives archives;
 		struct wire_obs_requests requests;
 		struct wire_obs_dns dns;
 	} seen;
@@ -181,6 +181,8 @@ static void scope_veil_lists(const struct jaco_call *call, struct wire_entry *en
 			SCOPE_KEEP_OWN(call, seen.operations.operations);
 		} else if (desc == &wire_obs_standbys_desc) {
 			SCOPE_KEEP_OWN(call, seen.standbys.standbys);
+		} else if (desc == &wire_obs_archives_desc) {
+			SCOPE_KEEP_OWN(call, seen.archives.archives);
 		} else if (desc == &wire_obs_dns_desc) {
 			SCOPE_KEEP_OWN(call, seen.dns.unknown);
 		} else {

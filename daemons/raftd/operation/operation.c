@@ -64,6 +64,7 @@ static bool operation_is_same(const struct wire_operation *running,
 {
 	return running->kind == asked->kind && jaco_str_eq(running->part, asked->part) &&
 	       jaco_str_eq(running->backup_of, asked->backup_of) &&
+	       (!asked->at || running->at == asked->at) &&
 	       (!asked->node || jaco_str_eq(running->node, asked->node)) &&
 	       (!asked->snapshot || jaco_str_eq(running->snapshot, asked->snapshot));
 }

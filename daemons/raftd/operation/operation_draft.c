@@ -210,6 +210,11 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 	if (backup->path && req->backup_of)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "a directory cannot be restored to another deployment");
+	if (req->at && (req->snapshot || !backup->log_ms))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"a restore to a time needs point_in_time under backup:, and no id");
+	draft->out->at = JACO_MIN(req->at, (uint64_t)jaco_time_wall_ms());
 	draft->out->snapshot = req->snapshot;
 	draft->out->backup_of = req->backup_of;
 	draft->out->source =

@@ -75,8 +75,9 @@ struct load {
 	struct runtimed *rt;
 	struct jaco_arena arena;
 	const char *load, *check;
-	bool is_kept, may_omit, has_summary;
+	bool is_kept, may_omit, has_summary, is_replay;
 	const char *omitted; /* what the load could not make; NULL: nothing */
+	const char *user;    /* of the commands; NULL: the container's */
 	enum load_step step;
 	struct once *once; /* the database; NULL: it has exited */
 	struct engine_attach *attach;
@@ -173,7 +174,9 @@ static void load_on_output(void *ctx, bool is_stderr, const void *data, size_t n
 
 	if (is_stderr)
 		(void)last_output_add(load->words, "", data, n);
-	if (load->step == (is_stderr || load->has_summary ? LOAD_LOAD : LOAD_CHECK))
+	if (load->is_replay
+		    ? !is_stderr
+		    : load->step == (is_stderr || load->has_summary ? LOAD_LOAD : LOAD_CHECK))
 		load_keep_last_line(load, data, n);
 }
 
@@ -215,6 +218,8 @@ static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 		jaco_timer_arm(&load->killed, KILLED_MS);
 	else if (status == 0 || load->step == LOAD_AWAIT)
 		load_advance(load);
+	else if (load->is_replay && *load->words)
+		load_finish(load, load->words);
 	else if (load->step == LOAD_LOAD && status == JACO_RECIPE_PARTLY)
 		load_note_omitted(load);
 	else if (load->step == LOAD_PLACES)
@@ -251,9 +256,10 @@ static void load_run(struct load *load, enum load_step step, const char *script,
 	load->words[0] = '\0';
 	if (step == LOAD_CHECK)
 		load->found[0] = '\0';
-	load->attach = engine_attach(load->rt->engine, container,
-				     &(struct engine_attach_spec){.command = &argv, .env = &env},
-				     &command_ops, load);
+	load->attach = engine_attach(
+		load->rt->engine, container,
+		&(struct engine_attach_spec){.command = &argv, .env = &env, .user = load->user},
+		&command_ops, load);
 }
 
 static void load_on_stopped(void *ctx, const struct jaco_err *err)
@@ -280,6 +286,18 @@ static void load_shut_down(struct load *load)
 			load);
 }
 
+/* The files are unpacked, and that command has printed their owner and their directory. */
+static void load_replay(struct load *load)
+{
+	size_t n = strcspn(load->found, " ");
+	const char *directory = jaco_arena_strdup(&load->arena, load->found + n + !!load->found[n]);
+
+	load->user = jaco_arena_strndup(&load->arena, load->found, n);
+	load_run(load, LOAD_CHECK, load->check,
+		 &(struct jaco_strings){.items = &directory, .n = 1});
+	load->user = NULL;
+}
+
 /* The load is over once its command has exited and the whole dump was read. */
 static void load_advance(struct load *load)
 {
@@ -287,6 +305,8 @@ static void load_advance(struct load *load)
 		return;
 	if (load->step == LOAD_AWAIT)
 		load_run(load, LOAD_LOAD, load->load, NULL);
+	else if (load->step == LOAD_LOAD && load->is_replay)
+		load_replay(load);
 	else if (load->step < LOAD_CHECK && load->check)
 		load_run(load, LOAD_CHECK, load->check, NULL);
 	else if (load->step < LOAD_PLACES && (load->has_risks || load->is_kept))
@@ -439,6 +459,10 @@ static void load_on_image(void *ctx, const struct engine_image *image, const str
 	for (size_t i = 0; i < image->n_volumes; i++)
 		load_add_image_volume(load, service, image->volumes[i]);
 	load->grace_s = (int)JACO_MIN(service->stop_grace_ms.value / 1000, INT64_C(86400));
+	if (load->is_replay) {
+		load_run(load, LOAD_LOAD, load->load, NULL);
+		return;
+	}
 	if (image->has_ports || service->default_probe_port) {
 		patience[0] = "30";
 		patience[1] = "600";
@@ -496,6 +520,12 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 	jaco_life_timer(&load->life, &load->killed, load_on_killed, load);
 	load->once = once_begin(spec->of, &(struct engine_attach_spec){.command = NULL},
 				&database_ops, load);
+	if (spec->replay) {
+		load->is_replay = true;
+		load->load = jaco_arena_printf(&load->arena, "action=unpack %s", spec->replay);
+		load->check = jaco_arena_printf(&load->arena, "action=replay %s", spec->replay);
+		once_be_idle_offline(load->once);
+	}
 	if (spec->places) {
 		once_replace_mounts(load->once, spec->places);
 		once_be_patient(load->once);

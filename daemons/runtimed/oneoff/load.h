@@ -11,6 +11,7 @@ struct load;
 struct load_spec {
 	const struct slot *of;    /* a replica of the database, or once_find_service() */
 	const char *load, *check; /* shell commands; @check may be NULL */
+	const char *replay;       /* log_script, instead of both: the pipe has a base and a log */
 	/* Where the data goes: once_replace_mounts().  NULL: nowhere, for a drill. */
 	const struct jaco_pairs *places;
 	/* JACO_RECIPE_PARTLY is no failure, and what is missing is appended to @found. */

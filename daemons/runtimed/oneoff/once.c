@@ -23,7 +23,7 @@ struct once {
 	struct jaco_argv command;
 	struct jaco_pairs env;
 	const char *user, *workdir;
-	bool has_terminal, is_patient, is_idle;
+	bool has_terminal, is_patient, is_idle, is_offline;
 	bool is_copy;                    /* an isolated copy of the service */
 	struct jaco_pairs places;        /* of its data; empty: that is dropped */
 	int64_t stuck_ms;                /* monotonic: first seen without its image; 0: never */
@@ -202,6 +202,22 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	return slot;
 }
 
+const struct jaco_backup *once_find_backup(struct runtimed *rt, const char *deployment,
+					   const char *part)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(rt->view, deployment);
+	const struct jaco_service *job;
+	const struct spec *spec;
+	char name[JACO_KEY_MAX];
+
+	(void)jaco_str_format(name, sizeof(name), JACO_BACKUP_JOB "%s", part);
+	if (!record || !jaco_records_service(record, name))
+		return NULL;
+	spec = spec_get(&rt->specs, rt->view, deployment, record->revision);
+	job = spec && spec->manifest ? jaco_manifest_service(spec->manifest, name) : NULL;
+	return job ? job->backup : NULL;
+}
+
 static struct slot *once_new_slot(const struct slot *of)
 {
 	char id[JACO_REPLICA_ID_BYTES], hex[9];
@@ -278,6 +294,12 @@ void once_be_idle(struct once *once)
 	once->is_idle = true;
 	once->user = "0:0";
 	once->workdir = "/";
+}
+
+void once_be_idle_offline(struct once *once)
+{
+	once_be_idle(once);
+	once->is_offline = true;
 }
 
 void once_be_patient(struct once *once)
@@ -443,9 +465,9 @@ static void once_isolate(struct once *once)
 	own->mounts = mounts;
 	own->network_service = own->ipc = own->pid = own->mac_address = NULL;
 	own->n_ports = own->n_expose = 0;
-	if (once->is_idle) {
+	if (once->is_idle)
 		once_make_idle(once);
-	} else {
+	if (!once->is_idle || once->is_offline) {
 		own->network_mode = JACO_NETMODE_NONE;
 		own->n_attachments = 0;
 	}
@@ -477,6 +499,7 @@ const struct jaco_service *once_service(struct once *once, const struct jaco_ser
 	if (service->backup) { /* only reads the backup storage for its caller */
 		own->mounts = &once->filled;
 		own->n_mounts = once->filled.target ? 1 : 0;
+		once->slot->has_no_data = own->n_mounts == 0;
 		own->logging = (struct jaco_logging){.driver = "none"};
 	}
 	once_merge_env(once, &service->environment);

@@ -19,6 +19,11 @@ struct once;
 const struct slot *once_find_service(struct runtimed *rt, const char *deployment, const char *name,
 				     struct jaco_arena *arena);
 
+/* The settings for the backup of @part in the current revision, valid until the pass ends; NULL if
+ * it has none. */
+const struct jaco_backup *once_find_backup(struct runtimed *rt, const char *deployment,
+					   const char *part);
+
 /* @spec is copied.  on_end is called once, from the loop, even if the start fails.
  * Without a command, this runs an isolated copy of the service: it has no network, and its volumes
  * are empty and are removed with it. */
@@ -38,6 +43,9 @@ void once_replace_mounts(struct once *once, const struct jaco_pairs *places);
 /* Make a copy run nothing itself, so that commands can be run in it.  It keeps the networks of the
  * service, where it has an address but no name.  Only right after once_begin(). */
 void once_be_idle(struct once *once);
+
+/* The same without a network. */
+void once_be_idle_offline(struct once *once);
 
 /* What a copy does with @mount of @service, given its places and what is on this host. */
 enum jaco_mounts_role once_mount_role(const struct once *once, const struct jaco_service *service,

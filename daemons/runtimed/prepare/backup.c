@@ -32,6 +32,11 @@ bool backup_has_images(const struct jaco_backup *backup)
 	return backup->kind != JACO_BACKUP_STATE && !backup->is_drill;
 }
 
+bool backup_has_replay(const struct jaco_backup *backup)
+{
+	return backup->is_drill && backup->log_ms;
+}
+
 int backup_make_pipe(const char *dir, const char *name, struct jaco_err *err)
 {
 	char path[FILES_PATH_BYTES];
@@ -78,9 +83,11 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 		backup_add_variable(&env, &storage->env.v[i]);
 	if (jaco_fs_mkdirs(above, 0700, err) < 0 || jaco_fs_mkdirs(dir, 0755, err) < 0 ||
 	    backup_write_file(dir, "storage", env.data, env.n, err) < 0 ||
+	    backup_write_file(dir, "log", backup_log_sh, strlen(backup_log_sh), err) < 0 ||
 	    backup_write_file(dir, "run", backup_script_sh, strlen(backup_script_sh), err) < 0)
 		return -(int)err->code;
 	if ((backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
+	    (backup_has_replay(backup) && backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
 	    (backup_pipe(backup) && backup_make_pipe(dir, backup_pipe(backup), err) < 0))
 		return -(int)err->code;
 	return 0;

@@ -12,6 +12,7 @@
 #define BACKUP_STOP   "stop"   /* pipe for a volume: the writers are stopped while it is open */
 #define BACKUP_END    "end"    /* file created at the end; empty, or contains the error */
 #define BACKUP_IMAGES "images" /* a pipe with the list of images that no registry has */
+#define BACKUP_REPLAY "replay" /* pipe of a drill for a base backup and its log */
 
 #define BACKUP_PIPE_BYTES 16
 
@@ -20,6 +21,9 @@ const char *backup_pipe(const struct jaco_backup *backup);
 
 /* True if the job also saves the images of the deployment. */
 bool backup_has_images(const struct jaco_backup *backup);
+
+/* True if the job is a drill that also replays the log. */
+bool backup_has_replay(const struct jaco_backup *backup);
 
 /* Create a named pipe in the slot directory @dir.  Errors: INTERNAL with sys_errno. */
 int backup_make_pipe(const char *dir, const char *name, struct jaco_err *err);
@@ -31,4 +35,4 @@ void backup_prepare(struct slot *slot, void (*then)(struct slot *slot, const str
 /* A copy of the service that also mounts these files, and the repository if it is a directory. */
 const struct jaco_service *backup_mounted(const struct slot *slot, struct jaco_arena *arena);
 
-extern const char backup_script_sh[]; /* script.sh */
+extern const char backup_script_sh[], backup_log_sh[]; /* script.sh, log.sh */

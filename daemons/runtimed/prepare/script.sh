@@ -13,6 +13,7 @@
 #                    PATH; remove NEW.  Their parent is at /host
 #   create           create the repository, unless it exists
 #   confirm          remove old backups again, although the data shrank
+#   log-*            see log.sh, which is /jaco/log
 #
 # DEPLOYMENT:images instead of the part lists or reads the images of the deployment that no registry has.
 #
@@ -388,8 +389,14 @@ restore_directory() {
 	echo "$path" >&2
 }
 
+# shellcheck disable=SC1091
+. /jaco/log
+case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
+
 : >/tmp/said
 watch_storage >/dev/null 2>&1 &
+# shellcheck disable=SC2034
+watcher=$!
 
 case $action in
 save)
@@ -425,6 +432,7 @@ restore)
 drill)
 	open_backup latest
 	if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
+	[ ! -p /jaco/replay ] || log_drill
 	;;
 confirm)
 	echo | restic backup "$wait" --quiet --host jaco --tag "$part.confirmed" --stdin --stdin-filename confirmed
@@ -452,5 +460,6 @@ fetch)
 	announce
 	if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}"; fi
 	;;
+log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
 directory) database_directory "$@" ;;
 esac

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
 
+#include "daemons/runtimed/archive/archive.h"
 #include "daemons/runtimed/decide/world.h"
 #include "daemons/runtimed/fence/data.h"
 #include "daemons/runtimed/fence/fence.h"
@@ -530,6 +531,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	cgroup_locate(slot);
 	feed_check(slot);
 	pg_cleanup_check(slot);
+	archive_check(slot);
 	if (slot->busy != PLAN_NOTHING)
 		return false;
 	if (slot->is_listed)
@@ -647,6 +649,7 @@ void reconcile(struct runtimed *rt)
 	move_send_sweep(rt);
 	standby_sweep(rt);
 	logs_follow_slots(rt);
+	archive_sweep(rt);
 	if (changes.is_all || rt->log_export)
 		log_export_update(rt);
 	if (changes.is_all)

@@ -4,6 +4,7 @@
 #include "daemons/runtimed/reconcile/runtimed.h"
 #include "daemons/runtimed/session/feed.h"
 
+#include "daemons/runtimed/archive/archive.h"
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/image/disk.h"
@@ -66,6 +67,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
 	operation_fini(rt);
+	archive_fini(rt);
 	standby_stop_all(rt);
 	pg_cleanup_stop_all(rt);
 	move_send_stop_all(rt, why);

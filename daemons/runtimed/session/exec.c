@@ -445,6 +445,7 @@ static void backup_run(struct exec_session *session)
 	const char *argv[] = {
 		req->create     ? "create"
 		: req->confirm  ? "confirm"
+		: req->spans    ? "log-spans"
 		: req->volume   ? "restore"
 		: req->snapshot ? "read"
 				: "list",

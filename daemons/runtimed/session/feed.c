@@ -262,7 +262,8 @@ static void feed_run_drill(struct feed *feed)
 
 	if (namespace_owner(feed->slot, service)) {
 		feed->fd = -1;
-		feed->drill = drill_begin(feed->slot, fd, feed_on_drill_done, feed);
+		feed->drill = drill_begin(feed->slot, fd, jaco_str_eq(feed->pipe, BACKUP_REPLAY),
+					  feed_on_drill_done, feed);
 		return;
 	}
 	(void)jaco_str_format(problem, sizeof(problem), "%s has no replica on this node", service);
@@ -374,7 +375,7 @@ static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(
 	char path[FILES_PATH_BYTES];
 
 	feed->run = run;
-	feed->is_read = is_part && slot->service->backup->is_drill;
+	feed->is_read = run == feed_run_drill || (is_part && slot->service->backup->is_drill);
 	(void)jaco_str_copy(feed->pipe, sizeof(feed->pipe), pipe);
 	(void)jaco_str_format(feed->end, sizeof(feed->end), "%s%s", is_part ? "" : pipe,
 			      is_part ? BACKUP_END : "." BACKUP_END);
@@ -523,6 +524,11 @@ void feed_check(struct slot *slot)
 		drill_check(feed->drill);
 	else if (pipe)
 		(void)feed_begin(slot, pipe, feed_run_part);
+	feed = backup_has_replay(backup) ? feed_find(slot, BACKUP_REPLAY) : NULL;
+	if (feed)
+		drill_check(feed->drill);
+	else if (backup_has_replay(backup))
+		(void)feed_begin(slot, BACKUP_REPLAY, feed_run_drill);
 	if (!backup_has_images(backup) || feed_find(slot, BACKUP_IMAGES))
 		return;
 	(void)feed_begin(slot, BACKUP_IMAGES, feed_list_images);

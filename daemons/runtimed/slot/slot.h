@@ -111,6 +111,7 @@ struct slot {
 	bool is_once;      /* one-off container, oneoff/once.h; never published */
 	struct once *once; /* its command; NULL once the client has gone */
 	bool is_filling;   /* one-off container that mounts only new volumes, or none */
+	bool has_no_data;  /* one-off container that only uses the storage of backups */
 	uint64_t revision;
 	uint64_t secrets_of; /* revision of its secrets, prepare/files.h; 0: unknown */
 	uint64_t secrets_at; /* asked_at when they were last found to be current */

@@ -127,6 +127,7 @@ struct runtimed {
 	TAILQ_HEAD(, move_send) move_sends;
 	struct stale stale;
 	struct standbys standbys;
+	struct archives *archives; /* NULL: no database here has had point_in_time */
 	struct watchdog watchdog;
 
 	uint64_t n_starts, n_restarts, n_pulls, n_logs_sent, n_logs_dropped, n_visits;

@@ -3,6 +3,7 @@
 
 #include "daemons/runtimed/fence/data.h"
 #include "daemons/runtimed/fence/stale.h"
+#include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/standby/pg_script.h"
 #include "daemons/runtimed/volume/operation.h"
 #include "libjaco/base/mem.h"
@@ -19,6 +20,7 @@ struct pg_cleanup {
 	char container[ENGINE_ID_BYTES];
 	int64_t up_since_ms;
 	char kept[PG_NAME_BYTES]; /* the standby that stays; "": none */
+	bool keeps_log;           /* it has point_in_time */
 	struct pg_script script;
 	struct backoff backoff;
 	struct jaco_timer retry;
@@ -147,18 +149,21 @@ static void pg_cleanup_begin(struct pg_cleanup *cleanup, const struct slot *slot
 					slot->service->mounts[i].target);
 	cleanup->is_done = mounts.n == 0;
 	if (!cleanup->is_done)
-		pg_script_begin(&cleanup->script, slot->rt->engine,
-				&(struct pg_script_spec){.is_primary = true,
-							 .container = slot->c.id,
-							 .action = "clean",
-							 .mounts = mounts.data,
-							 .name = cleanup->kept,
-							 .on_end = pg_cleanup_on_end,
-							 .ctx = cleanup});
+		pg_script_begin(
+			&cleanup->script, slot->rt->engine,
+			&(struct pg_script_spec){.is_primary = true,
+						 .container = slot->c.id,
+						 .action = "clean",
+						 .mounts = mounts.data,
+						 .name = cleanup->kept,
+						 .argument = cleanup->keeps_log ? "log" : NULL,
+						 .on_end = pg_cleanup_on_end,
+						 .ctx = cleanup});
 }
 
 void pg_cleanup_check(struct slot *slot)
 {
+	const struct jaco_backup *backup;
 	struct pg_cleanup *cleanup;
 	char kept[PG_NAME_BYTES];
 
@@ -170,7 +175,9 @@ void pg_cleanup_check(struct slot *slot)
 	if (cleanup->script.attach) /* it cannot be killed, and must not meet the next standby */
 		return;
 	pg_cleanup_find_kept(slot, kept);
-	if (!jaco_str_eq(kept, cleanup->kept)) {
+	backup = once_find_backup(slot->rt, slot->deployment, slot->service_name);
+	if (!jaco_str_eq(kept, cleanup->kept) || cleanup->keeps_log != (backup && backup->log_ms)) {
+		cleanup->keeps_log = backup && backup->log_ms;
 		(void)jaco_str_copy(cleanup->kept, sizeof(cleanup->kept), kept);
 		cleanup->is_done = false;
 		cleanup->backoff = BACKOFF_INIT;

@@ -209,6 +209,8 @@ offer() {
 	echo "machine $(uname -m)"
 	sql -F ' ' <<-'EOF'
 		select 'port', current_setting('port');
+		-- After a promotion, point_in_time continues from the copy's WAL.
+		select 'setting wal_keep_size =', current_setting('max_wal_size') from pg_replication_slots where slot_name = 'jaco_log';
 		select 'setting', name, '=', '''' || replace(replace(setting, '\', '\\'), '''', '''''') || ''''
 			from pg_settings where setting !~ '\n' and (name like '%.%' and source in ('configuration file', 'command line')
 			or name in ('checkpoint_timeout', 'dynamic_library_path', 'dynamic_shared_memory_type', 'fsync',
@@ -221,6 +223,7 @@ offer() {
 }
 
 # --- clean: remove what other standbys than NAME have left; without a NAME, the login too ---
+# Unless the argument is "log", also remove what postgres_log.sh has left.
 
 # Most databases never had a standby, and are left alone.
 has_traces() {
@@ -229,6 +232,7 @@ has_traces() {
 			[ -f "$data/postgresql.auto.conf" ] || continue
 			grep -hs -e jaco_round_ -e "^$rule # JACO" "$data/postgresql.auto.conf" "$data/pg_hba.conf" || true
 			ls -d "$data"/pg_replslot/jaco_[0-9]* "$data/jaco_standby" 2>/dev/null || true
+			[ "$argument" = log ] || ls -d "$data/pg_replslot/jaco_log" 2>/dev/null || true
 		done
 	done | grep -q .
 }
@@ -243,6 +247,11 @@ clean() {
 				select setting from pg_file_settings where name = 'synchronous_standby_names') names(value)
 			where value ~ '^jaco_[0-9_]+, jaco_round_' and value !~ '^$name,' limit 1 \\gexec
 		$(print_drop "slot_name ~ '^jaco_[0-9]+_[0-9]+\$' and slot_name not in ('$name', '${name}0')")
+	EOF
+	[ "$argument" = log ] || sql -o /dev/null <<-EOF
+		select 'alter system reset max_slot_wal_keep_size', 'select pg_reload_conf()'
+			from pg_file_settings where name = 'max_slot_wal_keep_size' and setting ~ '^[+]' \\gexec
+		$(print_drop "slot_name = 'jaco_log'")
 	EOF
 	directory=$(sql -c 'show data_directory') hba=$(sql -c 'show hba_file')
 	if [ -z "$name" ]; then

@@ -41,19 +41,23 @@ void drill_check(struct drill *drill)
 		load_check(drill->load);
 }
 
-struct drill *drill_begin(const struct slot *job, int take_fd, drill_done_fn *done, void *ctx)
+struct drill *drill_begin(const struct slot *job, int take_fd, bool is_replay, drill_done_fn *done,
+			  void *ctx)
 {
 	const struct jaco_backup *backup = job->service->backup;
 	struct drill *drill = jaco_alloc(sizeof(*drill));
 	char dir[FILES_DIR_BYTES];
 
 	files_dir(job, dir);
-	(void)jaco_str_format(drill->found, sizeof(drill->found), "%s/found", dir);
+	(void)jaco_str_format(drill->found, sizeof(drill->found), "%s/%s", dir,
+			      is_replay ? "replayed" : "found");
 	drill->done = done;
 	drill->ctx = ctx;
-	drill->load = load_begin(&(struct load_spec){.of = namespace_owner(job, backup->service),
-						     .load = backup->load,
-						     .check = backup->check},
-				 take_fd, drill_on_loaded, drill);
+	drill->load =
+		load_begin(&(struct load_spec){.of = namespace_owner(job, backup->service),
+					       .load = backup->load,
+					       .check = backup->check,
+					       .replay = is_replay ? backup->log_script : NULL},
+			   take_fd, drill_on_loaded, drill);
 	return drill;
 }

@@ -11,9 +11,10 @@ struct drill;
 /* @problem is "" if the backup is good. */
 typedef void drill_done_fn(void *ctx, const char *problem);
 
-/* @job names the database; restic writes the dump to the pipe @take_fd.  @done is called at most
- * once, from the loop, and before the pipe is closed. */
-struct drill *drill_begin(const struct slot *job, int take_fd, drill_done_fn *done, void *ctx);
+/* @job names the database; restic writes the dump to the pipe @take_fd, or with @is_replay its
+ * log.  @done is called at most once, from the loop, and before the pipe is closed. */
+struct drill *drill_begin(const struct slot *job, int take_fd, bool is_replay, drill_done_fn *done,
+			  void *ctx);
 
 /* Call this in every pass: the database may have started. */
 void drill_check(struct drill *drill);

@@ -23,16 +23,7 @@ static const struct slot *restic_find_job(const struct fill *fill, struct jaco_a
 
 const struct jaco_backup *restic_find_backup(const struct fill *fill)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct slot *job = restic_find_job(fill, &arena);
-	const struct spec *spec =
-		job ? spec_get(&fill->rt->specs, fill->rt->view, job->deployment, job->revision)
-		    : NULL;
-	const struct jaco_service *service =
-		spec && spec->manifest ? jaco_manifest_service(spec->manifest, job->service_name)
-				       : NULL;
-
-	return service ? service->backup : NULL;
+	return once_find_backup(fill->rt, restic_deployment(fill), fill->record->part);
 }
 
 static uint64_t restic_number(const json_t *line, const char *key)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "daemons/runtimed/oneoff/load.h"
@@ -11,9 +12,11 @@
 #include "daemons/runtimed/volume/restic.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/archive.h"
 #include "libjaco/rules/operation.h"
 
 #define RETRY_MS 5000 /* of an exchange whose outcome is unknown */
+#define LOG_WAIT_MS 180000
 
 /* Exit statuses of the script's action "directory". */
 #define DIRECTORY_FIXED 3 /* it cannot be renamed, and nothing was changed */
@@ -28,6 +31,7 @@ struct restore {
 	struct load *load;
 	bool is_read, is_loaded; /* restic, and the load, have ended well or with @problem */
 	const char *problem;
+	bool is_awaiting_log;
 	bool has_exchanged;
 	struct jaco_timer retry;
 };
@@ -180,7 +184,7 @@ static void restore_on_found(struct fill *fill)
 	char dir[FILES_DIR_BYTES];
 	int fd;
 
-	if (backup && backup->load)
+	if (backup && backup->load && (!fill->record->at || backup->log_script))
 		spec.of = once_find_service(fill->rt, fill->record->deployment, backup->service,
 					    &restore->arena);
 	if (!spec.of || !backup) {
@@ -198,7 +202,30 @@ static void restore_on_found(struct fill *fill)
 	spec.load = backup->load;
 	spec.check = backup->check;
 	spec.may_omit = backup->recipe != NULL;
+	spec.replay = fill->record->at ? backup->log_script : NULL;
 	restore->load = load_begin(&spec, fd, restore_on_loaded, fill);
+}
+
+/* The database saves its log as soon as it sees the operation. */
+static void restore_read_log(struct fill *fill)
+{
+	const struct wire_operation *record = fill->record;
+	const struct wire_obs_archive *seen = jaco_archive_find(
+		fill->rt->view, record->backup_of ? record->backup_of : record->deployment,
+		record->part);
+	struct restore *restore = fill->state;
+	uint64_t saved = seen ? seen->saved : 0;
+
+	restore->is_awaiting_log = saved && saved < record->at && !seen->problem &&
+				   jaco_time_wall_ms() < (int64_t)record->started + LOG_WAIT_MS;
+	(void)jaco_str_copy(fill->waits_for, sizeof(fill->waits_for),
+			    restore->is_awaiting_log ? "the latest changes are being saved" : "");
+	if (!restore->is_awaiting_log)
+		restic_run(&restore->restic, "log-fetch",
+			   (const char *const[]){
+				   jaco_arena_printf(&restore->arena, "%" PRIu64, record->at),
+				   jaco_arena_printf(&restore->arena, "%" PRIu64, saved), NULL},
+			   NULL);
 }
 
 static void restore_read_dump(struct fill *fill)
@@ -207,7 +234,19 @@ static void restore_read_dump(struct fill *fill)
 
 	restic->on_found = restore_on_found;
 	restic->on_end = restore_on_read;
-	restic_run(restic, "fetch", (const char *const[]){restore_snapshot(fill), NULL}, NULL);
+	if (fill->record->at)
+		restore_read_log(fill);
+	else
+		restic_run(restic, "fetch", (const char *const[]){restore_snapshot(fill), NULL},
+			   NULL);
+}
+
+static void restore_check_dump(struct fill *fill)
+{
+	if (((struct restore *)fill->state)->is_awaiting_log)
+		restore_read_log(fill);
+	else
+		restore_check(fill);
 }
 
 /* --- directories of a database --- */
@@ -329,5 +368,5 @@ static void restore_discard(struct fill *fill)
 const struct fill_source restore_dump_source = {.fill = restore_dump,
 						.exchange = restore_exchange,
 						.discard = restore_discard,
-						.check = restore_check,
+						.check = restore_check_dump,
 						.end = restore_end};

@@ -510,7 +510,7 @@ int runtimed_on_volumes_remove(struct runtimed *rt, struct jaco_call *call,
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		if (jaco_str_eq(slot->deployment, req->deployment))
+		if (jaco_str_eq(slot->deployment, req->deployment) && !slot->has_no_data)
 			return jaco_err_set(err, JACO_CONFLICT,
 					    "cannot remove the volumes while replica %s exists",
 					    slot->id);

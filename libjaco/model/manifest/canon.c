@@ -13,6 +13,7 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/model/manifest/spec_hash.h"
@@ -334,6 +335,12 @@ static void add_backup(struct canon *canon, const struct jaco_backup *backup)
 {
 	add(canon, "backup.type", backup->recipe);
 	add(canon, "backup.dump", backup->recipe ? NULL : backup->dump);
+	if (backup->log_ms) {
+		char text[JACO_DURATION_TEXT_BYTES];
+
+		jaco_duration_render(text, backup->log_ms);
+		add(canon, "backup.point_in_time", jaco_arena_strdup(canon->arena, text));
+	}
 	if (backup->is_still && !backup->is_drill)
 		add_flag(canon, "backup.stop", true);
 	if (backup->is_drill) {

@@ -373,6 +373,8 @@ struct jaco_backup {
 	const char *recipe;       /* type of the recipe that made the three commands; or NULL */
 	const char *own_check;    /* with @recipe: check: as written, a part of @check; or NULL */
 	const char *sqlite;       /* path of an SQLite file in the container; or NULL */
+	int64_t log_ms;           /* point_in_time: how long the log is kept; 0: it is not saved */
+	const char *log_script; /* with @log_ms: recipe/postgres_log.sh, to follow "action=NAME " */
 };
 #define JACO_BACKUP_DATA "/data"
 #define JACO_BACKUP_DIR  "/jaco" /* files from runtimed */

@@ -248,3 +248,13 @@ const char *jaco_recipe_save(const struct jaco_service *service, struct jaco_are
 	return jaco_arena_printf(arena, "action=save %s%s%srun", jaco_buf_str(&variables),
 				 recipe_common_sh, recipe->script);
 }
+
+const char *jaco_recipe_log(const struct jaco_service *service, const struct jaco_backup *backup,
+			    struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf variables = JACO_BUF_INIT;
+
+	recipe_add_variables(&variables, service, backup->own_check);
+	return jaco_arena_printf(arena, "%s%s%s%s", jaco_buf_str(&variables), recipe_common_sh,
+				 recipe_postgres_sh, recipe_postgres_log_sh);
+}

@@ -144,6 +144,8 @@ foreach t : [
     '206-backup-of-a-directory',
     '207-backup-of-wrong-directories',
     '233-backup-recipes', '234-backup-recipe-mistakes', '235-backup-recipe-drill',
+    '236-backup-point-in-time', '237-backup-point-in-time-mistakes', '238-backup-point-in-time-too-short',
+    '239-backup-point-in-time-replicas',
     '208-follow-tag', '209-follow-tag-too-often', '210-images-by-platform', '211-wrong-images-by-platform',
     '220-customers-domains', '221-customers-domains-mistakes', '222-customers-domains-scoped',
     '161-route-weight', '223-idle', '225-idle-of-dependencies', '226-preview-domains', '227-job-user', '224-idle-too-short',

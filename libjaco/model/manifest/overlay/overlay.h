@@ -52,6 +52,8 @@ struct overlay_backup {
 	struct overlay_job job;       /* schedule, timezone and retries of every part */
 	struct overlay_job drill;     /* schedule of drills; NULL: none */
 	struct jaco_strings keep;     /* options of `restic forget` */
+	int64_t log_ms;               /* point_in_time; 0: none */
+	struct jaco_pos log_pos;
 	struct jaco_backup *parts;
 	size_t n_parts;
 	bool has_state;

@@ -10,6 +10,7 @@
 
 #define KEEP_MAX   1000
 #define TIMEOUT_MS 86400000 /* a hanging dump would block all later ones */
+#define DAY_MS     INT64_C(86400000)
 
 static const char *const keep_default[] = {"--keep-daily",   "7", "--keep-weekly", "4",
 					   "--keep-monthly", "6"};
@@ -197,12 +198,32 @@ static void backup_fill_drill(struct jaco_read *read, const struct jaco_yaml_nod
 		jaco_overlay_fill_schedule(read, node, drill);
 }
 
+static void backup_fill_point_in_time(struct jaco_read *read, const struct jaco_yaml_node *node,
+				      void *out)
+{
+	struct overlay_backup *backup = out;
+	int64_t ms;
+
+	if (jaco_read_is_unset(node) || !jaco_read_is_scalar(read, node) ||
+	    jaco_str_eq_nocase(node->text, "off") || jaco_str_eq_nocase(node->text, "false"))
+		return;
+	if (!jaco_read_parse_duration(node->text, false, &ms) || ms < DAY_MS || ms > 366 * DAY_MS) {
+		jaco_read_error(read, node->pos, "write how far back it reaches, such as 7d",
+				"point_in_time needs a duration from 1d to 366d");
+		return;
+	}
+	backup->log_ms = ms;
+	backup->log_pos = node->pos;
+}
+
 #define O(member) offsetof(struct overlay_backup, member)
 
 static const struct jaco_key_row jaco_overlay_backup_rows[] = {
 	{"databases", JACO_HONOURED, backup_fill_databases},
 	{"drill", JACO_HONOURED, backup_fill_drill, O(drill)},
 	{"keep", JACO_HONOURED, .rows = jaco_overlay_keep_rows, .text = "keep"},
+	{"point_in_time", JACO_HONOURED, backup_fill_point_in_time,
+	 .since = JACO_FEATURE_POINT_IN_TIME},
 	{"retries", JACO_HONOURED, jaco_overlay_fill_retries, O(job)},
 	{"schedule", JACO_HONOURED, jaco_overlay_fill_schedule, O(job)},
 	{"state", JACO_HONOURED, jaco_fill_bool, O(has_state)},

@@ -260,6 +260,17 @@ static void backup_warn_outside_dump(struct resolve *resolve, const struct jaco_
 	}
 }
 
+/* Each replica would have a log of its own. */
+static void backup_check_log(struct resolve *resolve, const struct jaco_backup *part,
+			     const struct jaco_service *s)
+{
+	if (part->log_ms && (s->replicas > 1 || s->per_host || s->placement == JACO_PLACE_GLOBAL))
+		jaco_findings_error(resolve->read->findings, JACO_VALIDATION_FAILED,
+				    resolve->overlay->backup.log_pos, "backup.point_in_time",
+				    "run one replica; for a copy, use standby: true",
+				    "point_in_time needs a single replica of %.63s", s->name);
+}
+
 void jaco_resolve_backups(struct resolve *resolve)
 {
 	const struct overlay_backup *backup = &resolve->overlay->backup;
@@ -271,9 +282,12 @@ void jaco_resolve_backups(struct resolve *resolve)
 		backup_reject_sharing(resolve, name);
 		for (size_t k = 0; k < manifest->n_services; k++)
 			if (backup->parts[i].recipe && !backup->parts[i].is_drill &&
-			    jaco_str_eq(manifest->services[k].name, backup->parts[i].service))
+			    jaco_str_eq(manifest->services[k].name, backup->parts[i].service)) {
 				backup_warn_outside_dump(resolve, &backup->parts[i],
 							 &manifest->services[k]);
+				backup_check_log(resolve, &backup->parts[i],
+						 &manifest->services[k]);
+			}
 		for (size_t k = 0; k < manifest->n_services; k++)
 			if (strcmp(manifest->services[k].name, name) == 0)
 				backup_mark_job(resolve, &manifest->services[k], &backup->parts[i]);

@@ -96,6 +96,31 @@ static bool recipe_use(struct jaco_read *read, const struct compose_doc *doc,
 	return true;
 }
 
+/* point_in_time applies to every database that has the recipe for PostgreSQL. */
+static void recipe_add_log(struct jaco_read *read, const struct compose_doc *doc,
+			   struct overlay_backup *backup)
+{
+	bool is_used = false;
+
+	for (size_t i = 0; i < backup->n_parts; i++) {
+		struct jaco_backup *part = &backup->parts[i];
+
+		for (size_t k = 0; jaco_str_eq(part->recipe, "postgres") && k < doc->n_services;
+		     k++) {
+			if (!jaco_str_eq(doc->services[k]->s.name, part->service))
+				continue;
+			part->log_ms = backup->log_ms;
+			part->log_script = jaco_recipe_log(&doc->services[k]->s, part, read->arena);
+			is_used = true;
+		}
+	}
+	if (!is_used)
+		jaco_findings_error(read->findings, JACO_VALIDATION_FAILED, backup->log_pos,
+				    "backup.point_in_time",
+				    "list one under databases:, without dump:, or remove this line",
+				    "point_in_time needs a PostgreSQL database");
+}
+
 /* False if @part is wrong.  A service that is missing is reported with the job. */
 static bool recipe_resolve_part(struct jaco_read *read, const struct compose_doc *doc,
 				struct jaco_backup *part)
@@ -137,7 +162,7 @@ void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
 
 	while (i < n && !recipe_is_needed(&backup->parts[i]))
 		i++;
-	if (i == n)
+	if (i == n && !backup->log_ms)
 		return;
 	/* The parts become services of the compose file, so it is read again later. */
 	jaco_compose_read(&quiet, compose, &doc);
@@ -152,4 +177,6 @@ void jaco_resolve_recipes(struct jaco_read *read, struct overlay_backup *backup,
 	}
 	jaco_read_pop(read);
 	jaco_read_pop(read);
+	if (backup->log_ms)
+		recipe_add_log(read, &doc, backup);
 }

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/backup/spans.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+#include "cli/command/deployment_view.h"
+#include "cli/follow/revision.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/archive.h"
+
+#define RELEASES_MAX 100 /* see saved_row */
+
+static bool spans_is_wanted(struct cli *cli, const struct backup_part *part)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_manifest *manifest;
+	const struct jaco_service *job;
+	struct wire_deployment record;
+	struct wire_revision revision;
+
+	if (part->is_volume || !revision_current(cli, part->deployment, true, &record) ||
+	    revision_read(cli, part->deployment, record.revision, &revision, &manifest, &ignored) <
+		    0)
+		return false;
+	job = jaco_manifest_service(
+		manifest, jaco_arena_printf(&cli->arena, JACO_BACKUP_JOB "%s", part->name));
+	return job && job->backup && job->backup->log_ms;
+}
+
+static uint64_t spans_number(const json_t *span, const char *key)
+{
+	return (uint64_t)JACO_MAX(json_integer_value(json_object_get(span, key)), 0);
+}
+
+/* An idle database sends nothing, so only its node knows how far the last span reaches. */
+int spans_read(struct cli *cli, const char *node, const struct backup_part *part, struct spans *out,
+	       struct jaco_err *err)
+{
+	static const char *const prefixes[] = {"/node/", "/obs/node/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct backup_rows *rows = &out->rows;
+	const struct wire_obs_archive *seen;
+	uint64_t saved;
+	json_t *list;
+
+	*out = (struct spans){.is_growing = false};
+	if (!spans_is_wanted(cli, part))
+		return 0;
+	if (deployment_view_load(cli, &view, prefixes, part->deployment, err) < 0)
+		return jaco_err_pass(err);
+	seen = jaco_archive_find(&view, part->deployment, part->name);
+	saved = seen ? seen->saved : 0;
+	out->is_growing = saved && !seen->problem;
+	list = backups_read_list(cli,
+				 &(struct wire_backup_open){.node = node,
+							    .deployment = part->deployment,
+							    .part = part->name,
+							    .spans = true},
+				 err);
+	if (!list)
+		return jaco_err_pass(err);
+	rows->items =
+		jaco_arena_alloc_n(&cli->arena, json_array_size(list) + 1, sizeof(*rows->items));
+	for (size_t i = json_array_size(list); i-- > 0; saved = 0)
+		rows->items[rows->n++] = (struct wire_saved_row){
+			.part = jaco_arena_printf(&cli->arena, "%s/%s", part->deployment,
+						  part->name),
+			.id = SPANS_ID,
+			.time = spans_number(json_array_get(list, i), "since"),
+			.until = JACO_MAX(spans_number(json_array_get(list, i), "until"), saved)};
+	json_decref(list);
+	return 0;
+}
+
+uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms)
+{
+	for (size_t i = 0; i < spans->rows.n; i++) {
+		const struct wire_saved_row *row = &spans->rows.items[i];
+
+		if (row->time <= JACO_MIN(ms, begun_ms))
+			return i == 0 && spans->is_growing ? ms : JACO_MIN(ms, row->until);
+	}
+	return 0;
+}
+
+void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows)
+{
+	const char *const prefixes[] = {
+		jaco_keys_revision(&cli->arena,
+				   jaco_arena_printf(&cli->arena, "%s/", part->deployment)),
+		NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+
+	if (rows->n == 0 || cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
+		return;
+	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
+		const struct wire_revision *revision = entry->msg;
+
+		for (struct wire_saved_row *row = rows->items; row < rows->items + rows->n; row++) {
+			if (revision->time < row->time || revision->time > row->until ||
+			    row->releases.n == RELEASES_MAX)
+				continue;
+			row->releases.v =
+				jaco_arena_append(&cli->arena, row->releases.v, row->releases.n,
+						  sizeof(*row->releases.v));
+			row->releases.v[row->releases.n++] = (struct wire_saved_release){
+				.revision = revision->number,
+				.time = revision->time,
+				.message = revision->message ? jaco_arena_strdup(&cli->arena,
+										 revision->message)
+							     : NULL};
+		}
+	}
+}
+
+const char *spans_format_time(struct cli *cli, uint64_t ms)
+{
+	time_t seconds = (time_t)(ms / 1000);
+	char text[JACO_RFC3339_BYTES] = "";
+	struct tm local;
+
+	if (localtime_r(&seconds, &local))
+		(void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &local);
+	return jaco_arena_strdup(&cli->arena, text);
+}
+
+/* The start is rounded up, so that every printed time can be restored. */
+void spans_say(struct cli *cli, const struct wire_saved_row *row)
+{
+	out_say(cli, "%s can be restored to any time from %s to %s", row->part,
+		spans_format_time(cli, JACO_MIN(row->time + 999, row->until)),
+		spans_format_time(cli, row->until));
+	for (size_t i = 0; i < row->releases.n; i++) {
+		const struct wire_saved_release *one = &row->releases.v[i];
+
+		out_say(cli, "  %s  revision %" PRIu64 "%s%s", spans_format_time(cli, one->time),
+			one->revision, one->message ? ": " : "", one->message ? one->message : "");
+	}
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * spans.h - reads the spans of time that the saved log of a database can restore. */
+#pragma once
+
+#include "cli/backup/backups.h"
+
+#define SPANS_ID "log" /* of their rows */
+
+struct spans {
+	struct backup_rows rows; /* newest first */
+	bool is_growing;         /* the first one: its database is saving the log */
+};
+
+/* There are none unless @part has point_in_time. */
+int spans_read(struct cli *cli, const char *node, const struct backup_part *part, struct spans *out,
+	       struct jaco_err *err);
+
+/* The latest time up to @ms that the log restores; 0: none.  Spans that began after @begun_ms are
+ * ignored. */
+uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms);
+
+/* Give each of @rows, which belong to @part, the releases that lie in it. */
+void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows);
+
+/* Print @row and its releases as text. */
+void spans_say(struct cli *cli, const struct wire_saved_row *row);
+
+/* "2026-12-20 14:02:00" in the local time zone, as --at takes it. */
+const char *spans_format_time(struct cli *cli, uint64_t ms);

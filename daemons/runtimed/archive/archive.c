@@ -1,0 +1,460 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/archive/archive.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "daemons/runtimed/archive/pipeline.h"
+#include "daemons/runtimed/oneoff/once.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/operation.h"
+
+#define TOPIC        "archives"
+#define ROUND_MS     60000
+#define HURRY_MS     10000 /* during an operation, which ends with the database's stop */
+#define LATE_MS      150000
+#define BASE_MAX_MS  3600000 /* between failing base backups */
+#define DEADLINE_MS  10000
+#define ARCHIVES_MAX 256 /* of the published list */
+
+struct archive {
+	struct jaco_life life;
+	TAILQ_ENTRY(archive) entry;
+	struct runtimed *rt;
+	char deployment[JACO_DEPLOYMENT_MAX + 1], service[JACO_NAME_MAX + 1];
+	char database[ENGINE_ID_BYTES]; /* its container */
+	int64_t up_since_ms;
+
+	struct once *restic;
+	char line[PIPELINE_OUTPUT_BYTES], words[LAST_OUTPUT_BYTES]; /* what it has printed */
+	char position[PIPELINE_OUTPUT_BYTES]; /* of the saved log; "": restic has not read it yet */
+	struct jaco_pending *rpc;
+	char storage[JACO_SHA256_TEXT_BYTES]; /* digest of the settings that restic has; or "" */
+
+	struct pipeline *round, *base;
+	int64_t round_ms, success_ms; /* monotonic: when the last round began, and one ended well */
+	bool is_due, is_forced;       /* the next round: at once; even without new log */
+	uint64_t operation;           /* the newest one that has caused a round */
+	struct backoff backoff, base_backoff;
+	struct jaco_timer wake;
+
+	uint64_t saved;
+	bool has_gap, is_late;
+	char problem[JACO_TEXT_MAX + 1], base_problem[JACO_TEXT_MAX + 1];
+};
+
+struct archives {
+	TAILQ_HEAD(, archive) list;
+	bool is_dirty;
+};
+
+static void archive_changed(struct archive *archive)
+{
+	archive->rt->archives->is_dirty = true;
+	runtimed_poke(archive->rt);
+}
+
+static void archive_stop(struct archive *archive)
+{
+	pipeline_end(archive->round);
+	pipeline_end(archive->base);
+	once_end(archive->restic);
+	jaco_client_cancel(archive->rpc);
+	archive->round = archive->base = NULL;
+	archive->restic = NULL;
+	archive->rpc = NULL;
+	archive->position[0] = archive->storage[0] = '\0';
+}
+
+/* The first failure is often a database that is stopping. */
+static void archive_note_failure(struct archive *archive, struct backoff *backoff, int64_t max_ms,
+				 const char *problem, char out[static JACO_TEXT_MAX + 1])
+{
+	jaco_log_warning("cannot save the log", KV_STR(deployment, archive->deployment),
+			 KV_STR(service, archive->service), KV_STR(reason, problem));
+	if (backoff->count > 0)
+		(void)jaco_str_copy(out, JACO_TEXT_MAX + 1, problem);
+	jaco_str_make_utf8(out);
+	backoff_fail(backoff, runtimed_now(archive->rt), max_ms);
+	archive_changed(archive);
+}
+
+/* A piece may have been saved or not, so start again from what the storage has. */
+static void archive_fail(struct archive *archive, const char *problem)
+{
+	archive_note_failure(archive, &archive->backoff, ROUND_MS / 2, problem, archive->problem);
+	archive_stop(archive);
+}
+
+/* --- the scripts --- */
+
+static const struct jaco_backup *archive_find_settings(const struct archive *archive)
+{
+	const struct jaco_backup *backup =
+		once_find_backup(archive->rt, archive->deployment, archive->service);
+
+	return backup && backup->log_ms ? backup : NULL;
+}
+
+static void archive_add_action(const struct archive *archive, const char *action,
+			       struct jaco_arena *arena, struct jaco_strings *argv)
+{
+	jaco_strings_add(arena, argv, jaco_arena_printf(arena, "log-%s", action));
+	jaco_strings_add(arena, argv,
+			 jaco_arena_printf(arena, "%s/%s", archive->deployment, archive->service));
+}
+
+/* Pipe the action @print of the database to the action @save of restic, which may be NULL. */
+static struct pipeline *archive_run(struct archive *archive, const char *print, const char *save,
+				    pipeline_done_fn *done)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_backup *backup = archive_find_settings(archive);
+	struct pipeline_command writer = {.container = archive->database};
+	struct pipeline_command reader = {.container = save ? once_container(archive->restic) : ""};
+
+	if (!backup || !reader.container)
+		return NULL;
+	jaco_strings_add(&arena, &writer.argv, "/bin/sh");
+	jaco_strings_add(&arena, &writer.argv, "-c");
+	jaco_strings_add(&arena, &writer.argv,
+			 jaco_arena_printf(&arena, "action=%s %s", print, backup->log_script));
+	jaco_strings_add(&arena, &writer.argv, "sh");
+	jaco_strings_add(&arena, &writer.argv, archive->is_forced ? "1" : "0");
+	jaco_strings_add(&arena, &writer.argv, archive->position);
+	jaco_strings_add(&arena, &reader.argv, "/bin/sh");
+	jaco_strings_add(&arena, &reader.argv, JACO_BACKUP_RUN);
+	archive_add_action(archive, save ? save : "", &arena, &reader.argv);
+	jaco_strings_add(&arena, &reader.argv,
+			 jaco_arena_printf(&arena, "%" PRId64, backup->log_ms / 1000));
+	return pipeline_begin(archive->rt->loop, archive->rt->engine, &writer,
+			      save ? &reader : NULL, done, archive);
+}
+
+static void archive_on_base(void *ctx, const char *problem, const char *output)
+{
+	struct archive *archive = ctx;
+
+	archive->base = NULL;
+	if (problem) {
+		archive_note_failure(archive, &archive->base_backoff, BASE_MAX_MS, problem,
+				     archive->base_problem);
+		archive->is_due |= archive->base_backoff.count == 1;
+		return;
+	}
+	archive->base_backoff = BACKOFF_INIT;
+	archive->base_problem[0] = '\0';
+	archive->is_due = true;
+	archive_changed(archive);
+}
+
+/* A round that overlapped with the end of a base backup may still ask for one. */
+static void archive_on_round(void *ctx, const char *problem, const char *output)
+{
+	struct archive *archive = ctx;
+	json_t *state = json_loads(output, 0, NULL);
+	const char *position = json_string_value(json_object_get(state, "position"));
+	bool has_gap = json_integer_value(json_object_get(state, "gap")) != 0;
+	int64_t now = runtimed_now(archive->rt);
+
+	archive->round = NULL;
+	if (problem || !position) {
+		archive_fail(archive,
+			     problem ? problem : "restic did not report the log's position");
+		json_decref(state);
+		return;
+	}
+	if (has_gap && !archive->has_gap)
+		jaco_log_warning("the saved log has a gap", KV_STR(deployment, archive->deployment),
+				 KV_STR(service, archive->service));
+	(void)jaco_str_copy(archive->position, sizeof(archive->position), position);
+	archive->saved = (uint64_t)JACO_MAX(json_integer_value(json_object_get(state, "saved")), 0);
+	archive->has_gap = has_gap;
+	archive->success_ms = now;
+	archive->backoff = BACKOFF_INIT;
+	archive->problem[0] = '\0';
+	if (json_integer_value(json_object_get(state, "base")) && !archive->base &&
+	    !archive->is_due && backoff_is_due(&archive->base_backoff, now))
+		archive->base = archive_run(archive, "base", "base", archive_on_base);
+	archive->is_due |= json_integer_value(json_object_get(state, "more")) != 0;
+	json_decref(state);
+	archive_changed(archive);
+}
+
+/* --- restic's container --- */
+
+static void archive_on_storage(void *ctx, const void *reply, const struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_SECRET(0);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct archive *archive = ctx;
+	char digest[JACO_SHA256_TEXT_BYTES];
+
+	archive->rpc = NULL;
+	if (err || jaco_pack(&packed, &wire_backup_storage_desc, reply, &ignored) < 0)
+		return;
+	jaco_sha256_text(packed.data, packed.n, digest);
+	if (archive->storage[0] && !jaco_str_eq(archive->storage, digest)) {
+		archive_stop(archive);
+		archive_changed(archive);
+	} else {
+		(void)jaco_str_copy(archive->storage, sizeof(archive->storage), digest);
+	}
+}
+
+/* restic's container keeps the settings that it started with. */
+static void archive_check_storage(struct archive *archive)
+{
+	static const struct wire_nothing nothing;
+
+	if (!archive->rpc)
+		archive->rpc =
+			jaco_client_call(&archive->rt->daemon->raftd, &wire_raftd_backup_storage,
+					 &nothing, DEADLINE_MS, archive_on_storage, archive);
+}
+
+static void archive_on_output(void *ctx, bool is_stderr, const void *data, size_t n)
+{
+	struct archive *archive = ctx;
+	size_t length = strlen(archive->line);
+
+	if (is_stderr) {
+		(void)last_output_add(archive->words, "", data, n);
+		return;
+	}
+	memcpy(archive->line + length, data, JACO_MIN(n, sizeof(archive->line) - 1 - length));
+	length = strcspn(archive->line, "\n");
+	if (!archive->line[length] || archive->position[0])
+		return;
+	(void)jaco_str_format(archive->position, sizeof(archive->position), "%.*s", (int)length,
+			      archive->line);
+	archive->is_due = true;
+	runtimed_poke(archive->rt);
+}
+
+static void archive_on_start(void *ctx)
+{
+}
+
+static void archive_on_exit(void *ctx, int status, const struct jaco_err *err)
+{
+	struct archive *archive = ctx;
+
+	archive->restic = NULL;
+	archive_fail(archive, err               ? err->text
+			      : *archive->words ? archive->words
+						: "restic's container has exited");
+}
+
+static const struct slot *archive_find_job(const struct archive *archive, struct jaco_arena *arena)
+{
+	return once_find_service(archive->rt, archive->deployment,
+				 jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", archive->service),
+				 arena);
+}
+
+/* The database keeps its log from now on, whatever the storage does. */
+static void archive_on_kept(void *ctx, const char *problem, const char *output)
+{
+	static const struct engine_attach_ops ops = {.on_output = archive_on_output,
+						     .on_start = archive_on_start,
+						     .on_end = archive_on_exit};
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct archive *archive = ctx;
+	const struct slot *job = archive_find_job(archive, &arena);
+	struct jaco_strings argv = {.n = 0}, env = {.n = 0};
+
+	archive->round = NULL;
+	if (problem || !job) {
+		archive_fail(archive, problem ? problem : "it is no longer backed up");
+		return;
+	}
+	memset(archive->line, 0, sizeof(archive->line));
+	archive->words[0] = '\0';
+	archive_add_action(archive, "open", &arena, &argv);
+	archive->restic = once_begin(
+		job, &(struct engine_attach_spec){.command = &argv, .env = &env}, &ops, archive);
+	archive_check_storage(archive);
+}
+
+/* --- one database --- */
+
+/* A restore should find the log up to its start, and keep most of what follows restorable. */
+static bool archive_follow_operations(struct archive *archive)
+{
+	const struct jaco_view_entry *entry;
+	bool is_pending = false;
+
+	JACO_VIEW_FOREACH(archive->rt->view, "/operation/", entry) {
+		const struct wire_operation *record = entry->msg;
+
+		if (!jaco_operation_is_pending(record) ||
+		    !jaco_str_eq(record->backup_of ? record->backup_of : record->deployment,
+				 archive->deployment))
+			continue;
+		is_pending |= !record->backup_of;
+		if (record->id > archive->operation)
+			archive->is_due = archive->is_forced = true;
+		archive->operation = JACO_MAX(archive->operation, record->id);
+	}
+	return is_pending;
+}
+
+static void archive_step(struct archive *archive)
+{
+	int64_t now = runtimed_now(archive->rt);
+	int64_t next =
+		archive->round_ms + (archive_follow_operations(archive) ? HURRY_MS : ROUND_MS);
+	bool is_late = now - archive->success_ms >= LATE_MS;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	archive->rt->archives->is_dirty |= is_late != archive->is_late;
+	archive->is_late = is_late;
+	if (archive->restic && once_is_stuck(archive->restic, &err))
+		archive_fail(archive, err.text);
+	if (!archive->round && !archive->restic) {
+		next = archive->backoff.next_ms;
+		if (backoff_is_due(&archive->backoff, now))
+			archive->round = archive_run(archive, "keep", NULL, archive_on_kept);
+	} else if (!archive->round && archive->position[0] && (archive->is_due || now >= next)) {
+		archive->round = archive_run(archive, "piece", "save", archive_on_round);
+		if (archive->round) {
+			archive->round_ms = now;
+			archive->is_due = archive->is_forced = false;
+			archive_check_storage(archive);
+		}
+	}
+	jaco_timer_arm(&archive->wake, next > now ? next - now : HURRY_MS);
+}
+
+static void archive_on_wake(struct jaco_timer *timer, void *ctx)
+{
+	runtimed_poke(((struct archive *)ctx)->rt);
+}
+
+static void archive_on_over(struct jaco_life *life)
+{
+	jaco_free(JACO_CONTAINER_OF(life, struct archive, life));
+}
+
+static void archive_end(struct archive *archive)
+{
+	archive_stop(archive);
+	TAILQ_REMOVE(&archive->rt->archives->list, archive, entry);
+	archive->rt->archives->is_dirty = true;
+	jaco_life_end(&archive->life);
+}
+
+static bool archive_is_running(const struct slot *slot)
+{
+	return slot && slot->has_container && slot->c.state == ENGINE_RUNNING &&
+	       slot->c.is_inspected && slot->intent == PLAN_RUN && !slot->rt->is_evicted;
+}
+
+static struct archives *archive_get_all(struct runtimed *rt)
+{
+	if (!rt->archives) {
+		rt->archives = jaco_alloc(sizeof(*rt->archives));
+		TAILQ_INIT(&rt->archives->list);
+		rt->archives->is_dirty = true;
+	}
+	return rt->archives;
+}
+
+/* Further replicas would have other data. */
+void archive_check(struct slot *slot)
+{
+	struct runtimed *rt = slot->rt;
+	const struct jaco_backup *backup;
+	struct archive *archive;
+
+	if (!slot->service || !slot->service->is_stateful || slot->is_once || !slot->has_index ||
+	    slot->index != 0 || !archive_is_running(slot))
+		return;
+	backup = once_find_backup(rt, slot->deployment, slot->service_name);
+	if (!backup || !backup->log_ms)
+		return;
+	TAILQ_FOREACH(archive, &archive_get_all(rt)->list, entry)
+		if (jaco_str_eq(archive->database, slot->c.id) &&
+		    archive->up_since_ms == slot->up_since_ms)
+			return;
+	archive = jaco_alloc(sizeof(*archive));
+	archive->rt = rt;
+	archive->up_since_ms = slot->up_since_ms;
+	archive->success_ms = runtimed_now(rt);
+	(void)jaco_str_copy(archive->deployment, sizeof(archive->deployment), slot->deployment);
+	(void)jaco_str_copy(archive->service, sizeof(archive->service), slot->service_name);
+	(void)jaco_str_copy(archive->database, sizeof(archive->database), slot->c.id);
+	jaco_life_begin(&archive->life, rt->loop, archive_on_over);
+	jaco_life_timer(&archive->life, &archive->wake, archive_on_wake, archive);
+	TAILQ_INSERT_TAIL(&rt->archives->list, archive, entry);
+	rt->archives->is_dirty = true;
+}
+
+/* --- all databases --- */
+
+static struct wire_obs_archive archive_describe(const struct archive *archive)
+{
+	return (struct wire_obs_archive){
+		.deployment = archive->deployment,
+		.service = archive->service,
+		.saved = archive->saved,
+		.gap = archive->has_gap,
+		.problem = archive->problem[0]        ? archive->problem
+			   : archive->base_problem[0] ? archive->base_problem
+			   : archive->is_late ? "the storage is slow, locked or not responding"
+					      : NULL};
+}
+
+static void archive_publish(struct runtimed *rt, const char *key)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct wire_obs_archives report = {.has = 0};
+	struct jaco_err err = JACO_ERR_INIT;
+	const struct archive *one;
+
+	rt->archives->is_dirty = false;
+	report.archives.v = jaco_arena_alloc_n(&arena, ARCHIVES_MAX, sizeof(*report.archives.v));
+	TAILQ_FOREACH(one, &rt->archives->list, entry)
+		if (report.archives.n < ARCHIVES_MAX)
+			report.archives.v[report.archives.n++] = archive_describe(one);
+	if (report.archives.n == 0)
+		jaco_daemon_withdraw(rt->daemon, key);
+	else if (jaco_daemon_publish_topic(rt->daemon, TOPIC, &wire_obs_archives_desc, &report,
+					   &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot publish the state of saved logs", &err);
+}
+
+void archive_sweep(struct runtimed *rt)
+{
+	char key[JACO_KEY_MAX];
+
+	(void)jaco_str_format(key, sizeof(key), "/obs/node/%s/" TOPIC, rt->daemon->host);
+	if (!rt->archives && !jaco_view_get(rt->view, key)) /* else an earlier process left it */
+		return;
+	for (struct archive *one = TAILQ_FIRST(&archive_get_all(rt)->list), *next; one;
+	     one = next) {
+		const struct slot *slot = slot_find_container(rt, one->database);
+
+		next = TAILQ_NEXT(one, entry);
+		if (archive_is_running(slot) && slot->up_since_ms == one->up_since_ms &&
+		    archive_find_settings(one))
+			archive_step(one);
+		else
+			archive_end(one);
+	}
+	if (rt->archives->is_dirty)
+		archive_publish(rt, key);
+}
+
+void archive_fini(struct runtimed *rt)
+{
+	while (rt->archives && !TAILQ_EMPTY(&rt->archives->list))
+		archive_end(TAILQ_FIRST(&rt->archives->list));
+	jaco_free(rt->archives);
+	rt->archives = NULL;
+}

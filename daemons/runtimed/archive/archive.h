@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * archive.h - saves the write-ahead log of the databases on this node that have point_in_time.
+ *
+ * Once a minute, the recipe's postgres_log.sh prints the new log in the database's container, and
+ * prepare/log.sh saves it in a container of restic.  The scripts decide what is sent, and when a
+ * base backup is due.  This module runs them and reports their state.  It stores nothing: the
+ * storage knows where the log ends. */
+#pragma once
+
+#include "daemons/runtimed/slot/slot.h"
+
+/* Call this at each visit of a slot. */
+void archive_check(struct slot *slot);
+
+/* Call this in every pass. */
+void archive_sweep(struct runtimed *rt);
+
+void archive_fini(struct runtimed *rt);

@@ -1,0 +1,305 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh disable=SC2154,SC2034,SC2229,SC2015
+# The part of script.sh that stores the write-ahead log of PostgreSQL, which the recipe's postgres_log.sh prints.
+#
+#   log-open           print the position of the log, and keep the container running for the next two actions
+#   log-save SECONDS   save the piece on stdin, remove what is older than SECONDS, and print the state as JSON
+#   log-base           save the base backup on stdin
+#   log-spans          print the spans of time that can be restored, as JSON
+#   log-fetch AT SAVED write the base backup and the log for the time AT to /jaco/dump, as `fetch` does.  The database
+#                      reports that the storage has all commits up to SAVED
+#
+# A series is a log without gaps, named after the time at which it began.  Its snapshots have the tag PART:base or
+# PART:log, so they are never taken for backups of PART.  The pieces of an hour form a group.  Each snapshot has all
+# pieces of its group so far, so only the last one is needed.  Its tag position= has these fields:
+#
+#   series system gap   the series, PostgreSQL's system identifier, and 1 if it began because some log was lost
+#   timeline lsn sum    where the log ends, and a checksum of the bytes before that
+#   since until         the times that the snapshot restores
+#   group first         the group, and where its log begins
+#   base base_from base_end base_time   the base backup for these times (0: none yet), the log that it needs, its time
+#
+# Positions are bytes, times are milliseconds.  A stream has files, each after a line "NAME SIZE", and then "end".
+fields='series system gap timeline lsn sum since until group first base base_from base_end base_time'
+group_seconds=3600 group_kb=131072
+base_ms=86400000 base_bytes=2000000000 # a new base backup is due after this much time, or log
+
+# --- what the storage has ---
+
+# Print "base ID SIZE" or "log ID SIZE FIELDS..." for each snapshot.
+log_list() {
+	restic snapshots --no-lock --json --tag "$part:log" --tag "$part:base" >/tmp/log-list || exit
+	tr ',{}[]' '\n' </tmp/log-list | awk -F '"' '
+		$2 ~ /^position=[0-9a-f:]*$/ { position = substr($2, 10); gsub(":", " ", position) }
+		$2 == "total_bytes_processed" { size = substr($3, 2) }
+		$2 == "id" { print position ? "log" : "base", substr($4, 1, 16), size ? size : 0, position; position = size = "" }'
+}
+
+# Run the awk program $1 on the last snapshots of the groups, oldest first.  ok[i]: its times can be restored.
+log_query() {
+	program=$1
+	shift
+	log_list >/tmp/log-rows
+	{
+		grep ^base /tmp/log-rows
+		grep ^log /tmp/log-rows | sort -k 4,4n -k 7,7n -k 8,8n -k 11,11n -k 10,10n
+	} | awk "$@" '
+		$1 == "base" { bases[++n_bases] = $2; base_size[$2] = $3; next }
+		{ all[++n_all] = $0; last[$12] = n_all }
+		END {
+			for (k = 1; k <= n_all; k++) {
+				split(all[k], f, " ")
+				if (last[f[12]] != k) { replaced = replaced " " f[2]; continue }
+				n++
+				row[n] = all[k]; id[n] = f[2]; size[n] = f[3]; series[n] = f[4]; timeline[n] = f[7]; lsn[n] = f[8] + 0
+				since[n] = f[10] + 0; until[n] = f[11] + 0; base[n] = f[14] ""; from[n] = f[15] + 0
+				if (series[n] != series[n - 1] || f[13] + 0 > lsn[n - 1] || f[13] + 0 < start) start = f[13] + 0
+				ok[n] = (base[n] in base_size) && start <= from[n]
+			}
+			'"$program"'
+		}'
+}
+
+log_spans() {
+	log_query '
+		printf "["
+		for (i = 1; i <= n; i++) {
+			if (!ok[i]) continue
+			a = since[i]; b = until[i]
+			for (; ok[i + 1] && series[i + 1] == series[i] && since[i + 1] <= b; i++)
+				if (until[i + 1] > b) b = until[i + 1]
+			printf "%s{\"since\":%.0f,\"until\":%.0f}", count++ ? "," : "", a, b
+		}
+		print "]"'
+}
+
+# --- saving ---
+
+log_load() {
+	# shellcheck disable=SC2086
+	read -r $fields </tmp/position
+}
+
+log_store() {
+	for field in $fields; do eval "printf '%s ' \"\$$field\""; done | sed 's/ $/\n/' >/tmp/position.new
+	mv /tmp/position.new /tmp/position
+}
+
+# runtimed passes this to the database.
+log_position() {
+	echo "$series $system $gap $timeline $lsn $sum $base_end $until"
+}
+
+# log_report SAVED WANTS_BASE HAS_MORE
+log_report() {
+	[ "$base" != 0 ] || set -- 0 "$2" "$3"
+	printf '{"position":"%s","saved":%s,"gap":%s,"base":%s,"more":%s}\n' "$(log_position)" "$1" "$gap" "$2" "$3"
+}
+
+# A restic that is killed leaves its lock behind.
+log_close() {
+	killall -INT restic 2>/dev/null || exit 0
+	for _ in 1 2 3 4 5; do ! pidof restic >/dev/null || sleep 1; done
+	exit 0
+}
+
+# If the last snapshot lacks its base backup or a part of its log, a new base backup is due.
+log_open() {
+	trap log_close TERM
+	[ -z "$(restic list locks --no-lock --quiet)" ] || restic unlock --quiet
+	log_query 'if (n) print ok[n], row[n]' >/tmp/last
+	# shellcheck disable=SC2086
+	read -r is_whole _ _ _ $fields </tmp/last || for field in is_whole $fields; do eval "$field=0"; done
+	[ "$is_whole" = 1 ] || [ "$base" = 0 ] || base=0 gap=1
+	log_store
+	log_position
+	kill "$watcher"
+	while :; do
+		sleep 86400 &
+		wait
+	done
+}
+
+# Without watch_storage, since two of these may run at once.  restic gives up by itself after 15 minutes.
+log_restic() {
+	command restic "$@" 2>"/tmp/said.$$" && status=0 || status=$?
+	explain "/tmp/said.$$"
+	rm "/tmp/said.$$"
+	return "$status"
+}
+
+log_snapshot() {
+	log_store
+	log_restic backup --retry-lock=5m --quiet --no-scan --host jaco --group-by paths,host --tag "$part:log" \
+		--tag "series=$series" --tag "position=$(tr ' ' : </tmp/position)" /log >/dev/null
+}
+
+log_begin_group() {
+	group=$(head -c 16 /dev/urandom | md5sum | cut -c 1-16) since=$until
+	date +%s >/tmp/group
+}
+
+log_is_group_open() {
+	[ -d /log ] && [ $(($(date +%s) - $(cat /tmp/group))) -lt $group_seconds ] &&
+		[ "$(du -sk /log | cut -f 1)" -lt $group_kb ]
+}
+
+# The database's container may send anything.
+log_receive() {
+	total=0
+	while read -r name size && [ "$name" != end ]; do
+		echo "$name $size" | grep -qxE '(settings|[0-9A-F]{8}\.history|[0-9A-F]{24}\.[0-9]{1,10}) [1-9][0-9]{0,9}' &&
+			[ $((total += size + 4096)) -le 4000000000 ] || break
+		dd bs=65536 count="$size" iflag=fullblock,count_bytes of="/log/$name" 2>/dev/null || true
+		[ "$(wc -c <"/log/$name")" = "$size" ] || break
+	done
+	[ "$name" != end ] || return 0
+	echo "cannot receive the log. Check the free disk space of the container engine" >&2
+	return 1
+}
+
+# A base backup counts once the log has reached its end.  It starts a group, and the one before ends at the same time.
+log_adopt_base() {
+	[ -e /tmp/base ] && read -r of new_base new_from new_time </tmp/base && [ "$until" -ge "$new_time" ] || return 1
+	rm /tmp/base
+	[ "$of" = "$series" ] || return 1
+	[ "$base" = 0 ] || log_snapshot || exit
+	log_begin_group
+	base=$new_base base_from=$new_from base_end=$lsn base_time=$new_time gap=0
+}
+
+# Keep the groups that end after the cutoff, the last one that can be restored, and what they need.  A base backup
+# after the last one in use may be about to count.  The next backup of the part frees the space.
+log_forget() {
+	limit="timeout 5m"
+	old=$(log_query '
+		for (i = n; i > 0; i--) {
+			is_kept = until[i] >= cutoff || i == n || (ok[i] && !has_ok)
+			has_ok += ok[i]
+			if (is_kept && ok[i]) { used[base[i]] = 1; needed[series[i]] = from[i] }
+			if (!is_kept && !((series[i] in needed) && lsn[i] > needed[series[i]])) print id[i]
+		}
+		for (i = n_bases; i > 0; i--)
+			if (bases[i] in used) is_before = 1; else if (is_before) print bases[i]
+		print replaced' -v cutoff=$((($(date +%s) - $1) * 1000))) || exit
+	# shellcheck disable=SC2086
+	[ -z "$old" ] || log_restic forget --quiet $old
+}
+
+log_save() {
+	log_load
+	read -r line
+	number='(0|[1-9][0-9]{0,17})'
+	echo "$line" | grep -qxE "idle $number|piece $number -?[0-9]{1,20} [01]( $number){3} [0-9a-f]{16} $number"
+	# shellcheck disable=SC2086
+	set -- "$1" $line
+	if [ "$2" = idle ]; then
+		log_report "$3" $((${#base} == 1)) 0
+		return
+	fi
+	[ "$3" = "$series" ] || base=0 base_from=0 base_end=0 base_time=0 until=${10}
+	if [ "$3 $6" != "$series $timeline" ] || ! log_is_group_open; then
+		rm -rf /log
+		mkdir /log
+		log_begin_group
+		first=$7
+	fi
+	log_receive
+	[ "$base" = 0 ] && [ "$3" = "$series" ] || gap=$5
+	series=$3 system=$4 timeline=$6 lsn=$8 sum=$9
+	[ "${10}" -lt "$until" ] || until=${10}
+	log_adopt_base || true
+	log_snapshot
+	if [ -z "${APPEND_ONLY:-}" ] && [ -z "$(find /tmp/forgot -mmin -60 2>/dev/null)" ]; then
+		(log_forget "$1") >/dev/null 2>&1 && touch /tmp/forgot || true # another restic may have a lock
+	fi
+	size=$(awk -v id="$base" '$2 == id { print $3 }' /tmp/log-rows)
+	is_due=$((${#base} == 1 || until - base_time > base_ms || lsn - base_end > base_bytes + ${size:-0}))
+	[ ! -e /tmp/base ] || is_due=0
+	log_report "$until" $is_due $((${10} == 0))
+}
+
+# restic saves nothing if the command fails, which it does unless the stream has its last line.
+log_base() {
+	log_load
+	log_restic backup "$wait" --quiet --json --host jaco --tag "$part:base" --tag "series=$series" \
+		--stdin-filename base.tar --stdin-from-command -- /bin/sh -c \
+		'{ tee /dev/fd/3 <&4 | tail -c 32 | tail -n 1 >/tmp/base.end; } 3>&1 && grep -qxE "complete [1-9][0-9]{0,17}" /tmp/base.end' \
+		4<&0 >/tmp/base.json
+	id=$(sed -n 's/.*"snapshot_id":"\(.\{16\}\).*/\1/p' /tmp/base.json)
+	echo "$series $id $lsn $(cut -d ' ' -f 2 /tmp/base.end)" >/tmp/base.new
+	mv /tmp/base.new /tmp/base
+}
+
+# --- restoring ---
+
+# Write "AT TIMELINE BASE SIZE TOTAL" and the ids of the groups to /tmp/plan; nothing if the log lacks the time $1.
+# With $1 empty, that is the end of the log.
+log_plan() {
+	limit="timeout -s KILL 10"
+	restic cat config >/dev/null 2>&1 || wait=--no-lock
+	limit=
+	log_query '
+		if (at == "") at = until[n]
+		for (i = 1; i <= n; i++)
+			if (ok[i] && since[i] <= at + 0 && (at + 0 <= until[i] || (i == n && at + 0 <= saved + 0))) to = i
+		if (!to) exit
+		total = base_size[base[to]]
+		for (i = to; series[i] == series[to] && i > 0; i--)
+			if (i == to || lsn[i] > from[to]) { ids = ids " " id[i]; total += size[i] }
+		printf "%.0f %s %s %s %.0f\n%s\n", at, timeline[to], base[to], base_size[base[to]], total, ids
+		' -v at="$1" -v saved="$2" >/tmp/plan
+	{ read -r at timeline base size total && read -r groups; } </tmp/plan
+}
+
+log_print_file() {
+	echo "${1##*/} $(wc -c <"$1")"
+	cat "$1"
+}
+
+# The newest group comes first, for its settings.
+log_print() {
+	echo "$at $timeline"
+	for id in $groups; do
+		rm -rf /log
+		restic restore "$wait" --quiet "$id:/log" --target /log >/dev/null
+		if [ "$base" ]; then
+			log_print_file /log/settings
+			echo "base.tar $size"
+			restic dump "$wait" --quiet "$base" /base.tar
+			base=
+		fi
+		for file in /log/*.*; do
+			[ ! -e "$file" ] || log_print_file "$file"
+		done
+	done
+	echo end
+}
+
+log_fetch() {
+	trap log_close TERM
+	log_plan "$1" "$2" || {
+		echo "the saved log of $part does not reach that time. To see what it covers, run: jaco backup list $part" >&2
+		return 1
+	}
+	printf '{"backup":"%.8s","total_bytes":%s}\n' "$base" "$total"
+	log_print >/jaco/dump &
+	wait $!
+}
+
+# runtimed replays what is written to /jaco/replay.
+log_drill() {
+	began=$(date +%s)
+	if ! log_plan '' 0; then
+		log_query 'if (n && base[n] != "0") print "the saved log lacks its base backup or a part"' | grep . >&2 && return 1
+		echo "$part: the log has no base backup yet"
+		return
+	fi
+	log_print >/jaco/replay 2>/tmp/errors &
+	until [ -e /jaco/replay.end ]; do sleep 1; done
+	if [ -s /jaco/replay.end ]; then
+		cat /jaco/replay.end /tmp/errors >&2
+		return 1
+	fi
+	echo "$part: replayed the log in $(($(date +%s) - began))s: $(cat /jaco/replayed)"
+}

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A PostgreSQL with point_in_time.  It records the time of each commit, so every restore can be judged exactly."""
+import datetime
+import os
+import time
+
+import msgpack
+
+import lab_backup
+import lab_databases
+from lab import Refused, wait_for, write_manifest
+
+# Root may read the data, but not change it.  The data is in a subdirectory.
+COMPOSE = """services:
+  db:
+    image: %s
+    cap_drop: [ALL]
+    cap_add: [CHOWN, DAC_READ_SEARCH, FOWNER, SETGID, SETUID]
+    command: [postgres, -c, port=5433, -c, track_commit_timestamp=on]
+    environment:
+      POSTGRES_USER: shop
+      POSTGRES_PASSWORD: tiger
+      POSTGRES_INITDB_ARGS: --auth=scram-sha-256 %s
+      DATA: /var/lib/postgresql/data/pg
+      PGDATA: /var/lib/postgresql/data/pg
+    volumes: ["data:/var/lib/postgresql/data"]
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1s, retries: 60}
+volumes: {data: {}}
+"""
+OVERLAY = """deployment: shop
+backup: {schedule: "0 0 29 2 *", databases: [db], %s}
+services: [{name: db, standby: %s, rollout: {monitor: 0s}}]
+"""
+LOGIN = ("env", "PGPASSWORD=tiger", "PGPORT=5433", "PGUSER=shop")
+PATIENCE_S = 200    # three rounds
+
+
+def format_time(ms):
+    return datetime.datetime.fromtimestamp(ms / 1000, datetime.timezone.utc).isoformat(timespec="milliseconds")
+
+
+def parse_time(text):
+    return round(datetime.datetime.fromisoformat(text).timestamp() * 1000)
+
+
+def now():
+    """Later than all commits so far, and earlier than the following ones."""
+    time.sleep(0.002)
+    ms = int(time.time() * 1000)
+    time.sleep(0.002)
+    return ms
+
+
+class Shop:
+    def __init__(self, cluster, image="postgres:test", initdb="", address=None):
+        self.cluster, self.by, self.compose = cluster, cluster.n1, COMPOSE % (image, initdb)
+        self.storage, self.recovery = self.by.dir + "/storage", self.by.dir + "/recovery"
+        cluster.each(lab_backup.make_image)
+        if image == "postgres:test":
+            lab_databases.make_image(self.by.socket, "postgres")
+        os.makedirs(self.storage, exist_ok=True)
+        self.by.do("backup", "setup", address or self.storage, "--recovery", self.recovery)
+
+    def apply(self, backup="point_in_time: 7d", standby="false"):
+        return self.by.apply(write_manifest(self.by, "shop", self.compose, OVERLAY % (backup, standby)))
+
+    def host(self, deployment="shop"):
+        return getattr(self.cluster, self.by.replicas(deployment + "/db")[0]["node"])
+
+    def run(self, *argv, deployment="shop"):
+        host = self.host(deployment)
+        container, = (c["Id"] for c in host.containers(jaco__replica_id=deployment + "-db-0") if c["State"] == "running")
+        code, out = host.exec(container, *LOGIN, *argv)
+        if code != 0:
+            raise Refused(out)
+        return out.strip()
+
+    def sql(self, *statements, deployment="shop"):
+        words = [word for statement in statements for word in ("-c", statement)]
+        return wait_for(statements[0], lambda: [self.run("psql", "-qAt", "-v", "ON_ERROR_STOP=1", *words,
+                                                         deployment=deployment)])[0]
+
+    def write(self, count=20):
+        """Rows of 3 kB, in transactions of their own."""
+        self.sql("create table if not exists rows(token uuid default gen_random_uuid(), filler text)",
+                 *["insert into rows(filler) select string_agg(md5(random()::text), '') from generate_series(1, 100)"]
+                 * count)
+
+    def commits(self):
+        """Token -> millisecond of its commit."""
+        return {token: int(ms) for token, ms in (line.split("|") for line in self.sql(
+            "select token, floor(extract(epoch from pg_xact_commit_timestamp(xmin)) * 1000) from rows").split())}
+
+    def tokens(self, deployment="shop"):
+        return set(self.sql("select token from rows", deployment=deployment).split())
+
+    def spans(self):
+        """Newest first."""
+        return [row for row in lab_backup.backups(self.by, "shop/db") if "until" in row]
+
+    def report(self):
+        host = self.host()
+        entry = host.call("kv.get", key="/obs/node/%s/archives" % host.name)["entry"]
+        return msgpack.unpackb(entry["value"])["archives"][0]
+
+    def wait_saved(self, ms):
+        wait_for("the log to be saved", lambda: self.report().get("saved", 0) >= ms, PATIENCE_S)
+
+    def save_now(self):
+        """A new runtimed starts with a round."""
+        ms = now()
+        self.host().kill("runtimed")
+        self.wait_saved(ms)
+
+    def tokens_at(self, ms):
+        said = self.by.do("backup", "restore", "shop/db", "--at", format_time(ms), "--as", "before", "--wait")
+        assert "does not cover" not in said, said
+        found = self.tokens("before")
+        self.by.do("delete", "before", "--volumes", "--yes", "--wait")
+        return found
