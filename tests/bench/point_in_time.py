@@ -34,7 +34,8 @@ def files(shop):
 def restic_seconds(shop):
     """CPU time of the container that saves the log."""
     container, = (c["Id"] for c in shop.by.containers(jaco__service="backup-db") if c["State"] == "running")
-    return shop.by.api.call("GET", "/containers/%s/stats?stream=0" % container)["cpu_stats"]["cpu_usage"]["total_usage"] / 1e9
+    stats = shop.by.api.call("GET", "/containers/%s/stats?stream=0" % container)
+    return stats["cpu_stats"]["cpu_usage"]["total_usage"] / 1e9
 
 
 def start_log(shop):
@@ -78,6 +79,7 @@ with Cluster(count=1) as cluster, contextlib.ExitStack() as stack:
     new = {path: size for path, size in files(shop).items() if path not in before}
     rounds = sum("/snapshots/" in path for path in new)
     log = int(shop.sql("select pg_current_wal_lsn() - '%s'" % start))
-    print("RESULT bench=point_in_time ratio=%.2f rounds=%d log_mb_per_day=%.0f stored_mb_per_day=%.0f requests_per_day=%.0f" % (
-        statistics.median(ratios or [0]), rounds, log / MINUTES * 1440 / 1e6, sum(new.values()) / rounds * 1440 / 1e6,
-        (count_requests(shop) - requests) / rounds * 1440))
+    print("RESULT bench=point_in_time ratio=%.2f rounds=%d log_mb_per_day=%.0f stored_mb_per_day=%.0f "
+          "requests_per_day=%.0f" % (
+              statistics.median(ratios or [0]), rounds, log / MINUTES * 1440 / 1e6,
+              sum(new.values()) / rounds * 1440 / 1e6, (count_requests(shop) - requests) / rounds * 1440))

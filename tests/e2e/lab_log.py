@@ -69,7 +69,8 @@ class Shop:
 
     def run(self, *argv, deployment="shop"):
         host = self.host(deployment)
-        container, = (c["Id"] for c in host.containers(jaco__replica_id=deployment + "-db-0") if c["State"] == "running")
+        container, = (c["Id"] for c in host.containers(jaco__replica_id=deployment + "-db-0")
+                      if c["State"] == "running")
         code, out = host.exec(container, *LOGIN, *argv)
         if code != 0:
             raise Refused(out)
