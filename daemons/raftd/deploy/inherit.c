@@ -103,6 +103,10 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 		return -(int)err->code;
 	if (apply->may_record && apply->req->volumes.n > 0 && has_same_files(apply))
 		apply->next.previous = apply->old.previous;
+	if (apply->cause->upgrade) { /* it has stopped the database, which looks like a failure */
+		apply->next.previous = apply->old.revision;
+		apply->next.skips = NULL;
+	}
 	deployment->previous = apply->next.previous;
 	if (!restored)
 		deployment->restores = has_same_files(apply) ? old->restores : 0;

@@ -179,6 +179,7 @@ def test_upgrade_survives_its_command_and_runtimed_and_loses_no_row(shop):
     shop.by.apply(shop.write(18))      # follows the upgrade, without asking again
     shop.assert_complete(18)
     assert shop.last_operation()["attempt"] == 2
+    assert shop.by.get("get", "deployment", "shop")["previous"] == 1
     assert shop.sql("show work_mem", "select last_analyze is not null from pg_stat_user_tables") == "7MB\nt"
     assert "jaco_shop_data" in shop.volumes(host)
 
