@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/deploy/mounted.h"
@@ -29,6 +30,8 @@ static bool left_can_take(const struct left *left)
 {
 	const struct jaco_use *now = &left->now;
 
+	if (left->data->shifted)
+		return false;
 	if (now->mount->type == JACO_MOUNT_VOLUME)
 		return left_is_volume(left);
 	return !left_is_volume(left) && *now->name == '.' &&
@@ -66,6 +69,15 @@ static bool left_has_successor(struct cli *cli, const struct left *left)
 	return false;
 }
 
+/* A name with ${JACO_COMMIT} asks for a new volume with each push. */
+static bool left_is_for_one_push(struct cli *cli, const struct deploy_request *request,
+				 const struct left *left)
+{
+	return pushed_checkout(cli) && request->message &&
+	       left->now.mount->type == JACO_MOUNT_VOLUME &&
+	       strstr(left->now.place, request->message);
+}
+
 /* The cluster has no record of an absolute path, so it may have files. */
 static const char *left_describe(struct cli *cli, const struct left *left)
 {
@@ -98,7 +110,8 @@ static const char *left_advise(struct cli *cli, const struct left *left)
 		empty = "To start empty, or if you have moved the data, add --no-adopt";
 	if (has_options && left_can_take(left))
 		take = "add --adopt";
-	else if (left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
+	else if (left->data->shifted ||
+		 left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
 		take = "save it with jaco cp, start empty, and copy it back";
 	else if (left_is_volume(left))
 		take = jaco_arena_printf(&cli->arena, "give the volume name: %.100s",
@@ -186,6 +199,10 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 	trial.plan = NULL;
 	if (cli_call(cli, &wire_raftd_deploy_apply, &trial, &got, err) < 0)
 		return jaco_err_pass(err);
+	if (got.left.n == JACO_SOURCES_LEFT_MAX && !req->dry_run)
+		return jaco_err_set(err, JACO_LIMIT_EXCEEDED,
+				    "not applied: rename fewer than %d mounts at a time",
+				    JACO_SOURCES_LEFT_MAX);
 	for (size_t i = 0; i < got.left.n; i++) {
 		const struct wire_left_data *data = &got.left.v[i];
 		struct left left = {
@@ -196,8 +213,8 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 			.deployment = manifest->deployment};
 		int rc;
 
-		if (left.now.kind != JACO_USE_DATA || !left_has_data(cli, &left) ||
-		    left_has_successor(cli, &left))
+		if (left.now.kind != JACO_USE_DATA || left_is_for_one_push(cli, request, &left) ||
+		    !left_has_data(cli, &left) || left_has_successor(cli, &left))
 			continue;
 		rc = left_decide(cli, &left, request->adopt, req->dry_run, has_failed, err);
 		has_failed |= rc < 0;

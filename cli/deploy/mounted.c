@@ -67,7 +67,7 @@ int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest
 			       .linearizable = is_latest};
 	struct wire_got stored;
 
-	if (manifest->n_directories == 0 || cli->deployed)
+	if (manifest->n_directories + manifest->n_paths == 0 || cli->deployed)
 		return 0;
 	if (cli_call(cli, &wire_raftd_kv_get, &req, &stored, err) < 0)
 		return jaco_err_pass(err);
@@ -76,7 +76,9 @@ int mounted_check_deployed(struct cli *cli, const struct jaco_manifest *manifest
 	return jaco_err_set(err, JACO_UNAVAILABLE,
 			    "cannot read the current revision of %s, which has the path of %.200s. "
 			    "Try again",
-			    manifest->deployment, manifest->directories[0].source);
+			    manifest->deployment,
+			    manifest->n_directories ? manifest->directories[0].source
+						    : manifest->paths[0].source);
 }
 
 const char *mounted_find_old_node(struct cli *cli)

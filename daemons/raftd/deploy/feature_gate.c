@@ -51,6 +51,14 @@ static bool gate_uses_directories(const struct jaco_manifest *manifest)
 	return false;
 }
 
+static bool gate_uses_files(const struct jaco_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_paths; i++)
+		if (manifest->paths[i].type == JACO_PATH_FILE)
+			return true;
+	return false;
+}
+
 /* The features that are not tied to a key (jaco_key_row.since) or to a request. */
 static const struct {
 	enum jaco_feature feature;
@@ -61,6 +69,7 @@ static const struct {
 	{JACO_FEATURE_NO_RESTART, gate_uses_no_restart},
 	{JACO_FEATURE_HOLD, gate_uses_hold},
 	{JACO_FEATURE_DIRECTORIES, gate_uses_directories},
+	{JACO_FEATURE_PATHS, gate_uses_files},
 };
 
 static const char *const descriptions[JACO_FEATURE_END] = {

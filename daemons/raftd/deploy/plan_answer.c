@@ -17,6 +17,7 @@
 #define CHANGE_FIELDS_MAX  64
 #define CHANGE_FIELD_BYTES 256   /* a longer one tells people nothing */
 #define ROW_BYTES          24    /* names and lengths around a text */
+#define LEFT_BYTES         (4 * JACO_PATH_MAX) /* one left_data */
 #define ANSWER_RESERVE     65536 /* for everything else in it */
 
 struct plan {
@@ -261,6 +262,7 @@ int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct
 	if (plan_mounts_list(apply, &plan.mounts, out, err) < 0 ||
 	    plan_neighbours_list(apply, &plan.neighbours, err) < 0)
 		return jaco_err_pass(err);
+	room -= out->left.n * LEFT_BYTES;
 	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));
 	for (size_t i = 0; i < findings->n; i++)

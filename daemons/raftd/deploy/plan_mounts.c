@@ -11,7 +11,6 @@
 #include "libjaco/model/manifest/sources.h"
 #include "libjaco/wire/records.h"
 
-#define LEFT_MAX 8 /* def/raftd.def */
 #define KEPT_MAX 64
 
 struct mount_plan {
@@ -378,23 +377,30 @@ static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
 	const struct jaco_replacement *list =
 		jaco_sources_list_replaced(plan->old, plan->now, plan->arena, &n);
 
-	out->left.v = jaco_arena_alloc_n(plan->arena, LEFT_MAX, sizeof(*out->left.v));
-	for (size_t i = 0; i < n && out->left.n < LEFT_MAX; i++) {
+	out->left.v = jaco_arena_alloc_n(plan->arena, JACO_SOURCES_LEFT_MAX, sizeof(*out->left.v));
+	for (size_t i = 0; i < n && out->left.n < JACO_SOURCES_LEFT_MAX; i++) {
 		const struct jaco_use *old = &list[i].before, *now = &list[i].after;
 		const char *node = mounts_find_home(plan, old->service);
 		const char *place = old->mount->engine_name ? old->place : old->mount->source;
+		const struct wire_mount_source *source =
+			mounts_find_source(plan, now->service->name, now->mount->target);
+		/* committed files make a pushed directory a path, but it still lacks the data */
+		bool is_renamed = *now->name == '/' && *old->name != '/' && source &&
+				  *source->source != '/' && !jaco_str_eq(source->source, old->name);
 
 		if (!node && old->mount->type == JACO_MOUNT_VOLUME)
 			node = mounts_find_volume(plan, place);
-		if (!node || !mounts_starts_empty(plan, now, node) ||
+		if (!node || !(is_renamed || mounts_starts_empty(plan, now, node)) ||
 		    strlen(place) > JACO_PATH_MAX || strlen(old->name) > JACO_PATH_MAX ||
 		    strlen(now->mount->target) > JACO_PATH_MAX)
 			continue;
-		out->left.v[out->left.n++] = (struct wire_left_data){.service = now->service->name,
-								     .target = now->mount->target,
-								     .name = old->name,
-								     .place = place,
-								     .node = node};
+		out->left.v[out->left.n++] = (struct wire_left_data){
+			.service = now->service->name,
+			.target = now->mount->target,
+			.name = old->name,
+			.place = place,
+			.node = node,
+			.shifted = !jaco_str_eq(old->mount->target, now->mount->target)};
 	}
 }
 

@@ -208,7 +208,7 @@ static bool sharing_is_compose_name(const char *name, const struct sharing *shar
 	return jaco_str_eq(deployment, sharing->manifest->deployment);
 }
 
-/* Such a name counts only if an administrator has created it: else any deployment could declare it,
+/* Such a name counts only after an administrator's import: else any deployment could declare it,
  * and draw another one's private network into its own. */
 static int sharing_find_compose_name(const struct sharing *sharing, struct jaco_network *network,
 				     struct jaco_err *err)
@@ -225,7 +225,7 @@ static int sharing_find_compose_name(const struct sharing *sharing, struct jaco_
 			network->public_name = asked->v[i];
 	while ((rc = store_next(&sharing->raftd->node.store, jaco_keys_network(arena, ""), key,
 				&wire_shared_network_desc, arena, &record, NULL, err)) > 0)
-		if (sharing_is_compose_name(record.name, sharing, network))
+		if (record.imported && sharing_is_compose_name(record.name, sharing, network))
 			network->public_name = record.name;
 	return rc;
 }
@@ -371,6 +371,7 @@ void sharing_put(const struct sharing *sharing, struct wire_deployment *deployme
 			txn, jaco_keys_network(txn->arena, sharing->created.v[i]), 0,
 			&wire_shared_network_desc,
 			&(struct wire_shared_network){.name = sharing->created.v[i],
+						      .imported = true,
 						      .created = (uint64_t)jaco_time_wall_ms()});
 	if (sharing->old)
 		sharing_keep_former(sharing->old, deployment, txn);

@@ -184,8 +184,11 @@ int place_create(int base, const char *type, const char *name, const char *attrs
 	jaco_auto(names_fd) int dir = openat(base, "0", DIR_FLAGS);
 	struct stat wanted, st;
 
-	if (dir < 0) /* the node may have a file instead of the directory */
-		return errno == ENOTDIR ? 0 : jaco_err_errno(err, "cannot open the directory");
+	/* the node may have a file there, or a directory that only the service can read */
+	if (dir < 0 && (errno == ENOTDIR || (errno == EACCES && jaco_str_eq(type, "directory"))))
+		return 0;
+	if (dir < 0)
+		return jaco_err_errno(err, "cannot open the directory");
 	if (sscanf(attrs, "%u:%u:%u", &wanted.st_uid, &wanted.st_gid, &wanted.st_mode) != 3)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "malformed owner and mode");
 	if (jaco_str_eq(type, "directory"))

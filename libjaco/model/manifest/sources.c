@@ -199,6 +199,9 @@ static struct uses sources_list_lost(const struct jaco_manifest *before,
 			struct jaco_use old =
 				sources_describe(before, service, &service->mounts[k]);
 
+			/* a file with data, if the revision does not say so */
+			if (old.kind == JACO_USE_PATH && !jaco_mounts_is_system(old.mount->source))
+				old.kind = JACO_USE_DATA;
 			if (!sources_is_precious(&old) ||
 			    sources_find(after, sources_get_place(old.mount), true))
 				continue;

@@ -6,6 +6,8 @@
 
 #include "libjaco/model/manifest/manifest.h"
 
+#define JACO_SOURCES_LEFT_MAX 64 /* applied.left in raftd.def */
+
 enum jaco_use_kind {
 	JACO_USE_NOTHING, /* the image's own files, a tmpfs, or an anonymous volume */
 	JACO_USE_COPY,    /* files that the client sent; they belong to the revision */

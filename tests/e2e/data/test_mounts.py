@@ -153,6 +153,8 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     plan = json.loads(project.jaco("diff", "-o", "json").stdout)
     assert "left" not in plan and "the same as volume store" in json.dumps(plan)
 
+    project.describe(["./data-shop:/data", "fresh:/db/18"], service="web")     # the old files would be too deep
+    assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
     project.describe(["./data-shop:/data", "./db:/db"], service="web")
     assert "jaco cp" in project.jaco("apply", "--adopt", status=65).stderr
     assert project.apply("--no-adopt")["volume store"] == "its data is kept on %s, unused" % home

@@ -200,6 +200,9 @@ def test_only_an_administrator_shares_a_network_under_its_compose_name(node):
     apply(rpc, "private", "")
     apply(rpc, "prowler", "name: private_net")
     assert not apply(rpc, "private", "")["changed"]
+    apply(rpc, "quiet", "")
+    jaco(node, "net", "create", "quiet_net")
+    assert not apply(rpc, "quiet", "")["changed"]
     apply(rpc, "owner", "", networks=["owner_net"])
     apply(rpc, "guest", joins("owner_net"))
     assert not apply(rpc, "owner", "")["changed"] and members(node)["owner_net"] == ["guest", "owner"]

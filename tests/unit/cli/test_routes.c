@@ -232,6 +232,8 @@ static const struct {
 	{WEB AT_HOME("ClientIP(`10.0.0.0/8`) && PathPrefix(`/x`)") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
 	{WEB AT_HOME("ClientIP(`10.0.0.0/8`)") ROUTER("b.priority: 1") API, "[" TO_WEB WITH_LOGIN "]", "routers.b.rule"},
 	{WEB AT_HOME("ClientIP(`10.0.0.0/8`)") PASSWORD("b") API, "[]", "routers.b.rule"},
+	{WEB AT_HOME("ClientIP(`10.0.0.0/8`)") ROUTER("c.rule: Host(`a.com`) && PathRegexp(`^/admin`)")
+	 ROUTER("c.priority: 999") ROUTER("c.middlewares: m") API, "[" TO_WEB WITH_LOGIN "]", "routers.c.rule"},
 	{WEB ROUTER("b.rule: Host(`a.com`) && ClientIP(`10.0.0.1`)"), "[]", "routers.b.rule"},
 	{WEB ROOT("a") LOGIN("http://api:7000/") "      tinyauth.apps.x.users.allow: ada\n" API, "[]", "own configuration"},
 	{WEB ROOT("a") LOGIN("http://api:7000/") API "      tinyauth.apps.a.users.allow: ada\n", "[]", "own configuration"},

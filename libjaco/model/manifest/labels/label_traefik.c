@@ -114,6 +114,12 @@ static bool traefik_add_exempt(const struct traefik *all, const struct traefik_m
 
 	if (!match->client || !router->is_public || router->problem || router->middlewares.guards.n)
 		return false;
+	/* a guarded router without a route of its own may take some of these requests */
+	for (const struct traefik_match *other = all->matches; other < all->matches + all->n;
+	     other++)
+		if (!other->route && !other->is_unused && other->router->middlewares.guards.n &&
+		    traefik_shares_host(match, other) && !traefik_outranks(router, other->router))
+			return false;
 	for (const struct traefik_match *other = all->matches; other < all->matches + all->n;
 	     other++)
 		if (other->route && jaco_str_eq_nocase(other->host, match->host) &&
