@@ -115,7 +115,8 @@ choose_version() { # number of the database, name, version
 }
 
 # Read the dump up to the end of the roles, into $roles.  The superuser $1 exists already, and keeps the password that
-# the service sets now.  The role of a standby belongs to the data that was dumped.
+# the service sets now.  The role of a standby belongs to the data that was dumped.  Since version 16, which
+# writes INHERIT in every grant of a role, the grantor must itself be a member of that role.
 read_roles() {
 	while IFS= read -r line && [ "$line" != "$end_of_roles" ]; do
 		case $line in
@@ -126,6 +127,8 @@ read_roles() {
 			;;
 		"CREATE ROLE $1;" | "CREATE ROLE jaco_standby;" | "ALTER ROLE jaco_standby "*) continue ;;
 		"ALTER ROLE $1 WITH "*" PASSWORD '"*) [ -z "$password" ] || line="${line%% PASSWORD \'*};" ;;
+		"GRANT "*" INHERIT "*) ;;
+		"GRANT "*" GRANTED BY "*";") line="${line% GRANTED BY *};" ;;
 		esac
 		roles="$roles$line
 "
@@ -209,6 +212,7 @@ judge_error() {
 	[ "$error" ] || return 0
 	case $is_archive$error in
 	true'42704: role "'*) ;; # an archive has no roles
+	*'42704: unrecognized configuration parameter "transaction_timeout"') ;; # dumps set it since version 17
 	*)
 		case $error in 5[378]* | XX*) abort_load "${error#*: }" ;; esac
 		name=$(name_omission "$statement") || abort_load "${error#*: }"

@@ -66,12 +66,6 @@ print_configuration() {
 	EOF
 }
 
-# Since version 16, the grantor of a role must itself be a member of it.
-print_roles_without_grantor() {
-	roles=$(command pg_dumpall "$@") || exit
-	printf '%s\n' "$roles" | sed '/^GRANT /s/ GRANTED BY .*;$/;/'
-}
-
 upgrade_dump() {
 	check_source
 	version=$(sql -c 'show server_version_num')
@@ -79,10 +73,6 @@ upgrade_dump() {
 	[ "$version" -ge 150000 ] || for_each_database print_public
 	print_configuration
 	echo
-	if [ "$version" -lt 160000 ] && command -v pg_dumpall >/dev/null; then
-		# shellcheck disable=SC2317
-		pg_dumpall() { print_roles_without_grantor "$@"; }
-	fi
 	dump
 }
 
