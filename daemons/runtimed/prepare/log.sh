@@ -30,7 +30,7 @@ base_ms=86400000 base_bytes=2000000000 # a new base backup is due after this muc
 log_list() {
 	restic snapshots --no-lock --json --tag "$part:log" --tag "$part:base" >/tmp/log-list || exit
 	tr ',{}[]' '\n' </tmp/log-list | awk -F '"' '
-		$2 ~ /^position=[0-9a-f:]*$/ { position = substr($2, 10); gsub(":", " ", position) }
+		$2 ~ /^position=[0-9a-f:-]*$/ { position = substr($2, 10); gsub(":", " ", position) }
 		$2 == "total_bytes_processed" { size = substr($3, 2) }
 		$2 == "id" { print position ? "log" : "base", substr($4, 1, 16), size ? size : 0, position; position = size = "" }'
 }

@@ -85,6 +85,12 @@ def test_new_timeline_wins_over_a_primary_that_was_cut_off(tmp_path):
     assert plan(tmp_path, rows, 8.5).startswith("2 bb p1")
 
 
+def test_negative_system_identifier_is_read(tmp_path):
+    (tmp_path / "list").write_text('[{"tags":["shop/db:log","position=1:-7:0"],"id":"a1"}]')
+    script = 'part=shop/db; restic() { cat list; }; eval "$(sed s,/tmp/,,g "$0")"; log_list'
+    assert subprocess.check_output(["busybox", "sh", "-euc", script, SCRIPT], cwd=tmp_path) == b"log a1 0 1 -7 0\n"
+
+
 @pytest.mark.parametrize("stream", ["../escape 1\nxend\n", "settings 5\nab", "settings 1\nx", "settings -1\nend\n"])
 def test_malformed_or_incomplete_piece_is_refused(tmp_path, stream):
     assert run(tmp_path, [], "log_receive", "settings 1\nxend\n").returncode == 0
