@@ -83,10 +83,14 @@ static void archive_note_failure(struct archive *archive, struct backoff *backof
 	archive_changed(archive);
 }
 
-/* A piece may have been saved or not, so start again from what the storage has. */
+/* A piece may have been saved or not, so start again from what the storage has.  That also ends a
+ * base backup, which may never finish if this keeps happening. */
 static void archive_fail(struct archive *archive, const char *problem)
 {
 	archive_note_failure(archive, &archive->backoff, ROUND_MS / 2, problem, archive->problem);
+	if (archive->base)
+		archive_note_failure(archive, &archive->base_backoff, BASE_MAX_MS, problem,
+				     archive->base_problem);
 	archive_stop(archive);
 }
 
