@@ -128,15 +128,19 @@ static bool pg_cleanup_has_current_data(const struct slot *slot)
 	       !stale_blocks(slot) && !data_is_in_use(slot) && !operation_blocks(slot);
 }
 
+/* Only type: under backup: identifies an unknown image, and it may go with point_in_time. */
 static bool pg_cleanup_is_postgres(const struct slot *slot)
 {
+	const struct jaco_backup *backup;
 	const struct jaco_recipe *recipe;
 
 	if (!slot->service || !slot->service->is_stateful || slot->service->job || slot->is_once ||
 	    !slot->has_container || slot->c.state != ENGINE_RUNNING || !slot->c.is_inspected)
 		return false;
 	recipe = jaco_recipe_find(slot->service);
-	return recipe && jaco_str_eq(recipe->type, "postgres");
+	backup = once_find_backup(slot->rt, slot->deployment, slot->service_name);
+	return (recipe && jaco_str_eq(recipe->type, "postgres")) ||
+	       (backup && jaco_str_eq(backup->recipe, "postgres")) || pg_cleanup_find(slot);
 }
 
 static void pg_cleanup_begin(struct pg_cleanup *cleanup, const struct slot *slot)
