@@ -114,6 +114,38 @@ static void clone_drop_keys(struct jaco_yaml_node *own)
 	(void)jaco_yaml_remove(deploy, "replicas");
 }
 
+static void clone_rewrite_archive_mode(struct cli *cli, struct jaco_yaml_node *word)
+{
+	const char *value;
+	size_t n;
+
+	if (word->kind != JACO_YAML_SCALAR)
+		return;
+	value = strstr(word->text, "archive_mode=");
+	value = value ? value : strstr(word->text, "archive-mode=");
+	if (!value)
+		return;
+	value += strlen("archive_mode=");
+	value += strspn(value, "'\"");
+	n = strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1");
+	if (n > 0)
+		word->text = jaco_arena_printf(&cli->arena, "%.*soff%s", (int)(value - word->text),
+					       word->text, value + n);
+}
+
+/* A copy of PostgreSQL must not write to the archive of the original.  No configuration file can
+ * override an option of the command. */
+static void clone_stop_archiving(struct cli *cli, const struct jaco_yaml_node *own)
+{
+	struct jaco_yaml_node *command = jaco_yaml_get(own, "command");
+
+	if (!command)
+		return;
+	clone_rewrite_archive_mode(cli, command);
+	for (size_t i = 0; i < command->n; i++)
+		clone_rewrite_archive_mode(cli, command->entries[i].value);
+}
+
 static int clone_write_compose(struct cli *cli, const struct jaco_service *service,
 			       const struct wire_bin *compose, struct jaco_buf *out,
 			       struct jaco_err *err)
@@ -134,6 +166,7 @@ static int clone_write_compose(struct cli *cli, const struct jaco_service *servi
 	services = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 	volumes = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 	clone_drop_keys(own);
+	clone_stop_archiving(cli, own);
 	clone_add_imported(cli, service, old, own);
 	clone_replace_volumes(cli, service, own, volumes);
 	jaco_yaml_set(arena, own, "image", pos, jaco_yaml_new_text(arena, service->image, pos));

@@ -202,7 +202,10 @@ static void restore_on_found(struct fill *fill)
 	spec.load = backup->load;
 	spec.check = backup->check;
 	spec.may_omit = backup->recipe != NULL;
-	spec.replay = fill->record->at ? backup->log_script : NULL;
+	if (fill->record->at)
+		spec.replay =
+			jaco_arena_printf(&restore->arena, "is_copy=%s %s",
+					  fill->record->backup_of ? "1" : "", backup->log_script);
 	restore->load = load_begin(&spec, fd, restore_on_loaded, fill);
 }
 

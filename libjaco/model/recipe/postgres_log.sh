@@ -7,7 +7,7 @@
 #   piece FORCE POSITION    the same; then print the log after POSITION, the last one that the storage has
 #   base                    print a base backup
 #   unpack                  as root in an idle container: write the files from stdin, and print OWNER DIRECTORY
-#   replay DIRECTORY        as that owner: replay the log, and run the check
+#   replay DIRECTORY        as that owner: replay the log, and run the check.  is_copy is set for a restore with --as
 #
 # The log is read from pg_wal up to the flushed position.  Unlike archive_command, that needs no restart, no switch of
 # segments, and no setting that the user may need for another tool.  Positions are bytes, times are milliseconds.
@@ -153,8 +153,9 @@ piece() {
 	EOF
 	keep
 	facts=$(sql -F ' ' -c "select (extract(epoch from now()) * 1000)::bigint - 1, pg_current_wal_flush_lsn() - '0/0',
-		('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int")
-	read -r until lsn timeline <<-EOF
+		('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int,
+		(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint")
+	read -r until lsn timeline started <<-EOF
 		$facts
 	EOF
 	history_file=$(printf %08X.history "$timeline") history=
@@ -163,6 +164,9 @@ piece() {
 	is_other=
 	[ "$system" = "$saved_system" ] && [ "${restored_at:-0}" -lt "$series" ] || is_other=1
 	[ $((saved_until - until)) -lt 60000 ] || is_other=1 # the clock was set back, and a series has each time once
+	# A primary that was cut off must not start a series: it would be the newest, and restores would get its rows.
+	[ "$is_other" ] || [ "$timeline" -ge "$saved_timeline" ] || [ "$started" -ge "$saved_until" ] ||
+		fail "another server has taken over from this database"
 	if [ "$is_other" ] || ! find_continuation; then
 		if [ "$is_other" ]; then gap=0; elif [ "$base_end" != 0 ]; then gap=1; fi
 		series=$(printf '%s\n' "$until" $((series + 1)) $((${restored_at:-0} + 1)) | sort -n | tail -n 1)
@@ -294,12 +298,22 @@ start_server() {
 	done
 }
 
+# A subscription would take changes from the slot of the original, or miss those that the slot has passed.
+disable_subscriptions() {
+	sql <<-'EOF'
+		set session_replication_role = replica; set search_path = '';
+		select format('alter subscription %I disable', subname) from pg_subscription
+			where subenabled and subdbid = (select oid from pg_database where datname = current_database()) \gexec
+	EOF
+}
+
 # As after a load, the superuser has the password that the service sets now.
 check_server() {
 	export PGDATA="$data"
 	[ -z "$own_check" ] || /bin/sh -c "$own_check" >/dev/null
 	connect
 	[ -z "$password" ] || echo "alter role current_user password :'password'" | sql -v password="$password"
+	for_each_database disable_subscriptions
 	check
 }
 
@@ -313,6 +327,7 @@ replay() {
 	[ "$last" ] || fail "the log does not reach the end of its base backup"
 	touch "$data/postgresql.auto.conf"
 	sed "/^synchronous_standby_names = 'jaco_/d; /^max_slot_wal_keep_size = '+/d" "$data/postgresql.auto.conf" >"$own/auto"
+	[ -z "${is_copy:-}" ] || echo "archive_mode = 'off'" >>"$own/auto" # the archive belongs to the original
 	rm "$data/postgresql.auto.conf"
 	start_server "${last%% *}"
 	found=$(check_server)

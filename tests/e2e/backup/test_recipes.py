@@ -215,7 +215,8 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     new.run("load", old.sh("PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -Fc Shop"))
     assert psql(new, "table totals") == ["1"]
     new.run("load", re.sub(rb"(?m)^(-- JACO: extension|.set jaco_database) .*\n", b"", dump))  # an older backup
-    new.run("load", dump.replace(b" hstore 1.4\n", b" hstore 0.9\n"))
+    new.run("load", dump.replace(b" hstore 1.4\n", b" hstore 0.9\n")
+            .replace(b"SET lock_timeout = 0;", b"SET transaction_timeout = 0;"))  # as version 17 writes
 
     psql(old, PG_OMITTED)
     partial = old.run("dump")
@@ -225,6 +226,19 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     assert psql(new, "select t from orders; select 'last'::regclass") == ["seed", "last"]
     assert b"CREATE UNIQUE INDEX by_extra ON" in new.sh("cat $PGDATA/jaco-not-restored.txt")
     assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
+
+
+def test_postgres_that_was_replaced_starts_no_new_log(host):
+    def piece(system, timeline, until):
+        return server.docker("exec", server.name, "sh", "-c", script, "sh", "0",
+                             "1 %s 0 %d 1 sum 1 %d" % (system, timeline, until))
+
+    script = "action=piece own_check=\n" + lab.sh("cat", *(
+        "%s/libjaco/model/recipe/%s.sh" % (lab.TOP, name) for name in ("common", "postgres", "postgres_log")))
+    server = postgres(host).wait()
+    _, now, system = server.output(piece("0", 0, 0)).split()[:3]
+    assert b"another server has taken over" in piece(system.decode(), 2, int(now)).stderr
+    assert server.output(piece(system.decode(), 2, 1)).startswith(b"piece ")    # an older copy that started later
 
 
 def test_data_outside_the_volumes_is_refused(host):
