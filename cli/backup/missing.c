@@ -250,26 +250,31 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 	missing_offer_earlier(cli, node, part, &known);
 }
 
-static enum jaco_expected_state missing_read_state(struct cli *cli, const struct backup_part *part)
+static struct missing missing_read_part(struct cli *cli, const struct backup_part *part)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0
-		       ? JACO_EXPECTED_PRESENT
-		       : missing_read(cli, &view, part->deployment, part->name).state;
+		       ? (struct missing){.state = JACO_EXPECTED_PRESENT}
+		       : missing_read(cli, &view, part->deployment, part->name);
 }
 
 bool missing_is_lost(struct cli *cli, const struct backup_part *part)
 {
-	return missing_read_state(cli, part) == JACO_EXPECTED_MISSING;
+	return missing_read_part(cli, part).state == JACO_EXPECTED_MISSING;
 }
 
 bool missing_is_gone(struct cli *cli, const struct backup_part *part)
 {
-	enum jaco_expected_state state = missing_read_state(cli, part);
+	enum jaco_expected_state state = missing_read_part(cli, part).state;
 
 	return state == JACO_EXPECTED_MISSING || state == JACO_EXPECTED_AWAY;
+}
+
+uint64_t missing_find_deletion(struct cli *cli, const struct backup_part *part)
+{
+	return missing_read_part(cli, part).deleted;
 }
 
 /* The records are read, not the deployment, which this node may not have yet. */

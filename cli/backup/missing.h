@@ -21,6 +21,9 @@ bool missing_is_lost(struct cli *cli, const struct backup_part *part);
 /* The same, or its node is unreachable. */
 bool missing_is_gone(struct cli *cli, const struct backup_part *part);
 
+/* When the volumes of @part were deleted; 0 if they were not, or it has been restored since. */
+uint64_t missing_find_deletion(struct cli *cli, const struct backup_part *part);
+
 /* After an apply: name the command that restores the missing or deleted data of @deployment. */
 void missing_offer(struct cli *cli, const char *deployment);
 

@@ -3,6 +3,7 @@
  * restore.c - jaco backup restore: has the cluster restore a backup over the current data or next
  * to it, or writes the backup to a file. */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -439,6 +440,20 @@ static uint64_t restore_find_running_time(struct cli *cli, const struct backup_p
 		       : 0;
 }
 
+/* False, with an explanation, if another major version wrote the log of the time @at. */
+static bool restore_can_replay(struct cli *cli, const struct backup_part *part,
+			       const struct wire_saved_row *dump, uint64_t at)
+{
+	uint32_t major = spans_find_other_major(cli, part, at);
+
+	if (major)
+		out_say(cli, "%s/%s: only PostgreSQL %" PRIu32 " can replay the log of %s%s%s",
+			part->deployment, part->name, major, spans_format_time(cli, at),
+			dump ? ". The latest dump before it is of " : "",
+			dump ? spans_format_time(cli, dump->time) : "");
+	return !major;
+}
+
 /* The time up to @ms to which the log is replayed; 0 if @dump, the last one before @ms, is better.
  * Without --at, the end of the log only helps if the data is gone: it is the current state.  And
  * --missing must not take the log of the empty database that has replaced it. */
@@ -452,10 +467,14 @@ static uint64_t restore_choose_time(struct cli *cli, const struct backup_part *p
 	if (at)
 		return at;
 	if (!cli_opt(cli, "at") && dump && !missing_is_gone(cli, part))
-		begun = cli_opt(cli, "missing") ? dump->time : 0;
+		begun = cli_opt(cli, "missing")
+				? JACO_MAX(dump->time, missing_find_deletion(cli, part))
+				: 0;
 	at = spans_find_time(spans, wanted, begun);
 	if (dump && dump->time > at)
 		at = 0;
+	if (at && !restore_can_replay(cli, part, dump, at))
+		return 0;
 	if (cli_opt(cli, "at") && at != wanted && (at || dump))
 		out_say(cli,
 			"%s/%s: the log does not cover %s. The latest state before it is of %s",
@@ -485,7 +504,7 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 		return jaco_err_pass(err);
 	for (size_t i = 0; !dump && i < rows.n; i++)
 		dump = rows.items[i].time < end_ms ? &rows.items[i] : NULL;
-	if (spans.rows.n > 0)
+	if (spans.is_wanted)
 		restore->at = restore_choose_time(cli, part, &spans, dump, end_ms);
 	if (restore->at || !day)
 		return 0;

@@ -9,6 +9,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/archive.h"
 
 #define RELEASES_MAX 100 /* see saved_row */
@@ -46,8 +47,8 @@ int spans_read(struct cli *cli, const char *node, const struct backup_part *part
 	uint64_t saved;
 	json_t *list;
 
-	*out = (struct spans){.is_growing = false};
-	if (!spans_is_wanted(cli, part))
+	*out = (struct spans){.is_wanted = spans_is_wanted(cli, part)};
+	if (!out->is_wanted)
 		return 0;
 	if (deployment_view_load(cli, &view, prefixes, part->deployment, err) < 0)
 		return jaco_err_pass(err);
@@ -86,12 +87,55 @@ uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_
 	return 0;
 }
 
+static const char *spans_name_revisions(struct cli *cli, const struct backup_part *part)
+{
+	return jaco_keys_revision(&cli->arena,
+				  jaco_arena_printf(&cli->arena, "%s/", part->deployment));
+}
+
+/* 0: unknown. */
+static uint32_t spans_read_major(struct cli *cli, const struct backup_part *part, uint64_t number)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_manifest *manifest;
+	struct wire_revision revision;
+
+	if (revision_read(cli, part->deployment, number, &revision, &manifest, &ignored) < 0)
+		return 0;
+	return jaco_major_of_postgres(jaco_manifest_service(manifest, part->name));
+}
+
+/* If the revision of that time may have been removed, the next one that is kept stands for it. */
+uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms)
+{
+	const char *const prefixes[] = {spans_name_revisions(cli, part), NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	uint64_t before = 0, after = UINT64_MAX, current = 0;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_view_entry *entry;
+	uint32_t then, now;
+
+	if (cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
+		return 0;
+	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
+		const struct wire_revision *revision = entry->msg;
+
+		if (revision->time <= ms)
+			before = JACO_MAX(before, revision->number);
+		else
+			after = JACO_MIN(after, revision->number);
+		current = JACO_MAX(current, revision->number);
+	}
+	if (before == current)
+		return 0;
+	then = spans_read_major(cli, part, before && before + 1 == after ? before : after);
+	now = spans_read_major(cli, part, current);
+	return now && now != then ? then : 0;
+}
+
 void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows)
 {
-	const char *const prefixes[] = {
-		jaco_keys_revision(&cli->arena,
-				   jaco_arena_printf(&cli->arena, "%s/", part->deployment)),
-		NULL};
+	const char *const prefixes[] = {spans_name_revisions(cli, part), NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const struct jaco_view_entry *entry;

@@ -9,6 +9,7 @@
 
 struct spans {
 	struct backup_rows rows; /* newest first */
+	bool is_wanted;          /* the part has point_in_time */
 	bool is_growing;         /* the first one: its database is saving the log */
 };
 
@@ -19,6 +20,10 @@ int spans_read(struct cli *cli, const char *node, const struct backup_part *part
 /* The latest time up to @ms that the log restores; 0: none.  Spans that began after @begun_ms are
  * ignored. */
 uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms);
+
+/* The major version of PostgreSQL that wrote the log of the time @ms, if the current one is known
+ * to be another, which cannot replay it.  Otherwise 0. */
+uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms);
 
 /* Give each of @rows, which belong to @part, the releases that lie in it. */
 void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows);

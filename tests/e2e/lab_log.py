@@ -28,7 +28,7 @@ COMPOSE = """services:
 volumes: {data: {}}
 """
 OVERLAY = """deployment: shop
-backup: {schedule: "0 0 29 2 *", databases: [db], %s}
+backup: {schedule: "0 0 29 2 *", databases: [%s], %s}
 services: [{name: db, standby: %s, rollout: {monitor: 0s}}]
 """
 LOGIN = ("env", "PGPASSWORD=tiger", "PGPORT=5433", "PGUSER=shop")
@@ -55,6 +55,7 @@ class Shop:
     def __init__(self, cluster, image="postgres:test", initdb="", address=None):
         self.cluster, self.by, self.compose = cluster, cluster.n1, COMPOSE % (image, initdb)
         self.storage, self.recovery = self.by.dir + "/storage", self.by.dir + "/recovery"
+        self.database = "db"
         cluster.each(lab_backup.make_image)
         if image == "postgres:test":
             lab_databases.make_image(self.by.socket, "postgres")
@@ -62,7 +63,8 @@ class Shop:
         self.by.do("backup", "setup", address or self.storage, "--recovery", self.recovery)
 
     def apply(self, backup="point_in_time: 7d", standby="false"):
-        return self.by.apply(write_manifest(self.by, "shop", self.compose, OVERLAY % (backup, standby)))
+        overlay = OVERLAY % (self.database, backup, standby)
+        return self.by.apply(write_manifest(self.by, "shop", self.compose, overlay))
 
     def host(self, deployment="shop"):
         return getattr(self.cluster, self.by.replicas(deployment + "/db")[0]["node"])

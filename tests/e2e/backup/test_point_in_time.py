@@ -22,6 +22,7 @@ from test_backup_storage import restic
 
 pytestmark = pytest.mark.newer_engine
 RESTORES = int(os.environ.get("JACO_LOG_RESTORES", "0"))
+ARCHIVE = " -c, archive_mode=on, -c, archive_command=/bin/true,"
 
 
 @pytest.fixture(scope="module")
@@ -30,6 +31,7 @@ def shop():
         pytest.skip("needs root: network namespaces and an engine")
     with Cluster(count=3 if RESTORES else 1, config="unreachable_after: 5s\n") as cluster:
         shop = Shop(cluster)
+        shop.compose = shop.compose.replace("[postgres,", "[postgres," + ARCHIVE)
         shop.apply()
         shop.wait_saved(1)
         yield shop
@@ -43,6 +45,8 @@ def test_state_before_a_dropped_database_is_restored_beside_the_current_one(shop
     shop.write(300)     # several segments
     shop.sql("create database other")
     shop.run("psql", "-d", "other", "-c", "create table kept as select 42")
+    shop.sql("create subscription feed connection 'host=/none' publication rows with (connect = false)",
+             "alter subscription feed enable")
     expected, before = shop.tokens(), now()
     shop.sql("drop database other")
     shop.write()
@@ -50,12 +54,17 @@ def test_state_before_a_dropped_database_is_restored_beside_the_current_one(shop
     assert shop.tokens("before") == expected < shop.tokens()
     assert shop.run("psql", "-At", "-d", "other", "-c", "table kept", deployment="before") == "42"
     assert shop.sql("show max_slot_wal_keep_size", deployment="before") == "-1"
+    assert shop.sql("select subenabled from pg_subscription", "show archive_mode",
+                    "select setting from pg_file_settings where name = 'archive_mode'",
+                    deployment="before").split() == ["f", "off", "off"]
+    shop.sql("alter subscription feed disable")
     shop.by.do("delete", "before", "--volumes", "--yes", "--wait")
 
 
 def test_log_continues_after_a_restart_and_the_list_shows_the_release(shop):
     shop.write()
     shop.compose = shop.compose.replace("POSTGRES_USER", "RELEASE: second\n      POSTGRES_USER")
+    shop.compose = shop.compose.replace(ARCHIVE, "")
     shop.apply()
     wait_for("the release", lambda: shop.spans()[0]["releases"][-1]["revision"] == 2, PATIENCE_S)
     assert len(shop.spans()) == len(snapshots(shop, "shop/db:base")) == 1
@@ -132,6 +141,18 @@ def test_lost_volume_is_restored_to_the_end_of_the_log(shop):
     assert not shop.report().get("gap")
 
 
+def test_deleted_volume_is_restored_from_a_span_that_began_after_the_dump(shop):
+    shop.write()
+    expected = shop.tokens()
+    shop.save_now()
+    shop.by.do("delete", "shop", "--volumes", "--yes", "--wait")
+    shop.apply()
+    wait_for("the span of the empty database", lambda: len(shop.spans()) == 4, PATIENCE_S)
+    shop.by.do("backup", "restore", "--missing", "--yes", "--wait")
+    assert shop.tokens() == expected
+    wait_for("a new span", lambda: len(shop.spans()) == 5, PATIENCE_S)
+
+
 def write_beyond_a_round(shop):
     """Some of the rows are saved, and the last ones are not."""
     start = now()
@@ -186,7 +207,21 @@ if RESTORES:
             print(format_time(ms), "is exact")
 
 
+def test_without_any_span_the_time_of_the_dump_is_named(shop):
+    shop.by.do("stop", "shop", "--wait")
+    for base in snapshots(shop, "shop/db:base"):
+        os.remove(shop.storage + "/snapshots/" + base["id"])
+    refused = shop.by.jaco("backup", "restore", "shop/db", "--at", format_time(now()))
+    assert refused.returncode != 0 and "The latest state before it is of" in refused.stdout, refused
+
+
 def test_without_the_setting_the_slot_and_the_limit_are_removed(shop):
+    """Neither the image nor the path tells that this is PostgreSQL."""
+    lab.sh("docker", "-H", "unix://" + shop.by.socket, "tag", "postgres:test", "store:test")
+    shop.compose = shop.compose.replace("postgres:test", "store:test").replace("/var/lib/postgresql/data", "/srv")
+    shop.database = "{service: db, type: postgres}"
+    shop.apply()
+    shop.by.do("start", "shop", "--wait")
     assert shop.sql("show max_slot_wal_keep_size") != "-1"
     shop.apply(backup="")
     wait_for("the cleanup", lambda: shop.sql("select count(*) from pg_replication_slots",

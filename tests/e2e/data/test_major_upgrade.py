@@ -16,6 +16,7 @@ import lab_backup
 import lab_databases
 from lab import wait_for, write_manifest
 from lab_cluster import Cluster
+from lab_log import PATIENCE_S, format_time, now
 
 pytestmark = pytest.mark.newer_engine
 IS_LONG = bool(os.environ.get("JACO_ALL_POSTGRES"))
@@ -51,11 +52,12 @@ services:
   - {name: db, standby: %s, rollout: {monitor: 0s}}
   - {name: client, placement: hosts, hosts: [n1], rollout: {monitor: 0s}}
 """
-BACKUP = 'backup: {schedule: "0 0 29 2 *", drill: off, databases: [db]}\n'
+BACKUP = 'backup: {schedule: "0 0 29 2 *", drill: off, databases: [db], point_in_time: 7d}\n'
 OLD_MOUNT, NEW_MOUNT = "data:/var/lib/postgresql/data", "data:/var/lib/postgresql"
 SCHEMA = ("create role client login password 'lion'", "create extension citext",
           "create table rows(token uuid primary key default gen_random_uuid(), note citext default 'a')",
-          "grant all on rows to client", "alter system set work_mem = '7MB'")
+          "grant all on rows to client", "alter system set work_mem = '7MB'",
+          "create role admin superuser", "create role staff", "grant staff to client granted by admin")
 
 
 class Shop:
@@ -122,6 +124,17 @@ class Shop:
         wait_for("a synchronous standby", lambda: self.sql("select sync_state from pg_stat_replication") == "sync" and [
             one for one in self.records("standby") if one.get("synchronous") and not one.get("retired")])
 
+    def wait_spans(self, count):
+        wait_for("a base backup", lambda: sum(
+            "until" in row for row in lab_backup.backups(self.by, self.name + "/db")) >= count, PATIENCE_S)
+
+    def restore_copy(self, ms):
+        """Returns what the command said, and the rows."""
+        said = self.by.do("backup", "restore", self.name + "/db", "--at", format_time(ms), "--as", "copy", "--wait")
+        rows = self.by.do("exec", "copy/db", "--", "psql", "-qAt", "-U", "shop", "-c", "select token from rows")
+        self.by.do("delete", "copy", "--volumes", "--yes", "--wait")
+        return said, set(rows.split())
+
     def volumes(self, host):
         return {one["Name"] for one in host.api.call("GET", "/volumes")["Volumes"]
                 if one["Name"].startswith("jaco_%s_data" % self.name)}
@@ -145,6 +158,10 @@ def shop(cluster):
     made = Shop(cluster)
     made.create(15)
     made.wait_standby()
+    made.wait_spans(1)
+    made.dumped = made.acknowledged()
+    made.by.do("backup", "run", "shop")
+    made.before = now()
     return made
 
 
@@ -195,6 +212,15 @@ def test_standby_and_backups_follow_and_both_mounts_mean_the_same(shop):
         shop.by.do("promote", "shop/db", "--yes")
         shop.assert_complete(18)
         assert shop.host() is not container[0]
+
+
+def test_log_continues_with_a_new_base_and_earlier_times_get_a_dump(shop):
+    shop.wait_spans(2)
+    expected = shop.acknowledged()
+    said, rows = shop.restore_copy(now())
+    assert "restored to" in said and expected <= rows, said
+    said, rows = shop.restore_copy(shop.before)
+    assert "only PostgreSQL 15 can replay" in said and shop.dumped <= rows, said
 
 
 def test_only_a_confirmed_rollback_returns_to_the_old_data(shop):
