@@ -95,31 +95,45 @@ static struct inventory adopt_list_volumes(struct cli *cli, const struct jaco_vi
 
 /* Returns the number of offers.  A failed lookup is an error, not a reason to start empty. */
 static int adopt_find_offers(struct cli *cli, const struct jaco_manifest *manifest,
-			     struct offer *offers, struct jaco_err *err)
+			     struct offer *offers, struct adoption *out, struct jaco_err *err)
 {
-	struct inventory seen;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	jaco_auto(jaco_view) struct jaco_view whole = {.n = 0};
 	int n = 0;
 
 	if (manifest->n_volumes == 0)
 		return 0;
 	if (cli_view(cli, &view, inventory_prefixes, NULL, NULL, err) < 0)
 		return jaco_err_pass(err);
-	seen = adopt_list_volumes(cli, &view, manifest);
+	out->seen = adopt_list_volumes(cli, &view, manifest);
+	out->empty = jaco_arena_alloc_n(&cli->arena, manifest->n_volumes, sizeof(*out->empty));
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		offers[n].volume = &manifest->volumes[i];
-		if (!adopt_is_new_volume(cli, &seen, manifest, &manifest->volumes[i]))
+		if (!adopt_is_new_volume(cli, &out->seen, manifest, &manifest->volumes[i]))
 			continue;
-		if (adopt_find_offer(cli, &seen, manifest->deployment, &offers[n])) {
+		if (adopt_find_offer(cli, &out->seen, manifest->deployment, &offers[n]))
 			n++;
-			continue;
-		}
-		if (!whole.is_loaded && cli_view_report(cli, &whole, err) < 0)
-			return jaco_err_pass(err);
-		leftover_print(cli, &whole, &seen, &manifest->volumes[i]);
+		else
+			out->empty[out->n_empty++] = manifest->volumes[i];
 	}
 	return n;
+}
+
+/* A confined token may not mount the data of others. */
+void adopt_print_leftovers(struct cli *cli, const struct adoption *adoption,
+			   const struct wire_apply *req)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_caller caller;
+
+	if (adoption->n_empty == 0 || cli_view_report(cli, &view, &ignored) < 0)
+		return;
+	if (cli_call(cli, &wire_raftd_token_self, NULL, &caller, &ignored) < 0)
+		caller = (struct wire_caller){.identity = ""}; /* an older cluster does not tell */
+	for (size_t i = 0; i < adoption->n_empty; i++)
+		if (!wire_dict_get(&req->volumes, adoption->empty[i].name))
+			leftover_print(cli, &view, &adoption->seen, &adoption->empty[i],
+				       &caller.deployments);
 }
 
 /* --- confirmation --- */
@@ -219,9 +233,10 @@ int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wi
 {
 	struct offer *offers =
 		jaco_arena_alloc_n(&cli->arena, manifest->n_volumes + 1, sizeof(*offers));
-	int n = choice.is_declined ? 0 : adopt_find_offers(cli, manifest, offers, err);
+	int n;
 
 	*out = (struct adoption){.choice = choice, .offers = offers};
+	n = choice.is_declined ? 0 : adopt_find_offers(cli, manifest, offers, out, err);
 	if (n < 0)
 		return n;
 	req->volumes.v = jaco_arena_alloc_n(&cli->arena, (size_t)n + 1, sizeof(*req->volumes.v));

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/command/cli.h"
+#include "cli/volume/inventory.h"
 #include "libjaco/model/manifest/manifest.h"
 
 struct offer;
@@ -18,6 +19,9 @@ struct adoption {
 	struct adopt_choice choice;
 	const struct offer *offers; /* the accepted offers */
 	size_t n;
+	struct jaco_volume *empty; /* new volumes without an offer */
+	size_t n_empty;
+	struct inventory seen;
 };
 
 /* Anonymous volumes of docker compose, which the cluster keeps and mounts under a name. */
@@ -42,6 +46,10 @@ void adopt_add_anonymous(struct cli *cli, const struct adopt_anonymous *anonymou
  * volume. */
 int adopt_offer(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req,
 		struct adopt_choice choice, struct adoption *out, struct jaco_err *err);
+
+/* For each volume that still starts empty with @req, print where unused data of its name is. */
+void adopt_print_leftovers(struct cli *cli, const struct adoption *adoption,
+			   const struct wire_apply *req);
 
 /* Stop the containers that use the adopted volumes.  Call this immediately before applying @req.
  *

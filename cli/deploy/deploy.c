@@ -407,6 +407,19 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	mounted_list_sources(cli, resolved, req);
 }
 
+/* A directory that was adopted before a deletion has another path, so the files are read again. */
+static int deploy_recall_data(struct cli *cli, struct manifest_request *files, bool dry_run,
+			      struct jaco_findings *findings, struct jaco_resolved *resolved,
+			      struct jaco_err *err)
+{
+	int rc = left_recall(cli, files, resolved->manifest, err);
+
+	if (rc <= 0)
+		return rc;
+	*findings = (struct jaco_findings)JACO_FINDINGS_INIT(&cli->arena);
+	return deploy_resolve(cli, files, dry_run, findings, resolved, err);
+}
+
 /* A directory that takes its data along has another path, so the files are read again. */
 static int deploy_keep_data(struct cli *cli, struct deploy_request *request,
 			    struct jaco_findings *findings, struct jaco_resolved *resolved,
@@ -440,6 +453,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 
 	if (rc < 0)
 		return manifest_refuse(cli, &findings, dry_run ? "not valid" : "not applied", err);
+	if (deploy_recall_data(cli, &request->files, dry_run, &findings, &resolved, err) < 0)
+		return jaco_err_pass(err);
 	recovery_file_warn_beside(cli, request->files.path);
 	if (resolved.env)
 		out_say(cli, "%s", resolved.env);
@@ -451,6 +466,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 		return -(int)err->code;
 	adopt_add_anonymous(cli, &request->anonymous, &req);
 	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
+	if (rc == 0)
+		adopt_print_leftovers(cli, &adoption, &req);
 	*out_manifest = resolved.manifest;
 	adopt_add_directories(cli, resolved.manifest, &adoption, &req);
 	if (rc == 0 && request->files.is_strict)
@@ -596,6 +613,9 @@ int deploy_apply(struct cli *cli, struct jaco_err *err)
 	if (cli_opt(cli, "dry-run") && cli_opt(cli, "build"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--dry-run and --build cannot be used together");
+	if (request.adopt.is_accepted && request.adopt.is_declined)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "--adopt and --no-adopt cannot be used together");
 	if (cli_opt(cli, "push") && !cli_opt(cli, "build"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--push needs --build");
 	if (cli_opt(cli, "dry-run"))

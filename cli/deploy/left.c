@@ -11,6 +11,7 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
@@ -25,12 +26,24 @@ static bool left_is_volume(const struct left *left)
 	return *left->data->place != '/';
 }
 
+static bool left_is_anonymous(const char *place)
+{
+	return jaco_str_eq(place, JACO_SOURCES_ANONYMOUS);
+}
+
+/* The old files cannot simply get the new name. */
+static bool left_needs_copy(const struct left *left)
+{
+	return left->data->shifted || left_is_anonymous(left->data->place) ||
+	       left_is_anonymous(left->now.place);
+}
+
 /* A volume can stand for another volume, and a relative source for any path. */
 static bool left_can_take(const struct left *left)
 {
 	const struct jaco_use *now = &left->now;
 
-	if (left->data->shifted)
+	if (left_needs_copy(left))
 		return false;
 	if (now->mount->type == JACO_MOUNT_VOLUME)
 		return left_is_volume(left);
@@ -45,6 +58,8 @@ static bool left_has_data(struct cli *cli, const struct left *left)
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct inventory_users found;
 
+	if (left_is_anonymous(data->place))
+		return true;
 	if (left_is_volume(left))
 		return inventory_users(cli, data->node, data->place, false, &found, &ignored) < 0 ||
 		       found.exists;
@@ -84,33 +99,44 @@ static const char *left_describe(struct cli *cli, const struct left *left)
 	const struct wire_left_data *data = left->data;
 	const struct jaco_use *now = &left->now;
 	const char *kind = *now->name == '/' ? "" : "an empty ", *name = now->name;
+	const char *old = jaco_arena_printf(&cli->arena, "%s%.150s",
+					    left_is_volume(left) ? "volume " : "", data->place);
 
-	if (now->mount->type == JACO_MOUNT_VOLUME) {
+	if (left_is_anonymous(data->place))
+		old = jaco_arena_printf(&cli->arena, "the anonymous volume at %.150s",
+					data->target);
+	if (left_is_anonymous(now->place)) {
+		kind = "an empty anonymous volume at ";
+		name = data->target;
+	} else if (now->mount->type == JACO_MOUNT_VOLUME) {
 		kind = "an empty volume ";
 		name = jaco_str_eq(now->name, data->name) ? now->place : now->name;
 	} else if (!jaco_str_eq(now->place, now->mount->source)) {
 		name = now->mount->source;
 	}
 	return jaco_arena_printf(
-		&cli->arena,
-		"%s/%s would start with %s%.100s%s, and leave its data in %s%.150s on %s",
+		&cli->arena, "%s/%s would start with %s%.100s%s, and leave its data in %s on %s",
 		left->deployment, data->service, kind, name, *kind ? "" : ", which may be empty",
-		left_is_volume(left) ? "volume " : "", data->place, data->node);
+		old, data->node);
 }
 
-/* A push and the dashboard have no options. */
-static const char *left_advise(struct cli *cli, const struct left *left)
+/* A push and the dashboard have no options, and jaco diff lacks these. */
+static const char *left_advise(struct cli *cli, const struct left *left, bool dry_run)
 {
 	bool has_options = !pushed_checkout(cli) && !getenv("JACO_NO_FILES");
-	const char *take, *empty = "To start empty, add --no-adopt";
+	const char *how = dry_run ? "run jaco apply" : "add";
+	const char *take,
+		*empty = jaco_arena_printf(&cli->arena, "To start empty, %s --no-adopt", how);
 
 	if (!has_options)
 		empty = "To start empty, first deploy once without that mount";
 	else if (!left_is_volume(left))
-		empty = "To start empty, or if you have moved the data, add --no-adopt";
+		empty = jaco_arena_printf(
+			&cli->arena, "To start empty, or if you have moved the data, %s --no-adopt",
+			how);
 	if (has_options && left_can_take(left))
-		take = "add --adopt";
-	else if (left->data->shifted ||
+		take = jaco_arena_printf(&cli->arena, "%s --adopt", how);
+	else if (left_needs_copy(left) ||
 		 left_is_volume(left) != (left->now.mount->type == JACO_MOUNT_VOLUME))
 		take = "save it with jaco cp, start empty, and copy it back";
 	else if (left_is_volume(left))
@@ -140,7 +166,7 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 							   jaco_arena_printf(
 								   &cli->arena,
 								   ", so jaco apply will stop. %s",
-								   left_advise(cli, left))));
+								   left_advise(cli, left, true))));
 		return 0;
 	}
 	if (isatty(STDIN_FILENO) && cli->is_tty && !choice.is_accepted) {
@@ -152,7 +178,7 @@ static int left_decide(struct cli *cli, const struct left *left, struct adopt_ch
 			return 0;
 	}
 	jaco_err_set(err, JACO_VALIDATION_FAILED, "not applied: %s", what);
-	jaco_err_detail(err, "hint", "%s", left_advise(cli, left));
+	jaco_err_detail(err, "hint", "%s", left_advise(cli, left, false));
 	return jaco_err_pass(err);
 }
 
@@ -166,12 +192,45 @@ static void left_add_volume(struct cli *cli, const struct left *left, struct wir
 	req->volumes.v = all;
 }
 
-static void left_add_path(struct cli *cli, const struct left *left, struct jaco_pairs *paths)
+static void left_add_path(struct cli *cli, const char *source, const char *path,
+			  struct jaco_pairs *paths)
 {
 	paths->items =
 		jaco_arena_append(&cli->arena, paths->items, paths->n, sizeof(*paths->items));
-	paths->items[paths->n++] = (struct jaco_pair){left->now.name, left->data->place};
+	paths->items[paths->n++] = (struct jaco_pair){source, path};
 	jaco_pairs_sort(paths);
+}
+
+/* An import takes the directories that docker compose uses. */
+int left_recall(struct cli *cli, struct manifest_request *files,
+		const struct jaco_manifest *manifest, struct jaco_err *err)
+{
+	struct wire_range req = {
+		.prefix = jaco_keys_volume(
+			&cli->arena,
+			jaco_arena_printf(&cli->arena,
+					  "%s/" JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK,
+					  manifest->deployment))};
+	size_t n_before = files->kept_paths.n;
+	struct wire_ranged got;
+
+	if (manifest->n_directories == 0 || files->is_imported ||
+	    mounted_deployed(cli, manifest->deployment))
+		return 0;
+	if (cli_call(cli, &wire_raftd_kv_range, &req, &got, err) < 0)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < got.entries.n; i++) {
+		const struct wire_bin *value = &got.entries.v[i].value;
+		struct wire_kept_volume kept;
+
+		if (jaco_unpack(&wire_kept_volume_desc, value->data, value->n, &cli->arena, &kept,
+				err) < 0)
+			return jaco_err_pass(err);
+		if (kept.instead && *kept.engine_name == '/' &&
+		    jaco_manifest_directory(manifest, kept.instead))
+			left_add_path(cli, kept.instead, kept.engine_name, &files->kept_paths);
+	}
+	return files->kept_paths.n > n_before;
 }
 
 /* Only the cluster knows what exists, but most applies need not ask it. */
@@ -207,9 +266,9 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 		const struct wire_left_data *data = &got.left.v[i];
 		struct left left = {
 			.data = data,
-			.now = jaco_sources_get(manifest,
-						jaco_manifest_service(manifest, data->service),
-						data->target),
+			.now = jaco_sources_get_data(manifest,
+						     jaco_manifest_service(manifest, data->service),
+						     data->target),
 			.deployment = manifest->deployment};
 		int rc;
 
@@ -221,7 +280,7 @@ int left_offer(struct cli *cli, struct deploy_request *request,
 		if (rc > 0 && left_is_volume(&left))
 			left_add_volume(cli, &left, req);
 		else if (rc > 0)
-			left_add_path(cli, &left, paths);
+			left_add_path(cli, left.now.name, data->place, paths);
 	}
 	return has_failed ? jaco_err_pass(err) : paths->n > n_paths;
 }

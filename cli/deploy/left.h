@@ -6,6 +6,11 @@
 
 #include "cli/deploy/deploy.h"
 
+/* Add to @files->kept_paths the directories of @manifest that a deleted deployment of its name had
+ * adopted.  Returns 1 if the files must be read again, else 0. */
+int left_recall(struct cli *cli, struct manifest_request *files,
+		const struct jaco_manifest *manifest, struct jaco_err *err);
+
 /* Decide about each such volume or directory of @req, by request->adopt or by asking.  A dry run
  * only warns.  Data that is taken along stays where it is, and the new name refers to it: volumes
  * are added to @req, and directories to request->files.kept_paths.

@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/name.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
@@ -142,20 +143,23 @@ static void leftover_print_project(struct cli *cli, const char *node,
 }
 
 void leftover_print(struct cli *cli, const struct jaco_view *view, const struct inventory *seen,
-		    const struct jaco_volume *volume)
+		    const struct jaco_volume *volume, const struct wire_strs *scope)
 {
 	for (size_t n = 0; n < seen->n; n++) {
 		const struct wire_obs_volumes *on_node = seen->v[n].volumes;
 
 		for (size_t i = 0; i < on_node->volumes.n; i++)
 			if (leftover_has_name(&on_node->volumes.v[i], volume->name) &&
+			    (scope->n == 0 ||
+			     jaco_name_is_in_scope(scope->v, scope->n,
+						   on_node->volumes.v[i].deployment)) &&
 			    !leftover_is_in_use(view, on_node->volumes.v[i].name))
 				leftover_print_hint(
 					cli, volume->name, seen->v[n].node,
 					jaco_arena_printf(&cli->arena, "deployment %s",
 							  on_node->volumes.v[i].deployment),
 					on_node->volumes.v[i].name);
-		for (size_t i = 0; i < on_node->others.n; i++)
+		for (size_t i = 0; scope->n == 0 && i < on_node->others.n; i++)
 			if (jaco_str_eq(on_node->others.v[i].volume, volume->name) &&
 			    !leftover_is_in_use(view, on_node->others.v[i].name))
 				leftover_print_project(cli, seen->v[n].node, &on_node->others.v[i]);

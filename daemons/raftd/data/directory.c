@@ -7,6 +7,9 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+
+#define SOURCE_MAX 255 /* kept_volume.instead in state.def */
 
 static bool directory_is_written_by(const struct wire_service *service, const char *path)
 {
@@ -51,7 +54,8 @@ int directory_find_node(struct raftd *raftd, struct jaco_arena *arena, const cha
 
 /* The key derives from the path, since a later revision may give the directory another name. */
 static int directory_put(struct draft *txn, const char *deployment, const char *path,
-			 const char *node, bool may_replace, struct jaco_err *err)
+			 const char *source, const char *node, bool may_replace,
+			 struct jaco_err *err)
 {
 	char digest[JACO_SHA256_TEXT_BYTES];
 	struct wire_kept_volume kept;
@@ -66,14 +70,35 @@ static int directory_put(struct draft *txn, const char *deployment, const char *
 		       NULL, err);
 	if (rc < 0 || (rc > 0 && !may_replace))
 		return rc;
-	kept = (struct wire_kept_volume){
-		.deployment = deployment, .volume = name, .engine_name = path, .node = node};
+	kept = (struct wire_kept_volume){.deployment = deployment,
+					 .volume = name,
+					 .engine_name = path,
+					 .node = node,
+					 .instead = source};
 	draft_put(txn, key, &wire_kept_volume_desc, &kept);
 	return 0;
 }
 
-int directory_keep(struct draft *txn, const struct wire_deployment *old,
-		   const struct wire_deployment *now, struct jaco_err *err)
+/* The source of the directory at @path, if it was adopted under another name; else NULL. */
+static const char *directory_find_new_name(struct draft *txn, const struct jaco_manifest *manifest,
+					   const char *path)
+{
+	for (size_t i = 0; manifest && i < manifest->n_directories; i++) {
+		const char *source = manifest->directories[i].source, *tail = source;
+
+		while (jaco_str_starts(tail, "./") || jaco_str_starts(tail, "../"))
+			tail = strchr(tail, '/') + 1;
+		if (jaco_str_eq(manifest->directories[i].path, path) && tail[strspn(tail, ".")] &&
+		    strlen(source) <= SOURCE_MAX &&
+		    !jaco_str_ends(path, jaco_arena_printf(txn->arena, "/%s", tail)))
+			return source;
+	}
+	return NULL;
+}
+
+static int directory_keep_all(struct draft *txn, const struct wire_deployment *old,
+			      const struct wire_deployment *now,
+			      const struct jaco_manifest *deleted, struct jaco_err *err)
 {
 	for (size_t i = 0; !old->deleting && i < old->services.n; i++) {
 		const struct wire_service *service = &old->services.v[i];
@@ -87,11 +112,43 @@ int directory_keep(struct draft *txn, const struct wire_deployment *old,
 				continue;
 			if (directory_find_node(txn->raftd, txn->arena, old->name, service->name,
 						&node, err) < 0 ||
-			    (node && directory_put(txn, old->name, path, node, true, err) < 0))
+			    (node && directory_put(txn, old->name, path,
+						   directory_find_new_name(txn, deleted, path),
+						   node, true, err) < 0))
 				return -(int)err->code;
 		}
 	}
 	return 0;
+}
+
+int directory_keep(struct draft *txn, const struct wire_deployment *old,
+		   const struct wire_deployment *now, struct jaco_err *err)
+{
+	return directory_keep_all(txn, old, now, NULL, err);
+}
+
+/* The names of an earlier deletion lapse: they may mean other directories by now. */
+int directory_keep_deleted(struct draft *txn, const struct wire_deployment *old,
+			   const struct jaco_manifest *manifest, struct jaco_err *err)
+{
+	const char *prefix = jaco_keys_volume(
+		txn->arena,
+		jaco_arena_printf(txn->arena, "%s/" JACO_DIRECTORY_MARK JACO_DIRECTORY_MARK,
+				  old->name));
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	uint64_t stored;
+	int rc;
+
+	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
+				txn->arena, &kept, &stored, err)) > 0) {
+		if (!kept.instead || *kept.engine_name != '/' ||
+		    directory_find_writer(old, kept.engine_name))
+			continue;
+		kept.instead = NULL;
+		draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
+	}
+	return rc < 0 ? rc : directory_keep_all(txn, old, NULL, manifest, err);
 }
 
 int directory_adopt(struct draft *txn, const struct wire_deployment *old,
@@ -105,7 +162,7 @@ int directory_adopt(struct draft *txn, const struct wire_deployment *old,
 
 			if (directory_find_writer(now, path) == service &&
 			    !directory_find_writer(old, path) &&
-			    directory_put(txn, now->name, path, node, false, err) < 0)
+			    directory_put(txn, now->name, path, NULL, node, false, err) < 0)
 				return -(int)err->code;
 		}
 	}

@@ -8,10 +8,15 @@
 
 #include "daemons/raftd/data/volume.h"
 
-/* Record the directories of @old whose writers are not in @now, which is NULL for a deletion.
- * Errors: INTERNAL. */
+/* Record the directories of @old whose writers are not in @now.  Errors: INTERNAL. */
 int directory_keep(struct draft *txn, const struct wire_deployment *old,
 		   const struct wire_deployment *now, struct jaco_err *err);
+
+/* Record all directories of @old, which is being deleted.  One that @manifest has adopted under
+ * another name gets its source in kept_volume.instead, for the next apply.  @manifest may be NULL.
+ * Errors: INTERNAL. */
+int directory_keep_deleted(struct draft *txn, const struct wire_deployment *old,
+			   const struct jaco_manifest *manifest, struct jaco_err *err);
 
 /* Record that the directories which are new in @now are on @node, unless they have a record.  @old
  * and @node may be NULL.  Errors: INTERNAL. */

@@ -54,6 +54,19 @@ static bool is_expired(const struct wire_deployment *deployment)
 				       jaco_skew_is_future((int64_t)deployment->asked, now_ms));
 }
 
+/* NULL if it cannot be read, which must not prevent a deletion. */
+static const struct jaco_manifest *delete_read_manifest(struct raftd *raftd, struct jaco_call *call,
+							const struct wire_deployment *deployment)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_revision text;
+
+	if (deploy_read_revision(raftd, call, deployment->name, deployment->revision, &text,
+				 &ignored) < 0)
+		return NULL;
+	return deploy_manifest(&text, call->arena, &ignored);
+}
+
 /* What runs ends first, in the scheduler's order and with its names and networks; who has seen the
  * last of it asks again, and then the deployment goes. */
 int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
@@ -85,7 +98,9 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			    (const char *const[]){
 				    "deployment", req->deployment, "volumes",
 				    req->volumes || deployment.expires ? "true" : "false", NULL});
-	if (!deployment.expires && directory_keep(&txn, &deployment, NULL, err) < 0)
+	if (!deployment.expires && !deployment.deleting &&
+	    directory_keep_deleted(&txn, &deployment,
+				   delete_read_manifest(raftd, call, &deployment), err) < 0)
 		return -(int)err->code;
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();

@@ -180,6 +180,19 @@ static const struct jaco_volume *mounts_find_declared(const struct mount_plan *p
 						     : NULL;
 }
 
+/* From ./data to ./data/db: only the directory above is known to exist. */
+static bool mounts_is_unseen_part(const struct mount_plan *plan, const struct jaco_use *use)
+{
+	const struct wire_mount_source *source =
+		mounts_find_source(plan, use->service->name, use->mount->target);
+
+	return use->mount->type == JACO_MOUNT_BIND && !(source && source->node) &&
+	       jaco_sources_find_user(plan->old, use->place) &&
+	       !jaco_sources_is_known(plan->old, use) &&
+	       !jaco_manifest_directory(plan->old, use->name) &&
+	       !wire_dict_get(&plan->directories, use->place);
+}
+
 static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
 {
 	const struct jaco_volume *volume = mounts_find_declared(plan, use);
@@ -195,7 +208,8 @@ static const char *mounts_describe_data(struct mount_plan *plan, const struct ja
 		state = jaco_arena_printf(plan->arena, "the same as %s,",
 					  mounts_name_object(plan, &alias));
 	else if (node)
-		state = "exists";
+		state = mounts_is_unseen_part(plan, use) ? "starts empty unless it exists"
+							 : "exists";
 	else if (mounts_is_given(volume) || *use->name == '/')
 		state = "used as it is";
 	else if (use->mount->directory && use->mount->directory->seed)
@@ -381,7 +395,8 @@ static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
 	for (size_t i = 0; i < n && out->left.n < JACO_SOURCES_LEFT_MAX; i++) {
 		const struct jaco_use *old = &list[i].before, *now = &list[i].after;
 		const char *node = mounts_find_home(plan, old->service);
-		const char *place = old->mount->engine_name ? old->place : old->mount->source;
+		const char *place =
+			old->mount->type == JACO_MOUNT_VOLUME ? old->place : old->mount->source;
 		const struct wire_mount_source *source =
 			mounts_find_source(plan, now->service->name, now->mount->target);
 		/* committed files make a pushed directory a path, but it still lacks the data */

@@ -69,6 +69,25 @@ struct jaco_use jaco_sources_get(const struct jaco_manifest *manifest,
 	return use;
 }
 
+static bool sources_is_anonymous(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	return !service->job && jaco_mounts_role(service, mount) == JACO_MOUNTS_ANONYMOUS;
+}
+
+struct jaco_use jaco_sources_get_data(const struct jaco_manifest *manifest,
+				      const struct jaco_service *service, const char *target)
+{
+	for (size_t i = 0; service && i < service->n_mounts; i++)
+		if (jaco_str_eq(service->mounts[i].target, target) &&
+		    sources_is_anonymous(service, &service->mounts[i]))
+			return (struct jaco_use){.kind = JACO_USE_DATA,
+						 .service = service,
+						 .mount = &service->mounts[i],
+						 .name = JACO_SOURCES_ANONYMOUS,
+						 .place = JACO_SOURCES_ANONYMOUS};
+	return jaco_sources_get(manifest, service, target);
+}
+
 /* --- copies --- */
 
 static bool sources_has_file(const struct jaco_service *service, const struct jaco_file *file)
@@ -245,22 +264,47 @@ static struct jaco_use sources_find_replaced(const struct uses *lost,
 static bool sources_is_listed(const struct jaco_replacement *list, size_t n,
 			      const struct jaco_use *use)
 {
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; use->mount->source && i < n; i++)
 		if (jaco_str_eq(sources_get_place(list[i].after.mount),
 				sources_get_place(use->mount)))
 			return true;
 	return false;
 }
 
-/* Did the files have the data of @use at its target, or for another purpose? */
-static bool sources_is_known(const struct jaco_manifest *before, const struct jaco_use *use)
+bool jaco_sources_is_known(const struct jaco_manifest *manifest, const struct jaco_use *use)
 {
-	for (size_t i = 0; i < before->n_services; i++)
-		for (size_t k = 0; k < before->services[i].n_mounts; k++)
-			if (jaco_str_eq(sources_get_place(&before->services[i].mounts[k]),
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
+			if (jaco_str_eq(sources_get_place(&manifest->services[i].mounts[k]),
 					sources_get_place(use->mount)))
 				return true;
 	return false;
+}
+
+/* An anonymous volume belongs to one service and target, so only a mount there is compared with it.
+ * The kind of .before is JACO_USE_NOTHING if @mount replaces no data. */
+static struct jaco_replacement sources_compare(const struct jaco_manifest *before,
+					       const struct jaco_manifest *after,
+					       const struct uses *lost,
+					       const struct jaco_service *service,
+					       const struct jaco_mount *mount)
+{
+	const struct jaco_service *same = jaco_manifest_service(before, service->name);
+	struct jaco_replacement one = {.after = sources_describe(after, service, mount)};
+	struct jaco_use old;
+
+	if (sources_is_anonymous(service, mount)) {
+		old = sources_find_replaced(lost, same, after, mount);
+		one.after = jaco_sources_get_data(after, service, mount->target);
+		if (old.kind && jaco_str_eq(old.mount->target, mount->target))
+			one.before = old;
+	} else if (sources_is_precious(&one.after) && !jaco_sources_is_known(before, &one.after)) {
+		old = jaco_sources_get_data(before, same, mount->target);
+		one.before = jaco_str_eq(old.place, JACO_SOURCES_ANONYMOUS)
+				     ? old
+				     : sources_find_replaced(lost, same, after, mount);
+	}
+	return one;
 }
 
 struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *before,
@@ -268,26 +312,20 @@ struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *
 						    struct jaco_arena *arena, size_t *out_n)
 {
 	struct jaco_replacement *list = NULL;
-	struct uses lost = {.n = 0};
+	struct uses lost;
 
 	*out_n = 0;
-	if (before && !after->preview_of && jaco_sources_are_few(before) &&
-	    jaco_sources_are_few(after))
-		lost = sources_list_lost(before, after, arena);
-	for (size_t i = 0; lost.n > 0 && i < after->n_services; i++)
+	if (!before || after->preview_of || !jaco_sources_are_few(before) ||
+	    !jaco_sources_are_few(after))
+		return NULL;
+	lost = sources_list_lost(before, after, arena);
+	for (size_t i = 0; i < after->n_services; i++)
 		for (size_t k = 0; k < after->services[i].n_mounts; k++) {
 			const struct jaco_service *service = &after->services[i];
-			struct jaco_replacement one = {
-				.after = sources_describe(after, service, &service->mounts[k])};
+			struct jaco_replacement one =
+				sources_compare(before, after, &lost, service, &service->mounts[k]);
 
-			if (!sources_is_precious(&one.after) ||
-			    sources_is_known(before, &one.after) ||
-			    sources_is_listed(list, *out_n, &one.after))
-				continue;
-			one.before = sources_find_replaced(
-				&lost, jaco_manifest_service(before, service->name), after,
-				one.after.mount);
-			if (!one.before.kind)
+			if (!one.before.kind || sources_is_listed(list, *out_n, &one.after))
 				continue;
 			list = jaco_arena_append(arena, list, *out_n, sizeof(*list));
 			list[(*out_n)++] = one;

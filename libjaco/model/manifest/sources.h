@@ -7,6 +7,7 @@
 #include "libjaco/model/manifest/manifest.h"
 
 #define JACO_SOURCES_LEFT_MAX 64 /* applied.left in raftd.def */
+#define JACO_SOURCES_ANONYMOUS "-" /* name and place of an anonymous volume; no engine allows it */
 
 enum jaco_use_kind {
 	JACO_USE_NOTHING, /* the image's own files, a tmpfs, or an anonymous volume */
@@ -30,6 +31,13 @@ bool jaco_sources_are_few(const struct jaco_manifest *manifest);
 /* @service, which may be NULL, belongs to @manifest. */
 struct jaco_use jaco_sources_get(const struct jaco_manifest *manifest,
 				 const struct jaco_service *service, const char *target);
+
+/* The same, but an anonymous volume counts as data. */
+struct jaco_use jaco_sources_get_data(const struct jaco_manifest *manifest,
+				      const struct jaco_service *service, const char *target);
+
+/* Does @manifest mount exactly the data of @use, at any target? */
+bool jaco_sources_is_known(const struct jaco_manifest *manifest, const struct jaco_use *use);
 
 /* Does a container see the same at @target with both? */
 bool jaco_sources_are_same(const struct jaco_use *a, const struct jaco_use *b, const char *target);

@@ -187,6 +187,16 @@ def test_data_left_behind_is_reported_with_a_way_to_reuse_it(cluster):
     assert "data is new and empty, but %s has unused data with that name from deployment ledger" % home in told, told
     assert "n1 has unused data with that name from docker compose project old" in told, told
     assert "{name: old_data}" in told, told
+    token = n1.get("token", "issue", "--name", "books", "--deployment", "books", "--context")["context"]
+    books = write_manifest(n1, "books", compose_file, "deployment: books\nacme: off\n")
+    confined = subprocess.run(n1.enter(JACO, "diff", books), env=dict(os.environ, JACO_TOKEN=token),
+                              capture_output=True, text=True, timeout=300)
+    assert confined.returncode == 0 and "unused data" not in confined.stdout, confined
+    diary = "deployment: diary\nacme: off\n"
+    n1.apply(write_manifest(n1, "diary", compose_file.replace("data:", "first:"), diary))
+    plan = n1.do("apply", write_manifest(n1, "diary", compose_file, diary), "--adopt", "--dry-run")
+    assert "its data is now volume data" in plan and "unused data" not in plan, plan
+    n1.delete("diary")
     line = re.search(r"volumes: {data: ({name: jaco_ledger_data})}", told)
     n1.apply(write_manifest(n1, "books", ONE % line[1], "deployment: books\nacme: off\n"))
     assert n1.do("exec", "books/db", "--", "cat", "/data/note") == "kept\n"

@@ -136,6 +136,8 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     ballast.apply()
 
     project.describe(["./data-shop:/data", "store:/db"], service="web")
+    assert "run jaco apply --adopt" in project.jaco("diff").stderr
+    assert "cannot be used together" in project.jaco("apply", "--adopt", "--no-adopt", status=65).stderr
     left = json.loads(project.jaco("diff", "-o", "json").stdout)["left"]
     assert [(one["place"], one["node"]) for one in left] == [
         ("%s/data" % project.on_node, home), ("jaco_shop_db", home)]
@@ -147,6 +149,10 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     assert plan["volume store"] == "data, exists on " + home and plan["volume db"] == "its data is now volume store"
     assert project.node() == home and project.run("cat /data/rows /db/rows") == "row\nrow\n"
     assert project.apply() == {}
+    project.describe(["./data-shop/part:/data/part", "store:/db"], service="web")
+    assert "starts empty unless it exists in %s/data/part" % project.on_node in project.jaco("diff").stdout
+    project.describe(["./data-shop:/data", "/db"], service="web")
+    assert "an empty anonymous volume at /db" in project.jaco("apply", "--adopt", status=65).stderr
 
     # the old name still means that volume, and another target loses nothing
     project.describe(["./data-shop:/data", "store:/db/18", "db:/other"], service="web")
@@ -161,6 +167,13 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     assert project.run("ls /db") == ""
     cluster.n1.do("rollback", "shop", "--wait")
     assert project.run("cat /db/rows") == "row\n"
+
+    cluster.n1.delete("shop")
+    project.describe(["./data-shop:/data", "store:/db", "/more"], service="web")
+    project.apply()
+    assert project.run("cat /data/rows /db/rows") == "row\nrow\n"
+    project.describe(["./data-shop:/data", "store:/db", "more:/more"], service="web")
+    assert "its data in the anonymous volume at /more" in project.jaco("apply", "--adopt", status=65).stderr
     for name in "shop", "ballast":
         cluster.n1.delete(name)
 

@@ -23,7 +23,7 @@ volumes: {data: {%s}}
 
 @pytest.fixture(scope="module")
 def host():
-    with lab.one_node("hello") as h:
+    with lab.one_node("hello", "test") as h:
         yield h
 
 
@@ -63,6 +63,27 @@ def test_a_preview_runs_beside_its_deployment_until_it_expires(host, tmp_path):
     lab.wait_for("its data to go", lambda: volumes(host) == ["production"])
     assert page(host, "shop.example.com")["path"] == "/"
     host.delete("shop")
+
+
+def test_a_database_file_is_a_file_in_a_preview_and_is_not_left_behind_on_the_only_node(host, tmp_path):
+    def mount(name):
+        (tmp_path / name).touch()
+        (tmp_path / "compose.yaml").write_text(json.dumps({"services": {"web": {
+            "image": "jaco/test:1", "stop_signal": "KILL", "volumes": ["./%s:/app.db" % name]}}}))
+
+    folder = write(tmp_path, deployment="rows")
+    mount("app.db")
+    host.do("apply", folder, "--wait")
+    host.do("apply", folder, "--preview", "pr-1", "--wait")
+    for name in "rows-pr-1", "rows":
+        assert host.do("exec", name + "/web", "--", "sh", "-c", "echo row >> /app.db; cat /app.db") == "row\n"
+    mount("new.db")
+    assert "leave its data in %s/app.db" % tmp_path in host.try_apply(folder).stderr
+    host.do("apply", folder, "--adopt", "--wait")
+    assert host.do("exec", "rows/web", "--", "cat", "/app.db") == "row\n"
+    assert "is up to date" in host.do("apply", folder)
+    for name in "rows-pr-1", "rows":
+        host.delete(name)
 
 
 def test_a_preview_and_a_deleted_deployment_of_its_name_keep_their_data_apart(host, tmp_path):

@@ -138,6 +138,30 @@ JT_CASE(directory_follows_a_project_that_moved_on_the_only_node)
 			    "to keep the old directory, write its absolute path");
 }
 
+JT_CASE(imported_source_follows_a_project_that_moved_on_the_only_node)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_node_path pem = {.source = "./c.pem",
+				     .path = "/home/ann/c.pem",
+				     .type = JACO_PATH_IMPORTED,
+				     .node = "n1"};
+	struct project project = {
+		.arena = &arena,
+		.compose = "services: {a: {image: x, volumes: ['./c.pem:/c.pem:ro']}}\n",
+		.deployed = &(struct jaco_manifest){.paths = &pem, .n_paths = 1},
+		.cwd = "/home/bob",
+		.at_home = "/home/"};
+
+	assert_string_equal(project_resolve(&project)->services[0].mounts[0].source,
+			    "/home/ann/c.pem");
+	project.at_home = "/home/bob/";
+	assert_string_equal(project_resolve(&project)->services[0].mounts[0].source,
+			    "/home/bob/c.pem");
+	assert_string_equal(project.said,
+			    "./c.pem is now /home/bob/c.pem, because /home/ann/c.pem was not "
+			    "found; to keep the old path, write it as an absolute path");
+}
+
 JT_CASE(changed_seed_causes_a_warning_and_replaces_no_container)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -237,6 +261,7 @@ JT_MAIN(JT_RUN(directory_keeps_its_deployed_path),
 	JT_RUN(backup_and_standby_cover_a_pushed_directory_without_committed_files),
 	JT_RUN(narrowed_or_widened_directory_keeps_its_deployed_path),
 	JT_RUN(directory_follows_a_project_that_moved_on_the_only_node),
+	JT_RUN(imported_source_follows_a_project_that_moved_on_the_only_node),
 	JT_RUN(changed_seed_causes_a_warning_and_replaces_no_container),
 	JT_RUN(untracked_files_cause_a_warning), JT_RUN(directory_over_the_limit_is_refused),
 	JT_RUN(only_the_content_of_sent_files_decides_the_spec),

@@ -243,8 +243,8 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_node *servic
 	for (size_t i = 0; i < parcel.n; i++)
 		if (jaco_client_fetch(client, parcel.files[i].path, &documents[i], &ignored) < 0)
 			return false;
-	/* a database, or a file that waits for its first line */
-	if (is_copy && (documents[0].n == 0 || !is_text(&documents[0])))
+	/* a database, or a file that waits for its first line, except in a preview */
+	if (is_copy && (documents[0].n == 0 ? !client->options->preview : !is_text(&documents[0])))
 		return false;
 	client->n_shipped += parcel.bytes;
 	if (!is_file)

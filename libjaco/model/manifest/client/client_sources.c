@@ -97,6 +97,14 @@ const char *jaco_client_keep_imported(struct jaco_client *client, struct jaco_cl
 							    .path = source->path,
 							    .type = JACO_PATH_IMPORTED,
 							    .node = options->imported_on};
+	if (options->is_at_home && sources_look(client, source->imported.path, &info) < 0 &&
+	    sources_look(client, source->path, &info) >= 0) { /* the project was moved */
+		jaco_findings_warn(client->findings, source->item->pos, sources_key(client, source),
+				   "to keep the old path, write it as an absolute path",
+				   "%.100s is now %.150s, because %.150s was not found",
+				   source->s.source, source->path, source->imported.path);
+		source->imported.path = source->path;
+	}
 	if ((options->is_remote || !jaco_str_eq(source->imported.path, source->path)) &&
 	    sources_look(client, source->path, &info) >= 0)
 		jaco_findings_warn(client->findings, source->item->pos, sources_key(client, source),
@@ -140,7 +148,20 @@ bool jaco_client_is_created(const struct jaco_client *client, const char *path)
 	       sources_look(client, path, &info) > 0 && info.bytes == 0;
 }
 
-/* An empty file must not stand in for content, such as a configuration with a password. */
+/* Does the deployed revision mount a path of the node at the target of @source? */
+static bool sources_replaces_path(const struct jaco_client *client,
+				  const struct jaco_client_source *source)
+{
+	const struct jaco_manifest_options *options = client->options;
+
+	return options->mounted &&
+	       options->mounted(options->read_ctx, client->deployment, source->s.service,
+				source->s.target) == JACO_MOUNTED_PATH;
+}
+
+/* The only node has the sources already, but an empty file that replaces another is listed as data,
+ * so that the old one is not left behind.
+ * An empty file must not stand in for content, such as a configuration with a password. */
 static bool sources_describe_new(const struct jaco_client *client,
 				 const struct jaco_client_source *source,
 				 struct jaco_node_path *out)
@@ -148,7 +169,9 @@ static bool sources_describe_new(const struct jaco_client *client,
 	struct jaco_file_info info = {.bytes = 0};
 	int found = sources_look(client, source->path, &info);
 
-	if (found < 0 || client->options->is_at_home ||
+	if (found < 0 ||
+	    (client->options->is_at_home &&
+	     !(found > 0 && info.bytes == 0 && sources_replaces_path(client, source))) ||
 	    (found == 0 && (sources_has_seed(client, source->s.source) ||
 			    (!info.uid && !info.gid && info.mode == ENGINE_MODE))))
 		return false;
