@@ -248,6 +248,10 @@ static int logs_follow(struct logs *logs, const struct wire_logs_query *req, str
 	while (rc > 0 && !logs->has_ended &&
 	       jaco_time_diff_ms(jaco_time_now(), logs->heard) < LAST_MS)
 		jaco_loop_once(&logs->cli->loop, QUIET_MS);
+	if (rc > 0 && !logs->has_ended && isatty(STDERR_FILENO)) {
+		release(logs, logs->n);
+		fprintf(stderr, "%s has ended, or was stopped or removed\n", cli_arg(logs->cli, 0));
+	}
 	if (rc > 0 && logs->failure.code != JACO_OK) {
 		*err = logs->failure;
 		rc = jaco_err_pass(err);

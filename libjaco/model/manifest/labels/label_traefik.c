@@ -143,8 +143,12 @@ static void traefik_add_route(struct traefik *all, struct traefik_match *match)
 	if (match->host && traefik_add_exempt(all, match))
 		return;
 	if (!match->is_exact || !match->host) {
-		label_leave_out(reader, &router->rule,
-				"a route has a domain and a path prefix only");
+		label_leave_out(
+			reader, &router->rule,
+			match->client
+				? "a route has a domain and a path prefix only. To admit or "
+				  "exempt addresses, write allow:, or exempt: under forward_auth:"
+				: "a route has a domain and a path prefix only");
 		return;
 	}
 	if (router->is_public && (winner = traefik_find_winner(all, match))) {
