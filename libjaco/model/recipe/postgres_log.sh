@@ -274,6 +274,15 @@ find_last_commit() {
 		END { print last }'
 }
 
+# The entry point does not run here, and it may be what creates the directory of the socket.
+choose_socket() {
+	for directory in $(printf '%s\n' "$settings" | sed -n "s/^unix_socket_directories = //p" | tr ",'" '  '); do
+		[ ! -w "$directory" ] || continue
+		echo "unix_socket_directories = '$own'" >>"$own/server.conf"
+		export PGHOST="$own"
+	done
+}
+
 # The server reads none of the service's configuration, so it cannot archive or run jobs.
 start_server() {
 	printf '%s\n' 'local all all trust' 'host all all all trust' >"$own/hba.conf"
@@ -329,6 +338,7 @@ replay() {
 	sed "/^synchronous_standby_names = 'jaco_/d; /^max_slot_wal_keep_size = '+/d" "$data/postgresql.auto.conf" >"$own/auto"
 	[ -z "${is_copy:-}" ] || echo "archive_mode = 'off'" >>"$own/auto" # the archive belongs to the original
 	rm "$data/postgresql.auto.conf"
+	choose_socket
 	start_server "${last%% *}"
 	found=$(check_server)
 	kill -INT $!
