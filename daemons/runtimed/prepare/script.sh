@@ -390,7 +390,7 @@ restore_directory() {
 }
 
 # shellcheck disable=SC1091
-. /jaco/log
+[ ! -e /jaco/log ] || . /jaco/log # the jaco command runs this file alone
 case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
 
 : >/tmp/said
