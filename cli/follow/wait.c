@@ -19,6 +19,7 @@
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
+#define WAKING_MS            30000
 #define SHOWN_LINES      20
 #define PORT_PATIENCE_MS 10000
 #define RETRY_PATIENCE_MS 5000
@@ -398,13 +399,15 @@ static void tell_tags(struct waiter *waiter, const struct jaco_view *view, struc
 	}
 }
 
-/* An apply wakes each sleeping service, but the ingress reports that a moment later. */
+/* An apply wakes each sleeping service, but the ingress reports that a moment later.  One that fell
+ * asleep just after the apply stays so. */
 static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, const char *service,
 			   struct jaco_arena *arena)
 {
 	const char *key = jaco_arena_printf(arena, "awake %s", service);
 
-	if (!waiter->applied || jaco_shown_has(waiter->shown, key))
+	if (!waiter->applied || jaco_shown_has(waiter->shown, key) ||
+	    jaco_time_diff_ms(jaco_time_now(), waiter->began) > WAKING_MS)
 		return false;
 	if (jaco_report_asleep(view, waiter->deployment, service))
 		return true;
