@@ -90,11 +90,12 @@ def test_volume_is_restored(host):
 
 
 def test_latest_and_older_dumps_can_be_restored(host):
+    before = len(backups(host, "shop/db"))
     for text in ("one", "two"):
         inside(host, "db", "echo %s > /data/dump" % text)
         host.do("backup", "run", "shop/db")
     rows = backups(host, "shop/db")
-    assert [r["part"] for r in rows] == ["shop/db"] * 2 and rows[0]["bytes"] == 4
+    assert [r["part"] for r in rows] == ["shop/db"] * (before + 2) and rows[0]["bytes"] == 4
     assert host.do("backup", "restore", "shop/db", "--output", "-") == "two\n"
     assert host.do("backup", "restore", "shop/db", "--output", "-", "--id", rows[1]["id"]) == "one\n"
     r = host.jaco("backup", "restore", "shop/uploads", "--output", "-", "--id", rows[1]["id"])
