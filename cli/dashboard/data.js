@@ -7,7 +7,6 @@ import { explain, read, readLines, run } from "./run.js";
 import { age, bytes, day, duration, hour, isToday, marked, state } from "./words.js";
 
 const STATE = "jaco-backup"; // the deployment that saves the cluster's state
-const LOG = "log";           // the id of a span that point_in_time can restore
 const PROMOTABLE = ["current", "synchronous", "behind", "detached"];
 const CONTINUES = "Once it has started, closing this dialog does not stop it.";
 
@@ -23,84 +22,36 @@ function describe({ time, bytes: size }) {
 }
 
 const moment = (time) => day(time) + ", " + hour(time);
-const describeSpan = ({time, until}) => moment(time) + " to " + moment(until);
+
+// What point_in_time can restore, and the releases in it.
+function spanList(ref, spans) {
+  const release = (one) => h("li", { key: one.revision }, moment(one.time) + ": revision " + one.revision + (one.message ? ", " + one.message : ""));
+  return spans.length > 0 && h("div", { key: "spans" },
+    h("p", null, "To restore any of these times, run ", h("code", null, "jaco backup restore " + ref + " --at TIME"), ":"),
+    h("ul", null, spans.map((span) => h("li", { key: span.time }, moment(span.time) + " to " + moment(span.until),
+      h("ul", null, (span.releases || []).map(release))))));
+}
 
 export function restore(ref) {
   const values = { where: "here", name: ref.split("/")[0] + "-old" };
   const saved = {};
-  const prepare = (signal) =>
-	  read([ "backup", "list", ref ], {signal})
-		  .then(
-			  (all) => {
-				  saved.value = all.filter((one) => !one.until);
-				  saved.spans = all.filter((one) => one.until);
-				  values.id = saved.value[0]?.id ?? saved.spans[0]?.id;
-			  },
-			  (error) => { saved.error = explain(error); });
-  const controls = (draw) =>
-	  !values.id ? h("p", {key : "none", class : "notice"}, "There is no backup of " + ref + " yet.") : [
-		  field("Backup", values, "id", draw, {
-			  autofocus : true,
-			  choices : [
-				  ...saved.value.map((one) => [one.id, describe(one)]),
-				  ...saved.spans.length ? [ [
-					  LOG,
-					  "Any time from " + describeSpan(saved.spans[0])
-				  ] ]
-							: []
-			  ]
-		  }),
-		  values.id === LOG &&
-			  field("Time", values, "at", draw, {type : "datetime-local", step : 1}),
-		  values.id === LOG &&
-			  h("ul", {key : "spans"},
-			    saved.spans.map(
-				    (span) => h(
-					    "li", {key : span.time},
-					    "From " + describeSpan(span),
-					    h("ul", null,
-					      (span.releases || [])
-						      .map((one) => h(
-								   "li", {key : one.revision},
-								   moment(one.time) +
-									   ": revision " +
-									   one.revision +
-									   (one.message
-										    ? ", " + one.message
-										    : ""))))))),
-		  mayCreate() && field("Restore it", values, "where", draw, {
-			  choices : [
-				  [ "here", "In place of the current data" ],
-				  [ "copy", "Into a new deployment, to look at it" ]
-			  ]
-		  }),
-		  values.where === "copy"
-			  ? field("Name of the new deployment", values, "name", draw)
-			  : h("p", {key : "risk", class : "notice"},
-			      "The changes since this backup are undone, and its services restart. The current data is kept aside; " +
-				      "a directory of the host stays in place instead, and gets the backup next to it.")
-	  ];
-  confirm({
-	  title : "Restore " + ref,
-	  label : "Restore",
-	  prepare,
-	  continues : CONTINUES,
-	  effect :
-		  "The backup is loaded next to the current data, which stays in use until that has succeeded.",
-	  update : (draw) => ({
-		  fields : whenRead(saved, () => controls(draw)),
-		  isDangerous : values.where === "here",
-		  isReady : values.id && (values.id !== LOG || values.at) &&
-				    (values.where === "here" || /^[a-z0-9]/.test(values.name)),
-		  words : [
-			  "backup", "restore", ref,
-			  ...values.id === LOG && values.at
-				  ? [ "--at", new Date(values.at).toISOString() ]
-				  : [ "--id", values.id ],
-			  ...values.where === "copy" ? [ "--as", values.name.trim() ] : [ "--yes" ]
-		  ]
-	  })
-  });
+  const prepare = (signal) => read(["backup", "list", ref], { signal }).then((all) => {
+    saved.value = all.filter((one) => !one.until);
+    saved.spans = all.filter((one) => one.until);
+    values.id = saved.value[0]?.id;
+  }, (error) => { saved.error = explain(error); });
+  const controls = (draw) => !values.id ? h("p", { key: "none", class: "notice" }, "There is no backup of " + ref + " yet.") : [
+    field("Backup", values, "id", draw, { autofocus: true, choices: saved.value.map((one) => [one.id, describe(one)]) }),
+    spanList(ref, saved.spans),
+    mayCreate() && field("Restore it", values, "where", draw, { choices: [["here", "In place of the current data"], ["copy", "Into a new deployment, to look at it"]] }),
+    values.where === "copy" ? field("Name of the new deployment", values, "name", draw) :
+      h("p", { key: "risk", class: "notice" }, "The changes since this backup are undone, and its services restart. The current data is kept aside; " +
+        "a directory of the host stays in place instead, and gets the backup next to it.")];
+  confirm({ title: "Restore " + ref, label: "Restore", prepare, continues: CONTINUES,
+    effect: "The backup is loaded next to the current data, which stays in use until that has succeeded.",
+    update: (draw) => ({ fields: whenRead(saved, () => controls(draw)), isDangerous: values.where === "here",
+      isReady: values.id && (values.where === "here" || /^[a-z0-9]/.test(values.name)),
+      words: ["backup", "restore", ref, "--id", values.id, ...values.where === "copy" ? ["--as", values.name.trim()] : ["--yes"]] }) });
 }
 
 // The command asks before it loses anything.
