@@ -202,7 +202,8 @@ struct without_row *without_node_drained(struct world *world, const char *host,
 	world_node(world, host)->intent = JACO_NODE_INTENT_DRAINING;
 	placement_init(&placement, world, arena);
 	for (size_t i = 0; i < 2 * world->n_replicas; i++) { /* those that follow come second */
-		const struct world_replica *replica = &world->replicas[i % world->n_replicas];
+		const struct world_replica *replica =
+			&world->replicas[i < world->n_replicas ? i : i - world->n_replicas];
 		const struct world_service *service =
 			world_service(world, replica->deployment, replica->service);
 		const char *why;
