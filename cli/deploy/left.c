@@ -149,8 +149,8 @@ static const char *left_advise(struct cli *cli, const struct left *left, bool dr
 	return jaco_arena_printf(&cli->arena, "To take the data along, %s. %s", take, empty);
 }
 
-/* Returns 1 to take the data along, 0 to start empty.  An option decides for all data, so the user
- * must hear of the rest too, once @err is set. */
+/* Returns 1 to take the data along, 0 to start empty.  An option decides for all data, so after
+ * the first error (@has_failed), it prints a warning for each further mount. */
 static int left_decide(struct cli *cli, const struct left *left, struct adopt_choice choice,
 		       bool dry_run, bool has_failed, struct jaco_err *err)
 {

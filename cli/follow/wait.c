@@ -19,11 +19,11 @@
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
-#define WAKING_MS            30000
 #define SHOWN_LINES      20
 #define PORT_PATIENCE_MS 10000
 #define RETRY_PATIENCE_MS 5000
 #define ROLLBACK_PATIENCE_MS 60000
+#define WAKING_MS         30000 /* until the ingress has reported that a service woke */
 #define EXITS_MAX         3 /* in a row */
 #define PULL_GAP_S        5 /* between two lines about one image on its way */
 
