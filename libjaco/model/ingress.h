@@ -11,6 +11,8 @@
 
 #include "libjaco/base/err.h"
 
+#define JACO_INGRESS_RESPONSE_MS 60000 /* default timeout until the response head */
+
 /* Is @hash, a crypt(5) text, worked out within about two seconds?  The cost is the choice of
  * whoever wrote the route, and the threads that bear it serve all routes.
  * Errors: VALIDATION_FAILED - of a kind we do not take, or too expensive; never quotes @hash. */

@@ -13,6 +13,7 @@ fuzz_deps = {
     'log_record': [dep_runtimed],
     'engine_json': [dep_runtimed],
     'http1': [dep_proxyd_pure],
+    'paths': [dep_proxyd_pure],
     'http2': [dep_proxyd],
     'join_token': [dep_raftd],
     'legacy': [dep_status],

@@ -10,6 +10,7 @@
 #include "daemons/proxyd/client/tls.h"
 #include "daemons/proxyd/pass/access.h"
 #include "daemons/proxyd/pass/forward_auth.h"
+#include "daemons/proxyd/pass/observe.h"
 #include "daemons/proxyd/pass/proxy_header.h"
 #include "daemons/proxyd/pass/throttle.h"
 #include "daemons/proxyd/worker/worker.h"
@@ -53,7 +54,14 @@ static bool dispatch_is_within_rate(const void *arg, const struct route *route)
 	if (rate_ctx->req->wait->ask) /* already counted before its password was checked */
 		return true;
 	source = auth_source(rate_ctx->worker, rate_ctx->req);
-	return throttle_take(route, &source, rate_ctx->worker->now_ms);
+	if (throttle_take(route, &source, rate_ctx->worker->now_ms))
+		return true;
+	/* All clients of a proxy that is not trusted share its limit. */
+	observe_bad(route, SYMPTOMS_LIMITED, &source,
+		    !rate_ctx->req->is_trusted &&
+			    http1_find(rate_ctx->req->head, HTTP1_F_X_FORWARDED_FOR),
+		    rate_ctx->worker->now_ms);
+	return false;
 }
 
 /* Begin the access log entry.  @client is NULL unless the request goes to a replica. */

@@ -20,6 +20,9 @@
 /* The socket stays readable, so watching it further would spin the CPU and flood the log. */
 static void listen_pause(struct listen_port *port)
 {
+	struct worker *w = port->listener->part.worker;
+
+	atomic_store(&w->counters.out_of_files_ms, w->now_ms);
 	if (!port->listener->resume.is_armed)
 		jaco_log_warning("no descriptor left for a connection");
 	jaco_io_set(&port->io, 0);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemons/proxyd/client/auth.h"
 #include "daemons/proxyd/client/client.h"
 #include "daemons/proxyd/client/dispatch.h"
 #include "daemons/proxyd/client/h2_session.h"
@@ -14,6 +15,7 @@
 #include "daemons/proxyd/client/tls.h"
 #include "daemons/proxyd/decide/proxyproto.h"
 #include "daemons/proxyd/pass/l4.h"
+#include "daemons/proxyd/pass/observe.h"
 #include "daemons/proxyd/pass/stream.h"
 #include "daemons/proxyd/worker/worker.h"
 #include "libjaco/base/mem.h"
@@ -232,12 +234,28 @@ static bool session_read_proxy_header(struct client *c)
 	return true;
 }
 
+static void session_count_handshake(const struct client *c)
+{
+	const struct worker *w = c->part.worker;
+	const char *name = tls_server_name(c->tls);
+	const struct route *route = name ? route_find_secure(w->table, name) : NULL;
+	struct jaco_netmatch_ip source = auth_site(c->ip);
+	enum tls_failure failure = tls_failure(c->tls);
+
+	if (route && failure == TLS_NO_FAILURE)
+		observe_good(route, SYMPTOMS_HANDSHAKES, w->now_ms);
+	else if (route)
+		observe_bad(route, SYMPTOMS_HANDSHAKES, &source, failure == TLS_NO_CERTIFICATE,
+			    w->now_ms);
+}
+
 /* On the first bytes after the handshake, hand an HTTP/2 connection to h2_session.h. */
 static bool session_switch_to_h2(struct client *c)
 {
 	if (!c->tls || c->has_protocol)
 		return false;
 	c->has_protocol = true;
+	session_count_handshake(c);
 	if (tls_protocol(c->tls) != TLS_HTTP2)
 		return false;
 	h2_session_begin(c);
@@ -283,6 +301,8 @@ static bool session_step(struct client *c)
 		return true;
 	}
 	if (got < 0 || c->eof) {
+		if (c->tls && tls_failure(c->tls) != TLS_NO_FAILURE)
+			session_count_handshake(c);
 		client_end(c);
 		return false;
 	}

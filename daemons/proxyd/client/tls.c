@@ -46,6 +46,8 @@ struct tls_conn {
 	size_t unfinished;      /* payload bytes in `unsent` of a write that must be repeated */
 	struct jaco_buf seen;   /* input while is_watched; OpenSSL limits a hello to 128 KiB */
 	bool is_watched;
+	bool is_rejected; /* the client has sent an alert about the certificate */
+	char *refused;    /* server name for which the handshake was refused, or NULL */
 	char *unclaimed; /* server name without a certificate, or NULL */
 };
 
@@ -122,6 +124,8 @@ static int tls_on_client_hello(SSL *ssl, int *alert, void *arg)
 	}
 	tls_unwatch(conn);
 	if (!conn->certificate) {
+		jaco_free(conn->refused);
+		conn->refused = jaco_strdup(name);
 		*alert = SSL_AD_UNRECOGNIZED_NAME;
 		return SSL_CLIENT_HELLO_ERROR;
 	}
@@ -279,6 +283,7 @@ void tls_conn_free(struct tls_conn *take_conn)
 	SSL_free(take_conn->ssl);
 	tls_unwatch(take_conn);
 	tls_store_unref(take_conn->store);
+	jaco_free(take_conn->refused);
 	jaco_free(take_conn->early);
 	jaco_buf_fini(&take_conn->unsent);
 	jaco_free(take_conn);
@@ -327,6 +332,29 @@ void tls_refuse(struct tls_conn *conn)
 	tls_unwatch(conn);
 }
 
+enum tls_failure tls_failure(const struct tls_conn *conn)
+{
+	return conn->refused       ? TLS_NO_CERTIFICATE
+	       : conn->is_rejected ? TLS_REJECTED
+				   : TLS_NO_FAILURE;
+}
+
+const char *tls_server_name(const struct tls_conn *conn)
+{
+	return conn->refused ? conn->refused
+			     : SSL_get_servername(conn->ssl, TLSEXT_NAMETYPE_host_name);
+}
+
+/* RFC 8446 section 6.2. */
+static bool tls_is_certificate_alert(unsigned long error)
+{
+	int alert = ERR_GET_REASON(error) - SSL_AD_REASON_OFFSET;
+
+	return ERR_GET_LIB(error) == ERR_LIB_SSL &&
+	       (alert == SSL_AD_UNKNOWN_CA ||
+		(alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN));
+}
+
 /* Convert a failed SSL_read() or SSL_write() to 0 for end-of-file, or to -1 and errno. */
 static ssize_t tls_map_error(struct tls_conn *conn, int rc)
 {
@@ -339,6 +367,7 @@ static ssize_t tls_map_error(struct tls_conn *conn, int rc)
 		return -1;
 	}
 	conn->is_failed = true;
+	conn->is_rejected = tls_is_certificate_alert(ERR_peek_error());
 	ERR_clear_error();
 	errno = EPROTO;
 	return -1;

@@ -48,3 +48,10 @@ void tls_close_notify(struct tls_conn *conn);
 enum tls_protocol { TLS_UNKNOWN, TLS_HTTP1, TLS_HTTP2 };
 /* What was agreed by ALPN (RFC 7301); UNKNOWN until the handshake is over. */
 enum tls_protocol tls_protocol(const struct tls_conn *conn);
+
+/* Has the handshake failed because there is no certificate, or because the client rejects it? */
+enum tls_failure { TLS_NO_FAILURE, TLS_NO_CERTIFICATE, TLS_REJECTED };
+enum tls_failure tls_failure(const struct tls_conn *conn);
+
+/* The name that the client has asked for; NULL or "": none. */
+const char *tls_server_name(const struct tls_conn *conn);

@@ -250,8 +250,12 @@ static struct backends_service *backends_get_service(struct backends_part *part,
 
 static void backends_add_desired(struct backends_part *part, const struct wire_replica *replica)
 {
-	if (!replica->done && !jaco_str_eq(replica->phase, "leaving"))
-		backends_get_service(part, replica->service)->is_staying = true;
+	if (!jaco_str_eq(replica->phase, "leaving")) {
+		struct backends_service *service = backends_get_service(part, replica->service);
+
+		service->is_wanted = true;
+		service->is_staying |= !replica->done;
+	}
 	part->is_busy |= replica->phase && !replica->done;
 	part->is_judged |= jaco_str_eq(replica->phase, "yielding") ||
 			   jaco_str_eq(replica->phase, "monitoring");
@@ -317,6 +321,7 @@ static void backends_read(const struct backends_input *in, struct backends_part 
 		backends_add_desired(part, entry->msg);
 	for (size_t i = 0; i < part->n_services; i++) {
 		part->services[i].digest += part->services[i].is_staying;
+		part->services[i].digest += part->services[i].is_wanted;
 		part->digest += part->services[i].digest;
 	}
 	backends_pack(part);

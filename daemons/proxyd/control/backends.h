@@ -31,6 +31,7 @@ struct backends_service {
 	const char *name;
 	const struct backend *serving;
 	size_t n_serving;
+	bool is_wanted;  /* it has a replica that is not being removed */
 	bool is_staying; /* it has a replica that will serve again */
 	uint64_t digest; /* changes with everything that a route takes from it */
 };

@@ -5,10 +5,13 @@
 
 #include <string.h>
 
+#include "daemons/proxyd/pass/observe.h"
 #include "daemons/proxyd/replica/upstream.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/strmap.h"
+
+#define START_MS 60000 /* for a stopped service to become healthy again */
 
 struct attach {
 	struct ledger *ledger;
@@ -76,6 +79,14 @@ void ledger_align_samples(struct ledger *ledger)
 	}
 }
 
+static void ledger_forget(struct ledger_entry *entry, enum symptoms_kind kind, int64_t now_ms)
+{
+	if (!entry->outcome->symptoms)
+		return;
+	symptoms_forget(observe_lock(entry->outcome), kind);
+	observe_unlock(entry->outcome, now_ms);
+}
+
 struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
 {
 	uint32_t more[OUTCOME_KINDS];
@@ -95,6 +106,8 @@ struct tally_counts ledger_collect(struct ledger_entry *entry, int64_t now_ms)
 	if (entry->kind == LEDGER_PORT && !entry->has_served)
 		counts.refused = 0; /* tells an unused port from one that has stopped listening */
 	tally_add(&entry->tally, &counts, now_ms);
+	if (now_ms < entry->excused_ms)
+		tally_forgive(&entry->tally);
 	if (entry->kind == LEDGER_REPLICA)
 		ledger_collect_sample(entry, &counts, now_ms);
 	return counts;
@@ -125,6 +138,7 @@ static struct ledger_entry *ledger_get(struct attach *a, enum ledger_kind kind, 
 	entry->outcome = jaco_alloc(sizeof(struct outcome) +
 				    ledger->n_workers * sizeof(struct outcome_lane));
 	entry->outcome->n_lanes = ledger->n_workers;
+	(void)pthread_mutex_init(&entry->outcome->lock, NULL);
 	if (kind == LEDGER_ROUTE)
 		entry->outcome->pages = jaco_alloc(sizeof(struct sample_pages));
 	ledger->v =
@@ -180,12 +194,46 @@ static uint64_t ledger_hash_targets(const struct attach *a, const uint32_t *targ
 	return hash;
 }
 
+/* What was refused on purpose must not add to the first failure after a start. */
+static void ledger_follow_stop(struct ledger_entry *entry, bool is_stopped, bool has_healthy,
+			       int64_t now_ms)
+{
+	if (is_stopped)
+		entry->excused_ms = INT64_MAX;
+	if (is_stopped || !entry->excused_ms)
+		return;
+	(void)ledger_collect(entry, now_ms);
+	if (has_healthy) {
+		entry->excused_ms = 0;
+		entry->tally = (struct tally){.newest = 0};
+		ledger_forget(entry, SYMPTOMS_FAILED, now_ms);
+	} else if (entry->excused_ms == INT64_MAX) {
+		bool is_new = !entry->has_served && !entry->tally.last_failed_ms;
+
+		entry->excused_ms = is_new ? 0 : now_ms + START_MS;
+	}
+}
+
+static void ledger_forgive_pages(struct ledger_entry *entry, int64_t now_ms)
+{
+	struct symptoms *symptoms;
+
+	if (!entry->outcome->symptoms)
+		return;
+	symptoms = observe_lock(entry->outcome);
+	symptoms_forget(symptoms, SYMPTOMS_MISSING);
+	symptoms_forget(symptoms, SYMPTOMS_SLOW);
+	memset(symptoms->paths.failing, 0, sizeof(symptoms->paths.failing));
+	observe_unlock(entry->outcome, now_ms);
+}
+
 /* Failures of other replicas say nothing about those that serve now. */
 static void ledger_set_targets(struct attach *a, struct ledger_entry *entry, uint64_t hash)
 {
 	if (hash && hash != entry->targets) {
 		(void)ledger_collect(entry, a->now_ms);
 		tally_forgive(&entry->tally);
+		ledger_forgive_pages(entry, a->now_ms);
 	}
 	entry->targets = hash;
 	entry->table = a->table->generation;
@@ -203,6 +251,10 @@ static void ledger_attach_route(struct attach *a, struct route *route)
 	if (login)
 		hash += ledger_hash_targets(a, login->targets, login->n_targets);
 	ledger_set_targets(a, entry, hash);
+	ledger_follow_stop(entry, route->is_stopped, route->has_healthy, a->now_ms);
+	if (entry->rate.burst != route->rate.burst || entry->rate.one_us != route->rate.one_us)
+		ledger_forget(entry, SYMPTOMS_LIMITED, a->now_ms);
+	entry->rate = route->rate;
 	route->outcome = entry->outcome;
 	for (uint32_t i = 0; i < route->n_targets && !route->maintenance; i++) {
 		const struct route_endpoint *endpoint = &a->table->endpoints[route->targets[i]];
@@ -223,6 +275,7 @@ static void ledger_attach_port(struct attach *a, struct route_l4 *l4)
 
 	entry->port = l4->reported_port;
 	ledger_set_targets(a, entry, ledger_hash_targets(a, l4->targets, l4->n_targets));
+	ledger_follow_stop(entry, l4->is_stopped, l4->has_healthy, a->now_ms);
 	l4->outcome = entry->outcome;
 }
 
@@ -278,6 +331,8 @@ void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held)
 		jaco_free(entry->deployment);
 		jaco_free(entry->name);
 		jaco_free(entry->path);
+		symptoms_free(entry->outcome->symptoms);
+		(void)pthread_mutex_destroy(&entry->outcome->lock);
 		jaco_free(entry->outcome->pages);
 		jaco_free(entry->outcome);
 		jaco_free(entry);

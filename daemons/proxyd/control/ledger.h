@@ -26,6 +26,8 @@ struct ledger_entry {
 	uint64_t table;   /* generation of the last table that has it */
 	uint64_t targets; /* hash of the healthy replicas of a route or port */
 	int64_t since_ms; /* when it entered the table, or a replica became healthy */
+	int64_t excused_ms; /* until then, its service is stopped or starts again; 0: it runs */
+	struct bucket_rule rate; /* of a route */
 	bool is_healthy;
 	bool has_served; /* a request or connection has ever succeeded */
 	bool is_checked; /* a healthy replica of a route on this node */

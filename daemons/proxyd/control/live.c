@@ -193,7 +193,7 @@ int live_start(struct live *live, struct jaco_err *err)
 	live->is_started = true;
 	jaco_timer_arm(&live->no_view, FIRST_VIEW_MS);
 	idle_open(&live->idle, live->daemon, &live->proxy);
-	requests_open(&live->requests, live->daemon, &live->proxy.ledger, &live->backends);
+	requests_open(&live->requests, live->daemon, &live->proxy, &live->backends);
 	domains_open(&live->domains, live->daemon, live->proxy.ondemand, &live->proxy.workers[0]);
 	live->daemon->server.leaves_paths = live->handover.fd >= 0;
 	/* If a previous server is running, the view that it saved is up to date. */

@@ -4,7 +4,9 @@
 #include "daemons/proxyd/control/requests.h"
 
 #include <stdlib.h>
+#include <sys/resource.h>
 
+#include "daemons/proxyd/control/symptom_report.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 
@@ -17,6 +19,7 @@
 #define KNOCK_MS          20000 /* between checks of a port without traffic */
 #define KNOCK_RETRY_MS    900
 #define KNOCK_TIMEOUT_MS  2500 /* allows one lost packet */
+#define OUT_OF_FILES_MS   20000 /* a lack of descriptors is reported for this long */
 #define ROUTES_MAX        256  /* limits of obs_requests */
 #define REPLICAS_MAX      1024
 #define QUIET_MAX         64 /* replicas without traffic are listed up to this number */
@@ -65,10 +68,24 @@ static bool requests_are_awaited(const struct backends *backends)
 	return false;
 }
 
+/* Returns 0 unless a worker has lately run out of descriptors. */
+static uint64_t requests_find_file_limit(const struct requests *r, int64_t now_ms)
+{
+	struct rlimit limit;
+
+	for (unsigned i = 0; i < r->proxy->n_workers; i++) {
+		int64_t ms = atomic_load(&r->proxy->workers[i].counters.out_of_files_ms);
+
+		if (ms && now_ms - ms < OUT_OF_FILES_MS && getrlimit(RLIMIT_NOFILE, &limit) == 0)
+			return limit.rlim_cur;
+	}
+	return 0;
+}
+
 /* Returns true if a replica is new, or something fails seriously. */
 static bool requests_update(struct requests *r, int64_t now_ms)
 {
-	bool is_urgent = false;
+	bool is_urgent = requests_find_file_limit(r, now_ms) > 0;
 
 	ledger_align_samples(r->ledger);
 	for (size_t i = 0; i < r->ledger->n; i++) {
@@ -110,7 +127,8 @@ static struct wire_request_counts requests_fill_counts(const struct requests *r,
 	if (counts.failed) {
 		uint32_t status = atomic_load(&entry->outcome->status);
 
-		counts.status = status & ~(uint32_t)OUTCOME_BY_LOGIN;
+		counts.status = status & ~(uint32_t)(OUTCOME_BY_LOGIN | OUTCOME_BY_TIMEOUT);
+		counts.by_timeout = status & OUTCOME_BY_TIMEOUT;
 		counts.by_login = status & OUTCOME_BY_LOGIN;
 		counts.first_failed = requests_wall_time(r, sum->first_failed_ms);
 		counts.last_failed = requests_wall_time(r, sum->last_failed_ms);
@@ -161,14 +179,17 @@ static void requests_add(const struct requests *r, const struct ledger_entry *en
 	struct tally_sum sum = tally_sum(&entry->tally);
 
 	*counts = requests_fill_counts(r, entry, &sum);
-	if (entry->kind != LEDGER_REPLICA && out->routes.n < ROUTES_MAX)
-		out->routes.v[out->routes.n++] =
+	if (entry->kind != LEDGER_REPLICA && out->routes.n < ROUTES_MAX) {
+		out->routes.v[out->routes.n] =
 			(struct wire_route_requests){.deployment = entry->deployment,
 						     .service = entry->service,
 						     .domain = entry->name,
 						     .path = entry->path,
 						     .port = entry->port,
 						     .counts = counts};
+		symptom_report_fill(entry->outcome, r->published_ms, r->offset_ms, arena,
+				    &out->routes.v[out->routes.n++]);
+	}
 	if (entry->kind == LEDGER_REPLICA && out->replicas.n < REPLICAS_MAX)
 		out->replicas.v[out->replicas.n++] = (struct wire_replica_requests){
 			.deployment = entry->deployment,
@@ -194,6 +215,7 @@ static enum requests_rank requests_rank(const struct requests *r, const struct l
 	struct tally_sum sum = tally_sum(&entry->tally);
 	bool is_used = sum.counts.ok || sum.counts.failed || requests_has_datagrams(entry) ||
 		       requests_count_waiting(entry->outcome) ||
+		       symptom_report_has_refusals(entry->outcome, r->published_ms) ||
 		       (entry->kind == LEDGER_PORT && entry->has_served);
 	const struct backends_part *part;
 
@@ -239,8 +261,10 @@ static void requests_publish(struct requests *r, int64_t now_ms)
 					  sizeof(*out.routes.v));
 	out.replicas.v = jaco_arena_alloc_n(
 		&arena, JACO_MIN(r->ledger->n, (size_t)REPLICAS_MAX) + 1, sizeof(*out.replicas.v));
-	requests_add_all(r, &arena, &out);
 	r->published_ms = now_ms;
+	requests_add_all(r, &arena, &out);
+	if (r->ledger->n) /* else no tick would withdraw it */
+		out.file_limit = requests_find_file_limit(r, now_ms);
 	if (jaco_daemon_publish_topic(r->daemon, "requests", &wire_obs_requests_desc, &out, &err) <
 	    0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
@@ -260,10 +284,11 @@ static void requests_on_tick(struct jaco_timer *timer, void *ctx)
 		jaco_timer_arm(timer, is_urgent ? URGENT_TICK_MS : CALM_TICK_MS);
 }
 
-void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger,
+void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct proxy *proxy,
 		   const struct backends *backends)
 {
-	*requests = (struct requests){.daemon = daemon, .ledger = ledger, .backends = backends};
+	*requests = (struct requests){
+		.daemon = daemon, .proxy = proxy, .ledger = &proxy->ledger, .backends = backends};
 	jaco_timer_init(&daemon->loop, &requests->tick, requests_on_tick, requests);
 }
 

@@ -7,11 +7,12 @@
 #pragma once
 
 #include "daemons/proxyd/control/backends.h"
-#include "daemons/proxyd/control/ledger.h"
+#include "daemons/proxyd/control/proxy.h"
 #include "libjaco/daemon/daemon.h"
 
 struct requests {
 	struct jaco_daemon *daemon; /* NULL: not open */
+	const struct proxy *proxy;
 	struct ledger *ledger;
 	const struct backends *backends;
 	struct jaco_timer tick;
@@ -21,7 +22,7 @@ struct requests {
 	bool was_urgent;      /* at the last publication */
 };
 
-void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct ledger *ledger,
+void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct proxy *proxy,
 		   const struct backends *backends);
 void requests_close(struct requests *requests);
 

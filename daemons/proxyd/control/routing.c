@@ -41,6 +41,15 @@ static uint32_t routing_hold_ms(const struct builder *b, const char *deployment,
 		       : 0;
 }
 
+static bool routing_is_stopped(const struct builder *b, const char *deployment, const char *service)
+{
+	const struct backends_service *found =
+		backends_get(b->tables->backends, deployment, service);
+
+	return !found->is_wanted && !found->n_serving &&
+	       routing_sleep_state(b->view, deployment, service) == ROUTE_STAYS_UP;
+}
+
 /* The end of the pause for a planned switch in @deployment, in monotonic time; 0: none.  It takes
  * at most half of @hold_ms, so no request is refused for having waited. */
 static int64_t routing_pause_end_ms(struct builder *b, const char *deployment, uint32_t hold_ms)
@@ -303,6 +312,7 @@ static void routing_set_service(struct builder *b, const struct wire_route *r, u
 	route->targets = routing_targets(b, r->deployment, r->service, route->port, false,
 					 &route->n_targets);
 	route->has_healthy = routing_has_healthy(b->tables, r->deployment, r->service);
+	route->is_stopped = routing_is_stopped(b, r->deployment, r->service);
 	route->is_compared = routing_is_compared(b->tables, r->deployment, r->service);
 	route->sleep = routing_sleep_state(b->view, r->deployment, r->service);
 	route->hold_ms = routing_hold_ms(b, r->deployment, r->service, hold_ms);
@@ -431,6 +441,7 @@ static void routing_add_default(struct builder *b, const struct wire_tcproute *r
 		.idle_ms = ROUTE_L4_IDLE_MS,
 		.service = jaco_arena_printf(&b->arena, "%s/%s", r->deployment, r->service),
 		.has_healthy = routing_has_healthy(b->tables, r->deployment, r->service),
+		.is_stopped = routing_is_stopped(b, r->deployment, r->service),
 		.is_compared = routing_is_compared(b->tables, r->deployment, r->service),
 	};
 
@@ -449,6 +460,7 @@ static void routing_add_ports(struct builder *b, routing_id_fn *id)
 			.connect_ms = ROUTE_CONNECT_MS,
 			.idle_ms = ROUTE_L4_IDLE_MS,
 			.has_healthy = routing_has_healthy(b->tables, p->deployment, p->service),
+			.is_stopped = routing_is_stopped(b, p->deployment, p->service),
 			.is_range = p->more > 0,
 			.reported_port = p->protocol == TABLES_UDP ? 0 : p->port,
 			.send_proxy = p->send_proxy};

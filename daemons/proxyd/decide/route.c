@@ -23,6 +23,7 @@ struct route_host {
 	uint64_t hash;
 	unsigned depth;            /* most segments of any of its paths */
 	const struct route *root;  /* path "" */
+	const struct route *secure; /* for route_find_secure() */
 	const struct pages *pages; /* of the first route that has any */
 };
 
@@ -514,6 +515,8 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 						      sizeof(*route->unhealthy));
 	if (route->path_n == 0)
 		host->root = route;
+	if (!host->secure && route->service && route->tls != ROUTE_TLS_OFF)
+		host->secure = route;
 	if (!host->pages)
 		host->pages = spec->pages;
 	host->depth = JACO_MAX(host->depth, segments(route->path, route->path_n));
@@ -603,6 +606,15 @@ const struct route *route_find_ask(const struct route_table *table)
 	const struct route_host *host = host_get(table, "*", 1);
 
 	return host && host->root && host->root->ask_path ? host->root : NULL;
+}
+
+const struct route *route_find_secure(const struct route_table *table, const char *name)
+{
+	char normal[ROUTE_HOST_BYTES];
+	size_t n = route_host_normalise((struct http1_span){name, (uint32_t)strlen(name)}, normal);
+	const struct route_host *host = n ? host_claimed(table, normal, n) : NULL;
+
+	return host ? host->secure : NULL;
 }
 
 bool route_host_is_claimed(const struct route_table *table, struct http1_span host)

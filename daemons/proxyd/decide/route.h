@@ -17,6 +17,7 @@
 #include "daemons/proxyd/decide/bucket.h"
 #include "daemons/proxyd/decide/http1.h"
 #include "daemons/proxyd/decide/slots.h"
+#include "libjaco/model/ingress.h"
 #include "libjaco/model/netmatch.h"
 #include "libjaco/base/arena.h"
 #include "libjaco/base/err.h"
@@ -27,8 +28,7 @@
 /* Defaults. */
 #define ROUTE_CONNECT_MS   5000
 #define ROUTE_PAUSE_MS           15000   /* for a planned switch of the deployment's data */
-#define ROUTE_HOLD_MS      30000   /* from the loss of the last replica */
-#define ROUTE_RESPONSE_MS  60000   /* until the response head */
+#define ROUTE_HOLD_MS            30000   /* from the loss of the last replica */
 #define ROUTE_IDLE_MS            300000  /* silence within a response */
 #define ROUTE_STREAM_MS          UINT32_MAX /* replaces both for streaming responses: seven weeks */
 #define ROUTE_L4_IDLE_MS   3600000 /* of a published TCP port */
@@ -164,6 +164,7 @@ struct route {
 	struct route_health health;
 	atomic_bool *unhealthy; /* check results by target; NULL without health */
 	bool has_healthy;       /* the service has a healthy replica */
+	bool is_stopped;        /* it is meant to have no replica */
 	bool is_compared;       /* two containers of one replica serve */
 	bool is_reported;       /* the cluster learns of its failures */
 	enum route_sleep sleep;
@@ -194,8 +195,8 @@ static inline bool route_is_asleep(const struct route *route)
 static inline uint32_t route_response_ms(const struct route *route, bool is_stream)
 {
 	return route->response_ms ? route->response_ms
-	       : is_stream	  ? ROUTE_STREAM_MS
-				  : ROUTE_RESPONSE_MS;
+	       : is_stream        ? ROUTE_STREAM_MS
+				  : JACO_INGRESS_RESPONSE_MS;
 }
 
 /* Timeout for silence within a response; @is_stream is from http1_is_stream(), or a tunnel. */
@@ -212,7 +213,8 @@ struct route_l4 {
 	const uint32_t *targets;
 	uint32_t n_targets;
 	uint32_t connect_ms, hold_ms, idle_ms;
-	bool has_healthy; /* this and the next two: as in struct route */
+	bool has_healthy; /* this and the next three: as in struct route */
+	bool is_stopped;
 	enum route_sleep sleep;
 	struct queue *queue;
 	struct outcome *outcome;   /* as in struct route */
@@ -319,6 +321,10 @@ bool route_health_expect(struct route_health *health, const char *text);
 
 /* The "*" route that approves on-demand certificates (ask_path); NULL if there is none. */
 const struct route *route_find_ask(const struct route_table *table);
+
+/* The route that counts the handshakes for the server @name: its first one with TLS and a service.
+ * NULL: there is none, other than "*". */
+const struct route *route_find_secure(const struct route_table *table, const char *name);
 
 /* Does a route other than "*" match the normalised @host, exactly or by wildcard? */
 bool route_host_is_claimed(const struct route_table *table, struct http1_span host);

@@ -49,6 +49,11 @@ static bool sample_is_asset(struct http1_span path)
 	       (memcmp(path.p + at, "htm", 3) != 0 && memcmp(path.p + at, "php", 3) != 0);
 }
 
+uint8_t sample_client(const struct jaco_netmatch_ip *client)
+{
+	return (uint8_t)(sample_hash(0, (const char *)client->b, sizeof(client->b)) >> 58);
+}
+
 struct sample_request sample_identify(const struct http1_head *head,
 				      const struct jaco_netmatch_ip *client)
 {
@@ -56,11 +61,9 @@ struct sample_request sample_identify(const struct http1_head *head,
 
 	page = sample_hash(page, head->path.p, head->path.n);
 	page = sample_hash_query(page, head->query);
-	return (struct sample_request){
-		.page = (uint32_t)(page >> 32),
-		.client =
-			(uint8_t)(sample_hash(0, (const char *)client->b, sizeof(client->b)) >> 58),
-		.is_asset = sample_is_asset(head->path)};
+	return (struct sample_request){.page = (uint32_t)(page >> 32),
+				       .client = sample_client(client),
+				       .is_asset = sample_is_asset(head->path)};
 }
 
 void sample_count(struct sample_lane *lane, enum sample_count what)

@@ -74,6 +74,9 @@ struct sample {
 	int64_t half; /* number of the current one since the clock began */
 };
 
+/* As in struct sample_request. */
+uint8_t sample_client(const struct jaco_netmatch_ip *client);
+
 struct sample_request sample_identify(const struct http1_head *head,
 				      const struct jaco_netmatch_ip *client);
 

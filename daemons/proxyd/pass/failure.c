@@ -174,6 +174,12 @@ bool failure_closed(struct stream *s, int error)
 	return false;
 }
 
+static void failure_no_response(struct stream *s)
+{
+	s->is_timed_out = true;
+	failure_of_replica(s, &gateway_timeout);
+}
+
 bool failure_timed_out(struct stream *s)
 {
 	WORKER_COUNT(s->part.worker, timeouts);
@@ -184,6 +190,6 @@ bool failure_timed_out(struct stream *s)
 	else if (!s->up.is_done && !s->is_upload_broken && s->uconn && s->uconn->writable)
 		failure_respond(s, &request_timeout);
 	else
-		failure_of_replica(s, &gateway_timeout);
+		failure_no_response(s);
 	return false;
 }

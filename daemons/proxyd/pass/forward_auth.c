@@ -10,6 +10,7 @@
 #include "daemons/proxyd/pass/attempt.h"
 #include "daemons/proxyd/pass/choice.h"
 #include "daemons/proxyd/pass/failure.h"
+#include "daemons/proxyd/pass/observe.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/model/ingress.h"
@@ -125,6 +126,7 @@ static void forward_auth_pass_refusal(struct stream *s, const struct http1_head 
 	struct http1_head refusal = *head;
 
 	result_login_response(s);
+	observe_refusal(s, a->other.out);
 	forward_auth_refuse(s, a);
 	if (a->other.method == HTTP1_M_HEAD) { /* the login service got a GET, and sends a body */
 		refusal.framing = HTTP1_NO_BODY;
@@ -217,6 +219,7 @@ static void forward_auth_send_to_application(struct stream *s, struct forward_au
 	s->n_interims = 0;
 	s->scan = (struct http1_scan){.takes_lf = true};
 	s->route = s->route->guarded;
+	s->login_ms = (uint32_t)(s->part.worker->now_ms - s->start_ms);
 	attempt_reset(s);
 	choice_refresh(s);
 	forward_auth_swap_requests(s, a);

@@ -3,6 +3,7 @@
  * result.c - see result.h. */
 #include "daemons/proxyd/pass/result.h"
 
+#include "daemons/proxyd/pass/observe.h"
 #include "daemons/proxyd/pass/stats.h"
 #include "daemons/proxyd/replica/hang.h"
 #include "daemons/proxyd/replica/hold.h"
@@ -48,7 +49,9 @@ static void result_route_failed(const struct stream *s, enum outcome_kind kind, 
 	unsigned worker = s->part.worker->index;
 
 	outcome_count(route->outcome, worker, kind,
-		      s->route->guarded ? status | OUTCOME_BY_LOGIN : status);
+		      status | (s->route->guarded ? OUTCOME_BY_LOGIN : 0) |
+			      (s->is_timed_out ? OUTCOME_BY_TIMEOUT : 0));
+	observe_failure(s, kind, status);
 	if (route->stats)
 		stats_failure(route->stats, worker);
 }
@@ -73,10 +76,12 @@ void result_response(struct stream *s)
 	struct outcome *replica = s->upstream->endpoint.outcome;
 	unsigned worker = s->part.worker->index;
 
-	if (kind == OUTCOME_OK)
+	if (kind == OUTCOME_OK) {
 		outcome_count(s->route->outcome, worker, kind, s->status);
-	else if (!s->route->guarded)
+		observe_response(s);
+	} else if (!s->route->guarded) {
 		result_route_failed(s, kind, s->status);
+	}
 	outcome_count(replica, worker, kind, s->status);
 	result_sample(s, kind != OUTCOME_OK);
 	if (replica && kind == OUTCOME_OK)
@@ -127,12 +132,12 @@ void result_own_response(const struct stream *s)
 }
 
 /* Clients also leave long polls and slow pages.  But the replica then serves other requests, or
- * such pages succeed for others after that time. */
+ * such pages succeed for others after that time, or their path has never been quick. */
 static bool result_is_overdue(const struct stream *s)
 {
 	int64_t now_ms = s->part.worker->now_ms;
 
-	return s->up.is_done && !s->is_stream &&
+	return s->up.is_done && !s->is_stream && observe_departure(s) &&
 	       !outcome_has_served(s->upstream->endpoint.outcome, s->start_ms) &&
 	       now_ms - s->start_ms >= result_usual_ms(s->route->outcome, now_ms) + GIVE_UP_MS;
 }

@@ -93,6 +93,7 @@ struct stream {
 	bool owes_end;           /* h2c: the end of the request is not sent yet */
 	bool up_shut, down_shut; /* tunnel: half-closed */
 	bool body_eof;
+	bool is_timed_out; /* the route's response timeout has passed */
 	uint16_t status;
 	uint16_t n_interims;
 	uint8_t tries;
@@ -117,6 +118,7 @@ struct stream {
 	struct iobuf **body; /* request body input; belongs to the owner */
 	struct iobuf *out;   /* request head; kept for retries until a response begins */
 	uint32_t head_n;     /* size of that head */
+	uint32_t login_ms;   /* how long the login service took */
 	struct relay up, down;
 	struct http1_scan scan; /* response head */
 };

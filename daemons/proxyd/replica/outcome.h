@@ -6,6 +6,7 @@
  * may wrap; the control thread owns the struct and takes the differences (control/ledger.h). */
 #pragma once
 
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -23,11 +24,22 @@ enum outcome_kind {
 };
 
 #define OUTCOME_BY_LOGIN 0x10000 /* added to a status: the route's login service has failed */
+#define OUTCOME_BY_TIMEOUT 0x20000 /* the same: the route's response timeout has passed */
+
+struct symptoms;
+
+/* The responses that a worker has sampled in this second; see pass/observe.h. */
+struct outcome_round {
+	int64_t until_ms;
+	uint64_t clients;
+	uint32_t n;
+};
 
 struct outcome_lane {
 	_Atomic uint64_t waiting;
 	_Atomic int64_t ok_ms; /* monotonic: the last successful response of a replica */
 	_Atomic uint32_t counts[OUTCOME_KINDS];
+	struct outcome_round round; /* of a route */
 	struct sample_lane sample; /* of a replica */
 	char apart[64]; /* the next lane begins on another cache line */
 };
@@ -39,6 +51,9 @@ struct outcome {
 	_Atomic int64_t slow_until_ms; /* monotonic: when that is forgotten */
 	_Atomic uint32_t status;       /* of the last failure; 0: it had none */
 	struct sample_pages *pages;    /* of a route; else NULL */
+	_Atomic uint64_t failing_paths;    /* from paths_expire() */
+	struct symptoms *_Atomic symptoms; /* of a route that has had traffic; else NULL */
+	pthread_mutex_t lock;              /* for what that points to */
 	unsigned n_lanes;
 	struct outcome_lane lanes[];
 };

@@ -338,6 +338,8 @@ static struct uconn *uconn_open(struct upstream *upstream)
 	int fd = jaco_sock_connect(&upstream->addr, &pending, NULL);
 	struct uconn *u;
 
+	if (fd < 0 && (errno == EMFILE || errno == ENFILE))
+		atomic_store(&w->counters.out_of_files_ms, w->now_ms);
 	if (fd < 0)
 		return NULL;
 	jaco_sock_set_nodelay(fd);

@@ -50,6 +50,7 @@ struct worker_counters { /* written by the worker, read by the control thread (r
 	_Atomic uint64_t accepted, requests, refused, not_found, unavailable, bad_gateway, timeouts,
 		retries, ejections, connects, l4_connections, udp_flows, throttled;
 	_Atomic uint64_t client_bytes_out;
+	_Atomic int64_t out_of_files_ms; /* when it last got no descriptor; 0: never */
 	_Atomic uint64_t open_clients, open_streams, waiting;
 };
 

@@ -199,12 +199,12 @@ def test_client_timeout_on_a_live_replica_counts_as_a_failure(node, lab):  # noq
     """As behind an nginx of the application, which answers the probe itself."""
     def front(peer, n):
         while True:
-            if "/stuck" in peer.head():
+            if "/page?stuck" in peer.head():
                 peer.rest()
             peer.send(ok(b"web"))
 
     def give_up():
-        client = begin(node, "/stuck")
+        client = begin(node, "/page?stuck")
         select.select([client.sock], [], [], 4)     # the client's patience
         client.close()
         return entry(store, "routes").get("counts", {}).get("timed_out")
@@ -212,6 +212,8 @@ def test_client_timeout_on_a_live_replica_counts_as_a_failure(node, lab):  # noq
     put_replica(store, 0, "127.0.0.1")
     route(store, "a.test", lab.replica(front))
     settle(store)
+    for _ in range(3):
+        node.ask(request("/page"))
     node.daemon.wait(give_up, WAIT_S, "the failure is counted")
 
 
