@@ -10,12 +10,15 @@ static void conditions_requests_note(struct jaco_conditions *list,
 		list, JACO_CONDITIONS_REQUESTS, NULL, fault->name, NULL, fault->since);
 
 	one->effect = fault->text;
-	one->cause = jaco_arena_printf(list->arena, "%s/%s has never accepted a connection on it",
-				       fault->deployment, fault->service);
-	one->remedy.text = "if the port is not needed, remove it from the compose file";
+	one->cause = fault->finding.excuse;
 	one->deployment = fault->deployment;
 	one->stops = JACO_STOPS_NOTHING;
 	one->is_note = true;
+	if (fault->finding.excuse)
+		return;
+	one->cause = jaco_arena_printf(list->arena, "%s/%s has never accepted a connection on it",
+				       fault->deployment, fault->service);
+	one->remedy.text = "if the port is not needed, remove it from the compose file";
 }
 
 void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment)

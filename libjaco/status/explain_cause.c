@@ -96,7 +96,8 @@ static bool cause_hangs(struct chain *chain, const struct suspect *s)
 	chain_add(chain, s->seen.hung, "%s on %s accepts connections but hangs", s->row->id,
 		  s->row->node);
 	chain_remedy(chain, "replica_hangs",
-		     "`jaco logs %s` may show why; to start it again, run `jaco restart %s/%s`",
+		     "`jaco logs %s` may show why; to start it again, run `jaco restart %s/%s`, "
+		     "which ends its requests in progress",
 		     s->row->id, s->row->deployment, s->row->service);
 	return true;
 }
@@ -391,6 +392,15 @@ static bool cause_is_new_release(const struct jaco_view *view, const struct wire
 	return is_recent && record->previous && !record->undoes;
 }
 
+static void cause_offer_rollback(struct chain *chain, const struct wire_deployment *record)
+{
+	if (record && cause_is_new_release(chain->view, record))
+		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
+				"; if revision {revision} is the cause, run `jaco rollback {name}`",
+				JACO_VALUES("revision", JACO_FAULTS_NUMBER(record->revision),
+					    "name", record->name));
+}
+
 void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
 {
 	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name,
@@ -399,6 +409,10 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		jaco_keys_find_deployment(chain->view, fault->deployment);
 
 	chain_add(chain, fault->since, "%s", fault->text);
+	if (chain_ingress_fault(chain, fault)) {
+		cause_offer_rollback(chain, fault->finding.release);
+		return;
+	}
 	if (fault->login) {
 		chain_login_fault(chain, fault->login);
 		return;
@@ -414,16 +428,12 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		if (!record->services.v[i].one_shot &&
 		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
-	if (!cause_try(chain, fault, cause_hangs) && !cause_try(chain, fault, cause_logged) &&
-	    !cause_try(chain, fault, cause_crash_loop))
+	if (!cause_try(chain, fault, cause_hangs) && !chain_ingress_timeout(chain, fault) &&
+	    !cause_try(chain, fault, cause_logged) && !cause_try(chain, fault, cause_crash_loop))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",
 			     fault->deployment, fault->service);
-	if (jaco_str_eq(chain->code, "requests_failing") &&
-	    cause_is_new_release(chain->view, record))
-		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
-				"; if revision {revision} is the cause, run `jaco rollback {name}`",
-				JACO_VALUES("revision", JACO_FAULTS_NUMBER(record->revision),
-					    "name", record->name));
+	if (jaco_str_eq(chain->code, "requests_failing"))
+		cause_offer_rollback(chain, record);
 }
 
 bool chain_requests(struct chain *chain, const char *deployment, const char *service,

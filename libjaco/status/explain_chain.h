@@ -83,6 +83,10 @@ bool chain_requests(struct chain *chain, const char *deployment, const char *ser
 bool chain_login_down(struct chain *chain, const struct wire_route_auth *auth);
 /* End the chain with the reason why requests fail at @auth. */
 void chain_login_fault(struct chain *chain, const struct wire_route_auth *auth);
+/* explain_ingress.c: end the chain if the ingress knows the cause of @fault. */
+bool chain_ingress_fault(struct chain *chain, const struct jaco_requests_fault *fault);
+/* The same if it has ended the requests itself, for a reason that nothing else explains. */
+bool chain_ingress_timeout(struct chain *chain, const struct jaco_requests_fault *fault);
 /* explain_cert.c */
 bool chain_cert(struct chain *chain, const char *domain);
 

@@ -19,6 +19,7 @@
 #define SPAN_MS       5000  /* failures that are closer together are one event */
 #define REPLICA_MS    10000 /* a replica may hang or refuse connections for this long */
 #define BUSY_MS       40000 /* it may hang for this long if no request has timed out */
+#define REPORT_MS     600000 /* or this long, if it works on one request and no other waits */
 
 #define LOOP_FAILURES 2     /* a replica that has failed this often in a row is in a crash loop */
 #define LOOP_MS       60000 /* until it has run for this long */
@@ -36,6 +37,8 @@ struct faults {
 /* One route or port on all nodes. */
 struct total {
 	const struct wire_route_requests *route;
+	struct jaco_symptoms_reports reports;
+	const char *out_of_files; /* as in struct jaco_requests_fault */
 	uint64_t requests, failed, waiting;
 	uint64_t lasting_requests, lasting_failed; /* on the nodes where it has not recovered */
 	bool is_lasting;                           /* the failures of one node span SPAN_MS */
@@ -63,6 +66,14 @@ static bool requests_is_failing_replica(const struct wire_replica_requests *one)
 	return one->unreachable || one->hung || requests_are_failing(one->counts);
 }
 
+static bool requests_has_failing_path(const struct wire_route_requests *route)
+{
+	for (size_t i = 0; i < route->paths.n; i++)
+		if (route->paths.v[i].count > 1)
+			return true;
+	return false;
+}
+
 /* The lists have the failing entries first, so a healthy cluster costs one step for each node. */
 bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			   const char *service)
@@ -78,7 +89,8 @@ bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 
 			if (!requests_are_failing(route->counts))
 				break;
-			if (failed * 100 >= (failed + route->counts->ok) * MANY_PERCENT &&
+			if ((failed * 100 >= (failed + route->counts->ok) * MANY_PERCENT ||
+			     requests_has_failing_path(route)) &&
 			    jaco_str_eq(route->deployment, deployment) &&
 			    jaco_str_eq(route->service, service))
 				return true;
@@ -111,6 +123,7 @@ struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *vi
 			if (one->generation != generation || !jaco_str_eq(one->replica, id))
 				continue;
 			found.has_failed |= requests_are_failing(one->counts);
+			found.waiting += one->counts->waiting;
 			found.hung = JACO_MAX(found.hung, one->hung);
 			if (one->unreachable ||
 			    (one->counts->refused && !one->counts->ok && !one->connects))
@@ -188,6 +201,14 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 		total->latest = counts;
 }
 
+static void requests_add_report(struct jaco_symptoms_reports *reports,
+				const struct wire_route_requests *route, struct jaco_arena *arena)
+{
+	reports->v = jaco_arena_append(arena, reports->v, reports->n,
+				       sizeof(const struct wire_route_requests *));
+	reports->v[reports->n++] = route;
+}
+
 static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)
 {
 	const struct jaco_view_entry *node;
@@ -213,6 +234,10 @@ static struct total *requests_sum_routes(const struct faults *faults, size_t *ou
 							   sizeof(*totals));
 				totals[at] = (struct total){.route = route};
 			}
+			requests_add_report(&totals[at].reports, route, faults->arena);
+			if (report->file_limit && route->counts->refused)
+				totals[at].out_of_files =
+					((const struct wire_node *)node->msg)->host;
 			requests_add_to_total(&totals[at], route->counts,
 					      requests_has_recovered(faults, route));
 		}
@@ -220,13 +245,25 @@ static struct total *requests_sum_routes(const struct faults *faults, size_t *ou
 	return totals;
 }
 
+static bool requests_are_many(const struct total *total, uint64_t failed)
+{
+	uint64_t all = total->lasting_requests - total->lasting_failed + failed;
+
+	return (failed >= MANY_FAILURES && failed * 100 >= all * MANY_PERCENT) ||
+	       (failed >= FEW_FAILURES && failed * 100 >= all * FEW_PERCENT);
+}
+
 static bool requests_is_fault(const struct total *total)
 {
-	uint64_t failed = total->lasting_failed, all = total->lasting_requests;
-
 	return total->latest && total->is_lasting &&
-	       ((failed >= MANY_FAILURES && failed * 100 >= all * MANY_PERCENT) ||
-		(failed >= FEW_FAILURES && failed * 100 >= all * FEW_PERCENT));
+	       requests_are_many(total, total->lasting_failed);
+}
+
+static bool requests_are_users_affected(const struct total *total)
+{
+	return requests_is_fault(total) &&
+	       requests_are_many(total, jaco_symptoms_failures_of_users(&total->reports,
+									total->lasting_failed));
 }
 
 static const struct wire_route *requests_find_record(const struct jaco_view *view,
@@ -316,6 +353,50 @@ static void requests_find_routes(struct faults *faults)
 		fault->login = record && totals[i].latest->by_login ? record->forward_auth : NULL;
 		fault->is_note = !route->domain && !totals[i].has_accepted &&
 				 requests_is_listening(faults, route->service);
+		fault->finding.route = record;
+		fault->out_of_files = totals[i].out_of_files;
+		fault->by_timeout = totals[i].latest->by_timeout;
+		if (route->domain && !requests_are_users_affected(&totals[i])) {
+			fault->name =
+				jaco_arena_printf(faults->arena, "%s (one client)", fault->name);
+			fault->finding.excuse = JACO_SYMPTOMS_ONE_CLIENT;
+			fault->is_note = true;
+		}
+	}
+}
+
+/* A failing path has the name of its route: hooks see one event while its share crosses 5 %. */
+static void requests_find_symptoms(struct faults *faults, const struct total *total)
+{
+	static const char *const suffixes[JACO_SYMPTOMS_END] = {[JACO_SYMPTOMS_PATH] = "",
+								[JACO_SYMPTOMS_HANDSHAKES] =
+									" (TLS)",
+								[JACO_SYMPTOMS_LIMITED] = " (rate)",
+								[JACO_SYMPTOMS_MISSING] = " (404)",
+								[JACO_SYMPTOMS_SLOW] = " (slow)"};
+	const struct wire_route_requests *route = total->route;
+	const struct wire_route *record = requests_find_record(faults->view, route);
+	const char *path = route->path ? route->path : "";
+
+	if (!route->domain || (record && record->maintenance) || requests_are_users_affected(total))
+		return;
+	for (enum jaco_symptoms_kind kind = JACO_SYMPTOMS_PATH; kind < JACO_SYMPTOMS_END; kind++) {
+		struct jaco_symptoms_finding found = jaco_symptoms_judge(
+			faults->view, record, &total->reports, kind, faults->arena);
+		struct jaco_requests_fault *fault =
+			found.text ? requests_add_fault(faults, route->service) : NULL;
+
+		if (!fault)
+			continue;
+		fault->name = jaco_arena_printf(faults->arena, "%s%s%s", route->domain, path,
+						suffixes[kind]);
+		fault->text = jaco_arena_printf(faults->arena, "%s%s: %s", route->domain, path,
+						found.text);
+		fault->domain = route->domain;
+		fault->path = route->path;
+		fault->finding = found;
+		fault->by_timeout = total->latest && total->latest->by_timeout;
+		fault->is_note = found.excuse != NULL;
 	}
 }
 
@@ -362,8 +443,14 @@ static int64_t requests_patience_ms(const struct faults *faults,
 	const struct wire_service *service = jaco_records_service(faults->deployment, one->service);
 	int64_t timeout_ms = jaco_report_patience(service);
 
-	if (!one->unreachable)
-		return one->counts->timed_out ? REPLICA_MS : BUSY_MS;
+	if (!one->unreachable) {
+		struct jaco_requests_replica seen =
+			jaco_requests_of_replica(faults->view, one->replica, one->generation);
+
+		return one->counts->timed_out ? REPLICA_MS
+		       : seen.waiting == 1    ? REPORT_MS
+					      : BUSY_MS;
+	}
 	if (one->counts->ok || one->unreachable > row->since + REPLICA_MS ||
 	    requests_have_failed(faults, one->service))
 		return REPLICA_MS;
@@ -419,6 +506,8 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 		     i++)
 			requests_check_replica(&faults, &report->replicas.v[i]);
 	}
+	for (size_t i = 0; i < faults.n_totals; i++)
+		requests_find_symptoms(&faults, &faults.totals[i]);
 	*out_n = faults.n;
 	return faults.v;
 }

@@ -2,11 +2,12 @@
  *
  * requests.h - finds the failing routes, ports and replicas in the reports of all ingresses.
  *
- * Pure over a view.  The thresholds are documented in jaco-proxyd(8). */
+ * Pure over a view.  The thresholds are documented in jaco-alarms(7). */
 #pragma once
 
 #include "libjaco/base/arena.h"
 #include "libjaco/daemon/view.h"
+#include "libjaco/status/symptoms.h"
 #include "libjaco/wire/wire.h"
 
 /* A symptom that users notice, or would with their next request. */
@@ -18,7 +19,11 @@ struct jaco_requests_fault {
 	const char *domain, *path; /* of a route, as in route_requests; else NULL */
 	const char *replica;       /* NULL unless it is the fault of one replica */
 	const struct wire_route_auth *login; /* the login service that fails; else NULL */
-	bool is_note;              /* a published port that the service does not use */
+	struct jaco_symptoms_finding finding; /* of a route */
+	const char
+		*out_of_files; /* a node on which it fails, and whose ingress has no descriptors */
+	bool by_timeout;       /* the route's response timeout caused the last failure */
+	bool is_note; /* the finding has an excuse, or the service does not use this port */
 };
 
 /* The faults of @deployment: routes and ports, then the replicas of services without these. */
@@ -30,6 +35,7 @@ struct jaco_requests_fault *jaco_requests_faults(const struct jaco_view *view,
 struct jaco_requests_replica {
 	bool has_failed;      /* requests fail there */
 	uint32_t closed_port; /* it accepts no connections on this port; 0: none */
+	uint64_t waiting;     /* requests */
 	uint64_t hung;        /* since when it hangs; 0: it does not */
 };
 struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *view, const char *id,

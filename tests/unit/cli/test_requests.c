@@ -2,6 +2,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/status/explain.h"
+#include "libjaco/status/requests.h"
 #include "tests/unit/cli/world.h"
 
 /* shop/web has one healthy replica on n1, and a route. */
@@ -13,19 +14,24 @@ struct shop {
 	struct wire_request_counts counts;
 	struct wire_replica_requests replica;
 	struct wire_diagnosis diagnosis;
+	struct wire_route_requests symptoms;
+	uint64_t file_limit;
 	uint64_t started;
 	uint32_t failures;
 };
 
 static void report_requests(struct shop *shop, const char *key)
 {
-	struct wire_route_requests route = {.deployment = "shop",
-					    .service = "web",
-					    .domain = "shop.test",
-					    .counts = &shop->counts};
+	struct wire_route_requests route = shop->symptoms;
 
+	route.deployment = "shop";
+	route.service = "web";
+	route.domain = "shop.test";
+	route.counts = &shop->counts;
 	put(&shop->world, key, &wire_obs_requests_desc,
-	    &(struct wire_obs_requests){.routes = {&route, 1}, .replicas = {&shop->replica, 1}});
+	    &(struct wire_obs_requests){.routes = {&route, 1},
+					.replicas = {&shop->replica, 1},
+					.file_limit = shop->file_limit});
 }
 
 static struct wire_status_report status(struct shop *shop)
@@ -225,6 +231,190 @@ JT_CASE(closed_port_without_traffic_is_explained_by_the_listeners)
 	expect(&shop, "listens_on_localhost", "listens on 127.0.0.1:8080 only");
 	address = "0.0.0.0:18080";
 	expect(&shop, "wrong_port", "listens on 0.0.0.0:18080, not on port 8080");
+	end(&shop.world);
+}
+
+#define CROWD    0x0f /* clients 0 to 3 */
+#define STRANGER 9
+
+JT_CASE(failures_of_one_client_are_a_note_while_others_are_served)
+{
+	struct wire_symptom failed = {
+		.count = 183, .client = STRANGER, .of_client = 181, .general = 183};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.symptoms = (struct wire_route_requests){
+		.failed = &failed, .clients = 1, .day_clients = CROWD | 1 << STRANGER};
+	JT_FALSE(status(&shop).needs_action);
+	JT_TRUE(status(&shop).conditions.v[0].is_note);
+	failed.of_client = 178; /* the others are enough */
+	JT_TRUE(status(&shop).needs_action);
+	failed.of_client = shop.counts.refused = 183;
+	JT_TRUE(status(&shop).needs_action);
+	shop.counts.refused = 0;
+	shop.symptoms.clients = 0; /* at night */
+	JT_TRUE(status(&shop).needs_action);
+	failed.general = 0;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(only_client_or_a_proxy_beside_a_monitor_gets_its_alarm)
+{
+	struct wire_symptom failed = {.count = 183, .client = STRANGER, .of_client = 183};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.symptoms.failed = &failed;
+	JT_TRUE(status(&shop).needs_action);
+	shop.symptoms.clients = shop.symptoms.day_clients = 1 | 1 << STRANGER;
+	JT_TRUE(status(&shop).needs_action);
+	shop.symptoms.clients = shop.symptoms.day_clients = 1;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(failures_on_an_older_node_count_for_the_users)
+{
+	struct wire_symptom failed = {.count = 183, .client = STRANGER, .of_client = 183};
+	struct shop shop;
+
+	open_shop(&shop);
+	put(&shop.world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2", .raft_id = 2});
+	set_counts(&shop, 0, 9);
+	report_requests(&shop, "/obs/node/n2/requests");
+	shop.symptoms = (struct wire_route_requests){
+		.failed = &failed, .clients = CROWD, .day_clients = CROWD};
+	JT_TRUE(is_alarmed_by(&shop, 16, 183));
+	end(&shop.world);
+}
+
+JT_CASE(rare_path_that_fails_for_everyone_is_an_alarm)
+{
+	struct wire_failing_path path = {
+		.name = "POST /pay", .count = 5, .clients = 3, .span_ms = 10000, .status = 500};
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 995, 5);
+	shop.symptoms = (struct wire_route_requests){
+		.paths = {&path, 1}, .clients = CROWD, .day_clients = CROWD};
+	expect(&shop, "requests_failing", "POST /pay");
+	JT_TRUE(jaco_requests_suspect(&shop.world.view, "shop", "web"));
+	path.clients = 1;
+	JT_FALSE(status(&shop).needs_action);
+	path.clients = 3;
+	path.count = 4;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+static void release_web(struct shop *shop, enum jaco_rollout_state state, uint64_t at)
+{
+	shop->deployment.revision = 2;
+	shop->deployment.previous = 1;
+	put(&shop->world, "/rollout/shop/web", &wire_rollout_desc,
+	    &(struct wire_rollout){.deployment = "shop",
+				   .service = "web",
+				   .state = state,
+				   .from_revision = 1,
+				   .to_revision = 2,
+				   .started = at,
+				   .updated = at});
+}
+
+JT_CASE(slow_or_missing_pages_are_an_alarm_only_since_a_release)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct wire_symptom pages = {.count = 30, .good = 10, .span_ms = 20000, .good_at = now};
+	struct wire_route_auth auth = {
+		.deployment = "sso", .service = "web", .port = 9091, .path = "/"};
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 40, 0);
+	shop.symptoms.slow = &pages;
+	release_web(&shop, JACO_ROLLOUT_COMPLETED, now - 3600000);
+	JT_TRUE(status(&shop).conditions.v[0].is_note);
+	release_web(&shop, JACO_ROLLOUT_IN_PROGRESS, now);
+	JT_TRUE(status(&shop).conditions.v[0].is_note);
+	release_web(&shop, JACO_ROLLOUT_COMPLETED, now);
+	expect(&shop, "pages_slow", "`jaco rollback shop`");
+	shop.symptoms = (struct wire_route_requests){.missing = &pages};
+	expect(&shop, "pages_missing", "`jaco rollback shop`");
+	pages.by_login = true;
+	shop.route.forward_auth = &auth;
+	JT_FALSE(status(&shop).needs_action);
+	auth.deployment = "shop";
+	expect(&shop, "pages_missing", "login service shop/web");
+	pages.good++;
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(rate_that_refuses_most_users_is_an_alarm)
+{
+	struct wire_symptom limited = {.count = 41, .client = STRANGER, .span_ms = 10000};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.route.rate = "5/m";
+	shop.symptoms = (struct wire_route_requests){.limited = &limited, .day_clients = CROWD};
+	JT_FALSE(is_alarmed_by(&shop, 41, 0));
+	set_counts(&shop, 40, 0);
+	expect(&shop, "rate_limited", "5/m");
+	limited.of_client = 41;
+	JT_FALSE(status(&shop).needs_action);
+	limited.general = 41;
+	expect(&shop, "rate_limited", "trusted_proxies");
+	end(&shop.world);
+}
+
+JT_CASE(failing_handshakes_are_an_alarm_unless_the_certificate_is_being_ordered)
+{
+	struct wire_symptom handshakes = {.count = 5, .span_ms = 10000};
+	struct wire_cert_wait order = {.domain = "shop.test", .state = "ordering"};
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 0, 0);
+	shop.route.tls = JACO_TLS_AUTO;
+	shop.symptoms.handshakes = &handshakes;
+	expect(&shop, "tls_failing", "`jaco cert renew shop.test`");
+	put(&shop.world, "/obs/node/n1/certs", &wire_obs_certs_desc,
+	    &(struct wire_obs_certs){.waiting = {&order, 1}});
+	JT_FALSE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(limits_of_the_ingress_outrank_log_lines)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.diagnosis.errors = "error: broken pipe";
+	shop.counts.by_timeout = true;
+	shop.route.response_ms = 2000;
+	expect(&shop, "requests_failing", "after 2s");
+	shop.counts.refused = 183;
+	shop.file_limit = 1024;
+	expect(&shop, "ingress_out_of_files", "1024");
+	JT_TRUE(is_alarmed_by(&shop, 0, 0));
+	end(&shop.world);
+}
+
+JT_CASE(one_slow_report_is_no_fault_until_another_request_waits)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.counts = (struct wire_request_counts){.waiting = 1};
+	shop.replica.hung = (uint64_t)jaco_time_wall_ms() - 50000;
+	JT_FALSE(status(&shop).needs_action);
+	shop.counts.waiting = 2;
+	expect(&shop, "replica_hangs", "ends its requests in progress");
 	end(&shop.world);
 }
 
@@ -443,6 +633,15 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(resets_and_timeouts_are_described_in_words),
 	JT_RUN(failing_route_without_a_cause_is_the_first_alarm),
 	JT_RUN(failures_after_a_stateless_release_suggest_a_rollback),
+	JT_RUN(failures_of_one_client_are_a_note_while_others_are_served),
+	JT_RUN(only_client_or_a_proxy_beside_a_monitor_gets_its_alarm),
+	JT_RUN(failures_on_an_older_node_count_for_the_users),
+	JT_RUN(rare_path_that_fails_for_everyone_is_an_alarm),
+	JT_RUN(slow_or_missing_pages_are_an_alarm_only_since_a_release),
+	JT_RUN(rate_that_refuses_most_users_is_an_alarm),
+	JT_RUN(failing_handshakes_are_an_alarm_unless_the_certificate_is_being_ordered),
+	JT_RUN(limits_of_the_ingress_outrank_log_lines),
+	JT_RUN(one_slow_report_is_no_fault_until_another_request_waits),
 	JT_RUN(few_or_rare_failures_are_no_fault),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
