@@ -13,7 +13,7 @@
 #include "libjaco/base/buf.h"
 
 /* Upper bounds of the latency histogram, microseconds; the last bucket has none. */
-#define STATS_BUCKETS 14
+#define STATS_BUCKETS 22
 extern const uint64_t stats_bounds_us[STATS_BUCKETS - 1];
 
 struct stats_lane {

@@ -139,6 +139,25 @@ JT_CASE(missed_scrape_does_not_distort_rates)
 	}
 }
 
+JT_CASE(nodes_with_different_buckets_add_up)
+{
+	static const char fewer[] = CLASS("2xx", "99") WITHIN("5", "99") WITHIN("+Inf", "99");
+	static const char more[] =
+		CLASS("2xx", "1") WITHIN("2.5", "0") WITHIN("5", "0") WITHIN("+Inf", "1");
+
+	for (int i = 0; i < 2; i++) {
+		struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
+		struct jaco_arena arena = JACO_ARENA_INIT;
+		struct wire_top_report report;
+
+		top_parse(&scrapes[0], "n2", CLASS("2xx", "0"));
+		top_parse(&scrapes[1], "n2", i ? fewer : more);
+		report = between(CLASS("2xx", "0"), i ? more : fewer, 2000, scrapes, &arena);
+		JT_EQ(report.routes.v[0].median_us, 5000000);
+		end(scrapes, &arena);
+	}
+}
+
 JT_CASE(malformed_lines_are_skipped)
 {
 	struct top_scrape scrapes[2] = {{.at_ms = 0}, {.at_ms = 0}};
@@ -199,6 +218,7 @@ JT_CASE(rollout_traffic_takes_the_failures_that_the_ingress_has_counted)
 JT_MAIN(JT_RUN(node_row_shows_cpu_share_and_silent_daemons),
 	JT_RUN(restarted_replica_counts_from_zero), JT_RUN(stale_sample_causes_no_cpu_spike),
 	JT_RUN(route_metrics_are_summed_over_nodes), JT_RUN(missed_scrape_does_not_distort_rates),
+	JT_RUN(nodes_with_different_buckets_add_up),
 	JT_RUN(malformed_lines_are_skipped),
 	JT_RUN(rollout_traffic_takes_the_failures_that_the_ingress_has_counted),
 	JT_RUN(rollout_traffic_is_the_difference_between_two_scrapes))

@@ -33,7 +33,9 @@ JT_CASE(requests_of_all_workers_are_taken_once_with_their_percentiles)
 	assert_in_range(load.slow_us, 500000, 1000000);
 	JT_EQ(take(stats).requests, 0);
 	stats_request(route, 0, 101, UINT64_C(3600000000000), 0, 0);
-	JT_EQ(take(stats).slow_us, 5000000);
+	JT_EQ(take(stats).slow_us, 300000000);
+	stats_request(route, 0, 200, UINT64_C(30000000000), 0, 0);
+	assert_in_range(take(stats).slow_us, 25000000, 35000000);
 	stats_free(stats);
 }
 
