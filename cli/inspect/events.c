@@ -3,7 +3,7 @@
  * events.c - jaco events: every change of the state, from the watch or from jaco-hookd's record.
  *
  * A table gets one sentence where the meaning of a record changes; JSON and YAML get each change
- * of each record, whole. */
+ * of each record, whole.  A terminal gets only summaries and faults. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +13,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/status/report_event.h"
 #include "libjaco/status/shown.h"
+#include "libjaco/status/summary.h"
 #include "libjaco/base/time.h"
 #include "libjaco/wire/print.h"
 
@@ -22,6 +23,8 @@ struct events {
 	struct jaco_shown *owners;
 	bool is_synced;      /* what was there when we came has been told us */
 	const char *only;    /* a deployment, or NULL */
+	struct jaco_summary summary;
+	bool has_summaries, has_details;
 };
 
 /* Changes of a node concern every deployment.  The text decides only for an event without @owner,
@@ -57,6 +60,25 @@ static void print_event(uint64_t ms, const char *object, const char *what)
 	printf("%s  %-28s  %s\n", when, out_printable(&arena, object), out_printable(&arena, what));
 }
 
+static void events_print(const struct cli *cli, const struct wire_past_event *event)
+{
+	if (cli->format == CLI_TABLE)
+		print_event(event->time, event->object, event->what);
+	else
+		out_json(cli, out_to_json(&wire_past_event_desc, event), true);
+}
+
+static void events_on_summary(void *ctx, const struct wire_past_event *summary)
+{
+	const struct events *events = ctx;
+	struct wire_past_event event = *summary;
+
+	event.time = (uint64_t)jaco_time_wall_ms();
+	if (is_about(events->only, event.deployment, event.object, event.what))
+		events_print(events->cli, &event);
+	fflush(stdout);
+}
+
 /* A record that is gone takes no memory. */
 static bool is_news(struct events *events, const char *key, const char *what, bool is_gone)
 {
@@ -89,7 +111,10 @@ static void take_change(struct events *events, const struct wire_entry *entry, b
 	const char *owner;
 	void *msg = NULL;
 
-	if (!space)
+	if (events->has_summaries)
+		jaco_summary_take(&events->summary, entry,
+				  events->is_synced ? events_on_summary : NULL, events);
+	if (!space || !events->has_details)
 		return;
 	if (entry->value.data) {
 		msg = jaco_arena_alloc(&arena, space->desc->size);
@@ -125,9 +150,12 @@ static void on_watch_event(void *ctx, const void *msg)
 
 static int follow(struct events *events, struct jaco_err *err)
 {
-	const struct wire_watch req = {.prefixes = jaco_report_event_prefixes};
+	const struct wire_watch req = {
+		.prefixes = events->has_summaries ? jaco_summary_prefixes
+						  : jaco_report_event_prefixes};
 	int rc = cli_stream(events->cli, &wire_raftd_kv_watch, &req, on_watch_event, events, err);
 
+	jaco_summary_fini(&events->summary);
 	jaco_shown_fini(&events->shown);
 	jaco_shown_fini(&events->owners);
 	return rc;
@@ -138,6 +166,7 @@ static int print_past(struct events *events, struct wire_past_query req, struct 
 {
 	struct cli *cli = events->cli;
 	struct wire_past_events got = {.more = true};
+	size_t n_hidden = 0;
 
 	while (got.more) {
 		if (cli_call(cli, &wire_hookd_events_list, &req, &got, err) < 0)
@@ -149,12 +178,17 @@ static int print_past(struct events *events, struct wire_past_query req, struct 
 			req.since = event->time;
 			if (!is_about(events->only, event->deployment, event->object, event->what))
 				continue;
-			if (cli->format == CLI_TABLE)
-				print_event(event->time, event->object, event->what);
+			/* an older node has no summaries */
+			if (events->has_details || !got.summaries || event->kind ||
+			    jaco_str_ends(event->object, " fault"))
+				events_print(cli, event);
 			else
-				out_json(cli, out_to_json(&wire_past_event_desc, event), true);
+				n_hidden++;
 		}
 	}
+	if (n_hidden && cli->is_tty)
+		out_say(cli, "%zu change%s of state not shown; to see all, add --details", n_hidden,
+			OUT_S(n_hidden));
 	return 0;
 }
 
@@ -163,6 +197,9 @@ int events_run(struct cli *cli, struct jaco_err *err)
 	struct events events = {.cli = cli, .only = cli_arg(cli, 0)};
 	struct wire_past_query req = {.skip = 0};
 
+	events.has_summaries = cli_opt(cli, "summary") || (cli->is_tty && cli->format == CLI_TABLE);
+	events.has_details = cli_opt(cli, "details") || !events.has_summaries;
+	req.summaries = events.has_summaries;
 	if (when_option(cli, "since", &req.since, err) < 0 ||
 	    when_option(cli, "until", &req.until, err) < 0)
 		return -(int)err->code;

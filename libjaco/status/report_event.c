@@ -241,8 +241,7 @@ static const struct {
 	{&wire_obs_engine_desc, "/obs/node/", "node", ' ', say_engine},
 };
 
-static const char *const prefixes[] = {"/deployment/", "/replica/",  "/rollout/", "/node/",
-				       "/route/",      "/tcproute/", "/subnet/",  "/obs/"};
+static const char *const prefixes[] = {JACO_REPORT_EVENT_PREFIXES};
 
 const struct wire_strs jaco_report_event_prefixes = {(const char **)prefixes,
 						     JACO_ARRAY_SIZE(prefixes)};

@@ -26,4 +26,7 @@ const char *jaco_report_event_owner(struct jaco_shown **owners, const char *key,
 				    struct jaco_arena *arena);
 
 /* The keys whose changes have a sentence. */
+#define JACO_REPORT_EVENT_PREFIXES                                                                 \
+	"/deployment/", "/replica/", "/rollout/", "/node/", "/route/", "/tcproute/", "/subnet/",   \
+		"/obs/"
 extern const struct wire_strs jaco_report_event_prefixes;

@@ -25,6 +25,7 @@
 
 #define EVENTS_MAX  4096         /* the limit of past_events */
 #define REPLY_BYTES (512u << 10) /* plus per-event overhead, fits in one message */
+#define KIND_MAX    16
 #define PATH_BYTES  600
 
 static void journal_path(const struct journal *journal, const char *name,
@@ -70,23 +71,33 @@ static void journal_add_field(struct jaco_buf *line, const char *text)
 		jaco_buf_add_char(line, (unsigned char)*text < ' ' || *text == 0x7f ? ' ' : *text);
 }
 
-/* @deployment: "" if the event has none, or it is not known. */
-static void journal_write(struct journal *journal, const char *object, const char *what,
-			  const char *deployment)
+static void journal_write_event(void *ctx, const struct wire_past_event *event)
 {
 	jaco_auto(jaco_buf) struct jaco_buf line = JACO_BUF_INIT;
+	struct journal *journal = ctx;
 
+	if (event->kind)
+		jaco_buf_printf(&line, "%s %llu ", event->kind, (unsigned long long)event->began);
 	jaco_buf_printf(&line, "%lld\t", (long long)jaco_time_wall_ms());
-	journal_add_field(&line, object);
+	journal_add_field(&line, event->object);
 	jaco_buf_add_char(&line, '\t');
-	journal_add_field(&line, what);
-	if (*deployment) {
+	journal_add_field(&line, event->what);
+	if (event->deployment && *event->deployment) {
 		jaco_buf_add_char(&line, '\t');
-		journal_add_field(&line, deployment);
+		journal_add_field(&line, event->deployment);
 	}
 	jaco_buf_add_char(&line, '\n');
 	journal_rotate_if_full(journal);
 	(void)jaco_fd_write(journal->fd, line.data, line.n, -1); /* lost if the disk is full */
+}
+
+/* @deployment: "" if the event has none, or it is not known. */
+static void journal_write(struct journal *journal, const char *object, const char *what,
+			  const char *deployment)
+{
+	struct wire_past_event event = {.object = object, .what = what, .deployment = deployment};
+
+	journal_write_event(journal, &event);
 }
 
 /* --- watching --- */
@@ -101,6 +112,8 @@ static void journal_record_entry(struct journal *journal, const struct wire_entr
 
 	if (!space)
 		return;
+	jaco_summary_take(&journal->summary, entry, journal->has_state ? journal_write_event : NULL,
+			  journal);
 	if (entry->value.data) {
 		msg = jaco_arena_alloc(&arena, space->desc->size);
 		if (jaco_unpack(space->desc, entry->value.data, entry->value.n, &arena, msg, NULL) <
@@ -142,7 +155,7 @@ static void journal_on_watch_end(void *ctx, const void *reply, const struct jaco
 
 static void journal_start_watch(struct jaco_timer *timer, void *ctx)
 {
-	const struct wire_watch all = {.prefixes = jaco_report_event_prefixes};
+	const struct wire_watch all = {.prefixes = jaco_summary_prefixes};
 	struct journal *journal = ctx;
 
 	journal->watch = jaco_client_stream(&journal->daemon->raftd, &wire_raftd_kv_watch, &all,
@@ -204,6 +217,7 @@ void journal_close(struct journal *journal)
 	jaco_timer_fini(&journal->again);
 	jaco_timer_fini(&journal->check);
 	faults_fini(&journal->faults);
+	jaco_summary_fini(&journal->summary);
 	jaco_shown_fini(&journal->shown);
 	jaco_shown_fini(&journal->owners);
 	jaco_fd_close(&journal->fd);
@@ -226,12 +240,26 @@ static bool journal_is_visible(const struct wire_strs *scope, const char *object
 	       (deployment && jaco_name_is_in_scope(scope->v, scope->n, deployment));
 }
 
+/* Reads "KIND BEGAN " of a summary.  Returns the rest of @field, or all of any other. */
+static char *journal_parse_summary(char *field, struct wire_past_event *out)
+{
+	char *began = strchr(field, ' '), *rest = began ? strchr(began + 1, ' ') : NULL;
+
+	if (!rest || began - field > KIND_MAX)
+		return field;
+	*began++ = *rest++ = '\0';
+	out->kind = field;
+	(void)jaco_str_to_u64(began, INT64_MAX, &out->began);
+	return rest;
+}
+
 /* Modifies @line.  Skips lines truncated by a full disk or a power failure. */
 static void journal_parse_line(struct listing *listing, char *line)
 {
 	char *object = strchr(line, '\t'), *what = object ? strchr(object + 1, '\t') : NULL;
 	struct wire_past_events *out = &listing->out;
 	char *deployment = what ? strchr(what + 1, '\t') : NULL;
+	struct wire_past_event event = {.kind = NULL};
 	uint64_t time;
 
 	if (!what)
@@ -239,6 +267,8 @@ static void journal_parse_line(struct listing *listing, char *line)
 	*object++ = *what++ = '\0';
 	if (deployment)
 		*deployment++ = '\0';
+	if (listing->query->summaries)
+		line = journal_parse_summary(line, &event);
 	if (!jaco_str_to_u64(line, INT64_MAX, &time) || time < listing->query->since ||
 	    (listing->query->until && time >= listing->query->until) ||
 	    !journal_is_visible(&listing->query->deployments, object, deployment) ||
@@ -247,13 +277,14 @@ static void journal_parse_line(struct listing *listing, char *line)
 	out->more = out->events.n == EVENTS_MAX || listing->bytes > REPLY_BYTES;
 	if (out->more)
 		return;
-	out->events.v[out->events.n++] =
-		(struct wire_past_event){.time = time,
-					 .object = jaco_arena_strdup(listing->arena, object),
-					 .what = jaco_arena_strdup(listing->arena, what)};
+	event.time = time;
+	event.object = jaco_arena_strdup(listing->arena, object);
+	event.what = jaco_arena_strdup(listing->arena, what);
+	if (event.kind)
+		event.kind = jaco_arena_strdup(listing->arena, event.kind);
 	if (deployment && strlen(deployment) <= JACO_DEPLOYMENT_MAX)
-		out->events.v[out->events.n - 1].deployment =
-			jaco_arena_strdup(listing->arena, deployment);
+		event.deployment = jaco_arena_strdup(listing->arena, deployment);
+	out->events.v[out->events.n++] = event;
 	listing->bytes += strlen(object) + strlen(what) + (deployment ? strlen(deployment) : 0);
 }
 
@@ -279,6 +310,7 @@ void journal_on_list(const struct journal *journal, struct jaco_call *call,
 {
 	struct listing listing = {.query = req, .arena = call->arena};
 
+	listing.out.summaries = req->summaries;
 	listing.out.events.v =
 		jaco_arena_alloc_n(call->arena, EVENTS_MAX, sizeof(*listing.out.events.v));
 	journal_read_file(&listing, journal, "events.old");

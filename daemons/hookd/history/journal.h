@@ -2,13 +2,15 @@
  *
  * journal.h - records the cluster's state changes and faults in two files of at most 8 MiB each.
  *
- * Each line has the time, the object and the event, separated by tabs. */
+ * Each line has the time, the object and the event, separated by tabs.  That of a summary begins
+ * with "KIND BEGAN ", so older versions skip it. */
 #pragma once
 
 #include "daemons/hookd/history/faults.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/status/integrity_alarms.h"
 #include "libjaco/status/shown.h"
+#include "libjaco/status/summary.h"
 
 struct journal {
 	struct jaco_daemon *daemon; /* NULL: not open */
@@ -17,6 +19,7 @@ struct journal {
 	struct jaco_shown *shown; /* last event of each object */
 	struct jaco_shown *owners; /* for jaco_report_event_owner() */
 	bool has_state;           /* initial state received; later changes are recorded */
+	struct jaco_summary summary;
 	int fd;
 	struct jaco_doubts *doubts;
 	struct faults faults;
