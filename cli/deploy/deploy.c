@@ -400,6 +400,7 @@ static void deploy_set_files(struct cli *cli, const struct jaco_resolved *resolv
 	/* the dashboard applies stored files, which have lost their own name */
 	if (resolved->original || !getenv("JACO_NO_FILES"))
 		JACO_SET(req, apply, renamed, resolved->original != NULL);
+	req->pushed = pushed_checkout(cli) != NULL;
 	req->jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
 	req->compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
 	req->sources.v = NULL;

@@ -102,6 +102,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 
 	deployment->asked = (uint64_t)jaco_time_wall_ms();
 	deployment->renamed = apply->req->renamed || apply->old.renamed;
+	deployment->pushed = apply->req->pushed || (apply->old.pushed && !apply->old.deleting);
 	deployment->expires =
 		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
 }
