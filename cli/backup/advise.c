@@ -90,15 +90,15 @@ static const char *advise_format_list(struct jaco_arena *arena, const char *key,
 	return *text ? jaco_arena_printf(arena, "\n  %s: [%s]", key, text) : "";
 }
 
-/* The lines below backup:, or "" if the deployment has no data. */
+/* The lines below backup:, or "" if the @n @services have no data. */
 static const char *advise_format_parts(struct jaco_arena *arena,
-				       const struct jaco_manifest *manifest)
+				       const struct jaco_service *services, size_t n)
 {
 	struct advice advice = {.arena = arena, .notes = ""};
 	struct jaco_strings volumes = {.n = 0};
 
-	for (size_t i = 0; i < manifest->n_services; i++)
-		advise_add_service(&advice, &manifest->services[i]);
+	for (size_t i = 0; i < n; i++)
+		advise_add_service(&advice, &services[i]);
 	for (size_t i = 0; i < advice.volumes.n; i++)
 		if (!jaco_strings_has(&advice.stopped, advice.volumes.items[i]))
 			jaco_strings_add(arena, &volumes, advice.volumes.items[i]);
@@ -111,6 +111,20 @@ static const char *advise_format_parts(struct jaco_arena *arena,
 	return jaco_arena_printf(arena, "%s%s%s",
 				 advise_format_list(arena, "databases", &advice.databases),
 				 advise_format_list(arena, "volumes", &volumes), advice.notes);
+}
+
+json_t *advise_list_settings(struct jaco_arena *arena, const struct jaco_manifest *manifest)
+{
+	json_t *out = json_object();
+
+	for (size_t i = 0; i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+		const char *parts = service->backup ? "" : advise_format_parts(arena, service, 1);
+
+		if (*parts)
+			json_object_set_new(out, service->name, json_sprintf("backup:%s", parts));
+	}
+	return out;
 }
 
 /* The sandbox of jaco-runtimed hides these from it. */
@@ -146,7 +160,8 @@ static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *man
 
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 {
-	const char *parts = advise_format_parts(&cli->arena, manifest);
+	const char *parts =
+		advise_format_parts(&cli->arena, manifest->services, manifest->n_services);
 	bool has_parts = false;
 
 	for (size_t i = 0; i < manifest->n_services; i++)

@@ -3,9 +3,14 @@
  * advise.h - prints advice in jaco apply for deployments without backups. */
 #pragma once
 
+#include <jansson.h>
+
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
 /* Warn if jaco.yaml has backup: but the cluster has no backup storage.  If there is storage but no
  * backup:, print the lines to add. */
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest);
+
+/* For each service with data, the lines of jaco.yaml that back it up. */
+json_t *advise_list_settings(struct jaco_arena *arena, const struct jaco_manifest *manifest);

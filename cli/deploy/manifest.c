@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/backup/advise.h"
 #include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/connect/target.h"
@@ -350,7 +351,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 {
 	char cwd[PATH_MAX];
 	struct jaco_manifest_options options = {
-		.cwd = getcwd(cwd, sizeof(cwd)),
+		.cwd = getenv("JACO_NO_FILES") ? "/pasted" : getcwd(cwd, sizeof(cwd)),
 		.home = getenv("HOME"),
 		.jaco_path = request->path,
 		.name = request->name,
@@ -623,8 +624,9 @@ int deploy_validate(struct cli *cli, struct jaco_err *err)
 	jaco_differences_add(resolved.manifest, &notes);
 	if (cli->format == CLI_JSON || cli->format == CLI_YAML) {
 		out_json(cli,
-			 json_pack("{s:b, s:o, s:o}", "valid", true, "findings",
-				   findings_json(&findings), "notes", findings_json(&notes)),
+			 json_pack("{s:b, s:o, s:o, s:o}", "valid", true, "findings",
+				   findings_json(&findings), "notes", findings_json(&notes),
+				   "backups", advise_list_settings(&cli->arena, resolved.manifest)),
 			 false);
 		return 0;
 	}

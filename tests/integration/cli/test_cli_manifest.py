@@ -9,7 +9,7 @@ import msgpack
 import pytest
 
 from conditions import find
-from jacorpc import Raftd, RpcError
+from jacorpc import BUILD, Raftd, RpcError
 from lab_manifest import jaco, run, work    # noqa: F401
 
 
@@ -17,6 +17,23 @@ def config(where, *argv, **kw):
     r = jaco(where, "config", "-q", *argv, **kw)
     assert r.returncode == 0, r.stderr
     return r.stdout
+
+
+def test_directories_of_a_pasted_file_become_volumes(work):
+    def paste(*mounts):
+        compose = {"services": {"web": {"image": "x", "volumes": mounts}}, "volumes": {"data": {}}}
+        return subprocess.run(["bash", "-c", '"$0" --root . config --jaco /dev/fd/3 -f - 3<<<"deployment: x"',
+                               os.path.join(BUILD, "cli/jaco")], input=json.dumps(compose), cwd=work, text=True,
+                              capture_output=True, timeout=120, env=dict(os.environ, JACO_NO_FILES="1"))
+
+    r = paste("./data:/a", "data:/b", "./data/:/c:ro")
+    assert "data-2:/a" in r.stdout and "data-2:/c:ro" in r.stdout, r
+    assert "./data becomes the volume data-2; if you run jaco apply later, use that name in your file too" in r.stderr
+    assert "the mount of ./a/b is inside another mounted directory" in paste("./a:/a", "./a/b:/b").stderr
+    for mount in "./html:/html:ro", "./app.conf:/app.conf", ".:/code":
+        r = paste(mount)
+        assert r.returncode == 65 and "needs files that were not pasted" in r.stderr
+        assert "use a named volume or a config with content:, or run jaco apply beside the file" in r.stderr
 
 
 def test_findings_are_lines_or_data(work):

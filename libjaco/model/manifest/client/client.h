@@ -142,7 +142,12 @@ void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *r
 void jaco_client_fold_hooks(struct jaco_client *client, struct jaco_yaml_node *services);
 
 /* Bind mounts of what lies on the client: shipped, or told to be a path of the nodes. */
-void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services);
+void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* Replace the client's sources with named volumes, or report why not (client_pasted.c).  @written:
+ * the directories among them that services write to. */
+void jaco_client_fold_pasted(struct jaco_client *client, struct jaco_yaml_node *root,
+			     const struct jaco_strings *written);
 
 /* --- client_sources.c --- */
 
@@ -166,6 +171,10 @@ void jaco_client_list_sources(struct jaco_client *client, struct jaco_yaml_node 
 
 /* @path as seen from the directory of jaco.yaml: "./data", "../shared" or ".". */
 const char *jaco_client_relative(const struct jaco_client *client, const char *path);
+
+/* A name that no volume or directory of @root has: "db-data" for "./db/data". */
+const char *jaco_client_name_directory(struct jaco_client *client,
+				       const struct jaco_yaml_node *root, const char *source);
 
 /* The deployed revision, or NULL. */
 const struct jaco_manifest *jaco_client_deployed(const struct jaco_client *client);

@@ -235,9 +235,8 @@ static void directories_keep_path(struct jaco_client *client, struct jaco_yaml_n
 	one->path = path;
 }
 
-/* "./db/data" is called "db-data". */
-static const char *directories_name(struct jaco_client *client, const struct jaco_yaml_node *root,
-				    const char *source)
+const char *jaco_client_name_directory(struct jaco_client *client,
+				       const struct jaco_yaml_node *root, const char *source)
 {
 	char *base = jaco_arena_alloc(client->arena, NAME_CHARS + 2);
 	const char *name, *stem;
@@ -263,7 +262,7 @@ static void directories_write(struct jaco_client *client, struct jaco_yaml_node 
 	struct jaco_arena *arena = client->arena;
 	struct jaco_yaml_node *all = jaco_yaml_get(root, JACO_DIRECTORIES_KEY);
 	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
-	const char *name = directories_name(client, root, one->source);
+	const char *name = jaco_client_name_directory(client, root, one->source);
 	const struct jaco_pair keys[] = {
 		{"source", one->source}, {"path", one->path}, {"seed", one->seed}};
 

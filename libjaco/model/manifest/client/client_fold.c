@@ -441,6 +441,5 @@ void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root)
 	fold_blobs(client, root, "configs");
 	fold_blobs(client, root, "secrets");
 	if (services && services->kind == JACO_YAML_MAP)
-		jaco_client_fold_mounts(client,
-					services); /* last: it takes the room that is left */
+		jaco_client_fold_mounts(client, root); /* last: it takes the room that is left */
 }

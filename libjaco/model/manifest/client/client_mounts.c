@@ -620,14 +620,17 @@ static void fold_all(struct folding *folding, const struct jaco_yaml_node *servi
 }
 
 /* What is only read comes first: there is a bound for all. */
-void jaco_client_fold_mounts(struct jaco_client *client, const struct jaco_yaml_node *services)
+void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *root)
 {
+	const struct jaco_yaml_node *services = jaco_yaml_get(root, "services");
 	struct folding folding = {.client = client,
 				  .written = list_written(client, services),
 				  .told = JACO_VARS_INIT(client->arena),
 				  .obstacles = JACO_VARS_INIT(client->arena)};
 
 	fold_all(&folding, services, fold_source);
+	if (client->options->has_no_directory)
+		jaco_client_fold_pasted(client, root, &folding.written);
 	fold_all(&folding, services, fold_reader);
 	fold_all(&folding, services, fold_writer);
 	jaco_client_seed_directories(client);
