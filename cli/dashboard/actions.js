@@ -42,6 +42,10 @@ export const operations = (name) => model.conditions.filter((one) => one.kind ==
       h("progress", { key: total > 0, "aria-label": title, ...total > 0 && { max: total, value: bytes } }), one.cause);
   });
 
+// How a dialog ends.
+export const outcome = (isDone, text) => h("p", { key: "end", role: "status", class: isDone ? "outcome good" : "outcome bad" },
+  h("b", null, isDone ? "Done." : "This failed."), h("span", null, masked(text)));
+
 // Runs @commands in turn, until one fails.  A command's question is shown, and its answer runs that command again.
 async function perform(commands, action, dialog, said = "") {
   const { body, close, signal } = dialog;
@@ -49,13 +53,17 @@ async function perform(commands, action, dialog, said = "") {
   let question = null;
   let words = commands[0];
   const again = () => perform([[...words, question[2]], ...commands.slice(commands.indexOf(words) + 1)], action, dialog, said);
-  const draw = () => body.words === commands && show(body, h("pre", { key: "command", class: "command" }, line(words)),
-    end?.status === 0 && action.result ? action.result(said) :
-      h("pre", { key: "output", class: "output", tabindex: "0", "aria-label": "Output" }, said ? masked(said) : !end && "Running …"),
+  const lastLine = () => said.trim().split("\n").at(-1);
+  const reason = () => said.includes("Error: ") ? said.slice(said.lastIndexOf("Error: ")).replace(/^Error: (\w+: )?/, "").trim() : lastLine();
+  const draw = () => body.words === commands && show(body,
+    question ? h("p", { key: "question", role: "alert", class: "notice" }, question[1]) :
+      end ? outcome(!end.status, end.status ? reason() : action.outcome ?? lastLine()) :
+        h("p", { key: "end", role: "status", class: "outcome" }, h("b", null, "Running …"), !action.result && h("span", null, masked(lastLine()))),
     !end && action.continues && [operations(words.find((word) => word.includes("/"))?.split("/")[0]),
       h("p", { key: "continues", class: "muted" }, action.continues)],
-    question ? h("p", { key: "question", role: "alert", class: "notice" }, question[1]) :
-      h("p", { key: "end", role: "status", class: end?.status ? "bad" : "good" }, end && (end.status ? "This failed." : "Done.")),
+    end?.status === 0 && action.result ? action.result(said) :
+      h("details", { key: "output", open: Boolean(question) || /^warning: /m.test(said) }, h("summary", null, "Command and output"),
+        h("pre", { class: "command" }, line(words)), h("pre", { class: "output", tabindex: "0", "aria-label": "Output" }, masked(said))),
     h("div", { key: "buttons", class: "buttons" }, question && button("Continue", again, { key: "yes", class: "danger" }),
       button(question ? "Cancel" : "Close", close, { key: "close", class: !question && "main" })));
   body.words = commands;
@@ -79,7 +87,8 @@ async function perform(commands, action, dialog, said = "") {
 }
 
 // @action: title; effect; label of the button; isDangerous; words, the command's arguments, or commands, a list of
-// such; result, which renders the output; continues, a note if closing the dialog does not stop it; done, called on
+// such; outcome, what a success means, by default the last line of the output;
+// result, which renders the output; continues, a note if closing the dialog does not stop it; done, called on
 // success.  A dialog with controls has update(draw) instead, which returns those members that depend on the input:
 // also fields, input, and isReady.  prepare(signal) runs once, before or while it is shown.
 export function confirm(action) {
@@ -110,6 +119,7 @@ export const suggest = (words, label) => confirm({ title: "Run the suggested com
   effect: "If the advice names a cause to fix first, do that before." });
 
 export const restart = (ref) => confirm({ title: "Restart " + ref, words: ["restart", ref], label: "Restart",
+  outcome: "The containers of " + ref + " are being replaced.",
   effect: "Replaces the containers of " + ref + " one after the other. Services that start their new container " +
     "first keep serving requests; the others are interrupted for a moment." });
 
@@ -121,7 +131,7 @@ export function scale({ deployment, service, replicas, is_stateful: hasData }) {
       "with `jaco scale " + ref + " --reset`.",
     update: (draw) => {
       const isRisky = hasData && values.replicas > Math.max(1, replicas);
-      return { words: ["scale", ref, values.replicas], isDangerous: isRisky,
+      return { words: ["scale", ref, values.replicas], isDangerous: isRisky, outcome: ref + " is being scaled to " + values.replicas + ".",
         isReady: /^\d+$/.test(values.replicas) && (!isRisky || values.isSure),
         fields: [field("Replicas", values, "replicas", draw, { type: "number", min: 0, max: 1000, autofocus: true,
           onfocus: (event) => event.target.select() }),
@@ -131,15 +141,15 @@ export function scale({ deployment, service, replicas, is_stateful: hasData }) {
     } });
 }
 
-export const stop = (name) => confirm({ title: "Stop " + name, words: ["stop", name], label: "Stop",
+export const stop = (name) => confirm({ title: "Stop " + name, words: ["stop", name], label: "Stop", outcome: name + " is stopping. Its data stays.",
   effect: "Stops all containers and jobs of " + name + ". It serves no requests until you start it again. Its data stays." });
 
-export const start = (name) => confirm({ title: "Start " + name, words: ["start", name], label: "Start",
+export const start = (name) => confirm({ title: "Start " + name, words: ["start", name], label: "Start", outcome: name + " is starting.",
   effect: "Starts the containers of " + name + " again, and its jobs run at their times." });
 
 export function remove(name) {
   const values = {};
-  confirm({ title: "Delete " + name, label: "Delete", isDangerous: true, done: () => { location.hash = "#/"; },
+  confirm({ title: "Delete " + name, label: "Delete", outcome: name + " is deleted.", isDangerous: true, done: () => { location.hash = "#/"; },
     effect: "Removes the containers, routes and revisions of " + name + ". Its backups stay.",
     update: (draw) => ({ words: ["delete", name, "--yes", values.volumes ? "--volumes" : "--wait"], isReady: values.name?.trim() === name,
       fields: [field("To confirm, type " + name, values, "name", draw, { autofocus: true }),
@@ -148,11 +158,11 @@ export function remove(name) {
 }
 
 export const rollBack = (name, revision) => confirm({ title: "Roll back " + name + " to revision " + revision,
-  words: ["rollback", name, "--to", String(revision)], label: "Roll back",
+  words: ["rollback", name, "--to", String(revision)], label: "Roll back", outcome: name + " is returning to revision " + revision + ".",
   effect: "Applies the files of revision " + revision + " as a new revision and replaces the containers that differ. " +
     "Data in volumes stays as it is." });
 
-export const runJob = (ref) => confirm({ title: "Run " + ref + " now", words: ["run", ref], label: "Run",
+export const runJob = (ref) => confirm({ title: "Run " + ref + " now", words: ["run", ref], label: "Run", outcome: ref + " has succeeded.",
   effect: "Runs the job once, now. Its schedule does not change.", continues: "Closing this dialog does not stop the job." });
 
 export const renew = (domain) => confirm({ title: "Renew the certificate of " + domain, words: ["cert", "renew", domain],

@@ -15,7 +15,7 @@
 static const struct {
 	const char *words, *options;
 } allowed[] = {
-	{"apply" FILES " --plan *", "--env-file /dev/fd/4"},
+	{"apply" FILES " --plan *", "--env-file /dev/fd/4,-m *"},
 	{"audit --since * -o json", ""},
 	{"backup drill *", ""},
 	{"backup list", ""},
@@ -27,8 +27,8 @@ static const struct {
 	{"config" FILES, "--env-file /dev/fd/4,-o json"},
 	{"delete * --yes", "--volumes,--wait"},
 	{"diff" FILES, "--env-file /dev/fd/4,-o json"},
-	{"events --since *", "--until *,-o json"},
-	{"events * --since *", "--until *,-o json"},
+	{"events --since *", "--until *,--summary,--details,-o json"},
+	{"events * --since *", "--until *,--summary,--details,-o json"},
 	{"exec -t * -- sh", ""},
 	{"explain *", ""},
 	{"get deployment * -o json", ""},
@@ -54,8 +54,10 @@ static const struct {
 	{"token issue --name *", "--read-only,--allow-privileged,--deployment *,--ttl *,-o json"},
 	{"token list -o json", ""},
 	{"token revoke *", ""},
+	{"validate" FILES " -o json", ""},
 	{"volume move * *", "--yes"},
 	{"volume move * --cancel", ""},
+	{"volume remove * --node *", ""},
 };
 
 /* The number of words from @first on that @pattern matches, up to its end or a comma; 0: none. */

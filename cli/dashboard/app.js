@@ -80,7 +80,7 @@ function drawVerdict() {
   const verdict = link === "up" ? model.status.summary : isLost ? "no connection: state unknown" : "connecting …";
   const why = link === "cluster" ? "The cluster is not responding." : isSession ? "This node of the cluster is not responding." :
     "jaco dashboard is not responding. If it has ended, start it again and open the new address.";
-  show(byId("summary"), verdict); // screen readers repeat text that is set again
+  show(byId("summary"), verdict.replace(/^(all is well): .*/, "$1")); // screen readers repeat text that is set again
   Object.assign(byId("summary"), { className: isLost || link === "up" && model.status.needs_action ? "bad" : link, title: verdict });
   document.title = (name && name !== "-" ? name + " – " : "") + "JACO: " + verdict;
   show(byId("age"), isLost && [h("b", null, why), heard > 0 && h("span", { "aria-hidden": "true" },
@@ -161,6 +161,7 @@ addEventListener("hashchange", (event) => {
   if (!isSame) byId("main").replaceChildren();
   draw();
   drawVerdict();
+  document.querySelector(".tabs [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
   if (isSame) return;
   if (!document.querySelector("dialog")) byId("main").focus({ preventScroll: true });
   scrollTo(0, 0);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws line charts with axes, a legend and marks.  The charts of a page share one cursor; dragging chooses a range.
 import { h } from "./dom.js";
-import { latest, pathOf } from "./load.js";
+import { areaOf, latest, pathOf } from "./load.js";
+import { masked } from "./mask.js";
 import { redraw } from "./model.js";
 import { HOUR, MINUTE, choose } from "./range.js";
 import { bytes, clock, day, hour } from "./words.js";
@@ -70,25 +71,31 @@ function controls({ start, step, n }) {
     } };
 }
 
-// @load: {start, step, n}.  @lines: {name, values, look}.  @marks: {time, isFault}.  @least: the minimum upper bound.
+const SYMBOLS = { fault: "■", failure: "■", release: "▼", planned: "◆" }; // as in page.css
+
+const mark = ({ kind, marks }, x) => h("g", { class: "mark " + kind }, kind === "job" ? h("line", { x1: x, x2: x, y1: "100%", y2: "100%" }) : [
+  h("line", { x1: x, x2: x, y1: 0, y2: "100%" }), h("text", { x, y: -3, "text-anchor": "middle" }, SYMBOLS[kind]),
+  marks.length > 1 && h("text", { x, y: -3, dx: 5 }, "×" + marks.length)]);
+
+// @load: {start, step, n}.  @lines: {name, values, look}.  @marks: groups of marks.js.  @least: the minimum upper bound.
 export function chart({ title, lines, say, least, empty }, load, marks) {
   const { start, step, n } = load;
   const x = (time) => (100 * (time - start) / (n * step)).toFixed(2) + "%";
   const top = topOf(Math.max(least, ...lines.flatMap((one) => one.values)), say);
   const at = cursor !== null && cursor < n ? cursor : null;
   const value = ({ values }) => at === null ? latest(values) : values[at];
+  const pointed = marks.filter(({ time }) => Math.abs((time - start) / step - at - 0.5) <= Math.max(0.5, n / 80)).flatMap((group) => group.marks).slice(0, 3);
   const middle = x(start + (at + 0.5) * step);
   return h("figure", { key: title, class: "chart", "aria-label": title },
-    h("figcaption", null, h("h3", null, title), h("small", null, at !== null && clock(start + at * step))),
+    h("figcaption", null, h("h3", null, title), h("small", null, at !== null && [clock(start + at * step), pointed.map((one) => [" · ", masked(one.object + " " + one.what)])])),
     h("div", { class: "plot", tabindex: "0", role: "group", "aria-label": title + ". The arrow keys choose a time, and Enter zooms in.", ...controls(load) },
       h("svg", { "aria-hidden": "true" },
         h("g", null, [0, 0.5, 1].map((share) => [h("line", { class: "grid", x1: 0, x2: "100%", y1: 100 * share + "%", y2: 100 * share + "%" }),
           lines.length > 0 && h("text", { x: -8, y: 100 * share + "%", dy: 4, "text-anchor": "end" }, share === 1 ? "0" : say(top * (1 - share)))])),
         h("g", null, timeAxis(load, x)),
-        h("g", null, marks.filter(({ time }) => time >= start && time <= start + n * step).map(({ time, isFault }) =>
-          h("g", { class: isFault ? "mark fault" : "mark" }, h("line", { x1: x(time), x2: x(time), y1: 0, y2: "100%" }),
-            h("text", { x: x(time), y: -1, "text-anchor": "middle" }, isFault ? "■" : "▼")))),
+        h("g", null, marks.filter(({ time }) => lines.length > 0 && time >= start - step).map((group) => mark(group, x(Math.max(start, group.time))))),
         h("svg", { viewBox: "0 0 " + n + " 100", preserveAspectRatio: "none" },
+          lines.length <= 2 && lines.slice(0, 1).map((one) => h("path", { class: "area " + one.look, d: areaOf(one.values, top) })),
           lines.toReversed().map((one) => h("path", { class: one.look, d: pathOf(one.values, top) }))),
         !lines.length && h("text", { x: "50%", y: "35%", "text-anchor": "middle", class: "empty" }, empty),
         at !== null && anchor !== null && h("rect", { x: x(start + Math.min(anchor, at) * step), height: "100%",

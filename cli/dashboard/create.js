@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates a deployment from a pasted compose file.  The form writes its jaco.yaml.
+import { bareDomain, quoted, routeLines } from "./amend.js";
 import { button, field, h } from "./dom.js";
 import { drafts, dropPlan, planner, withFiles } from "./manifest.js";
 import { fetched, findDeployment, redraw } from "./model.js";
@@ -7,7 +8,6 @@ import { read } from "./run.js";
 
 const KEY = "-"; // among the drafts; no deployment has this name
 const BACKENDS = /postgres|postgis|mysql|mariadb|mongo|redis|valkey|memcached|rabbitmq/;
-const RELATIVE = /(?:^|["'\s[])(\.{1,2}(?:\/[^\s:"']*)?):\/|\bsource: *["']?(\.[^\s,}"']*)/m;
 
 // The first port in the container that @service names, or undefined.
 function portOf(service) {
@@ -24,17 +24,10 @@ async function readServices({ compose, variables }, signal) {
   return Object.entries(services || {}).map(([name, one]) => ({ name, image: one?.image, port: portOf(one) })).sort((a, b) => rank(a) - rank(b));
 }
 
-function overlay({ name, domain, isSecure, more }, service, port) {
-  const quoted = (text) => /^[a-z][\w.-]*$/i.test(text) ? text : JSON.stringify(text);
-  return "deployment: " + quoted(name) + "\n" + (!domain ? "" : "routes:\n  - domain: " + quoted(domain) + "\n    service: " + quoted(service) +
-    "\n    port: " + port + "\n" + (isSecure ? "" : "    tls: off\n")) + more;
-}
+const overlay = (values, route) => "deployment: " + quoted(values.name) + "\n" + (values.domain && routeLines({ ...values, ...route })) + values.more;
 
 // Why @draft cannot be planned; "" if it is only incomplete.  Otherwise null.
 function obstacle({ compose, name }) {
-  const path = RELATIVE.exec(compose.replace(/^\s*#.*/gm, ""))?.findLast(Boolean);
-  if (path) return "The file mounts " + path + ", but a pasted file has no directory. Use a named volume or a config with content:, " +
-    "or run jaco apply in the directory.";
   if (findDeployment(name)) return "There is already a deployment " + name + ". Choose another name, or edit its manifest.";
   return compose.trim() && name ? null : "";
 }
@@ -47,7 +40,7 @@ export function create() {
     drafts.set(KEY, draft);
     dropPlan(draft);
   };
-  const values = { ...draft, name: draft.name.trim(), domain: draft.domain.trim().replace(/^https?:\/\/|\/$/g, "") };
+  const values = { ...draft, name: draft.name.trim(), domain: bareDomain(draft.domain) };
   const { value: services = [], isBusy } = fetched("services", draft.compose + draft.variables, (signal) => readServices(values, signal));
   const target = services.find((one) => one.name === draft.chosen) || services[0];
   const route = { service: target?.name || "", port: draft.port ?? target?.port ?? "80" };
@@ -59,7 +52,7 @@ export function create() {
     draft.port = route.port;
     changed();
   };
-  const jaco = overlay(values, route.service, route.port);
+  const jaco = overlay(values, route);
   const why = draft.step?.busy ? null : obstacle(values);
   const done = () => {
     drafts.delete(KEY);
@@ -67,7 +60,7 @@ export function create() {
   };
   return [h("div", { key: "head", class: "head" }, h("h2", null, "New deployment")), h("div", { key: "form", class: "files create" },
     h("div", null, field("Compose file", draft, "compose", changed, { id: "compose", rows: 20, placeholder: "services:\n  web:\n    image: nginx:1.27",
-      hint: "Paste it unchanged. Its images must be in a registry or on a node." }),
+      hint: "Paste it unchanged. A directory such as ./data becomes a volume. Its images must be in a registry or on a node." }),
     (draft.variables || /\$\{?\w/.test(draft.compose)) && field("Variables", draft, "variables", changed, { rows: 4, placeholder: "NAME=value",
       hint: "Values for the variables in the file, as in .env." })),
     h("div", null, field("Name", draft, "name", changed, { placeholder: "shop", hint: "Lower-case letters, digits and hyphens." }),

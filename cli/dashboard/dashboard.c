@@ -100,6 +100,8 @@ static void dashboard_handle_post(struct dashboard *dashboard, struct jaco_httpd
 		command_run(&dashboard->commands, http, TEXT);
 	else if (jaco_str_eq(name, "input"))
 		command_input(&dashboard->commands, http, TEXT);
+	else if (jaco_str_eq(name, "amend"))
+		documents_amend(http, TEXT);
 	else
 		jaco_httpd_reply(http, 404, TEXT, NULL, 0);
 }

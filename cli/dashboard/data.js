@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists volumes and databases with their backups and standbys, and backs up, restores and promotes them.
 import { confirm, operations } from "./actions.js";
+import { addBackup, addStandby } from "./amend.js";
 import { ACTIONS, actions, button, field, h, table, whenRead } from "./dom.js";
-import { fetched, findDeployment, mayChange, mayCreate, model, seesCluster } from "./model.js";
+import { masked } from "./mask.js";
+import { STATE, fetched, findDeployment, mayChange, mayCreate, model, seesCluster, servicesOf } from "./model.js";
 import { explain, read, readLines, run } from "./run.js";
-import { age, bytes, day, duration, hour, isToday, marked, state } from "./words.js";
+import { age, bytes, day, duration, hour, isToday, state } from "./words.js";
 
-const STATE = "jaco-backup"; // the deployment that saves the cluster's state
 const PROMOTABLE = ["current", "synchronous", "behind", "detached"];
 const CONTINUES = "Once it has started, closing this dialog does not stop it.";
 
 export const backUp = (ref) => confirm({ title: "Back up " + ref, words: ["backup", "run", ref], label: "Back up", continues: CONTINUES,
-  effect: "Makes a backup of " + ref + " now. Its schedule does not change." });
+  outcome: ref + " is backed up.", effect: "Makes a backup of " + ref + " now. Its schedule does not change." });
 
 const drill = (ref) => confirm({ title: "Test the backup of " + ref, words: ["backup", "drill", ref], label: "Run the drill", continues: CONTINUES,
+  outcome: "The latest backup of " + ref + " can be restored.",
   effect: "Restores the latest backup into a temporary copy, checks it, and removes it. The data in use is not touched." });
 
 function describe({ time, bytes: size }) {
@@ -32,6 +34,9 @@ function spanList(ref, spans) {
       h("ul", null, (span.releases || []).map(release))))));
 }
 
+// A directory of the host is restored next to the original, and the output has the commands that swap the two.
+const nextSteps = (said) => h("details", { key: "steps", open: said.includes("jaco stop ") }, h("summary", null, "Output"), h("pre", { class: "output" }, masked(said)));
+
 export function restore(ref) {
   const values = { where: "here", name: ref.split("/")[0] + "-old" };
   const saved = {};
@@ -40,14 +45,14 @@ export function restore(ref) {
     saved.spans = all.filter((one) => one.until);
     values.id = saved.value[0]?.id;
   }, (error) => { saved.error = explain(error); });
-  const controls = (draw) => !values.id ? h("p", { key: "none", class: "notice" }, "There is no backup of " + ref + " yet.") : [
+  const controls = (draw) => !values.id ? spanList(ref, saved.spans) || h("p", { key: "none", class: "notice" }, "There is no backup of " + ref + " yet.") : [
     field("Backup", values, "id", draw, { autofocus: true, choices: saved.value.map((one) => [one.id, describe(one)]) }),
     spanList(ref, saved.spans),
     mayCreate() && field("Restore it", values, "where", draw, { choices: [["here", "In place of the current data"], ["copy", "Into a new deployment, to look at it"]] }),
     values.where === "copy" ? field("Name of the new deployment", values, "name", draw) :
       h("p", { key: "risk", class: "notice" }, "The changes since this backup are undone, and its services restart. The current data is kept aside; " +
         "a directory of the host stays in place instead, and gets the backup next to it.")];
-  confirm({ title: "Restore " + ref, label: "Restore", prepare, continues: CONTINUES,
+  confirm({ title: "Restore " + ref, label: "Restore", prepare, outcome: "The backup is restored.", result: nextSteps, continues: CONTINUES,
     effect: "The backup is loaded next to the current data, which stays in use until that has succeeded.",
     update: (draw) => ({ fields: whenRead(saved, () => controls(draw)), isDangerous: values.where === "here",
       isReady: values.id && (values.where === "here" || /^[a-z0-9]/.test(values.name)),
@@ -61,9 +66,40 @@ export function promote(ref) {
     const { text, status } = await run(["promote", ref, "--dry-run"], { signal, merge: true });
     plan[status ? "error" : "value"] = text.trim().replace(/^Error: \w+: /, "") || "The cluster is not responding.";
   };
-  confirm({ title: "Promote the standby of " + ref, label: "Promote", words: ["promote", ref], isDangerous: true, prepare, continues: CONTINUES,
+  confirm({ title: "Promote the standby of " + ref, label: "Promote", outcome: "The standby has taken over.", words: ["promote", ref], isDangerous: true, prepare, continues: CONTINUES,
     effect: "Stops the service, and starts it on the copy of its data. The old data is kept aside, and a new standby is made.",
     update: () => ({ isReady: Boolean(plan.value), fields: whenRead(plan, (text) => h("p", { key: "plan", class: "notice" }, text + ".")) }) });
+}
+
+function removeVolume({ volume, node }, size) {
+  const values = {};
+  confirm({ title: "Delete the volume " + volume, label: "Delete", isDangerous: true, words: ["volume", "remove", volume, "--node", node],
+    outcome: "The volume is deleted.", effect: "Deletes " + (size || "its data") + " on " + node + ". No service uses it. It may be the data from before a " +
+      "restore, a move or a promotion, or that of a removed service.",
+    update: (draw) => ({ isReady: values.isSure, fields: field("I no longer need this data", values, "isSure", draw, { type: "checkbox", hint: "This cannot be undone." }) }) });
+}
+
+// The service that writes to the data of a row.
+function writerOf({ deployment, backup, volumes, isUnused }) {
+  const names = [...backup?.data || [], ...volumes.map((one) => one.volume)];
+  return !isUnused && servicesOf(deployment).find((one) => one.data?.some((volume) => names.includes(volume)));
+}
+
+// Is the data of deployment @name safe?  For the overview.
+export function protection(name) {
+  const parts = servicesOf(name).filter((one) => one.backup).map((one) => one.backup);
+  const stored = servicesOf(name).flatMap((one) => one.data || []);
+  const standbys = (model.status.standbys || []).filter((one) => one.deployment === name);
+  const weakest = standbys.find((one) => !["current", "synchronous"].includes(one.state));
+  if (!parts.length && !stored.length) return h("span", { class: "muted" }, "no volumes");
+  return [h("a", { href: "#/" + name + "/volumes" }, !parts.length ? state("not backed up", "soon") :
+    parts.some((one) => one.run?.state === "failed") ? state("backup failed", "bad") :
+      parts.some((one) => one.drill?.state === "failed") ? state("drill failed", "bad") :
+        parts.some((one) => !one.complete) ? state("no backup yet", "soon") :
+          stored.some((volume) => !parts.some((one) => one.data.includes(volume))) ? state("partly backed up", "soon") :
+            state("backed up " + duration(Date.now() - Math.min(...parts.map((one) => one.complete))) + " ago", "good")),
+  stored.length > 0 && model.nodes.length > 1 && h("small", { class: weakest && "soon" }, weakest ? "standby: " + weakest.state :
+    standbys.length ? "standby for " + standbys.map((one) => one.service).join(", ") : "no standby")];
 }
 
 function standbyOf({ deployment, backup, volumes }) {
@@ -88,6 +124,12 @@ function standbyRows(name, rows, volumes) {
       "only its standby has this data" : "a standby" }));
 }
 
+// A volume that was restored or promoted has a suffix, which only tells unused ones apart.
+function shortName({ volume, deployment, used_by: user, data_of: owner }) {
+  const name = volume.replace("jaco_" + deployment + "_", "");
+  return user || owner ? name.replace(/(\.\d+)?\.\d{13}$/, "") : name;
+}
+
 // One row for each part that is backed up, and one for each other volume.
 function rowsOf(name, volumes) {
   const rest = new Set(volumes.filter((one) => !one.standby_of && (seesCluster() || findDeployment(one.deployment))));
@@ -97,15 +139,16 @@ function rowsOf(name, volumes) {
     used.forEach((one) => rest.delete(one));
     return { deployment, name: backup.part, backup, volumes: used, kind: deployment === STATE ? "the cluster's state" : backup.is_database ? "database" : "files" };
   });
-  const others = [...rest].map((one) => ({ deployment: one.deployment, name: one.volume.replace("jaco_" + one.deployment + "_", ""), volumes: [one],
+  const others = [...rest].map((one) => ({ deployment: one.deployment, name: shortName(one), volumes: [one],
     isUnused: !one.used_by && !one.data_of, kind: !findDeployment(one.deployment) ? "its deployment was deleted" :
-      one.used_by || one.data_of ? "files of " + (one.used_by || one.data_of) : "not in use" }));
+      one.used_by || one.data_of ? "files of " + (one.data_of || one.used_by) : "not in use" }));
   const rows = [...parts, ...others].map((row) => ({ ...row, standby: !row.isUnused && standbyOf(row) }));
-  return [...rows, ...standbyRows(name, rows, volumes)].sort((a, b) => a.deployment.localeCompare(b.deployment) || Boolean(a.isUnused) - Boolean(b.isUnused) || a.name.localeCompare(b.name));
+  const rank = (row) => row.isUnused ? 2 : Number(row.deployment === STATE);
+  return [...rows, ...standbyRows(name, rows, volumes)].sort((a, b) => rank(a) - rank(b) || a.deployment.localeCompare(b.deployment) || a.name.localeCompare(b.name));
 }
 
-function lastBackup({ backup, isUnused }) {
-  if (!backup) return isUnused ? "–" : state("not backed up", "soon");
+function lastBackup({ backup }) {
+  if (!backup) return state("not backed up", "soon");
   const isBusy = backup.run?.state === "running";
   return [backup.complete ? state(duration(Date.now() - backup.complete) + " ago", "good") : !isBusy && state("none yet", "soon"),
     isBusy && h("small", null, "running …"), backup.run?.state === "failed" && h("small", { class: "bad" }, "the last one failed ", age(backup.run.ended))];
@@ -122,11 +165,16 @@ function cells(row, name, sizes) {
   const measured = row.volumes.map((one) => sizes?.find((size) => size.volume === one.volume && size.node === one.node)).filter(Boolean);
   const act = (label, start, what = ref) => button(label, () => start(what), { key: label, "aria-label": label + " " + what });
   const { standby } = row;
+  const writer = writerOf(row);
+  const size = measured.length > 0 && bytes(measured.reduce((sum, one) => sum + one.bytes, 0));
+  const need = (label, start) => writer && mayChange() && h("small", null, button(label, () => start(writer), { class: "link", "aria-label": label + " for " + ref }));
   return [[name ? row.name : findDeployment(row.deployment) ? h("a", { href: "#/" + row.deployment + "/volumes" }, ref) : ref, h("small", null, row.kind)],
     [...new Set(row.volumes.map((one) => one.node))].join(", ") || "–",
-    measured.length ? bytes(measured.reduce((sum, one) => sum + one.bytes, 0)) : sizes || !row.volumes.length ? "–" : "…",
-    lastBackup(row), lastDrill(row), standbyCell(standby),
+    size || (sizes || !row.volumes.length ? "–" : "…"),
+    row.isUnused ? "–" : [lastBackup(row), !row.backup && need("Set up backups", addBackup)], lastDrill(row),
+    !standby && writer && model.nodes.length > 1 ? [state("no standby", "idle"), need("Add a standby", addStandby)] : standbyCell(standby),
     actions(mayChange() && [PROMOTABLE.includes(standby?.state) && act("Promote", promote, row.deployment + "/" + standby.service),
+      row.isUnused && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
       row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.deployment !== STATE && act("Restore", restore)]])];
 }
 
@@ -142,8 +190,6 @@ export function data(name) {
     if (!rows.length) return h("p", { key: "none" }, (name ? "This deployment has no" : "No deployment has") + " volumes or databases.");
     return [table("Data", ["Name", "Node", "Size", "Last backup", "Last drill", "Standby", ACTIONS], rows.map((row) => ({
       key: [row.deployment, row.name, !row.backup && row.volumes[0]?.node, row.kind].join(), cells: cells(row, name, sizes.error ? [] : sizes.value) })), "cards"),
-    silent.length > 0 && h("p", { key: "silent", class: "muted" }, "The sizes on " + silent.join(", ") + " could not be measured."),
-    rows.some((row) => !row.backup && !row.isUnused) && h("p", { key: "advice", class: "muted" }, marked("To back up a volume or database, list it under `backup:` in " +
-      "jaco.yaml" + (findDeployment(STATE) || !seesCluster() ? "." : ", and choose the storage once with `jaco backup setup`.")))];
+    silent.length > 0 && h("p", { key: "silent", class: "muted" }, "The sizes on " + silent.join(", ") + " could not be measured.")];
   }));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page of one deployment.
 import { open, operations, remove, restart, rollBack, runJob, scale, start, stop } from "./actions.js";
+import { addDomain, setVariable } from "./amend.js";
 import { changes } from "./changes.js";
 import { data } from "./data.js";
 import { ACTIONS, actions, button, h, show, table, whenRead, wide } from "./dom.js";
@@ -46,6 +47,7 @@ function replicaRow(row, revision) {
 // One table for all services, so that their columns line up.
 function replicas({ name, revision }) {
   const heading = (one) => h("div", { class: "buttons" }, h("h3", null, one.service), h("small", null, one.image), mayChange() && [
+    button("Set variable", () => setVariable(one), { "aria-label": "Set variable of " + one.service }),
     button("Restart", () => restart(name + "/" + one.service), { "aria-label": "Restart " + one.service }),
     !one.is_global && button("Scale", () => scale(one), { "aria-label": "Scale " + one.service })]);
   const services = servicesOf(name).filter((one) => !one.is_job);
@@ -60,7 +62,8 @@ function summary(row) {
   const isRolling = model.rollouts.some((one) => one.deployment === row.name && one.state === "in_progress");
   const faults = (causes.length ? causes : all).filter((one) => one.is_fault || one.remedy || !isRolling); // the rollout shows the rest
   return h("div", { key: "summary" }, faults.length > 0 && problems("Problems", faults, true), operations(row.name), rollouts(row.name),
-    graphs(row.name), replicas(row));
+    graphs(row.name), replicas(row), mayChange() && h("p", { key: "end", class: "ending" },
+      h("span", { class: "muted" }, "Deleting " + row.name + " removes its containers, domains and revisions."), button("Delete", () => remove(row.name), { class: "risky" })));
 }
 
 const revisions = ({ name, revision: current }) => whenRead(fetched("revisions " + name, current, (signal) => read(["history", name], { signal })), (all) =>
@@ -99,10 +102,12 @@ export function deployment(name, which, rest) {
   const is = stateOf(row);
   const tabs = TABS.filter(([, , , may]) => !may || may());
   const [current, , draw] = tabs.find(([id]) => id === which) || tabs[0];
+  const aside = current && " wide-only"; // on a phone, the content of a tab comes first
   const act = (label, action) => button(label, () => action(name), { key: label });
   return [h("div", { key: "head " + name, class: "head title" }, h("h2", null, name, " ", state(...is)),
-    mayChange() && h("p", { class: "buttons" }, is[0] === "stopped" ? act("Start", start) : [act("Restart", restart), act("Stop", stop)], act("Delete", remove))),
-  h("p", { key: "facts", class: "links" }, h("span", null, row.ready + " of " + row.wanted + " replicas ready, revision " + row.revision), links(name)),
+    mayChange() && h("p", { class: "buttons" + aside }, is[0] === "stopped" ? act("Start", start) : [act("Restart", restart), act("Stop", stop)])),
+  h("p", { key: "facts", class: "links" + aside }, h("span", null, row.ready + " of " + row.wanted + " replicas ready, revision " + row.revision), links(name),
+    mayChange() && servicesOf(name).some((one) => !one.is_job) && button("Add domain", () => addDomain(name), { key: "add", class: "link add" })),
   h("nav", { key: "tabs", class: "tabs", "aria-label": name }, tabs.map(([id, title]) => h("a", { key: id, href: "#/" + name + (id && "/" + id),
     "aria-current": id === current && "page" }, title, id === "manifest" && drafts.has(name) && h("small", null, " (unsaved)")))),
   h("div", { key: "tab " + current }, draw(row, rest))];

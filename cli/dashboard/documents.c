@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/dashboard/amend.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/print.h"
@@ -64,4 +65,20 @@ void documents_send(struct cli *cli, struct jaco_httpd_call *http, const char *f
 	jaco_httpd_on_gone(http, documents_on_disconnect, documents);
 	documents->pending = jaco_client_call(&cli->client, &wire_raftd_kv_get, &req, ANSWER_MS,
 					      documents_on_record, documents);
+}
+
+void documents_amend(struct jaco_httpd_call *http, const char *fields)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	size_t n;
+	const char *body = jaco_httpd_body(http, &n), *text = "", *addition = "";
+	json_t *request = json_loadb(body, n, 0, NULL);
+
+	(void)json_unpack(request, "{s:s, s:s}", "text", &text, "addition", &addition);
+	if (amend_document(text, addition, &out, &err) < 0)
+		jaco_httpd_reply(http, 400, fields, err.text, strlen(err.text));
+	else
+		jaco_httpd_reply(http, 200, fields, out.data, out.n);
+	json_decref(request);
 }

@@ -8,3 +8,6 @@
 
 /* Reply to @http, whose query is "DEPLOYMENT/REVISION", with the record as JSON, or 404. */
 void documents_send(struct cli *cli, struct jaco_httpd_call *http, const char *fields);
+
+/* Answer a POST of {text, addition} with the result of amend_document(), or 400 and the reason. */
+void documents_amend(struct jaco_httpd_call *http, const char *fields);

@@ -112,6 +112,11 @@ export function field(label, values, name, changed, { hint, choices, ...options 
 export const toggles = (title, choices, isOn, choose) => h("div", { key: title, class: "toggles", role: "group", "aria-label": title },
   choices.map(([value, label]) => button(label, () => choose(value), { key: value, "aria-pressed": String(isOn(value)) })));
 
+// A bar of controls.  A phone shows only @first, and @others on request.  @view keeps that choice.
+export const controls = (view, changed, first, ...others) => h("div", { key: "bar", class: "bar options" }, first,
+  button("Options", () => { view.hasOptions = !view.hasOptions; changed(); },
+    { key: "options", class: "narrow-only", "aria-expanded": String(Boolean(view.hasOptions)) }), others);
+
 // Renders what model.js has fetched with @draw, or says why it is missing.
 export const whenRead = ({ value, error }, draw) => [error && h("p", { key: "error", class: "notice bad", role: "alert" }, error),
   value !== undefined ? draw(value) : !error && h("p", { key: "reading", class: "muted", role: "status" }, "Reading …")];

@@ -47,6 +47,6 @@ export function drain(node) {
           field("Leave them on " + node + ", and move the others", values, "force", draw, { type: "checkbox",
             hint: "Otherwise the drain is refused, and says which ones they are." }))] };
   };
-  confirm({ title: "Drain " + node, label: "Drain", prepare, update,
+  confirm({ title: "Drain " + node, label: "Drain", outcome: "The replicas of " + node + " are moving to other nodes.", prepare, update,
     effect: "Moves the replicas of " + node + " to other nodes, and places no new ones on it." });
 }

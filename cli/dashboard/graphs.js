@@ -1,35 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-// Shows the history of a deployment's services, or of the nodes, with marks for releases and faults.
+// Shows the history of a deployment's services, or of the nodes.
 import { chart } from "./chart.js";
 import { h } from "./dom.js";
-import { beginsFault, readEvents } from "./events.js";
 import { gaps, loadOf } from "./load.js";
-import { masked } from "./mask.js";
-import { fetched, findDeployment, model, serviceNames } from "./model.js";
-import { MINUTE, picker, range, rangeKey, refreshMs } from "./range.js";
-import { read } from "./run.js";
-import { bytes, clock, milliseconds, percent, rate } from "./words.js";
+import { grouped, markList, marksOf } from "./marks.js";
+import { serviceNames, servicesOf } from "./model.js";
+import { picker, range } from "./range.js";
+import { bytes, milliseconds, percent, rate } from "./words.js";
 
 const LINES_MAX = 8; // the colours of page.css
-const MARKS_LISTED = 6;
+const STEPS_MIN = 10;
+const JOBS = "all jobs";
 
-// A fault that keeps returning gets one mark every ten minutes.
-function faultMarks(events) {
-  const last = new Map();
-  const kind = ({ what }) => what.split(": ")[0].replace(/\b\d+/g, "");
-  return events.filter(beginsFault).filter((one) => !(one.time - last.get(kind(one)) < 10 * MINUTE) && last.set(kind(one), one.time))
-    .map(({ time, what }) => ({ time, isFault: true, text: what.split(" | ")[0] }));
+const mapValues = (object, change) => Object.fromEntries(Object.entries(object).map(([key, value]) => [key, change(value, key)]));
+
+// @load without the time before its first sample.
+function fitted({ start, step, n }, all) {
+  const firsts = Object.values(all).map((one) => one.requests.findIndex((value) => value !== null)).filter((i) => i >= 0);
+  const skip = range.isDefault ? Math.max(0, Math.min(n - STEPS_MIN, ...firsts.map((i) => i - 1))) : 0;
+  return { start: start + skip * step, step, n: n - skip, all: mapValues(all, (one) => mapValues(one, (values) => values.slice(skip))) };
 }
 
-function marksOf(name) {
-  const faults = model.conditions.filter((one) => one.is_fault && (name ? one.deployment === name : one.node));
-  // events of nodes are listed for any deployment, so this name only keeps out the others
-  const events = fetched("faults " + name, rangeKey() + faults.map((one) => one.key), (signal) => readEvents(name || "node", signal),
-    Math.max(MINUTE, refreshMs()));
-  const revisions = name && fetched("revisions " + name, findDeployment(name).revision, (signal) => read(["history", name], { signal }));
-  return [...faultMarks((events.value || []).filter((one) => name || one.object.startsWith("node "))),
-    ...(revisions?.value || []).map((one) => ({ time: Date.parse(one.time),
-      text: "Revision " + one.number + " by " + one.author + (one.message ? ": " + one.message : "") }))];
+// The jobs of deployment @name share one line.  The marks say which one ran.
+function withJobsSummed(all, name) {
+  const jobs = servicesOf(name).filter((one) => one.is_job && Object.hasOwn(all, one.service)).map((one) => one.service);
+  const sum = (field, i) => jobs.reduce((total, job) => total + all[job][field][i], 0) || null;
+  return !jobs.length ? all : { ...Object.fromEntries(Object.entries(all).filter(([service]) => !jobs.includes(service))),
+    [JOBS]: mapValues(all[jobs[0]], (values, field) => values.map((_, i) => sum(field, i))) };
 }
 
 // @order: the names that come first.
@@ -38,7 +35,7 @@ function charts(all, order, isNodes) {
   const names = [...new Set([...order, ...Object.keys(all).sort()])].filter((name) => Object.hasOwn(all, name));
   const linesOf = (field) => names.filter((name) => peak(name, field) > 0).sort((a, b) => peak(b, field) - peak(a, field))
     .slice(0, LINES_MAX).sort((a, b) => names.indexOf(a) - names.indexOf(b))
-    .map((name, i) => ({ name, values: all[name][field], look: "c" + (names.length > LINES_MAX ? i : names.indexOf(name)) }));
+    .map((name, i) => ({ name, values: all[name][field], look: name === JOBS ? "plain" : "c" + (names.length > LINES_MAX ? i : names.indexOf(name)) }));
   const [requests, slow] = [linesOf("requests"), linesOf("slow")];
   const errors = requests[0]?.values.map((_, i) => names.every((name) => all[name].errors[i] === null) ? null :
     names.reduce((sum, name) => sum + all[name].errors[i], 0));
@@ -56,16 +53,14 @@ function charts(all, order, isNodes) {
 // @name: the deployment; without it, the nodes.
 export function graphs(name) {
   const load = loadOf(name || "-");
-  const { start, step, n } = load.value || {};
-  const all = load.value?.[name ? "series" : "nodes"];
-  const marks = marksOf(name).filter(({ time }) => time >= start && time <= start + n * step).sort((a, b) => b.time - a.time);
+  const shown = load.value && fitted(load.value, name ? withJobsSummed(load.value.series, name) : load.value.nodes);
+  const { start, step, n, all } = shown || {};
+  const marks = marksOf(name).filter(({ time }) => time >= start && time <= start + n * step);
+  const groups = grouped(marks, n * step);
   const base = "#/" + (name || "-");
   return h("section", { key: "graphs", "aria-label": "Graphs" },
-    h("div", { key: "bar", class: "bar" }, picker(), range.last ? h("small", { class: "wide-only" }, "Drag across a graph to zoom in.") :
+    h("div", { key: "bar", class: "bar" }, picker("Auto"), range.last ? h("small", { class: "wide-only" }, "Drag across a graph to zoom in.") :
       [name && h("a", { href: base + "/logs" }, "Logs of this time"), h("a", { href: base + "/events" }, "Events of this time")]),
     gaps(load), h("div", { key: "charts", class: "charts" },
-      all && charts(all, serviceNames(name), !name).map((one) => chart(one, load.value, marks))),
-    marks.length > 0 && h("ul", { key: "marks", class: "marks", "aria-label": "Releases and faults" }, marks.slice(0, MARKS_LISTED).map((one) =>
-      h("li", { class: one.isFault && "fault" }, h("time", null, clock(one.time)), h("span", null, masked(one.text)))),
-    marks.length > MARKS_LISTED && h("li", { class: "more" }, h("a", { href: base + "/events" }, marks.length - MARKS_LISTED + " earlier ones"))));
+      all && charts(all, serviceNames(name), !name).map((one) => chart(one, shown, groups))), markList(marks, name));
 }

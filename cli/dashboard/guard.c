@@ -15,6 +15,7 @@ static const struct {
 	{"sign_in.html", "text/html; charset=utf-8", pages_sign_in_html},
 #define SCRIPT(name) {#name ".js", "text/javascript; charset=utf-8", pages_##name##_js}
 	SCRIPT(actions),
+	SCRIPT(amend),
 	SCRIPT(app),
 	SCRIPT(changes),
 	SCRIPT(chart),
@@ -28,6 +29,7 @@ static const struct {
 	SCRIPT(load),
 	SCRIPT(logs),
 	SCRIPT(manifest),
+	SCRIPT(marks),
 	SCRIPT(mask),
 	SCRIPT(model),
 	SCRIPT(nodes),
@@ -39,6 +41,7 @@ static const struct {
 	SCRIPT(secrets),
 	SCRIPT(shell),
 	SCRIPT(sign_in),
+	SCRIPT(story),
 	SCRIPT(style),
 	SCRIPT(terminal),
 	SCRIPT(tokens),

@@ -37,13 +37,17 @@ export const pathOf = (values, top) => values.map((value, i) => {
   return value === null ? "" : isFirst && isLast ? "M" + i + y + "h1" : (isFirst ? "M" : "L") + (i + 0.5) + y;
 }).join("");
 
+// The area below the same path.
+export const areaOf = (values, top) => pathOf(values, top).replace(/M([\d.]+)[^M]*/g, "$&V100H$1Z");
+
 // The latest value with its graph.  @least: the minimum upper bound of the y axis.
 export function sparkline(values, least, say, isBad) {
   if (!values?.some((value) => value !== null)) return h("span", { class: "muted" }, "–");
   const now = latest(values);
+  const top = Math.max(least, ...values) * 1.1;
   return h("span", { class: isBad && now > 0 ? "load bad" : "load" },
     h("svg", { viewBox: "0 0 " + values.length + " 100", "aria-hidden": "true", preserveAspectRatio: "none" },
-      h("path", { d: pathOf(values, Math.max(least, ...values) * 1.1) })), h("span", null, now === null ? "–" : say(now)));
+      h("path", { class: "area", d: areaOf(values, top) }), h("path", { d: pathOf(values, top) })), h("span", null, now === null ? "–" : say(now)));
 }
 
 // Says which part of the history is missing.

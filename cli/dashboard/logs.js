@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows and downloads the logs of a deployment's services, or of one replica, in chronological order.
-import { button, field, h, printable, show, toggles } from "./dom.js";
+import { button, controls, field, h, printable, show, toggles } from "./dom.js";
 import { findSecrets, secretElement } from "./mask.js";
 import { redraw, serviceNames } from "./model.js";
 import { picker, range, rangeKey, since } from "./range.js";
@@ -149,11 +149,11 @@ export function logs(name, only) {
     clearTimeout(own.timer);
     own.timer = setTimeout(() => { own.search = own.typed; redraw(); }, 250);
   };
-  return h("div", { key: "logs" }, h("div", { key: "bar", class: "bar" }, picker("Latest"), field("Search", own, "typed", typed, { type: "search" }),
-    button(own.download ? "Downloading …" : "Download", () => own.download || download(), { key: "download", class: "last" })),
-  h("div", { key: "services", class: "bar" }, own.replica ? h("p", null, "Only " + own.replica + ". ", h("a", { href: "#/" + name + "/logs" }, "All services")) :
-    services.length > 1 && toggles("Services", [["", "All services"], ...services.map((one) => [one, one])],
+  return h("div", { key: "logs" }, controls(own, redraw, field("Search", own, "typed", typed, { type: "search" }), picker("Latest"),
+    button(own.download ? "Downloading …" : "Download", () => own.download || download(), { key: "download", class: "last" }),
+    !own.replica && services.length > 1 && toggles("Services", [["", "All services"], ...services.map((one) => [one, one])],
       (service) => service ? own.chosen.has(service) : !own.chosen.size, pick)),
+  own.replica && h("p", { key: "only" }, "Only " + own.replica + ". ", h("a", { href: "#/" + name + "/logs" }, "All services")),
   h("div", { key: [opened, range.isDefault || rangeKey(), own.search, ...own.chosen].join(" "), class: "log", role: "log", "aria-live": "off",
     "aria-label": "Logs of " + (own.replica || name), tabindex: "0", own: (list) => { own.stop?.abort(); follow(list); } }),
   h("p", { key: "end", class: "muted", role: "status" }, own.end || (own.isCut ? "These are the last " + LINES_MAX + " lines. The download has all." :

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows and edits the files of a deployment, and applies files after showing their plan.
-import { button, field, h, table, whenRead } from "./dom.js";
+import { button, field, h, table, whenRead, wide } from "./dom.js";
 import { conceal, hasBrokenPlaceholder, masked, reveal } from "./mask.js";
-import { fetched, mayChange, model, redraw } from "./model.js";
+import { fetched, mayChange, model, redraw, servicesOf } from "./model.js";
 import { parse, read, run } from "./run.js";
 
 export const drafts = new Map(); // unsaved files, by deployment; they contain passwords, so only in memory
@@ -23,7 +23,7 @@ export async function readFiles(name, signal) {
 const output = (label, text, role) => h("pre", { key: label, class: "output", tabindex: "0", role, "aria-label": label }, masked(text));
 
 // Messages refer to the descriptors; show the names of the files instead.
-const findings = (label, text) => output(label, text.replaceAll("/dev/fd/3", "jaco.yaml").replaceAll("/dev/fd/4", "variables")
+export const findings = (label, text) => output(label, text.replaceAll("/dev/fd/3", "jaco.yaml").replaceAll("/dev/fd/4", "variables")
   .replace(/(^|\s)-:(?=\d)/g, "$1compose.yaml:"), "alert");
 
 // Call when the files of @draft change.
@@ -32,14 +32,28 @@ export function dropPlan(draft) {
   redraw();
 }
 
-async function makePlan(draft, files) {
-  const step = draft.step = { busy: "Making the plan …" };
+// Resolves to {files, plan, said}.  Without a plan, said has the errors.
+export async function readPlan(files) {
   const [words, input] = withFiles("diff", files);
-  redraw();
   // the table explains errors better than JSON does
   const { text, status } = await run([...words, "-o", "json"], input);
   const { error } = await run(words, input);
-  Object.assign(step, { busy: null, plan: status ? null : parse(text), said: error, files });
+  return { plan: status ? null : parse(text), said: error, files };
+}
+
+export const planTable = (plan) => !plan.changed ? h("p", null, "Nothing would change.") :
+  table("Plan", ["Change", "Object", "Effect", wide("Fields")], (plan.changes || []).map((one, i) => ({ key: i,
+    cells: [one.kind, one.object, one.effect || "–", wide((one.fields || []).join(", ") || "–")] })));
+
+// Says what would undo a change that is made here.
+export const origin = (name, advice) => servicesOf(name).some((one) => one.is_pushed) ?
+  h("p", { key: "origin", class: "notice" }, name + " is deployed from Git. The next push undoes a change that you make here.", advice) :
+  h("p", { key: "origin", class: "muted" }, "A later ", h("code", null, "jaco apply"), " from your own files undoes a change that you make here.", advice);
+
+async function makePlan(draft, files) {
+  const step = draft.step = { busy: "Making the plan …" };
+  redraw();
+  Object.assign(step, await readPlan(files), { busy: null });
   redraw();
   document.getElementById("plan")?.focus();
 }
@@ -64,10 +78,7 @@ export function planner(draft, files, name, done, ...buttons) {
   draft.step && !busy && h("section", { key: "plan", "aria-labelledby": "plan" }, h("h3", { id: "plan", tabindex: "-1" }, plan ? "Plan" : "Nothing was applied"),
     said && findings(plan ? "Warnings" : "Errors", said),
     plan && (plan.deployment !== name ? h("p", { class: "notice bad" }, "These files describe another deployment: " + plan.deployment + ".") :
-      !plan.changed ? h("p", null, "Nothing would change.") : [
-        table("Plan", ["Change", "Object", "Effect", "Fields"], (plan.changes || []).map((one, i) => ({ key: i,
-          cells: [one.kind, one.object, one.effect || "–", (one.fields || []).join(", ") || "–"] }))),
-        h("p", { class: "buttons" }, button("Apply this plan", () => apply(draft, done), { class: "main" }))]))];
+      [planTable(plan), plan.changed && h("p", { class: "buttons" }, button("Apply this plan", () => apply(draft, done), { class: "main" }))]))];
 }
 
 function editor({ name, revision }, draft) {
@@ -110,6 +121,6 @@ export function manifest(row) {
     h("div", { key: "shown", class: "files" }, ["compose", "jaco"].map((which) =>
       h("div", null, h("h3", null, which + ".yaml"), output(which + ".yaml", files[which]))))];
   return h("div", { key: "manifest" }, h("p", { key: "about" }, "The files of the current revision, with all variables filled in. ",
-    mayChange() ? ["A later ", h("code", null, "jaco apply"), " from your own files replaces what you change here."] : "Your token does not get their values."),
+    !mayChange() && "Your token does not get their values."), mayChange() && origin(row.name),
   draft ? editor(row, draft) : whenRead(fetched("files " + row.name, row.revision, (signal) => readFiles(row.name, signal)), viewer));
 }

@@ -4,6 +4,8 @@ import { explain } from "./run.js";
 
 export const model = { status: null, certs: [], actions: 0 }; // actions: how many have ended
 
+export const STATE = "jaco-backup"; // the deployment that saves the cluster's state
+
 const watchers = new Set();
 const slots = new Map();
 

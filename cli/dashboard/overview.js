@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The overview page: problems, then deployments, nodes and certificates.
+// The overview page: problems, then the user's deployments, nodes, certificates and notes.
 import { renew, start } from "./actions.js";
+import { protection } from "./data.js";
 import { ACTIONS, actions, button, field, h, table, wide } from "./dom.js";
 import { gaps, recentLoad, sparkline } from "./load.js";
-import { mayChange, mayCreate, mayManage, model, redraw, routesOf, seesCluster, servicesOf } from "./model.js";
+import { STATE, findDeployment, mayChange, mayCreate, mayManage, model, redraw, routesOf, seesCluster, servicesOf } from "./model.js";
 import { nodeTable } from "./nodes.js";
 import { problems } from "./problems.js";
-import { age, bytes, marked, milliseconds, percent, plural, rate, state } from "./words.js";
+import { age, bytes, marked, milliseconds, plural, rate, state } from "./words.js";
 
 const PROBLEMS_MAX = 8;
 const DEPLOYMENTS_MAX = 25;
+const FEW = 8; // deployments, which need no filter on a phone
 const view = { filter: "", problems: PROBLEMS_MAX, deployments: DEPLOYMENTS_MAX };
 
 const matches = (...texts) => texts.join(" ").toLowerCase().includes(view.filter.trim().toLowerCase());
@@ -53,22 +55,21 @@ function address(row, is) {
 }
 
 function deploymentTable(rows, load) {
-  const columns = [["Requests/s", "requests", 1, rate], ["Errors/s", "errors", 1, rate, true], ["Response, p95", "slow", 10, milliseconds],
-    ["CPU", "cpu", 10, percent], ["Memory", "memory", 1, bytes]];
+  const columns = [["Requests/s", "requests", 1, rate], ["Errors/s", "errors", 1, rate, true], ["Response, p95", "slow", 10, milliseconds], ["Memory", "memory", 1, bytes]];
   const valuesOf = (name, which) => !["requests", "errors"].includes(which) || routesOf(name).length ? load?.series[name]?.[which] : null;
-  return table("Deployments", ["Name", "State", "Replicas", ...columns.map(([title]) => wide(title)), { class: "beside", content: "Address" }],
-    rows.map(({ row, is }) => ({ key: row.name, cells: [
-      [h("a", { href: "#/" + row.name }, row.name), h("span", { class: "below" }, address(row, is))], state(...is), row.ready + " of " + row.wanted,
-      ...columns.map(([, which, ...more]) => wide(sparkline(valuesOf(row.name, which), ...more))),
-      { class: "beside", content: h("span", { class: "address" }, address(row, is)) }] })));
+  return table("Deployments", ["Name", "State", ...columns.map(([title]) => title), "Data"], rows.map(({ row, is }) => ({ key: row.name, cells: [
+    [h("a", { href: "#/" + row.name }, row.name), h("span", { class: "below" }, address(row, is))],
+    [state(...is), h("small", null, row.ready + " of " + row.wanted + " ready")],
+    ...columns.map(([, which, ...more], i) => ({ class: i > 0 && "wide-only", content: sparkline(valuesOf(row.name, which), ...more) })),
+    protection(row.name)] })), "apps");
 }
 
 function deployments(load) {
-  const all = (model.status.deployments || []).map((row) => ({ row, is: stateOf(row) }));
+  const all = (model.status.deployments || []).filter((row) => row.name !== STATE).map((row) => ({ row, is: stateOf(row) }));
   const rows = all.filter(({ row, is }) => !view.filter || matches(row.name, is[0], ...routesOf(row.name).map((route) => route.domain)))
     .sort((a, b) => a.is[2] - b.is[2] || a.row.name.localeCompare(b.row.name));
   return h("section", { key: "deployments", "aria-labelledby": "deployments-title" },
-    h("div", { key: "head", class: "head" }, h("h2", { id: "deployments-title" }, "Deployments"),
+    h("div", { key: "head", class: all.length > FEW || view.filter ? "head" : "head few" }, h("h2", { id: "deployments-title" }, "Deployments"),
       all.length > 0 && field("Filter", view, "filter", redraw, { id: "filter", type: "search", placeholder: "Name, domain or state" }),
       mayCreate() && h("a", { key: "new", class: "button main", href: "#/-/new" }, "New deployment")),
     !all.length && h("p", { key: "none" }, "None yet.", mayCreate() && marked(" Paste a compose file under New deployment, or run `jaco apply` beside it.")),
@@ -97,6 +98,8 @@ function certificates() {
 export function overview() {
   const load = recentLoad();
   const nodes = seesCluster() ? model.nodes.filter((one) => matches(one.node)) : [];
-  return [conditions(), deployments(load), nodes.length > 0 && h("section", { key: "nodes", "aria-labelledby": "nodes-title" },
-    h("h2", { id: "nodes-title" }, "Nodes"), nodeTable(nodes, load.value)), certificates()];
+  const [faults, passing, notes] = conditions();
+  return [faults, deployments(load), passing, nodes.length > 0 && h("section", { key: "nodes", "aria-labelledby": "nodes-title" },
+    h("h2", { id: "nodes-title" }, "Nodes"), nodeTable(nodes, load.value),
+    findDeployment(STATE) && h("p", { key: "state", class: "muted own" }, "The cluster's own state (" + STATE + "): ", protection(STATE))), certificates(), notes];
 }

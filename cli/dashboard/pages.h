@@ -10,4 +10,4 @@ extern const char pages_actions_js[], pages_app_js[], pages_changes_js[], pages_
 	pages_mask_js[], pages_model_js[], pages_nodes_js[], pages_overview_js[], pages_patch_js[],
 	pages_problems_js[], pages_range_js[], pages_run_js[], pages_secrets_js[], pages_shell_js[],
 	pages_sign_in_js[], pages_style_js[], pages_terminal_js[], pages_tokens_js[],
-	pages_words_js[];
+	pages_words_js[], pages_amend_js[], pages_marks_js[], pages_story_js[];

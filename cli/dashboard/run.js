@@ -2,7 +2,7 @@
 // Runs jaco(1) commands through `jaco dashboard`, which checks them against an allowlist (allowlist.c).
 
 const TOKEN = location.pathname.split("/")[1];
-const LOST = "The connection to the dashboard was lost.";
+export const LOST = "The connection to the dashboard was lost.";
 
 // An error whose message is meant for the user.
 export class Failure extends Error {}

@@ -16,7 +16,7 @@ async function readSecrets(name, signal) {
 
 function set(ref) {
   const values = { value: "" };
-  confirm({ title: "Set the secret " + ref, label: "Set", words: ["secret", "set", ref],
+  confirm({ title: "Set the secret " + ref, label: "Set", outcome: "The containers that use it are being replaced.", words: ["secret", "set", ref],
     effect: "Makes a new revision with this value, and replaces the containers that use the secret.",
     update: (draw) => ({ input: values.value, isReady: values.value !== "", fields: [
       field("New value", values, "value", draw, values.isLong ? { rows: 6 } : { type: "password", autocomplete: "new-password", autofocus: true }),

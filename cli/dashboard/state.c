@@ -91,6 +91,18 @@ static json_t *state_standby_data(const struct wire_standby_policy *standby)
 	return out;
 }
 
+/* The volumes and directories that @service mounts. */
+static json_t *state_data(const struct wire_service *service)
+{
+	json_t *out = json_array();
+
+	for (size_t i = 0; i < service->volumes.n; i++)
+		json_array_append_new(out, json_string(service->volumes.v[i]));
+	for (size_t i = 0; i < service->directories.n; i++)
+		json_array_append_new(out, json_string(service->directories.v[i]));
+	return out;
+}
+
 static json_t *state_service(const struct jaco_view *view, const struct wire_deployment *record,
 			     const struct wire_service *service, struct jaco_arena *arena)
 {
@@ -101,6 +113,11 @@ static json_t *state_service(const struct jaco_view *view, const struct wire_dep
 				service->stateful);
 
 	state_add_text(one, "image", service->image);
+	state_add_text(one, "port", service->expose.n ? service->expose.v[0] : NULL);
+	if (record->pushed)
+		json_object_set_new(one, "is_pushed", json_true());
+	if (service->stateful && !service->job)
+		json_object_set_new(one, "data", state_data(service));
 	if (service->standby)
 		json_object_set_new(one, "standby_data", state_standby_data(service->standby));
 	if (service->job && service->job->backup && jaco_str_starts(service->name, JACO_BACKUP_JOB))

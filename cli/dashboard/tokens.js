@@ -14,13 +14,13 @@ function showToken(said) {
   const token = /[0-9a-f]{64}/.exec(said)?.[0] || said;
   const copy = ({ target }) => navigator.clipboard.writeText(token).then(() => "Copied", () => "Click the token, then copy it")
     .then((text) => { target.textContent = text; });
-  return h("div", { key: "token" }, h("p", null, "This is the token. It is shown only now."), h("pre", { class: "output", "aria-label": "Token" }, secret(token)),
+  return h("div", { key: "token" }, h("pre", { class: "output", "aria-label": "Token" }, secret(token)),
     button("Copy", copy, { own: (element) => element.append("Copy") }));
 }
 
 function issue() {
-  const values = { name: "", rights: "", deployments: "", ttl: "30d" };
-  confirm({ title: "Issue a token", label: "Issue", result: showToken,
+  const values = { name: "", rights: "--read-only", deployments: "", ttl: "30d" };
+  confirm({ title: "Issue a token", label: "Issue", result: showToken, outcome: "The token is shown only now.",
     effect: "A token lets a person or a script use the cluster, on the command line and in the team's dashboard.",
     update: (draw) => ({ isReady: /^\w/.test(values.name.trim()),
       words: ["token", "issue", "--name", values.name.trim(), ...values.rights ? [values.rights] : [],
@@ -40,7 +40,7 @@ function cells(token) {
   return [token.identity, [RIGHTS[token.read_only ? "--read-only" : token.allow_privileged ? "--allow-privileged" : ""],
     h("small", null, token.deployments ? "only " + token.deployments.join(", ") : "the whole cluster")],
   wide([age(token.created), token.created_by && h("small", null, "by " + token.created_by)]), ended ? state(ended, "idle") : expires > 0 ? age(expires) : "never",
-  actions(!ended && mayManage() && button("Revoke", () => revoke(token.identity), { "aria-label": "Revoke " + token.identity }))];
+  actions(!ended && mayManage() && button("Revoke", () => revoke(token.identity), { class: "risky", "aria-label": "Revoke " + token.identity }))];
 }
 
 export const tokens = () => [h("div", { key: "head", class: "head" }, h("h2", null, "Tokens"), mayManage() && button("Issue a token", issue, { class: "main" })),

@@ -33,7 +33,8 @@ export function bytes(n) {
 
 export const rate = (n) => n > 0 && n < 0.1 ? "<0.1" : n >= 10000 ? round(n / 1000) + "k" : String(round(n));
 export const percent = (n) => rate(n) + " %";
-export const milliseconds = (n) => n >= 1000 ? round(n / 1000) + " s" : rate(n) + " ms";
+const SLOWEST_MS = 300000; // the ingress does not tell longer times apart (stats.c)
+export const milliseconds = (n) => n >= SLOWEST_MS ? "≥" + SLOWEST_MS / 1000 + " s" : n >= 1000 ? round(n / 1000) + " s" : rate(n) + " ms";
 
 // The lines of a container's last output (last_output.h), each where it was printed last.
 export const distinctLines = (text) => [...new Set(text.split(" | ").reverse())].reverse();

@@ -87,6 +87,18 @@ def chromium():
         yield page
 
 
+def devtools(page, command, **params):
+    return page.do("POST", "/goog/cdp/execute", cmd=command, params=params)
+
+
+def set_screen(page, width, height):
+    devtools(page, "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+
+
+def unfold(page, selector="details"):
+    page.run("document.querySelectorAll(arguments[0]).forEach((e) => { e.open = true; })", selector)
+
+
 def show(page, expected):
     wait_for(expected, lambda: expected in page.text())
 
@@ -134,6 +146,7 @@ def finish(page, button=None):
     if button:
         click(page, button)
     wait_for("the command to end", lambda: "Done." in dialog(page) or "This failed." in dialog(page))
+    unfold(page, "dialog details")
     said = dialog(page)
     assert "Done." in said, said
     click(page, "Close")

@@ -1,5 +1,6 @@
 # One libFuzzer target per parser, replayed over its corpus (suite fuzz-replay).  A line per target.
 fuzz_deps = {
+    'amend': [dep_cli],
     'compose': [dep_model],
     'dotenv': [dep_model],
     'interpolate': [dep_model],

@@ -15,12 +15,12 @@ import time
 
 import browser
 from lab import TOP, Refused, sh, wait_for
-from lab_dashboard import CLONE_NEWNET, click, dialog, fill, finish, labels, show, text_of
+from lab_dashboard import CLONE_NEWNET, click, devtools, dialog, fill, finish, labels, show, text_of, unfold
 
 PAGES = os.path.join(TOP, "cli", "dashboard")
 # The calls that open a dialog, draw a form or a field, or send something to the cluster.
 FORM_CALL = re.compile(r'(?<![\w.])(?<!function )'
-                       r'(?:(?:confirm|open|field|run|post)\(|h\("(?:form|input|select|textarea)")')
+                       r'(?:(?:amend|confirm|open|field|run|post)\(|h\("(?:form|input|select|textarea)")')
 HTML_FORMS = {"sign_in.html": 1}
 
 NAME, GUEST = "notes", "forms-guest"
@@ -39,14 +39,11 @@ COMPOSE = """services:
     environment:
       POSTGRES_PASSWORD: ${PASSWORD}
     secrets: [key]
-    volumes: ["db:/var/lib/postgresql/data"]
+    volumes: ["./db:/var/lib/postgresql/data"]
 secrets:
   key: {environment: KEY}
-volumes:
-  db:
 """
-SETTINGS = """backup: {databases: [db], schedule: "0 0 29 2 *"}
-jobs: [{name: greet, service: db, schedule: "0 0 29 2 *", command: [echo, greetings]}]
+SETTINGS = """jobs: [{name: greet, service: db, schedule: "0 0 29 2 *", command: [echo, greetings]}]
 services:
   - {name: web, rollout: {monitor: 1s}}
   - {name: db, rollout: {monitor: 1s}}
@@ -89,7 +86,7 @@ class Visit:
         wait_for(self.address, lambda: self.curl("https://%s/healthcheck" % self.address) == "OK")
 
     def devtools(self, command, **params):
-        return self.page.do("POST", "/goog/cdp/execute", cmd=command, params=params)
+        return devtools(self.page, command, **params)
 
     def go(self, place):
         """Without a reload, which would lose the record of the code that ran."""
@@ -113,7 +110,7 @@ class Visit:
         return self.submit(button)
 
     def unfold(self):
-        self.page.run("document.querySelectorAll('details').forEach((e) => { e.open = true; })")
+        unfold(self.page)
 
     def apply_plan(self):
         click(self.page, "Show plan")
@@ -154,6 +151,7 @@ def use_shell(visit):
 
 def back_up_and_restore(visit):
     ref, place = NAME + "/db", NAME + "/volumes"
+    visit.act(place, "Set up backups for " + ref, "Apply this plan")
     visit.act(place, "Back up " + ref, "Back up")
     visit.sql("insert into marks values (2)")
     visit.act(place, "Drill " + ref, "Run the drill")
@@ -163,8 +161,38 @@ def back_up_and_restore(visit):
     fill(visit.page, "Name of the new deployment", "copy")
     assert "--as copy" in dialog(visit.page)
     fill(visit.page, "Restore it", "here")
+    # the oldest, since the nightly one may have run meanwhile
+    fill(visit.page, "Backup", visit.get("backup", "list", ref)[-1]["id"])
     visit.submit("Restore")
     wait_for("the restored table", lambda: visit.sql("select sum(n) from marks") == "1")
+
+
+def delete_old_volume(visit):
+    old, = [row for row in visit.get("get", "volumes", NAME) if row["volume"] == "jaco_%s_db" % NAME]
+    click(visit.page, "Delete %s/db on %s" % (NAME, old["node"]))
+    click(visit.page, "I no longer need this data")
+    visit.submit("Delete")
+    wait_for("its end", lambda: old["volume"] not in [row["volume"] for row in visit.get("get", "volumes", NAME)])
+
+
+def add_domain_and_variable(visit):
+    address = "www." + visit.address
+    visit.world.point(address, visit.world.servers)
+    visit.go(NAME)
+    for opener, fields in ("Add domain", {"Domain": address}), ("Set variable of web", {"Name": "A", "Value": "b"}):
+        click(visit.page, opener)
+        for label, value in fields.items():
+            fill(visit.page, label, value)
+        click(visit.page, "Show plan")
+        visit.submit("Apply this plan")
+    wait_for("the variable", lambda: "A=b" in visit.jaco("exec", NAME + "/web", "--", "env").split())
+    wait_for(address, lambda: visit.curl("https://%s/healthcheck" % address) == "OK")
+    visit.running(NAME + "/web")
+
+
+def add_standby(visit):
+    visit.act(NAME + "/volumes", "Add a standby for %s/db" % NAME, "Apply this plan")
+    wait_for("the standby", lambda: visit.get("status", NAME)["standbys"][0]["state"] in ("current", "synchronous"))
 
 
 def run_job(visit):
@@ -227,7 +255,7 @@ def search(visit):
     wait_for("the download", lambda: "ready to accept" in sh("cat", "%s/%s.log" % (page.dir, NAME)))
     visit.go("-/events")
     fill(page, "Search", "rollback")
-    wait_for("the rollback", lambda: NAME in text_of(page, "table[aria-label=Events]"))
+    wait_for("the rollback", lambda: NAME in text_of(page, ".events"))
     click(page, "Other …")
     fill(page, "To", page.run("""
         const time = new Date(Date.now() - 7200000);
@@ -332,8 +360,9 @@ def sign_out_offline(visit):
     click(visit.page, "Close")
 
 
-STEPS = [issue_and_revoke, create, use_shell, back_up_and_restore, run_job, set_secret, edit_and_roll_back,
-         scale_and_restart, search, renew, promote, drain, stop_and_start, delete, sign_out_offline]
+STEPS = [issue_and_revoke, create, use_shell, back_up_and_restore, delete_old_volume, run_job, set_secret,
+         add_domain_and_variable, edit_and_roll_back, scale_and_restart, search, renew, promote, drain, stop_and_start,
+         add_standby, delete, sign_out_offline]
 
 
 def find_unreached(coverage):

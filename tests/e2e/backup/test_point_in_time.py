@@ -17,6 +17,7 @@ import lab
 import lab_backup
 from lab import wait_for
 from lab_cluster import Cluster
+from lab_dashboard import chromium, click, dialog, go, open_dashboard
 from lab_log import PATIENCE_S, Shop, format_time, now, parse_time
 from test_backup_storage import restic
 
@@ -70,6 +71,15 @@ def test_log_continues_after_a_restart_and_the_list_shows_the_release(shop):
     assert len(shop.spans()) == len(snapshots(shop, "shop/db:base")) == 1
     assert re.search(r"any time from .* to .*\n  .* revision 2", shop.by.do("backup", "list", "shop/db"))
     assert snapshots(shop, "shop/db") == []     # all that older versions look at
+
+
+def test_dashboard_lists_the_span_with_its_release(shop):
+    with open_dashboard("--root", shop.by.root) as address, chromium() as page:
+        go(page, address, "shop/volumes", "database")
+        click(page, "Restore shop/db")
+        wait_for("the span", lambda: re.search(
+            r"jaco backup restore shop/db --at TIME:\s+.*\d:\d\d to .*\d:\d\d\n(.*\n)?.*\d: revision 2", dialog(page)))
+        assert "no backup" not in dialog(page)      # it has no dump yet
 
 
 def test_drill_replays_the_log(shop):

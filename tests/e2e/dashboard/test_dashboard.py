@@ -4,15 +4,17 @@ import http.client
 import json
 import os
 import re
+import shlex
+import subprocess
 import urllib.parse
 import urllib.request
 
 import pytest
 
 import browser
-from lab import Host, wait_for, write_manifest
-from lab_dashboard import (chromium, click, dialog, fill, finish, go, labels, open_dashboard, show, text_of,
-                           token_options)
+from lab import JACO, Host, wait_for, write_manifest
+from lab_dashboard import (chromium, click, devtools, dialog, fill, finish, go, labels, open_dashboard, set_screen,
+                           show, text_of, token_options, unfold)
 
 WEB = """services:
   web:
@@ -31,13 +33,13 @@ CRASHING = """services:
 """
 SHOP = "deployment: shop\nacme: off\nroutes: [{domain: shop.localhost, service: web, port: 8080, tls: off}]\n"
 PASTED = """services:
-  cache: {image: "jaco/test:1", volumes: ["data:/data"]}
+  cache: {image: "jaco/test:1", volumes: ["./data:/data"]}
   app:
     image: jaco/test:1
     expose: [8080]
-    environment: {DB_PASSWORD: "${PASSWORD}"}
+    environment: ["DB_PASSWORD=${PASSWORD}"]
+    volumes: [{type: bind, source: ./data, target: /shared, read_only: true}]
     secrets: [key]
-volumes: {data: {}}
 secrets: {key: {content: first}}
 """
 OVERLAY = """deployment: hello
@@ -165,8 +167,10 @@ def test_overview_shows_faults_and_supports_keyboard_navigation(page, address, h
                 "return document.querySelector('.problems .details').textContent")))
         go(page, address, "shop", "shop-web-0")
         wait_for("a mark of the graphs", lambda: "shop/web is down" in text_of(page, ".marks"))
-        go(page, address, "shop/events", "apply by local:root")
-        show(page, "replica shop-web-0@n1")
+        go(page, address, "shop/events", "released revision 1 by local:root")
+        show(page, "shop-web-0 on n1: exited with status 1")
+        assert "replica shop-web-0@n1" not in page.text()
+        wait_for("the details", lambda: unfold(page) or "replica shop-web-0@n1" in page.text())
         assert "hunter2" not in page.text() and "lost-web-0" not in page.text()
         go(page, address, "", "2 problems")
     finally:
@@ -278,7 +282,8 @@ def test_a_job_runs_now_and_its_log_can_be_searched(page, address):
     go(page, address, "hello/jobs", "tidy")
     click(page, "Run now: hello/tidy")
     page.press(browser.ENTER)
-    assert "tidied three" in finish(page)
+    show(page, "hello/tidy has succeeded")
+    assert "tidied" not in dialog(page) and "tidied three" in finish(page)
     wait_for("its result", lambda: "succeeded" in page.text())
     go(page, address, "hello/logs", "tidied three")
     show(page, "listening")
@@ -287,6 +292,38 @@ def test_a_job_runs_now_and_its_log_can_be_searched(page, address):
     fill(page, "Search", "")
     click(page, "web")
     wait_for("only that service", lambda: "listening" in page.text() and "tidied" not in page.text())
+
+
+def test_a_run_is_one_event_and_a_mark_and_scripts_get_the_changes_as_before(page, address, host):
+    go(page, address, "hello/events", "tidy ran on n1")
+    assert "hello-tidy" not in page.text() and "web scaled from 2 to 3" in page.text()
+    go(page, address, "hello", "tidy ran on n1")
+    wait_for("its mark", lambda: page.run("return Boolean(document.querySelector('.mark.job'))"))
+    steps = "return document.querySelector('.plot svg svg').viewBox.baseVal.width"
+    assert page.run(steps) < 180
+    click(page, "3 h")
+    wait_for("the whole range", lambda: page.run(steps) >= 180)
+    words = ["events", "hello", "--since", "1h"]
+    on_terminal = subprocess.run(["script", "-qec", shlex.join([JACO, "--root", host.root, *words]), "/dev/null"],
+                                 stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True).stdout
+    assert re.search("hello/tidy +ran on n1", on_terminal) and "replica hello-tidy" not in on_terminal
+    for output in host.do(*words), host.do(*words, "-o", "json"):
+        assert "replica hello-tidy" in output and "ran on n1" not in output
+
+
+def test_planned_work_explains_only_faults_that_end_with_it_and_close_marks_merge(page, address):
+    def fault(minute, what):
+        return {"time": minute * 60000, "object": "deployment shop fault", "deployment": "shop", "what": what}
+
+    events = [fault(1, "early: why"), fault(11, "brief: why"), fault(11, "lasting: why"), fault(12, "ended: brief"),
+              fault(12, "ended: early"),
+              {"time": 13 * 60000, "began": 10 * 60000, "kind": "planned", "object": "node n2", "what": "back"},
+              fault(50, "ended: lasting")]
+    go(page, address, "", "hello")
+    assert page.run("""return Promise.all([import('./story.js'), import('./marks.js')]).then(([story, marks]) =>
+        marks.grouped(story.condense(story.rowsOf(arguments[0])), 3600000).map(
+            (group) => [group.kind, ...group.marks.map((one) => one.what)]))""", events) == [
+        ["fault", "early: why"], ["fault", "back", "lasting: why"]]
 
 
 def test_log_of_a_time_range_has_replaced_containers_and_can_be_downloaded(page, address, host, tmp_path):
@@ -392,8 +429,10 @@ def test_files_are_edited_planned_and_applied(page, address, host):
 def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address, host):
     go(page, address, "", "hello.localhost")
     click(page, "New deployment")
-    fill(page, "Compose file", PASTED.replace("data:/data", "./data:/data"))
-    show(page, "The file mounts ./data, but a pasted file has no directory")
+    fill(page, "Compose file", PASTED.replace("./data:/data", "./app.conf:/app.conf"))
+    fill(page, "Name", "notes")
+    click(page, "Show plan")
+    show(page, "./app.conf needs files that were not pasted")
     fill(page, "Compose file", PASTED)
     fill(page, "Name", "hello")
     show(page, "There is already a deployment hello")
@@ -406,6 +445,30 @@ def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address
     show(page, "2 of 2 replicas ready")
     wait_for("the route", lambda: host.http("notes.localhost")[0] == 200)
     assert host.get("get", "routes", "notes")[0]["service"] == "app"
+    host.do("exec", "notes/cache", "--", "touch", "/data/note")
+    assert "note" in host.do("exec", "notes/app", "--", "ls", "/shared")
+    wait_for("the volume", lambda: "jaco_notes_data" in host.do("volume", "list"))
+
+    click(page, "Add domain")
+    fill(page, "Domain", "http://more.localhost/")
+    click(page, "HTTPS, with an automatic certificate")
+    click(page, "Show plan")
+    show(page, "route more.localhost/")
+    assert "from Git" not in dialog(page)
+    finish(page, "Apply this plan")
+    wait_for("both routes", lambda: host.http("more.localhost")[0] == host.http("notes.localhost")[0] == 200)
+    click(page, "Set variable of app")
+    fill(page, "Name", "GREETING")
+    fill(page, "Value", 'a: "$b" #ü')
+    click(page, "Show plan")
+    finish(page, "Apply this plan")
+    wait_for("both variables", lambda: {'GREETING=a: "$b" #ü', "DB_PASSWORD=two words"} <= set(
+        host.do("exec", "notes/app", "--", "env").splitlines()))
+    assert host.do("exec", "notes/app", "--", "cat", "/run/secrets/key") == "first"
+    go(page, address, "notes/volumes", "not backed up")
+    click(page, "Set up backups for notes/data")
+    show(page, "jaco backup setup")
+    go(page, address, "notes", "notes-cache-0")
 
     click(page, "Scale cache")
     fill(page, "Replicas", "2")
@@ -433,6 +496,7 @@ def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address
     finish(page, "Set")
     wait_for("the new value", lambda: host.do("exec", "notes/app", "--", "cat", "/run/secrets/key") == "second")
 
+    go(page, address, "notes", "notes-cache-0")
     click(page, "Delete")
     assert "Delete" not in labels(page, "dialog :enabled")
     fill(page, "To confirm, type notes", "notes")
@@ -446,10 +510,11 @@ def test_issued_tokens_show_only_what_they_may_use_until_revoked(page, address, 
                               "deployment: other\n"))
     tokens = {}
     go(page, address, "-/tokens", "bootstrap")
-    for name, label, value in (("ann", "Only these deployments", "hello"), ("bob", "Rights", "--read-only")):
+    for name, fields in ("ann", {"Only these deployments": "hello", "Rights": ""}), ("bob", {}):
         click(page, "Issue a token")
         fill(page, "Name", name)
-        fill(page, label, value)
+        for label, value in fields.items():
+            fill(page, label, value)
         click(page, "Issue")
         click(page, "Show the hidden value")
         tokens[name] = re.search("[0-9a-f]{64}", finish(page))[0]
@@ -467,7 +532,7 @@ def test_issued_tokens_show_only_what_they_may_use_until_revoked(page, address, 
             show(page, expected)
             assert text_of(page, "#user") == "bob (read-only)"
             assert not [label for label in labels(page, "button, a.button") if not re.match(
-                r"Open|Logs|Changes|Last runs|Show the hidden|Sign out|\d+ [hd]$|Other", label)], place
+                r"Open|Logs|Changes|Last runs|Show the hidden|Sign out|\d+ [hd]$|Other|Auto", label)], place
     go(page, address, "-/tokens", "bootstrap")
     click(page, "Revoke bob")
     finish(page, "Revoke")
@@ -477,17 +542,19 @@ def test_issued_tokens_show_only_what_they_may_use_until_revoked(page, address, 
 
 
 def test_page_loads_less_than_250_kb_and_fits_a_phone(page, address):
-    page.do("POST", "/goog/cdp/execute", cmd="Emulation.setDeviceMetricsOverride",
-            params={"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": False})
+    set_screen(page, 390, 800)
     try:
         go(page, address, "", "hello.localhost")
         for place, expected in (("", "hello.localhost"), ("hello", "CPU, of one processor"),
-                                ("hello/events", "rollout hello/web")):
+                                ("hello/events", "released revision"), ("hello/logs", "listening")):
             page.open(address + "#/" + place)
             show(page, expected)
             assert page.run("return document.documentElement.scrollWidth") <= 390, place
+        assert page.run("return document.querySelector('.log').getBoundingClientRect().top") < 200
+        click(page, "Options")
+        click(page, "1 h")
     finally:
-        page.do("POST", "/goog/cdp/execute", cmd="Emulation.clearDeviceMetricsOverride", params={})
+        devtools(page, "Emulation.clearDeviceMetricsOverride")
     assert 50000 < page.run("return performance.getEntries().filter(e => /\\.(js|css)$/.test(e.name))"
                             ".reduce((sum, e) => sum + e.decodedBodySize, 0)") < 250000
 

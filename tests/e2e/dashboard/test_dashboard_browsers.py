@@ -75,7 +75,7 @@ def act(page, name, *keys):
     page.press(*keys)
     enter(page, "the command", "document.querySelector('dialog [aria-label=Output]') !== null")
     wait_for("the end of " + name, lambda: re.search(r"\n(Done|This failed)\.", page.text()))
-    said = page.run("return document.querySelector('dialog').innerText")
+    said = page.run("return document.querySelector('dialog').textContent")
     assert "Done." in said, said
     enter(page, "its end", "document.querySelector('dialog') === null")
     assert page.run("return document.activeElement.closest('main') !== null"), "Tab continues in the page"
@@ -113,7 +113,7 @@ def test_firefox_draws_every_page_and_a_held_enter_key_does_not_confirm_a_dialog
     page = browser.Firefox()
     try:
         for place, expected in (("hello", "Response time"), ("hello/logs", "listening"), ("-/new", "Compose file"),
-                                ("hello/events", "replica hello-web-0"), ("-/nodes", "CPU, of all processors")):
+                                ("hello/events", "released revision"), ("-/nodes", "CPU, of all processors")):
             page.open(address + "#/" + place)
             show(page, expected)
         wait_for("the page", lambda: "Cordon" in page.text())

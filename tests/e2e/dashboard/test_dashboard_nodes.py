@@ -10,8 +10,7 @@ import pytest
 from lab import JACO, wait_for, write_manifest
 from lab_backup import make_image
 from lab_cluster import Cluster
-from lab_dashboard import (chromium, click, dialog, finish, go, open_dashboard, show, ssh_environment, text_of,
-                           token_options)
+from lab_dashboard import chromium, click, dialog, finish, go, open_dashboard, ssh_environment, text_of, token_options
 
 pytestmark = pytest.mark.newer_engine
 
@@ -121,19 +120,31 @@ def test_volume_is_listed_with_its_size_backed_up_and_restored(cluster, page, ad
     click(page, "Restore shop/files")
     assert "restored on n2" in finish(page, "Restore")
     wait_for("the old file", lambda: run("cat /data/note") == "saved\n")
-    show(page, "not in use")
+    click(page, "Delete shop/files on n2")
+    click(page, "I no longer need this data")
+    finish(page, "Delete")
+    wait_for("only the restored volume", lambda: len(cluster.n1.get("get", "volumes", "shop")) == 1)
+    assert run("cat /data/note") == "saved\n"
+    go(page, address, "shop/events", "files restored from a backup on n2")
+    go(page, address, "", "not backed up")
+    assert re.fullmatch(r"(?s)blog.*not backed up.*shop.*backed up \d+ \w+ ago\s+no standby\s*", text_of(page, "tbody"))
+    assert "jaco-backup" not in text_of(page, "tbody")
 
 
-def test_standby_is_listed_and_promoted(cluster, page, address):
+def test_standby_is_added_and_promoted_and_backups_are_set_up(cluster, page, address):
     n1 = cluster.n1
-    overlay = "deployment: blog\nservices: [{name: web, standby: true}]\n"
-    n1.do("apply", "--no-wait", write_manifest(n1, "blog", COMPOSE, overlay))
-    go(page, address, "blog/volumes", "not backed up")
+    go(page, address, "blog/volumes", "no standby")
+    click(page, "Add a standby for blog/files")
+    finish(page, "Apply this plan")
     wait_for("the standby", lambda: re.search(r"current\s+on n2", page.text()))
     wait_for("no row for the copy", lambda: page.run("return document.querySelectorAll('tbody tr').length") == 1)
     click(page, "Promote blog/web")
     wait_for("the plan", lambda: "would move from n1 to n2, and would lose nothing" in dialog(page))
     assert "blog/web is now on n2" in finish(page, "Promote")
+    click(page, "Set up backups for blog/files")
+    finish(page, "Apply this plan")
+    n1.do("backup", "run", "blog/files")
+    go(page, address, "blog/events", "the standby on n2 took over from n1")
     n1.delete("blog")
 
 
@@ -192,12 +203,12 @@ def test_graphs_show_the_other_nodes_and_name_the_one_that_is_down(cluster, page
     go(page, address, "shop", "The graphs lack what n2 recorded")
     wait_for("the rest", lambda: re.search(r"web [\d.]+ [KM]B", text_of(page, "[aria-label=Memory]")))
     assert "errors (5xx)" in page.text()
-    show(page, "Revision 1 by local:root")
+    wait_for("its marks", lambda: text_of(page, ".marks"))
 
 
 def test_data_of_a_removed_node_is_a_fault_and_its_standby_can_be_promoted(cluster, wiki, page, address):
     n1 = cluster.n1
-    recorded_faults = "table[aria-label=Events]"
+    recorded_faults = ".events"
     cluster.n2.stop()
     cluster.wait_state("n2", "unreachable")
     n1.do("node", "remove", "n2", "--force")

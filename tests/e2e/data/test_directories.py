@@ -13,6 +13,7 @@ import pytest
 import lab_backup
 import lab_cluster
 from lab import COMMAND_S, JACO, sh, wait_for
+from lab_dashboard import chromium, click, finish, go, open_dashboard, show
 
 FLEET = str(pathlib.Path(__file__).parents[3] / "cli" / "fleet")
 IMAGE = {"image": "jaco/test:1", "stop_signal": "KILL"}
@@ -134,6 +135,12 @@ def test_pushed_directory_is_backed_up_and_restored():
         data = laptop.repository + "/tree/data"
         pathlib.Path(data, "post").write_text("hello")
         container, = host.containers(jaco__replica_id="blog-app-0")
+        with open_dashboard("--root", host.root) as address, chromium() as page:
+            go(page, address, "blog/volumes", "not backed up")
+            click(page, "Set up backups for blog/" + data)
+            show(page, "blog is deployed from Git")
+            finish(page, "Apply this plan")
+            go(page, address, "blog/manifest", "blog is deployed from Git")
 
         laptop.describe(services, backup={"volumes": ["./src"]})
         assert "./src has committed files" in laptop.push(status=1)

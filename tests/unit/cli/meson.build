@@ -1,4 +1,4 @@
-foreach t : ['allowlist', 'load_table']
+foreach t : ['allowlist', 'amend', 'load_table', 'summary']
     test('cli ' + t, executable('test_cli_' + t, 'test_' + t + '.c',
          dependencies: [dep_cli, dep_cmocka]), suite: 'unit')
 endforeach
