@@ -32,7 +32,7 @@ def test_directories_of_a_pasted_file_become_volumes(work):
     assert "the mount of ./a/b is inside another mounted directory" in paste("./a:/a", "./a/b:/b").stderr
     for mount in "./html:/html:ro", "./app.conf:/app.conf", ".:/code":
         r = paste(mount)
-        assert r.returncode == 65 and "needs files that were not pasted" in r.stderr
+        assert r.returncode == 65 and "needs files that were not pasted" in r.stderr and "/pasted" not in r.stderr
         assert "use a named volume or a config with content:, or run jaco apply beside the file" in r.stderr
 
 

@@ -634,7 +634,8 @@ void jaco_client_fold_mounts(struct jaco_client *client, struct jaco_yaml_node *
 	fold_all(&folding, services, fold_reader);
 	fold_all(&folding, services, fold_writer);
 	jaco_client_seed_directories(client);
-	fold_all(&folding, services, fold_rest);
+	if (!client->options->has_no_directory || !client->findings->n_errors)
+		fold_all(&folding, services, fold_rest);
 	jaco_vars_fini(&folding.told);
 	jaco_vars_fini(&folding.obstacles);
 }
