@@ -65,20 +65,41 @@ struct wire_strs jaco_neighbours_list_names(const struct wire_deployment *deploy
 	return names;
 }
 
+static bool neighbours_has_name(const struct wire_service *service,
+				const struct wire_network *membership, const char *name)
+{
+	bool is_own = jaco_str_eq_nocase(service->name, name);
+
+	for (size_t i = 0; i < service->networks.n; i++) {
+		const struct wire_service_network *link = &service->networks.v[i];
+
+		if (membership && !jaco_str_eq(link->name, membership->name))
+			continue;
+		if (is_own || wire_strs_has(&link->aliases, name))
+			return true;
+	}
+	return is_own && !membership;
+}
+
+const struct wire_service *jaco_neighbours_find_service(const struct wire_deployment *deployment,
+							const char *network, const char *name)
+{
+	const struct wire_network *membership =
+		network ? jaco_neighbours_find_membership(deployment, network) : NULL;
+
+	for (size_t i = 0; (membership || !network) && i < deployment->services.n; i++)
+		if (!deployment->services.v[i].job &&
+		    neighbours_has_name(&deployment->services.v[i], membership, name))
+			return &deployment->services.v[i];
+	return NULL;
+}
+
 static bool neighbours_claims(const struct wire_deployment *deployment,
 			      const struct wire_network *membership, const char *name)
 {
-	if (strchr(name, '.') || !jaco_short_name_may_own(name, deployment->name, membership->copy))
-		return false;
-	for (size_t i = 0; i < deployment->services.n; i++) {
-		const struct wire_service *service = &deployment->services.v[i];
-		const struct wire_service_network *link = neighbours_find_link(service, membership);
-
-		if (link &&
-		    (jaco_str_eq(service->name, name) || wire_strs_has(&link->aliases, name)))
-			return true;
-	}
-	return false;
+	return !strchr(name, '.') &&
+	       jaco_short_name_may_own(name, deployment->name, membership->copy) &&
+	       jaco_neighbours_find_service(deployment, membership->shared, name);
 }
 
 const char *jaco_neighbours_find_owner(const struct jaco_neighbours *others,

@@ -19,6 +19,11 @@ const struct wire_network *jaco_neighbours_find_membership(const struct wire_dep
 struct wire_strs jaco_neighbours_list_names(const struct wire_deployment *deployment,
 					    const char *network, struct jaco_arena *arena);
 
+/* The service of @deployment that has the name or alias @name in the shared @network or, if that is
+ * NULL, in any of its networks.  NULL: none. */
+const struct wire_service *jaco_neighbours_find_service(const struct wire_deployment *deployment,
+							const char *network, const char *name);
+
 /* Which of @others and @own, which may be NULL, owns the short @name in @network; NULL: none. */
 const char *jaco_neighbours_find_owner(const struct jaco_neighbours *others,
 				       const struct wire_deployment *own, const char *network,

@@ -11,6 +11,7 @@
 #include "daemons/raftd/deploy/upgrade.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/removed_names.h"
 #include "libjaco/wire/records.h"
 
 static const char *commit_author(const struct apply *apply)
@@ -133,6 +134,8 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	if (apply->had_old && inherit_revision(apply, deployment, &txn, err) < 0)
 		return -(int)err->code;
 	sharing_put(&apply->sharing, deployment, &txn);
+	if (apply->had_old && !apply->is_born)
+		jaco_removed_names_update(deployment, &apply->old, call->arena);
 	answer->revision = deployment->revision;
 	certificate_put(&txn, deployment, &apply->old);
 	draft_replace(&txn, key, apply->old_revision, &wire_deployment_desc, deployment);
