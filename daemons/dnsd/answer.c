@@ -387,6 +387,8 @@ static enum answer_verdict answer_name(const struct answer_from *from, bool is_t
 		return answer_other(&request, &reply, answer);
 	exists = request.entry || request.service.port != 0 || request.service.is_parent;
 	answer->rcode = exists ? PACKET_NOERROR : PACKET_NXDOMAIN;
+	answer->is_vacant =
+		request.entry && request.entry->kind == ZONE_ADDRESSES && request.entry->a.n == 0;
 	packet_reply_header(msg, answer->rcode, true, 1);
 	if (request.entry)
 		put_known(&reply, &request);
@@ -405,6 +407,7 @@ enum answer_verdict answer_query(const struct answer_from *from, bool is_tcp, ui
 
 	answer->n = 0;
 	answer->resolver = 0;
+	answer->is_vacant = false;
 	answer->rcode = PACKET_NOERROR;
 	switch (packet_parse(msg, n, &answer->query)) {
 	case PACKET_SILENT:

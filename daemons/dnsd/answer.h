@@ -36,6 +36,7 @@ struct answer {
 	size_t n;                  /* reply bytes */
 	unsigned resolver;         /* FORWARD: whose servers, as zone_resolver() says */
 	enum packet_rcode rcode;
+	bool is_vacant; /* REPLY: the name is a service's, which has no address now */
 };
 
 /*

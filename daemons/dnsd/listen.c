@@ -161,8 +161,8 @@ static void take_query(struct listener *listener, size_t i, size_t *n_out)
 	case ANSWER_REPLY:
 		set->stats->local++;
 		set->stats->rcodes[answer.rcode]++;
-		if (answer.rcode == PACKET_NXDOMAIN)
-			stats_unknown(set->stats, &from, msg);
+		if (answer.rcode == PACKET_NXDOMAIN || answer.is_vacant)
+			stats_unknown(set->stats, &from, msg, answer.is_vacant);
 		queue_reply(batch, n_out, i, answer.n);
 		return;
 	case ANSWER_DROP:

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/nets.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/model/ip6.h"
@@ -232,6 +233,8 @@ static void set_status(struct live *live, bool is_live, size_t n_wanted, struct 
 static void live_list_unknown(struct live *live, struct wire_obs_dns *out)
 {
 	int64_t now_ms = jaco_time_now().ns / JACO_MS;
+	/* rounded, so that jitter does not change the record */
+	int64_t offset_ms = (jaco_time_wall_ms() - now_ms) / 1000 * 1000;
 	char address[JACO_IPV4_TEXT_BYTES];
 
 	out->unknown.v = jaco_arena_alloc_n(&live->arena, UNKNOWN_MAX, sizeof(*out->unknown.v));
@@ -244,7 +247,15 @@ static void live_list_unknown(struct live *live, struct wire_obs_dns *out)
 		out->unknown.v[out->unknown.n++] = (struct wire_unknown_name){
 			.deployment = entry->deployment,
 			.address = jaco_arena_strdup(&live->arena, address),
-			.name = entry->name};
+			.name = entry->name,
+			.exists = entry->exists,
+			.repeated = entry->rounds == UNKNOWN_ROUNDS
+					    ? (uint64_t)(entry->round_ms + offset_ms)
+					    : 0,
+			.deleted = deleted_find(
+				&live->deleted,
+				jaco_keys_find_deployment(&live->daemon->view, entry->deployment),
+				entry->name)};
 	}
 }
 
@@ -291,6 +302,16 @@ void live_on_view(struct jaco_view *view, void *ctx)
 		jaco_timer_arm(&live->hold, DNSD_RETRY_MS);
 	else if (scopes.hold_ms > 0)
 		jaco_timer_arm(&live->hold, scopes.hold_ms);
+}
+
+void live_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+	       const struct jaco_view_entry *after)
+{
+	struct live *live = JACO_CONTAINER_OF(view, struct jaco_daemon, view)->self;
+
+	if (live && !after && before->desc == &wire_deployment_desc)
+		deleted_add(&live->deleted, before->msg);
+	jaco_view_sift(view, before, after);
 }
 
 void live_metrics(void *self, struct jaco_buf *out)

@@ -4,6 +4,7 @@
  * gateways. */
 #pragma once
 
+#include "daemons/dnsd/deleted.h"
 #include "daemons/dnsd/dnsd.h"
 #include "daemons/dnsd/parts.h"
 #include "libjaco/daemon/daemon.h"
@@ -14,6 +15,7 @@ struct live {
 	struct parts parts;
 	struct jaco_timer hold; /* until a held replica must go */
 	struct jaco_timer unknown; /* until new unknown names are published */
+	struct deleted deleted;
 	struct jaco_arena arena;
 	bool has_table; /* false: all tables must be built again */
 	uint32_t n_snapshots; /* of the view; a new one may be of another cluster, with its pool */
@@ -32,6 +34,8 @@ void live_close(struct live *live);
 void live_on_view(struct jaco_view *view, void *ctx);
 
 /* Hooks of the daemon's specification. */
+void live_sift(struct jaco_view *view, const struct jaco_view_entry *before,
+	       const struct jaco_view_entry *after);
 void live_metrics(void *self, struct jaco_buf *out);
 void live_reloaded(void *self);
 void live_fault(void *self, struct jaco_err *out);

@@ -37,6 +37,7 @@ static const struct jaco_daemon_spec dnsd_spec = {
 	.summary = "Answers names inside each network and forwards all others.",
 	.role = ROLE_DNSD,
 	.topics = dnsd_topics,
+	.sift = live_sift,
 	.trim = dnsd_trim,
 	.debounce_ms = 20,
 	.caps = JACO_CAP_NET_BIND_SERVICE,

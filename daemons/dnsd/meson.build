@@ -8,7 +8,8 @@ dep_dnsd_pure = declare_dependency(link_with: libdnsd_pure,
 libdnsd = static_library('dnsd',
     files('alone.c', 'dnsd.c', 'forward.c', 'listen.c', 'live.c', 'parts.c', 'scopes.c', 'standalone.c',
           'stats.c', 'tcp.c', 'upstreams.c'),
-    dependencies: [dep_jaco, dep_dnsd_pure])
-dep_dnsd = declare_dependency(link_with: libdnsd, dependencies: [dep_jaco, dep_dnsd_pure])
+    files('deleted.c'),
+    dependencies: [dep_rules, dep_dnsd_pure])
+dep_dnsd = declare_dependency(link_with: libdnsd, dependencies: [dep_rules, dep_dnsd_pure])
 daemon_programs += executable('jaco-dnsd', build_version, files('main.c'), dependencies: dep_dnsd, install: true,
     install_dir: libexecdir)

@@ -96,10 +96,11 @@ void stats_render(const struct stats *stats, struct jaco_buf *out)
 	put_histogram(stats, out);
 }
 
-void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg)
+void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg,
+		   bool exists)
 {
 	if (stats->on_unknown && from->zone &&
 	    unknown_add(&stats->unknown, zone_deployment(from->zone), from->source,
-			msg + PACKET_HEADER_BYTES, jaco_time_now().ns / JACO_MS))
+			msg + PACKET_HEADER_BYTES, exists, jaco_time_now().ns / JACO_MS))
 		stats->on_unknown(stats->ctx);
 }

@@ -26,12 +26,13 @@ struct stats {
 	uint64_t latency[STATS_BUCKETS];   /* counts by bucket, the last is beyond all bounds */
 	uint64_t latency_ns;
 	struct unknown unknown;
-	void (*on_unknown)(void *ctx); /* it has a new entry; NULL: none are kept */
+	void (*on_unknown)(void *ctx); /* it has changed; NULL: none are kept */
 	void *ctx;
 };
 
-/* The query in @msg got NXDOMAIN from our own zones. */
-void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg);
+/* The query in @msg got no address from our own zones.  @exists: a service has the name. */
+void stats_unknown(struct stats *stats, const struct answer_from *from, const uint8_t *msg,
+		   bool exists);
 
 /* @n queries took @ns each. */
 void stats_latency(struct stats *stats, int64_t ns, uint64_t n);

@@ -195,8 +195,8 @@ static void conn_answer(struct conn *conn, size_t n)
 	switch (answer_query(&from, true, &pool->prng, msg, n, PACKET_MAX, &answer)) {
 	case ANSWER_REPLY:
 		pool->stats->local++;
-		if (answer.rcode == PACKET_NXDOMAIN)
-			stats_unknown(pool->stats, &from, msg);
+		if (answer.rcode == PACKET_NXDOMAIN || answer.is_vacant)
+			stats_unknown(pool->stats, &from, msg, answer.is_vacant);
 		conn_put(conn, msg, answer.n, answer.rcode);
 		break;
 	case ANSWER_DROP:
