@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	procfs_add_listeners(&listeners, text);
 	for (size_t i = 0; i < listeners.n; i++)
 		JACO_ASSERT(strchr(listeners.v[i], ':'));
+	procfs_add_port(&(struct procfs_port){.is_open = false}, text, size % 2, 8080);
 	(void)procfs_find_mount(text, "/data", &mount);
 	jaco_free(text);
 	return 0;

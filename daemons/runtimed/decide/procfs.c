@@ -91,6 +91,40 @@ static bool procfs_is_loopback(const char *address)
 	return jaco_str_starts(address, "127.") || jaco_str_starts(address, "[::1]");
 }
 
+/* "00000000:00000A00": the second number. */
+static uint32_t procfs_parse_queue(char *word)
+{
+	uint8_t raw[4];
+
+	for (char *at = word; *at; at++)
+		*at = jaco_ascii_lower(*at);
+	if (strlen(word) != 17 || !jaco_hex_decode(word + 9, raw, sizeof(raw)))
+		return 0;
+	return (uint32_t)raw[0] << 24 | (uint32_t)raw[1] << 16 | (uint32_t)raw[2] << 8 | raw[3];
+}
+
+void procfs_add_port(struct procfs_port *sum, const char *text, bool is_udp, unsigned port)
+{
+	char word[WORD_BYTES], host[JACO_NETMATCH_TEXT_BYTES];
+
+	for (const char *end; (end = strchr(text, '\n')); text = end + 1) {
+		struct jaco_netmatch_ip ip;
+		uint64_t drops;
+		unsigned own;
+
+		if ((!is_udp && !jaco_str_eq(procfs_word(text, 3, word), STATE_LISTEN)) ||
+		    !procfs_parse_address(procfs_word(text, 1, word), &ip, &own) || own != port)
+			continue;
+		host[jaco_netmatch_ip_render(host, &ip)] = '\0';
+		if (procfs_is_loopback(host) || jaco_str_eq(host, "::1"))
+			continue;
+		sum->is_open = true;
+		sum->backlog += procfs_parse_queue(procfs_word(text, 4, word));
+		if (is_udp && jaco_str_to_u64(procfs_word(text, 12, word), UINT32_MAX, &drops))
+			sum->drops += drops;
+	}
+}
+
 enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
 					char *out, size_t size)
 {

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "libjaco/model/faults.h"
 
@@ -26,6 +27,16 @@ void procfs_add_listeners(struct procfs_listeners *listeners, const char *text);
  * sockets do not explain it. */
 enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
 					char *out, size_t size);
+
+/* The sum of the sockets that receive from other hosts on one port. */
+struct procfs_port {
+	bool is_open;
+	uint64_t backlog; /* connections that wait; for UDP, bytes that wait */
+	uint64_t drops;   /* of datagrams */
+};
+
+/* Add the sockets of @port in @text, from net/tcp and net/tcp6, or net/udp and net/udp6. */
+void procfs_add_port(struct procfs_port *sum, const char *text, bool is_udp, unsigned port);
 
 struct procfs_mount {
 	bool is_read_only; /* the mount or its file system */

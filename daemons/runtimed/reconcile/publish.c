@@ -10,6 +10,7 @@
 #include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/cgroup.h"
 #include "daemons/runtimed/slot/diagnose.h"
+#include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "libjaco/base/str.h"
 #include "libjaco/wire/faults.h"
@@ -107,6 +108,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		gen->retry_at = (uint64_t)(jaco_time_wall_ms() + r->reason.retry_ms - now + 500) /
 				1000 * 1000;
 	fill_addresses(slot, a, gen);
+	port_watch_fill(slot, gen);
 	gen->fault = publish_fault(slot, a);
 	if (!slot->has_container)
 		return;

@@ -4,6 +4,7 @@
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
 #include "daemons/runtimed/reconcile/reconcile.h"
 #include "daemons/runtimed/session/feed.h"
+#include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
 
@@ -568,6 +569,7 @@ static void reconcile_visit(struct slot *slot, const struct gate_state *gate, in
 		return; /* @slot has ended */
 	wake = JACO_MIN(wake, fence_check(slot, now));
 	watchdog_check(slot, now);
+	port_watch_check(slot);
 	wake = JACO_MIN(wake, diagnose_check(slot, now));
 	wake = JACO_MIN(wake, follow_check(slot, now));
 	if (slot->has_health_begun && !slot->probe && slot->r.health.next_ms > now)

@@ -68,6 +68,23 @@ static bool diagnose_read_listeners(const struct slot *slot, struct procfs_liste
 	return ipv4 && !out->has_more;
 }
 
+char *diagnose_read_sockets(const struct slot *slot, bool is_udp)
+{
+	jaco_auto(jaco_ptr) char *ipv4 = diagnose_read(slot, is_udp ? "net/udp" : "net/tcp");
+	jaco_auto(jaco_ptr) char *ipv6 = diagnose_read(slot, is_udp ? "net/udp6" : "net/tcp6");
+	size_t size;
+	char *both;
+
+	if (!ipv4 || !diagnose_has_process(slot))
+		return NULL;
+	size = strlen(ipv4) + (ipv6 ? strlen(ipv6) : 0) + 2;
+	if (is_udp && size > FILE_BYTES)
+		return NULL;
+	both = jaco_alloc(size);
+	(void)jaco_str_format(both, size, "%s\n%s", ipv4, ipv6 ? ipv6 : "");
+	return both;
+}
+
 enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size)
 {
 	struct procfs_listeners listeners;

@@ -17,5 +17,9 @@ struct wire_diagnosis *diagnose_findings(const struct slot *slot);
 /* A probe of @port failed: write what the container listens on instead.  NONE: nothing to say. */
 enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *out, size_t size);
 
+/* The container's TCP or UDP sockets of both families, as proc(5) lists them, for jaco_free().
+ * NULL if they cannot be read, or some that receive may be missing. */
+char *diagnose_read_sockets(const struct slot *slot, bool is_udp);
+
 /* Drop the findings, and cancel what is in progress. */
 void diagnose_end(struct slot *slot);

@@ -12,6 +12,7 @@
 #include "daemons/runtimed/slot/diagnose.h"
 #include "daemons/runtimed/slot/hooks.h"
 #include "daemons/runtimed/slot/memory.h"
+#include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/probe.h"
 #include "libjaco/base/mem.h"
@@ -62,6 +63,7 @@ static void slot_cancel_all(struct slot *slot)
 	probe_cancel(slot);
 	hooks_cancel(slot);
 	diagnose_end(slot);
+	port_watch_end(slot);
 	engine_cancel(slot->call);
 	engine_cancel(slot->inspect);
 	engine_cancel(slot->output_call);

@@ -14,6 +14,7 @@
 
 struct diagnose;
 struct once;
+struct port_watch;
 struct probe;
 
 #define SLOT_GROUP_BYTES 256
@@ -175,6 +176,7 @@ struct slot {
 	struct probe *probe;
 	struct jaco_timer probe_timer;
 	struct diagnose *diagnose; /* diagnose.h; NULL: its requests do not fail */
+	struct port_watch *port_watch; /* port_watch.h; NULL: it has no ports */
 	uint64_t logged_ns; /* wall: log lines up to here were sent to otlp_endpoint; 0: disabled */
 	struct slot_hooks hooks;
 	struct slot_expected expected;
