@@ -536,6 +536,13 @@ static bool is_shut_out(struct doctor *doctor, const char *who, const char *port
 			       jaco_arena_printf(arena, "the host's firewall cannot be checked: %s",
 						 err.text),
 			       NULL);
+	else if (!*out_answer->closed && *out_answer->partly)
+		*out_row = row("ok",
+			       jaco_arena_printf(arena,
+						 "the host's firewall allows %s only from some "
+						 "interfaces or addresses",
+						 out_answer->partly),
+			       NULL);
 	else if (!*out_answer->closed)
 		*out_row = row("ok", jaco_arena_printf(arena, "the host's firewall allows %s", who),
 			       NULL);

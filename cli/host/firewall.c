@@ -72,6 +72,10 @@ static void firewall_parse_line(struct firewall_answer *answer, char *line,
 {
 	char *state = strchr(line, ' '), *remedy = strstr(line, ": ");
 
+	if (state && jaco_str_starts(state, " partly "))
+		answer->partly =
+			jaco_arena_printf(arena, "%s%s%.*s", answer->partly,
+					  *answer->partly ? ", " : "", (int)(state - line), line);
 	if (!state || !remedy || !jaco_str_starts(state, " closed "))
 		return;
 	*state = *remedy = '\0';
@@ -88,7 +92,7 @@ int firewall_probe(const char *ports, struct jaco_arena *arena, struct firewall_
 	char path[4096], *save = NULL;
 	const char *const argv[] = {path, "--knock", ports, NULL};
 
-	*out = (struct firewall_answer){"", "", ""};
+	*out = (struct firewall_answer){"", "", "", ""};
 	if (supervise_find_binary(NULL, "fwd-nft", path, err) < 0 ||
 	    firewall_run_command(argv, &output, err) < 0)
 		return -(int)err->code;

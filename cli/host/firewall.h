@@ -11,6 +11,7 @@ struct firewall_answer {
 	const char *closed; /* "tcp/80, tcp/443"; "" if all are open */
 	const char *by;     /* the chain that drops them: "ip filter INPUT" */
 	const char *remedy; /* a shell command that opens them */
+	const char *partly; /* like closed: those that only some sources may reach */
 };
 
 /* The ingress and cluster ports, in the format of firewall_probe().  The API port is omitted: only

@@ -37,8 +37,8 @@
 /* ---- what is told ---- */
 
 /* Room for @monitor->n_ports of them in @out; texts in @arena. */
-static size_t list_closed(const struct port_monitor *monitor, struct wire_port_problem *out,
-			  struct jaco_arena *arena)
+static size_t list_closed(const struct port_monitor *monitor, bool is_limited,
+			  struct wire_port_problem *out, struct jaco_arena *arena)
 {
 	size_t n = 0;
 
@@ -46,11 +46,13 @@ static size_t list_closed(const struct port_monitor *monitor, struct wire_port_p
 		const struct probed_port *port = &monitor->ports[i];
 		struct jaco_err why;
 
-		if (!port->is_closed || port->is_partly)
+		if (is_limited ? !port->is_limited || port->is_for_nodes
+			       : !port->is_closed || port->is_partly)
 			continue;
-		(void)jaco_faults_set(&why, JACO_FAULTS_PORT_DROPPED,
-				      JACO_VALUES("chain", port->by.chain, "table", port->by.table,
-						  "script", port->remedy));
+		(void)jaco_faults_set(
+			&why, is_limited ? JACO_FAULTS_PORT_LIMITED : JACO_FAULTS_PORT_DROPPED,
+			JACO_VALUES("chain", port->by.chain, "table", port->by.table, "script",
+				    port->remedy));
 		out[n] = (struct wire_port_problem){
 			.port = port->port,
 			.last = port->more ? (uint32_t)port->port + port->more : 0,
@@ -66,7 +68,7 @@ static size_t list_closed(const struct port_monitor *monitor, struct wire_port_p
 static void publish(struct fwd *fwd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct wire_port_problem closed[PORT_PROBE_MAX];
+	struct wire_port_problem closed[PORT_PROBE_MAX], limited[PORT_PROBE_MAX];
 	struct wire_obs_firewall out = {
 		.generation = fwd->told,
 		.ready = fwd->is_applied,
@@ -83,7 +85,9 @@ static void publish(struct fwd *fwd)
 	out.refusal = jaco_faults_export(&fwd->refusal, &out.refusal_fault, &arena);
 	out.obstacle = jaco_faults_export(&fwd->obstacle, &out.obstacle_fault, &arena);
 	out.closed.v = closed;
-	out.closed.n = list_closed(&fwd->monitor, closed, &arena);
+	out.closed.n = list_closed(&fwd->monitor, false, closed, &arena);
+	out.limited.v = limited;
+	out.limited.n = list_closed(&fwd->monitor, true, limited, &arena);
 	if (jaco_daemon_publish_topic(fwd->daemon, "firewall", &wire_obs_firewall_desc, &out,
 				      &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "not published", &err);
@@ -244,6 +248,8 @@ static void look_at_host(struct fwd *fwd)
 		return;
 	}
 	host_diagnose(&facts, fwd->is_conntrack_full, &fault, &fwd->is_conntrack_full);
+	if (!fault.code)
+		fault = fwd->bridges.fault;
 	if (fwd->n_local == 0) /* nobody is there to notice */
 		jaco_err_clear(&fault);
 	if (!jaco_str_eq(fault.text, fwd->obstacle.text))
@@ -494,7 +500,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	chains_open(&fwd->chains, dir, jaco_loop_now(&daemon->loop));
 	unmanaged_open(&fwd->unmanaged, dir);
 	jaco_io_start(&daemon->loop, &fwd->watch_io, fwd->watch.nl.fd, JACO_IO_READ, on_news, fwd);
-	return 0;
+	return bridges_open(&fwd->bridges, daemon, err);
 }
 
 void fwd_cleanup(struct fwd *fwd)
@@ -506,6 +512,7 @@ void fwd_cleanup(struct fwd *fwd)
 	jaco_timer_fini(&fwd->check);
 	jaco_timer_fini(&fwd->keep);
 	jaco_timer_fini(&fwd->again);
+	bridges_close(&fwd->bridges);
 	chains_fini(&fwd->chains);
 	reset_close(&fwd->reset);
 	redirect_fini(&fwd->redirects);

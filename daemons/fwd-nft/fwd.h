@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "daemons/fwd-nft/host/bridges.h"
 #include "daemons/fwd-nft/host/chains.h"
 #include "daemons/fwd-nft/host/port_monitor.h"
 #include "daemons/fwd-nft/host/unmanaged.h"
@@ -20,6 +21,7 @@ struct fwd {
 	struct jaco_daemon *daemon;
 	struct nft nft;
 	struct port_monitor monitor;
+	struct bridges bridges;
 	struct chains chains;
 	struct unmanaged unmanaged;
 	struct redirects redirects;

@@ -51,6 +51,8 @@ static void port_monitor_collect(struct port_monitor *monitor, const struct jaco
 		port_monitor_add_address(monitor, config->cluster_addr);
 		port_monitor_add(monitor, IPPROTO_UDP, config->wg_port, 0);
 	}
+	for (size_t i = 0; i < monitor->n_ports; i++)
+		monitor->ports[i].is_for_nodes = true;
 	for (size_t i = 0; n_routes > 0 && i < config->ingress_http_addr.n; i++)
 		port_monitor_add_address(monitor, config->ingress_http_addr.v[i]);
 	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {

@@ -44,6 +44,7 @@ struct probe {
 	int family;
 	uint8_t address_n; /* bytes of an address */
 	uint8_t target[16]; /* an address of this machine */
+	char uplink[IFNAMSIZ]; /* the interface that has it */
 	/* differs by process: the daemon and `jaco doctor` may test at the same time */
 	uint8_t source[16];
 	char device[IFNAMSIZ];
@@ -222,6 +223,8 @@ static bool probe_find_target(struct probe *probe, int family, bool is_tunnel)
 		;
 	probe->family = family;
 	probe->address_n = family == AF_INET ? 4 : 16;
+	if (at)
+		(void)jaco_str_copy(probe->uplink, sizeof(probe->uplink), at->ifa_name);
 	if (at && family == AF_INET)
 		memcpy(probe->target, &((const struct sockaddr_in *)(void *)at->ifa_addr)->sin_addr,
 		       4);
@@ -340,6 +343,46 @@ static bool probe_is_source_exception(const struct ruleset_chain *path, size_t a
 	return true;
 }
 
+/* Does the exception @rule let in the clients that the administrator means?  It does if it is for
+ * the uplink, or for chosen addresses and this very port. */
+static bool probe_admits_clients(const struct probe *probe, const struct ruleset_rule *rule)
+{
+	const struct ruleset_expr *last = &rule->exprs[rule->n_exprs - 1];
+	uint32_t index = if_nametoindex(probe->uplink);
+	bool has_port = false, has_source = false;
+
+	if (last->op != RULESET_VERDICT || (last->key != NF_ACCEPT && !*last->set))
+		return false;
+	for (const struct ruleset_expr *expr = rule->exprs; expr < last; expr++) {
+		const struct ruleset_expr *value = expr + 1;
+
+		has_source |=
+			expr->op == RULESET_PAYLOAD && expr->key == probe_source_offset(probe);
+		if (value->op != RULESET_CMP || value->invert)
+			continue;
+		has_port |= expr->op == RULESET_TRANSPORT && expr->key == PORT_OFFSET;
+		if (expr->op == RULESET_META && expr->key == NFT_META_IIF)
+			return memcmp(value->data, &index, sizeof(index)) == 0;
+		if (expr->op == RULESET_META && expr->key == NFT_META_IIFNAME) /* or a prefix */
+			return strncmp((const char *)value->data, probe->uplink, value->len) == 0;
+	}
+	return has_port && has_source;
+}
+
+static void probe_find_exceptions(const struct probe *probe, const struct ruleset_chain *path,
+				  struct probed_port *port)
+{
+	bool is_admitted = port->is_partly; /* the path is too long to tell */
+
+	for (size_t i = 0; i < path->n_rules; i++) {
+		if (!probe_is_source_exception(path, i, probe_source_offset(probe), port->port))
+			continue;
+		port->is_partly = true;
+		is_admitted |= probe_admits_clients(probe, &path->rules[i]);
+	}
+	port->is_limited = port->is_partly && !is_admitted;
+}
+
 /* The chain that dropped the packet.  At equal priority, prefer one with policy drop. */
 static const struct readback_base *probe_find_dropping_chain(const struct probe *probe,
 							     size_t first)
@@ -399,14 +442,13 @@ static int probe_set_verdicts(struct jaco_netlink *nl, const struct probe *probe
 
 		/* a packet that never reached the input hook proves nothing */
 		port->is_closed = reached[k] > 0 && reached[k] <= probe->n_bases;
+		port->is_limited = false;
 		if (!port->is_closed)
 			continue;
 		port->by = *probe_find_dropping_chain(probe, reached[k] - 1);
 		rc = readback_way(nl, port->by.family, port->by.table, port->by.chain, &rules, err);
 		port->is_partly = rc < 0;
-		for (size_t i = 0; i < rules.n_rules; i++)
-			port->is_partly |= probe_is_source_exception(
-				&rules, i, probe_source_offset(probe), port->port);
+		probe_find_exceptions(probe, &rules, port);
 		jaco_free(rules.rules);
 		if ((rc < 0 && err->code != JACO_LIMIT_EXCEEDED) ||
 		    probe_find_remedy(nl, port, err) < 0)

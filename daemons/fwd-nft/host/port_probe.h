@@ -28,8 +28,10 @@ struct probed_port {
 	uint8_t protocol; /* IPPROTO_TCP or IPPROTO_UDP */
 	uint16_t port;
 	uint16_t more; /* further ports in a range; only the first is tested */
+	bool is_for_nodes; /* clients do not need it */
 	bool is_closed;
 	bool is_partly;                  /* closed, except perhaps to sources that a rule names */
+	bool is_limited; /* partly, and no rule is for the uplink or for chosen clients */
 	struct readback_base by;         /* the chain that drops it, if closed */
 	char remedy[PORT_PROBE_REMEDY_BYTES]; /* a command that opens it */
 };

@@ -281,6 +281,28 @@ def doctor(walled, *options, check="firewall"):
     return next(r for r in rows if r["check"] == check)
 
 
+@pytest.mark.parametrize("rule", ['iifname "eth*"', "iif eth0", "ip saddr 10.0.0.0/8 tcp dport 8080"])
+def test_port_open_only_to_a_vpn_is_limited_until_a_rule_admits_its_clients(walled, rule):
+    def limited():
+        return [port["port"] for port in walled.host.firewall().get("limited", [])]
+    walled.load(BY_HAND.replace("ip protocol icmp", 'iifname "tailscale0"'))
+    walled.host.wait(lambda: limited() == [8080], "the limited port")
+    assert walled.closed() == {} and "tcp/7001, udp/51820 only from" in doctor(walled)["message"]
+    walled.load("add rule ip filterlike input %s accept" % rule)
+    walled.host.wait(lambda: not limited(), "the end of the note")
+
+
+@pytest.mark.parametrize("damage", ["link set jaco-web down", "addr flush dev jaco-web"])
+def test_bridge_with_containers_is_repaired(walled, damage):
+    walled.host.ns.ip("link", "add", "jaco-new", "type", "bridge")
+    walled.host.wait_applied(walled.host.store.change(dict([
+        walled.lab.subnet("blog", "web", "n1", "10.210.9", "jaco-new")])))
+    for _ in range(2):      # the check at the daemon's start can repair it only once
+        walled.host.ns.ip(*damage.split())
+        assert walled.names() == (True, True)
+    assert not walled.host.ns.ip("-4", "addr", "show", "dev", "jaco-new"), "the engine is still creating it"
+
+
 def test_doctor_names_the_chain_and_fixes_it_when_asked(walled):
     assert doctor(walled)["result"] == "ok"
     walled.load(BY_HAND)

@@ -104,7 +104,8 @@ JT_CASE(every_condition_has_an_effect_a_cause_and_commands_that_exist)
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(cures); i++)
 		check_commands(&cures[i]);
 	for (size_t i = 1; i < JACO_FAULTS_END; i++)
-		if (i != JACO_FAULTS_PORT_DROPPED) /* the firewall's own command */
+		if (i != JACO_FAULTS_PORT_DROPPED &&
+		    i != JACO_FAULTS_PORT_LIMITED) /* the firewall's own command */
 			check_commands(&(struct advice){.id = jaco_faults_rows[i].code,
 							.remedy = jaco_faults_rows[i].remedy});
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(deadlines); i++)
