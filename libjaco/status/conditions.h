@@ -121,6 +121,9 @@ uint64_t jaco_conditions_node_silent(const struct jaco_view *view, const char *h
 				     const char *daemon);
 void jaco_conditions_requests_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deployment);
+/* Add the ports that no longer answer and the names that are gone; @service may be NULL. */
+void jaco_conditions_silent_add(struct jaco_conditions *list, const struct wire_deployment *record,
+				const char *service);
 /* Add the notes about containers that have been starting for more than a minute. */
 void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployment);
 void jaco_conditions_job_add(struct jaco_conditions *list, const char *deployment,

@@ -48,6 +48,7 @@ void jaco_conditions_deployment_add(struct jaco_conditions *list,
 {
 	conditions_check_deployment(list, record);
 	jaco_conditions_requests_add(list, record->name);
+	jaco_conditions_silent_add(list, record, NULL);
 	jaco_conditions_missing_add(list, record->name, NULL);
 	jaco_conditions_away_add(list, record);
 	jaco_conditions_standby_add(list, record);

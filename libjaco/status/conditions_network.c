@@ -31,15 +31,17 @@ static void network_check_isolation(struct jaco_conditions *list, const char *ho
 /* Add a port that the host's firewall blocks.  Clients get no response, although every daemon is
  * healthy. */
 static void network_add_closed_port(struct jaco_conditions *list, const char *host,
-				    const struct wire_port_problem *port)
+				    const struct wire_port_problem *port, bool is_limited)
 {
 	bool is_web = port->port == 80 || port->port == 443;
+	enum jaco_conditions_id id = is_limited ? JACO_CONDITIONS_PORT_LIMITED
+				     : is_web   ? JACO_CONDITIONS_HTTP_PORT_CLOSED
+						: JACO_CONDITIONS_PORT_CLOSED;
 	const char *name = jaco_arena_printf(
 		list->arena, "%s port %s", port->protocol == JACO_PROTOCOL_UDP ? "UDP" : "TCP",
 		jaco_report_port_number(port->port, port->last, list->arena));
-	struct jaco_conditions_item *one = jaco_conditions_item_report(
-		list, is_web ? JACO_CONDITIONS_HTTP_PORT_CLOSED : JACO_CONDITIONS_PORT_CLOSED, host,
-		name, port->message, port->fault);
+	struct jaco_conditions_item *one =
+		jaco_conditions_item_report(list, id, host, name, port->message, port->fault);
 
 	one->port = port->port;
 }
@@ -62,7 +64,9 @@ static void network_check_firewall(struct jaco_conditions *list, const char *hos
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HOST_FLUSHED, host, NULL, NULL,
 					       0);
 	for (size_t i = 0; i < firewall->closed.n; i++)
-		network_add_closed_port(list, host, &firewall->closed.v[i]);
+		network_add_closed_port(list, host, &firewall->closed.v[i], false);
+	for (size_t i = 0; i < firewall->limited.n; i++)
+		network_add_closed_port(list, host, &firewall->limited.v[i], true);
 }
 
 static bool network_sees_loss(const struct jaco_view *view, const char *host, const char *peer)

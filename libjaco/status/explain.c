@@ -106,7 +106,7 @@ static bool explain_as_deployment(const struct query *q, struct jaco_err *err)
 				       explain_job_well(&chain, name, service));
 		return true;
 	}
-	if (!chain_requests(&chain, name, service, NULL))
+	if (!chain_requests(&chain, name, service, NULL) && !chain_silent(&chain, record, service))
 		(void)(!service || record->deleting ? chain_deployment(&chain, record)
 						    : chain_service(&chain, name, service));
 	ready = explain_count_ready(q, record, service);

@@ -5,13 +5,11 @@
 
 #include "libjaco/base/buf.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/explain_chain.h"
+#include "libjaco/status/needs.h"
 #include "libjaco/wire/records.h"
-
-#define RELEASE_MS 600000 /* a release is a likely cause for this long */
 
 /* A running replica of the failing service. */
 struct suspect {
@@ -50,6 +48,15 @@ static const char *cause_find_listener(const struct wire_strs *addresses, uint32
 		if (jaco_str_ends(addresses->v[i], end) && (!found || cause_is_loopback(found)))
 			found = addresses->v[i];
 	return found;
+}
+
+/* The ingress knows this only when the last accepted connection is a minute old. */
+static uint32_t cause_find_closed_port(const struct wire_obs_gen *seen)
+{
+	for (size_t i = 0; i < seen->ports.n; i++)
+		if (seen->ports.v[i].closed && seen->ports.v[i].protocol == JACO_PROTOCOL_TCP)
+			return seen->ports.v[i].port;
+	return 0;
 }
 
 static bool cause_listens_elsewhere(struct chain *chain, const struct suspect *s)
@@ -137,14 +144,6 @@ static bool cause_disk(struct chain *chain, const struct suspect *s)
 
 /* --- names --- */
 
-static bool cause_has_address(const struct wire_replica_row *row, const char *address)
-{
-	for (size_t i = 0; i < row->addresses.n; i++)
-		if (jaco_str_eq(row->addresses.v[i].address, address))
-			return true;
-	return false;
-}
-
 static bool cause_shares_network(const struct wire_replica_row *row,
 				 const struct wire_service *other)
 {
@@ -152,28 +151,6 @@ static bool cause_shares_network(const struct wire_replica_row *row,
 		for (size_t k = 0; k < other->networks.n; k++)
 			if (jaco_str_eq(row->addresses.v[i].network, other->networks.v[k].name))
 				return true;
-	return false;
-}
-
-/* Is @other, a service of @deployment, in a shared network of @row? */
-static bool cause_is_neighbour(const struct chain *chain, const struct wire_replica_row *row,
-			       const char *deployment, const struct wire_service *other)
-{
-	const struct wire_deployment *own = jaco_keys_find_deployment(chain->view, row->deployment);
-	const struct wire_deployment *theirs = jaco_keys_find_deployment(chain->view, deployment);
-
-	for (size_t i = 0; i < row->addresses.n; i++) {
-		const struct wire_network *a =
-			jaco_records_membership(own, row->addresses.v[i].network);
-
-		for (size_t k = 0; a && k < other->networks.n; k++) {
-			const struct wire_network *b =
-				jaco_records_membership(theirs, other->networks.v[k].name);
-
-			if (b && jaco_str_eq(a->shared, b->shared))
-				return true;
-		}
-	}
 	return false;
 }
 
@@ -209,8 +186,6 @@ static bool cause_explain_name(struct chain *chain, const struct wire_replica_ro
 			     "run `jaco apply`",
 			     row->service);
 	} else if (!jaco_str_eq(deployment, row->deployment)) {
-		if (cause_is_neighbour(chain, row, deployment, other))
-			return false;
 		chain_add(chain, 0, "%s asked for the name %s, which is in another deployment",
 			  row->id, name);
 		chain_remedy(chain, "other_network",
@@ -229,14 +204,20 @@ static bool cause_explain_name(struct chain *chain, const struct wire_replica_ro
 
 static bool cause_name(struct chain *chain, const struct suspect *s)
 {
-	const struct wire_obs_dns *dns = jaco_liveness_topic(chain->view, s->row->node, "dns");
+	const struct wire_unknown_name *one;
 
-	for (size_t i = 0; dns && s->seen.has_failed && i < dns->unknown.n; i++) {
-		const struct wire_unknown_name *one = &dns->unknown.v[i];
+	if (!s->seen.has_failed)
+		return false;
+	if (jaco_needs_explain_queries(chain, s->row))
+		return true;
+	for (size_t at = 0; (one = jaco_needs_next_query(chain->view, s->row, &at));) {
+		const struct wire_deployment *owner =
+			jaco_needs_resolve(chain, s->row, one->name).owner;
+		bool is_neighbour = owner && !jaco_str_eq(owner->name, s->row->deployment);
 		bool is_own_hostname = strlen(one->name) == 12 && s->row->container &&
 				       jaco_str_starts(s->row->container, one->name);
 
-		if (!is_own_hostname && cause_has_address(s->row, one->address) &&
+		if (!one->exists && !is_neighbour && !is_own_hostname &&
 		    cause_explain_name(chain, s->row, one->name))
 			return true;
 	}
@@ -270,52 +251,19 @@ static bool cause_crash_loop(struct chain *chain, const struct suspect *s)
 	return true;
 }
 
-/* --- services without replicas --- */
+/* --- other services, and the network --- */
 
-static bool cause_is_name_character(char c)
+static bool cause_needed_service(struct chain *chain, const struct suspect *s)
 {
-	return jaco_ascii_is_alnum(c) || c == '-' || c == '_';
+	return (s->seen.has_failed || s->seen.hung) &&
+	       jaco_needs_explain(chain, s->row, s->found->errors);
 }
 
-static bool cause_mentions(const char *text, const char *name)
+static bool cause_outside(struct chain *chain, const struct suspect *s)
 {
-	for (const char *at = text; at && *at && (at = strstr(at, name)); at++)
-		if ((at == text || !cause_is_name_character(at[-1])) &&
-		    !cause_is_name_character(at[strlen(name)]))
-			return true;
-	return false;
-}
-
-static bool cause_needs(const struct wire_service *service, const struct suspect *s,
-			const char *name)
-{
-	for (size_t i = 0; service && i < service->depends_on.n; i++)
-		if (jaco_str_eq(service->depends_on.v[i].service, name))
-			return true;
-	return cause_mentions(s->found->errors, name);
-}
-
-/* Services are also scaled to 0 on purpose, so only one that the replica needs is a cause. */
-static bool cause_scaled_to_zero(struct chain *chain, const struct suspect *s)
-{
-	const struct wire_deployment *record =
-		jaco_keys_find_deployment(chain->view, s->row->deployment);
-	const struct wire_service *service =
-		chain_find_service(chain->view, s->row->deployment, s->row->service);
-
-	for (size_t i = 0; record && s->seen.has_failed && i < record->services.n; i++) {
-		const struct wire_service *other = &record->services.v[i];
-
-		if (other->replicas || other->placement == JACO_PLACE_GLOBAL || other->one_shot ||
-		    other->job || !cause_needs(service, s, other->name))
-			continue;
-		chain_add(chain, 0, "%s needs %s/%s, which is scaled to 0", s->row->id,
-			  record->name, other->name);
-		chain_remedy(chain, "scaled_to_zero", "run `jaco scale %s/%s %s`", record->name,
-			     other->name, other->scaled ? "--reset" : "1");
-		return true;
-	}
-	return false;
+	return chain_node_network(chain, s->row) ||
+	       ((s->seen.has_failed || s->seen.hung) &&
+		chain_neighbour(chain, s->row, s->found->errors));
 }
 
 /* --- the search --- */
@@ -337,6 +285,8 @@ static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fau
 		    jaco_liveness_is_lost(chain->view, gen.host))
 			continue;
 		suspect.seen = jaco_requests_of_replica(chain->view, rows[i].id, gen.generation);
+		if (!suspect.seen.closed_port && suspect.seen.has_failed && !fault->domain)
+			suspect.seen.closed_port = cause_find_closed_port(seen);
 		if (seen->diagnosis)
 			suspect.found = seen->diagnosis;
 		if (cause(chain, &suspect))
@@ -371,30 +321,9 @@ static bool cause_service_down(struct chain *chain, const struct jaco_requests_f
 	return true;
 }
 
-/* Has the current revision just replaced a release that served?  The old release of a stateful
- * service may not read its data any more, so a rollback is unsafe advice then. */
-static bool cause_is_new_release(const struct jaco_view *view, const struct wire_deployment *record)
-{
-	bool is_recent = false;
-
-	for (size_t i = 0; i < record->services.n; i++) {
-		const struct wire_service *service = &record->services.v[i];
-		const struct wire_rollout *rollout =
-			jaco_view_getf(view, "/rollout/%s/%s", record->name, service->name);
-
-		if (!rollout || rollout->to_revision != record->revision)
-			continue;
-		if (service->stateful || rollout->state != JACO_ROLLOUT_COMPLETED)
-			return false;
-		is_recent |= rollout->from_revision && rollout->old_failed <= rollout->old_ok &&
-			     jaco_time_wall_ms() - (int64_t)rollout->updated < RELEASE_MS;
-	}
-	return is_recent && record->previous && !record->undoes;
-}
-
 static void cause_offer_rollback(struct chain *chain, const struct wire_deployment *record)
 {
-	if (record && cause_is_new_release(chain->view, record))
+	if (record && chain_is_new_release(chain->view, record))
 		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
 				"; if revision {revision} is the cause, run `jaco rollback {name}`",
 				JACO_VALUES("revision", JACO_FAULTS_NUMBER(record->revision),
@@ -404,7 +333,7 @@ static void cause_offer_rollback(struct chain *chain, const struct wire_deployme
 void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)
 {
 	static cause_fn *const causes[] = {cause_does_not_listen, cause_disk, cause_name,
-					   cause_scaled_to_zero};
+					   cause_needed_service};
 	const struct wire_deployment *record =
 		jaco_keys_find_deployment(chain->view, fault->deployment);
 
@@ -428,6 +357,8 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		if (!record->services.v[i].one_shot &&
 		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
+	if (cause_try(chain, fault, cause_outside))
+		return;
 	if (!cause_try(chain, fault, cause_hangs) && !chain_ingress_timeout(chain, fault) &&
 	    !cause_try(chain, fault, cause_logged) && !cause_try(chain, fault, cause_crash_loop))
 		chain_remedy(chain, "requests_failing", "`jaco logs %s/%s` may show why",

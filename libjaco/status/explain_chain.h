@@ -14,6 +14,8 @@
 #define CHAIN_LINKS_MAX 32
 #define CHAIN_DEPTH_MAX 8 /* dependent services to follow */
 
+#define CHAIN_RELEASE_MS 600000 /* a release is a likely cause for this long */
+
 struct chain {
 	const struct jaco_view *view;
 	const struct jaco_facts *facts; /* NULL: none */
@@ -87,6 +89,13 @@ void chain_login_fault(struct chain *chain, const struct wire_route_auth *auth);
 bool chain_ingress_fault(struct chain *chain, const struct jaco_requests_fault *fault);
 /* The same if it has ended the requests itself, for a reason that nothing else explains. */
 bool chain_ingress_timeout(struct chain *chain, const struct jaco_requests_fault *fault);
+/* explain_outside.c: end the chain with a fault of the mesh, a bridge, DNS or the forwarding rules
+ * that affects @row.  False: there is none. */
+bool chain_node_network(struct chain *chain, const struct wire_replica_row *row);
+/* The same for another deployment that is stopped, down or just released.  @errors: see needs.h. */
+bool chain_neighbour(struct chain *chain, const struct wire_replica_row *row, const char *errors);
+/* conditions_silent.c: the same for the first fault of jaco_conditions_silent_add(). */
+bool chain_silent(struct chain *chain, const struct wire_deployment *record, const char *service);
 /* explain_cert.c */
 bool chain_cert(struct chain *chain, const char *domain);
 
@@ -110,3 +119,7 @@ const struct wire_rollout *chain_find_failed(const struct jaco_view *view,
 /* Does @service have fewer ready replicas than desired?  Always false once the chain has followed
  * CHAIN_DEPTH_MAX services. */
 bool chain_is_short(const struct chain *chain, const char *deployment, const char *service);
+
+/* Has the current revision just replaced a release that served?  The old release of a stateful
+ * service may not read its data any more, so a rollback is unsafe advice then. */
+bool chain_is_new_release(const struct jaco_view *view, const struct wire_deployment *record);

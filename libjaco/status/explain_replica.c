@@ -10,6 +10,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/imageref.h"
+#include "libjaco/status/needs.h"
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
 
@@ -156,6 +157,20 @@ static bool chain_missing_data(struct chain *chain, const struct wire_replica_ro
 	return list.n > 0;
 }
 
+/* The container has not become healthy for minutes, and no rollout will end the wait. */
+static bool chain_never_listens(const struct chain *chain, const struct wire_replica_row *row)
+{
+	const struct wire_service *service =
+		chain_find_service(chain->view, row->deployment, row->service);
+	const struct wire_rollout *rollout = jaco_keys_find_rollout(
+		chain->view,
+		jaco_arena_printf(chain->arena, "%s/%s", row->deployment, row->service));
+
+	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
+	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
+	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
+}
+
 /* Find the cause and return it as chain_replica() does, which ends a chain that stays open. */
 static const char *chain_replica_cause(struct chain *chain, const struct wire_replica_row *row)
 {
@@ -180,6 +195,10 @@ static const char *chain_replica_cause(struct chain *chain, const struct wire_re
 		return NULL;
 	if (jaco_str_eq(row->code, "depends_on_unmet"))
 		return chain_follow_dependency(chain, row);
+	if ((row->failures || row->state == JACO_REPLICA_DEGRADED ||
+	     chain_never_listens(chain, row)) &&
+	    jaco_needs_explain_queries(chain, row))
+		return NULL;
 	return chain_find_down_dependency(chain, row);
 }
 
@@ -197,20 +216,6 @@ static bool chain_needs_build(const struct chain *chain, const struct wire_repli
 		jaco_imageref_repository(row->image, registry) &&
 		jaco_str_starts(registry, "docker.io/") &&
 		!jaco_str_starts(row->image, "docker.io/"));
-}
-
-/* The container has not become healthy for minutes, and no rollout will end the wait. */
-static bool chain_never_listens(const struct chain *chain, const struct wire_replica_row *row)
-{
-	const struct wire_service *service =
-		chain_find_service(chain->view, row->deployment, row->service);
-	const struct wire_rollout *rollout = jaco_keys_find_rollout(
-		chain->view,
-		jaco_arena_printf(chain->arena, "%s/%s", row->deployment, row->service));
-
-	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
-	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
-	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
 }
 
 const char *chain_replica(struct chain *chain, const struct wire_replica_row *row)

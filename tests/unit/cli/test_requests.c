@@ -134,8 +134,8 @@ JT_CASE(failing_route_without_a_cause_is_the_first_alarm)
 	struct shop shop;
 
 	open_shop(&shop);
-	put(&shop.world, "/obs/node/n1/dns", &wire_obs_dns_desc,
-	    &(struct wire_obs_dns){.generation = 1, .message = "a: b"});
+	put(&shop.world, "/obs/node/n1/hooks", &wire_obs_hooks_desc,
+	    &(struct wire_obs_hooks){.message = "a: b"});
 	expect(&shop, "requests_failing",
 	       "shop.test: 183 of 199 requests failed in the last minute (503); "
 	       "`jaco logs shop/web`");
