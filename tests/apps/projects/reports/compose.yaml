@@ -1,0 +1,13 @@
+services:
+  web:
+    image: example/notes:1   # for its Python
+    restart: unless-stopped
+    init: true
+    entrypoint: [python, /server.py]
+    command: []
+    environment:
+      SITE_NAME: First title
+    volumes:
+      - ./server.py:/server.py:ro
+    deploy:
+      replicas: 2

@@ -1,0 +1,3 @@
+deployment: reports
+routes:
+  - {domain: reports.my-company.net, service: web, port: 8000}
