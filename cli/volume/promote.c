@@ -17,6 +17,9 @@ static void promote_say_plan(struct cli *cli, const struct wire_operation_submit
 		is_dry ? "would move" : "moves", plan->from_node, plan->node,
 		is_dry ? "would lose" : "loses",
 		jaco_standby_loss(!plan->abandons || plan->lossless, plan->copied, &cli->arena));
+	if (plan->logical_slots)
+		out_say(cli, "this drops its logical replication slots. Create them again, and "
+			     "resynchronize their consumers");
 }
 
 /* Without a plan, as from an older raftd, the standby's record names the node. */

@@ -12,7 +12,7 @@
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
 
-#define KEPT_MS  86400000 /* for a directory, since no node reports whether it still exists */
+#define KEPT_MS  86400000 /* of a note whose end no node reports, such as on a kept directory */
 #define SETUP_MS 60000 /* until a standby that does not get started is a fault */
 
 struct standby_check {
@@ -208,6 +208,7 @@ static void standby_add_kept(const struct standby_check *check,
 			JACO_VALUES("name", data, "node", promotion->from_node));
 }
 
+/* What takeovers leave behind. */
 static void standby_add_previous(const struct standby_check *check)
 {
 	const struct jaco_view *view = check->list->view;
@@ -215,20 +216,29 @@ static void standby_add_previous(const struct standby_check *check)
 		jaco_keys_operation(check->list->arena, jaco_arena_printf(check->list->arena, "%s/",
 									  check->deployment->name));
 	const struct jaco_view_entry *entry;
+	const char *without_slots = NULL;
 
 	JACO_VIEW_FOREACH(view, prefix, entry) {
 		const struct wire_operation *one = entry->msg;
 
-		if (!one->abandons || !one->switched ||
-		    one->created != check->deployment->created ||
-		    !jaco_str_eq(one->part, check->service->name) ||
-		    !jaco_keys_find_node(view, one->from_node) ||
+		if (!one->switched || one->created != check->deployment->created ||
+		    !jaco_str_eq(one->part, check->service->name))
+			continue;
+		if (one->logical_slots && !standby_is_older(one->started, KEPT_MS))
+			without_slots = one->node;
+		if (!one->abandons || !jaco_keys_find_node(view, one->from_node) ||
 		    jaco_liveness_is_lost(view, one->from_node))
 			continue;
 		for (size_t i = 0; i < one->volumes.n; i++)
 			if (standby_is_kept(check, one, one->volumes.v[i].from))
 				standby_add_kept(check, one, one->volumes.v[i].from);
 	}
+	if (check->seen.primary.logical_slots)
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_LACKS_SLOTS,
+				  check->seen.record->from_node, "its standby does not have them");
+	else if (without_slots)
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_DROPPED_SLOTS, without_slots,
+				  "its standby took over");
 }
 
 void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire_deployment *record)
@@ -239,9 +249,9 @@ void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire
 
 		if (!check.service->standby)
 			continue;
+		check.seen = jaco_standby_find(list->view, record, check.service->name);
 		standby_add_previous(&check);
 		standby_add_fence(&check);
-		check.seen = jaco_standby_find(list->view, record, check.service->name);
 		if (check.seen.record) {
 			if (!check.seen.record->operation && !standby_add_takeover(&check))
 				standby_add_lag(&check);

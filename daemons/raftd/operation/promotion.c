@@ -75,15 +75,16 @@ static bool promotion_lacks_data(struct raftd *raftd, struct jaco_arena *arena,
 	return false;
 }
 
-/* What the standby's node reports about it; empty if nothing. */
+/* What @host reports about @standby; empty if nothing. */
 static struct wire_obs_standby promotion_read_report(struct raftd *raftd, struct jaco_arena *arena,
-						     const struct wire_standby *standby)
+						     const struct wire_standby *standby,
+						     const char *host)
 {
 	const struct wire_obs_standby *report = NULL;
 	struct wire_obs_standbys seen;
 
-	if (read_observed(&raftd->node.records, standby->node, "standbys", &wire_obs_standbys_desc,
-			  arena, &seen))
+	if (read_observed(&raftd->node.records, host, "standbys", &wire_obs_standbys_desc, arena,
+			  &seen))
 		report = jaco_standby_find_report(standby, &seen);
 	return report ? *report : (struct wire_obs_standby){.has = 0};
 }
@@ -91,7 +92,8 @@ static struct wire_obs_standby promotion_read_report(struct raftd *raftd, struct
 static struct jaco_takeover promotion_decide(struct raftd *raftd, struct jaco_arena *arena,
 					     const struct wire_standby *standby, bool is_forced)
 {
-	const struct wire_obs_standby report = promotion_read_report(raftd, arena, standby);
+	const struct wire_obs_standby report =
+		promotion_read_report(raftd, arena, standby, standby->node);
 	struct jaco_takeover_facts facts;
 
 	facts = jaco_standby_facts(standby, &report, promotion_lacks_data(raftd, arena, standby),
@@ -198,6 +200,8 @@ int promotion_draft(struct raftd *raftd, struct jaco_arena *arena,
 	operation->from_node = standby.from_node;
 	operation->volumes.v = standby.volumes.v;
 	operation->volumes.n = standby.volumes.n;
+	operation->logical_slots =
+		promotion_read_report(raftd, arena, &standby, standby.from_node).logical_slots;
 	return promotion_judge(raftd, arena, &standby, operation, out_question, err);
 }
 
@@ -224,7 +228,8 @@ int promotion_claim(struct draft *txn, const struct wire_operation *operation, s
 	standby.reversible = (cause == JACO_TAKEOVER_OK && !operation->abandons) ||
 			     cause == JACO_TAKEOVER_UNREACHABLE || cause == JACO_TAKEOVER_NO_ENGINE;
 	/* a standby is deleted in the end, and files that were never copied would go with it */
-	standby.reversible &= !promotion_read_report(txn->raftd, txn->arena, &standby).partial;
+	standby.reversible &=
+		!promotion_read_report(txn->raftd, txn->arena, &standby, standby.node).partial;
 	standby.operation = operation->id;
 	draft_replace(txn, jaco_standby_key(operation->deployment, operation->standby, txn->arena),
 		      revision, &wire_standby_desc, &standby);

@@ -68,7 +68,8 @@ bool pg_sample_parse(const char *line, struct pg_sample *out)
 			pg_take_flag(&line, &out->is_sync) && pg_take_flag(&line, &out->may_wait) &&
 			pg_take_number(&line, ' ', UINT32_MAX, &round) &&
 			pg_take_number(&line, ' ', UINT64_MAX, &out->loaded) &&
-			pg_take_number(&line, ' ', UINT64_MAX, &out->free);
+			pg_take_number(&line, ' ', UINT64_MAX, &out->free) &&
+			pg_take_number(&line, ' ', UINT32_MAX, &out->n_logical_slots);
 
 	out->round = (uint32_t)round;
 	return is_valid && !*line;

@@ -30,6 +30,7 @@ struct pg_sample {
 	uint32_t round;    /* in which it began to wait; 0: it does not wait */
 	uint64_t loaded;   /* changes when the configuration is reloaded */
 	uint64_t free;     /* bytes of its disk; 0: not measured */
+	uint64_t n_logical_slots;
 };
 
 bool pg_sample_parse(const char *line, struct pg_sample *out);

@@ -226,8 +226,10 @@ static void pg_primary_report(struct pg_primary *primary)
 	const struct pg_sample *sample = &watch->last;
 	struct wire_obs_standby *report = &primary->standby->report;
 
-	if (report->in_sync != watch->in_sync || report->stalled != watch->stalled)
+	if (report->in_sync != watch->in_sync || report->stalled != watch->stalled ||
+	    report->logical_slots != sample->n_logical_slots)
 		standby_changed(primary->standby);
+	report->logical_slots = (uint32_t)sample->n_logical_slots;
 	report->in_sync = watch->in_sync;
 	report->stalled = watch->stalled;
 	report->lag_bytes = watch->in_sync ? 0

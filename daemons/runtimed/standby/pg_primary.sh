@@ -67,7 +67,8 @@ print_sample() {
 				and not exists (select from pg_db_role_setting, unnest(setconfig) one
 					where one ~* '^synchronous_commit=(?!(on|true|yes|1|remote_apply)\$)'))::int,
 			coalesce(substring(names.setting from '^$name, jaco_round_([0-9]+)\$'), '0'),
-			(extract(epoch from pg_conf_load_time()) * 1000)::bigint, $1::bigint * 1024
+			(extract(epoch from pg_conf_load_time()) * 1000)::bigint, $1::bigint * 1024,
+			(select count(*) from pg_replication_slots where slot_type = 'logical' and not temporary)
 		from pg_current_wal_flush_lsn() flushed
 			join pg_settings names on names.name = 'synchronous_standby_names'
 			left join pg_replication_slots slot on slot.slot_name = '$name'

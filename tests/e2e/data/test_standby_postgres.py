@@ -25,7 +25,8 @@ COMPOSE = """services:
     image: postgres:%s
     cap_drop: [ALL]
     cap_add: [CHOWN, DAC_READ_SEARCH, FOWNER, SETGID, SETUID]
-    command: [postgres, -c, port=5433, -c, archive_mode=on, -c, "archive_command=touch $$PGDATA/archived.%%f"]
+    command: [postgres, -c, port=5433, -c, wal_level=logical, -c, archive_mode=on,
+              -c, "archive_command=touch $$PGDATA/archived.%%f"]
     environment:
       POSTGRES_USER: shop
       POSTGRES_PASSWORD_FILE: /run/secrets/password
@@ -312,10 +313,14 @@ def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
     primary, standby = shop.wait_synchronous()
     shop.by = standby
     shop.wait_commits(primary)
+    shop.sql(primary, "select pg_create_logical_replication_slot('feed', 'pgoutput')")
+    shop.cluster.each(lambda host: wait_for("the note", lambda: host.condition("logical_slots_at_risk")))
+    assert "logical replication slots" in shop.by.do("promote", "shop/db", "--dry-run")
     shop.wait_synchronous(primary)
     primary.power_cut()
     try:
         shop.assert_nothing_lost(standby)
+        wait_for("the note on the slot", lambda: shop.by.condition("logical_slots_dropped", name="shop/db"))
     finally:
         primary.power_on()
 

@@ -285,7 +285,8 @@ JT_CASE(signed_and_unsigned_identifiers_are_equal)
 	struct pg_sample sample;
 	struct pg_copy copy;
 
-	JT_TRUE(pg_sample_parse("sample -2 100 1 5 95 17 0 1 3 42 4096", &sample));
+	JT_TRUE(pg_sample_parse("sample -2 100 1 5 95 17 0 1 3 42 4096 2", &sample));
+	JT_TRUE(sample.n_logical_slots == 2);
 	JT_TRUE(pg_copy_parse("copy sealed 18446744073709551614 7 70:71 1700000000", &copy));
 	JT_STR(sample.system, copy.system);
 	JT_TRUE(sample.received == 95 && !sample.is_sync && sample.may_wait && sample.round == 3);
@@ -300,8 +301,8 @@ JT_CASE(other_lines_are_refused)
 	uint64_t done = 0, total = 0;
 
 	JT_FALSE(pg_sample_parse("t", &sample));
-	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 3 42", &sample));
-	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 4294967296 42 0", &sample));
+	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 3 42 0", &sample));
+	JT_FALSE(pg_sample_parse("sample 1 100 1 5 95 17 0 1 4294967296 42 0 0", &sample));
 	JT_FALSE(pg_copy_parse("copy lost 1 0 0:0 0", &copy));
 	JT_FALSE(pg_copy_parse("copy none 1 0 root:0 0", &copy));
 	JT_FALSE(pg_progress_parse("0/1 tablespace", &done, &total));
