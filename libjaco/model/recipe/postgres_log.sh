@@ -176,7 +176,8 @@ piece() {
 	fi
 	sql -o /dev/null -c "select pg_replication_slot_advance(slot_name, kept) from pg_replication_slots,
 		(select '$(printf %X/%X $(((from - 1) >> 32)) $(((from - 1) & 0xFFFFFFFF)))'::pg_lsn) saved(kept)
-		where slot_name = '$slot' and restart_lsn < kept"
+		where slot_name = '$slot' and restart_lsn < kept
+		and not exists (select from pg_stat_activity where application_name = 'jaco_base_fetch')"
 	if [ "${is_idle:-}" ]; then
 		echo "idle $until"
 		return
@@ -188,9 +189,13 @@ piece() {
 }
 
 # A replay stops after a commit, so one must follow the backup.  tar ignores the last line.
+# Unless it fetches the log, pg_basebackup waits for the user's archive command, which may never succeed.  The slot
+# keeps that log meanwhile.
 base() {
 	log_in
-	pg_basebackup -w -D - -F tar -X none --checkpoint fast --no-manifest --label jaco
+	method=fetch
+	[ "$(sql -c 'show archive_mode')" != off ] || method=none
+	PGAPPNAME=jaco_base_$method pg_basebackup -w -D - -F tar -X $method --checkpoint fast --no-manifest --label jaco
 	sql -o /dev/null -c 'select txid_current()'
 	printf '\n'
 	sql -c "select 'complete ' || (extract(epoch from now()) * 1000)::bigint"

@@ -23,7 +23,7 @@ from test_backup_storage import restic
 
 pytestmark = pytest.mark.newer_engine
 RESTORES = int(os.environ.get("JACO_LOG_RESTORES", "0"))
-ARCHIVE = " -c, archive_mode=on, -c, archive_command=/bin/true,"
+ARCHIVE = " -c, archive_mode=on,"   # without a command, so nothing is ever archived
 
 
 @pytest.fixture(scope="module")
