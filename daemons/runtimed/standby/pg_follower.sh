@@ -112,7 +112,7 @@ ask_primary() {
 }
 
 store_overrides() {
-	sed "/^synchronous_standby_names = 'jaco_/d" | store "$own/postgresql.auto.conf"
+	sed "/^synchronous_standby_names = 'jaco_/d; /^wal_keep_size = '+/d" | store "$own/postgresql.auto.conf"
 }
 
 # A file that the service mounts cannot be replaced.
@@ -127,6 +127,15 @@ store_files() {
 		fi
 	done
 	rm -f "$own/decoded"
+}
+
+# A new slot keeps only later WAL, so the service's first checkpoint would remove what point_in_time has not saved.
+# postgres_log.sh removes the setting, which it knows by the plus sign.
+keep_unsaved_log() {
+	touch "$own/postgresql.auto.conf"
+	! grep -q '^wal_keep_size' "$own/postgresql.auto.conf" || return 0
+	sed -n "s/^wal_keep_size = \(.*\)/wal_keep_size = '+\1'/p" "$own/server.conf" |
+		cat "$own/postgresql.auto.conf" - | store "$own/postgresql.auto.conf"
 }
 
 # Give the copy back its own configuration.
@@ -322,6 +331,7 @@ promote() {
 		sleep 0.05 2>/dev/null || sleep 1
 	done
 	[ ! -e "$data/standby.signal" ] || fail "the standby has not left recovery"
+	keep_unsaved_log
 	set_state sealed
 	finish
 }

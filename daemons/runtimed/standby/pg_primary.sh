@@ -250,8 +250,8 @@ clean() {
 		$(print_drop "slot_name ~ '^jaco_[0-9]+_[0-9]+\$' and slot_name not in ('$name', '${name}0')")
 	EOF
 	[ "$argument" = log ] || sql -o /dev/null <<-EOF
-		select 'alter system reset max_slot_wal_keep_size', 'select pg_reload_conf()'
-			from pg_file_settings where name = 'max_slot_wal_keep_size' and setting ~ '^[+]' \\gexec
+		select 'alter system reset ' || name, 'select pg_reload_conf()'
+			from pg_file_settings where name ~ 'wal_keep_size\$' and setting ~ '^[+]' \\gexec
 		$(print_drop "slot_name = 'jaco_log'")
 	EOF
 	directory=$(sql -c 'show data_directory') hba=$(sql -c 'show hba_file')

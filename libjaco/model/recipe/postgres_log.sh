@@ -145,6 +145,18 @@ print_files() {
 	echo end
 }
 
+# Let the server remove its log before position $1.  After a promotion, wal_keep_size keeps what precedes the slot.
+release_log() {
+	kept=$(printf %X/%X $(($1 >> 32)) $(($1 & 0xFFFFFFFF)))
+	sql -o /dev/null <<-EOF
+		select pg_replication_slot_advance(slot_name, '$kept') from pg_replication_slots
+			where slot_name = '$slot' and restart_lsn < '$kept'
+			and not exists (select from pg_stat_activity where application_name = 'jaco_base_fetch');
+		select 'alter system reset wal_keep_size', 'select pg_reload_conf()' from pg_file_settings, pg_replication_slots
+			where name = 'wal_keep_size' and setting ~ '^[+]' and slot_name = '$slot' and restart_lsn <= '$kept' \\gexec
+	EOF
+}
+
 # The time is taken first, so every commit that was acknowledged by then is in the piece.
 piece() {
 	is_forced=$1
@@ -174,10 +186,7 @@ piece() {
 	elif [ "$from$timeline$is_forced" = "$lsn${saved_timeline}0" ]; then
 		is_idle=1
 	fi
-	sql -o /dev/null -c "select pg_replication_slot_advance(slot_name, kept) from pg_replication_slots,
-		(select '$(printf %X/%X $(((from - 1) >> 32)) $(((from - 1) & 0xFFFFFFFF)))'::pg_lsn) saved(kept)
-		where slot_name = '$slot' and restart_lsn < kept
-		and not exists (select from pg_stat_activity where application_name = 'jaco_base_fetch')"
+	release_log $((from - 1))
 	if [ "${is_idle:-}" ]; then
 		echo "idle $until"
 		return
@@ -340,7 +349,7 @@ replay() {
 	last=$(find_last_commit)
 	[ "$last" ] || fail "the log does not reach the end of its base backup"
 	touch "$data/postgresql.auto.conf"
-	sed "/^synchronous_standby_names = 'jaco_/d; /^max_slot_wal_keep_size = '+/d" "$data/postgresql.auto.conf" >"$own/auto"
+	sed "/^synchronous_standby_names = 'jaco_/d; /^[a-z_]*wal_keep_size = '+/d" "$data/postgresql.auto.conf" >"$own/auto"
 	[ -z "${is_copy:-}" ] || echo "archive_mode = 'off'" >>"$own/auto" # the archive belongs to the original
 	rm "$data/postgresql.auto.conf"
 	choose_socket

@@ -172,6 +172,18 @@ def write_beyond_a_round(shop):
     print(shop.report(), shop.spans())
 
 
+def promote_before_the_log_is_saved(shop):
+    """The new primary makes a checkpoint while only it has the last segments of the old one."""
+    os.rename(shop.storage + "/config", shop.storage + "/away")
+    for _ in range(2):
+        shop.write(5)
+        shop.sql("select pg_switch_wal()")
+    shop.by.do("promote", "shop/db")
+    shop.sql("checkpoint")
+    os.rename(shop.storage + "/away", shop.storage + "/config")
+    wait_for("the end of the setting", lambda: shop.sql("show wal_keep_size") == "0", 2 * PATIENCE_S)
+
+
 if RESTORES:
     def test_idle_database_sends_nothing(shop):
         def files():
@@ -190,7 +202,7 @@ if RESTORES:
         wait_for("the standby", lambda: shop.by.get("status", "shop")["standbys"][0]["state"] == "synchronous", 120)
         count, start = len(shop.spans()), now()
         write_beyond_a_round(shop)
-        shop.by.do("promote", "shop/db")
+        promote_before_the_log_is_saved(shop)
         wait_for("the standby", lambda: shop.by.get("status", "shop")["standbys"][0]["state"] == "synchronous", 120)
         write_beyond_a_round(shop)
         primary = shop.host()
