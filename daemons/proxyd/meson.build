@@ -12,9 +12,9 @@ libproxyd_pure = static_library('proxyd-pure',
     files('decide/paths.c', 'decide/symptoms.c'),
     files('pass/encoder.c', 'pass/relay.c'),
     files('worker/iobuf.c', 'worker/wheel.c'),
-    dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_zlib, dep_zstd], c_args: proxyd_args, implicit_include_directories: false)
+    dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_isal, dep_zstd], c_args: proxyd_args, implicit_include_directories: false)
 dep_proxyd_pure = declare_dependency(link_with: libproxyd_pure,
-    dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_zlib, dep_zstd])
+    dependencies: [dep_model, dep_jansson, dep_nghttp2, dep_isal, dep_zstd])
 libproxyd = static_library('proxyd',
     files('client/auth.c', 'client/client.c', 'client/dispatch.c', 'client/h2.c', 'client/h2_reply.c',
           'client/h2_session.c', 'client/hasher.c', 'client/listen.c', 'client/reply.c', 'client/session.c',

@@ -18,7 +18,8 @@ http {{ access_log off; sendfile on; keepalive_requests 100000000; types {{ text
 PROXY = """upstream replica {{ server 127.0.0.1:{replica}; keepalive 256; keepalive_requests 100000000; }}
 proxy_http_version 1.1; proxy_set_header Connection ""; proxy_buffers 16 64k; proxy_max_temp_file_size 0;
 proxy_set_header Host $host; proxy_set_header X-Forwarded-For $remote_addr; proxy_set_header X-Forwarded-Proto $scheme;
-gzip on; gzip_comp_level 4; gzip_min_length 2000;
+# This level makes output of the same size as proxyd's.
+gzip on; gzip_comp_level 3; gzip_min_length 2000;
 ssl_protocols TLSv1.3; ssl_certificate {dir}/both.pem; ssl_certificate_key {dir}/both.pem;
 server {{ listen 127.0.0.1:9010; listen 127.0.0.1:9011 ssl http2; location / {{ proxy_pass http://replica; }} }}
 """
