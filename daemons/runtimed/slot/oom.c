@@ -7,7 +7,7 @@
 #include "libjaco/io/fs.h"
 
 #define POLL_MS  5000
-#define FILE_MAX 4096
+#define FILE_MAX 65536
 
 /* Match "oom_kill 3" as a whole line: the file also has oom_kill_disable or oom_group_kill. */
 static bool oom_parse_kills(const char *text, uint64_t *out_kills)
@@ -45,13 +45,29 @@ bool oom_read(const char *group, uint64_t *out_kills)
 	       oom_parse_kills(jaco_buf_str(&text), out_kills);
 }
 
-static void oom_check_slot(struct slot *slot)
+/* The kills in all cgroups, plus one; 0: unknown. */
+static uint64_t oom_read_machine(void)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	uint64_t kills;
+
+	if (jaco_fs_read("/proc/vmstat", FILE_MAX, &text, &ignored) < 0 ||
+	    !oom_parse_kills(jaco_buf_str(&text), &kills))
+		return 0;
+	return kills + 1;
+}
+
+static void oom_check_slot(struct slot *slot, uint64_t machine)
 {
 	struct slot_oom *oom = &slot->oom;
 	uint64_t kills;
 
+	if (machine && machine == oom->machine && oom->seen == 0)
+		return;
 	if (!slot->group[0] || !oom_read(slot->group, &kills))
 		return;
+	oom->machine = machine;
 	/* a previous process of this daemon may have counted them already */
 	if (kills > oom->seen && (oom->is_read || slot->is_begun)) {
 		oom->kills += (uint32_t)(kills - oom->seen);
@@ -65,13 +81,15 @@ static void oom_check_slot(struct slot *slot)
 int64_t oom_check(struct runtimed *rt, int64_t now_ms)
 {
 	struct slot *slot;
+	uint64_t machine;
 
 	if (rt->n_slots == 0)
 		return INT64_MAX;
 	if (now_ms < rt->oom_ms)
 		return rt->oom_ms;
+	machine = oom_read_machine();
 	TAILQ_FOREACH(slot, &rt->slots, entry)
-		oom_check_slot(slot);
+		oom_check_slot(slot, machine);
 	rt->oom_ms = now_ms + POLL_MS;
 	return rt->oom_ms;
 }

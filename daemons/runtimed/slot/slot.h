@@ -75,6 +75,7 @@ struct slot_oom {
 	uint32_t kills;  /* while the container kept running */
 	int64_t wall_ms; /* time of the last kill; 0: never */
 	bool is_read;
+	uint64_t machine; /* the machine's counter then: until it changes, there is nothing new */
 };
 
 struct slot {
