@@ -54,11 +54,7 @@ static const char *operation_kind(enum jaco_operation_kind kind)
 static void operation_copy(struct cli *cli, const struct jaco_view_entry *entry,
 			   struct wire_operation *out)
 {
-	struct jaco_err ignored = JACO_ERR_INIT; /* the view has decoded the same bytes */
-
-	(void)jaco_unpack(&wire_operation_desc,
-			  jaco_arena_memdup(&cli->arena, entry->raw, entry->raw_bytes),
-			  entry->raw_bytes, &cli->arena, out, &ignored);
+	*out = *(struct wire_operation *)jaco_view_copy(entry, &cli->arena);
 }
 
 /* --- progress --- */

@@ -20,6 +20,7 @@ struct jaco_arena_block {
 	struct jaco_arena_block *next;
 	size_t size; /* of data */
 	size_t used;
+	size_t texts; /* bytes at its end: they need no alignment */
 	alignas(max_align_t) unsigned char data[];
 };
 
@@ -76,20 +77,37 @@ static struct jaco_arena_block *add_block(struct jaco_arena *arena, size_t need)
 	return block;
 }
 
+static struct jaco_arena_block *arena_reserve(struct jaco_arena *arena, size_t need)
+{
+	struct jaco_arena_block *block = arena->head;
+
+	if (!block || block->size - block->texts - block->used < need)
+		block = add_block(arena, need);
+	arena->used_bytes += need;
+	return block;
+}
+
 /* Room whose bytes are whatever they were. */
 static void *take(struct jaco_arena *arena, size_t bytes)
 {
 	size_t need = (bytes + alignof(max_align_t) - 1) & ~(alignof(max_align_t) - 1);
-	struct jaco_arena_block *block = arena->head;
-	void *out;
+	struct jaco_arena_block *block;
 
 	JACO_ASSERT(need >= bytes);
-	if (!block || block->size - block->used < need)
-		block = add_block(arena, need);
-	out = block->data + block->used;
+	block = arena_reserve(arena, need);
 	block->used += need;
-	arena->used_bytes += need;
-	return out;
+	return block->data + block->used - need;
+}
+
+static char *arena_add_text(struct jaco_arena *arena, const char *text, size_t n)
+{
+	struct jaco_arena_block *block = arena_reserve(arena, n + 1);
+	char *copy;
+
+	block->texts += n + 1;
+	copy = (char *)block->data + block->size - block->texts;
+	copy[n] = '\0';
+	return memcpy(copy, text, n);
 }
 
 void *jaco_arena_alloc(struct jaco_arena *arena, size_t bytes)
@@ -105,16 +123,12 @@ void *jaco_arena_alloc_n(struct jaco_arena *arena, size_t n, size_t bytes)
 
 char *jaco_arena_strdup(struct jaco_arena *arena, const char *text)
 {
-	return jaco_arena_memdup(arena, text, strlen(text) + 1);
+	return arena_add_text(arena, text, strlen(text));
 }
 
 char *jaco_arena_strndup(struct jaco_arena *arena, const char *text, size_t n)
 {
-	size_t used = strnlen(text, n);
-	char *copy = jaco_arena_alloc(arena, used + 1);
-
-	memcpy(copy, text, used);
-	return copy;
+	return arena_add_text(arena, text, strnlen(text, n));
 }
 
 void *jaco_arena_memdup(struct jaco_arena *arena, const void *data, size_t bytes)
@@ -193,7 +207,7 @@ void jaco_arena_reset(struct jaco_arena *arena)
 	}
 	if (keep) {
 		keep->next = NULL;
-		keep->used = 0;
+		keep->used = keep->texts = 0;
 	}
 	arena->head = keep;
 	arena->used_bytes = 0;

@@ -212,6 +212,32 @@ void jaco_view_remove(struct jaco_view *view, const char *key)
 	view->n--;
 }
 
+/* Entries do not keep their bytes, which would double their size. */
+static struct wire_bin view_pack(const struct jaco_view_entry *entry, struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+
+	JACO_ASSERT(jaco_pack(&packed, entry->desc, entry->msg, NULL) >= 0);
+	return (struct wire_bin){jaco_arena_memdup(arena, packed.data, packed.n), packed.n};
+}
+
+void *jaco_view_copy(const struct jaco_view_entry *entry, struct jaco_arena *arena)
+{
+	struct wire_bin raw = view_pack(entry, arena);
+	void *msg = jaco_arena_alloc(arena, entry->desc->size);
+
+	JACO_ASSERT(jaco_unpack(entry->desc, raw.data, raw.n, arena, msg, NULL) >= 0);
+	return msg;
+}
+
+bool jaco_view_equals(const struct jaco_view_entry *entry, const void *raw, size_t raw_bytes)
+{
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+
+	return entry && jaco_pack(&packed, entry->desc, entry->msg, NULL) >= 0 &&
+	       packed.n == raw_bytes && memcmp(packed.data, raw, raw_bytes) == 0;
+}
+
 /* A record that was decoded once, to check, trim and measure it. */
 struct view_draft {
 	const struct jaco_desc *desc;
@@ -264,8 +290,7 @@ static struct jaco_view_entry *view_new_entry(const struct view_draft *draft, co
 					      uint64_t revision)
 {
 	struct jaco_arena arena = jaco_arena_sized(
-		view_aligned(sizeof(struct jaco_view_entry)) + draft->msg_bytes +
-		view_aligned(strlen(key) + 1) + view_aligned(draft->raw.n));
+		view_aligned(sizeof(struct jaco_view_entry)) + draft->msg_bytes + strlen(key) + 1);
 	struct jaco_view_entry *entry = jaco_arena_alloc(&arena, sizeof(*entry));
 	struct jaco_err err = JACO_ERR_INIT;
 
@@ -274,8 +299,6 @@ static struct jaco_view_entry *view_new_entry(const struct view_draft *draft, co
 	entry->desc = draft->desc;
 	entry->msg = view_unpack(draft, &arena, &err);
 	JACO_ASSERT(entry->msg);
-	entry->raw = jaco_arena_memdup(&arena, draft->raw.data, draft->raw.n);
-	entry->raw_bytes = draft->raw.n;
 	entry->arena = arena;
 	return entry;
 }
@@ -296,8 +319,8 @@ static void view_store(struct jaco_view *view, const struct view_draft *draft, c
 		i < view->n && strcmp(view->v[i]->key, key) == 0 ? view->v[i] : NULL;
 	struct jaco_view_entry *entry;
 
-	if (old && draft->need == JACO_VIEW_TRIMMED && old->raw_bytes == draft->raw.n &&
-	    memcmp(old->raw, draft->raw.data, draft->raw.n) == 0) {
+	if (old && draft->need == JACO_VIEW_TRIMMED &&
+	    jaco_view_equals(old, draft->raw.data, draft->raw.n)) {
 		old->revision = revision;
 		old->is_carried = false;
 		return;
@@ -333,16 +356,17 @@ int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, co
 
 /* --- the cache --- */
 
-static struct wire_entry view_export(struct jaco_view_entry *entry)
+static struct wire_entry view_export(struct jaco_view_entry *entry, struct jaco_arena *arena)
 {
 	entry->is_unsaved = false;
 	return (struct wire_entry){.key = entry->key,
-				   .value = {entry->raw, entry->raw_bytes},
+				   .value = view_pack(entry, arena),
 				   .revision = entry->revision};
 }
 
 static bool view_save_changes(struct jaco_view *view)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(jaco_ptr) struct wire_entry *entries =
 		jaco_alloc_n(view->n_unsaved + 1, sizeof(*entries));
 	size_t before = view->file.bytes;
@@ -352,7 +376,7 @@ static bool view_save_changes(struct jaco_view *view)
 		size_t at = jaco_view_lower(view, key);
 
 		entries[i] = at < view->n && strcmp(view->v[at]->key, key) == 0
-				     ? view_export(view->v[at])
+				     ? view_export(view->v[at], &arena)
 				     : (struct wire_entry){.key = key};
 	}
 	if (!jaco_view_file_append(&view->file, view->revision, entries, view->n_unsaved))
@@ -363,12 +387,13 @@ static bool view_save_changes(struct jaco_view *view)
 
 static void view_save_whole(struct jaco_view *view)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(jaco_ptr) struct wire_entry *entries =
 		jaco_alloc_n(view->n + 1, sizeof(*entries));
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < view->n; i++)
-		entries[i] = view_export(view->v[i]);
+		entries[i] = view_export(view->v[i], &arena);
 	if (jaco_view_file_write(&view->file, view->revision, entries, view->n, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the view", &err,
 				 KV_STR(path, view->file.path));

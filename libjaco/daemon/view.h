@@ -33,8 +33,6 @@ struct jaco_view_entry {
 	const struct jaco_desc *desc;
 	const void *msg;               /* struct wire_<desc->name> */
 	struct jaco_arena arena;       /* holds everything above */
-	const void *raw;               /* packed, for the cache */
-	size_t raw_bytes;
 	bool is_carried;               /* not told by this run of raftd yet */
 	bool is_unsaved;               /* its key is in the view's list of those */
 };
@@ -124,6 +122,12 @@ bool jaco_view_is_behind(const struct jaco_view *view);
 const void *jaco_view_get(const struct jaco_view *view, const char *key);
 const void *jaco_view_getf(const struct jaco_view *view, const char *fmt, ...) JACO_PRINTF(2, 3);
 const struct jaco_view_entry *jaco_view_entry(const struct jaco_view *view, const char *key);
+
+/* The record of @entry, for use after control has returned to the loop. */
+void *jaco_view_copy(const struct jaco_view_entry *entry, struct jaco_arena *arena);
+
+/* Does @entry, which may be NULL, have the record that jaco_pack() has turned into @raw? */
+bool jaco_view_equals(const struct jaco_view_entry *entry, const void *raw, size_t raw_bytes);
 
 /* Index of the first entry at or after @prefix; v[i] belongs to it while the key starts with it. */
 size_t jaco_view_lower(const struct jaco_view *view, const char *prefix);

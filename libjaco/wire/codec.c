@@ -294,16 +294,13 @@ static const char *read_text(struct jaco_cursor *cursor, size_t max, struct jaco
 {
 	size_t n;
 	const char *text = jaco_cursor_str(cursor, &n);
-	char *copy;
 
 	if (cursor->state != JACO_CURSOR_OK || n > max || memchr(text, 0, n) ||
 	    !jaco_str_is_utf8(text, n)) {
 		jaco_cursor_fail(cursor);
 		return NULL;
 	}
-	copy = jaco_arena_alloc(arena, n + 1);
-	memcpy(copy, text, n);
-	return copy;
+	return jaco_arena_strndup(arena, text, n);
 }
 
 static void read_strs(struct jaco_cursor *cursor, uint64_t max, struct jaco_arena *arena,

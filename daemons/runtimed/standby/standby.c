@@ -462,15 +462,8 @@ static void standby_end(struct tracked *one)
 
 static void standby_copy_record(struct tracked *one, const struct jaco_view_entry *entry)
 {
-	struct jaco_err ignored = JACO_ERR_INIT; /* the view has decoded the same bytes */
-	struct wire_standby *copy;
-
 	jaco_arena_reset(&one->arena);
-	copy = jaco_arena_alloc(&one->arena, sizeof(*copy));
-	(void)jaco_unpack(&wire_standby_desc,
-			  jaco_arena_memdup(&one->arena, entry->raw, entry->raw_bytes),
-			  entry->raw_bytes, &one->arena, copy, &ignored);
-	one->standby.record = copy;
+	one->standby.record = jaco_view_copy(entry, &one->arena);
 	one->revision = entry->revision;
 }
 

@@ -261,14 +261,10 @@ static void operation_reset(struct operation *operation, const struct jaco_view_
 {
 	struct wire_operation *copy;
 	struct runtimed *rt = operation->fill.rt;
-	struct jaco_err ignored = JACO_ERR_INIT; /* the view has decoded the same bytes */
 
 	operation_stop(operation);
 	jaco_arena_reset(&operation->arena);
-	copy = jaco_arena_alloc(&operation->arena, sizeof(*copy));
-	(void)jaco_unpack(&wire_operation_desc,
-			  jaco_arena_memdup(&operation->arena, record->raw, record->raw_bytes),
-			  record->raw_bytes, &operation->arena, copy, &ignored);
+	copy = jaco_view_copy(record, &operation->arena);
 	operation->fill = (struct fill){.rt = rt, .record = copy, .done = operation_on_done};
 	operation->error = JACO_ERR_INIT;
 	operation->phase = phase;

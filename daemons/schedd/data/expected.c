@@ -34,8 +34,7 @@ static void expected_put(struct wire_txn *txn, const struct jaco_expected *one, 
 
 	if (!jaco_expected_update(one, (uint64_t)now_ms, arena, &next) ||
 	    jaco_pack(&packed, &wire_expected_desc, &next, &ignored) < 0 ||
-	    (stored && stored->raw_bytes == packed.n &&
-	     memcmp(stored->raw, packed.data, packed.n) == 0))
+	    jaco_view_equals(stored, packed.data, packed.n))
 		return;
 	(void)jaco_txn_put(txn, arena, key, stored ? stored->revision : 0, &wire_expected_desc,
 			   &next, NULL);

@@ -382,8 +382,7 @@ static void remembered_write(struct wire_txn *txn, struct update *u)
 		return;
 	}
 	if (jaco_pack(&packed, &wire_remembered_desc, &next, &ignored) < 0 ||
-	    (stored && stored->raw_bytes == packed.n &&
-	     memcmp(stored->raw, packed.data, packed.n) == 0))
+	    jaco_view_equals(stored, packed.data, packed.n))
 		return;
 	(void)jaco_txn_put(txn, u->arena, key, stored ? stored->revision : 0, &wire_remembered_desc,
 			   &next, NULL);

@@ -31,12 +31,12 @@ JT_CASE(a_big_object_does_not_waste_the_current_block)
 
 JT_CASE(a_sized_arena_goes_on_where_its_room_ends)
 {
-	jaco_auto(jaco_arena) struct jaco_arena arena = jaco_arena_sized(32);
+	jaco_auto(jaco_arena) struct jaco_arena arena = jaco_arena_sized(4);
 	char *a = jaco_arena_strdup(&arena, "a");
 	char *b = jaco_arena_strdup(&arena, "b");
 	char *c = jaco_arena_strdup(&arena, "c");
 
-	JT_EQ(b - a, 16);
+	JT_EQ(a - b, 2);
 	JT_STR(a, "a");
 	JT_STR(b, "b");
 	JT_STR(c, "c");

@@ -81,9 +81,11 @@ static void expect_filled_anew(size_t n)
 	JT_EQ(kept->n, n);
 	JT_EQ(read->n, n);
 	for (size_t i = 0; i < n; i++) {
+		jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+
 		JT_STR(kept->v[i]->key, read->v[i]->key);
-		JT_EQ(kept->v[i]->raw_bytes, read->v[i]->raw_bytes);
-		JT_EQ(memcmp(kept->v[i]->raw, read->v[i]->raw, read->v[i]->raw_bytes), 0);
+		JT_OK(jaco_pack(&packed, read->v[i]->desc, read->v[i]->msg, &err), &err);
+		JT_TRUE(jaco_view_equals(kept->v[i], packed.data, packed.n));
 	}
 	census_clear(&fresh);
 }

@@ -40,7 +40,7 @@ static void put_raw(const char *key, const void *raw, size_t n)
 	const struct jaco_view_entry *old = jaco_view_entry(&sim.view, key);
 	struct jaco_err err = JACO_ERR_INIT;
 
-	if (old && old->raw_bytes == n && memcmp(old->raw, raw, n) == 0)
+	if (jaco_view_equals(old, raw, n))
 		return;
 	sim.view.revision += !jaco_str_starts(key, "/obs/");
 	JT_OK(jaco_view_put(&sim.view, key, sim.view.revision, raw, n, &err), &err);
