@@ -87,6 +87,7 @@ int machine_save(struct machine *machine, struct jaco_err *err)
 void machine_fini(struct machine *machine)
 {
 	jaco_buf_fini(&machine->scratch);
+	jaco_buf_fini(&machine->previous);
 	machine->space = NULL;
 }
 
@@ -132,11 +133,21 @@ int machine_next(struct machine *machine, struct kv_bytes prefix, struct kv_byte
 	return 1;
 }
 
+/* @stored is borrowed from the space, and dies with the write that follows. */
+static void machine_retire(struct machine *machine, struct kv_bytes key, struct kv_bytes stored)
+{
+	digest_remove(&machine->digest, key, stored);
+	if (stored.n > REVISION_BYTES)
+		jaco_buf_add(&machine->previous, (const char *)stored.data + REVISION_BYTES,
+			     stored.n - REVISION_BYTES);
+}
+
 static void tell(struct machine *machine, struct kv_bytes key, struct kv_bytes value,
 		 uint64_t revision)
 {
 	struct machine_change change = {.key = key, .value = value, .revision = revision};
 
+	change.previous = (struct kv_bytes){machine->previous.data, machine->previous.n};
 	if (machine->on_change)
 		machine->on_change(machine->on_change_ctx, &change);
 }
@@ -151,8 +162,9 @@ static int put_one(struct machine *machine, struct kv_bytes key, struct kv_bytes
 
 	if (rc < 0)
 		return rc;
+	jaco_buf_reset(&machine->previous);
 	if (rc > 0)
-		digest_remove(&machine->digest, key, stored);
+		machine_retire(machine, key, stored);
 	else
 		machine->n_keys++;
 	jaco_le_put(head, revision, sizeof(head));
@@ -179,7 +191,8 @@ static int delete_one(struct machine *machine, struct kv_bytes key, uint64_t rev
 
 	if (rc <= 0)
 		return rc;
-	digest_remove(&machine->digest, key, stored);
+	jaco_buf_reset(&machine->previous);
+	machine_retire(machine, key, stored);
 	machine->n_keys--;
 	rc = space->ops->del(space, KV_TABLE_DATA, key, err);
 	if (rc < 0)

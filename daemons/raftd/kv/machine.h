@@ -36,6 +36,7 @@ struct machine_change {
 	struct kv_bytes key;
 	struct kv_bytes value; /* without the revision; .data NULL when deleted */
 	uint64_t revision;
+	struct kv_bytes previous; /* for machine_on_change: the value before; empty if none */
 };
 
 /* Called for each change in order; what it is given is borrowed for the call. */
@@ -56,7 +57,7 @@ struct machine {
 	uint64_t oldest_request; /* no request from before that revision is remembered */
 	struct digest digest;
 	struct trail *trail; /* the owner's, told of every entry; may be NULL */
-	struct jaco_buf scratch;
+	struct jaco_buf scratch, previous;
 	machine_on_change *on_change; /* may be NULL */
 	void *on_change_ctx;
 };

@@ -79,15 +79,16 @@ const struct jaco_view *census_view(struct census *census, struct machine *machi
 	return &census->view;
 }
 
-static void census_add_replica(struct census *census, struct kv_bytes value,
-			       struct jaco_arena *scratch)
+static void census_add_replica(struct census *census, struct kv_bytes value, int step)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct wire_replica replica;
 	const char *host;
 	uint32_t *count;
 
-	if (jaco_unpack(&wire_replica_desc, value.data, value.n, scratch, &replica, &ignored) < 0 ||
+	if (value.n == 0 ||
+	    jaco_unpack(&wire_replica_desc, value.data, value.n, &arena, &replica, &ignored) < 0 ||
 	    replica.generations.n == 0)
 		return;
 	host = replica.generations.v[replica.generations.n - 1].host;
@@ -96,7 +97,7 @@ static void census_add_replica(struct census *census, struct kv_bytes value,
 		count = jaco_arena_alloc(&census->arena, sizeof(*count));
 		jaco_strmap_put(&census->counts, jaco_arena_strdup(&census->arena, host), count);
 	}
-	++*count;
+	*count += (uint32_t)step;
 }
 
 static void census_clear_counts(struct census *census)
@@ -108,7 +109,6 @@ static void census_clear_counts(struct census *census)
 
 static void census_fill_counts(struct census *census, struct machine *machine)
 {
-	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	char key[JACO_KEY_MAX + 1] = "";
 	struct machine_change pair;
@@ -117,8 +117,7 @@ static void census_fill_counts(struct census *census, struct machine *machine)
 	census_clear_counts(census);
 	while ((rc = machine_next(machine, KV_TEXT(REPLICAS), KV_TEXT(key), &pair, &ignored)) > 0) {
 		census_copy_key(key, pair.key);
-		census_add_replica(census, pair.value, &scratch);
-		jaco_arena_reset(&scratch);
+		census_add_replica(census, pair.value, 1);
 	}
 	census->has_counts = rc == 0;
 }
@@ -138,8 +137,10 @@ void census_note(struct census *census, const struct machine_change *change)
 	struct jaco_err ignored = JACO_ERR_INIT; /* census_view() reports it */
 	char key[JACO_KEY_MAX + 1];
 
-	if (kv_bytes_start(change->key, KV_TEXT(REPLICAS)))
-		census->has_counts = false;
+	if (census->has_counts && kv_bytes_start(change->key, KV_TEXT(REPLICAS))) {
+		census_add_replica(census, change->previous, -1);
+		census_add_replica(census, change->value, 1);
+	}
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(census_prefixes) && census->view.is_loaded; i++) {
 		if (!kv_bytes_start(change->key, KV_TEXT(census_prefixes[i])))
 			continue;

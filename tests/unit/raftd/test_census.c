@@ -129,6 +129,11 @@ JT_CASE(replicas_count_for_the_node_of_their_newest_generation)
 	put_replica("/replica/shop/web/1", "n2");
 	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 1);
 	JT_EQ(census_count_replicas(&world.census, &world.machine, "n2"), 1);
+	put_replica("/replica/blog/web/0", "n2");
+	apply((struct txn_op){.kind = TXN_DELETE_PREFIX, .key = KV_TEXT("/replica/shop/")});
+	JT_TRUE(world.census.has_counts);
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "n1"), 0);
+	JT_EQ(census_count_replicas(&world.census, &world.machine, "n2"), 1);
 	world_end();
 }
 
