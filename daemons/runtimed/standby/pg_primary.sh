@@ -211,7 +211,8 @@ offer() {
 	sql -F ' ' <<-'EOF'
 		select 'port', current_setting('port');
 		-- After a promotion, point_in_time continues from the copy's WAL.
-		select 'setting wal_keep_size =', current_setting('max_wal_size') from pg_replication_slots where slot_name = 'jaco_log';
+		select 'setting wal_keep_size =', max(setting::int) || 'MB' from pg_settings, pg_replication_slots
+			where name in ('max_wal_size', 'wal_keep_size') and slot_name = 'jaco_log' group by slot_name;
 		select 'setting', name, '=', '''' || replace(replace(setting, '\', '\\'), '''', '''''') || ''''
 			from pg_settings where setting !~ '\n' and (name like '%.%' and source in ('configuration file', 'command line')
 			or name in ('checkpoint_timeout', 'dynamic_library_path', 'dynamic_shared_memory_type', 'fsync',
@@ -233,7 +234,8 @@ has_traces() {
 			[ -f "$data/postgresql.auto.conf" ] || continue
 			grep -hs -e jaco_round_ -e "^$rule # JACO" "$data/postgresql.auto.conf" "$data/pg_hba.conf" || true
 			ls -d "$data"/pg_replslot/jaco_[0-9]* "$data/jaco_standby" 2>/dev/null || true
-			[ "$argument" = log ] || ls -d "$data/pg_replslot/jaco_log" 2>/dev/null || true
+			[ "$argument" = log ] || ls -d "$data/pg_replslot/jaco_log" 2>/dev/null ||
+				grep -s "^wal_keep_size = '+" "$data/postgresql.auto.conf" || true
 		done
 	done | grep -q .
 }

@@ -198,12 +198,13 @@ piece() {
 }
 
 # A replay stops after a commit, so one must follow the backup.  tar ignores the last line.
-# Unless it fetches the log, pg_basebackup waits for the user's archive command, which may never succeed.  The slot
-# keeps that log meanwhile.
+# Unless it fetches the log, pg_basebackup waits for the user's archive command.  So it fetches, and the slot keeps
+# that log meanwhile, unless the command is known to work.
 base() {
 	log_in
-	method=fetch
-	[ "$(sql -c 'show archive_mode')" != off ] || method=none
+	method=$(sql -c "select case when current_setting('archive_mode') = 'off'
+		or last_archived_time > greatest(last_failed_time, pg_conf_load_time()) then 'none' else 'fetch' end
+		from pg_stat_archiver")
 	PGAPPNAME=jaco_base_$method pg_basebackup -w -D - -F tar -X $method --checkpoint fast --no-manifest --label jaco
 	sql -o /dev/null -c 'select txid_current()'
 	printf '\n'
