@@ -16,6 +16,7 @@
 #define WEIGHT_MAX    16
 #define SLOW_FACTOR   5
 #define SLOW_MS       1000
+#define POLL_MS       15000
 #define FAILING_MS    300000
 
 _Static_assert(METHOD_MAX + 1 + SEGMENTS * (1 + WORD_MAX) + 3 <= PATHS_NAME_BYTES, "a name fits");
@@ -93,6 +94,11 @@ bool paths_is_slow(const struct paths_known *known, int64_t ms)
 	return ms >= SLOW_MS && ms >= (int64_t)known->usual_ms * SLOW_FACTOR;
 }
 
+bool paths_is_empty_poll(const struct paths_known *known, int64_t ms)
+{
+	return known->may_wait && ms >= POLL_MS;
+}
+
 void paths_note_served(struct paths *paths, uint32_t id, struct sample_request request, int64_t ms,
 		       int64_t now_ms)
 {
@@ -107,6 +113,8 @@ void paths_note_served(struct paths *paths, uint32_t id, struct sample_request r
 		return;
 	if (!known->weight)
 		*known = (struct paths_known){.id = id, .client = request.client};
+	known->has_waited |= ms >= POLL_MS;
+	known->may_wait |= known->has_waited && ms < SLOW_MS;
 	if (known->weight >= WEIGHT_PROVEN && paths_is_slow(known, ms))
 		return;
 	/* It rises quickly and falls slowly, so a path whose times vary is never slow. */

@@ -32,6 +32,8 @@ struct paths_known {
 	uint8_t client;    /* the first one */
 	bool is_shared;    /* another client was served too */
 	uint8_t poll;      /* it is taken for a long poll until it has had this many responses */
+	bool has_waited;   /* a response has taken as long as a long poll */
+	bool may_wait;     /* and a later one was quick, so such waits are not slow */
 };
 
 struct paths_failing {
@@ -58,6 +60,9 @@ struct paths_known *paths_find(struct paths *paths, uint32_t id, int64_t now_ms)
 
 /* Is @ms many times longer than usual, and long enough to notice? */
 bool paths_is_slow(const struct paths_known *known, int64_t ms);
+
+/* Is a response after @ms the end of a long poll that had no news? */
+bool paths_is_empty_poll(const struct paths_known *known, int64_t ms);
 
 /* A response below 400 began after @ms.  A slow one does not change what is usual. */
 void paths_note_served(struct paths *paths, uint32_t id, struct sample_request request, int64_t ms,

@@ -84,12 +84,14 @@ static void symptoms_note_worse(struct symptoms *symptoms, enum symptoms_kind ki
 				const struct symptoms_response *response,
 				const struct paths_known *known, int64_t now_ms)
 {
+	int64_t good_ms = (int64_t)known->served_s * 1000;
 	struct symptoms_sum *facts;
 
 	symptoms_note_bad(symptoms, kind, response->request.client, false, now_ms);
 	facts = &symptoms->episodes[kind]->facts;
-	if (!facts->good_ms)
-		facts->good_ms = (int64_t)known->served_s * 1000;
+	/* A rare page may have had its last visit before a release that did no harm. */
+	if (!facts->good_ms || good_ms <= facts->first_ms)
+		facts->good_ms = JACO_MAX(facts->good_ms, good_ms);
 	facts->by_login = response->by_login;
 	facts->ms = (uint32_t)response->ms;
 	facts->usual_ms = known->usual_ms;
@@ -108,9 +110,11 @@ static void symptoms_compare_page(struct symptoms *symptoms,
 	if (response->status >= 400)
 		return;
 	symptoms_note_good(symptoms, SYMPTOMS_MISSING, now_ms);
-	if (known && paths_is_slow(known, response->ms))
+	if (!known || paths_is_empty_poll(known, response->ms))
+		return;
+	if (paths_is_slow(known, response->ms))
 		symptoms_note_worse(symptoms, SYMPTOMS_SLOW, response, known, now_ms);
-	else if (known)
+	else
 		symptoms_note_good(symptoms, SYMPTOMS_SLOW, now_ms);
 }
 

@@ -104,6 +104,32 @@ JT_CASE(each_page_is_compared_with_its_own_past)
 	symptoms_free(s);
 }
 
+JT_CASE(long_poll_without_news_is_not_slow)
+{
+	struct symptoms *s = jaco_alloc(sizeof(*s));
+
+	respond(s, 3, "GET /news", 200, 5);
+	respond(s, 2, "GET /news", 200, 25000);
+	respond(s, 1, "GET /news", 200, 5);
+	respond(s, 30, "GET /news", 200, 25000);
+	JT_EQ(symptoms_sum(s, SYMPTOMS_SLOW, NOW_MS).count, 2);
+	symptoms_free(s);
+}
+
+JT_CASE(rare_page_does_not_date_the_start_of_a_fault)
+{
+	struct symptoms *s = jaco_alloc(sizeof(*s));
+
+	for (int i = 0; i < 3; i++)
+		paths_note_served(&s->paths, pattern("GET /terms")->id,
+				  (struct sample_request){.page = 0}, 1, 1000);
+	respond(s, 3, "GET /", 200, 1);
+	respond(s, 1, "GET /terms", 200, 4000);
+	respond(s, 1, "GET /", 200, 4000);
+	JT_EQ(symptoms_sum(s, SYMPTOMS_SLOW, NOW_MS).good_ms, NOW_MS);
+	symptoms_free(s);
+}
+
 JT_CASE(only_pages_that_worked_can_be_missing)
 {
 	struct symptoms *s = jaco_alloc(sizeof(*s));
@@ -135,5 +161,7 @@ JT_MAIN(JT_RUN(pattern_has_no_query_id_or_token),
 	JT_RUN(path_fails_only_if_it_worked_and_others_still_do),
 	JT_RUN(frequent_path_outlives_many_rare_ones_but_not_a_day),
 	JT_RUN(each_page_is_compared_with_its_own_past),
+	JT_RUN(long_poll_without_news_is_not_slow),
+	JT_RUN(rare_page_does_not_date_the_start_of_a_fault),
 	JT_RUN(only_pages_that_worked_can_be_missing),
 	JT_RUN(sum_has_the_worst_client_of_the_last_minute))
