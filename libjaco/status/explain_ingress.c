@@ -42,7 +42,7 @@ static void ingress_explain_handshakes(struct chain *chain,
 static void ingress_explain_rate(struct chain *chain, const struct jaco_symptoms_finding *found)
 {
 	chain_add(chain, 0, "the route's rate allows %s for each address%s", found->route->rate,
-		  found->is_general ? ", and the clients share that of a proxy" : "");
+		  found->is_general ? ", and the clients come through one proxy" : "");
 	chain_remedy(chain, "rate_limited", "%sraise rate in jaco.yaml, then run `jaco apply`",
 		     found->is_general
 			     ? "add the proxy to ingress.trusted_proxies in jacod.yaml; or "
