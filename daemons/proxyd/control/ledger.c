@@ -11,7 +11,7 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/strmap.h"
 
-#define START_MS 60000 /* for a stopped service to become healthy again */
+#define START_MS 40000 /* for a stopped service to start; an outage must show within a minute */
 
 struct attach {
 	struct ledger *ledger;
@@ -303,6 +303,26 @@ void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now
 			ledger_attach_port(&a, &table->l4[i]);
 	jaco_strmap_fini(&a.by_key);
 	jaco_arena_fini(&a.arena);
+}
+
+bool ledger_follow_certificates(struct ledger *ledger, const struct tls_store *store,
+				int64_t now_ms)
+{
+	bool has_changed = false;
+
+	for (size_t i = 0; i < ledger->n; i++) {
+		struct ledger_entry *entry = ledger->v[i];
+		uintptr_t certificate = 0;
+
+		if (store && entry->kind == LEDGER_ROUTE && entry->name)
+			certificate = (uintptr_t)tls_store_find(store, entry->name);
+		if (certificate == entry->certificate)
+			continue;
+		entry->certificate = certificate;
+		ledger_forget(entry, SYMPTOMS_HANDSHAKES, now_ms);
+		has_changed = true;
+	}
+	return has_changed;
 }
 
 static bool ledger_is_held(const struct ledger_entry *entry, const uint64_t *held, size_t n_held)

@@ -6,6 +6,7 @@
  * no table that a request may still use has it. */
 #pragma once
 
+#include "daemons/proxyd/client/tls_store.h"
 #include "daemons/proxyd/decide/route.h"
 #include "daemons/proxyd/decide/tally.h"
 #include "daemons/proxyd/replica/knock.h"
@@ -28,6 +29,7 @@ struct ledger_entry {
 	int64_t since_ms; /* when it entered the table, or a replica became healthy */
 	int64_t excused_ms; /* until then, its service is stopped or starts again; 0: it runs */
 	struct bucket_rule rate; /* of a route */
+	uintptr_t certificate;   /* identifies that of a route's domain; 0: none */
 	bool is_healthy;
 	bool has_served; /* a request or connection has ever succeeded */
 	bool is_checked; /* a healthy replica of a route on this node */
@@ -50,6 +52,11 @@ struct ledger {
 
 /* Give the routes, ports and endpoints of @table their outcomes, before any worker has it. */
 void ledger_attach(struct ledger *ledger, struct route_table *table, int64_t now_ms);
+
+/* Forget the failed handshakes of each route that has another certificate in @store, which may be
+ * NULL.  Returns whether there is such a route. */
+bool ledger_follow_certificates(struct ledger *ledger, const struct tls_store *store,
+				int64_t now_ms);
 
 /* Free the entries that none of the @n_held tables with the generations @held has. */
 void ledger_prune(struct ledger *ledger, const uint64_t *held, size_t n_held);

@@ -425,7 +425,7 @@ static bool live_send_report(struct live *live, struct wire_obs_ingress *out)
 		return live_report_to_successor(live, out);
 	if (!handover_serve(&live->handover, out->generation))
 		return false;
-	requests_follow(&live->requests);
+	requests_follow(&live->requests, live->certs.store);
 	out->finishing.v =
 		jaco_arena_alloc_n(&live->arena, HANDOVER_MAX, sizeof(*out->finishing.v));
 	out->finishing.n = handover_list(&live->handover, out->finishing.v);

@@ -299,12 +299,13 @@ void requests_close(struct requests *requests)
 	*requests = (struct requests){.daemon = NULL};
 }
 
-void requests_follow(struct requests *requests)
+void requests_follow(struct requests *requests, const struct tls_store *store)
 {
 	if (requests->table == requests->ledger->table)
 		return;
 	requests->table = requests->ledger->table;
-	if (!requests->ledger->n) /* no tick follows */
+	if (ledger_follow_certificates(requests->ledger, store, jaco_time_now().ns / JACO_MS) ||
+	    !requests->ledger->n) /* no tick follows */
 		requests->published_ms = 0;
 	if (requests->was_urgent)
 		jaco_timer_arm_if_idle(&requests->tick, FIRST_MS);

@@ -27,4 +27,4 @@ void requests_open(struct requests *requests, struct jaco_daemon *daemon, struct
 void requests_close(struct requests *requests);
 
 /* Call after each pass over the view, once this process is the one that publishes. */
-void requests_follow(struct requests *requests);
+void requests_follow(struct requests *requests, const struct tls_store *store);

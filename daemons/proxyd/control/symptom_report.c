@@ -16,6 +16,7 @@ bool symptom_report_has_refusals(struct outcome *outcome, int64_t now_ms)
 		return false;
 	symptoms = observe_lock(outcome);
 	has_any = symptoms_sum(symptoms, SYMPTOMS_LIMITED, now_ms).count ||
+		  symptoms_sum(symptoms, SYMPTOMS_MISSING, now_ms).count ||
 		  symptoms_sum(symptoms, SYMPTOMS_HANDSHAKES, now_ms).count;
 	observe_unlock(outcome, now_ms);
 	return has_any;

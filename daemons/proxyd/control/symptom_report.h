@@ -7,7 +7,7 @@
 #include "libjaco/base/arena.h"
 #include "libjaco/wire/wire.h"
 
-/* Has the ingress itself turned away clients in the last minute?  The tally does not show these. */
+/* Has the ingress or a login service lately turned away clients?  The tally omits these. */
 bool symptom_report_has_refusals(struct outcome *outcome, int64_t now_ms);
 
 /* @offset_ms is the wall clock minus the monotonic one. */

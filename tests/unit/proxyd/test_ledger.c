@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/proxyd/control/ledger.h"
 
+#include "daemons/proxyd/control/symptom_report.h"
+#include "daemons/proxyd/pass/observe.h"
 #include "tests/lib/test.h"
 
 /* Attach a table that publishes only @port. */
@@ -50,5 +52,36 @@ JT_CASE(port_reports_refusals_only_after_it_has_accepted)
 	ledger_fini(&ledger);
 }
 
+static struct outcome *open_with_symptom(struct ledger *ledger, enum symptoms_kind kind)
+{
+	publish(ledger, 1, 81);
+	symptoms_note_bad(observe_lock(ledger->v[0]->outcome), kind, 0, true, 1000);
+	observe_unlock(ledger->v[0]->outcome, 1000);
+	return ledger->v[0]->outcome;
+}
+
+JT_CASE(missing_pages_are_reported_without_a_counted_request)
+{
+	struct ledger ledger = {.n_workers = 1};
+
+	JT_TRUE(symptom_report_has_refusals(open_with_symptom(&ledger, SYMPTOMS_MISSING), 2000));
+	ledger_fini(&ledger);
+}
+
+JT_CASE(failed_handshakes_are_forgotten_when_the_certificate_changes)
+{
+	struct ledger ledger = {.n_workers = 1};
+	struct outcome *outcome = open_with_symptom(&ledger, SYMPTOMS_HANDSHAKES);
+
+	JT_FALSE(ledger_follow_certificates(&ledger, NULL, 2000));
+	JT_TRUE(symptom_report_has_refusals(outcome, 2000));
+	ledger.v[0]->certificate = 1;
+	JT_TRUE(ledger_follow_certificates(&ledger, NULL, 2000));
+	JT_FALSE(symptom_report_has_refusals(outcome, 2000));
+	ledger_fini(&ledger);
+}
+
 JT_MAIN(JT_RUN(old_table_keeps_only_its_own_entries),
+	JT_RUN(missing_pages_are_reported_without_a_counted_request),
+	JT_RUN(failed_handshakes_are_forgotten_when_the_certificate_changes),
 	JT_RUN(port_reports_refusals_only_after_it_has_accepted))
