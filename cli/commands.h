@@ -7,6 +7,9 @@
 
 #define CLI_RUN(name) int name(struct cli *cli, struct jaco_err *err)
 
+/* domain.c */
+CLI_RUN(domain_command);
+
 /* cluster.c */
 CLI_RUN(cluster_init);
 CLI_RUN(cluster_status);

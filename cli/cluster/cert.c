@@ -59,7 +59,7 @@ static int cert_check_records(const struct jaco_view *view, void *ctx, struct ja
 	if (cli_call(request->cli, &wire_raftd_cert_dns, request->req, got, err) < 0)
 		return jaco_err_pass(err);
 	/* while certd creates the account, it looks as if it were using dns-01 */
-	if (got->items.n || (got->server && request->req->ask))
+	if (got->items.n || got->cname || (got->server && request->req->ask))
 		return 1;
 	if (got->message && !got->server)
 		return jaco_err_set(err, JACO_CERT_FAILED, "%s", got->message);
@@ -91,6 +91,8 @@ int cert_dns(struct cli *cli, struct jaco_err *err)
 			req.domain, got.server);
 		return 0;
 	}
+	if (got.cname)
+		(void)printf("%s. IN CNAME %s.\n", got.cname->name, got.cname->value);
 	for (size_t i = 0; i < got.items.n; i++)
 		cert_print_record(cli, &got.items.v[i]);
 	out_say(cli, "set it once and keep it; jaco cert list shows when JACO finds it");

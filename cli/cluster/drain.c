@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/cluster/domain.h"
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
 #include "cli/follow/await.h"
@@ -13,6 +14,7 @@
 #include "cli/volume/leftover.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/delegation.h"
 #include "libjaco/status/report.h"
 
 #define ANONYMOUS_STAYS                                                                            \
@@ -139,7 +141,7 @@ static int follow(struct cli *cli, const char *host, bool is_removal, struct jac
 	out_say(cli, "waiting for the replicas to leave %s", host);
 	rc = await_until(&await, AWAIT_FOREVER, drain_check, &drained, err);
 	jaco_shown_fini(&drained.shown);
-	return JACO_MIN(rc, 0);
+	return rc < 0 ? rc : domain_await_release(&await, host, err);
 }
 
 /* What is written to volumes that nobody named stays, and its service begins anew elsewhere: people
@@ -349,24 +351,39 @@ static void tell_labels(struct cli *cli, const struct wire_member *member)
 		member->host, jaco_buf_str(&text));
 }
 
+static int drain_read_zone(struct cli *cli, const char *host, bool *out_has_address,
+			   bool *out_is_name_server, struct jaco_err *err)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct jaco_delegation delegation;
+
+	if (cli_view_report(cli, &view, err) < 0)
+		return jaco_err_pass(err);
+	delegation = jaco_delegation_of(&view, &cli->arena);
+	*out_has_address = domain_has_address(&view, host);
+	*out_is_name_server = jaco_str_is_in(host, delegation.hosts, delegation.n_hosts);
+	return 0;
+}
+
 int node_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_node_ref req = {.host = cli_arg(cli, 0),
 				    .force = cli_opt(cli, "force") != NULL};
 	struct wire_changed got;
 	struct wire_member member;
-	bool is_alone = false;
+	bool is_alone = false, has_address = false, is_name_server = false;
 	int rc;
 
 	if (take_limit(cli, &req, err) < 0 ||
-	    find_member(cli, req.host, &member, &is_alone, err) < 0)
+	    find_member(cli, req.host, &member, &is_alone, err) < 0 ||
+	    (!is_alone && drain_read_zone(cli, req.host, &has_address, &is_name_server, err) < 0))
 		return -(int)err->code;
 	rc = is_alone ? 1 : ask_nameless(cli, &req, err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;
 	/* one that is up and hosts something is drained first */
-	if (!is_alone && member.replicas > 0 && member.state != JACO_NODE_UNREACHABLE &&
-	    drain(cli, &req, true, err) < 0) {
+	if (!is_alone && (member.replicas > 0 || has_address) &&
+	    member.state != JACO_NODE_UNREACHABLE && drain(cli, &req, true, err) < 0) {
 		if (!req.force)
 			return -(int)err->code;
 		out_say(cli, "some replicas could not be moved: %s", err->text);
@@ -377,5 +394,8 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 	out_say(cli, "%s is removed from the cluster; its containers stop when it reconnects",
 		req.host);
 	tell_labels(cli, &member);
+	if (is_name_server)
+		out_say(cli, "it was a name server. To see which DNS records to change, run: jaco "
+			     "cluster domain");
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/cluster/domain.h"
 #include "cli/commands.h"
 #include "cli/follow/await.h"
 #include "libjaco/base/str.h"
@@ -406,7 +407,8 @@ static int handover_begin(struct handover *handover, struct wire_cluster_info *i
 		    cli_call(cli, &wire_raftd_cluster_status, NULL, info, err) < 0)
 			return jaco_err_pass(err);
 	}
-	if (handover_announce(handover, &await, info, err) < 0)
+	if (handover_announce(handover, &await, info, err) < 0 ||
+	    domain_await_release(&await, info->host, err) < 0)
 		return jaco_err_pass(err);
 	handover_say(handover, jaco_arena_printf(&cli->arena, "%s can go down", info->host));
 	return 0;

@@ -9,7 +9,7 @@
 
 int publish_dashboard(struct cli *cli, struct jaco_err *err)
 {
-	const char *const prefixes[] = {jaco_keys_node(&cli->arena, ""), NULL};
+	const char *const prefixes[] = {jaco_keys_node(&cli->arena, ""), "/cluster/", NULL};
 	char *domain = jaco_arena_strdup(&cli->arena, cli_arg(cli, 0));
 	struct wire_dashboard_domain req = {.domain = domain};
 	struct wire_changed got;

@@ -387,12 +387,18 @@ static int prepare_parse_doctor(const char *text, struct jaco_err *err)
 	return rc;
 }
 
+int prepare_open_firewall(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+
+	return ssh_run(host, "jaco doctor --fix >/dev/null 2>&1 || true", -1, &output, err);
+}
+
 static int prepare_run_doctor(const char *host, const struct prepare *prepare, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 
-	if (prepare->may_open &&
-	    ssh_run(host, "jaco doctor --fix >/dev/null 2>&1 || true", -1, &output, err) < 0)
+	if (prepare->may_open && prepare_open_firewall(NULL, host, NULL, err) < 0)
 		return -(int)err->code;
 	if (ssh_run(host, "jaco doctor -o json || true", -1, &output, err) < 0)
 		return -(int)err->code;

@@ -40,3 +40,6 @@ int prepare_switch_family(struct cli *cli, const char *host, void *ctx, struct j
 /* A fanout_fn.  Errors: UNAVAILABLE - the cluster reports that this member does not serve requests,
  * for example because another program uses port 80. */
 int prepare_check_serving(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);
+
+/* A fanout_fn: opens the ports that JACO needs in the firewall of @host. */
+int prepare_open_firewall(struct cli *cli, const char *host, void *ctx, struct jaco_err *err);

@@ -430,6 +430,8 @@ int server_gather(struct cli *cli, struct fleet *fleet, const struct server_orig
 	n_failed += rc;
 	if (!n_failed)
 		n_failed = fanout_run(cli, members, n_own, prepare_check_serving, NULL, err);
+	if (!n_failed && prepare.may_open) /* only a member knows whether it needs port 53 */
+		n_failed = fanout_run(cli, members, n, prepare_open_firewall, NULL, err);
 	if (n_failed < 0)
 		return n_failed;
 	if (n_failed)

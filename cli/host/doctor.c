@@ -28,6 +28,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/config.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/uplink.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/interface.h"
@@ -551,6 +552,13 @@ static bool is_shut_out(struct doctor *doctor, const char *who, const char *port
 	return false;
 }
 
+static bool doctor_has_public_zone(struct doctor *doctor)
+{
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+
+	return view_cluster(doctor, &view) && jaco_keys_find_cluster_domain(&view, "");
+}
+
 /* Changes something only with --fix. */
 static struct wire_doctor_row check_firewall(struct doctor *doctor)
 {
@@ -560,6 +568,8 @@ static struct wire_doctor_row check_firewall(struct doctor *doctor)
 	struct wire_doctor_row found;
 	struct jaco_err err = JACO_ERR_INIT;
 
+	if (doctor_has_public_zone(doctor))
+		ports = jaco_arena_printf(arena, "%s,udp/53,tcp/53", ports);
 	if (!is_shut_out(doctor, "JACO", ports, &answer, &found))
 		return found;
 	if (cli_opt(doctor->cli, "fix") && firewall_open(&answer, &err) >= 0 &&

@@ -355,6 +355,18 @@ static void expose_ingress(struct exposure *e, const char *node)
 	}
 }
 
+static void expose_public_zone(struct exposure *e, const char *node)
+{
+	const struct wire_cluster_domain *domain = jaco_keys_find_cluster_domain(e->view, "");
+	const struct wire_obs_edge *edge = jaco_view_getf(e->view, "/obs/node/%s/edge", node);
+
+	for (size_t i = 0; domain && edge && i < 2 * edge->listeners.n; i++)
+		expose(e, node, "dns",
+		       jaco_arena_printf(e->arena, "%s/%s", edge->listeners.v[i / 2],
+					 i % 2 ? "tcp" : "udp"),
+		       "dnsd", jaco_arena_printf(e->arena, "everyone: only %s", domain->name));
+}
+
 static void expose_subnet(struct exposure *e, const struct wire_subnet *subnet, const char *cidr)
 {
 	expose(e, subnet->host, "bridge",
@@ -391,6 +403,7 @@ struct wire_exposure_row *report_exposure(const struct jaco_view *view, struct j
 		expose_ingress(&e, node->host);
 		expose_routes(&e, node->host);
 		expose_ports(&e, node->host);
+		expose_public_zone(&e, node->host);
 		expose_bridges(&e, node->host);
 		for (size_t i = 0; i < node->wg_endpoints.n; i++)
 			expose(&e, node->host, "peer",

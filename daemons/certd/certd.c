@@ -484,7 +484,10 @@ static void certd_try_pass(struct certd *certd)
 
 void certd_on_view(struct jaco_view *view, void *ctx)
 {
-	certd_try_pass(ctx);
+	struct certd *certd = ctx;
+
+	delegation_follow(&certd->delegation);
+	certd_try_pass(certd);
 }
 
 static void certd_on_wake(struct jaco_timer *timer, void *ctx)
@@ -510,6 +513,7 @@ int certd_open(struct certd *certd, struct jaco_daemon *daemon, struct jaco_err 
 	certd->http = jaco_http_new(&daemon->loop);
 	TAILQ_INIT(&certd->orders);
 	renewals_init(&certd->renewals);
+	delegation_init(&certd->delegation, daemon);
 	wake_init(&certd->wake, &daemon->loop, certd_on_wake, certd);
 	certd_check_key_file(certd);
 	return 0;
@@ -521,6 +525,7 @@ void certd_cleanup(struct certd *certd)
 		return;
 	certd_end_orders(certd);
 	removal_stop(certd);
+	delegation_fini(&certd->delegation);
 	renewals_fini(&certd->renewals);
 	jaco_life_settle(&certd->daemon->loop);
 	jaco_client_cancel(certd->keys_call);

@@ -10,6 +10,7 @@
 #include <sys/queue.h>
 
 #include "daemons/certd/acme/renewal.h"
+#include "daemons/certd/delegation.h"
 #include "daemons/certd/removal.h"
 #include "daemons/certd/wake.h"
 #include "libjaco/crypto/seal.h"
@@ -37,6 +38,7 @@ struct certd {
 	TAILQ_HEAD(, order) orders;
 	struct renewals renewals;
 	struct removal removal;
+	struct delegation delegation;
 	size_t n_domains, n_valid, n_waiting; /* in the last pass */
 	uint64_t n_issued, n_failed;
 };

@@ -2,7 +2,8 @@
 /* jaco-certd - obtains and renews the certificates of the ingress.
  *
  *   asks     raftd (watches routes, certificates and members; writes certificates, challenges and
- *            leases); authorities (ACME, RFC 8555); port 80 of each domain (self-check)
+ *            leases); authorities (ACME, RFC 8555); port 80 of each domain (self-check); the
+ *            parent of the public zone (delegation.h)
  *   answers  `status` on /run/jaco/certd/certd.sock; proxyd answers the authorities' challenges
  *   touches  nothing on the host                            needs no capabilities
  *   keeps    nothing locally: accounts, orders and certificates are in the store, keys sealed
@@ -20,6 +21,9 @@ static const char *const certd_topics[] = {"/route/",
 					   "/obs/node/*/liveness",
 					   "/obs/node/*/certs",
 					   "/obs/node/*/ingress",
+					   "/cluster/",
+					   "/obs/node/*/edge",
+					   "/obs/node/*/delegation",
 					   NULL};
 
 static enum jaco_view_need certd_trim(const struct jaco_desc *desc, void *msg, const char *host)

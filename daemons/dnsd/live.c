@@ -111,6 +111,7 @@ int live_open(struct live *live, struct jaco_daemon *daemon, struct jaco_err *er
 	live->port = (uint16_t)number;
 	live->daemon = daemon;
 	dnsd_open(&live->dnsd, &daemon->loop);
+	public_open(&live->public_zone, daemon, live->port);
 	jaco_timer_init(&daemon->loop, &live->hold, on_hold, live);
 	jaco_timer_init(&daemon->loop, &live->unknown, live_on_unknown_due, live);
 	live->dnsd.stats.on_unknown = live_on_unknown;
@@ -125,6 +126,7 @@ void live_close(struct live *live)
 		return;
 	dnsd_drain(&live->dnsd);
 	dnsd_close(&live->dnsd);
+	public_close(&live->public_zone);
 	jaco_timer_fini(&live->hold);
 	jaco_timer_fini(&live->unknown);
 	parts_fini(&live->parts);
@@ -298,6 +300,7 @@ void live_on_view(struct jaco_view *view, void *ctx)
 	apply(live, view, now_ms);
 	scopes = live_sum_parts(live, now_ms);
 	publish(live, view, &scopes);
+	public_follow(&live->public_zone);
 	if (live->dnsd.n_closed > 0)
 		jaco_timer_arm(&live->hold, DNSD_RETRY_MS);
 	else if (scopes.hold_ms > 0)

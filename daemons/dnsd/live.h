@@ -7,12 +7,14 @@
 #include "daemons/dnsd/deleted.h"
 #include "daemons/dnsd/dnsd.h"
 #include "daemons/dnsd/parts.h"
+#include "daemons/dnsd/public/public.h"
 #include "libjaco/daemon/daemon.h"
 
 struct live {
 	struct jaco_daemon *daemon;
 	struct dnsd dnsd;
 	struct parts parts;
+	struct public_zone public_zone;
 	struct jaco_timer hold; /* until a held replica must go */
 	struct jaco_timer unknown; /* until new unknown names are published */
 	struct deleted deleted;

@@ -4,7 +4,7 @@
  *
  *   asks     raftd: subnets, deployments, replicas, what nodes observe (watch); the host's
  *   resolvers answers  containers, on UDP and TCP 53 of every bridge's gateway address; `status` on
- *            /run/jaco/dnsd/dnsd.sock
+ *            /run/jaco/dnsd/dnsd.sock; the internet, for the public zone only (public/public.h)
  *   touches  nothing but its sockets            needs CAP_NET_BIND_SERVICE
  *   keeps    nothing; works from its saved view without raftd; systemd keeps its sockets
  *   trusts   no byte of any query or reply
@@ -15,7 +15,7 @@
 #include "libjaco/daemon/trim.h"
 
 static const char *const dnsd_topics[] = {
-	"/cluster/meta", "/subnet/", "/deployment/", "/replica/", "/obs/node/*/liveness",
+	"/cluster/", "/subnet/", "/deployment/", "/replica/", "/obs/node/*/liveness",
 	"/obs/replica/", NULL};
 
 static enum jaco_view_need dnsd_trim(const struct jaco_desc *desc, void *msg, const char *host)

@@ -12,7 +12,7 @@
 #include "libjaco/model/ip6.h"
 #include "libjaco/wire/records.h"
 
-const char *const input_topics[] = {"/cluster/meta", "/node/",  "/deployment/", "/subnet/",
+const char *const input_topics[] = {"/cluster/",     "/node/",  "/deployment/", "/subnet/",
 				    "/obs/replica/", "/route/", "/tcproute/",   "/remembered/",
 				    NULL};
 

@@ -86,6 +86,8 @@ const struct jaco_config_row jaco_config_rows[] = {
 	 NULL, true, false, "timeout for each upstream resolver"},
 	{"dns.alias_zone", JACO_CONFIG_KIND_TEXT, AT(dns_alias_zone), 1, JACO_DOMAIN_MAX, NULL, NULL, NULL, true, false,
 	 "additional DNS zone with names such as <deployment>-<service>.<zone>"},
+	{"dns.public_addresses", JACO_CONFIG_KIND_CIDRS, AT(dns_public_addresses), 0, 0, NULL, NULL, NULL, true, false,
+	 "IPv4 and IPv6 address of this node in the zone of jaco cluster domain; the default is detected"},
 	{"ingress.http_addr", JACO_CONFIG_KIND_ADDRS, AT(ingress_http_addr), 0, 0, "0.0.0.0:80 [::]:80", NULL, "off",
 	 false, false, "addresses for HTTP"},
 	{"ingress.https_addr", JACO_CONFIG_KIND_ADDRS, AT(ingress_https_addr), 0, 0, "0.0.0.0:443 [::]:443", NULL, "off",

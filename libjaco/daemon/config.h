@@ -63,6 +63,7 @@ struct jaco_config {
 	struct jaco_config_list dns_forwarders; /* empty: /etc/resolv.conf */
 	int64_t dns_forwarder_timeout;
 	char dns_alias_zone[JACO_CONFIG_TEXT];
+	struct jaco_config_list dns_public_addresses; /* empty: detected */
 	struct jaco_config_list ingress_http_addr;
 	struct jaco_config_list ingress_https_addr;
 	struct jaco_config_list ingress_trusted_proxies;

@@ -49,7 +49,11 @@ const char *jaco_dns_advice_addresses(const struct jaco_view *view, int family,
 const char *jaco_dns_advice_record(const struct jaco_view *view, struct jaco_arena *arena)
 {
 	const char *list = jaco_dns_advice_addresses(view, AF_INET, arena), *type = "A";
+	const struct wire_cluster_domain *zone = jaco_keys_find_cluster_domain(view, "");
 
+	if (zone)
+		return jaco_arena_printf(arena, "create a CNAME or ALIAS record with %s",
+					 zone->name);
 	if (!list) {
 		list = jaco_dns_advice_addresses(view, AF_INET6, arena);
 		type = "AAAA";

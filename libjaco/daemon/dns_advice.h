@@ -10,5 +10,5 @@
 const char *jaco_dns_advice_addresses(const struct jaco_view *view, int family,
 				      struct jaco_arena *arena);
 
-/* Returns "create an A record with ...". */
+/* Returns "create an A record with ...", or a CNAME record if the cluster has a public zone. */
 const char *jaco_dns_advice_record(const struct jaco_view *view, struct jaco_arena *arena);

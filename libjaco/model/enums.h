@@ -138,7 +138,8 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(AUDIT, NETWORK_CREATE, "network_create") W(AUDIT, NETWORK_REMOVE, "network_remove")      \
 	W(AUDIT, DASHBOARD_PUBLISH, "dashboard_publish")                                           \
 	W(AUDIT, DASHBOARD_UNPUBLISH, "dashboard_unpublish")                                       \
-	W(AUDIT, CERTIFICATE_REMOVED, "certificate_removed")
+	W(AUDIT, CERTIFICATE_REMOVED, "certificate_removed")                                       \
+	W(AUDIT, CLUSTER_DOMAIN, "cluster_domain")
 
 #define W(set, constant, word) JACO_##set##_##constant,
 #define X(id, prefix)                                                                              \

@@ -7,7 +7,7 @@ major_script = custom_target('major_script.c', output: 'major_script.c', capture
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/major.h', '@INPUT@'])
 libjaco_model = static_library('jaco-model',
     recipe_scripts, major_script,
-    files('cidr.c', 'constraint.c', 'cron.c', 'enums.c', 'faults.c', 'ids.c', 'image_filter.c', 'imageref.c',
+    files('cidr.c', 'constraint.c', 'cron.c', 'domain.c', 'enums.c', 'faults.c', 'ids.c', 'image_filter.c', 'imageref.c',
           'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c', 'txtproof.c'),
     files('manifest/admit.c', 'manifest/admit_confined.c', 'manifest/canon.c', 'manifest/diff.c',
           'manifest/error_pages.c', 'manifest/finding.c', 'manifest/load.c', 'manifest/mounts.c', 'manifest/sources.c', 'manifest/port.c',

@@ -44,8 +44,10 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 					   view, entry->key + strlen("/node/"), deployment))
 			jaco_conditions_node_add(&list, entry->key + strlen("/node/"));
 	jaco_conditions_certificate_add(&list, deployment);
-	if (!deployment && !(facts && facts->scope.n))
+	if (!deployment && !(facts && facts->scope.n)) {
 		jaco_conditions_dashboard_add(&list);
+		jaco_conditions_domain_add(&list);
+	}
 	JACO_VIEW_FOREACH(view, "/deployment/", entry)
 		if ((!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment)) &&
 		    jaco_conditions_item_is_visible(facts, entry->key + strlen("/deployment/")))

@@ -48,7 +48,7 @@ void jaco_report_until(char out[static 16], uint64_t wall_ms)
 
 const char *const jaco_report_prefixes[] = {
 	"/expected/",
-	"/cluster/meta", "/deployment/", "/replica/", "/rollout/", "/route/", "/tcproute/",
+	"/cluster/",     "/deployment/", "/replica/", "/rollout/", "/route/", "/tcproute/",
 	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", "/operation/",
 	"/standby/",     NULL};
 

@@ -188,6 +188,8 @@ static void read_line(struct cluster *cluster, const struct line *line, struct j
 			strcmp(line->c, "global") == 0};
 	else if (strcmp(line->verb, "fenced") == 0)
 		facts->require_privileged_label = true;
+	else if (strcmp(line->verb, "zone") == 0)
+		facts->public_zone = jaco_arena_strdup(arena, line->a);
 	else if (strcmp(line->verb, "others") == 0)
 		facts->other_services = number;
 }

@@ -10,7 +10,7 @@
  *   covers NAME          one more of them    ingress PORT           another than 80
  *   customer OWNER DOMAIN  behind route *    address OWNER IP       in its network
  *   service OWNER NAME   another deployment's, with "global" behind it by hosts
- *   sshd HOST PORT       its SSH server
+ *   sshd HOST PORT       its SSH server      zone NAME              the public zone
  *   pool CIDR            containers' addresses
  *   engine HOST KIND MINOR  its API is 1.MINOR
  *   node HOST ARCH LABEL=VALUE  what constraints ask of it */

@@ -168,7 +168,7 @@ static void issue_on_challenge(void *ctx, const struct session_answer *answer,
 	issue_poll_later(order, issue_fetch_authz);
 }
 
-/* The authority may reach any node, so every ingress must have the challenge response first. */
+/* The authority may reach any node, so each of them must have the challenge response first. */
 static bool issue_is_propagated(const struct order *order)
 {
 	const struct jaco_view *view = &order->certd->daemon->view;
@@ -180,30 +180,40 @@ static bool issue_is_propagated(const struct order *order)
 			jaco_view_getf(view, "/obs/node/%s/liveness", node->host);
 		const struct wire_obs_ingress *ingress =
 			jaco_view_getf(view, "/obs/node/%s/ingress", node->host);
+		const struct wire_obs_edge *edge =
+			jaco_view_getf(view, "/obs/node/%s/edge", node->host);
+		bool is_behind = order->is_delegated
+					 ? edge && edge->generation < order->lease.written
+					 : ingress && ingress->generation < order->lease.written;
 
-		if (ingress && ingress->generation < order->lease.written &&
-		    (!liveness || liveness->state != JACO_LIVENESS_UNREACHABLE))
+		if (is_behind && (!liveness || liveness->state != JACO_LIVENESS_UNREACHABLE))
 			return false;
 	}
 	return true;
 }
 
-static void issue_post_http_challenge(struct order *order)
+static void issue_post_stored_challenge(struct order *order)
 {
 	if (!issue_is_propagated(order) && order->precheck.n++ < PROPAGATE_MS / PROPAGATE_POLL_MS)
-		order_wait(order, PROPAGATE_POLL_MS, issue_post_http_challenge);
+		order_wait(order, PROPAGATE_POLL_MS, issue_post_stored_challenge);
 	else
-		session_post(&order->session, order->run.authz.url, "{}", issue_on_challenge,
-			     order);
+		session_post(&order->session,
+			     order->is_delegated ? order->run.authz.dns_url : order->run.authz.url,
+			     "{}", issue_on_challenge, order);
 }
 
-static void issue_store_http_challenge(struct order *order)
+static void issue_store_challenge(struct order *order)
 {
 	char thumbprint[JOSE_THUMBPRINT_BYTES], text[256], key[JACO_KEY_MAX];
 	struct wire_acme_challenge record = {
 		.answer = text, .domain = order->domain, .created = (uint64_t)jaco_time_wall_ms()};
 	struct txn txn = TXN_INIT;
 
+	if (order->is_delegated) {
+		record.name = order->record.place.name;
+		(void)jaco_str_copy(order->run.authz.token, sizeof(order->run.authz.token),
+				    order->run.authz.dns_token);
+	}
 	if (jose_thumbprint(order->account.key, thumbprint, &txn.err) >= 0)
 		(void)jaco_str_format(text, sizeof(text), "%s.%s", order->run.authz.token,
 				      thumbprint);
@@ -212,7 +222,7 @@ static void issue_store_http_challenge(struct order *order)
 	order->run.has_challenge = true;
 	order->precheck.n = 0;
 	order_put_lease(order, &txn);
-	order_write(order, &txn, issue_post_http_challenge);
+	order_write(order, &txn, issue_post_stored_challenge);
 }
 
 /* The URL of the challenge that this order uses; "" if the authority does not offer it. */
@@ -263,12 +273,12 @@ static void issue_on_authz(void *ctx, const struct session_answer *answer,
 		order_fail(order, &invalid, true);
 	} else {
 		order->run.authz = authz;
-		if (order->is_dns01)
+		if (order->is_dns01 && !order->is_delegated)
 			record_set(order, issue_post_dns_challenge);
 		else if (order->is_dns_persist) /* the precheck just found the record */
 			issue_post_dns_challenge(order);
 		else
-			issue_store_http_challenge(order);
+			issue_store_challenge(order);
 	}
 }
 

@@ -70,7 +70,7 @@ struct order_run {
 	bool is_taken_over;
 	bool has_replaces;                /* sent with "replaces" (RFC 9773) */
 	bool omit_replaces;               /* retry without "replaces" */
-	bool has_challenge;               /* the http-01 response is in the store */
+	bool has_challenge;               /* the response for proxyd or dnsd is in the store */
 	bool is_validating;               /* the authority was asked to validate */
 	bool is_authorized, is_finalized; /* done, even if the order status lags */
 	bool is_in_ledger;                /* the ledger already counts its certificate */
@@ -108,6 +108,7 @@ struct order {
 	bool is_staging;     /* at a staging directory; stops after validation */
 	bool is_dns_persist; /* validate with dns-persist-01 */
 	bool is_dns01;       /* validate with dns-01 */
+	bool is_delegated;   /* with is_dns01: dnsd serves record.place.name */
 
 	struct order_precheck precheck;
 	struct order_record record;

@@ -8,7 +8,9 @@
 #include "daemons/certd/acme/lookup.h"
 #include "daemons/certd/dns/updater.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
+#include "libjaco/rules/delegation.h"
 
 #define RETRY_FAST_MS INT64_C(15000) /* a user is probably editing the DNS record */
 #define FAST_RETRIES  20
@@ -203,6 +205,16 @@ static void prepare_fall_back(struct order *order, const struct jaco_err *err)
 						 : *err);
 }
 
+static void prepare_use_dns01(struct order *order)
+{
+	order->is_dns01 = true;
+	order->is_dns_persist = false;
+	if (order->is_wildcard && !order->is_renewal && !order->is_forced)
+		prepare_check_https(order);
+	else
+		claim_begin(order);
+}
+
 static void prepare_on_zone(void *ctx, const struct update_place *place, const struct jaco_err *err)
 {
 	struct order *order = ctx;
@@ -212,13 +224,8 @@ static void prepare_on_zone(void *ctx, const struct update_place *place, const s
 		prepare_fall_back(order, err);
 		return;
 	}
-	order->is_dns01 = true;
-	order->is_dns_persist = false;
 	order->record.place = *place;
-	if (order->is_wildcard && !order->is_renewal && !order->is_forced)
-		prepare_check_https(order);
-	else
-		claim_begin(order);
+	prepare_use_dns01(order);
 }
 
 /* @why: the reason that http-01 cannot work; clear if it does not apply. */
@@ -231,6 +238,74 @@ static void prepare_find_zone(struct order *order, const struct jaco_err *why)
 
 	order->precheck.problem = *why;
 	order->record.updater = updater_find(&params, order->domain);
+}
+
+/* --- dns-01 through the public zone --- */
+
+static const char *prepare_public_zone(const struct order *order)
+{
+	const struct wire_cluster_domain *zone =
+		jaco_keys_find_cluster_domain(&order->certd->daemon->view, "");
+
+	return zone ? zone->name : NULL;
+}
+
+/* @why: the reason that the challenge types so far cannot work. */
+static void prepare_try_other_dns(struct order *order, struct jaco_err why)
+{
+	if (prepare_has_dns_server(order)) {
+		prepare_find_zone(order, &why);
+	} else if (order->is_forced) {
+		order->is_dns_persist = order->is_wildcard;
+		claim_begin(order);
+	} else {
+		prepare_check_txt(order, why);
+	}
+}
+
+static void prepare_on_cname(void *ctx, const char *const *texts, size_t n,
+			     const struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct order *order = ctx;
+	const char *zone = prepare_public_zone(order), *target = order->record.place.name;
+	enum jaco_delegation_state state =
+		jaco_delegation_of(&order->certd->daemon->view, &arena).state;
+	struct jaco_err why = order->precheck.problem;
+
+	order->precheck.txt = NULL;
+	if (!zone) {
+		order_wait(order, 0, prepare_begin);
+	} else if (!jaco_str_is_in(target, texts, n)) {
+		if (!why.code)
+			(void)jaco_faults_set(
+				&why, JACO_FAULTS_CNAME_MISSING,
+				JACO_VALUES("domain", order->domain, "value", target, "name",
+					    jaco_domain_challenge_name(order->domain, &arena)));
+		prepare_try_other_dns(order, why);
+	} else if (!order->is_forced &&
+		   (state == JACO_DELEGATION_MISSING || state == JACO_DELEGATION_UNRESOLVED)) {
+		(void)jaco_faults_set(&why, JACO_FAULTS_ZONE_UNDELEGATED,
+				      JACO_VALUES("domain", order->domain, "zone", zone));
+		prepare_check_txt(order, why);
+	} else {
+		order->is_delegated = true;
+		prepare_use_dns01(order);
+	}
+}
+
+/* @why: the reason that http-01 cannot work; clear if it does not apply. */
+static void prepare_check_cname(struct order *order, const struct jaco_err *why)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+
+	order->precheck.problem = *why;
+	(void)jaco_str_copy(
+		order->record.place.name, sizeof(order->record.place.name),
+		jaco_domain_challenge_target(prepare_public_zone(order), order->domain, &arena));
+	order->precheck.txt = txt_start_cname(&order->certd->daemon->loop,
+					      jaco_domain_challenge_name(order->domain, &arena),
+					      prepare_on_cname, order);
 }
 
 /* --- http-01 --- */
@@ -252,10 +327,10 @@ static void prepare_on_http(void *ctx, const struct jaco_http_reply *reply,
 		claim_begin(order);
 	else if (!why.code)
 		prepare_check_https(order);
-	else if (probe && prepare_has_dns_server(order))
-		prepare_find_zone(order, &why);
+	else if (probe && prepare_public_zone(order))
+		prepare_check_cname(order, &why);
 	else if (probe)
-		prepare_check_txt(order, why);
+		prepare_try_other_dns(order, why);
 	else
 		prepare_retry(order, &why);
 }
@@ -280,7 +355,11 @@ void prepare_begin(struct order *order)
 {
 	bool use_dns01 = order->is_wildcard && prepare_has_dns_server(order) && !order->wants_dns;
 
-	order->is_dns01 = false;
+	order->is_dns01 = order->is_delegated = false;
+	if (order->is_wildcard && !order->wants_dns && prepare_public_zone(order)) {
+		prepare_check_cname(order, &JACO_ERR_INIT);
+		return;
+	}
 	if (order->is_forced && !use_dns01) { /* --force skips the check */
 		order_wait(order, 0, claim_begin);
 		return;

@@ -19,6 +19,7 @@ struct txt_query {
 	struct jaco_life life;
 	struct exchange *exchange;
 	struct jaco_arena arena;
+	ldns_rr_type type;
 	bool is_name_valid; /* false: the name is too long */
 	txt_fn *fn;
 	void *ctx;
@@ -43,6 +44,16 @@ static const char *txt_join_strings(struct txt_query *lookup, const ldns_rr *rr)
 	return jaco_arena_strndup(&lookup->arena, text, n);
 }
 
+static const char *txt_read_record(struct txt_query *lookup, const ldns_rr *rr)
+{
+	char name[NAME_BYTES];
+
+	if (lookup->type == LDNS_RR_TYPE_TXT)
+		return txt_join_strings(lookup, rr);
+	return query_read_name(ldns_rr_rdf(rr, 0), name) ? jaco_arena_strdup(&lookup->arena, name)
+							 : NULL;
+}
+
 /* Owner names are ignored, so the records of a CNAME target count too. */
 static void txt_deliver(struct txt_query *lookup, const ldns_pkt *pkt)
 {
@@ -53,8 +64,8 @@ static void txt_deliver(struct txt_query *lookup, const ldns_pkt *pkt)
 	for (size_t i = 0; i < ldns_rr_list_rr_count(list) && n < TEXTS_MAX; i++) {
 		const ldns_rr *rr = ldns_rr_list_rr(list, i);
 
-		if (ldns_rr_get_type(rr) == LDNS_RR_TYPE_TXT &&
-		    (texts[n] = txt_join_strings(lookup, rr)))
+		if (ldns_rr_get_type(rr) == lookup->type &&
+		    (texts[n] = txt_read_record(lookup, rr)))
 			n++;
 	}
 	lookup->fn(lookup->ctx, texts, n, NULL);
@@ -92,7 +103,8 @@ static void txt_free(struct jaco_life *life)
 	jaco_free(lookup);
 }
 
-struct txt_query *txt_start(struct jaco_loop *loop, const char *name, txt_fn *fn, void *ctx)
+static struct txt_query *txt_start_type(struct jaco_loop *loop, const char *name, ldns_rr_type type,
+					txt_fn *fn, void *ctx)
 {
 	struct txt_query *lookup = jaco_alloc(sizeof(*lookup));
 	struct jaco_addr servers[EXCHANGE_SERVERS_MAX];
@@ -101,7 +113,8 @@ struct txt_query *txt_start(struct jaco_loop *loop, const char *name, txt_fn *fn
 	size_t n;
 
 	jaco_random_bytes(&id, sizeof(id));
-	n = query_write(name, LDNS_RR_TYPE_TXT, id, query);
+	n = query_write(name, (int)type, id, query);
+	lookup->type = type;
 	lookup->arena = JACO_ARENA_INIT;
 	lookup->is_name_valid = n > 0;
 	lookup->fn = fn;
@@ -110,6 +123,16 @@ struct txt_query *txt_start(struct jaco_loop *loop, const char *name, txt_fn *fn
 	lookup->exchange = exchange_start(loop, servers, exchange_resolvers(servers), query, n,
 					  txt_on_response, lookup);
 	return lookup;
+}
+
+struct txt_query *txt_start(struct jaco_loop *loop, const char *name, txt_fn *fn, void *ctx)
+{
+	return txt_start_type(loop, name, LDNS_RR_TYPE_TXT, fn, ctx);
+}
+
+struct txt_query *txt_start_cname(struct jaco_loop *loop, const char *name, txt_fn *fn, void *ctx)
+{
+	return txt_start_type(loop, name, LDNS_RR_TYPE_CNAME, fn, ctx);
 }
 
 void txt_cancel(struct txt_query *lookup)

@@ -20,5 +20,8 @@ typedef void txt_fn(void *ctx, const char *const *texts, size_t n, const struct 
 /* Never returns NULL; @fn is called once, from the loop.  @name has no trailing dot. */
 struct txt_query *txt_start(struct jaco_loop *loop, const char *name, txt_fn *fn, void *ctx);
 
+/* The same for the CNAME record of @name; the text is its target. */
+struct txt_query *txt_start_cname(struct jaco_loop *loop, const char *name, txt_fn *fn, void *ctx);
+
 /* No callback follows.  Accepts NULL. */
 void txt_cancel(struct txt_query *lookup);

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "libjaco/base/log.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/domain.h"
 #include "libjaco/wire/records.h"
 
 /* Delay after the last change.  Firewalls load in many steps, and after creating a network an
@@ -55,6 +57,10 @@ static void port_monitor_collect(struct port_monitor *monitor, const struct jaco
 		monitor->ports[i].is_for_nodes = true;
 	for (size_t i = 0; n_routes > 0 && i < config->ingress_http_addr.n; i++)
 		port_monitor_add_address(monitor, config->ingress_http_addr.v[i]);
+	if (jaco_keys_find_cluster_domain(view, "")) {
+		port_monitor_add(monitor, IPPROTO_UDP, JACO_DOMAIN_PORT, 0);
+		port_monitor_add(monitor, IPPROTO_TCP, JACO_DOMAIN_PORT, 0);
+	}
 	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
 		struct jaco_port port;
 

@@ -23,6 +23,7 @@
 #include "libjaco/daemon/accounts.h"
 #include "libjaco/daemon/authority.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/domain.h"
 #include "libjaco/model/name.h"
 #include "libjaco/model/txtproof.h"
 #include "libjaco/wire/records.h"
@@ -553,6 +554,27 @@ static struct wire_cert_records cert_dns01_reply(const struct txt_query *r)
 					     r->domain, server)};
 }
 
+/* Find the CNAME into the public zone; the message is for older clients.  Returns 1, or 0 if the
+ * cluster has no such zone. */
+static int cert_find_cname(struct txt_query *r, struct jaco_err *err)
+{
+	struct wire_dns_record *cname = jaco_arena_alloc(r->arena, sizeof(*cname));
+	struct wire_cluster_domain zone;
+	int rc = store_get(&r->raftd->node.store, jaco_keys_cluster_domain(r->arena, ""),
+			   &wire_cluster_domain_desc, r->arena, &zone, NULL, err);
+
+	if (rc <= 0)
+		return rc;
+	cname->name = jaco_domain_challenge_name(r->domain, r->arena);
+	cname->type = "CNAME";
+	cname->value = jaco_domain_challenge_target(zone.name, r->domain, r->arena);
+	r->out = (struct wire_cert_records){
+		.cname = cname,
+		.message = jaco_arena_printf(r->arena, "create this record, once: %s. CNAME %s.",
+					     cname->name, cname->value)};
+	return 1;
+}
+
 static void cert_reply_no_records(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 				  void *ctx)
 {
@@ -602,6 +624,8 @@ int raftd_on_cert_dns(struct raftd *raftd, struct jaco_call *call, const struct 
 		return -(int)err->code;
 	if (raftd->node.daemon->config.acme_enabled && cert_uses_dns01(&r))
 		r.out = cert_dns01_reply(&r);
+	else if (raftd->node.daemon->config.acme_enabled && cert_find_cname(&r, err) < 0)
+		return jaco_err_pass(err);
 	else if (!r.out.items.n && !r.out.message && raftd->node.daemon->config.acme_enabled)
 		return cert_request_account(&r, call, req, err);
 	if (!raftd->node.daemon->config.acme_enabled)

@@ -89,6 +89,17 @@ static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_er
 	return rc;
 }
 
+static int facts_gather_zone(struct facts *facts, struct jaco_cluster_facts *out,
+			     struct jaco_err *err)
+{
+	struct wire_cluster_domain domain;
+	int rc = store_get(&facts->raftd->node.store, jaco_keys_cluster_domain(facts->arena, ""),
+			   &wire_cluster_domain_desc, facts->arena, &domain, NULL, err);
+
+	out->public_zone = rc > 0 ? domain.name : NULL;
+	return rc;
+}
+
 static bool is_same_ip(const char *a, const char *b)
 {
 	struct jaco_netmatch_ip left, right;
@@ -507,7 +518,7 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	facts->reserved[out_facts->n_reserved_ports++] = (uint16_t)config->wg_port;
 	facts->census = store_census(&raftd->node.store, err);
 	if (!facts->census || gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
-	    gather_ports(raftd, facts, err) < 0)
+	    gather_ports(raftd, facts, err) < 0 || facts_gather_zone(facts, out_facts, err) < 0)
 		return -(int)err->code;
 	gather_others(facts, out_facts);
 	gather_engines(raftd, call->arena, out_facts);

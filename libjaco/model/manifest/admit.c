@@ -6,6 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/ingress.h"
 #include "libjaco/base/zone.h"
+#include "libjaco/model/domain.h"
 #include "libjaco/model/engine_api.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/admit_confined.h"
@@ -331,6 +332,13 @@ static void check_ports(struct admit *admit)
 				       avoid_port(admit, &p->port, reserved), NULL, NULL);
 		}
 		check_sshd(admit, p);
+		if (facts->public_zone && jaco_domain_conflicts(&p->port))
+			report(admit, JACO_RESERVED_PORT, p->port.pos, path,
+			       jaco_arena_printf(admit->findings->arena,
+						 "the nodes serve %s on port 53",
+						 facts->public_zone),
+			       "publish another port, or run: jaco cluster domain --off", NULL,
+			       NULL);
 		if (!facts->port_owner)
 			continue;
 		owner = facts->port_owner(facts->ctx, &p->port);

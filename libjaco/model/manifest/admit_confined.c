@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/model/domain.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/name.h"
@@ -85,6 +86,10 @@ static void confined_check_domain(const struct confined *confined, const struct 
 	if (jaco_str_eq(route->domain, "*"))
 		confined_refuse(confined, route->pos, "routes",
 				"a token issued with --deployment cannot route all domains");
+	else if (facts->public_zone && jaco_domain_contains(facts->public_zone, route->domain))
+		confined_refuse(confined, route->pos, "routes",
+				"a token issued with --deployment cannot route the cluster's own "
+				"public name, or names below it");
 	else if (owner && (is_customer || !confined_has_own_name(confined, route->domain)))
 		confined_refuse(confined, route->pos, "routes",
 				jaco_arena_printf(confined->arena,

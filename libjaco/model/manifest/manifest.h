@@ -410,6 +410,7 @@ struct jaco_cluster_facts {
 	size_t n_reserved_ports;
 	const uint16_t *node_ports; /* of the ingress and the metrics: not for confined tokens */
 	size_t n_node_ports;
+	const char *public_zone;      /* of jaco cluster domain; NULL: none */
 	const struct jaco_cidr *pool; /* ipam_pool; NULL: do not check */
 	const struct jaco_engine_fact *engines;
 	size_t n_engines;

@@ -30,7 +30,7 @@ COMMANDS = {
     "get routes": [], "get route": ["x.example.com"], "get ports": [], "get nodes": [],
     "get node": ["n1"], "get subnets": [], "get volumes": [], "get certs": [], "get rollouts": [],
     "cert dns": ["example.com"], "cluster init": None, "cluster status": [],
-    "cluster leader transfer": ["nobody"],
+    "cluster leader transfer": ["nobody"], "cluster domain": [],
     "cluster recover": [], "mesh": [], "net": [], "net can": ["10.0.0.1", "10.0.0.2"],
     "net create": ["host"], "net remove": ["nowhere"],
     "net exposure": [], "node issue-join-token": ["--ttl", "0"], "node join": None,

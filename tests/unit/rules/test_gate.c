@@ -34,6 +34,7 @@ static const struct {
 	{JACO_FEATURE_REVERSAL, 33},      {JACO_FEATURE_ABSENCE, 34},
 	{JACO_FEATURE_UPGRADE, 35},       {JACO_FEATURE_LOGIN_OPTIONS, 36},
 	{JACO_FEATURE_POINT_IN_TIME, 37}, {JACO_FEATURE_PATHS, 38},
+	{JACO_FEATURE_DOMAIN, 39},
 };
 
 static void put_node(struct jaco_view *view, const char *host, uint32_t level)
