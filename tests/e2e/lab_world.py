@@ -92,6 +92,7 @@ class OnlineLaptop(Laptop):
 class World:
     def __init__(self):
         self.servers, self.records = [], {name: [GATEWAY] for name in PORTS}
+        self.dns_settings = ""      # more lines of unbound.conf
         with contextlib.ExitStack() as self.stack:
             self.wire = self.stack.enter_context(contextlib.closing(Wire()))
             self.place = self.stack.enter_context(contextlib.closing(Place(self.wire, "world", GATEWAY)))
@@ -177,7 +178,7 @@ class World:
     # --- DNS ---
 
     def write_zone(self):
-        self.write("unbound.conf", UNBOUND % GATEWAY + "".join(
+        self.write("unbound.conf", UNBOUND % GATEWAY + self.dns_settings + "".join(
             '  local-data: "%s. 1 A %s"\n' % (name, address)
             for name, addresses in self.records.items() for address in addresses))
 

@@ -6,6 +6,7 @@
 
 #include <ldns/ldns.h>
 
+#include "daemons/certd/dns/parent.h"
 #include "daemons/certd/dns/tsig.h"
 #include "daemons/certd/dns/update.h"
 #include "libjaco/base/assert.h"
@@ -43,6 +44,19 @@ static void try_place(const ldns_pkt *pkt)
 	ldns_pkt_free(change);
 }
 
+static void try_parent(const ldns_pkt *pkt, enum parent_step first)
+{
+	static struct parent parent;
+
+	parent_begin(&parent, "edge.example.com", false);
+	parent_add_name(&parent, "n1-edge.example.com");
+	parent.step = first;
+	for (unsigned n = 0; parent_question(&parent).name; n++) {
+		JACO_ASSERT(n < 100);
+		parent_advance(&parent, pkt);
+	}
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct tsig_key key = {.name = "k", .algorithm = "hmac-sha256.", .secret = "a2V5"};
@@ -60,6 +74,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)update_servers(pkt, "example.com", names, 4);
 	(void)update_has(pkt, "value");
 	try_place(pkt);
+	try_parent(pkt, PARENT_ZONE);
+	try_parent(pkt, PARENT_REFERRAL);
 	ldns_pkt_free(pkt);
 	return 0;
 }

@@ -7,6 +7,7 @@ fuzz_deps = {
     'overlay': [dep_model],
     'yaml': [dep_model],
     'dns_packet': [dep_dnsd_pure],
+    'dns_public': [dep_dnsd_pure],
     'acme': [dep_certd],
     'dns_update': [dep_certd],
     'exposition': [dep_hookd],

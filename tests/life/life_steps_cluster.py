@@ -272,6 +272,24 @@ def publish_dashboard(act):
     act.expect("the removal of its certificate", lambda: domain not in company.do("cert list"))
 
 
+@step(ALONE, weight=0.5)
+def serve_domain(act):
+    """No parent zone exists here, so the laptop queries each server."""
+    company, zone = act.company, "edge.life.test"
+
+    def answers():
+        dig = "dig +short +tries=1 @%s %s | grep '^[0-9]' | cat"
+        return [set(sh(*company.typed(dig % (server.address, zone))).split()) for server in company.connected()]
+    for server in company.connected():
+        server.run("grep -q ^dns: /etc/jaco/jacod.yaml || echo 'dns: {public_addresses: [%s]}' >>/etc/jaco/jacod.yaml; "
+                   "systemctl reload jaco-dnsd" % server.address)
+    act.insist("jaco cluster domain " + zone)
+    working = {server.address for server in company.uncordoned()}
+    act.expect("the working servers in every answer", lambda: all(working <= answer for answer in answers()))
+    act.insist("jaco cluster domain --off --yes")
+    act.expect("an answer from no server", lambda: not any(answers()))
+
+
 @step(ALONE, weight=0.5, has_choice=True)
 def push_image(act):
     """The laptop has no engine, so it borrows that of a server."""

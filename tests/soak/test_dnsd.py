@@ -11,11 +11,13 @@ from soaklib import SECONDS, SEED, Crowd, Watched, choices, wait_for
 
 import rude_resolvers
 from dnslib import Message, query
+from lab_public_zone import ADDRESS, ZONE, PublicZone
 from ports import free_port
 from rude_replicas import pause, reset
 
 GROWTH_KIB = 16 * 1024  # between half of the time and its end
-OURS = ["web", "www.shop", "web.shop.jaco.internal", "db", "0.web", "nope", "1.0.7.10.in-addr.arpa"]
+OURS = ["web", "www.shop", "web.shop.jaco.internal", "db", "0.web", "nope", "1.0.7.10.in-addr.arpa",
+        ZONE, "a." + ZONE]
 
 
 class World:
@@ -180,3 +182,42 @@ def test_dnsd_survives_misbehaving_clients_and_upstreams(dnsd):
     print("seed %d: %s, %d KiB, then %d" % (SEED, crowd.counts, half, end))
     assert crowd.counts["polite"] and end < half + GROWTH_KIB
     dnsd.stop()
+
+
+def test_the_public_listener_survives_misbehaving_clients(tmp_path):
+    zone = PublicZone(tmp_path)
+    zone.listeners = ["%s:%d" % (ADDRESS, zone.port)]
+    crowd, watched = Crowd(), Watched("dnsd", tmp_path, *zone.arguments)
+
+    def change(choose):
+        pause(choose, 0.5)
+        zone.put_peer(choose.randrange(2, 12), http_port=choose.choice([0, zone.port]))
+        zone.store.delete("/node/n%d" % choose.randrange(2, 12))
+        zone.store.change({"/acme/challenge/%d" % choose.randrange(40): choose.choice(
+            [None, {"answer": "key", "created": 1, "name": "a." + ZONE}])})
+        if choose.random() < 0.05:
+            zone.store.delete("/cluster/domain")
+            pause(choose, 0.3)
+            zone.turn_on()
+        return "change"
+
+    def come():
+        for i in range(20):
+            crowd.add(Clients(zone).any, "client", i)
+        crowd.add(change, "change")
+        crowd.watch(watched, SECONDS / 4)
+        crowd.go_home()
+        zone.store.change({"/node/n%d" % number: None for number in range(2, 12)})
+        zone.wait_for_answer(ADDRESS)
+        wait_for("end of all connections", lambda: watched.check() or watched.descriptors("socket") < 12)
+        return watched.memory_kib()
+
+    try:
+        zone.wait_for_answer(ADDRESS)
+        half, end = come(), come()
+        print("seed %d: %s, %d KiB, then %d" % (SEED, crowd.counts, half, end))
+        assert crowd.counts["udp"] and crowd.counts["tcp"] and end < half + GROWTH_KIB
+        watched.stop()
+    finally:
+        watched.kill()
+        zone.raftd.close()
