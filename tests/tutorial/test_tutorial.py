@@ -11,6 +11,7 @@ import forms
 import tutorial_page
 from lab import TOP, sh, wait_for
 from lab_machine import make_key, package, repackage, sign
+from lab_provider import Provider
 from tutorial_reader import PATIENCE_S, check_every_server, check_no_fault, follow, open_world, personalize
 from tutorial_window import Window
 
@@ -22,7 +23,8 @@ with open(TOP + "/man/jaco-tutorial.7") as page:
 
 class Reader:
     def __init__(self, stack):
-        self.world = open_world(stack, "reader.example.com", "staging.example.com", "jaco.example.com")
+        self.world = open_world(stack)
+        self.provider = Provider(self.world, personalize(".example.com")[1:])
         self.home, self.outputs, self.is_lost = self.world.laptop.dir + "/home", {}, False
         self.stack, self.victim, self.alerts_seen = stack, None, 0
         self.furnish_laptop()
@@ -69,6 +71,8 @@ class Reader:
         elif step.kind == "file":
             with open(os.path.join(self.home, step.subject), "w") as f:
                 f.write("\n".join(step.lines) + "\n")
+        elif step.kind == "dns":
+            self.provider.enter(personalize("\n".join(step.lines)))
         elif step.kind == "alert":
             wait_for("the alert", lambda: any(not tutorial_page.compare(step.lines, alert["text"])
                                               for alert in self.world.alerts()), PATIENCE_S)

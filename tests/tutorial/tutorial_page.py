@@ -7,6 +7,7 @@ for any text, and lines that are not shown may be anything except a warning.  A 
     .\" file: PATH          the display is a file that the reader saves
     .\" wait                the text tells the reader to wait, so the commands are repeated until their output matches
     .\" alert               the display is a message in the chat
+    .\" dns                 the reader creates the DNS records of the display, after running its commands
     .\" outside: METHOD     the text tells the reader to switch the database's server off or on
 """
 import dataclasses
@@ -20,7 +21,7 @@ VARIABLE = re.compile(r"\b(?:[0-9a-f]{7,}|n\d|\d[\w.:+~-]*(?: ?[kKMG]i?B| B)?)\b
 
 @dataclasses.dataclass
 class Step:
-    kind: str           # command, file, alert or outside
+    kind: str           # command, file, alert, dns or outside
     subject: str        # the command, the path or the action
     lines: list = dataclasses.field(default_factory=list)
     prompt: str = "$"
@@ -42,7 +43,7 @@ def read_display(lines, may_wait):
 def read_tutorial(text):
     """{section: steps}"""
     sections, note = {}, ""
-    for part in re.finditer(r'^\.Sh ([^\n]*)|^\.\\" ((?:file: |outside: |wait$|alert$)[^\n]*)|'
+    for part in re.finditer(r'^\.Sh ([^\n]*)|^\.\\" ((?:file: |outside: |wait$|alert$|dns$)[^\n]*)|'
                             r"^\.Bd -literal[^\n]*\n(.*?)\n\.Ed$", text, re.M | re.S):
         if part[1]:
             steps = sections.setdefault(part[1].lower().replace(" ", "_"), [])
@@ -53,7 +54,10 @@ def read_tutorial(text):
         else:
             lines = part[3].replace("\\&", "").replace("\\e", "\\").split("\n")
             kind, _, subject = note.partition(": ")
-            steps += [Step(kind, subject, lines)] if kind in ("file", "alert") else read_display(lines, kind == "wait")
+            if kind in ("", "wait") or (kind == "dns" and PROMPT.fullmatch(lines[0])):
+                steps += read_display(lines, kind == "wait")
+            if kind in ("file", "alert", "dns"):
+                steps.append(Step(kind, subject, lines))
             note = ""
     return {name: steps for name, steps in sections.items() if steps}
 
