@@ -43,10 +43,12 @@ static bool outside_uses_node(const struct jaco_view *view, const struct wire_re
 {
 	const struct wire_deployment *own = jaco_keys_find_deployment(view, row->deployment);
 
-	return outside_cannot_connect(view, host, row) ||
-	       (jaco_view_is_shared(own) ? jaco_conditions_item_has_replicas(view, host, "")
-					 : own->services.n > 1 && jaco_conditions_item_has_replicas(
-									  view, host, own->name));
+	if (outside_cannot_connect(view, host, row))
+		return true;
+	if (jaco_view_is_shared(own))
+		return jaco_conditions_item_has_replicas(view, host, "");
+	return own && own->services.n > 1 &&
+	       jaco_conditions_item_has_replicas(view, host, own->name);
 }
 
 static bool outside_is_cause(const struct chain *chain, const struct wire_replica_row *row,
