@@ -11,7 +11,7 @@
 
 #define PORTS_MAX   16 /* limit of obs_gen.ports */
 #define CALM_MS     10000
-#define SOON_MS     2000
+#define HURRY       5   /* times as often while a verdict is pending */
 #define PER_SLOT_MS 100 /* each look makes the kernel scan the connections of the whole host */
 #define START_MS    45000
 
@@ -138,14 +138,14 @@ static bool port_watch_look(struct slot *slot, enum jaco_protocol protocol)
 static void port_watch_on_due(struct jaco_timer *timer, void *ctx)
 {
 	struct slot *slot = ctx;
+	int64_t calm_ms = CALM_MS + (int64_t)slot->rt->n_slots * PER_SLOT_MS;
 	bool is_pending;
 
 	if (!port_watch_is_serving(slot))
 		return;
 	is_pending = port_watch_look(slot, JACO_PROTOCOL_TCP);
 	is_pending |= port_watch_look(slot, JACO_PROTOCOL_UDP);
-	jaco_timer_arm(timer,
-		       is_pending ? SOON_MS : CALM_MS + (int64_t)slot->rt->n_slots * PER_SLOT_MS);
+	jaco_timer_arm(timer, is_pending ? JACO_MIN(calm_ms / HURRY, (int64_t)CALM_MS) : calm_ms);
 }
 
 void port_watch_check(struct slot *slot)
