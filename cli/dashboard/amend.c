@@ -7,6 +7,7 @@
 #include "libjaco/model/manifest/yaml/yaml.h"
 
 #define ADDED_NODES_MAX 500 /* each is compared with all items of a list */
+#define REFUSAL         "This setting cannot be added. Edit the manifest instead."
 
 static struct jaco_yaml_node *amend_parse(const char *text, struct jaco_arena *arena)
 {
@@ -29,10 +30,12 @@ static struct jaco_yaml_node *amend_find_item(const struct jaco_yaml_node *list,
 	return NULL;
 }
 
-/* The parser bounds the depth. */
-static void amend_merge(struct jaco_yaml_node *old, const struct jaco_yaml_node *added,
+/* False if a list would be lost.  The parser bounds the depth. */
+static bool amend_merge(struct jaco_yaml_node *old, const struct jaco_yaml_node *added,
 			struct jaco_arena *arena)
 {
+	if (old->kind == JACO_YAML_SEQ && old->n && added->kind != JACO_YAML_SEQ)
+		return false;
 	if (added->kind == JACO_YAML_SEQ && old->kind != JACO_YAML_SEQ && !jaco_yaml_is_null(old)) {
 		struct jaco_yaml_node *only = jaco_yaml_copy(arena, old); /* "volumes: data" */
 
@@ -41,7 +44,7 @@ static void amend_merge(struct jaco_yaml_node *old, const struct jaco_yaml_node 
 	}
 	if (added->kind == JACO_YAML_SCALAR || old->kind != added->kind) {
 		*old = *added;
-		return;
+		return true;
 	}
 	for (size_t i = 0; i < added->n; i++) {
 		const struct jaco_yaml_entry *entry = &added->entries[i];
@@ -51,9 +54,11 @@ static void amend_merge(struct jaco_yaml_node *old, const struct jaco_yaml_node 
 
 		if (!same)
 			jaco_yaml_append(arena, old, entry->key, entry->pos, entry->value);
-		else if (entry->key || same->kind == entry->value->kind)
-			amend_merge(same, entry->value, arena);
+		else if ((entry->key || same->kind == entry->value->kind) &&
+			 !amend_merge(same, entry->value, arena))
+			return false;
 	}
+	return true;
 }
 
 static const char *amend_next_line(const char *at)
@@ -95,11 +100,11 @@ int amend_document(const char *text, const char *addition, struct jaco_buf *out,
 	uint32_t line;
 
 	if (!root || !added || added->n != 1 || jaco_yaml_count(added) > ADDED_NODES_MAX)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "This setting cannot be added. Edit the manifest instead.");
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, REFUSAL);
 	section = jaco_yaml_entry(root, added->entries[0].key);
 	line = section ? section->pos.line : 0;
-	amend_merge(root, added, &arena);
+	if (!amend_merge(root, added, &arena))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, REFUSAL);
 	jaco_yaml_render(&whole, root);
 	amend_splice(text, line, jaco_yaml_entry(root, added->entries[0].key), &spliced);
 	reread = amend_parse(jaco_buf_str(&spliced), &arena);

@@ -43,6 +43,11 @@ JT_CASE(a_file_in_flow_style_or_with_anchors_keeps_its_meaning)
 	amends("a: &x [1]\nb: *x\n", "a: [2]", "a:\n  - 1\n  - 2\nb:\n  - 1\n");
 }
 
+JT_CASE(a_list_is_never_replaced)
+{
+	amends("s: {e: [A=1]}", "s: {e: {B: 2}}", NULL);
+}
+
 JT_CASE(anything_but_two_mappings_is_refused)
 {
 	amends("a: [", "a: 1", NULL);
@@ -54,4 +59,5 @@ JT_MAIN(JT_RUN(other_sections_keep_their_comments_and_style),
 	JT_RUN(an_item_of_the_same_name_is_not_added_twice),
 	JT_RUN(short_forms_are_extended_and_values_are_replaced),
 	JT_RUN(a_file_in_flow_style_or_with_anchors_keeps_its_meaning),
+	JT_RUN(a_list_is_never_replaced),
 	JT_RUN(anything_but_two_mappings_is_refused))
