@@ -174,7 +174,7 @@ function cells(row, name, sizes) {
     row.isUnused ? "–" : [lastBackup(row), !row.backup && need("Set up backups", addBackup)], lastDrill(row),
     !standby && writer && model.nodes.length > 1 ? [state("no standby", "idle"), need("Add a standby", addStandby)] : standbyCell(standby),
     actions(mayChange() && [PROMOTABLE.includes(standby?.state) && act("Promote", promote, row.deployment + "/" + standby.service),
-      row.isUnused && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
+      row.isUnused && !operations(row.deployment).length && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
       row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.deployment !== STATE && act("Restore", restore)]])];
 }
 
