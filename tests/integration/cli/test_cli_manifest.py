@@ -30,7 +30,7 @@ def test_directories_of_a_pasted_file_become_volumes(work):
     assert "data-2:/a" in r.stdout and "data-2:/c:ro" in r.stdout, r
     assert "./data becomes the volume data-2; if you run jaco apply later, use that name in your file too" in r.stderr
     assert "the mount of ./a/b is inside another mounted directory" in paste("./a:/a", "./a/b:/b").stderr
-    for mount in "./html:/html:ro", "./app.conf:/app.conf", ".:/code":
+    for mount in "./html:/html:ro", "./app.conf:/app.conf", ".:/code", "./Caddyfile:/Caddyfile", "./.env:/.env":
         r = paste(mount)
         assert r.returncode == 65 and "needs files that were not pasted" in r.stderr and "/pasted" not in r.stderr
         assert "use a named volume or a config with content:, or run jaco apply beside the file" in r.stderr

@@ -57,11 +57,20 @@ static void pasted_mount(struct jaco_client *client, struct jaco_yaml_node *item
 	(void)jaco_yaml_remove(item, "bind");
 }
 
+/* Files without an extension: ".env", and "Caddyfile" but not "profile". */
+static bool pasted_is_file(const char *path)
+{
+	const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+
+	return jaco_str_eq(name, ".env") ||
+	       (jaco_ascii_lower(*name) != *name && jaco_str_ends(name, "file"));
+}
+
 /* Why no volume can stand for @path; NULL if one can. */
 static const char *pasted_find_obstacle(const struct jaco_strings *written, const char *path,
 					const char *source)
 {
-	if (!jaco_strings_has(written, path) || jaco_str_eq(source, "."))
+	if (!jaco_strings_has(written, path) || jaco_str_eq(source, ".") || pasted_is_file(path))
 		return "needs files that were not pasted";
 	for (size_t i = 0; i < written->n; i++)
 		if (!jaco_str_eq(path, written->items[i]) &&
