@@ -464,7 +464,7 @@ def test_pasted_file_is_deployed_with_masked_passwords_and_deleted(page, address
     finish(page, "Apply this plan")
     wait_for("both variables", lambda: {'GREETING=a: "$b" #ü', "DB_PASSWORD=two words"} <= set(
         host.do("exec", "notes/app", "--", "env").splitlines()))
-    assert host.do("exec", "notes/app", "--", "cat", "/run/secrets/key") == "first"
+    wait_for("the same secret", lambda: host.do("exec", "notes/app", "--", "cat", "/run/secrets/key") == "first")
     go(page, address, "notes/volumes", "not backed up")
     click(page, "Set up backups for notes/data")
     show(page, "jaco backup setup")
