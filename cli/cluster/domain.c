@@ -48,9 +48,12 @@ static int domain_check_release(const struct jaco_view *view, void *ctx, struct 
 
 int domain_await_release(struct await *await, const char *host, struct jaco_err *err)
 {
-	int rc = await_until(await, RELEASE_MS, domain_check_release,
-			     &(struct domain_release){.cli = await->cli, .host = host}, err);
+	struct domain_release release = {.cli = await->cli, .host = host};
+	int rc;
 
+	if (!domain_has_address(&await->view, host))
+		return 0;
+	rc = await_until(await, RELEASE_MS, domain_check_release, &release, err);
 	if (rc == 0)
 		fprintf(stderr, "Warning: DNS may still list %s. See: jaco status\n", host);
 	return JACO_MIN(rc, 0);

@@ -9,6 +9,6 @@
 bool domain_has_address(const struct jaco_view *view, const char *host);
 
 /* Wait until resolvers have dropped the addresses of @host, which is leaving.  It gives up with a
- * warning after 25 seconds: a broken dnsd must not block a shutdown.
+ * warning after 25 seconds: a broken dnsd must not block a shutdown.  @await has waited before.
  * Errors: those of await_until(). */
 int domain_await_release(struct await *await, const char *host, struct jaco_err *err);

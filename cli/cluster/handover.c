@@ -385,6 +385,8 @@ static int handover_announce(struct handover *handover, struct await *await,
 	req.end = true;
 	if (!handover->is_forced)
 		(void)cli_call(cli, &wire_raftd_node_handover, &req, &changed, &ignored);
+	else if (handover_age_ms(handover->had_quorum) <= NO_QUORUM_MS) /* it goes down anyway */
+		(void)domain_await_release(await, info->host, &ignored);
 	return jaco_err_pass(err);
 }
 
