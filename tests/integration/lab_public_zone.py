@@ -53,5 +53,5 @@ class PublicZone:
             return read_framed(sock)
 
     def wait_for_answer(self, *addresses):
-        wait_for("the answer", lambda: set(self.ask().addresses) == set(addresses), LIMIT,
+        wait_for("the answer", lambda: (got := self.ask()) and set(got.addresses) == set(addresses), LIMIT,
                  not_yet=(ConnectionError,), log=self.report)
