@@ -188,6 +188,24 @@ static int admit_has_published_route(struct raftd *raftd, struct jaco_arena *are
 	return 0;
 }
 
+static int admit_check_zone(struct raftd *raftd, struct jaco_arena *arena,
+			    const struct wire_raft_join *msg, struct jaco_err *err)
+{
+	struct wire_cluster_domain zone;
+	int rc;
+
+	if (jaco_feature_is_supported(JACO_FEATURE_DOMAIN, msg->knows))
+		return 0;
+	rc = store_get(&raftd->node.store, jaco_keys_cluster_domain(arena, ""),
+		       &wire_cluster_domain_desc, arena, &zone, NULL, err);
+	if (rc <= 0)
+		return rc;
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "%s runs jaco %s, which cannot serve %s. Install the version of the "
+			    "other nodes",
+			    msg->host, msg->version, zone.name);
+}
+
 static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			 const struct wire_raft_join *msg, struct jaco_err *err)
 {
@@ -198,6 +216,8 @@ static int check_version(struct raftd *raftd, struct jaco_arena *arena,
 			err, JACO_VALIDATION_FAILED,
 			"%s runs jaco %s, which is too old for this cluster. Install %s or newer",
 			msg->host, msg->version, JOIN_VERSION_OLDEST);
+	if (admit_check_zone(raftd, arena, msg, err) < 0)
+		return jaco_err_pass(err);
 	if (jaco_feature_is_supported(JACO_FEATURE_DASHBOARD, msg->knows))
 		return 0;
 	rc = admit_has_published_route(raftd, arena, err);
