@@ -114,6 +114,8 @@ static const struct fault faults[] = {
 	{"being pulled", {WEB("'state':'pulling'")}, "shop",
 	 "pulling", NULL},
 	/* containers */
+	{"stopped for its backup", {WEB(DOWN("data_in_use", "stopped while its data is copied"))}, "shop",
+	 "data_in_use", NULL},
 	{"ends at once", {WEB(DOWN("container_exited", "exited with status 1: no DATABASE_URL"))}, "shop",
 	 "container_exited", "jaco logs shop-web-0; jaco apply"},
 	{"says what an engine says too", {WEB(DOWN("container_exited", "exited with status 1: listen tcp :8080: bind: address already in use"))}, "shop",
