@@ -120,10 +120,24 @@ void result_broken_off(const struct stream *s)
 	result_attempt_failed(s, OUTCOME_BROKEN, 0);
 }
 
+/* A long poll or slow report outlasts the drain of its replica, however good the release is. */
+static bool result_has_outlasted_replica(const struct stream *s)
+{
+	int64_t now_ms = s->part.worker->now_ms, ms = now_ms - s->start_ms;
+
+	return s->status == 502 && s->upstream && s->upstream->is_gone && ms >= GIVE_UP_MS &&
+	       ms < result_usual_ms(s->route->outcome, now_ms) + GIVE_UP_MS;
+}
+
 void result_own_response(const struct stream *s)
 {
 	if (s->status < 500) /* the client's own error */
 		return;
+	if (result_has_outlasted_replica(s)) {
+		if (s->route->stats)
+			stats_failure(s->route->stats, s->part.worker->index);
+		return;
+	}
 	result_route_failed(s,
 			    s->status == 503   ? OUTCOME_REFUSED
 			    : s->status == 504 ? OUTCOME_TIMED_OUT
