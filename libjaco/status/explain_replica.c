@@ -13,6 +13,8 @@
 #include "libjaco/status/needs.h"
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
+#define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
+#define EXIT_SIGTERM    143
 
 static bool chain_is_running(const struct chain *chain, const char *deployment, const char *service)
 {
@@ -171,6 +173,34 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
 }
 
+/* A node that is back reports the containers that its shutdown stopped as exited.  No record has
+ * the time of the exit, so this is a guess, which changes only the words. */
+static bool chain_stopped_with_node(struct chain *chain, const struct wire_replica_row *row,
+				    const struct wire_replica *replica)
+{
+	const struct wire_deployment *deployment =
+		jaco_keys_find_deployment(chain->view, row->deployment);
+	const struct wire_obs_liveness *live =
+		jaco_view_getf(chain->view, "/obs/node/%s/liveness", row->node);
+	const struct wire_obs_gen *seen;
+
+	if (row->state != JACO_REPLICA_DEGRADED || !jaco_str_eq(row->code, "container_exited") ||
+	    row->failures > 1 || !replica || replica->generations.n != 1)
+		return false;
+	if (!deployment || !live || live->state != JACO_LIVENESS_ALIVE ||
+	    live->since <= deployment->updated ||
+	    jaco_time_wall_ms() - (int64_t)live->since > RETURN_MS)
+		return false;
+	seen = jaco_report_seen(chain->view, row->id, &replica->generations.v[0]);
+	if (!seen || !JACO_HAS(seen, obs_gen, exit_code) ||
+	    (seen->exit_code != 0 && seen->exit_code != EXIT_SIGTERM))
+		return false;
+	chain_add(chain, live->since, "%s has just returned from a reboot or an outage", row->node);
+	chain_remedy(chain, row->code, "wait for the restart; if it fails, see `jaco logs %s`",
+		     row->id);
+	return true;
+}
+
 /* Find the cause and return it as chain_replica() does, which ends a chain that stays open. */
 static const char *chain_replica_cause(struct chain *chain, const struct wire_replica_row *row)
 {
@@ -190,7 +220,7 @@ static const char *chain_replica_cause(struct chain *chain, const struct wire_re
 	if (jaco_str_eq(row->code, "home_unreachable") && chain_find_data_node(replica) &&
 	    chain_node(chain, chain_find_data_node(replica)))
 		return NULL;
-	if (chain_pending_move(chain, row) ||
+	if (chain_pending_move(chain, row) || chain_stopped_with_node(chain, row, replica) ||
 	    (chain_is_node_problem(row) && chain_node(chain, row->node)))
 		return NULL;
 	if (jaco_str_eq(row->code, "depends_on_unmet"))

@@ -223,6 +223,40 @@ JT_CASE(service_without_ports_or_restart_is_reported_as_down)
 	end(&world);
 }
 
+#define EXITED(more) WEB(DOWN("container_exited", "exited") "," more)
+
+static bool names_reboot(const char *replica, int64_t back_ms, int64_t applied_ms)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct wire_explanation told;
+	struct world world;
+	bool is_named;
+
+	begin_well(&world);
+	lay(&world, replica);
+	apply_ago(&world, applied_ms);
+	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_ALIVE,
+					.since = (uint64_t)(jaco_time_wall_ms() - back_ms)});
+	JT_TRUE(jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena).needs_action);
+	JT_OK(jaco_explain_name(&world.view, NULL, JACO_EXPLAIN_ANY, "shop", &world.arena, &told,
+				&err),
+	      &err);
+	is_named = strstr(told.chain.v[0].what, "reboot") != NULL;
+	end(&world);
+	return is_named;
+}
+
+JT_CASE(clean_exit_on_a_node_that_is_just_back_names_the_reboot)
+{
+	JT_TRUE(names_reboot(EXITED("'exit_code':0,'failures':1"), 5000, 900000));
+	JT_TRUE(names_reboot(EXITED("'exit_code':143"), 5000, 900000));
+	JT_FALSE(names_reboot(EXITED("'exit_code':1"), 5000, 900000));
+	JT_FALSE(names_reboot(EXITED("'exit_code':0,'failures':2"), 5000, 900000));
+	JT_FALSE(names_reboot(EXITED("'exit_code':0"), 90000, 900000));
+	JT_FALSE(names_reboot(EXITED("'exit_code':0"), 30000, 0));
+}
+
 JT_CASE(chain_leads_from_root_cause_to_effect)
 {
 	static const char *const links[] = {
@@ -451,6 +485,7 @@ JT_MAIN(JT_RUN(the_fault_of_a_replica_counts_instead_of_its_message),
 	JT_RUN(node_is_reported_overloaded_only_if_others_are_not),
 	JT_RUN(nodes_on_one_kernel_are_overloaded_together),
 	JT_RUN(service_without_ports_or_restart_is_reported_as_down),
+	JT_RUN(clean_exit_on_a_node_that_is_just_back_names_the_reboot),
 	JT_RUN(chain_leads_from_root_cause_to_effect),
 	JT_RUN(remedy_targets_the_failed_service_not_its_dependent),
 	JT_RUN(dead_daemon_is_the_cause_of_states_that_depend_on_it))
