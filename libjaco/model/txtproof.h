@@ -23,7 +23,7 @@
 #define JACO_TXTPROOF_UNREAD                                                                       \
 	"the authority at %s does not support persistent TXT records (dns-persist-01), so %s "     \
 	"cannot be validated: choose another one in acme_ca, set acme_dns_server, or use jaco "    \
-	"cert import"
+	"cluster domain or jaco cert import"
 
 /* Is @uri valid in a record? */
 bool jaco_txtproof_is_uri(const char *uri);

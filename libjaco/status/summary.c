@@ -9,6 +9,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/status/report_event.h"
 #include "libjaco/wire/records.h"
@@ -227,6 +228,7 @@ static void summary_replica(struct summary_change *change)
 static bool summary_has_ended(const struct wire_obs_gen *gen)
 {
 	return gen->message && JACO_HAS(gen, obs_gen, exit_code) &&
+	       !jaco_str_eq(gen->code, JACO_REPLICA_DATA_IN_USE) &&
 	       (gen->state == JACO_REPLICA_DEGRADED || gen->state == JACO_REPLICA_FAILED);
 }
 
