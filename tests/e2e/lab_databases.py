@@ -54,7 +54,7 @@ def find_files(name):
         return (programs(home + "/bin", "postgres initdb pg_ctl psql pg_dump pg_dumpall pg_restore pg_isready "
                                         "pg_basebackup pg_controldata pg_waldump pg_rewind pgbench"),
                 [home + "/lib/%s.so" % module
-                 for module in "plpgsql dict_snowball citext libpqwalreceiver unaccent cube earthdistance "
+                 for module in "pgoutput plpgsql dict_snowball citext libpqwalreceiver unaccent cube earthdistance "
                                "hstore".split()]
                 + [path for path in glob.glob(share + "/*") if not path.endswith("/man")])
     if name == "mariadb":
