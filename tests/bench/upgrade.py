@@ -60,5 +60,5 @@ with Cluster(1, config="") as cluster:
         print("R round=%d jaco=%.1f pipe=%.1f load=%.1f" % (i, ours[-1], theirs[-1], os.getloadavg()[0]), flush=True)
         cluster.n1.do("rollback", "shop", "--yes", "--wait")
         for volume in shop.volumes(cluster.n1) - {"jaco_shop_data"}:
-            wait_for("the removal", lambda: [cluster.n1.do("volume", "remove", volume, "--node", "n1", "--yes")])
+            wait_for("the removal", lambda: [cluster.n1.do("volume", "remove", volume, "--node", "n1")])
     print("RESULT bench=upgrade mb=%d jaco=%.1f pipe=%.1f" % (size / 1e6, *map(statistics.median, (ours, theirs))))
