@@ -223,7 +223,8 @@ static int domain_turn_off(struct cli *cli, const char *name, struct jaco_err *e
 	int yes = cli_confirm(
 		cli,
 		jaco_arena_printf(&cli->arena,
-				  "stop serving %s? Domains that point to it stop resolving.", name),
+				  "stop serving %s? Domains that point to it stop resolving.",
+				  name),
 		"yes", err);
 
 	if (yes <= 0)
