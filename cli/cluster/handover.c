@@ -347,6 +347,9 @@ static int handover_check_done(const struct jaco_view *view, void *ctx, struct j
 	node = jaco_keys_find_node(view, host); /* the call may have changed the view */
 	if (!node || !node->absent)
 		return jaco_err_set(err, JACO_CONFLICT, "the handover of %s was cancelled", host);
+	/* a second reboot may have passed its first check at the same time */
+	if (!handover->is_forced && handover_check_others(view, host, err) < 0)
+		return jaco_err_pass(err);
 	if (node->drain_code)
 		return jaco_err_set(err, JACO_CONFLICT, "%s cannot hand over in time; %s", host,
 				    node->drain_message ? node->drain_message : "");

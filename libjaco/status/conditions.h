@@ -98,6 +98,10 @@ struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions 
 struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *list,
 					       const char *template, const char *const *values);
 
+/* Make @one a note if a planned absence has taken down a service of its deployment. */
+void jaco_conditions_item_excuse(const struct jaco_conditions *list,
+				 struct jaco_conditions_item *one);
+
 /* Add the alarms of the cluster status about @host; if it is NULL, those about no single node. */
 void jaco_conditions_item_alarms(struct jaco_conditions *list, const char *host);
 /* Returns the condition for a lost majority, or NULL.  It is not added to @list. */

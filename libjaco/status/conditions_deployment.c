@@ -5,19 +5,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/status/explain_chain.h"
 
-static bool conditions_has_service_down(const struct jaco_conditions *list,
-					const struct wire_deployment *record)
-{
-	for (size_t i = 0; i < record->services.n; i++) {
-		struct jaco_report_progress p = jaco_report_service(
-			list->view, record->name, &record->services.v[i], list->arena);
-
-		if (p.wanted && p.ready + p.old_ready == 0)
-			return true;
-	}
-	return false;
-}
-
 /* "shop/web is down: 0 of 3 replicas running (image not found)" */
 static void conditions_check_deployment(struct jaco_conditions *list,
 					const struct wire_deployment *record)
@@ -39,8 +26,8 @@ static void conditions_check_deployment(struct jaco_conditions *list,
 	one->service = chain.service;
 	one->is_result = chain.is_result;
 	one->is_passing = chain.is_passing;
-	if (jaco_str_eq(chain.code, "node_absent") && !conditions_has_service_down(list, record))
-		one->is_note = true;
+	if (chain.row || jaco_str_eq(chain.code, "node_absent"))
+		jaco_conditions_item_excuse(list, one);
 }
 
 void jaco_conditions_deployment_add(struct jaco_conditions *list,

@@ -9,6 +9,7 @@
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/deadline.h"
 #include "libjaco/status/legacy.h"
+#include "libjaco/status/planned.h"
 
 static const struct {
 	enum jaco_conditions_stops stops;
@@ -76,6 +77,25 @@ bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char 
 				return true;
 	}
 	return false;
+}
+
+void jaco_conditions_item_excuse(const struct jaco_conditions *list,
+				 struct jaco_conditions_item *one)
+{
+	const char *host;
+
+	one->is_note |= jaco_str_eq(one->code, "node_absent");
+	if (!jaco_conditions_item_needs_action(one))
+		return;
+	host = jaco_planned_find_outage(
+		list->view, jaco_keys_find_deployment(list->view, one->deployment), list->arena);
+	if (!host)
+		return;
+	one->is_note = true;
+	one->is_result = false;
+	one->remedy = jaco_conditions_item_remedy(
+		list, "wait until the services on {node} have started after its planned absence",
+		JACO_VALUES("node", host));
 }
 
 /* Insert a slot for @id.  The list is ordered by row, then by order of detection. */

@@ -11,6 +11,7 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/shortage.h"
 #include "libjaco/status/conditions.h"
+#include "libjaco/status/planned.h"
 
 #define RESTART_MS (5 * 60 * 1000)
 
@@ -38,13 +39,6 @@ static void node_add_unreachable(struct jaco_conditions *list, const char *host,
 	}
 }
 
-static bool node_is_expected_back(const struct wire_node *node)
-{
-	return node->absent &&
-	       jaco_time_wall_ms() < (int64_t)JACO_MAX(node->drain_started, node->drain_progress) +
-					     JACO_ABSENCE_MS;
-}
-
 /* False: the node is removed or unreachable, so all its other reports are stale. */
 static bool node_check_liveness(struct jaco_conditions *list, const char *host)
 {
@@ -56,7 +50,7 @@ static bool node_check_liveness(struct jaco_conditions *list, const char *host)
 					       0);
 	else if (!live || live->state != JACO_LIVENESS_UNREACHABLE)
 		return true;
-	else if (node_is_expected_back(jaco_keys_find_node(list->view, host)))
+	else if (jaco_planned_is_absent(jaco_keys_find_node(list->view, host)))
 		jaco_conditions_item_add(list, JACO_CONDITIONS_NODE_ABSENT, host, NULL, NULL,
 					 live->since)
 			->is_note = true;
@@ -217,7 +211,7 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	jaco_conditions_item_alarms(list, host);
 	if (!node_check_liveness(list, host))
 		return;
-	if (node_is_expected_back(jaco_keys_find_node(list->view, host))) {
+	if (jaco_planned_is_absent(jaco_keys_find_node(list->view, host))) {
 		/* its daemons stop or start */
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_HANDING_OVER, host, NULL, NULL,
 					       0);

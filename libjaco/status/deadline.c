@@ -4,6 +4,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
@@ -58,9 +59,12 @@ static uint64_t deadline_last_progress(const struct jaco_view *view, const char 
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_obs_liveness *node =
 			jaco_view_getf(view, "/obs/node/%s/liveness", rows[i].node);
+		const struct wire_node *record = jaco_keys_find_node(view, rows[i].node);
 
 		latest = deadline_later(latest, rows[i].since);
 		latest = deadline_later(latest, node ? node->since : 0);
+		latest = deadline_later(latest, record ? record->drain_started : 0);
+		latest = deadline_later(latest, record ? record->returned : 0);
 	}
 	return latest;
 }

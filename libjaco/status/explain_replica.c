@@ -11,6 +11,7 @@
 #include "libjaco/model/ids.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/status/needs.h"
+#include "libjaco/status/planned.h"
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
 #define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
@@ -173,6 +174,18 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
 }
 
+/* A shutdown stops the containers that have stayed, and they start again after it. */
+static bool chain_planned_stop(struct chain *chain, const struct wire_replica_row *row)
+{
+	if (!jaco_str_eq(row->code, "container_exited") || row->failures > 1 ||
+	    row->state != JACO_REPLICA_DEGRADED ||
+	    !jaco_planned_is_rebooting(chain->view, row->node))
+		return false;
+	chain_add(chain, 0, "%s has handed over for a reboot or a stop", row->node);
+	chain_pass(chain, "node_absent");
+	return true;
+}
+
 /* A node that is back reports the containers that its shutdown stopped as exited.  No record has
  * the time of the exit, so this is a guess, which changes only the words. */
 static bool chain_stopped_with_node(struct chain *chain, const struct wire_replica_row *row,
@@ -220,7 +233,8 @@ static const char *chain_replica_cause(struct chain *chain, const struct wire_re
 	if (jaco_str_eq(row->code, "home_unreachable") && chain_find_data_node(replica) &&
 	    chain_node(chain, chain_find_data_node(replica)))
 		return NULL;
-	if (chain_pending_move(chain, row) || chain_stopped_with_node(chain, row, replica) ||
+	if (chain_pending_move(chain, row) || chain_planned_stop(chain, row) ||
+	    chain_stopped_with_node(chain, row, replica) ||
 	    (chain_is_node_problem(row) && chain_node(chain, row->node)))
 		return NULL;
 	if (jaco_str_eq(row->code, "depends_on_unmet"))

@@ -113,10 +113,10 @@ class Hours:
         require(rebooted, server.name + " did not reboot")
 
     def choose_server(self):
-        """A service whose only data is on the server would really be down, so it has as few of those as possible."""
+        """The one with most of the data that has no second copy, so that services go down with it."""
         homes = [server for one in self.applications if not isinstance(one, Notes) for service in one.data
                  for server in self.cluster.servers_of(one.name + "/" + service)]
-        return min(self.cluster.servers, key=homes.count)
+        return max(self.cluster.servers, key=homes.count)
 
     def do(self, function, subject, pause):
         self.work = "the %s of %s" % (function.__name__, subject.name)

@@ -53,5 +53,6 @@ bool absence_end(struct raftd *raftd, struct jaco_arena *arena, struct wire_node
 		return false;
 	absence_reset_node(node, node->was_cordoned ? JACO_NODE_INTENT_CORDONED
 						    : JACO_NODE_INTENT_ACTIVE);
+	node->returned = (uint64_t)jaco_time_wall_ms();
 	return true;
 }

@@ -151,7 +151,7 @@ log_receive() {
 		echo "$name $size" | grep -qxE '(settings|[0-9A-F]{8}\.history|[0-9A-F]{24}\.[0-9]{1,10}) [1-9][0-9]{0,9}' &&
 			[ $((total += size + 4096)) -le 4000000000 ] || break
 		dd bs=65536 count="$size" iflag=fullblock,count_bytes of="/log/$name" 2>/dev/null || true
-		[ "$(wc -c <"/log/$name")" = "$size" ] || break
+		[ "$(stat -c %s "/log/$name")" = "$size" ] || break
 	done
 	[ "$name" != end ] || return 0
 	echo "cannot receive the log. Check the free disk space of the container engine" >&2
@@ -253,7 +253,7 @@ log_plan() {
 }
 
 log_print_file() {
-	echo "${1##*/} $(wc -c <"$1")"
+	echo "${1##*/} $(stat -c %s "$1")"
 	cat "$1"
 }
 
