@@ -61,13 +61,12 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
-	struct jaco_facts facts = {.cluster = &news->doubts.cluster,
-				   .removed = news->doubts.cluster.removed,
-				   .scope = news->caller.deployments};
 	struct news_stream *stream;
 	json_t *state, *patch;
 
-	state = state_make(&news->view, &facts, &news->caller);
+	calm_forget(&news->calm, &news->view.changes);
+	jaco_changes_fini(&news->view.changes);
+	state = state_make(&news->view, &news->doubts.cluster, &news->caller, &news->calm);
 	json_object_set_new(state, "is_current", json_boolean(news->is_current));
 	patch = patch_make(news->state, state);
 	TAILQ_FOREACH(stream, &news->streams, link) {
@@ -257,6 +256,7 @@ int news_open(struct news *news, struct cli *cli, struct jaco_err *err)
 	jaco_timer_init(&cli->loop, &news->tick, news_on_tick, news);
 	jaco_timer_init(&cli->loop, &news->beat, news_on_beat, news);
 	rc = cli_view(cli, &news->view, jaco_report_prefixes, news_on_change, news, err);
+	news->view.sift = calm_sift;
 	if (rc < 0)
 		news_release(news);
 	else
@@ -270,6 +270,7 @@ void news_close(struct news *news)
 	jaco_client_cancel(news->ping);
 	news_release(news);
 	json_decref(news->state);
+	calm_fini(&news->calm);
 	jaco_buf_fini(&news->certs);
 	jaco_view_close(&news->view);
 }

@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "cli/command/cli.h"
+#include "cli/dashboard/calm.h"
 #include "libjaco/daemon/httpd.h"
 #include "libjaco/status/integrity_alarms.h"
 
@@ -19,6 +20,7 @@ struct news {
 	struct wire_caller caller; /* in the command's arena */
 	struct jaco_timer change;  /* armed when the state has changed */
 	json_t *state;             /* the last state that was sent */
+	struct calm calm;
 	struct jaco_timer tick;
 	struct jaco_pending *listing;
 	struct jaco_buf certs; /* JSON; empty if unknown */

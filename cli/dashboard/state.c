@@ -144,22 +144,69 @@ static json_t *state_services(const struct jaco_view *view, const struct jaco_fa
 	return out;
 }
 
-json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts,
-		   const struct wire_caller *caller)
+static json_t *state_replicas(const struct jaco_view *view, const char *deployment)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct wire_status_report status = jaco_report_status(view, NULL, NULL, facts, &arena);
+	size_t n;
+	const struct wire_replica_row *rows =
+		jaco_report_replicas(view, deployment, NULL, &arena, &n);
+	json_t *out = json_array();
+
+	for (size_t i = 0; i < n; i++)
+		json_array_append_new(out, jaco_json_from_msg(&wire_replica_row_desc, &rows[i]));
+	return out;
+}
+
+static bool state_has_condition(const struct wire_status_report *status, const char *deployment)
+{
+	for (size_t i = 0; i < status->conditions.n; i++)
+		if (jaco_str_eq(status->conditions.v[i].deployment, deployment))
+			return true;
+	return false;
+}
+
+/* The page has the conditions beside the status. */
+static json_t *state_status(const struct jaco_view *view, struct wire_status_report status,
+			    struct calm *calm)
+{
+	json_t *all = json_array(), *out;
+
+	for (size_t i = 0; i < status.deployments.n; i++) {
+		const struct wire_deployment_row *row = &status.deployments.v[i];
+		json_t *replicas = json_incref(calm_find_replicas(calm, row->name));
+
+		if (!replicas) {
+			replicas = state_replicas(view, row->name);
+			if (!state_has_condition(&status, row->name))
+				calm_add(calm, row, replicas);
+		}
+		json_array_extend(all, replicas);
+		json_decref(replicas);
+	}
+	status.conditions.n = 0;
+	out = jaco_json_from_msg(&wire_status_report_desc, &status);
+	json_object_set_new(out, "replicas", all);
+	return out;
+}
+
+json_t *state_make(const struct jaco_view *view, const struct wire_cluster_info *cluster,
+		   const struct wire_caller *caller, struct calm *calm)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const struct jaco_facts facts = {.cluster = cluster,
+					 .removed = cluster->removed,
+					 .scope = caller->deployments,
+					 .calm = &calm->rows};
+	struct wire_status_report status = jaco_report_status(view, NULL, NULL, &facts, &arena);
 	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
 	json_t *conditions = json_array();
 
 	for (size_t i = 0; i < status.conditions.n; i++)
 		json_array_append_new(conditions, jaco_json_from_msg(&wire_condition_row_desc,
 								     &status.conditions.v[i]));
-	status.conditions.n = 0; /* the page has them beside the status */
 	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", meta ? meta->name : "",
 			 "user", jaco_json_from_msg(&wire_caller_desc, caller), "status",
-			 jaco_json_from_msg(&wire_status_report_desc, &status), "conditions",
-			 conditions, "nodes", state_nodes(view), "rollouts",
-			 state_rollouts(view, facts), "services",
-			 state_services(view, facts, &arena));
+			 state_status(view, status, calm), "conditions", conditions, "nodes",
+			 state_nodes(view), "rollouts", state_rollouts(view, &facts), "services",
+			 state_services(view, &facts, &arena));
 }

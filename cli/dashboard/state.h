@@ -5,10 +5,10 @@
 
 #include <jansson.h>
 
-#include "libjaco/daemon/view.h"
-#include "libjaco/status/conditions.h"
+#include "cli/dashboard/calm.h"
 
 /* Returns a new reference to {cluster, user, status, conditions, nodes, rollouts, services}, with
- * only the deployments in the scope of @facts.  @view must have the prefixes of report.h. */
-json_t *state_make(const struct jaco_view *view, const struct jaco_facts *facts,
-		   const struct wire_caller *caller);
+ * only the deployments in the scope of @caller.  @view must have the prefixes of report.h.
+ * It reads and extends @calm. */
+json_t *state_make(const struct jaco_view *view, const struct wire_cluster_info *cluster,
+		   const struct wire_caller *caller, struct calm *calm);

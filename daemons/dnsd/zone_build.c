@@ -682,6 +682,7 @@ int zone_table_build(const struct zone_table_spec *spec, struct zone_table **out
 	if (zone_check_spec(spec, err) < 0)
 		return -(int)err->code;
 	table = jaco_alloc(sizeof(*table));
+	table->arena = jaco_arena_sized(1024); /* all that most tables without a zone need */
 	table->serial = spec->serial;
 	table->directory = spec->directory;
 	table->domain_n = packet_name_from_text(ZONE_DOMAIN, table->domain);

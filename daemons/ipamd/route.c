@@ -2,6 +2,7 @@
 #include "daemons/ipamd/route.h"
 
 #include <net/if.h>
+#include <string.h>
 
 #include "libjaco/io/route.h"
 
@@ -9,6 +10,8 @@ int route_list(struct jaco_arena *arena, struct pool_route **out_routes, size_t 
 	       struct jaco_err *err)
 {
 	struct jaco_routes all = {.arena = arena};
+	char name[IF_NAMESIZE] = "";
+	unsigned named = 0; /* most routes lead to the mesh, and a lookup opens a socket */
 
 	if (jaco_route_list(&all, AF_INET, RT_TABLE_UNSPEC) < 0)
 		return jaco_err_errno(err, "rtnetlink");
@@ -22,7 +25,10 @@ int route_list(struct jaco_arena *arena, struct pool_route **out_routes, size_t 
 			continue;
 		route->cidr.addr = (uint32_t)b[0] << 24 | (uint32_t)(b[1] << 16 | b[2] << 8 | b[3]);
 		route->cidr.bits = (uint8_t)(all.v[i].to.bits - 96);
-		(void)if_indextoname(all.v[i].iface, route->iface);
+		if (all.v[i].iface != named && !if_indextoname(all.v[i].iface, name))
+			name[0] = '\0';
+		named = all.v[i].iface;
+		memcpy(route->iface, name, sizeof(name));
 		++*out_n;
 	}
 	return 0;

@@ -48,9 +48,13 @@ struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 		jaco_conditions_dashboard_add(&list);
 		jaco_conditions_domain_add(&list);
 	}
-	JACO_VIEW_FOREACH(view, "/deployment/", entry)
-		if ((!deployment || jaco_str_eq(entry->key + strlen("/deployment/"), deployment)) &&
-		    jaco_conditions_item_is_visible(facts, entry->key + strlen("/deployment/")))
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+		const char *name = entry->key + strlen("/deployment/");
+
+		if ((!deployment || jaco_str_eq(name, deployment)) &&
+		    jaco_conditions_item_is_visible(facts, name) &&
+		    !(facts && facts->calm && jaco_strmap_find(facts->calm, name)))
 			jaco_conditions_deployment_add(&list, entry->msg);
+	}
 	return list;
 }

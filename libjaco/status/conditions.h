@@ -7,6 +7,7 @@
 #pragma once
 
 #include "libjaco/base/arena.h"
+#include "libjaco/base/strmap.h"
 #include "libjaco/daemon/view.h"
 #include "libjaco/status/remedy.h"
 
@@ -54,6 +55,9 @@ struct jaco_facts {
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
 	struct wire_strs scope;             /* deployments that the reader may see; empty: all */
 	bool is_overview;                   /* it needs no rows of replicas, routes and ports */
+	/* The wire_deployment_row of each deployment that is known to have no condition, by name.
+	 * With it, a report has no rows of replicas.  May be NULL. */
+	const struct jaco_strmap *calm;
 };
 
 struct jaco_conditions {

@@ -6,6 +6,7 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
@@ -33,9 +34,10 @@ static const struct wire_route *certificate_find_route(const struct jaco_conditi
 static bool certificate_is_wanted(const struct jaco_conditions *list, const char *domain,
 				  const char *deployment)
 {
+	const char *prefix = jaco_keys_deployment(list->arena, deployment ? deployment : "");
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
+	JACO_VIEW_FOREACH(list->view, prefix, entry) {
 		const struct wire_deployment *one = entry->msg;
 
 		if (jaco_records_cert_use(one, domain) &&

@@ -116,8 +116,12 @@ static bool chain_mixed_images(struct chain *chain, const char *deployment,
 /* Explain a route whose certificate is missing or expires soon. */
 static bool chain_route_certs(struct chain *chain, const struct wire_deployment *deployment)
 {
+	struct jaco_conditions certificates = chain_conditions(chain);
 	const struct jaco_view_entry *entry;
 
+	jaco_conditions_certificate_add(&certificates, deployment->name);
+	if (certificates.n == 0) /* spare each deployment a search of all routes */
+		return false;
 	JACO_VIEW_FOREACH(chain->view, "/route/", entry) {
 		const struct wire_route *route = entry->msg;
 

@@ -15,9 +15,11 @@
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
 #define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
+#define MIGRATION_MS    600000      /* as long as a slow start may take */
 #define EXIT_SIGTERM    143
 
-static bool chain_is_running(const struct chain *chain, const char *deployment, const char *service)
+static const struct wire_replica_row *
+chain_find_running(const struct chain *chain, const char *deployment, const char *service)
 {
 	size_t n;
 	const struct wire_replica_row *rows =
@@ -25,8 +27,8 @@ static bool chain_is_running(const struct chain *chain, const char *deployment, 
 
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].state == JACO_REPLICA_RUNNING)
-			return true;
-	return false;
+			return &rows[i];
+	return NULL;
 }
 
 /* The dependency @name completed, but for another revision, because a rollout stopped midway.
@@ -59,14 +61,18 @@ static const char *chain_follow_dependency(struct chain *chain, const struct wir
 	if (chain_is_short(chain, row->deployment, name))
 		return name;
 	if (strstr(wait, "service_completed_successfully")) {
-		if (!chain_is_running(chain, row->deployment, name))
+		const struct wire_replica_row *run =
+			chain_find_running(chain, row->deployment, name);
+
+		if (!run)
 			return chain_follow_rollout(chain, row, name);
 		chain_add(chain, 0, "%s/%s is still running and has not exited", row->deployment,
 			  name);
 		chain_remedy(chain, "depends_on_unmet",
-			     "set condition: service_healthy where %s depends on %s, then run "
-			     "`jaco apply`",
-			     row->service, name);
+			     "if %s is not meant to exit, set condition: service_healthy where %s "
+			     "depends on it, then run `jaco apply`",
+			     name, row->service);
+		chain->is_passing = jaco_time_wall_ms() - (int64_t)run->since < MIGRATION_MS;
 	}
 	return NULL;
 }

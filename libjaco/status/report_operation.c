@@ -23,6 +23,7 @@ static const char *report_operation_filling(const struct wire_operation *operati
 {
 	const char *what = operation->phase == JACO_PHASE_HOLD     ? "copying the last changes to"
 			   : operation->source == JACO_SOURCE_NODE ? "copying to"
+			   : operation->at                         ? "replaying the log on"
 			   : operation->source == JACO_SOURCE_DUMP ? "loading the dump on"
 								   : "restoring on";
 

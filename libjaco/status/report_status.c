@@ -61,7 +61,14 @@ static void status_fill_deployment(const struct jaco_conditions *list,
 {
 	const struct jaco_conditions_item *reason = status_find_reason(list, deployment->name);
 	bool is_updating = deployment->deleting, is_pending = false, has_failed = false;
+	const struct wire_deployment_row *known =
+		list->facts && list->facts->calm ? jaco_strmap_find(list->facts->calm, row->name)
+						 : NULL;
 
+	if (known) {
+		*row = *known;
+		return;
+	}
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];
 		const struct wire_rollout *rollout = jaco_view_getf(
@@ -268,9 +275,10 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 
 	status_add_conditions(&list, &report);
 	report.deployments.v = status_list_deployments(&list, deployment, &report.deployments.n);
-	if (!facts || !facts->is_overview) {
+	if (!facts || !(facts->is_overview || facts->calm))
 		report.replicas.v =
 			jaco_report_replicas(view, deployment, service, arena, &report.replicas.n);
+	if (!facts || !facts->is_overview) {
 		report.routes.v = jaco_report_routes(view, deployment, arena, &report.routes.n);
 		report.ports.v = jaco_report_ports(view, deployment, arena, &report.ports.n);
 	}

@@ -213,9 +213,17 @@ def reboot_with_one_command(cluster, applications):
     @contextlib.contextmanager
     def outage(server):
         cluster.use(cluster.without(server))
+        begin = time.monotonic()
         yield
+        middles[server] = (begin + time.monotonic()) / 2
         cluster.use(servers)
 
+    def describe(begin, end):
+        """Redis has no second copy, and the command has said so."""
+        is_queue = any(begin <= middles[server] <= end for server in cluster.servers_of("notes/redis"))
+        return "%.1f s%s" % (end - begin, " (the server of Redis)" if is_queue else "")
+
+    middles = {}
     servers, notes = cluster.servers, [application for application in applications if isinstance(application, Notes)]
     unused = unused_volumes(cluster)
     with contextlib.ExitStack() as stack:
@@ -225,7 +233,7 @@ def reboot_with_one_command(cluster, applications):
     require(len(rebooted) == len(servers), "%d servers rebooted" % len(rebooted))
     for application, (reads, writes, times) in zip(notes, clients):
         cluster.say("%d notes; %d failed; pauses: %s" % (len(times), len(writes), ", ".join(
-            "%.1f s" % (b - a) for a, b in zip(times, times[1:]) if b - a > 1.5)), "".join(writes[:3]))
+            describe(a, b) for a, b in zip(times, times[1:]) if b - a > 1.5)), "".join(writes[:3]))
         for_each([application], lambda _: require(not reads, "%d reads failed: %s" % (len(reads), reads[:1])))
     cluster.wait_until_well()
     for_each(applications, lambda application: application.use())

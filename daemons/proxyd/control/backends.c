@@ -153,6 +153,11 @@ static void backends_mark_transparent(const struct jaco_view *view, const char *
 		r->ip6 = r->ip4;
 }
 
+static bool backends_is_unsettled(const struct wire_replica *replica)
+{
+	return replica->phase && !jaco_str_eq(replica->phase, "settled") && !replica->done;
+}
+
 /* Is the container running, whether healthy or not? */
 static bool backends_is_running(const struct wire_obs_gen *gen)
 {
@@ -199,7 +204,7 @@ static void backends_add_replica(const struct backends_input *in, struct backend
 							   part->n_draining, sizeof(r));
 			part->draining[part->n_draining++] = r;
 		} else if (r.has_ip && backends_is_running(gen)) {
-			r.is_unsettled = desired->phase && !desired->done;
+			r.is_unsettled = backends_is_unsettled(desired);
 			backends_mark_transparent(in->view, in->host, gen, &r);
 			part->serving = jaco_arena_append(&part->arena, part->serving,
 							  part->n_serving, sizeof(r));
@@ -259,7 +264,7 @@ static void backends_add_desired(struct backends_part *part, const struct wire_r
 		service->is_wanted = true;
 		service->is_staying |= !replica->done;
 	}
-	part->is_busy |= replica->phase && !replica->done;
+	part->is_busy |= backends_is_unsettled(replica);
 	part->is_judged |= jaco_str_eq(replica->phase, "yielding") ||
 			   jaco_str_eq(replica->phase, "monitoring");
 }

@@ -142,18 +142,12 @@ static bool requests_has_datagrams(const struct ledger_entry *entry)
 	       entry->sample.current.counts[SAMPLE_DATAGRAMS];
 }
 
-/* Left out where no rollout can need it, to keep the record small. */
-static struct wire_request_sample *requests_fill_sample(const struct requests *r,
-							const struct ledger_entry *entry,
-							bool has_failed, struct jaco_arena *arena)
+static struct wire_request_sample *requests_fill_sample(const struct ledger_entry *entry,
+							struct jaco_arena *arena)
 {
-	const struct backends_part *part = backends_find_part(r->backends, entry->deployment);
 	struct sample_counts sum = sample_sum(&entry->sample);
-	struct wire_request_sample *out;
+	struct wire_request_sample *out = jaco_arena_alloc(arena, sizeof(*out));
 
-	if (!(part && part->is_busy) && !has_failed && !requests_has_datagrams(entry))
-		return NULL;
-	out = jaco_arena_alloc(arena, sizeof(*out));
 	*out = (struct wire_request_sample){.ok = sum.ok,
 					    .served = sum.counts[SAMPLE_SERVED],
 					    .missing = sum.counts[SAMPLE_MISSING],
@@ -199,7 +193,7 @@ static void requests_add(const struct requests *r, const struct ledger_entry *en
 			.revision = entry->revision,
 			.port = entry->port,
 			.counts = counts,
-			.sample = requests_fill_sample(r, entry, counts->failed > 0, arena),
+			.sample = requests_fill_sample(entry, arena),
 			.connects = entry->knock.is_open,
 			.unreachable = requests_wall_time(r, entry->knock.failing_ms),
 			.hung = requests_wall_time(r, atomic_load(&entry->outcome->hung_ms))};

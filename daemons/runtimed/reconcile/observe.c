@@ -171,11 +171,12 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 		o->reconnect = BACKOFF_INIT;
 		publish_engine(rt);
 		volumes_refresh(rt); /* and then with each listing to come */
+		runtimed_poke(rt);
 	}
 	publish_sweep(rt);
 	disk_check(rt);
 	jaco_timer_arm(&o->relist_timer, relist_ms(o));
-	runtimed_poke(rt);
+	runtimed_poke_awake(rt); /* what the listing has changed is awake */
 }
 
 static void list(struct observation *o)

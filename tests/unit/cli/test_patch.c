@@ -26,7 +26,7 @@ JT_CASE(a_patch_has_only_the_differences)
 	gives("{\"a\":1,\"b\":2}", "{\"a\":1,\"c\":3}",
 	      "{\"keys\":{\"c\":{\"value\":3}},\"gone\":[\"b\"]}");
 	gives("[1,2,3,4,5]", "[9,1,2,4,5]", "{\"items\":[{\"value\":9},[0,2],[3,2]]}");
-	gives("[1,1]", "[1,1,1]", "{\"items\":[[0,2],[0,1]]}");
+	gives("[1,1]", "[1,1,1]", "{\"items\":[[0,2],{\"value\":1}]}");
 	gives("[1]", "[]", "{\"items\":[]}");
 }
 
@@ -64,6 +64,63 @@ static void deploy(struct world *world, const char *name)
 	report(world, name, true);
 }
 
+/* @calm may be NULL. */
+static json_t *make(const struct world *world, struct calm *calm)
+{
+	struct calm none = {.rows.n = 0};
+	json_t *state = state_make(&world->view, &(struct wire_cluster_info){.has = 0},
+				   &(struct wire_caller){.identity = "ann"}, calm ? calm : &none);
+
+	calm_fini(&none);
+	return state;
+}
+
+static void equals_a_new_state(struct world *world, struct calm *calm)
+{
+	json_t *kept, *fresh = make(world, NULL);
+
+	calm_forget(calm, &world->view.changes);
+	jaco_changes_fini(&world->view.changes);
+	kept = make(world, calm);
+	JT_TRUE(json_equal(kept, fresh));
+	json_decref(kept);
+	json_decref(fresh);
+}
+
+static void note(struct world *world, const char *key)
+{
+	calm_sift(&world->view, NULL, jaco_view_entry(&world->view, key));
+}
+
+JT_CASE(calm_deployments_are_kept_until_a_change_concerns_them)
+{
+	struct calm calm = {.rows.n = 0};
+	struct world world;
+	json_t *rows;
+
+	begin(&world);
+	deploy(&world, "blog");
+	deploy(&world, "wiki");
+	equals_a_new_state(&world, &calm);
+	rows = json_incref(calm_find_replicas(&calm, "blog"));
+	report(&world, "wiki", false);
+	note(&world, "/obs/replica/wiki-web-0@n1");
+	put(&world, "/obs/node/n1/dns", &wire_obs_dns_desc,
+	    &(struct wire_obs_dns){.generation = 9});
+	note(&world, "/obs/node/n1/dns");
+	equals_a_new_state(&world, &calm);
+	JT_TRUE(rows && rows == calm_find_replicas(&calm, "blog"));
+	assert_null(calm_find_replicas(&calm, "wiki"));
+	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
+	note(&world, "/obs/node/n1/liveness");
+	equals_a_new_state(&world, &calm);
+	assert_null(calm_find_replicas(&calm, "blog"));
+	json_decref(rows);
+	calm_fini(&calm);
+	end(&world);
+}
+
 static size_t bytes_of_a_restart(size_t n_deployments)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -73,9 +130,9 @@ static size_t bytes_of_a_restart(size_t n_deployments)
 	begin(&world);
 	for (size_t i = 0; i < n_deployments; i++)
 		deploy(&world, jaco_arena_printf(&world.arena, "app%04zu", i));
-	before = state_make(&world.view, NULL, &(struct wire_caller){.identity = "ann"});
+	before = make(&world, NULL);
 	report(&world, "app0005", false);
-	after = state_make(&world.view, NULL, &(struct wire_caller){.identity = "ann"});
+	after = make(&world, NULL);
 	patch = patch_make(before, after);
 	assert_non_null(patch);
 	jaco_json_print_compact(&text, patch);
@@ -92,4 +149,5 @@ JT_CASE(a_restart_among_1000_deployments_sends_at_most_twice_the_bytes_as_among_
 }
 
 JT_MAIN(JT_RUN(a_patch_has_only_the_differences),
+	JT_RUN(calm_deployments_are_kept_until_a_change_concerns_them),
 	JT_RUN(a_restart_among_1000_deployments_sends_at_most_twice_the_bytes_as_among_10))

@@ -195,7 +195,7 @@ static void fill(unsigned n)
 		    &(struct wire_route){
 			    .deployment = name, .domain = name, .path = "/", .service = "web"});
 		for (size_t s = 0; s < JACO_ARRAY_SIZE(services); s++) {
-			desire(name, services[s], 0, NULL);
+			desire(name, services[s], 0, "settled");
 			observe(name, services[s], 0, true, 2);
 		}
 	}
