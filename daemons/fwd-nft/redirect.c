@@ -55,14 +55,32 @@ static bool redirect_is_present(const struct jaco_addresses *have, unsigned ifac
 }
 
 /* Our addresses are those without a subnet: the gateway has one. */
+static void redirect_keep_ours(struct jaco_addresses *have)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < have->n; i++)
+		if (have->v[i].net.bits == 128)
+			have->v[n++] = have->v[i];
+	have->n = n;
+}
+
+static bool redirect_has_work(const struct ruleset_subnet *subnet, const struct input *input,
+			      const struct jaco_addresses *have)
+{
+	for (size_t i = 0; i < have->n; i++)
+		if (redirect_is_in(subnet, &have->v[i].net.ip))
+			return true;
+	return redirect_touches(subnet, &input->ruleset);
+}
+
 static int redirect_sync_bridge(const struct ruleset_subnet *subnet, unsigned iface,
 				const struct input *input, const struct jaco_addresses *have)
 {
 	for (size_t i = 0; i < have->n; i++) {
 		const struct jaco_address *address = &have->v[i];
 
-		if (address->iface == iface && address->net.bits == 128 &&
-		    redirect_is_in(subnet, &address->net.ip) &&
+		if (address->iface == iface && redirect_is_in(subnet, &address->net.ip) &&
 		    !input_has(input->gone, input->n_gone, &address->net.ip) &&
 		    jaco_address_change(address, false) < 0)
 			return -1;
@@ -91,9 +109,12 @@ static int redirect_sync_bridges(const struct input *input, struct jaco_arena *a
 
 	if (jaco_address_list(&have, AF_UNSPEC, 0) < 0)
 		return jaco_err_errno(err, "addresses of the bridges");
+	redirect_keep_ours(&have);
 	for (size_t i = 0; i < input->ruleset.n_subnets; i++) {
 		const struct ruleset_subnet *subnet = &input->ruleset.subnets[i];
-		unsigned iface = subnet->bridge ? if_nametoindex(subnet->bridge) : 0;
+		unsigned iface = subnet->bridge && redirect_has_work(subnet, input, &have)
+					 ? if_nametoindex(subnet->bridge)
+					 : 0;
 
 		if (iface && redirect_sync_bridge(subnet, iface, input, &have) < 0 &&
 		    errno != ENODEV)

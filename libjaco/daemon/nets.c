@@ -11,6 +11,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/sock.h"
 
 static uint32_t nets_ipv4_of(const struct sockaddr *sa)
 {
@@ -20,22 +21,46 @@ static uint32_t nets_ipv4_of(const struct sockaddr *sa)
 	return ntohl(in4.sin_addr.s_addr);
 }
 
-/* With @mesh, skip loopback and JACO's interfaces.  A full buffer may be truncated, so retry. */
+/* The caller frees *@out_all, even after a failure.  A full buffer may be truncated, so retry. */
+static int nets_query(int fd, struct ifreq **out_all, size_t *out_n)
+{
+	struct ifconf conf;
+	size_t cap = 0;
+
+	do {
+		*out_all = jaco_grow(*out_all, &cap, cap + 1, sizeof(struct ifreq));
+		conf.ifc_len = (int)(cap * sizeof(struct ifreq));
+		conf.ifc_req = *out_all;
+		if (ioctl(fd, SIOCGIFCONF, &conf) < 0)
+			return -1;
+		*out_n = (size_t)conf.ifc_len / sizeof(struct ifreq);
+	} while (*out_n == cap);
+	return 0;
+}
+
+bool jaco_nets_find_interface(const struct sockaddr *addr, char *out_name)
+{
+	jaco_auto(jaco_fd) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	jaco_auto(jaco_ptr) struct ifreq *all = NULL;
+	size_t n;
+
+	if (addr->sa_family != AF_INET || nets_query(fd, &all, &n) < 0)
+		return false;
+	for (size_t i = 0; i < n; i++)
+		if (nets_ipv4_of(&all[i].ifr_addr) == nets_ipv4_of(addr))
+			return jaco_str_copy(out_name, IF_NAMESIZE, all[i].ifr_name);
+	return false;
+}
+
+/* With @mesh, skip loopback and JACO's interfaces. */
 static int nets_list_interfaces(int fd, const char *mesh, struct jaco_arena *arena,
 				struct jaco_cidrs *out)
 {
 	jaco_auto(jaco_ptr) struct ifreq *all = NULL;
-	struct ifconf conf;
-	size_t cap = 0, n;
+	size_t n;
 
-	do {
-		all = jaco_grow(all, &cap, cap + 1, sizeof(*all));
-		conf.ifc_len = (int)(cap * sizeof(*all));
-		conf.ifc_req = all;
-		if (ioctl(fd, SIOCGIFCONF, &conf) < 0)
-			return -1;
-		n = (size_t)conf.ifc_len / sizeof(*all);
-	} while (n == cap);
+	if (nets_query(fd, &all, &n) < 0)
+		return -1;
 	out->v = jaco_arena_alloc_n(arena, n + 1, sizeof(*out->v));
 	for (size_t i = 0; i < n; i++) {
 		struct jaco_cidr net = {.addr = nets_ipv4_of(&all[i].ifr_addr), .bits = 32};

@@ -25,3 +25,9 @@ bool jaco_nets_conflict(struct jaco_cidrs theirs, struct jaco_cidr subnet, struc
 /* Does this machine have an IPv6 default route but no IPv4 one?  Its containers then reach the
  * internet over IPv6 only. */
 bool jaco_nets_are_ipv6_only(void);
+
+struct sockaddr;
+
+/* Find the interface with the IPv4 address @addr; @out_name has IF_NAMESIZE bytes.  Unlike
+ * getifaddrs(3), this does not read the link of every container. */
+bool jaco_nets_find_interface(const struct sockaddr *addr, char *out_name);

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "libjaco/daemon/trim.h"
 
-#include "libjaco/base/str.h"
-#include "libjaco/model/ids.h"
-
 enum jaco_view_need jaco_trim_replica(struct wire_replica *replica)
 {
 	*replica = (struct wire_replica){.id = replica->id,
@@ -31,10 +28,7 @@ enum jaco_view_need jaco_trim_observed(struct wire_obs_replica *replica)
 	for (size_t i = 0; i < replica->generations.n; i++) {
 		struct wire_obs_gen *gen = &replica->generations.v[i];
 
-		if (!jaco_str_eq(gen->code, JACO_REPLICA_DATA_IN_USE))
-			gen->code = NULL;
 		*gen = (struct wire_obs_gen){.generation = gen->generation,
-					     .code = gen->code,
 					     .state = gen->state,
 					     .healthy = gen->healthy,
 					     .addresses = gen->addresses,

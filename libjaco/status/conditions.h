@@ -43,6 +43,7 @@ struct jaco_conditions_item {
 	uint32_t port;      /* the affected port, or 0 */
 	bool is_note;       /* not a fault */
 	bool is_passing;    /* resolves on its own, and its deadline has not passed */
+	bool is_excused;    /* no fault during a planned outage; an earlier alarm has not ended */
 	bool is_result;     /* caused by another condition in the list */
 };
 
@@ -102,7 +103,7 @@ struct jaco_conditions_item *jaco_conditions_item_report(struct jaco_conditions 
 struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *list,
 					       const char *template, const char *const *values);
 
-/* Make @one a note if a planned absence has taken down a service of its deployment. */
+/* Make @one a note if a planned outage may be its cause; see planned.h. */
 void jaco_conditions_item_excuse(const struct jaco_conditions *list,
 				 struct jaco_conditions_item *one);
 

@@ -26,7 +26,9 @@ static void conditions_check_deployment(struct jaco_conditions *list,
 	one->service = chain.service;
 	one->is_result = chain.is_result;
 	one->is_passing = chain.is_passing;
-	if (chain.row || jaco_str_eq(chain.code, "node_absent"))
+	if (jaco_str_eq(chain.code, "node_absent") ||
+	    (chain.row && (chain.row->state == JACO_REPLICA_DEGRADED ||
+			   chain.row->state == JACO_REPLICA_STARTING)))
 		jaco_conditions_item_excuse(list, one);
 }
 

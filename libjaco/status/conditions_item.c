@@ -82,20 +82,20 @@ bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char 
 void jaco_conditions_item_excuse(const struct jaco_conditions *list,
 				 struct jaco_conditions_item *one)
 {
-	const char *host;
+	const char *what;
 
-	one->is_note |= jaco_str_eq(one->code, "node_absent");
-	if (!jaco_conditions_item_needs_action(one))
+	one->is_excused = one->is_note = jaco_str_eq(one->code, "node_absent");
+	if (one->is_note)
 		return;
-	host = jaco_planned_find_outage(
+	what = jaco_planned_find_outage(
 		list->view, jaco_keys_find_deployment(list->view, one->deployment), list->arena);
-	if (!host)
+	one->is_excused = what != NULL;
+	if (!what || one->is_passing)
 		return;
 	one->is_note = true;
 	one->is_result = false;
 	one->remedy = jaco_conditions_item_remedy(
-		list, "wait until the services on {node} have started after its planned absence",
-		JACO_VALUES("node", host));
+		list, "wait for the services to start after {what}", JACO_VALUES("what", what));
 }
 
 /* Insert a slot for @id.  The list is ordered by row, then by order of detection. */

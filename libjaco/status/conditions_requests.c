@@ -46,6 +46,8 @@ void jaco_conditions_requests_add(struct jaco_conditions *list, const char *depl
 		one->output = chain.output;
 		one->deployment = deployment;
 		one->is_result = chain.is_result;
-		jaco_conditions_item_excuse(list, one);
+		if (faults[i].finding.kind <= JACO_SYMPTOMS_PATH ||
+		    faults[i].finding.kind == JACO_SYMPTOMS_SLOW)
+			jaco_conditions_item_excuse(list, one);
 	}
 }

@@ -218,9 +218,18 @@ bool chain_service(struct chain *chain, const char *deployment, const char *serv
 
 /* --- the whole deployment --- */
 
+/* A first restart and a migration have a remedy, but need none yet.  They must hide no fault. */
+static bool chain_is_routine(const struct chain *chain, const char *deployment, const char *service)
+{
+	struct chain trial = chain_begin(chain->view, chain->facts, chain->arena);
+
+	trial.deployment = deployment;
+	return chain_service(&trial, deployment, service) && trial.is_passing && trial.remedy.text;
+}
+
 /* Returns the first failed service in start order, or else the first one that is not ready. */
 static const char *chain_find_worst(struct chain *chain, const struct wire_deployment *deployment,
-				    size_t *out_old)
+				    size_t *out_old, const char **out_routine)
 {
 	const char *worst = NULL;
 	bool has_failed = false;
@@ -234,6 +243,10 @@ static const char *chain_find_worst(struct chain *chain, const struct wire_deplo
 		*out_old += p.old;
 		if (p.ready >= p.wanted || has_failed || (worst && !p.failed))
 			continue;
+		if (chain_is_routine(chain, deployment->name, service->name)) {
+			*out_routine = *out_routine ? *out_routine : service->name;
+			continue;
+		}
 		worst = service->name;
 		has_failed = p.failed > 0;
 	}
@@ -266,7 +279,7 @@ static bool chain_other_problem(struct chain *chain, const struct wire_deploymen
 
 bool chain_deployment(struct chain *chain, const struct wire_deployment *deployment)
 {
-	const char *worst;
+	const char *worst, *routine = NULL;
 	size_t n_old;
 
 	if (deployment->deleting) {
@@ -277,9 +290,10 @@ bool chain_deployment(struct chain *chain, const struct wire_deployment *deploym
 	for (size_t i = 0; i < deployment->services.n; i++)
 		if (chain_failed_rollout(chain, deployment, deployment->services.v[i].name, false))
 			return true;
-	worst = chain_find_worst(chain, deployment, &n_old);
+	worst = chain_find_worst(chain, deployment, &n_old, &routine);
 	if ((worst && chain_service(chain, deployment->name, worst)) ||
-	    chain_other_problem(chain, deployment, n_old))
+	    chain_other_problem(chain, deployment, n_old) ||
+	    (routine && chain_service(chain, deployment->name, routine)))
 		return true;
 	if (n_old) {
 		chain_add(chain, deployment->updated, "%s is being updated: %zu old replica%s left",

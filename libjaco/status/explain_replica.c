@@ -2,6 +2,7 @@
  *
  * explain_replica.c - explains a replica that is down or unhealthy.  The code from its node or the
  * scheduler selects the next step: the node, another service, or remedies.def. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "libjaco/daemon/keys.h"
@@ -16,6 +17,7 @@
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
 #define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
 #define MIGRATION_MS    600000      /* as long as a slow start may take */
+#define RESTART_MS      30000       /* to be healthy again after a single exit */
 #define EXIT_SIGTERM    143
 
 static const struct wire_replica_row *
@@ -69,10 +71,10 @@ static const char *chain_follow_dependency(struct chain *chain, const struct wir
 		chain_add(chain, 0, "%s/%s is still running and has not exited", row->deployment,
 			  name);
 		chain_remedy(chain, "depends_on_unmet",
-			     "if %s is not meant to exit, set condition: service_healthy where %s "
-			     "depends on it, then run `jaco apply`",
+			     "if %s is not meant to exit, set condition: service_healthy in the "
+			     "depends_on of %s, then run `jaco apply`",
 			     name, row->service);
-		chain->is_passing = jaco_time_wall_ms() - (int64_t)run->since < MIGRATION_MS;
+		chain->is_passing = llabs(jaco_time_wall_ms() - (int64_t)run->since) < MIGRATION_MS;
 	}
 	return NULL;
 }
@@ -187,7 +189,7 @@ static bool chain_planned_stop(struct chain *chain, const struct wire_replica_ro
 	    row->state != JACO_REPLICA_DEGRADED ||
 	    !jaco_planned_is_rebooting(chain->view, row->node))
 		return false;
-	chain_add(chain, 0, "%s has handed over for a reboot or a stop", row->node);
+	chain_add(chain, 0, "it stopped for the planned absence of %s", row->node);
 	chain_pass(chain, "node_absent");
 	return true;
 }
@@ -293,5 +295,8 @@ const char *chain_replica(struct chain *chain, const struct wire_replica_row *ro
 	if (row->state == JACO_REPLICA_FAILED || row->state == JACO_REPLICA_DEGRADED)
 		chain_cure_replica(chain, row, "container_exited");
 	chain_pass(chain, row->code && *row->code ? row->code : word);
+	chain->is_passing |= row->failures == 1 && row->state != JACO_REPLICA_FAILED &&
+			     jaco_str_eq(chain->code, "container_exited") &&
+			     llabs(jaco_time_wall_ms() - (int64_t)row->since) < RESTART_MS;
 	return NULL;
 }

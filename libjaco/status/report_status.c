@@ -44,13 +44,17 @@ static bool status_is_repeated(const struct jaco_conditions *list,
 	return false;
 }
 
-/* Returns the first condition of @deployment that is not a note, or NULL. */
+/* Returns the first condition of @deployment that is not a note, else an excused one, or NULL. */
 static const struct jaco_conditions_item *status_find_reason(const struct jaco_conditions *list,
 							     const char *deployment)
 {
 	for (size_t i = 0; i < list->n; i++)
 		if (!list->v[i].is_note && jaco_str_eq(list->v[i].deployment, deployment) &&
 		    (list->v[i].id != JACO_CONDITIONS_REQUESTS || !list->v[i].is_result))
+			return &list->v[i];
+	for (size_t i = 0; i < list->n; i++)
+		if (list->v[i].is_excused && list->v[i].id == JACO_CONDITIONS_DEPLOYMENT &&
+		    jaco_str_eq(list->v[i].deployment, deployment))
 			return &list->v[i];
 	return NULL;
 }

@@ -275,7 +275,7 @@ static const struct wire_route *requests_find_record(const struct jaco_view *vie
 }
 
 /* The counts do not tell a broken connection from a 502 that the program sent. */
-static const char *requests_describe_failure(const struct wire_request_counts *counts,
+static const char *requests_describe_failure(const struct wire_request_counts *counts, bool is_http,
 					     struct jaco_arena *arena)
 {
 	if (counts->by_login && counts->status)
@@ -288,13 +288,15 @@ static const char *requests_describe_failure(const struct wire_request_counts *c
 		return "504, no response in time";
 	if (counts->status)
 		return jaco_arena_printf(arena, "%u", counts->status);
+	if (!counts->timed_out && !counts->refused && is_http)
+		return "the response broke off";
 	return counts->timed_out > counts->refused ? "no response" : "no connection";
 }
 
 static const char *requests_describe(const struct total *total, const char *name,
 				     struct jaco_arena *arena)
 {
-	const char *how = requests_describe_failure(total->latest, arena);
+	const char *how = requests_describe_failure(total->latest, total->route->domain, arena);
 	const char *text = jaco_arena_printf(
 		arena, "%s: %llu of %llu %s failed in the last minute (%s)", name,
 		(unsigned long long)total->failed, (unsigned long long)total->requests,

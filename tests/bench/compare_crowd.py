@@ -3,23 +3,25 @@
 an engine of its own.
 
 CPU and memory are those of the orchestrator, dockerd and containerd together, since Swarm is a part of dockerd.  The
-containers and their shims are the same for both.  The update replaces a service with one replica."""
+containers and their shims are the same for both.  The update replaces a service with one replica.  Swarm runs twice:
+only in a user-defined network do its containers resolve each other's names, as JACO's always do."""
+import functools
 import pathlib
 import time
 
 from compare_containers import COMPOSE, IMAGE, Host, docker, running, write_manifest
-from measure import memory_mb, row, timed, wait
+from measure import memory_mb, row, run, timed, wait
 
 SERVICES, REPLICAS = 10, 30
-IDLE_S = 60
+IDLE_S = 120  # the period of Go's garbage collector in an idle engine
 
 
-def swarm_apply(host, name, count, version):
+def swarm_apply(options, host, name, count, version):
     if version:
         docker(host, "service", "update", "--detach", "--no-resolve-image", "--env-add=V=%d" % version, name)
     else:
         docker(host, "service", "create", "--name=" + name, "--replicas=%d" % count, "--detach", "--no-resolve-image",
-               IMAGE, "pause")
+               *options, IMAGE, "pause")
 
 
 def jaco_apply(host, name, count, version):
@@ -57,12 +59,13 @@ def measure(host, apply, pids):
     return idle, memory, timed(update)
 
 
-def measure_swarm():
+def measure_swarm(*options):
     host = Host(engine={"bridge": ""})
     try:
         docker(host, "swarm", "init", "--advertise-addr", host.address)
         try:
-            return measure(host, swarm_apply, list_engine(host))
+            docker(host, "network", "create", "--scope=swarm", "--driver=bridge", "names")
+            return measure(host, functools.partial(swarm_apply, options), list_engine(host))
         finally:
             docker(host, "swarm", "leave", "--force")  # or it replaces the containers that close() removes
     finally:
@@ -72,6 +75,7 @@ def measure_swarm():
 def measure_jaco():
     host = Host()
     try:
+        run(*host.enter("ip", "route", "add", "default", "dev", "eth0"))  # as on a server; it leads nowhere
         host.start()
         host.init()
         daemons = list(host.pids().values()) + list_children(host.pid("proxyd"), "jaco-proxyd")
@@ -82,5 +86,7 @@ def measure_jaco():
 
 def rows(work, rounds):
     titles = ("ms of CPU in an idle minute", "MB of memory", "seconds to replace one container")
-    for title, theirs, ours in zip(titles, measure_swarm(), measure_jaco()):
-        yield row(title + ", among 300 containers", "Swarm", 1, lambda: theirs, lambda: ours)
+    figures = measure_jaco()
+    for peer, options in (("Swarm with names", ["--network=names"]), ("Swarm without names", [])):
+        for title, theirs, ours in zip(titles, measure_swarm(*options), figures):
+            yield row(title + ", among 300 containers", peer, 1, lambda: theirs, lambda: ours)

@@ -46,7 +46,7 @@ void faults_update(struct faults *faults, const struct jaco_conditions *list,
 		struct fault *fault;
 		bool is_known;
 
-		if (!jaco_conditions_item_needs_action(item) ||
+		if (!(jaco_conditions_item_needs_action(item) || (old && item->is_excused)) ||
 		    jaco_strmap_find(&next.by_key, item->key))
 			continue;
 		fault = faults_add(&next, item);

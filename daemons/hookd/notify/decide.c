@@ -91,6 +91,10 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 
 		if (!alert)
 			continue; /* later facts may match existing alerts */
+		if (facts[i].is_excused) {
+			alert->is_active |= alert->sent_ms && !alert->is_over;
+			continue;
+		}
 		if (!alert->first_ms || now_ms - alert->last_ms > decide->settle_ms)
 			alert->first_ms = now_ms;
 		decide_set_text(alert, facts[i].event, facts[i].text, facts[i].summary_bytes);

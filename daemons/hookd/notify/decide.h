@@ -25,6 +25,7 @@ struct decide_fact {
 	size_t summary_bytes; /* of the problem; 0: all of the text */
 	int64_t since_ms;  /* wall clock; 0: unknown */
 	bool is_once;
+	bool is_excused; /* it only keeps a reported alert from ending */
 };
 
 struct decide_alert {

@@ -110,7 +110,8 @@ struct decide_fact *facts_list(const struct jaco_view *view,
 	for (size_t i = 0; i < list.n; i++) {
 		const struct jaco_conditions_item *one = &list.v[i];
 
-		if (!jaco_conditions_item_needs_action(one) || one->is_result ||
+		if (!(jaco_conditions_item_needs_action(one) || one->is_excused) ||
+		    one->is_result ||
 		    one->id == JACO_CONDITIONS_HOOKS_FAILING) /* hookd's own failure */
 			continue;
 		facts_add(&facts,
@@ -119,6 +120,7 @@ struct decide_fact *facts_list(const struct jaco_view *view,
 				  .event = facts_event_type(&facts, one),
 				  .text = jaco_conditions_item_text(one, arena),
 				  .summary_bytes = strlen(jaco_conditions_item_what(one, arena)),
+				  .is_excused = one->is_excused,
 				  .since_ms = (int64_t)one->since});
 	}
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {

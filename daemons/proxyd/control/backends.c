@@ -9,7 +9,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/ids.h"
 #include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
@@ -189,8 +188,6 @@ static void backends_add_replica(const struct backends_input *in, struct backend
 			backends_desired_gen(desired, obs->host, gen->generation);
 		struct backend r = backends_make(in, obs, gen);
 
-		part->is_copied |= want && gen->state == JACO_REPLICA_DEGRADED &&
-				   jaco_str_eq(gen->code, JACO_REPLICA_DATA_IN_USE);
 		if (!want) {
 			part->undesired =
 				jaco_arena_append(&part->arena, part->undesired, part->n_undesired,
@@ -330,7 +327,6 @@ static void backends_read(const struct backends_input *in, struct backends_part 
 	for (size_t i = 0; i < part->n_services; i++) {
 		part->services[i].digest += part->services[i].is_staying;
 		part->services[i].digest += part->services[i].is_wanted;
-		part->services[i].digest += part->is_copied ? 4 : 0;
 		part->digest += part->services[i].digest;
 	}
 	backends_pack(part);

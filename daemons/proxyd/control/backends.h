@@ -47,7 +47,6 @@ struct backends_part {
 	size_t n_undesired;
 	bool is_busy;    /* a replica is not settled */
 	bool is_judged;  /* a rollout watches the requests of one */
-	bool is_copied;  /* one is stopped while its data is copied, as for a backup */
 	uint64_t digest; /* of its services */
 	int64_t changed_ms;
 	uint64_t round; /* the last update that read it */

@@ -45,10 +45,7 @@ static bool routing_is_stopped(const struct builder *b, const char *deployment, 
 {
 	const struct backends_service *found =
 		backends_get(b->tables->backends, deployment, service);
-	const struct backends_part *part = backends_find_part(b->tables->backends, deployment);
 
-	if (part && part->is_copied) /* perhaps its database */
-		return true;
 	return !found->is_wanted && !found->n_serving &&
 	       routing_sleep_state(b->view, deployment, service) == ROUTE_STAYS_UP;
 }

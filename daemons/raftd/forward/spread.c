@@ -277,6 +277,8 @@ static bool has_one(struct node *node, struct jaco_arena *arena,
 				     : "/replica/";
 	struct wire_replica replica;
 
+	if (!query->deployment && !query->replica) /* metrics, which every apply asks for */
+		return false;
 	while (store_next(&node->store, prefix, key, &wire_replica_desc, arena, &replica, NULL,
 			  &err) > 0) {
 		if (query->replica ? !jaco_str_eq(replica.id, query->replica)

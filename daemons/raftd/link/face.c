@@ -18,6 +18,7 @@
 #include "daemons/raftd/link/link.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/nets.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/interface.h"
 
@@ -50,6 +51,8 @@ bool face_has(const struct jaco_addr *addr, char out_name[static IF_NAMESIZE])
 	struct ifaddrs *list, *at;
 	bool is_found = false;
 
+	if (jaco_nets_find_interface(&addr->sa, out_name))
+		return true;
 	if (getifaddrs(&list) < 0)
 		return can_bind(addr);
 	jaco_addr_render_host(wanted, addr);

@@ -176,7 +176,7 @@ static void on_networks(void *ctx, const struct jaco_err *err)
 	publish_sweep(rt);
 	disk_check(rt);
 	jaco_timer_arm(&o->relist_timer, relist_ms(o));
-	runtimed_poke_awake(rt); /* what the listing has changed is awake */
+	runtimed_poke_awake(rt); /* the listing has woken the slots that differ */
 }
 
 static void list(struct observation *o)

@@ -22,3 +22,13 @@ void budget_spend(struct slot *slot)
 	slot->r.is_exhausted = backoff_is_exhausted(&slot->r.restart, budget);
 	memory_note(slot);
 }
+
+void budget_recycle(struct slot *slot)
+{
+	struct jaco_repeat crashes = slot->r.crashes;
+
+	slot->r.restart = BACKOFF_INIT;
+	budget_spend(slot);
+	slot->r.crashes = crashes;
+	memory_note(slot);
+}

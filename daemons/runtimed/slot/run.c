@@ -282,6 +282,7 @@ static void run_handle_exit(struct slot *slot, const struct engine_container *c)
 {
 	struct ending_run run;
 	enum ending ending;
+	int64_t ran_ms;
 
 	if (slot->is_exit_counted || !c->is_inspected || !slot->is_read)
 		return;
@@ -298,7 +299,11 @@ static void run_handle_exit(struct slot *slot, const struct engine_container *c)
 	}
 	if (ending != ENDING_FAILED)
 		return;
-	run_count_failure(slot, c->started_ms > 0 ? c->finished_ms - c->started_ms : 0);
+	ran_ms = c->started_ms > 0 ? c->finished_ms - c->started_ms : 0;
+	if (c->exit_code == 0 && ran_ms >= BUDGET_RECYCLE_MS)
+		budget_recycle(slot);
+	else
+		run_count_failure(slot, ran_ms);
 	run_fetch_last_lines(slot);
 	jaco_log_warning("container exited", KV_STR(replica, slot->id), KV_STR(container, c->id),
 			 KV_INT(status, c->exit_code), KV_INT(count, slot->r.restart.count));

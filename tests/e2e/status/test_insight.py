@@ -77,6 +77,11 @@ def test_explain_and_status_name_the_root_cause_of_a_fault(host, name):
     assert cause in row["reason"], (row, told)
 
 
+def test_migration_that_is_running_is_no_alarm(host):
+    wait_for("the wait for the migration", lambda: host.get("explain", "endless/web").get("remedy"))
+    assert not host.get("status", "endless").get("needs_action")
+
+
 def test_explain_reports_a_published_port_in_use(host):
     begin(*host.enter("python3", "-m", "http.server", "16001"))
     wait_for("the other program", lambda: "16001" in sh(*host.enter("ss", "-ltn")))

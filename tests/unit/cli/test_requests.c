@@ -142,6 +142,43 @@ JT_CASE(failing_route_without_a_cause_is_the_first_alarm)
 	end(&shop.world);
 }
 
+static bool is_alarmed_on(struct shop *shop, struct wire_node node)
+{
+	node.host = "n1";
+	put(&shop->world, "/node/n1", &wire_node_desc, &node);
+	return status(shop).needs_action;
+}
+
+JT_CASE(planned_absence_excuses_failures_until_its_services_are_overdue)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct shop shop;
+
+	open_shop(&shop);
+	JT_FALSE(is_alarmed_on(&shop, (struct wire_node){.returned = now - 60000}));
+	JT_EQ(status(&shop).notes.n, 1);
+	JT_TRUE(is_alarmed_on(&shop, (struct wire_node){.returned = now - 130000}));
+	put(&shop.world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
+	JT_FALSE(is_alarmed_on(&shop, (struct wire_node){.absent = true, .drain_started = now}));
+	JT_TRUE(is_alarmed_on(&shop,
+			      (struct wire_node){.absent = true, .drain_started = now - 700000}));
+	JT_TRUE(is_alarmed_on(&shop, (struct wire_node){.returned = now}));
+	end(&shop.world);
+}
+
+JT_CASE(planned_absence_of_another_node_excuses_nothing)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	put(&shop.world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){
+		    .host = "n2", .absent = true, .drain_started = (uint64_t)jaco_time_wall_ms()});
+	expect(&shop, "requests_failing", "shop.test");
+	end(&shop.world);
+}
+
 JT_CASE(failures_after_a_stateless_release_suggest_a_rollback)
 {
 	struct shop shop;
@@ -644,6 +681,8 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(one_slow_report_is_no_fault_until_another_request_waits),
 	JT_RUN(few_or_rare_failures_are_no_fault),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
+	JT_RUN(planned_absence_excuses_failures_until_its_services_are_overdue),
+	JT_RUN(planned_absence_of_another_node_excuses_nothing),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
 	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
 	JT_RUN(busy_replica_is_a_fault_only_after_a_timeout_or_much_later),

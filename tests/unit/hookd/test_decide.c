@@ -13,6 +13,7 @@
 struct story {
 	struct decide decide;
 	int64_t now;
+	bool is_excused;
 };
 
 /* How it is from now on, and @ms later; "begun", "over" or "" for what is told by then. */
@@ -22,6 +23,7 @@ static const char *after(struct story *story, bool is_active, int64_t ms)
 	struct decide_alert *alert, sent;
 	int64_t next = INT64_MAX;
 
+	fact.is_excused = story->is_excused;
 	decide_update(&story->decide, &fact, is_active, story->now);
 	story->now += ms;
 	decide_update(&story->decide, &fact, is_active, story->now);
@@ -52,6 +54,20 @@ JT_CASE(lasting_alert_is_sent_once_and_resolved_once)
 	JT_STR(after(&story, false, SETTLE), "");
 	JT_STR(after(&story, false, 3 * SETTLE), "over");
 	JT_STR(after(&story, false, 100 * SETTLE), "");
+	decide_fini(&story.decide);
+}
+
+JT_CASE(planned_outage_neither_begins_nor_ends_an_alert)
+{
+	struct story story = begin();
+
+	story.is_excused = true;
+	JT_STR(after(&story, true, 100 * SETTLE), "");
+	story.is_excused = false;
+	JT_STR(after(&story, true, SETTLE), "begun");
+	story.is_excused = true;
+	JT_STR(after(&story, true, 100 * SETTLE), "");
+	JT_STR(after(&story, false, 4 * SETTLE), "over");
 	decide_fini(&story.decide);
 }
 
@@ -186,6 +202,7 @@ JT_MAIN(JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_c
 	JT_RUN(alert_sent_by_another_node_is_not_repeated),
 	JT_RUN(one_time_event_is_sent_once_and_only_while_recent),
 	JT_RUN(alert_text_is_one_line_without_control_characters),
+	JT_RUN(planned_outage_neither_begins_nor_ends_an_alert),
 	JT_RUN(expired_one_time_event_is_not_stored),
 	JT_RUN(alert_above_the_limit_does_not_resolve_others),
 	JT_RUN(resolved_alerts_are_evicted_at_the_limit))
