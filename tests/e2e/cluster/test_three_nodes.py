@@ -181,6 +181,15 @@ def test_a_cordoned_node_gets_nothing_new_and_every_node_says_so(cluster):
     wait_for("three", lambda: cluster.n2.running("trio/echo", 3))
 
 
+def test_two_nodes_that_hand_over_at_once_do_not_both_go_down(cluster):
+    hosts = [cluster.n2, cluster.n3]
+    commands = [begin(JACO, "--root", host.root, "node", "handover") for host in hosts]
+    statuses = [command.wait(300) for command in commands]
+    for host in hosts:
+        host.do("node", "handover", "--end")
+    assert statuses.count(0) <= 1
+
+
 def test_what_cannot_move_is_a_reason_to_refuse(cluster):
     home = cluster.where("shop/store")["shop-store-0"]
     r = cluster.n2.jaco("node", "drain", home)

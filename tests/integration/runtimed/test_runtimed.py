@@ -87,6 +87,15 @@ def test_a_crash_loop_ends_when_its_budget_is_used_up(lab):
     lab.wait_told(rid, lambda g: g["generation"] == 2 and g["state"] in ("starting", "degraded"), "tries again")
 
 
+def test_worker_that_limits_its_own_life_restarts_at_once_and_is_no_crash(lab):
+    lab.apply("services: {worker: {image: jaco/test:1, restart: always, entrypoint: [/bin/sh, -c, 'sleep 12']}}\n")
+    rid = lab.want("worker")
+    for restarts in (1, 2, 3):
+        lab.wait_told(rid, lambda g: g.get("restarts", 0) >= restarts, "restarts")
+    records = [r["generations"][-1] for r in lab.history(rid)]
+    assert not [g for g in records if g.get("crashes") or g.get("failures", 0) > 1]
+
+
 def test_exit_quotes_the_error_above_a_long_stack_trace(lab):
     script = "echo Error: no such table; for i in $(busybox seq 99); do echo '    at run (app.js:'$i; done; exit 1"
     lab.apply('services: {web: {image: jaco/test:1, restart: "no", entrypoint: [/bin/sh, -c, "%s"]}}' % script)

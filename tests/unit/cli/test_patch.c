@@ -87,11 +87,6 @@ static void equals_a_new_state(struct world *world, struct calm *calm)
 	json_decref(fresh);
 }
 
-static void note(struct world *world, const char *key)
-{
-	calm_sift(&world->view, NULL, jaco_view_entry(&world->view, key));
-}
-
 JT_CASE(calm_deployments_are_kept_until_a_change_concerns_them)
 {
 	struct calm calm = {.rows.n = 0};
@@ -99,21 +94,19 @@ JT_CASE(calm_deployments_are_kept_until_a_change_concerns_them)
 	json_t *rows;
 
 	begin(&world);
+	world.view.sift = calm_sift;
 	deploy(&world, "blog");
 	deploy(&world, "wiki");
 	equals_a_new_state(&world, &calm);
 	rows = json_incref(calm_find_replicas(&calm, "blog"));
 	report(&world, "wiki", false);
-	note(&world, "/obs/replica/wiki-web-0@n1");
 	put(&world, "/obs/node/n1/dns", &wire_obs_dns_desc,
 	    &(struct wire_obs_dns){.generation = 9});
-	note(&world, "/obs/node/n1/dns");
 	equals_a_new_state(&world, &calm);
 	JT_TRUE(rows && rows == calm_find_replicas(&calm, "blog"));
 	assert_null(calm_find_replicas(&calm, "wiki"));
 	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
-	note(&world, "/obs/node/n1/liveness");
 	equals_a_new_state(&world, &calm);
 	assert_null(calm_find_replicas(&calm, "blog"));
 	json_decref(rows);

@@ -18,6 +18,7 @@ struct shop {
 	uint64_t file_limit;
 	uint64_t started;
 	uint32_t failures;
+	const char *code; /* of a replica that is degraded */
 };
 
 static void report_requests(struct shop *shop, const char *key)
@@ -38,8 +39,10 @@ static struct wire_status_report status(struct shop *shop)
 {
 	struct wire_replica_address address = {.network = "front", .address = "10.244.0.2"};
 	struct wire_obs_gen seen = {.generation = 1,
-				    .state = JACO_REPLICA_RUNNING,
-				    .healthy = true,
+				    .state = shop->code ? JACO_REPLICA_DEGRADED
+							: JACO_REPLICA_RUNNING,
+				    .code = shop->code,
+				    .healthy = !shop->code,
 				    .since = shop->started,
 				    .failures = shop->failures,
 				    .addresses = {&address, 1},
@@ -176,6 +179,46 @@ JT_CASE(planned_absence_of_another_node_excuses_nothing)
 	    &(struct wire_node){
 		    .host = "n2", .absent = true, .drain_started = (uint64_t)jaco_time_wall_ms()});
 	expect(&shop, "requests_failing", "shop.test");
+	end(&shop.world);
+}
+
+JT_CASE(backup_excuses_failures_only_if_it_has_stopped_a_service)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct wire_job_run run = {.started = now - 300000, .host = "n1"};
+	struct wire_job job = {.backup = true};
+	struct shop shop;
+
+	open_shop(&shop);
+	shop.services[1] = (struct wire_service){.name = "backup-data", .job = &job};
+	put(&shop.world, "/cron/shop/backup-data", &wire_cron_desc,
+	    &(struct wire_cron){.deployment = "shop", .job = "backup-data", .runs = {&run, 1}});
+	JT_TRUE(status(&shop).needs_action);
+	shop.started = now - 10000;
+	JT_FALSE(status(&shop).needs_action);
+	shop.failures = 1;
+	JT_TRUE(status(&shop).needs_action);
+	shop.failures = 0;
+	shop.started = now - 130000;
+	JT_TRUE(status(&shop).needs_action);
+	end(&shop.world);
+}
+
+JT_CASE(first_exit_is_no_alarm_unless_the_restart_takes_long)
+{
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 10, 0);
+	shop.code = "container_exited";
+	shop.failures = 1;
+	shop.started = (uint64_t)jaco_time_wall_ms();
+	JT_FALSE(status(&shop).needs_action);
+	shop.failures = 2;
+	JT_TRUE(status(&shop).needs_action);
+	shop.failures = 1;
+	shop.started -= 40000;
+	JT_TRUE(status(&shop).needs_action);
 	end(&shop.world);
 }
 
@@ -683,6 +726,8 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(brief_past_and_intended_failures_are_no_fault),
 	JT_RUN(planned_absence_excuses_failures_until_its_services_are_overdue),
 	JT_RUN(planned_absence_of_another_node_excuses_nothing),
+	JT_RUN(backup_excuses_failures_only_if_it_has_stopped_a_service),
+	JT_RUN(first_exit_is_no_alarm_unless_the_restart_takes_long),
 	JT_RUN(nodes_are_summed_unless_they_are_unreachable),
 	JT_RUN(closed_port_without_traffic_is_explained_by_the_listeners),
 	JT_RUN(busy_replica_is_a_fault_only_after_a_timeout_or_much_later),
