@@ -107,6 +107,10 @@ struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *lis
 void jaco_conditions_item_excuse(const struct jaco_conditions *list,
 				 struct jaco_conditions_item *one);
 
+/* The same for the planned event @what, which may be NULL. */
+void jaco_conditions_item_excuse_by(const struct jaco_conditions *list,
+				    struct jaco_conditions_item *one, const char *what);
+
 /* Add the alarms of the cluster status about @host; if it is NULL, those about no single node. */
 void jaco_conditions_item_alarms(struct jaco_conditions *list, const char *host);
 /* Returns the condition for a lost majority, or NULL.  It is not added to @list. */

@@ -79,16 +79,9 @@ bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char 
 	return false;
 }
 
-void jaco_conditions_item_excuse(const struct jaco_conditions *list,
-				 struct jaco_conditions_item *one)
+void jaco_conditions_item_excuse_by(const struct jaco_conditions *list,
+				    struct jaco_conditions_item *one, const char *what)
 {
-	const char *what;
-
-	one->is_excused = one->is_note = jaco_str_eq(one->code, "node_absent");
-	if (one->is_note)
-		return;
-	what = jaco_planned_find_outage(
-		list->view, jaco_keys_find_deployment(list->view, one->deployment), list->arena);
 	one->is_excused = what != NULL;
 	if (!what || one->is_passing)
 		return;
@@ -96,6 +89,18 @@ void jaco_conditions_item_excuse(const struct jaco_conditions *list,
 	one->is_result = false;
 	one->remedy = jaco_conditions_item_remedy(
 		list, "wait for the services to start after {what}", JACO_VALUES("what", what));
+}
+
+void jaco_conditions_item_excuse(const struct jaco_conditions *list,
+				 struct jaco_conditions_item *one)
+{
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(list->view, one->deployment);
+
+	one->is_excused = one->is_note = jaco_str_eq(one->code, "node_absent");
+	if (!one->is_note)
+		jaco_conditions_item_excuse_by(
+			list, one, jaco_planned_find_outage(list->view, record, list->arena));
 }
 
 /* Insert a slot for @id.  The list is ordered by row, then by order of detection. */

@@ -8,6 +8,7 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/rules/loss.h"
 #include "libjaco/rules/standby.h"
+#include "libjaco/status/planned.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
@@ -111,6 +112,17 @@ static const char *standby_describe_progress(const struct standby_check *check)
 			    : "");
 }
 
+/* A standby that returns from a reboot is as old as the reboot was long. */
+static void standby_add_late(const struct standby_check *check, enum jaco_conditions_id id,
+			     const char *cause)
+{
+	const struct wire_standby *record = check->seen.record;
+
+	jaco_conditions_item_excuse_by(
+		check->list, standby_add(check, id, record->node, cause),
+		jaco_planned_find_delay(check->list->view, record, check->list->arena));
+}
+
 static void standby_add_lag(const struct standby_check *check)
 {
 	const struct jaco_standby_seen *seen = &check->seen;
@@ -123,11 +135,10 @@ static void standby_add_lag(const struct standby_check *check)
 
 	if (seen->is_copy_away) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_AWAY, record->node, "");
+	} else if (!record->complete && problem && is_late) {
+		standby_add_late(check, JACO_CONDITIONS_STANDBY_FAILING, problem);
 	} else if (!record->complete) {
-		(void)standby_add(check,
-				  problem && is_late ? JACO_CONDITIONS_STANDBY_FAILING
-						     : JACO_CONDITIONS_STANDBY_COPYING,
-				  record->node,
+		(void)standby_add(check, JACO_CONDITIONS_STANDBY_COPYING, record->node,
 				  problem ? problem : standby_describe_progress(check));
 	} else if (seen->takeover.cause == JACO_TAKEOVER_NO_ENGINE && !seen->takeover.refusal) {
 		standby_add_offer(check, JACO_CONDITIONS_STANDBY_OFFERED);
@@ -140,8 +151,8 @@ static void standby_add_lag(const struct standby_check *check)
 								      seen->copy.copied, arena)));
 	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
 		   standby_is_older(JACO_MAX(seen->copy.copied, started), JACO_STANDBY_LATE_MS)) {
-		(void)standby_add(
-			check, JACO_CONDITIONS_STANDBY_BEHIND, record->node,
+		standby_add_late(
+			check, JACO_CONDITIONS_STANDBY_BEHIND,
 			jaco_arena_printf(arena, "it lacks %s%s%s",
 					  jaco_standby_loss(false, seen->copy.copied, arena),
 					  problem ? ": " : "", problem ? problem : ""));

@@ -30,6 +30,20 @@ bool jaco_planned_is_rebooting(const struct jaco_view *view, const char *host)
 	       !jaco_liveness_is_lost(view, host);
 }
 
+static const char *planned_name_absence(const char *host, struct jaco_arena *arena)
+{
+	return jaco_arena_printf(arena, "the planned absence of %s", host);
+}
+
+const char *jaco_planned_find_delay(const struct jaco_view *view,
+				    const struct wire_standby *standby, struct jaco_arena *arena)
+{
+	const char *host =
+		jaco_planned_is_rebooting(view, standby->node) ? standby->node : standby->from_node;
+
+	return jaco_planned_is_rebooting(view, host) ? planned_name_absence(host, arena) : NULL;
+}
+
 /* A container that was placed after the return has missed the reboot. */
 static const char *planned_find_host(const struct jaco_view *view, const char *prefix)
 {
@@ -102,7 +116,7 @@ static const char *planned_find_own(const struct jaco_view *view,
 		const char *host = service->job ? NULL : planned_find_host(view, prefix);
 
 		if (host)
-			return jaco_arena_printf(arena, "the planned absence of %s", host);
+			return planned_name_absence(host, arena);
 		if (service->job && service->job->backup &&
 		    planned_backup_stops(view, deployment->name, service->name, arena))
 			return "the backup";

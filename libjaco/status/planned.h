@@ -14,6 +14,10 @@ bool jaco_planned_is_absent(const struct wire_node *node);
 /* Is @host absent in that way, or has it just returned? */
 bool jaco_planned_is_rebooting(const struct jaco_view *view, const char *host);
 
+/* What delays the copy of @standby: the reboot of one of its two nodes.  NULL: nothing planned. */
+const char *jaco_planned_find_delay(const struct jaco_view *view,
+				    const struct wire_standby *standby, struct jaco_arena *arena);
+
 /* What has stopped a service of @deployment, or of another member of its shared networks: "the
  * backup".  NULL: nothing that was planned. */
 const char *jaco_planned_find_outage(const struct jaco_view *view,
