@@ -21,8 +21,6 @@ json_t *calm_find_replicas(const struct calm *calm, const char *deployment);
 /* The deployment of @row has no condition, and is not in @calm yet. */
 void calm_add(struct calm *calm, const struct wire_deployment_row *row, json_t *replicas);
 
+/* @changes are those of a view with jaco_conditions_sift(). */
 void calm_forget(struct calm *calm, const struct jaco_changes *changes);
 void calm_fini(struct calm *calm);
-
-/* For the view whose changes calm_forget() gets. */
-jaco_view_sift_fn calm_sift;

@@ -56,8 +56,8 @@ struct jaco_facts {
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
 	struct wire_strs scope;             /* deployments that the reader may see; empty: all */
 	bool is_overview;                   /* it needs no rows of replicas, routes and ports */
-	/* The wire_deployment_row of each deployment that is known to have no condition, by name.
-	 * With it, a report has no rows of replicas.  May be NULL. */
+	/* The deployments that are known to have no condition, by name.  For a report, the values
+	 * are their wire_deployment_row, and it has no rows of replicas.  May be NULL. */
 	const struct jaco_strmap *calm;
 };
 
@@ -75,6 +75,9 @@ struct jaco_conditions {
 struct jaco_conditions jaco_conditions_list(const struct jaco_view *view,
 					    const struct jaco_facts *facts, const char *deployment,
 					    struct jaco_arena *arena);
+
+/* conditions_sift.c: for a view whose changes keep jaco_facts.calm up to date. */
+jaco_view_sift_fn jaco_conditions_sift;
 
 /* Is it a fault?  That does not depend on whether it has a remedy. */
 bool jaco_conditions_item_needs_action(const struct jaco_conditions_item *one);

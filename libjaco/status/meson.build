@@ -1,6 +1,6 @@
 libjaco_status = static_library('jaco-status',
     files('summary.c'),
-    files('conditions_silent.c', 'explain_outside.c', 'needs.c', 'planned.c'),
+    files('conditions_sift.c', 'conditions_silent.c', 'explain_outside.c', 'needs.c', 'planned.c'),
     files('changes.c', 'conditions.c', 'conditions_backup.c', 'conditions_certificate.c', 'conditions_dashboard.c',
           'conditions_data.c', 'conditions_deployment.c', 'conditions_domain.c', 'conditions_item.c', 'conditions_job.c',
           'conditions_network.c', 'conditions_node.c', 'conditions_operation.c', 'conditions_replica.c',

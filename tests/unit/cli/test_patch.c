@@ -94,7 +94,7 @@ JT_CASE(calm_deployments_are_kept_until_a_change_concerns_them)
 	json_t *rows;
 
 	begin(&world);
-	world.view.sift = calm_sift;
+	world.view.sift = jaco_conditions_sift;
 	deploy(&world, "blog");
 	deploy(&world, "wiki");
 	equals_a_new_state(&world, &calm);
