@@ -265,9 +265,10 @@ static void hookd_check_hook(struct hook *hook, const struct decide_fact *facts,
 static void hookd_check(struct hookd *hookd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct jaco_daemon *daemon = hookd->daemon;
+	struct jaco_daemon *daemon = hookd->daemon;
 	int64_t now = jaco_time_wall_ms(), next = INT64_MAX;
 	const char *raftd_down = daemon->raftd.is_up ? NULL : daemon->host;
+	struct jaco_conditions list;
 	struct decide_fact *facts;
 	size_t n;
 
@@ -277,7 +278,9 @@ static void hookd_check(struct hookd *hookd)
 		hookd_set_status(hookd);
 		return;
 	}
-	facts = facts_list(&daemon->view, &hookd->doubts.cluster, raftd_down, &arena, &n);
+	list = survey_list(&hookd->survey, &daemon->view, &hookd->doubts.cluster, jaco_time_now(),
+			   &arena);
+	facts = facts_list(&list, raftd_down, &n);
 	for (size_t i = 0; i < hookd->n_hooks; i++)
 		hookd_check_hook(&hookd->hooks[i], facts, n, now, &next);
 	hookd_publish(hookd);
@@ -439,7 +442,7 @@ int hookd_open(struct hookd *hookd, struct jaco_daemon *daemon, struct jaco_err 
 	notify_open(hookd);
 	traces_open(&hookd->traces, daemon, hookd->http);
 	meter_open(&hookd->meter, daemon, hookd->http);
-	journal_open(&hookd->journal, daemon, &hookd->doubts);
+	journal_open(&hookd->journal, daemon, &hookd->doubts, &hookd->survey);
 	load_record_open(&hookd->recorder, daemon);
 	LIST_INIT(&hookd->queries);
 	login_open(&hookd->login, daemon);
@@ -468,6 +471,7 @@ void hookd_cleanup(struct hookd *hookd)
 	traces_close(&hookd->traces);
 	meter_close(&hookd->meter);
 	journal_close(&hookd->journal);
+	survey_fini(&hookd->survey);
 	load_record_close(&hookd->recorder);
 	load_query_end_all(&hookd->queries);
 	login_close(&hookd->login);

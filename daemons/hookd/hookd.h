@@ -16,6 +16,7 @@
 #include "daemons/hookd/notify/deliver.h"
 #include "daemons/hookd/otlp/meter.h"
 #include "daemons/hookd/otlp/traces.h"
+#include "daemons/hookd/survey.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/status/integrity_alarms.h"
 
@@ -54,6 +55,7 @@ struct hookd {
 	size_t n_hooks;
 	struct jaco_timer wake;
 	struct jaco_doubts doubts;
+	struct survey survey;
 	struct traces traces;
 	struct meter meter;
 	struct journal journal;

@@ -18,6 +18,7 @@ static const struct jaco_daemon_spec hookd_spec = {
 	.role = ROLE_HOOKD,
 	.methods = hookd_methods,
 	.topics = jaco_report_prefixes,
+	.sift = jaco_conditions_sift,
 	.debounce_ms = 200,
 	.caps = JACO_CAP_NONE,
 	.sandbox = JACO_SANDBOX_EXEC,

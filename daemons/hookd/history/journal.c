@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "libjaco/base/str.h"
@@ -164,14 +163,6 @@ static void journal_start_watch(struct jaco_timer *timer, void *ctx)
 
 /* --- faults --- */
 
-static int64_t journal_cpu_ns(void)
-{
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-	return now.tv_sec * JACO_S + now.tv_nsec;
-}
-
 static void journal_on_fault(void *ctx, const char *object, const char *what,
 			     const char *deployment)
 {
@@ -183,16 +174,15 @@ static void journal_check_faults(struct jaco_timer *timer, void *ctx)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct journal *journal = ctx;
-	const struct jaco_facts facts = {.cluster = &journal->doubts->cluster};
-	int64_t begun_ns = journal_cpu_ns();
 	struct jaco_conditions list;
 
 	if (!journal->daemon->view.is_live)
 		return;
 	jaco_doubts_ask(journal->doubts);
-	list = jaco_conditions_list(&journal->daemon->view, &facts, NULL, &arena);
+	list = survey_list(journal->survey, &journal->daemon->view, &journal->doubts->cluster,
+			   jaco_time_now(), &arena);
 	faults_update(&journal->faults, &list, journal_on_fault, journal);
-	journal->check_ms = (journal_cpu_ns() - begun_ns) * CHECK_SHARE / JACO_MS;
+	journal->check_ms = journal->survey->cost_ns * CHECK_SHARE / JACO_MS;
 }
 
 void journal_schedule_check(struct journal *journal)
@@ -202,9 +192,10 @@ void journal_schedule_check(struct journal *journal)
 
 /* --- lifetime --- */
 
-void journal_open(struct journal *journal, struct jaco_daemon *daemon, struct jaco_doubts *doubts)
+void journal_open(struct journal *journal, struct jaco_daemon *daemon, struct jaco_doubts *doubts,
+		  struct survey *survey)
 {
-	*journal = (struct journal){.daemon = daemon, .fd = -1, .doubts = doubts};
+	*journal = (struct journal){.daemon = daemon, .fd = -1, .doubts = doubts, .survey = survey};
 	journal_open_file(journal);
 	jaco_timer_init(&daemon->loop, &journal->check, journal_check_faults, journal);
 	jaco_timer_init(&daemon->loop, &journal->again, journal_start_watch, journal);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "daemons/hookd/history/faults.h"
+#include "daemons/hookd/survey.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/status/integrity_alarms.h"
 #include "libjaco/status/shown.h"
@@ -22,13 +23,15 @@ struct journal {
 	struct jaco_summary summary;
 	int fd;
 	struct jaco_doubts *doubts;
+	struct survey *survey;
 	struct faults faults;
 	struct jaco_timer check; /* armed when the faults may have changed */
 	int64_t check_ms;        /* its delay */
 };
 
-/* @doubts is borrowed until journal_close(). */
-void journal_open(struct journal *journal, struct jaco_daemon *daemon, struct jaco_doubts *doubts);
+/* @doubts and @survey are borrowed until journal_close(). */
+void journal_open(struct journal *journal, struct jaco_daemon *daemon, struct jaco_doubts *doubts,
+		  struct survey *survey);
 void journal_close(struct journal *journal);
 
 /* Call when the view or the doubts have changed. */

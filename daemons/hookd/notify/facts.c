@@ -96,19 +96,17 @@ static void facts_add_raftd_down(struct facts *facts, const char *host)
 			  .summary_bytes = strlen(summary)});
 }
 
-struct decide_fact *facts_list(const struct jaco_view *view,
-			       const struct wire_cluster_info *cluster, const char *raftd_down,
-			       struct jaco_arena *arena, size_t *out_n)
+struct decide_fact *facts_list(const struct jaco_conditions *list, const char *raftd_down,
+			       size_t *out_n)
 {
-	const struct jaco_facts reported = {.cluster = cluster};
-	const struct jaco_conditions list = jaco_conditions_list(view, &reported, NULL, arena);
-	struct facts facts = {.view = view, .arena = arena};
+	struct jaco_arena *arena = list->arena;
+	struct facts facts = {.view = list->view, .arena = arena};
 	const struct jaco_view_entry *entry;
 
 	if (raftd_down)
 		facts_add_raftd_down(&facts, raftd_down);
-	for (size_t i = 0; i < list.n; i++) {
-		const struct jaco_conditions_item *one = &list.v[i];
+	for (size_t i = 0; i < list->n; i++) {
+		const struct jaco_conditions_item *one = &list->v[i];
 
 		if (!(jaco_conditions_item_needs_action(one) || one->is_excused) ||
 		    one->is_result ||
@@ -123,12 +121,12 @@ struct decide_fact *facts_list(const struct jaco_view *view,
 				  .is_excused = one->is_excused,
 				  .since_ms = (int64_t)one->since});
 	}
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
 		bool is_healthy = true;
 
-		for (size_t i = 0; i < list.n; i++)
-			is_healthy &= list.v[i].id != JACO_CONDITIONS_DEPLOYMENT ||
-				      !jaco_str_eq(list.v[i].deployment,
+		for (size_t i = 0; i < list->n; i++)
+			is_healthy &= list->v[i].id != JACO_CONDITIONS_DEPLOYMENT ||
+				      !jaco_str_eq(list->v[i].deployment,
 						   entry->key + strlen("/deployment/"));
 		if (is_healthy)
 			facts_add_rollout_done(&facts, entry->msg);

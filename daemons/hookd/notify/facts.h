@@ -6,8 +6,7 @@
 #include "daemons/hookd/notify/decide.h"
 #include "libjaco/status/report.h"
 
-/* @cluster may be NULL.  @raftd_down: this node's name if its raftd is down, which makes
- * @view stale; otherwise NULL. */
-struct decide_fact *facts_list(const struct jaco_view *view,
-			       const struct wire_cluster_info *cluster, const char *raftd_down,
-			       struct jaco_arena *arena, size_t *out_n);
+/* The result is in the arena of @list, which has the conditions of the whole cluster.
+ * @raftd_down: this node's name if its raftd is down, which makes the view stale; otherwise NULL. */
+struct decide_fact *facts_list(const struct jaco_conditions *list, const char *raftd_down,
+			       size_t *out_n);

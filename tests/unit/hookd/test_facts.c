@@ -6,6 +6,13 @@
 #include "tests/unit/cli/conditions.h"
 #include "tests/unit/cli/world.h"
 
+static struct decide_fact *list_facts(struct world *world, const char *raftd_down, size_t *out_n)
+{
+	struct jaco_conditions list = jaco_conditions_list(&world->view, NULL, NULL, &world->arena);
+
+	return facts_list(&list, raftd_down, out_n);
+}
+
 JT_CASE(two_domains_without_certificates_are_separate_alerts)
 {
 	struct wire_cert_wait waits[] = {
@@ -32,7 +39,7 @@ JT_CASE(two_domains_without_certificates_are_separate_alerts)
 	put(&world, "/route/*.a.test/", &wire_route_desc, &route);
 	route.domain = "*.b.test";
 	put(&world, "/route/*.b.test/", &wire_route_desc, &route);
-	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
+	facts = list_facts(&world, NULL, &n);
 	JT_EQ(n, 2);
 	JT_STR(facts[0].about, "certificate of *.a.test");
 	JT_STR(facts[1].about, "certificate of *.b.test");
@@ -58,7 +65,7 @@ JT_CASE(failed_job_alerts_until_a_run_succeeds)
 	begin(&world);
 	put(&world, "/deployment/shop", &wire_deployment_desc, &shop);
 	put(&world, "/cron/shop/backup", &wire_cron_desc, &cron);
-	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
+	facts = list_facts(&world, NULL, &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "job shop/backup");
 	JT_STR(facts[0].text,
@@ -67,7 +74,7 @@ JT_CASE(failed_job_alerts_until_a_run_succeeds)
 	       CONDITION_IN(world, JOB_FAILED)->remedy.text);
 	cron.runs.n = 2;
 	put(&world, "/cron/shop/backup", &wire_cron_desc, &cron);
-	(void)facts_list(&world.view, NULL, NULL, &world.arena, &n);
+	(void)list_facts(&world, NULL, &n);
 	JT_EQ(n, 0);
 	end(&world);
 }
@@ -95,7 +102,7 @@ JT_CASE(deployment_without_an_engine_raises_an_alert)
 	put(&world, "/obs/node/n1/engine", &wire_obs_engine_desc, &engine);
 	put(&world, "/deployment/shop", &wire_deployment_desc, &shop);
 	put(&world, "/replica/shop/web/0", &wire_replica_desc, &replica);
-	facts = facts_list(&world.view, NULL, NULL, &world.arena, &n);
+	facts = list_facts(&world, NULL, &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "deployment shop");
 	end(&world);
@@ -108,7 +115,7 @@ JT_CASE(lost_connection_to_raftd_raises_an_alert)
 	size_t n;
 
 	begin(&world);
-	facts = facts_list(&world.view, NULL, "n1", &world.arena, &n);
+	facts = list_facts(&world, "n1", &n);
 	JT_EQ(n, 1);
 	JT_STR(facts[0].about, "daemon raftd of n1");
 	end(&world);
