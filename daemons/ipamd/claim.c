@@ -454,10 +454,13 @@ void claim_follow(struct ipamd *ipamd)
 		return;
 	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
 		struct wire_subnet record = *(const struct wire_subnet *)entry->msg;
-		bool internal = is_internal(ipamd, &record);
+		bool internal;
 
-		if (strcmp(record.host, ipamd->daemon->host) != 0 || record.internal == internal ||
-		    b.n_claims == CLAIMS_PER_TXN)
+		if (strcmp(record.host, ipamd->daemon->host) != 0 ||
+		    !jaco_changes_has(&view->changes, record.deployment))
+			continue;
+		internal = is_internal(ipamd, &record);
+		if (record.internal == internal || b.n_claims == CLAIMS_PER_TXN)
 			continue;
 		JACO_SET(&record, subnet, internal, internal);
 		put(&b, entry->key, entry->revision, &wire_subnet_desc, &record);

@@ -413,9 +413,9 @@ static void decide(struct ipamd *ipamd)
 	say_status(ipamd);
 }
 
-void ipamd_on_view(struct jaco_view *view, void *ctx)
+static void ipamd_pass(struct ipamd *ipamd)
 {
-	struct ipamd *ipamd = ctx;
+	struct jaco_view *view = &ipamd->daemon->view;
 
 	if (ipamd->txn || jaco_view_is_behind(view)) {
 		serve_waiters(ipamd);
@@ -424,13 +424,21 @@ void ipamd_on_view(struct jaco_view *view, void *ctx)
 	ipamd->is_freeing = false;
 	ipamd_refill(ipamd);
 	decide(ipamd);
+	if (!ipamd->txn) /* else some steps have yet to see them */
+		jaco_changes_fini(&view->changes);
+}
+
+void ipamd_on_view(struct jaco_view *view, void *ctx)
+{
+	struct ipamd *ipamd = ctx;
+
+	if (ipamd->waiters || !jaco_changes_is_empty(&view->changes))
+		ipamd_pass(ipamd);
 }
 
 static void on_retry(struct jaco_timer *timer, void *ctx)
 {
-	struct ipamd *ipamd = ctx;
-
-	ipamd_on_view(&ipamd->daemon->view, ipamd);
+	ipamd_pass(ctx);
 }
 
 static void on_patience(struct jaco_timer *timer, void *ctx)
