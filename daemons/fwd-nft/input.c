@@ -18,14 +18,17 @@ const char *const input_topics[] = {"/cluster/",     "/node/",  "/deployment/", 
 
 static enum jaco_view_need input_trim_replica(struct wire_obs_replica *replica, const char *host)
 {
+	size_t n_addresses = 0;
+
 	if (!jaco_str_eq(replica->host, host))
 		return JACO_VIEW_NOTHING;
 	for (size_t i = 0; i < replica->generations.n; i++) {
 		struct wire_obs_gen *gen = &replica->generations.v[i];
 
 		*gen = (struct wire_obs_gen){.addresses = gen->addresses};
+		n_addresses += gen->addresses.n;
 	}
-	return JACO_VIEW_TRIMMED;
+	return n_addresses ? JACO_VIEW_TRIMMED : JACO_VIEW_NOTHING;
 }
 
 enum jaco_view_need input_trim(const struct jaco_desc *desc, void *msg, const char *host)
