@@ -133,7 +133,10 @@ static void standby_add_lag(const struct standby_check *check)
 		       standby_is_older(record->started, SETUP_MS);
 	struct jaco_arena *arena = check->list->arena;
 
-	if (seen->is_copy_away) {
+	if (seen->is_copy_away && jaco_planned_is_rebooting(check->list->view, record->node)) {
+		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND,
+				 jaco_arena_printf(arena, "%s is down", record->node));
+	} else if (seen->is_copy_away) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_AWAY, record->node, "");
 	} else if (!record->complete && problem && is_late) {
 		standby_add_late(check, JACO_CONDITIONS_STANDBY_FAILING, problem);

@@ -92,5 +92,24 @@ JT_CASE(first_copy_may_fail_just_after_the_reboot_of_one_of_its_nodes)
 	expect_two_minutes(false, JACO_CONDITIONS_STANDBY_FAILING);
 }
 
+/* Without a condition under the same key, hooks would report an earlier alarm as resolved. */
+JT_CASE(standby_stays_behind_while_its_node_is_down_as_planned)
+{
+	const struct jaco_conditions_item *one;
+	struct world world;
+
+	open_shop(&world, true);
+	JT_TRUE(is_alarm_after(&world, JACO_CONDITIONS_STANDBY_BEHIND, "n3", 0));
+	put(&world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){
+		    .host = "n2", .absent = true, .drain_started = (uint64_t)jaco_time_wall_ms()});
+	put(&world, "/obs/node/n2/liveness", &wire_obs_liveness_desc,
+	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
+	one = CONDITION_IN(world, STANDBY_BEHIND);
+	JT_TRUE(one && one->is_excused && one->is_note);
+	end(&world);
+}
+
 JT_MAIN(JT_RUN(standby_may_be_behind_just_after_the_reboot_of_one_of_its_nodes),
+	JT_RUN(standby_stays_behind_while_its_node_is_down_as_planned),
 	JT_RUN(first_copy_may_fail_just_after_the_reboot_of_one_of_its_nodes))
