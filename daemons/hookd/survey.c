@@ -15,11 +15,12 @@ static int64_t survey_cpu_ns(void)
 	return now.tv_sec * JACO_S + now.tv_nsec;
 }
 
-static void survey_note_calm(struct survey *survey, const struct jaco_conditions *list)
+static void survey_note_calm(struct survey *survey, struct jaco_view *view,
+			     const struct jaco_conditions *list)
 {
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
+	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		const struct wire_deployment *record = entry->msg;
 
 		jaco_strmap_put(&survey->calm, jaco_arena_strdup(&survey->names, record->name),
@@ -28,6 +29,10 @@ static void survey_note_calm(struct survey *survey, const struct jaco_conditions
 	for (size_t i = 0; i < list->n; i++)
 		if (list->v[i].deployment)
 			(void)jaco_strmap_remove(&survey->calm, list->v[i].deployment);
+	/* A report of a closed port or a hang becomes a fault in seconds, without changing. */
+	JACO_VIEW_FOREACH(view, "/obs/node/", entry)
+		if (entry->desc == &wire_obs_requests_desc)
+			jaco_conditions_sift(view, NULL, entry);
 }
 
 struct jaco_conditions survey_list(struct survey *survey, struct jaco_view *view,
@@ -48,7 +53,7 @@ struct jaco_conditions survey_list(struct survey *survey, struct jaco_view *view
 	list = jaco_conditions_list(view, facts, NULL, arena);
 	survey->cost_ns = survey_cpu_ns() - begun_ns;
 	if (is_complete) {
-		survey_note_calm(survey, &list);
+		survey_note_calm(survey, view, &list);
 		survey->due.ns = now.ns + survey->cost_ns * COMPLETE_SHARE;
 	}
 	return list;

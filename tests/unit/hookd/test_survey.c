@@ -79,6 +79,27 @@ JT_CASE(change_of_a_node_makes_the_list_complete)
 	end(&world);
 }
 
+JT_CASE(deployment_in_a_report_of_requests_is_always_examined)
+{
+	struct wire_request_counts counts = {.ok = 0};
+	struct wire_replica_requests replica = {
+		.deployment = "shop", .service = "web", .replica = "shop-web-0", .counts = &counts};
+	struct survey survey;
+	struct world world;
+
+	open_cluster(&world, &survey);
+	put(&world, "/obs/node/n1/requests", &wire_obs_requests_desc,
+	    &(struct wire_obs_requests){.replicas = {&replica, 1}});
+	JT_EQ(count(&world, &survey, much_later), 1);
+	JT_EQ(count(&world, &survey, much_later), 1);
+	deploy(&world, "shop", true);
+	jaco_changes_fini(&world.view.changes);
+	JT_EQ(count(&world, &survey, much_later), 2);
+	survey_fini(&survey);
+	end(&world);
+}
+
 JT_MAIN(JT_RUN(changed_deployments_and_those_with_conditions_are_examined),
 	JT_RUN(other_deployments_are_examined_when_the_complete_list_is_due),
+	JT_RUN(deployment_in_a_report_of_requests_is_always_examined),
 	JT_RUN(change_of_a_node_makes_the_list_complete))
