@@ -295,8 +295,10 @@ void live_on_view(struct jaco_view *view, void *ctx)
 	if (live->dnsd.n_pool != read_pool(live, pool) ||
 	    (live->resolv_mtime_ns != 0 && live->resolv_mtime_ns != resolv_mtime_ns()))
 		set_upstreams(live);
-	if (view->changes.is_all) /* it reads the host's routes, one for each subnet */
-		forward_set_ipv6_only(live->dnsd.forward, jaco_nets_are_ipv6_only());
+	/* The host has a route for each subnet.  Its IPv4 route may come late in the boot. */
+	if (view->changes.is_all || live->is_ipv6_only)
+		live->is_ipv6_only = jaco_nets_are_ipv6_only();
+	forward_set_ipv6_only(live->dnsd.forward, live->is_ipv6_only);
 	jaco_arena_reset(&live->arena);
 	apply(live, view, now_ms);
 	scopes = live_sum_parts(live, now_ms);

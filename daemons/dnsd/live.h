@@ -20,6 +20,7 @@ struct live {
 	struct deleted deleted;
 	struct jaco_arena arena;
 	bool has_table; /* false: all tables must be built again */
+	bool is_ipv6_only;
 	uint32_t n_snapshots; /* of the view; a new one may be of another cluster, with its pool */
 	uint64_t generation;    /* the last revision that was served whole */
 	int64_t resolv_mtime_ns; /* of the resolv.conf in force */
