@@ -454,10 +454,13 @@ static void on_tick(struct jaco_timer *timer, void *ctx)
 {
 	struct ipamd *ipamd = ctx;
 	struct jaco_err err = JACO_ERR_INIT;
+	size_t n_leases = ipamd->leases.n;
 
 	jaco_timer_arm(timer, IPAMD_TICK_MS);
 	if (lease_expire(&ipamd->leases, jaco_time_wall_ms(), book_change, &ipamd->book, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "lease book cannot be written", &err);
+	if (ipamd->leases.n < n_leases) /* a subnet may be unused now */
+		jaco_timer_arm_if_idle(&ipamd->retry, 0);
 	check_host(ipamd);
 	publish_clash(ipamd);
 	say_status(ipamd);
