@@ -101,6 +101,8 @@ function setLink(next) {
 function takeState(next) {
   state = next;
   Object.assign(model, state);
+  // An older server sends status.replicas itself.
+  if (state.replicas) model.status = { ...state.status, replicas: Object.values(state.replicas).flat() };
   for (const [name, draft] of drafts) if (draft.revision && !findDeployment(name)) drafts.delete(name);
   setLink(state.is_current === false ? "cluster" : "up");
   redraw();
@@ -134,7 +136,7 @@ function follow() {
   }
   drawVerdict();
   after(patience = FIRST_MS, lose);
-  news = new EventSource("news?patches");
+  news = new EventSource("news?patches=2");
   news.onerror = lose;
   on("state", takeState);
   on("state-patch", (patch) => takeState(patched(state, patch)));

@@ -58,6 +58,14 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 	news_send_event(stream, name, jaco_buf_str(&text));
 }
 
+static void news_send_whole(struct news_stream *stream, json_t *state)
+{
+	json_t *whole = stream->takes_patches ? json_incref(state) : state_flatten(state);
+
+	news_send_state(stream, "state", whole);
+	json_decref(whole);
+}
+
 /* Rebuild the state, and send each page what it lacks. */
 static void news_update_state(struct news *news)
 {
@@ -71,7 +79,7 @@ static void news_update_state(struct news *news)
 	patch = patch_make(news->state, state);
 	TAILQ_FOREACH(stream, &news->streams, link) {
 		if (!stream->is_current || (patch && !stream->takes_patches))
-			news_send_state(stream, "state", state);
+			news_send_whole(stream, state);
 		else if (patch)
 			news_send_state(stream, "state-patch", patch);
 	}
@@ -212,7 +220,7 @@ void news_stream(struct news *news, struct jaco_httpd_call *http, const char *fi
 
 	stream->news = news;
 	stream->http = http;
-	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches");
+	stream->takes_patches = jaco_str_eq(jaco_httpd_query(http), "patches=2");
 	jaco_timer_arm(&news->tick, 0);
 	jaco_timer_arm(&news->beat, 0);
 	TAILQ_INSERT_TAIL(&news->streams, stream, link);

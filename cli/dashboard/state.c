@@ -165,27 +165,23 @@ static bool state_has_condition(const struct wire_status_report *status, const c
 	return false;
 }
 
-/* The page has the conditions beside the status. */
-static json_t *state_status(const struct jaco_view *view, struct wire_status_report status,
+/* One list would make each state touch the rows of all deployments. */
+static json_t *state_groups(const struct jaco_view *view, const struct wire_status_report *status,
 			    struct calm *calm)
 {
-	json_t *all = json_array(), *out;
+	json_t *out = json_object();
 
-	for (size_t i = 0; i < status.deployments.n; i++) {
-		const struct wire_deployment_row *row = &status.deployments.v[i];
+	for (size_t i = 0; i < status->deployments.n; i++) {
+		const struct wire_deployment_row *row = &status->deployments.v[i];
 		json_t *replicas = json_incref(calm_find_replicas(calm, row->name));
 
 		if (!replicas) {
 			replicas = state_replicas(view, row->name);
-			if (!state_has_condition(&status, row->name))
+			if (!state_has_condition(status, row->name))
 				calm_add(calm, row, replicas);
 		}
-		json_array_extend(all, replicas);
-		json_decref(replicas);
+		json_object_set_new(out, row->name, replicas);
 	}
-	status.conditions.n = 0;
-	out = jaco_json_from_msg(&wire_status_report_desc, &status);
-	json_object_set_new(out, "replicas", all);
 	return out;
 }
 
@@ -199,14 +195,31 @@ json_t *state_make(const struct jaco_view *view, const struct wire_cluster_info 
 					 .calm = &calm->rows};
 	struct wire_status_report status = jaco_report_status(view, NULL, NULL, &facts, &arena);
 	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
-	json_t *conditions = json_array();
+	json_t *conditions = json_array(), *replicas = state_groups(view, &status, calm);
 
 	for (size_t i = 0; i < status.conditions.n; i++)
 		json_array_append_new(conditions, jaco_json_from_msg(&wire_condition_row_desc,
 								     &status.conditions.v[i]));
-	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", meta ? meta->name : "",
-			 "user", jaco_json_from_msg(&wire_caller_desc, caller), "status",
-			 state_status(view, status, calm), "conditions", conditions, "nodes",
-			 state_nodes(view), "rollouts", state_rollouts(view, &facts), "services",
+	status.conditions.n = 0; /* the page has them beside the status */
+	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "cluster",
+			 meta ? meta->name : "", "user",
+			 jaco_json_from_msg(&wire_caller_desc, caller), "status",
+			 jaco_json_from_msg(&wire_status_report_desc, &status), "replicas",
+			 replicas, "conditions", conditions, "nodes", state_nodes(view), "rollouts",
+			 state_rollouts(view, &facts), "services",
 			 state_services(view, &facts, &arena));
+}
+
+json_t *state_flatten(json_t *state)
+{
+	json_t *out = json_copy(state), *status = json_copy(json_object_get(state, "status"));
+	json_t *all = json_array(), *rows;
+	const char *deployment;
+
+	json_object_foreach(json_object_get(state, "replicas"), deployment, rows)
+		json_array_extend(all, rows);
+	json_object_set_new(status, "replicas", all);
+	json_object_set_new(out, "status", status);
+	json_object_del(out, "replicas");
+	return out;
 }
