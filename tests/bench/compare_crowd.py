@@ -4,9 +4,12 @@ an engine of its own.
 
 CPU and memory are those of the orchestrator, dockerd and containerd together, since Swarm is a part of dockerd.  The
 containers and their shims are the same for both.  The update replaces a service with one replica.  Swarm runs twice:
-only in a user-defined network do its containers resolve each other's names, as JACO's always do."""
+only in a user-defined network do its containers resolve each other's names, as JACO's always do.  The engine alone
+is the same engine with the same containers, after JACO's daemons have stopped."""
+import contextlib
 import functools
 import pathlib
+import subprocess
 import time
 
 from compare_containers import COMPOSE, IMAGE, Host, docker, running, write_manifest
@@ -43,15 +46,19 @@ def cpu_ms(pids):
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids) * 1000
 
 
+def measure_idle(pids):
+    before = cpu_ms(pids)
+    time.sleep(IDLE_S)
+    return (cpu_ms(pids) - before) * 60 / IDLE_S
+
+
 def measure(host, apply, pids):
     for i in range(SERVICES):
         apply(host, "crowd%d" % i, REPLICAS, 0)
     apply(host, "one", 1, 0)
     wait("containers do not start", lambda: len(running(host)) == SERVICES * REPLICAS + 1, 1200, 3)
     time.sleep(15)
-    before = cpu_ms(pids)
-    time.sleep(IDLE_S)
-    idle, memory, old = (cpu_ms(pids) - before) * 60 / IDLE_S, sum(map(memory_mb, pids)), running(host)
+    idle, memory, old = measure_idle(pids), sum(map(memory_mb, pids)), running(host)
 
     def update():
         apply(host, "one", 1, 1)
@@ -67,7 +74,9 @@ def measure_swarm(*options):
             docker(host, "network", "create", "--scope=swarm", "--driver=bridge", "names")
             return measure(host, functools.partial(swarm_apply, options), list_engine(host))
         finally:
-            docker(host, "swarm", "leave", "--force")  # or it replaces the containers that close() removes
+            # Otherwise it replaces the containers that close() removes.  With so many, the command may time out.
+            with contextlib.suppress(subprocess.CalledProcessError):
+                docker(host, "swarm", "leave", "--force")
     finally:
         host.close()
 
@@ -79,14 +88,17 @@ def measure_jaco():
         host.start()
         host.init()
         daemons = list(host.pids().values()) + list_children(host.pid("proxyd"), "jaco-proxyd")
-        return measure(host, jaco_apply, list_engine(host) + daemons)
+        figures = measure(host, jaco_apply, list_engine(host) + daemons)
+        host.stop()
+        return figures, measure_idle(list_engine(host))
     finally:
         host.close()
 
 
 def rows(work, rounds):
     titles = ("ms of CPU in an idle minute", "MB of memory", "seconds to replace one container")
-    figures = measure_jaco()
+    figures, engine = measure_jaco()
+    yield row(titles[0] + ", among 300 containers", "the engine alone", 1, lambda: engine, lambda: figures[0])
     for peer, options in (("Swarm with names", ["--network=names"]), ("Swarm without names", [])):
         for title, theirs, ours in zip(titles, measure_swarm(*options), figures):
             yield row(title + ", among 300 containers", peer, 1, lambda: theirs, lambda: ours)
