@@ -433,8 +433,8 @@ void fwd_on_view(struct jaco_view *view, void *ctx)
 	bool is_unchanged = jaco_changes_is_empty(&view->changes);
 
 	jaco_changes_fini(&view->changes);
-	/* A retry has the last change yet to apply, and redirects follow the engine's bridges. */
-	if (is_unchanged && fwd->is_applied && !fwd->retry.is_armed && fwd->redirects.is_clean) {
+	/* A retry has the last change yet to apply. */
+	if (is_unchanged && fwd->is_applied && !fwd->retry.is_armed) {
 		succeeded(fwd, view->revision);
 		return;
 	}
@@ -453,6 +453,15 @@ static void on_keep(struct jaco_timer *timer, void *ctx)
 
 	pass(fwd, false);
 	port_monitor_schedule(&fwd->monitor);
+}
+
+/* The engine creates a bridge after the report of its container, so no record announces it. */
+static void fwd_on_link(void *ctx)
+{
+	struct fwd *fwd = ctx;
+
+	if (fwd->redirects.is_local)
+		jaco_timer_arm_if_idle(&fwd->keep, FOREIGN_MS);
 }
 
 static void on_ports_probed(void *ctx)
@@ -500,7 +509,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	chains_open(&fwd->chains, dir, jaco_loop_now(&daemon->loop));
 	unmanaged_open(&fwd->unmanaged, dir);
 	jaco_io_start(&daemon->loop, &fwd->watch_io, fwd->watch.nl.fd, JACO_IO_READ, on_news, fwd);
-	return bridges_open(&fwd->bridges, daemon, err);
+	return bridges_open(&fwd->bridges, daemon, fwd_on_link, fwd, err);
 }
 
 void fwd_cleanup(struct fwd *fwd)

@@ -100,9 +100,9 @@ static int redirect_sync_bridge(const struct ruleset_subnet *subnet, unsigned if
 	return 0;
 }
 
-/* An engine creates and removes bridges at any time; the report of its container causes a pass. */
-static int redirect_sync_bridges(const struct input *input, struct jaco_arena *arena,
-				 struct jaco_err *err)
+/* An engine creates and removes bridges at any time. */
+static int redirect_sync_bridges(struct redirects *redirects, const struct input *input,
+				 struct jaco_arena *arena, struct jaco_err *err)
 {
 	struct jaco_addresses have = {.arena = arena};
 	int rc = 0;
@@ -112,10 +112,10 @@ static int redirect_sync_bridges(const struct input *input, struct jaco_arena *a
 	redirect_keep_ours(&have);
 	for (size_t i = 0; i < input->ruleset.n_subnets; i++) {
 		const struct ruleset_subnet *subnet = &input->ruleset.subnets[i];
-		unsigned iface = subnet->bridge && redirect_has_work(subnet, input, &have)
-					 ? if_nametoindex(subnet->bridge)
-					 : 0;
+		bool has_work = subnet->bridge && redirect_has_work(subnet, input, &have);
+		unsigned iface = has_work ? if_nametoindex(subnet->bridge) : 0;
 
+		redirects->is_local |= has_work;
 		if (iface && redirect_sync_bridge(subnet, iface, input, &have) < 0 &&
 		    errno != ENODEV)
 			rc = jaco_err_errno(err, "bridge %s", subnet->bridge);
@@ -144,10 +144,11 @@ static int redirect_flush_new(struct redirects *redirects, const struct input *i
 int redirect_sync(struct redirects *redirects, const struct input *input, struct jaco_arena *arena,
 		  struct jaco_err *err)
 {
+	redirects->is_local = false;
 	if (redirects->is_clean && input->ruleset.n_redirects == 0)
 		return 0;
 	redirects->is_clean = false;
-	if (redirect_sync_bridges(input, arena, err) < 0 ||
+	if (redirect_sync_bridges(redirects, input, arena, err) < 0 ||
 	    redirect_flush_new(redirects, input, arena, err) < 0)
 		return jaco_err_pass(err);
 	redirects->is_clean = input->n_gone == 0;

@@ -16,6 +16,7 @@ struct redirects {
 	struct jaco_netmatch_ip *gone; /* input.gone at the last pass; owned */
 	size_t n_gone;
 	bool is_clean; /* no bridge has one of the addresses */
+	bool is_local; /* a bridge of this host needs preparing, whether or not it exists */
 };
 
 /* Call after the table of @input was loaded. */

@@ -146,12 +146,14 @@ static void bridges_on_due(struct jaco_timer *timer, void *ctx)
 static int bridges_on_message(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err)
 {
 	const struct ifinfomsg *link = nlmsg_data(msg);
+	bool is_link =
+		msg->nlmsg_type == RTM_NEWLINK && msg->nlmsg_len >= NLMSG_LENGTH(sizeof(*link));
 	struct bridges *bridges = ctx;
 
-	if (msg->nlmsg_type == RTM_DELADDR ||
-	    (msg->nlmsg_type == RTM_NEWLINK && msg->nlmsg_len >= NLMSG_LENGTH(sizeof(*link)) &&
-	     !(link->ifi_flags & IFF_UP)))
+	if (msg->nlmsg_type == RTM_DELADDR || (is_link && !(link->ifi_flags & IFF_UP)))
 		jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
+	if (is_link && link->ifi_change == ~0U) /* created; our own changes must not cause a loop */
+		bridges->on_link(bridges->ctx);
 	return 0;
 }
 
@@ -160,13 +162,17 @@ static void bridges_on_news(struct jaco_io *io, unsigned events, void *ctx)
 	struct jaco_err lost = JACO_ERR_INIT;
 	struct bridges *bridges = ctx;
 
-	if (jaco_netlink_drain(&bridges->nl, bridges_on_message, bridges, &lost) < 0)
-		jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
+	if (jaco_netlink_drain(&bridges->nl, bridges_on_message, bridges, &lost) >= 0)
+		return;
+	jaco_timer_arm_if_idle(&bridges->timer, DELAY_MS);
+	bridges->on_link(bridges->ctx);
 }
 
-int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, struct jaco_err *err)
+int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, void (*on_link)(void *ctx),
+		 void *ctx, struct jaco_err *err)
 {
-	*bridges = (struct bridges){.daemon = daemon, .nl = JACO_NETLINK_INIT};
+	*bridges = (struct bridges){
+		.daemon = daemon, .nl = JACO_NETLINK_INIT, .on_link = on_link, .ctx = ctx};
 	jaco_timer_init(&daemon->loop, &bridges->timer, bridges_on_due, bridges);
 	if (jaco_netlink_open(&bridges->nl, NETLINK_ROUTE, err) < 0 ||
 	    jaco_netlink_subscribe(&bridges->nl, RTNLGRP_LINK, err) < 0 ||

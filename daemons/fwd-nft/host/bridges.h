@@ -15,8 +15,12 @@ struct bridges {
 	struct jaco_io io;
 	struct jaco_timer timer;
 	struct jaco_err fault; /* why the last repair failed; it is retried */
+	void (*on_link)(void *ctx);
+	void *ctx;
 };
 
-/* From now on, the kernel's notifications trigger the repairs. */
-int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, struct jaco_err *err);
+/* From now on, the kernel's notifications trigger the repairs.  @on_link is called whenever a link
+ * may have been created. */
+int bridges_open(struct bridges *bridges, struct jaco_daemon *daemon, void (*on_link)(void *ctx),
+		 void *ctx, struct jaco_err *err);
 void bridges_close(struct bridges *bridges);
