@@ -98,7 +98,7 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 		if (!alert->first_ms || now_ms - alert->last_ms > decide->settle_ms)
 			alert->first_ms = now_ms;
 		decide_set_text(alert, facts[i].event, facts[i].text, facts[i].summary_bytes);
-		alert->since_ms = facts[i].since_ms;
+		alert->since_ms = facts[i].since_ms ? facts[i].since_ms : alert->first_ms;
 		alert->is_once = facts[i].is_once;
 		alert->is_active = true;
 		alert->last_ms = now_ms;

@@ -196,7 +196,17 @@ JT_CASE(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correcti
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
+JT_CASE(fact_without_a_time_began_when_it_was_first_seen)
+{
+	struct story story = begin();
+
+	JT_STR(after(&story, true, SETTLE), "begun");
+	JT_EQ(story.decide.v[0].since_ms, START);
+	decide_fini(&story.decide);
+}
+
+JT_MAIN(JT_RUN(fact_without_a_time_began_when_it_was_first_seen),
+	JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
 	JT_RUN(lasting_alert_is_sent_once_and_resolved_once), JT_RUN(brief_alert_is_not_sent),
 	JT_RUN(flapping_alert_causes_few_notifications),
 	JT_RUN(alert_sent_by_another_node_is_not_repeated),
