@@ -28,7 +28,7 @@ class EngineError(RuntimeError):
 
 
 class Api:
-    """Engine API, one connection per call."""
+    """Engine API in the engine's own version, one connection per call."""
 
     def __init__(self, path):
         self.path = path
@@ -39,7 +39,7 @@ class Api:
         conn.sock.settimeout(60)
         conn.sock.connect(self.path)
         data = json.dumps(body) if body is not None else None
-        conn.request(method, "/v1.41" + path, data,
+        conn.request(method, path, data,
                      {"Content-Type": "application/json"} if data else {})
         reply = conn.getresponse()
         text = reply.read()

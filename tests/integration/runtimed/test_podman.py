@@ -236,7 +236,7 @@ def test_a_project_of_podman_is_imported(engine, tmp_path):
     """With the command podman alone, whose version 4 knows neither labels in a list nor another restart policy."""
     (tmp_path / "bin").mkdir()
     podman = tmp_path / "bin" / "podman"
-    podman.write_text("#!/bin/sh\nPATH=${PATH#*:}\nexec %s \"$@\"\n" % shlex.join(engine.argv()))
+    podman.write_text("#!/bin/sh\nPATH=%s exec %s \"$@\"\n" % (shlex.quote(os.environ["PATH"]), shlex.join(engine.argv())))
     podman.chmod(0o755)
     (tmp_path / "j").mkdir()
     (tmp_path / "j" / "jacod.yaml").write_text(     # the sockets of wireguard-go are shared by all namespaces
