@@ -446,7 +446,7 @@ static void add_engine(struct raftd *raftd, struct jaco_arena *arena, const char
 	    !jaco_str_to_u64(engine.api_version + 2, UINT16_MAX, &minor))
 		return;
 	engines[(*n)++] = (struct jaco_engine_fact){host, jaco_str_eq(engine.kind, "podman"),
-						    (unsigned)minor};
+						    JACO_MAX((unsigned)minor, engine.api_offered)};
 }
 
 static void gather_engines(struct raftd *raftd, struct jaco_arena *arena,

@@ -65,22 +65,27 @@ static void put_dns(struct create_out *o)
 	json_out_set_strings(o->host, "DnsOptions", &o->service->dns_opt);
 }
 
+/* The service's own mac_address belongs to its first network. */
+static const char *network_mac_address(const struct jaco_service *service, size_t index)
+{
+	if (index < service->n_attachments && service->attachments[index].mac_address)
+		return service->attachments[index].mac_address;
+	return index == 0 ? service->mac_address : NULL;
+}
+
 static json_t *endpoint(const struct create_input *in, size_t index)
 {
 	const struct jaco_service *service = in->service;
 	const struct jaco_attachment *a =
 		index < service->n_attachments ? &service->attachments[index] : NULL;
-	const char *mac = a ? a->mac_address : NULL;
 	json_t *config = json_object();
 
 	json_object_set_new(config, "IPAMConfig",
 			    json_pack("{s:o, s:s*}", "IPv4Address",
 				      address_text(in->networks[index].address), "IPv6Address",
 				      in->networks[index].address6));
-	if (!mac && index == 0)
-		mac = service->mac_address;
 	if (engine_has_api(in->engine, JACO_API_ENDPOINT_MAC))
-		json_out_str(config, "MacAddress", mac);
+		json_out_str(config, "MacAddress", network_mac_address(service, index));
 	if (a)
 		json_out_set_pairs(config, "DriverOpts", &a->driver_opts);
 	if (a && a->gw_priority && engine_has_api(in->engine, JACO_API_GW_PRIORITY))
@@ -119,7 +124,7 @@ static void put_networks(struct create_out *o)
 static void put_mac_address(struct create_out *o)
 {
 	if (!engine_has_api(o->in->engine, JACO_API_ENDPOINT_MAC))
-		json_out_str(o->root, "MacAddress", o->service->mac_address);
+		json_out_str(o->root, "MacAddress", network_mac_address(o->service, 0));
 }
 
 const struct create_row create_network_rows[] = {

@@ -9,6 +9,8 @@
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/engine_api.h"
 
 static void network_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				   struct jaco_err *err)
@@ -88,8 +90,11 @@ struct engine_call *engine_network_connect(struct engine *engine, const char *na
 					   void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
+	char where[32] = "/networks/";
 
-	engine_call_request(call, "POST", "/networks/", name, "/connect",
+	if (engine->info.api_offered >= JACO_API_CONNECT_MAC)
+		jaco_str_format(where, sizeof(where), "/v1.%d/networks/", JACO_API_CONNECT_MAC);
+	engine_call_request(call, "POST", where, name, "/connect",
 			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
 						       .body = body->data,
 						       .body_bytes = body->n});

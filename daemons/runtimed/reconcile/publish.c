@@ -201,6 +201,7 @@ void publish_engine(struct runtimed *rt)
 		record.kind = info->is_podman ? "podman" : "docker";
 		record.version = info->server_version;
 		record.api_version = api;
+		record.api_offered = info->api_offered;
 	}
 	if (jaco_daemon_publish_topic(rt->daemon, "engine", &wire_obs_engine_desc, &record, &err) <
 	    0)

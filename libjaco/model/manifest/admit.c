@@ -223,6 +223,11 @@ static void check_engines(struct admit *admit, const struct jaco_service *s)
 	if (s->healthcheck.start_interval_ms.is_set)
 		check_engine(admit, s, "healthcheck.start_interval", JACO_API_START_INTERVAL,
 			     false);
+	for (size_t i = 1; i < s->n_attachments; i++)
+		if (s->attachments[i].mac_address) {
+			check_engine(admit, s, "networks.mac_address", JACO_API_CONNECT_MAC, false);
+			break;
+		}
 	for (size_t i = 0; i < s->n_attachments; i++)
 		if (s->attachments[i].gw_priority != 0) {
 			check_engine(admit, s, "networks.gw_priority", JACO_API_GW_PRIORITY, false);
