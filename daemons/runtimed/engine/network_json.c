@@ -9,9 +9,10 @@
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 
-/* The API minor version that added nat-unprotected to gateway_mode_ipv4 and _ipv6.  Without it,
- * Docker drops incoming traffic to ports that it has not published. */
-#define API_UNPROTECTED 48
+/* From this API minor version on, Docker's default gateway mode has a raw rule for each container,
+ * which drops the mesh's packets.  Its nftables backend rewrites that chain at each start of a
+ * container, without our exception.  The mode "routed" has no such rules, and keeps ports closed. */
+#define API_RAW_DROP 48
 
 static json_t *network_labels(const struct engine_network_spec *spec, const char *subnet)
 {
@@ -48,12 +49,10 @@ void engine_network_json(const struct engine_network_spec *spec, const struct en
 	if (spec->mtu)
 		json_object_set_new(options, "com.docker.network.driver.mtu",
 				    json_sprintf("%u", spec->mtu));
-	if (engine_has_api(engine, API_UNPROTECTED))
-		json_out_str(options, "com.docker.network.bridge.gateway_mode_ipv4",
-			     "nat-unprotected");
-	if (spec->subnet6 && engine_has_api(engine, API_UNPROTECTED))
-		json_out_str(options, "com.docker.network.bridge.gateway_mode_ipv6",
-			     "nat-unprotected");
+	if (engine_has_api(engine, API_RAW_DROP))
+		json_out_str(options, "com.docker.network.bridge.gateway_mode_ipv4", "routed");
+	if (spec->subnet6 && engine_has_api(engine, API_RAW_DROP))
+		json_out_str(options, "com.docker.network.bridge.gateway_mode_ipv6", "routed");
 	root = json_pack("{s:s, s:s, s:b, s:o, s:o, s:{s:s, s:o}}", "Name", spec->engine_name,
 			 "Driver", "bridge", "CheckDuplicate", 1, "Labels",
 			 network_labels(spec, subnet), "Options", options, "IPAM", "Driver",
