@@ -23,6 +23,7 @@
 #include "cli/connect/target.h"
 #include "cli/host/accept_ra.h"
 #include "cli/host/firewall.h"
+#include "cli/host/forwarding.h"
 #include "cli/host/trial_engine.h"
 #include "cli/host/trial_kernel.h"
 #include "cli/terminal/out.h"
@@ -384,6 +385,7 @@ static struct wire_doctor_row check_forwarding(struct doctor *doctor)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_uplink uplink;
 
 	jaco_uplink_read(&doctor->cli->arena, &uplink);
@@ -403,7 +405,8 @@ static struct wire_doctor_row check_forwarding(struct doctor *doctor)
 			   "normal before the engine's first start; otherwise run sysctl -w "
 			   "net.ipv4.ip_forward=1, and remove the line in /etc/sysctl.d that sets "
 			   "it to 0");
-	return row("ok", "the host forwards packets from containers", NULL);
+	return view_cluster(doctor, &view) ? forwarding_test(doctor->cli, &view)
+					   : row("ok", FORWARDING_UNTESTED, NULL);
 }
 
 static struct wire_doctor_row check_clock(struct doctor *doctor)

@@ -12,7 +12,9 @@
 #include "daemons/fwd-nft/rules/render.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/metrics.h"
+#include "libjaco/io/route.h"
 #include "libjaco/model/ip6.h"
+#include "libjaco/wire/faults.h"
 #include "libjaco/wire/rpc.h"
 
 #include "libjaco/wire/pass_methods.h"
@@ -36,11 +38,29 @@ static const char *subnet_name(const struct ruleset_subnet *subnet, struct jaco_
 						  subnet->network, subnet->host);
 }
 
-/* The interface a packet of @subnet comes in by on this host. */
-static void set_entry(struct eval_packet *packet, const struct ruleset_subnet *subnet,
-		      const char *mesh)
+/* Is @address that of a node in the mesh, or any address of this host? */
+static bool answer_is_node(const struct ruleset_input *input,
+			   const struct jaco_netmatch_ip *address)
 {
-	const char *name = !subnet ? "" : subnet->bridge ? subnet->bridge : mesh;
+	struct jaco_route route;
+
+	for (size_t i = 0; i < input->n_nodes; i++) {
+		struct jaco_netmatch_ip node = jaco_netmatch_ip_of_v4(input->nodes[i]);
+
+		if (memcmp(&node, address, sizeof(node)) == 0)
+			return true;
+	}
+	return (input->nodes6.bits && jaco_netmatch_contains(&input->nodes6, address)) ||
+	       (jaco_route_find(address, &route) >= 0 && route.is_local);
+}
+
+/* The interface a packet of @subnet comes in by on this host.  The rules give this host's own
+ * packets the same way as those of other nodes. */
+static void set_entry(struct eval_packet *packet, const struct ruleset_subnet *subnet,
+		      const struct ruleset_input *input)
+{
+	bool is_inside = subnet || answer_is_node(input, &packet->source);
+	const char *name = subnet && subnet->bridge ? subnet->bridge : is_inside ? input->mesh : "";
 
 	(void)jaco_str_copy(packet->in, sizeof(packet->in), name); /* bounded when it was read */
 }
@@ -147,7 +167,7 @@ static int judge(struct fwd *fwd, const struct wire_fwd_question *req, const str
 	if (!out->here)
 		(void)jaco_str_copy(packet.in, sizeof(packet.in), bridge_of(fwd, from));
 	else
-		set_entry(&packet, from, fwd->daemon->config.wg_interface);
+		set_entry(&packet, from, &input->ruleset);
 	verdict = eval_path(&kernel, &packet, is_gateway(to, &packet.destination));
 	out->from = subnet_name(from, arena);
 	out->to = subnet_name(to, arena);
@@ -192,6 +212,21 @@ int fwd_on_ruleset(struct fwd *fwd, struct jaco_call *call, const struct wire_no
 			RULESET_TABLE);
 	out = (struct wire_fwd_text){.text = jaco_buf_str(&text)};
 	jaco_call_reply(call, fwd_ruleset, &out);
+	return 0;
+}
+
+int fwd_on_test(struct fwd *fwd, struct jaco_call *call, const struct wire_nothing *req,
+		struct jaco_err *err)
+{
+	struct wire_fwd_paths out = {.host = fwd->daemon->host};
+	struct paths_result result;
+
+	if (path_monitor_test(&fwd->paths, &result, err) < 0)
+		return jaco_err_pass(err);
+	out.bridge = result.bridge[0] ? result.bridge : NULL;
+	out.message = jaco_faults_export(&result.fault, &out.fault, call->arena);
+	out.may_be_intended = result.may_be_intended;
+	jaco_call_reply(call, fwd_test, &out);
 	return 0;
 }
 

@@ -249,7 +249,7 @@ static void look_at_host(struct fwd *fwd)
 	}
 	host_diagnose(&facts, fwd->is_conntrack_full, &fault, &fwd->is_conntrack_full);
 	if (!fault.code)
-		fault = fwd->bridges.fault;
+		fault = fwd->bridges.fault.code ? fwd->bridges.fault : fwd->paths.fault;
 	if (fwd->n_local == 0) /* nobody is there to notice */
 		jaco_err_clear(&fault);
 	if (!jaco_str_eq(fault.text, fwd->obstacle.text))
@@ -368,6 +368,7 @@ static int test_packets(struct fwd *fwd, const struct input *input, struct jaco_
 
 	if (!selftest_plan(&test, &input->ruleset, arena)) {
 		jaco_log_warning("self-test skipped: the pool has no free addresses for it");
+		fwd->is_test_due = false;
 		return 0;
 	}
 	if (has_ipv6 && host_query_forwarding(AF_INET6, &has_ipv6, err) < 0)
@@ -383,9 +384,20 @@ static int test_packets(struct fwd *fwd, const struct input *input, struct jaco_
 		*err = undo;
 		return -(int)err->code;
 	}
-	if (rc >= 0)
-		jaco_log_info("self-test passed");
 	return rc;
+}
+
+/* The rest of the self-test.  The host's own filters are no reason to start no containers. */
+static void fwd_test_paths(struct fwd *fwd)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+	struct paths_result result;
+
+	if (path_monitor_test(&fwd->paths, &result, &err) < 0 || result.fault.code)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "self-test failed",
+				 err.code ? &err : &result.fault);
+	else
+		jaco_log_info("self-test passed");
 }
 
 /* @look: read the whole table first instead of trusting what we know of it. */
@@ -412,7 +424,6 @@ static void pass(struct fwd *fwd, bool look)
 		return;
 	}
 	fwd->n_busy = 0;
-	fwd->is_test_due = false;
 	fwd->n_subnets = input.ruleset.n_subnets;
 	fwd->n_local = input.n_local;
 	keep_chains(fwd);
@@ -422,6 +433,11 @@ static void pass(struct fwd *fwd, bool look)
 	reset_sync(&fwd->reset, &input);
 	if (redirect_sync(&fwd->redirects, &input, &arena, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot redirect remembered addresses", &err);
+	if (fwd->is_test_due)
+		fwd_test_paths(fwd);
+	fwd->is_test_due = false;
+	if (input.n_addresses)
+		path_monitor_schedule(&fwd->paths, false);
 	look_at_host(fwd);
 	succeeded(fwd, revision);
 }
@@ -449,10 +465,7 @@ static void on_check(struct jaco_timer *timer, void *ctx)
 
 static void on_keep(struct jaco_timer *timer, void *ctx)
 {
-	struct fwd *fwd = ctx;
-
-	pass(fwd, false);
-	port_monitor_schedule(&fwd->monitor);
+	pass(ctx, false);
 }
 
 /* The engine creates a bridge after the report of its container, so no record announces it. */
@@ -462,6 +475,15 @@ static void fwd_on_link(void *ctx)
 
 	if (fwd->redirects.is_local)
 		jaco_timer_arm_if_idle(&fwd->keep, FOREIGN_MS);
+	if (fwd->n_addresses)
+		path_monitor_schedule(&fwd->paths, false);
+}
+
+static void fwd_on_paths(void *ctx)
+{
+	struct fwd *fwd = ctx;
+
+	jaco_timer_arm_if_idle(&fwd->keep, 0);
 }
 
 static void on_ports_probed(void *ctx)
@@ -481,8 +503,11 @@ static void on_news(struct jaco_io *io, unsigned events, void *ctx)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "nftables monitor", &err);
 	if (news.ours || news.lost)
 		jaco_timer_arm_if_idle(&fwd->check, CHECK_MS);
-	if (news.foreign || news.lost)
-		jaco_timer_arm_if_idle(&fwd->keep, FOREIGN_MS);
+	if (!news.foreign && !news.lost)
+		return;
+	jaco_timer_arm_if_idle(&fwd->keep, FOREIGN_MS);
+	port_monitor_schedule(&fwd->monitor);
+	path_monitor_schedule(&fwd->paths, true);
 }
 
 int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
@@ -503,6 +528,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	jaco_timer_init(&daemon->loop, &fwd->again, on_keep, fwd);
 	reset_open(&fwd->reset, &daemon->loop, &fwd->nft.nl);
 	port_monitor_open(&fwd->monitor, daemon, on_ports_probed, fwd);
+	path_monitor_open(&fwd->paths, daemon, fwd_on_paths, fwd);
 	if (nft_open(&fwd->nft, err) < 0 || watch_open(&fwd->watch, fwd->nft.nl.port, err) < 0)
 		return jaco_err_wrap(err, "nftables");
 	(void)jaco_str_format(dir, sizeof(dir), "%s/%s", daemon->run_dir, daemon->spec->name);
@@ -526,6 +552,7 @@ void fwd_cleanup(struct fwd *fwd)
 	reset_close(&fwd->reset);
 	redirect_fini(&fwd->redirects);
 	port_monitor_close(&fwd->monitor);
+	path_monitor_close(&fwd->paths);
 	watch_close(&fwd->watch);
 	nft_close(&fwd->nft);
 	jaco_free(fwd->addresses);

@@ -8,6 +8,7 @@
 
 #include "daemons/fwd-nft/host/bridges.h"
 #include "daemons/fwd-nft/host/chains.h"
+#include "daemons/fwd-nft/host/path_monitor.h"
 #include "daemons/fwd-nft/host/port_monitor.h"
 #include "daemons/fwd-nft/host/unmanaged.h"
 #include "daemons/fwd-nft/input.h"
@@ -21,6 +22,7 @@ struct fwd {
 	struct jaco_daemon *daemon;
 	struct nft nft;
 	struct port_monitor monitor;
+	struct path_monitor paths;
 	struct bridges bridges;
 	struct chains chains;
 	struct unmanaged unmanaged;

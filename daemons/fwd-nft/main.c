@@ -26,7 +26,7 @@
 
 static const struct jaco_option fwd_options[] = {
 	{"selftest", "WHAT",
-	 "packets: verify isolation with two test packets before containers start; table: only "
+	 "packets: verify isolation with test packets before containers start; table: only "
 	 "check the table"},
 	{"remove", NULL,
 	 "remove table inet jaco and JACO's rules in the engine's chains, then exit"},

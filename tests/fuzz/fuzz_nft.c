@@ -10,6 +10,7 @@
 
 #include "daemons/fwd-nft/host/foreign.h"
 #include "daemons/fwd-nft/kernel/message.h"
+#include "daemons/fwd-nft/kernel/trace.h"
 #include "daemons/fwd-nft/kernel/watch.h"
 #include "daemons/fwd-nft/rules/drift.h"
 #include "daemons/fwd-nft/rules/eval.h"
@@ -42,6 +43,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static _Alignas(8) char room[1 << 16];
 	const struct nlmsghdr *msg = (const struct nlmsghdr *)room;
 	struct watch_news news = {0};
+	struct trace_path path = {.end = TRACE_LOST};
+	struct trace_step step;
 	struct jaco_err err = JACO_ERR_INIT;
 	int left = (int)size;
 
@@ -52,6 +55,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (message_take(&ruleset, msg, &err) < 0)
 			jaco_err_clear(&err);
 		watch_take(&news, msg);
+		if (message_take_trace(&step, msg))
+			trace_add_step(&path, &step);
 	}
 	for (size_t i = 0; i < ruleset.n_sets; i++)
 		ruleset_sort_elems(&ruleset.sets[i]);

@@ -223,15 +223,22 @@ bool foreign_translates_ours(const struct ruleset_chain *chain, const struct jac
 	return false;
 }
 
-/* Does @chain jump to DOCKER-USER?  Docker puts that jump first, so our rules there apply. */
-static bool foreign_jumps_to_docker_user(const struct ruleset_chain *chain)
+static bool foreign_jumps_to(const struct ruleset_chain *chain, const char *target)
 {
 	for (size_t i = 0; i < chain->n_rules; i++)
 		for (size_t k = 0; k < chain->rules[i].n_exprs; k++)
 			if (chain->rules[i].exprs[k].op == RULESET_VERDICT &&
-			    jaco_str_eq(chain->rules[i].exprs[k].set, "DOCKER-USER"))
+			    jaco_str_eq(chain->rules[i].exprs[k].set, target))
 				return true;
 	return false;
+}
+
+/* Docker's iptables backend accepts the frames within each bridge, behind one of these jumps.
+ * A switch to its nftables backend removes them, and leaves the jump to DOCKER-USER. */
+static bool foreign_has_docker_rules(const struct ruleset_chain *chain)
+{
+	return foreign_jumps_to(chain, "DOCKER-FORWARD") ||
+	       foreign_jumps_to(chain, "DOCKER-ISOLATION-STAGE-1");
 }
 
 static bool foreign_needs_rule(const struct place *place, enum rule_type rule_type,
@@ -251,8 +258,10 @@ static bool foreign_needs_rule(const struct place *place, enum rule_type rule_ty
 		return !is_forwarded && foreign_pool_family(pool) == &rules_ipv4 &&
 		       foreign_may_drop(chain);
 	case KIND_FORWARD:
+		/* Docker puts the jump to DOCKER-USER first, so our rules there apply */
 		return is_forwarded && foreign_may_drop(chain) &&
-		       !foreign_jumps_to_docker_user(chain);
+		       (!foreign_jumps_to(chain, "DOCKER-USER") ||
+			(rule_type == BETWEEN_BRIDGES && !foreign_has_docker_rules(chain)));
 	}
 	JACO_UNREACHABLE();
 }

@@ -235,14 +235,12 @@ static bool probe_find_target(struct probe *probe, int family, bool is_tunnel)
 	return at != NULL;
 }
 
-/* Use an address that no machine has, from 192.0.2.0/24 (RFC 5737) or 2001:db8::/32 (RFC 3849). */
 static void probe_choose_source(struct probe *probe)
 {
-	static const uint8_t ipv4[4] = {192, 0, 2},
-			     ipv6[16] = {0x20, 0x01, 0x0d, 0xb8, 0xff, 0xff, 0xff, 0xff};
+	struct jaco_netmatch_ip ip =
+		tun_stranger(probe->family == AF_INET, (uint8_t)(1 + getpid() % 250));
 
-	memcpy(probe->source, probe->family == AF_INET ? ipv4 : ipv6, probe->address_n);
-	probe->source[probe->address_n - 1] = (uint8_t)(1 + getpid() % 250);
+	memcpy(probe->source, ip.b + sizeof(ip.b) - probe->address_n, probe->address_n);
 }
 
 static int probe_send_packet(int fd, const struct probe *probe, const struct probed_port *port,

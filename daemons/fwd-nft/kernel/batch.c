@@ -264,9 +264,11 @@ static void put_chain(struct batch *batch, const char *table, const struct rules
 static const char *expr_name(const struct ruleset_expr *expr)
 {
 	switch (expr->op) {
-	case RULESET_META: return "meta";
+	case RULESET_META:
+	case RULESET_TRACE: return "meta";
 	case RULESET_PAYLOAD: return "payload";
-	case RULESET_CT_STATE: return "ct";
+	case RULESET_CT_STATE:
+	case RULESET_CT_DIR: return "ct";
 	case RULESET_MASK: return "bitwise";
 	case RULESET_CMP: return "cmp";
 	case RULESET_LOOKUP:
@@ -356,8 +358,14 @@ static void fill_expr(struct nftnl_expr *nexpr, const struct ruleset_expr *expr,
 	case RULESET_TRANSPORT:
 		fill_payload(nexpr, expr);
 		break;
+	case RULESET_TRACE:
+		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_META_KEY, NFT_META_NFTRACE);
+		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_META_SREG, batch_reg_number(expr->reg));
+		break;
 	case RULESET_CT_STATE:
-		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_CT_KEY, NFT_CT_STATE);
+	case RULESET_CT_DIR:
+		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_CT_KEY,
+				   expr->op == RULESET_CT_DIR ? NFT_CT_DIRECTION : NFT_CT_STATE);
 		nftnl_expr_set_u32(nexpr, NFTNL_EXPR_CT_DREG, batch_reg_number(expr->reg));
 		break;
 	case RULESET_MASK:

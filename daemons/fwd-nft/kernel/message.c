@@ -16,6 +16,7 @@
 
 #include "daemons/fwd-nft/kernel/batch.h"
 #include "daemons/fwd-nft/kernel/readback.h"
+#include "daemons/fwd-nft/kernel/trace.h"
 #include "libjaco/base/str.h"
 
 #define ATTRS_MAX  32
@@ -204,9 +205,10 @@ static bool take_meta(struct ruleset_expr *expr, const struct attrs *attrs)
 
 static bool take_ct(struct ruleset_expr *expr, const struct attrs *attrs)
 {
-	bool ok = get_u32(attrs, NFTA_CT_KEY) == NFT_CT_STATE && !attrs->v[NFTA_CT_SREG];
+	uint32_t key = get_u32(attrs, NFTA_CT_KEY);
+	bool ok = (key == NFT_CT_STATE || key == NFT_CT_DIRECTION) && !attrs->v[NFTA_CT_SREG];
 
-	expr->op = RULESET_CT_STATE;
+	expr->op = key == NFT_CT_DIRECTION ? RULESET_CT_DIR : RULESET_CT_STATE;
 	expr->reg = get_reg(attrs, NFTA_CT_DREG, &ok);
 	return ok;
 }
@@ -578,4 +580,33 @@ bool message_take_base(struct readback_base *out, uint8_t family, uint32_t at_ho
 				      .policy = get_u32(&attrs, NFTA_CHAIN_POLICY)};
 	return jaco_str_copy(out->table, sizeof(out->table), get_str(&attrs, NFTA_CHAIN_TABLE)) &&
 	       jaco_str_copy(out->chain, sizeof(out->chain), get_str(&attrs, NFTA_CHAIN_NAME));
+}
+
+static void message_copy_name(char out[static READBACK_NAME_BYTES], const char *name)
+{
+	if (!is_plain(name) || !jaco_str_copy(out, READBACK_NAME_BYTES, name))
+		(void)jaco_str_copy(out, READBACK_NAME_BYTES, "?");
+}
+
+bool message_take_trace(struct trace_step *out, const struct nlmsghdr *msg)
+{
+	const struct nfgenmsg *head = mnl_nlmsg_get_payload(msg);
+	struct attrs attrs, verdict;
+	bool is_policy;
+	uint32_t code;
+
+	if (type_of(msg) != NFT_MSG_TRACE)
+		return false;
+	read_msg(&attrs, msg);
+	read_nest(&verdict, attrs.v[NFTA_TRACE_VERDICT]);
+	is_policy = get_u32(&attrs, NFTA_TRACE_TYPE) == NFT_TRACETYPE_POLICY;
+	code = is_policy ? get_u32(&attrs, NFTA_TRACE_POLICY) : get_u32(&verdict, NFTA_VERDICT_CODE);
+	*out = (struct trace_step){
+		.id = get_u32(&attrs, NFTA_TRACE_ID),
+		.family = head->nfgen_family,
+		.handle = is_policy ? 0 : get_u64(&attrs, NFTA_TRACE_RULE_HANDLE),
+		.is_drop = (is_policy || verdict.v[NFTA_VERDICT_CODE]) && code == NF_DROP};
+	message_copy_name(out->table, get_str(&attrs, NFTA_TRACE_TABLE));
+	message_copy_name(out->chain, get_str(&attrs, NFTA_TRACE_CHAIN));
+	return true;
 }

@@ -31,6 +31,10 @@ struct readback_base;
 bool message_take_base(struct readback_base *out, uint8_t family, uint32_t hook,
 		       const struct nlmsghdr *msg);
 
+/* Is it a trace notification? */
+struct trace_step;
+bool message_take_trace(struct trace_step *out, const struct nlmsghdr *msg);
+
 /* A rule of @chain (by its name; "": of any) in @table is appended to it. */
 int message_take_rule(struct ruleset_chain *chain, const char *table, const struct nlmsghdr *msg,
 		      struct jaco_err *err);

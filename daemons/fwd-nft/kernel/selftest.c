@@ -26,7 +26,8 @@
 #define STEP_MS    5
 #define PORT       9  /* discard, RFC 863 */
 
-enum end { SENDER, SAME, OTHER };
+/* The first SELFTEST_ENDS have a subnet.  A packet is named after its end that is not SENDER. */
+enum end { SENDER, SAME, OTHER, OUTSIDE, N_ENDS };
 
 /* --- which subnets --- */
 
@@ -95,11 +96,14 @@ struct trip {
 /* The address of the test in the subnet of @end, as it is in a packet. */
 static void put_address(uint8_t out[static 16], const struct trip *trip, enum end end)
 {
-	struct jaco_netmatch net = ruleset_net(&trip->test->ends[end], trip->family == &rules_ipv4);
+	bool is_v4 = trip->family == &rules_ipv4;
+	struct jaco_netmatch_ip ip = end == OUTSIDE ? tun_stranger(is_v4, TUN_STRANGER_SELFTEST)
+						    : ruleset_net(&trip->test->ends[end], is_v4).ip;
 	size_t n = trip->family->bytes;
 
-	memcpy(out, net.ip.b + sizeof(net.ip.b) - n, n);
-	out[n - 1] |= 2; /* the first is the gateway's */
+	memcpy(out, ip.b + sizeof(ip.b) - n, n);
+	if (end != OUTSIDE)
+		out[n - 1] |= 2; /* the first is the gateway's */
 }
 
 static int family_of(const struct trip *trip)
@@ -125,17 +129,17 @@ static void add_address(struct ruleset_rule *rule, const struct trip *trip, uint
 	put_address(ruleset_add_expr(rule, RULESET_CMP, 0, n)->data, trip, end);
 }
 
-/* "ip saddr <sender> ip daddr <end> counter" for both ends, in that order. */
+/* "ip saddr <source> ip daddr <target> counter" for each packet, in the order of their ends. */
 static void add_counters(struct ruleset_chain *chain, const struct trip *trip)
 {
 	const struct rules_family *family = trip->family;
 
-	for (enum end end = SAME; end <= OTHER; end++) {
+	for (enum end end = SAME; end <= OUTSIDE; end++) {
 		struct ruleset_rule *rule = ruleset_add_rule(chain);
 
 		ruleset_add_match(rule, RULESET_META, NFT_META_NFPROTO, &family->protocol, 1);
-		add_address(rule, trip, family->source, SENDER);
-		add_address(rule, trip, family->destination, end);
+		add_address(rule, trip, family->source, end == OUTSIDE ? OUTSIDE : SENDER);
+		add_address(rule, trip, family->destination, end == OUTSIDE ? SENDER : end);
 		ruleset_add_expr(rule, RULESET_COUNTER, 0, 0);
 	}
 }
@@ -159,7 +163,7 @@ static int load_witnesses(struct jaco_netlink *nl, const struct trip *trip, stru
 }
 
 struct seen {
-	uint64_t packets[JACO_ARRAY_SIZE(witnesses)][SELFTEST_ENDS];
+	uint64_t packets[JACO_ARRAY_SIZE(witnesses)][N_ENDS];
 };
 
 static int look(struct jaco_netlink *nl, struct seen *out, struct jaco_err *err)
@@ -171,7 +175,7 @@ static int look(struct jaco_netlink *nl, struct seen *out, struct jaco_err *err)
 
 		(void)jaco_str_copy(chain.name, sizeof(chain.name), witnesses[i].chain);
 		rc = readback_chain(nl, NFPROTO_INET, SELFTEST_TABLE, &chain, NULL, err);
-		for (size_t k = 0; rc == 0 && k < chain.n_rules && SAME + k <= OTHER; k++)
+		for (size_t k = 0; rc == 0 && k < chain.n_rules && SAME + k <= OUTSIDE; k++)
 			out->packets[i][SAME + k] = ruleset_packets(&chain.rules[k]);
 		jaco_free(chain.rules);
 		if (rc < 0)
@@ -182,15 +186,16 @@ static int look(struct jaco_netlink *nl, struct seen *out, struct jaco_err *err)
 
 /* --- packets --- */
 
-static int send_probe(int fd, const struct trip *trip, enum end to, struct jaco_err *err)
+static int send_probe(const int *fds, const struct trip *trip, enum end from, enum end to,
+		      struct jaco_err *err)
 {
 	struct udphdr udp = {.source = htons(PORT), .dest = htons(PORT), .len = htons(sizeof(udp))};
 	uint8_t source[16], target[16];
 	struct tun_addrs way = {.family = family_of(trip), .source = source, .target = target};
 
-	put_address(source, trip, SENDER);
+	put_address(source, trip, from);
 	put_address(target, trip, to);
-	return tun_send(fd, &way, IPPROTO_UDP, &udp, sizeof(udp), &udp.check, err);
+	return tun_send(fds[from], &way, IPPROTO_UDP, &udp, sizeof(udp), &udp.check, err);
 }
 
 static int judge(const struct seen *seen, struct jaco_err *err)
@@ -198,6 +203,9 @@ static int judge(const struct seen *seen, struct jaco_err *err)
 	if (seen->packets[AFTER][OTHER])
 		return jaco_err_set(err, JACO_ISOLATION_SELF_TEST_FAILED,
 				    "a packet between two scopes passed table inet " RULESET_TABLE);
+	if (seen->packets[AFTER][OUTSIDE])
+		return jaco_err_set(err, JACO_ISOLATION_SELF_TEST_FAILED,
+				    "a packet from outside passed table inet " RULESET_TABLE);
 	if (!seen->packets[BEFORE][SAME] || !seen->packets[BEFORE][OTHER])
 		return jaco_err_set(
 			err, JACO_ISOLATION_SELF_TEST_FAILED,
@@ -210,12 +218,15 @@ static int judge(const struct seen *seen, struct jaco_err *err)
 	return 0;
 }
 
-/* The forbidden one first: it has been judged when the other has passed. */
-static int exchange(struct jaco_netlink *nl, int fd, const struct trip *trip, struct jaco_err *err)
+/* The forbidden ones first: they have been judged when the other has passed. */
+static int exchange(struct jaco_netlink *nl, const int *fds, const struct trip *trip,
+		    struct jaco_err *err)
 {
 	struct seen seen;
 
-	if (send_probe(fd, trip, OTHER, err) < 0 || send_probe(fd, trip, SAME, err) < 0)
+	if (send_probe(fds, trip, OUTSIDE, SENDER, err) < 0 ||
+	    send_probe(fds, trip, SENDER, OTHER, err) < 0 ||
+	    send_probe(fds, trip, SENDER, SAME, err) < 0)
 		return -(int)err->code;
 	for (int waited = 0;; waited += STEP_MS) {
 		if (look(nl, &seen, err) < 0)
@@ -227,31 +238,32 @@ static int exchange(struct jaco_netlink *nl, int fd, const struct trip *trip, st
 	}
 }
 
-static int run(const struct trip *trip, int fds[static SELFTEST_ENDS], struct jaco_err *err)
+static int run(const struct trip *trip, int fds[static N_ENDS], struct jaco_err *err)
 {
 	jaco_auto(jaco_netlink) struct jaco_netlink nl = JACO_NETLINK_INIT;
 
-	for (size_t i = 0; i < SELFTEST_ENDS; i++) {
+	for (size_t i = 0; i < N_ENDS; i++) {
+		const char *device = i == OUTSIDE ? "jaco-selftest3" : trip->test->ends[i].bridge;
 		uint8_t address[16];
 
 		put_address(address, trip, i);
-		fds[i] = tun_open(trip->test->ends[i].bridge, family_of(trip), address, err);
+		fds[i] = tun_open(device, family_of(trip), address, err);
 		if (fds[i] < 0)
 			return fds[i];
 	}
 	if (jaco_netlink_open(&nl, NETLINK_NETFILTER, err) < 0 ||
 	    load_witnesses(&nl, trip, err) < 0)
 		return -(int)err->code;
-	return exchange(&nl, fds[SENDER], trip, err);
+	return exchange(&nl, fds, trip, err);
 }
 
 int selftest_run(const struct selftest *test, bool is_v4, struct jaco_err *err)
 {
 	struct trip trip = {.test = test, .family = is_v4 ? &rules_ipv4 : &rules_ipv6};
-	int fds[SELFTEST_ENDS] = {-1, -1, -1};
+	int fds[N_ENDS] = {-1, -1, -1, -1};
 	int rc = run(&trip, fds, err);
 
-	for (size_t i = 0; i < SELFTEST_ENDS; i++)
+	for (size_t i = 0; i < N_ENDS; i++)
 		jaco_fd_close(&fds[i]);
 	if (rc >= 0)
 		return rc;

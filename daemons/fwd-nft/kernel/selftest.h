@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * selftest.h - two packets that show the loaded table at work: one within a scope, which must pass,
- * and one between two scopes, which must not; the same over IPv6 while subnets have it.
+ * selftest.h - three packets that show the loaded table at work: one within a scope must pass; one
+ * between two scopes and one from outside must not.  The same over IPv6 while subnets have it.
  *
  * They enter and leave this host by devices made for it (tun.h).  What the table did is told by
  * counters just before and just after our chain, not by arrival: an engine's own filter may drop

@@ -21,10 +21,20 @@
 #include "libjaco/io/route.h"
 #include "libjaco/io/sock.h"
 
-static int tun_create_device(const char *name, struct jaco_err *err)
+struct jaco_netmatch_ip tun_stranger(bool is_v4, uint8_t number)
+{
+	struct jaco_netmatch_ip ip = {{0x20, 0x01, 0x0d, 0xb8, 0xff, 0xff, 0xff, 0xff}};
+
+	if (is_v4)
+		ip = jaco_netmatch_ip_of_v4(0xc0000200);
+	ip.b[15] = number;
+	return ip;
+}
+
+static int tun_create_device(const char *name, short kind, struct jaco_err *err)
 {
 	jaco_auto(jaco_fd) int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
-	struct ifreq request = {.ifr_flags = IFF_TUN | IFF_NO_PI};
+	struct ifreq request = {.ifr_flags = (short)(kind | IFF_NO_PI)};
 
 	if (fd < 0)
 		return jaco_err_errno(err, "/dev/net/tun");
@@ -51,7 +61,7 @@ static int tun_set_up(unsigned index)
 int tun_open(const char *name, int family, const void *address, struct jaco_err *err)
 {
 	struct jaco_route route = {.to = {jaco_netmatch_ip_of_v4(0), 128}, .table = RT_TABLE_MAIN};
-	jaco_auto(jaco_fd) int fd = tun_create_device(name, err);
+	jaco_auto(jaco_fd) int fd = tun_create_device(name, IFF_TUN, err);
 	size_t n = family == AF_INET ? 4 : 16;
 
 	if (fd < 0)
@@ -60,6 +70,38 @@ int tun_open(const char *name, int family, const void *address, struct jaco_err 
 	route.iface = if_nametoindex(name);
 	if (tun_set_up(route.iface) < 0 || jaco_route_change(&route, true) < 0)
 		return jaco_err_errno(err, "device %s", name);
+	return jaco_fd_take(&fd);
+}
+
+/* A bridge adopts the lowest address and the lowest MTU of its ports. */
+static int tun_join_bridge(const char *name, const char *bridge, int mtu)
+{
+	static const uint8_t highest[] = {0xfe, 0xff, 0xff, 0xff, 0xff, 0xff};
+	const struct ifinfomsg head = {
+		.ifi_index = (int)if_nametoindex(name), .ifi_flags = IFF_UP, .ifi_change = IFF_UP};
+	struct nl_msg *request = jaco_nl_request(RTM_NEWLINK, 0, &head, sizeof(head));
+
+	JACO_ASSERT(nla_put(request, IFLA_ADDRESS, sizeof(highest), highest) == 0 &&
+		    nla_put_u32(request, IFLA_MTU, (uint32_t)mtu) == 0 &&
+		    nla_put_u32(request, IFLA_MASTER, if_nametoindex(bridge)) == 0);
+	return jaco_nl_ask(NETLINK_ROUTE, request, NULL, NULL);
+}
+
+int tun_open_port(const char *name, const char *bridge, uint8_t out_mac[static 6],
+		  struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int fd = tun_create_device(name, IFF_TAP, err);
+	jaco_auto(jaco_fd) int sock = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq request = {0};
+
+	if (fd < 0)
+		return fd;
+	(void)jaco_str_copy(request.ifr_name, sizeof(request.ifr_name), bridge);
+	if (sock < 0 || ioctl(sock, SIOCGIFMTU, &request) < 0 ||
+	    tun_join_bridge(name, bridge, request.ifr_mtu) < 0 ||
+	    ioctl(sock, SIOCGIFHWADDR, &request) < 0)
+		return jaco_err_errno(err, "device %s in bridge %s", name, bridge);
+	memcpy(out_mac, request.ifr_hwaddr.sa_data, 6);
 	return jaco_fd_take(&fd);
 }
 

@@ -10,10 +10,22 @@
 #include <stdint.h>
 
 #include "libjaco/base/err.h"
+#include "libjaco/model/netmatch.h"
+
+/* Each test has its own number; those below are for port_probe.h. */
+enum { TUN_STRANGER_SELFTEST = 251, TUN_STRANGER_PATHS, TUN_STRANGER_WORLD };
+
+/* An address that no machine has, from 192.0.2.0/24 (RFC 5737) or 2001:db8::/32 (RFC 3849). */
+struct jaco_netmatch_ip tun_stranger(bool is_v4, uint8_t number);
 
 /* Create device @name with a route to @address (network order).  Returns its descriptor.
  * @family: AF_INET or AF_INET6. */
 int tun_open(const char *name, int family, const void *address, struct jaco_err *err);
+
+/* Create the TAP device @name as a port of @bridge, and return its descriptor.  The bridge keeps its
+ * MTU and its address, which is copied to @out_mac. */
+int tun_open_port(const char *name, const char *bridge, uint8_t out_mac[static 6],
+		  struct jaco_err *err);
 
 struct tun_addrs {
 	int family;                  /* AF_INET or AF_INET6 */

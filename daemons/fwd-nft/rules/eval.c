@@ -5,6 +5,7 @@
 
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <string.h>
 
@@ -53,6 +54,8 @@ static enum step step_load(struct machine *machine, const struct ruleset_expr *e
 		state = machine->packet->is_known ? NF_CT_STATE_BIT(IP_CT_ESTABLISHED) :
 						    NF_CT_STATE_BIT(IP_CT_NEW);
 		memcpy(reg, &state, sizeof(state));
+	} else if (expr->op == RULESET_CT_DIR) {
+		reg[0] = machine->packet->is_known ? IP_CT_DIR_REPLY : IP_CT_DIR_ORIGINAL;
 	} else if (expr->op == RULESET_PAYLOAD) {
 		if (expr->key + expr->len > sizeof(header))
 			return STEP_STOP;
@@ -143,6 +146,7 @@ static enum step step(struct machine *machine, const struct ruleset_expr *expr,
 	case RULESET_META:
 	case RULESET_PAYLOAD:
 	case RULESET_CT_STATE:
+	case RULESET_CT_DIR:
 		return step_load(machine, expr);
 	case RULESET_MASK:
 		return step_mask(machine, expr);
@@ -157,6 +161,7 @@ static enum step step(struct machine *machine, const struct ruleset_expr *expr,
 	case RULESET_PATH_MSS:
 	case RULESET_SWAP16:
 	case RULESET_SET_MSS:
+	case RULESET_TRACE:
 	case RULESET_COUNTER:
 		return STEP_NEXT;
 	case RULESET_VERDICT:

@@ -14,9 +14,9 @@
 struct eval_packet {
 	struct jaco_netmatch_ip source; /* both of one family */
 	struct jaco_netmatch_ip destination;
-	char in[IFNAMSIZ];  /* "" when it starts here */
+	char in[IFNAMSIZ];  /* "": from outside */
 	char out[IFNAMSIZ]; /* "" when it ends here */
-	bool is_known;      /* conntrack: established or related */
+	bool is_known;      /* conntrack: a reply, established or related */
 };
 
 enum eval_result {

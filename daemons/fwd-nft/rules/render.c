@@ -144,6 +144,11 @@ static void render_cmp(struct jaco_buf *out, struct regs *regs, const struct rul
 		jaco_buf_printf(out, "ct state %sestablished,related ", expr->invert ? "" : "! ");
 		return;
 	}
+	if (jaco_str_eq(text, "ct direction")) {
+		jaco_buf_printf(out, "ct direction %s%s ", expr->invert ? "!= " : "",
+				expr->data[0] ? "reply" : "original");
+		return;
+	}
 	if (jaco_str_starts(text, "ip6 ") && i > 0 && rule->exprs[i - 1].op == RULESET_MASK) {
 		address_text(address, AF_INET6, expr->data);
 		jaco_buf_printf(out, "%.9s %s%s/%u ", text, expr->invert ? "!= " : "", address,
@@ -206,6 +211,12 @@ static void render_expr(struct jaco_buf *out, struct regs *regs, const struct ru
 		break;
 	case RULESET_CT_STATE:
 		load_reg(regs, expr, "ct state");
+		break;
+	case RULESET_CT_DIR:
+		load_reg(regs, expr, "ct direction");
+		break;
+	case RULESET_TRACE:
+		jaco_buf_add_str(out, "meta nftrace set 1 ");
 		break;
 	case RULESET_MASK:
 		append_mask(regs, expr);

@@ -11,6 +11,7 @@
 #include <arpa/inet.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tuple_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -369,6 +370,72 @@ static void add_is_mesh(struct ruleset_rule *rule, uint32_t key, const char *mes
 	ruleset_add_match(rule, RULESET_META, key, name, IFNAMSIZ);
 }
 
+static void add_not_from(struct ruleset_rule *rule, const char *iface)
+{
+	add_is_mesh(rule, NFT_META_IIFNAME, iface);
+	rule->exprs[rule->n_exprs - 1].invert = true;
+}
+
+/* Begin a rule for packets that come from neither a bridge nor the mesh. */
+static struct ruleset_rule *add_from_outside(struct ruleset_chain *chain,
+					     const struct rules_family *family, const char *mesh)
+{
+	struct ruleset_rule *rule = ruleset_add_rule(chain);
+
+	add_family(rule, family);
+	if (mesh)
+		add_not_from(rule, mesh);
+	add_from_bridge(rule);
+	rule->exprs[rule->n_exprs - 1].invert = true;
+	return rule;
+}
+
+/* Only replies get in from outside; published ports end at proxyd and are not forwarded.  These
+ * rules come first, since the later ones trust a source in the pool.  They test the direction and
+ * not the state, so that they also end a connection that was opened while they were missing. */
+static void add_outside(struct ruleset_chain *chain, const struct rules_lengths *lengths,
+			const char *mesh)
+{
+	static const uint8_t reply = IP_CT_DIR_REPLY;
+	const struct rules_family *family = lengths->family;
+	struct ruleset_rule *rule = add_from_outside(chain, family, mesh);
+
+	add_container(rule, lengths, family->destination);
+	add_whole(rule, family, family->source, 0);
+	add_nth_lookup(rule, "pool", lengths, 0, true);
+	ruleset_add_expr(rule, RULESET_CT_DIR, 0, 0);
+	add_cmp(rule, 0, false, &reply, 1);
+	add_verdict(rule, NF_ACCEPT);
+	set_comment(rule, "reply to a container");
+	rule = add_from_outside(chain, family, mesh);
+	add_container(rule, lengths, family->destination);
+	add_verdict(rule, NF_DROP);
+	set_comment(rule, "from outside the cluster");
+}
+
+/* A gateway answers DNS queries for its scope.  Only this host's subnets are paired with themselves.
+ * The whole pool is not used here, since the host's own address may be in it by mistake. */
+static void add_outside_to_gateway(struct ruleset_chain *chain, const struct rules_lengths *lengths,
+				   const char *mesh)
+{
+	const struct rules_family *family = lengths->family;
+	char name[RULESET_NAME_BYTES];
+
+	for (size_t i = 0; i < lengths->n; i++) {
+		struct ruleset_rule *rule = add_from_outside(chain, family, mesh);
+
+		add_not_from(rule, "lo");
+		rules_add_address(rule, family, family->destination, 0, lengths->bits[i]);
+		rules_add_address(rule, family, family->destination, second_reg(family),
+				  lengths->bits[i]);
+		rules_pair_name(name, lengths, i, i);
+		add_lookup(rule, name, false);
+		add_state(rule, false);
+		add_verdict(rule, NF_DROP);
+		set_comment(rule, "from outside the cluster");
+	}
+}
+
 /* IPv6 has no rp_filter: without this, a neighbour on any interface could pose as a node. */
 static void add_management_antispoof(struct ruleset_chain *chain, const struct ruleset_input *input)
 {
@@ -377,10 +444,8 @@ static void add_management_antispoof(struct ruleset_chain *chain, const struct r
 
 	add_family(rule, &rules_ipv6);
 	add_in_net6(rule, rules_ipv6.source, &input->nodes6, false);
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(trusted) && trusted[i]; i++) {
-		add_is_mesh(rule, NFT_META_IIFNAME, trusted[i]);
-		rule->exprs[rule->n_exprs - 1].invert = true;
-	}
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(trusted) && trusted[i]; i++)
+		add_not_from(rule, trusted[i]);
 	add_verdict(rule, NF_DROP);
 	set_comment(rule, "forged management address");
 }
@@ -477,6 +542,10 @@ void rules_add_chains(struct ruleset *ruleset, const struct rules_lengths *ipv4,
 		chain = ruleset_add_base(ruleset, filters[i].name, "filter", filters[i].hook,
 					 PRIORITY_FILTER);
 		for (size_t f = 0; f < n; f++) {
+			if (filters[i].hook == NF_INET_FORWARD)
+				add_outside(chain, families[f], mesh);
+			else
+				add_outside_to_gateway(chain, families[f], mesh);
 			add_same_scope(chain, families[f]);
 			if (filters[i].hook == NF_INET_FORWARD)
 				add_reach(chain, families[f]);

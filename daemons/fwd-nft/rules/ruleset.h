@@ -99,6 +99,7 @@ enum ruleset_op {
 	RULESET_META,       /* reg <- meta @key, @len bytes */
 	RULESET_PAYLOAD,    /* reg <- @len bytes of the network header at offset @key */
 	RULESET_CT_STATE,   /* reg <- conntrack state bits */
+	RULESET_CT_DIR,     /* reg <- IP_CT_DIR_*, one byte; end of rule without a connection */
 	RULESET_MASK,       /* dreg <- reg & @data, @len bytes */
 	RULESET_CMP,        /* end of rule unless reg equals (@invert: differs from) @data */
 	RULESET_LOOKUP,     /* end of rule unless reg's key is (@invert: is not) in @set */
@@ -107,6 +108,7 @@ enum ruleset_op {
 	RULESET_PATH_MSS,   /* reg <- largest TCP segment of the route's MTU */
 	RULESET_SWAP16,     /* reg <- 16 bits in network order */
 	RULESET_SET_MSS,    /* the TCP option becomes reg, if that is smaller (the kernel looks) */
+	RULESET_TRACE,      /* the kernel reports the packet's path, unless reg is 0 (trace.h) */
 	RULESET_COUNTER,    /* counts; the values are not compared */
 	RULESET_VERDICT,    /* @key is NF_ACCEPT or NF_DROP */
 	RULESET_SNAT,       /* source becomes reg, an address of @len bytes */

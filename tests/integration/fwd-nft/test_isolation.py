@@ -6,6 +6,7 @@ blog/default on n1 only (blog is another deployment, db another network of the s
 internal, zoo/default on n2."""
 import os
 import re
+import socket
 
 import pytest
 
@@ -159,6 +160,33 @@ def test_the_world_is_masqueraded_and_the_pool_is_not(net):
         assert got[(of("10.210.1.2"), 7)][-1][0] == of("10.210.0.2")
 
 
+def test_a_neighbour_with_a_route_reaches_no_container(net):
+    """Not even over a connection that it opened while the rules were missing, or with a forged source."""
+    n1, echo = net.n1, net.lab.echo
+    for of in (str, six):
+        net.world.ip("route", "add", of("10.210.0.0/16"), "via", of("192.0.2.1"))
+    n1.kill()
+    n1.forget_said()
+    n1.ns.do("nft", "flush chain inet jaco forward")
+    with net.world:
+        early = socket.create_connection(("10.210.0.3", 7), EVENT_S)
+    n1.start()
+    with early, pytest.raises(TimeoutError):
+        early.settimeout(FAIL_S)
+        early.sendall(b"early")
+        early.recv(16)
+    for to in ("10.210.0.3", "10.210.4.2", "10.210.1.2", "10.210.0.1"):
+        assert passes(net.world, to, timeout=FAIL_S) == NO
+    for of in (str, six):
+        for to in ("10.210.0.3", "10.210.1.2"):
+            for source in ("10.210.0.2", "10.210.1.9", "10.210.255.2"):
+                send_spoofed(net.world, of(source), of(to), b"from outside")
+            assert udp_passes(net.web1, of(to))
+            assert b"from outside" not in [data for _, data in echo.got[(of(to), 7)]]
+        net.world.ip("route", "del", of("10.210.0.0/16"))
+    assert passes(net.web1, "192.0.2.9") == YES
+
+
 def test_an_internal_network_answers_but_does_not_ask(net):
     assert passes(net.vault1, "192.0.2.9", timeout=FAIL_S) == NO
     assert passes(net.vault1, "192.0.2.1", timeout=FAIL_S) == NO
@@ -275,6 +303,8 @@ def test_can_answers_from_the_kernels_rules(net):
     assert err is None and yes["allowed"] and "@same_scope6 accept" in yes["rule"]
     err, no = net.n1.call("fwd.can", {"from": six("10.210.0.2"), "to": six("10.210.3.1"), "port": 53})
     assert err is None and not no["allowed"] and no["chain"] == "input" and "blog/default@n1" in no["sentence"]
+    for source, allowed in (("192.0.2.9", False), ("192.0.2.1", True), ("10.210.255.2", True)):
+        assert net.n1.call("fwd.can", {"from": source, "to": "10.210.0.2"})[1]["allowed"] == allowed
     err, _ = net.n1.call("fwd.can", {"from": "10.210.0.2", "to": six("10.210.0.2")})
     assert err["code"] == "validation_failed" and "not both IPv4" in err["message"]
     err, _ = net.n1.call("fwd.can", {"from": "nonsense", "to": "10.210.0.2"})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""jaco-fwd-nft --selftest=packets: two packets of each family through the loaded table, with and without somebody
+"""jaco-fwd-nft --selftest=packets: three packets of each family through the loaded table, with and without somebody
 in their way."""
 import os
 

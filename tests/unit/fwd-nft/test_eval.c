@@ -67,6 +67,7 @@ static void build(struct ruleset *ruleset, struct ruleset_input input)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	cluster_add_ipv6(&input, room);
+	input.mesh = "wg-jaco";
 	JT_OK(build_ruleset(ruleset, &input, NULL, &err), &err);
 }
 
@@ -81,7 +82,9 @@ JT_CASE(scopes_are_judged_by_both_addresses)
 		/* a subnet this host has not heard of yet is not the world */
 		{"wg-jaco", UNCLAIMED, SHOP_HERE, false, EVAL_DROPPED, "another scope"},
 		{"jaco-aaaa-0001", SHOP_HERE, WORLD, false, EVAL_ACCEPTED, NULL},
-		{"eth0", WORLD, SHOP_HERE, false, EVAL_ACCEPTED, NULL},
+		{"eth0", WORLD, SHOP_HERE, false, EVAL_DROPPED, "from outside the cluster"},
+		{"eth0", WORLD, SHOP_THERE, false, EVAL_DROPPED, "from outside the cluster"},
+		{"eth0", SHOP_THERE, SHOP_HERE, false, EVAL_DROPPED, "from outside the cluster"},
 		{"eth0", WORLD, WORLD + 1, false, EVAL_ACCEPTED, NULL},
 	};
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
@@ -97,7 +100,9 @@ JT_CASE(a_gateway_answers_its_own_scope_only)
 		{"jaco-aaaa-0001", SHOP_HERE, SHOP_GATEWAY, true, EVAL_ACCEPTED, "same scope"},
 		{"jaco-aaaa-0001", SHOP_HERE, BLOG_GATEWAY, true, EVAL_DROPPED, "another scope"},
 		{"wg-jaco", SHOP_THERE, BLOG_GATEWAY, true, EVAL_DROPPED, "another scope"},
-		{"eth0", WORLD, BLOG_GATEWAY, true, EVAL_ACCEPTED, NULL},
+		{"eth0", WORLD, BLOG_GATEWAY, true, EVAL_DROPPED, "from outside the cluster"},
+		{"eth0", WORLD, UNCLAIMED, true, EVAL_ACCEPTED, NULL},
+		{"lo", WORLD, BLOG_GATEWAY, true, EVAL_ACCEPTED, NULL},
 	};
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
 
@@ -164,7 +169,7 @@ JT_CASE(a_link_local_source_reaches_its_own_link_only)
 	JT_STR(judge6(&ruleset, "jaco-aaaa-0001", "fe80::1", "2001:db8::1"), other);
 	JT_STR(judge6(&ruleset, "jaco-aaaa-0001", "fe80::1", "fe80::2"), "");
 	JT_STR(judge6(&ruleset, "jaco-aaaa-0001", "fe80::1", "ff02::1:ff00:1"), "");
-	JT_STR(judge6(&ruleset, "eth0", "fe80::1", foreign), "");
+	JT_STR(judge6(&ruleset, "eth0", "fe80::1", "2001:db8::1"), "");
 }
 
 /* It asks with its own address who has the gateway's. */
@@ -230,6 +235,7 @@ JT_CASE(members_inside_the_pool_reach_containers)
 	uint32_t node = IP(10, 210, 255, 2);
 	struct jaco_err err = JACO_ERR_INIT;
 
+	input.mesh = "wg-jaco";
 	input.nodes = &node;
 	input.n_nodes = 1;
 	JT_OK(build_ruleset(&ruleset, &input, NULL, &err), &err);
@@ -285,17 +291,20 @@ JT_CASE(a_container_of_two_networks_reaches_both_elsewhere)
 		/* its question; a new connection to its first address is not an answer */
 		{"f1", IP(10, 210, 0, 5), IP(10, 210, 4, 7), false, EVAL_ACCEPTED,
 		 "container of two networks"},
-		{"wg", IP(10, 210, 4, 7), IP(10, 210, 0, 5), false, EVAL_DROPPED, "another scope"},
+		{"wg-jaco", IP(10, 210, 4, 7), IP(10, 210, 0, 5), false, EVAL_DROPPED,
+		 "another scope"},
 		/* its answer comes in by the bridge of its default route */
 		{"f1", IP(10, 210, 1, 5), IP(10, 210, 4, 7), false, EVAL_ACCEPTED, "same scope"},
-		{"wg", IP(10, 210, 4, 7), IP(10, 210, 1, 5), false, EVAL_ACCEPTED, "same scope"},
+		{"wg-jaco", IP(10, 210, 4, 7), IP(10, 210, 1, 5), false, EVAL_ACCEPTED,
+		 "same scope"},
 		/* its neighbours on one network have none of that, and it relays for nobody */
 		{"f1", IP(10, 210, 0, 6), IP(10, 210, 4, 7), false, EVAL_DROPPED, "another scope"},
 		{"f1", IP(10, 210, 1, 6), IP(10, 210, 4, 7), false, EVAL_DROPPED,
 		 "source is not of this bridge"},
 		{"f1", IP(10, 210, 2, 7), IP(10, 210, 4, 7), false, EVAL_DROPPED,
 		 "source is not of this bridge"},
-		{"wg", IP(10, 210, 4, 7), IP(10, 210, 0, 6), false, EVAL_DROPPED, "another scope"},
+		{"wg-jaco", IP(10, 210, 4, 7), IP(10, 210, 0, 6), false, EVAL_DROPPED,
+		 "another scope"},
 	};
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
 	const struct ruleset_chain *postrouting;
@@ -307,15 +316,15 @@ JT_CASE(a_container_of_two_networks_reaches_both_elsewhere)
 	for (int is_ipv6 = 0; is_ipv6 < 2; is_ipv6++) {
 		struct eval_packet packet = packet_of(front, IP(10, 210, 4, 7), is_ipv6);
 
-		strcpy(packet.out, "wg");
+		strcpy(packet.out, "wg-jaco");
 		JT_STR(eval_chain(&ruleset, postrouting, &packet).rule->comment,
 		       "container of two networks");
 		packet = packet_of(back, IP(10, 210, 4, 7), is_ipv6); /* right already */
-		strcpy(packet.out, "wg");
+		strcpy(packet.out, "wg-jaco");
 		JT_EQ(eval_chain(&ruleset, postrouting, &packet).result, EVAL_ACCEPTED);
 		/* the answer, after conntrack has put the first address back */
 		packet = packet_of(IP(10, 210, 4, 7), front, is_ipv6);
-		strcpy(packet.in, "wg");
+		strcpy(packet.in, "wg-jaco");
 		packet.is_known = true;
 		JT_STR(eval_path(&ruleset, &packet, false).rule->comment,
 		       "answer to a container of two networks");
@@ -345,7 +354,8 @@ JT_CASE(members_of_a_shared_network_are_one_scope)
 				      .n_homes = 1};
 	static const struct route routes[] = {
 		{"d1", IP(10, 210, 2, 7), IP(10, 210, 1, 5), false, EVAL_ACCEPTED, "same scope"},
-		{"wg", IP(10, 210, 3, 7), IP(10, 210, 2, 7), false, EVAL_ACCEPTED, "same scope"},
+		{"wg-jaco", IP(10, 210, 3, 7), IP(10, 210, 2, 7), false, EVAL_ACCEPTED,
+		 "same scope"},
 		{"f1", IP(10, 210, 0, 5), IP(10, 210, 2, 7), false, EVAL_ACCEPTED,
 		 "container of two networks"},
 		{"f1", IP(10, 210, 0, 6), IP(10, 210, 2, 7), false, EVAL_DROPPED, "another scope"},
