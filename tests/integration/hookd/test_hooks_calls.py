@@ -246,3 +246,15 @@ def test_hooks_test_reports_the_result_of_each_hook(start, phone):
     done = node.daemon.call("hooks.test")["results"]
     assert [bool(row["told"]) for row in done] == [False, True] and "jaco-hookd cannot run it" in done[0]["message"]
     assert phone.told[0]["event"] == "test" and "secret" not in str(done)
+
+
+def test_mention_in_a_log_line_reaches_a_chat_as_text(start, store, phone):
+    node = start("n1", "  url: %s\n" % phone.url)
+    now = int(time.time() * 1000)
+    store.put("/rollout/shop/web", {
+        "deployment": "shop", "service": "web", "state": "rolled_back", "from_revision": 2, "to_revision": 3, "done": 1,
+        "total": 1, "started": now, "updated": now, "code": "health_gate_failed", "reason": "<!channel> @everyone"})
+    store.put("/deployment/shop", {"name": "shop", "revision": 4, "undoes": 3, "updated": now, "services": [
+        {"name": "web", "spec_hash": "s", "replicas": 0, "placement": "spread"}]})
+    wait(lambda: phone.told, node.daemon.log)
+    assert "&lt;!channel&gt; @\u200beveryone" in phone.texts()[0]

@@ -1,4 +1,4 @@
-foreach t : ['decide', 'exposition', 'facts', 'faults', 'load_file', 'notify', 'survey', 'trace']
+foreach t : ['chat', 'decide', 'exposition', 'facts', 'faults', 'load_file', 'notify', 'survey', 'trace']
     test('hookd ' + t, executable('test_hookd_' + t, 'test_' + t + '.c',
          dependencies: [dep_hookd, dep_cmocka]), suite: 'unit')
 endforeach
