@@ -37,6 +37,7 @@ struct client {
 	uint32_t new_head;         /* size of the unsent response head at the end of `out` */
 	struct http1_scan scan;
 	struct jaco_netmatch_ip ip; /* of the client, or from a trusted PROXY header */
+	struct jaco_netmatch_ip peer; /* of the connection */
 	bool readable : 1, writable : 1, hangup : 1, eof : 1;
 	bool is_tls : 1;
 	bool is_trusted : 1;

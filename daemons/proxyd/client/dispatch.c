@@ -114,6 +114,7 @@ const struct admit_verdict *dispatch_admit(struct worker *w, const struct dispat
 		.table = w->table,
 		.head = req->head,
 		.ip = req->ip,
+		.peer = req->peer,
 		.is_tls = req->is_tls,
 		.https_port = w->https_port,
 		.has_certificate = dispatch_has_certificate,
@@ -189,7 +190,8 @@ void dispatch_begin(struct worker *w, const struct dispatch_request *req,
 	start->client = &client;
 	start->take_log_entry = dispatch_begin_log(w, req, &client);
 	if (JACO_UNLIKELY(route->auth))
-		forward_auth_start(w, start);
+		forward_auth_start(w, start,
+				   admit_is_exempt(w->table, route, req->peer, &client_ip));
 	else
 		stream_send(stream_open(w, start));
 }

@@ -14,7 +14,7 @@ struct worker;
 
 struct dispatch_request {
 	const struct http1_head *head;
-	const struct jaco_netmatch_ip *ip;
+	const struct jaco_netmatch_ip *ip, *peer; /* as in struct client */
 	bool is_tls;
 	bool is_trusted; /* the peer is a trusted proxy */
 	bool is_h2;

@@ -66,6 +66,7 @@ static void h2_session_serve(struct client *c, struct h2_stream *hs)
 	struct worker *w = c->part.worker;
 	struct dispatch_request req = {.head = &w->head,
 				       .ip = &c->ip,
+				       .peer = &c->peer,
 				       .is_tls = true,
 				       .is_trusted = c->is_trusted,
 				       .is_h2 = true,

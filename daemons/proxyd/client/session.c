@@ -131,6 +131,7 @@ static void session_serve(struct client *c, size_t bytes)
 	struct http1_head *head = &w->head;
 	struct dispatch_request req = {.head = head,
 				       .ip = &c->ip,
+				       .peer = &c->peer,
 				       .is_tls = c->is_tls,
 				       .is_trusted = c->is_trusted,
 				       .fd = c->fd,
@@ -409,7 +410,7 @@ void session_begin(struct worker *w, bool is_tls, uint64_t backend, int take_fd,
 	c->fd = take_fd;
 	c->writable = true;
 	c->login.fn = session_on_login;
-	c->ip = jaco_netmatch_ip_of(&peer->sa);
+	c->ip = c->peer = jaco_netmatch_ip_of(&peer->sa);
 	c->is_trusted = jaco_netmatch_any(table->trusted, table->n_trusted, &c->ip);
 	c->may_proxy = c->is_trusted;
 	c->is_tls = is_tls;

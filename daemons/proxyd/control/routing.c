@@ -382,6 +382,7 @@ static int routing_add_route(struct builder *b, const struct wire_route *r, stru
 	struct route route = {
 		.domain = r->domain,
 		.path = r->path,
+		.deployment = r->deployment,
 		.port = (uint16_t)r->port,
 		.strip_path = r->strip_path,
 		.h2c = r->h2c,
@@ -476,6 +477,24 @@ static void routing_add_ports(struct builder *b, routing_id_fn *id)
 	}
 }
 
+static void routing_copy_networks(struct route_table *table, const struct tables *tables)
+{
+	struct route_subnet *subnets =
+		jaco_arena_alloc_n(&table->arena, tables->n_subnets + 1, sizeof(*subnets));
+
+	table->inside = jaco_arena_memdup(&table->arena, tables->inside,
+					  tables->n_inside * sizeof(*tables->inside));
+	table->n_inside = (uint32_t)tables->n_inside;
+	table->pools = table->inside + tables->first_pool;
+	table->n_pools = (uint32_t)(tables->n_inside - tables->first_pool);
+	for (size_t i = 0; i < tables->n_subnets; i++) {
+		subnets[i] = tables->subnets[i];
+		subnets[i].deployment = jaco_arena_strdup(&table->arena, subnets[i].deployment);
+	}
+	table->subnets = subnets;
+	table->n_subnets = (uint32_t)tables->n_subnets;
+}
+
 struct route_table *routing_build(const struct jaco_view *view, const struct tables *tables,
 				  const char *host, const struct jaco_netmatch *trusted,
 				  size_t n_trusted, uint64_t generation, routing_id_fn *id,
@@ -498,9 +517,7 @@ struct route_table *routing_build(const struct jaco_view *view, const struct tab
 	if (tables->default_http)
 		routing_add_default(&b, tables->default_http);
 	routing_add_ports(&b, id);
-	b.table->inside = jaco_arena_memdup(&b.table->arena, tables->inside,
-					    tables->n_inside * sizeof(*tables->inside));
-	b.table->n_inside = (uint32_t)tables->n_inside;
+	routing_copy_networks(b.table, tables);
 	route_table_trust(b.table, trusted, n_trusted);
 	route_table_seal(b.table);
 	jaco_arena_fini(&b.arena);

@@ -66,13 +66,21 @@ static void tables_add_inside(struct inside *inside, struct jaco_netmatch net)
 	out->inside[out->n_inside++] = net;
 }
 
-static void tables_add_inside_text(struct inside *inside, const char *text)
+/* @deployment owns the network; NULL: none does. */
+static void tables_add_inside_text(struct inside *inside, const char *text, const char *deployment)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
+	struct tables *out = inside->out;
 	struct jaco_netmatch net;
 
-	if (text && jaco_netmatch_parse(text, &net, &ignored) == 0)
-		tables_add_inside(inside, net);
+	if (!text || jaco_netmatch_parse(text, &net, &ignored) < 0)
+		return;
+	tables_add_inside(inside, net);
+	if (!deployment)
+		return;
+	out->subnets = jaco_arena_append(inside->arena, out->subnets, out->n_subnets,
+					 sizeof(*out->subnets));
+	out->subnets[out->n_subnets++] = (struct route_subnet){net, deployment};
 }
 
 /* Replicas cannot see loopback, link-local or container clients, because responses to them would
@@ -84,10 +92,11 @@ static void tables_read_inside(const struct jaco_view *view, const struct jaco_c
 	struct inside inside = {arena, out};
 	const struct jaco_view_entry *entry;
 
-	tables_add_inside_text(&inside, "127.0.0.0/8");
-	tables_add_inside_text(&inside, config->ipam_pool);
-	tables_add_inside_text(&inside, "::1");
-	tables_add_inside_text(&inside, "fe80::/10");
+	tables_add_inside_text(&inside, "127.0.0.0/8", NULL);
+	tables_add_inside_text(&inside, "::1", NULL);
+	tables_add_inside_text(&inside, "fe80::/10", NULL);
+	out->first_pool = out->n_inside;
+	tables_add_inside_text(&inside, config->ipam_pool, NULL);
 	if (meta)
 		tables_add_inside(&inside, jaco_ip6_net(meta->id, out->range));
 	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
@@ -95,8 +104,8 @@ static void tables_read_inside(const struct jaco_view *view, const struct jaco_c
 
 		if (strcmp(subnet->host, host) != 0)
 			continue;
-		tables_add_inside_text(&inside, subnet->cidr);
-		tables_add_inside_text(&inside, subnet->cidr6);
+		tables_add_inside_text(&inside, subnet->cidr, subnet->deployment);
+		tables_add_inside_text(&inside, subnet->cidr6, subnet->deployment);
 	}
 }
 
@@ -242,6 +251,10 @@ static void tables_digest(const struct jaco_view *view, struct tables *out)
 	for (size_t i = 0; i < out->n_inside; i++) {
 		jaco_netmatch_render(text, &out->inside[i]);
 		jaco_buf_printf(&buf, "%s\n", text);
+	}
+	for (size_t i = 0; i < out->n_subnets; i++) {
+		jaco_netmatch_render(text, &out->subnets[i].net);
+		jaco_buf_printf(&buf, "%s %s\n", text, out->subnets[i].deployment);
 	}
 	jaco_sha256(jaco_buf_str(&buf), buf.n, out->digest);
 }

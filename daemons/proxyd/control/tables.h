@@ -62,6 +62,9 @@ struct tables {
 	size_t n_gateways;
 	struct jaco_netmatch *inside; /* loopback, link-local and container networks */
 	size_t n_inside;
+	size_t first_pool;            /* in `inside`: the container networks begin here */
+	struct route_subnet *subnets; /* of this host */
+	size_t n_subnets;
 	struct jaco_cidr range;            /* the container address pool */
 	const char *dashboard;             /* its unix socket; set by the caller */
 	const struct page_store *pages;    /* set by the caller; NULL: none */

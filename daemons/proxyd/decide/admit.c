@@ -108,6 +108,51 @@ static bool admit_needs_https(const struct admit_request *req, const struct rout
 	       memcmp(req->head->path.p, challenge, sizeof(challenge) - 1) != 0;
 }
 
+/* Is @ip in one of @nets?  Whoever lists 10.0.0.0/8 means an office, not the containers of other
+ * deployments.  They match only a network within their pool, or one that means everybody. */
+static bool admit_is_listed(const struct route_table *table, const struct route *route,
+			    const struct jaco_netmatch *nets, size_t n,
+			    const struct jaco_netmatch_ip *ip)
+{
+	unsigned pool_bits = 0, everybody_bits = jaco_netmatch_ip_is_v4(ip) ? 128 - 32 : 0;
+
+	for (size_t i = 0; i < table->n_pools && !pool_bits; i++)
+		if (jaco_netmatch_contains(&table->pools[i], ip))
+			pool_bits = table->pools[i].bits;
+	for (size_t i = 0; i < table->n_subnets && pool_bits; i++)
+		if (jaco_netmatch_contains(&table->subnets[i].net, ip) &&
+		    jaco_str_eq(table->subnets[i].deployment, route->deployment))
+			pool_bits = 0;
+	for (size_t i = 0; i < n; i++)
+		if ((nets[i].bits >= pool_bits || nets[i].bits == everybody_bits) &&
+		    jaco_netmatch_contains(&nets[i], ip))
+			return true;
+	return false;
+}
+
+/* A container that is a trusted proxy only by such an accident could report any address. */
+static bool admit_is_believed(const struct route_table *table, const struct route *route,
+			      const struct jaco_netmatch_ip *peer,
+			      const struct jaco_netmatch_ip *ip)
+{
+	return memcmp(peer, ip, sizeof(*ip)) == 0 ||
+	       admit_is_listed(table, route, table->trusted, table->n_trusted, peer);
+}
+
+bool admit_is_exempt(const struct route_table *table, const struct route *route,
+		     const struct jaco_netmatch_ip *peer, const struct jaco_netmatch_ip *ip)
+{
+	return admit_is_listed(table, route, route->auth->exempt, route->auth->n_exempt, ip) &&
+	       admit_is_believed(table, route, peer, ip);
+}
+
+static bool admit_is_allowed(const struct admit_request *req, const struct route *route)
+{
+	return !route->n_allow ||
+	       (admit_is_listed(req->table, route, route->allow, route->n_allow, req->ip) &&
+		admit_is_believed(req->table, route, req->peer, req->ip));
+}
+
 static void admit_require_login(struct admit_verdict *v, const struct route *route)
 {
 	(void)jaco_str_format(v->fields, sizeof(v->fields),
@@ -205,7 +250,7 @@ void admit(const struct admit_request *req, struct admit_verdict *v)
 		admit_respond(v, 404, "Not Found", NULL);
 	else if (admit_needs_https(req, route, host))
 		admit_redirect_to_https(v, req, host);
-	else if (route->n_allow && !jaco_netmatch_any(route->allow, route->n_allow, req->ip))
+	else if (!admit_is_allowed(req, route))
 		admit_respond(v, 403, "Forbidden", NULL);
 	else if (route->rate.burst && !req->is_within_rate(req->rate_ctx, route))
 		admit_throttle(v, route->rate.one_us);

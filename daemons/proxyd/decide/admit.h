@@ -24,6 +24,7 @@ struct admit_request {
 	const struct route_table *table;
 	const struct http1_head *head;
 	const struct jaco_netmatch_ip *ip;
+	const struct jaco_netmatch_ip *peer; /* of the connection; a PROXY header changes @ip */
 	bool is_tls;
 	uint16_t https_port; /* for the redirect; 0: no HTTPS */
 	bool (*has_certificate)(const void *store, const char *host);
@@ -53,3 +54,8 @@ void admit(const struct admit_request *req, struct admit_verdict *verdict);
 /* Continue after ADMIT_LOGIN with the result of the password check. */
 void admit_login(const struct admit_request *req, enum admit_login login,
 		 struct admit_verdict *verdict);
+
+/* Does the client at @ip need no login on @route, which has `auth`?  @peer is the other end of the
+ * connection: the client itself, or the trusted proxy that reports @ip. */
+bool admit_is_exempt(const struct route_table *table, const struct route *route,
+		     const struct jaco_netmatch_ip *peer, const struct jaco_netmatch_ip *ip);

@@ -473,6 +473,7 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	if (path_get(table, host, hash, route->path, route->path_n))
 		return jaco_err_set(err, JACO_ROUTE_CONFLICT, "route %s%s exists twice", domain,
 				    route->path);
+	route->deployment = copy(table, spec->deployment);
 	route->service = copy(table, spec->service);
 	route->redirect_to = copy(table, spec->redirect_to);
 	route->hash_header = copy(table, spec->hash_header);

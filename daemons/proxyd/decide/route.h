@@ -121,6 +121,7 @@ struct route {
 	const char *domain;  /* lower case */
 	const char *path;    /* normalised, no trailing '/'; "" matches everything */
 	uint16_t path_n;
+	const char *deployment; /* NULL without a cluster */
 	const char *service; /* "deployment/service"; NULL for a pure redirect */
 	uint16_t port;
 	bool strip_path;
@@ -232,6 +233,12 @@ struct route_challenge {
 	const char *token, *answer;
 };
 
+/* A network of containers. */
+struct route_subnet {
+	struct jaco_netmatch net;
+	const char *deployment;
+};
+
 struct route_table {
 	uint64_t generation;
 	atomic_uint refs;
@@ -244,6 +251,9 @@ struct route_table {
 	uint32_t n_trusted;
 	const struct jaco_netmatch *inside; /* never get transparent connections */
 	uint32_t n_inside;
+	const struct jaco_netmatch *pools; /* the part of `inside` that containers use */
+	const struct route_subnet *subnets; /* of this node */
+	uint32_t n_pools, n_subnets;
 	struct route_challenge *challenges;
 	size_t n_challenges;
 	struct route_l4 *l4;       /* by id */

@@ -293,7 +293,7 @@ static void forward_auth_ask(struct stream *s, const struct stream_start *start)
 	forward_auth_swap_requests(s, a);
 }
 
-void forward_auth_start(struct worker *w, const struct stream_start *start)
+void forward_auth_start(struct worker *w, const struct stream_start *start, bool is_exempt)
 {
 	struct route_match match = *start->match;
 	const struct route *route = match.route;
@@ -316,8 +316,7 @@ void forward_auth_start(struct worker *w, const struct stream_start *start)
 	s = stream_open(w, &own);
 	s->up.drops_trailers = true; /* some servers read them as headers */
 	own.head = &head;
-	if (route_login(route) &&
-	    !jaco_netmatch_any(route->auth->exempt, route->auth->n_exempt, start->client_ip))
+	if (route_login(route) && !is_exempt)
 		forward_auth_ask(s, &own);
 	stream_send(s);
 }

@@ -9,5 +9,6 @@
 
 #include "daemons/proxyd/pass/stream.h"
 
-/* Open and send the stream of a request, for a route with `auth`. */
-void forward_auth_start(struct worker *worker, const struct stream_start *start);
+/* Open and send the stream of a request, for a route with `auth`.  The login service is not asked
+ * about a client that @is_exempt. */
+void forward_auth_start(struct worker *worker, const struct stream_start *start, bool is_exempt);

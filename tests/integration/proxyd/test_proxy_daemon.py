@@ -12,14 +12,14 @@ from ports import free_port
 
 
 class Node:
-    def __init__(self, tmp_path, store):
+    def __init__(self, tmp_path, store, trusted="127.0.9.9/32"):
         self.root = tmp_path / "n1"
         self.port, self.tls_port = free_port(), free_port()
         self.store = store
         self.raftd = FakeRaftd(str(self.root / "run"), "n1", store, roles=("proxyd",))
         self.daemon = Daemon("proxyd", self.root, "node_name: n1\ningress:\n  http_addr: 127.0.0.1:%d\n"
-                             "  https_addr: 127.0.0.1:%d\n  trusted_proxies: [127.0.9.9/32]\n" %
-                             (self.port, self.tls_port))
+                             "  https_addr: 127.0.0.1:%d\n  trusted_proxies: [%s]\n" %
+                             (self.port, self.tls_port, trusted))
         store.put("/node/n1", {"host": "n1", "raft_id": 1, "intent": "active"})
         self.daemon.start()
 

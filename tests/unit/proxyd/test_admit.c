@@ -25,6 +25,7 @@ static void ask(const struct route *route, const char *target, const char *certi
 	struct admit_request ask = {.table = table,
 				    .head = &head,
 				    .ip = &ip,
+				    .peer = &ip,
 				    .https_port = 443,
 				    .has_certificate = has,
 				    .store = certificate,
