@@ -16,6 +16,7 @@ fuzz_deps = {
     'engine_json': [dep_runtimed],
     'http1': [dep_proxyd_pure],
     'paths': [dep_proxyd_pure],
+    'readings': [dep_proxyd_pure],
     'http2': [dep_proxyd],
     'join_token': [dep_raftd],
     'legacy': [dep_status],

@@ -8,6 +8,7 @@
 
 #include "daemons/proxyd/decide/cors.h"
 #include "daemons/proxyd/decide/page.h"
+#include "daemons/proxyd/decide/protection.h"
 #include "libjaco/base/str.h"
 
 static const char maintenance_page[] =
@@ -168,6 +169,43 @@ static void admit_throttle(struct admit_verdict *v, uint32_t us)
 	admit_respond(v, 429, "Too Many Requests", NULL);
 }
 
+/* Will a request that passes @route have met the requirements of @other too, except its rate? */
+static bool admit_satisfies(const struct admit_request *req, const struct route *route,
+			    const struct route *other)
+{
+	const struct http1_head *head = req->head;
+	bool fits = !other->max_body || head->framing == HTTP1_NO_BODY ||
+		    (head->framing == HTTP1_LENGTH && head->length <= other->max_body) ||
+		    (route->max_body && route->max_body <= other->max_body);
+
+	return fits && (route->maintenance || !other->maintenance) &&
+	       admit_is_allowed(req, other) && protection_covers_login(route, other);
+}
+
+/* The replica may read the path as one of another route.  Returns false after responding. */
+static bool admit_check_readings(const struct admit_request *req, struct admit_verdict *v)
+{
+	const struct route *route = v->match.route;
+	struct readings found;
+	bool is_ok = route_find_readings(req->table, &v->match, req->head->path, &found);
+
+	for (size_t i = 0; is_ok && i < found.n; i++) {
+		const struct route *other = req->table->routes[found.routes[i]];
+
+		if (other == route)
+			continue;
+		is_ok = admit_satisfies(req, route, other);
+		if (is_ok && other->rate.burst && !req->is_within_rate(req->rate_ctx, other)) {
+			admit_throttle(v, other->rate.one_us);
+			return false;
+		}
+	}
+	if (!is_ok)
+		admit_respond(v, 400, "Bad Request",
+			      "400 Bad Request: the path could also mean a protected route\n");
+	return is_ok;
+}
+
 /* Skips authentication: browsers never send credentials with a preflight. */
 static void admit_answer_preflight(struct admit_verdict *v, const struct http1_head *head)
 {
@@ -254,6 +292,8 @@ void admit(const struct admit_request *req, struct admit_verdict *v)
 		admit_respond(v, 403, "Forbidden", NULL);
 	else if (route->rate.burst && !req->is_within_rate(req->rate_ctx, route))
 		admit_throttle(v, route->rate.one_us);
+	else if (v->match.mixed && !route->redirect_to && !admit_check_readings(req, v))
+		v->step = ADMIT_ANSWER;
 	else if (cors_origin(route, head) && cors_is_preflight(head))
 		admit_answer_preflight(v, head);
 	else if (route->n_users)

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "daemons/proxyd/decide/protection.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
@@ -25,6 +26,8 @@ struct route_host {
 	const struct route *root;  /* path "" */
 	const struct route *secure; /* for route_find_secure() */
 	const struct pages *pages; /* of the first route that has any */
+	const struct route *first;
+	bool is_mixed; /* its routes differ in protection */
 };
 
 bool route_headers_have(const struct route_header *list, size_t n, const char *name, size_t name_n)
@@ -65,6 +68,7 @@ void route_table_unref(struct route_table *take_table)
 	slots_fini(&take_table->by_endpoint);
 	slots_fini(&take_table->by_host);
 	slots_fini(&take_table->by_path);
+	slots_fini(&take_table->readings);
 	jaco_free(take_table->endpoints);
 	jaco_free(take_table->hosts);
 	jaco_free(take_table->routes);
@@ -527,6 +531,10 @@ int route_table_add(struct route_table *table, const struct route *spec, struct 
 	route->server_name = route_server_name(table, route);
 	if (spec->auth)
 		route->auth = route_copy_auth(table, route);
+	if (!host->first)
+		host->first = route;
+	else if (!protection_is_equal(host->first, route))
+		host->is_mixed = true;
 	table->routes[table->n_routes] = route;
 	slots_add(&table->by_path, hash, table->n_routes++);
 	return 0;
@@ -572,6 +580,14 @@ void route_table_seal(struct route_table *table)
 {
 	if (table->n_l4)
 		qsort(table->l4, table->n_l4, sizeof(*table->l4), by_id);
+	for (uint32_t i = 0; i < table->n_routes; i++) {
+		const struct route *r = table->routes[i];
+		const struct route_host *host = host_get(table, r->domain, strlen(r->domain));
+
+		if (host->is_mixed)
+			readings_add(&table->readings, host->hash,
+				     (struct http1_span){r->path, r->path_n}, i);
+	}
 }
 
 /* --- searching --- */
@@ -667,12 +683,29 @@ void route_find(const struct route_table *table, struct http1_span host, struct 
 		normal.p = scratch;
 	}
 	out->route = path_find(table, h, normal.p, normal.n);
+	out->mixed = h->is_mixed ? h : NULL;
+	out->normal = normal;
 	if (!out->route || !out->route->strip_path || out->route->path_n == 0)
 		return;
 	out->rest = (struct http1_span){normal.p + out->route->path_n,
 					normal.n - out->route->path_n};
 	if (out->rest.n == 0)
 		out->rest = (struct http1_span){"/", 1};
+}
+
+bool route_find_readings(const struct route_table *table, const struct route_match *match,
+			 struct http1_span path, struct readings *out)
+{
+	const struct route *route = match->route;
+	bool is_literal;
+
+	if (route_login(route) || (route->strip_path && route->path_n > 0))
+		path = match->normal; /* the replica gets this one */
+	/* Only hex digits can differ in case, or ".." leaves the route anyway. */
+	is_literal =
+		path.n >= route->path_n && strncasecmp(path.p, route->path, route->path_n) == 0;
+	return readings_find(&table->readings, match->mixed->hash, path,
+			     is_literal ? route->path_n : 0, out);
 }
 
 const struct route *route_find_same(const struct route_table *table, const struct route *route)

@@ -16,6 +16,7 @@
 #include "daemons/proxyd/decide/balance.h"
 #include "daemons/proxyd/decide/bucket.h"
 #include "daemons/proxyd/decide/http1.h"
+#include "daemons/proxyd/decide/readings.h"
 #include "daemons/proxyd/decide/slots.h"
 #include "libjaco/model/ingress.h"
 #include "libjaco/model/netmatch.h"
@@ -262,7 +263,7 @@ struct route_table {
 	size_t cap_routes, cap_endpoints, cap_l4, cap_challenges;
 	struct route_host *hosts;
 	size_t n_hosts, cap_hosts;
-	struct slots by_endpoint, by_host, by_path;
+	struct slots by_endpoint, by_host, by_path, readings;
 };
 
 /* The caller owns the one reference. */
@@ -311,11 +312,17 @@ struct route_match {
 	bool is_host_known;
 	const struct pages *pages; /* the host's, used if no path matches; or NULL */
 	struct http1_span rest;    /* path for the replica, after strip_path */
+	const struct route_host *mixed; /* its host, if the routes there differ in protection */
+	struct http1_span normal;       /* with `mixed`: the normalised path */
 };
 
 /* @scratch has room for the path plus one byte; @out->rest may point into it. */
 void route_find(const struct route_table *table, struct http1_span host, struct http1_span path,
 		char *scratch, struct route_match *out);
+
+/* readings_find() for the @path of a @match with a route and `mixed`; @out has route indexes. */
+bool route_find_readings(const struct route_table *table, const struct route_match *match,
+			 struct http1_span path, struct readings *out);
 
 /* Find the route with the domain and path of @route, which may be from another table; or NULL. */
 const struct route *route_find_same(const struct route_table *table, const struct route *route);

@@ -2,9 +2,10 @@
  *
  * lookups - the golden suite of routing.  Lines of the input:
  *
- *     route NAME DOMAIN PATH [strip]      add a route
- *     ? HOST PATH                         print which one is found and the path that goes on
- *     normal PATH                         print the normalised path */
+ *     route NAME DOMAIN PATH [strip|closed]   add a route; closed: with a password
+ *     ? HOST PATH                             print which one is found and the path that goes on,
+ *                                             then the routes of other readings
+ *     normal PATH                             print the normalised path */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 
 static struct route_table *table;
 static bool is_sealed;
+static const struct route_user user = {"ada", "x"};
 
 static void add(char *rest)
 {
@@ -30,9 +32,24 @@ static void add(char *rest)
 	route.service = words[0];
 	route.domain = words[1];
 	route.path = words[2];
-	route.strip_path = n == 4;
+	route.strip_path = jaco_str_eq(words[3], "strip");
+	route.users = &user;
+	route.n_users = jaco_str_eq(words[3], "closed");
 	if (route_table_add(table, &route, &err) < 0)
 		printf("%s: %s\n", jaco_code_name(err.code), err.text);
+}
+
+static void print_readings(const struct route_match *match, struct http1_span path)
+{
+	struct readings found;
+
+	if (!route_find_readings(table, match, path, &found)) {
+		puts("    too many readings");
+		return;
+	}
+	for (size_t i = 0; i < found.n; i++)
+		if (found.routes[i] != match->route->index)
+			printf("    or %s\n", table->routes[found.routes[i]]->service);
 }
 
 static void find(char *rest)
@@ -53,6 +70,8 @@ static void find(char *rest)
 		       match.rest.p);
 	else
 		printf("%s -> %s\n", rest, match.is_host_known ? "no such path" : "no such host");
+	if (match.route && match.mixed)
+		print_readings(&match, path);
 }
 
 int main(int argc, char **argv)
