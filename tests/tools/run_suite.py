@@ -1,158 +1,177 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs pytest for contrib/check and counts the outcomes.  The last line is "N passed, N failed, N skipped".
-
-    run_suite.py [--once] TEMP [PYTEST-OPTION...] -- TEST...
-
-A failure stands, with one exception: every failed test ran into a timeout while the machine was measurably paused, and
-none is seeded or has a sanitizer report.  Their files then run again, in TEMP-again.  A test that passes there is
-listed, and counts neither as passed nor as failed.  --once disables this.
-
-pytest also loads this file as a plugin, which describes the failures."""
-import json
+"""Selects the jobs of contrib/check, runs them and reports.  contrib/check describes the arguments."""
+import argparse
 import os
-import pathlib
+import queue
 import re
+import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
+import traceback
 
-import pytest
+import suite_jobs
+from suite_jobs import Job, Kind
+from suite_machine import CpuClock
+from suite_queue import Queue
+from suite_worker import Result, Worker, say
 
-SUITE_S = 3900
-TICK_S = 0.1
-PAUSE_S = 2  # a shorter pause explains no timeout
-REASON_CHARS = 600
-# Docker runs its own program about four times for each container, and each run collects garbage while it starts.
-# Collecting less often saves a tenth of the CPU time of a test with containers.
-GOGC = "400"
-SEEDED = re.compile(r"\bJACO_\w*SEED\b")
-SANITIZER = re.compile(r"Sanitizer|runtime error:")
-DEADLINE = re.compile(r"\s*assert [^,]*(time\.(monotonic|time)\(\) <|\.wait_for\()")
-WAIT_HELPERS = ("wait", "wait_for")
-
-# --- the plugin ---
+HEARTBEAT_S = 60
+OUTPUT_LINES = 60
+LISTED_LINES = 40
+NOISE = re.compile(r".* OK +[0-9.]+s|\[\d+/\d+\] ")  # meson's passed tests and ninja's progress
+CHANGED_FILES = """base=$(git merge-base HEAD main) &&
+{ git diff --name-only "$base"; git ls-files --others --exclude-standard; } | tests/tools/changed-tests"""
 
 
-def is_timeout(excinfo):
-    """Did a wait give up?  An assertion of the condition that it was waiting for is not a timeout."""
-    if excinfo.errisinstance((TimeoutError, subprocess.TimeoutExpired)):
-        return True
-    if not excinfo.errisinstance(AssertionError):
-        return False
-    last = excinfo.traceback[-1]
-    statement = str(last.statement)
-    return bool(DEADLINE.match(statement)) or (last.name in WAIT_HELPERS and statement.lstrip().startswith("raise "))
+class CannotRun(Exception):
+    pass
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item, call):
-    report = (yield).get_result()
-    if not report.failed or not call.excinfo:
-        return
-    # A fixture that failed raises the same exception for each test that uses it.
-    now = time.monotonic()
-    began, ended = vars(call.excinfo.value).setdefault("failed_during", (now - call.duration, now))
-    text = "\n".join([report.longreprtext, *(content for _, content in report.sections)])
-    place = next((entry for entry in reversed(call.excinfo.traceback) if entry.path == item.path), None)
-    report.facts = {"path": str(item.path), "began": began, "ended": ended, "is_timeout": is_timeout(call.excinfo),
-                    "is_seeded": bool(SEEDED.search(item.path.read_text())),
-                    "has_sanitizer_report": bool(SANITIZER.search(text)),
-                    "reason": ("line %d: " % (place.lineno + 1) if place else "") +
-                    " ".join(call.excinfo.exconly().split())[:REASON_CHARS]}
+def select(options: argparse.Namespace, jobs: dict[str, Job]) -> list[Job]:
+    subjects = options.subjects
+    if options.fast:
+        subjects += ["source", "unit", "golden", "sim", "lint", "fuzz-replay"]
+    if options.changed:
+        changed = subprocess.run(CHANGED_FILES, shell=True, stdout=subprocess.PIPE, text=True)
+        if changed.returncode != 0:
+            raise CannotRun("cannot compare this tree with the branch main")
+        subjects += ["source", "unit", "golden", *changed.stdout.split()]
+    if not subjects:
+        return suite_jobs.select_run("long" if options.long else "short", jobs)
+    if options.long:
+        raise CannotRun("--long selects its own jobs, and cannot be combined with others")
+    chosen = []
+    for subject in subjects:
+        found = [job for job in jobs.values() if (job.subject + "/").startswith(os.path.relpath(subject) + "/")]
+        if not found:
+            raise CannotRun("%s is not a test file, a directory with tests or a job of tests/durations" % subject)
+        chosen += found
+    return suite_jobs.add_needs(list(dict.fromkeys(chosen)), jobs)
 
 
-def pytest_addoption(parser):
-    parser.addoption("--outcomes", help="write the outcomes to this file, as JSON")
+def clock_time(seconds: float) -> str:
+    return "%d:%02d" % divmod(round(seconds), 60)
 
 
-def pytest_terminal_summary(terminalreporter, config):
-    if hasattr(config, "workerinput"):
-        return
-    stats = terminalreporter.stats
-    failures = [{"test": report.nodeid, **getattr(report, "facts", {})}
-                for report in stats.get("failed", []) + stats.get("error", [])]
-    pathlib.Path(config.getoption("outcomes")).write_text(json.dumps({
-        "passed": [report.nodeid for report in stats.get("passed", [])], "skipped": len(stats.get("skipped", [])),
-        "failures": failures}))
+class Run:
+    def __init__(self, jobs: list[Job], worker: Worker) -> None:
+        self.worker, self.total, self.began = worker, len(jobs), time.monotonic()
+        self.queue = Queue(jobs, len(os.sched_getaffinity(0)))
+        self.results: dict[Job, Result] = {}
+        self.ended: queue.SimpleQueue[tuple[Job, Result]] = queue.SimpleQueue()
 
-# --- the runner ---
+    def work(self, job: Job, number: int) -> None:
+        try:
+            result = self.worker.run(job, number)
+        except Exception as error:  # or the run would wait for this job forever
+            traceback.print_exc()
+            result = Result(failed=1, listed=["failed: %s: %r" % (job.name, error)])
+        self.ended.put((job, result))
 
-
-def watch_pauses(pauses):
-    """Append (begin, end) for each time that this thread could not run.  Load does not delay a real-time thread."""
-    try:
-        os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
-    except PermissionError:
-        pass  # it sleeps nearly always, so the default scheduler prefers it too
-    before = time.monotonic()
-    while True:
-        time.sleep(TICK_S)
+    def show_progress(self, text: str) -> None:
         now = time.monotonic()
-        if now - before >= PAUSE_S + TICK_S:
-            pauses.append((before, now))
-        before = now
+        say("[%s, %s left, %d/%d] %s" % (clock_time(now - self.began), clock_time(self.queue.seconds_left(now)),
+                                         len(self.results), self.total, text))
+
+    def finish(self, job: Job, result: Result) -> None:
+        self.results[job] = result
+        dropped = self.queue.finish(job, result.failed > 0)
+        log = self.worker.log_of(job)
+        if result.failed and log.exists() and not self.worker.is_interrupted.is_set():
+            lines = [line for line in log.read_text(errors="replace").splitlines() if not NOISE.match(line)]
+            say("\n".join(["--- the end of %s" % log, *lines[-OUTPUT_LINES:], "---"]))
+        if dropped:
+            result.listed.append("not run: %d jobs that need %s" % (len(dropped), job.name))
+        cpu = "" if result.cpu_s is None else ", %.0f s of CPU" % result.cpu_s
+        self.show_progress("%s %s (%.0f s%s)" % ("FAILED" if result.failed else "ok", job.name, result.wall_s, cpu))
+
+    def run_jobs(self) -> None:
+        self.show_progress("the output of each job is in %s" % self.worker.logs)
+        while True:
+            while not self.worker.is_interrupted.is_set() and (job := self.queue.start_next(time.monotonic())):
+                threading.Thread(target=self.work, args=(job, self.total - len(self.queue.waiting))).start()
+            if not self.queue.running:
+                return
+            try:
+                self.finish(*self.ended.get(timeout=HEARTBEAT_S))
+            except queue.Empty:
+                self.show_progress("running: " + ", ".join(os.path.basename(job.name) for job in self.queue.running))
+
+    def record(self) -> None:
+        """Only complete runs of a file count.  What a build or a download costs depends on the caches."""
+        suite_jobs.record({job: (result.wall_s, result.cpu_s) for job, result in self.results.items()
+                           if job.kind != Kind.PREPARE and result.cpu_s is not None
+                           and not (result.listed or result.skipped)})
+
+    def repeat_command(self, jobs: list[Job]) -> str:
+        settings = {name: seed for job in jobs for name, seed in self.worker.seed_of(job).items()}
+        if self.worker.logs.parent.name != "build-check":
+            settings["BUILD_DIR"] = str(self.worker.logs.parent)
+        return " ".join(["sudo"] * (os.geteuid() == 0) + ["%s=%s" % pair for pair in settings.items()]
+                        + ["contrib/check", *dict.fromkeys(job.subject for job in jobs)])
+
+    def report(self, may_skip: bool) -> bool:
+        """Has the run succeeded?"""
+        results = self.results.values()
+        passed, failed, skipped, optional = (sum(getattr(result, count) for result in results)
+                                             for count in ("passed", "failed", "skipped", "optional"))
+        cpu = ", and %.0f s of CPU" % sum(result.cpu_s or 0 for result in results) if self.worker.counts_cpu else ""
+        say("%d jobs took %s%s" % (len(results), clock_time(time.monotonic() - self.began), cpu))
+        if self.worker.temp.exists():
+            say("the files of the failed tests are kept in %s" % self.worker.temp)
+        if optional:
+            say("%d tests were skipped: install micromamba to test MySQL, MongoDB, Valkey and Gitea" % optional)
+        for line in [line for result in results for line in result.listed][:LISTED_LINES]:
+            say(line)
+        bad = [job for job, result in self.results.items()
+               if result.failed or (result.skipped > result.optional and not may_skip)]
+        if skipped > optional and not may_skip:
+            say("a test that must run here was skipped")
+        if self.worker.is_interrupted.is_set():
+            say("interrupted: %d jobs did not start" % len(self.queue.waiting))
+        elif bad:
+            say("to repeat: " + self.repeat_command(bad))
+        say("%d passed, %d failed, %d skipped" % (passed, failed, skipped))
+        has_tests = any(job.kind != Kind.PREPARE for job in self.results)
+        return not bad and (passed > 0 or not has_tests) and not self.worker.is_interrupted.is_set()
 
 
-def paused_s(failure, pauses):
-    return sum(max(0, min(end, failure["ended"]) - max(begin, failure["began"])) for begin, end in pauses)
-
-
-def may_rerun(failure, pauses):
-    return (failure.get("is_timeout", False) and not failure["is_seeded"] and not failure["has_sanitizer_report"] and
-            paused_s(failure, pauses) >= PAUSE_S)
-
-
-def run_pytest(temp, arguments):
-    """Its outcomes.  If pytest itself fails, that is a failure too."""
-    path = os.pathsep.join(filter(None, [os.path.dirname(os.path.abspath(__file__)), os.environ.get("PYTHONPATH")]))
-    with tempfile.NamedTemporaryFile("r") as file:
-        status = subprocess.run(
-            ["timeout", str(SUITE_S), sys.executable, "-m", "pytest", "-p", "run_suite", "-p", "slowest_first",
-             "-p", "no:cacheprovider", "--outcomes=" + file.name, "--basetemp=" + temp, "-q", "-rfEs", "--durations=20",
-             "--durations-min=10", *arguments], env=dict(os.environ, PYTHONPATH=path, GOGC=GOGC),
-            check=False).returncode
-        written = file.read()
-    outcomes = json.loads(written) if written else {"passed": [], "skipped": 0, "failures": []}
-    if not written or status != (1 if outcomes["failures"] else 0):
-        print("pytest ended with status %d" % status)
-        outcomes["failures"].append({"test": "pytest"})
-    return outcomes
-
-
-def rerun(temp, options, failures, pauses):
-    """The number of failures that remain."""
-    tests = {failure["test"] for failure in failures}
-    print("running the failed files again; the first run's files stay in %s" % temp, flush=True)
-    # whole files: a test may need what an earlier one has made
-    again = run_pytest(temp + "-again", options + sorted({failure["path"] for failure in failures}))
-    for failure in failures:
-        print("rerun: %s timed out while the machine was paused for %.0f s"
-              % (failure["test"], paused_s(failure, pauses)))
-    return len((tests - set(again["passed"])) | {failure["test"] for failure in again["failures"]})
-
-
-def main(argv):
-    is_once = argv[:1] == ["--once"]
-    if "--" not in argv[is_once + 1:]:
-        sys.exit(__doc__)
-    split = argv.index("--")
-    temp, options, tests = argv[is_once], argv[is_once + 1:split], argv[split + 1:]
-    pauses = []
-    threading.Thread(target=watch_pauses, args=(pauses,), daemon=True).start()
-    first = run_pytest(temp, options + tests)
-    failures = first["failures"]
-    failed = len(failures)
-    if failures and not is_once and all(may_rerun(failure, pauses) for failure in failures):
-        failed = rerun(temp, options, failures, pauses)
-    for failure in failures if failed else []:
-        print("failed: %s: %s" % (failure["test"], failure.get("reason", "see above")))
-    passed = set(first["passed"]) - {failure["test"] for failure in failures}  # a teardown may fail after a pass
-    print("%d passed, %d failed, %d skipped" % (len(passed), failed, first["skipped"]))
-    return 1 if failed else 0
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="contrib/check", allow_abbrev=False)
+    for flag in "--long", "--fast", "--changed", "--once":
+        parser.add_argument(flag, action="store_true")
+    parser.add_argument("subjects", nargs="*", metavar="JOB")
+    options = parser.parse_intermixed_args()
+    build = os.path.normpath(os.environ.get("BUILD_DIR") or ("build" if options.changed else "build-check"))
+    is_recording = os.environ.get("JACO_RECORD_DURATIONS") == "1"
+    try:
+        jobs = select(options, suite_jobs.list_jobs(build))
+        if os.geteuid() != 0 and any(job.kind == Kind.PYTEST for job in jobs):
+            raise CannotRun("these tests need root. Use sudo, or run contrib/check --fast")
+        if is_recording:
+            CpuClock().stop()
+    except (CannotRun, OSError) as error:
+        say("%s\n0 passed, 1 failed, 0 skipped" % error)
+        return 1
+    worker = Worker(build, options.once, is_recording)
+    for signo in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+        if signo != signal.SIGHUP or signal.getsignal(signo) != signal.SIG_IGN:  # nohup
+            signal.signal(signo, lambda *_: worker.is_interrupted.set())
+    run = Run(jobs, worker)
+    try:
+        run.run_jobs()
+    except BaseException:
+        worker.is_interrupted.set()
+        raise
+    finally:
+        worker.close()
+    if is_recording:
+        run.record()
+    return 0 if run.report(may_skip=options.fast) else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    sys.exit(main())

@@ -1,20 +1,40 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tools of contrib/check: which failures stand, how they are counted, and which tests a change selects.
+"""contrib/check in a miniature project: which jobs run and when, which failures stand, and how they are counted.
 SIGSTOP plays the pause of the machine."""
+import os
 import pathlib
+import re
+import shutil
+import signal
 import subprocess
 import sys
 
 import pytest
 
-TOOLS = pathlib.Path(__file__).resolve().parents[2] / "tools"
+from waiting import wait_for
+
+TOP = pathlib.Path(__file__).resolve().parents[3]
+TOOLS = TOP / "tests/tools"
+sys.path.append(str(TOOLS))
+from suite_jobs import Job, Kind, Row  # noqa: E402
+from suite_queue import MAX_JOBS, Queue  # noqa: E402
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, as contrib/check does")
+
+IT = "tests/integration/test_it.py"
+MESON = """project('small')
+foreach suite : ['source', 'unit', 'golden', 'sim', 'fuzz-replay']
+    test('the ' + suite, find_program('sh'), args: ['-c', '! test -e ../break-' + suite], suite: suite)
+endforeach
+run_target('fuzz-targets', command: 'true')
+"""
 # `once(fail)` fails in the first run only, so any rerun would hide the failure.
 PRELUDE = """
 import os, pathlib, signal, time
 import pytest
 
 def pause():
-    runner = int(pathlib.Path("runner").read_text())
+    runner = int(pathlib.Path("lock").read_text().split()[-1].rstrip(")"))
     os.kill(runner, signal.SIGSTOP)
     time.sleep(3)
     os.kill(runner, signal.SIGCONT)
@@ -40,27 +60,69 @@ def once(*steps):
 PAUSED = "def test_a(tmp_path):\n    (tmp_path / 'log').touch()\n    once(pause, time_out)\n"
 
 
-def run(directory, source, *options, once=()):
-    """The exit status and the lines of output."""
-    (directory / "test_it.py").write_text(PRELUDE + source)
-    done = subprocess.run(["sh", "-c", 'echo $$ >runner; exec "$@"', "sh", sys.executable, TOOLS / "run_suite.py",
-                           *once, directory / "temp", *options, "--", "test_it.py"],
-                          cwd=directory, capture_output=True, text=True, timeout=300, check=False)
-    return done.returncode, done.stdout.splitlines()
+class Project:
+    """The real contrib/check, .ci/run and runner, with a lock of their own."""
+
+    def __init__(self, top):
+        self.top = top
+        for name in "contrib/check", ".ci/run", "tests/tools/run_suite.py":
+            self.write(name, (TOP / name).read_text())
+        for module in TOOLS.glob("suite_*.py"):
+            shutil.copy(module, top / "tests/tools")
+        self.write("meson.build", MESON)
+        self.write("meson_options.txt", "option('faults', type: 'boolean')\noption('fuzz', type: 'boolean')\n")
+        self.write("contrib/packages", "")
+        self.write("contrib/lint", "#!/bin/sh\necho 3 passed, 0 failed\n")
+        self.write("tests/tools/with-engines", '#!/bin/sh\nshift\nENGINE=new exec "$@"\n')
+        self.write("tests/durations", "")
+        self.env = {"PATH": os.environ["PATH"], "JACO_CHECK_LOCK": str(top / "lock")}
+        self.kept = []
+
+    def write(self, name, text):
+        (self.top / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.top / name).write_text(text)
+        (self.top / name).chmod(0o755)
+
+    def start(self, command):
+        return subprocess.Popen("exec env " + command, shell=True, cwd=self.top, env=self.env, stdout=subprocess.PIPE,
+                                text=True)
+
+    def finish(self, process):
+        """The exit status and the lines of output."""
+        output = process.communicate(timeout=300)[0]
+        self.kept += map(pathlib.Path, re.findall(r"^the files .* are kept in (/tmp/jc\w+)$", output, re.M))
+        return process.returncode, output.splitlines()
+
+    def run(self, command):
+        return self.finish(self.start(command))
+
+    def check(self, source, options=""):
+        self.write(IT, PRELUDE + source)
+        return self.run("contrib/check %s %s" % (options, IT))
 
 
-def test_timeout_during_a_pause_is_rerun_and_listed_but_not_counted_as_passed(tmp_path):
-    status, lines = run(tmp_path, PAUSED + "def test_b(): pass\n", "-n", "1")
+@pytest.fixture
+def project(tmp_path):
+    made = Project(tmp_path)
+    yield made
+    for directory in made.kept:
+        shutil.rmtree(directory)
+
+# --- failures ---
+
+
+def test_timeout_during_a_pause_is_rerun_and_listed_but_not_counted_as_passed(project):
+    status, lines = project.check(PAUSED + "def test_b(): pass\n")
     assert (status, lines[-1]) == (0, "1 passed, 0 failed, 0 skipped"), lines
-    assert lines[-2].startswith("rerun: test_it.py::test_a timed out while the machine was paused for ")
-    assert "E           AssertionError: it did not happen" in lines
-    assert list((tmp_path / "temp").rglob("log")) and list((tmp_path / "temp-again").rglob("log"))
+    assert lines[-2].startswith("rerun: %s::test_a timed out while the machine was paused for " % IT)
+    assert "AssertionError: it did not happen" in (project.top / "build-check/logs/integration-test_it.log").read_text()
+    assert len(list(project.kept[0].glob("*/test_a0/log"))) == 2
 
 
-def test_fixture_that_times_out_during_a_pause_is_rerun_with_all_its_tests(tmp_path):
-    status, lines = run(tmp_path, "@pytest.fixture(scope='module')\ndef host(): once(pause, time_out)\n"
-                                  "def test_a(host): pass\ndef test_b(host): pass\n")
-    assert (status, lines[-1]) == (0, "0 passed, 0 failed, 0 skipped"), lines
+def test_fixture_that_times_out_during_a_pause_is_rerun_with_all_its_tests(project):
+    status, lines = project.check("@pytest.fixture(scope='module')\ndef host(): once(pause, time_out)\n"
+                                  "def test_a(host): pass\ndef test_b(host): pass\ndef test_c(): pass\n")
+    assert (status, lines[-1]) == (0, "1 passed, 0 failed, 0 skipped"), lines
 
 
 @pytest.mark.parametrize("source, failed", [
@@ -74,37 +136,119 @@ def test_fixture_that_times_out_during_a_pause_is_rerun_with_all_its_tests(tmp_p
     pytest.param("def test_a(): once(lambda: os._exit(0))\n", 1, id="pytest dies"),
     pytest.param("def test_a(:\n", 2, id="not collected"),
 ])
-def test_any_other_failure_fails_the_run(tmp_path, source, failed):
-    status, lines = run(tmp_path, source)
+def test_any_other_failure_fails_the_run(project, source, failed):
+    status, lines = project.check(source)
     assert status == 1 and lines[-1].endswith(" passed, %d failed, 0 skipped" % failed), lines
 
 
-def test_once_disables_the_rerun(tmp_path):
-    status, lines = run(tmp_path, PAUSED, once=["--once"])
+def test_once_disables_the_rerun(project):
+    status, lines = project.check(PAUSED, "--once")
     assert (status, lines[-1]) == (1, "0 passed, 1 failed, 0 skipped"), lines
 
 
-def test_expected_failure_is_neither_failed_nor_skipped(tmp_path):
-    status, lines = run(tmp_path, "@pytest.mark.xfail\ndef test_a(): lose_write()\ndef test_b(): pytest.xfail()\n"
-                                  "def test_c(): pytest.skip()\ndef test_d(): pass\n")
-    assert (status, lines[-1]) == (0, "1 passed, 0 failed, 1 skipped"), lines
+@pytest.mark.parametrize("reason, expected", [("micromamba is missing", 0), ("needs something", 1)])
+def test_only_micromamba_excuses_a_skip_and_expected_failures_are_not_counted(project, reason, expected):
+    status, lines = project.check("@pytest.mark.xfail\ndef test_a(): lose_write()\ndef test_b(): pytest.xfail()\n"
+                                  "def test_c(): pytest.skip(%r)\ndef test_d(): pass\n" % reason)
+    assert (status, lines[-1]) == (expected, "1 passed, 0 failed, 1 skipped"), lines
 
 
-def test_slowest_files_start_first_and_a_run_records_the_durations(tmp_path, monkeypatch):
-    (tmp_path / "tests").mkdir()
-    table = tmp_path / "tests/durations"
-    table.write_text("  1 test_fast.py\n900 test_slow.py\n 50 test_failing.py\n  7 test_gone.py\n  8 other\n")
-    (tmp_path / "other").touch()
-    for name, end in (("fast", "time.sleep(1)"), ("slow", ""), ("new", ""), ("failing", "assert 0")):
-        (tmp_path / ("test_%s.py" % name)).write_text(
-            "import time\ndef test_a():\n    print('%s', file=open('order', 'a'))\n    %s\n" % (name, end))
-    monkeypatch.setenv("JACO_RECORD_DURATIONS", "1")
-    subprocess.run([TOOLS / "run_suite.py", tmp_path / "temp", "-n", "1", "--dist", "loadfile", "--", "."],
-                   cwd=tmp_path, timeout=300, check=False)
-    assert (tmp_path / "order").read_text().split() == ["slow", "new", "failing", "fast"]
-    seconds = {row: int(number) for number, row in map(str.split, table.read_text().splitlines())}
-    assert seconds.pop("test_fast.py") >= 1 and seconds.pop("test_slow.py") < 900 and seconds.pop("test_new.py") >= 0
-    assert seconds == {"test_failing.py": 50, "other": 8}
+def test_failures_end_with_one_command_that_repeats_them_with_their_seed(project):
+    project.write("break-unit", "")
+    status, lines = project.check("def test_a(): assert not os.environ['JACO_%s']\n" % "IT_SEED", "unit golden")
+    assert (status, lines[-1]) == (1, "1 passed, 2 failed, 0 skipped") and "failed: unit: the unit" in lines, lines
+    status, again = project.run(lines[-2].removeprefix("to repeat: sudo "))
+    assert (status, again[-1]) == (1, "0 passed, 2 failed, 0 skipped"), again
+    assert {line for line in again if line.startswith("failed: ")} <= set(lines)
+
+
+def test_failed_preparation_fails_the_run_and_stops_only_the_jobs_that_need_it(project):
+    project.write("tests/tools/with-engines", "#!/bin/sh\nexit 3\n")
+    status, lines = project.check("pytestmark = pytest.mark.%s\ndef test_a(): pass\n" % "newer_engine", "unit")
+    assert (status, lines[-1]) == (1, "1 passed, 1 failed, 0 skipped"), lines
+    assert "not run: 1 jobs that need engines" in lines
+
+
+def test_failure_is_named_at_once_a_second_run_waits_and_an_interrupt_tears_down(project):
+    project.write(IT, PRELUDE + "@pytest.fixture\ndef host():\n    open('up', 'w')\n    yield\n    open('down', 'w')\n"
+                  "def test_a(): lose_write()\ndef test_b(host): time.sleep(120)\n")
+    first = project.start("contrib/check " + IT)
+    assert any(line.startswith("failed: %s::test_a: " % IT) for line in first.stdout)
+    wait_for("the second test", (project.top / "up").exists)
+    second = project.start("contrib/check unit")
+    assert re.match(r"waiting .*: contrib/check %s in .*\(pid %d\)" % (IT, first.pid), second.stdout.readline())
+    assert not (project.top / "down").exists() and not (project.top / "build-check/logs/unit.log").exists()
+    first.send_signal(signal.SIGTERM)
+    assert project.finish(first)[0] == 1 and (project.top / "down").exists()
+    assert project.finish(second)[0] == 0
+
+# --- the two runs and their table ---
+
+
+def test_the_two_runs_share_all_tests_and_ci_adds_them_up(project):
+    def note(name):
+        return "def test_%s(): print('%s', os.environ.get('ENGINE', 'old'), file=open('ran', 'a'))\n" % (name, name)
+
+    mark = "pytest.mark.%s\n" % "newer_engine"
+    project.write("tests/e2e/a/test_mixed.py", PRELUDE + note("plain") + "@" + mark + note("marked"))
+    project.write("tests/e2e/a/test_no_row.py", PRELUDE + "pytestmark = " + mark + note("no_row"))
+    project.write("tests/e2e/a/test_off.py", PRELUDE + "__test__ = False\n" + note("off"))
+    project.write("tests/life/test_life.py", PRELUDE + note("life"))
+    project.write("tests/durations", "short 1 1 unit\nshort 1 1 tests/e2e/a/test_mixed.py\nlong 1 1 sim\n")
+    project.write("break-unit", "")
+    status, lines = project.run(".ci/run")
+    assert status == 1 and [line for line in lines if re.match(r"\d+ passed.* skipped", line)] == [
+        "1 passed, 1 failed, 0 skipped", "10 passed, 0 failed, 0 skipped", "11 passed, 1 failed, 0 skipped"], lines
+    short, *long = (project.top / "ran").read_text().splitlines()
+    assert (short, sorted(long)) == ("plain old", ["life new", "marked new", "no_row new"])
+
+
+def test_recording_counts_the_cpu_time_of_orphans_and_keeps_the_rows_of_failures_and_builds(project):
+    burn = "import time\nwhile time.process_time() < 3: pass"
+    project.write(IT, "import subprocess, sys\ndef test_a():\n    subprocess.run(['setsid', '--fork', sys.executable, "
+                  "'-c', %r], capture_output=True)\n" % burn)
+    project.write("tests/e2e/test_waits.py", "import time\ndef test_a(): time.sleep(5)\n")
+    project.write("break-unit", "")
+    kept = ["# a comment", "short  300  600 build", "short   50   40 unit"]
+    project.write("tests/durations", "\n".join(kept + ["short 900 900 " + IT]))
+    project.run("JACO_RECORD_DURATIONS=1 contrib/check unit tests")
+    *same, waits, burns = (project.top / "tests/durations").read_text().splitlines()
+    assert same == kept
+    assert re.fullmatch(r"long +([6-9]|\d\d) +[123] tests/e2e/test_waits.py", waits)
+    assert re.fullmatch(r"short +\d+ +[456] " + IT, burns)
+
+# --- the queue ---
+
+
+def make_job(name, wall_s, cpu_s, *needs):
+    return Job(name, Kind.PYTEST, [], needs, row=Row("long", wall_s, cpu_s))
+
+
+def start_all(queue):
+    return [job.name for job in iter(lambda: queue.start_next(0), None)]
+
+
+def test_longest_jobs_start_until_their_cpu_shares_fill_the_cores():
+    jobs = [make_job(str(seconds), seconds, seconds * 3 // 4) for seconds in (100, 400, 200, 300)]
+    queue = Queue(jobs, 2)
+    assert start_all(queue) == ["400", "300", "200"]
+    assert (queue.seconds_left(0), queue.seconds_left(350)) == (400, 100)
+    queue.finish(jobs[2], False)
+    assert start_all(queue) == ["100"]
+
+
+def test_jobs_that_only_wait_are_limited_in_number():
+    assert len(start_all(Queue([make_job(str(number), 100, 1) for number in range(50)], 2))) == MAX_JOBS
+
+
+def test_job_waits_for_its_needs_which_start_before_longer_jobs():
+    build, _, _ = jobs = [make_job("build", 10, 20), make_job("soak", 100, 1, "build"), make_job("other", 50, 1)]
+    queue = Queue(jobs, 4)
+    assert start_all(queue) == ["build", "other"]
+    queue.finish(build, False)
+    assert start_all(queue) == ["soak"]
+
+# --- what a change selects ---
 
 
 def changed_tests(*paths):
@@ -113,17 +257,24 @@ def changed_tests(*paths):
 
 
 def test_change_of_a_daemon_selects_its_files_only():
-    assert changed_tests("daemons/schedd/release/job.c", "README.md", "tests/integration/dnsd/test_dns.py",
+    assert changed_tests("daemons/schedd/main.c", "HACKING.md", "tests/integration/dnsd/test_dns.py",
                          "tests/integration/dnsd/test_deleted.py") == [
         "tests/integration/dnsd/test_dns.py", "tests/integration/schedd/test_schedd.py"]
+
+
+def test_change_of_a_subject_selects_its_long_files_too():
+    folders = {os.path.dirname(file) for file in changed_tests("daemons/runtimed/image/pull.c")}
+    assert folders == {"tests/e2e/images", "tests/integration/runtimed", "tests/soak"}
 
 
 def test_change_of_a_rig_selects_the_files_that_import_it():
     assert changed_tests("tests/integration/dns_peers.py") == ["tests/integration/dnsd/test_dns_peers.py"]
 
 
-def test_every_directory_of_the_product_selects_files_that_exist():
-    top = TOOLS.parent.parent
-    for directory in {path.parent for part in ("daemons", "cli", "libjaco") for path in (top / part).rglob("*.c")}:
-        files = changed_tests(directory.relative_to(top) / "any.c")
-        assert files and all((top / file).exists() for file in files), (directory, files)
+def test_every_directory_of_the_product_selects_files_and_every_subject_is_selected():
+    selected = set()
+    for directory in {path.parent for part in ("daemons", "cli", "libjaco") for path in (TOP / part).rglob("*.c")}:
+        files = changed_tests(directory.relative_to(TOP) / "any.c")
+        assert files and all((TOP / file).exists() for file in files), (directory, files)
+        selected.update(TOP / file for file in files)
+    assert selected >= set(TOP.glob("tests/e2e/*/test_*.py"))

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the runner needs from the kernel: CPU groups, the CPU time of a job, and the pauses of the machine."""
+import contextlib
+import ctypes
+import os
+import pathlib
+import re
+import struct
+import threading
+import time
+
+TICK_S = 0.1
+PAUSE_S = 2  # a shorter pause explains no timeout
+PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
+PERF_TYPE_SOFTWARE, PERF_COUNT_SW_TASK_CLOCK, PERF_INHERIT, PERF_FLAG_FD_CLOEXEC = 1, 1, 2, 8
+
+
+class CpuClock:
+    """The CPU time of the calling thread, and of all processes that descend from it from now on.
+
+    A cgroup would miss the containers, which the engine moves to groups of its own.  getrusage() would miss daemons and
+    killed servers, which no parent waits for."""
+
+    def __init__(self) -> None:
+        attr = struct.pack("=IIQ24xQ16x", PERF_TYPE_SOFTWARE, 64, PERF_COUNT_SW_TASK_CLOCK, PERF_INHERIT)
+        numbers = map(ctypes.c_long, (0, -1, -1, PERF_FLAG_FD_CLOEXEC))  # this thread, any CPU, no group
+        self.fd = ctypes.CDLL(None, use_errno=True).syscall(PERF_EVENT_OPEN[os.uname().machine], attr, *numbers)
+        if self.fd < 0:
+            raise OSError(ctypes.get_errno(), "cannot count CPU time: " + os.strerror(ctypes.get_errno()))
+
+    def stop(self) -> float:
+        with open(self.fd, "rb", buffering=0) as counter:
+            return int(struct.unpack("=Q", counter.read(8))[0]) / 1e9
+
+
+class CpuGroups:
+    """A group for each job, so that one with hundreds of processes does not starve the others.
+
+    This needs root and cgroup v1.  In v2, a group that has processes cannot share its CPU time among test servers."""
+
+    def __init__(self) -> None:
+        own = re.search(r"[:,]cpu(?:,\w+)*:(.*)", pathlib.Path("/proc/self/cgroup").read_text())
+        self.top = pathlib.Path("/sys/fs/cgroup/cpu%s/jaco-check-%d" % (own[1], os.getpid())) if own else None
+
+    def launcher(self, name: str) -> list[str]:
+        """The prefix that runs a command in that group."""
+        with contextlib.suppress(OSError):
+            if self.top:
+                self.top.mkdir(exist_ok=True)
+                (self.top / name).mkdir(exist_ok=True)
+                return ["sh", "-c", 'echo $$ >"$0"; exec "$@"', str(self.top / name / "cgroup.procs")]
+        return []
+
+    def remove(self) -> None:
+        """Also those of runs that were killed."""
+        for top in self.top.parent.glob("jaco-check-*") if self.top else ():
+            if top == self.top or not os.path.exists("/proc/" + top.name.rpartition("-")[2]):
+                for group, _, _ in os.walk(top, topdown=False):
+                    with contextlib.suppress(OSError):
+                        os.rmdir(group)
+
+
+class Pauses:
+    """The times in which a real-time thread could not run.  Load does not delay such a thread."""
+
+    def __init__(self) -> None:
+        self.spans: list[tuple[float, float]] = []
+        threading.Thread(target=self.watch, daemon=True).start()
+
+    def watch(self) -> None:
+        with contextlib.suppress(PermissionError):  # it sleeps nearly always, so the default scheduler prefers it too
+            os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
+        before = time.monotonic()
+        while True:
+            time.sleep(TICK_S)
+            now = time.monotonic()
+            if now - before >= PAUSE_S + TICK_S:
+                self.spans.append((before, now))
+            before = now
+
+    def seconds_between(self, began: float, ended: float) -> float:
+        return sum(max(0, min(end, ended) - max(begin, began)) for begin, end in self.spans)
