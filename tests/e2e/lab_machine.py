@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Machines with systemd as PID 1 and sshd, as a provider hands them out (./machine), and the laptop of the person who
 has the key."""
+import glob
 import os
 import re
 import subprocess
@@ -9,6 +10,25 @@ import tempfile
 from lab import BUILD, JACO, TOP, Refused, clean, kill, sh, sweep, wait_for
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+with open("/proc/self/cgroup") as own:  # only cgroup v1 has a hierarchy for the CPU alone
+    OWN_CPU_GROUP = ["/sys/fs/cgroup/cpu" + path for path in re.findall(r"[:,]cpu(?:,\w+)*:(.*)", own.read())]
+# Each machine has a group below each of these.  If machines shared those in which systemd tracks its services, they
+# would stop each other's daemons.  If they shared a CPU group, a busy one would starve the others.
+HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup", *OWN_CPU_GROUP)
+               if os.path.exists(path + "/cgroup.procs")]
+
+
+def remove_cgroups(pattern):
+    for hierarchy in HIERARCHIES:
+        for top in glob.glob("%s/%s" % (hierarchy, pattern)):
+            subprocess.run(["find", top, "-depth", "-type", "d", "-delete"], capture_output=True)
+
+
+def sweep_cgroups():
+    """Removes those of tests that died."""
+    for path in glob.glob("/sys/fs/cgroup/*/je[0-9]*") + glob.glob("/sys/fs/cgroup/je[0-9]*"):
+        if not os.path.exists("/proc/" + re.search(r"/je(\d+)", path)[1]):
+            remove_cgroups(os.path.basename(path))
 
 
 def plug_address(ns, address):
@@ -40,13 +60,16 @@ class Place:
 
 class Machine(Place):
     def __init__(self, wire, name, address, key):
+        sweep_cgroups()
         super().__init__(wire, name, address)
         self.key = key
         self.process = None
 
     def launcher(self):
         """The command that ./machine runs under."""
-        return []
+        script = "".join("mkdir -p %s/%s && echo $$ >%s/%s/cgroup.procs && " % (path, self.ns, path, self.ns)
+                         for path in HIERARCHIES)
+        return ["sh", "-c", script + 'exec "$@"', "sh"]
 
     def boot(self):
         with open(self.dir + "/console", "w") as console:
@@ -75,6 +98,7 @@ class Machine(Place):
         if self.process:
             kill(int(self.pid()))
             self.process.wait()
+        remove_cgroups(self.ns)
         super().close()
 
 

@@ -1,37 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """A machine with a power switch: its disks outlive a reboot and a power cut."""
-import glob
 import json
 import os
-import re
 import subprocess
 
 from lab import WAIT_S, Refused, kill, sh, wait_for
-from lab_machine import Machine, plug_address
+from lab_machine import Machine, plug_address, remove_cgroups
 
 STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
 DISK_SIZE = "size=6g"
-# systemd tracks its services in these hierarchies.  Servers that shared them would stop each other's daemons.
-HIERARCHIES = [path for path in ("/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup")
-               if os.path.exists(path + "/cgroup.procs")]
-
-
-def remove_cgroups(pattern):
-    for hierarchy in HIERARCHIES:
-        for top in glob.glob("%s/%s" % (hierarchy, pattern)):
-            subprocess.run(["find", top, "-depth", "-type", "d", "-delete"], capture_output=True)
-
-
-def sweep_cgroups():
-    """Removes those of tests that died."""
-    for path in glob.glob("/sys/fs/cgroup/*/je[0-9]*") + glob.glob("/sys/fs/cgroup/je[0-9]*"):
-        if not os.path.exists("/proc/" + re.search(r"/je(\d+)", path)[1]):
-            remove_cgroups(os.path.basename(path))
 
 
 class Server(Machine):
     def __init__(self, wire, name, address, key, gateway=None):
-        sweep_cgroups()
         super().__init__(wire, name, address, key)
         self.wire, self.gateway = wire, gateway
         self.target = "root@" + self.address
@@ -44,11 +25,6 @@ class Server(Machine):
             sh("mount", "-t", "tmpfs", "-o", "mode=755," + DISK_SIZE, "disk", "%s/%s" % (self.disk, path))
 
     # --- power ---
-
-    def launcher(self):
-        script = "".join("mkdir -p %s/%s && echo $$ >%s/%s/cgroup.procs && " % (path, self.ns, path, self.ns)
-                         for path in HIERARCHIES)
-        return ["sh", "-c", script + 'exec "$@"', "sh"]
 
     def power_on(self):
         """With a new network namespace: no rule, route or bridge outlives a power cut."""
