@@ -70,7 +70,7 @@ def record(measured: dict[Job, tuple[float, float]]) -> None:
 
 def list_build_jobs(build: str, sanitized: str) -> list[Job]:
     def meson(suite: str, directory: str, need: str) -> Job:
-        return Job(suite, Kind.MESON, ["meson", "test", "-C", directory, "--no-rebuild", "--print-errorlogs", "-t", "4",
+        return Job(suite, Kind.MESON, ["meson", "test", "-C", directory, "--no-rebuild", "--print-errorlogs", "-t", "8",
                                        "--logbase", "testlog-" + suite, "--suite", suite], (need,))
 
     release = ["sh", "-c", SET_UP_AND_BUILD % 'meson setup "$0" -Dbuildtype=release', build]

@@ -47,6 +47,7 @@ class CpuGroups:
         with contextlib.suppress(OSError):
             if self.top:
                 self.top.mkdir(exist_ok=True)
+                (self.top / "cpu.shares").write_text("%d" % (1024 / 1.25 ** os.nice(0)))  # or nice(1) has no effect
                 (self.top / name).mkdir(exist_ok=True)
                 return ["sh", "-c", 'echo $$ >"$0"; exec "$@"', str(self.top / name / "cgroup.procs")]
         return []
