@@ -67,30 +67,17 @@ static void delivery_on_reply(void *ctx, const struct jaco_http_reply *reply,
 	delivery_finish(delivery, &refusal);
 }
 
-static void delivery_escape_fields(json_t *json)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach(json, name, value) {
-		jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-
-		if (!json_is_string(value))
-			continue;
-		chat_escape(&text, json_string_value(value));
-		json_string_set_nocheck(value, jaco_buf_str(&text));
-	}
-}
-
 static void delivery_post(struct delivery *delivery, struct jaco_http *http, const char *url,
 			  const struct wire_hook_call *call)
 {
 	static const char *const headers[] = {"Content-Type: application/json", "User-Agent: jaco",
 					      NULL};
 	json_t *json = jaco_json_from_msg(&wire_hook_call_desc, call);
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT, text = JACO_BUF_INIT;
 
-	delivery_escape_fields(json);
+	/* Chats show only this field; scripts need the others unchanged. */
+	chat_escape(&text, call->text);
+	json_string_set_nocheck(json_object_get(json, "text"), jaco_buf_str(&text));
 	jaco_json_print_compact(&body, json);
 	json_decref(json);
 	delivery->post = jaco_http_start(http,
