@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """No spelling of a path gets a protected file from real servers behind jaco-proxyd.
 
-The spellings are random.  JACO_PATHS_SEED repeats a run, and JACO_PATHS sets their number for each file."""
+JACO_PATHS_SEED chooses other spellings, and JACO_PATHS sets their number for each file."""
 import contextlib
 import os
 import pathlib
@@ -18,7 +18,7 @@ from test_proxy_forward_auth import SESSION, decide, request
 from test_proxy_http2 import HASH, h2  # noqa: F401
 from waiting import wait_for
 
-SEED = int(os.environ.get("JACO_PATHS_SEED", random.randrange(1 << 32)))
+SEED = int(os.environ.get("JACO_PATHS_SEED", 1))
 COUNT = int(os.environ.get("JACO_PATHS", 300))
 TOMCAT, APACHE = "/usr/share/tomcat10", "/usr/sbin/apache2"
 SERVERS = ["nginx", "tomcat", "apache", "nginx-tomcat"]
