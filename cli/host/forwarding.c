@@ -21,9 +21,13 @@ struct wire_doctor_row forwarding_test(struct cli *cli, const struct jaco_view *
 	if (!paths.message)
 		return (struct wire_doctor_row){
 			.result = "ok",
-			.message = paths.bridge ? "test packets pass between containers and "
-						  "outwards, and not inwards"
-						: FORWARDING_UNTESTED};
+			.message = !paths.bridge
+					   ? FORWARDING_UNTESTED
+					   : jaco_arena_printf(
+						     &cli->arena,
+						     "test packets: containers reach each other%s; "
+						     "unpublished ports are closed",
+						     paths.internal ? "" : " and other machines")};
 	item = jaco_conditions_item_report(&list, JACO_CONDITIONS_HOST_SETTING, paths.host, NULL,
 					   paths.message, paths.fault);
 	return (struct wire_doctor_row){.result = paths.may_be_intended ? "warning" : "failed",

@@ -54,8 +54,8 @@ static bool answer_is_node(const struct ruleset_input *input,
 	       (jaco_route_find(address, &route) >= 0 && route.is_local);
 }
 
-/* The interface a packet of @subnet comes in by on this host.  The rules give this host's own
- * packets the same way as those of other nodes. */
+/* The interface a packet of @subnet comes in by on this host.  This host's own packets are never
+ * forwarded, so they count as those of another node, which pass too. */
 static void set_entry(struct eval_packet *packet, const struct ruleset_subnet *subnet,
 		      const struct ruleset_input *input)
 {
@@ -225,6 +225,7 @@ int fwd_on_test(struct fwd *fwd, struct jaco_call *call, const struct wire_nothi
 		return jaco_err_pass(err);
 	out.bridge = result.bridge[0] ? result.bridge : NULL;
 	out.message = jaco_faults_export(&result.fault, &out.fault, call->arena);
+	out.internal = result.is_internal;
 	out.may_be_intended = result.may_be_intended;
 	jaco_call_reply(call, fwd_test, &out);
 	return 0;

@@ -396,8 +396,11 @@ static void fwd_test_paths(struct fwd *fwd)
 	if (path_monitor_test(&fwd->paths, &result, &err) < 0 || result.fault.code)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "self-test failed",
 				 err.code ? &err : &result.fault);
-	else
+	else if (result.bridge[0])
 		jaco_log_info("self-test passed");
+	else
+		jaco_log_info("self-test passed for the table; the host's filters are tested with "
+			      "the first container");
 }
 
 /* @look: read the whole table first instead of trusting what we know of it. */

@@ -6,7 +6,7 @@
 #include "libjaco/base/str.h"
 
 #define DELAY_MS  3000  /* engines and firewalls load their rules in many steps */
-#define REPEAT_MS 15000 /* a cure outside of nftables causes no notification */
+#define REPEAT_MS 60000 /* a cure outside of nftables causes no notification */
 
 int path_monitor_test(struct path_monitor *monitor, struct paths_result *out, struct jaco_err *err)
 {

@@ -55,10 +55,11 @@ static const char *paths_family_name(uint8_t family)
 static void paths_format_remedy(char *out, size_t size, const struct trace_path *path)
 {
 	const struct trace_step *by = &path->last;
+	bool is_iptables = by->family == NFPROTO_IPV4 || by->family == NFPROTO_IPV6;
 
 	if (path->has_ufw && jaco_str_eq(by->chain, "FORWARD"))
 		(void)jaco_str_copy(out, size, "ufw route allow in on jaco-+");
-	else if (by->family != NFPROTO_INET && jaco_str_eq(by->table, "filter") &&
+	else if (is_iptables && jaco_str_eq(by->table, "filter") &&
 		 jaco_str_eq(by->chain, "FORWARD"))
 		(void)jaco_str_format(out, size, "%s -P FORWARD ACCEPT",
 				      by->family == NFPROTO_IPV6 ? "ip6tables" : "iptables");
@@ -224,8 +225,8 @@ static int paths_test_family(struct paths_result *result, const struct input *in
 		return jaco_err_pass(err);
 	if (!run.subnet || !is_forwarding) /* host.h reports that */
 		return 0;
-	if (is_v4)
-		(void)jaco_str_copy(result->bridge, sizeof(result->bridge), run.subnet->bridge);
+	(void)jaco_str_copy(result->bridge, sizeof(result->bridge), run.subnet->bridge);
+	result->is_internal = run.subnet->is_internal;
 	rc = run.outside = tun_open(OUTSIDE_DEVICE, family, outside.b + (is_v4 ? 12 : 0), err);
 	if (rc >= 0)
 		rc = run.sender =
@@ -247,10 +248,15 @@ static int paths_test_family(struct paths_result *result, const struct input *in
 
 int paths_test(struct paths_result *out, const struct input *input, struct jaco_err *err)
 {
-	*out = (struct paths_result){.fault = JACO_ERR_INIT};
-	if (paths_test_family(out, input, true, err) >= 0 &&
-	    (out->fault.code || paths_test_family(out, input, false, err) >= 0))
-		return 0;
-	err->code = JACO_UNAVAILABLE;
-	return jaco_err_wrap(err, "cannot send test packets");
+	struct paths_result ipv6 = {.fault = JACO_ERR_INIT};
+
+	*out = ipv6;
+	if (paths_test_family(out, input, true, err) < 0 ||
+	    paths_test_family(&ipv6, input, false, err) < 0) {
+		err->code = JACO_UNAVAILABLE;
+		return jaco_err_wrap(err, "cannot send test packets");
+	}
+	if (ipv6.fault.code && (!out->fault.code || out->may_be_intended))
+		*out = ipv6;
+	return 0;
 }

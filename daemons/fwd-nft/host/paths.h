@@ -19,7 +19,8 @@ enum paths_way {
 };
 
 struct paths_result {
-	char bridge[IFNAMSIZ]; /* of the IPv4 test; "": no container, so nothing was sent */
+	char bridge[IFNAMSIZ]; /* "": no container, so nothing was sent */
+	bool is_internal;      /* like all networks here, so nothing was sent outwards */
 	struct jaco_err fault; /* the first path that is wrong; no code: none */
 	bool may_be_intended;  /* a rule of the administrator limits the way out */
 };
