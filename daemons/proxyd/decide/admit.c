@@ -109,8 +109,8 @@ static bool admit_needs_https(const struct admit_request *req, const struct rout
 	       memcmp(req->head->path.p, challenge, sizeof(challenge) - 1) != 0;
 }
 
-/* Is @ip in one of @nets?  Whoever lists 10.0.0.0/8 means an office, not the containers of other
- * deployments.  They match only a network within their pool, or one that means everybody. */
+/* Is @ip in one of @nets?  An entry such as 10.0.0.0/8 usually means an office.  So the containers
+ * of other deployments match only an entry within their pool, or /0. */
 static bool admit_is_listed(const struct route_table *table, const struct route *route,
 			    const struct jaco_netmatch *nets, size_t n,
 			    const struct jaco_netmatch_ip *ip)
@@ -131,7 +131,7 @@ static bool admit_is_listed(const struct route_table *table, const struct route 
 	return false;
 }
 
-/* A container that is a trusted proxy only by such an accident could report any address. */
+/* The same holds for trusted proxies, or such a container could report any address. */
 static bool admit_is_believed(const struct route_table *table, const struct route *route,
 			      const struct jaco_netmatch_ip *peer,
 			      const struct jaco_netmatch_ip *ip)
@@ -152,6 +152,17 @@ static bool admit_is_allowed(const struct admit_request *req, const struct route
 	return !route->n_allow ||
 	       (admit_is_listed(req->table, route, route->allow, route->n_allow, req->ip) &&
 		admit_is_believed(req->table, route, req->peer, req->ip));
+}
+
+static void admit_forbid(struct admit_verdict *v, const struct admit_request *req,
+			 const struct route *route)
+{
+	static const char container[] =
+		"403 Forbidden: a container of another deployment must be listed by a network "
+		"within ipam_pool, in allow or in trusted_proxies\n";
+
+	admit_respond(v, 403, "Forbidden",
+		      jaco_netmatch_any(route->allow, route->n_allow, req->ip) ? container : NULL);
 }
 
 static void admit_require_login(struct admit_verdict *v, const struct route *route)
@@ -289,7 +300,7 @@ void admit(const struct admit_request *req, struct admit_verdict *v)
 	else if (admit_needs_https(req, route, host))
 		admit_redirect_to_https(v, req, host);
 	else if (!admit_is_allowed(req, route))
-		admit_respond(v, 403, "Forbidden", NULL);
+		admit_forbid(v, req, route);
 	else if (route->rate.burst && !req->is_within_rate(req->rate_ctx, route))
 		admit_throttle(v, route->rate.one_us);
 	else if (v->match.mixed && !route->redirect_to && !admit_check_readings(req, v))

@@ -178,6 +178,7 @@ bool readings_find(const struct slots *tree, uint64_t root, struct http1_span pa
 		if (at + len == literal_n) {
 			w.floor = w.current;
 			w.spare = 0;
+			w.has_name = false; /* with strip_path, the replica's path begins here */
 		}
 	}
 	out->n = 0;
