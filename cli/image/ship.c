@@ -34,9 +34,12 @@ struct ship {
 	bool is_relayed; /* relaying the archive from image->from or image->write */
 	unsigned n_in_flight;
 	uint64_t bytes, bytes_shown;
-	size_t n_layers;               /* number of layers that the local engine reports */
-	struct jaco_image_filter thin; /* filters out layers that the node already has */
+	struct wire_strs layers;       /* as the local engine reports them */
+	struct jaco_image_filter thin; /* filters out the layers that the node has */
 	struct jaco_buf ready;         /* the filter's output */
+	size_t n_there;                /* the lowest layers, which the node already has */
+	bool is_surveying;             /* the first of two passes, on the containerd store */
+	struct jaco_image_archive survey;
 	char node[JACO_HOST_MAX + 1];
 	struct jaco_err *err;
 };
@@ -171,6 +174,25 @@ static void ship_filter_and_send(struct ship *ship, const void *data, size_t n)
 		ship_send_chunk(ship, ship->ready.data, ship->ready.n, false);
 }
 
+static void ship_start_save(struct ship *ship);
+
+static void ship_end_survey(struct ship *ship)
+{
+	struct jaco_err err = JACO_ERR_INIT;
+
+	ship->is_surveying = false;
+	jaco_fd_close(&ship->fd);
+	jaco_image_archive_end(&ship->survey);
+	if (!jaco_image_archive_lacks_layer(&ship->survey)) {
+		ship_start_save(ship);
+		return;
+	}
+	jaco_err_set(&err, JACO_IMAGE_NOT_FOUND,
+		     "Docker on this machine lacks a layer of the image, and cannot export it. "
+		     "Let the nodes pull it from its registry");
+	ship_finish(ship, &err);
+}
+
 /* A pipe holds less than a chunk, so send whatever one read returns. */
 static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 {
@@ -178,9 +200,14 @@ static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 	struct ship *ship = ctx;
 	struct jaco_err err = JACO_ERR_INIT;
 	ssize_t n = read(io->fd, data, sizeof(data));
+	pid_t pid = ship->pid;
 
 	if (n < 0 && (errno == EINTR || errno == EAGAIN))
 		return;
+	if (n > 0 && ship->is_surveying) {
+		jaco_image_archive_feed(&ship->survey, data, (size_t)n);
+		return;
+	}
 	if (n > 0) {
 		ship_filter_and_send(ship, data, (size_t)n);
 		if (ship->n_in_flight >= CHUNKS_MAX)
@@ -189,14 +216,16 @@ static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 	}
 	jaco_io_stop(io);
 	ship->is_watched = false;
-	if (program_wait_ok(ship->pid)) {
-		ship_send_chunk(ship, NULL, 0, true);
-	} else {
+	ship->pid = 0;
+	if (!program_wait_ok(pid)) {
 		jaco_err_set(&err, JACO_INTERNAL, "%s save %s failed", ship->image->engine,
 			     ship->image->what);
 		ship_finish(ship, &err);
+	} else if (ship->is_surveying) {
+		ship_end_survey(ship);
+	} else {
+		ship_send_chunk(ship, NULL, 0, true);
 	}
-	ship->pid = 0;
 }
 
 static void ship_start_save(struct ship *ship)
@@ -204,6 +233,9 @@ static void ship_start_save(struct ship *ship)
 	const char *const argv[] = {ship->image->engine, "save", ship->image->id, NULL};
 	struct jaco_err err = JACO_ERR_INIT;
 
+	jaco_image_filter_begin(&ship->thin, ship->layers.v, ship->n_there,
+				ship->n_there == ship->layers.n, &ship->survey, ship_on_filtered,
+				ship);
 	ship->pid = program_start(argv, &ship->fd, &err);
 	if (ship->pid < 0) {
 		ship_finish(ship, &err);
@@ -211,6 +243,16 @@ static void ship_start_save(struct ship *ship)
 	}
 	jaco_io_start(&ship->cli->loop, &ship->io, ship->fd, JACO_IO_READ, ship_on_archive, ship);
 	ship->is_watched = true;
+}
+
+/* Only that store compresses layers, and can have an image without all of them. */
+static bool ship_has_containerd_store(const struct ship_image *image)
+{
+	const char *const argv[] = {"docker", "info", "-f", "{{.DriverStatus}}", NULL};
+	char status[512];
+
+	return jaco_str_eq(image->engine, "docker") &&
+	       program_first_line(argv, status, sizeof(status)) && strstr(status, "io.containerd.");
 }
 
 static void ship_on_put_event(void *ctx, const void *event)
@@ -221,14 +263,14 @@ static void ship_on_put_event(void *ctx, const void *event)
 	jaco_str_copy(ship->node, sizeof(ship->node), row->node);
 	if (row->id || ship->pid || ship->is_relayed)
 		return;
-	jaco_image_filter_begin(&ship->thin, row->layers.v, row->layers.n,
-				row->layers.n == ship->n_layers, ship_on_filtered, ship);
-	if (ship->image->write && row->layers.n + 1 < ship->n_layers) {
+	if (ship->image->write && row->layers.n + 1 < ship->layers.n) {
 		jaco_err_set(ship->err, JACO_IMAGE_NOT_FOUND, "the node lacks earlier layers");
 		ship_finish(ship, NULL);
 	} else if (ship->image->from || ship->image->write) {
 		ship->is_relayed = true;
 	} else {
+		ship->n_there = JACO_MIN(row->layers.n, ship->layers.n);
+		ship->is_surveying = ship_has_containerd_store(ship->image);
 		ship_start_save(ship);
 	}
 }
@@ -312,7 +354,7 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 			    .fd = -1,
 			    .err = err,
 			    .ready = JACO_BUF_INIT,
-			    .n_layers = layers.n};
+			    .layers = layers};
 	struct wire_image_put req = {
 		.session = ship.session, .image = image->name, .id = image->id, .layers = layers};
 
@@ -335,6 +377,7 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 	if (ship.bytes_shown)
 		fputs("\r\033[K", stderr);
 	jaco_buf_fini(&ship.ready);
+	jaco_image_archive_fini(&ship.survey);
 	*out_saved = ship.thin.n_saved;
 	if (err->code != JACO_OK) {
 		/* drop the pending calls, whose callbacks point to this stack frame */

@@ -12,6 +12,7 @@
 #define SMALL_BYTES 16384
 
 #define DIGEST    "sha256:"
+#define BLOBS     "blobs/sha256/"
 #define HEX_CHARS 64
 
 /* --- layer names in archives --- */
@@ -51,8 +52,8 @@ static void image_filter_extend_chain(char chain[static 65], const char *layer)
 }
 
 void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *layers, size_t n,
-			     bool has_all, void (*out)(void *ctx, const void *data, size_t n),
-			     void *ctx)
+			     bool has_all, const struct jaco_image_archive *survey,
+			     void (*out)(void *ctx, const void *data, size_t n), void *ctx)
 {
 	char chain[65] = "";
 	const char *below = "";
@@ -60,6 +61,7 @@ void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *
 	*thin = (struct jaco_image_filter){.out = out, .ctx = ctx};
 	for (size_t i = 0; i < n && i < JACO_IMAGE_FILTER_MAX; i++) {
 		const char *hex = layers[i] + strlen(DIGEST);
+		const char *file = survey ? jaco_image_archive_find_layer(survey, layers[i]) : NULL;
 
 		if (!jaco_str_starts(layers[i], DIGEST) || strlen(hex) != HEX_CHARS)
 			return;
@@ -67,6 +69,8 @@ void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *
 		image_filter_legacy_name(chain, below, thin->names[thin->n_names]);
 		below = thin->names[thin->n_names++];
 		(void)jaco_str_copy(thin->names[thin->n_names++], 65, hex);
+		if (file && jaco_str_starts(file, BLOBS))
+			(void)jaco_str_copy(thin->names[thin->n_names++], 65, file + strlen(BLOBS));
 	}
 	thin->has_all = has_all && n > 0 && n <= JACO_IMAGE_FILTER_MAX;
 }
@@ -74,9 +78,8 @@ void jaco_image_filter_begin(struct jaco_image_filter *thin, const char *const *
 /* Layer paths: "HEX/layer.tar"; Docker 25 and later "blobs/sha256/HEX"; Podman "HEX.tar". */
 static bool image_filter_is_known_layer(const struct jaco_image_filter *thin, const char *path)
 {
-	static const char blobs[] = "blobs/sha256/";
-	bool is_blob = jaco_str_starts(path, blobs);
-	const char *hex = is_blob ? path + strlen(blobs) : path;
+	bool is_blob = jaco_str_starts(path, BLOBS);
+	const char *hex = is_blob ? path + strlen(BLOBS) : path;
 	const char *rest = hex + HEX_CHARS;
 
 	if (strlen(hex) < HEX_CHARS)

@@ -7,8 +7,9 @@ major_script = custom_target('major_script.c', output: 'major_script.c', capture
     command: [find_program('../../contrib/embed'), 'libjaco/model/recipe/major.h', '@INPUT@'])
 libjaco_model = static_library('jaco-model',
     recipe_scripts, major_script,
-    files('cidr.c', 'constraint.c', 'cron.c', 'domain.c', 'enums.c', 'faults.c', 'ids.c', 'image_filter.c', 'imageref.c',
-          'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c', 'txtproof.c'),
+    files('cidr.c', 'constraint.c', 'cron.c', 'domain.c', 'enums.c', 'faults.c', 'ids.c', 'image_archive.c',
+          'image_filter.c', 'imageref.c', 'ingress.c', 'ip6.c', 'meshaddr.c', 'name.c', 'netmatch.c', 'rate.c',
+          'txtproof.c'),
     files('manifest/admit.c', 'manifest/admit_confined.c', 'manifest/canon.c', 'manifest/diff.c',
           'manifest/error_pages.c', 'manifest/finding.c', 'manifest/load.c', 'manifest/mounts.c', 'manifest/sources.c', 'manifest/port.c',
           'manifest/differences.c', 'manifest/rerun.c', 'manifest/spec_hash.c', 'manifest/words.c'),
@@ -50,6 +51,6 @@ libjaco_model = static_library('jaco-model',
     files('recipe/initial.c', 'recipe/major.c', 'recipe/recipe.c'),
     implicit_include_directories: false,
     include_directories: inc_root,
-    dependencies: [dep_base, dep_yaml])
+    dependencies: [dep_base, dep_yaml, dep_jansson])
 dep_model = declare_dependency(link_with: libjaco_model, include_directories: inc_root,
-    dependencies: [dep_base, dep_yaml, cc.find_library('m', required: false)])
+    dependencies: [dep_base, dep_yaml, dep_jansson, cc.find_library('m', required: false)])

@@ -68,9 +68,14 @@ static bool drop_layers(struct input in, size_t step, struct jaco_buf *out)
 {
 	static const char *const layers[] = {
 		"sha256:856bedd79a2057b59267fb4c5f78d81e05470e4643af91ee0faa1c9da7cdd0ba"};
+	jaco_auto(jaco_image_archive) struct jaco_image_archive survey = {.file = NULL};
 	struct jaco_image_filter thin;
 
-	jaco_image_filter_begin(&thin, layers, 1, in.n & 1, collect, out);
+	for (size_t at = 0; at < in.n; at += step)
+		jaco_image_archive_feed(&survey, in.data + at, JACO_MIN(step, in.n - at));
+	jaco_image_archive_end(&survey);
+	(void)jaco_image_archive_lacks_layer(&survey);
+	jaco_image_filter_begin(&thin, layers, 1, in.n & 1, &survey, collect, out);
 	for (size_t at = 0; at < in.n; at += step)
 		jaco_image_filter_feed(&thin, in.data + at, JACO_MIN(step, in.n - at));
 	JACO_ASSERT(out->n <= in.n);

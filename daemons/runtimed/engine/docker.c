@@ -137,6 +137,8 @@ static void docker_finish_data_dir(struct engine_call *call, const struct jaco_h
 	if (err->code == JACO_OK && call->engine->info.is_remap_unknown) {
 		engine_json_remap(reply->body, reply->body_bytes, &call->engine->info);
 		call->engine->info.is_remap_unknown = false;
+		call->engine->info.is_classic =
+			!engine_json_is_containerd(reply->body, reply->body_bytes);
 	}
 	if (err->code == JACO_OK)
 		engine_json_image_dir(reply->body, reply->body_bytes,

@@ -160,6 +160,7 @@ struct engine_info {
 	unsigned api_major, api_minor;          /* the version we speak with it */
 	unsigned api_offered;                   /* the minor one of the newest that it speaks */
 	bool is_podman;
+	bool is_classic; /* Docker with its classic image store; set by engine_data_dir() */
 	char platform[64]; /* what it runs: "linux/amd64" */
 	uint32_t first_uid,
 		first_gid; /* the host's for a container's 0; 0: the same (userns-remap) */

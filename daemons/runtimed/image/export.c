@@ -31,6 +31,7 @@ struct image_export {
 	bool is_list, is_paused;
 	bool is_removing; /* was being removed when a caller with `expect` asked for it */
 	struct jaco_image_filter *thin;   /* omits the layers that the reader has */
+	struct jaco_image_archive survey; /* the first of two passes, on the containerd store */
 	const struct wire_image_get *req; /* owned by the call */
 	struct resume rest;               /* skips the bytes that the reader has */
 	bool is_mismatch;                 /* the reader's bytes are from a different archive */
@@ -43,6 +44,7 @@ static void image_export_on_over(struct jaco_life *life)
 	struct image_export *export = JACO_CONTAINER_OF(life, struct image_export, life);
 
 	resume_end(&export->rest);
+	jaco_image_archive_fini(&export->survey);
 	jaco_free(export->thin);
 	jaco_free(export);
 }
@@ -233,7 +235,7 @@ static void image_export_open(struct image_export *export, uint64_t skip)
 	export->skipped = skip;
 	resume_begin(&export->rest, skip, req->skip_digest ? req->skip_digest : "");
 	jaco_image_filter_begin(export->thin, req->have.v, req->have.n, req->has_all,
-				image_export_send, export);
+				&export->survey, image_export_send, export);
 	export->engine = engine_image_save(export->rt->engine, req->image, image_export_on_data,
 					   image_export_on_saved, export);
 }
@@ -276,6 +278,32 @@ static void image_export_on_saved(void *ctx, const struct jaco_err *err)
 	}
 }
 
+static void image_export_on_survey_data(void *ctx, const void *data, size_t n)
+{
+	struct image_export *export = ctx;
+
+	jaco_image_archive_feed(&export->survey, data, n);
+	image_export_keepalive(export, n);
+}
+
+/* The containerd store does not download a layer that it has unpacked from a differently compressed
+ * file.  The image runs, but its archive silently lacks the layers. */
+static void image_export_on_surveyed(void *ctx, const struct jaco_err *why)
+{
+	struct image_export *export = ctx;
+	struct jaco_err err = why ? *why : (struct jaco_err)JACO_ERR_INIT;
+
+	jaco_image_archive_end(&export->survey);
+	if (!why && jaco_image_archive_lacks_layer(&export->survey))
+		jaco_err_set(&err, JACO_IMAGE_PULL_FAILED,
+			     "the engine lacks a layer to copy; pull %s again from its registry",
+			     export->req->image);
+	if (err.code)
+		image_export_reply(export, &err);
+	else
+		image_export_open(export, export->req->skip);
+}
+
 int runtimed_on_image_get(struct runtimed *rt, struct jaco_call *call,
 			  const struct wire_image_get *req, struct jaco_err *err)
 {
@@ -286,7 +314,12 @@ int runtimed_on_image_get(struct runtimed *rt, struct jaco_call *call,
 	jaco_log_info("image sent", KV_STR(image, req->image), KV_STR(identity, call->identity));
 	export->req = req;
 	export->thin = jaco_alloc(sizeof(*export->thin));
-	image_export_open(export, req->skip);
+	if (engine_info(rt->engine)->is_classic || engine_info(rt->engine)->is_podman)
+		image_export_open(export, req->skip);
+	else
+		export->engine =
+			engine_image_save(rt->engine, req->image, image_export_on_survey_data,
+					  image_export_on_surveyed, export);
 	return 0;
 }
 

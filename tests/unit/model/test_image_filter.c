@@ -54,7 +54,7 @@ static void feed_to(const struct jaco_buf *tar, size_t part, bool has_all, struc
 {
 	struct jaco_image_filter thin;
 
-	jaco_image_filter_begin(&thin, layers, JACO_ARRAY_SIZE(layers), has_all, take, out);
+	jaco_image_filter_begin(&thin, layers, JACO_ARRAY_SIZE(layers), has_all, NULL, take, out);
 	for (size_t at = 0; at < tar->n; at += part)
 		jaco_image_filter_feed(&thin, tar->data + at, JACO_MIN(part, tar->n - at));
 	*out_saved = thin.n_saved;
@@ -171,7 +171,35 @@ JT_CASE(archive_timestamps_are_zeroed)
 	JT_STR(first.data + 136, "00000000000");
 }
 
+/* The containerd store names the file after its compressed content. */
+JT_CASE(compressed_layer_is_omitted_after_a_survey)
+{
+	jaco_auto(jaco_buf) struct jaco_buf tar = JACO_BUF_INIT, out = JACO_BUF_INIT;
+	jaco_auto(jaco_image_archive) struct jaco_image_archive survey = {.file = NULL};
+	static const char end[1024];
+	struct jaco_image_filter thin;
+	char config[200];
+
+	(void)jaco_str_format(config, sizeof(config),
+			      "{\"rootfs\": {\"diff_ids\": [\"%s\", \"sha256:new\"]}}", layers[0]);
+	add_entry(&tar, "config", '0', config);
+	add_large(&tar, "blobs/sha256/" OLD_1);
+	add_large(&tar, "blobs/sha256/" OLD_2);
+	add_entry(&tar, "manifest.json", '0',
+		  "[{\"Config\": \"config\", \"Layers\": [\"blobs/sha256/" OLD_2
+		  "\", \"blobs/sha256/" OLD_1 "\"]}]");
+	jaco_buf_add(&tar, end, sizeof(end));
+	jaco_image_archive_feed(&survey, tar.data, tar.n);
+	jaco_image_archive_end(&survey);
+	JT_FALSE(jaco_image_archive_lacks_layer(&survey));
+	jaco_image_filter_begin(&thin, layers, 1, false, &survey, take, &out);
+	jaco_image_filter_feed(&thin, tar.data, tar.n);
+	JT_EQ(out.n, tar.n - LARGE_ENTRY);
+	JT_STR(out.data + 1024, "blobs/sha256/" OLD_1);
+}
+
 JT_MAIN(JT_RUN(archive_timestamps_are_zeroed), JT_RUN(possibly_duplicated_layer_is_sent),
+	JT_RUN(compressed_layer_is_omitted_after_a_survey),
 	JT_RUN(existing_layers_are_omitted_in_every_archive_layout),
 	JT_RUN(unrecognized_entries_pass_unchanged),
 	JT_RUN(receiver_with_all_layers_gets_only_metadata))
