@@ -5,6 +5,7 @@
 
 #include "cli/stream/tar.h"
 #include "daemons/runtimed/engine/owners.h"
+#include "daemons/runtimed/image/splice.h"
 #include "daemons/runtimed/image/verify.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/model/image_filter.h"
@@ -82,6 +83,22 @@ static bool drop_layers(struct input in, size_t step, struct jaco_buf *out)
 	return true;
 }
 
+/* The first half is the received archive, and the second one the local archive. */
+static bool splice_halves(struct input in, size_t step, struct jaco_buf *out)
+{
+	const size_t ends[] = {in.n / 2, in.n};
+	struct splice splice = {.is_local = false};
+	bool is_complete = false;
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(ends) && !is_complete; i++) {
+		for (size_t at = i * ends[0]; at < ends[i]; at += step)
+			splice_feed(&splice, in.data + at, JACO_MIN(step, ends[i] - at), out);
+		is_complete = splice_end(&splice, out);
+	}
+	splice_fini(&splice);
+	return is_complete;
+}
+
 /* No other name comes out, and a reader that knows pax and long names finds a complete archive. */
 static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
 {
@@ -105,7 +122,7 @@ static bool verify_image(struct input in, size_t step, struct jaco_buf *out)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	static filter_fn *const filters[] = {map_owners, drop_layers, verify_image};
+	static filter_fn *const filters[] = {map_owners, drop_layers, splice_halves, verify_image};
 	struct input in = {.data = data, .n = n};
 
 	(void)read_entries(in);

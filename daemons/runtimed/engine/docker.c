@@ -157,25 +157,6 @@ struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, v
 	return call;
 }
 
-static void docker_finish_partial_load(struct engine_call *call,
-				       const struct jaco_http_reply *reply, struct jaco_err *err)
-{
-	if (err->code == JACO_OK &&
-	    (call->engine->info.is_podman ||
-	     engine_json_is_containerd(reply->body, reply->body_bytes)))
-		jaco_err_set(err, JACO_DOCKER_ERROR, "the engine accepts only complete images");
-	engine_call_complete(call, err);
-}
-
-struct engine_call *engine_supports_partial_load(struct engine *engine, engine_done_fn *done,
-						 void *ctx)
-{
-	struct engine_call *call = engine_call_begin(engine, docker_finish_partial_load, done, ctx);
-
-	docker_get_info(call);
-	return call;
-}
-
 /* --- containers --- */
 
 static void docker_finish_list(struct engine_call *call, const struct jaco_http_reply *reply,

@@ -60,11 +60,6 @@ struct engine_call *engine_hello(struct engine *engine, engine_done_fn *done, vo
  * userns-remap settings in engine_info(). */
 struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, void *ctx);
 
-/* Check whether the engine can load an archive that omits layers it already has.
- * Errors: DOCKER_ERROR - it cannot, or the query failed. */
-struct engine_call *engine_supports_partial_load(struct engine *engine, engine_done_fn *done,
-						 void *ctx);
-
 /* Call @each for every container whose jaco.cluster_id is @cluster_id, then @done. */
 struct engine_call *engine_container_list(struct engine *engine, const char *cluster_id,
 					  void (*each)(void *ctx, const struct engine_container *c),

@@ -50,6 +50,8 @@ static void image_on_load_line(struct engine_call *call, const char *text, size_
 		return;
 	if (line.error[0])
 		jaco_err_set(&call->stream_err, JACO_DOCKER_ERROR, "engine: %s", line.error);
+	else if (jaco_str_starts(line.status, "Error unpacking")) /* Docker 29 with containerd */
+		jaco_err_set(&call->stream_err, JACO_DOCKER_ERROR, "engine: %s", line.status);
 	id = strstr(line.status, ": sha256:");
 	if (id)
 		(void)jaco_str_copy(call->loaded, sizeof(call->loaded), id + 2);

@@ -10,6 +10,7 @@
 
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/layers.h"
+#include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/holders.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/digest_run.h"
@@ -26,7 +27,6 @@
 #define BUSY_MS         2000       /* before busy or unreachable nodes are queried again */
 #define RESUME_MS       300000     /* how long an interrupted transfer waits to resume */
 #define QUICK_RESUME_MS 30000      /* the same if a registry may have the image too */
-#define WATER_HIGH      (1u << 20) /* bytes queued for the engine */
 
 struct image_fetch {
 	struct jaco_life life;
@@ -38,7 +38,7 @@ struct image_fetch {
 	struct jaco_client client; /* dedicated: it is paused while the engine is slow */
 	struct jaco_pending *rpc;
 	struct engine_call *engine;       /* inspect or tag */
-	struct engine_call *load;         /* receives the archive */
+	struct loader *load;              /* receives the archive */
 	char load_id[ENGINE_ID_BYTES];    /* the image being loaded */
 	char loaded[ENGINE_ID_BYTES];     /* local id of an untagged image, or "" */
 	uint64_t load_bytes;              /* fed to @load so far */
@@ -47,6 +47,7 @@ struct image_fetch {
 	int64_t lost_ms;                  /* when the transfer was interrupted; 0: it is not */
 	struct layers_scan *scan;         /* finds the layers that are present */
 	size_t n_here;                    /* number of base layers that are present */
+	char base[ENGINE_ID_BYTES];       /* the image that has them */
 	struct jaco_timer timer;          /* timeout, or the retry while WAITING */
 	enum { LISTING, FETCHING, WAITING } stage;
 	struct holders holders;
@@ -63,7 +64,7 @@ static void fetch_abort_load(struct image_fetch *fetch)
 {
 	char ignored[JACO_SHA256_TEXT_BYTES];
 
-	engine_cancel(fetch->load);
+	loader_cancel(fetch->load);
 	fetch->load = NULL;
 	fetch->load_bytes = 0;
 	if (fetch->load_run)
@@ -198,6 +199,7 @@ static void fetch_on_loaded(void *ctx, const char *id, const struct jaco_err *er
 	if (err && fetch->n_here) { /* the engine may need all layers */
 		layers_note_refusal(fetch->rt, fetch->holders.layers, fetch->holders.n_layers);
 		fetch->n_here = 0;
+		fetch->base[0] = '\0';
 		fetch_next(fetch);
 		return;
 	}
@@ -226,14 +228,14 @@ static void fetch_on_room(void *ctx)
 
 static void fetch_begin_load(struct image_fetch *fetch)
 {
-	fetch->load = engine_image_load(fetch->rt->engine, fetch_on_room, fetch_on_loaded, fetch);
+	fetch->load = loader_begin(fetch->rt, fetch->base, fetch_on_room, fetch_on_loaded, fetch);
 	fetch->load_run = jaco_sha256_begin();
 	jaco_str_copy(fetch->load_id, sizeof(fetch->load_id), fetch->holders.items[fetch->at].id);
 }
 
 static void fetch_feed_load(struct image_fetch *fetch, const struct wire_bin *data)
 {
-	engine_feed(fetch->load, data->data, data->n);
+	loader_feed(fetch->load, data->data, data->n);
 	jaco_sha256_add(fetch->load_run, data->data, data->n);
 	fetch->load_bytes += data->n;
 	fetch->received_bytes += data->n;
@@ -287,7 +289,7 @@ static void fetch_on_piece(void *ctx, const void *event)
 		fetch_begin_load(fetch);
 	fetch_feed_load(fetch, &piece->data);
 	fetch->on_progress(fetch->ctx, holder->node, fetch->load_bytes, holder->bytes);
-	if (engine_unsent(fetch->load) <= WATER_HIGH)
+	if (!loader_is_full(fetch->load))
 		return;
 	jaco_client_listen(&fetch->client, false);
 	jaco_timer_disarm(&fetch->timer);
@@ -323,7 +325,7 @@ static void fetch_on_stream_end(void *ctx, const void *reply, const struct jaco_
 	if (err || none.code)
 		fetch_failed(fetch, err ? err : &none);
 	else
-		engine_feed_end(fetch->load);
+		loader_feed_end(fetch->load);
 }
 
 static void fetch_next(struct image_fetch *fetch)
@@ -354,12 +356,13 @@ static void fetch_next(struct image_fetch *fetch)
 	}
 }
 
-static void fetch_on_layers(void *ctx, size_t n)
+static void fetch_on_layers(void *ctx, size_t n, const char *base)
 {
 	struct image_fetch *fetch = ctx;
 
 	fetch->scan = NULL;
 	fetch->n_here = n;
+	(void)jaco_str_copy(fetch->base, sizeof(fetch->base), base);
 	fetch_next(fetch);
 }
 

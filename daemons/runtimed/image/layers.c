@@ -27,7 +27,9 @@ struct layers_scan {
 	bool is_refused;
 	char (*images)[ENGINE_ID_BYTES];
 	size_t n_images, cap, at;
-	size_t n; /* longest match so far */
+	size_t n;                   /* longest match so far */
+	char base[ENGINE_ID_BYTES]; /* the smallest image with that match: it may be read in full */
+	uint64_t base_bytes;
 	layers_scan_fn *done;
 	void *ctx;
 };
@@ -51,12 +53,8 @@ void layers_scan_cancel(struct layers_scan *scan)
 
 static void layers_finish(struct layers_scan *scan)
 {
-	layers_scan_fn *done = scan->done;
-	void *ctx = scan->ctx;
-	size_t n = scan->n;
-
 	jaco_life_end(&scan->life);
-	done(ctx, n);
+	scan->done(scan->ctx, scan->n, scan->base);
 }
 
 static void layers_inspect_next(struct layers_scan *scan);
@@ -71,7 +69,11 @@ static void layers_on_inspected(void *ctx, const struct engine_image *image,
 	while (!err && n < image->n_layers && n < scan->n_layers &&
 	       jaco_str_eq(image->layers[n], scan->layers[n]))
 		n++;
-	scan->n = JACO_MAX(scan->n, n);
+	if (n > scan->n || (n > 0 && n == scan->n && image->bytes < scan->base_bytes)) {
+		scan->n = n;
+		scan->base_bytes = image->bytes;
+		(void)jaco_str_copy(scan->base, sizeof(scan->base), image->id);
+	}
 	scan->at++;
 	layers_inspect_next(scan);
 }
@@ -105,18 +107,6 @@ static void layers_on_listed(void *ctx, const struct jaco_err *err)
 	layers_inspect_next(scan);
 }
 
-static void layers_on_support(void *ctx, const struct jaco_err *err)
-{
-	struct layers_scan *scan = ctx;
-
-	scan->call = NULL;
-	if (err)
-		layers_finish(scan);
-	else
-		scan->call = engine_image_list(scan->rt->engine, layers_on_image, layers_on_listed,
-					       scan);
-}
-
 static void layers_on_begin(struct jaco_timer *timer, void *ctx)
 {
 	struct layers_scan *scan = ctx;
@@ -124,8 +114,8 @@ static void layers_on_begin(struct jaco_timer *timer, void *ctx)
 	if (scan->is_refused || scan->n_layers == 0)
 		layers_finish(scan);
 	else
-		scan->call =
-			engine_supports_partial_load(scan->rt->engine, layers_on_support, scan);
+		scan->call = engine_image_list(scan->rt->engine, layers_on_image, layers_on_listed,
+					       scan);
 }
 
 static uint64_t layers_hash(const char *const *layers, size_t n)

@@ -9,11 +9,11 @@
 struct runtimed;
 struct layers_scan;
 
-/* The lowest @n of the requested layers are present. */
-typedef void layers_scan_fn(void *ctx, size_t n);
+/* The lowest @n of the requested layers are present, in the image with the id @base; "" if none. */
+typedef void layers_scan_fn(void *ctx, size_t n, const char *base);
 
-/* @done is called later, from the loop.  It gets 0 if the engine accepts only complete archives, or
- * has rejected a partial archive of this image.
+/* @done is called later, from the loop.  It gets 0 if a partial archive of this image has failed to
+ * load.
  *
  * @layers  digests of the uncompressed layers, lowest first; copied */
 struct layers_scan *layers_scan_begin(struct runtimed *rt, const char *const *layers, size_t n,

@@ -11,6 +11,7 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/layers.h"
+#include "daemons/runtimed/image/loader.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/image/verify.h"
 #include "daemons/runtimed/slot/state.h"
@@ -22,7 +23,6 @@
 
 #define UPLOADS_MAX 4  /* concurrent, per node */
 #define PIECES_MAX  16 /* unanswered pieces per upload */
-#define WATER_HIGH  (1u << 20)
 
 struct image_piece { /* in the arena of its call */
 	TAILQ_ENTRY(image_piece) entry;
@@ -41,6 +41,7 @@ struct image_upload {
 	char id[ENGINE_ID_BYTES]; /* in the sender's engine, then in ours */
 	struct engine_call *engine;
 	struct layers_scan *scan;
+	struct loader *loader;
 	struct wire_strs layers; /* owned by the call; the lowest @n_here are present */
 	size_t n_here;
 	bool is_loading;  /* more pieces are accepted */
@@ -92,6 +93,7 @@ static void upload_end(struct image_upload *upload)
 	jaco_err_set(&over, JACO_UNAVAILABLE, "the image upload is no longer active");
 	upload_reply_pieces(upload, &over);
 	layers_scan_cancel(upload->scan);
+	loader_cancel(upload->loader);
 	engine_cancel(upload->engine);
 	TAILQ_REMOVE(&upload->rt->uploads, upload, entry);
 	jaco_life_end(&upload->life);
@@ -170,7 +172,7 @@ static void upload_on_loaded(void *ctx, const char *id, const struct jaco_err *e
 {
 	struct image_upload *upload = ctx;
 
-	upload->engine = NULL;
+	upload->loader = NULL;
 	upload->is_loading = false;
 	if (err && upload->n_here) /* the engine may need all layers: request them next time */
 		layers_note_refusal(upload->rt, upload->layers.v, upload->layers.n);
@@ -184,7 +186,7 @@ static void upload_on_loaded(void *ctx, const char *id, const struct jaco_err *e
 	upload_tag(upload);
 }
 
-static void upload_on_layers(void *ctx, size_t n)
+static void upload_on_layers(void *ctx, size_t n, const char *base)
 {
 	struct image_upload *upload = ctx;
 	struct wire_image_row row = {.node = upload->rt->daemon->host,
@@ -193,8 +195,7 @@ static void upload_on_layers(void *ctx, size_t n)
 
 	upload->scan = NULL;
 	upload->n_here = n;
-	upload->engine =
-		engine_image_load(upload->rt->engine, upload_on_room, upload_on_loaded, upload);
+	upload->loader = loader_begin(upload->rt, base, upload_on_room, upload_on_loaded, upload);
 	upload->is_loading = true;
 	/* client may send */
 	(void)jaco_call_event(upload->call, runtimed_image_put, &row, &ignored);
@@ -242,8 +243,7 @@ static int upload_feed(struct image_upload *upload, const struct wire_image_send
 			return -(int)err->code;
 		data = (struct wire_bin){out.data, out.n};
 	}
-	if (data.n)
-		engine_feed(upload->engine, data.data, data.n);
+	loader_feed(upload->loader, data.data, data.n);
 	return 0;
 }
 
@@ -265,9 +265,9 @@ int runtimed_on_image_send(struct runtimed *rt, struct jaco_call *call,
 	}
 	if (req->end) {
 		upload->is_loading = false;
-		engine_feed_end(upload->engine);
+		loader_feed_end(upload->loader);
 	}
-	if (req->end || engine_unsent(upload->engine) <= WATER_HIGH) {
+	if (req->end || !loader_is_full(upload->loader)) {
 		jaco_call_end(call);
 		return 0;
 	}

@@ -81,7 +81,7 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
         write("%s/%s" % (project, name), bytes(200000))
     cluster.n2.apply(overlay)
     write(project + "/site/new", b"new")
-    assert "site: sent 3 files" in cluster.n2.apply(overlay)    # Podman takes no image without its lower layers
+    assert "site: sent 1 changed file" in cluster.n2.apply(overlay)
     home, path = cluster.mounted("shop-db-0", "/data")
     plant(path)
     write(path + "/big", os.urandom(20 << 20))
