@@ -51,6 +51,9 @@ struct waiter {
 	struct jaco_time lasts_at; /* when that is over */
 	bool is_lasting_told;
 	struct progress progress;
+	char moving[JACO_REPLICA_ID_MAX + 1]; /* a replica that could not start on its new node, */
+	uint32_t moving_generation;           /* in this generation, */
+	struct jaco_err move_failure;         /* and why */
 };
 
 static bool is_awaited(const struct waiter *waiter, const char *service)
@@ -415,6 +418,38 @@ static bool wait_is_waking(struct waiter *waiter, const struct jaco_view *view, 
 	return false;
 }
 
+/* A move has no rollout, and the old container counts as ready until schedd gives the move up. */
+static bool wait_is_move_blocked(struct waiter *waiter, const struct wire_replica_row *rows,
+				 size_t n)
+{
+	bool is_given_up = waiter->moving[0];
+
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_replica_row *row = &rows[i];
+
+		if (jaco_str_eq(row->id, waiter->moving) &&
+		    row->generation >= waiter->moving_generation)
+			is_given_up = false;
+		if (i == 0 || !jaco_str_eq(row->id, row[-1].id) || !row->code ||
+		    jaco_str_eq(row->node, row[-1].node) ||
+		    !jaco_str_eq(row->spec_hash, row[-1].spec_hash))
+			continue;
+		(void)jaco_str_copy(waiter->moving, sizeof(waiter->moving), row->id);
+		waiter->moving_generation = row->generation;
+		jaco_err_set(&waiter->move_failure, jaco_code_find(row->code),
+			     "%s cannot move from %s to %s: %s", row->id, row[-1].node, row->node,
+			     row->message ? row->message : row->code);
+		(void)jaco_str_copy(waiter->stuck, sizeof(waiter->stuck),
+				    waiter->move_failure.text);
+		return true;
+	}
+	if (is_given_up && !waiter->has_failed) {
+		waiter->has_failed = true;
+		waiter->failure = waiter->move_failure;
+	}
+	return is_given_up;
+}
+
 static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -470,6 +505,8 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 					    describe_stuck(service->name, &p, &arena));
 		is_done = is_done && is_ready;
 	}
+	if (waiter->applied && wait_is_move_blocked(waiter, rows, n))
+		is_done = false;
 	is_done = is_done && are_images_known(waiter, view, deployment, &arena);
 	if (is_done)
 		tell_tags(waiter, view, &arena);
