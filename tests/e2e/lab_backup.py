@@ -43,11 +43,11 @@ def backups(host, part):
 
 
 @contextlib.contextmanager
-def running_host():
+def running_host(engine=None):
     """A cluster of one node that has restic's image."""
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    host = lab.Host()
+    host = lab.Host(engine=engine)
     try:
         host.start()
         host.init()

@@ -14,6 +14,7 @@ import lab_backup
 import lab_cluster
 from lab import COMMAND_S, JACO, sh, wait_for
 from lab_dashboard import chromium, click, finish, go, open_dashboard, show
+from lab_stores import PREFERRED
 
 FLEET = str(pathlib.Path(__file__).parents[3] / "cli" / "fleet")
 IMAGE = {"image": "jaco/test:1", "stop_signal": "KILL"}
@@ -24,7 +25,7 @@ PAGES = {"site/%d.html" % n: "page %d" % n for n in range(101)}
 def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with lab_cluster.Cluster() as c:
+    with lab_cluster.Cluster(engine=PREFERRED) as c:
         yield c
 
 
@@ -102,7 +103,7 @@ def unpacked(host):
 @pytest.mark.newer_engine
 def test_backup_has_the_writable_directory_and_the_sent_files():
     """It comes first: its host has the name of one of the cluster."""
-    with lab_backup.running_host() as host:
+    with lab_backup.running_host(PREFERRED) as host:
         laptop = Laptop(host, "blog", "--allow-privileged")
         os.mkdir(host.dir + "/storage")
         host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
@@ -154,6 +155,7 @@ def test_pushed_directory_is_backed_up_and_restored():
         assert (read_tree(restored), read_tree(data)) == ({"post": "hello"}, {"post": "damaged"})
 
 
+@pytest.mark.newer_engine
 def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(cluster):
     laptop = Laptop(cluster.n1, "site", "--deployment", "site")
     site = laptop.project + "/site"
@@ -208,6 +210,7 @@ def sizes(host):
     return {(row.get("volume"), row["node"]): row.get("bytes") for row in rows}
 
 
+@pytest.mark.newer_engine
 def test_writable_directory_starts_with_tracked_files_and_moves_with_its_services(cluster):
     laptop = Laptop(cluster.n1, "wiki", "--allow-privileged")
     data = laptop.project + "/data"

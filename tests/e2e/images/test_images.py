@@ -9,6 +9,7 @@ import pytest
 
 from lab import JACO, sh, wait_for, write_manifest
 from lab_cluster import Cluster
+from lab_stores import PREFERRED, has_containerd_store
 
 COMPOSE = """services:
   web:
@@ -22,7 +23,7 @@ APP = "deployment: %s\nacme: off\n"
 def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster(count=3) as c:
+    with Cluster(count=3, engine=PREFERRED) as c:
         yield c
 
 
@@ -61,6 +62,7 @@ def test_image_on_one_node_runs_on_all_nodes(cluster):
     cluster.n1.delete("one")
 
 
+@pytest.mark.newer_engine
 def test_image_rebuilt_on_another_node_runs_after_apply(cluster):
     """Its only replica is on another node, which has the image of before."""
     change(cluster.n1, "shop/moved:1", "ENV NAME=first")
@@ -78,6 +80,7 @@ def test_image_rebuilt_on_another_node_runs_after_apply(cluster):
     cluster.n1.delete("moved")
 
 
+@pytest.mark.newer_engine
 def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
     """On the node of the replica, which had taken the one of before from another."""
     change(cluster.n1, "shop/back:1", "ENV NAME=first")
@@ -107,6 +110,7 @@ def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
     cluster.n1.delete("back")
 
 
+@pytest.mark.newer_engine
 def test_fixed_image_replaces_a_broken_one_with_the_same_tag(cluster):
     """The first apply takes it, although the node of the replica was about to start the bad one."""
     change(cluster.n1, "shop/mended:1", "ENV NAME=first")
@@ -128,6 +132,7 @@ def came(cluster, name):
     return rows[0]["stats64"]["tx"]["bytes"]
 
 
+@pytest.mark.newer_engine
 def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster, tmp_path):
     """150 MB that do not compress, on two nodes, over a slow wire to the third: what has come stays."""
     with open(tmp_path / "data", "wb") as f:
@@ -166,8 +171,7 @@ def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster,
 
 
 def test_existing_layers_are_not_sent_again(cluster, tmp_path):
-    """With Docker's classic store: containerd's wants them all."""
-    is_classic = "containerd" not in docker(cluster.n1, "info", "-f", "{{.DriverStatus}}")
+    """With the archives of Debian 12's Docker; test_stores.py has those of newer ones."""
     (tmp_path / "data").write_bytes(os.urandom(20 << 20))
     made = docker(cluster.n2, "create", "jaco/test:1")
     docker(cluster.n2, "cp", str(tmp_path / "data"), made + ":/data/file")
@@ -187,7 +191,7 @@ def test_existing_layers_are_not_sent_again(cluster, tmp_path):
     wait_for("the changed image everywhere", lambda: running(cluster, "thin") == {h.name: newer for h in cluster})
     for host in (cluster.n1, cluster.n3):
         taken = re.findall(r"copied from another member.* bytes=(\d+)", host.log("runtimed"))
-        assert [int(size) < 1 << 20 for size in taken[-3:]] == [False, is_classic, is_classic], taken
+        assert [int(size) < 1 << 20 for size in taken[-3:]] == [False, True, True], taken
     cluster.n1.delete("thin")
 
 
@@ -201,7 +205,7 @@ def other_store(host, is_classic):
 @pytest.mark.newer_engine                       # one with two stores
 def test_image_pinned_by_id_is_sent_once_to_a_different_image_store(cluster):
     """Where it has another id."""
-    is_classic = "containerd" not in docker(cluster.n1, "info", "-f", "{{.DriverStatus}}")
+    is_classic = not has_containerd_store(cluster.n1)
     image = change(cluster.n1, "shop/known:1", "ENV NAME=known")
     other_store(cluster.n3, is_classic)
     try:
@@ -239,6 +243,7 @@ def build(host, path, engine, *more):
     return r.stdout
 
 
+@pytest.mark.newer_engine
 def test_locally_built_image_runs_on_the_cluster(cluster):
     path = write_manifest(cluster.n1, "built", BUILT, APP % "built")
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
@@ -274,6 +279,7 @@ def test_locally_built_image_runs_on_the_cluster(cluster):
     cluster.n1.delete("built")
 
 
+@pytest.mark.newer_engine
 def test_a_job_runs_the_image_that_was_built_for_its_service(cluster):
     """The name of the job sorts before that of the service."""
     path = write_manifest(cluster.n1, "nightly", "services: {web: {build: .}}\n", APP % "nightly" +
@@ -308,6 +314,7 @@ def test_a_token_for_one_deployment_builds_and_deploys_it(cluster):
     cluster.n1.delete("ci")
 
 
+@pytest.mark.newer_engine
 def test_prune_removes_unused_image_copies(cluster):
     mine = change(cluster.n1, "kept/mine:1", "ENV A=1")
     path = write_manifest(cluster.n1, "gone", COMPOSE % "kept/mine:1", APP % "gone")

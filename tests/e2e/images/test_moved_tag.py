@@ -11,6 +11,7 @@ import sys
 import pytest
 
 import lab
+from lab_stores import PREFERRED
 from test_images import build
 
 CONFIG = """version: 0.1
@@ -19,13 +20,16 @@ http: {addr: "127.0.0.1:5000"}
 """
 IMAGE = "127.0.0.1:5000/team/app:latest"
 APP = "services: {app: {image: '%s'%s}}\n"
+INDEX_TYPES = {     # by the type of the manifests: the classic store pushes Docker's, and containerd's pushes OCI's
+    "application/vnd.docker.distribution.manifest.v2+json": "application/vnd.docker.distribution.manifest.list.v2+json",
+    "application/vnd.oci.image.manifest.v1+json": "application/vnd.oci.image.index.v1+json"}
 
 
 @pytest.fixture(scope="module")
 def host():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    h = lab.Host(images=("hello",))
+    h = lab.Host(images=("hello",), engine=PREFERRED)
     registry = None
     try:
         h.start("env", "JACO_FAULT=set500:follow_ms")     # instead of minutes
@@ -58,9 +62,13 @@ def push(host, version, image=IMAGE):
 
 
 def content(host, name):
+    """The versions of jaco/hello that the replica runs.  Not by id: in the containerd store, an index has its own."""
+    def describe(image):
+        found = host.api.call("GET", "/images/%s/json" % image)
+        return found["Created"], found["Config"]
     [row] = host.replicas(name)
-    image = host.api.inspect(row["container"])["Image"]
-    return [v for v in (1, 2) if host.api.call("GET", "/images/jaco%%2Fhello:%d/json" % v)["Id"] == image]
+    image = describe(host.api.inspect(row["container"])["Image"])
+    return [v for v in (1, 2) if describe("jaco%%2Fhello:%d" % v) == image]
 
 
 def write(folder, name, more=""):
@@ -69,6 +77,7 @@ def write(folder, name, more=""):
     return str(folder)
 
 
+@pytest.mark.newer_engine
 def test_an_apply_with_pull_policy_always_takes_the_new_image(host, tmp_path):
     push(host, 1)
     folder = write(tmp_path, "always")
@@ -152,17 +161,20 @@ def test_follow_tag_rolls_out_each_new_image_once(host, tmp_path):
 
 def publish_index(host, own, foreign):
     """Make the tag an index with these versions for the platform of this machine and for another one."""
-    url, kind = "http://127.0.0.1:5000/v2/team/app/manifests/", "application/vnd.docker.distribution.manifest."
+    url = "http://127.0.0.1:5000/v2/team/app/manifests/"
     entries = []
     for version, arch in (own, host.api.call("GET", "/version")["Arch"]), (foreign, "s390x"):
-        body = subprocess.check_output(host.enter("curl", "-sf", "-H", "Accept: %sv2+json" % kind, url + str(version)))
-        entries.append({"mediaType": kind + "v2+json", "size": len(body),
+        body = subprocess.check_output(host.enter("curl", "-sf", "-H", "Accept: " + ", ".join(INDEX_TYPES),
+                                                  url + str(version)))
+        kind = json.loads(body)["mediaType"]
+        entries.append({"mediaType": kind, "size": len(body),
                         "digest": "sha256:" + hashlib.sha256(body).hexdigest(),
                         "platform": {"os": "linux", "architecture": arch}})
-    lab.sh(*host.enter("curl", "-sf", "-X", "PUT", "-H", "Content-Type: %slist.v2+json" % kind, url + "latest", "-d",
-                       json.dumps({"schemaVersion": 2, "mediaType": kind + "list.v2+json", "manifests": entries})))
+    lab.sh(*host.enter("curl", "-sf", "-X", "PUT", "-H", "Content-Type: " + INDEX_TYPES[kind], url + "latest", "-d",
+                       json.dumps({"schemaVersion": 2, "mediaType": INDEX_TYPES[kind], "manifests": entries})))
 
 
+@pytest.mark.newer_engine
 def test_follow_tag_ignores_a_platform_that_is_not_in_use(host, tmp_path):
     for version in 1, 2:
         push(host, version, IMAGE.replace("latest", str(version)))
@@ -201,6 +213,7 @@ def test_follow_tag_uses_the_stored_login(host, tmp_path):
         registry.stdin.close()
 
 
+@pytest.mark.newer_engine
 def test_follow_tag_replaces_an_image_that_never_worked(host, tmp_path):
     (tmp_path / "Dockerfile").write_text('FROM jaco/hello:1\nCMD ["nonsense"]\n')
     folder = write(tmp_path, "broken")
@@ -214,6 +227,7 @@ def test_follow_tag_replaces_an_image_that_never_worked(host, tmp_path):
     host.delete("broken")
 
 
+@pytest.mark.newer_engine
 def test_push_sends_the_built_image_to_the_registry(host, tmp_path):
     compose = "services: {web: {build: ., image: '%s'}}\n"
     (tmp_path / "compose.yaml").write_text(compose % "shop-web")

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Docker's two image stores, and the commands of a current laptop."""
+import contextlib
+import os
+import subprocess
+
+import lab
+from lab_databases import find_conda_server
+
+CLASSIC = {"features": {"containerd-snapshotter": False}}
+CONTAINERD = {"features": {"containerd-snapshotter": True}}
+# For tests that work on both stores.  Debian 12's Docker ignores the feature, so those that are marked newer_engine
+# run on the containerd store, and the others on the classic one.  JACO_STORE=classic chooses that for any engine.
+PREFERRED = CLASSIC if os.environ.get("JACO_STORE") == "classic" else CONTAINERD
+
+
+def has_containerd_store(host):
+    return "io.containerd." in str(host.api.call("GET", "/info")["DriverStatus"])
+
+
+def laptop_environment(engine):
+    """For a user with the docker, buildx and compose of conda-forge, and the engine of the host @engine."""
+    programs = find_conda_server("docker", "docker") + "/bin"
+    plugins = engine.dir + "/docker-config/cli-plugins"
+    os.makedirs(plugins, exist_ok=True)
+    for name in "/docker-buildx", "/docker-compose":
+        with contextlib.suppress(FileExistsError):
+            os.symlink(programs + name, plugins + name)
+    return dict(os.environ, DOCKER_HOST="unix://" + engine.socket, DOCKER_CONFIG=os.path.dirname(plugins),
+                PATH=programs + ":" + os.environ["PATH"])
+
+
+def run_on_laptop(engine, *argv):
+    """Run a command that must succeed, and return its output."""
+    done = subprocess.run(argv, env=laptop_environment(engine), capture_output=True, text=True, timeout=lab.COMMAND_S)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
