@@ -6,8 +6,8 @@
 #include "libjaco/base/str.h"
 #include "tests/lib/test.h"
 
-#define CONFIG(digests)         "{\"rootfs\":{\"diff_ids\":[" digests "]}}"
-#define MANIFEST(config, names) "[{\"Config\":\"" config "\",\"Layers\":[" names "]}]"
+#define CONFIG(digests)         ("{\"rootfs\":{\"diff_ids\":[" digests "]}}")
+#define MANIFEST(config, names) ("[{\"Config\":\"" config "\",\"Layers\":[" names "]}]")
 
 /* Names and contents in turn; a content that starts with ">" makes a symbolic link. */
 #define FILES(...) ((const char *const[]){__VA_ARGS__, NULL})
