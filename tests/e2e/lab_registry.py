@@ -20,6 +20,7 @@ REFUSED = {"private": (401, "UNAUTHORIZED"), "busy": (429, "TOOMANYREQUESTS")}
 
 class Registry(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    default_request_version = "HTTP/1.1"    # containerd tries TLS first, and falls back only after a status line
     blobs, manifests, uploads = {}, {}, {}
 
     def log_message(self, *_):
@@ -54,7 +55,11 @@ class Registry(http.server.BaseHTTPRequestHandler):
         path, _, query = self.path.partition("?")
         body, who = self.body(), self.headers.get("Authorization")
         if path == "/token":
-            self.answer(200, json.dumps({"token": "me" if who == ME else "anybody"}).encode())
+            # containerd posts the login as a form, and reads a manifest before it pushes one.
+            form = urllib.parse.parse_qs(query or body.decode())
+            is_me = who == ME or (form.get("username"), form.get("password")) == (["me"], ["secret"])
+            token = "me" if is_me or "push" in str(form.get("scope")) else "anybody"
+            self.answer(200, json.dumps({"token": token, "access_token": token}).encode())
         elif not who:
             self.refuse(401, "UNAUTHORIZED")
         elif path == "/v2/":
