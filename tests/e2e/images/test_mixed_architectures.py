@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes of several architectures in one cluster."""
 import os
+import subprocess
 
 import pytest
 
@@ -53,11 +54,12 @@ def test_each_node_runs_the_image_built_for_its_platform(cluster):
     cluster.n1.apply(path)      # keeps both images
     assert platforms() == {"n1": "amd64", "n2": "386"}
 
-    with open(folder + "/Dockerfile", "w") as f:
-        f.write("FROM jaco/test:1\n")      # is for amd64 only
-    with pytest.raises(AssertionError,
-                       match="linux/386: service web: docker built the image for linux/amd64(.|\n)*buildx"):
-        build(cluster.n1, path, cluster.n1)
+    if subprocess.run(["docker", "buildx", "version"], capture_output=True).returncode:     # the legacy builder
+        with open(folder + "/Dockerfile", "w") as f:
+            f.write("FROM jaco/test:1\n")      # is for amd64 only
+        with pytest.raises(AssertionError,
+                           match="linux/386: service web: docker built the image for linux/amd64(.|\n)*buildx"):
+            build(cluster.n1, path, cluster.n1)
 
     with open(folder + "/Dockerfile", "w") as f:
         f.write("FROM jaco/test:1\nRUN [\"/bin/missing\"]\n")
