@@ -189,7 +189,7 @@ static void ship_end_survey(struct ship *ship)
 	}
 	jaco_err_set(&err, JACO_IMAGE_NOT_FOUND,
 		     "Docker on this machine lacks a layer of the image, and cannot export it. "
-		     "Let the nodes pull it from its registry");
+		     "If it is in a registry, let the nodes pull it from there");
 	ship_finish(ship, &err);
 }
 

@@ -168,7 +168,8 @@ struct engine_call *engine_image_save(struct engine *engine, const char *image,
 				      engine_done_fn *done, void *ctx);
 
 /* Load the archive passed to engine_feed() (docker load).  @on_room is called when the engine has
- * consumed all data so far, and may feed more.  @done gets the id of an untagged image, else "". */
+ * consumed all data so far, and may feed more.  @done gets the id of an untagged image, else "".
+ * Errors: DOCKER_ERROR; its detail "broken" names an image that the engine has kept anyway. */
 struct engine_call *engine_image_load(struct engine *engine, void (*on_room)(void *ctx),
 				      engine_id_fn *done, void *ctx);
 void engine_feed(struct engine_call *call, const void *data, size_t n);

@@ -38,6 +38,17 @@ struct engine_call *engine_image_save(struct engine *engine, const char *image,
 	return call;
 }
 
+#define UNPACK_ERROR "Error unpacking image " /* Docker 29 with containerd; then "NAME: reason" */
+
+static void image_set_unpack_error(struct jaco_err *err, const char *text)
+{
+	const char *name = text + strlen(UNPACK_ERROR), *end = strstr(name, ": ");
+
+	jaco_err_set(err, JACO_DOCKER_ERROR, "engine: %s", text);
+	if (end)
+		jaco_err_detail(err, "broken", "%.*s", (int)(end - name), name);
+}
+
 /* {"stream":"Loaded image ID: sha256:...\n"}, or "Loaded image: web:1".  The HTTP status is 200
  * even on errors. */
 static void image_on_load_line(struct engine_call *call, const char *text, size_t n)
@@ -50,8 +61,8 @@ static void image_on_load_line(struct engine_call *call, const char *text, size_
 		return;
 	if (line.error[0])
 		jaco_err_set(&call->stream_err, JACO_DOCKER_ERROR, "engine: %s", line.error);
-	else if (jaco_str_starts(line.status, "Error unpacking")) /* Docker 29 with containerd */
-		jaco_err_set(&call->stream_err, JACO_DOCKER_ERROR, "engine: %s", line.status);
+	else if (jaco_str_starts(line.status, UNPACK_ERROR))
+		image_set_unpack_error(&call->stream_err, line.status);
 	id = strstr(line.status, ": sha256:");
 	if (id)
 		(void)jaco_str_copy(call->loaded, sizeof(call->loaded), id + 2);

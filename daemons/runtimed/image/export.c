@@ -287,7 +287,7 @@ static void image_export_on_survey_data(void *ctx, const void *data, size_t n)
 }
 
 /* The containerd store does not download a layer that it has unpacked from a differently compressed
- * file.  The image runs, but its archive silently lacks the layers. */
+ * file.  The image runs, but its archive silently lacks all layers, not just that one. */
 static void image_export_on_surveyed(void *ctx, const struct jaco_err *why)
 {
 	struct image_export *export = ctx;

@@ -17,6 +17,8 @@ struct layers_refusals {
 	size_t n;                     /* total; @images is a ring */
 };
 
+#define LARGE_BYTES (1ull << 30)
+
 struct layers_scan {
 	struct jaco_life life;
 	struct runtimed *rt;
@@ -69,6 +71,10 @@ static void layers_on_inspected(void *ctx, const struct engine_image *image,
 	while (!err && n < image->n_layers && n < scan->n_layers &&
 	       jaco_str_eq(image->layers[n], scan->layers[n]))
 		n++;
+	/* The loader would read all of a large image for a small part of it. */
+	if (n > 0 && 2 * n < image->n_layers && image->bytes > LARGE_BYTES &&
+	    !engine_info(scan->rt->engine)->is_classic)
+		n = 0;
 	if (n > scan->n || (n > 0 && n == scan->n && image->bytes < scan->base_bytes)) {
 		scan->n = n;
 		scan->base_bytes = image->bytes;

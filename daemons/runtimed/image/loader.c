@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/loader.h"
 
+#include "daemons/runtimed/image/disk.h"
 #include "daemons/runtimed/image/splice.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"
@@ -12,8 +13,9 @@
 struct loader {
 	struct jaco_life life;
 	struct jaco_timer resume; /* libcurl must not run one transfer in the callback of another */
-	struct engine *engine;
-	struct engine_call *load, *save;
+	struct runtimed *rt;
+	struct engine_call *load, *save, *removal;
+	struct jaco_err failure;
 	char base[ENGINE_ID_BYTES]; /* "": the archive passes unchanged */
 	struct splice splice;
 	void (*on_room)(void *ctx);
@@ -35,14 +37,32 @@ void loader_cancel(struct loader *loader)
 		return;
 	engine_cancel(loader->load);
 	engine_cancel(loader->save);
+	engine_cancel(loader->removal);
 	jaco_life_end(&loader->life);
 }
 
-static void loader_on_loaded(void *ctx, const char *id, const struct jaco_err *err)
+static void loader_on_removed(void *ctx, const struct jaco_err *ignored)
 {
 	struct loader *loader = ctx;
 
+	loader->removal = NULL;
+	loader_cancel(loader);
+	loader->done(loader->ctx, NULL, &loader->failure);
+}
+
+/* The next attempt would find an image that failed to unpack, and take it for complete. */
+static void loader_on_loaded(void *ctx, const char *id, const struct jaco_err *err)
+{
+	struct loader *loader = ctx;
+	const char *broken = err ? jaco_err_get_detail(err, "broken") : NULL;
+
 	loader->load = NULL;
+	if (broken) {
+		loader->failure = *err;
+		loader->removal =
+			engine_image_remove(loader->rt->engine, broken, loader_on_removed, loader);
+		return;
+	}
 	loader_cancel(loader);
 	loader->done(loader->ctx, id, err);
 }
@@ -70,8 +90,7 @@ struct loader *loader_begin(struct runtimed *rt, const char *base, void (*on_roo
 {
 	struct loader *loader = jaco_alloc(sizeof(*loader));
 
-	*loader =
-		(struct loader){.engine = rt->engine, .on_room = on_room, .done = done, .ctx = ctx};
+	*loader = (struct loader){.rt = rt, .on_room = on_room, .done = done, .ctx = ctx};
 	jaco_life_begin(&loader->life, rt->loop, loader_on_over);
 	jaco_life_timer(&loader->life, &loader->resume, loader_on_resume, loader);
 	if (!engine_info(rt->engine)->is_classic)
@@ -111,10 +130,21 @@ static bool loader_end_archive(struct loader *loader)
 	return true;
 }
 
+static void loader_fail(struct loader *loader, const struct jaco_err *err)
+{
+	loader_cancel(loader);
+	loader->done(loader->ctx, NULL, err);
+}
+
 static void loader_on_base_data(void *ctx, const void *data, size_t n)
 {
 	struct loader *loader = ctx;
+	struct jaco_err full = JACO_ERR_INIT;
 
+	if (disk_need_room(loader->rt, &full) < 0) {
+		loader_fail(loader, &full);
+		return;
+	}
 	loader_feed(loader, data, n);
 	if (loader_is_full(loader))
 		engine_pause(loader->save, true);
@@ -130,13 +160,12 @@ static void loader_on_base_end(void *ctx, const struct jaco_err *why)
 		return;
 	jaco_err_set(&err, JACO_DOCKER_ERROR, "cannot reuse the layers of image %s: %s",
 		     loader->base, why ? why->text : "some are missing");
-	loader_cancel(loader);
-	loader->done(loader->ctx, NULL, &err);
+	loader_fail(loader, &err);
 }
 
 void loader_feed_end(struct loader *loader)
 {
 	if (!loader_end_archive(loader))
-		loader->save = engine_image_save(loader->engine, loader->base, loader_on_base_data,
-						 loader_on_base_end, loader);
+		loader->save = engine_image_save(loader->rt->engine, loader->base,
+						 loader_on_base_data, loader_on_base_end, loader);
 }

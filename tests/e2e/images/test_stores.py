@@ -23,6 +23,7 @@ STORES = {"n1": "containerd", "n2": "containerd", "n3": "classic", "n4": "classi
 SETTINGS = {"classic": CLASSIC, "containerd": CONTAINERD}
 LIBRARIES_BYTES = 20 << 20
 CHANGE_BYTES = 100 << 10
+PIECE_BYTES = 256 << 10
 
 
 class HostWithStore(lab.Host):
@@ -171,6 +172,25 @@ def test_image_that_lacks_a_layer_is_reported_and_not_reused(cluster, tmp_path):
 
     run_on_laptop(cluster.n3, lab.JACO, "--root", host.root, "image", "push", child)
     assert_complete(host, child)
+
+
+def test_image_that_cannot_be_unpacked_is_not_kept(cluster, tmp_path):
+    """The next upload would find it, and send nothing."""
+    host, image, path = cluster.n2, "shop/broken:1", tmp_path / "image.tar"
+    commit_file(cluster.n3, "jaco/test:1", image, tmp_path / "first")
+    found = cluster.n3.api.call("GET", "/images/%s/json" % image)
+    save_without(cluster.n3, found["Id"], found["RootFS"]["Layers"][1:], path)
+    before = docker(host, "images", "-qf", "dangling=true")
+    with contextlib.closing(Rpc(host.socket_of("raftd"))) as rpc:
+        put = rpc.request("image.put", session="s", image=image, id=found["Id"])
+        rpc.recv()
+        data = path.read_bytes()
+        for at in range(0, len(data), PIECE_BYTES):
+            rpc.call("image.send", session="s", data=data[at:at + PIECE_BYTES])
+        rpc.request("image.send", session="s", end=True)
+        with pytest.raises(RpcError):
+            rpc.reply(put)
+    assert docker(host, "images", "-qf", "dangling=true") == before
 
 
 def test_all_layers_are_requested_after_the_local_ones_were_removed(cluster, tmp_path):
