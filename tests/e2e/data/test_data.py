@@ -113,7 +113,7 @@ def engine_volumes(cluster):
 
 def test_volume_export_and_import_round_trip(cluster):
     host = cluster.n1
-    inside(host, "rm -rf /data/*; echo one > /data/f; chown 33:34 /data; chmod 750 /data")
+    inside(host, "rm -rf /data/*; echo one > /data/f; chmod 644 /data/f; chown 33:34 /data; chmod 750 /data")
     before = started(host)
     live = jaco(host, "volume", "export", "app/data", "--live")
     assert live.returncode == 0 and started(host) == before, live.stderr
