@@ -10,7 +10,8 @@
 	"Cache-Control: no-store\r\nReferrer-Policy: no-referrer\r\n"                              \
 	"X-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin\r\n"         \
 	"Cross-Origin-Opener-Policy: same-origin\r\n"                                              \
-	"Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "       \
+	"Content-Security-Policy: default-src 'none'; style-src 'self'; "                          \
+	"script-src 'self' 'sha256-vi0wglIrpy2Zse4UTIT6tOMpXXNfVzvlAxFGk/hre8s='; "                \
 	"img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'; "                 \
 	"frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'\r\n"     \
 	"Strict-Transport-Security: max-age=31536000\r\n" /* no effect on loopback */

@@ -106,6 +106,19 @@ def test_dashboard_requires_secret_url_and_rejects_cross_origin_requests(address
         assert status(address, urllib.parse.urlsplit(address).path + "load?" + query) == 400, query
 
 
+def test_page_loads_again_after_a_script_failed_to_load(page, address):
+    devtools(page, "Network.enable")
+    devtools(page, "Network.setBlockedURLs", urls=["*/words.js"])
+    try:
+        page.open("about:blank")
+        page.open(address)
+        wait_for("the notice", lambda: "cannot load this page" in page.text(), is_brief=True)
+    finally:
+        devtools(page, "Network.setBlockedURLs", urls=[])
+        devtools(page, "Network.disable")
+    wait_for("the page", lambda: "hello" in page.text())
+
+
 def test_commands_require_the_page_token_and_are_limited_to_an_allowlist(address, host):
     path = urllib.parse.urlsplit(address).path
     token = path.strip("/")
