@@ -372,8 +372,7 @@ static void expose_subnet(struct exposure *e, const struct wire_subnet *subnet, 
 	expose(e, subnet->host, "bridge",
 	       jaco_arena_printf(e->arena, "%s %s", cidr, subnet->bridge),
 	       jaco_arena_printf(e->arena, "%s/%s", subnet->deployment, subnet->network),
-	       subnet->internal ? "its scope and the nodes"
-				: "its scope, the nodes, and any host with a route to it");
+	       "its scope and the nodes");
 }
 
 static void expose_bridges(struct exposure *e, const char *node)
