@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/prepare/net.h"
 
+#include <net/if.h>
+#include <string.h>
+
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
@@ -27,6 +30,7 @@ struct net {
 	bool is_used;          /* by a slot, since the last sweep */
 	int64_t idle_since_ms; /* 0: in use */
 	bool is_stuck;         /* the engine did not remove it when asked */
+	bool is_suspect;       /* the engine named it when a container failed to start */
 	struct engine_call *call;
 	char error[JACO_ERR_TEXT_MAX]; /* why it is not ready; "" while being made */
 };
@@ -180,6 +184,14 @@ static void replace(struct net *net, const struct engine_network *found, const c
 		remove_wrong(net);
 }
 
+/* Docker keeps listing a network whose bridge it once failed to restore, for example at a boot
+ * without forwarding.  It never creates that bridge again. */
+static bool net_has_lost_bridge(const struct net *net, const struct engine_network *found)
+{
+	return net->is_suspect && found->n_containers == 0 &&
+	       !engine_info(net->rt->engine)->is_podman && !if_nametoindex(net->bridge);
+}
+
 static void on_inspected(void *ctx, const struct engine_network *found, const struct jaco_err *err)
 {
 	struct net *net = ctx;
@@ -194,6 +206,11 @@ static void on_inspected(void *ctx, const struct engine_network *found, const st
 	}
 	if (!found) {
 		create(net);
+		return;
+	}
+	if (net_has_lost_bridge(net, found)) {
+		net->is_suspect = false;
+		replace(net, found, "its bridge is missing");
 		return;
 	}
 	/* A bridge keeps the MTU and the IPv6 it was made with: no reason to stop containers. */
@@ -305,6 +322,15 @@ void net_forget_ready(struct runtimed *rt)
 
 	TAILQ_FOREACH(net, &rt->nets, entry)
 		net->is_ready = false;
+}
+
+void net_note_start_error(struct runtimed *rt, const struct jaco_err *err)
+{
+	struct net *net;
+
+	net_forget_ready(rt);
+	TAILQ_FOREACH(net, &rt->nets, entry)
+		net->is_suspect |= strstr(err->text, net->engine_name) != NULL;
 }
 
 static void on_removed(void *ctx, const struct jaco_err *err);

@@ -33,6 +33,10 @@ void net_saw(struct runtimed *rt, const struct engine_network *network);
 /* The engine came back or complained: look again before the next use. */
 void net_forget_ready(struct runtimed *rt);
 
+/* The same after a container failed to start.  A network that @err names is recreated if it has no
+ * bridge. */
+void net_note_start_error(struct runtimed *rt, const struct jaco_err *err);
+
 /* End of a pass: start the linger of what nobody uses, remove what has lingered.  Returns when to
  * look again (monotonic), INT64_MAX for never. */
 int64_t net_sweep(struct runtimed *rt, bool view_is_current, int64_t now_ms);

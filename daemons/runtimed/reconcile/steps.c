@@ -153,7 +153,7 @@ static void step_start_failed(struct slot *slot, const struct jaco_err *err)
 	if (err->code != JACO_TIMEOUT) {
 		slot->is_made_here = false;
 		slot->at = 0;
-		net_forget_ready(slot->rt);
+		net_note_start_error(slot->rt, err);
 	}
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "start failed, trying again", err,
 			 KV_STR(replica, slot->id));
