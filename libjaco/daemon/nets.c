@@ -52,9 +52,16 @@ bool jaco_nets_find_interface(const struct sockaddr *addr, char *out_name)
 	return false;
 }
 
+/* Docker names a network's bridge after the first twelve digits of its id. */
+static bool nets_is_docker_bridge(const char *name)
+{
+	return jaco_str_eq(name, "docker0") ||
+	       (jaco_str_starts(name, "br-") && strspn(name + 3, "0123456789abcdef") == 12);
+}
+
 /* With @mesh, skip loopback and JACO's interfaces. */
-static int nets_list_interfaces(int fd, const char *mesh, struct jaco_arena *arena,
-				struct jaco_cidrs *out)
+static int nets_list_interfaces(int fd, const char *mesh, bool only_docker,
+				struct jaco_arena *arena, struct jaco_cidrs *out)
 {
 	jaco_auto(jaco_ptr) struct ifreq *all = NULL;
 	size_t n;
@@ -68,6 +75,8 @@ static int nets_list_interfaces(int fd, const char *mesh, struct jaco_arena *are
 		if (mesh && (jaco_str_starts(all[i].ifr_name, "jaco-") ||
 			     jaco_str_eq(all[i].ifr_name, mesh) || net.addr >> 24 == 127))
 			continue;
+		if (only_docker && !nets_is_docker_bridge(all[i].ifr_name))
+			continue;
 		if (ioctl(fd, SIOCGIFNETMASK, &all[i]) == 0)
 			net.bits = (uint8_t)__builtin_popcount(nets_ipv4_of(&all[i].ifr_netmask));
 		out->v[out->n++] = net;
@@ -75,14 +84,14 @@ static int nets_list_interfaces(int fd, const char *mesh, struct jaco_arena *are
 	return 0;
 }
 
-static int nets_read(const char *mesh, struct jaco_arena *arena, struct jaco_cidrs *out,
-		     struct jaco_err *err)
+static int nets_read(const char *mesh, bool only_docker, struct jaco_arena *arena,
+		     struct jaco_cidrs *out, struct jaco_err *err)
 {
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	int rc;
 
 	*out = (struct jaco_cidrs){.n = 0};
-	rc = fd < 0 || nets_list_interfaces(fd, mesh, arena, out) < 0
+	rc = fd < 0 || nets_list_interfaces(fd, mesh, only_docker, arena, out) < 0
 		     ? jaco_err_errno(err, "SIOCGIFCONF")
 		     : 0;
 	if (fd >= 0)
@@ -92,7 +101,7 @@ static int nets_read(const char *mesh, struct jaco_arena *arena, struct jaco_cid
 
 int jaco_nets_list(struct jaco_arena *arena, struct jaco_cidrs *out, struct jaco_err *err)
 {
-	return nets_read(NULL, arena, out, err);
+	return nets_read(NULL, false, arena, out, err);
 }
 
 struct jaco_cidrs jaco_nets_of_others(const char *mesh, struct jaco_arena *arena)
@@ -100,8 +109,17 @@ struct jaco_cidrs jaco_nets_of_others(const char *mesh, struct jaco_arena *arena
 	struct jaco_err err = JACO_ERR_INIT;
 	struct jaco_cidrs out;
 
-	if (nets_read(mesh, arena, &out, &err) < 0)
+	if (nets_read(mesh, false, arena, &out, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot read the networks of this host", &err);
+	return out;
+}
+
+struct jaco_cidrs jaco_nets_of_docker(struct jaco_arena *arena)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_cidrs out;
+
+	(void)nets_read(NULL, true, arena, &out, &ignored);
 	return out;
 }
 

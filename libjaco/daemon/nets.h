@@ -19,6 +19,9 @@ int jaco_nets_list(struct jaco_arena *arena, struct jaco_cidrs *out, struct jaco
  * empty on error. */
 struct jaco_cidrs jaco_nets_of_others(const char *mesh, struct jaco_arena *arena);
 
+/* Returns those of them that are Docker's own bridges. */
+struct jaco_cidrs jaco_nets_of_docker(struct jaco_arena *arena);
+
 /* Does a network in @theirs overlap @subnet?  False inside @pool, where ipamd checks overlaps. */
 bool jaco_nets_conflict(struct jaco_cidrs theirs, struct jaco_cidr subnet, struct jaco_cidr pool);
 

@@ -65,6 +65,7 @@ struct backends_input {
 	const char *host;
 	struct jaco_cidr range;    /* the container address pool */
 	struct jaco_cidrs foreign; /* this machine's networks that JACO does not manage */
+	struct jaco_cidrs docker;  /* those of them that have Docker's other containers */
 	int64_t now_ms;
 };
 

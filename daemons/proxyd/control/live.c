@@ -536,6 +536,7 @@ static void live_read_tables(struct live *live, struct jaco_view *view, struct t
 		.view = view,
 		.host = live->daemon->host,
 		.foreign = jaco_nets_of_others(config->wg_interface, &live->arena),
+		.docker = jaco_nets_of_docker(&live->arena),
 		.now_ms = jaco_time_now().ns / JACO_MS};
 	struct jaco_err ignored = JACO_ERR_INIT;
 

@@ -84,10 +84,12 @@ static void tables_add_inside_text(struct inside *inside, const char *text, cons
 }
 
 /* Replicas cannot see loopback, link-local or container clients, because responses to them would
- * bypass proxyd.  A manifest may define subnets outside the pool. */
-static void tables_read_inside(const struct jaco_view *view, const struct jaco_config *config,
-			       const char *host, struct jaco_arena *arena, struct tables *out)
+ * bypass proxyd; Docker 28 drops those to its other containers.  A manifest may define subnets
+ * outside the pool. */
+static void tables_read_inside(const struct backends_input *in, const struct jaco_config *config,
+			       struct jaco_arena *arena, struct tables *out)
 {
+	const struct jaco_view *view = in->view;
 	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
 	struct inside inside = {arena, out};
 	const struct jaco_view_entry *entry;
@@ -95,6 +97,10 @@ static void tables_read_inside(const struct jaco_view *view, const struct jaco_c
 	tables_add_inside_text(&inside, "127.0.0.0/8", NULL);
 	tables_add_inside_text(&inside, "::1", NULL);
 	tables_add_inside_text(&inside, "fe80::/10", NULL);
+	for (size_t i = 0; i < in->docker.n; i++)
+		if (!jaco_cidr_overlaps(in->docker.v[i], out->range))
+			tables_add_inside(&inside,
+					  jaco_netmatch_of_cidr(jaco_cidr_network(in->docker.v[i])));
 	out->first_pool = out->n_inside;
 	tables_add_inside_text(&inside, config->ipam_pool, NULL);
 	if (meta)
@@ -102,7 +108,7 @@ static void tables_read_inside(const struct jaco_view *view, const struct jaco_c
 	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
 		const struct wire_subnet *subnet = entry->msg;
 
-		if (strcmp(subnet->host, host) != 0)
+		if (strcmp(subnet->host, in->host) != 0)
 			continue;
 		tables_add_inside_text(&inside, subnet->cidr, subnet->deployment);
 		tables_add_inside_text(&inside, subnet->cidr6, subnet->deployment);
@@ -263,7 +269,7 @@ void tables_read(const struct backends *backends, const struct backends_input *i
 		 const struct jaco_config *config, struct jaco_arena *arena, struct tables *out)
 {
 	*out = (struct tables){.backends = backends, .range = in->range};
-	tables_read_inside(in->view, config, in->host, arena, out);
+	tables_read_inside(in, config, arena, out);
 	published_read(in->view, config, in->host, arena, out);
 	tables_read_certificates(in->view, arena, out);
 	tables_read_stored(in->view, config, arena, out);
