@@ -52,6 +52,7 @@ struct doctor {
 	const char *engine; /* socket of the one that answers; NULL: none */
 	const char *engine_root; /* its data directory; NULL: unknown */
 	bool has_containers;     /* that are running */
+	bool needs_forwarding;   /* the engine does not enable it */
 	bool is_supervised; /* the daemons run below --root, without the bounds of their units */
 };
 
@@ -194,10 +195,13 @@ static void doctor_read_engine(struct doctor *doctor, const char *path)
 {
 	json_t *info = trial_engine_get(path, "/info");
 	const char *root = json_string_value(json_object_get(info, "DockerRootDir"));
+	const char *backend = json_string_value(
+		json_object_get(json_object_get(info, "FirewallBackend"), "Driver"));
 
 	doctor->engine = jaco_arena_strdup(&doctor->cli->arena, path);
 	doctor->engine_root = root ? jaco_arena_strdup(&doctor->cli->arena, root) : NULL;
 	doctor->has_containers = json_integer_value(json_object_get(info, "ContainersRunning")) > 0;
+	doctor->needs_forwarding = jaco_str_starts(backend ? backend : "", "nftables");
 	json_decref(info);
 }
 
@@ -236,7 +240,8 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 			   "give its socket to group docker; for Podman: systemctl daemon-reload "
 			   "&& systemctl restart podman.socket");
 	return row("failed", "no container engine is responding",
-		   "apt-get install docker.io and start it, or set engine_socket");
+		   "apt-get install docker.io and start it, or set engine_socket; if it does not "
+		   "start, see journalctl -u docker");
 }
 
 /* An engine may answer and yet start nothing, as in a container without nesting. */
@@ -402,9 +407,12 @@ static struct wire_doctor_row check_forwarding(struct doctor *doctor)
 	if (jaco_buf_str(&text)[0] == '0')
 		return row("warning",
 			   "net.ipv4.ip_forward is 0: containers cannot reach other machines",
-			   "normal before the engine's first start; otherwise run sysctl -w "
-			   "net.ipv4.ip_forward=1, and remove the line in /etc/sysctl.d that sets "
-			   "it to 0");
+			   "unless the engine is yet to be installed, run: " FORWARDING_ENABLE);
+	if (doctor->needs_forwarding && !forwarding_is_set_at_boot())
+		return row("warning",
+			   "Docker's nftables backend does not start after a reboot unless "
+			   "forwarding is enabled, and no sysctl file enables it",
+			   "run: " FORWARDING_ENABLE);
 	return view_cluster(doctor, &view) ? forwarding_test(doctor->cli, &view)
 					   : row("ok", FORWARDING_UNTESTED, NULL);
 }

@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * forwarding.h - the row of jaco doctor for the test packets that fwd-nft sends. */
+ * forwarding.h - checks for jaco doctor that this machine forwards the packets of containers. */
 #pragma once
 
 #include "cli/commands.h"
 
 #define FORWARDING_UNTESTED "forwarding is enabled; JACO has no container here to test it with"
+
+#define FORWARDING_ENABLE                                                                          \
+	"echo net.ipv4.ip_forward=1 >/etc/sysctl.d/zz-forward.conf && sysctl --system"
+
+/* Does a file of sysctl.d(5) enable IPv4 forwarding? */
+bool forwarding_is_set_at_boot(void);
 
 /* Has the fwd-nft of this machine test the paths of its containers.  @view is that of this
  * machine's cluster. */

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 import conditions
-from lab import sh, wait_for, write_manifest
+from lab import JACO, sh, wait_for, write_manifest
 from lab_cluster import NET, Cluster
 
 NEIGHBOUR = NET + "200"
@@ -50,8 +50,11 @@ def connects(prefix, address, port):
                           check=False).returncode == 0
 
 
-def forwarding(node):
-    return next(row for row in json.loads(node.jaco("doctor", "-o", "json").stdout) if row["check"] == "forwarding")
+def forwarding(node, at_boot="net.ipv4.ip_forward = 1"):
+    """The row of jaco doctor, on a machine with that line in /etc/sysctl.d."""
+    script = 'mount -t tmpfs jaco /etc/sysctl.d; echo "$0" >/etc/sysctl.d/own.conf; "$@"; true'
+    rows = sh(*node.enter("unshare", "-m", "sh", "-c", script, at_boot, JACO, "--root", node.root, "doctor", "-o", "json"))
+    return next(row for row in json.loads(rows) if row["check"] == "forwarding")
 
 
 def test_only_published_ports_are_open_although_the_engine_accepts_everything(node):
@@ -83,6 +86,25 @@ def test_mac_address_of_a_further_network_is_set_or_warned_of(node):
     assert (MAC in [network["MacAddress"] for network in networks]) != ("networks.mac_address" in node.applied)
 
 
+def test_container_of_docker_itself_reaches_a_published_port(node):
+    """Docker 28 drops what another bridge sends to it, so the replica must not see its address."""
+    docker = ["docker", "-H", "unix://" + node.socket]
+    sh(*docker, "network", "create", "--subnet", "172.30.0.0/24", "theirs")
+    sh(*docker, "run", "-d", "--name", "plain", "--network", "theirs", "--stop-timeout", "0", "jaco/test:1")
+    wait_for("the node's address as the client",
+             lambda: "172.30." not in node.probe("plain", "http", node.address, "8000", "/"))
+    sh(*docker, "rm", "-f", "plain")
+
+
+def test_network_that_lost_its_bridge_is_recreated(node):
+    node.do("stop", "shop", "--wait")
+    for link in json.loads(sh(*node.enter("ip", "-j", "link", "show", "type", "bridge"))):
+        if link["ifname"].startswith("jaco-"):
+            sh(*node.enter("ip", "link", "del", link["ifname"]))
+    node.do("start", "shop", "--wait", "--timeout", "2m")
+    node.probe("shop-web-0", "http", "db", "8080", "/")
+
+
 def test_leftovers_of_the_iptables_backend_are_found_and_the_advice_cures(node):
     """A switch to the nftables backend leaves the policy and one jump.  Before Docker 29, the test does that."""
     sh(*node.enter("sh", "-ec", "iptables -P FORWARD DROP; iptables -N DOCKER-USER || iptables -F DOCKER-USER"))
@@ -91,6 +113,7 @@ def test_leftovers_of_the_iptables_backend_are_found_and_the_advice_cures(node):
         node.engine_settings["firewall-backend"] = "nftables"
         node.start_engine()
         wait_for("the containers", lambda: len(node.api.call("GET", "/containers/json")) >= 3)
+        assert "no sysctl file" in forwarding(node, at_boot="#net.ipv4.ip_forward=1")["message"]
     else:
         sh(*node.enter("sh", "-ec", "iptables -F FORWARD; iptables -A FORWARD -j DOCKER-USER"))
     node.probe("shop-web-0", "http", "db", "8080", "/")
