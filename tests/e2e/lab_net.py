@@ -320,7 +320,7 @@ def rules_of_others(host):
             is_ours = line.startswith("table inet jaco ")
         if not is_ours and '"jaco-' not in line:
             lines.append(line)
-    assert any("DOCKER" in line for line in lines) and "table inet own {" in lines
+    assert any("DOCKER" in line.upper() for line in lines) and "table inet own {" in lines
     return own_table(host) + "\n".join(lines)
 
 
