@@ -600,7 +600,8 @@ bool message_take_trace(struct trace_step *out, const struct nlmsghdr *msg)
 	read_msg(&attrs, msg);
 	read_nest(&verdict, attrs.v[NFTA_TRACE_VERDICT]);
 	is_policy = get_u32(&attrs, NFTA_TRACE_TYPE) == NFT_TRACETYPE_POLICY;
-	code = is_policy ? get_u32(&attrs, NFTA_TRACE_POLICY) : get_u32(&verdict, NFTA_VERDICT_CODE);
+	code = is_policy ? get_u32(&attrs, NFTA_TRACE_POLICY)
+			 : get_u32(&verdict, NFTA_VERDICT_CODE);
 	*out = (struct trace_step){
 		.id = get_u32(&attrs, NFTA_TRACE_ID),
 		.family = head->nfgen_family,

@@ -22,8 +22,8 @@ struct jaco_netmatch_ip tun_stranger(bool is_v4, uint8_t number);
  * @family: AF_INET or AF_INET6. */
 int tun_open(const char *name, int family, const void *address, struct jaco_err *err);
 
-/* Create the TAP device @name as a port of @bridge, and return its descriptor.  The bridge keeps its
- * MTU and its address, which is copied to @out_mac. */
+/* Create the TAP device @name as a port of @bridge, and return its descriptor.  The bridge keeps
+ * its MTU and its address, which is copied to @out_mac. */
 int tun_open_port(const char *name, const char *bridge, uint8_t out_mac[static 6],
 		  struct jaco_err *err);
 

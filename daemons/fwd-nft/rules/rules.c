@@ -413,8 +413,8 @@ static void add_outside(struct ruleset_chain *chain, const struct rules_lengths 
 	set_comment(rule, "from outside the cluster");
 }
 
-/* A gateway answers DNS queries for its scope.  Only this host's subnets are paired with themselves.
- * The whole pool is not used here, since the host's own address may be in it by mistake. */
+/* A gateway answers DNS queries for its scope.  Only this host's subnets are paired with
+ * themselves.  The whole pool is not used, since the host's address may be in it by mistake. */
 static void add_outside_to_gateway(struct ruleset_chain *chain, const struct rules_lengths *lengths,
 				   const char *mesh)
 {

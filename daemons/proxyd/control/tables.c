@@ -97,10 +97,12 @@ static void tables_read_inside(const struct backends_input *in, const struct jac
 	tables_add_inside_text(&inside, "127.0.0.0/8", NULL);
 	tables_add_inside_text(&inside, "::1", NULL);
 	tables_add_inside_text(&inside, "fe80::/10", NULL);
-	for (size_t i = 0; i < in->docker.n; i++)
-		if (!jaco_cidr_overlaps(in->docker.v[i], out->range))
-			tables_add_inside(&inside,
-					  jaco_netmatch_of_cidr(jaco_cidr_network(in->docker.v[i])));
+	for (size_t i = 0; i < in->docker.n; i++) {
+		struct jaco_cidr net = jaco_cidr_network(in->docker.v[i]);
+
+		if (!jaco_cidr_overlaps(net, out->range))
+			tables_add_inside(&inside, jaco_netmatch_of_cidr(net));
+	}
 	out->first_pool = out->n_inside;
 	tables_add_inside_text(&inside, config->ipam_pool, NULL);
 	if (meta)

@@ -11,7 +11,7 @@
 
 /* From this API minor version on, Docker's default gateway mode has a raw rule for each container,
  * which drops the mesh's packets.  Its nftables backend rewrites that chain at each start of a
- * container, without our exception.  The mode "routed" has no such rules, and keeps ports closed. */
+ * container, without our exception.  The mode "routed" has none, and keeps ports closed. */
 #define API_RAW_DROP 48
 
 static json_t *network_labels(const struct engine_network_spec *spec, const char *subnet)

@@ -53,7 +53,8 @@ def connects(prefix, address, port):
 def forwarding(node, at_boot="net.ipv4.ip_forward = 1"):
     """The row of jaco doctor, on a machine with that line in /etc/sysctl.d."""
     script = 'mount -t tmpfs jaco /etc/sysctl.d; echo "$0" >/etc/sysctl.d/own.conf; "$@"; true'
-    rows = sh(*node.enter("unshare", "-m", "sh", "-c", script, at_boot, JACO, "--root", node.root, "doctor", "-o", "json"))
+    rows = sh(*node.enter("unshare", "-m", "sh", "-c", script, at_boot, JACO, "--root", node.root, "doctor",
+                          "-o", "json"))
     return next(row for row in json.loads(rows) if row["check"] == "forwarding")
 
 

@@ -65,7 +65,8 @@ def test_packets_reach_nobody_and_leave_nothing(node):
         node.host.ns.ip("link", "set", port.split("@")[0], "mtu", "9000")
     node.host.start()
     for ns in (node.router, node.container):
-        ns.do("nft", "table inet seen { chain every { type filter hook prerouting priority 0; tcp dport 443 counter; }; }")
+        ns.do("nft", "table inet seen { chain every { type filter hook prerouting priority 0; "
+                     "tcp dport 443 counter; }; }")
     before = node.host.ns.ip("link"), node.host.ns.ip("route"), node.do("nft", "list", "tables")
     assert node.test() == (None, {})
     assert (node.host.ns.ip("link"), node.host.ns.ip("route"), node.do("nft", "list", "tables")) == before
