@@ -146,8 +146,12 @@ def commit_file(host, base, image, path):
 
 
 def save_without(classic_host, image, layers, path):
-    docker(classic_host, "save", "-o", str(path), image)
-    lab.sh("tar", "--delete", "-f", str(path), *["blobs/" + layer.replace(":", "/") for layer in layers])
+    saved = subprocess.check_output(["docker", "-H", "unix://" + classic_host.socket, "save", image])
+    omitted = ["blobs/" + layer.replace(":", "/") for layer in layers]
+    with tarfile.open(fileobj=io.BytesIO(saved)) as whole, tarfile.open(path, "w", format=tarfile.USTAR_FORMAT) as rest:
+        for member in whole.getmembers():
+            if member.name not in omitted:
+                rest.addfile(member, whole.extractfile(member) if member.isfile() else None)
 
 
 def test_image_that_lacks_a_layer_is_reported_and_not_reused(cluster, tmp_path):
