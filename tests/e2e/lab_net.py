@@ -314,11 +314,13 @@ def own_table(host):
 def rules_of_others(host):
     """Every rule but those of table inet jaco and what the engine itself writes about bridges of ours:
     the administrator's table with its counters, all others (the engine's, iptables') without."""
-    lines, is_ours = [], False
+    lines, is_ours, is_of_bridge = [], False, False
     for line in sh(*host.enter("nft", "-s", "list", "ruleset")).splitlines():
         if line.startswith("table "):
             is_ours = line.startswith("table inet jaco ")
-        if not is_ours and '"jaco-' not in line:
+        if not line.startswith(("\t\t", "\t}")):    # the nftables backend has chains for each bridge
+            is_of_bridge = "__jaco-" in line
+        if line and not is_ours and not is_of_bridge and '"jaco-' not in line:
             lines.append(line)
     assert any("DOCKER" in line.upper() for line in lines) and "table inet own {" in lines
     return own_table(host) + "\n".join(lines)
