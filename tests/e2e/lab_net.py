@@ -317,7 +317,7 @@ def rules_of_others(host):
     lines, is_ours, is_of_bridge = [], False, False
     for line in sh(*host.enter("nft", "-s", "list", "ruleset")).splitlines():
         if line.startswith("table "):
-            is_ours = line.startswith("table inet jaco ")
+            is_ours = line.startswith("table inet jaco")    # also those of a test packet
         if not line.startswith(("\t\t", "\t}")):    # the nftables backend has chains for each bridge
             is_of_bridge = "__jaco-" in line
         if line and not is_ours and not is_of_bridge and '"jaco-' not in line:
