@@ -38,8 +38,9 @@ static const struct advice deadlines[] = {
 /* A command of the host, or a jaco command that parses; "{node}" is a valid name. */
 static bool is_command(const char *text, size_t n, struct jaco_err *err)
 {
-	static const char *const others[] = {"apt-get", "df", "docker",    "journalctl", "modprobe",
-					     "nft",     "ss", "systemctl", "timedatectl"};
+	static const char *const others[] = {
+		"apt-get",  "df",  "docker", "ebtables",  "iptables-legacy", "journalctl",
+		"modprobe", "nft", "ss",     "systemctl", "timedatectl"};
 	struct cli cli = {
 		.commands = commands, .global_options = global_options, .arena = JACO_ARENA_INIT};
 	char *words = jaco_arena_strndup(&cli.arena, text, n), *save = NULL;
@@ -104,7 +105,7 @@ JT_CASE(every_condition_has_an_effect_a_cause_and_commands_that_exist)
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(cures); i++)
 		check_commands(&cures[i]);
 	for (size_t i = 1; i < JACO_FAULTS_END; i++)
-		if (i != JACO_FAULTS_PORT_DROPPED &&
+		if (i != JACO_FAULTS_PORT_DROPPED && i != JACO_FAULTS_FORWARD_POLICY &&
 		    i != JACO_FAULTS_PORT_LIMITED) /* the firewall's own command */
 			check_commands(&(struct advice){.id = jaco_faults_rows[i].code,
 							.remedy = jaco_faults_rows[i].remedy});
