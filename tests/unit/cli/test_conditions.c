@@ -68,7 +68,7 @@ static bool is_complete(const char *text, size_t n)
 
 	for (size_t at = 1; at < n; at++) {
 		size_t len = strspn(text + at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-		bool is_choice = len == 0;
+		bool is_choice = len == 0 || text[at - 1] == '-'; /* or an option */
 
 		for (size_t i = 0; i < JACO_ARRAY_SIZE(choices); i++)
 			is_choice |=
