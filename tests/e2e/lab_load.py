@@ -31,7 +31,7 @@ def run(keep):
             status, body, link = 0, repr(e).encode(), None
         with guard:
             out.append((status, body[:120].decode("ascii", "replace") if status != 200 else ""))
-        if stop.wait(0.01):
+        if stop.wait(0.025):
             break
 threads = [threading.Thread(target=run, args=(i % 2 == 0,)) for i in range(int(sys.argv[2]))]
 [t.start() for t in threads]

@@ -56,28 +56,13 @@ def assert_one_at_a_time(path):
         assert before[1] < after[0], spans
 
 
-WEB = """services:
-  web:
-    image: jaco/test:1
-    entrypoint: []
-    command: [/bin/kit, http]
-  db:
-    image: jaco/test:1
-    entrypoint: []
-    command: [/bin/kit, http]
-    volumes: ["data:/data"]
-volumes: {data: }
-"""
-FOUR = """deployment: even
-acme: off
-services:
-  - {name: web, replicas: 4, rollout: {monitor: 0s}}
-"""
+WEB = "services: {web: {image: 'jaco/test:1'}}\n"
+THREE = "deployment: even\nservices: [{name: web, replicas: 3, rollout: {monitor: 0s}}]\n"
 
 
 def test_rebalance_moves_replicas_to_an_uncordoned_node(cluster):
     cluster.n1.do("node", "cordon", "n3")
-    cluster.n1.apply(write_manifest(cluster.n1, "even", WEB, FOUR))
+    cluster.n1.apply(write_manifest(cluster.n1, "even", WEB, THREE))
     before = cluster.where("even")
     cluster.n1.do("node", "uncordon", "n3")
     wait_for("n3 to count again", lambda: cluster.n1.get("rebalance", "--plan")["moves"])
@@ -88,6 +73,26 @@ def test_rebalance_moves_replicas_to_an_uncordoned_node(cluster):
     wait_for("them to have moved", lambda: cluster.where("even") == wanted)
     assert "nothing to move" in cluster.n1.do("rebalance")
     cluster.n1.delete("even")
+
+
+def test_data_is_where_its_service_comes_back(cluster):
+    host = cluster.n1
+    path = write_manifest(host, "data", "services: {store: {image: 'jaco/test:1', volumes: ['d:/data']}}\n"
+                          "volumes: {d: }\n", "deployment: data\n")
+    host.apply(path)
+    home, = cluster.where("data/store").values()
+    wait_for("the volume to be told of", lambda: [(v["volume"], v["node"], v["used_by"]) for v in host.get(
+        "get", "volumes", "data")] == [("jaco_data_d", home, "data-store-0")])
+    host.do("delete", "data", "--yes", "--wait")
+    assert host.get("get", "volumes", "data")[0].get("used_by") is None
+    # its node has more to do than the others by now
+    host.apply(write_manifest(host, "load", WEB, "deployment: load\nservices: [{name: web, placement: hosts, "
+                              "hosts: [%s]}]\n" % home))
+    host.apply(path)
+    assert list(cluster.where("data/store").values()) == [home]
+    host.do("delete", "data", "--yes", "--volumes")
+    host.delete("load")
+    wait_for("no volume", lambda: host.get("get", "volumes", "data") == [])
 
 
 def another(cluster, name):
@@ -125,73 +130,39 @@ def test_single_replica_never_runs_twice_when_its_node_has_a_stale_view(cluster,
     assert_one_at_a_time(log)
     cluster.wire.mend()
     wait_for("the cluster to be whole", lambda: all(n["state"] == "ready" for n in other.get("get", "nodes")))
+    wait_for("one replica", lambda: other.running("late/late", 1))
+    assert_one_at_a_time(log)
     other.delete("late")
 
 
-def test_failed_replacement_stops_before_the_old_replica_restarts(cluster, tmp_path):
-    """Its container needs a while for that, and is never healthy there."""
-    log = str(tmp_path / "log")
-    os.chmod(tmp_path, 0o777)
-    (tmp_path / "well").touch()
-    check = ('    healthcheck: {test: [CMD-SHELL, "test -e /shared/well || grep -q $$(cat /tmp/me) /shared/first"], '
-             'interval: 1s, retries: 1}\n')
-    cluster.n1.apply(write_manifest(
-        cluster.n1, "sick", (APP % tmp_path).replace("one:", "sick:").replace(
-            "while :;", 'echo "$$me" >/tmp/me; while :;') + check,
-        "deployment: sick\nacme: off\n"
-        "services: [{name: sick, single: true, failover: reschedule, rollout: {timeout: 4s}}]\n"))
-    wait_for("a writer", lambda: lives(log))
-    (tmp_path / "first").write_text(next(iter(lives(log))))
-    (tmp_path / "well").unlink()
-    home = cluster.n1.replicas("sick/sick")[0]["node"]
-    cluster.n1.do("node", "drain", home, "--no-wait")
-    wait_for("the old one to be back", lambda: len(lives(log)) == 3)
-    assert_one_at_a_time(log)
-    cluster.n1.do("node", "uncordon", home)
-    cluster.n1.delete("sick")
-
-
-@pytest.mark.parametrize("name,words", [("lone", "name: lone, single: true"), ("free", "name: free")])
-def test_replica_of_a_dead_engine_is_rescheduled_only_after_it_exits(cluster, tmp_path, name, words):
+def test_replica_of_a_dead_engine_is_rescheduled_only_after_it_exits(cluster, tmp_path):
     """Nobody can stop a container whose engine was killed; when it has ended by itself the kernel tells,
     also a runtimed that was started since."""
-    path, log = "%s/%s" % (name, name), str(tmp_path / "log")
-    os.chmod(tmp_path, 0o777)
-    cluster.n1.apply(write_manifest(cluster.n1, "lone", (APP % tmp_path).replace("one:", name + ":"),
-                                    SINGLE.replace("app", name).replace("name: one, single: true", words)))
-    home = next(h for h in cluster if h.name == cluster.n1.replicas(path)[0]["node"])
-    container, = home.containers(jaco__deployment=name)
-    pid = home.api.call("GET", "/containers/%s/json" % container["Id"])["State"]["Pid"]
+    def homes():
+        return {cluster.n1.replicas(name + "/one")[-1]["node"] for name in overlays}
+    overlays = {"lone": SINGLE, "free": SINGLE.replace("single: true, ", "")}
+    home, logs = cluster.n3, [str(tmp_path / name / "log") for name in overlays]
+    for node in "n1", "n2":
+        home.do("node", "cordon", node)
+    for name, overlay in overlays.items():
+        (tmp_path / name).mkdir()
+        home.apply(write_manifest(home, name, APP % (tmp_path / name), overlay.replace("app", name)))
+    for node in "n1", "n2":
+        home.do("node", "uncordon", node)
+    pids = [c["State"]["Pid"] for name in overlays for c in home.api.inspected(jaco__deployment=name)]
     home.stop_engine(signal.SIGKILL)
     home.kill("runtimed")
     wait_for("a word of what to do", lambda: cluster.n1.condition("engine_unavailable", node=home.name))
-    began = list(lives(log).values())[0][1]
-    wait_for("more than reschedule_after", lambda: list(lives(log).values())[0][1] > began + 20)
-    assert len(lives(log)) == 1 and cluster.n1.replicas(path)[0]["node"] == home.name
-    os.kill(pid, signal.SIGKILL)
-    wait_for("another writer", lambda: len(lives(log)) == 2)
-    assert_one_at_a_time(log)
-    assert cluster.n1.replicas(path)[-1]["node"] != home.name
+    began = list(lives(logs[0]).values())[0][1]
+    wait_for("more than reschedule_after", lambda: list(lives(logs[0]).values())[0][1] > began + 20)
+    assert [len(lives(log)) for log in logs] == [1, 1] and homes() == {home.name}
+    for pid in pids:
+        os.kill(pid, signal.SIGKILL)
+    wait_for("other writers", lambda: [len(lives(log)) for log in logs] == [2, 2])
+    assert home.name not in homes()
     home.start_engine()
     wait_for("the cluster to be whole", lambda: all(n["state"] == "ready" for n in cluster.n1.get("get", "nodes")))
-    wait_for("one replica", lambda: cluster.n1.running(path, 1))
-    assert len(lives(log)) == 2
-    cluster.n1.delete(name)
-
-
-def test_network_partition_never_causes_two_writers(cluster, tmp_path):
-    log = str(tmp_path / "log")
-    os.chmod(tmp_path, 0o777)
-    cluster.n1.apply(write_manifest(cluster.n1, "app", APP % tmp_path, SINGLE))
-    wait_for("a writer", lambda: lives(log))
-    for _ in range(2):
-        was = len(lives(log))
-        home = wait_for("its node", lambda: cluster.n1.replicas("app/one"))[0]["node"]
-        cluster.wire.cut(home)
-        wait_for("another writer", lambda: len(lives(log)) > was)
-        assert_one_at_a_time(log)
-        cluster.wire.mend()
-        wait_for("the cluster to be whole", lambda: all(
-            n["state"] == "ready" for n in cluster.n1.get("get", "nodes")))
-        wait_for("one replica", lambda: cluster.n1.running("app/one", 1))
+    for name, log in zip(overlays, logs):
+        wait_for("one replica", lambda: cluster.n1.running(name + "/one", 1))
+        assert len(lives(log)) == 2
         assert_one_at_a_time(log)

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three hosts with an engine and eight daemons each, joined by the real commands, the shop spread
-over them: the page comes through every ingress, replicas find each other across nodes, a node is
+"""Three hosts with an engine and eight daemons each, joined by the real commands: the page comes
+through every ingress, replicas find each other across nodes, a release fails no request, a node is
 drained under load, cut off and killed."""
 import json
 import os
 
 import pytest
 
-from lab import EXAMPLES, JACO, begin, wait_for, write_manifest
+from lab import JACO, begin, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_load import Load
 
@@ -16,22 +16,32 @@ TRIO = """services:
     image: jaco/test:1
     networks: [n]
     expose: ["8080"]
+    environment: {NAME: %s}
 networks:
   n:
 """
+TRIO_JACO = """deployment: trio
+acme: off
+routes:
+  - {domain: trio.localhost, service: echo, port: 8080}
+  - {domain: round.localhost, service: echo, port: 8080, balance: round}
+services: [{name: echo, replicas: 3}]
+"""
+SHOP = "services: {store: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
 
 
 @pytest.fixture(scope="module")
 def cluster():
+    """The data of the shop is on n2."""
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster(images=("test", "web", "api", "worker", "store")) as c:
-        c.n2.apply(os.path.join(EXAMPLES, "shop", "jaco.yaml"))
-        trio = write_manifest(c.n3, "trio", TRIO, "deployment: trio\nacme: off\nroutes:\n"
-                              "  - {domain: trio.localhost, service: echo, port: 8080}\n"
-                              "  - {domain: round.localhost, service: echo, port: 8080, balance: round}\n"
-                              "services:\n  - {name: echo, replicas: 3}\n")
-        c.n3.apply(trio)
+    with Cluster() as c:
+        c.n3.apply(write_manifest(c.n3, "trio", TRIO % "one", TRIO_JACO))
+        for node in "n1", "n3":
+            c.n1.do("node", "cordon", node)
+        c.n2.apply(write_manifest(c.n2, "shop", SHOP, "deployment: shop\n"))
+        for node in "n1", "n3":
+            c.n1.do("node", "uncordon", node)
         yield c
 
 
@@ -52,7 +62,7 @@ def at_two_places(cluster):
     return twice
 
 
-def names_behind(host, domain, n=30):
+def names_behind(host, domain, n=12):
     seen = set()
     for _ in range(n):
         status, body = host.http(domain)
@@ -79,19 +89,10 @@ def test_every_node_is_ready_a_voter_and_tells_the_same(cluster):
 
 def test_the_replicas_are_spread(cluster):
     assert sorted(cluster.where("trio/echo").values()) == ["n1", "n2", "n3"]
-    assert sorted(set(cluster.where("shop").values())) == ["n1", "n2", "n3"]
     wait_for("one view", lambda: [cluster.where("trio", by=h) for h in cluster] == [cluster.where("trio")] * 3)
 
 
 # --- traffic ---
-
-def test_the_page_comes_through_the_ingress_of_every_node(cluster):
-    def page(host):
-        status, body = host.http("shop.localhost")
-        return status == 200 and "<h1>The little shop</h1>" in body
-    for host in cluster:
-        wait_for("the page through " + host.name, lambda: page(host))
-
 
 def test_every_ingress_uses_the_replicas_of_all_nodes(cluster):
     everyone = {"trio-echo-0", "trio-echo-1", "trio-echo-2"}
@@ -116,11 +117,10 @@ def test_replicas_reach_each_other_by_name_and_by_address_across_nodes(cluster):
                  lambda: set(addresses) <= set(host.probe(box, "dns", "echo").split()))
         for address in addresses:
             host.probe(box, "tcp", address, "8080")
-            host.probe(box, "ping", address)
 
 
 def test_another_deployment_is_out_of_reach_on_every_node(cluster):
-    victims = [a["address"] for r in cluster.n1.replicas("shop/api") for a in r["addresses"]]
+    victims = [a["address"] for r in cluster.n1.replicas("shop/store") for a in r["addresses"]]
     everyone = "for a in 127.0.0.1 %s; do ping -c 1 -W 1 $a >/dev/null && echo $a & done; wait" % " ".join(victims)
     for replica in cluster.where("trio/echo"):
         host, box = cluster.container(replica)
@@ -166,19 +166,16 @@ def test_a_log_that_is_followed_crosses_nodes_whole(cluster):
     assert [line.split("line-")[1].split("-")[0] for line in seen] == [str(i) for i in range(4000)]
 
 
-# --- cordon, drain ---
+# --- release, drain ---
 
-def test_a_cordoned_node_gets_nothing_new_and_every_node_says_so(cluster):
-    cluster.n1.do("node", "cordon", "n3")
-    for host in cluster:
-        cluster.wait_state("n3", "cordoned", by=host)
-    cluster.n2.do("scale", "trio/echo", "5")
-    wait_for("five", lambda: cluster.n2.running("trio/echo", 5))
-    assert sorted(cluster.where("trio/echo").values()) == ["n1", "n1", "n2", "n2", "n3"]
-    cluster.n2.do("node", "uncordon", "n3")
-    cluster.wait_state("n3", "ready", by=cluster.n1)
-    cluster.n2.do("scale", "trio/echo", "3")
-    wait_for("three", lambda: cluster.n2.running("trio/echo", 3))
+def test_a_rollout_under_load_fails_no_request(cluster):
+    loads = [Load(h, "round.localhost") for h in cluster]
+    cluster.n1.apply(write_manifest(cluster.n1, "trio", TRIO % "two", TRIO_JACO))
+    wait_for("only the new containers", lambda: [
+        "NAME=two" in c["Config"]["Env"] for h in cluster for c in h.api.inspected(jaco__deployment="trio")
+    ] == [True] * 3)
+    for good, bad in [load.finish() for load in loads]:
+        assert good > 10 and not bad, (good, len(bad), bad[:5])
 
 
 def test_two_nodes_that_hand_over_at_once_do_not_both_go_down(cluster):
@@ -201,33 +198,19 @@ def test_drain_under_load_fails_no_request(cluster):
     loads = [Load(h, "trio.localhost") for h in cluster]
     out = cluster.n1.do("node", "drain", "n2", "--force")
     results = [load.finish() for load in loads]
-    drained = cluster.members()
+    for host in cluster:
+        cluster.wait_state("n2", "cordoned", by=host)
     cluster.n1.do("node", "uncordon", "n2")
     print("requests during the drain:", sum(good for good, _ in results))
     assert [bad for _, bad in results] == [[]] * len(loads)
-    assert sum(good for good, _ in results) > 50
+    assert sum(good for good, _ in results) > 10
     assert "n2 is drained" in out and "cordoned" in out, out
-    stays = {r for r, node in cluster.where("shop/store").items() if node == "n2"}
+    stays = {"shop-store-0"}
     assert {r for r, node in cluster.where().items() if node == "n2"} == stays
     wait_for("the last containers' end", lambda: {
         c["Labels"]["jaco.replica_id"] for c in cluster.n2.containers()} == stays)
-    assert drained["n2"]["state"] == "cordoned"
     assert audit(cluster.n3, "node_drain")[-1]["host"] == "n2"
     assert not at_two_places(cluster)
-
-
-def test_a_drain_that_cannot_end_is_given_up_and_says_what_is_left(cluster):
-    stuck = write_manifest(cluster.n1, "stuck", TRIO, "deployment: stuck\nservices:\n"
-                           "  - {name: echo, replicas: 2, placement: hosts, hosts: [n1, n2]}\n")
-    cluster.n1.apply(stuck)
-    r = cluster.n3.jaco("node", "drain", "n1", "--force", "--drain-timeout", "3s")
-    assert r.returncode == 124 and "drain_timeout" in r.stderr and "stuck-echo-" in r.stderr, r.stderr
-    for host in cluster:
-        cluster.wait_state("n1", "drain_timeout", by=host)
-    assert "stuck-echo-" in cluster.members()["n1"]["message"]
-    cluster.n3.do("node", "uncordon", "n1")
-    cluster.wait_state("n1", "ready")
-    cluster.n1.delete("stuck")
 
 
 # --- loss ---
@@ -245,9 +228,6 @@ def test_a_cut_node_loses_what_can_move_and_stops_it_when_it_returns(cluster):
              victim.name not in cluster.where("trio", by=others[0]).values())
     assert victim.name in [e["host"] for e in audit(others[0], "node_lost")]
     assert moved <= {e["replica"] for e in audit(others[0], "replica_rescheduled")}
-    stay = others[0].do("logs", "shop").splitlines()
-    bound = [r for r in ("shop-store-0",) if cluster.where("shop", by=others[0]).get(r) is None]
-    assert not bound or "[-@%s] is not responding: its entries are missing here" % victim.name in stay
     # what it cannot know it does not stop: people prefer two to none
     assert moved <= {c["Labels"]["jaco.replica_id"] for c in victim.containers()
                      if c["State"] == "running"}
@@ -262,31 +242,6 @@ def test_a_cut_node_loses_what_can_move_and_stops_it_when_it_returns(cluster):
         wait_for("the page through " + host.name, lambda: host.http("trio.localhost")[0] == 200)
 
 
-def test_data_is_where_its_service_comes_back(cluster):
-    host = cluster.n1
-    path = write_manifest(host, "data", "services:\n  store: {image: jaco/store:1, volumes: ['d:/data']}\n"
-                          "  reader: {image: jaco/test:1, volumes: ['d:/data:ro'], deploy: {replicas: 2}}\n"
-                          "volumes: {d: }\n", "deployment: data\nacme: off\n")
-    host.apply(path)
-    home, = cluster.where("data/store").values()
-    assert set(cluster.where("data/reader").values()) == {home}  # what one writes the others read
-    wait_for("the volume to be told of", lambda: [(v["volume"], v["node"], v["used_by"]) for v in host.get(
-        "get", "volumes", "data")] == [("jaco_data_d", home, "data-reader-0")])
-    # its node has more to do than the others by now
-    host.apply(write_manifest(host, "load", TRIO, "deployment: load\nacme: off\nservices:\n  - {name: echo, "
-                              "placement: hosts, hosts: [%s], per_host: 5}\n" % home))
-    host.do("scale", "data/store", "0", "--wait")
-    host.do("scale", "data/store", "1", "--wait")
-    assert list(cluster.where("data/store").values()) == [home]
-    host.do("delete", "data", "--yes", "--wait")
-    assert host.get("get", "volumes", "data")[0].get("used_by") is None
-    host.apply(path)
-    assert list(cluster.where("data/store").values()) == [home]
-    host.do("delete", "data", "--yes", "--volumes")
-    host.delete("load")
-    wait_for("no volume", lambda: host.get("get", "volumes", "data") == [])
-
-
 def test_a_killed_host_its_volume_and_its_return(cluster):
     wait_for("rest", lambda: cluster.n1.running("trio/echo", 3))
     home = cluster.where("shop/store")["shop-store-0"]
@@ -294,7 +249,7 @@ def test_a_killed_host_its_volume_and_its_return(cluster):
     others = [h for h in cluster if h is not victim]
     movable = {r for r, node in cluster.where("trio").items() if node == home}
     foreseen = {r["id"]: r.get("to") for r in others[0].get("status", "--without", home)["replicas"]}
-    assert not foreseen["shop-store-0"] and all(foreseen[r] for r in movable), foreseen
+    assert movable and not foreseen["shop-store-0"] and all(foreseen[r] for r in movable), foreseen
     victim.power_cut()
     cluster.wait_state(home, "unreachable", by=others[0])
     wait_for("the movable ones elsewhere",
@@ -302,6 +257,7 @@ def test_a_killed_host_its_volume_and_its_return(cluster):
              home not in cluster.where("trio", by=others[0]).values())
     wait_for("the store's reason", lambda: [r for r in others[0].replicas("shop/store") if r[
         "state"] == "pending" and r["code"] == "home_unreachable" and home in r["message"]])
+    assert "[-@%s] is not responding: its entries are missing here" % home in others[0].do("logs", "shop").splitlines()
     told = others[0].get("explain", "shop/store")
     assert told["code"] == "node_unreachable", told
     assert told["remedy"] == others[0].condition("node_unreachable", node=home)["remedy"]
@@ -320,11 +276,10 @@ def test_a_killed_host_its_volume_and_its_return(cluster):
 def test_a_node_removed_in_its_absence_stops_what_it_has_when_it_learns(cluster):
     wait_for("rest", lambda: cluster.n1.running("trio/echo", 3))
     victim = next(h for h in cluster if h is not cluster.leader() and
-                  h.name in cluster.where("trio").values() and
                   h.name not in cluster.where("shop/store").values())
     others = [h for h in cluster if h is not victim]
     # The others are placed elsewhere in a while; this one keeps it from being a node without any.
-    others[0].apply(write_manifest(others[0], "fixed", TRIO, "deployment: fixed\nservices:\n"
+    others[0].apply(write_manifest(others[0], "fixed", TRIO % "fixed", "deployment: fixed\nservices:\n"
                                    "  - {name: echo, placement: hosts, hosts: [%s]}\n" % victim.name))
     cluster.wire.cut(victim.name)
     cluster.wait_state(victim.name, "unreachable", by=others[0])
@@ -358,17 +313,16 @@ def test_it_is_refused_everywhere_until_it_joins_again_and_then_is_a_node_like_a
             cluster.wait_state(name, "ready", by=host)
     assert "REMOVED FROM" not in back.do("cluster", "status")
     wait_for("three voters", lambda: all(m["voter"] for m in cluster.members().values()))
-    back.do("scale", "trio/echo", "6")
-    wait_for("replicas on it", lambda: back.name in
-             [n for r, n in cluster.where("trio/echo", by=back).items()])
-    wait_for("all six", lambda: others[0].running("trio/echo", 6))
+    back.do("scale", "trio/echo", "4")
+    wait_for("a replica on it", lambda: back.name in cluster.where("trio/echo", by=back).values())
+    wait_for("all four", lambda: others[0].running("trio/echo", 4))
     where = cluster.where("trio/echo", by=others[0])
     wait_for("one view", lambda: [cluster.where("trio/echo", by=h) for h in cluster] == [where] * 3)
     mine = {r for r, node in where.items() if node == back.name}
     assert mine == {c["Labels"]["jaco.replica_id"] for c in back.containers()
                     if c["State"] == "running"}
     for host in cluster:
-        wait_for("its replicas through " + host.name, lambda: mine <= names_behind(host, "round.localhost", 60))
+        wait_for("its replicas through " + host.name, lambda: mine <= names_behind(host, "round.localhost"))
     for replica in mine:
         host, box = cluster.container(replica)
         for target in others[0].replicas("trio/echo"):

@@ -52,7 +52,9 @@ def test_advice_fixes_a_stuck_drain(cluster):
     home = n1.replicas("books")[0]["node"]
     node, other = (host.name for host in cluster if host.name != home)
     n1.apply(manifest(n1, "two", TWO, hosts % ", ".join([node, other])))
-    assert n1.jaco("node", "drain", node, "--drain-timeout", "1s").returncode == 124
+    r = n1.jaco("node", "drain", node, "--drain-timeout", "1s")
+    assert r.returncode == 124 and "drain_timeout" in r.stderr and "two-web-" in r.stderr, r
+    wait_for("what is left", lambda: "two-web-" in cluster.members()[node]["message"])
     advice = Advice(n1, node, code="drain_timeout", what="no other node may run a replica")
     n1.do("apply", manifest(n1, "two", TWO, hosts % ", ".join([node, other, home])), "--no-wait")
     advice.follow().has_helped()
