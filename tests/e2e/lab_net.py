@@ -142,7 +142,7 @@ class Seen(Observer):
     def __init__(self, hosts, replica):
         self.stores = [Rpc(host.root + "/run/jaco.sock") for host in hosts]
         self.prefix, self.changes, self.before = "/obs/replica/" + replica, [], [set() for _ in hosts]
-        super().__init__(0.005)
+        super().__init__(0.02)
 
     def usable(self, store):
         good = set()
@@ -175,7 +175,7 @@ class Places(Observer):
 
     def __init__(self, cluster):
         self.hosts, self.owner, self.wrong = list(cluster), {}, []
-        super().__init__(0.05)
+        super().__init__(0.25)
 
     def look(self):
         for host in self.hosts:

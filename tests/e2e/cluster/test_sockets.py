@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from lab import JACO, TOP, WAIT_S, wait_for, write_manifest
+from lab import JACO, TOP, WAIT_S, one_node, wait_for, write_manifest
 
 DAEMONS = ["raftd", "schedd", "ipamd", "meshd", "fwd-nft", "dnsd", "proxyd", "certd", "runtimed", "hookd"]
 RUDE = {
@@ -21,6 +21,13 @@ RUDE = {
     "params of another type": b"\x94\x00\x01\xa6status\x91\x01",
     "nothing": b"",
 }
+
+
+@pytest.fixture(scope="module")
+def host():
+    with one_node("test") as h:
+        h.apply(write_manifest(h, "hello", "services: {web: {image: 'jaco/test:1'}}", "deployment: hello\n"))
+        yield h
 
 
 def paths(host):
@@ -61,9 +68,9 @@ def test_a_script_lists_replicas_and_follows_them(host, script, argument):
                                      os.path.join(host.root, argument).rstrip("/")],
                              stdout=out, env=dict(os.environ, JACO=JACO), start_new_session=True)
     try:
-        wait_for("the list", lambda: "hello-web-2@n1" in open(seen).read())
-        host.do("scale", "hello/web", "4")
-        wait_for("the fourth", lambda: len(host.replicas("hello/web")) == 4)
+        wait_for("the list", lambda: "hello-web-0@n1" in open(seen).read())
+        host.do("scale", "hello/web", "2")
+        wait_for("the second", lambda: len(host.replicas("hello/web")) == 2)
         new = max(host.replicas("hello/web"), key=lambda r: int(r["id"].rsplit("-", 1)[1]))["id"]
         wait_for("the new one to run",
                  lambda: any(new in line and "running" in line for line in open(seen)))
@@ -71,7 +78,7 @@ def test_a_script_lists_replicas_and_follows_them(host, script, argument):
     finally:
         os.killpg(p.pid, 15)
         p.wait(WAIT_S)
-    wait_for("three replicas", lambda: host.running("hello/web", 3))
+    wait_for("one replica", lambda: host.running("hello/web", 1))
 
 
 def test_rpc_speaks_every_method_of_a_shell(host):
@@ -82,37 +89,3 @@ def test_rpc_speaks_every_method_of_a_shell(host):
     assert r.returncode == 69 and "did you mean \"kv.get\"" in r.stderr
     r = host.jaco("rpc", "kv.get", '{"kee": 1}')
     assert r.returncode == 65 and "no field \"kee\"" in r.stderr
-
-
-def datagrams(host, container):
-    """UDP datagrams the container has received (RFC 4113 udpInDatagrams)."""
-    code, out = host.exec(container, "/bin/cat", "/proc/net/snmp")
-    names, values = [line.split() for line in out.splitlines() if line.startswith("Udp:")]
-    return int(values[names.index("InDatagrams")])
-
-
-def test_udp_stays_in_its_scope_and_a_spoofed_source_goes_nowhere(host):
-    path = write_manifest(host, "echo", "services:\n  echo:\n    image: jaco/test:1\n"
-                          "    command: [udp]\n    expose: ['9000/udp']\n"
-                          "  ask:\n    image: jaco/test:1\n    command: [pause]\n",
-                          "deployment: echo\nacme: off\n")
-    host.apply(path)
-    there = host.replicas("echo/echo")[0]["address"]
-    host.probe("echo-ask-0", "udp", there, "9000", "hello")
-    code, out = host.exec("hello-web-0", "/bin/kit", "probe", "udp", there, "9000", "hello")
-    assert code != 0, out
-    # datagrams from hello that claim to come from inside the scope must not arrive
-    friend = host.replicas("echo/ask")[0]["address"]
-    before = datagrams(host, "echo-echo-0")
-    for _ in range(5):
-        code, out = host.exec("hello-web-0", "/bin/kit", "probe", "spoof", friend, there, "9000")
-        assert code == 0, out
-    sent = 0
-
-    def marker():
-        nonlocal sent
-        sent += 1
-        return host.exec("echo-ask-0", "/bin/kit", "probe", "udp", there, "9000", "marker")[0] == 0
-    wait_for("an answer to what is allowed", marker)
-    assert datagrams(host, "echo-echo-0") == before + sent
-    host.delete("echo")

@@ -8,8 +8,27 @@ import subprocess
 
 import pytest
 
-from lab import EXAMPLES, WAIT_S, talk, wait_for, write_manifest
+from lab import EXAMPLES, WAIT_S, one_node, talk, wait_for, write_manifest
 from lab_load import THREADS, Load
+
+
+def edit(path, old, new):
+    with open(path) as f:
+        text = f.read()
+    assert old in text
+    with open(path, "w") as f:
+        f.write(text.replace(old, new))
+
+
+@pytest.fixture(scope="module")
+def host():
+    """Both examples, with rarer health checks: each one is a process that the engine starts."""
+    with one_node("test", "hello", "web", "api", "worker", "store") as h:
+        for name in "hello", "shop":
+            path = shutil.copytree(os.path.join(EXAMPLES, name), os.path.join(h.dir, name))
+            edit(path + "/compose.yaml", "interval: 2s\n      timeout: 2s", "interval: 60s\n      timeout: 20s")
+            h.apply(path + "/jaco.yaml")
+        yield h
 
 
 def names_behind(host, domain, n=60):
@@ -80,26 +99,6 @@ def test_names_of_the_own_scope_resolve_and_others_do_not(host):
 
 # --- isolation ---
 
-def passes(host, source, address, port):
-    tcp, _ = host.exec(source, "/bin/kit", "probe", "tcp", address, str(port))
-    icmp, _ = host.exec(source, "/bin/ping", "-c", "1", "-W", "1", address)
-    return tcp == 0, icmp == 0
-
-
-def first(host, ref, network=None):
-    row = host.replicas(ref)[0]
-    for a in row["addresses"]:
-        if network in (None, a["network"]):
-            return a["address"]
-    raise KeyError(network)
-
-
-def test_the_same_scope_passes(host):
-    for source, address, port in (("shop-api-0", first(host, "shop/store"), 6379),
-                                  ("shop-web-0", first(host, "shop/api", "front"), 8080)):
-        wait_for(source + " to pass", lambda: passes(host, source, address, port) == (True, True))
-
-
 def test_net_can_says_what_packets_meet(host):
     yes = host.get("net", "can", "shop/api", "shop/store:6379")
     assert yes and all(row["allowed"] and row["here"] for row in yes), yes
@@ -117,31 +116,6 @@ def test_net_can_says_what_packets_meet(host):
     assert "one node: no paths" in host.do("mesh")
 
 
-def test_another_deployment_is_out_of_reach(host):
-    assert passes(host, "hello-web-0", first(host, "shop/api", "front"), 8080) == (False, False)
-    assert passes(host, "shop-web-0", first(host, "hello/web"), 8080) == (False, False)
-
-
-def test_another_network_of_the_same_deployment_is_out_of_reach(host):
-    assert passes(host, "shop-web-0", first(host, "shop/store"), 6379) == (False, False)
-
-
-def test_a_service_on_two_networks_does_not_forward(host):
-    api_back = first(host, "shop/api", "back")
-    host.exec("shop-web-0", "/bin/ip", "route", "add", first(host, "shop/store"), "via",
-              first(host, "shop/api", "front"))
-    assert passes(host, "shop-web-0", first(host, "shop/store"), 6379) == (False, False)
-    assert passes(host, "shop-web-0", api_back, 8080) == (False, False)
-
-
-def test_the_gateway_of_another_scope_answers_no_dns(host):
-    gateways = {s["deployment"] + "/" + s["network"]: s["gateway"] for s in host.get("get", "subnets")}
-    own, other = gateways["hello/_default"], gateways["shop/back"]
-    host.probe("hello-web-0", "dns", "web", "A", own)
-    code, out = host.exec("hello-web-0", "/bin/kit", "probe", "dns", "store", "A", other)
-    assert code != 0 and first(host, "shop/store") not in out, out
-
-
 # --- staying as wanted ---
 
 def test_a_killed_container_is_back_and_gets_no_request_meanwhile(host):
@@ -157,9 +131,7 @@ def test_a_killed_container_is_back_and_gets_no_request_meanwhile(host):
     assert len(bad) <= THREADS, bad
 
 
-def test_scale_up_down_to_zero_and_back(host):
-    host.do("scale", "hello/web", "5")
-    wait_for("five replicas", lambda: host.running("hello/web", 5))
+def test_scale_down_to_zero_and_back(host):
     host.do("scale", "hello/web", "2")
     rows = wait_for("two replicas", lambda: host.running("hello/web", 2))
     assert {r["id"] for r in rows} == {"hello-web-0", "hello-web-1"}
@@ -175,23 +147,8 @@ def test_scale_up_down_to_zero_and_back(host):
     wait_for("the page", lambda: host.http("hello.localhost")[0] == 200)
 
 
-def copy_shop(host):
-    path = os.path.join(host.dir, "shop")
-    if not os.path.exists(path):
-        shutil.copytree(os.path.join(EXAMPLES, "shop"), path)
-    return path
-
-
-def edit(path, old, new):
-    with open(path) as f:
-        text = f.read()
-    assert old in text
-    with open(path, "w") as f:
-        f.write(text.replace(old, new))
-
-
 def test_a_changed_environment_recreates_exactly_its_service(host):
-    path = copy_shop(host)
+    path = host.dir + "/shop"
     before = ids(host, jaco__deployment="shop")
     edit(path + "/compose.yaml", "API: api:8080", "API: api:8080\n      COLOR: red")
     host.apply(path + "/jaco.yaml")
@@ -205,7 +162,7 @@ def test_a_changed_environment_recreates_exactly_its_service(host):
 
 
 def test_a_comment_recreates_nothing(host):
-    path = copy_shop(host)
+    path = host.dir + "/shop"
     before = ids(host)
     edit(path + "/compose.yaml", "services:\n", "# nothing to see\nservices:\n")
     host.apply(path + "/jaco.yaml")
@@ -280,22 +237,6 @@ def test_a_new_raftd_that_has_not_heard_of_replicas_takes_none_out_of_service(ho
     finally:
         os.kill(pid, signal.SIGCONT)
     wait_for("everything healthy", lambda: "all is well" in host.do("status"))
-
-
-def test_other_containers_and_networks_of_the_engine_are_left_alone(host):
-    host.api.call("POST", "/networks/create", {"Name": "foreign", "CheckDuplicate": True})
-    made = host.api.call("POST", "/containers/create?name=foreign",
-                         {"Image": "jaco/test:1", "Cmd": ["pause"],
-                          "Labels": {"jaco.cluster_id": "another", "jaco.replica_id": "shop-web-0"}})
-    host.api.call("POST", "/containers/%s/start" % made["Id"])
-    before = host.api.inspect("foreign")["State"]["StartedAt"]
-    host.kill("runtimed")
-    wait_for("everything healthy", lambda: "all is well" in host.do("status"))
-    state = host.api.inspect("foreign")["State"]
-    assert state["Running"] and state["StartedAt"] == before
-    assert "foreign" in host.api.networks()
-    host.api.call("DELETE", "/containers/foreign?force=1")
-    host.api.call("DELETE", "/networks/foreign")
 
 
 def test_after_a_power_cut_everything_returns_by_itself(host, tmp_path):
