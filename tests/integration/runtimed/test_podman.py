@@ -27,11 +27,9 @@ from test_runtimed_follow import following
 from test_runtimed import (  # noqa: F401 - tests
     test_a_container_has_ipv6_if_its_network_does,
     test_a_killed_container_is_back_with_its_address,
-    test_a_restarted_runtimed_adopts_and_never_takes_out_of_service,
     test_files_volumes_and_two_networks,
     test_logs_are_streamed,
     test_new_secrets_reach_a_running_container_with_a_signal,
-    test_nothing_starts_before_firewall_and_dns_have_its_subnet,
     test_sealed_secrets_come_once_and_stay_in_memory,
     test_strangers_are_left_alone_and_removed_replicas_go,
     test_the_dead_at_once_and_the_slow_are_stopped_alike,

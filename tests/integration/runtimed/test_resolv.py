@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a container's own resolver makes of the names of its deployment: through the file that runtimed gives it,
 from the real dnsd, by the libc of the host and by musl's, which asks all servers at once."""
+import itertools
 import os
 import shutil
 import subprocess
@@ -29,11 +30,12 @@ def engine(request):
 APP = """
 services:
   web: {image: jaco/test:1, hostname: web, expose: ["8080"]}
-  asker:
+  plain: &asker
     image: jaco/test:1
     expose: ["8080"]
     volumes: ["/usr:/usr:ro", "/lib:/lib:ro", "/lib64:/lib64:ro", "%s:/tools:ro"]
-    %s
+  dots: {<<: *asker, dns_opt: ['ndots:5']}
+  search: {<<: *asker, dns_search: [shop.jaco.internal]}
 """
 ELSEWHERE = "10.203.9.2"
 GETENT = "/usr/bin/getent ahostsv4"
@@ -67,13 +69,14 @@ def addresses(node, rid, program, name):
     return {line.split()[0] for line in out.splitlines()}
 
 
-@pytest.mark.parametrize("keys", ["", "dns_opt: ['ndots:5']", "dns_search: [shop.jaco.internal]"])
-def test_service_name_resolves_to_all_replicas_regardless_of_hostname(engine, tmp_path, keys):
+def test_service_name_resolves_to_all_replicas_regardless_of_hostname(engine, tmp_path):
+    """runtimed writes the same file for both engines, so Podman gets only one form of it."""
+    services = ["plain"] if isinstance(engine, Podman) else ["plain", "dots", "search"]
     programs = resolvers(tmp_path)
     node = Node(engine, tmp_path)
     try:
-        node.apply(APP % (tmp_path, keys))
-        node.names("shop", "web", "asker")
+        node.apply(APP % tmp_path)
+        node.names("shop", "web", *services)
         node.store.put("/replica/shop/web/1", {
             "id": "shop-web-1", "deployment": "shop", "service": "web", "index": 1, "generations": [
                 {"generation": 1, "host": "n2", "intent": "run", "revision": 1, "spec_hash": "x"}]})
@@ -81,14 +84,14 @@ def test_service_name_resolves_to_all_replicas_regardless_of_hostname(engine, tm
             "id": "shop-web-1", "deployment": "shop", "service": "web", "index": 1, "host": "n2", "generations": [
                 {"generation": 1, "state": "running", "healthy": True, "since": 1,
                  "addresses": [{"network": "_default", "address": ELSEWHERE}]}]})
-        asker = node.want("asker")
-        node.wait_healthy(node.want("web"), 60)
-        node.wait_healthy(asker, 60)
+        askers = [node.want(service) for service in services]
+        for rid in node.want("web"), *askers:
+            node.wait_healthy(rid, 60)
         here = node.seen("shop-web-0")["addresses"][0]["address"]
-        for program in programs:
+        for asker, program in itertools.product(askers, programs):
             node.runtimed.wait(lambda: addresses(node, asker, program, "web") == {here, ELSEWHERE}, 20, program)
             for name in ("web.shop", "web.shop.jaco.internal"):
-                assert addresses(node, asker, program, name) == {here, ELSEWHERE}, (program, name)
+                assert addresses(node, asker, program, name) == {here, ELSEWHERE}, (asker, program, name)
             assert addresses(node, asker, program, "shop-web-1") == {ELSEWHERE}
     finally:
         node.close()

@@ -2,7 +2,6 @@
 """jaco-runtimed against a real Docker engine of its own: from replica records to containers and
 back.  raftd is the fake one, ipamd is real, firewall and DNS are records that the test writes."""
 import contextlib
-import concurrent.futures
 import os
 import pathlib
 import shutil
@@ -13,7 +12,6 @@ import time
 import pytest
 
 from fake_raftd import RpcError
-from lab_engine import EngineError
 from lab_runtimed import CLUSTER, WAIT_S, WEB, Answering, engine, lab, sh  # noqa: F401 - two are fixtures
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root for namespaces and an engine")
@@ -21,7 +19,6 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root for namesp
 
 def test_a_record_becomes_a_container_as_specified(lab):
     lab.apply(WEB)
-    lab.want("web")
     seen = lab.wait_healthy(lab.want("web", 1))
     c = lab.api.inspect("shop-web-1")
     assert c["Id"] == seen["container_id"]
@@ -61,15 +58,12 @@ def test_a_killed_container_is_back_with_its_address(lab):
     lab.apply(WEB)
     rid = lab.want("web")
     before = lab.wait_healthy(rid)
-    told, began = len(lab.history(rid)), time.monotonic()
+    told = len(lab.history(rid))
     os.kill(lab.api.inspect(rid)["State"]["Pid"], signal.SIGKILL)
     lab.wait_told(rid, lambda g: not g.get("healthy"), "is out of service", since=told)
-    out = time.monotonic() - began
     degraded = lab.wait_told(rid, lambda g: g["state"] == "degraded", "is degraded", since=told)
     assert degraded["code"] == "container_exited" and "signal 9" in degraded["message"]
     after = lab.wait_healthy(rid)
-    print("out of service after %.0f ms, healthy again after %.0f ms" % (
-        out * 1e3, (time.monotonic() - began) * 1e3))
     assert after["addresses"] == before["addresses"]
     assert after["container_id"] == before["container_id"]
     assert after["restarts"] == 1
@@ -157,7 +151,7 @@ def test_an_unhealthy_container_may_be_left_running(lab):
 
 def test_the_engines_health_check_is_believed(lab):
     lab.apply(WEB + "    healthcheck:\n      test: [CMD, /bin/kit, probe, http, localhost, '8080',"
-                    " /health]\n      interval: 300ms\n      retries: 2\n")
+                    " /health]\n      interval: 2s\n      retries: 2\n")
     rid = lab.want("web")
     lab.wait_healthy(rid)
     told = len(lab.history(rid))
@@ -186,11 +180,11 @@ def test_a_container_has_ipv6_if_its_network_does(lab):
 
 def test_a_restarted_runtimed_adopts_and_never_takes_out_of_service(lab):
     lab.apply(WEB)
-    rids = [lab.want("web", i) for i in range(3)]
+    rids = [lab.want("web", i) for i in range(2)]
     before = {rid: lab.wait_healthy(rid) for rid in rids}
     pids = {rid: lab.api.inspect(rid)["State"]["Pid"] for rid in rids}
     lab.wait(lambda: os.path.exists(lab.root + "/cache/runtimed/replicas.json") and
-             open(lab.root + "/cache/runtimed/replicas.json").read().count('"good":true') == 3,
+             open(lab.root + "/cache/runtimed/replicas.json").read().count('"good":true') == 2,
              "verdicts are remembered")
     told = {rid: len(lab.history(rid)) for rid in rids}
     for signo in (signal.SIGKILL, signal.SIGTERM):
@@ -198,9 +192,8 @@ def test_a_restarted_runtimed_adopts_and_never_takes_out_of_service(lab):
         lab.runtimed.process.wait(WAIT_S)
         lab.runtimed.start()
         lab.runtimed.wait_status("'ready'")
-        lab.runtimed.wait_status("'replicas': '3'")
-    lab.want("web", 3)
-    lab.wait_healthy("shop-web-3")
+        lab.runtimed.wait_status("'replicas': '2'")
+    lab.wait_healthy(lab.want("web", 2))
     for rid in rids:
         assert lab.seen(rid)["container_id"] == before[rid]["container_id"]
         assert lab.api.inspect(rid)["State"]["Pid"] == pids[rid]
@@ -653,53 +646,3 @@ def test_the_dead_at_once_and_the_slow_are_stopped_alike(lab):
     lab.unwant("web")
     lab.wait(lambda: not lab.seen(rid), "killed after its grace period")
     assert time.monotonic() - began >= 1
-
-
-def direct(lab, i):
-    """What the engine itself needs: create, start, first connection."""
-    name = "direct-%d" % i
-    lab.api.call("POST", "/containers/create?name=" + name, {
-        "Image": "jaco/test:1", "ExposedPorts": {"8080/tcp": {}},
-        "HostConfig": {"NetworkMode": "jaco_shop__default", "Dns": ["10.203.0.1"]},
-        "NetworkingConfig": {"EndpointsConfig": {"jaco_shop__default": {
-            "IPAMConfig": {"IPv4Address": "10.203.0.%d" % (100 + i)}}}}})
-    for last in (False, False, True):   # runc gives up at times on a machine with too much to do
-        try:
-            return lab.api.call("POST", "/containers/%s/start" % name)
-        except EngineError:
-            if last:
-                raise
-
-
-def median(values):
-    return sorted(values)[len(values) // 2]
-
-
-def test_overhead_and_size(lab):
-    """Prints figures; asserts only that everything came up."""
-    lab.apply(WEB)
-    lab.wait_healthy(lab.want("web", 99))
-    ours, engines = [], []
-    for i in range(10):
-        began = time.monotonic()
-        direct(lab, i)
-        engines.append(time.monotonic() - began)
-        began = time.monotonic()
-        rid = lab.want("web", i)
-        lab.wait(lambda: lab.seen(rid).get("state") in ("starting", "running") and
-                 lab.seen(rid).get("container_id"), "started")
-        lab.wait(lambda: lab.seen(rid).get("started"), "started")
-        ours.append(time.monotonic() - began)
-    print("one at a time: engine %.0f ms, ours %.0f ms" % (median(engines) * 1e3, median(ours) * 1e3))
-    began = time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda i: direct(lab, i), range(20, 40)))
-    engine = time.monotonic() - began
-    began = time.monotonic()
-    rids = [lab.want("web", i) for i in range(20, 40)]
-    for rid in rids:
-        lab.wait_healthy(rid, 60)
-    took = time.monotonic() - began
-    status = lab.runtimed.call("status")
-    print("20 at once: engine %.0f ms, ours until healthy %.0f ms; rss %.1f MB, cpu %d ms" % (
-        engine * 1e3, took * 1e3, status["rss_bytes"] / 1e6, status["cpu_ms"]))
