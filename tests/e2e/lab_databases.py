@@ -112,9 +112,12 @@ def make_image(socket, name, major=None):
         image, data = image._replace(volumes=["/var/lib/postgresql"]), "/var/lib/postgresql/%d/docker" % major
     changes = ["ENV PATH=/bin DATA=%s PGDATA=%s" % (data, data), 'ENTRYPOINT ["entrypoint"]',
                'CMD ["%s"]' % image.command, "VOLUME " + " ".join(image.volumes)]
-    if image.stop_signal != "SIGTERM":  # the default; Debian 12's Docker cannot import another one
-        changes.append("STOPSIGNAL " + image.stop_signal)
+    docker, tag = ("docker", "-H", "unix://" + socket), "%s:%s" % (name, major or "test")
     with tempfile.TemporaryDirectory() as root:
         fill_root(root, name, image, major and find_postgres_files(major))
-        lab.sh("sh", "-c", 'tar -C "$0" -c . | docker "$@"', root, "-H", "unix://" + socket, "import",
-               *("--change=" + change for change in changes), "-", "%s:%s" % (name, major or "test"))
+        lab.sh("sh", "-c", 'tar -C "$0" -c . | "$@"', root, *docker, "import",
+               *("--change=" + change for change in changes), "-", tag)
+    if image.stop_signal != "SIGTERM":  # the default; Debian 12's Docker cannot import another one
+        container = lab.sh(*docker, "create", "--stop-signal", image.stop_signal, tag).strip()
+        lab.sh(*docker, "commit", container, tag)
+        lab.sh(*docker, "rm", "--volumes", container)

@@ -1,22 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """`standby: true` for a real PostgreSQL.  The tests share one database, and each leaves it with a synchronous standby.
 
-A client on every node inserts rows all the time, and appends each acknowledged one to a file."""
-import base64
+A client on every node inserts rows all the time, and appends each acknowledged one to a file.
+test_postgres_takeover.py has the tests that need a third node."""
+import contextlib
 import glob
 import json
 import os
 import signal
-import subprocess
 
 import msgpack
 import pytest
 
 import lab_databases
-from lab import Refused, sh, wait_for, write_manifest
+from lab import Refused, wait_for, write_manifest
 from lab_cluster import Cluster
-
-pytestmark = pytest.mark.newer_engine
 
 # As little as possible is at its default.  The database has 1 MB segments, and its data in a subdirectory.
 # Root may read the data, but may neither change it nor signal the server.
@@ -35,7 +33,7 @@ COMPOSE = """services:
       PGDATA: /var/lib/postgresql/data/pg
     secrets: [password]
     volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1s, retries: 60}
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1h}
   client:
     image: postgres:test
     deploy: {mode: global}
@@ -46,8 +44,8 @@ COMPOSE = """services:
       - sh
       - -c
       - |
-        while sleep 0.2; do
-          printf '%%s\\n' "insert into rows default values returning server, token \\watch 0.1" |
+        while sleep 1; do
+          printf '%%s\\n' "insert into rows default values returning server, token \\watch 0.2" |
             psql -qAt -F ' ' "host=db port=5433 user=shop connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1
               keepalives_interval=1" >>/acks/$$(hostname)
         done 2>/dev/null
@@ -75,16 +73,19 @@ class Shop:
         self.by.apply(path)
 
     def records(self):
-        found = self.by.get("rpc", "kv.range", json.dumps({"prefix": "/standby/shop/"}))
-        return [msgpack.unpackb(base64.b64decode(entry["value"]["base64"])) for entry in found.get("entries", [])]
+        found = self.by.call("kv.range", prefix="/standby/shop/")
+        return [msgpack.unpackb(entry["value"]) for entry in found.get("entries", [])]
 
     def wait_record(self, what, holds):
         def look():
             records = [record for record in self.records() if not record.get("retired")]
             if len(records) != 1 or not holds(records[0]):
-                raise ValueError(records, self.by.jaco("status").stdout)
+                raise ValueError(records)
             return records[0]
-        return wait_for(what, look)
+        try:
+            return wait_for(what, look)
+        except AssertionError as error:
+            raise AssertionError(self.by.jaco("status").stdout) from error
 
     def wait_synchronous(self, primary=None):
         """(the node of the primary, that of the standby)"""
@@ -131,14 +132,16 @@ class Shop:
         path = "%s/pg/%s" % (old.api.call("GET", "/volumes/" + volume)["Mountpoint"],
                              self.sql(old, "select pg_relation_filepath('pg_proc')"))
         kept = os.open(path, os.O_RDONLY)     # so that no new file gets its inode
-        third, = (host for host in self.cluster if host not in (old, new))
-        self.by.do("node", "cordon", third.name)      # it would get the standby if @old is slow to return
+        others = [host for host in self.cluster if host not in (old, new)]
+        for host in others:
+            self.by.do("node", "cordon", host.name)     # it would get the standby if @old is slow to return
 
         def check():
             assert self.wait_synchronous(new) == (new, old)
             assert os.path.samestat(os.fstat(kept), os.stat(path)), old.log("runtimed")
             os.close(kept)
-            self.by.do("node", "uncordon", third.name)
+            for host in others:
+                self.by.do("node", "uncordon", host.name)
         return check
 
     def acknowledged(self):
@@ -163,11 +166,11 @@ class Shop:
         assert not acknowledged - set(self.sql(host, "select token from rows").split())
 
 
-@pytest.fixture(scope="module")
-def shop():
+@contextlib.contextmanager
+def running_shop(nodes):
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster(config="unreachable_after: 3s\n") as cluster:    # a shorter fence would stop the database
+    with Cluster(nodes, config="unreachable_after: 3s\n") as cluster:    # a shorter fence would stop the database
         lab_databases.make_image(cluster.n1.socket, "postgres")
         shop = Shop(cluster)
         shop.apply("true")
@@ -177,29 +180,10 @@ def shop():
         yield shop
 
 
-def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(shop):
-    primary, standby = shop.wait_synchronous()
-    shop.wait_commits(primary)
-    wait_for("the replication", lambda: shop.sql(primary, "select sync_state from pg_stat_replication") == "sync")
-    assert not shop.by.replicas("shop/db")[0].get("restarts")
-    helper = shop.container(standby, is_standby=True)
-    password = standby.exec(helper, "sh", "-c", "cat $PGDATA/jaco_standby/password")[1].strip().split(":")[-1]
-    assert len(password) == 64
-    shown = [sh("ps", "axeww"), json.dumps(standby.api.inspected()), standby.log("runtimed"), primary.log("runtimed"),
-             shop.by.do("rpc", "kv.range", '{"prefix": "/obs/"}'), json.dumps(shop.records())]
-    assert password not in "".join(shown)
-    asked = shop.by.jaco("rpc", "standby.source",
-                         json.dumps({"node": primary.name, "deployment": "shop", "id": 1, "started": 1}))
-    assert "it is for nodes" in asked.stderr
-    assert "standby-run" not in shop.by.do("logs", "shop/db")
-
-
-def test_metric_and_report_on_a_lost_node_show_the_standby(shop):
-    primary, standby = shop.wait_synchronous()
-    wait_for("the metric", lambda: 'standby_lag_seconds{deployment="shop",service="db"} 0\n' in sh(
-        *shop.by.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics")) + "\n")
-    wait_for("the report", lambda: any(row["service"] == "db" and row.get("to") == standby.name for row in
-                                       shop.by.get("status", "--without", primary.name)["replicas"]))
+@pytest.fixture(scope="module")
+def shop():
+    with running_shop(2) as made:
+        yield made
 
 
 def test_commits_resume_without_a_dead_standby_which_then_catches_up(shop):
@@ -307,52 +291,6 @@ def test_standby_takes_over_from_a_crashed_engine_and_no_row_is_lost(shop):
         shop.assert_nothing_lost(standby)
     finally:
         primary.start_engine()
-
-
-def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
-    primary, standby = shop.wait_synchronous()
-    shop.by = standby
-    shop.wait_commits(primary)
-    shop.sql(primary, "select pg_create_logical_replication_slot('feed', 'pgoutput')")
-    shop.cluster.each(lambda host: wait_for("the note", lambda: host.condition("logical_slots_at_risk")))
-    assert "logical replication slots" in shop.by.do("promote", "shop/db", "--dry-run")
-    shop.wait_synchronous(primary)
-    primary.power_cut()
-    try:
-        shop.assert_nothing_lost(standby)
-        wait_for("the note on the slot", lambda: shop.by.condition("logical_slots_dropped", name="shop/db"))
-    finally:
-        primary.power_on()
-
-
-def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
-    primary, standby = shop.wait_synchronous()
-    shop.by = standby
-    shop.wait_commits(primary)
-    shop.wait_synchronous(primary)
-    wait_for("the slot for pg_rewind", lambda: shop.sql(primary, "select count(*) from pg_replication_slots") == "2")
-    assert_reused = shop.watch_reuse(primary, standby)
-    # Without its runtimed and its watchdog, no fence stops the old primary.
-    runtimed = primary.pause("runtimed")
-    sh("sh", "-c", "rm -f %s/run/runtimed/permits/*" % primary.root)
-    shop.cluster.wire.cut(primary.name)
-    try:
-        shop.wait_commits(standby)
-        command = ["docker", "-H", "unix://" + primary.socket, "exec", shop.container(primary), *PSQL, "-c",
-                   "/* late */ insert into rows(server) values ('late')"]
-        late = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_for("the commit to wait", lambda: shop.sql(
-            primary, "select pid from pg_stat_activity where wait_event = 'SyncRep' and query like '/* late%'"))
-    finally:
-        shop.cluster.wire.mend()
-        os.kill(runtimed, signal.SIGCONT)
-    assert late.wait(120) != 0
-    shop.assert_nothing_lost(standby)
-    assert_reused()
-    # The rewound data is complete, and lacks the rows that only the old primary had.
-    assert standby.name + " becomes its standby" in shop.by.do("promote", "shop/db")
-    shop.assert_nothing_lost(primary)
-    assert shop.sql(primary, "select count(*) from rows where server = 'late'") == "0"
 
 
 def test_removed_standby_leaves_nothing_in_the_database(shop):

@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The standby of a real PostgreSQL takes over from a lost node, and has every row that was acknowledged.
+
+The tests share one database, and run in order."""
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+
+from lab import sh, wait_for
+from test_standby_postgres import PSQL, running_shop
+
+
+@pytest.fixture(scope="module")
+def shop():
+    with running_shop(3) as made:
+        yield made
+
+
+def test_standby_becomes_synchronous_without_a_restart_and_shows_no_password(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.wait_commits(primary)
+    wait_for("the replication", lambda: shop.sql(primary, "select sync_state from pg_stat_replication") == "sync")
+    assert not shop.by.replicas("shop/db")[0].get("restarts")
+    helper = shop.container(standby, is_standby=True)
+    password = standby.exec(helper, "sh", "-c", "cat $PGDATA/jaco_standby/password")[1].strip().split(":")[-1]
+    assert len(password) == 64
+    shown = [sh("ps", "axeww"), json.dumps(standby.api.inspected()), standby.log("runtimed"), primary.log("runtimed"),
+             shop.by.do("rpc", "kv.range", '{"prefix": "/obs/"}'), json.dumps(shop.records())]
+    assert password not in "".join(shown)
+    asked = shop.by.jaco("rpc", "standby.source",
+                         json.dumps({"node": primary.name, "deployment": "shop", "id": 1, "started": 1}))
+    assert "it is for nodes" in asked.stderr
+    assert "standby-run" not in shop.by.do("logs", "shop/db")
+
+
+def test_metric_and_report_on_a_lost_node_show_the_standby(shop):
+    primary, standby = shop.wait_synchronous()
+    wait_for("the metric", lambda: 'standby_lag_seconds{deployment="shop",service="db"} 0\n' in sh(
+        *shop.by.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics")) + "\n")
+    wait_for("the report", lambda: any(row["service"] == "db" and row.get("to") == standby.name for row in
+                                       shop.by.get("status", "--without", primary.name)["replicas"]))
+
+
+def test_standby_takes_over_after_a_power_cut_and_no_row_is_lost(shop):
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.sql(primary, "select pg_create_logical_replication_slot('feed', 'pgoutput')")
+    shop.cluster.each(lambda host: wait_for("the note", lambda: host.condition("logical_slots_at_risk")))
+    assert "logical replication slots" in shop.by.do("promote", "shop/db", "--dry-run")
+    shop.wait_synchronous(primary)
+    primary.power_cut()
+    try:
+        shop.assert_nothing_lost(standby)
+        wait_for("the note on the slot", lambda: shop.by.condition("logical_slots_dropped", name="shop/db"))
+    finally:
+        primary.power_on()
+
+
+def test_old_primary_in_a_partition_acknowledges_nothing_that_is_lost(shop):
+    """It needs an earlier takeover, since pg_rewind works only after a restart of the primary."""
+    primary, standby = shop.wait_synchronous()
+    shop.by = standby
+    shop.wait_commits(primary)
+    shop.wait_synchronous(primary)
+    wait_for("the slot for pg_rewind", lambda: shop.sql(primary, "select count(*) from pg_replication_slots") == "2")
+    assert_reused = shop.watch_reuse(primary, standby)
+    # Without its runtimed and its watchdog, no fence stops the old primary.
+    runtimed = primary.pause("runtimed")
+    sh("sh", "-c", "rm -f %s/run/runtimed/permits/*" % primary.root)
+    shop.cluster.wire.cut(primary.name)
+    try:
+        shop.wait_commits(standby)
+        command = ["docker", "-H", "unix://" + primary.socket, "exec", shop.container(primary), *PSQL, "-c",
+                   "/* late */ insert into rows(server) values ('late')"]
+        late = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        wait_for("the commit to wait", lambda: shop.sql(
+            primary, "select pid from pg_stat_activity where wait_event = 'SyncRep' and query like '/* late%'"))
+    finally:
+        shop.cluster.wire.mend()
+        os.kill(runtimed, signal.SIGCONT)
+    assert late.wait(120) != 0
+    shop.assert_nothing_lost(standby)
+    assert_reused()
+    # The rewound data is complete, and lacks the rows that only the old primary had.
+    assert standby.name + " becomes its standby" in shop.by.do("promote", "shop/db")
+    shop.assert_nothing_lost(primary)
+    assert shop.sql(primary, "select count(*) from rows where server = 'late'") == "0"
