@@ -1,13 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """What tests of backups share: an image with restic, and a node that has it."""
+import base64
 import contextlib
+import glob
+import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
 
 import pytest
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
+from cryptography.hazmat.primitives.poly1305 import Poly1305
 
 import lab
 
@@ -35,6 +41,45 @@ def make_image(host, name="restic/restic:0.18.1"):
             subprocess.run(["install", program, "%s/bin" % root], check=True)
         subprocess.run("tar -C %s -c . | docker -H unix://%s import --change 'ENV PATH=/bin' - %s"
                        % (root, host.socket, name), shell=True, check=True, capture_output=True)
+
+
+def seal(key, data):
+    """Encrypts as restic does.  @key: 32 bytes for AES, then 16 each for the mask and the key of Poly1305."""
+    nonce = os.urandom(16)
+    sealed = Cipher(algorithms.AES(key[:32]), modes.CTR(nonce)).encryptor().update(data)
+    mask = Cipher(algorithms.AES(key[32:48]), modes.ECB()).encryptor().update(nonce)
+    return nonce + sealed + Poly1305.generate_tag(key[48:] + mask, sealed)
+
+
+def add_file(directory, data):
+    """restic names a file by its hash."""
+    with open("%s/%s" % (directory, hashlib.sha256(data).hexdigest()), "wb") as f:
+        f.write(data)
+
+
+def lower_key_cost(storage, recovery):
+    """Each start of restic spends most of its CPU time in scrypt.  This stores the same key with the lowest cost."""
+    def derive():
+        return hashlib.scrypt(password.encode(), salt=base64.b64decode(record["salt"]), n=record["N"], r=record["r"],
+                              p=record["p"], maxmem=1 << 28)
+    path, = glob.glob(storage + "/keys/*")
+    with open(recovery) as settings, open(path) as f:
+        password, record = re.search(r"^RESTIC_PASSWORD='(.*)'$", settings.read(), re.M)[1], json.load(f)
+    sealed = base64.b64decode(record["data"])
+    master = Cipher(algorithms.AES(derive()[:32]), modes.CTR(sealed[:16])).decryptor().update(sealed[16:-16])
+    record.update(N=2, p=1)
+    record["data"] = base64.b64encode(seal(derive(), master)).decode()
+    add_file(storage + "/keys", json.dumps(record).encode())
+    os.unlink(path)
+
+
+def set_up_storage(host, directory=None):
+    """The cluster's backups go to storage/ in @directory, by default the host's.  Returns the recovery file."""
+    storage, recovery = ("%s/%s" % (directory or host.dir, name) for name in ("storage", "recovery"))
+    os.mkdir(storage)
+    host.do("backup", "setup", storage, "--recovery", recovery)
+    lower_key_cost(storage, recovery)
+    return recovery
 
 
 def backups(host, part):

@@ -24,7 +24,7 @@ COMPOSE = """services:
       DATA: /var/lib/postgresql/data/pg
       PGDATA: /var/lib/postgresql/data/pg
     volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1s, retries: 60}
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -p, "5433"], interval: 1h}
 volumes: {data: {}}
 """
 OVERLAY = """deployment: shop
@@ -51,6 +51,24 @@ def now():
     return ms
 
 
+def spans(host):
+    """Those of shop/db, newest first."""
+    return [row for row in lab_backup.backups(host, "shop/db") if "until" in row]
+
+
+def wait_spans(host, holds):
+    """Each list starts a container, so the next one waits until the storage changes, or for 15 seconds."""
+    seen = []
+
+    def look():
+        state = [sorted(os.listdir(host.dir + "/storage/snapshots")), time.monotonic() // 15]
+        if state == seen:
+            return False
+        seen[:] = state
+        return holds(spans(host))
+    wait_for("the spans", look, PATIENCE_S)
+
+
 class Shop:
     def __init__(self, cluster, image="postgres:test", initdb="", address=None):
         self.cluster, self.by, self.compose = cluster, cluster.n1, COMPOSE % (image, initdb)
@@ -59,8 +77,11 @@ class Shop:
         cluster.each(lab_backup.make_image)
         if image == "postgres:test":
             lab_databases.make_image(self.by.socket, "postgres")
-        os.makedirs(self.storage, exist_ok=True)
-        self.by.do("backup", "setup", address or self.storage, "--recovery", self.recovery)
+        if address:
+            os.makedirs(self.storage, exist_ok=True)
+            self.by.do("backup", "setup", address, "--recovery", self.recovery)
+        else:
+            lab_backup.set_up_storage(self.by)
 
     def apply(self, backup="point_in_time: 7d", standby="false"):
         overlay = OVERLAY % (self.database, backup, standby)
@@ -98,8 +119,7 @@ class Shop:
         return set(self.sql("select token from rows", deployment=deployment).split())
 
     def spans(self):
-        """Newest first."""
-        return [row for row in lab_backup.backups(self.by, "shop/db") if "until" in row]
+        return spans(self.by)
 
     def report(self):
         host = self.host()

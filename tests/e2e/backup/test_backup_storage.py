@@ -2,7 +2,6 @@
 """Storage for backups: over SFTP, append-only, and read with restic alone."""
 import base64
 import datetime
-import hashlib
 import json
 import os
 import pty
@@ -11,8 +10,6 @@ import subprocess
 import tarfile
 
 import pytest
-from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
-from cryptography.hazmat.primitives.poly1305 import Poly1305
 
 import lab
 import lab_backup
@@ -133,6 +130,7 @@ def test_sftp_setup_shows_keys_and_asks_for_confirmation(host, sshd):
     os.write(master, b"y\n")
     said += read_tty(master, "no such text")
     assert setup.wait(60) == 0, said
+    lab_backup.lower_key_cost(place + "/storage", host.dir + "/sftp.recovery")
     inside(host, "echo one > /srv/a")
     host.do("backup", "run", "shop/uploads")
     inside(host, "echo two > /srv/a")
@@ -185,13 +183,15 @@ def test_append_only_storage_keeps_all_backups(host):
     with open(host.dir + "/env", "w") as f:
         f.write("RESTIC_CACERT=%s.crt\n" % tls)
     lab.begin(*host.enter("rclone", "serve", "restic", "--append-only", "--addr", address, "--cert", tls + ".crt",
-                          "--key", tls + ".key", place), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+                          "--key", tls + ".key", "--cache-objects=false", place),
+              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     lab.wait_for("the server", lambda: host.jaco(
         "backup", "setup", "rest:https://%s/" % address, "--append-only", "--env-file", host.dir + "/env",
         "--recovery", host.dir + "/append.recovery").returncode == 0)
+    keys = host.dir + "/append.recovery"
+    lab_backup.lower_key_cost(place, keys)
     for _ in range(4):
         host.do("backup", "run", "shop/uploads")
-    keys = host.dir + "/append.recovery"
     assert "unable to remove" in restic(host, keys, "forget", "latest").stderr
     assert len(backups(host, "shop/uploads")) == 4
     metrics = lab.sh(*host.enter("curl", "-s", "-m", "20", "http://127.0.0.1:7002/metrics"))
@@ -204,9 +204,7 @@ def test_append_only_storage_keeps_all_backups(host):
 @pytest.fixture(scope="module")
 def recovery(host):
     """Storage in a directory."""
-    os.mkdir(host.dir + "/storage")
-    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
-    return host.dir + "/recovery"
+    return lab_backup.set_up_storage(host)
 
 
 def test_existing_storage_needs_its_recovery_file(host, recovery):
@@ -279,13 +277,8 @@ def leave_lock(host, recovery, seconds):
     keys = json.loads(restic(host, recovery, "cat", "masterkey").stdout)
     then = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(seconds=seconds)
     text = json.dumps({"time": then.isoformat(), "exclusive": True, "hostname": "gone", "username": "root", "pid": 1})
-    nonce = os.urandom(16)
-    mask, part, key = (base64.b64decode(k) for k in (keys["mac"]["k"], keys["mac"]["r"], keys["encrypt"]))
-    sealed = Cipher(algorithms.AES(key), modes.CTR(nonce)).encryptor().update(text.encode())
-    once = part + Cipher(algorithms.AES(mask), modes.ECB()).encryptor().update(nonce)
-    data = nonce + sealed + Poly1305.generate_tag(once, sealed)
-    with open("%s/storage/locks/%s" % (host.dir, hashlib.sha256(data).hexdigest()), "wb") as f:
-        f.write(data)
+    key = b"".join(map(base64.b64decode, (keys["encrypt"], keys["mac"]["k"], keys["mac"]["r"])))
+    lab_backup.add_file(host.dir + "/storage/locks", lab_backup.seal(key, text.encode()))
 
 
 def test_an_earlier_dump_is_not_restored_as_an_empty_volume(host, recovery):

@@ -2,7 +2,6 @@
 """Data that has a backup is not replaced by an empty volume unnoticed."""
 import base64
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -10,7 +9,7 @@ import subprocess
 import pytest
 
 import lab
-from lab_backup import backups, running_host
+from lab_backup import backups, running_host, set_up_storage
 
 pytestmark = pytest.mark.newer_engine
 
@@ -28,8 +27,7 @@ backup: {schedule: "0 0 29 2 *", retries: 0, drill: off, volumes: [%s]}
 @pytest.fixture(scope="module")
 def host():
     with running_host() as made:
-        os.makedirs(made.dir + "/storage")
-        made.do("backup", "setup", made.dir + "/storage", "--recovery", made.dir + "/recovery")
+        set_up_storage(made)
         yield made
 
 

@@ -54,6 +54,7 @@ def test_full_storage_fails_an_endless_dump_and_stays_readable(host, place):
         env.write("RESTIC_PASSWORD_FILE=%s\n" % password.name)
     host.do("backup", "setup", place, "--env-file", env.name, "--recovery", host.dir + "/recovery")
     lab.sh(lab_backup.RESTIC, "--no-cache", "-r", place, "-p", password.name, "cat", "config")
+    lab_backup.lower_key_cost(place, host.dir + "/recovery")
     inside(host, "echo good >/data/rows")
     host.do("backup", "run", "shop")
     inside(host, "ln -sf /dev/urandom /data/rows")

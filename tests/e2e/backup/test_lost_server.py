@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Servers are gone for good, and what they had comes back from backups on others."""
+"""All servers are gone for good, and what they had comes back from backups on others."""
 import json
 import os
 import shutil
@@ -9,39 +9,12 @@ import pytest
 
 import lab
 from lab_cluster import Cluster
-from lab_backup import make_image
+from lab_backup import make_image, set_up_storage
 from test_backup_storage import restic
 from test_images import build, docker
-from test_saved_data import APP, OVERLAY, inside
+from test_saved_data import inside
 
 pytestmark = pytest.mark.newer_engine
-
-
-def test_data_of_a_lost_server_is_restored_on_another():
-    with Cluster(count=3) as cluster:
-        first = cluster.n1
-        for each in (cluster.n1, cluster.n2, cluster.n3):
-            make_image(each)
-        os.makedirs(first.dir + "/storage")
-        first.do("backup", "setup", first.dir + "/storage", "--recovery", first.dir + "/recovery")
-        first.do("node", "cordon", "n1")
-        first.apply(lab.write_manifest(first, "shop", APP, OVERLAY))
-        first.do("node", "uncordon", "n1")
-        inside(first, "db", "echo good > /data/dump")
-        inside(first, "web", "echo one > /srv/a")
-        first.do("backup", "run", "shop")
-        lost = first.replicas("shop/db")[0]["node"]
-        getattr(cluster, lost).stop()
-        lab.wait_for("the note", lambda: first.condition("data_unreachable", key="node of the data of shop/db",
-                                                         node=lost, is_note=True))
-        assert "its last backup is" in first.condition("data_unreachable", name="shop/db")["cause"]
-        assert "jaco node remove" in first.jaco("start", "shop/db", "--empty").stderr
-        away = first.jaco("backup", "restore", "--missing", "--yes", "--detach")
-        assert away.returncode and "nothing is missing" not in away.stdout + away.stderr, away
-        first.do("node", "remove", lost, "--force")
-        lab.wait_for("the alarm", lambda: first.condition("data_missing", name="shop/db"))
-        first.do("backup", "restore", "shop", "--yes", "--wait")
-        assert inside(first, "db", "cat /data/dump") + inside(first, "web", "cat /srv/a") == "good\none\n"
 
 
 def make_base(host):
@@ -63,16 +36,16 @@ def items(host):
 
 def test_application_is_restored_without_its_source_or_registry(tmp_path):
     """All servers are lost, no registry has its image, and there are two new servers."""
-    storage, recovery, source = (str(tmp_path / name) for name in ("storage", "recovery", "shop"))
+    source = str(tmp_path / "shop")
     shutil.copytree(os.path.join(lab.TOP, "contrib", "examples", "shop"), source)
-    with open(source + "/jaco.yaml", "a", encoding="ascii") as file:
-        file.write("backup: {drill: off, volumes: [data]}\n")
+    overlay = tmp_path / "shop/jaco.yaml"
+    overlay.write_text(overlay.read_text().replace("replicas: 2", "replicas: 1")
+                       + "backup: {schedule: '0 0 29 2 *', drill: off, volumes: [data]}\n")
     open(source + "/.env", "w", encoding="ascii").close()
-    os.makedirs(storage)
     with Cluster(count=1, images=("test", "web")) as old:
         make_image(old.n1)
         make_base(old.n1)
-        old.n1.do("backup", "setup", storage, "--recovery", recovery)
+        recovery = set_up_storage(old.n1, tmp_path)
         build(old.n1, source, old.n1)
         inside(old.n1, "store", "echo done 41 > /data/marker")
         old.n1.do("backup", "run", "shop")

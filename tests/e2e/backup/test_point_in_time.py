@@ -18,7 +18,7 @@ import lab_backup
 from lab import wait_for
 from lab_cluster import Cluster
 from lab_dashboard import chromium, click, dialog, go, open_dashboard
-from lab_log import PATIENCE_S, Shop, format_time, now, parse_time
+from lab_log import PATIENCE_S, Shop, format_time, now, parse_time, wait_spans
 from test_backup_storage import restic
 
 pytestmark = pytest.mark.newer_engine
@@ -67,7 +67,7 @@ def test_log_continues_after_a_restart_and_the_list_shows_the_release(shop):
     shop.compose = shop.compose.replace("POSTGRES_USER", "RELEASE: second\n      POSTGRES_USER")
     shop.compose = shop.compose.replace(ARCHIVE, "")
     shop.apply()
-    wait_for("the release", lambda: shop.spans()[0]["releases"][-1]["revision"] == 2, PATIENCE_S)
+    wait_spans(shop.by, lambda spans: spans[0]["releases"][-1]["revision"] == 2)
     assert len(shop.spans()) == len(snapshots(shop, "shop/db:base")) == 1
     assert re.search(r"any time from .* to .*\n  .* revision 2", shop.by.do("backup", "list", "shop/db"))
     assert snapshots(shop, "shop/db") == []     # all that older versions look at
@@ -147,7 +147,7 @@ def test_lost_volume_is_restored_to_the_end_of_the_log(shop):
     wait_for("the alarm", lambda: shop.by.condition("data_missing", name="shop/db"))
     shop.by.do("backup", "restore", "--missing", "--yes", "--wait")
     assert shop.tokens() == expected
-    wait_for("a new span", lambda: len(shop.spans()) == 3, PATIENCE_S)
+    wait_spans(shop.by, lambda spans: len(spans) == 3)
     assert not shop.report().get("gap")
 
 
@@ -157,10 +157,10 @@ def test_deleted_volume_is_restored_from_a_span_that_began_after_the_dump(shop):
     shop.save_now()
     shop.by.do("delete", "shop", "--volumes", "--yes", "--wait")
     shop.apply()
-    wait_for("the span of the empty database", lambda: len(shop.spans()) == 4, PATIENCE_S)
+    wait_spans(shop.by, lambda spans: len(spans) == 4)     # the last is that of the empty database
     shop.by.do("backup", "restore", "--missing", "--yes", "--wait")
     assert shop.tokens() == expected
-    wait_for("a new span", lambda: len(shop.spans()) == 5, PATIENCE_S)
+    wait_spans(shop.by, lambda spans: len(spans) == 5)
 
 
 def write_beyond_a_round(shop):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`databases: [db]` with the real servers.  Most tests run a recipe's commands as a restore does, without a cluster."""
+"""`databases: [db]` with the real servers.  The tests run a recipe's commands as a restore does, without a cluster."""
+import contextlib
 import itertools
 import json
 import os
@@ -9,7 +10,6 @@ import subprocess
 import pytest
 
 import lab
-import lab_backup
 import lab_databases
 
 pytestmark = pytest.mark.newer_engine
@@ -24,7 +24,9 @@ numbers = itertools.count()
 
 @pytest.fixture(scope="module")
 def host():
-    with lab_backup.running_host() as h:
+    if os.geteuid() != 0:
+        pytest.skip("needs root: network namespaces and an engine")
+    with contextlib.closing(lab.Host()) as h:
         h.database_images = set()
         yield h
 
@@ -88,7 +90,7 @@ class Server:
         return self.output(self.docker("exec", "-i", self.name, "sh", "-c", script, stdin=stdin.encode()))
 
     def wait(self):
-        lab.wait_for("the server", lambda: self.docker("exec", self.name, "sh", "-c", self.probe).returncode == 0)
+        self.sh("until %s; do sleep 0.2; done" % self.probe)    # one exec costs more than many probes
         return self
 
     def restore(self, dump):
@@ -136,10 +138,17 @@ def postgres(host, password="old", **more):
     return Server(host, "postgres", env, files={"/run/user": "Shop\n", "/run/password": password, **PG_INIT}, **more)
 
 
-def test_postgres_keeps_all_databases_and_roles(host):
-    old = postgres(host).wait()
-    psql(old, PG_DATA)
-    dump = old.run("dump")
+@pytest.fixture(scope="module")
+def source(host):
+    server = postgres(host).wait()
+    lab.at_end_of_test.remove(server.remove)
+    psql(server, PG_DATA)
+    yield server
+    server.remove()
+
+
+def test_postgres_keeps_all_databases_and_roles(host, source):
+    dump = source.run("dump")
     new = postgres(host, "new", options=["--init"])
     assert new.restore(dump).startswith("2 databases, 3 tables, ")
     assert psql(new, "select count(*), min(t) from orders; table lines", password="new") \
@@ -151,17 +160,17 @@ def test_postgres_keeps_all_databases_and_roles(host):
     assert psql(new, "select t from own where t = 'mine'", "app", "app", "app's db=1") == ["Mine"]
     assert psql(new, "select count(*) from orders", "app", "app") == ["1000"]
 
-    old.sh("rm /bin/pg_dumpall")
-    assert "the roles cannot be saved" in old.refuses("dump")
+    source.sh("rm /bin/pg_dumpall")
+    assert "the roles cannot be saved" in source.refuses("dump")
     assert "is not a dump of PostgreSQL" in new.refuses("load")
-    assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
-    assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
+    empty = postgres(host)
+    assert "is incomplete" in empty.refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
+    assert "invalid input syntax" in empty.refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
 
 
-def test_postgres_loads_the_archive_of_one_database(host):
-    old = postgres(host).wait()
-    psql(old, PG_DATA.replace("alter database \"Shop\"", "--"))
-    dump = old.sh("PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -Fc -Z0 Shop")
+def test_postgres_loads_the_archive_of_one_database(host, source):
+    psql(source, 'alter database "Shop" reset all', database="postgres")
+    dump = source.sh("PGPASSWORD=old pg_dump -h 127.0.0.1 -U Shop -Fc -Z0 Shop")
     new = postgres(host, part="""{service: db, check: "test ! -e /tmp/wrong"}""")
     new.restore(dump)
     assert psql(new, "select count(*) from orders") == ["1000"]
@@ -357,70 +366,3 @@ def test_redis_keeps_its_keys_after_a_stop(host, image, command, files):
     assert "cannot load the dump" in new.refuses("load", dump[:len(dump) // 2])
     ask(old, "config set requirepass changed")
     assert "needs a password" in old.refuses("dump")
-
-
-# --- through a cluster ---
-
-SHOP = """services:
-  db:
-    image: postgres:test
-    environment: {POSTGRES_PASSWORD: secret, POSTGRES_DB: shop}
-    volumes: ["data:/var/lib/postgresql/data", "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"]
-    healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 1s, retries: 300}
-  notes:
-    image: sqlite:test
-    entrypoint: [sh, -c]
-    command:
-      - (echo 'pragma journal_mode = wal; create table if not exists t(n);';
-         while sleep 0.05; do echo 'insert into t values (randomblob(2000));'; done) | sqlite3 /srv/notes.db
-    stop_grace_period: 0s
-    environment: {DATABASE_URL: "sqlite:////srv/notes.db"}
-    volumes: ["notes:/srv"]
-volumes: {data: {}, notes: {}}
-"""
-
-
-def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
-    def sql(script):
-        return host.do("exec", "shop/db", "--", "psql", "-U", "postgres", "-d", "shop", "-Atc", script).strip()
-
-    add_image(host, "postgres")
-    add_image(host, "sqlite")
-    os.makedirs(host.dir + "/storage")
-    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
-    path = lab.write_manifest(host, "shop", SHOP, OVERLAY)
-    with open(os.path.dirname(path) + "/init.sql", "w") as f:
-        f.write("create table orders(id serial primary key);\n")
-    done = host.jaco("apply", path, "--wait")
-    advice = "backup:\n  databases: [db]\n  volumes: [{name: notes, stop: true}]\n"
-    assert done.returncode == 0 and advice in done.stdout + done.stderr, done
-    parts = "backup: {schedule: '0 0 29 2 *', retries: 0, databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
-    host.apply(lab.write_manifest(host, "shop", SHOP, OVERLAY + parts))
-    sql("insert into orders select generate_series(1, 1000)")
-    host.do("backup", "run", "shop/db")
-    sql("delete from orders")
-    done = host.jaco("backup", "drill", "shop/db")
-    assert done.returncode == 0 and "1 database, 1 table, " in done.stdout + done.stderr, done
-    assert sql("select count(*) from orders") == "0"
-    host.do("backup", "restore", "shop/db", "--yes")
-    assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
-
-    sql("create extension citext; create function extra(int) returns int immutable language sql as 'select $1';"
-        "alter extension citext add function extra; create index by_extra on orders(extra(id))")
-    host.do("backup", "run", "shop/db")
-    sql("delete from orders")
-    done = host.jaco("backup", "drill", "shop/db")
-    assert done.returncode != 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
-    done = host.jaco("backup", "restore", "shop/db", "--yes")
-    assert done.returncode == 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
-    assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
-
-    # The application is killed in the middle of its writes, and the latest ones are only in the WAL.
-    written = int(lab.wait_for("the notes", lambda: host.do("exec", "shop/notes", "--", "sqlite3", "/srv/notes.db",
-                                                            "select max(rowid) from t").strip()))
-    host.do("backup", "run", "shop/notes")
-    host.do("backup", "restore", "shop/notes", "--output", str(tmp_path / "notes.tar"))
-    lab.sh("tar", "-C", str(tmp_path), "-xf", str(tmp_path / "notes.tar"))
-    verdict, count = lab.sh("sqlite3", str(tmp_path / "data/notes.db"),
-                            "pragma integrity_check; select count(*) from t").split()
-    assert verdict == "ok" and int(count) >= written > 0

@@ -11,8 +11,9 @@ import msgpack
 import pytest
 
 import lab
+import test_saved_data
 from jacorpc import Rpc
-from lab_backup import make_image
+from lab_backup import make_image, set_up_storage
 from lab_cluster import Cluster
 
 pytestmark = pytest.mark.newer_engine
@@ -92,8 +93,7 @@ def three():
         pytest.skip("needs root: network namespaces and an engine")
     with Cluster(images=("test", "store")) as cluster:
         cluster.each(make_image)
-        os.makedirs(cluster.n1.dir + "/storage")
-        cluster.n1.do("backup", "setup", cluster.n1.dir + "/storage", "--recovery", cluster.n1.dir + "/recovery")
+        set_up_storage(cluster.n1)
         cluster.n1.do("node", "cordon", "n1")       # it runs the commands, and is never lost
         yield cluster
 
@@ -231,7 +231,16 @@ backup: {schedule: "0 0 29 2 *", drill: off,
     assert host.do("exec", "slow/db", "--", "cat", "/srv/rows") == "saved\n"
 
 
-def test_a_database_in_a_directory_is_restored_also_after_its_server_is_lost(three):
+def test_data_is_restored_also_after_its_server_is_lost(three):
+    """A database in a directory while the server is away, and volumes after it was removed."""
+    host = three.n1
+    host.do("node", "cordon", "n3")
+    overlay = test_saved_data.OVERLAY.replace("shop", "news").replace("retries: 0", "drill: off")
+    host.apply(lab.write_manifest(host, "news", test_saved_data.APP, overlay))
+    files = {"news/db": "/data/dump", "news/web": "/srv/a"}
+    for service, file in files.items():
+        host.do("exec", service, "--", "sh", "-c", "echo good >" + file)
+    host.do("backup", "run", "news")
     path = three.n1.dir + "/wiki/data"
     wiki = Shop(three, "wiki", path)
     wiki.run("echo old >/data/rows; chown 7 /data")
@@ -240,9 +249,21 @@ def test_a_database_in_a_directory_is_restored_also_after_its_server_is_lost(thr
     assert wiki.rows() == SAVED and os.stat(path).st_uid == 7
     with open(said.split(" is kept in ")[1].split()[0] + "/rows", encoding="ascii") as file:
         assert file.read() == "old\n"
-    lost = wiki.node()
+    host.do("node", "uncordon", "n3")
+    lost = three.n2
     lost.power_cut()
     shutil.rmtree(os.path.dirname(path))
     three.wait_state(lost.name, "unreachable", three.n1)
     wiki.host.do("backup", "restore", wiki.ref, "--yes", "--wait")
     assert wiki.node() is not lost and wiki.rows() == SAVED
+
+    lab.wait_for("the note", lambda: host.condition("data_unreachable", key="node of the data of news/db",
+                                                    node=lost.name, is_note=True))
+    assert "its last backup is" in host.condition("data_unreachable", name="news/db")["cause"]
+    assert "jaco node remove" in host.jaco("start", "news/db", "--empty").stderr
+    away = host.jaco("backup", "restore", "--missing", "news", "--yes", "--detach")
+    assert away.returncode and "nothing is missing" not in away.stdout + away.stderr, away
+    host.do("node", "remove", lost.name, "--force")
+    lab.wait_for("the alarm", lambda: host.condition("data_missing", name="news/db"))
+    host.do("backup", "restore", "news", "--yes", "--wait")
+    assert [host.do("exec", service, "--", "cat", file) for service, file in files.items()] == ["good\n"] * 2

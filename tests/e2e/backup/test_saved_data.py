@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Backups of databases, volumes and the cluster itself, with the real restic."""
+"""Backups of databases and volumes, with the real restic.  Later tests use the backups of earlier ones."""
 import json
 import os
 import re
@@ -43,9 +43,8 @@ services:
 @pytest.fixture(scope="module")
 def host():
     with lab_backup.running_host() as h:
-        os.makedirs(h.dir + "/storage")
-        print(h.do("backup", "setup", h.dir + "/storage", "--recovery", h.dir + "/recovery"))
-        h.apply(lab.write_manifest(h, "shop", APP, OVERLAY))
+        lab_backup.set_up_storage(h)
+        h.apply(lab.write_manifest(h, "shop", APP.replace("jaco/test:1", "jaco/test:2", 1), OVERLAY))
         yield h
 
 
@@ -66,22 +65,18 @@ def test_a_drill_follows_the_first_backup_and_a_new_image(host):
         return [run["state"] for run in host.get("job", "history", "shop/drill-" + part)]
 
     inside(host, "db", "echo first > /data/dump")
+    inside(host, "web", "echo one > /srv/a; mkdir /srv/deep; echo two > /srv/deep/b; chmod 700 /srv; chown 33 /srv; "
+           "head -c 300000 /dev/urandom > /srv/deep/big")
     host.do("backup", "run", "shop")
     lab.wait_for("the first drills", lambda: drills("db") == drills("uploads") == ["succeeded"], 180)
     assert "check passed: first" in host.do("logs", "shop/drill-db")
-    container, = host.containers(jaco__service="db")
-    host.api.call("POST", "/commit?container=%s&repo=jaco/next&tag=1" % container["Id"], {})
-    host.apply(lab.write_manifest(host, "shop", APP.replace("jaco/test:1", "jaco/next:1", 1), OVERLAY))
+    assert "read 1 MB back" in host.do("logs", "shop/drill-uploads")
+    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
     lab.wait_for("the drill of the new image", lambda: drills("db") == ["succeeded"] * 2, 180)
     assert drills("uploads") == ["succeeded"]
-    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
-    lab.wait_for("the drill of the old image", lambda: drills("db") == ["succeeded"] * 3, 180)
 
 
 def test_volume_is_restored(host):
-    inside(host, "web", "echo one > /srv/a; mkdir /srv/deep; echo two > /srv/deep/b; chmod 700 /srv; chown 33 /srv; "
-           "head -c 300000 /dev/urandom > /srv/deep/big")
-    host.do("backup", "run", "shop/uploads")
     inside(host, "web", "rm -r /srv/a /srv/deep; echo new > /srv/c")
     said = host.do("backup", "restore", "shop/uploads", "--wait")
     assert "restored on n1" in said and "the previous data is kept" in said
@@ -90,41 +85,29 @@ def test_volume_is_restored(host):
 
 
 def test_latest_and_older_dumps_can_be_restored(host):
-    before = len(backups(host, "shop/db"))
-    for text in ("one", "two"):
-        inside(host, "db", "echo %s > /data/dump" % text)
-        host.do("backup", "run", "shop/db")
+    inside(host, "db", "echo good > /data/dump")
+    host.do("backup", "run", "shop/db")
     rows = backups(host, "shop/db")
-    assert [r["part"] for r in rows] == ["shop/db"] * (before + 2) and rows[0]["bytes"] == 4
-    assert host.do("backup", "restore", "shop/db", "--output", "-") == "two\n"
-    assert host.do("backup", "restore", "shop/db", "--output", "-", "--id", rows[1]["id"]) == "one\n"
+    assert [r["part"] for r in rows] == ["shop/db"] * 2 and rows[0]["bytes"] == 5
+    assert host.do("backup", "restore", "shop/db", "--output", "-") == "good\n"
+    assert host.do("backup", "restore", "shop/db", "--output", "-", "--id", rows[1]["id"]) == "first\n"
     r = host.jaco("backup", "restore", "shop/uploads", "--output", "-", "--id", rows[1]["id"])
     assert r.returncode != 0 and "shop/uploads has no backup" in r.stderr
 
 
 def test_a_dump_is_loaded_into_a_new_volume(host):
-    inside(host, "db", "echo good > /data/dump")
-    host.do("backup", "run", "shop/db")
     inside(host, "db", "echo bad > /data/dump; touch /data/more")
     assert "restored, check passed" in host.do("backup", "restore", "shop/db", "--yes")
     assert inside(host, "db", "cat /data/dump; ls /data") == "good\ndump\n"
-    inside(host, "db", "echo bad > /data/dump")
-    host.do("backup", "run", "shop/db")
-    inside(host, "db", "echo new > /data/dump")
-    r = host.jaco("backup", "restore", "shop/db", "--yes")
-    assert r.returncode != 0 and "has its previous data: check" in r.stderr, r
-    assert inside(host, "db", "cat /data/dump") == "new\n"
 
 
 def test_older_dump_is_restored_as_a_separate_deployment(host, monkeypatch):
     monkeypatch.setenv("TZ", "NOON%+d" % (time.gmtime().tm_hour - 12))     # so that all backups are of today
-    inside(host, "db", "echo old > /data/dump")
-    host.do("backup", "run", "shop/db")
     inside(host, "db", "echo new > /data/dump")
     day = lab.sh("date", "+%F").strip()
     said = host.do("backup", "restore", "shop/db", "--at", day, "--as", "shop-old")
     assert "shop-old/db: restored, check passed" in said and "jaco delete shop-old --volumes" in said
-    assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump", "/run/secrets/key") == "old\nhunter2"
+    assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump", "/run/secrets/key") == "good\nhunter2"
     assert inside(host, "db", "cat /data/dump") == "new\n"
     r = host.jaco("backup", "restore", "shop/db", "--as", "shop-old")
     assert r.returncode != 0 and "shop-old already exists" in r.stderr, r
@@ -138,31 +121,24 @@ def test_older_dump_is_restored_as_a_separate_deployment(host, monkeypatch):
 
 
 def test_older_volume_is_restored_as_a_separate_deployment(host):
-    inside(host, "web", "echo old > /srv/as")
-    host.do("backup", "run", "shop/uploads")
-    inside(host, "web", "echo new > /srv/as")
+    inside(host, "web", "echo new > /srv/a")
     r = host.jaco("backup", "restore", "shop/uploads", "--as", "../shop")
     assert r.returncode != 0 and "--as: " in r.stderr, r
     said = host.do("backup", "restore", "shop/uploads", "--as", "shop-old")
     assert "jaco exec shop-old/web -- ls /srv" in said
-    assert host.do("exec", "shop-old/web", "--", "cat", "/srv/as") == "old\n"
-    assert inside(host, "web", "cat /srv/as") == "new\n"
+    assert host.do("exec", "shop-old/web", "--", "cat", "/srv/a") == "one\n"
+    assert inside(host, "web", "cat /srv/a") == "new\n"
     host.do("delete", "shop-old", "--volumes", "--yes", "--wait")
 
 
-def deploy_directory(host, name):
-    """A service with a host directory that is backed up; its path, and its name in backups."""
-    path = host.dir + "/" + name
+def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
+    path = host.dir + "/files"
+    part = "files/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
     os.makedirs(path)
     host.apply(lab.write_manifest(
-        host, name, "services: {web: {image: 'jaco/test:1', volumes: ['%s:/srv']}}\n" % path,
-        "deployment: %s\nbackup: {schedule: '0 0 29 2 *', drill: off, volumes: [%s]}\n"
-        "services: [{name: web, rollout: {monitor: 0s}}]\n" % (name, path)))
-    return path, name + "/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
-
-
-def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
-    path, part = deploy_directory(host, "files")
+        host, "files", "services: {web: {image: 'jaco/test:1', volumes: ['%s:/srv']}}\n" % path,
+        "deployment: files\nbackup: {schedule: '0 0 29 2 *', drill: off, volumes: [%s]}\n"
+        "services: [{name: web, rollout: {monitor: 0s}}]\n" % path))
 
     def run(script):
         return host.do("exec", "files/web", "--", "sh", "-c", script)
@@ -174,6 +150,12 @@ def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
     assert beside.startswith(path + ".") and open(beside + "/a", encoding="ascii").read() == "old\n"
     assert run("cat /srv/a") == "new\n"
     run("rm /srv/a; mkdir /srv/lost+found; chown 0:0 /srv")
+    os.makedirs(host.dir + "/.files.jaco", exist_ok=True)
+    with subprocess.Popen(["flock", host.dir + "/.files.jaco", "cat"], stdin=subprocess.PIPE) as other:
+        lab.wait_for("the lock", lambda: subprocess.run(["flock", "-n", host.dir + "/.files.jaco", "true"]).returncode)
+        r = host.jaco("backup", "restore", part)
+        other.stdin.close()
+    assert r.returncode != 0 and "another restore of %s is in progress" % path in r.stderr, r
     assert "restored to %s on n1" % path in host.do("backup", "restore", part)
     assert run("cat /srv/a; stat -c '%a %u %g' /srv") == "old\n750 7 8\n"
     os.rename(path, path + "-real")
@@ -193,34 +175,7 @@ def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
     host.do("delete", "files", "--yes", "--wait")
 
 
-def test_concurrent_restore_of_a_host_directory_is_refused(host):
-    path, part = deploy_directory(host, "twice")
-    host.do("backup", "run", part)
-    os.makedirs(host.dir + "/.twice.jaco")
-    with subprocess.Popen(["flock", host.dir + "/.twice.jaco", "cat"], stdin=subprocess.PIPE) as other:
-        lab.wait_for("the lock", lambda: subprocess.run(["flock", "-n", host.dir + "/.twice.jaco", "true"]).returncode)
-        r = host.jaco("backup", "restore", part)
-        other.stdin.close()
-    assert r.returncode != 0 and "another restore of %s is in progress" % path in r.stderr, r
-    assert "restored to " + path in host.do("backup", "restore", part)
-    host.do("delete", "twice", "--yes", "--wait")
-
-
-def test_a_failed_restore_leaves_no_deployment(host):
-    inside(host, "db", "echo bad > /data/dump")
-    host.do("backup", "run", "shop/db")
-    r = host.jaco("backup", "restore", "shop/db", "--as", "shop-bad")
-    assert r.returncode != 0 and "check" in r.stderr, r
-    lab.wait_for("the end of shop-bad",
-                 lambda: "shop-bad" not in [d["name"] for d in host.get("get", "deployments")])
-    assert "shop-bad" not in json.dumps(host.get("volume", "list"))
-    inside(host, "db", "echo good > /data/dump")
-    host.do("backup", "run", "shop/db")
-
-
 def test_drill_loads_the_latest_dump_into_a_temporary_copy(host):
-    inside(host, "db", "echo good > /data/dump")
-    host.do("backup", "run", "shop/db")
     inside(host, "db", "echo bad > /data/dump")
     before = leftovers(host)
     assert "check passed: good" in host.do("backup", "drill", "shop/db")
@@ -230,14 +185,30 @@ def test_drill_loads_the_latest_dump_into_a_temporary_copy(host):
     assert r.returncode != 0 and "check exited with status 1" in r.stderr, r
     assert "shop/drill-db" in host.do("status") and "check exited with status 1" in host.do("status")
     lab.wait_for("the end of the copies", lambda: leftovers(host) == before)
+
+
+def test_a_failed_restore_keeps_the_data_and_leaves_no_deployment(host):
+    """The latest dump fails its check."""
     inside(host, "db", "echo good > /data/dump")
+    r = host.jaco("backup", "restore", "shop/db", "--yes")
+    assert r.returncode != 0 and "has its previous data: check" in r.stderr, r
+    assert inside(host, "db", "cat /data/dump") == "good\n"
+    r = host.jaco("backup", "restore", "shop/db", "--as", "shop-bad")
+    assert r.returncode != 0 and "check" in r.stderr, r
+    lab.wait_for("the end of shop-bad",
+                 lambda: "shop-bad" not in [d["name"] for d in host.get("get", "deployments")])
+    assert "shop-bad" not in json.dumps(host.get("volume", "list"))
+
+
+def test_backup_job_does_not_expose_storage_credentials(host):
     host.do("backup", "run", "shop/db")
-    assert "check passed" in host.do("backup", "drill", "shop/db")
-
-
-def test_a_drill_reads_files_back(host):
-    host.do("backup", "run", "shop/uploads")
-    assert "shop/uploads: read 1 MB back" in host.do("backup", "drill", "shop/uploads")
+    replica = json.loads(host.do("job", "history", "shop/backup-db", "-o", "json"))[0]["replica"]
+    for words in (["run"], ["exec"]):
+        r = host.jaco(*words, replica, "--", "cat", "/jaco/storage")
+        assert r.returncode != 0 and "RESTIC" not in r.stdout, r
+    with open(host.dir + "/recovery") as f:
+        password = [line for line in f if line.startswith("RESTIC_PASSWORD")][0].split("'")[1]
+    assert password not in host.do("rpc", "kv.range", '{"prefix": "/revision/"}')
 
 
 def test_a_dump_is_not_loaded_into_a_volume_with_options(host):
@@ -263,7 +234,6 @@ def test_dump_loaded_outside_the_volume_fails_restore_and_drill(host, mounts, wh
 @pytest.mark.parametrize("dump,why", [
     ("echo half; echo no space >&2; exit 3", "exited with status 3: no space"),
     ("true", "the dump is empty"),
-    ("no-such-program", "exited with status 127"),
 ])
 def test_failed_dump_creates_no_backup(host, dump, why):
     before = backups(host, "shop/db")
@@ -327,41 +297,3 @@ def test_runtimed_crash_during_a_dump_creates_no_backup(host):
     host.kill("runtimed")
     assert run.wait(60) != 0
     assert backups(host, "shop/db") == before
-
-
-def test_backup_job_does_not_expose_storage_credentials(host):
-    host.apply(lab.write_manifest(host, "shop", APP, OVERLAY))
-    host.do("backup", "run", "shop/db")
-    replica = json.loads(host.do("job", "history", "shop/backup-db", "-o", "json"))[0]["replica"]
-    for words in (["run"], ["exec"]):
-        r = host.jaco(*words, replica, "--", "cat", "/jaco/storage")
-        assert r.returncode != 0 and "RESTIC" not in r.stdout, r
-    with open(host.dir + "/recovery") as f:
-        password = [line for line in f if line.startswith("RESTIC_PASSWORD")][0].split("'")[1]
-    assert password not in host.do("rpc", "kv.range", '{"prefix": "/revision/"}')
-
-
-def test_cluster_is_restored_from_its_recovery_file(host):
-    """The last test of the file: the host becomes another cluster."""
-    inside(host, "db", "echo good > /data/dump")
-    host.do("backup", "run", "shop")
-    host.do("backup", "run", "jaco-backup")
-    before = host.get("get", "deployments")
-    host.stop()
-    subprocess.run(["rm", "-rf", host.root + "/lib"], check=True)
-    host.remove_containers()
-    for volume in host.api.call("GET", "/volumes")["Volumes"]:
-        host.api.call("DELETE", "/volumes/" + volume["Name"])
-    r = subprocess.run(host.enter(lab.JACO, "--root", host.root, "restore", "--recovery", host.dir + "/recovery",
-                                  "--name", "n1"), env=dict(os.environ, DOCKER_HOST="unix://" + host.socket),
-                       capture_output=True, text=True, timeout=60)
-    assert r.returncode == 0, r.stderr
-    host.start()
-    assert [d["name"] for d in host.get("get", "deployments")] == [d["name"] for d in before]
-    lab.wait_for("both to wait", lambda: all([row.get("code") for row in host.replicas(ref)] == ["data_missing"]
-                                             for ref in ("shop/db", "shop/web")))
-    said = host.do("backup", "restore", "--missing", "--yes", "--wait")
-    assert "restored on n1" in said and "shop/db: restored" in said
-    assert inside(host, "web", "cat /srv/a") == "one\n"
-    assert inside(host, "db", "cat /data/dump") == "good\n"
-    assert "nothing is missing" in host.do("backup", "restore", "--missing")

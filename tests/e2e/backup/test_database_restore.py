@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A cluster backs up, drills and restores a real PostgreSQL and SQLite.  test_recipes.py has the recipes' details."""
+import os
+
+import pytest
+
+import lab
+import lab_backup
+import lab_databases
+
+pytestmark = pytest.mark.newer_engine
+
+OVERLAY = """deployment: shop
+acme: off
+services: [{name: db, rollout: {monitor: 0s}}, {name: notes, rollout: {monitor: 0s}}]
+"""
+SHOP = """services:
+  db:
+    image: postgres:test
+    environment: {POSTGRES_PASSWORD: secret, POSTGRES_DB: shop}
+    volumes: ["data:/var/lib/postgresql/data", "./init.sql:/docker-entrypoint-initdb.d/init.sql:ro"]
+    healthcheck: {test: pg_isready -h 127.0.0.1 -U postgres, interval: 1h}
+  notes:
+    image: sqlite:test
+    entrypoint: [sh, -c]
+    command:
+      - (echo 'pragma journal_mode = wal; create table if not exists t(n);';
+         while sleep 0.05; do echo 'insert into t values (randomblob(2000));'; done) | sqlite3 /srv/notes.db
+    stop_grace_period: 0s
+    environment: {DATABASE_URL: "sqlite:////srv/notes.db"}
+    volumes: ["notes:/srv"]
+volumes: {data: {}, notes: {}}
+"""
+
+
+@pytest.fixture(scope="module")
+def host():
+    with lab_backup.running_host() as made:
+        for name in "postgres", "sqlite":
+            lab_databases.make_image(made.socket, name)
+        lab_backup.set_up_storage(made)
+        yield made
+
+
+def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
+    def sql(script):
+        return host.do("exec", "shop/db", "--", "psql", "-U", "postgres", "-d", "shop", "-Atc", script).strip()
+
+    path = lab.write_manifest(host, "shop", SHOP, OVERLAY)
+    with open(os.path.dirname(path) + "/init.sql", "w") as f:
+        f.write("create table orders(id serial primary key);\n")
+    done = host.jaco("apply", path, "--wait")
+    advice = "backup:\n  databases: [db]\n  volumes: [{name: notes, stop: true}]\n"
+    assert done.returncode == 0 and advice in done.stdout + done.stderr, done
+    parts = "backup: {schedule: '0 0 29 2 *', retries: 0, databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
+    host.apply(lab.write_manifest(host, "shop", SHOP, OVERLAY + parts))
+    sql("insert into orders select generate_series(1, 1000)")
+    # The dump lacks this function, so the drill fails and the restore warns.
+    sql("create extension citext; create function extra(int) returns int immutable language sql as 'select $1';"
+        "alter extension citext add function extra; create index by_extra on orders(extra(id))")
+    host.do("backup", "run", "shop/db")
+    sql("delete from orders")
+    done = host.jaco("backup", "drill", "shop/db")
+    assert done.returncode != 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
+    assert sql("select count(*) from orders") == "0"
+    done = host.jaco("backup", "restore", "shop/db", "--yes")
+    assert done.returncode == 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
+    assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
+
+    # The application is killed in the middle of its writes, and the latest ones are only in the WAL.
+    written = int(lab.wait_for("the notes", lambda: host.do("exec", "shop/notes", "--", "sqlite3", "/srv/notes.db",
+                                                            "select max(rowid) from t").strip()))
+    host.do("backup", "run", "shop/notes")
+    host.do("backup", "restore", "shop/notes", "--output", str(tmp_path / "notes.tar"))
+    lab.sh("tar", "-C", str(tmp_path), "-xf", str(tmp_path / "notes.tar"))
+    verdict, count = lab.sh("sqlite3", str(tmp_path / "data/notes.db"),
+                            "pragma integrity_check; select count(*) from t").split()
+    assert verdict == "ok" and int(count) >= written > 0
