@@ -56,7 +56,8 @@ def test_slow_first_start_is_not_restarted_when_health_restart_is_off(lab):
 
 
 def test_unhealthy_first_start_is_not_restarted_before_the_rollout_timeout(lab):
-    lab.apply(CHECKED % "test -e /tmp/done", jaco="services: [{name: web, rollout: {timeout: 20s}}]\n")
+    lab.apply(CHECKED.replace("500ms", "2s") % "test -e /tmp/done",
+              jaco="services: [{name: web, rollout: {timeout: 20s}}]\n")
     rid = lab.want("web")
     lab.wait(lambda: lab.seen(rid).get("container_id"), "made")
     lab.wait(lambda: lab.api.inspect(rid)["State"].get("Health", {}).get("Status") == "unhealthy",
@@ -204,10 +205,16 @@ def test_volume_copy_is_refused_while_a_one_off_command_runs(lab):
 
 
 def put_between(lab, tmp_path):
+    """Restarts runtimed behind a relay, and waits until it has found its containers again."""
     relay = Relay(tmp_path / "e.sock", lab.engine.socket)
     lab.runtimed.stop()
+    records = {key: lab.store.get(key) for key in lab.store.keys("/obs/replica/")}
+    for key in records:
+        lab.store.delete(key)
     lab.runtimed = Daemon("runtimed", lab.root, CONFIG % relay.path, netns=lab.engine.name).start()
     wait_engine(lab)
+    for record in records.values():
+        lab.wait_healthy(record["id"])
     return relay
 
 
@@ -220,11 +227,8 @@ def test_terminal_input_waits_for_the_initial_resize(lab, tmp_path):
     relay.hold("/resize")
     rpc, teller, other = lab.runtimed.rpc(), lab.runtimed.rpc(), lab.runtimed.rpc()
     who = {"node": "n1", "replica": rid, "session": "s"}
-
-    def is_open():  # refused until the restarted runtimed has found the container
-        rpc.send("exec.open", command=["sh", "-c", "read x; stty size"], terminal=True, rows=40, columns=100, **who)
-        return rpc.receive()[0] == 2
-    lab.runtimed.wait(is_open, why="the command starts")
+    rpc.send("exec.open", command=["sh", "-c", "read x; stty size"], terminal=True, rows=40, columns=100, **who)
+    assert rpc.receive()[0] == 2
     teller.send("exec.send", number=0, data=b"\r", **who)
     relay.wait_asked("/resize")
     other.send("exec.open", command=["true"], **dict(who, session="other"))
