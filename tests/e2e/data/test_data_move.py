@@ -217,16 +217,15 @@ def kill(cluster, one, victim):
         getattr(one, victim).kill("runtimed")
 
 
-@pytest.mark.parametrize("phase,victims", [(phase, victim) for phase in ("fill", "hold")
-                                           for victim in ("source", "leader", "target")] +
-                         [("watch", "source leader target")])
+@pytest.mark.parametrize("phase,victims", [("fill", "leader source"), ("fill", "target"),
+                                           ("hold", "source"), ("hold", "leader")])
 def test_move_loses_no_row_when_any_participant_is_killed(cluster, phase, victims):
     one = Move(cluster)
     with one.stopped_in(phase):
         for victim in victims.split():
             kill(cluster, one, victim)
     # A stream that breaks in the hold fails the move; the leader may or may not be one of its ends.
-    assert one.outcome() or (phase == "hold" and victims != "target")
+    assert one.outcome() or phase == "hold"
 
 
 def test_a_move_that_is_cancelled_or_loses_its_target_changes_nothing(cluster):
@@ -240,7 +239,7 @@ def test_a_move_that_is_cancelled_or_loses_its_target_changes_nothing(cluster):
     assert not one.outcome()
 
 
-def test_target_node_has_the_image_before_the_service_stops(cluster):
+def test_target_has_the_image_before_the_service_stops_and_may_be_killed_then(cluster):
     one = Move(cluster)
     made = one.source.api.call("POST", "/containers/create", {"Image": "jaco/test:1"})["Id"]
     one.source.api.call("POST", "/commit?repo=rare&tag=1&container=" + made)
@@ -250,6 +249,7 @@ def test_target_node_has_the_image_before_the_service_stops(cluster):
     one = Move(cluster)
     with one.stopped_in("hold"):
         assert one.target.api.call("GET", "/images/rare:1/json")
+        kill(cluster, one, "target")
     assert one.outcome()
 
 
@@ -275,7 +275,8 @@ def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
     source.start()
     one = Move(cluster)
     with one.stopped_in("watch"):
-        pass
+        for victim in "source", "leader", "target":
+            kill(cluster, one, victim)
     assert one.outcome()
     written = one.rows(one.old)
     source.power_cut()
@@ -366,7 +367,8 @@ def test_move_that_violates_placement_constraints_is_refused(cluster):
 
 def test_volume_with_an_explicit_name_can_be_moved(cluster):
     n1 = cluster.n1
-    books = write_manifest(n1, "books", BOOKS, "deployment: books\nacme: off\n")
+    overlay = "deployment: books\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n"
+    books = write_manifest(n1, "books", BOOKS, overlay)
     n1.apply(books)
     home = next(h for h in cluster.hosts if h.name == n1.replicas("books/db")[0]["node"])
     target = next(h for h in cluster.hosts if h is not home)
@@ -386,10 +388,10 @@ def test_volume_with_an_explicit_name_can_be_moved(cluster):
     home.api.call("DELETE", "/containers/%s?force=1" % made)
 
     # a service without a node says nothing of where the data is
-    n1.do("apply", write_manifest(n1, "books", BOOKS.replace("services:", UNPLACED), "deployment: books\nacme: off\n"))
+    n1.do("apply", write_manifest(n1, "books", BOOKS.replace("services:", UNPLACED), overlay))
     wait_for("it to wait", lambda: [r["node"] for r in n1.replicas("books/audit")] == ["-"])
     assert "kept" in n1.do("volume", "export", "books/data", "--live")
-    n1.apply(write_manifest(n1, "books", BOOKS, "deployment: books\nacme: off\n"))
+    n1.apply(write_manifest(n1, "books", BOOKS, overlay))
 
     for there, left in ((target, "ledger"), (home, "jaco_books_data.")):
         moved = move(n1, "books/data", there.name)

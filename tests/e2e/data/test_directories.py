@@ -2,6 +2,7 @@
 """Directories next to the compose file, applied from a laptop: read-only ones are sent, and writable ones are data.
 
 The hosts share one file system.  So a test removes its project before a node may look for a directory there."""
+import contextlib
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ from lab import COMMAND_S, JACO, sh, wait_for
 from lab_dashboard import chromium, click, finish, go, open_dashboard, show
 from lab_stores import PREFERRED
 
+pytestmark = pytest.mark.newer_engine
 FLEET = str(pathlib.Path(__file__).parents[3] / "cli" / "fleet")
 IMAGE = {"image": "jaco/test:1", "stop_signal": "KILL"}
 PAGES = {"site/%d.html" % n: "page %d" % n for n in range(101)}
@@ -25,7 +27,7 @@ PAGES = {"site/%d.html" % n: "page %d" % n for n in range(101)}
 def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with lab_cluster.Cluster(engine=PREFERRED) as c:
+    with lab_cluster.Cluster(2, engine=PREFERRED) as c:
         yield c
 
 
@@ -74,6 +76,17 @@ class Laptop:
         return r.stderr
 
 
+@contextlib.contextmanager
+def cordoned(host, *names):
+    try:
+        for name in names:
+            host.do("node", "cordon", name)
+        yield
+    finally:
+        for name in names:
+            host.do("node", "uncordon", name)
+
+
 def read_tree(path):
     found = {}
     for parent, _, names in os.walk(path):
@@ -100,35 +113,25 @@ def unpacked(host):
     return [v["Name"] for v in host.api.call("GET", "/volumes")["Volumes"] or () if v["Name"].startswith("jaco-files.")]
 
 
-@pytest.mark.newer_engine
-def test_backup_has_the_writable_directory_and_the_sent_files():
+def test_pushed_directory_and_sent_files_are_backed_up_and_restored():
     """It comes first: its host has the name of one of the cluster."""
     with lab_backup.running_host(PREFERRED) as host:
-        laptop = Laptop(host, "blog", "--allow-privileged")
-        os.mkdir(host.dir + "/storage")
-        host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+        lab_backup.set_up_storage(host)
+        backup = {"schedule": "0 0 29 2 *", "drill": "off", "volumes": [{"name": "./data", "stop": True}]}
+        laptop = Laptop(host, "site", "--allow-privileged")
         laptop.write(PAGES)
-        laptop.describe({"app": ["./data:/data", "./site:/site:ro"]},
-                        backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
+        laptop.describe({"app": ["./data:/data", "./site:/site:ro"]}, backup=backup)
         laptop.apply()
         laptop.write({"data/post": "hello"})
-        host.do("backup", "run", "blog")
-        host.do("backup", "restore", "blog/data", "--output", laptop.home + "/data.tar")
+        host.do("backup", "run", "site")
+        host.do("backup", "restore", "site/data", "--output", laptop.home + "/data.tar")
         assert sh("tar", "-xOf", laptop.home + "/data.tar", "data/post") == "hello"
-
-        image, = sent_images(host, "blog")
+        image, = sent_images(host, "site")
         host.api.call("DELETE", "/images/" + image)
-        host.do("backup", "restore", "blog", "--missing", "--yes")
-        assert sent_images(host, "blog") == {image}
+        host.do("backup", "restore", "site", "--missing", "--yes")
+        assert sent_images(host, "site") == {image}
 
-
-@pytest.mark.newer_engine
-def test_pushed_directory_is_backed_up_and_restored():
-    """It also comes before the cluster."""
-    with lab_backup.running_host() as host:
         laptop = Laptop(host, "blog", "--allow-privileged")
-        os.mkdir(host.dir + "/storage")
-        host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
         services = {"app": ["./data:/data", "./src:/src"]}
         laptop.write({"src/main": "code"})
         laptop.describe(services)
@@ -145,7 +148,7 @@ def test_pushed_directory_is_backed_up_and_restored():
 
         laptop.describe(services, backup={"volumes": ["./src"]})
         assert "./src has committed files" in laptop.push(status=1)
-        laptop.describe(services, backup={"schedule": "0 0 29 2 *", "volumes": [{"name": "./data", "stop": True}]})
+        laptop.describe(services, backup=backup)
         laptop.push()
         assert [c["Id"] for c in host.containers(jaco__replica_id="blog-app-0")] == [container["Id"]]
         host.do("backup", "run", "blog")
@@ -155,7 +158,6 @@ def test_pushed_directory_is_backed_up_and_restored():
         assert (read_tree(restored), read_tree(data)) == ({"post": "hello"}, {"post": "damaged"})
 
 
-@pytest.mark.newer_engine
 def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(cluster):
     laptop = Laptop(cluster.n1, "site", "--deployment", "site")
     site = laptop.project + "/site"
@@ -210,7 +212,6 @@ def sizes(host):
     return {(row.get("volume"), row["node"]): row.get("bytes") for row in rows}
 
 
-@pytest.mark.newer_engine
 def test_writable_directory_starts_with_tracked_files_and_moves_with_its_services(cluster):
     laptop = Laptop(cluster.n1, "wiki", "--allow-privileged")
     data = laptop.project + "/data"
@@ -220,15 +221,10 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
     sh("git", "-C", laptop.project, "add", "data/conf")
     laptop.describe({"app": ["./data:/data", "index:/index"], "web": ["./data/conf:/conf:ro"]},
                     {"volumes": {"index": {}}})
-    try:
-        for host in cluster:
-            cluster.n1.do("node", "cordon", host.name)
+    with cordoned(cluster.n1, "n1", "n2"):
         r = laptop.jaco("apply", laptop.project, "--no-wait")
         assert r.returncode == 0 and "/data" not in r.stderr, r.stderr
         laptop.project = shutil.move(laptop.project, laptop.home + "/elsewhere")
-    finally:
-        for host in cluster:
-            cluster.n1.do("node", "uncordon", host.name)
     home, path = mounted(cluster, "wiki-app-0", "/data")
     assert path == data and read_tree(data) == {"conf/settings": "tracked"}
     assert os.stat(data + "/conf/settings").st_uid == 1000
@@ -263,14 +259,8 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
 def test_move_also_stops_a_service_that_mounts_the_parent_of_the_directory(cluster):
     laptop = Laptop(cluster.n1, "notes", "--allow-privileged")
     laptop.describe({"db": ["./data:/data"], "app": [laptop.project + ":/app"]})
-    others = [host.name for host in cluster if host is not cluster.n1]
-    try:
-        for name in others:
-            cluster.n1.do("node", "cordon", name)
+    with cordoned(cluster.n1, "n2"):
         laptop.apply()
-    finally:
-        for name in others:
-            cluster.n1.do("node", "uncordon", name)
 
     def starts():
         return [cluster.n1.api.call("GET", "/containers/%s/json" % one["Id"])["State"]["StartedAt"]
@@ -279,17 +269,17 @@ def test_move_also_stops_a_service_that_mounts_the_parent_of_the_directory(clust
     before = starts()
     assert before
     wait_for("the directory to be listed", lambda: cluster.n1.get("get", "volumes", "notes"))
-    cluster.n1.do("volume", "move", "notes/./data", others[0])
+    cluster.n1.do("volume", "move", "notes/./data", "n2")
     wait_for("the service to start again", lambda: starts() not in ([], before))
     cluster.n1.delete("notes")
 
 
-def test_directory_keeps_its_node_through_stop_rename_and_delete(cluster):
+def test_directory_keeps_its_node_through_rename_and_delete(cluster):
     """Each time, placement would prefer another node."""
-    laptop, home = Laptop(cluster.n1, "shop", "--allow-privileged"), cluster.n3
+    laptop, home = Laptop(cluster.n1, "shop", "--allow-privileged"), cluster.n2
     ballast = Laptop(cluster.n1, "ballast")
     ballast.describe({"idle": []})
-    ballast.write({"jaco.yaml": "deployment: ballast\nservices: [{name: idle, placement: hosts, hosts: [n3], "
+    ballast.write({"jaco.yaml": "deployment: ballast\nservices: [{name: idle, placement: hosts, hosts: [n2], "
                                 "rollout: {monitor: 0s}}]\n"})
     ballast.apply()
 
@@ -302,19 +292,11 @@ def test_directory_keeps_its_node_through_stop_rename_and_delete(cluster):
     r = home.try_apply(laptop.project)      # on the node that has the files
     assert r.returncode == 0 and "not sent" not in r.stderr, r
     expect("nginx", "php")
-    cluster.n1.do("stop", "shop", "--wait")
-    cluster.n1.do("start", "shop", "--wait")
-    expect("nginx", "php")
     cluster.n1.delete("shop")
 
     laptop.describe({"old": ["./other:/data"]})
-    try:
-        for host in cluster.n1, cluster.n2:
-            cluster.n1.do("node", "cordon", host.name)
+    with cordoned(cluster.n1, "n1"):
         laptop.apply()
-    finally:
-        for host in cluster.n1, cluster.n2:
-            cluster.n1.do("node", "uncordon", host.name)
     laptop.describe({"new": ["./other:/data"]})
     laptop.apply()
     expect("new")

@@ -3,7 +3,6 @@
 
 A client inserts rows all the time, and appends each acknowledged one to a file.  JACO_ALL_POSTGRES=1 adds the versions
 13 to 17, a host directory and the loss of a node."""
-import base64
 import json
 import os
 import subprocess
@@ -14,9 +13,10 @@ import pytest
 import lab
 import lab_backup
 import lab_databases
+import lab_log
 from lab import wait_for, write_manifest
 from lab_cluster import Cluster
-from lab_log import PATIENCE_S, format_time, now
+from lab_log import format_time, now
 
 pytestmark = pytest.mark.newer_engine
 IS_LONG = bool(os.environ.get("JACO_ALL_POSTGRES"))
@@ -28,7 +28,7 @@ COMPOSE = """services:
     environment: {POSTGRES_USER: shop, POSTGRES_PASSWORD_FILE: /run/secrets/password}
     secrets: [password]
     volumes: ["%(mount)s"]
-    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1], interval: 1s, retries: 60}
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1], interval: 1h}
   client:
     image: postgres:15
     stop_signal: SIGKILL
@@ -97,9 +97,9 @@ class Shop:
     def host(self):
         return wait_for("the database", lambda: self.cluster.container(self.name + "-db-0")[0])
 
-    def records(self, kind, by=None):
-        found = (by or self.by).get("rpc", "kv.range", json.dumps({"prefix": "/%s/%s/" % (kind, self.name)}))
-        return [msgpack.unpackb(base64.b64decode(entry["value"]["base64"])) for entry in found.get("entries", [])]
+    def records(self, kind):
+        found = self.by.call("kv.range", prefix="/%s/%s/" % (kind, self.name))
+        return [msgpack.unpackb(entry["value"]) for entry in found.get("entries", [])]
 
     def last_operation(self):
         return max((one for one in self.records("operation") if one["kind"] == "upgrade"), key=lambda one: one["id"])
@@ -121,12 +121,12 @@ class Shop:
         assert not self.acknowledged() - set(self.sql("select token from rows").split())
 
     def wait_standby(self):
-        wait_for("a synchronous standby", lambda: self.sql("select sync_state from pg_stat_replication") == "sync" and [
-            one for one in self.records("standby") if one.get("synchronous") and not one.get("retired")])
+        wait_for("a synchronous standby", lambda: any(
+            one.get("synchronous") and not one.get("retired") for one in self.records("standby"))
+            and self.sql("select sync_state from pg_stat_replication") == "sync")
 
     def wait_spans(self, count):
-        wait_for("a base backup", lambda: sum(
-            "until" in row for row in lab_backup.backups(self.by, self.name + "/db")) >= count, PATIENCE_S)
+        lab_log.wait_spans(self.by, lambda spans: len(spans) >= count)
 
     def restore_copy(self, ms):
         """Returns what the command said, and the rows."""
@@ -148,8 +148,7 @@ def cluster():
         for major in range(13, 19) if IS_LONG else (15, 18):
             lab_databases.make_image(made.n1.socket, "postgres", major)
         lab_backup.make_image(made.n1)
-        os.mkdir(made.n1.dir + "/store")
-        made.n1.do("backup", "setup", made.n1.dir + "/store", "--recovery", made.n1.dir + "/recovery")
+        lab_backup.set_up_storage(made.n1)
         yield made
 
 

@@ -15,6 +15,8 @@ import lab_cluster
 from lab import COMMAND_S, JACO, TOP, sh, wait_for
 from lab_terminal import Terminal
 
+pytestmark = pytest.mark.newer_engine
+
 # The hosts share one file system, so the command sees its files at a path where the nodes see none.
 ELSEWHERE = 'mount --bind "$0/files" "$0/project" && cd "$0/project" && exec "$@"'
 
@@ -71,7 +73,6 @@ def attributes(path):
     return stat.filemode(found.st_mode), found.st_uid, found.st_gid
 
 
-@pytest.mark.newer_engine
 def test_node_creates_sources_as_the_laptop_has_them_and_changed_files_get_a_later_time(cluster):
     project = Project(cluster, "site")
     files = project.files

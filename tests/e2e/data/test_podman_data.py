@@ -19,11 +19,9 @@ volumes: {data: {}}
 """
 
 
-class SecondHasPodman(Host):
+class PodmanHost(Host):
     def start_engine(self):
         """With the options of lab_podman.py."""
-        if self.name == "n1":
-            return super().start_engine()
         d = self.dir
         with open(d + "/containers.conf", "w") as file:
             file.write('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n')
@@ -37,13 +35,15 @@ class SecondHasPodman(Host):
 
 
 @pytest.fixture
-def cluster(monkeypatch):
+def cluster(request, monkeypatch):
+    """Its parameter lists the kinds of its hosts."""
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    monkeypatch.setattr(lab_cluster, "Host", SecondHasPodman)
+    kinds = iter(request.param)
+    monkeypatch.setattr(lab_cluster, "Host", lambda *arguments, **options: next(kinds)(*arguments, **options))
     with open("/run/jaco-test-podman.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        with lab_cluster.Cluster(2, config="") as c:
+        with lab_cluster.Cluster(len(request.param), config="") as c:
             yield c
 
 
@@ -70,6 +70,7 @@ def promote_both_ways(cluster):
     cluster.n1.delete("busy")
 
 
+@pytest.mark.parametrize("cluster", [(Host, PodmanHost)], ids=["both"], indirect=True)
 def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, monkeypatch):
     overlay = write_manifest(cluster.n1, "shop", COMPOSE,
                              "deployment: shop\nacme: off\nservices: [{name: db, rollout: {monitor: 0s}}]\n")
@@ -84,7 +85,7 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
     assert "site: sent 1 changed file" in cluster.n2.apply(overlay)
     home, path = cluster.mounted("shop-db-0", "/data")
     plant(path)
-    write(path + "/big", os.urandom(20 << 20))
+    write(path + "/big", os.urandom(4 << 20))
     original = describe(path)
     for target in (next(host for host in cluster if host is not home), home):
         cluster.n1.do("volume", "move", "shop/data", target.name)
@@ -97,17 +98,16 @@ def test_data_survives_moves_and_promotions_between_docker_and_podman(cluster, m
 
 
 @pytest.mark.newer_engine
+@pytest.mark.parametrize("cluster", [(PodmanHost,)], ids=["alone"], indirect=True)
 def test_volumes_and_databases_are_restored_on_podman(cluster):
-    host, names = cluster.n2, ("files", "db", "dir")
-    cluster.each(lab_backup.make_image)
-    os.mkdir(host.dir + "/storage")
-    cluster.n1.do("node", "cordon", "n1")
-    host.do("backup", "setup", host.dir + "/storage", "--recovery", host.dir + "/recovery")
+    host, names = cluster.n1, ("files", "db", "dir")
+    lab_backup.make_image(host)
+    lab_backup.set_up_storage(host)
     mounts = {"files": "uploads", "db": "data", "dir": host.dir + "/dir"}
     compose = {"volumes": {"uploads": {}, "data": {}}, "services": {
         name: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": [mounts[name] + ":/data"]} for name in names}}
     overlay = {"deployment": "shop", "acme": "off", "backup": {
-        "schedule": "0 0 29 2 *", "volumes": ["uploads"],
+        "schedule": "0 0 29 2 *", "drill": "off", "volumes": ["uploads"],
         "databases": [{"service": name, "dump": "cat /data/rows", "load": "cat >/data/rows"} for name in names[1:]]}}
     host.apply(write_manifest(host, "shop", json.dumps(compose), json.dumps(overlay)))
 

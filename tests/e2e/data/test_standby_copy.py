@@ -25,18 +25,18 @@ ORDERS = f"""trap exit TERM
        select n, 0 as balance, randomblob(2000) as pad from i"
 while n=$({SQL} 'select count(*) from uploads'); do
     echo $n $RANDOM$RANDOM | tee /uploads/$n && {SQL} "insert into uploads values ($n)"
-    sleep 0.05
+    sleep 0.3
 done"""
 # Another service rewrites many pages in each transaction, and keeps the sum of the balances at 0.
 TRANSFERS = f"""trap exit TERM
-while sleep 0.05; do
+while sleep 0.3; do
     {SQL} "update accounts set balance = balance + n / 100 % 2 * 2 - 1 where n % 100 = $((RANDOM % 100))"
 done"""
 
 
 def service(script, *volumes):
     return {"image": "sqlite:test", "entrypoint": ["sh", "-c", script.replace("$", "$$")], "volumes": volumes,
-            "healthcheck": {"test": ["CMD", "true"], "interval": "1s", "timeout": "2m", "retries": 1}}
+            "healthcheck": {"test": ["CMD", "true"], "interval": "5s", "timeout": "2m", "retries": 1}}
 
 
 @pytest.fixture(scope="module")
