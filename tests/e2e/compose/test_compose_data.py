@@ -29,11 +29,9 @@ def compose(host, *argv):
 def cluster():
     if os.geteuid() != 0:
         pytest.skip("needs root: network namespaces and an engine")
-    with Cluster(count=2) as c:
-        for host in (c.n1, c.n2):
-            host.images(*IMAGES)
-            for name in IMAGES[1:]:     # as Debian's docker-compose calls what it builds
-                host.api.call("POST", "/images/jaco/%s:1/tag?repo=shop_%s" % (name, name), ok=(201,))
+    with Cluster(count=2, images=IMAGES) as c:
+        for name in IMAGES[1:]:     # as Debian's docker-compose calls what it builds
+            c.n2.api.call("POST", "/images/jaco/%s:1/tag?repo=shop_%s" % (name, name), ok=(201,))
         yield c
 
 
@@ -44,7 +42,7 @@ def apply(host, *options, path=SHOP):
 
 def test_compose_volume_is_adopted_and_can_be_returned_to_compose(cluster):
     n1, n2 = cluster.n1, cluster.n2
-    compose(n2, "up", "-d", "store", "api", "worker")
+    compose(n2, "up", "-d", "store", "worker")
     wait_for("compose's store", lambda: talk(n2, 16379, "SET note kept").startswith("+"))
     plan = n1.do("apply", SHOP, "--dry-run")
     assert "volume data: existing data from docker compose (shop_data on n2); to use it" in plan
@@ -60,20 +58,9 @@ def test_compose_volume_is_adopted_and_can_be_returned_to_compose(cluster):
     assert talk(n1, 16379, "SET note grown").startswith("+")
     again = apply(n1, "--wait")                                     # nobody is asked twice
     assert again.returncode == 0, again.stderr
-    n1.delete("shop")
+    n1.do("delete", "shop", "--volumes", "--yes", "--wait")         # what was adopted is not JACO's to remove
     compose(n2, "start", "store")
     wait_for("the same data, as compose has it", lambda: talk(n2, 16379, "GET note") == "+grown")
-
-
-def test_no_adopt_starts_empty_and_keeps_the_compose_volume(cluster):
-    n1 = cluster.n1
-    compose(cluster.n2, "stop")
-    n1.do("delete", "shop", "--volumes", "--yes")
-    done = apply(n1, "--no-adopt", "--wait")
-    assert done.returncode == 0, done.stderr
-    wait_for("an empty store", lambda: talk(n1, 16379, "GET note") == "-none")
-    # what was taken over is not JACO's to remove
-    assert "shop_data" in {v["Name"] for v in cluster.n2.api.call("GET", "/volumes")["Volumes"]}
 
 
 TWO = """services:

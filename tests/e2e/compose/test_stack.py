@@ -80,13 +80,18 @@ def run(host, cwd, *argv):
     return r.stdout.strip()
 
 
+def task(host, stack):
+    """The id of the container that runs db, or None."""
+    return next((c["Id"] for c in host.containers(com__docker__swarm__service__name=stack + "_db")
+                 if c["State"] == "running"), None)
+
+
 def deploy_slow(cluster, host, tmp_path, name):
     """Stack @name runs on @host, with an external volume."""
     (tmp_path / "stack.yaml").write_text(SLOW % ("!=" if host is cluster.n1 else "=="))
     run(host, "/", "docker", "volume", "create", "notes")
     run(cluster.n1, tmp_path, "docker", "stack", "deploy", "--resolve-image", "never", "-c", "stack.yaml", name)
-    wait_for("the task", lambda: run(host, "/", "docker", "ps", "-q", "--filter",
-                                     "label=com.docker.swarm.service.name=%s_db" % name))
+    wait_for("the task", lambda: task(host, name))
 
 
 def scaled(n1, name):
@@ -100,36 +105,33 @@ def test_stack_is_imported_with_its_data_and_can_be_returned_to_swarm(n1, tmp_pa
     def docker(*argv):
         return run(n1, tmp_path, "docker", *argv)
 
-    def task():
-        return docker("ps", "-q", "--filter", "label=com.docker.swarm.service.name=shop_db")
-
     (tmp_path / "greeting").write_text("hello $you\n")
     (tmp_path / "password").write_text("secret")
     (tmp_path / "stack.yaml").write_text(STACK)
     docker("stack", "deploy", "--resolve-image", "never", "-c", "stack.yaml", "shop")
-    wait_for("the task", task)
-    docker("exec", task(), "sh", "-c", "echo kept > /data/note")
+    wait_for("the task", lambda: task(n1, "shop"))
+    docker("exec", task(n1, "shop"), "sh", "-c", "echo kept > /data/note")
 
     jaco = (JACO, "--root", n1.root, "import")
     assert "shop of docker stack deploy: jaco import shop" in inside(*jaco).stdout
     asked = inside(*jaco, "shop", "--yes", "--wait")
     assert asked.returncode == 66 and "shop/secrets/password" in asked.stderr, asked
-    assert task()
+    assert task(n1, "shop")
     (tmp_path / "shop" / "secrets" / "password").write_text("secret")
     asked = inside(*jaco, "shop")
     assert asked.returncode == 65 and "stop shop_db of Docker Swarm" in asked.stderr, asked
-    assert task()
+    assert task(n1, "shop")
     done = inside(*jaco, "shop", "--yes", "--wait")
     assert done.returncode == 0, done.stdout + done.stderr
-    assert not task()
+    assert not task(n1, "shop")
     script = "cat /data/note /etc/greeting /run/secrets/password; echo $PRICE"
     assert n1.do("exec", "shop/db", "--", "sh", "-c", script) == "kept\nhello $you\nsecret5$\n"
 
     n1.delete("shop")
     back = [line for line in done.stdout.splitlines() if "to return to the stack" in line][0]
     docker(*back.split(" && docker ")[1].split())
-    wait_for("the task, again", task)
-    assert docker("exec", task(), "cat", "/data/note") == "kept"
+    wait_for("the task, again", lambda: task(n1, "shop"))
+    assert docker("exec", task(n1, "shop"), "cat", "/data/note") == "kept"
     docker("stack", "rm", "shop")
 
 
@@ -143,25 +145,24 @@ def test_import_is_refused_when_data_is_on_a_machine_outside_the_cluster(cluster
     run(n1, "/", "docker", "stack", "rm", "far")
 
 
-def test_a_network_that_disappears_does_not_fail_the_import(cluster, tmp_path):
-    n1 = cluster.n1
-    deploy_slow(cluster, n1, tmp_path, "busy")
+@pytest.fixture(scope="module")
+def slow_stack(cluster, tmp_path_factory):
+    deploy_slow(cluster, cluster.n1, tmp_path_factory.mktemp("stack"), "my_shop")
+
+
+def test_a_network_that_disappears_does_not_fail_the_import(n1, slow_stack, tmp_path):
     run(n1, "/", "docker", "network", "create", "brief")
     wrapper = tmp_path / "docker"       # removes the network between ls and inspect
     wrapper.write_text('#!/bin/sh\nPATH=${PATH#*:}\n[ "$1 $2" != "network inspect" ] || docker network rm brief >&2\n'
                        'exec docker "$@"\n')
     wrapper.chmod(0o755)
     shown = run(n1, tmp_path, "env", "PATH=%s:%s" % (tmp_path, os.environ["PATH"]),
-                JACO, "--root", n1.root, "import", "busy", "--dry-run")
-    assert "busy/compose.yaml written" in shown
+                JACO, "--root", n1.root, "import", "my_shop", "--dry-run")
+    assert "/compose.yaml written" in shown
     assert "brief" not in run(n1, "/", "docker", "network", "ls")
-    run(n1, "/", "docker", "stack", "rm", "busy")
-    wait_for("the task's end", lambda: not run(n1, "/", "docker", "ps", "-aq", "--filter", "name=busy_db"))
 
 
-def test_task_and_replica_never_use_the_same_data_at_once(cluster, tmp_path):
-    n1 = cluster.n1
-    deploy_slow(cluster, n1, tmp_path, "my_shop")
+def test_task_and_replica_never_use_the_same_data_at_once(n1, slow_stack, tmp_path):
     jaco = (JACO, "--root", n1.root, "import", "my_shop", "--yes", "--wait")
     done = enter(n1, tmp_path, *jaco)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -170,8 +171,7 @@ def test_task_and_replica_never_use_the_same_data_at_once(cluster, tmp_path):
     # Back, and once more with a service that does not start: the old one stays down, said or not.
     n1.delete("my-shop")
     run(n1, "/", "docker", "service", "scale", "my_shop_db=1")
-    task = run(n1, "/", "docker", "ps", "-q", "--filter", "label=com.docker.swarm.service.name=my_shop_db")
-    run(n1, "/", "docker", "exec", task, "touch", "/data/once")
+    run(n1, "/", "docker", "exec", task(n1, "my_shop"), "touch", "/data/once")
     failed = enter(n1, tmp_path, *jaco, "--quiet", "--timeout", "30s")
     assert failed.returncode != 0 and "jaco delete my-shop" in failed.stderr, failed
     assert scaled(n1, "my_shop") == "0/0"

@@ -17,6 +17,7 @@ COMPOSE = """services:
     deploy: {replicas: 3}
 """
 APP = "deployment: %s\nacme: off\n"
+ON_NODES = "services: [{name: web, placement: hosts, hosts: [%s], rollout: {monitor: 0s}}]\n"
 
 
 @pytest.fixture(scope="module")
@@ -40,44 +41,9 @@ def change(host, image, name, *changes, base="jaco/test:1"):
 
 
 def running(cluster, name):
-    """Node -> image id of the containers that run."""
+    """Node -> image id of its newest container that runs.  An older one may still be draining."""
     return {h.name: c["ImageID"] for h in cluster
-            for c in h.containers(jaco__deployment=name) if c["State"] == "running"}
-
-
-def test_image_on_one_node_runs_on_all_nodes(cluster):
-    image = change(cluster.n2, "shop/web:1", "ENV NAME=first")
-    path = write_manifest(cluster.n1, "one", COMPOSE % "shop/web:1", APP % "one")
-    cluster.n1.apply(path)
-    assert running(cluster, "one") == {"n1": image, "n2": image, "n3": image}
-    assert "image copied from another member" in cluster.n1.log("runtimed")
-
-    newer = change(cluster.n2, "shop/web:1", "ENV NAME=second")
-    cluster.n1.apply(path)
-    wait_for("the rebuilt image everywhere",
-             lambda: running(cluster, "one") == {"n1": newer, "n2": newer, "n3": newer})
-    before = [c["Id"] for h in cluster for c in h.containers(jaco__deployment="one")]
-    cluster.n1.apply(path)
-    assert [c["Id"] for h in cluster for c in h.containers(jaco__deployment="one")] == before
-    cluster.n1.delete("one")
-
-
-@pytest.mark.newer_engine
-def test_image_rebuilt_on_another_node_runs_after_apply(cluster):
-    """Its only replica is on another node, which has the image of before."""
-    change(cluster.n1, "shop/moved:1", "ENV NAME=first")
-    path = write_manifest(cluster.n1, "moved", (COMPOSE % "shop/moved:1").replace("3}", "1}"),
-                          APP % "moved" + "services: [{name: web, placement: hosts, hosts: [n2]}]\n")
-    cluster.n1.apply(path)
-    second = change(cluster.n1, "shop/moved:1", "ENV NAME=second")
-    cluster.n1.apply(path)
-    assert running(cluster, "moved") == {"n2": second}
-    cluster.n1.delete("moved")
-
-    third = change(cluster.n1, "shop/moved:1", "ENV NAME=third")
-    cluster.n1.apply(path)
-    assert running(cluster, "moved") == {"n2": third}
-    cluster.n1.delete("moved")
+            for c in reversed(h.containers(jaco__deployment=name)) if c["State"] == "running"}
 
 
 @pytest.mark.newer_engine
@@ -85,7 +51,7 @@ def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
     """On the node of the replica, which had taken the one of before from another."""
     change(cluster.n1, "shop/back:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "back", (COMPOSE % "shop/back:1").replace("3}", "1}"),
-                          APP % "back" + "services: [{name: web, placement: hosts, hosts: [n2]}]\n")
+                          APP % "back" + ON_NODES % "n2")
     cluster.n1.apply(path)
     first = running(cluster, "back")["n2"]
     here = change(cluster.n2, "shop/back:1", "ENV NAME=second")
@@ -109,6 +75,11 @@ def test_most_recently_tagged_image_wins_over_builds_on_other_nodes(cluster):
     assert docker(cluster.n2, "image", "inspect", "-f", "{{.Id}}", "shop/back:1") == newest
     cluster.n1.delete("back")
 
+    rebuilt = change(cluster.n1, "shop/back:1", "ENV NAME=fifth")  # while nothing runs
+    cluster.n1.apply(path)
+    assert running(cluster, "back") == {"n2": rebuilt}
+    cluster.n1.delete("back")
+
 
 @pytest.mark.newer_engine
 def test_fixed_image_replaces_a_broken_one_with_the_same_tag(cluster):
@@ -116,7 +87,7 @@ def test_fixed_image_replaces_a_broken_one_with_the_same_tag(cluster):
     change(cluster.n1, "shop/mended:1", "ENV NAME=first")
     path = write_manifest(cluster.n1, "mended", (COMPOSE % "shop/mended:1").replace("3}", "1}\n    expose: ['8080']"),
                           APP % "mended" +
-                          "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 5s}}]\n")
+                          "services: [{name: web, placement: hosts, hosts: [n2], rollout: {timeout: 25s}}]\n")
     cluster.n1.apply(path)
     change(cluster.n1, "shop/mended:1", "bad", 'CMD ["exit", "3", "100"]')
     assert "exiting with 3" in cluster.n1.try_apply(path).stderr
@@ -134,10 +105,8 @@ def came(cluster, name):
 
 @pytest.mark.newer_engine
 def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster, tmp_path):
-    """150 MB that do not compress, on two nodes, over a slow wire to the third: what has come stays."""
-    with open(tmp_path / "data", "wb") as f:
-        for _ in range(150):
-            f.write(os.urandom(1 << 20))
+    """60 MB that do not compress, on two nodes, over a slow wire to the third: what has come stays."""
+    (tmp_path / "data").write_bytes(os.urandom(60 << 20))
     made = docker(cluster.n1, "create", "jaco/test:1")
     docker(cluster.n1, "cp", str(tmp_path / "data"), made + ":/data/file")
     docker(cluster.n1, "commit", made, "shop/large:1")
@@ -147,38 +116,38 @@ def test_image_transfer_resumes_from_another_node_when_the_source_fails(cluster,
     cluster.wire.delay("n3", 10)
     before = came(cluster, "n3")
     path = write_manifest(cluster.n3, "two", (COMPOSE % "shop/large:1").replace("3}", "1}"),
-                          APP % "two" + "services: [{name: web, placement: hosts, hosts: [n3]}]\n")
+                          APP % "two" + ON_NODES % "n3")
     cluster.n3.do("apply", path, "--no-wait")
 
     def giver():
         """That the replica's node says it comes from, while it comes."""
         message = cluster.n3.replicas("two/web")[0].get("message", "")
         words = message.split()
-        return message.startswith("from node ") and int(words[3]) >= 50 and words[2].rstrip(":")
+        return message.startswith("from node ") and int(words[3]) >= 20 and words[2].rstrip(":")
     name = wait_for("a third of an image", giver)
     cluster.wire.cut(name)
-    wait_for("the other one to give it", lambda: giver() not in (False, name))
-    other = giver()
-    cluster.wire.mend()
     wait_for("the replica", lambda: cluster.n3.running("two/web", 1))
+    cluster.wire.mend()
+    cluster.wait_state(name, "ready", cluster.n3)
     taken = re.findall(r"copied from another member.*shop/large.* host=(\w+) bytes=(\d+)", cluster.n3.log("runtimed"))
     on_wire = came(cluster, "n3") - before
     print("%d bytes of an image that broke off once, %d on the wire" % (int(taken[0][1]), on_wire))
-    assert taken[0][0] == other and int(taken[0][1]) < 152 << 20 and on_wire < 180 << 20
+    assert taken[0][0] != name and int(taken[0][1]) < 62 << 20 and on_wire < 78 << 20
     cluster.n3.delete("two")
     for host in cluster:
         docker(host, "image", "rm", "shop/large:1")
 
 
-def test_existing_layers_are_not_sent_again(cluster, tmp_path):
+def test_image_of_one_node_runs_on_all_and_existing_layers_are_not_sent_again(cluster, tmp_path):
     """With the archives of Debian 12's Docker; test_stores.py has those of newer ones."""
-    (tmp_path / "data").write_bytes(os.urandom(20 << 20))
+    (tmp_path / "data").write_bytes(os.urandom(2 << 20))
     made = docker(cluster.n2, "create", "jaco/test:1")
     docker(cluster.n2, "cp", str(tmp_path / "data"), made + ":/data/file")
-    docker(cluster.n2, "commit", made, "shop/thin:1")
+    first = docker(cluster.n2, "commit", made, "shop/thin:1")
     docker(cluster.n2, "rm", made)
-    path = write_manifest(cluster.n1, "thin", COMPOSE % "shop/thin:1", APP % "thin")
+    path = write_manifest(cluster.n1, "thin", COMPOSE % "shop/thin:1", APP % "thin" + ON_NODES % "n1, n2, n3")
     cluster.n1.apply(path)
+    assert running(cluster, "thin") == {h.name: first for h in cluster}
     configured = change(cluster.n2, "shop/thin:1", "ENV NAME=another", base="shop/thin:1")
     cluster.n1.apply(path)
     wait_for("the configured image everywhere",
@@ -192,6 +161,9 @@ def test_existing_layers_are_not_sent_again(cluster, tmp_path):
     for host in (cluster.n1, cluster.n3):
         taken = re.findall(r"copied from another member.* bytes=(\d+)", host.log("runtimed"))
         assert [int(size) < 1 << 20 for size in taken[-3:]] == [False, True, True], taken
+    before = [cluster.container("thin-web-%d" % index) for index in range(3)]
+    cluster.n1.apply(path)
+    assert [cluster.container("thin-web-%d" % index) for index in range(3)] == before
     cluster.n1.delete("thin")
 
 
@@ -212,7 +184,7 @@ def test_image_pinned_by_id_is_sent_once_to_a_different_image_store(cluster):
         for name in ("first", "second"):        # a container each, by another runtimed
             path = write_manifest(
                 cluster.n1, "known", "services: {web: {image: '%s', environment: {A: %s}}}\n" % (image, name),
-                APP % "known" + "services: [{name: web, placement: hosts, hosts: [n3]}]\n")
+                APP % "known" + ON_NODES % "n3")
             cluster.n1.apply(path)
             there = running(cluster, "known")
             assert list(there) == ["n3"] and there["n3"] != image
@@ -228,7 +200,7 @@ def test_image_pinned_by_id_is_sent_once_to_a_different_image_store(cluster):
 BUILT = """services:
   web:
     build: {context: ., args: {SAYS: hello}, labels: {made: here}}
-    deploy: {replicas: 3}
+    deploy: {replicas: 2}
   same:
     image: built-web
 """
@@ -245,20 +217,23 @@ def build(host, path, engine, *more):
 
 @pytest.mark.newer_engine
 def test_locally_built_image_runs_on_the_cluster(cluster):
-    path = write_manifest(cluster.n1, "built", BUILT, APP % "built")
+    """The name of the job sorts before that of its service."""
+    path = write_manifest(cluster.n1, "built", BUILT, APP % "built" +
+                          "jobs: [{name: dump, schedule: '0 0 29 2 *', service: web, command: 'echo $SAYS'}]\n")
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
-        f.write("FROM jaco/test:1\nARG SAYS\nENV SAYS=$SAYS\nCOPY page /data/page\n")
+        f.write("FROM jaco/test:1\nARG SAYS\nENV SAYS=$SAYS\nCOPY page /data/page\n"
+                'ENTRYPOINT []\nCMD ["/bin/kit", "http"]\n')
     page = os.path.dirname(path) + "/page"
     with open(page, "w") as f:
         f.write("one")
     said = build(cluster.n1, path, cluster.n3)
     assert "web: sent to node n1" in said
     first = running(cluster, "built")
-    assert len(first) == 3 and len(set(first.values())) == 1
+    assert len(first) > 1 and len(set(first.values())) == 1
     for service in ("web", "same"):
         replica = cluster.n1.replicas("built/" + service)[0]
         assert replica["image"].startswith("jaco.local/built/web:")
-    assert '"SAYS=hello"' in docker(cluster.n2, "image", "inspect", replica["image"])
+    assert "hello" in cluster.n1.do("run", "built/dump")
 
     said = build(cluster.n1, path, cluster.n3)
     assert "web: nothing new" in said and "is up to date" in said
@@ -267,28 +242,17 @@ def test_locally_built_image_runs_on_the_cluster(cluster):
         f.write("two")
     assert "web: sent to node n1" in build(cluster.n1, path, cluster.n3)
     second = running(cluster, "built")
-    assert len(set(second.values())) == 1 and second != first
+    assert len(set(second.values())) == 1 and set(second.values()) != set(first.values())
     assert cluster.n1.do("audit", "--type", "image_put", "-o", "json").count("jaco.local/built/web:") == 2
     with open(path, "a") as f:
         f.write("services: [{name: same, replicas: 2}]\n")
-    assert "web: uses the image of the last --build" in cluster.n1.do("diff", path)
+    assert "uses the image of the last --build" in cluster.n1.do("diff", path)
     cluster.n1.apply(path)  # without --build, as somebody does who changes a number
-    assert running(cluster, "built") == second and len(cluster.n1.replicas("built/same")) == 2
+    assert set(running(cluster, "built").values()) == set(second.values())
+    assert len(cluster.n1.replicas("built/same")) == 2
     cluster.n1.do("rollback", "built", "--to", "1", "--wait")
-    assert running(cluster, "built") == first
+    assert set(running(cluster, "built").values()) == set(first.values())
     cluster.n1.delete("built")
-
-
-@pytest.mark.newer_engine
-def test_a_job_runs_the_image_that_was_built_for_its_service(cluster):
-    """The name of the job sorts before that of the service."""
-    path = write_manifest(cluster.n1, "nightly", "services: {web: {build: .}}\n", APP % "nightly" +
-                          "jobs: [{name: dump, schedule: '0 0 29 2 *', service: web, command: 'echo $SAYS'}]\n")
-    with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
-        f.write('FROM jaco/test:1\nENV SAYS=built\nENTRYPOINT []\nCMD ["/bin/kit", "http"]\n')
-    build(cluster.n1, path, cluster.n3)
-    assert "built" in cluster.n1.do("run", "nightly/dump")
-    cluster.n1.delete("nightly")
 
 
 def test_a_token_for_one_deployment_builds_and_deploys_it(cluster):

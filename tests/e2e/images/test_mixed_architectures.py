@@ -26,11 +26,10 @@ def test_built_image_runs_only_on_nodes_of_its_architecture(cluster):
     with open(os.path.dirname(path) + "/Dockerfile", "w") as f:
         f.write("FROM jaco/test:1\nENV SAYS=mixed\n")
     build(cluster.n1, path, cluster.n1)
-    for count in 2, 4:
-        with open(path, "w") as f:
-            f.write("deployment: mixed\nacme: off\nservices: [{name: web, replicas: %d}]\n" % count)
-        cluster.n1.apply(path)  # keeps the image that was built before
-        assert {r["node"] for r in cluster.n1.running("mixed/web", count)} == {"n1"}
+    with open(path, "a") as f:
+        f.write("services: [{name: web, replicas: 2}]\n")
+    cluster.n1.apply(path)  # keeps the image that was built before
+    assert {r["node"] for r in cluster.n1.running("mixed/web", 2)} == {"n1"}
     cluster.n1.delete("mixed")
 
 

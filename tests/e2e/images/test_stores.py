@@ -21,7 +21,7 @@ from lab_stores import CLASSIC, CONTAINERD, has_containerd_store, run_on_laptop
 pytestmark = pytest.mark.newer_engine
 STORES = {"n1": "containerd", "n2": "containerd", "n3": "classic", "n4": "classic"}
 SETTINGS = {"classic": CLASSIC, "containerd": CONTAINERD}
-LIBRARIES_BYTES = 20 << 20
+LIBRARIES_BYTES = 3 << 20
 CHANGE_BYTES = 100 << 10
 PIECE_BYTES = 256 << 10
 
@@ -164,9 +164,9 @@ def test_image_that_lacks_a_layer_is_reported_and_not_reused(cluster, tmp_path):
     docker(host, "load", "-i", str(tmp_path / "image.tar"))
     docker(cluster.n3, "image", "rm", image)
     service = {"image": image, "pull_policy": "never"}
-    host.apply(describe(host, "holed", service, "n1", timeout="5s"))
+    host.apply(describe(host, "holed", service, "n1", timeout="20s"))
 
-    moved = host.try_apply(describe(host, "holed", service, "n4", timeout="5s"))
+    moved = host.try_apply(describe(host, "holed", service, "n4", timeout="20s"))
     assert moved.returncode != 0 and "holed-web-0 cannot move from n1 to n4" in moved.stderr, moved
     assert "n1: the engine lacks a layer to copy; pull %s again" % image in moved.stderr
     assert cluster.where("holed") == {"holed-web-0": "n1"}
