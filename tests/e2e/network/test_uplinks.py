@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """The ways between hosts as providers have them: an address that changes, packets that may not be large, and
 nobody who says so."""
+import contextlib
 import os
 
 import pytest
-from lab import sh, wait_for, write_manifest
+from lab import Host, sh, wait_for, write_manifest
 from lab_cluster import Cluster
 from lab_net import boxes, expect_matrix, verdicts
 
@@ -88,8 +89,20 @@ def test_node_address_change_restarts_no_container(pair):
     assert [b.host.api.inspect(b.container)["State"]["StartedAt"] for b in every] == started
 
 
-def test_members_move_to_ipv6_one_after_the_other(pair):
-    """As before servers join that have nothing else; no container notices."""
+@pytest.fixture
+def newcomer(pair):
+    """A server without IPv4."""
+    with contextlib.closing(Host("n3", "10.99.0.3", (), 'cluster_addr: "[fd00:99::3]:7001"\n', pair.wire)) as host:
+        readdress(host, None, host.address)
+        sh("ip", "-n", host.ns, "addr", "add", "fd00:99::3/64", "dev", "eth0", "nodad")
+        host.start()
+        yield host
+
+
+def test_members_move_to_ipv6_one_after_the_other(pair, newcomer):
+    """Only then can a server join that has nothing else; no container notices."""
+    refused = newcomer.jaco("node", "join", pair.n1.do("node", "issue-join-token", "-o", "name").strip())
+    assert refused.returncode and "Set cluster_addr to the same address family" in refused.stderr, refused
     every = boxes(pair, "shop")
     started = [b.host.api.inspect(b.container)["State"]["StartedAt"] for b in every]
     for i, host in enumerate(pair, 1):
@@ -112,3 +125,5 @@ def test_members_move_to_ipv6_one_after_the_other(pair):
         sh("ip", "-n", pair.wire.ns, "link", "set", "dev", host.name, "mtu", "1700")
         sh("ip", "-n", host.ns, "link", "set", "dev", "eth0", "mtu", "1700")
     wait_for("the larger packets of this path", lambda: {r["mtu"] for r in verdicts(pair).values()} == {1620})
+    pair.join(newcomer)
+    wait_for("its paths", lambda: [r["verdict"] in ("ok", "lossy") for r in verdicts(pair).values()] == [True] * 6)

@@ -99,6 +99,16 @@ def test_installed_cli_installs_its_own_version_without_its_configuration(site):
     assert site.servers[0].run("cd /; jaco server upgrade").count("already has 1.0+1") == 2
 
 
+def test_adding_succeeds_while_another_member_is_unreachable(site):
+    def state():
+        return json.loads(site.laptop.must("get", "node", "m2", "-o", "json"))["state"]
+    site.wire.cut("m2")
+    wait_for("m2 to be missed", lambda: state() == "unreachable")
+    site.laptop.must("server", "add", "root@" + FIRST)
+    site.wire.mend()
+    wait_for("m2 in the cluster", lambda: state() == "ready")
+
+
 # --- git push ---
 
 SHOP = {
@@ -130,6 +140,52 @@ def test_a_copy_that_would_write_to_the_data_of_the_original_is_refused(site):
                                          "volumes: {data: {name: rows}}\n"})
     status, output = site.attempt("jaco apply fixed; jaco apply fixed --name copy")
     assert status and "copy/db would write to rows, as fixed does" in output, output
+
+
+def test_git_push_deploys_or_is_rejected(site):
+    """The .env file is not in the repository, and a hanging build does not block later pushes after Ctrl-C."""
+    commit = "git add -A; git -c user.name=a -c user.email=a@b.c commit -qm change --allow-empty; "
+
+    def push(dockerfile, command="git push jaco main"):
+        site.write("blog", {"Dockerfile": "FROM jaco/test:1\n" + dockerfile})
+        return site.attempt("cd blog; " + commit + command)
+
+    site.write("blog", {"compose.yaml": "services: {web: {build: ., env_file: .env, expose: ['8080']}}\n",
+                        "jaco.yaml": "deployment: blog\n", ".gitignore": ".env\n", ".env": "COLOUR=blue\n"})
+    site.run("cd blog; git init -qb main; " + site.run("jaco server git blog --env-file blog/.env -q"))
+    status, said = push("")
+    assert status == 0 and "blog: all replicas are running" in said, said
+    site.write("blog", {".env": "COLOUR=green\n"})
+    for is_new in True, False:
+        said = site.run("jaco server git blog --env-file blog/.env")
+        assert ("all replicas are running" in said) == is_new, said
+    wait_for("the new value", lambda: site.inside("blog/web", "echo $COLOUR") == "green\n")
+    status, said = push("", commit + "git clone -q --depth 1 file://$PWD ../shallow; "
+                        "git -C ../shallow push --force $(git remote get-url jaco) main")
+    assert status == 0, said
+    status, said = push("CMD exit 1\n")
+    assert status and "exited with status 1" in said and "rejected" in said, said
+    status, said = push("", "git push jaco main:feature")
+    assert status and "git push jaco BRANCH:main" in said, said
+    site.servers[0].run("usermod -s /bin/sh root")    # dash stays between sshd and git
+    status, said = push('RUN ["/bin/kit", "pause"]\n',
+                        "timeout 100 git push jaco main >../pushed 2>&1 & "
+                        "until grep -qs 'Step 2' ../pushed; do kill -0 $!; sleep 0.1; done; "
+                        "kill $!; cat ../pushed; wait $!")
+    assert status and "Step 2" in said, said
+    site.servers[0].run("touch %sblog/index.lock" % REPOSITORIES)
+    status, said = push("")
+    assert status == 0, said
+
+
+def test_a_push_that_mounts_code_beside_data_on_another_node_is_refused(site):
+    compose = "services: {web: {image: 'jaco/test:1', volumes: ['data:/data'%s]}}\nvolumes: {data: {}}\n"
+    site.write("notes", {"compose.yaml": compose % "",
+                         "jaco.yaml": "deployment: notes\nservices: [{name: web, placement: hosts, hosts: [m2]}]\n"})
+    site.run("jaco apply notes --wait; jaco server git notes")
+    status, output = site.push("notes", "notes", {"compose.yaml": compose % ", './src:/src'",
+                                                  "jaco.yaml": "deployment: notes\n", "src/a": "code"})
+    assert status and "its data is on m2" in output and "jaco volume move notes/data m1" in output, output
 
 
 def test_a_push_with_lfs_pointers_is_refused_with_advice(site):
