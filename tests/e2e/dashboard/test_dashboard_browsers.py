@@ -32,7 +32,7 @@ def host():
 
 
 @pytest.fixture
-def page(address):
+def page(address):  # noqa: F811
     if not shutil.which("chromedriver") or not shutil.which("chromium"):
         pytest.skip("needs chromium and chromedriver")
     b = browser.Browser()
@@ -106,7 +106,7 @@ def test_every_action_works_without_a_mouse(page, host):
     type_in_shell(page, host)
 
 
-def test_firefox_draws_every_page_and_a_held_enter_key_does_not_confirm_a_dialog(address):
+def test_firefox_draws_every_page_and_a_held_enter_key_does_not_confirm_a_dialog(address):  # noqa: F811
     """chromedriver sends no repeated keys."""
     if not shutil.which("firefox-esr"):
         pytest.skip("needs firefox-esr")
