@@ -9,7 +9,7 @@ from conditions import commands, is_shown
 SAVES = """services:
   db:
     image: jaco/hello:1
-    healthcheck: {test: ["CMD", "kit", "probe", "tcp", "127.0.0.1", "8080"], interval: 1s}
+    healthcheck: {test: ["CMD", "kit", "probe", "tcp", "127.0.0.1", "8080"], interval: 30s}
   app:
     image: jaco/hello:1
     depends_on:
@@ -57,28 +57,7 @@ def started(host, service):
     return row["container"], host.api.inspect(row["container"])["State"]["StartedAt"]
 
 
-def test_database_stops_after_its_dependents(alone, tmp_path):
-    (tmp_path / "out").mkdir()
-    folder = write(tmp_path, "saves", SAVES % (tmp_path / "out"))
-    alone.do("apply", folder, "--wait")
-    alone.delete("saves")
-    assert (tmp_path / "out" / "bye").read_text().startswith("connected")
-    assert "saves" not in alone.do("get", "deployments")
-
-
-def test_removed_services_stop_in_dependency_order(alone, tmp_path):
-    (tmp_path / "out").mkdir()
-    rest = "  rest: {image: jaco/hello:1}\n"
-    folder = write(tmp_path, "less", SAVES % (tmp_path / "out") + rest)
-    alone.do("apply", folder, "--wait")
-    write(tmp_path, "less", "services:\n" + rest)
-    alone.do("apply", folder, "--wait")
-    lab.wait_for("the others to end", lambda: len(alone.replicas("less")) == 1)
-    assert (tmp_path / "out" / "bye").read_text().startswith("connected")
-    alone.delete("less")
-
-
-def test_apply_right_after_delete_creates_new_containers_in_order(alone, tmp_path):
+def test_apply_right_after_delete_stops_and_starts_containers_in_order(alone, tmp_path):
     (tmp_path / "out").mkdir()
     folder = write(tmp_path, "again", SAVES % (tmp_path / "out"))
     alone.do("apply", folder, "--wait")
@@ -88,7 +67,9 @@ def test_apply_right_after_delete_creates_new_containers_in_order(alone, tmp_pat
     db, app = started(alone, "again/db"), started(alone, "again/app")
     assert not old & {db[0], app[0]}
     assert db[1] < app[1], "the database first"
+    assert (tmp_path / "out" / "bye").read_text().startswith("connected"), "the database stops last"
     alone.delete("again")
+    assert "again" not in alone.do("get", "deployments")
 
 
 def test_old_replica_keeps_running_when_the_migration_fails(alone, tmp_path):

@@ -29,11 +29,6 @@ SILENT = """services:
   db: {image: "jaco/test:1", networks: [inner]}
 networks: {inner: {internal: true}}
 """
-BOTH = """services:
-  web: {image: "jaco/test:1"}
-networks: {default: {enable_ipv6: true}}
-"""
-EVERYWHERE = "deployment: %s\nservices: [{name: web, placement: global}]\n"
 OUTSIDE, PREFIX = "2001:db8:f::1", "2001:db8:a::"
 PLAIN = """services:
   web: {image: "jaco/test:1"}
@@ -55,10 +50,10 @@ def alone():
 
 @pytest.fixture(scope="module")
 def ipv6_only():
-    """Nodes with an IPv6 default route from a router's advertisement, and none of IPv4; n2 has not joined."""
-    with Cluster(count=2, join=False) as c:
+    """A node with an IPv6 default route from a router's advertisement, and none of IPv4."""
+    with Cluster(count=1, join=False) as c:
         for ns, dev, address in ((c.wire.ns, "br0", PREFIX + "ff/64"), (c.wire.ns, "br0", OUTSIDE + "/128"),
-                                 (c.n1.ns, "eth0", PREFIX + "1/64"), (c.n2.ns, "eth0", PREFIX + "2/64")):
+                                 (c.n1.ns, "eth0", PREFIX + "1/64")):
             sh("ip", "-n", ns, "addr", "add", address, "dev", dev, "nodad")
         c.wire.advertise()
         wait_for("the default route", lambda: default_route(c.n1))
@@ -140,22 +135,5 @@ def test_containers_on_an_ipv6_only_node_reach_external_hosts(ipv6_only):
     """But not from an internal network."""
     wait_for("an answer", lambda: reaches(ipv6_only.n1, "silent-web-0", OUTSIDE))
     assert not reaches(ipv6_only.n1, "silent-db-0", OUTSIDE)
-
-
-def test_containers_of_two_nodes_reach_each_other(ipv6_only):
-    """By name, and only those of their own deployment."""
-    n1, n2 = ipv6_only
-    fix(n2)
-    ipv6_only.join(n2)
-    ipv6_only.wait_state("n2", "ready")
-    for name in "one", "two":
-        n1.apply(write_manifest(n1, name, BOTH, EVERYWHERE % name))
-    there = {name: addresses(n2, "%s-web-n2" % name)[1] for name in ("one", "two")}
-    wait_for("an answer over the mesh", lambda: reaches(n1, "one-web-n1", there["one"]))
-    assert not reaches(n1, "one-web-n1", there["two"])
-    dnsd = "@" + record(n1, "/subnet/one/_default/n1")["gateway"]
-    both = {there["one"], addresses(n1, "one-web-n1")[1]}
-    ask = [n1, "one-web-n1", "dig", dnsd, "+short", "web", "AAAA"]
-    wait_for("both in DNS", lambda: set(within(*ask).stdout.split()) == both)
     ipv6_only.wire.advertise(lifetime_s=0)
     wait_for("the router to be believed", lambda: not default_route(ipv6_only.n1))

@@ -11,7 +11,7 @@ SHELL = """services:
     stop_grace_period: 1s
     entrypoint: [/bin/sh, -c]
     command: ['%s']
-    healthcheck: {test: [CMD, busybox, 'true'], interval: 1s}
+    healthcheck: {test: [CMD, busybox, 'true'], interval: 30s}
 """
 API = """services:
   web: {image: 'jaco/test:1', command: [api], environment: {STORE: 'bd:6379'}, stop_grace_period: 1s}

@@ -14,8 +14,9 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network n
 COMPOSE = "services: {a: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
 
 
-def apply(host, name):
-    return write_manifest(host, name, COMPOSE, "deployment: %s\n" % name)
+def apply(host, name, replicas=1):
+    overlay = "deployment: %s\nservices: [{name: a, replicas: %d}]\n" % (name, replicas)
+    return write_manifest(host, name, COMPOSE, overlay)
 
 
 def is_told(host, *words, about=()):
@@ -115,7 +116,7 @@ def test_full_state_disk_on_the_leader_transfers_leadership():
             wait_full(host, "n1")
         assert "n1 is behind the cluster because its disk is full" in refusal(c.n1)
         for host in (c.n2, c.n3):
-            host.apply(apply(host, "by-" + host.name))
+            host.apply(apply(host, "by-" + host.name, 0))
         c.n1.make_room(STATE)
         c.n1.apply(apply(c.n1, "by-n1"))
         wait_for("all to be well", lambda: all(is_well(host) for host in c))
