@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """cli/fleet/upgrade.sh when more than the new version fails.  It runs on empty directories, and its tools are fakes.
-tests/e2e/servers/test_server.py has the real ones."""
+tests/e2e/servers/test_upgrades.py has the real ones."""
 import os
 import subprocess
 
