@@ -449,6 +449,36 @@ JT_CASE(a_port_of_some_nodes_is_no_range_with_one_of_all)
 	end(&world);
 }
 
+/* The record of a finished run stays for its log. */
+JT_CASE(a_finished_run_of_a_job_does_not_use_its_volume)
+{
+	const char *name = "hello_data";
+	struct wire_job job = {.schedule = "@daily", .timezone = "UTC"};
+	struct wire_service backup = {
+		.name = "backup", .spec_hash = "h", .job = &job, .volumes = {&name, 1}};
+	struct wire_replica_gen gen = {.generation = 1, .host = "n1", .spec_hash = "h"};
+	struct wire_replica run = {.id = "hello-backup-1",
+				   .deployment = "hello",
+				   .service = "backup",
+				   .generations = {&gen, 1}};
+	struct wire_obs_volume volume = {.name = name, .deployment = "hello"};
+	struct world world;
+	size_t n;
+
+	begin(&world);
+	put(&world, "/deployment/hello", &wire_deployment_desc,
+	    &(struct wire_deployment){.name = "hello", .services = {&backup, 1}});
+	put(&world, "/obs/node/n1/volumes", &wire_obs_volumes_desc,
+	    &(struct wire_obs_volumes){.volumes = {&volume, 1}});
+	put(&world, "/replica/hello/backup/hello-backup-1", &wire_replica_desc, &run);
+	JT_STR(jaco_report_volumes(&world.view, NULL, &world.arena, &n)->used_by, run.id);
+
+	gen.intent = JACO_INTENT_DRAIN;
+	put(&world, "/replica/hello/backup/hello-backup-1", &wire_replica_desc, &run);
+	JT_NULL(jaco_report_volumes(&world.view, NULL, &world.arena, &n)->used_by);
+	end(&world);
+}
+
 JT_MAIN(JT_RUN(a_time_to_come_is_told_to_the_second), JT_RUN(a_range_of_ports_is_one_row),
 	JT_RUN(a_port_of_its_replicas_nodes_names_them),
 	JT_RUN(a_port_of_some_nodes_is_no_range_with_one_of_all),
@@ -460,5 +490,6 @@ JT_MAIN(JT_RUN(a_time_to_come_is_told_to_the_second), JT_RUN(a_range_of_ports_is
 	JT_RUN(a_surplus_replica_that_starts_has_yet_to_go),
 	JT_RUN(one_that_gave_up_or_is_out_of_reach_is_not_waited_for),
 	JT_RUN(a_number_set_by_hand_is_told), JT_RUN(a_rollout_counts_the_old_ones_that_serve),
+	JT_RUN(a_finished_run_of_a_job_does_not_use_its_volume),
 	JT_RUN(a_lost_node_does_not_know_who_sleeps),
 	JT_RUN(one_that_is_not_ready_says_what_it_waits_for))

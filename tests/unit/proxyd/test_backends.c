@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "daemons/proxyd/control/requests.c"
 #include "daemons/proxyd/control/tables.h"
 #include "libjaco/base/str.h"
 #include "tests/lib/test.h"
@@ -255,6 +256,27 @@ JT_CASE(a_large_cluster_lists_only_the_awaited_replicas)
 	sim_end();
 }
 
+/* A replica without a route is judged by the requests of older services in front of it. */
+JT_CASE(requests_are_reported_promptly_while_any_replica_is_monitored)
+{
+	static const struct proxy proxy;
+	struct ledger_entry entry = {.key = NULL}, *entries = &entry;
+	struct ledger ledger = {.v = &entries, .n = 1};
+	struct requests requests = {.proxy = &proxy, .ledger = &ledger, .backends = &sim.backends};
+
+	sim_begin();
+	fill(1);
+	JT_FALSE(requests_update(&requests, sim.now_ms));
+	desire("d0", "worker", 0, "monitoring");
+	update();
+	JT_TRUE(requests_update(&requests, sim.now_ms));
+	desire("d0", "worker", 0, "settled");
+	update();
+	JT_FALSE(requests_update(&requests, sim.now_ms));
+	sim_end();
+}
+
 JT_MAIN(JT_RUN(reading_what_changed_equals_reading_all),
 	JT_RUN(only_a_change_of_a_routed_service_changes_the_table),
+	JT_RUN(requests_are_reported_promptly_while_any_replica_is_monitored),
 	JT_RUN(a_large_cluster_lists_only_the_awaited_replicas))

@@ -250,6 +250,49 @@ JT_CASE(a_last_chunk_without_the_others_is_answered_with_the_wish_for_the_first)
 	remove_all(&dir);
 }
 
+static void keep_error(void *ctx, const struct machine_result *result, const struct jaco_err *err)
+{
+	JT_NULL(result);
+	*(struct jaco_err *)ctx = *err;
+}
+
+/* Clients repeat a request after no_leader, unless the error has this mark. */
+JT_CASE(a_write_that_loses_its_leader_is_reported_as_uncertain)
+{
+	jaco_auto(tmpdir) struct tmpdir dir;
+	struct jaco_err err = JACO_ERR_INIT, lost = JACO_ERR_INIT;
+	struct txn_op op = {.kind = TXN_PUT, .key = KV_TEXT("/lock/k"), .value = KV_TEXT("v")};
+	const struct store_pending *write;
+	struct core_entry *noop;
+	struct rig rig;
+
+	tmpdir_init(&dir);
+	rig_open(&rig, dir.path);
+	JT_OK(put(&rig, 0, &err), &err);
+	wait_done(&rig, 1);
+	JT_OK(store_propose(&rig.store, &(struct txn){.ops = &op, .n_ops = 1}, keep_error, &lost,
+			    &err),
+	      &err);
+	write = TAILQ_FIRST(&rig.store.writes);
+	noop = core_entry_load(CORE_ENTRY_NOOP, write->index, write->term + 1, "", 0);
+	store_receive(&rig.store, &(struct core_message){.type = CORE_APP_REQ,
+							 .from = 2,
+							 .to = 1,
+							 .term = noop->term,
+							 .index = write->index - 1,
+							 .log_term = write->term,
+							 .commit = noop->index,
+							 .entries = &noop,
+							 .n_entries = 1});
+	core_entry_unref(noop);
+	for (int i = 0; i < 1000 && !lost.code; i++)
+		jaco_loop_once(&rig.loop, 10);
+	JT_EQ(lost.code, JACO_NO_LEADER);
+	JT_NOT_NULL(jaco_err_get_detail(&lost, "uncertain"));
+	rig_close(&rig);
+	remove_all(&dir);
+}
+
 static const char *self; /* this program, also under valgrind */
 
 /* One more commit of the state, without waiting a second for it: on a busy machine commits that
@@ -394,6 +437,7 @@ int main(int argc, char **argv)
 		JT_RUN(acknowledged_is_present_after_a_crash_at_any_point),
 		JT_RUN(what_a_crash_left_of_a_snapshot_goes_at_the_next_start),
 		JT_RUN(a_last_chunk_without_the_others_is_answered_with_the_wish_for_the_first),
+		JT_RUN(a_write_that_loses_its_leader_is_reported_as_uncertain),
 		JT_RUN(a_full_disk_refuses_writes_and_recovers),
 	};
 
