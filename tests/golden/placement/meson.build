@@ -70,7 +70,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '178-udp-port-is-closed',
              '179-udp-port-was-closed-before', '180-rollback-fails-behind-a-proxy',
              '181-rebuilt-image-exits-late',
-             '190-removed-late-in-a-grace-period',
+             '190-removed-late-in-a-grace-period', '191-cut-off-late-in-a-grace-period',
              '121-first-request-after-the-drain',
              '122-job-wakes-its-database',
              '123-database-sleeps-behind-a-migration',
