@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The command line and a raftd that goes away in the middle of an answer."""
+import json
 import os
 import socket
 import subprocess
@@ -118,3 +119,49 @@ def test_port_forward_closes_a_connection_that_lost_data(losing):
     finally:
         forward.terminate()
         forward.wait()
+
+
+def test_version_prints_the_release_of_the_server_apart_from_its_build(tmp_path):
+    """Scripts compare the field server with the field version."""
+    class Snapshot(FakeRaftd):
+        def answer(self, send, mid, method, req):
+            send([1, mid, None, {"name": "raftd", "version": "1.2.3+45.gabcdef0"}])
+
+    printed = json.loads(ask(tmp_path, Snapshot, ["version", "-o", "json"]).stdout)
+    assert printed["server"] == "1.2.3" and printed["server_build"] == "1.2.3+45.gabcdef0"
+
+
+class Restarting(FakeRaftd):
+    """Runs the job app/slow.  Its container starts a second time, as after a copy of its data."""
+    RUN = {"replica": "app-slow-1", "host": "n1", "started": 1}
+
+    def __init__(self, *args, **options):
+        super().__init__(*args, **options)
+        self.store.put("/deployment/app", {"name": "app", "revision": 1, "updated": 1, "services": [{
+            "name": "slow", "spec_hash": "x", "replicas": 1, "placement": "spread",
+            "job": {"schedule": "0 0 29 2 *", "timezone": "UTC", "overlap": "skip"}}]})
+
+    def report(self, state, started):
+        return self.store.change({
+            "/cron/app/slow": {"deployment": "app", "job": "slow", "clock": "x", "asked": 1,
+                               "runs": [dict(self.RUN, state=state)]},
+            "/obs/replica/app-slow-1@n1": {
+                "id": "app-slow-1", "deployment": "app", "service": "slow", "host": "n1", "generations": [
+                    {"generation": 1, "state": "running", "since": 1, "healthy": True, "started": started}]}})
+
+    def answer(self, send, mid, method, req):
+        if method == "job.run":
+            send([1, mid, None, {"revision": self.report("running", 1000)}])
+        elif method == "logs.stream":
+            is_second = req.get("since") == 2000
+            line = {"replica": "app-slow-1", "host": "n1", "text": "second" if is_second else "first"}
+            send([2, method, [{"id": mid, "event": line}]])
+            send([1, mid, None, {}])
+            self.report("succeeded" if is_second else "running", 2000)
+        else:
+            super().answer(send, mid, method, req)
+
+
+def test_run_prints_the_output_of_a_container_that_starts_again(tmp_path):
+    done = ask(tmp_path, Restarting, ["run", "app/slow"])
+    assert (done.returncode, done.stdout) == (0, "first\nsecond\n"), done.stderr

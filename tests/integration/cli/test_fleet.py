@@ -219,6 +219,17 @@ def test_daemons_restart_after_cluster_addr_is_written(fleet):
     assert fleet.asked('cluster_addr: "203.0.113.5:7001"') == fleet.asked("try-restart") == ["c"]
 
 
+@pytest.mark.parametrize("interface, is_private", [("eth1", True), ("jaco-5042-1b78", False)])
+def test_leftover_bridge_of_jaco_does_not_count_as_a_private_address(fleet, interface, is_private):
+    fleet.machines = {"a": dict(machine(), **member("n1"))}
+    fleet.jaco("server", "add", "--package", "dist", "a")
+    log = (fleet.path / "machines.log").read_text().splitlines()
+    script = next(script for _, script in map(json.loads, log) if "private yes" in script)
+    ip = "ip() { echo '7: %s    inet 10.244.0.1/24 scope global'; }\n" % interface
+    facts = subprocess.run(["/bin/sh", "-c", ip + script], capture_output=True, text=True, timeout=60, check=True)
+    assert ("private yes" in facts.stdout) == is_private
+
+
 def test_servers_of_a_new_cluster_use_one_address_family(fleet):
     """Those of older versions do not tell theirs."""
     def fresh(name, **more):
