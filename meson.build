@@ -23,7 +23,8 @@ endif
 add_project_arguments('-ffunction-sections', '-fdata-sections', language: 'c')
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--gc-sections'), language: 'c')
 if get_option('buildtype') != 'plain' and not get_option('sanitize')
-    add_project_arguments('-D_FORTIFY_SOURCE=2', '-fstack-protector-strong', language: 'c')
+    add_project_arguments(get_option('optimization') == '0' ? [] : '-D_FORTIFY_SOURCE=2', '-fstack-protector-strong',
+        language: 'c')
 endif
 
 dep_event   = dependency('libevent', version: '>= 2.1')
@@ -73,6 +74,7 @@ if get_option('sanitize') or fuzz
     add_project_link_arguments(san, language: 'c')
 endif
 
+precompiled = meson.project_source_root() / 'contrib/precompiled.h'
 libexecdir = get_option('libexecdir') / 'jaco'
 
 # Only the installed programs link this file, so that a commit does not relink every test.
@@ -82,6 +84,7 @@ build_version = vcs_tag(command: [find_program('contrib/version')], input: 'libj
 subdir('libjaco')
 subdir('daemons')
 subdir('cli')
+alias_target('programs', jaco_exe, daemon_programs)
 subdir('systemd')
 subdir('man')
 subdir('contrib')

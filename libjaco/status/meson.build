@@ -11,5 +11,6 @@ libjaco_status = static_library('jaco-status',
           'report.c', 'report_backups.c', 'report_event.c', 'report_ingress.c', 'report_operation.c',
           'report_status.c', 'report_volumes.c', 'shown.c'),
     files('conditions_requests.c', 'conditions_standby.c', 'explain_cause.c', 'requests.c', 'standby.c'),
+    c_pch: precompiled,
     dependencies: dep_rules)
 dep_status = declare_dependency(link_with: libjaco_status, dependencies: dep_rules)

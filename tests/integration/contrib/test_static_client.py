@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from lab import BUILD
 from lab_raftds import cluster  # noqa: F401
 from lab_remote import api, deploy, issue
 
@@ -15,7 +16,7 @@ PACKAGE = os.path.join(os.path.dirname(__file__), "../../../contrib/package")
 def fixture_client(tmp_path_factory):
     """An empty root directory with the client, for jaco(1) in it."""
     where = tmp_path_factory.mktemp("client")
-    subprocess.run([PACKAGE, "--client", "--output", where], check=True, timeout=600)
+    subprocess.run([PACKAGE, "--client", "--build", BUILD, "--output", where], check=True, timeout=600)
     (where / "root/etc").mkdir(parents=True)
     subprocess.run("tar -xzf jaco-client_*.tar.gz -C root", shell=True, cwd=where, check=True)
     return where / "root"
