@@ -13,6 +13,7 @@ SUITES = "apps", "e2e", "integration", "life", "soak", "tutorial"
 MARK = "newer_engine"
 WITH_ENGINES = "tests/tools/with-engines", "trixie"
 SEED_VARIABLE = re.compile(r"\bJACO_\w*SEED\b")
+BACKGROUND_WEIGHT, SMALL_SHARE = 0.1, 0.25
 SET_UP_AND_BUILD = '[ -f "$0/build.ninja" ] || %s || exit; exec ninja -C "$0" "$@"'
 
 
@@ -45,12 +46,18 @@ class Job:
     needs: tuple[str, ...] = ()
     may_rerun: bool = False
     seed_variable: str = ""
+    is_background: bool = False  # it has no timeouts, so it gets only the CPU time that the others leave
     row: Row = UNKNOWN
 
     @property
     def subject(self) -> str:
         """The word that selects this job on the command line.  The two jobs of a file share it."""
         return self.name.split()[0]
+
+    @property
+    def weight(self) -> float:
+        """When CPU time is short, three servers must not get the same as a single daemon."""
+        return BACKGROUND_WEIGHT if self.is_background else max(1, self.row.share / SMALL_SHARE)
 
 
 def read_table() -> dict[str, Row]:
@@ -74,15 +81,15 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
                                        "--logbase", "testlog-" + suite, "--suite", suite], (need,))
 
     release = ["sh", "-c", SET_UP_AND_BUILD % 'meson setup "$0" -Dbuildtype=release', build]
-    # Sanitizers end a program at its first error.  No fault points, as in a release.
-    fuzz = ["nice", "sh", "-c", SET_UP_AND_BUILD % 'CC=clang meson setup "$0" -Dfuzz=true -Dfaults=false', sanitized]
-    daemons = ["%s/jaco-%s" % (main.parent, main.parent.name) for main in pathlib.Path().glob("daemons/*/main.c")]
+    # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
+    # would take far longer than all runs of it.
+    fuzz = ["sh", "-c", SET_UP_AND_BUILD % 'CC=clang meson setup "$0" -Dfuzz=true -Dfaults=false -Doptimization=0',
+            sanitized]
     return [Job("build", Kind.PREPARE, release),
-            Job("build-fuzzers", Kind.PREPARE, [*fuzz, "fuzz-targets"]),
-            Job("build-sanitized", Kind.PREPARE, [*fuzz, "cli/jaco", *daemons], ("build-fuzzers",)),  # one directory
+            Job("build-sanitized", Kind.PREPARE, [*fuzz, "fuzz-targets", "programs"], is_background=True),
             Job("engines", Kind.PREPARE, [*WITH_ENGINES, "true"]),
-            Job("lint", Kind.LINT, ["nice", "contrib/lint", build], ("build",)),
-            meson("fuzz-replay", sanitized, "build-fuzzers"),
+            Job("lint", Kind.LINT, ["contrib/lint", build], ("build",), is_background=True),
+            meson("fuzz-replay", sanitized, "build-sanitized"),
             *(meson(suite, build, "build") for suite in ("source", "unit", "golden", "sim"))]
 
 

@@ -40,22 +40,23 @@ class CpuGroups:
 
     def __init__(self) -> None:
         own = re.search(r"[:,]cpu(?:,\w+)*:(.*)", pathlib.Path("/proc/self/cgroup").read_text())
-        self.top = pathlib.Path("/sys/fs/cgroup/cpu%s/jaco-check-%d" % (own[1], os.getpid())) if own else None
+        self.parent = pathlib.Path("/sys/fs/cgroup/cpu" + own[1]) if own else None
 
-    def launcher(self, name: str) -> list[str]:
-        """The prefix that runs a command in that group."""
+    def launcher(self, name: str, weight: float) -> list[str]:
+        """The prefix that runs a command in a new group.  An ordinary process has the weight 1."""
         with contextlib.suppress(OSError):
-            if self.top:
-                self.top.mkdir(exist_ok=True)
-                (self.top / "cpu.shares").write_text("%d" % (1024 / 1.25 ** os.nice(0)))  # or nice(1) has no effect
-                (self.top / name).mkdir(exist_ok=True)
-                return ["sh", "-c", 'echo $$ >"$0"; exec "$@"', str(self.top / name / "cgroup.procs")]
-        return []
+            if self.parent:
+                group = self.parent / ("jaco-check-%s-%d" % (name, os.getpid()))
+                group.mkdir(exist_ok=True)
+                (group / "cpu.shares").write_text("%d" % (1024 * weight / 1.25 ** os.nice(0)))  # nice(1) still counts
+                return ["sh", "-c", 'echo $$ >"$0"; exec "$@"', str(group / "cgroup.procs")]
+        return ["nice", "-19"] if weight < 1 else []
 
     def remove(self) -> None:
         """Also those of runs that were killed."""
-        for top in self.top.parent.glob("jaco-check-*") if self.top else ():
-            if top == self.top or not os.path.exists("/proc/" + top.name.rpartition("-")[2]):
+        for top in self.parent.glob("jaco-check-*") if self.parent else ():
+            owner = top.name.rpartition("-")[2]
+            if owner == str(os.getpid()) or not os.path.exists("/proc/" + owner):
                 for group, _, _ in os.walk(top, topdown=False):
                     with contextlib.suppress(OSError):
                         os.rmdir(group)

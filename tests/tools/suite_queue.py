@@ -2,7 +2,8 @@
 """Decides which job starts next, and estimates the time left.  It reads no clock and starts nothing."""
 from suite_jobs import Job
 
-MAX_JOBS = 8  # jobs that mostly wait still need memory and ports, and all may wake up at once
+MAX_JOBS = 10  # jobs that mostly wait still need memory and ports, and all may wake up at once
+MAX_LOAD = 0.8  # of the cores.  Shares are averages, and a cluster that lacks CPU time at its peaks runs into timeouts
 
 
 class Queue:
@@ -20,14 +21,15 @@ class Queue:
         return max((other.row.wall_s + self.seconds_after(other) for other in self.dependents[job]), default=0)
 
     def start_next(self, now: float) -> Job | None:
-        """A job starts while the recorded CPU shares of the running ones leave part of a core unused."""
-        load = sum(job.row.share for job in self.running)
-        job = next((job for job in self.waiting if self.succeeded.issuperset(job.needs)), None)
-        if not job or load >= self.cores or len(self.running) >= MAX_JOBS:
-            return None
-        self.waiting.remove(job)
-        self.running[job] = now
-        return job
+        """A job starts while the recorded CPU shares of the running ones leave room.  Background jobs need none."""
+        shares = [job.row.share for job in self.running if not job.is_background]
+        has_room = sum(shares) < MAX_LOAD * self.cores and len(shares) < MAX_JOBS
+        for job in self.waiting:
+            if self.succeeded.issuperset(job.needs) and (has_room or job.is_background):
+                self.waiting.remove(job)
+                self.running[job] = now
+                return job
+        return None
 
     def finish(self, job: Job, has_failed: bool) -> list[Job]:
         """Returns the jobs that cannot run because this one failed."""

@@ -104,7 +104,7 @@ class Worker:
         log = self.log_of(job)
         limit = ["timeout", "--verbose", "-s", "INT", "-k", str(TEARDOWN_S), str(max(LIMIT_S, 3 * job.row.wall_s))]
         with log.open("a") as output:
-            process = subprocess.Popen(self.groups.launcher(log.stem) + limit + job.command + options,
+            process = subprocess.Popen(self.groups.launcher(log.stem, job.weight) + limit + job.command + options,
                                        stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                        env=self.environment_of(job))
         while process.poll() is None:

@@ -27,6 +27,7 @@ foreach suite : ['source', 'unit', 'golden', 'sim', 'fuzz-replay']
     test('the ' + suite, find_program('sh'), args: ['-c', '! test -e ../break-' + suite], suite: suite)
 endforeach
 run_target('fuzz-targets', command: 'true')
+run_target('programs', command: 'true')
 """
 # `once(fail)` fails in the first run only, so any rerun would hide the failure.
 PRELUDE = """
@@ -235,6 +236,14 @@ def test_longest_jobs_start_until_their_cpu_shares_fill_the_cores():
     assert (queue.seconds_left(0), queue.seconds_left(350)) == (400, 100)
     queue.finish(jobs[2], False)
     assert start_all(queue) == ["100"]
+
+
+def test_background_job_takes_no_room_and_a_busy_job_outweighs_a_light_one():
+    busy, lint, light = jobs = [make_job("busy", 300, 270), make_job("lint", 200, 400), make_job("light", 100, 10)]
+    lint.is_background = True
+    assert start_all(Queue(jobs, 2)) == ["busy", "lint", "light"]
+    assert start_all(Queue(jobs, 1)) == ["busy", "lint"]
+    assert busy.weight > light.weight > lint.weight
 
 
 def test_jobs_that_only_wait_are_limited_in_number():
