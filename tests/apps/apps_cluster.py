@@ -5,7 +5,6 @@ import json
 import os
 import shlex
 import subprocess
-import tempfile
 
 import apps_images
 from lab import Refused, sh, wait_for
@@ -92,16 +91,3 @@ class Cluster:
     def servers_of(self, service):
         nodes = {row.get("node") for row in self.get("get replicas " + service)}
         return [server for server in self.servers if server.name in nodes]
-
-    def save_logs(self):
-        """The journals of all servers and the logs of their containers, in a directory that stays."""
-        directory = tempfile.mkdtemp(prefix="jaco-apps-logs-")
-        for server in self.world.servers:
-            with open("%s/%s" % (directory, server.name), "w") as f:
-                subprocess.run(["journalctl", "-o", "short-precise", "-D", server.disk + "/var/log/journal"], stdout=f,
-                               stderr=f)
-                if server.process:
-                    subprocess.run(server.enter("timeout", "60", "sh", "-c", "jaco status; jaco get replicas; "
-                                                "for c in $(docker ps -a --format '{{.Names}}'); do "
-                                                "echo == $c; docker logs -tn 60 $c; done"), stdout=f, stderr=f)
-        return directory

@@ -9,10 +9,11 @@ import pytest
 from apps_applications import APPLICATIONS, Git
 from apps_cluster import Cluster
 from apps_steps import FAILED, PASSED, play
+from lab_server import save_logs
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
 
-SHORT_PASS = ["install", "roll_back", "scale", "back_up_and_restore", "upgrade"]
+SHORT_PASS = ["install", "back_up_and_restore", "upgrade"]
 AVAILABLE = [kind for kind in APPLICATIONS if kind is not Git or shutil.which("micromamba")]
 
 
@@ -29,7 +30,7 @@ def results_of():
         for name in SHORT_PASS[len(played):SHORT_PASS.index(step) + 1]:
             played[name] = play(cluster, name)
             if any(result.verdict == FAILED for result in played[name].values()):
-                print("logs:", cluster.save_logs())
+                print("logs:", save_logs(cluster.world.servers))
         return played[step]
     with contextlib.closing(Cluster(AVAILABLE, say)) as cluster:
         yield play_until

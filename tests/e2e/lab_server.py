@@ -3,12 +3,18 @@
 import json
 import os
 import subprocess
+import tempfile
 
 from lab import WAIT_S, Refused, kill, sh, wait_for
 from lab_machine import Machine, plug_address, remove_cgroups
 
 STATE, ENGINE = "var/lib/jaco", "var/lib/docker"
 DISK_SIZE = "size=6g"
+REPORT = """for command in status explain 'cluster status' 'get replicas' 'volume list'; do
+    timeout 5 jaco $command
+done
+docker ps -a
+for name in $(docker ps -a --format '{{.Names}}'); do echo == $name; docker logs -tn 60 $name; done"""
 
 
 class Server(Machine):
@@ -84,3 +90,15 @@ class Server(Machine):
     def close(self):
         self.power_cut()
         super().close()
+
+
+def save_logs(servers):
+    """Their journals, their status and the logs of their containers, in a directory that stays."""
+    directory = tempfile.mkdtemp(prefix="jaco-server-logs-")
+    for server in servers:
+        with open("%s/%s" % (directory, server.name), "w") as f:
+            subprocess.run(["journalctl", "-o", "short-precise", "-D", server.disk + "/var/log/journal"], stdout=f,
+                           stderr=f)
+            if server.process:
+                subprocess.run(server.enter("timeout", "60", "sh", "-c", REPORT), stdout=f, stderr=f)
+    return directory

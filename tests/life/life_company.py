@@ -13,7 +13,6 @@ import os
 import re
 import shlex
 import subprocess
-import tempfile
 import time
 
 import life_shop
@@ -150,18 +149,6 @@ class Company:
         nodes = self.nodes()
         return [server for server in self.connected()
                 if nodes.get(server.name, {}).get("state") not in ("cordoned", "draining", "drain_timeout")]
-
-    def save_logs(self):
-        """The journals and the status of all servers, in a directory that stays."""
-        directory = tempfile.mkdtemp(prefix="jaco-life-logs-")
-        for server in self.servers:
-            with open("%s/%s" % (directory, server.name), "w") as f:
-                subprocess.run(["journalctl", "-o", "short-precise", "-D", server.disk + "/var/log/journal"], stdout=f,
-                               stderr=f)
-                if server.process:
-                    f.write(server.run("for c in status explain 'cluster status' 'volume list'; do "
-                                       "timeout 5 jaco $c; done 2>&1; docker ps -a 2>&1; true"))
-        return directory
 
     def leader(self):
         name = wait_for("a leader", lambda: self.get("cluster status")["leader"], 60)

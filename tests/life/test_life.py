@@ -6,6 +6,7 @@ import random
 import pytest
 
 import life_expected
+from lab_server import save_logs
 from life import Life
 from life_company import Company
 from life_history import Coverage, parse, show
@@ -55,7 +56,7 @@ def continue_life(company, lives, play):
         play(life)
     except Violation as violation:
         pytest.fail("%s\nlogs: %s\nto repeat and shrink it: tests/life/run '%s'"
-                    % (violation, company.save_logs(), show(life.history)), pytrace=False)
+                    % (violation, save_logs(company.servers), show(life.history)), pytrace=False)
     lives.append(life)
 
 

@@ -12,6 +12,7 @@ import tutorial_page
 from lab import TOP, sh, wait_for
 from lab_machine import make_key, package, repackage, sign
 from lab_provider import Provider
+from lab_server import save_logs
 from tutorial_reader import PATIENCE_S, check_every_server, check_no_fault, follow, open_world, personalize
 from tutorial_window import Window
 
@@ -82,9 +83,12 @@ class Reader:
 
 
 @pytest.fixture(scope="module")
-def reader():
+def reader(request):
     with contextlib.ExitStack() as stack:
-        yield Reader(stack)
+        made = Reader(stack)
+        yield made
+        if request.session.testsfailed:
+            print("logs:", save_logs(made.world.servers))
 
 
 @pytest.mark.parametrize("section", SECTIONS)
