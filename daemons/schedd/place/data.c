@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemons/schedd/place/constraint.h"
+#include "libjaco/base/mem.h"
 
 static bool data_may_move(const struct world_service *service)
 {
@@ -34,18 +35,55 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 	}
 }
 
-static bool data_mark_shared(struct placement *p, bool pinned)
+static bool data_mark_shared(struct placement *p, const struct world_service *user, bool pinned)
 {
 	bool is_any = false;
 
 	for (size_t i = 0; i < p->n_shared; i++) {
 		const struct placement_volume *volume = &p->shared[i];
 
-		if (volume->is_pinned != pinned || !data_is_mounted(p->service, volume->name) ||
+		if (volume->is_pinned != pinned || !data_is_mounted(user, volume->name) ||
 		    !constraint_allows(p->service, &p->world->nodes[volume->node]))
 			continue;
 		p->has_data[volume->node] = is_any = true;
 	}
+	return is_any;
+}
+
+static bool data_is_shared(const struct world_service *service, const struct world_service *other)
+{
+	if (other->job || other->is_retired || other->placement == JACO_PLACE_GLOBAL)
+		return false;
+	for (size_t i = 0; i < service->n_volumes; i++)
+		if (data_is_mounted(other, service->volumes[i]))
+			return true;
+	return false;
+}
+
+/* If a and c each share a volume with b, they need one node before b is placed. */
+static bool data_mark_joined(struct placement *p)
+{
+	const struct world_service *first = p->world->services, *end = first + p->world->n_services;
+	const struct world_service **others;
+	size_t n = 0, n_joined = 0;
+	bool is_any = false;
+
+	others = jaco_alloc_n(p->world->n_services + 1, sizeof(*others));
+	others[n++] = p->service;
+	for (const struct world_service *one = first; one < end; one++)
+		if (one->shares_data && strcmp(one->deployment, p->service->deployment) == 0)
+			others[n++] = one;
+	for (size_t next = 0; next <= n_joined && !is_any; next++) {
+		is_any = data_mark_shared(p, others[next], false);
+		for (size_t i = n_joined + 1; i < n; i++)
+			if (data_is_shared(others[next], others[i])) {
+				const struct world_service *joined = others[i];
+
+				others[i] = others[++n_joined];
+				others[n_joined] = joined;
+			}
+	}
+	jaco_free(others);
 	return is_any;
 }
 
@@ -228,6 +266,7 @@ void data_select(struct placement *p)
 	bool has_own = service->n_volumes || service->is_together ||
 		       (service->is_stateful && p->home && p->home[0]);
 	const char *home;
+	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
 	bool is_fixed;
 
 	p->data = DATA_ANYWHERE;
@@ -242,14 +281,16 @@ void data_select(struct placement *p)
 	/* a reader that had to start elsewhere must not draw the writer to an empty directory */
 	is_fixed = data_mark_moved(p) || (home && data_has_directory(service) &&
 					  !data_may_move(service) && data_mark_unused(p, home));
-	if (!is_fixed && service->shares_data && service->placement != JACO_PLACE_HOSTS &&
-	    (data_mark_shared(p, false) || data_mark_shared(p, true)))
+	if (!is_fixed && follows_others &&
+	    (data_mark_shared(p, service, false) || data_mark_shared(p, service, true)))
 		p->data = DATA_SHARED;
 	else if (is_fixed ||
 		 (!(service->is_stateful && service->is_rescheduled) &&
 		  data_mark_unused(p, home)) ||
 		 data_is_stranded(p))
 		p->data = DATA_LEFT;
+	else if (follows_others && data_mark_joined(p))
+		p->data = DATA_SHARED;
 }
 
 bool data_allows(const struct placement *p, size_t node)

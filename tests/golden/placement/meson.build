@@ -86,7 +86,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '156-listens-on-localhost',
              '140-migration-for-a-new-image',
              '141-waiting-for-a-certificate',
-             '210-blockers-of-a-drain',
+             '210-blockers-of-a-drain', '211-a-chain-of-volumes',
              '142-directory-is-found-again',
              '143-directory-of-earlier-services',
              '200-planned-absence',
