@@ -128,7 +128,7 @@ static bool does_rescale(const struct wire_applied *got, const char *service)
 	return false;
 }
 
-bool deploy_read(struct cli *cli, const char *deployment, struct wire_deployment *out)
+bool deploy_read_to_tell(struct cli *cli, const char *deployment, struct wire_deployment *out)
 {
 	return !cli->is_quiet && revision_current(cli, deployment, false, out);
 }
@@ -159,7 +159,7 @@ static void say_overrides(struct cli *cli, const struct wire_applied *got,
 			"not changed it. To use the value in your files, run: "
 			"jaco secret set %s/%s FILE",
 			got->kept_secrets.v[i], got->deployment, got->kept_secrets.v[i]);
-	if (!deploy_read(cli, got->deployment, &record))
+	if (!deploy_read_to_tell(cli, got->deployment, &record))
 		return;
 	for (size_t i = 0; i < record.services.n; i++) {
 		const struct wire_service *service = &record.services.v[i];

@@ -36,7 +36,7 @@ static void say_shared_data(struct cli *cli, const char *deployment, const char 
 {
 	struct wire_deployment record;
 
-	if (!deploy_read(cli, deployment, &record))
+	if (!deploy_read_to_tell(cli, deployment, &record))
 		return;
 	for (size_t i = 0; i < record.services.n; i++) {
 		const struct wire_service *service = &record.services.v[i];
