@@ -9,7 +9,7 @@ import re
 from typing import NamedTuple
 
 TABLE = pathlib.Path("tests/durations")  # below the current directory, like all paths here
-SUITES = "apps", "e2e", "integration", "life", "soak", "tutorial"
+SUITES = "apps", "e2e", "generated", "integration", "life", "soak", "tutorial"
 MARK = "newer_engine"
 WITH_ENGINES = "tests/tools/with-engines", "trixie"
 SEED_VARIABLE = re.compile(r"\bJACO_\w*SEED\b")

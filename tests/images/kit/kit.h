@@ -72,6 +72,7 @@ int applet_udp(int argc, char **argv);
 int applet_tcp(int argc, char **argv);
 int applet_probe(int argc, char **argv);
 int applet_first(int argc, char **argv);
+int applet_judged(int argc, char **argv);
 int applet_pause(int argc, char **argv);
 int applet_exit(int argc, char **argv);
 int applet_web(int argc, char **argv);

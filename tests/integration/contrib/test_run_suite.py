@@ -268,12 +268,13 @@ def changed_tests(*paths):
 def test_change_of_a_daemon_selects_its_files_only():
     assert changed_tests("daemons/schedd/main.c", "HACKING.md", "tests/integration/dnsd/test_dns.py",
                          "tests/integration/dnsd/test_deleted.py") == [
-        "tests/integration/dnsd/test_dns.py", "tests/integration/schedd/test_schedd.py"]
+        "tests/generated/test_generated.py", "tests/integration/dnsd/test_dns.py",
+        "tests/integration/schedd/test_schedd.py"]
 
 
 def test_change_of_a_subject_selects_its_long_files_too():
     folders = {os.path.dirname(file) for file in changed_tests("daemons/runtimed/image/pull.c")}
-    assert folders == {"tests/e2e/images", "tests/integration/runtimed", "tests/soak"}
+    assert folders == {"tests/e2e/images", "tests/generated", "tests/integration/runtimed", "tests/soak"}
 
 
 def test_change_of_a_rig_selects_the_files_that_import_it():

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The faults that are known and not fixed yet.  A violation that fits none of them fails the run.
+
+Each is a function of the life and the violation.  Delete it with the fix: test_generated.py fails for one that no
+history finds any more."""
+KNOWN = {}
+NEED_REAL_CONTAINERS = set()
+
+
+def known(function):
+    KNOWN[function.__name__] = function
+    return function
+
+
+def find(life, violation):
+    return next((name for name, fits in KNOWN.items() if fits(life, violation)), None)
+
+
+def is_about(violation, *pieces):
+    return violation.rule in ("data", "writers") and violation.facts["piece"].split()[0] in pieces
+
+
+def is_short_init(project):
+    return any(kind in ("short", "started") and project.find(name).role == "task" and not project.find(name).restart
+               for service in project.active for name, kind in service.depends)
+
+
+@known
+def absolute_path_is_ignored(life, violation):
+    """Placement does not ask which node has the directory."""
+    return is_about(violation, "absolute")
+
+
+@known
+def named_volume_hides_that_of_the_image(life, violation):
+    service = is_about(violation, "own") and life.project.find(violation.facts["service"])
+    return service and service.own == "named" and any(
+        project.find(service.name) and project.find(service.name).own == "image" for project in life.applied)
+
+
+@known
+def anonymous_volume_stays_behind(life, violation):
+    """Its service moves to another node, and starts empty there."""
+    service = is_about(violation, "own", "anonymous") and life.project.find(violation.facts["service"])
+    return service and (service.own == "image" or is_about(violation, "anonymous"))
+
+
+@known
+def reinstalled_server_starts_empty(life, violation):
+    return violation.rule == "data" and life.happened[-1:] == ["reinstall"]
+
+
+@known
+def init_container_is_restarted(life, violation):
+    """It has no restart key, and another service names it without service_completed_successfully."""
+    return violation.rule in ("apply", "command", "alarm", "runs", "state") and is_short_init(life.project)
+
+
+@known
+def corrected_port_is_not_checked(life, violation):
+    return violation.rule == "apply" and "connection refused" in violation.facts["output"] and any(
+        service.fault == "route" for service in life.applied[-2].services)
+
+
+@known
+def dependent_waits_for_a_lost_node(life, violation):
+    service = violation.rule == "prediction" and life.project.find(violation.facts["service"])
+    return service and any(not life.ledger.releases_of(name) for name, kind in service.depends if kind != "completed")
+
+
+def find_users(life, violation):
+    """The services whose data is on one node with the piece."""
+    if violation.rule not in ("data", "writers"):
+        return []
+    return [s for s in life.project.active if violation.facts["piece"] in life.project.joined_pieces(s)]
+
+
+@known
+def one_shot_stays_behind(life, violation):
+    """It remains on its node when its data leaves, or begins elsewhere.  A promotion may then wait for it."""
+    users = find_users(life, violation)
+    if violation.rule == "alarm" and life.happened[-1:] == ["lose"]:
+        users = [s for s in life.project.active for other in life.project.active
+                 if other.standby and life.project.joined_pieces(other) & set(s.pieces)]
+    return any(s.role == "task" for s in users) and {
+        "move", "promote", "drain", "lose", "reboot", "add", "add_with_wrong_port"} & set(life.happened)
+
+
+@known
+def added_mount_ignores_where_data_is(life, violation):
+    """A service stays on its node when it gets a mount, and nothing brings two pieces together that it joins."""
+    def has_grown(service, earlier):
+        return set(service.pieces) - set(earlier.pieces) if earlier else len(service.pieces) > 1
+    return any(has_grown(s, project.find(s.name)) for s in find_users(life, violation) for project in life.applied)

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The cluster of ./simulator, as a history uses it."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+
+from generated_rules import Violation
+
+BUILD = os.environ.get("JACO_BUILD") or str(pathlib.Path(__file__).resolve().parents[2] / "build")
+SIMULATOR = BUILD + "/tests/generated/simulator"
+
+
+class Simulated:
+    judge = None
+
+    def __init__(self):
+        self.top = tempfile.mkdtemp(prefix="jaco-sim-", dir="/dev/shm")     # the daemons flush their files
+        self.directory, self.events, self.now = self.top + "/gen", [], 0
+        os.mkdir(self.directory)
+        self.process = subprocess.Popen(
+            [SIMULATOR, self.top], cwd=self.directory, text=True, stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+            env={"HOME": self.top, "PATH": self.top, "JACO_LOG": os.environ.get("JACO_LOG", "error")})
+
+    def close(self):
+        self.process.kill()
+        self.process.communicate()
+        shutil.rmtree(self.top)
+
+    def explain_death(self):
+        text = self.process.stderr.read()
+        names = subprocess.run(["addr2line", "-fe", SIMULATOR, *re.findall(r"simulator\(\+(0x\w+)\)", text), "0"],
+                               capture_output=True, text=True).stdout.split()[:-2:2]
+        return re.sub(r"(?m)^/.*\[0x.*\n", "", text) + " < ".join(names)
+
+    def ask(self, *words):
+        print(json.dumps(words), file=self.process.stdin, flush=True)
+        line = self.process.stdout.readline()
+        if not line:
+            raise Violation("crash", "the simulator died of %s: %s" % (words, self.explain_death()))
+        answer = json.loads(line)
+        self.events += answer["events"]
+        self.now = answer["time"]
+        if "JACO_LOG" in os.environ and words[0] != "jaco":
+            print(answer["errors"], end="")
+        return answer
+
+    def jaco(self, *words):
+        answer = self.ask("jaco", *words)
+        return answer["status"], answer["output"], answer["errors"]
+
+    def settle(self, seconds, is_done):
+        """Virtual time is cheap, and what has settled must also stay so."""
+        self.ask("wait", seconds)
+
+    def take_events(self):
+        events, self.events = self.events, []
+        return events
+
+    def write(self):
+        self.ask("write")
+
+    def power(self, node, is_on):
+        self.ask("on" if is_on else "off", node)
+
+    def install(self, node):
+        self.ask("install", node)
+
+    def put_files(self, node, path):
+        self.ask("files", node, path)

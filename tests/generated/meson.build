@@ -1,0 +1,10 @@
+# The simulator's own files come first, so the linker prefers their functions to those of the product.  That needs calls
+# which are not inlined within a file: gcc's -fPIC ensures it, and clang's does not.
+simulator_command = static_library('simulator-command', files('../../cli/main.c'),
+    c_args: ['-Dmain=jaco_main', '-Wno-missing-prototypes'], dependencies: dep_cli)
+executable('simulator', build_version,
+    files('simulator/control.c', 'simulator/disk.c', 'simulator/engine.c', 'simulator/loop.c', 'simulator/main.c',
+          'simulator/node.c'),
+    link_with: simulator_command,
+    link_args: '-Wl,--allow-multiple-definition',
+    dependencies: [dep_cli, dep_raftd, dep_schedd, dep_runtimed, dep_memspace])

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * disk.c - models the data of the nodes, and replaces jaco-copy in moves and standbys.  Data is a
+ * list of marks, which programs append to. */
+#include "daemons/runtimed/standby/copy.h"
+#include "daemons/runtimed/volume/directories.h"
+#include "daemons/runtimed/volume/fill_node.h"
+#include "daemons/runtimed/volume/operation.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/rules/operation.h"
+#include "tests/generated/simulator/simulator.h"
+
+#define PASS_MS 60000 /* between two passes of a standby */
+
+json_t *disk_ensure(struct sim_node *node, const char *name, const char *deployment)
+{
+	if (!json_object_get(node->disk, name))
+		json_object_set_new(node->disk, name,
+				    json_pack("{s:[], s:s?, s:I}", "marks", "deployment",
+					      deployment, "created",
+					      (json_int_t)jaco_time_wall_ms()));
+	return json_object_get(node->disk, name);
+}
+
+static void disk_rename(struct sim_node *node, const char *from, const char *to)
+{
+	json_t *entry = json_object_get(node->disk, from);
+
+	if (entry) {
+		json_object_set(node->disk, to, entry);
+		json_object_del(node->disk, from);
+	}
+}
+
+/* False if the node @from is off. */
+static bool disk_copy(const struct wire_operation_volume *volumes, size_t n, const char *from,
+		      struct sim_node *to)
+{
+	struct sim_node *source = node_find(from);
+
+	for (size_t i = 0; i < n && source->is_on; i++) {
+		json_t *marks =
+			json_object_get(json_object_get(source->disk, volumes[i].from), "marks");
+
+		json_object_set_new(disk_ensure(to, volumes[i].to, NULL), "marks",
+				    marks ? json_copy(marks) : json_array());
+	}
+	return source->is_on;
+}
+
+/* The last changes are read once the writers have stopped. */
+static bool disk_is_held(const struct wire_operation *operation)
+{
+	struct sim_node *source = node_find(operation->from_node);
+
+	return source->is_on && !operation_has_writers(&source->rt, operation);
+}
+
+struct copier *directories_begin(struct runtimed *rt, const struct wire_operation *record,
+				 const char *task, const struct copier_ops *ops, void *ctx)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct sim_node *node = node_of(rt);
+
+	for (size_t i = 0; i < record->volumes.n; i++) {
+		const struct wire_operation_volume *one = &record->volumes.v[i];
+
+		if (one->from[0] != '/')
+			continue;
+		if (jaco_str_eq(task, "discard")) {
+			json_object_del(node->disk, one->to);
+		} else if (jaco_str_eq(task, "demote")) {
+			if (!json_object_get(node->disk, one->to))
+				disk_rename(node, one->from, one->to);
+		} else if (json_object_get(node->disk, one->to)) {
+			disk_rename(node, one->from, jaco_operation_previous(record, one, &arena));
+			disk_rename(node, one->to, one->from);
+		}
+	}
+	return NULL; /* there is nothing to wait for */
+}
+
+/* --- moves: fill->state is set in the phase hold --- */
+
+static void move_check(struct fill *fill)
+{
+	const struct wire_operation *record = fill->record;
+
+	if ((fill->state && !disk_is_held(record)) ||
+	    !disk_copy(record->volumes.v, record->volumes.n, record->from_node, node_of(fill->rt)))
+		return;
+	if (fill->state)
+		(void)directories_begin(fill->rt, record, "place", NULL, NULL);
+	fill->done(fill, NULL);
+}
+
+static void move_hold(struct fill *fill)
+{
+	fill->state = fill;
+}
+
+static void move_discard(struct fill *fill)
+{
+	(void)directories_begin(fill->rt, fill->record, "discard", NULL, NULL);
+	fill->done(fill, NULL);
+}
+
+static void move_end(struct fill *fill)
+{
+}
+
+const struct fill_source fill_node_source = {.fill = move_check,
+					     .hold = move_hold,
+					     .discard = move_discard,
+					     .check = move_check,
+					     .end = move_end};
+
+/* --- standbys: the copy's disk has the time of the last pass, and the age of its original --- */
+
+static json_t *standby_read_state(struct standby *standby)
+{
+	char path[PATH_MAX];
+	json_t *state;
+
+	standby_path(standby, "", path);
+	state = disk_ensure(node_of(standby->rt), path, NULL);
+	standby->report.copied = (uint64_t)json_integer_value(json_object_get(state, "copied"));
+	standby->report.complete = standby->report.copied > 0;
+	if (!standby->report.checked)
+		standby_changed(standby);
+	standby->report.checked = true;
+	return state;
+}
+
+/* A copy never follows an original that was lost or created again. */
+static bool standby_copy(struct standby *standby, json_t *state)
+{
+	const struct wire_standby *record = standby->record;
+	struct sim_node *source = node_find(record->from_node);
+	json_t *known = json_object_get(state, "original");
+	json_t *original = json_object_get(json_object_get(source->disk, record->volumes.v[0].from),
+					   "created");
+
+	if (!source->is_on || standby->report.foreign)
+		return false;
+	standby_changed(standby);
+	standby->report.foreign = known && !json_equal(known, original);
+	if (standby->report.foreign)
+		return false;
+	(void)disk_copy(record->volumes.v, record->volumes.n, source->name, node_of(standby->rt));
+	json_object_set(state, "original", original);
+	json_object_set_new(state, "copied", json_integer(jaco_time_wall_ms()));
+	(void)standby_read_state(standby);
+	return true;
+}
+
+static void standby_follow(struct standby *standby)
+{
+	json_t *state = standby_read_state(standby);
+
+	if ((uint64_t)jaco_time_wall_ms() >= standby->report.copied + PASS_MS)
+		(void)standby_copy(standby, state);
+}
+
+static void standby_seal(struct standby *standby)
+{
+	const struct wire_operation *promotion = standby->promotion;
+	json_t *state = standby_read_state(standby);
+
+	if (standby->report.sealed == promotion->id ||
+	    !(promotion->abandons || (disk_is_held(promotion) && standby_copy(standby, state))))
+		return;
+	standby->report.sealed = promotion->id;
+	standby_changed(standby);
+}
+
+static bool standby_retire(struct standby *standby)
+{
+	return true;
+}
+
+static void standby_end(struct standby *standby)
+{
+}
+
+const struct standby_driver copy_driver = {.follow = standby_follow,
+					   .seal = standby_seal,
+					   .retire = standby_retire,
+					   .end = standby_end};

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * simulator DIRECTORY - a cluster of n1, n2 and n3.  It answers each line of its input:
+ *
+ *   ["jaco", WORD...]      run that command
+ *   ["wait", SECONDS]
+ *   ["off", NODE], ["on", NODE]
+ *   ["install", NODE]      a node that was removed joins with an empty disk, and is off
+ *   ["files", NODE, PATH]  the user puts the mark 0 into that directory
+ *   ["write"]              every running container writes a mark
+ *
+ * An answer has the command's status and output, the time, and what containers have done. */
+#include <execinfo.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "tests/generated/simulator/simulator.h"
+
+#define WORDS_MAX 32
+
+const char *sim_directory;
+static json_t *events;
+static int errors = STDERR_FILENO;
+
+int jaco_main(int argc, char **argv);
+
+static void sim_on_crash(int signo)
+{
+	void *frames[32];
+
+	backtrace_symbols_fd(frames, backtrace(frames, JACO_ARRAY_SIZE(frames)), errors);
+	_exit(1);
+}
+
+void sim_die(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)vdprintf(errors, format, args);
+	va_end(args);
+	(void)dprintf(errors, "\n");
+	abort();
+}
+
+void sim_record(const char *what, const json_t *container, json_t *take_details)
+{
+	json_object_update_new(take_details, json_pack("{s:s, s:f}", "event", what, "time",
+						       (double)jaco_time_now().ns / 1e9));
+	json_object_set(take_details, "id", json_object_get(container, "id"));
+	json_object_set(take_details, "node", json_object_get(container, "node"));
+	json_object_set(take_details, "env", json_object_get(container, "env"));
+	json_object_set(take_details, "mounts", json_object_get(container, "mounts"));
+	json_array_append_new(events, take_details);
+}
+
+void sim_begin_daemon(struct jaco_daemon *daemon, const char *root, const char *host)
+{
+	char *argv[] = {"daemon", "--root", jaco_strdup(root), "--log-level",
+			getenv("JACO_LOG") ? getenv("JACO_LOG") : "error"};
+
+	SIM_MUST(jaco_daemon_begin(daemon, JACO_ARRAY_SIZE(argv), argv, &err));
+	(void)jaco_str_copy(daemon->host, sizeof(daemon->host), host);
+}
+
+static int sim_run_jaco(const json_t *words)
+{
+	char *argv[WORDS_MAX + 3] = {"jaco", "--root", (char *)sim_directory};
+	int argc = 3;
+
+	for (size_t i = 1; i < json_array_size(words) && i < WORDS_MAX; i++)
+		argv[argc++] = (char *)json_string_value(json_array_get(words, i));
+	return jaco_main(argc, argv);
+}
+
+static int sim_obey(const json_t *words)
+{
+	const char *verb = json_string_value(json_array_get(words, 0));
+	const char *path = json_string_value(json_array_get(words, 2));
+	struct sim_node *node = node_find(json_string_value(json_array_get(words, 1)));
+
+	if (jaco_str_eq(verb, "jaco"))
+		return sim_run_jaco(words);
+	if (jaco_str_eq(verb, "wait"))
+		sim_wait(1000 * json_integer_value(json_array_get(words, 1)));
+	else if (jaco_str_eq(verb, "write"))
+		for (size_t i = 0; i < SIM_NODES; i++)
+			engine_model_write(&sim_nodes[i]);
+	else if (jaco_str_eq(verb, "off") && node && node->is_on)
+		node_power_off(node);
+	else if (jaco_str_eq(verb, "on") && node && !node->is_on)
+		node_power_on(node);
+	else if (jaco_str_eq(verb, "install") && node && !node->is_on)
+		node_install(node);
+	else if (jaco_str_eq(verb, "files") && node && path)
+		json_array_append_new(json_object_get(disk_ensure(node, path, NULL), "marks"),
+				      json_integer(0));
+	else
+		sim_die("cannot obey: %s", json_dumps(words, 0));
+	return 0;
+}
+
+/* What was written to @fd since the last call. */
+static json_t *sim_take_output(int fd)
+{
+	size_t n = (size_t)lseek(fd, 0, SEEK_CUR);
+	jaco_auto(jaco_ptr) char *text = jaco_alloc(n + 1);
+
+	SIM_MUST(pread(fd, text, n, 0));
+	(void)lseek(fd, 0, SEEK_SET);
+	jaco_str_make_utf8(text);
+	return json_string(text);
+}
+
+int main(int argc, char **argv)
+{
+	FILE *commands = fdopen(dup(STDIN_FILENO), "r"), *answers = fdopen(dup(STDOUT_FILENO), "w");
+	size_t capacity = 0;
+	char *line = NULL;
+
+	if (argc != 2)
+		sim_die("usage: simulator DIRECTORY");
+	sim_directory = argv[1];
+	errors = dup(STDERR_FILENO);
+	(void)signal(SIGABRT, sim_on_crash);
+	(void)signal(SIGSEGV, sim_on_crash);
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		SIM_MUST(dup2(memfd_create("stream", 0), fd));
+	events = json_array();
+	control_open();
+	for (size_t i = 0; i < SIM_NODES; i++) {
+		node_install(&sim_nodes[i]);
+		node_power_on(&sim_nodes[i]);
+	}
+	sim_wait(1000);
+	while (getline(&line, &capacity, commands) > 0) {
+		json_t *words = json_loads(line, 0, NULL);
+		int status = sim_obey(words);
+		json_t *answer = json_pack("{s:i, s:o, s:o, s:f, s:o}", "status", status, "output",
+					   sim_take_output(STDOUT_FILENO), "errors",
+					   sim_take_output(STDERR_FILENO), "time",
+					   (double)jaco_time_now().ns / 1e9, "events", events);
+
+		(void)json_dumpf(answer, answers, JSON_COMPACT);
+		(void)fputc('\n', answers);
+		(void)fflush(answers);
+		json_decref(answer);
+		json_decref(words);
+		events = json_array();
+	}
+	_exit(0);
+}

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Generated histories in the simulator."""
+import pytest
+
+import generated_history
+import generated_known
+from generated_simulator import Simulated
+
+SEEDS = range(200)
+
+
+def play(seeds):
+    """The known faults that they meet.  Any other one fails the test."""
+    known = set()
+    for seed in seeds:
+        life, violation = generated_history.play(generated_history.generate(seed), Simulated)
+        if violation:
+            pytest.fail(generated_history.explain(seed, Simulated), pytrace=False)
+        known |= life.known
+    return known
+
+
+def test_histories_meet_all_known_faults_and_no_other():
+    assert play(SEEDS) == set(generated_known.KNOWN) - generated_known.NEED_REAL_CONTAINERS

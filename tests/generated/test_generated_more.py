@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The histories that the short run has no time for."""
+from test_generated import SEEDS, play
+
+
+def test_more_histories_meet_only_known_faults():
+    play(range(SEEDS.stop, 450))
