@@ -353,12 +353,14 @@ def shrink(history, fails):
         history = smaller
 
 
-def explain(seed, make_cluster):
-    """The smallest files and commands that break the same rule as the history of @seed."""
+def explain(seed, life, violation):
+    """The smallest files and commands that break the same rule as the history of @seed did in @life."""
     def fails(history):
-        other = play(history, make_cluster)[1]
-        return other and (other.rule, other.facts.get("piece")) == (violation.rule, violation.facts.get("piece"))
+        nonlocal life, violation
+        other_life, other = play(history, type(life.cluster))
+        if other and (other.rule, other.facts.get("piece")) == (violation.rule, violation.facts.get("piece")):
+            life, violation = other_life, other
+        return violation is other
     history = generate(seed)
-    life, violation = play(history, make_cluster)
-    life, violation = play(shrink(history._replace(steps=history.steps[:len(life.happened)]), fails), make_cluster)
+    shrink(history._replace(steps=history.steps[:len(life.happened)]), fails)
     return "\n".join(["# seed %d, shrunk" % seed, *life.transcript, "# %s" % violation])

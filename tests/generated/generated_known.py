@@ -4,7 +4,7 @@
 Each is a function of the life and the violation.  Delete it with the fix: test_generated.py fails for one that no
 history finds any more."""
 KNOWN = {}
-NEED_REAL_CONTAINERS = set()
+NEED_REAL_CONTAINERS = {"build_argument_ignores_dotenv"}
 
 
 def known(function):
@@ -54,6 +54,12 @@ def reinstalled_server_starts_empty(life, violation):
 def init_container_is_restarted(life, violation):
     """It has no restart key, and another service names it without service_completed_successfully."""
     return violation.rule in ("apply", "command", "alarm", "runs", "state") and is_short_init(life.project)
+
+
+@known
+def build_argument_ignores_dotenv(life, violation):
+    service = life.cluster.judge and violation.rule == "state" and life.project.find(violation.facts.get("service"))
+    return service and service.variable == "passed_argument"
 
 
 @known

@@ -4,16 +4,13 @@ import contextlib
 import os
 import shutil
 import subprocess
-import sys
 import time
 
+import lab
+import lab_cluster
 from generated_project import ABSOLUTE, write_files
 from generated_rules import Violation
 from generated_watch import Watch
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-import lab  # noqa: E402
-import lab_cluster  # noqa: E402
 
 NODES = "n1", "n2", "n3"
 DISKS = {"srv": "1m"}       # which gives a host its own mounts

@@ -15,7 +15,7 @@ def play(seeds):
     for seed in seeds:
         life, violation = generated_history.play(generated_history.generate(seed), Simulated)
         if violation:
-            pytest.fail(generated_history.explain(seed, Simulated), pytrace=False)
+            pytest.fail(generated_history.explain(seed, life, violation), pytrace=False)
         known |= life.known
     return known
 
