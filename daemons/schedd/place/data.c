@@ -61,7 +61,7 @@ static bool data_is_shared(const struct world_service *service, const struct wor
 }
 
 /* If a and c each share a volume with b, they need one node before b is placed. */
-static bool data_mark_joined(struct placement *p)
+static bool data_mark_joined(struct placement *p, bool pinned)
 {
 	const struct world_service *first = p->world->services, *end = first + p->world->n_services;
 	const struct world_service **others;
@@ -74,7 +74,7 @@ static bool data_mark_joined(struct placement *p)
 		if (one->shares_data && strcmp(one->deployment, p->service->deployment) == 0)
 			others[n++] = one;
 	for (size_t next = 0; next <= n_joined && !is_any; next++) {
-		is_any = data_mark_shared(p, others[next], false);
+		is_any = data_mark_shared(p, others[next], pinned);
 		for (size_t i = n_joined + 1; i < n; i++)
 			if (data_is_shared(others[next], others[i])) {
 				const struct world_service *joined = others[i];
@@ -289,8 +289,8 @@ void data_select(struct placement *p)
 		  data_mark_unused(p, home)) ||
 		 data_is_stranded(p))
 		p->data = DATA_LEFT;
-	else if (follows_others && data_mark_joined(p))
-		p->data = DATA_SHARED;
+	else if (follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true)))
+		p->data = DATA_JOINED;
 }
 
 bool data_allows(const struct placement *p, size_t node)

@@ -10,7 +10,7 @@
  *                  volume; services pinned to hosts count only if there are no others
  *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
  *                  replica wrote to
- *   DATA_SHARED    nodes with a volume that is joined to its own by services that mount several
+ *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several
  *   DATA_ANYWHERE  there is no data, or each replica has its own and no copy is unused
  *
  * Data counts only on nodes that the service may use.  A movable service is not tied to a draining

@@ -326,7 +326,7 @@ static enum placement_rule judge(const struct placement *p, size_t node)
 bool placement_finds_data(struct placement *p)
 {
 	prepare(p);
-	return p->data != DATA_ANYWHERE;
+	return p->data == DATA_LEFT || p->data == DATA_SHARED;
 }
 
 bool placement_is_eligible(struct placement *p, size_t node)

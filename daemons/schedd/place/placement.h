@@ -54,7 +54,7 @@ struct placement_port {
 	const char *port;
 };
 
-enum placement_data { DATA_ANYWHERE, DATA_LEFT, DATA_SHARED }; /* data.h */
+enum placement_data { DATA_ANYWHERE, DATA_LEFT, DATA_SHARED, DATA_JOINED }; /* data.h */
 
 struct placement_volume {
 	size_t node;
