@@ -413,6 +413,7 @@ def test_internal_networks_and_mode_none_have_no_way_out(host, outside):
     deploy(host, "caged", """services:
   free: {image: jaco/test:1}
   caged: {image: jaco/test:1, networks: [cage]}
+  friend: {image: jaco/test:1, networks: [cage]}
   alone: {image: jaco/test:1, command: [pause], network_mode: none}
 networks:
   cage: {internal: true}
@@ -422,7 +423,7 @@ networks:
            for name in ("caged", "alone")}
     assert out["caged"] != 0 and out["alone"] != 0, out
     assert host.exec("caged-caged-0", "/bin/ping", "-c1", "-W1", outside)[0] != 0
-    host.probe("caged-caged-0", "tcp", "caged", "8080")
+    host.probe("caged-caged-0", "tcp", "friend", "8080")
     _, links = host.exec("caged-alone-0", "/bin/ip", "-o", "link")
     assert [line.split(":")[1].strip() for line in links.splitlines()] == ["lo"], links
     drop(host, "caged")
