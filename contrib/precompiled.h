@@ -2,7 +2,7 @@
  *
  * precompiled.h - the headers that most files of the large libraries include.  Expanding the tables
  * of messages in each file would take a quarter of the build.  Files still include what they use:
- * contrib/lint compiles them without this header. */
+ * the sanitized build of contrib/check compiles them without this header. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

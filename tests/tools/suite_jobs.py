@@ -46,7 +46,7 @@ class Job:
     needs: tuple[str, ...] = ()
     may_rerun: bool = False
     seed_variable: str = ""
-    is_background: bool = False  # it has no timeouts, so it gets only the CPU time that the others leave
+    is_background: bool = False  # nothing in it can time out, so it gets only the CPU time that the others leave
     row: Row = UNKNOWN
 
     @property
@@ -82,9 +82,9 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
 
     release = ["sh", "-c", SET_UP_AND_BUILD % 'meson setup "$0" -Dbuildtype=release', build]
     # Sanitizers end a program at its first error.  No fault points, as in a release.  Optimizing the instrumented code
-    # would take far longer than all runs of it.
-    fuzz = ["sh", "-c", SET_UP_AND_BUILD % 'CC=clang meson setup "$0" -Dfuzz=true -Dfaults=false -Doptimization=0',
-            sanitized]
+    # would take far longer than all runs of it.  The precompiled header would hide missing includes.
+    options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Db_pch=false"
+    fuzz = ["sh", "-c", SET_UP_AND_BUILD % ('CC=clang meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),
             Job("build-sanitized", Kind.PREPARE, [*fuzz, "fuzz-targets", "programs"], is_background=True),
             Job("engines", Kind.PREPARE, [*WITH_ENGINES, "true"]),

@@ -102,7 +102,8 @@ class Worker:
     def execute(self, job: Job, options: list[str], poll: Callable[[], None] = lambda: None) -> int:
         """The exit status.  timeout(1) makes a process group, and passes signals on to it."""
         log = self.log_of(job)
-        limit = ["timeout", "--verbose", "-s", "INT", "-k", str(TEARDOWN_S), str(max(LIMIT_S, 3 * job.row.wall_s))]
+        limit_s = 0 if job.is_background else max(LIMIT_S, 3 * job.row.wall_s)  # 0: none
+        limit = ["timeout", "--verbose", "-s", "INT", "-k", str(TEARDOWN_S), str(limit_s)]
         with log.open("a") as output:
             process = subprocess.Popen(self.groups.launcher(log.stem, job.weight) + limit + job.command + options,
                                        stdin=subprocess.DEVNULL, stdout=output, stderr=output,
