@@ -163,9 +163,8 @@ def test_postgres_keeps_all_databases_and_roles(host, source):
     source.sh("rm /bin/pg_dumpall")
     assert "the roles cannot be saved" in source.refuses("dump")
     assert "is not a dump of PostgreSQL" in new.refuses("load")
-    empty = postgres(host)
-    assert "is incomplete" in empty.refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
-    assert "invalid input syntax" in empty.refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
+    assert "is incomplete" in postgres(host).refuses("load", dump[:dump.index(b"-- JACO: end of roles\n\\.")])
+    assert "invalid input syntax" in postgres(host).refuses("load", dump.replace(b"\n500\t", b"\nx\t"))
 
 
 def test_postgres_loads_the_archive_of_one_database(host, source):
