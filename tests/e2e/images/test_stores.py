@@ -109,6 +109,8 @@ def test_small_change_sends_only_its_layer(laptop, route):
 
     first, sizes = release("one")
     assert all(0 < size - LIBRARIES_BYTES < CHANGE_BYTES for size in sizes), "each store has jaco/test:1, in some form"
+    # BuildKit fails at times if it unpacks an image while containerd collects the last one (moby/buildkit#6521).
+    docker(laptop, "tag", name + "-web", name + "-web:first")
     second, sizes = release("two")
     print("\nlaptop %s to node %s: %d bytes" % (laptop.store, STORES[server.name], sizes[0]))
     print("node %s to node %s: %d bytes" % (STORES[server.name], STORES[peer.name], sizes[1]))

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from lab import BUILD
+from jacorpc import BUILD
 from lab_raftds import cluster  # noqa: F401
 from lab_remote import api, deploy, issue
 
