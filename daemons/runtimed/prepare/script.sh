@@ -209,8 +209,13 @@ find_shrink() {
 # away from the reader.  But storage that is full, read-only or locked by a dead server is read without one.
 open_backup() {
 	limit="timeout -s KILL 10"
-	restic snapshots --json --tag "$part" >/tmp/list 2>/dev/null || wait=--no-lock
+	restic snapshots --json --tag "$part" >/tmp/list 2>/dev/null || true
 	limit=
+	if [ "$status" = 11 ]; then # a prune may be removing files, and only a drill has time for a long one
+		[ "$action" != drill ] || unlock
+		restic snapshots --retry-lock=30s --json --tag "$part" >/tmp/list 2>/dev/null || true
+	fi
+	[ "$status" = 0 ] || wait=--no-lock
 	[ "$wait" != --no-lock ] || snapshots >/tmp/list
 	id=$(ids </tmp/list | if [ "$1" = latest ]; then tail -1; else grep -xF "$1" || true; fi)
 	[ -z "$id" ] || return 0
@@ -238,6 +243,7 @@ drill_dump() {
 	until [ -e /jaco/end ]; do sleep 1; done
 	if [ -s /jaco/end ]; then
 		kill $! 2>/dev/null || true
+		explain /tmp/said # the load may have failed for lack of the dump
 		cat /jaco/end >&2
 		return 1
 	fi

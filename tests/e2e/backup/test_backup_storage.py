@@ -304,6 +304,27 @@ def test_stale_lock_does_not_prevent_reading_backups(host, recovery):
             os.unlink(host.dir + "/storage/locks/" + name)
 
 
+def test_a_restore_waits_for_a_prune_that_replaces_the_index(host, recovery):
+    def is_waiting():
+        return any("--retry-lock=30s" in str(host.api.call("GET", "/containers/%s/top" % one["Id"], ok=(200, 404, 409)))
+                   for one in host.containers())
+    storage = host.dir + "/storage"
+    leave_lock(host, recovery, 0)
+    lock, = os.listdir(storage + "/locks")
+    os.rename(storage + "/index", storage + "/replaced")
+    os.mkdir(storage + "/index")
+    try:
+        restore = lab.begin(*host.enter(lab.JACO, "--root", host.root, "backup", "restore", "shop/uploads",
+                                        "--output", host.dir + "/pruned.tar"))
+        lab.wait_for("the wait for the lock", lambda: restore.poll() is not None or is_waiting())
+    finally:
+        os.rename(storage + "/replaced", storage + "/index")
+        os.unlink(storage + "/locks/" + lock)
+    assert restore.wait(lab.WAIT_S) == 0
+    with tarfile.open(host.dir + "/pruned.tar") as archive:
+        assert any(name.endswith("/a") for name in archive.getnames())
+
+
 def test_a_killed_prune_blocks_backups_for_half_an_hour_at_most(host, recovery):
     leave_lock(host, recovery, 30 * 60 - 15)
     assert restic(host, recovery, "snapshots").returncode == 11     # locked
