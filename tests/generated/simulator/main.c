@@ -34,6 +34,7 @@ static void sim_on_crash(int signo)
 {
 	void *frames[32];
 
+	/* NOLINTNEXTLINE(bugprone-signal-handler): the process is dying anyway */
 	backtrace_symbols_fd(frames, backtrace(frames, JACO_ARRAY_SIZE(frames)), errors);
 	_exit(1);
 }
