@@ -141,7 +141,7 @@ class Run:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="contrib/check", allow_abbrev=False)
-    for flag in "--long", "--fast", "--changed", "--once":
+    for flag in "--long", "--fast", "--changed", "--once", "--dry-run":
         parser.add_argument(flag, action="store_true")
     parser.add_argument("subjects", nargs="*", metavar="JOB")
     options = parser.parse_intermixed_args()
@@ -156,6 +156,8 @@ def main() -> int:
     except (CannotRun, OSError) as error:
         say("%s\n0 passed, 1 failed, 0 skipped" % error)
         return 1
+    if options.dry_run:
+        return 0
     worker = Worker(build, options.once, is_recording)
     for signo in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
         if signo != signal.SIGHUP or signal.getsignal(signo) != signal.SIG_IGN:  # nohup

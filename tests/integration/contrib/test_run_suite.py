@@ -176,6 +176,8 @@ def test_failure_is_named_at_once_a_second_run_waits_and_an_interrupt_tears_down
     first = project.start("contrib/check " + IT)
     assert any(line.startswith("failed: %s::test_a: " % IT) for line in first.stdout)
     wait_for("the second test", (project.top / "up").exists)
+    status, lines = project.run("contrib/check unti")
+    assert status == 1 and lines[0].startswith("unti is not a test file")
     second = project.start("contrib/check unit")
     assert re.match(r"waiting .*: contrib/check %s in .*\(pid %d\)" % (IT, first.pid), second.stdout.readline())
     assert not (project.top / "down").exists() and not (project.top / "build-check/logs/unit.log").exists()
