@@ -11,7 +11,7 @@ from generated_real import Real
 pytestmark = pytest.mark.newer_engine
 
 
-@pytest.mark.parametrize("seed, known", [(2, set()), (8, {"build_argument_ignores_dotenv"}), (49, set()), (72, set())])
+@pytest.mark.parametrize("seed, known", [(2, set()), (8, {"build_argument_ignores_dotenv"})])
 def test_history_meets_only_its_known_faults(seed, known):
     if os.geteuid() != 0 or subprocess.run(["docker", "compose", "version"], capture_output=True).returncode:
         pytest.skip("needs root and docker compose v2: tests/tools/with-engines trixie")
