@@ -14,11 +14,11 @@ import traceback
 
 import suite_jobs
 from suite_jobs import Job, Kind
-from suite_machine import CpuClock
+from suite_machine import CpuClock, count_runnable
 from suite_queue import Queue
 from suite_worker import Result, Worker, say
 
-HEARTBEAT_S = 60
+HEARTBEAT_S, TICK_S = 60, 0.25
 OUTPUT_LINES = 60
 LISTED_LINES = 40
 NOISE = re.compile(r".* OK +[0-9.]+s|\[\d+/\d+\] ")  # meson's passed tests and ninja's progress
@@ -59,7 +59,8 @@ def clock_time(seconds: float) -> str:
 class Run:
     def __init__(self, jobs: list[Job], worker: Worker) -> None:
         self.worker, self.total, self.began = worker, len(jobs), time.monotonic()
-        self.queue = Queue(jobs, len(os.sched_getaffinity(0)))
+        self.queue = Queue(jobs, suite_jobs.CORES)
+        self.shown_at = self.began
         self.results: dict[Job, Result] = {}
         self.ended: queue.SimpleQueue[tuple[Job, Result]] = queue.SimpleQueue()
 
@@ -72,7 +73,7 @@ class Run:
         self.ended.put((job, result))
 
     def show_progress(self, text: str) -> None:
-        now = time.monotonic()
+        now = self.shown_at = time.monotonic()
         say("[%s, %s left, %d/%d] %s" % (clock_time(now - self.began), clock_time(self.queue.seconds_left(now)),
                                          len(self.results), self.total, text))
 
@@ -96,8 +97,10 @@ class Run:
             if not self.queue.running:
                 return
             try:
-                self.finish(*self.ended.get(timeout=HEARTBEAT_S))
+                self.finish(*self.ended.get(timeout=TICK_S))
             except queue.Empty:
+                self.queue.observe(count_runnable(), TICK_S)
+            if time.monotonic() > self.shown_at + HEARTBEAT_S:
                 self.show_progress("running: " + ", ".join(os.path.basename(job.name) for job in self.queue.running))
 
     def record(self) -> None:

@@ -13,6 +13,7 @@ SUITES = "apps", "e2e", "generated", "integration", "life", "soak", "tutorial"
 MARK = "newer_engine"
 WITH_ENGINES = "tests/tools/with-engines", "trixie"
 SEED_VARIABLE = re.compile(r"\bJACO_\w*SEED\b")
+CORES = len(os.sched_getaffinity(0))
 BACKGROUND_WEIGHT, SMALL_SHARE = 0.1, 0.25
 SET_UP_AND_BUILD = '[ -f "$0/build.ninja" ] || %s || exit; exec ninja -C "$0" "$@"'
 
@@ -55,6 +56,12 @@ class Job:
         return self.name.split()[0]
 
     @property
+    def is_in_memory(self) -> bool:
+        """Other jobs can stall the disk for seconds, and a raftd then loses its leadership.  These tests call it
+        directly, without the command's retries.  Those of runtimed need a real file system."""
+        return self.name.startswith("tests/integration/") and not self.name.startswith("tests/integration/runtimed/")
+
+    @property
     def weight(self) -> float:
         """When CPU time is short, three servers must not get the same as a single daemon."""
         return BACKGROUND_WEIGHT if self.is_background else max(1, self.row.share / SMALL_SHARE)
@@ -86,7 +93,8 @@ def list_build_jobs(build: str, sanitized: str) -> list[Job]:
     options = "-Dfuzz=true -Dfaults=false -Doptimization=0 -Db_pch=false"
     fuzz = ["sh", "-c", SET_UP_AND_BUILD % ('CC=clang meson setup "$0" ' + options), sanitized]
     return [Job("build", Kind.PREPARE, release),
-            Job("build-sanitized", Kind.PREPARE, [*fuzz, "fuzz-targets", "programs"], is_background=True),
+            Job("build-sanitized", Kind.PREPARE, [*fuzz, "-j%d" % CORES, "fuzz-targets", "programs"],
+                is_background=True),
             Job("engines", Kind.PREPARE, [*WITH_ENGINES, "true"]),
             Job("lint", Kind.LINT, ["contrib/lint", build], ("build",), is_background=True),
             meson("fuzz-replay", sanitized, "build-sanitized"),

@@ -1,18 +1,40 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the runner needs from the kernel: CPU groups, the CPU time of a job, and the pauses of the machine."""
+"""What the runner needs from the kernel: CPU groups, a job's CPU time, a tmpfs, and the machine's load and pauses."""
 import contextlib
 import ctypes
 import os
 import pathlib
 import re
 import struct
+import subprocess
 import threading
 import time
+from collections.abc import Iterator
 
 TICK_S = 0.1
 PAUSE_S = 2  # a shorter pause explains no timeout
 PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}
 PERF_TYPE_SOFTWARE, PERF_COUNT_SW_TASK_CLOCK, PERF_INHERIT, PERF_FLAG_FD_CLOEXEC = 1, 1, 2, 8
+
+
+def count_runnable() -> int:
+    """Threads that run or wait for a core, except the caller."""
+    return int(pathlib.Path("/proc/loadavg").read_text().split()[3].split("/")[0]) - 1
+
+
+@contextlib.contextmanager
+def in_memory(directory: pathlib.Path) -> Iterator[None]:
+    """Mounts a tmpfs there.  What is left in it at the end moves to the disk."""
+    on_disk = os.open(directory, os.O_DIRECTORY)
+    try:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "jaco-check", directory], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["cp", "-ax", "%s/." % directory, "/proc/self/fd/%d/" % on_disk], pass_fds=[on_disk])
+            subprocess.run(["umount", "--lazy", directory], check=True)
+    finally:
+        os.close(on_disk)
 
 
 class CpuClock:

@@ -3,7 +3,11 @@
 from suite_jobs import Job
 
 MAX_JOBS = 10  # jobs that mostly wait still need memory and ports, and all may wake up at once
-MAX_LOAD = 0.8  # of the cores.  Shares are averages, and a cluster that lacks CPU time at its peaks runs into timeouts
+# Of the cores.  A share that was recorded on a busy or a faster machine is too small, and a cluster that lacks CPU time
+# runs into timeouts.  So between these two loads, the number of processes that wait for a core decides.
+MIN_LOAD, MAX_LOAD = 0.4, 0.8
+MAX_RUNNABLE = 2.5  # for each core
+SMOOTHING_S = 8
 
 
 class Queue:
@@ -15,19 +19,28 @@ class Queue:
         self.waiting = sorted(jobs, key=lambda job: -job.row.wall_s - self.seconds_after(job))
         self.running: dict[Job, float] = {}  # with the time of its start
         self.succeeded: set[str] = set()
+        self.runnable = 0.0  # processes, on average, without those of background jobs
 
     def seconds_after(self, job: Job) -> int:
         """The longest chain of jobs that wait for this one."""
         return max((other.row.wall_s + self.seconds_after(other) for other in self.dependents[job]), default=0)
 
+    def observe(self, runnable: int, seconds: float) -> None:
+        """The machine had that many runnable processes for that long.  A background job has one for each core."""
+        runnable -= self.cores * sum(job.is_background for job in self.running)
+        self.runnable += (max(0, runnable) - self.runnable) * min(1, seconds / SMOOTHING_S)
+
     def start_next(self, now: float) -> Job | None:
         """A job starts while the recorded CPU shares of the running ones leave room.  Background jobs need none."""
         shares = [job.row.share for job in self.running if not job.is_background]
-        has_room = sum(shares) < MAX_LOAD * self.cores and len(shares) < MAX_JOBS
+        load = MAX_LOAD if self.runnable < MAX_RUNNABLE * self.cores else MIN_LOAD
+        has_room = sum(shares) < load * self.cores and len(shares) < MAX_JOBS
         for job in self.waiting:
             if self.succeeded.issuperset(job.needs) and (has_room or job.is_background):
                 self.waiting.remove(job)
                 self.running[job] = now
+                if not job.is_background:
+                    self.runnable += MAX_RUNNABLE * job.row.share  # until it shows in the average
                 return job
         return None
 

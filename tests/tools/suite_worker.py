@@ -5,6 +5,7 @@ A failure stands, with one exception: every failed test of the file ran into a t
 paused, and none has a sanitizer report.  The file then runs again.  A test that passes there is listed, and counts
 neither as passed nor as failed."""
 import collections
+import contextlib
 import dataclasses
 import json
 import os
@@ -21,7 +22,7 @@ import time
 from collections.abc import Callable
 
 from suite_jobs import Job, Kind
-from suite_machine import PAUSE_S, CpuClock, CpuGroups, Pauses
+from suite_machine import PAUSE_S, CpuClock, CpuGroups, Pauses, in_memory
 
 LIMIT_S = 3600      # for a job, or three times its recorded time
 TEARDOWN_S = 60     # after the limit or an interrupt
@@ -163,7 +164,7 @@ class Worker:
         return failure.is_timeout and not failure.has_sanitizer_report and self.paused_s(failure) >= PAUSE_S
 
     def run_pytest(self, job: Job, temp: pathlib.Path) -> Result:
-        first = self.run_pytest_once(job, temp)
+        first = self.run_pytest_once(job, temp / "1")
         failures = [outcome for outcome in first if outcome.outcome == "failed"]
         skips = [outcome for outcome in first if outcome.outcome == "skipped"]
         failed = {failure.test for failure in failures}
@@ -171,7 +172,7 @@ class Worker:
                         sum("micromamba is missing" in skip.reason for skip in skips))
         if failures and job.may_rerun and not self.is_once and all(map(self.is_due_to_pause, failures)):
             say("running %s again: the machine was paused" % job.name)
-            again = self.run_pytest_once(job, temp.with_name(temp.name + "-again"))
+            again = self.run_pytest_once(job, temp / "2")
             result.failed = len((failed - tests_with("passed", again)) | tests_with("failed", again))
             result.listed = ["rerun: %s timed out while the machine was paused for %.0f s"
                              % (failure.test, self.paused_s(failure)) for failure in failures]
@@ -180,13 +181,21 @@ class Worker:
         result.listed += ["skipped: %s: %s" % (skip.test, skip.reason)
                           for skip in skips if "micromamba is missing" not in skip.reason]
         if not failures:
-            shutil.rmtree(temp, ignore_errors=True)
+            shutil.rmtree(temp / "1", ignore_errors=True)
+        return result
+
+    def run_file(self, job: Job, temp: pathlib.Path) -> Result:
+        temp.mkdir()
+        with in_memory(temp) if job.is_in_memory else contextlib.nullcontext():
+            result = self.run_pytest(job, temp)
+        if not any(temp.iterdir()):
+            temp.rmdir()
         return result
 
     def run(self, job: Job, number: int) -> Result:
         self.log_of(job).write_text("")
         began, clock = time.monotonic(), CpuClock() if self.counts_cpu else None
-        result = self.run_pytest(job, self.temp / str(number)) if job.kind == Kind.PYTEST else self.run_command(job)
+        result = self.run_file(job, self.temp / str(number)) if job.kind == Kind.PYTEST else self.run_command(job)
         result.wall_s, result.cpu_s = time.monotonic() - began, clock.stop() if clock else None
         return result
 

@@ -117,7 +117,7 @@ def test_timeout_during_a_pause_is_rerun_and_listed_but_not_counted_as_passed(pr
     assert (status, lines[-1]) == (0, "1 passed, 0 failed, 0 skipped"), lines
     assert lines[-2].startswith("rerun: %s::test_a timed out while the machine was paused for " % IT)
     assert "AssertionError: it did not happen" in (project.top / "build-check/logs/integration-test_it.log").read_text()
-    assert len(list(project.kept[0].glob("*/test_a0/log"))) == 2
+    assert len(list(project.kept[0].glob("*/*/test_a0/log"))) == 2
 
 
 def test_fixture_that_times_out_during_a_pause_is_rerun_with_all_its_tests(project):
@@ -237,6 +237,7 @@ def test_longest_jobs_start_until_their_cpu_shares_fill_the_cores():
     assert start_all(queue) == ["400", "300", "200"]
     assert (queue.seconds_left(0), queue.seconds_left(350)) == (400, 100)
     queue.finish(jobs[2], False)
+    queue.observe(2, 60)
     assert start_all(queue) == ["100"]
 
 
@@ -246,6 +247,16 @@ def test_background_job_takes_no_room_and_a_busy_job_outweighs_a_light_one():
     assert start_all(Queue(jobs, 2)) == ["busy", "lint", "light"]
     assert start_all(Queue(jobs, 1)) == ["busy", "lint"]
     assert busy.weight > light.weight > lint.weight
+
+
+def test_fewer_jobs_start_while_processes_wait_for_a_core():
+    queue = Queue([make_job(str(number), 100, 30) for number in range(9)], 2)
+    queue.observe(12, 60)
+    assert len(start_all(queue)) == 3
+    queue.observe(1, 0.25)
+    assert start_all(queue) == []
+    queue.observe(1, 60)
+    assert len(start_all(queue)) == 3
 
 
 def test_jobs_that_only_wait_are_limited_in_number():
