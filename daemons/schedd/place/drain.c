@@ -232,14 +232,14 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
 {
 	const struct world_node *node = node_of(pass, replica->now.host);
 
-	if (!node || replica->is_global || replica->is_done)
+	if (!node || replica->is_global)
 		return false;
 	if (replica_is_outdated(pass, replica) &&
 	    data_is_gone_from(pass->placement, &replica->now)) {
 		*out_why = "its data was moved";
 		return true;
 	}
-	if (is_at_home(pass) ||
+	if (replica->is_done || is_at_home(pass) ||
 	    (node->is_absent && absence_has_data(pass->world, pass->service, replica)))
 		return false;
 	if (absence_find_return(pass->placement, replica) != PLACEMENT_NONE) {
