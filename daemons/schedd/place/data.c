@@ -19,13 +19,48 @@ static bool data_is_mounted(const struct world_service *service, const char *vol
 	return false;
 }
 
+/* The move is committed with the revision, so it is known before any node reports the volumes. */
+static const struct world_node *data_move_target(const struct world *world,
+						 const struct world_service *service)
+{
+	const struct world_node *node =
+		service->data_on ? world_node(world, service->data_on) : NULL;
+
+	return node && constraint_allows(service, node) ? node : NULL;
+}
+
+static bool data_has_left(const struct world *world, const struct world_service *service,
+			  const struct world_shape *shape)
+{
+	const struct world_node *now = data_move_target(world, service);
+
+	return now && strcmp(now->name, shape->host) != 0 && shape->revision < service->data_since;
+}
+
+/* Is a replica on @host from before its service's data was on another node? */
+static bool data_is_stale_on(const struct world *world, const struct world_service *service,
+			     const char *host)
+{
+	const struct world_replica *replicas = NULL;
+	size_t n = 0;
+
+	if (service->data_on)
+		replicas = world_replicas(world, service->deployment, service->name, &n);
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(replicas[i].now.host, host) == 0 &&
+		    data_has_left(world, service, &replicas[i].now))
+			return true;
+	return false;
+}
+
 void data_add(struct placement *p, const struct world_service *service, size_t node)
 {
 	const struct world_node *at = &p->world->nodes[node];
 
 	if (service->job || service->placement == JACO_PLACE_GLOBAL ||
 	    (data_may_move(service) &&
-	     (!at->is_reachable || at->intent != JACO_NODE_INTENT_ACTIVE)))
+	     (!at->is_reachable || at->intent != JACO_NODE_INTENT_ACTIVE)) ||
+	    data_is_stale_on(p->world, service, at->name))
 		return;
 	for (size_t i = 0; i < service->n_volumes; i++) {
 		p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
@@ -109,18 +144,9 @@ static bool data_is_on_node(const struct placement *p, size_t i)
 	return false;
 }
 
-/* The move is committed with the revision, so it is known before any node reports the volumes. */
-static const struct world_node *data_move_target(const struct placement *p)
-{
-	const struct world_node *node =
-		p->service->data_on ? world_node(p->world, p->service->data_on) : NULL;
-
-	return node && constraint_allows(p->service, node) ? node : NULL;
-}
-
 static bool data_mark_moved(struct placement *p)
 {
-	const struct world_node *node = data_move_target(p);
+	const struct world_node *node = data_move_target(p->world, p->service);
 	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
 
 	if (!node || data_is_in_use(p, i) ||
@@ -132,10 +158,7 @@ static bool data_mark_moved(struct placement *p)
 
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape)
 {
-	const struct world_node *now = data_move_target(p);
-
-	return now && strcmp(now->name, shape->host) != 0 &&
-	       shape->revision < p->service->data_since;
+	return data_has_left(p->world, p->service, shape);
 }
 
 bool data_is_replaced(const struct world_service *service, const struct world_shape *shape)
@@ -227,22 +250,13 @@ static bool data_mark_unused(struct placement *p, const char *last)
 	return n > 0 || data_mark_home(p, last);
 }
 
-/* Does a replica on node @i still have the copy that was moved away from there? */
-static bool data_is_stale_on(const struct placement *p, size_t i)
-{
-	for (size_t k = 0; p->service->data_on && k < p->n_replicas; k++)
-		if (strcmp(p->replicas[k].now.host, p->world->nodes[i].name) == 0 &&
-		    data_is_gone_from(p, &p->replicas[k].now))
-			return true;
-	return false;
-}
-
 static bool data_mark_together(struct placement *p)
 {
 	bool is_any = false;
 
 	for (size_t i = 0; i < p->world->n_nodes; i++) {
-		p->has_data[i] = p->loads[i].n_of_service > 0 && !data_is_stale_on(p, i) &&
+		p->has_data[i] = p->loads[i].n_of_service > 0 &&
+				 !data_is_stale_on(p->world, p->service, p->world->nodes[i].name) &&
 				 !(data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES);
 		is_any |= p->has_data[i];
 	}

@@ -5,7 +5,8 @@
  * Pure.  The first rule that matches any node applies, and only its nodes are eligible:
  *
  *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
- *   DATA_LEFT      the node that a user moved the data to, if it has no replica of the service yet
+ *   DATA_LEFT      the node that a user moved the data to, or that has the data of a new mount, if
+ *                  it has no replica of the service yet
  *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
  *                  volume; services pinned to hosts count only if there are no others
  *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
