@@ -105,13 +105,18 @@ class Life:
         self.project = project
 
     def apply(self, project, may_fail=False):
-        """A refusal that changes nothing is an answer.  --adopt is its advice for a renamed volume."""
+        """A refusal that changes nothing is an answer.  --adopt is its advice for a renamed volume, and a move that
+        for data on two nodes."""
         self.save(project)
         words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge),
                  *["--adopt"] * bool(self.project and project.generation != self.project.generation))
         before = self.project
         self.use(project)
         status, output = self.jaco(*words)
+        while status != 0 and (advice := re.search(r"first run: jaco (volume move .*)", output)):
+            self.must(*advice[1].split(), "--yes")
+            self.ledger.starts.clear()
+            status, output = self.jaco(*words)
         if status == REFUSED and self.find_current() != project:
             self.project = before
             return False

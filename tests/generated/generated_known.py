@@ -72,29 +72,3 @@ def corrected_port_is_not_checked(life, violation):
 def dependent_waits_for_a_lost_node(life, violation):
     service = violation.rule == "prediction" and life.project.find(violation.facts["service"])
     return service and any(not life.ledger.releases_of(name) for name, kind in service.depends if kind != "completed")
-
-
-def find_users(life, violation):
-    """The services whose data is on one node with the piece."""
-    if violation.rule not in ("data", "writers"):
-        return []
-    return [s for s in life.project.active if violation.facts["piece"] in life.project.joined_pieces(s)]
-
-
-@known
-def one_shot_stays_behind(life, violation):
-    """It remains on its node when its data leaves, or begins elsewhere.  A promotion may then wait for it."""
-    users = find_users(life, violation)
-    if violation.rule == "alarm" and life.happened[-1:] == ["lose"]:
-        users = [s for s in life.project.active for other in life.project.active
-                 if other.standby and life.project.joined_pieces(other) & set(s.pieces)]
-    return any(s.role == "task" for s in users) and {
-        "move", "promote", "drain", "lose", "reboot", "add", "add_with_wrong_port"} & set(life.happened)
-
-
-@known
-def added_mount_ignores_where_data_is(life, violation):
-    """A service stays on its node when it gets a mount, and nothing brings two pieces together that it joins."""
-    def has_grown(service, earlier):
-        return set(service.pieces) - set(earlier.pieces) if earlier else len(service.pieces) > 1
-    return any(has_grown(s, project.find(s.name)) for s in find_users(life, violation) for project in life.applied)

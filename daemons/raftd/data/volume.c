@@ -388,19 +388,41 @@ int volume_admit_users(struct raftd *raftd, struct jaco_call *call, api_committe
 	return api_commit(&txn, call, NULL, then, NULL, err);
 }
 
+bool volume_is_reported(const struct wire_obs_volumes *seen, const char *engine_name)
+{
+	for (size_t i = 0; i < seen->volumes.n; i++)
+		if (jaco_str_eq(seen->volumes.v[i].name, engine_name))
+			return true;
+	for (size_t i = 0; i < seen->others.n; i++)
+		if (jaco_str_eq(seen->others.v[i].name, engine_name))
+			return true;
+	return wire_strs_has(&seen->named, engine_name);
+}
+
 bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 		       const char *engine_name)
 {
 	struct wire_obs_volumes seen;
 
-	if (!read_observed(&raftd->node.records, host, "volumes", &wire_obs_volumes_desc, arena,
-			   &seen))
-		return false;
-	for (size_t i = 0; i < seen.volumes.n; i++)
-		if (jaco_str_eq(seen.volumes.v[i].name, engine_name))
+	return read_observed(&raftd->node.records, host, "volumes", &wire_obs_volumes_desc, arena,
+			     &seen) &&
+	       volume_is_reported(&seen, engine_name);
+}
+
+bool volume_has_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			  const char *service, const char *host)
+{
+	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-%s-", deployment, service);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct record *record = NULL;
+	struct wire_obs_replica seen;
+
+	while ((record = records_next(&raftd->node.records, prefix, record ? record->key : NULL)))
+		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
+				&seen, &ignored) >= 0 &&
+		    jaco_str_eq(seen.deployment, deployment) &&
+		    jaco_str_eq(seen.service, service) && jaco_str_eq(seen.host, host) &&
+		    seen.generations.n > 0 && seen.generations.v[seen.generations.n - 1].keeps_data)
 			return true;
-	for (size_t i = 0; i < seen.others.n; i++)
-		if (jaco_str_eq(seen.others.v[i].name, engine_name))
-			return true;
-	return wire_strs_has(&seen.named, engine_name);
+	return false;
 }

@@ -48,6 +48,12 @@ int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 /* Returns 1 if a stored revision has volumes that older versions do not read, else 0. */
 int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err);
 
+bool volume_is_reported(const struct wire_obs_volumes *seen, const char *engine_name);
+
+/* Does a container of @service on @host report data in anonymous volumes? */
+bool volume_has_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
+			  const char *service, const char *host);
+
 /* Does the last report of @host list that volume? */
 bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 		       const char *engine_name);

@@ -108,6 +108,17 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 		manifest->preview_of ? deployment->asked + (uint64_t)manifest->preview_ms : 0;
 }
 
+static void commit_copy_placement(const struct apply *apply, struct wire_deployment *deployment)
+{
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		struct wire_service *service = &deployment->services.v[i];
+
+		service->together = apply->after->services.v[i].together;
+		service->data_node = apply->after->services.v[i].data_node;
+		service->data_since = service->data_node ? deployment->revision : 0;
+	}
+}
+
 int commit_revision(struct apply *apply, struct wire_applied *answer, struct jaco_err *err)
 {
 	struct jaco_call *call = apply->call;
@@ -116,8 +127,6 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	const char *key = deploy_key(call->arena, apply->manifest->deployment);
 
 	note_apply(apply, deployment);
-	for (size_t i = 0; i < deployment->services.n; i++)
-		deployment->services.v[i].together = apply->after->services.v[i].together;
 	if (apply->may_seal) {
 		struct rerun_release release = {apply->old_manifest, apply->manifest, &apply->diff,
 						&apply->old, apply->cause->restored};
@@ -133,6 +142,7 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	deployment->created = deployment->updated = deployment->asked;
 	if (apply->had_old && inherit_revision(apply, deployment, &txn, err) < 0)
 		return -(int)err->code;
+	commit_copy_placement(apply, deployment);
 	sharing_put(&apply->sharing, deployment, &txn);
 	if (apply->had_old && !apply->is_born)
 		jaco_removed_names_update(deployment, &apply->old, call->arena);

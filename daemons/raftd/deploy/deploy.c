@@ -8,6 +8,7 @@
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/certificate.h"
+#include "daemons/raftd/deploy/colocate.h"
 #include "daemons/raftd/deploy/commit.h"
 #include "daemons/raftd/deploy/facts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
@@ -379,7 +380,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	    (!cause->undoes && !cause->upgrade &&
 	     held_check(raftd, call->arena, apply->manifest, apply->old_manifest, err) < 0) ||
 	    deploy_count_replicas(apply, err) < 0 || check_room(apply, err) < 0 ||
-	    protection_warn(apply, err) < 0)
+	    colocate_decide(apply, err) < 0 || protection_warn(apply, err) < 0)
 		return -(int)err->code;
 	apply->diff = jaco_manifest_diff(apply->old_manifest, apply->manifest, call->arena);
 	/* an older leader would take the derived hashes for changes */

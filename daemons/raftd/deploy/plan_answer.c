@@ -161,6 +161,9 @@ static const char *plan_add_sharing(const struct plan *plan, const struct jaco_c
 					     jaco_manifest_service(plan->manifest, item->name))
 			: NULL;
 
+	if (record && record->data_node && item->change == JACO_CHANGE_CHANGED)
+		effect = jaco_arena_printf(plan->arena, "%s; it moves to %s to share data there",
+					   effect, record->data_node);
 	if (!data)
 		return effect;
 	return jaco_arena_printf(plan->arena,

@@ -130,26 +130,6 @@ static int move_check_placement(const struct move *move, const struct wire_servi
 	return 0;
 }
 
-static bool move_has_image_volume(const struct move *move, const char *service)
-{
-	const struct records *records = &move->raftd->node.records;
-	const char *prefix = jaco_arena_printf(move->arena, "/obs/replica/%s-%s-",
-					       move->deployment->name, service);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct record *record = NULL;
-	struct wire_obs_replica seen;
-
-	while ((record = records_next(records, prefix, record ? record->key : NULL)))
-		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n,
-				move->arena, &seen, &ignored) >= 0 &&
-		    jaco_str_eq(seen.deployment, move->deployment->name) &&
-		    jaco_str_eq(seen.service, service) &&
-		    jaco_str_eq(seen.host, move->asked->from_node) && seen.generations.n > 0 &&
-		    seen.generations.v[seen.generations.n - 1].keeps_data)
-			return true;
-	return false;
-}
-
 /* Describe node-local data that the service writes to outside named volumes; NULL if none. */
 static const char *move_find_local_data(const struct move *move, const struct jaco_service *service)
 {
@@ -163,7 +143,8 @@ static const char *move_find_local_data(const struct move *move, const struct ja
 			return jaco_arena_printf(move->arena, "an anonymous volume at %.200s",
 						 mount->target);
 	}
-	return move_has_image_volume(move, service->name)
+	return volume_has_anonymous(move->raftd, move->arena, move->deployment->name, service->name,
+				    move->asked->from_node)
 		       ? "an anonymous volume declared by its image"
 		       : NULL;
 }

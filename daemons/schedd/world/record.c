@@ -181,6 +181,8 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.n_volumes = data.n,
 		.is_together = service->together,
 		.shares_data = shares_data(deployment, service, &data),
+		.data_on = service->data_node,
+		.data_since = service->data_since,
 		.job = job_of(service->job, deployment->asked, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};

@@ -132,8 +132,8 @@ struct world_service {
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
 	bool shares_data;     /* another service of the deployment mounts one of them */
-	const char *data_on;  /* the node that they were moved to; NULL: they were not */
-	uint64_t data_since;  /* the revision that moved them */
+	const char *data_on;  /* the node that they were moved to, or that it joins; or NULL */
+	uint64_t data_since;  /* the revision that decided so */
 	const char *left_on;  /* the node where earlier services left its directories, or NULL */
 	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
 	bool lacks_data;      /* a backup job whose data is missing */
