@@ -256,6 +256,7 @@ WRITER = """services:
       trap end TERM
       echo running > /srv/state
       while :; do sleep 0.1; done
+    stop_grace_period: 2m
     volumes: ["files:/srv"]
 volumes: {files: {}}
 """
