@@ -81,8 +81,21 @@ static bool is_evidence(struct raftd *raftd, struct jaco_call *call,
 			!node.lost);
 }
 
+/* A failed container stays in place if the old one may be unable to use the data. */
+static bool revision_is_paused(struct raftd *raftd, struct jaco_call *call,
+			       const struct wire_deployment *old, const char *service)
+{
+	const char *key = jaco_arena_printf(call->arena, "/rollout/%s/%s", old->name, service);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_rollout rollout;
+
+	return store_get(&raftd->node.store, key, &wire_rollout_desc, call->arena, &rollout, NULL,
+			 &ignored) > 0 &&
+	       rollout.state == JACO_ROLLOUT_PAUSED && rollout.to_revision == old->revision;
+}
+
 /* Why the revision in force has not come up; NULL: it has.  It has not while a replica still has,
- * or has again, another spec, nor when no replica of a service ever ran. */
+ * or has again, another spec, or a rollout is paused, nor when no replica of a service ever ran. */
 static int find_flaw(struct raftd *raftd, struct jaco_call *call, const struct wire_deployment *old,
 		     const char **out, struct jaco_err *err)
 {
@@ -105,7 +118,8 @@ static int find_flaw(struct raftd *raftd, struct jaco_call *call, const struct w
 			break;
 		has_run = (service == last && has_run) || !never_ran(raftd, call, &replica);
 		last = service;
-		if (gen && strcmp(gen->spec_hash, service->spec_hash) != 0)
+		if ((gen && strcmp(gen->spec_hash, service->spec_hash) != 0) ||
+		    revision_is_paused(raftd, call, old, service->name))
 			*out = jaco_arena_printf(call->arena, "the rollout of %s did not finish",
 						 service->name);
 	}
