@@ -272,27 +272,81 @@ int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct
 	return rc;
 }
 
+static void volume_put_record(struct draft *txn, struct wire_kept_volume kept)
+{
+	draft_put(txn, jaco_arena_printf(txn->arena, KEY, kept.deployment, kept.volume),
+		  &wire_kept_volume_desc, &kept);
+}
+
+/* A rollback may bring back the name that a volume had before --adopt renamed it.  That name gets a
+ * record, so that volume_follow_switch() finds it. */
+static void volume_keep_old_names(struct draft *txn, const struct jaco_manifest *old,
+				  const struct jaco_manifest *manifest,
+				  struct wire_kept_volume kept)
+{
+	for (size_t i = 0; i < old->n_volumes; i++) {
+		const struct jaco_volume *volume = &old->volumes[i];
+
+		if (volume->is_kept || !jaco_str_eq(volume->engine_name, kept.engine_name) ||
+		    jaco_manifest_volume(manifest, volume->name))
+			continue;
+		kept.volume = volume->name;
+		kept.mount = NULL;
+		kept.instead = volume_explicit_name(old->deployment, volume);
+		volume_put_record(txn, kept);
+	}
+}
+
+/* The earlier names of a volume follow it from @before to the data of @now. */
+static int volume_follow_switch(struct draft *txn, const struct jaco_manifest *manifest,
+				const char *before, const struct wire_kept_volume *now,
+				struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(txn->arena, KEY, now->deployment, "");
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_kept_volume kept;
+	int rc;
+
+	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
+				txn->arena, &kept, NULL, err)) > 0) {
+		if (!jaco_str_eq(kept.engine_name, before) ||
+		    jaco_manifest_volume(manifest, kept.volume))
+			continue;
+		kept.engine_name = now->engine_name;
+		kept.node = now->node;
+		kept.revision = now->revision;
+		volume_put_record(txn, kept);
+	}
+	return rc;
+}
+
 /* The way back to the default name is recorded too: schedd needs the revision of every switch. */
 int volume_put(struct draft *txn, const struct wire_deployment *now,
-	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
-	       const char *node, struct jaco_err *err)
+	       const struct jaco_manifest *old, const struct jaco_manifest *manifest,
+	       const struct wire_dict *volumes, const char *node, struct jaco_err *err)
 {
 	const char **names = jaco_arena_alloc_n(txn->arena, volumes->n + 1, sizeof(*names));
 
 	for (size_t i = 0; i < volumes->n; i++) {
 		const struct wire_pair *pair = &volumes->v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
+		const struct jaco_volume *before =
+			old ? jaco_manifest_volume(old, pair->key) : NULL;
+		const struct wire_kept_volume kept = {
+			.deployment = now->name,
+			.volume = pair->key,
+			.engine_name = pair->value,
+			.node = node,
+			.mount = volume->anonymous_at,
+			.revision = now->revision,
+			.instead = volume_explicit_name(now->name, volume)};
 
-		draft_put(txn, jaco_arena_printf(txn->arena, KEY, now->name, pair->key),
-			  &wire_kept_volume_desc,
-			  &(struct wire_kept_volume){
-				  .deployment = now->name,
-				  .volume = pair->key,
-				  .engine_name = pair->value,
-				  .node = node,
-				  .mount = volume->anonymous_at,
-				  .revision = now->revision,
-				  .instead = volume_explicit_name(now->name, volume)});
+		volume_put_record(txn, kept);
+		if (old && !before)
+			volume_keep_old_names(txn, old, manifest, kept);
+		if (before &&
+		    volume_follow_switch(txn, manifest, before->engine_name, &kept, err) < 0)
+			return jaco_err_pass(err);
 		names[i] = pair->value;
 	}
 	return expected_accept(txn, now, &(struct wire_strs){.v = names, .n = volumes->n}, err);

@@ -62,10 +62,11 @@ bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char
 bool volume_is_replaced(const struct jaco_manifest *manifest);
 
 /* Record that the revision @now switches to @volumes, which are on @node if that is not NULL.
- * Its services no longer wait for missing data there.  Errors: INTERNAL. */
+ * Its services no longer wait for missing data there.  @old is the manifest so far, or NULL.
+ * Errors: INTERNAL. */
 int volume_put(struct draft *txn, const struct wire_deployment *now,
-	       const struct jaco_manifest *manifest, const struct wire_dict *volumes,
-	       const char *node, struct jaco_err *err);
+	       const struct jaco_manifest *old, const struct jaco_manifest *manifest,
+	       const struct wire_dict *volumes, const char *node, struct jaco_err *err);
 
 /* The directories @paths were restored on @node, so earlier moves of them no longer count.
  * Errors: INTERNAL. */

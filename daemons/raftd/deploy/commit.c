@@ -156,7 +156,7 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	    directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
 			    apply->req->volumes_at, err) < 0)
 		return -(int)err->code;
-	if (volume_put(&txn, deployment, apply->manifest, &apply->req->volumes,
+	if (volume_put(&txn, deployment, apply->old_manifest, apply->manifest, &apply->req->volumes,
 		       apply->req->volumes_at, err) < 0 ||
 	    claim_ingress(&txn, apply, deployment->revision, err) < 0)
 		return -(int)err->code;

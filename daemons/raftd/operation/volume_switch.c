@@ -211,7 +211,8 @@ int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_
 		switch_write(&sw, is_common);
 		switch_audit(&sw);
 	}
-	if (volume_put(txn, &sw.deployment, sw.manifest, &change->volumes, change->node, err) < 0 ||
+	if (volume_put(txn, &sw.deployment, sw.old, sw.manifest, &change->volumes, change->node,
+		       err) < 0 ||
 	    switch_put_directories(&sw, err) < 0)
 		return -(int)err->code;
 	if (out_revision)
