@@ -3,6 +3,7 @@
 
 #include "daemons/raftd/data/directory.h"
 #include "daemons/raftd/deploy/colocate_rule.h"
+#include "daemons/raftd/operation/move.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -15,7 +16,7 @@ struct colocate_user {
 	const struct jaco_service *service;
 	const struct wire_service *record;
 	struct colocate_site site;
-	bool is_done;      /* it has completed, and may have stayed behind when its data moved */
+	bool is_idle;      /* stopped or completed, so its site may be older than a move */
 	bool is_following; /* it has yet to reach its data_node, and has no data where it is */
 };
 
@@ -28,6 +29,7 @@ struct colocate_facts {
 	struct wire_kept_volume *kept;
 	size_t n_kept;
 	const char *hosts[JACO_NODES_MAX];
+	struct wire_node nodes[JACO_NODES_MAX];
 	struct wire_obs_volumes reports[JACO_NODES_MAX];
 	size_t n_hosts;
 };
@@ -57,6 +59,7 @@ static int colocate_read_nodes(struct colocate_facts *facts, struct jaco_err *er
 		if (!read_observed(&self->records, node.host, "volumes", &wire_obs_volumes_desc,
 				   facts->arena, &facts->reports[facts->n_hosts]))
 			facts->reports[facts->n_hosts] = (struct wire_obs_volumes){.named.n = 0};
+		facts->nodes[facts->n_hosts] = node;
 		facts->hosts[facts->n_hosts++] = node.host;
 	}
 	return rc;
@@ -100,7 +103,7 @@ static int colocate_read_user(struct colocate_facts *facts, struct colocate_user
 			continue;
 		newest = &replica.generations.v[replica.generations.n - 1];
 		colocate_add_node(facts, &user->site, newest->host);
-		user->is_done = replica.done;
+		user->is_idle = replica.done;
 		user->is_following |= newest->revision < user->record->data_since;
 	}
 	if (rc < 0 || user->site.node)
@@ -108,6 +111,7 @@ static int colocate_read_user(struct colocate_facts *facts, struct colocate_user
 	rc = directory_find_node(apply->raftd, facts->arena, apply->old.name, user->record->name,
 				 &last, err);
 	colocate_add_node(facts, &user->site, last);
+	user->is_idle = true;
 	user->is_following = user->record->data_node && !jaco_str_eq(last, user->record->data_node);
 	return rc;
 }
@@ -167,32 +171,46 @@ static const struct jaco_mount *colocate_find_mount(const struct colocate_user *
 }
 
 static void colocate_ask_users(const struct colocate_facts *facts, struct colocate_mount *data,
-			       bool is_done)
+			       bool is_idle)
 {
-	bool is_pinned = false;
-
-	for (const struct colocate_user *user = facts->users; user < facts->users + facts->n_users;
-	     user++) {
+	for (size_t i = 0; i < facts->n_users; i++) {
+		const struct colocate_user *user = &facts->users[i];
 		const struct jaco_mount *mount = colocate_find_mount(user, data);
 
-		if (!mount || user->is_following || user->is_done != is_done)
+		if (mount)
+			data->movable = colocate_get_name(mount);
+		if (!mount || user->is_following || user->is_idle != is_idle)
 			continue;
 		colocate_add_node(facts, &data->site, user->site.node);
 		data->site.is_scattered |= user->site.is_scattered;
-		is_pinned |= user->record->placement == JACO_PLACE_HOSTS;
-		data->movable = is_pinned || !data->site.node ? NULL : colocate_get_name(mount);
 	}
 }
 
-/* A copy that a service uses counts before one that a node merely has. */
+/* The last record that names the node of @place; NULL if there is none. */
+static const struct wire_kept_volume *colocate_find_kept(const struct colocate_facts *facts,
+							 const char *place)
+{
+	const struct wire_kept_volume *last = NULL;
+
+	for (size_t i = 0; i < facts->n_kept; i++)
+		if (facts->kept[i].node && jaco_str_eq(facts->kept[i].engine_name, place) &&
+		    (!last || facts->kept[i].revision > last->revision))
+			last = &facts->kept[i];
+	return last;
+}
+
+/* In the scheduler's order.  A record without a revision is not from a move. */
 static void colocate_locate(const struct colocate_facts *facts, struct colocate_mount *data)
 {
+	const struct wire_kept_volume *kept = colocate_find_kept(facts, data->place);
+
 	colocate_ask_users(facts, data, false);
-	for (size_t i = 0; i < facts->n_kept && !data->site.node; i++)
-		if (jaco_str_eq(facts->kept[i].engine_name, data->place))
-			colocate_add_node(facts, &data->site, facts->kept[i].node);
+	if (!data->site.node && kept && kept->revision)
+		colocate_add_node(facts, &data->site, kept->node);
 	if (!data->site.node)
 		colocate_ask_users(facts, data, true);
+	if (!data->site.node && kept)
+		colocate_add_node(facts, &data->site, kept->node);
 	if (data->site.node)
 		return;
 	for (size_t i = 0; i < facts->n_hosts; i++)
@@ -257,44 +275,96 @@ static void colocate_add_service(struct colocate_facts *facts, size_t index)
 		colocate_locate(facts, &mount);
 		colocate_add_mount(facts, mount);
 	}
-	if (record->placement == JACO_PLACE_HOSTS) {
-		tie.name = record->name;
-		for (size_t i = 0; i < record->hosts.n; i++)
-			colocate_add_node(facts, &tie.site, record->hosts.v[i]);
-	}
-	if (user && (!tie.name || tie.site.is_scattered)) {
+	if (user)
 		facts->all.services[index].site = tie.site = user->site;
-		tie.name = facts->all.n_mounts > n_before ? colocate_find_tie(facts, service, user)
-							  : NULL;
+	if (record->placement == JACO_PLACE_HOSTS && record->hosts.n == 1) {
+		tie.name = record->name;
+		facts->all.services[index].site = tie.site =
+			(struct colocate_site){.node = record->hosts.v[0]};
+	} else if (user && facts->all.n_mounts > n_before) {
+		tie.name = colocate_find_tie(facts, service, user);
 	}
-	if (tie.name && !tie.site.is_scattered)
+	if (tie.name)
 		colocate_add_mount(facts, tie);
 }
 
 /* --- the decision --- */
 
-/* An automatic rollback must not wait for the user. */
+/* Would the scheduler send all replicas of @service to @host? */
+static bool colocate_may_go(const struct colocate_facts *facts, const struct wire_service *service,
+			    const char *host)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct wire_node *node = facts->nodes;
+
+	while (node < facts->nodes + facts->n_hosts && !jaco_str_eq(node->host, host))
+		node++;
+	return node < facts->nodes + facts->n_hosts && node->intent == JACO_NODE_INTENT_ACTIVE &&
+	       move_check_node(service, node, &ignored) == 0 && !service->beside &&
+	       !(service->network_mode && jaco_str_starts(service->network_mode, "service:")) &&
+	       (service->replicas <= 1 || (!service->max_per_node && service->host_ports.n == 0 &&
+					   service->placement != JACO_PLACE_HOSTS));
+}
+
+/* Ties the services that run, and cannot go where the rule sends them.  Were there any? */
+static bool colocate_tie_unable(struct colocate_facts *facts)
+{
+	size_t n_before = facts->all.n_mounts;
+
+	for (size_t i = 0; i < facts->all.n_services; i++) {
+		const struct wire_service *record = &facts->apply->after->services.v[i];
+		const struct colocate_service *service = &facts->all.services[i];
+
+		if (service->goes_to && service->site.node &&
+		    !colocate_may_go(facts, record, service->goes_to))
+			colocate_add_mount(facts, (struct colocate_mount){.service = i,
+									  .name = record->name,
+									  .site = service->site});
+	}
+	return facts->all.n_mounts > n_before;
+}
+
+/* Would the cluster accept a move of @data to the node of @other? */
+static bool colocate_can_move(const struct apply *apply, const struct colocate_mount *data,
+			      const struct colocate_mount *other)
+{
+	struct wire_operation move = {.deployment = apply->old.name,
+				      .part = data->movable,
+				      .from_node = data->site.node,
+				      .node = other->site.node};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct move_plan plan;
+
+	return data->movable && move_plan(apply->raftd, apply->call->arena, &move, &apply->old,
+					  apply->old_manifest, &plan, &ignored) == 0;
+}
+
+/* Only new files are refused: a revision that the cluster makes must not wait for the user. */
 static int colocate_report(struct apply *apply, const struct colocate_conflict *conflict,
 			   struct jaco_err *err)
 {
-	const struct colocate_mount *home = conflict->home, *away = conflict->away;
+	const struct colocate_mount *sides[] = {conflict->away, conflict->home};
 	const char *name = apply->after->services.v[conflict->service].name;
-	struct jaco_arena *arena = apply->call->arena;
+	const char *text = jaco_arena_printf(apply->call->arena, "%.120s is on %s and %.120s on %s",
+					     sides[0]->name, sides[0]->site.node, sides[1]->name,
+					     sides[1]->site.node);
+	bool may_refuse = !apply->cause->undoes && !apply->cause->upgrade &&
+			  !has_same_files(apply) && !apply->cause->sets_secret &&
+			  !apply->cause->moved;
 
-	if (conflict->is_curable && !apply->cause->undoes) {
-		jaco_err_set(err, JACO_CONFLICT,
-			     "%s would start on an empty copy of its data: it needs %.120s and "
-			     "%.120s on one node, but they are on %s and %s",
-			     name, home->name, away->name, home->site.node, away->site.node);
+	for (size_t i = 0; may_refuse && i < 2; i++) {
+		if (!colocate_can_move(apply, sides[i], sides[1 - i]))
+			continue;
+		jaco_err_set(err, JACO_CONFLICT, "%s would start on an empty copy of its data: %s",
+			     name, text);
 		jaco_err_detail(err, "hint", "first run: jaco volume move %s/%s %s",
-				apply->old.name, away->movable, home->site.node);
+				apply->old.name, sides[i]->movable, sides[1 - i]->site.node);
 		return jaco_err_pass(err);
 	}
 	jaco_findings_warn(&apply->findings, jaco_manifest_service(apply->manifest, name)->pos,
-			   jaco_arena_printf(arena, "services.%s.volumes", name), NULL,
-			   "%.120s stays on %s and %.120s on %s, so each node gets its own copy of "
-			   "the data that %s shares",
-			   home->name, home->site.node, away->name, away->site.node, name);
+			   jaco_arena_printf(apply->call->arena, "services.%s.volumes", name), NULL,
+			   "%s. Neither can move, so %s may start on an empty copy of its data",
+			   text, name);
 	return 0;
 }
 
@@ -318,7 +388,9 @@ int colocate_decide(struct apply *apply, struct jaco_err *err)
 	all->services = jaco_arena_alloc_n(arena, all->n_services + 1, sizeof(*all->services));
 	for (size_t i = 0; i < all->n_services; i++)
 		colocate_add_service(facts, i);
-	conflicts = colocate_rule_apply(all, arena, &n_conflicts);
+	do
+		conflicts = colocate_rule_apply(all, arena, &n_conflicts);
+	while (colocate_tie_unable(facts));
 	for (size_t i = 0; i < n_conflicts; i++)
 		if (colocate_report(apply, &conflicts[i], err) < 0)
 			return jaco_err_pass(err);

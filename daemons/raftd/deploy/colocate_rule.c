@@ -75,6 +75,8 @@ static struct colocate_group *colocate_list_groups(const struct colocate *all, c
 static void colocate_gather(struct colocate *all, const size_t *roots,
 			    const struct colocate_group *groups)
 {
+	for (size_t i = 0; i < all->n_services; i++)
+		all->services[i].goes_to = NULL;
 	for (size_t i = 0; i < all->n_mounts; i++) {
 		const struct colocate_group *group = &groups[roots[all->mounts[i].service]];
 		struct colocate_service *service = &all->services[all->mounts[i].service];
@@ -98,8 +100,7 @@ struct colocate_conflict *colocate_rule_apply(struct colocate *all, struct jaco_
 	*out_n = 0;
 	for (const struct colocate_group *group = groups; group < groups + all->n_services; group++)
 		if (group->added && group->away && !group->is_scattered)
-			conflicts[(*out_n)++] = (struct colocate_conflict){
-				group->home, group->away, group->added->service,
-				group->away->movable != NULL};
+			conflicts[(*out_n)++] = (struct colocate_conflict){group->home, group->away,
+									   group->added->service};
 	return conflicts;
 }

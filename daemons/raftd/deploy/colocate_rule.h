@@ -21,7 +21,7 @@ struct colocate_mount {
 	size_t service;
 	const char *name;  /* for messages */
 	const char *place; /* the engine's volume or the path; NULL: no other service can have it */
-	const char *movable; /* its name for jaco volume move; NULL: that cannot move it */
+	const char *movable; /* its name for jaco volume move; NULL: it has none */
 	struct colocate_site site;
 	bool is_new; /* the containers of the service do not have it */
 };
@@ -40,9 +40,8 @@ struct colocate {
 
 /* Data of one group on two nodes.  No service of that group moves. */
 struct colocate_conflict {
-	const struct colocate_mount *home, *away;
-	size_t service;  /* one that has a new mount */
-	bool is_curable; /* by moves to the node of @home, of @away first */
+	const struct colocate_mount *home, *away; /* @home is the one that cannot move, if any */
+	size_t service;                           /* one that has a new mount */
 };
 
 /* Sets goes_to, and returns the conflicts.  A group is left alone if it has no new mount, or if

@@ -103,21 +103,14 @@ static const char *move_find_label(const void *ctx, const char *name)
 	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
 }
 
-/* Replicas that each have their own data cannot be placed individually. */
-static int move_check_placement(const struct move *move, const struct wire_service *service,
-				struct jaco_err *err)
+int move_check_node(const struct wire_service *service, const struct wire_node *node,
+		    struct jaco_err *err)
 {
-	const struct wire_node *node = &move->target;
 	struct jaco_constraint_node place = {.name = node->host,
 					     .arch = node->arch ? node->arch : "",
 					     .label = move_find_label,
 					     .ctx = node};
 
-	if (jaco_records_has_copies(service))
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "%s has several replicas, and each may have its own data; only "
-				    "a single copy can move",
-				    service->name);
 	if (service->placement == JACO_PLACE_HOSTS && !wire_strs_has(&service->hosts, node->host))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s is pinned to other hosts: add %s to its hosts: first",
@@ -157,7 +150,13 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 	struct wire_strs hosts = move_list_hosts(move, move->deployment->name, service->name);
 	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
 
-	if (stored && move_check_placement(move, stored, err) < 0)
+	/* replicas that each have their own data cannot be placed individually */
+	if (stored && jaco_records_has_copies(stored))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s has several replicas, and each may have its own data; only "
+				    "a single copy can move",
+				    service->name);
+	if (stored && move_check_node(stored, &move->target, err) < 0)
 		return -(int)err->code;
 	if (local)
 		move_ask(move, jaco_arena_printf(move->arena,

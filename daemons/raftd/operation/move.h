@@ -20,6 +20,10 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err);
 
+/* Check that the hosts and constraints of @service allow @node.  Errors: CONFLICT. */
+int move_check_node(const struct wire_service *service, const struct wire_node *node,
+		    struct jaco_err *err);
+
 /* Check that no other deployment uses a path on @operation->node that @operation would put one of
  * its directories at.  Errors: CONFLICT. */
 int move_check_directories(struct raftd *raftd, struct jaco_arena *arena,

@@ -74,8 +74,8 @@ static const char *decide(struct row row, struct jaco_arena *arena)
 					 services[i].goes_to ? services[i].goes_to : "-");
 	return n == 0 ? text
 		      : jaco_arena_printf(arena,
-					  conflict->is_curable ? "%s; move %s to %s"
-							       : "%s; %s cannot move to %s",
+					  conflict->away->movable ? "%s; move %s to %s"
+								  : "%s; %s cannot move to %s",
 					  text, conflict->away->name, conflict->home->site.node);
 }
 
