@@ -149,6 +149,7 @@ static void find_data(const struct jaco_view *view, const char *deployment,
 				continue;
 			service->data_on = kept->node;
 			service->data_since = since;
+			service->has_joined = false;
 		}
 	}
 }

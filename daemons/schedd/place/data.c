@@ -44,7 +44,7 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	const struct world_replica *replicas = NULL;
 	size_t n = 0;
 
-	if (service->data_on)
+	if (service->data_on && strcmp(service->data_on, host) != 0)
 		replicas = world_replicas(world, service->deployment, service->name, &n);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(replicas[i].now.host, host) == 0 &&
@@ -53,7 +53,7 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	return false;
 }
 
-void data_add(struct placement *p, const struct world_service *service, size_t node)
+void data_add(struct placement *p, const struct world_service *service, size_t node, bool is_done)
 {
 	const struct world_node *at = &p->world->nodes[node];
 
@@ -66,7 +66,8 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 		p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
 					    sizeof(*p->shared));
 		p->shared[p->n_shared++] = (struct placement_volume){
-			node, service->volumes[i], service->placement == JACO_PLACE_HOSTS};
+			node, service->volumes[i],
+			service->placement == JACO_PLACE_HOSTS || is_done, is_done};
 	}
 }
 
@@ -77,7 +78,8 @@ static bool data_mark_shared(struct placement *p, const struct world_service *us
 	for (size_t i = 0; i < p->n_shared; i++) {
 		const struct placement_volume *volume = &p->shared[i];
 
-		if (volume->is_pinned != pinned || !data_is_mounted(user, volume->name) ||
+		if (volume->is_pinned != pinned || (volume->is_done && p->service->is_stateful) ||
+		    !data_is_mounted(user, volume->name) ||
 		    !constraint_allows(p->service, &p->world->nodes[volume->node]))
 			continue;
 		p->has_data[volume->node] = is_any = true;
@@ -149,7 +151,7 @@ static bool data_mark_moved(struct placement *p)
 	const struct world_node *node = data_move_target(p->world, p->service);
 	size_t i = node ? (size_t)(node - p->world->nodes) : 0;
 
-	if (!node || data_is_in_use(p, i) ||
+	if (!node || (p->service->is_stateful && data_is_in_use(p, i)) ||
 	    (data_may_move(p->service) && p->verdict[i] != PLACEMENT_N_RULES))
 		return false;
 	p->has_data[i] = true;
@@ -287,7 +289,9 @@ void data_select(struct placement *p)
 	if (!has_own || service->placement == JACO_PLACE_GLOBAL || service->per_host)
 		return;
 	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
-	if (service->is_together && data_mark_together(p)) {
+	/* the others may have failed over since it joined them */
+	if ((service->is_together && data_mark_together(p)) ||
+	    (service->has_joined && follows_others && data_mark_shared(p, service, false))) {
 		p->data = DATA_SHARED;
 		return;
 	}

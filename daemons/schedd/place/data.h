@@ -5,10 +5,11 @@
  * Pure.  The first rule that matches any node applies, and only its nodes are eligible:
  *
  *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
- *   DATA_LEFT      the node that a user moved the data to, or that has the data of a new mount, if
- *                  it has no replica of the service yet
+ *   DATA_LEFT      the node that a user moved the data to, or that has the data of a new mount,
+ *                  unless a replica of the service writes there
  *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
- *                  volume; services pinned to hosts count only if there are no others
+ *                  volume; services pinned to hosts count only if there are no others, and so
+ *                  does, for a reader, a writer that has completed
  *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
  *                  replica wrote to
  *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several
@@ -23,8 +24,8 @@
 
 #include "daemons/schedd/place/placement.h"
 
-/* Record that @service uses its volumes on @node. */
-void data_add(struct placement *p, const struct world_service *service, size_t node);
+/* Record that @service uses its volumes on @node.  @is_done: it wrote to them, and has completed. */
+void data_add(struct placement *p, const struct world_service *service, size_t node, bool is_done);
 
 /* Select the rule for the current service's next replica.  Call after each placement or removal. */
 void data_select(struct placement *p);

@@ -107,7 +107,7 @@ static void load_add(struct placement *p, const struct world_service *service, s
 	load->cpu_milli += service->cpu_milli;
 	load->memory_bytes += service->memory_bytes;
 	take_ports(p, service, node);
-	data_add(p, service, node);
+	data_add(p, service, node, false);
 	member_add(p, service, node);
 }
 
@@ -133,8 +133,11 @@ void placement_init(struct placement *p, const struct world *world, struct jaco_
 		if (!service || strcmp(service->name, replica->service) != 0 ||
 		    strcmp(service->deployment, replica->deployment) != 0)
 			service = world_service(world, replica->deployment, replica->service);
-		if (node != PLACEMENT_NONE)
-			load_add(p, replica->is_done ? NULL : service, node);
+		if (node == PLACEMENT_NONE)
+			continue;
+		load_add(p, replica->is_done ? NULL : service, node);
+		if (replica->is_done && service && service->is_stateful)
+			data_add(p, service, node, true);
 	}
 }
 

@@ -60,6 +60,7 @@ struct placement_volume {
 	size_t node;
 	const char *name;
 	bool is_pinned; /* hosts: says where, and so not for others */
+	bool is_done;   /* its writer has completed */
 };
 
 /* Services of a deployment with data and the same image, such as mq1, mq2 and mq3: as compose files

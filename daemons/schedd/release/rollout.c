@@ -58,6 +58,8 @@ static void rollout_skip_migration(struct plan_pass *pass, size_t i)
 	if (!service->is_job || !service->restores || pass->is_dropped[i] || !node ||
 	    !replica->now.generation || replica->phase == WORLD_LEAVING)
 		return;
+	if (data_is_gone_from(pass->placement, &replica->now)) /* for the next run */
+		node = world_node(pass->world, service->data_on);
 	if (!pass_is_current(pass, &replica->now))
 		replica_place(pass, i, (size_t)(node - pass->world->nodes));
 	else if (i < pass->n_before || pass->migrated <= service->restores)

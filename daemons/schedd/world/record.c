@@ -183,6 +183,7 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.shares_data = shares_data(deployment, service, &data),
 		.data_on = service->data_node,
 		.data_since = service->data_since,
+		.has_joined = service->data_node != NULL,
 		.job = job_of(service->job, deployment->asked, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};

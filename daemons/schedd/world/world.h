@@ -134,6 +134,7 @@ struct world_service {
 	bool shares_data;     /* another service of the deployment mounts one of them */
 	const char *data_on;  /* the node that they were moved to, or that it joins; or NULL */
 	uint64_t data_since;  /* the revision that decided so */
+	bool has_joined;      /* by a new mount, and not by a move */
 	const char *left_on;  /* the node where earlier services left its directories, or NULL */
 	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
 	bool lacks_data;      /* a backup job whose data is missing */

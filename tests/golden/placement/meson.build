@@ -88,6 +88,7 @@ foreach t : ['01-spread', '02-scale-down-and-up', '03-why-pending', '04-pack', '
              '141-waiting-for-a-certificate',
              '210-blockers-of-a-drain', '211-a-chain-of-volumes',
              '212-completed-replica-follows-its-data', '213-readers-follow-a-new-mount',
+             '214-reader-of-a-completed-writer',
              '142-directory-is-found-again',
              '143-directory-of-earlier-services',
              '200-planned-absence',
