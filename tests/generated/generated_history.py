@@ -37,6 +37,7 @@ class Life:
         self.project, self.applied, self.files = None, [], {}
         self.happened = []      # the names of the steps so far
         self.is_over, self.known = False, set()
+        self.has_moved_data, self.reinstalled = False, None
 
     # --- the user ---
 
@@ -105,19 +106,22 @@ class Life:
         self.project = project
 
     def apply(self, project, may_fail=False):
-        """A refusal that changes nothing is an answer.  --adopt is its advice for a renamed volume, and a move that
-        for data on two nodes."""
+        """JACO may refuse to leave data behind.  It advises --adopt for a renamed volume, and a move for data on two
+        nodes."""
         self.save(project)
         words = ("apply", *WAIT, *["--build"] * bool(self.cluster.judge),
                  *["--adopt"] * bool(self.project and project.generation != self.project.generation))
         before = self.project
         self.use(project)
         status, output = self.jaco(*words)
-        while status != 0 and (advice := re.search(r"first run: jaco (volume move .*)", output)):
+        for _ in SHARED + ("own",) * len(project.services):
+            if not (advice := re.search(r"first run: jaco (volume move .*)", output)):
+                break
+            self.has_moved_data = True
             self.must(*advice[1].split(), "--yes")
             self.ledger.starts.clear()
             status, output = self.jaco(*words)
-        if status == REFUSED and self.find_current() != project:
+        if status == REFUSED and "would start with an empty" in output and self.find_current() != project:
             self.project = before
             return False
         if status != 0 and not may_fail:
@@ -155,6 +159,7 @@ class Life:
         self.ledger.marks["absolute"][0] = 0
         for step in [None, *history.steps]:
             self.ledger.starts.clear()
+            self.has_moved_data = False
             if step:
                 self.happened.append(step.name)
                 STEPS[step.name][0](self, random.Random(step.seed))
@@ -318,7 +323,7 @@ def lose(life, dice):
 @step(1)
 def reinstall(life, dice):
     """Its data is gone, so the history ends unless everything runs again."""
-    node = choose_node(life, dice)
+    node = life.reinstalled = choose_node(life, dice)
     cut_power(life, node)
     life.settle(30, lambda: None)
     life.must("node", "remove", node, "--force")

@@ -3,6 +3,8 @@
 
 Each is a function of the life and the violation.  Delete it with the fix: test_generated.py fails for one that no
 history finds any more."""
+import re
+
 KNOWN = {}
 NEED_REAL_CONTAINERS = {"build_argument_ignores_dotenv"}
 
@@ -20,15 +22,16 @@ def is_about(violation, *pieces):
     return violation.rule in ("data", "writers") and violation.facts["piece"].split()[0] in pieces
 
 
-def is_short_init(project):
-    return any(kind in ("short", "started") and project.find(name).role == "task" and not project.find(name).restart
-               for service in project.active for name, kind in service.depends)
+def list_short_inits(project):
+    return {name for service in project.active for name, kind in service.depends
+            if kind in ("short", "started") and project.find(name).role == "task" and not project.find(name).restart}
 
 
 @known
 def absolute_path_is_ignored(life, violation):
-    """Placement does not ask which node has the directory."""
-    return is_about(violation, "absolute")
+    """Placement does not ask which node has the directory.  A relative one that nothing writes to is such a path."""
+    return is_about(violation, "absolute") or (
+        is_about(violation, "relative") and not any("relative" in s.writes for s in life.project.active))
 
 
 @known
@@ -40,20 +43,24 @@ def named_volume_hides_that_of_the_image(life, violation):
 
 @known
 def anonymous_volume_stays_behind(life, violation):
-    """Its service moves to another node, and starts empty there."""
+    """Its service leaves a node that is drained or lost, or moves with other data.  It starts empty there."""
+    if not life.has_moved_data and life.happened[-1:] not in (["drain"], ["lose"], ["reboot"], ["move"], ["promote"]):
+        return False
     service = is_about(violation, "own", "anonymous") and life.project.find(violation.facts["service"])
     return service and (service.own == "image" or is_about(violation, "anonymous"))
 
 
 @known
 def reinstalled_server_starts_empty(life, violation):
-    return violation.rule == "data" and life.happened[-1:] == ["reinstall"]
+    return violation.rule == "data" and life.reinstalled and violation.facts["home"] == life.reinstalled
 
 
 @known
 def init_container_is_restarted(life, violation):
     """It has no restart key, and another service names it without service_completed_successfully."""
-    return violation.rule in ("apply", "command", "alarm", "runs", "state") and is_short_init(life.project)
+    text = violation.facts.get("service") or violation.facts.get("output", "")
+    return violation.rule in ("apply", "command", "alarm", "runs") and list_short_inits(life.project) & set(
+        re.findall(r"\w+", text))
 
 
 @known
@@ -70,5 +77,7 @@ def corrected_port_is_not_checked(life, violation):
 
 @known
 def dependent_waits_for_a_lost_node(life, violation):
+    if violation.rule == "alarm":
+        return life.happened[-1:] == ["lose"] and re.search(r"is paused: .*waits for \w+ \(", violation.facts["output"])
     service = violation.rule == "prediction" and life.project.find(violation.facts["service"])
     return service and any(not life.ledger.releases_of(name) for name, kind in service.depends if kind != "completed")

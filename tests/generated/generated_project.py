@@ -104,7 +104,8 @@ def tidy(project):
             s = replace(s, restart=s.restart if s.restart in ("no", "on-failure") else "", has_check=False, port="",
                         standby="", replicas=1)
         written = {piece for other in project.active for piece in other.writes if other.role == "server"}
-        if set(s.pieces) - (set(s.reads) & written) or s.port == "publish":
+        is_reader = set(s.pieces) <= set(s.reads) & written and not any(other.standby for other in project.active)
+        if (s.pieces and not is_reader) or s.port == "publish":
             s = replace(s, replicas=1)
         copied = {"v1", "v2", "relative"}
         if s.is_inactive or s.own == "image" or not s.writes or not set(s.writes) <= copied or any(

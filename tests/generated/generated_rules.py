@@ -27,6 +27,7 @@ class Ledger:
     def __init__(self):
         self.marks = collections.defaultdict(dict)      # by piece: the time of each mark
         self.at_risk = collections.defaultdict(set)     # those that a takeover may lose
+        self.homes = {}                                 # by piece: the node of its last mark
         self.running = {}                               # by container: its start
         self.ignored = set()
         self.starts, self.completed = collections.Counter(), set()
@@ -46,10 +47,10 @@ class Ledger:
             if missing - self.at_risk[piece] and piece not in self.ignored:
                 raise Violation("data", "%s runs on %s with %d of the %d writes to %s" % (
                     service, event["node"], len(self.marks[piece]) - len(missing), len(self.marks[piece]), piece),
-                    service=service, piece=piece, is_writer=is_writer, role=event["env"]["ROLE"])
+                    service=service, piece=piece, home=self.homes.get(piece), node=event["node"])
             if is_writer:
                 self.marks[piece] = {mark: time for mark, time in self.marks[piece].items() if mark not in missing}
-                self.marks[piece][event["mark"]] = event["time"]
+                self.marks[piece][event["mark"]], self.homes[piece] = event["time"], event["node"]
 
     def check_writers(self, event):
         def written(one):
@@ -61,7 +62,7 @@ class Ledger:
                 if is_twin or other["node"] != event["node"]:
                     raise Violation("writers", "%s on %s and %s on %s write to %s" % (
                         service, event["node"], other["env"]["SERVICE"], other["node"], piece),
-                        service=service, piece=piece, role=event["env"]["ROLE"])
+                        service=service, piece=piece)
 
     def take(self, event):
         env = event["env"]
