@@ -24,7 +24,7 @@
 
 #include "daemons/schedd/place/placement.h"
 
-/* Record that @service uses its volumes on @node.  @is_done: it wrote to them, and has completed. */
+/* Record that @service uses its volumes on @node.  @is_done: it wrote them, and completed. */
 void data_add(struct placement *p, const struct world_service *service, size_t node, bool is_done);
 
 /* Select the rule for the current service's next replica.  Call after each placement or removal. */
