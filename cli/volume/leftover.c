@@ -26,7 +26,8 @@ static bool leftover_can_move(const struct jaco_view *view, const struct wire_de
 
 		if ((wire_strs_has(&service->volumes, engine_name) ||
 		     wire_strs_has(&service->directories, engine_name)) &&
-		    (seen.takeover.serves_drain || jaco_records_has_copies(service)))
+		    (seen.takeover.serves_drain ||
+		     (service->stateful && jaco_records_has_copies(service))))
 			return false;
 	}
 	return true;

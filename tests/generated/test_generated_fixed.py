@@ -59,6 +59,11 @@ def test_service_with_its_own_data_is_refused_until_the_printed_move(life, own):
     assert life.has_moved_data
 
 
+def test_volume_moves_with_several_readers(life):
+    apply(life, DB, replace(WEB, reads=("v1",), replicas=3))
+    move(life, "v1", "db")
+
+
 def test_new_service_finds_data_that_moved_while_the_deployment_was_stopped(life):
     apply(life, DB)
     target = min(set(NODES) - life.ledger.nodes_of("db"))

@@ -302,8 +302,7 @@ static bool colocate_may_go(const struct colocate_facts *facts, const struct wir
 	return node < facts->nodes + facts->n_hosts && node->intent == JACO_NODE_INTENT_ACTIVE &&
 	       move_check_node(service, node, &ignored) == 0 && !service->beside &&
 	       !(service->network_mode && jaco_str_starts(service->network_mode, "service:")) &&
-	       (service->replicas <= 1 || (!service->max_per_node && service->host_ports.n == 0 &&
-					   service->placement != JACO_PLACE_HOSTS));
+	       move_fits_one_node(service);
 }
 
 /* Ties the services that run, and cannot go where the rule sends them.  Were there any? */
@@ -355,15 +354,16 @@ static int colocate_report(struct apply *apply, const struct colocate_conflict *
 	for (size_t i = 0; may_refuse && i < 2; i++) {
 		if (!colocate_can_move(apply, sides[i], sides[1 - i]))
 			continue;
-		jaco_err_set(err, JACO_CONFLICT, "%s would start on an empty copy of its data: %s",
-			     name, text);
+		jaco_err_set(err, JACO_CONFLICT, "%s needs its data on one node, but %s", name,
+			     text);
 		jaco_err_detail(err, "hint", "first run: jaco volume move %s/%s %s",
 				apply->old.name, sides[i]->movable, sides[1 - i]->site.node);
 		return jaco_err_pass(err);
 	}
 	jaco_findings_warn(&apply->findings, jaco_manifest_service(apply->manifest, name)->pos,
 			   jaco_arena_printf(apply->call->arena, "services.%s.volumes", name), NULL,
-			   "%s. Neither can move, so %s may start on an empty copy of its data",
+			   "%s. Neither can move, so %s may get an empty copy of one. See "
+			   "jaco.yaml(5), Replicas and data",
 			   text, name);
 	return 0;
 }

@@ -103,6 +103,13 @@ static const char *move_find_label(const void *ctx, const char *name)
 	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
 }
 
+bool move_fits_one_node(const struct wire_service *service)
+{
+	return !jaco_records_has_copies(service) ||
+	       (!service->stateful && !service->max_per_node && service->host_ports.n == 0 &&
+		service->placement != JACO_PLACE_GLOBAL && service->placement != JACO_PLACE_HOSTS);
+}
+
 int move_check_node(const struct wire_service *service, const struct wire_node *node,
 		    struct jaco_err *err)
 {
@@ -151,7 +158,8 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
 
 	/* replicas that each have their own data cannot be placed individually */
-	if (stored && jaco_records_has_copies(stored))
+	if (stored &&
+	    (!move_fits_one_node(stored) || (hosts.n > 1 && jaco_records_has_copies(stored))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s has several replicas, and each may have its own data; only "
 				    "a single copy can move",
