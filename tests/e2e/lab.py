@@ -205,7 +205,7 @@ class Host:
         self.supervisor.wait()
         self.engine.kill()
         self.engine.wait()
-        pids += processes_of(self.dir, self.ns)
+        pids += [pid for pid in processes_of(self.dir, self.ns) if not self.mounts or pid != self.mounts.pid]
         for pid in pids:
             kill(pid)
         wait_for("the end of all processes", lambda: not any(running(p) for p in pids))

@@ -103,7 +103,10 @@ class Real:
     def compare(self, project):
         """Names follow a container after a moment."""
         def find_difference():
-            theirs, ours = self.reference.watch.look(project), self.watch.look(project)
+            try:
+                theirs, ours = self.reference.watch.look(project), self.watch.look(project)
+            except (FileNotFoundError, ProcessLookupError):
+                return "a container", "running", "ending"
             return next(((key, theirs.get(key), ours.get(key)) for key in sorted({*theirs, *ours})
                          if theirs.get(key) != ours.get(key)), None)
         self.reference.bring_up(project)
