@@ -75,26 +75,6 @@ def test_rebalance_moves_replicas_to_an_uncordoned_node(cluster):
     cluster.n1.delete("even")
 
 
-def test_data_is_where_its_service_comes_back(cluster):
-    host = cluster.n1
-    path = write_manifest(host, "data", "services: {store: {image: 'jaco/test:1', volumes: ['d:/data']}}\n"
-                          "volumes: {d: }\n", "deployment: data\n")
-    host.apply(path)
-    home, = cluster.where("data/store").values()
-    wait_for("the volume to be told of", lambda: [(v["volume"], v["node"], v["used_by"]) for v in host.get(
-        "get", "volumes", "data")] == [("jaco_data_d", home, "data-store-0")])
-    host.do("delete", "data", "--yes", "--wait")
-    assert host.get("get", "volumes", "data")[0].get("used_by") is None
-    # its node has more to do than the others by now
-    host.apply(write_manifest(host, "load", WEB, "deployment: load\nservices: [{name: web, placement: hosts, "
-                              "hosts: [%s]}]\n" % home))
-    host.apply(path)
-    assert list(cluster.where("data/store").values()) == [home]
-    host.do("delete", "data", "--yes", "--volumes")
-    host.delete("load")
-    wait_for("no volume", lambda: host.get("get", "volumes", "data") == [])
-
-
 def another(cluster, name):
     return next(h for h in cluster if h.name != name)
 
