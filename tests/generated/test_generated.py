@@ -7,6 +7,7 @@ import generated_known
 from generated_simulator import Simulated
 
 SEEDS = range(200)
+RARE_SEEDS = [310]      # of the known faults that these miss
 
 
 def play(seeds):
@@ -21,4 +22,4 @@ def play(seeds):
 
 
 def test_histories_meet_all_known_faults_and_no_other():
-    assert play(SEEDS) == set(generated_known.KNOWN) - generated_known.NEED_REAL_CONTAINERS
+    assert play([*SEEDS, *RARE_SEEDS]) == set(generated_known.KNOWN) - generated_known.NEED_REAL_CONTAINERS

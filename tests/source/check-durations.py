@@ -10,7 +10,7 @@ import source
 sys.path.insert(0, str(source.ROOT / "tests/tools"))
 import suite_jobs  # noqa: E402
 
-BUDGETS_CPU_S = {"short": 1700, "long": 7100}
+BUDGETS_CPU_S = {"short": 1700, "long": 6300}
 
 
 def main() -> None:
