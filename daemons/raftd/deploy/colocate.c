@@ -2,8 +2,8 @@
 #include "daemons/raftd/deploy/colocate.h"
 
 #include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/data/move.h"
 #include "daemons/raftd/deploy/colocate_rule.h"
-#include "daemons/raftd/operation/move.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

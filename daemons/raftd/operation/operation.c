@@ -5,9 +5,9 @@
 #include <inttypes.h>
 
 #include "daemons/raftd/data/expected.h"
+#include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/feature_gate.h"
-#include "daemons/raftd/operation/move.h"
 #include "daemons/raftd/operation/operation_draft.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/operation/volume_switch.h"

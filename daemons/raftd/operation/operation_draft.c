@@ -6,9 +6,9 @@
 
 #include "daemons/raftd/access/exec.h"
 #include "daemons/raftd/access/scope.h"
+#include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/storage.h"
 #include "daemons/raftd/deploy/feature_gate.h"
-#include "daemons/raftd/operation/move.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/operation/promotion.h"
 
+#include "daemons/raftd/data/move.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/feature_gate.h"
-#include "daemons/raftd/operation/move.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/raftd/operation/move.h"
+#include "daemons/raftd/data/move.h"
 
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/request/deployment.h"
