@@ -2,8 +2,8 @@
  *
  * colocate.h - keeps a service that gets a mount from starting on an empty copy of that data.
  *
- * The scheduler replaces a container on its node, and does not know what the old one mounts.  So the
- * apply looks where the data is, and colocate_rule.h decides. */
+ * The scheduler replaces a container on its node, and does not know what the old one mounts.  So
+ * the apply looks where the data is, and colocate_rule.h decides. */
 #pragma once
 
 #include "daemons/raftd/deploy/apply.h"
