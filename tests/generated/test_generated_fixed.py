@@ -59,6 +59,12 @@ def test_service_with_its_own_data_is_refused_until_the_printed_move(life, own):
     assert life.has_moved_data
 
 
+def test_first_writer_of_a_directory_joins_its_reader(life):
+    reader = replace(WEB, reads=("relative",))
+    apply_apart(life, reader, Service("db"))
+    apply(life, reader, Service("db", writes=("relative",)))
+
+
 def test_volume_moves_with_several_readers(life):
     apply(life, DB, replace(WEB, reads=("v1",), replicas=3))
     move(life, "v1", "db")

@@ -161,9 +161,10 @@ static const struct jaco_mount *colocate_find_mount(const struct colocate_user *
 {
 	for (size_t i = 0; i < user->service->n_mounts; i++) {
 		const struct jaco_mount *mount = &user->service->mounts[i];
+		const char *place =
+			mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
 
-		if (jaco_str_eq(mount->directory ? mount->directory->path : mount->engine_name,
-				data->place) ||
+		if (jaco_str_eq(mount->directory ? mount->directory->path : place, data->place) ||
 		    jaco_str_eq(colocate_get_name(mount), data->name))
 			return mount;
 	}
