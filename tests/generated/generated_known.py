@@ -6,6 +6,7 @@ history finds any more."""
 import re
 
 KNOWN = {}
+PLACING_STEPS = {"drain", "lose", "reboot", "move", "promote", "stop_and_start"}
 NEED_REAL_CONTAINERS = {"build_argument_ignores_dotenv"}
 
 
@@ -43,11 +44,18 @@ def named_volume_hides_that_of_the_image(life, violation):
 
 @known
 def anonymous_volume_stays_behind(life, violation):
-    """Its service leaves a node that is drained or lost, or moves with other data.  It starts empty there."""
-    if not life.has_moved_data and life.happened[-1:] not in (["drain"], ["lose"], ["reboot"], ["move"], ["promote"]):
+    """Its service leaves a node that is drained or lost, moves with other data, or is placed anew after a stop."""
+    if not life.has_moved_data and not PLACING_STEPS & set(life.happened[-1:]):
         return False
     service = is_about(violation, "own", "anonymous") and life.project.find(violation.facts["service"])
     return service and (service.own == "image" or is_about(violation, "anonymous"))
+
+
+@known
+def reader_without_a_writer_leaves_its_data(life, violation):
+    """No service writes to the volume any more, so nothing keeps its reader on a node that is drained or lost."""
+    return is_about(violation, "v1", "v2") and {"drain", "lose"} & set(life.happened[-1:]) and not any(
+        violation.facts["piece"] in s.writes for s in life.project.active)
 
 
 @known
