@@ -79,7 +79,7 @@ def build_argument_ignores_dotenv(life, violation):
 
 @known
 def corrected_port_is_not_checked(life, violation):
-    return violation.rule == "apply" and "connection refused" in violation.facts["output"] and any(
+    return violation.rule == "apply" and "connection refused" in violation.facts["output"].lower() and any(
         service.fault == "route" for service in life.applied[-2].services)
 
 
