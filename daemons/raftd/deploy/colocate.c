@@ -389,6 +389,8 @@ int colocate_decide(struct apply *apply, struct jaco_err *err)
 	all->services = jaco_arena_alloc_n(arena, all->n_services + 1, sizeof(*all->services));
 	for (size_t i = 0; i < all->n_services; i++)
 		colocate_add_service(facts, i);
+	if (all->n_mounts == 0)
+		return 0;
 	do
 		conflicts = colocate_rule_apply(all, arena, &n_conflicts);
 	while (colocate_tie_unable(facts));

@@ -35,7 +35,7 @@ struct colocate {
 	struct colocate_service *services;
 	size_t n_services;
 	struct colocate_mount *mounts;
-	size_t n_mounts;
+	size_t n_mounts; /* at least one */
 };
 
 /* Data of one group on two nodes.  No service of that group moves. */
