@@ -52,10 +52,12 @@ def test_service_that_gets_a_mount_moves_to_the_data(life, piece, replicas):
     assert not life.has_moved_data
 
 
-@pytest.mark.parametrize("own", [{"writes": ("v2",)}, {"own": "image"}], ids=["volume", "image"])
+@pytest.mark.parametrize("own", [{"writes": ("v2",)}, {"own": "image"}, {"reads": ("absolute",)}],
+                         ids=["volume", "image", "read_only_path"])
 def test_service_with_its_own_data_is_refused_until_the_printed_move(life, own):
-    apply_apart(life, DB, replace(WEB, **own))
-    apply(life, DB, replace(WEB, reads=("v1",), **own))
+    web = replace(WEB, **own)
+    apply_apart(life, DB, web)
+    apply(life, DB, replace(web, reads=web.reads + ("v1",)))
     assert life.has_moved_data
 
 

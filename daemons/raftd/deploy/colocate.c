@@ -231,7 +231,7 @@ static const char *colocate_find_tie(const struct colocate_facts *facts,
 		const char *target = mount->target;
 
 		if (mount->type == JACO_MOUNT_BIND && !mount->directory && !mount->is_sent &&
-		    !mount->read_only && !jaco_mounts_is_system(mount->source) &&
+		    !jaco_mounts_is_system(mount->source) &&
 		    jaco_sources_get(apply->old_manifest, user->service, target).mount)
 			return mount->source;
 	}
