@@ -10,7 +10,7 @@
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "daemons/runtimed/engine/attach.h"
-#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
-#include "daemons/runtimed/volume/drill.h"
+#include "daemons/runtimed/backup/drill.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

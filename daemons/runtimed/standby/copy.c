@@ -3,7 +3,7 @@
 
 #include "daemons/runtimed/standby/copy_follow.h"
 #include "daemons/runtimed/standby/copy_serve.h"
-#include "daemons/runtimed/volume/move_send.h"
+#include "daemons/runtimed/operation/move_send.h"
 #include "libjaco/base/str.h"
 
 static bool copy_is_here(const struct standby *standby)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/copy/record.h"
-#include "daemons/runtimed/volume/relay.h"
+#include "daemons/runtimed/operation/relay.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"

@@ -5,7 +5,7 @@
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/standby/pg_script.h"
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"

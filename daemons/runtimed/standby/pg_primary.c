@@ -10,7 +10,7 @@
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "daemons/runtimed/standby/pg_helper.h"
 #include "daemons/runtimed/standby/pg_script.h"
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"

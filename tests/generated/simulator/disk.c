@@ -3,9 +3,9 @@
  * disk.c - models the data of the nodes, and replaces jaco-copy in moves and standbys.  Data is a
  * list of marks, which programs append to. */
 #include "daemons/runtimed/standby/copy.h"
-#include "daemons/runtimed/volume/directories.h"
-#include "daemons/runtimed/volume/fill_node.h"
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/directories.h"
+#include "daemons/runtimed/operation/fill_node.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../daemons/runtimed/prepare/log.sh")
+SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../daemons/runtimed/backup/log.sh")
 DAY = 86400000
 START = (int(time.time()) * 1000) - 10 * DAY
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/oneoff/load.h"
+#include "daemons/runtimed/backup/load.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/directories.h"
+#include "daemons/runtimed/operation/directories.h"
 
 #include <string.h>
 

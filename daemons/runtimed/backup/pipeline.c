@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/archive/pipeline.h"
+#include "daemons/runtimed/backup/pipeline.h"
 
 #include <string.h>
 

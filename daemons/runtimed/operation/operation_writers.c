@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * operation_writers.c - finds the containers that use the old data of an operation. */
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/operation.h"
 
 /* A container keeps the directory that it mounted, so its readers must restart too. */
 bool operation_is_used_by(const struct wire_operation *record, const struct slot *slot)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/restic.h"
+#include "daemons/runtimed/backup/restic.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/upgrade.h"
+#include "daemons/runtimed/operation/upgrade.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "daemons/runtimed/fence/stale.h"
-#include "daemons/runtimed/oneoff/load.h"
+#include "daemons/runtimed/backup/load.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/backup/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>

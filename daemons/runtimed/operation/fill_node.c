@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/fill_node.h"
+#include "daemons/runtimed/operation/fill_node.h"
 
 #include <string.h>
 
 #include "daemons/runtimed/image/prefetch.h"
-#include "daemons/runtimed/volume/directories.h"
-#include "daemons/runtimed/volume/relay.h"
+#include "daemons/runtimed/operation/directories.h"
+#include "daemons/runtimed/operation/relay.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"

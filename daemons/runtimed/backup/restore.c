@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/restore.h"
+#include "daemons/runtimed/backup/restore.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/runtimed/oneoff/load.h"
-#include "daemons/runtimed/prepare/backup.h"
+#include "daemons/runtimed/backup/load.h"
+#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/prepare/files.h"
-#include "daemons/runtimed/volume/restic.h"
+#include "daemons/runtimed/backup/restic.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/archive.h"

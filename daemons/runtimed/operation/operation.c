@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/operation.h"
+#include "daemons/runtimed/operation/operation.h"
 
 #include <string.h>
 
 #include "daemons/runtimed/volume/fill.h"
-#include "daemons/runtimed/volume/fill_node.h"
-#include "daemons/runtimed/volume/restore.h"
-#include "daemons/runtimed/volume/upgrade.h"
+#include "daemons/runtimed/operation/fill_node.h"
+#include "daemons/runtimed/backup/restore.h"
+#include "daemons/runtimed/operation/upgrade.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/move_send.h"
+#include "daemons/runtimed/operation/move_send.h"
 
 #include <inttypes.h>
 
 #include "daemons/runtimed/fence/stale.h"
-#include "daemons/runtimed/volume/operation.h"
-#include "daemons/runtimed/volume/relay.h"
+#include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/operation/relay.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/life.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/relay.h"
+#include "daemons/runtimed/operation/relay.h"
 
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/mem.h"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/archive/archive.h"
+#include "daemons/runtimed/backup/archive.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include <jansson.h>
 
-#include "daemons/runtimed/archive/pipeline.h"
+#include "daemons/runtimed/backup/pipeline.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

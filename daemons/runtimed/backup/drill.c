@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "daemons/runtimed/volume/drill.h"
+#include "daemons/runtimed/backup/drill.h"
 
 #include <string.h>
 
-#include "daemons/runtimed/oneoff/load.h"
+#include "daemons/runtimed/backup/load.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "libjaco/base/mem.h"
