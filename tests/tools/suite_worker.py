@@ -24,7 +24,7 @@ from collections.abc import Callable
 from suite_jobs import Job, Kind
 from suite_machine import PAUSE_S, CpuClock, CpuGroups, Pauses, in_memory
 
-LIMIT_S = 3600      # for a job, or three times its recorded time
+LIMIT_S = 900       # for a job, or three times its recorded time
 TEARDOWN_S = 60     # after the limit or an interrupt
 POLL_S = 0.2
 PYTEST = ["-p", "suite_plugin", "-p", "no:cacheprovider", "--rootdir=.", "-q", "-rfEs", "--durations=5",

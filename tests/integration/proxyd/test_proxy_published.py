@@ -99,6 +99,7 @@ def hold(address, port):
     tcp, udp = socket.socket(), socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     tcp.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     for sock in (tcp, udp):
+        sock.settimeout(LIMIT)
         sock.bind((address, port))
     tcp.listen()
     return tcp, udp
@@ -180,16 +181,9 @@ def test_port_range_maps_to_matching_container_ports(node, lab):
     store.put("/tcproute/%d/tcp" % (first + 150), {
         "port": first + 150, "protocol": "tcp", "deployment": "shop", "service": "web",
         "target_port": other[0].getsockname()[1]})
-
-    def is_other():
-        other[0].settimeout(0.2)
-        with connect(socket.SOCK_STREAM, "127.0.0.1", first + 150):
-            try:
-                other[0].accept()[0].close()
-                return True
-            except TimeoutError:
-                return False
-    node.daemon.wait(is_other, LIMIT, "a port by itself goes first")
+    store.wait(lambda: ingress(store)["generation"] >= store.desired, why="both parts of the range are open")
+    with connect(socket.SOCK_STREAM, "127.0.0.1", first + 150):
+        other[0].accept()[0].close()  # a port by itself goes first
     answers(n - 1)
     for protocol in ("tcp", "udp"):
         store.delete("/tcproute/%d-%d/%s" % (first, first + n - 1, protocol))
