@@ -4,6 +4,8 @@
 #include "daemons/proxyd/control/handover.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -105,24 +107,16 @@ static void previous_close_all(struct handover *handover)
 		previous_close(LIST_FIRST(&handover->previous));
 }
 
-static size_t previous_count(const struct handover *handover)
+/* The oldest server if there are too many; else NULL. */
+static struct handover_server *previous_find_surplus(const struct handover *handover)
 {
-	const struct handover_server *server;
+	struct handover_server *server, *oldest = NULL;
 	size_t n = 0;
 
 	LIST_FOREACH(server, &handover->previous, link)
-		n++;
-	return n;
-}
-
-static struct handover_server *previous_oldest(const struct handover *handover)
-{
-	struct handover_server *server, *oldest = LIST_FIRST(&handover->previous);
-
-	LIST_FOREACH(server, &handover->previous, link)
-		if (strcmp(server->name, oldest->name) < 0)
+		if (n++ == 0 || strcmp(server->name, oldest->name) < 0)
 			oldest = server;
-	return oldest;
+	return n > HANDOVER_MAX ? oldest : NULL;
 }
 
 bool handover_serve(struct handover *handover, uint64_t generation)
@@ -131,15 +125,19 @@ bool handover_serve(struct handover *handover, uint64_t generation)
 	struct handover_server *server, *next;
 	bool have_all = true;
 
-	while (previous_count(handover) > HANDOVER_MAX)
-		previous_end(previous_oldest(handover));
+	while ((server = previous_find_surplus(handover)))
+		previous_end(server);
 	for (server = LIST_FIRST(&handover->previous); server; server = next) {
 		next = LIST_NEXT(server, link);
 		if (server->has_reported && server->report.generation >= generation)
 			continue;
 		if (server->n_asked > SILENT_ASKS &&
 		    jaco_time_diff_ms(now, server->asked) > SILENT_MS) {
+			pid_t pid = fcntl(server->fd, F_GETOWN);
+
 			jaco_log_warning("a previous server is not responding");
+			if (pid > 0) /* 0: an older version started it */
+				(void)kill(pid, SIGKILL);
 			previous_end(server);
 			continue;
 		}

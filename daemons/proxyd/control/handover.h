@@ -10,7 +10,8 @@
  *   the other end is closed   -> end-of-file: the server exits within seconds
  *
  * So a successor that fails to start interrupts no client, and `systemctl stop`, which empties the
- * store, ends all servers. */
+ * store, ends all servers.  A server that hangs reads no end-of-file, so its successor kills it:
+ * the owner of the stored end (F_GETOWN) is its process ID. */
 #pragma once
 
 #include <stdbool.h>

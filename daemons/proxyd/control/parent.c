@@ -7,6 +7,7 @@
  * emptied its store, which happens on a stop but not on a restart. */
 #include "daemons/proxyd/control/parent.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -151,6 +152,7 @@ int parent_split(void)
 		jaco_fd_close(&parent.ends[0]);
 		parent_close_passed();
 		handover_name(parent.name);
+		(void)fcntl(parent.ends[1], F_SETOWN, parent.server); /* see handover.h */
 		jaco_keep_store(parent.ends[1], parent.name);
 		(void)jaco_confine(JACO_CAP_NONE, JACO_SANDBOX_PLAIN, NULL);
 		_exit(parent_run(&parent));

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """jaco-proxyd is killed and restarted: its sockets are kept, and nobody who comes meanwhile is refused."""
 import os
+import select
+import signal
 import socket
 import threading
 
@@ -236,3 +238,21 @@ def test_a_previous_server_ends_after_the_configured_time(kept, slow):
     restart(kept)
     assert idle.is_closed()
     wait_servers(kept, 1)
+
+
+def test_a_previous_server_that_hangs_is_killed(kept, slow):
+    parent = kept.daemon.process
+    with open("/proc/%d/task/%d/children" % (parent.pid, parent.pid)) as f:
+        server = os.pidfd_open(int(f.read()))
+    parent.terminate()
+    assert parent.wait(LIMIT) == 0
+    signal.pidfd_send_signal(server, signal.SIGSTOP)  # the exit of its parent would continue it
+    try:
+        kept.daemon.process = kept.begin()
+        assert kept.ask()[0] == 200
+        assert select.select([server], [], [], 30 + LIMIT)[0]
+        wait_servers(kept, 1)
+    finally:
+        if not select.select([server], [], [], 0)[0]:
+            signal.pidfd_send_signal(server, signal.SIGKILL)
+        os.close(server)
