@@ -7,6 +7,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 #include "libjaco/wire/records.h"
@@ -38,6 +39,21 @@ static bool advise_mentions_sqlite(const struct jaco_service *service)
 	return false;
 }
 
+/* A script or a configuration file may start a replica set, which no dump restores. */
+static bool advise_may_be_replica_set(const struct jaco_service *service,
+				      const struct jaco_recipe *recipe)
+{
+	const struct jaco_argv *command = &service->command;
+	bool is_hidden = service->entrypoint.n > 0 ||
+			 (command->n > 0 && *command->items[0] != '-' &&
+			  !jaco_str_eq(command->items[0], "mongod"));
+
+	for (size_t i = 0; i < command->n; i++)
+		is_hidden |= jaco_str_eq(command->items[i], "-f") ||
+			     jaco_str_starts(command->items[i], "--config");
+	return is_hidden && jaco_str_eq(recipe->type, "mongo");
+}
+
 static void advise_add_dump(struct advice *advice, const struct jaco_service *service)
 {
 	jaco_strings_add(advice->arena, &advice->databases, service->name);
@@ -57,7 +73,9 @@ static void advise_add_service(struct advice *advice, const struct jaco_service 
 		return;
 	if (recipe && recipe->find_obstacle)
 		obstacle = recipe->find_obstacle(service, &remedy);
-	if (recipe && recipe->script && !obstacle) {
+	if (recipe && !obstacle && advise_may_be_replica_set(service, recipe))
+		obstacle = "it may be a replica set, which cannot be restored from a dump";
+	if (recipe && recipe->script && !obstacle && !jaco_recipe_is_embedded(service, recipe)) {
 		if (!service->job)
 			advise_add_dump(advice, service);
 		return;
@@ -127,18 +145,6 @@ json_t *advise_list_settings(struct jaco_arena *arena, const struct jaco_manifes
 	return out;
 }
 
-/* The sandbox of jaco-runtimed hides these from it. */
-static bool advise_is_hidden(const char *path)
-{
-	static const char *const hidden[] = {"/home/", "/root/", "/run/user/", "/tmp/",
-					     "/var/tmp/"};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(hidden); i++)
-		if (jaco_str_starts(path, hidden[i]))
-			return true;
-	return false;
-}
-
 static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *manifest)
 {
 	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
@@ -147,7 +153,7 @@ static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *man
 		const struct wire_job *job = record->services.v[i].job;
 
 		for (size_t k = 0; job && k < job->data.n; k++)
-			if (advise_is_hidden(job->data.v[k]))
+			if (jaco_pieces_is_hidden(job->data.v[k]))
 				out_say(cli,
 					"warning: JACO cannot see whether %s exists. If it is "
 					"deleted, its service starts with an empty directory, "

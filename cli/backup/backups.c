@@ -10,6 +10,7 @@
 #include "cli/backup/storage.h"
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/follow/await.h"
 #include "cli/follow/job.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
@@ -20,22 +21,40 @@
 #include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
-#define LIST_MAX (16u << 20)
+#define LIST_MAX  (16u << 20)
+#define ENGINE_MS 30000
 
 static const char *const prefixes[] = {"/deployment/", "/node/", "/obs/node/", NULL};
 
-/* The first reachable node. */
-static const char *backups_pick_node(const struct jaco_view *view)
+/* The first reachable node; with @needs_engine, only one whose engine responds. */
+static const char *backups_pick_node(const struct jaco_view *view, bool needs_engine)
 {
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
+		const struct wire_obs_engine *engine =
+			jaco_view_getf(view, "/obs/node/%s/engine", node->host);
 
-		if (!jaco_liveness_is_lost(view, node->host))
+		if (!jaco_liveness_is_lost(view, node->host) &&
+		    (!needs_engine ||
+		     (engine && !jaco_str_eq(engine->state, "engine_unavailable"))))
 			return node->host;
 	}
 	return NULL;
+}
+
+static int backups_check_engine(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	return backups_pick_node(view, true) != NULL;
+}
+
+int backups_await_engine(struct cli *cli, struct jaco_err *err)
+{
+	static const char *const nodes[] = {"/node/", "/obs/node/", NULL};
+	jaco_auto(await) struct await await = {.cli = cli, .prefixes = nodes};
+
+	return await_until(&await, ENGINE_MS, backups_check_engine, NULL, err);
 }
 
 static void backups_add_parts(struct cli *cli, const struct wire_deployment *record,
@@ -98,7 +117,8 @@ int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *ou
 	if ((ref && cli_split_ref(cli, ref, &deployment, &only, err) < 0) ||
 	    deployment_view_load(cli, &view, prefixes, deployment, err) < 0)
 		return -(int)err->code;
-	node = backups_pick_node(&view);
+	node = backups_pick_node(&view, true);
+	node = node ? node : backups_pick_node(&view, false);
 	out->node = node ? jaco_arena_strdup(&cli->arena, node) : "";
 	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
 		const struct wire_deployment *record = entry->msg;
@@ -130,6 +150,12 @@ static int backups_run_part(struct cli *cli, const struct backup_part *part, boo
 				    "%s: backup complete, but the data is less than half as large "
 				    "as before. Check it, then run: jaco backup prune %s",
 				    ref, ref);
+	if (rc == JACO_BACKUP_NO_ROOM && is_drill)
+		return jaco_err_set(
+			err, JACO_CONFLICT,
+			"the drill of %s was skipped: no node has room for a copy. Free "
+			"disk space or add a node",
+			ref);
 	if (rc == 0 && !is_drill)
 		out_say(cli, "%s: backup complete", ref);
 	if (rc > 0) /* the job's output has the reason */

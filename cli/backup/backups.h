@@ -24,6 +24,9 @@ struct backup_rows {
 	size_t n;
 };
 
+/* Wait a while for a node that can read the storage: its daemons may have just started. */
+int backups_await_engine(struct cli *cli, struct jaco_err *err);
+
 /* Find the parts that @ref (DEPLOYMENT[/PART]; NULL: all) names.  Errors: PATH_NOT_FOUND - none. */
 int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *out,
 		       struct jaco_err *err);

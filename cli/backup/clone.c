@@ -5,12 +5,15 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
+#include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/compose/compose.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
 #include "libjaco/status/report.h"
+
+#define MESSAGE "backup restore"
 
 /* Service keys that refer to other services or could conflict with them. */
 static const char *const dropped[] = {
@@ -188,9 +191,6 @@ int clone_check(struct cli *cli, const char *name, struct jaco_err *err)
 
 	if (jaco_name_check_deployment(name, err) < 0)
 		return jaco_err_wrap(err, "--as");
-	if (deploy_find(cli, name) != DEPLOY_ABSENT)
-		return jaco_err_set(err, JACO_CONFLICT,
-				    "deployment %s already exists. Choose another name", name);
 	if (deployment_view_open(cli, &view, name, NULL, NULL, err) < 0)
 		return -(int)err->code;
 	(void)jaco_report_volumes(&view, name, &cli->arena, &n);
@@ -208,7 +208,7 @@ int clone_create(struct cli *cli, const struct jaco_service *service,
 	const char *jaco = jaco_arena_printf(&cli->arena, "deployment: %s\nbackup: off\n", name);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
-				 .message = "backup restore",
+				 .message = MESSAGE,
 				 .secrets_of = revision->deployment};
 	struct wire_applied got;
 
@@ -216,6 +216,15 @@ int clone_create(struct cli *cli, const struct jaco_service *service,
 		return -(int)err->code;
 	req.compose = (struct wire_bin){text.data, text.n};
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err);
+}
+
+bool clone_is_unused(struct cli *cli, const char *name)
+{
+	struct wire_deployment record;
+
+	return revision_current(cli, name, true, &record) &&
+	       record.revision == JACO_MAX(record.born, UINT64_C(1)) &&
+	       jaco_str_eq(record.message, MESSAGE);
 }
 
 void clone_delete(struct cli *cli, const char *name)

@@ -7,13 +7,16 @@
 #include "cli/volume/data.h"
 #include "libjaco/model/manifest/service.h"
 
-/* Errors: VALIDATION_FAILED - @name is not a valid deployment name; CONFLICT - the deployment
- * exists, or its volumes still do. */
+/* Errors: VALIDATION_FAILED - @name is not a valid deployment name; CONFLICT - the volumes of
+ * an earlier deployment exist. */
 int clone_check(struct cli *cli, const char *name, struct jaco_err *err);
 
 /* Call after clone_check().  @service belongs to @revision. */
 int clone_create(struct cli *cli, const struct jaco_service *service,
 		 const struct wire_revision *revision, const char *name, struct jaco_err *err);
+
+/* Is @name a clone into which nothing has been restored yet? */
+bool clone_is_unused(struct cli *cli, const char *name);
 
 /* Delete the deployment and its volumes; best effort. */
 void clone_delete(struct cli *cli, const char *name);

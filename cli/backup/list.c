@@ -8,6 +8,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/copies.h"
 
 static const struct out_column backup_columns[] = {
 	{"PART", "part"}, {"ID", "id"}, {"AGE", "time"}, {"SIZE", "bytes"}, {NULL, NULL}};
@@ -28,6 +29,7 @@ static void list_add_deleted(struct cli *cli, const char *ref, struct backup_par
 		const struct wire_expected *record = entry->msg;
 
 		if (jaco_keys_find_deployment(&view, record->deployment) ||
+		    jaco_str_eq(record->part, JACO_COPIES_PART) ||
 		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
 		    (only && !jaco_str_eq(record->part, only)))
 			continue;

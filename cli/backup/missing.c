@@ -15,6 +15,8 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
@@ -52,7 +54,7 @@ static enum found missing_find_volume(const struct jaco_view *view, const struct
 
 	for (size_t i = 0; i < seen->n; i++) {
 		if (!jaco_keys_find_node(view, seen->v[i].node) ||
-		    !inventory_node_has(seen->v[i].volumes, volume))
+		    !jaco_copies_is_listed(seen->v[i].volumes, volume))
 			continue;
 		if (!missing_is_new_volume(seen->v[i].volumes, volume, saved_ms))
 			return FOUND_DATA;
@@ -96,7 +98,7 @@ static const char *missing_format_time(struct cli *cli, uint64_t ms)
 
 /* A copy of what the cluster knows of a part: the view changes during calls. */
 struct missing {
-	enum jaco_expected_state state;
+	enum jaco_copy_state state;
 	const char *node;
 	uint64_t saved, deleted, accepted;
 };
@@ -104,7 +106,7 @@ struct missing {
 static struct missing missing_read(struct cli *cli, const struct jaco_view *view,
 				   const char *deployment, const char *part)
 {
-	struct missing out = {.state = JACO_EXPECTED_PRESENT};
+	struct missing out = {.state = JACO_COPY_PRESENT};
 	struct jaco_expected one;
 
 	if (!jaco_expected_find(view, deployment, part, &one))
@@ -126,7 +128,7 @@ static int missing_check_reports(const struct jaco_view *view, void *ctx, struct
 	for (size_t i = 0; i < parts->n; i++)
 		if (jaco_expected_find(view, parts->items[i].deployment, parts->items[i].name,
 				       &one) &&
-		    jaco_expected_check(&one, &node) == JACO_EXPECTED_UNSURE)
+		    jaco_expected_check(&one, &node) == JACO_COPY_UNSURE)
 			return 0;
 	return 1;
 }
@@ -159,12 +161,12 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 			      const struct backup_part *part, struct missing known,
 			      struct jaco_err *err)
 {
-	bool is_missing = known.state == JACO_EXPECTED_MISSING;
+	bool is_missing = known.state == JACO_COPY_MISSING;
 	struct backup_rows rows = {.n = 0};
 	struct spans spans;
 
 	missing_offer_earlier(cli, node, part, &known);
-	if (known.state == JACO_EXPECTED_AWAY) {
+	if (known.state == JACO_COPY_AWAY) {
 		out_say(cli,
 			"%s/%s is on %s, which is unreachable. If it is gone for good, first run: "
 			"jaco node remove %s --force",
@@ -176,10 +178,15 @@ static int missing_check_part(struct cli *cli, const struct jaco_view *view,
 	jaco_err_clear(err);
 	if (rows.n > 0)
 		known.saved = rows.items[0].time;
-	if (is_missing && spans_read(cli, node, part, &spans, err) < 0)
-		return jaco_err_pass(err);
-	if (is_missing && spans.rows.n > 0)
-		known.saved = JACO_MAX(known.saved, spans.rows.items[0].until);
+	if (is_missing || known.saved <= known.deleted) {
+		if (spans_read(cli, node, part, &spans, err) < 0 && is_missing)
+			return jaco_err_pass(err);
+		jaco_err_clear(err);
+		spans.is_growing = false;
+		known.saved = JACO_MAX(known.saved,
+				       spans_find_time(&spans, UINT64_MAX,
+						       is_missing ? UINT64_MAX : known.deleted));
+	}
 	if (!is_missing && (known.accepted > known.saved ||
 			    !missing_is_part_lost(cli, view, seen, part, known.saved)))
 		return 0;
@@ -226,11 +233,11 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 			return rc;
 		if (rc > 0)
 			parts->items[n++] = *part;
-		else if (known.state == JACO_EXPECTED_AWAY)
+		else if (known.state == JACO_COPY_AWAY)
 			out_left->n_away++;
-		else if (known.state != JACO_EXPECTED_PRESENT)
+		else if (known.state != JACO_COPY_PRESENT)
 			out_left->n_other++;
-		if (rc == 0 && known.state == JACO_EXPECTED_UNSURE)
+		if (rc == 0 && known.state == JACO_COPY_UNSURE)
 			out_say(cli, "%s/%s: no node has reported its data yet. Try again later",
 				part->deployment, part->name);
 	}
@@ -256,20 +263,20 @@ static struct missing missing_read_part(struct cli *cli, const struct backup_par
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0
-		       ? (struct missing){.state = JACO_EXPECTED_PRESENT}
+		       ? (struct missing){.state = JACO_COPY_PRESENT}
 		       : missing_read(cli, &view, part->deployment, part->name);
 }
 
 bool missing_is_lost(struct cli *cli, const struct backup_part *part)
 {
-	return missing_read_part(cli, part).state == JACO_EXPECTED_MISSING;
+	return missing_read_part(cli, part).state == JACO_COPY_MISSING;
 }
 
 bool missing_is_gone(struct cli *cli, const struct backup_part *part)
 {
-	enum jaco_expected_state state = missing_read_part(cli, part).state;
+	enum jaco_copy_state state = missing_read_part(cli, part).state;
 
-	return state == JACO_EXPECTED_MISSING || state == JACO_EXPECTED_AWAY;
+	return state == JACO_COPY_MISSING || state == JACO_COPY_AWAY;
 }
 
 uint64_t missing_find_deletion(struct cli *cli, const struct backup_part *part)
@@ -302,51 +309,90 @@ void missing_offer(struct cli *cli, const char *deployment)
 
 /* --- jaco start --empty --- */
 
-static int missing_give_up(struct cli *cli, const struct backup_part *part,
-			   const struct missing *known, struct jaco_err *err)
-{
-	struct wire_part_ref req = {.deployment = part->deployment, .part = part->name};
-	struct wire_changed got;
+struct giving_up {
+	struct cli *cli;
+	const char *deployment, *only; /* NULL: all of its data */
+	struct jaco_strings names;     /* of what is missing, and then of deleted volumes */
+	size_t n_missing;
+};
 
-	if (cli_call(cli, &wire_raftd_deploy_start_empty, &req, &got, err) < 0)
-		return -(int)err->code;
-	out_say(cli, "%s/%s: %s. To see its backups, run: jaco backup list %s/%s", part->deployment,
-		part->name,
-		known->state == JACO_EXPECTED_MISSING ? "starts without its data"
-						      : "its deleted data is no longer offered",
-		part->deployment, part->name);
-	return 0;
+static void missing_add_name(struct giving_up *all, const char *name)
+{
+	if (!jaco_str_is_in(name, all->names.items, all->names.n))
+		jaco_strings_add(&all->cli->arena, &all->names,
+				 jaco_arena_strdup(&all->cli->arena, name));
+}
+
+/* Returns 0 while a node has yet to report. */
+static int missing_list_names(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	struct giving_up *all = ctx;
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, all->deployment);
+	struct jaco_copies copies;
+	struct jaco_expected one;
+
+	if (!record)
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    all->deployment);
+	copies = jaco_copies_read(view, record, &all->cli->arena);
+	all->names.n = 0;
+	for (size_t i = 0; i < copies.n; i++) {
+		const struct wire_copy *copy = &copies.v[i];
+		enum jaco_copy_state state =
+			copy->users.n > 0 && (!all->only ||
+					      jaco_copies_is_meant(&copies, copy, all->only))
+				? jaco_copies_check(&copies, copy)
+				: JACO_COPY_PRESENT;
+
+		if (state == JACO_COPY_UNSURE)
+			return 0;
+		if (state == JACO_COPY_AWAY)
+			return jaco_err_set(
+				err, JACO_CONFLICT,
+				"%s/%s is on %s, which is unreachable. If it is gone for "
+				"good, first run: jaco node remove %s --force",
+				record->name, jaco_copies_name(&copies, copy), copy->node,
+				copy->node);
+		if (state != JACO_COPY_PRESENT)
+			missing_add_name(all, jaco_copies_name(&copies, copy));
+	}
+	all->n_missing = all->names.n;
+	for (size_t at = 0; jaco_expected_next(view, record, &at, &one);)
+		if (one.record && one.record->deleted &&
+		    (!all->only || jaco_str_eq(one.part, all->only)))
+			missing_add_name(all, one.part);
+	return 1;
 }
 
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err)
 {
-	const char *ref =
-		part ? jaco_arena_printf(&cli->arena, "%s/%s", deployment, part) : deployment;
 	jaco_auto(await) struct await await = {.cli = cli, .deployment = deployment};
-	struct backup_parts parts;
-	struct missing *known;
-	size_t n = 0;
+	struct giving_up all = {.cli = cli, .deployment = deployment, .only = part};
+	struct jaco_expected one;
+	struct wire_changed got;
 
-	if (backups_find_parts(cli, ref, &parts, err) < 0 ||
-	    await_until(&await, REPORT_MS, missing_check_reports, &parts, err) < 0)
+	if (await_until(&await, REPORT_MS, missing_list_names, &all, err) < 0)
 		return jaco_err_pass(err);
-	known = jaco_arena_alloc_n(&cli->arena, parts.n + 1, sizeof(*known));
-	for (size_t i = 0; i < parts.n; i++) {
-		known[i] = missing_read(cli, &await.view, deployment, parts.items[i].name);
-		if (known[i].state == JACO_EXPECTED_AWAY)
-			return jaco_err_set(
-				err, JACO_CONFLICT,
-				"%s/%s is on %s, which is unreachable. If it is gone for "
-				"good, first run: jaco node remove %s --force",
-				deployment, parts.items[i].name, known[i].node, known[i].node);
+	for (size_t i = 0; i < all.names.n; i++) {
+		struct wire_part_ref req = {.deployment = deployment, .part = all.names.items[i]};
+		const char *backups =
+			jaco_expected_find(&await.view, deployment, req.part, &one)
+				? jaco_arena_printf(
+					  &cli->arena,
+					  ". To see its backups, run: jaco backup list %s/%s",
+					  deployment, req.part)
+				: "";
+
+		if (cli_call(cli, &wire_raftd_deploy_start_empty, &req, &got, err) < 0)
+			return jaco_err_pass(err);
+		out_say(cli, "%s/%s: %s%s", deployment, req.part,
+			i < all.n_missing ? "starts without its data"
+					  : "its deleted data is no longer offered",
+			backups);
 	}
-	for (size_t i = 0; i < parts.n; i++) {
-		if (known[i].state != JACO_EXPECTED_MISSING && !known[i].deleted)
-			continue;
-		if (missing_give_up(cli, &parts.items[i], &known[i], err) < 0)
-			return -(int)err->code;
-		n++;
-	}
-	return n ? 0 : jaco_err_set(err, JACO_CONFLICT, "no data of %s is missing", ref);
+	if (all.names.n > 0)
+		return 0;
+	return jaco_err_set(err, JACO_CONFLICT, "no data of %s%s%s is missing", deployment,
+			    part ? "/" : "", part ? part : "");
 }

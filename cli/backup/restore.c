@@ -5,13 +5,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/backup/clone.h"
 #include "cli/backup/images.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/spans.h"
+#include "cli/command/when.h"
 #include "cli/commands.h"
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
@@ -26,11 +26,15 @@
 #include "libjaco/model/manifest/mounts.h"
 #include "libjaco/rules/operation.h"
 
+#define AHEAD_MS 5000 /* that the clock of a server may be ahead of this one */
+
 /* One part that is restored. */
 struct restore {
 	const struct backup_part *part;
 	const char *id; /* of its backup; NULL: the latest */
 	uint64_t at;    /* instead: the log is replayed up to this time */
+	uint64_t writer; /* the revision whose PostgreSQL wrote that log; 0: the current one does */
+	bool is_fresh;   /* the deployment of --as is made for this restore */
 	struct wire_revision revision;
 	const struct jaco_manifest *manifest;
 	const struct jaco_backup *backup;
@@ -89,7 +93,7 @@ static void restore_find_user(struct restore *restore)
 	}
 }
 
-/* Read the settings of the part from the current revision. */
+/* Read the settings of the part from the current revision, and its service from the writer's. */
 static int restore_read(struct cli *cli, struct restore *restore, struct jaco_err *err)
 {
 	const struct backup_part *part = restore->part;
@@ -113,6 +117,12 @@ static int restore_read(struct cli *cli, struct restore *restore, struct jaco_er
 		restore->service = jaco_manifest_service(restore->manifest, job->backup->service);
 	else
 		restore_find_user(restore);
+	if (!restore->writer)
+		return 0;
+	if (revision_read(cli, part->deployment, restore->writer, &restore->revision,
+			  &restore->manifest, err) < 0)
+		return jaco_err_pass(err);
+	restore->service = jaco_manifest_service(restore->manifest, job->backup->service);
 	return 0;
 }
 
@@ -161,8 +171,49 @@ static int restore_confirm(struct cli *cli, const char *question, struct jaco_er
 	return rc ? rc : jaco_err_set(err, JACO_CONFLICT, "nothing was restored");
 }
 
-/* Create the deployment of --as, unless an earlier run of this command has. */
-static int restore_prepare_clone(struct cli *cli, const struct restore *restore, const char *name,
+/* restore_check_volumes() for the same part of the deployment @name. */
+static int restore_check_target(struct cli *cli, const struct restore *restore, const char *name,
+				struct jaco_err *err)
+{
+	struct backup_part part = {.deployment = name, .name = restore->part->name};
+	struct restore target = {.part = &part, .backup = restore->backup};
+	struct wire_deployment record;
+
+	if (!revision_current(cli, name, true, &record))
+		return 0; /* raftd reports that */
+	if (revision_read(cli, name, record.revision, &target.revision, &target.manifest, err) < 0)
+		return jaco_err_pass(err);
+	if (restore->backup->kind == JACO_BACKUP_DUMP)
+		target.service = jaco_manifest_service(target.manifest, restore->service->name);
+	return restore_check_volumes(cli, &target, err);
+}
+
+/* The deployment @name exists: an earlier copy, or one such as staging that has the same part. */
+static int restore_confirm_refresh(struct cli *cli, const struct restore *restore, const char *name,
+				   struct jaco_err *err)
+{
+	const struct backup_part *part = restore->part;
+	int rc;
+
+	if (jaco_str_eq(name, part->deployment) || cli_opt(cli, "node"))
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "deployment %s already exists. Choose another name, or leave "
+				    "out %s",
+				    name, cli_opt(cli, "node") ? "--node" : "--as");
+	if (restore_check_target(cli, restore, name, err) < 0)
+		return jaco_err_pass(err);
+	rc = restore_confirm(
+		cli,
+		jaco_arena_printf(&cli->arena,
+				  "Deployment %s exists. The backup of %s/%s replaces the "
+				  "data of %s/%s, which is kept aside. Continue?",
+				  name, part->deployment, part->name, name, part->name),
+		err);
+	return JACO_MIN(rc, 0);
+}
+
+/* Create the deployment of --as, unless it exists.  Returns 1 if it was created. */
+static int restore_prepare_clone(struct cli *cli, struct restore *restore, const char *name,
 				 struct jaco_err *err)
 {
 	const struct backup_part *part = restore->part;
@@ -178,11 +229,18 @@ static int restore_prepare_clone(struct cli *cli, const struct restore *restore,
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "no service uses %s/%s",
 				    part->deployment, part->name);
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, name, part->name, &running, err);
-	if (rc < 0 || (rc > 0 && jaco_str_eq(running.backup_of, part->deployment)))
-		return JACO_MIN(rc, 0);
+	if (rc < 0)
+		return rc;
+	if (rc > 0 && jaco_str_eq(running.backup_of, part->deployment)) {
+		restore->is_fresh = clone_is_unused(cli, name);
+		return 0;
+	}
+	if (deploy_find(cli, name) != DEPLOY_ABSENT)
+		return restore_confirm_refresh(cli, restore, name, err);
 	if (clone_check(cli, name, err) < 0 ||
 	    clone_create(cli, restore->service, &restore->revision, name, err) < 0)
 		return -(int)err->code;
+	restore->is_fresh = true;
 	return 1;
 }
 
@@ -230,7 +288,7 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 		err);
 }
 
-static int restore_submit(struct cli *cli, const struct restore *restore,
+static int restore_submit(struct cli *cli, struct restore *restore,
 			  struct wire_operation *out, struct jaco_err *err)
 {
 	const char *name = cli_opt(cli, "as"), *deployment = restore->part->deployment;
@@ -271,7 +329,7 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 	else
 		out_say(cli, "%s/%s: %srestored%s%s on %s (backup %s)", done->deployment,
 			done->part, amount, *result ? " to " : "", result, done->node, backup);
-	if (done->backup_of && restore->service)
+	if (restore->is_fresh && restore->service)
 		out_say(cli,
 			"To open it, run: jaco exec %s%s/%s -- %s%s\n"
 			"To delete it, run: jaco delete %s --volumes",
@@ -301,7 +359,7 @@ static void restore_conclude(struct cli *cli, const struct restore *restore,
 		restore_say_result(cli, restore, done);
 	if (operation_check(done, &why) >= 0)
 		return;
-	if (done->backup_of && !done->switched)
+	if (restore->is_fresh && !done->switched)
 		clone_delete(cli, done->deployment);
 	restore_note_failure(cli, &why, err);
 }
@@ -383,45 +441,23 @@ static int restore_part_to_file(struct cli *cli, const struct backup_part *part,
 	return rc;
 }
 
-/* "2026-12-20 14:02", perhaps with seconds, in the local time zone.  mktime() would turn a time
- * that does not exist into another one. */
-static bool restore_parse_local(const char *text, int64_t *out_ms)
+/* The time that @text names, or the end of its day.  A time from another zone may be hours ahead,
+ * and the present is just what such a restore is meant to undo. */
+static int restore_parse_time(struct cli *cli, const char *text, uint64_t *out_ms,
+			      struct jaco_err *err)
 {
-	struct tm asked = {.tm_isdst = -1}, found;
-	const char *end = strptime(text, "%Y-%m-%d %H:%M", &asked);
+	int64_t now_ms = jaco_time_wall_ms();
+	struct when when;
 
-	if (end && *end)
-		end = strptime(end, ":%S", &asked);
-	found = asked;
-	*out_ms = (int64_t)mktime(&found) * 1000;
-	return end && !*end && found.tm_mday == asked.tm_mday && found.tm_hour == asked.tm_hour;
-}
-
-/* The time that @text names, or the end of its day: "yesterday", or "2026-12-20". */
-static int restore_parse_day(const char *text, uint64_t *out_ms, struct jaco_err *err)
-{
-	time_t now = (time_t)(jaco_time_wall_ms() / 1000);
-	const char *end = "";
-	struct tm day;
-	int64_t ms;
-
-	if (jaco_rfc3339_parse(text, &ms) || restore_parse_local(text, &ms)) {
-		*out_ms = (uint64_t)JACO_MAX(ms, 0);
-		return 0;
-	}
-	(void)localtime_r(&now, &day);
-	if (!jaco_str_eq(text, "yesterday"))
-		end = strptime(text, "%Y-%m-%d", &day);
-	if (!end || *end)
+	if (when_read("at", text, &when, err) < 0)
+		return jaco_err_pass(err);
+	if (when.ms > now_ms + AHEAD_MS)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--at %s is not a day. Write yesterday, a date such as "
-				    "2026-12-20, or a time such as \"2026-12-20 14:02\" or "
-				    "2026-12-20T14:02:00Z",
-				    text);
-	day.tm_mday += !jaco_str_eq(text, "yesterday");
-	day.tm_hour = day.tm_min = day.tm_sec = 0;
-	day.tm_isdst = -1;
-	*out_ms = (uint64_t)mktime(&day) * 1000;
+				    "--at %s is in the future: it is %s now. For a time in another "
+				    "zone, add UTC or an offset such as +02:00",
+				    spans_format_time(cli, (uint64_t)when.ms),
+				    spans_format_time(cli, (uint64_t)now_ms));
+	*out_ms = (uint64_t)when.end_ms;
 	return 0;
 }
 
@@ -440,27 +476,41 @@ static uint64_t restore_find_running_time(struct cli *cli, const struct backup_p
 		       : 0;
 }
 
-/* False, with an explanation, if another major version wrote the log of the time @at. */
-static bool restore_can_replay(struct cli *cli, const struct backup_part *part,
+/* False, with an explanation, if another major version wrote the log of the time @at.  A new copy
+ * gets that version. */
+static bool restore_can_replay(struct cli *cli, struct restore *restore,
 			       const struct wire_saved_row *dump, uint64_t at)
 {
-	uint32_t major = spans_find_other_major(cli, part, at);
+	const struct backup_part *part = restore->part;
+	const char *name = cli_opt(cli, "as");
+	uint64_t revision;
+	uint32_t major = spans_find_other_major(cli, part, at, &revision);
 
-	if (major)
-		out_say(cli, "%s/%s: only PostgreSQL %" PRIu32 " can replay the log of %s%s%s",
-			part->deployment, part->name, major, spans_format_time(cli, at),
-			dump ? ". The latest dump before it is of " : "",
-			dump ? spans_format_time(cli, dump->time) : "");
-	return !major;
+	if (!major)
+		return true;
+	if (name && (deploy_find(cli, name) == DEPLOY_ABSENT || clone_is_unused(cli, name))) {
+		out_say(cli, "%s/%s: the copy gets PostgreSQL %" PRIu32 ", which wrote that log",
+			part->deployment, part->name, major);
+		restore->writer = revision;
+		return true;
+	}
+	out_say(cli,
+		"%s/%s: only PostgreSQL %" PRIu32 " can replay the log of %s. For exactly that "
+		"time, restore to a new deployment with --as NAME%s%s",
+		part->deployment, part->name, major, spans_format_time(cli, at),
+		dump ? ". The latest dump before it is of " : "",
+		dump ? spans_format_time(cli, dump->time) : "");
+	return false;
 }
 
 /* The time up to @ms to which the log is replayed; 0 if @dump, the last one before @ms, is better.
  * Without --at, the end of the log only helps if the data is gone: it is the current state.  And
  * --missing must not take the log of the empty database that has replaced it. */
-static uint64_t restore_choose_time(struct cli *cli, const struct backup_part *part,
+static uint64_t restore_choose_time(struct cli *cli, struct restore *restore,
 				    const struct spans *spans, const struct wire_saved_row *dump,
 				    uint64_t ms)
 {
+	const struct backup_part *part = restore->part;
 	uint64_t wanted = JACO_MIN(ms, (uint64_t)jaco_time_wall_ms());
 	uint64_t at = restore_find_running_time(cli, part, ms), begun = UINT64_MAX;
 
@@ -470,10 +520,13 @@ static uint64_t restore_choose_time(struct cli *cli, const struct backup_part *p
 		begun = cli_opt(cli, "missing")
 				? JACO_MAX(dump->time, missing_find_deletion(cli, part))
 				: 0;
+	else if (!cli_opt(cli, "at") && !missing_is_gone(cli, part) &&
+		 missing_find_deletion(cli, part))
+		begun = missing_find_deletion(cli, part);
 	at = spans_find_time(spans, wanted, begun);
 	if (dump && dump->time > at)
 		at = 0;
-	if (at && !restore_can_replay(cli, part, dump, at))
+	if (at && !restore_can_replay(cli, restore, dump, at))
 		return 0;
 	if (cli_opt(cli, "at") && at != wanted && (at || dump))
 		out_say(cli,
@@ -498,14 +551,14 @@ static int restore_choose(struct cli *cli, const char *node, struct restore *res
 	if (!day && !id && !cli_opt(cli, "missing") && !is_file)
 		missing_warn(cli, node, part);
 	restore->id = jaco_str_eq(id, "latest") ? NULL : id;
-	if ((day && restore_parse_day(day, &end_ms, err) < 0) ||
+	if ((day && restore_parse_time(cli, day, &end_ms, err) < 0) ||
 	    (!id && !is_file && spans_read(cli, node, part, &spans, err) < 0) ||
 	    ((day || spans.rows.n > 0) && backups_read_rows(cli, node, part, &rows, err) < 0))
 		return jaco_err_pass(err);
 	for (size_t i = 0; !dump && i < rows.n; i++)
 		dump = rows.items[i].time < end_ms ? &rows.items[i] : NULL;
 	if (spans.is_wanted)
-		restore->at = restore_choose_time(cli, part, &spans, dump, end_ms);
+		restore->at = restore_choose_time(cli, restore, &spans, dump, end_ms);
 	if (restore->at || !day)
 		return 0;
 	if (!dump)
@@ -604,7 +657,8 @@ int restore_run(struct cli *cli, struct jaco_err *err)
 	if (!ref && !cli_opt(cli, "missing"))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "name a deployment, or restore all lost data with --missing");
-	if (wait_asked(cli, &ms, err) < 0 || backups_find_parts(cli, ref, &parts, err) < 0 ||
+	if (wait_asked(cli, &ms, err) < 0 || backups_await_engine(cli, err) < 0 ||
+	    backups_find_parts(cli, ref, &parts, err) < 0 ||
 	    restore_check_options(cli, &parts, err) < 0 ||
 	    (cli_opt(cli, "missing") && restore_find_missing(cli, &parts, &left, err) < 0) ||
 	    restore_parts(cli, &parts, ms, err) < 0)

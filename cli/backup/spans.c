@@ -2,12 +2,11 @@
 #include "cli/backup/spans.h"
 
 #include <inttypes.h>
-#include <time.h>
 
 #include "cli/command/deployment_view.h"
+#include "cli/command/when.h"
 #include "cli/follow/revision.h"
 #include "cli/terminal/out.h"
-#include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/archive.h"
@@ -53,7 +52,7 @@ int spans_read(struct cli *cli, const char *node, const struct backup_part *part
 	if (deployment_view_load(cli, &view, prefixes, part->deployment, err) < 0)
 		return jaco_err_pass(err);
 	seen = jaco_archive_find(&view, part->deployment, part->name);
-	saved = seen ? seen->saved : 0;
+	out->saved = saved = seen ? seen->saved : 0;
 	out->is_growing = saved && !seen->problem;
 	list = backups_read_list(cli,
 				 &(struct wire_backup_open){.node = node,
@@ -106,7 +105,8 @@ static uint32_t spans_read_major(struct cli *cli, const struct backup_part *part
 }
 
 /* If the revision of that time may have been removed, the next one that is kept stands for it. */
-uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms)
+uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
+				uint64_t *out_revision)
 {
 	const char *const prefixes[] = {spans_name_revisions(cli, part), NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
@@ -128,7 +128,8 @@ uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part,
 	}
 	if (before == current)
 		return 0;
-	then = spans_read_major(cli, part, before && before + 1 == after ? before : after);
+	*out_revision = before && before + 1 == after ? before : after;
+	then = spans_read_major(cli, part, *out_revision);
 	now = spans_read_major(cli, part, current);
 	return now && now != then ? then : 0;
 }
@@ -164,13 +165,40 @@ void spans_add_releases(struct cli *cli, const struct backup_part *part, struct 
 
 const char *spans_format_time(struct cli *cli, uint64_t ms)
 {
-	time_t seconds = (time_t)(ms / 1000);
-	char text[JACO_RFC3339_BYTES] = "";
-	struct tm local;
+	char text[WHEN_BYTES];
 
-	if (localtime_r(&seconds, &local))
-		(void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &local);
+	when_render(text, ms);
 	return jaco_arena_strdup(&cli->arena, text);
+}
+
+/* The storage is asked, since the report of a node may be a minute old. */
+static void spans_warn_unsaved_part(struct cli *cli, const char *node,
+				    const struct backup_part *part)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+	struct spans spans;
+	int rc = spans_read(cli, node, part, &spans, &why);
+	uint64_t until = spans.rows.n > 0 ? spans.rows.items[0].until : spans.saved;
+
+	if (!spans.is_wanted || (rc >= 0 && spans.is_growing))
+		return;
+	if (rc < 0)
+		out_say(cli, "warning: cannot read the saved log of %s/%s: %s", part->deployment,
+			part->name, why.text);
+	out_say(cli,
+		"warning: changes of %s/%s since %s may be in no backup, and are lost for good",
+		part->deployment, part->name,
+		until ? spans_format_time(cli, until) : "its last dump");
+}
+
+void spans_warn_unsaved(struct cli *cli, const char *deployment)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct backup_parts parts;
+
+	(void)backups_find_parts(cli, deployment, &parts, &ignored);
+	for (size_t i = 0; i < parts.n; i++)
+		spans_warn_unsaved_part(cli, parts.node, &parts.items[i]);
 }
 
 /* The start is rounded up, so that every printed time can be restored. */

@@ -11,6 +11,7 @@ struct spans {
 	struct backup_rows rows; /* newest first */
 	bool is_wanted;          /* the part has point_in_time */
 	bool is_growing;         /* the first one: its database is saving the log */
+	uint64_t saved;          /* what that database has reported last; or 0 */
 };
 
 /* There are none unless @part has point_in_time. */
@@ -22,8 +23,12 @@ int spans_read(struct cli *cli, const char *node, const struct backup_part *part
 uint64_t spans_find_time(const struct spans *spans, uint64_t ms, uint64_t begun_ms);
 
 /* The major version of PostgreSQL that wrote the log of the time @ms, if the current one is known
- * to be another, which cannot replay it.  Otherwise 0. */
-uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms);
+ * to be another, which cannot replay it.  Otherwise 0.  @out_revision has that version. */
+uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part, uint64_t ms,
+				uint64_t *out_revision);
+
+/* Before the volumes of @deployment are deleted: say which changes no saved log will have. */
+void spans_warn_unsaved(struct cli *cli, const char *deployment);
 
 /* Give each of @rows, which belong to @part, the releases that lie in it. */
 void spans_add_releases(struct cli *cli, const struct backup_part *part, struct backup_rows *rows);
@@ -31,5 +36,5 @@ void spans_add_releases(struct cli *cli, const struct backup_part *part, struct 
 /* Print @row and its releases as text. */
 void spans_say(struct cli *cli, const struct wire_saved_row *row);
 
-/* "2026-12-20 14:02:00" in the local time zone, as --at takes it. */
+/* when_render(), in the arena of @cli. */
 const char *spans_format_time(struct cli *cli, uint64_t ms);

@@ -250,8 +250,8 @@ static const char *storage_find_image(const char *engine)
 static int storage_run_script(struct cli *cli, const char *engine, const char *repository,
 			      int in_fd, int out_fd, struct jaco_err *err)
 {
-	static const char start[] = "mkdir /jaco && cat >/jaco/storage && mkfifo /jaco/dump && "
-				    "exec /bin/sh -c \"$0\" sh read " DEPLOYMENT "/state latest";
+	static const char start[] = "mkdir /jaco && cat >/jaco/storage && "
+				    "exec /bin/sh -c \"$0\" sh state " DEPLOYMENT "/state";
 	const char *argv[16] = {engine, "run", "--rm", "-i", "--network=host",
 				"--entrypoint=/bin/sh"};
 	const struct jaco_proc_options options = {
@@ -431,7 +431,7 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 		recovery_file_warn_written(cli, path);
 	if (storage_save_state(cli, err) < 0)
 		return -(int)err->code;
-	out_say(cli, "the state of the cluster is backed up, now and every hour. To back up "
-		     "databases and volumes, add backup: to jaco.yaml");
+	out_say(cli, "the state of the cluster is backed up, now and after each change. To back "
+		     "up databases and volumes, add backup: to jaco.yaml");
 	return 0;
 }

@@ -414,9 +414,12 @@ int cli_confirm(struct cli *cli, const char *question, const char *flag, struct 
 
 	if (cli_opt(cli, flag))
 		return 1;
-	if (!isatty(STDIN_FILENO) || !cli->is_tty)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "%s Cannot ask without a terminal; add --%s", question, flag);
+	if (!isatty(STDIN_FILENO) || !cli->is_tty) {
+		(void)jaco_err_set(err, JACO_VALIDATION_FAILED, "%s", question);
+		jaco_err_detail(err, "hint", "cannot ask without a terminal; add --%s", flag);
+		jaco_err_detail(err, "option", "--%s", flag);
+		return jaco_err_pass(err);
+	}
 	printf("%s [y/N] ", question);
 	fflush(stdout);
 	if (!fgets(answer, sizeof(answer), stdin))

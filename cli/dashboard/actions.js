@@ -6,9 +6,6 @@ import { model, redraw, watch } from "./model.js";
 import { run } from "./run.js";
 import { marked } from "./words.js";
 
-// How a command asks a question when it has no terminal (cli_confirm).
-const QUESTION = /^(?:Error: \w+: )?([^]*?)\s*Cannot\s+ask\s+without\s+a\s+terminal;\s+add\s+(--\w+)[^]*/;
-
 export const line = (words) => "jaco " + words.map((word) => /^[\w./:@=+-]+$/.test(word) ? word :
   "'" + word.replaceAll("'", "'\\''") + "'").join(" ");
 
@@ -52,12 +49,11 @@ async function perform(commands, action, dialog, said = "") {
   let end = null;
   let question = null;
   let words = commands[0];
-  const again = () => perform([[...words, question[2]], ...commands.slice(commands.indexOf(words) + 1)], action, dialog, said);
+  const again = () => perform([[...words, question.option], ...commands.slice(commands.indexOf(words) + 1)], action, dialog, said);
   const lastLine = () => said.trim().split("\n").at(-1);
-  const reason = () => said.includes("Error: ") ? said.slice(said.lastIndexOf("Error: ")).replace(/^Error: (\w+: )?/, "").trim() : lastLine();
   const draw = () => body.words === commands && show(body,
-    question ? h("p", { key: "question", role: "alert", class: "notice" }, question[1]) :
-      end ? outcome(!end.status, end.status ? reason() : action.outcome ?? lastLine()) :
+    question ? h("p", { key: "question", role: "alert", class: "notice" }, question.error) :
+      end ? outcome(!end.status, end.status ? end.error || lastLine() : action.outcome ?? lastLine()) :
         h("p", { key: "end", role: "status", class: "outcome" }, h("b", null, "Running …"), !action.result && h("span", null, masked(lastLine()))),
     !end && action.continues && [operations(words.find((word) => word.includes("/"))?.split("/")[0]),
       h("p", { key: "continues", class: "muted" }, action.continues)],
@@ -72,12 +68,9 @@ async function perform(commands, action, dialog, said = "") {
   body.lastChild.lastChild.focus();
   let result;
   for (words of commands) {
-    const start = said.length;
     result = await run(words, { signal, merge: true, input: action.input, onText: (text) => { said += text; draw(); } });
-    said += result.error;
-    const error = Math.max(start, said.lastIndexOf("Error: "));
-    question = result.status ? QUESTION.exec(said.slice(error)) : null;
-    if (question) said = said.slice(0, error);
+    question = result.option ? result : null;
+    if (!question) said += result.error;
     if (result.status) break;
   }
   end = result;

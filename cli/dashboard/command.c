@@ -194,17 +194,17 @@ static int command_open_pty(struct command *command, const json_t *size, int *ou
 
 static int command_start(struct command *command, const json_t *request, struct jaco_err *err)
 {
-	static const char *const env[] = {"TERM=xterm-256color", "JACO_NO_FILES=1", NULL};
+	const char *env[] = {"JACO_NO_FILES=1", NULL, NULL};
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct cli *cli = command->commands->cli;
 	const json_t *words = json_object_get(request, "words");
 	jaco_auto(jaco_fd) int out = -1, in = -1, file = -1, variables = -1;
 	struct jaco_proc_options options = {.argv = command_make_argv(cli, words, &arena),
-					    .env = env + !command->has_terminal,
+					    .env = env,
 					    .die_with_parent = true,
-					    .fd_names = "manifest:variables"};
+					    .fd_names = "manifest:variables:errors"};
 	bool is_merged = command->has_terminal || json_is_true(json_object_get(request, "merge"));
-	int ends[2], files[2];
+	int ends[2], files[3];
 
 	if (command->has_terminal) {
 		if (command_open_pty(command, json_object_get(request, "size"), &out, err) < 0)
@@ -215,18 +215,21 @@ static int command_start(struct command *command, const json_t *request, struct 
 		command->out_fd = ends[0];
 		out = ends[1];
 		in = command_make_memfd(json_object_get(request, "input"));
-		command->err_fd = memfd_create("errors", MFD_CLOEXEC);
 	}
 	file = command_make_memfd(json_object_get(request, "file"));
 	variables = command_make_memfd(json_object_get(request, "variables"));
-	if (file < 0 || variables < 0 ||
-	    (!command->has_terminal && (in < 0 || command->err_fd < 0)))
+	command->err_fd = memfd_create("errors", MFD_CLOEXEC);
+	if (file < 0 || variables < 0 || command->err_fd < 0 || (!command->has_terminal && in < 0))
 		return jaco_err_errno(err, "memfd_create");
+	if (is_merged)
+		env[1] =
+			command->has_terminal ? "TERM=xterm-256color" : "JACO_ERROR_FILE=/dev/fd/5";
 	options.in_fd = command->has_terminal ? out : in;
 	options.out_fd = out;
 	options.err_fd = is_merged ? out : command->err_fd;
 	files[0] = file;
 	files[1] = variables;
+	files[2] = command->err_fd;
 	options.fds = files;
 	options.n_fds = JACO_ARRAY_SIZE(files);
 	jaco_io_start(&cli->loop, &command->out, command->out_fd, JACO_IO_READ, command_on_output,

@@ -19,7 +19,8 @@ struct commands {
 
 /* Handle a POST of {"words": ["restart", "shop/web"]}.  "input" becomes standard input,
  * "file" becomes /dev/fd/3, and "variables" /dev/fd/4.  With "merge": true, standard error is part
- * of the output.  A shell gets a terminal instead, of "size": [rows, columns].
+ * of the output, and "error" is the command's error as JSON.  A shell gets a terminal instead, of
+ * "size": [rows, columns].
  *
  * The response is a line with the command's id for command_input(), the command's output, then '\0'
  * and {"status", "error"}.  @fields: complete response header lines.  The command is killed when

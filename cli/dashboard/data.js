@@ -63,8 +63,8 @@ export function restore(ref) {
 export function promote(ref) {
   const plan = {};
   const prepare = async (signal) => {
-    const { text, status } = await run(["promote", ref, "--dry-run"], { signal, merge: true });
-    plan[status ? "error" : "value"] = text.trim().replace(/^Error: \w+: /, "") || "The cluster is not responding.";
+    const { text, status, error } = await run(["promote", ref, "--dry-run"], { signal, merge: true });
+    plan[status ? "error" : "value"] = (error || text).trim() || "The cluster is not responding.";
   };
   confirm({ title: "Promote the standby of " + ref, label: "Promote", outcome: "The standby has taken over.", words: ["promote", ref], isDangerous: true, prepare, continues: CONTINUES,
     effect: "Stops the service, and starts it on the copy of its data. The old data is kept aside, and a new standby is made.",
@@ -140,8 +140,10 @@ function rowsOf(name, volumes) {
     return { deployment, name: backup.part, backup, volumes: used, kind: deployment === STATE ? "the cluster's state" : backup.is_database ? "database" : "files" };
   });
   const others = [...rest].map((one) => ({ deployment: one.deployment, name: shortName(one), volumes: [one],
-    isUnused: !one.used_by && !one.data_of, kind: !findDeployment(one.deployment) ? "its deployment was deleted" :
-      one.used_by || one.data_of ? "files of " + (one.data_of || one.used_by) : "not in use" }));
+    isUnused: !one.used_by && !one.data_of, isKept: !!one.rollback,
+    kind: !findDeployment(one.deployment) ? "its deployment was deleted" :
+      one.used_by || one.data_of ? "files of " + (one.data_of || one.used_by) :
+        one.rollback ? "kept for a rollback to revision " + one.rollback : "not in use" }));
   const rows = [...parts, ...others].map((row) => ({ ...row, standby: !row.isUnused && standbyOf(row) }));
   const rank = (row) => row.isUnused ? 2 : Number(row.deployment === STATE);
   return [...rows, ...standbyRows(name, rows, volumes)].sort((a, b) => rank(a) - rank(b) || a.deployment.localeCompare(b.deployment) || a.name.localeCompare(b.name));
@@ -174,7 +176,7 @@ function cells(row, name, sizes) {
     row.isUnused ? "–" : [lastBackup(row), !row.backup && need("Set up backups", addBackup)], lastDrill(row),
     !standby && writer && model.nodes.length > 1 ? [state("no standby", "idle"), need("Add a standby", addStandby)] : standbyCell(standby),
     actions(mayChange() && [PROMOTABLE.includes(standby?.state) && act("Promote", promote, row.deployment + "/" + standby.service),
-      row.isUnused && !operations(row.deployment).length && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
+      row.isUnused && !row.isKept && !operations(row.deployment).length && button("Delete", () => removeVolume(row.volumes[0], size), { class: "risky", "aria-label": "Delete " + ref + " on " + row.volumes[0].node }),
       row.backup && [act("Back up", backUp), row.backup.has_drill && act("Drill", drill), row.deployment !== STATE && act("Restore", restore)]])];
 }
 

@@ -53,7 +53,17 @@ export async function run(words, options = {}) {
     if (onText) onText(said);
     else text += said;
   }
-  return { text, ...parse(last.slice(1)) || { status: 1, error: LOST } };
+  const end = parse(last.slice(1)) || { status: 1, error: LOST };
+  return { text, ...end, ...request.merge && describe(parse(end.error)) };
+}
+
+// The text of a command's error.  If that is a question, "option" answers it with yes (cli_confirm).
+function describe(failure) {
+  if (!failure) return null;
+  const { message, details } = failure;
+  if (details.option) return { error: message, option: details.option };
+  const findings = Object.keys(details).filter((key) => key.startsWith("finding")).map((key) => details[key]);
+  return { error: [message, ...findings, details.hint].filter(Boolean).join("\n") };
 }
 
 // Returns null for anything but JSON.

@@ -465,6 +465,8 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	    pushed_check_nodes(cli, resolved.manifest, err) < 0 ||
 	    adopt_offer(cli, resolved.manifest, &req, request->adopt, &adoption, err) < 0)
 		return -(int)err->code;
+	req.no_adopt = request->adopt.is_declined;
+	mounted_look(cli, resolved.manifest, &req);
 	adopt_add_anonymous(cli, &request->anonymous, &req);
 	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
 	if (rc == 0)
@@ -697,6 +699,7 @@ int deploy_rollback(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (to && !jaco_str_to_u64(to, INT64_MAX, &req.to))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--to %s is not a revision", to);
+	req.failing = revision_is_failing(cli, req.deployment);
 	while (change(cli, &wire_raftd_deploy_rollback, &req, req.deployment, &got,
 		      ms >= 0 ? &traffic : NULL, err) < 0) {
 		if (req.discard || !upgrade_is_question(err) ||

@@ -12,8 +12,10 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/sources.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/copies.h"
 
 struct left {
 	const struct wire_left_data *data;
@@ -79,7 +81,7 @@ static bool left_has_successor(struct cli *cli, const struct left *left)
 		return false;
 	seen = inventory_query(cli, &view);
 	for (size_t i = 0; i < seen.n; i++)
-		if (inventory_node_has(seen.v[i].volumes, left->now.place))
+		if (jaco_copies_is_listed(seen.v[i].volumes, left->now.place))
 			return true;
 	return false;
 }
@@ -233,13 +235,23 @@ int left_recall(struct cli *cli, struct manifest_request *files,
 	return files->kept_paths.n > n_before;
 }
 
-/* Only the cluster knows what exists, but most applies need not ask it. */
+/* Only the cluster knows what exists, but most applies need not ask it.  A new mount may hide a
+ * volume of the image. */
 static bool left_is_possible(struct cli *cli, const struct jaco_manifest *manifest)
 {
+	const struct jaco_manifest *old = mounted_deployed(cli, manifest->deployment);
 	size_t n;
 
-	(void)jaco_sources_list_replaced(mounted_deployed(cli, manifest->deployment), manifest,
-					 &cli->arena, &n);
+	(void)jaco_sources_list_replaced(old, manifest, &cli->arena, &n);
+	for (size_t i = 0; old && i < manifest->n_services; i++) {
+		const struct jaco_service *service = &manifest->services[i];
+		const struct jaco_service *before = jaco_manifest_service(old, service->name);
+
+		for (size_t k = 0; before && n == 0 && k < service->n_mounts; k++)
+			n = jaco_pieces_place(&service->mounts[k]) &&
+			    !service->mounts[k].read_only &&
+			    !jaco_sources_get_data(old, before, service->mounts[k].target).kind;
+	}
 	return n > 0;
 }
 

@@ -366,6 +366,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.profiles = request->profiles.items,
 		.n_profiles = request->profiles.n,
 		.is_strict = request->is_strict && !request->is_building,
+		.is_building = request->is_building,
 		/* then a container that writes a file beside the compose file writes that one, as
 		 * with docker compose */
 		.is_at_home = count_nodes(cli) == 1,
@@ -375,6 +376,7 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		/* that of a dashboard session has its token */
 		.shell = getenv("JACO_NO_FILES") ? NULL : (const char *const *)environ,
 		.read = read_file,
+		.locate = pushed_find_file,
 		.read_ctx = cli,
 		.mounted = mounted_at,
 		.deployed = mounted_deployed,

@@ -15,10 +15,13 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/sources.h"
 #include "libjaco/rules/gate.h"
+#include "libjaco/wire/records.h"
 
 #define SOURCES_MAX   256 /* def/raftd.def */
+#define LOOKED_MAX    16  /* paths, so that the answers of all nodes fit into an apply */
 #define SOURCES_BYTES (32u << 10)
 #define GIT_NAMES_MAX (64u << 20)
 
@@ -216,37 +219,56 @@ void mounted_list_sources(struct cli *cli, const struct jaco_resolved *resolved,
 		}
 }
 
+struct looking {
+	struct cli *cli;
+	struct wire_apply *req;
+};
+
+static void mounted_on_seen(void *ctx, const void *event)
+{
+	const struct wire_places_seen *row = event;
+	struct looking *looking = ctx;
+	struct jaco_arena *arena = &looking->cli->arena;
+	struct wire_places_seen *copy = &looking->req->seen.v[looking->req->seen.n];
+
+	if (looking->req->seen.n == JACO_NODES_MAX || row->places.n == 0)
+		return;
+	looking->req->seen.n++;
+	copy->node = jaco_arena_strdup(arena, row->node);
+	copy->places.n = row->places.n;
+	copy->places.v =
+		jaco_arena_memdup(arena, row->places.v, row->places.n * sizeof(*row->places.v));
+	for (size_t i = 0; i < row->places.n; i++)
+		copy->places.v[i].place = jaco_arena_strdup(arena, row->places.v[i].place);
+}
+
+/* A confined token may not look, and an older node cannot. */
+void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req)
+{
+	const struct wire_deployment *record = jaco_records_deployment(manifest, &cli->arena);
+	const char *paths[LOOKED_MAX];
+	struct wire_places_query query = {.paths.v = paths};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < record->pieces.n && query.paths.n < LOOKED_MAX; i++) {
+		const struct wire_piece *piece = &record->pieces.v[i];
+
+		if (!piece->name &&
+		    !jaco_pieces_access_by_any(mounted_deployed(cli, record->name), piece->place))
+			paths[query.paths.n++] = piece->place;
+	}
+	req->seen.v = jaco_arena_alloc_n(&cli->arena, JACO_NODES_MAX + 1, sizeof(*req->seen.v));
+	if (query.paths.n > 0)
+		(void)cli_stream(cli, &wire_runtimed_volume_look, &query, mounted_on_seen,
+				 &(struct looking){cli, req}, &ignored);
+}
+
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; !cli->is_remote && i < manifest->n_directories; i++)
 		if (mounted_has_files(manifest->directories[i].path))
 			return mounted_find_own_node(cli);
 	return NULL;
-}
-
-/* The volume or directory that @mount can write to; NULL for none, and for the system's files. */
-static const char *mounted_data(const struct jaco_mount *mount)
-{
-	static const char *const system[] = {"/dev", "/etc", "/proc",    "/run",
-					     "/sys", "/usr", "/var/run", "/var/log"};
-
-	if (mount->read_only)
-		return NULL;
-	if (mount->type != JACO_MOUNT_BIND)
-		return mount->engine_name;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(system); i++)
-		if (jaco_path_is_below(mount->source, system[i]))
-			return NULL;
-	return mount->source;
-}
-
-static bool mounted_writes_to(const struct jaco_manifest *manifest, const char *data)
-{
-	for (size_t i = 0; i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
-			if (jaco_str_eq(mounted_data(&manifest->services[i].mounts[k]), data))
-				return true;
-	return false;
 }
 
 int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, struct jaco_err *err)
@@ -257,9 +279,11 @@ int mounted_check_copy(struct cli *cli, const struct jaco_resolved *resolved, st
 		original = mounted_read_deployed(cli, resolved->original);
 	for (size_t i = 0; original && i < copy->n_services; i++)
 		for (size_t k = 0; k < copy->services[i].n_mounts; k++) {
-			const char *data = mounted_data(&copy->services[i].mounts[k]);
+			const struct jaco_mount *mount = &copy->services[i].mounts[k];
+			const char *data = mount->read_only ? NULL : jaco_pieces_place(mount);
 
-			if (!data || !mounted_writes_to(original, data))
+			if (jaco_pieces_access_by_any(original, data) != JACO_ACCESS_WRITE ||
+			    (!mount->directory && jaco_pieces_is_system(data)))
 				continue;
 			jaco_err_set(err, JACO_CONFLICT, "%s/%s would write to %.200s, as %s does",
 				     copy->deployment, copy->services[i].name, data,

@@ -25,6 +25,9 @@ const char *mounted_find_own_node(struct cli *cli);
 /* That node, if it has files in a writable directory of @manifest; else NULL. */
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest);
 
+/* Ask all nodes what they have at the new absolute paths of @manifest, and tell @req. */
+void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct wire_apply *req);
+
 /* Is @path a file with content, or a directory with more than placeholders? */
 bool mounted_has_files(const char *path);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * operate.c - jaco scale, restart, delete: what needs no manifest. */
+#include "cli/backup/spans.h"
 #include "cli/commands.h"
 
 #include <string.h>
@@ -218,6 +219,8 @@ int operate_delete(struct cli *cli, struct jaco_err *err)
 	int rc;
 
 	users_warn(cli, req.deployment);
+	if (req.volumes)
+		spans_warn_unsaved(cli, req.deployment);
 	rc = cli_confirm(cli, question, "yes", err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;

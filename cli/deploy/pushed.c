@@ -33,8 +33,9 @@ const char *pushed_checkout(struct cli *cli)
 	return pushed_path(cli, "checkout");
 }
 
-const char *pushed_find_file(struct cli *cli, const char *path)
+const char *pushed_find_file(void *ctx, const char *path)
 {
+	struct cli *cli = ctx;
 	const char *checkout = pushed_checkout(cli), *full, *other;
 	char cwd[PATH_MAX];
 

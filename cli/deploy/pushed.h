@@ -12,7 +12,7 @@ const char *pushed_checkout(struct cli *cli);
 
 /* The file to read for @path: the stored env file for .env, and the repository's data directory for
  * a file that is not committed.  Otherwise, and outside the hook, @path itself. */
-const char *pushed_find_file(struct cli *cli, const char *path);
+const char *pushed_find_file(void *cli, const char *path);
 
 /* Callback for struct jaco_manifest_options; @cli is a struct cli.  Runs cli/fleet/mounts.sh. */
 int pushed_place(void *cli, const char *deployment, const struct jaco_strings *binds,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/deploy/pushed.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/operation.h"
 #include "libjaco/base/str.h"
@@ -76,8 +77,11 @@ int upgrade_confirm(struct cli *cli, const struct wire_applied *got, struct jaco
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
 			"not applied: the upgrade of %s/%s from PostgreSQL %u to %u must be "
-			"confirmed. Run `jaco apply --yes` with the same files and options",
-			got->deployment, plan->service, plan->from, plan->to);
+			"confirmed. %s",
+			got->deployment, plan->service, plan->from, plan->to,
+			pushed_checkout(cli)
+				? "Push again with `git push -o upgrade`"
+				: "Run `jaco apply --yes` with the same files and options");
 	return upgrade_ask(cli,
 			   jaco_arena_printf(&cli->arena,
 					     "Upgrade %s/%s from PostgreSQL %u to %u now?",

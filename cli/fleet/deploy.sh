@@ -48,6 +48,11 @@ while read -r old new ref; do
 	esac
 done
 [ -n "$commit" ] || exit 0
+case ${GIT_PUSH_OPTION_COUNT:-0}:${GIT_PUSH_OPTION_0:-} in
+0:*) agreement= ;;
+1:upgrade) agreement=1 ;;
+*) die "The only push option is -o upgrade, which agrees to a major upgrade of PostgreSQL." ;;
+esac
 exec 9>>lock
 flock -w 5 9 || die "Another push is being deployed. Push again when it has finished."
 # git moves the branch only after the hook has released the lock.
@@ -93,7 +98,8 @@ read -r _ _ _ connection _ <"/proc/$session/stat"
 (while [ -e "/proc/$connection" ]; do sleep 1; done; kill 0) >/dev/null 2>&1 9>&- &
 trap 'kill $!' EXIT
 cd "checkout/$project"
-"$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait --name "$name" --set JACO_COMMIT="$commit" -m "$message"
+"$@" env JACO_REPOSITORY="$repository" jaco apply --build --wait ${agreement:+--yes} --name "$name" \
+	--set JACO_COMMIT="$commit" -m "$message"
 : >"$repository/files/named"
 echo "$env_hash" >"$repository/files/env-hash"
 "$@" "$repository/hooks/mounts" finish || echo "The commit is deployed, but old files could not be cleaned up."

@@ -81,6 +81,8 @@ static void git_write_hooks(struct jaco_buf *script)
 {
 	jaco_buf_add_str(script, "grep -qi shallowUpdate config || "
 				 "printf '[receive]\\n\\tshallowUpdate = true\\n' >>config\n"
+				 "grep -qi advertisePushOptions config || "
+				 "printf '[receive]\\n\\tadvertisePushOptions = true\\n' >>config\n"
 				 "hook() { printf %s \"$2\" >hooks/new; chmod 700 hooks/new; "
 				 "chown --reference=. hooks/new; mv hooks/new hooks/$1; }\n"
 				 "hook mounts ");

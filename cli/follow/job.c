@@ -12,6 +12,7 @@
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/service.h"
 #include "libjaco/wire/records.h"
 
 #define LOG_TRIES 10 /* after the end of a run: its node may be about to return */
@@ -290,6 +291,23 @@ static void job_read_logs(struct manual *manual)
 		manual->is_unread = manual->n_tries < LOG_TRIES;
 }
 
+/* A drill that lacks disk space continues on another node.  Returns true until it has. */
+static bool job_follow_drill(struct manual *manual)
+{
+	const struct wire_cron *cron = job_cron(manual);
+	const struct wire_job_run *run = job_find_run(manual);
+
+	if (!run || run->state != JACO_RUN_STOPPED || run->exit_code != JACO_BACKUP_NO_ROOM)
+		return false;
+	if (run + 1 < cron->runs.v + cron->runs.n && run[1].replica) {
+		manual->replica = jaco_arena_strdup(&manual->cli->arena, run[1].replica);
+		manual->query.replica = NULL;
+		manual->logs_start = 0;
+		return true;
+	}
+	return cron->retry != 0;
+}
+
 static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
 	struct manual *manual = ctx;
@@ -312,7 +330,7 @@ static int job_check(const struct jaco_view *view, void *ctx, struct jaco_err *e
 	}
 	if (manual->is_unread)
 		job_read_logs(manual);
-	return !manual->is_unread && job_has_ended(manual);
+	return !manual->is_unread && job_has_ended(manual) && !job_follow_drill(manual);
 }
 
 int job_run(struct cli *cli, const char *ref, struct jaco_err *err)

@@ -16,7 +16,7 @@ bool rebuilt_is_pending(const struct jaco_view *view, const struct wire_deployme
 			const struct wire_replica *replica)
 {
 	const struct wire_replica_gen *gen = rebuilt_last_generation(replica);
-	const struct wire_obs_gen *now = gen ? jaco_report_seen(view, replica->id, gen) : NULL;
+	const struct wire_obs_gen *now = gen ? jaco_view_seen(view, replica->id, gen) : NULL;
 
 	return now && !replica->done && JACO_HAS(now, obs_gen, asked) &&
 	       (now->asked != deployment->asked || now->newer);

@@ -41,28 +41,40 @@ static bool is_stopped(const struct jaco_view_entry *entry, uint64_t revision, b
 	return is_over && rollout->failed > 0;
 }
 
+/* A paused rollout records no further failure, but the replica is back at an older generation. */
+static bool restart_has_failed(const struct wire_rollout *rollout,
+			       const struct wire_replica *replica)
+{
+	return rollout->state == JACO_ROLLOUT_PAUSED &&
+	       replica->generations.v[0].generation < replica->last_generation;
+}
+
 static void look_at(const struct jaco_view *view, const char *deployment,
 		    const struct wire_service *service, uint64_t revision,
 		    struct restart_progress *progress)
 {
-	const struct jaco_view_entry *entry;
+	const struct jaco_view_entry *entry, *rollout;
 	char key[JACO_KEY_MAX];
 	size_t n = 0, n_new = 0, n_wanted;
 
+	(void)jaco_str_format(key, sizeof(key), "/rollout/%s/%s", deployment, service->name);
+	rollout = jaco_view_entry(view, key);
 	(void)jaco_str_format(key, sizeof(key), "/replica/%s/%s/", deployment, service->name);
 	JACO_VIEW_FOREACH(view, key, entry) {
+		const struct wire_replica *replica = entry->msg;
+
 		n++;
-		if (is_new(entry->msg, service))
-			n_new++;
+		if (!is_new(replica, service))
+			progress->next = replica;
+		else if (rollout && restart_has_failed(rollout->msg, replica))
+			progress->kept = replica;
 		else
-			progress->next = entry->msg;
+			n_new++;
 	}
 	n_wanted = service->placement == JACO_PLACE_GLOBAL ? n : service->replicas;
 	progress->n_left += n_wanted > n_new ? n_wanted - n_new : 0;
-	(void)jaco_str_format(key, sizeof(key), "/rollout/%s/%s", deployment, service->name);
-	entry = jaco_view_entry(view, key);
-	if (is_stopped(entry, revision, n_new >= n_wanted))
-		progress->stopped = entry->msg;
+	if (is_stopped(rollout, revision, n_new >= n_wanted))
+		progress->stopped = rollout->msg;
 }
 
 struct restart_progress restart_look(const struct jaco_view *view,
@@ -123,6 +135,11 @@ static int restart_check(const struct jaco_view *view, void *ctx, struct jaco_er
 			err, jaco_code_find(stopped->code ? stopped->code : "health_gate_failed"),
 			"%s/%s: %s", deployment, stopped->service,
 			stopped->reason ? stopped->reason : "a replica did not become healthy");
+	if (now.kept)
+		return jaco_err_set(err, JACO_HEALTH_GATE_FAILED,
+				    "%s did not start again, so its container keeps running. To "
+				    "see why, run: jaco logs %s/%s",
+				    now.kept->id, deployment, now.kept->service);
 	if (now.is_gone)
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND,
 				    "%s was deleted during the restart", deployment);

@@ -12,6 +12,7 @@ struct restart_progress {
 	bool is_gone;                    /* the deployment was deleted */
 	size_t n_left;                   /* wanted replicas that are not new yet */
 	const struct wire_replica *next; /* one that is not; NULL: there is no record of any */
+	const struct wire_replica *kept; /* its new container failed while a release is paused */
 	const struct wire_rollout *stopped; /* the rollout was given up; NULL: it goes on */
 };
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cli/follow/revision.h"
 
+#include "cli/follow/await.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/finding.h"
+#include "libjaco/status/conditions.h"
 #include "libjaco/wire/records.h"
 
 bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
@@ -16,6 +18,28 @@ bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 	return cli_call(cli, &wire_raftd_kv_get, &req, &stored, &ignored) >= 0 && stored.entry &&
 	       jaco_unpack(&wire_deployment_desc, stored.entry->value.data, stored.entry->value.n,
 			   &cli->arena, out, &ignored) >= 0;
+}
+
+static int revision_find_alarm(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	const struct await *await = ctx;
+	struct jaco_conditions list =
+		jaco_conditions_list(view, NULL, await->deployment, &await->cli->arena);
+
+	for (size_t i = 0; i < list.n; i++)
+		if ((list.v[i].id == JACO_CONDITIONS_REQUESTS ||
+		     list.v[i].id == JACO_CONDITIONS_CRASHES) &&
+		    !list.v[i].is_result && jaco_conditions_item_needs_action(&list.v[i]))
+			return 1;
+	return 0;
+}
+
+bool revision_is_failing(struct cli *cli, const char *deployment)
+{
+	jaco_auto(await) struct await await = {.cli = cli, .deployment = deployment};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	return await_until(&await, 0, revision_find_alarm, &await, &ignored) > 0;
 }
 
 int revision_read(struct cli *cli, const char *deployment, uint64_t number,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * revision.h - reads stored revisions of a deployment and parses their manifests. */
+ * revision.h - reads the revisions of a deployment, and the state of the current one. */
 #pragma once
 
 #include "cli/command/cli.h"
@@ -9,6 +9,9 @@
 /* Read the deployment's record; false if it is missing or unreadable.  @is_latest: linearizable. */
 bool revision_current(struct cli *cli, const char *deployment, bool is_latest,
 		      struct wire_deployment *out);
+
+/* Has @deployment an alarm for failing requests or crashes that nothing else explains? */
+bool revision_is_failing(struct cli *cli, const char *deployment);
 
 /* Allocates from the command's arena.  Errors: REVISION_NOT_FOUND; as jaco_manifest_load(). */
 int revision_read(struct cli *cli, const char *deployment, uint64_t number,

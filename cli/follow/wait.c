@@ -25,6 +25,8 @@
 #define ROLLBACK_PATIENCE_MS 60000
 #define WAKING_MS         30000 /* until the ingress has reported that a service woke */
 #define EXITS_MAX         3 /* in a row */
+#define EXITS_MS          25000 /* the sixth exit in a row comes after 30 s */
+#define BLOCKED_MS        50000 /* for a container that cannot be created */
 #define PULL_GAP_S        5 /* between two lines about one image on its way */
 
 struct waiter {
@@ -39,6 +41,8 @@ struct waiter {
 	bool has_looked;
 	struct jaco_time began;
 	struct jaco_time rolled_at; /* when a rollout of the deployment was last seen at work */
+	struct jaco_time stalled_at; /* since when a replica fails, and none makes progress */
+	bool has_unchecked;          /* a container runs that may not be ready yet */
 	size_t n_wanted; /* replicas of all services */
 	bool has_failed;
 	struct jaco_err failure;
@@ -126,7 +130,7 @@ static void wait_note_rollouts(struct waiter *waiter, const struct jaco_view *vi
 			view, "/rollout/%s/%s", deployment->name, deployment->services.v[i].name);
 
 		if (rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS && !rollout->code)
-			waiter->rolled_at = jaco_loop_now(&waiter->cli->loop);
+			waiter->rolled_at = waiter->stalled_at = jaco_loop_now(&waiter->cli->loop);
 	}
 }
 
@@ -143,14 +147,67 @@ static bool is_of_before(const struct waiter *waiter, const struct wire_replica_
 				jaco_time_add_ms(from, RETRY_PATIENCE_MS));
 }
 
-/* No rollout judges the replicas that a scale adds, and their restart policy may never give up. */
-static bool wait_keeps_exiting(const struct waiter *waiter, const struct wire_service *service,
-			       const struct wire_replica_row *row)
+static bool wait_is_blocked(enum jaco_replica_state state, const char *code)
 {
-	return waiter->service && row && row->state == JACO_REPLICA_DEGRADED &&
-	       row->failures >= EXITS_MAX && jaco_str_eq(row->code, "container_exited") &&
-	       jaco_time_before(jaco_time_add_ms(waiter->began, jaco_report_patience(service)),
-				jaco_loop_now(&waiter->cli->loop));
+	static const char *const errors[] = {"docker_error", "image_pull_failed", "path_not_found"};
+
+	return state == JACO_REPLICA_PENDING && code &&
+	       jaco_str_is_in(code, errors, JACO_ARRAY_SIZE(errors));
+}
+
+/* A failing replica may only lack a service that is pulled or starts, or the end of a migration. */
+static void wait_note_progress(struct waiter *waiter, const struct jaco_view *view,
+			       const struct wire_deployment *deployment)
+{
+	const struct jaco_view_entry *entry;
+	bool is_failing = false, is_working = false;
+
+	waiter->has_unchecked = false;
+	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
+		const struct wire_obs_replica *seen = entry->msg;
+		const struct wire_service *service =
+			jaco_records_service(deployment, seen->service);
+
+		if (!jaco_str_eq(seen->deployment, deployment->name) || !service || service->job ||
+		    jaco_liveness_is_lost(view, seen->host))
+			continue;
+		for (size_t i = 0; i < seen->generations.n; i++) {
+			const struct wire_obs_gen *gen = &seen->generations.v[i];
+			bool runs = gen->state == JACO_REPLICA_RUNNING;
+
+			/* a refused container has no code while it is tried again */
+			if (gen->failures >= EXITS_MAX || wait_is_blocked(gen->state, gen->code) ||
+			    (gen->state == JACO_REPLICA_PENDING && !gen->code)) {
+				is_failing = true;
+				continue;
+			}
+			waiter->has_unchecked |= runs && gen->unchecked;
+			is_working |= gen->state == JACO_REPLICA_PULLING ||
+				      gen->state == JACO_REPLICA_STARTING ||
+				      (runs && service->one_shot && !service->max_restarts);
+		}
+	}
+	if (is_working || !is_failing)
+		waiter->stalled_at = jaco_loop_now(&waiter->cli->loop);
+}
+
+/* No rollout judges a first or an added replica, and its restart policy may never give up.  Only a
+ * new exit counts: the next restart may find the database that the last one lacked. */
+static bool wait_is_hopeless(struct waiter *waiter, const struct wire_service *service,
+			     const struct wire_replica_row *row, struct jaco_arena *arena)
+{
+	int64_t ms = jaco_time_diff_ms(jaco_loop_now(&waiter->cli->loop), waiter->stalled_at);
+	int64_t patience_ms = jaco_report_patience(service);
+	bool is_written = service->rollout && service->rollout->timeout_ms == patience_ms;
+
+	if (wait_is_blocked(row->state, row->code))
+		return waiter->applied && ms >= RETRY_PATIENCE_MS &&
+		       ms >= (is_written ? patience_ms : BLOCKED_MS);
+	return row->state == JACO_REPLICA_DEGRADED && row->failures >= EXITS_MAX &&
+	       jaco_str_eq(row->code, "container_exited") &&
+	       jaco_shown_is_news(&waiter->shown, jaco_arena_printf(arena, "%s exits", row->id),
+				  jaco_arena_printf(arena, "%u", row->failures)) &&
+	       ms >= (is_written || waiter->has_unchecked ? patience_ms : EXITS_MS);
 }
 
 static void note_failure(struct waiter *waiter, const struct wire_replica_row *row)
@@ -476,6 +533,7 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 	for (size_t i = 0; i < n && !waiter->has_looked; i++)
 		(void)jaco_shown_is_news(&waiter->shown, wait_key_before(&rows[i], &arena), "");
 	wait_note_rollouts(waiter, view, deployment);
+	wait_note_progress(waiter, view, deployment);
 	tell_delays(waiter, view, &arena);
 	waiter->n_wanted = 0;
 	for (size_t i = 0; i < deployment->services.n; i++) {
@@ -494,8 +552,8 @@ static void wait_look(struct waiter *waiter, const struct jaco_view *view)
 		    !is_of_before(waiter, p.worst, &arena) &&
 		    !(waiter->applied && rebuilt_may_retry(view, deployment, p.worst, &arena)))
 			note_failure(waiter, p.worst);
-		if (p.ready < p.wanted && !waiter->has_failed &&
-		    wait_keeps_exiting(waiter, service, p.worst))
+		if (p.worst && p.ready < p.wanted && !waiter->has_failed &&
+		    wait_is_hopeless(waiter, service, p.worst, &arena))
 			note_failure(waiter, p.worst);
 		is_ready = !is_rolling(waiter, view, deployment, service->name, &arena) &&
 			   p.ready >= p.wanted && p.old == 0;
@@ -611,7 +669,7 @@ static int run(struct waiter *waiter, int64_t timeout_ms, struct jaco_err *err)
 	jaco_auto(await) struct await await = {
 		.cli = waiter->cli, .what = "the rollout", .deployment = waiter->deployment};
 
-	waiter->began = waiter->rolled_at = jaco_time_now();
+	waiter->began = waiter->rolled_at = waiter->stalled_at = jaco_time_now();
 	if (await_until(&await, timeout_ms, wait_check, waiter, err) < 0)
 		return jaco_err_pass(err);
 	if (waiter->has_failed)

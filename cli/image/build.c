@@ -48,7 +48,7 @@ static int build_check_keys(const struct jaco_yaml_node *build, const char *serv
 	static const char *const known[] = {"context",	  "dockerfile", "args",	   "target",
 					    "cache_from", "cache_to",	"tags",	   "no_cache",
 					    "pull",	  "network",	"labels",  "provenance",
-					    "sbom",	  "platforms"};
+					    "sbom",	  "platforms",	"secrets"};
 
 	for (size_t i = 0; build && build->kind == JACO_YAML_MAP && i < build->n; i++) {
 		const char *key = build->entries[i].key;
@@ -86,6 +86,29 @@ static void argv_add_key_values(struct cli *cli, struct argv *argv, const char *
 				argv, option,
 				jaco_arena_printf(&cli->arena, "%s=%s", entry->key, value->text));
 	}
+}
+
+/* A value goes through the environment, since other users can read a command line. */
+static int build_add_secrets(struct cli *cli, struct argv *argv,
+			     const struct jaco_yaml_node *secrets, struct jaco_err *err)
+{
+	for (size_t i = 0; secrets && secrets->kind == JACO_YAML_MAP && i < secrets->n; i++) {
+		const struct jaco_yaml_entry *entry = &secrets->entries[i];
+		const char *file = jaco_yaml_text(entry->value, "file");
+		const char *content = jaco_yaml_text(entry->value, "content");
+		const char *variable = jaco_arena_printf(&cli->arena, "JACO_SECRET_%zu", i);
+
+		if (!file && (!content || setenv(variable, content, 1) < 0))
+			return jaco_err_set(err, JACO_VALIDATION_FAILED,
+					    "build secret %s has no value. Declare it under "
+					    "secrets: with file or environment",
+					    entry->key);
+		(void)setenv("DOCKER_BUILDKIT", "1", 1); /* the legacy builder has no secrets */
+		argv_add_option(argv, "--secret",
+				jaco_arena_printf(&cli->arena, "id=%s,%s=%s", entry->key,
+						  file ? "src" : "env", file ? file : variable));
+	}
+	return 0;
 }
 
 static const char *build_key_text(const struct jaco_yaml_node *build, const char *key)
@@ -335,11 +358,13 @@ static int build_image(struct cli *cli, const char *engine, const char *platform
 	    recovery_file_check_context(cli, build_context(build), err) < 0 ||
 	    (cli_opt(cli, "push") && build_check_push(build, service, err) < 0))
 		return -(int)err->code;
+	build_begin_argv(cli, &argv, engine, is_per_platform);
+	if (build_add_secrets(cli, &argv, jaco_yaml_get(build, "secrets"), err) < 0)
+		return jaco_err_wrap(err, "service %s", service->name);
 	fd = mkostemp(path, O_CLOEXEC);
 	if (fd < 0)
 		return jaco_err_errno(err, "%s", path);
 	close(fd);
-	build_begin_argv(cli, &argv, engine, is_per_platform);
 	argv_add_option(&argv, "--iidfile", path);
 	build_fill_argv(cli, &argv, build, service, platform);
 	rc = build_run_command(&argv, path, image.id, err);

@@ -36,6 +36,7 @@ static const struct out_column volume_columns[] = {
 	{"VOLUME", "volume"}, {"DEPLOYMENT", "deployment"},
 	{"NODE", "node"},     {"USED BY", "used_by"},
 	{"DATA OF", "data_of"}, {"STANDBY OF", "standby_of"},
+	{"ROLLBACK", "rollback", .is_extra = true},
 	{NULL, NULL},
 };
 const struct out_column get_port_columns[] = {

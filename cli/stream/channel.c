@@ -148,23 +148,17 @@ int channel_open(struct channel *channel, struct cli *cli, const struct wire_exe
 	return channel_wait_open(channel, err);
 }
 
-static int channel_request_volume(struct channel *channel, const struct wire_volume_open *open,
-				  struct jaco_err *err)
+int channel_open_volume(struct channel *channel, struct cli *cli,
+			const struct wire_volume_open *open, struct jaco_err *err)
 {
 	struct wire_volume_open own = *open;
 
+	channel_init(channel, cli);
 	own.session = channel->session;
 	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
 	(void)jaco_client_stream(channel->client, &wire_runtimed_volume_open, &own,
 				 channel_on_output, channel_on_end, channel);
 	return channel_wait_open(channel, err);
-}
-
-int channel_open_volume(struct channel *channel, struct cli *cli,
-			const struct wire_volume_open *open, struct jaco_err *err)
-{
-	channel_init(channel, cli);
-	return channel_request_volume(channel, open, err);
 }
 
 /* Use a separate connection; only the channel on the command's connection shows progress. */
@@ -179,24 +173,18 @@ static int channel_init_separate(struct channel *channel, struct cli *cli, struc
 	return -(int)err->code;
 }
 
-static int channel_request_backup(struct channel *channel, const struct wire_backup_open *open,
-				  struct jaco_err *err)
+int channel_open_backup(struct channel *channel, struct cli *cli,
+			const struct wire_backup_open *open, struct jaco_err *err)
 {
 	struct wire_backup_open own = *open;
 
+	if (channel_init_separate(channel, cli, err) < 0)
+		return jaco_err_pass(err);
 	own.session = channel->session;
 	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
 	(void)jaco_client_stream(channel->client, &wire_runtimed_backup_open, &own,
 				 channel_on_output, channel_on_end, channel);
 	return channel_wait_open(channel, err);
-}
-
-int channel_open_backup(struct channel *channel, struct cli *cli,
-			const struct wire_backup_open *open, struct jaco_err *err)
-{
-	return channel_init_separate(channel, cli, err) < 0
-		       ? -(int)err->code
-		       : channel_request_backup(channel, open, err);
 }
 
 int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct jaco_err *err)

@@ -5,6 +5,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -143,18 +144,16 @@ void out_say(const struct cli *cli, const char *fmt, ...)
 	fflush(stdout);
 }
 
-static void print_error_object(const struct cli *cli, const struct jaco_err *err)
+/* NULL if its text is not UTF-8. */
+static json_t *out_error_object(const struct jaco_err *err)
 {
 	json_t *details = json_object();
-	json_t *json;
 
 	for (size_t i = 0; i < err->n_details; i++)
 		json_object_set_new(details, err->details[i].key,
 				    json_string(err->details[i].value));
-	json = json_pack("{s:s, s:s, s:o}", "code", jaco_code_name(err->code), "message", err->text,
+	return json_pack("{s:s, s:s, s:o}", "code", jaco_code_name(err->code), "message", err->text,
 			 "details", details);
-	if (json)
-		out_json(cli, json, false);
 }
 
 void out_add_message(struct jaco_buf *out, size_t width, const char *kind, const char *text)
@@ -177,9 +176,12 @@ void out_error(const struct cli *cli, const struct jaco_err *err)
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	size_t width = out_error_width(cli);
-	const char *hint = jaco_err_get_detail(err, "hint");
+	const char *hint = jaco_err_get_detail(err, "hint"), *file = getenv("JACO_ERROR_FILE");
+	json_auto_t *object = out_error_object(err);
 
 	fflush(stdout);
+	if (object && file && json_dump_file(object, file, JSON_COMPACT) == 0)
+		return;
 	out_add_message(&out, width, "Error: ",
 			jaco_arena_printf(&arena, "%s: %s", jaco_code_name(err->code),
 					  out_printable(&arena, err->text)));
@@ -190,8 +192,8 @@ void out_error(const struct cli *cli, const struct jaco_err *err)
 	if (hint)
 		out_add_message(&out, width, "Hint: ", out_printable(&arena, hint));
 	fwrite(jaco_buf_str(&out), 1, out.n, stderr);
-	if (cli->format == CLI_JSON || cli->format == CLI_YAML)
-		print_error_object(cli, err);
+	if (object && (cli->format == CLI_JSON || cli->format == CLI_YAML))
+		out_json(cli, json_incref(object), false);
 }
 
 int out_status(const struct jaco_err *err)

@@ -36,7 +36,8 @@ void out_add_message(struct jaco_buf *out, size_t width, const char *kind, const
 /* That of the terminal behind standard error, or 0. */
 size_t out_error_width(const struct cli *cli);
 
-/* Print an error: text on standard error, the object on standard output with -o json. */
+/* Print an error: text on standard error, the object on standard output with -o json.  For the
+ * dashboard, which sets JACO_ERROR_FILE, only the object is written, to that file. */
 void out_error(const struct cli *cli, const struct jaco_err *err);
 
 /* What the command exits with: the status of the code.  A service that somebody asks for by name is

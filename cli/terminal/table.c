@@ -74,8 +74,9 @@ static void cell_add_number(struct jaco_buf *out, const char *name, long long va
 	double amount = (double)value;
 	size_t i = 0;
 
-	/* a route without a canary, or without a service */
-	if (value == 0 && (jaco_str_eq(name, "weight") || jaco_str_eq(name, "port")))
+	/* a route without a canary or without a service, and a volume that no rollback needs */
+	if (value == 0 && (jaco_str_eq(name, "weight") || jaco_str_eq(name, "port") ||
+			   jaco_str_eq(name, "rollback")))
 		return;
 	if (!unit) {
 		jaco_buf_printf(out, "%lld", value);

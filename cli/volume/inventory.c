@@ -7,6 +7,7 @@
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/wire/records.h"
 
 struct scan {
@@ -90,26 +91,11 @@ struct inventory inventory_query(struct cli *cli, const struct jaco_view *view)
 	return scan.list;
 }
 
-static bool inventory_is_labelled(const struct wire_obs_volumes *seen, const char *engine_name)
-{
-	for (size_t i = 0; i < seen->volumes.n; i++)
-		if (jaco_str_eq(seen->volumes.v[i].name, engine_name))
-			return true;
-	for (size_t i = 0; i < seen->others.n; i++)
-		if (jaco_str_eq(seen->others.v[i].name, engine_name))
-			return true;
-	return false;
-}
-
-bool inventory_node_has(const struct wire_obs_volumes *seen, const char *engine_name)
-{
-	return inventory_is_labelled(seen, engine_name) || wire_strs_has(&seen->named, engine_name);
-}
-
 bool inventory_has_managed(const struct inventory *seen, const char *volume)
 {
 	for (size_t i = 0; i < seen->n; i++)
-		if (inventory_is_labelled(seen->v[i].volumes, volume))
+		if (jaco_copies_is_listed(seen->v[i].volumes, volume) &&
+		    !wire_strs_has(&seen->v[i].volumes->named, volume))
 			return true;
 	return false;
 }
@@ -123,14 +109,18 @@ const char *inventory_deployment_name(struct cli *cli, const char *name)
 	return own;
 }
 
-static bool inventory_moves_on_drain(const struct jaco_view *view,
+static bool inventory_moves_on_drain(struct cli *cli, const struct jaco_view *view,
 				     const struct wire_obs_replica *seen)
 {
-	const struct wire_service *service = jaco_records_service(
-		jaco_keys_find_deployment(view, seen->deployment), seen->service);
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, seen->deployment);
+	const struct wire_service *service = jaco_records_service(record, seen->service);
+	struct jaco_copies copies;
 
-	return service && service->placement != JACO_PLACE_GLOBAL &&
-	       (!service->stateful || service->reschedule);
+	if (!service || service->placement == JACO_PLACE_GLOBAL ||
+	    (service->stateful && !service->reschedule))
+		return false;
+	copies = jaco_copies_read(view, record, &cli->arena);
+	return !jaco_copies_is_bound(&copies, service->name);
 }
 
 const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *view,
@@ -144,7 +134,7 @@ const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *v
 		size_t n = seen->generations.n;
 
 		if (n > 0 && seen->generations.v[n - 1].keeps_data &&
-		    jaco_str_eq(seen->host, node) && inventory_moves_on_drain(view, seen))
+		    jaco_str_eq(seen->host, node) && inventory_moves_on_drain(cli, view, seen))
 			names = jaco_arena_printf(&cli->arena, "%s%s%s", names, *names ? ", " : "",
 						  seen->id);
 	}

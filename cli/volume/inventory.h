@@ -28,9 +28,6 @@ extern const char *const inventory_prefixes[];
 /* The last published listings of all nodes, without querying them. */
 struct inventory inventory_cached(struct cli *cli, const struct jaco_view *view);
 
-/* True if the node's listing contains @engine_name. */
-bool inventory_node_has(const struct wire_obs_volumes *seen, const char *engine_name);
-
 /* True if any node has @volume, created by a deployment of this cluster or by docker compose.  Any
  * other volume of that name is unrelated, or left over from an earlier cluster. */
 bool inventory_has_managed(const struct inventory *seen, const char *volume);

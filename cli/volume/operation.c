@@ -10,6 +10,7 @@
 #include "cli/volume/inventory.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/status/report_operation.h"
 
@@ -231,11 +232,8 @@ int operation_check(const struct wire_operation *operation, struct jaco_err *err
 	return jaco_err_set(err, JACO_CONTAINER_EXITED, "%s/%s was %s%s%s: %s",
 			    operation->deployment, operation->part,
 			    operation->switched ? "" : "not ",
-			    operation->kind == JACO_OPERATION_MOVE      ? "moved"
-			    : operation->kind == JACO_OPERATION_UPGRADE ? "upgraded"
-			    : operation->standby                        ? "promoted"
-									: "restored",
-			    state, operation->message ? operation->message : "no reason is known");
+			    jaco_operation_type(operation)->done, state,
+			    operation->message ? operation->message : "no reason is known");
 }
 
 /* The service may have been waiting for @volume, because it was missing.  The node is asked, since
@@ -251,7 +249,7 @@ static bool operation_lacks_volume(struct cli *cli, const char *node, const char
 	seen = inventory_query(cli, &view);
 	for (size_t i = 0; i < seen.n; i++)
 		if (jaco_str_eq(seen.v[i].node, node))
-			return !inventory_node_has(seen.v[i].volumes, volume);
+			return !jaco_copies_is_listed(seen.v[i].volumes, volume);
 	return false;
 }
 
@@ -261,6 +259,8 @@ void operation_say_unused(struct cli *cli, const struct wire_operation *operatio
 
 	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
 		out_say(cli, "%s still uses %s on %s", name, path, operation->from_node);
+	else if (operation->exchanges)
+		operation_say_previous(cli, operation);
 	else if (operation->result && !jaco_str_eq(operation->result, path))
 		out_say(cli,
 			"%s still uses %s, which is unchanged. To use the restored files instead:\n"

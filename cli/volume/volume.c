@@ -21,6 +21,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
@@ -144,7 +145,7 @@ static int volume_find_node(struct cli *cli, const struct jaco_view *view, struc
 		const char *node = jaco_arena_strndup(&cli->arena, at, strcspn(at, "/"));
 
 		if (entry->desc != &wire_obs_volumes_desc ||
-		    !inventory_node_has(entry->msg, out->engine_name))
+		    !jaco_copies_is_listed(entry->msg, out->engine_name))
 			continue;
 		out->n_nodes++;
 		if (wanted && !jaco_str_eq(node, wanted))

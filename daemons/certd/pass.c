@@ -9,6 +9,7 @@
 #include "daemons/certd/plan.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/rules/liveness.h"
 
 void pass_find_hosts(struct pass *pass)
 {
@@ -16,11 +17,8 @@ void pass_find_hosts(struct pass *pass)
 
 	JACO_VIEW_FOREACH(pass->view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
-		const struct wire_obs_liveness *liveness =
-			jaco_view_getf(pass->view, "/obs/node/%s/liveness", node->host);
 
-		if (!jaco_view_getf(pass->view, "/obs/node/%s/certs", node->host) ||
-		    (liveness && liveness->state == JACO_LIVENESS_UNREACHABLE))
+		if (!jaco_liveness_topic(pass->view, node->host, "certs"))
 			continue;
 		pass->hosts = jaco_arena_append(&pass->arena, pass->hosts, pass->n_hosts,
 						sizeof(*pass->hosts));

@@ -138,18 +138,6 @@ static bool is_alive(struct reader *r, const char *host)
 	return !liveness || liveness->state != JACO_LIVENESS_UNREACHABLE;
 }
 
-static const struct wire_obs_gen *find_seen(struct reader *r, const char *id,
-					    const struct wire_replica_gen *gen)
-{
-	const struct wire_obs_replica *seen =
-		jaco_view_getf(r->view, "/obs/replica/%s@%s", id, gen->host);
-
-	for (size_t i = 0; seen && i < seen->generations.n; i++)
-		if (seen->generations.v[i].generation == gen->generation)
-			return &seen->generations.v[i];
-	return NULL;
-}
-
 static void read_addresses(const struct wire_obs_gen *seen, const char *network,
 			   struct zone_replica_spec *out)
 {
@@ -187,7 +175,7 @@ static void read_generation(struct reader *r, const struct wire_replica *replica
 			    const struct wire_replica_gen *gen, const char *network,
 			    struct zone_replica_spec *out)
 {
-	const struct wire_obs_gen *seen = find_seen(r, replica->id, gen);
+	const struct wire_obs_gen *seen = jaco_view_seen(r->view, replica->id, gen);
 	bool is_wanted = gen->intent == JACO_INTENT_RUN;
 	char key[KEY_BYTES];
 	const char *slot;

@@ -6,6 +6,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
+#include "libjaco/wire/records.h"
 
 /* The service of @replica, or NULL.  The service name cannot be parsed reliably from the id. */
 static const struct wire_service *compose_find_service(const struct jaco_view *view,
@@ -19,11 +20,8 @@ static const struct wire_service *compose_find_service(const struct jaco_view *v
 	JACO_VIEW_FOREACH(view, prefix, entry) {
 		const struct wire_replica *record = entry->msg;
 
-		if (strcmp(record->id, replica) != 0)
-			continue;
-		for (size_t i = 0; i < deployment->services.n; i++)
-			if (strcmp(deployment->services.v[i].name, record->service) == 0)
-				return &deployment->services.v[i];
+		if (strcmp(record->id, replica) == 0)
+			return jaco_records_service(deployment, record->service);
 	}
 	return NULL;
 }

@@ -92,6 +92,7 @@ struct raftd {
 	struct jaco_timer retention;
 	bool is_on_trial;          /* the upgrade to this version can still be undone */
 	struct jaco_timer refresh; /* of what an older version made of manifests */
+	bool is_refreshed;         /* since it became the leader */
 	struct jaco_timer certificates; /* deploy/certificate.h */
 	char api_addr[JACO_ADDR_MAX + 1];
 	struct raftd_remote remote;

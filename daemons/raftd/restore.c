@@ -32,6 +32,7 @@
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/service.h"
 #include "libjaco/model/name.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/wire/print.h"
 #include "libjaco/wire/records.h"
 
@@ -285,6 +286,26 @@ static void expect_part(struct restore *restore, struct machine *machine, const 
 	add_op(restore, TXN_PUT, key, pack(restore, &wire_expected_desc, &record));
 }
 
+/* The entries of expect_part() count only for data that has no copy on record. */
+static void expect_no_copies(struct restore *restore, struct machine *machine,
+			     const struct wire_deployment *deployment)
+{
+	const char *key = jaco_arena_printf(&restore->arena, "/expected/%s/" JACO_COPIES_PART,
+					    deployment->name);
+	const struct jaco_copies copies = {.deployment = deployment};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_expected record;
+	size_t n = 0;
+
+	if (get(machine, &restore->arena, key, &wire_expected_desc, &record, NULL, &ignored) < 0)
+		return;
+	for (size_t i = 0; i < record.copies.n; i++)
+		if (!jaco_copies_find_backup(&copies, record.copies.v[i].place))
+			record.copies.v[n++] = record.copies.v[i];
+	record.copies.n = n;
+	add_op(restore, TXN_PUT, key, pack(restore, &wire_expected_desc, &record));
+}
+
 /* No service starts on a new server before its data is restored.  The state of an older version
  * does not list the data of its backup jobs. */
 static int expect_data(struct restore *restore, struct machine *machine, struct jaco_err *err)
@@ -312,6 +333,7 @@ static int expect_data(struct restore *restore, struct machine *machine, struct 
 			stored->job->data = job->job->data;
 			expect_part(restore, machine, record.name, job);
 		}
+		expect_no_copies(restore, machine, &record);
 		if (is_changed)
 			add_op(restore, TXN_PUT, deploy_key(&restore->arena, record.name),
 			       pack(restore, &wire_deployment_desc, &record));

@@ -7,6 +7,7 @@
  *   sends    log lines of containers to otlp_endpoint
  *   touches  containers and networks that carry this cluster's labels, nothing else of the engine
  *            configs and secrets that are bound: in memory, with their owners   needs CAP_CHOWN
+ *   reads    whether mounted paths and anonymous volumes have files   needs CAP_DAC_READ_SEARCH
  *   keeps    verdicts and restart counts in its cache: an adopted container stays in service
  *   decides  in decide/, and create/ says it to the engine      start reading at decide/plan.h
  */
@@ -25,7 +26,7 @@ static const struct jaco_daemon_spec runtimed_spec = {
 	.sift = agenda_sift,
 	.trim = agenda_trim,
 	.debounce_ms = DEBOUNCE_MS,
-	.caps = JACO_CAP_CHOWN,
+	.caps = JACO_CAP_CHOWN | JACO_CAP_DAC_READ_SEARCH,
 	.sandbox = JACO_SANDBOX_PLAIN,
 	.metrics = runtimed_metrics,
 	.reloaded = runtimed_reloaded,

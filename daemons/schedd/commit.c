@@ -39,7 +39,7 @@ static const char *service_key(struct builder *b, const char *prefix, const char
 			       const char *service)
 {
 	compare_read(b, "/deployment/", deployment);
-	return record_service_key(prefix, deployment, service, b->arena);
+	return jaco_arena_printf(b->arena, "%s%s/%s", prefix, deployment, service);
 }
 
 static void put(struct builder *b, const char *key, uint64_t mod, const struct jaco_desc *desc,

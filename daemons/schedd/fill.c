@@ -9,7 +9,9 @@
 #include "daemons/schedd/world/record.h"
 #include "daemons/schedd/world/requests.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/gate.h"
 #include "libjaco/rules/shortage.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/wire/records.h"
 
@@ -32,6 +34,7 @@ const char *const fill_prefixes[] = {
 	"/obs/replica/",
 	"/obs/node/*/liveness",
 	"/obs/node/*/volumes",
+	"/obs/node/*/places",
 	"/obs/node/*/firewall",
 	"/obs/node/*/engine",
 	"/obs/node/*/pressure",
@@ -41,6 +44,7 @@ const char *const fill_prefixes[] = {
 	"/obs/node/*/daemons",
 	"/obs/node/*/operations",
 	"/obs/node/*/standbys",
+	"/obs/node/*/archives",
 	NULL,
 };
 
@@ -136,21 +140,71 @@ static void find_data(const struct jaco_view *view, const char *deployment,
 		uint64_t since = kept->revision <= service->revision ? kept->revision : 0;
 
 		for (size_t i = 0; i < service->n_volumes; i++) {
-			if (!jaco_str_eq(service->volumes[i], kept->engine_name))
+			if (!jaco_str_eq(service->volumes[i], kept->engine_name) ||
+			    (kept->engine_name[0] == '/' && since == 0))
 				continue;
-			if (kept->engine_name[0] == '/' && since == 0) {
-				/* the record of a deletion is newer than that of a move */
-				if (!service->left_on || kept->volume[0] == JACO_DIRECTORY_MARK[0])
-					service->left_on = kept->node;
-				continue;
-			}
 			service->switched_in = JACO_MAX(service->switched_in, since);
 			if (!kept->node || (service->data_on && since <= service->data_since))
 				continue;
 			service->data_on = kept->node;
 			service->data_since = since;
-			service->has_joined = false;
 		}
+	}
+}
+
+/* A restore may put one of its volumes on a new node while the others are on a lost one. */
+static void fill_site(struct world_service *service, const struct jaco_copies *copies,
+		      const struct jaco_site *site)
+{
+	struct wire_strs holders = jaco_sites_list(copies, site->nodes);
+	struct wire_strs preferred = jaco_sites_list(copies, site->preferred);
+
+	service->holders = holders.v;
+	service->n_holders = site->conflict.place && service->data_on ? 0 : holders.n;
+	service->preferred = preferred.v;
+	service->n_preferred = preferred.n;
+	service->is_tied = site->is_tied;
+	service->is_drawn = site->is_drawn;
+	service->unwritten =
+		jaco_arena_alloc_n(copies->arena, service->n_volumes + 1, sizeof(char *));
+	for (size_t i = 0; i < service->n_volumes; i++) {
+		const struct wire_piece *piece =
+			jaco_records_piece(copies->deployment, service->volumes[i]);
+
+		if (piece && piece->writers.n == 0)
+			service->unwritten[service->n_unwritten++] = piece->place;
+	}
+	service->has_index = site->has_index;
+	service->index = site->index;
+	if (site->is_bound) {
+		service->is_stateful = true;
+		service->is_rescheduled = false;
+	}
+	if (site->group) {
+		const char **all =
+			jaco_arena_alloc_n(copies->arena, service->n_volumes + 1, sizeof(*all));
+
+		for (size_t i = 0; i < service->n_volumes; i++)
+			all[i] = service->volumes[i];
+		all[service->n_volumes++] = site->group;
+		service->volumes = all;
+		service->shares_data = true;
+	}
+}
+
+static void fill_sites(struct world_service *services, const struct jaco_view *view,
+		       const struct wire_deployment *deployment, struct jaco_arena *arena)
+{
+	struct jaco_copies copies = jaco_copies_read(view, deployment, arena);
+	const struct jaco_site *sites;
+	bool is_early;
+
+	jaco_copies_update(&copies);
+	sites = jaco_sites_decide(&copies, &is_early);
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		fill_site(&services[i], &copies, &sites[i]);
+		if (is_early)
+			services[i].surveyed_ms = record_ms(deployment->updated) + WORLD_SURVEY_MS;
 	}
 }
 
@@ -266,6 +320,9 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 				expected_is_missing(view, deployment->name, service->name);
 			take_sleep(world, view, service, entry, &deployment->services.v[i]);
 		}
+		if (!deployment->deleting)
+			fill_sites(&world->services[world->n_services - deployment->services.n],
+				   view, deployment, arena);
 		for (size_t i = 0; i < deployment->retired.n; i++) {
 			world->services[world->n_services] =
 				record_service(deployment, &deployment->retired.v[i], arena);
@@ -475,6 +532,7 @@ void fill_world(struct world *world, const struct jaco_view *view, const char *s
 		int64_t now_ms, int64_t reschedule_after_ms, struct jaco_arena *arena)
 {
 	*world = (struct world){.now_ms = now_ms, .reschedule_after_ms = reschedule_after_ms};
+	world->can_roam = !jaco_gate_find_old_node(view, JACO_FEATURE_ROAMING);
 	fill_nodes(world, view, self, arena);
 	fill_services(world, view, arena);
 	fill_replicas(world, view, arena);

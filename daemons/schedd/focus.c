@@ -9,6 +9,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/subview.h"
 #include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/archive.h"
 
 #define SOON_MS 30000 /* a later deadline is left to a plan for all */
 
@@ -25,6 +26,8 @@ static bool focus_is_routine(const struct jaco_view_entry *before,
 		return true;
 	if (before && after && desc == &wire_obs_standbys_desc)
 		return standby_is_routine(before->msg, after->msg);
+	if (desc == &wire_obs_archives_desc)
+		return !after || jaco_archive_is_routine(before ? before->msg : NULL, after->msg);
 	if (before && after && desc == &wire_obs_firewall_desc) {
 		const struct wire_obs_firewall *a = before->msg, *b = after->msg;
 
@@ -51,6 +54,22 @@ static bool focus_is_for_all(const struct jaco_view *view, const struct jaco_vie
 		jaco_keys_find_restart(view, ((const struct wire_replica *)entry->msg)->id));
 }
 
+/* Was a deployment applied, rolled back, stopped, started or deleted? */
+static bool focus_is_intent(const struct jaco_view *view, const struct jaco_view_entry *before,
+			    const struct jaco_view_entry *after)
+{
+	const struct wire_deployment *old = before ? before->msg : NULL, *now;
+
+	if (!after || after->desc != &wire_deployment_desc)
+		return false;
+	now = after->msg;
+	if (jaco_str_eq(now->name, JACO_BACKUP_DEPLOYMENT))
+		return false;
+	return old ? old->asked != now->asked || old->stopped != now->stopped ||
+			       old->deleting != now->deleting
+		   : view->is_current;
+}
+
 void focus_sift(struct focus *focus, struct jaco_view *view, const struct jaco_view_entry *before,
 		const struct jaco_view_entry *after)
 {
@@ -60,6 +79,7 @@ void focus_sift(struct focus *focus, struct jaco_view *view, const struct jaco_v
 		jaco_changes_add_all(&view->changes);
 	else
 		jaco_view_sift(view, before, after);
+	focus->has_new_intent |= focus_is_intent(view, before, after);
 	focus->has_new_desired |= !jaco_str_starts(after ? after->key : before->key, "/obs/");
 }
 
@@ -106,6 +126,7 @@ static void focus_fill(const struct focus *focus, const struct jaco_view *view,
 	fill_world(world, view, in->self, in->now_ms, in->reschedule_after_ms, arena);
 	clock_correct_world(in->clock, world);
 	world->refusal = in->refusal;
+	world->changed_ms = focus->changed_ms;
 	world->checked_revision = focus->checked_revision;
 }
 
@@ -253,6 +274,10 @@ const struct jaco_view *focus_plan(struct focus *focus, struct jaco_view *view,
 	jaco_changes_merge(&focus->due, &view->changes);
 	jaco_changes_fini(&view->changes);
 	jaco_changes_merge(&focus->due, &focus->active);
+	if (focus->has_new_intent && jaco_keys_find_deployment(view, JACO_BACKUP_DEPLOYMENT)) {
+		focus->changed_ms = in->now_ms;
+		jaco_changes_add(&focus->due, JACO_BACKUP_DEPLOYMENT);
+	}
 	if (focus->has_new_desired)
 		jaco_changes_merge(&focus->due, &focus->contenders);
 	if (in->is_clock_new || view->revision < focus->checked_revision)
@@ -268,7 +293,7 @@ const struct jaco_view *focus_plan(struct focus *focus, struct jaco_view *view,
 		focus_end_all(focus, out_plan, view->revision);
 	}
 	focus_note_active(focus, out_world);
-	focus->has_new_desired = false;
+	focus->has_new_desired = focus->has_new_intent = false;
 	return planned;
 }
 

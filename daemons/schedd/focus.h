@@ -18,6 +18,8 @@ struct focus {
 	struct jaco_changes active;     /* any report of a node may change their plan */
 	struct jaco_changes contenders; /* any change of the desired state may */
 	bool has_new_desired;           /* there was such a change since the last plan */
+	bool has_new_intent;            /* a user has changed a deployment since the last plan */
+	int64_t changed_ms;             /* world.h */
 	int64_t full_ms;                /* wall: when all are planned at the latest */
 	uint64_t checked_revision;      /* world.h */
 	uint64_t n_full, n_services;    /* plans for all, and services planned */

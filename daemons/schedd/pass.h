@@ -176,6 +176,9 @@ bool order_is_paused(const struct plan_pass *pass);
 const struct world_service *order_first_service(const struct plan_pass *pass);
 const struct world_service *order_next_service(const struct plan_pass *pass,
 					       const struct world_service *service);
+#define ORDER_FOREACH(pass, one)                                                                   \
+	for (const struct world_service *one = order_first_service(pass); one;                     \
+	     one = order_next_service(pass, one))
 
 /* Does @service list @name in its depends_on? */
 bool order_needs(const struct world_service *service, const char *name);
@@ -243,7 +246,7 @@ bool serving_needs_old(const struct plan_pass *pass, const struct world_replica 
 /* Call when it leaves.  If the verdict is complete, requests no longer decide the rollout. */
 void serving_conclude(struct plan_pass *pass, const struct world_replica *replica);
 
-/* Did the old replicas serve requests, while none of @replica has been reported yet? */
+/* Did the old replicas or the dependents serve requests, while @replica has none so far? */
 bool serving_awaits_requests(const struct plan_pass *pass, const struct world_replica *replica);
 
 /* Record in the rollout why it waits, if a verdict has been in doubt for a minute. */

@@ -11,6 +11,7 @@
 
 #include "daemons/schedd/data/operation.h"
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 
 static bool shape_eq(const struct world_shape *a, const struct world_shape *b)
@@ -171,6 +172,10 @@ static void plan_service(struct plan *plan, struct placement *placement, const s
 		.is_ending = service && pass_is_of_deleted(world, service),
 	};
 
+	if (service && service->surveyed_ms &&
+	    !jaco_skew_is_future(service->surveyed_ms - WORLD_SURVEY_MS, world->now_ms) &&
+	    !plan_is_due(plan, world, service->surveyed_ms))
+		return;
 	begin_pass(&pass, replicas, n);
 	if (service && !service->is_retired && !pass.is_ending) {
 		placement_begin(placement, service, replicas, n);

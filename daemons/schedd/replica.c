@@ -29,9 +29,8 @@ bool replica_is_running(const struct plan_pass *pass, const struct world_replica
 		return true;
 	if (!node || !node->is_reachable)
 		return false;
-	return observed &&
-	       (observed->state == JACO_REPLICA_RUNNING ||
-		(observed->state == JACO_REPLICA_COMPLETED && pass->service->is_one_shot));
+	return observed && (observed->state == JACO_REPLICA_RUNNING ||
+			    observed->state == JACO_REPLICA_COMPLETED);
 }
 
 int64_t replica_fence_ms(const struct plan_pass *pass)
@@ -194,6 +193,10 @@ void replica_place(struct plan_pass *pass, size_t i, size_t node)
 		.content = content,
 		.fence_ms = replica_fence_ms(pass),
 		.fence_before_ms = fence_before_ms,
+		.ran_before = replica->now.generation && !replica->is_done &&
+			      (jaco_str_eq(replica->now.spec_hash, release.spec_hash) ||
+			       data_is_replaced(service, &replica->now)) &&
+			      content_keep(pass, replica).ran_before,
 	};
 	replica->nonce = service->nonce;
 	replica->is_done = replica->moves = false;

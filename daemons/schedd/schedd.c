@@ -376,7 +376,7 @@ static bool schedd_record_data(struct schedd *schedd)
 	struct wire_txn txn;
 
 	if (!schedd_plan_standbys(schedd, &txn) &&
-	    !expected_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena) &&
+	    !expected_build(&txn, schedd->planned, &schedd->arena) &&
 	    !remembered_build(&txn, schedd->planned, schedd->world.now_ms, &schedd->arena))
 		return false;
 	focus_keep(&schedd->focus, schedd->planned);

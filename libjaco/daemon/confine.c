@@ -90,12 +90,16 @@ static int keep_caps(unsigned caps, struct jaco_err *err)
 		{JACO_CAP_NET_RAW, CAP_NET_RAW},
 		{JACO_CAP_SYS_ADMIN, CAP_SYS_ADMIN},
 		{JACO_CAP_CHOWN, CAP_CHOWN},
+		{JACO_CAP_DAC_READ_SEARCH, CAP_DAC_READ_SEARCH},
 	};
 	capng_select_t what = CAPNG_SELECT_CAPS;
 
 	capng_get_caps_process();
 	if (capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP))
 		what = CAPNG_SELECT_BOTH;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(map); i++) /* an edited unit may grant fewer */
+		if (!capng_have_capability(CAPNG_PERMITTED, map[i].cap))
+			caps &= ~map[i].bit;
 	capng_clear(CAPNG_SELECT_BOTH);
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(map); i++)
 		if (caps & map[i].bit)

@@ -200,6 +200,18 @@ const void *jaco_view_getf(const struct jaco_view *view, const char *fmt, ...)
 	return n > 0 && (size_t)n < sizeof(key) ? jaco_view_get(view, key) : NULL;
 }
 
+const struct wire_obs_gen *jaco_view_seen(const struct jaco_view *view, const char *id,
+					  const struct wire_replica_gen *gen)
+{
+	const struct wire_obs_replica *seen =
+		jaco_view_getf(view, "/obs/replica/%s@%s", id, gen->host);
+
+	for (size_t i = 0; seen && i < seen->generations.n; i++)
+		if (seen->generations.v[i].generation == gen->generation)
+			return &seen->generations.v[i];
+	return NULL;
+}
+
 void jaco_view_remove(struct jaco_view *view, const char *key)
 {
 	size_t i = jaco_view_lower(view, key);

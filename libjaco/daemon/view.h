@@ -123,6 +123,10 @@ const void *jaco_view_get(const struct jaco_view *view, const char *key);
 const void *jaco_view_getf(const struct jaco_view *view, const char *fmt, ...) JACO_PRINTF(2, 3);
 const struct jaco_view_entry *jaco_view_entry(const struct jaco_view *view, const char *key);
 
+/* Returns the observed state of generation @gen of replica @id; NULL if not reported yet. */
+const struct wire_obs_gen *jaco_view_seen(const struct jaco_view *view, const char *id,
+					  const struct wire_replica_gen *gen);
+
 /* The record of @entry, for use after control has returned to the loop. */
 void *jaco_view_copy(const struct jaco_view_entry *entry, struct jaco_arena *arena);
 

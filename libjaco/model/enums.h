@@ -41,6 +41,7 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	X(operation_kind, OPERATION)                                                               \
 	X(operation_source, SOURCE)                                                                \
 	X(operation_phase, PHASE)                                                                  \
+	X(content, CONTENT)                                                                        \
 	X(standby_kind, STANDBY)                                                                   \
 	X(audit_type, AUDIT)
 
@@ -101,6 +102,9 @@ int jaco_enum_find(const struct jaco_enum *set, const char *word);
 	W(OPERATION, RESTORE, "restore") W(OPERATION, MOVE, "move")                                \
 	W(OPERATION, PROMOTE, "promotion") W(OPERATION, UPGRADE, "upgrade")
 #define JACO_WORDS_standby_kind(W) W(STANDBY, COPY, "copy") W(STANDBY, POSTGRES, "postgres")
+#define JACO_WORDS_content(W)                                                                      \
+	W(CONTENT, UNKNOWN, "unknown") W(CONTENT, MISSING, "missing") W(CONTENT, EMPTY, "empty")   \
+	W(CONTENT, FILLED, "filled")
 #define JACO_WORDS_operation_source(W)                                                             \
 	W(SOURCE, FILES, "files") W(SOURCE, DUMP, "dump") W(SOURCE, NODE, "node")                  \
 	W(SOURCE, STANDBY, "standby") W(SOURCE, SERVER, "server")

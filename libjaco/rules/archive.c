@@ -4,21 +4,64 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/liveness.h"
 
+static const struct wire_obs_archive *archive_find_on(const struct jaco_view *view,
+						      const char *host, const char *deployment,
+						      const char *service)
+{
+	const struct wire_obs_archives *seen = jaco_view_getf(view, "/obs/node/%s/archives", host);
+
+	for (size_t i = 0; seen && i < seen->archives.n; i++)
+		if (jaco_str_eq(seen->archives.v[i].deployment, deployment) &&
+		    jaco_str_eq(seen->archives.v[i].service, service))
+			return &seen->archives.v[i];
+	return NULL;
+}
+
 const struct wire_obs_archive *jaco_archive_find(const struct jaco_view *view,
 						 const char *deployment, const char *service)
 {
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-		const struct wire_obs_archives *seen =
-			jaco_view_getf(view, "/obs/node/%s/archives", node->host);
+		const char *host = ((const struct wire_node *)entry->msg)->host;
+		const struct wire_obs_archive *seen =
+			archive_find_on(view, host, deployment, service);
 
-		for (size_t i = 0; seen && i < seen->archives.n; i++)
-			if (jaco_str_eq(seen->archives.v[i].deployment, deployment) &&
-			    jaco_str_eq(seen->archives.v[i].service, service) &&
-			    !jaco_liveness_is_lost(view, node->host))
-				return &seen->archives.v[i];
+		if (seen && !jaco_liveness_is_lost(view, host))
+			return seen;
 	}
 	return NULL;
+}
+
+uint64_t jaco_archive_saved(const struct jaco_view *view, const char *deployment,
+			    const char *service)
+{
+	const struct jaco_view_entry *entry;
+	uint64_t saved = 0;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_obs_archive *seen = archive_find_on(
+			view, ((const struct wire_node *)entry->msg)->host, deployment, service);
+
+		if (seen)
+			saved = JACO_MAX(saved, seen->saved);
+	}
+	return saved;
+}
+
+bool jaco_archive_is_routine(const struct wire_obs_archives *before,
+			     const struct wire_obs_archives *after)
+{
+	for (size_t i = 0; i < after->archives.n; i++) {
+		const struct wire_obs_archive *now = &after->archives.v[i];
+		const struct wire_obs_archive *old =
+			before && i < before->archives.n ? &before->archives.v[i] : NULL;
+		bool is_same = old && jaco_str_eq(old->deployment, now->deployment) &&
+			       jaco_str_eq(old->service, now->service);
+
+		if (now->saved / JACO_ARCHIVE_STEP_MS >
+		    (is_same ? old->saved : 0) / JACO_ARCHIVE_STEP_MS)
+			return false;
+	}
+	return true;
 }

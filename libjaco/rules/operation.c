@@ -22,27 +22,41 @@ bool jaco_operation_is_pending(const struct wire_operation *operation)
 	return !operation->switched && operation->phase != JACO_PHASE_FAILED;
 }
 
-/* A move and a promotion take the services to another node. */
-static bool operation_is_from_node(enum jaco_operation_source source)
+const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation)
 {
-	return source == JACO_SOURCE_NODE || source == JACO_SOURCE_STANDBY;
+	static const struct jaco_operation_type types[JACO_OPERATION_END] = {
+		[JACO_OPERATION_RESTORE] = {"backup restore", "restored", "backup restore"},
+		[JACO_OPERATION_MOVE] = {"volume move", "moved", "volume move", .has_hold = true,
+					 .changes_node = true},
+		[JACO_OPERATION_PROMOTE] = {"promote", "promoted", "standby promoted",
+					    .has_hold = true, .changes_node = true},
+		[JACO_OPERATION_UPGRADE] = {"apply", "upgraded", .has_hold = true},
+	};
+
+	return &types[operation->kind];
 }
 
 bool jaco_operation_is_directory(const struct wire_operation *operation)
 {
-	return !operation_is_from_node(operation->source) &&
-	       operation->source != JACO_SOURCE_SERVER && operation->volumes.n > 0 &&
+	return !jaco_operation_type(operation)->has_hold && operation->volumes.n > 0 &&
 	       operation->volumes.v[0].from[0] == '/';
+}
+
+bool jaco_operation_exchanges(const struct wire_operation *operation)
+{
+	return jaco_operation_is_directory(operation) &&
+	       (operation->source == JACO_SOURCE_DUMP ||
+		jaco_str_eq(operation->result, operation->volumes.v[0].to));
 }
 
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host)
 {
-	if (operation_is_from_node(operation->source) || operation->source == JACO_SOURCE_SERVER)
+	if (jaco_operation_type(operation)->has_hold)
 		return jaco_str_eq(operation->from_node, host) &&
 		       (operation->phase == JACO_PHASE_HOLD ||
 			operation->phase == JACO_PHASE_SWITCH);
-	return operation->source == JACO_SOURCE_DUMP && jaco_operation_is_directory(operation) &&
-	       operation->phase == JACO_PHASE_SWITCH && jaco_str_eq(operation->node, host);
+	return jaco_operation_exchanges(operation) && operation->phase == JACO_PHASE_SWITCH &&
+	       jaco_str_eq(operation->node, host);
 }
 
 bool jaco_operation_pauses(const struct wire_operation *operation)

@@ -14,6 +14,17 @@
 /* The number under which the files of an upgrade are stored until its switch applies them. */
 #define JACO_REVISION_STAGED UINT32_MAX
 
+/* What differs between the kinds.  runtimed has a table of how each source fills the data. */
+struct jaco_operation_type {
+	const char *command; /* that starts it, and cancels it with --cancel */
+	const char *done;    /* "moved" */
+	const char *message; /* of the revision of its switch; NULL: the user's own */
+	bool has_hold;       /* it reads the data in use, whose writers stop for the end of that */
+	bool changes_node;   /* of its services */
+};
+
+const struct jaco_operation_type *jaco_operation_type(const struct wire_operation *operation);
+
 const char *jaco_operation_key(const char *deployment, uint64_t id, struct jaco_arena *arena);
 
 /* The engine name of the volume that @operation fills for the volume @name of the compose file. */
@@ -26,9 +37,13 @@ bool jaco_operation_is_pending(const struct wire_operation *operation);
 /* Does it restore host directories instead of volumes?  A move may have both. */
 bool jaco_operation_is_directory(const struct wire_operation *operation);
 
+/* Does its node exchange the directories that it has filled with those in use, in phase switch?
+ * Files go straight into a directory that is empty, and stay next to one that cannot be renamed. */
+bool jaco_operation_exchanges(const struct wire_operation *operation);
+
 /* Must the containers on @host that write to its old data be stopped?  That is so for the last
- * copy of a move or a promotion, for the conversion of an upgrade, and while the directories of a
- * database are exchanged. */
+ * copy of a move or a promotion, for the conversion of an upgrade, and while directories are
+ * exchanged. */
 bool jaco_operation_holds(const struct wire_operation *operation, const char *host);
 
 /* Is it a planned promotion whose services do not run again yet?  That takes seconds, so the

@@ -7,6 +7,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/rules/copies.h"
 #include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 
@@ -35,6 +36,22 @@ bool jaco_standby_matches(const struct wire_standby *standby,
 				 standby->volumes.v[i].from))
 			return false;
 	return true;
+}
+
+bool jaco_standby_is_scattered(const struct jaco_view *view,
+			       const struct wire_deployment *deployment,
+			       const struct wire_standby_policy *policy)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies = jaco_copies_read(view, deployment, &arena);
+	uint64_t common = UINT64_MAX;
+
+	for (size_t i = 0; i < policy->data.n; i++) {
+		uint64_t nodes = jaco_copies_locate(&copies, NULL, policy->data.v[i].value);
+
+		common &= nodes ? nodes : UINT64_MAX;
+	}
+	return common == 0;
 }
 
 bool jaco_standby_has_directory(const struct wire_standby *standby)

@@ -123,7 +123,7 @@ jaco_conditions_item_no_majority(const struct jaco_conditions *list);
 /* May the reader see @deployment?  @facts may be NULL. */
 bool jaco_conditions_item_is_visible(const struct jaco_facts *facts, const char *deployment);
 
-/* Is a replica of @deployment ("": any deployment) placed on @host? */
+/* Is a replica of @deployment ("": any; "shop/web": of that service) placed on @host? */
 bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char *host,
 				       const char *deployment);
 

@@ -75,15 +75,14 @@ static void certificate_check_order(struct jaco_conditions *list, const struct w
 	if (!is_late &&
 	    !(wait->message && (has_failed || is_expiring || jaco_str_eq(wait->state, "waiting"))))
 		return;
-	one = jaco_conditions_item_report(list,
-					  has_failed    ? JACO_CONDITIONS_CERT_FAILED
-					  : is_expiring ? JACO_CONDITIONS_CERT_EXPIRING
-							: JACO_CONDITIONS_CERT_WAITING,
-					  NULL, wait->domain, wait->message, wait->fault);
+	one = jaco_conditions_item_report(list, JACO_CONDITIONS_CERT_WAITING, NULL, wait->domain,
+					  wait->message, wait->fault);
 	jaco_rfc3339_render(next, (int64_t)wait->next);
-	if (has_failed)
+	if (has_failed) {
+		one->code = "cert_failed";
 		one->cause =
 			jaco_arena_printf(list->arena, "%s (next attempt: %s)", one->cause, next);
+	}
 	if (is_late) {
 		one->cause = "its order has not finished within an hour";
 		one->remedy =

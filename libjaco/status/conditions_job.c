@@ -9,6 +9,7 @@
 #include "libjaco/base/zone.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cron.h"
+#include "libjaco/model/manifest/service.h"
 #include "libjaco/status/conditions.h"
 #include "libjaco/status/legacy.h"
 
@@ -97,6 +98,21 @@ static uint32_t job_count_relapses(const struct wire_cron *cron, uint64_t since,
 	return jaco_repeat_count(&relapses, failure_rule, jaco_time_wall_ms());
 }
 
+/* NULL unless no node had room for the last drill. */
+static struct jaco_conditions_item *job_add_skipped_drill(struct jaco_conditions *list,
+							  const struct wire_cron *cron)
+{
+	const struct wire_job_run *run = cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
+	const char *cause = run ? jaco_legacy_output(run->message ? run->message : "") : NULL;
+
+	if (!run || run->state != JACO_RUN_SKIPPED || run->exit_code != JACO_BACKUP_NO_ROOM)
+		return NULL;
+	return jaco_conditions_item_add(list, JACO_CONDITIONS_DRILL_SKIPPED, NULL,
+					jaco_arena_printf(list->arena, "%s/%s", cron->deployment,
+							  cron->job + strlen(JACO_DRILL_JOB)),
+					cause ? cause : "no node has room for a copy", run->ended);
+}
+
 static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list, const char *name,
 						   const struct wire_job *job,
 						   const struct wire_cron *cron)
@@ -105,9 +121,11 @@ static struct jaco_conditions_item *job_check_runs(struct jaco_conditions *list,
 		jaco_keys_find_deployment(list->view, cron->deployment);
 	const struct wire_job_run *active = job_find_last(cron, true);
 	const struct wire_job_run *last = job_find_last(cron, false);
-	struct jaco_conditions_item *one;
+	struct jaco_conditions_item *one = job_add_skipped_drill(list, cron);
 	uint32_t n;
 
+	if (one)
+		return one;
 	if (active && active->replica && job_is_stuck(job, active))
 		return job_add_stuck(list, name, active);
 	if (last && last->state == JACO_RUN_FAILED)

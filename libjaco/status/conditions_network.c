@@ -163,7 +163,11 @@ static void network_note_finishing(struct jaco_conditions *list, const char *hos
 static void network_check_ingress(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_obs_ingress *ingress = jaco_liveness_topic(list->view, host, "ingress");
+	const struct wire_obs_requests *report = jaco_liveness_topic(list->view, host, "requests");
 
+	if (report && report->file_limit)
+		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_INGRESS_FILES, host, NULL,
+					       JACO_FAULTS_NUMBER(report->file_limit), 0);
 	for (size_t i = 0; ingress && i < ingress->problems.n; i++) {
 		const struct wire_port_problem *port = &ingress->problems.v[i];
 		struct jaco_conditions_item *one;
@@ -186,15 +190,6 @@ static void network_check_ingress(struct jaco_conditions *list, const char *host
 						  NULL, ingress->message, ingress->fault);
 }
 
-static void network_check_files(struct jaco_conditions *list, const char *host)
-{
-	const struct wire_obs_requests *report = jaco_liveness_topic(list->view, host, "requests");
-
-	if (report && report->file_limit)
-		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_INGRESS_FILES, host, NULL,
-					       JACO_FAULTS_NUMBER(report->file_limit), 0);
-}
-
 void jaco_conditions_network_add(struct jaco_conditions *list, const char *host)
 {
 	const struct wire_obs_dns *dns = jaco_liveness_topic(list->view, host, "dns");
@@ -204,7 +199,6 @@ void jaco_conditions_network_add(struct jaco_conditions *list, const char *host)
 	network_check_firewall(list, host);
 	network_check_mesh(list, host);
 	network_check_ingress(list, host);
-	network_check_files(list, host);
 	if (dns && dns->message)
 		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_DNS_DEGRADED, host, NULL,
 						  dns->message, dns->fault);

@@ -127,13 +127,16 @@ static void node_check_engine(struct jaco_conditions *list, const char *host)
 	enum jaco_conditions_id id = JACO_CONDITIONS_ENGINE_MUTE;
 	struct jaco_conditions_item *one;
 
+	if (engine && engine->logs)
+		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_LOGS_FAILING, host, NULL,
+						  engine->logs, engine->logs_fault);
 	if (!engine || (jaco_str_eq(engine->state, "ready") && !engine->message))
 		return;
 	if (jaco_str_eq(engine->state, "disk_full"))
 		id = JACO_CONDITIONS_DISK_FULL;
 	else if (!jaco_str_eq(engine->state, "ready"))
 		id = JACO_CONDITIONS_ENGINE_DOWN;
-	one = id == JACO_CONDITIONS_ENGINE_MUTE
+	one = id == JACO_CONDITIONS_ENGINE_MUTE || engine->fault
 		      ? jaco_conditions_item_report(list, id, host, NULL, engine->message,
 						    engine->fault)
 		      : jaco_conditions_item_add(list, id, host, NULL, engine->message,
@@ -144,15 +147,6 @@ static void node_check_engine(struct jaco_conditions *list, const char *host)
 		return;
 	one->is_note = true;
 	one->effect = jaco_arena_printf(list->arena, "%s cannot run containers", host);
-}
-
-static void node_check_logs(struct jaco_conditions *list, const char *host)
-{
-	const struct wire_obs_engine *engine = jaco_liveness_topic(list->view, host, "engine");
-
-	if (engine && engine->logs)
-		(void)jaco_conditions_item_report(list, JACO_CONDITIONS_LOGS_FAILING, host, NULL,
-						  engine->logs, engine->logs_fault);
 }
 
 static void node_check_intent(struct jaco_conditions *list, const char *host)
@@ -220,7 +214,6 @@ void jaco_conditions_node_add(struct jaco_conditions *list, const char *host)
 	node_check_daemons(list, host);
 	node_check_link(list, host);
 	node_check_engine(list, host);
-	node_check_logs(list, host);
 	node_check_intent(list, host);
 	jaco_conditions_overload_add(list, host);
 	node_check_hooks(list, host);

@@ -67,7 +67,7 @@ static const struct wire_obs_gen *replica_find_seen(const struct jaco_view *view
 	const struct wire_replica_gen *gen = n ? &replica->generations.v[n - 1] : NULL;
 
 	return gen && !jaco_liveness_is_lost(view, gen->host)
-		       ? jaco_report_seen(view, replica->id, gen)
+		       ? jaco_view_seen(view, replica->id, gen)
 		       : NULL;
 }
 
@@ -97,6 +97,7 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 		list->view,
 		jaco_arena_printf(list->arena, "%s/%s", record->name, replica->service));
 	const char *remedy = "`jaco logs {replica}` shows what it is doing";
+	const char *rollback = jaco_report_rollback(record, list->arena);
 	char limit[JACO_DURATION_TEXT_BYTES] = "";
 	struct jaco_conditions_item *one;
 
@@ -111,8 +112,9 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 		remedy = jaco_arena_printf(
 			list->arena, "%s; it has %s (rollout.timeout in jaco.yaml)", remedy, limit);
 	}
-	remedy = jaco_arena_printf(list->arena, "%s; to end the wait, run `jaco %s {deployment}`",
-				   remedy, *limit && rollout->from_revision ? "rollback" : "stop");
+	remedy = jaco_arena_printf(
+		list->arena, "%s; to end the wait, run `%s`", remedy,
+		rollback && *limit && rollout->from_revision ? rollback : "jaco stop {deployment}");
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_SLOW_START, NULL, replica->id,
 				       seen->message       ? seen->message
 				       : service->one_shot ? "it has not completed yet"
@@ -125,6 +127,8 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 
 static void replica_add_doubted(struct jaco_conditions *list, const struct wire_rollout *rollout)
 {
+	const char *rollback = jaco_report_rollback(
+		jaco_keys_find_deployment(list->view, rollout->deployment), list->arena);
 	struct jaco_conditions_item *one;
 
 	if (rollout->state != JACO_ROLLOUT_IN_PROGRESS || !rollout->reason ||
@@ -135,9 +139,10 @@ static void replica_add_doubted(struct jaco_conditions *list, const struct wire_
 		jaco_arena_printf(list->arena, "%s/%s", rollout->deployment, rollout->service),
 		rollout->reason, rollout->started);
 	one->deployment = rollout->deployment;
-	one->remedy = jaco_conditions_item_remedy(
-		list, "to end the wait, run `jaco rollback {deployment}`",
-		JACO_VALUES("deployment", rollout->deployment));
+	if (rollback)
+		one->remedy = jaco_conditions_item_remedy(
+			list, jaco_arena_printf(list->arena, "to end the wait, run `%s`", rollback),
+			NULL);
 }
 
 void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployment)

@@ -102,7 +102,7 @@ static const struct wire_obs_gen *silent_find_serving(const struct jaco_view *vi
 	const struct wire_replica_gen gen = {.generation = row->generation, .host = row->node};
 
 	return row->healthy && !jaco_liveness_is_lost(view, row->node)
-		       ? jaco_report_seen(view, row->id, &gen)
+		       ? jaco_view_seen(view, row->id, &gen)
 		       : NULL;
 }
 

@@ -113,14 +113,19 @@ static const char *standby_describe_progress(const struct standby_check *check)
 }
 
 /* A standby that returns from a reboot is as old as the reboot was long. */
-static void standby_add_late(const struct standby_check *check, enum jaco_conditions_id id,
-			     const char *cause)
+static void standby_add_late(const struct standby_check *check, const char *cause)
 {
 	const struct wire_standby *record = check->seen.record;
+	struct jaco_conditions *list = check->list;
+	struct jaco_conditions_item *one =
+		standby_add(check, JACO_CONDITIONS_STANDBY_BEHIND, record->node, cause);
 
-	jaco_conditions_item_excuse_by(
-		check->list, standby_add(check, id, record->node, cause),
-		jaco_planned_find_delay(check->list->view, record, check->list->arena));
+	if (!record->complete && !check->seen.is_copy_away) {
+		one->code = "standby_missing";
+		one->effect = jaco_arena_printf(list->arena, "the %s cannot be made", one->key);
+	}
+	jaco_conditions_item_excuse_by(list, one,
+				       jaco_planned_find_delay(list->view, record, list->arena));
 }
 
 static void standby_add_lag(const struct standby_check *check)
@@ -134,12 +139,11 @@ static void standby_add_lag(const struct standby_check *check)
 	struct jaco_arena *arena = check->list->arena;
 
 	if (seen->is_copy_away && jaco_planned_is_rebooting(check->list->view, record->node)) {
-		standby_add_late(check, JACO_CONDITIONS_STANDBY_BEHIND,
-				 jaco_arena_printf(arena, "%s is down", record->node));
+		standby_add_late(check, jaco_arena_printf(arena, "%s is down", record->node));
 	} else if (seen->is_copy_away) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_AWAY, record->node, "");
 	} else if (!record->complete && problem && is_late) {
-		standby_add_late(check, JACO_CONDITIONS_STANDBY_FAILING, problem);
+		standby_add_late(check, problem);
 	} else if (!record->complete) {
 		(void)standby_add(check, JACO_CONDITIONS_STANDBY_COPYING, record->node,
 				  problem ? problem : standby_describe_progress(check));
@@ -155,7 +159,7 @@ static void standby_add_lag(const struct standby_check *check)
 	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
 		   standby_is_older(JACO_MAX(seen->copy.copied, started), JACO_STANDBY_LATE_MS)) {
 		standby_add_late(
-			check, JACO_CONDITIONS_STANDBY_BEHIND,
+			check,
 			jaco_arena_printf(arena, "it lacks %s%s%s",
 					  jaco_standby_loss(false, seen->copy.copied, arena),
 					  problem ? ": " : "", problem ? problem : ""));
@@ -272,9 +276,20 @@ void jaco_conditions_standby_add(struct jaco_conditions *list, const struct wire
 			continue;
 		}
 		started = standby_find_start(&check);
-		if (started && standby_is_older(started, SETUP_MS))
+		if (started && standby_is_older(started, SETUP_MS) &&
+		    jaco_standby_is_scattered(list->view, record, check.service->standby))
+			standby_add(&check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
+				    "the services that share a volume with it have data on "
+				    "different nodes")
+				->remedy = jaco_conditions_item_remedy(
+				list,
+				"remove the volume that they only read from one of them, then run "
+				"`jaco apply`",
+				JACO_VALUES("name", record->name));
+		else if (started && standby_is_older(started, SETUP_MS))
 			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_MISSING, NULL,
-					  "no other node is ready and allowed to run it");
+					  "no other node is ready, is allowed to run it, and has "
+					  "the host paths that it reads");
 		else if (standby_is_idle(&check))
 			(void)standby_add(&check, JACO_CONDITIONS_STANDBY_COPYING, NULL,
 					  NEEDS_START);

@@ -278,7 +278,7 @@ static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fau
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_replica_gen gen = {.generation = rows[i].generation,
 						     .host = rows[i].node};
-		const struct wire_obs_gen *seen = jaco_report_seen(chain->view, rows[i].id, &gen);
+		const struct wire_obs_gen *seen = jaco_view_seen(chain->view, rows[i].id, &gen);
 		struct suspect suspect = {.row = &rows[i], .found = &nothing};
 
 		if (!seen || (fault->replica && !jaco_str_eq(fault->replica, rows[i].id)) ||
@@ -325,9 +325,11 @@ static void cause_offer_rollback(struct chain *chain, const struct wire_deployme
 {
 	if (record && chain_is_new_release(chain->view, record))
 		jaco_remedy_add(&chain->remedy, &(struct jaco_remedy_scope){.arena = chain->arena},
-				"; if revision {revision} is the cause, run `jaco rollback {name}`",
-				JACO_VALUES("revision", JACO_FAULTS_NUMBER(record->revision),
-					    "name", record->name));
+				jaco_arena_printf(chain->arena,
+						  "; if revision %llu is the cause, run `%s`",
+						  (unsigned long long)record->revision,
+						  jaco_report_rollback(record, chain->arena)),
+				NULL);
 }
 
 void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault *fault)

@@ -252,5 +252,5 @@ bool chain_is_new_release(const struct jaco_view *view, const struct wire_deploy
 		is_recent |= rollout->from_revision && rollout->old_failed <= rollout->old_ok &&
 			     jaco_time_wall_ms() - (int64_t)rollout->updated < CHAIN_RELEASE_MS;
 	}
-	return is_recent && record->previous && !record->undoes;
+	return is_recent && record->previous && !record->previous_failed && !record->undoes;
 }

@@ -62,7 +62,7 @@ static const struct wire_obs_gen *chain_running_gen(const struct jaco_view *view
 {
 	const struct wire_replica_gen *gen =
 		replica->generations.n ? &replica->generations.v[replica->generations.n - 1] : NULL;
-	const struct wire_obs_gen *seen = gen ? jaco_report_seen(view, replica->id, gen) : NULL;
+	const struct wire_obs_gen *seen = gen ? jaco_view_seen(view, replica->id, gen) : NULL;
 
 	if (!seen || seen->state != JACO_REPLICA_RUNNING)
 		return NULL;

@@ -136,12 +136,12 @@ static bool outside_explain_service(struct chain *chain, const struct wire_repli
 		chain_remedy(chain, "neighbour_down", "if that is the cause, run `jaco explain %s`",
 			     name);
 	} else if (released > own->updated) {
-		bool may_return = chain_is_new_release(chain->view, need.owner);
-
 		chain_add(chain, released, "%s %s %s, whose revision %llu was just released",
 			  row->id, how, name, (unsigned long long)need.owner->revision);
-		chain_remedy(chain, "neighbour_released", "if that is the cause, run `jaco %s %s`",
-			     may_return ? "rollback" : "logs", may_return ? owner : name);
+		chain_remedy(chain, "neighbour_released", "if that is the cause, run `%s`",
+			     chain_is_new_release(chain->view, need.owner)
+				     ? jaco_report_rollback(need.owner, chain->arena)
+				     : jaco_arena_printf(chain->arena, "jaco logs %s", name));
 	} else {
 		return false;
 	}

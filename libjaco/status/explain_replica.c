@@ -212,7 +212,7 @@ static bool chain_stopped_with_node(struct chain *chain, const struct wire_repli
 	    live->since <= deployment->updated ||
 	    jaco_time_wall_ms() - (int64_t)live->since > RETURN_MS)
 		return false;
-	seen = jaco_report_seen(chain->view, row->id, &replica->generations.v[0]);
+	seen = jaco_view_seen(chain->view, row->id, &replica->generations.v[0]);
 	if (!seen || !JACO_HAS(seen, obs_gen, exit_code) ||
 	    (seen->exit_code != 0 && seen->exit_code != EXIT_SIGTERM))
 		return false;

@@ -72,7 +72,7 @@ static bool planned_is_interrupted(const struct jaco_view *view, const struct wi
 {
 	const struct wire_replica_gen *gen = replica->generations.v;
 	const struct wire_obs_gen *seen =
-		replica->generations.n == 1 ? jaco_report_seen(view, replica->id, gen) : NULL;
+		replica->generations.n == 1 ? jaco_view_seen(view, replica->id, gen) : NULL;
 
 	if (!seen || seen->failures || jaco_str_eq(seen->code, "health_gate_failed") ||
 	    !jaco_str_eq(gen->host, run->host) || jaco_liveness_is_lost(view, gen->host))

@@ -52,18 +52,6 @@ const char *const jaco_report_prefixes[] = {
 	"/obs/replica/", "/obs/node/",   "/node/",    "/subnet/",  "/cron/", "/operation/",
 	"/standby/",     NULL};
 
-const struct wire_obs_gen *jaco_report_seen(const struct jaco_view *view, const char *id,
-					    const struct wire_replica_gen *gen)
-{
-	const struct wire_obs_replica *seen =
-		jaco_view_getf(view, "/obs/replica/%s@%s", id, gen->host);
-
-	for (size_t i = 0; seen && i < seen->generations.n; i++)
-		if (seen->generations.v[i].generation == gen->generation)
-			return &seen->generations.v[i];
-	return NULL;
-}
-
 /* The scheduler's verdict, or an unreachable node, overrides the node's last report. */
 static void report_override_state(const struct jaco_view *view, const struct wire_replica *replica,
 				  struct wire_replica_row *row, struct jaco_arena *arena)
@@ -125,7 +113,7 @@ static struct wire_replica_row report_replica_row(const struct jaco_view *view,
 						  const struct wire_replica_gen *gen,
 						  struct jaco_arena *arena)
 {
-	const struct wire_obs_gen *seen = jaco_report_seen(view, replica->id, gen);
+	const struct wire_obs_gen *seen = jaco_view_seen(view, replica->id, gen);
 	struct wire_replica_row row = {
 		.id = replica->id,
 		.deployment = replica->deployment,
@@ -340,29 +328,38 @@ int64_t jaco_report_patience(const struct wire_service *service)
 	return !policy ? 60000 : policy->patience_ms ? policy->patience_ms : policy->timeout_ms;
 }
 
+const char *jaco_report_rollback(const struct wire_deployment *deployment, struct jaco_arena *arena)
+{
+	if (!deployment || !deployment->previous || deployment->previous_failed)
+		return NULL;
+	return jaco_arena_printf(arena, "jaco rollback %s --to %llu", deployment->name,
+				 (unsigned long long)deployment->previous);
+}
+
 /* The choices after a release that may have migrated data.  Only raftd knows when the restored
  * revision ended, so `jaco rollback` names the backup. */
 static const char *report_choices(const struct wire_deployment *deployment,
 				  const struct wire_rollout *rollout, struct jaco_arena *arena)
 {
-	const char *name = deployment->name, *text = "fix this and run `jaco apply` again";
+	const char *text = "fix this and run `jaco apply` again, which loses no data";
+	const char *rollback = jaco_report_rollback(deployment, arena);
 	bool has_backup = false;
 
 	if (rollout->overdue)
 		text = jaco_arena_printf(arena, "wait, as it keeps running; or %s", text);
-	if (!deployment->previous)
+	if (!rollback)
 		return text;
-	text = jaco_arena_printf(arena, "%s; or run `jaco rollback %s`, which undoes no migration",
-				 text, name);
 	for (size_t i = 0; i < deployment->services.n; i++)
 		has_backup |=
 			deployment->services.v[i].job && deployment->services.v[i].job->backup;
-	if (!has_backup)
-		return text;
 	return jaco_arena_printf(
 		arena,
-		"%s; it prints the command that restores the last backup from before the release",
-		text);
+		"%s; or run `%s`, which undoes no migration, so the old release may fail on the "
+		"data%s",
+		text, rollback,
+		has_backup ? "; it prints the command that restores the last backup from before "
+			     "the release, which loses all later writes"
+			   : "");
 }
 
 const char *jaco_report_rollout(const struct wire_deployment *deployment,
@@ -372,6 +369,7 @@ const char *jaco_report_rollout(const struct wire_deployment *deployment,
 	const char *full_reason =
 		rollout->reason ? rollout->reason : "a replica did not become healthy";
 	const char *why = jaco_arena_strndup(arena, full_reason, strcspn(full_reason, "\n"));
+	const char *rollback = jaco_report_rollback(deployment, arena);
 	bool is_undone = rollout->state == JACO_ROLLOUT_ROLLED_BACK && !rollout->from_revision;
 	unsigned long long number = is_undone ? deployment->undoes : rollout->to_revision;
 
@@ -383,10 +381,8 @@ const char *jaco_report_rollout(const struct wire_deployment *deployment,
 	*out_remedy = "fix this and run `jaco apply` again";
 	if (rollout->migrated)
 		*out_remedy = report_choices(deployment, rollout, arena);
-	else if (deployment->previous)
-		*out_remedy = jaco_arena_printf(
-			arena, "%s, or run `jaco rollback %s` to return to revision %llu",
-			*out_remedy, deployment->name, (unsigned long long)deployment->previous);
+	else if (rollback)
+		*out_remedy = jaco_arena_printf(arena, "%s, or run `%s`", *out_remedy, rollback);
 	return jaco_arena_printf(arena, "%s/%s: the rollout of revision %llu is paused: %s",
 				 deployment->name, rollout->service, number, why);
 }

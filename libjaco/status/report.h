@@ -49,15 +49,16 @@ struct wire_status_report jaco_report_status(const struct jaco_view *view, const
 					     const char *service, const struct jaco_facts *facts,
 					     struct jaco_arena *arena);
 
-/* Returns the observed state of generation @gen of replica @id; NULL if not reported yet. */
-const struct wire_obs_gen *jaco_report_seen(const struct jaco_view *view, const char *id,
-					    const struct wire_replica_gen *gen);
-
 /* Format the state and its reason: "running, not healthy yet" or "pending: waits for db". */
 const char *jaco_report_state(const struct wire_replica_row *row, struct jaco_arena *arena);
 
 /* How long a replica of @service, which may be NULL, may not serve before that is reported. */
 int64_t jaco_report_patience(const struct wire_service *service);
+
+/* The command that rolls @deployment back.  It names its target, so a repetition changes nothing.
+ * NULL: there is no revision to return to, or that one has failed. */
+const char *jaco_report_rollback(const struct wire_deployment *deployment,
+				 struct jaco_arena *arena);
 
 /* Describe a rollout that did not complete, and why.  @out_remedy gets the remedy. */
 const char *jaco_report_rollout(const struct wire_deployment *deployment,

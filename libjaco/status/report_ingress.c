@@ -74,18 +74,8 @@ struct wire_route_row *jaco_report_routes(const struct jaco_view *view, const ch
 static bool port_has_replica(const struct jaco_view *view, const struct wire_tcproute *port,
 			     const char *node, struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
-	const char *prefix =
-		jaco_arena_printf(arena, "/replica/%s/%s/", port->deployment, port->service);
-
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
-		for (size_t i = 0; i < replica->generations.n; i++)
-			if (jaco_str_eq(replica->generations.v[i].host, node))
-				return true;
-	}
-	return false;
+	return jaco_conditions_item_has_replicas(
+		view, node, jaco_arena_printf(arena, "%s/%s", port->deployment, port->service));
 }
 
 /* Returns the nodes with a replica ("n1, n3") for a host-mode port; NULL: open on all nodes. */

@@ -67,8 +67,10 @@ const char *jaco_report_operation_step(const struct jaco_view *view,
 {
 	const struct wire_obs_operation *work = jaco_report_operation_work(view, operation);
 	/* Nothing is switched for those: they are restored in place, or next to the original. */
-	bool is_files =
-		operation->source == JACO_SOURCE_FILES && jaco_operation_is_directory(operation);
+	bool is_files = jaco_operation_is_directory(operation) &&
+			operation->source == JACO_SOURCE_FILES &&
+			!(operation->switched ? operation->exchanges
+					      : jaco_operation_exchanges(operation));
 
 	if (is_files && (operation->switched || operation->phase == JACO_PHASE_SWITCH))
 		return jaco_arena_printf(arena, "%s has the files", operation->node);
@@ -98,9 +100,6 @@ const char *jaco_report_operation_cancel(const struct wire_operation *operation,
 					 struct jaco_arena *arena)
 {
 	return jaco_arena_printf(arena, "jaco %s %s/%s --cancel",
-				 operation->kind == JACO_OPERATION_MOVE      ? "volume move"
-				 : operation->kind == JACO_OPERATION_PROMOTE ? "promote"
-				 : operation->kind == JACO_OPERATION_UPGRADE ? "apply"
-									     : "backup restore",
-				 operation->deployment, operation->part);
+				 jaco_operation_type(operation)->command, operation->deployment,
+				 operation->part);
 }

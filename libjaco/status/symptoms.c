@@ -6,11 +6,10 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/traffic.h"
 
 #define CLIENTS    64
 #define CROWD      3 /* fewer other addresses may be monitors beside a proxy */
-#define COUNT_MIN  5
-#define SPAN_MS    10000
 #define WARM_UP_MS 20000  /* new replicas may be slow, or return 404, for this long */
 #define RELEASE_MS 600000 /* pages that are good this long after a release acquit it */
 
@@ -131,12 +130,12 @@ static const char *symptoms_describe_path(const struct jaco_symptoms_reports *re
 			struct wire_failing_path sum =
 				symptoms_add_path(reports, &reports->v[i]->paths.v[k]);
 
-			if (sum.count > worst.count && sum.span_ms >= SPAN_MS &&
+			if (sum.count > worst.count && sum.span_ms >= JACO_TRAFFIC_SPAN_MS &&
 			    (__builtin_popcountll(sum.clients) > 1 ||
 			     !symptoms_is_stranger(reports, sum.clients, true)))
 				worst = sum;
 		}
-	if (worst.count < COUNT_MIN)
+	if (worst.count < JACO_TRAFFIC_MIN)
 		return NULL;
 	return jaco_arena_printf(arena, "%s used to work, but its last %u requests failed (%s)",
 				 worst.name, worst.count,
@@ -148,8 +147,8 @@ static const char *symptoms_describe_path(const struct jaco_symptoms_reports *re
 
 static bool symptoms_are_most(enum jaco_symptoms_kind kind, uint64_t count, uint64_t good)
 {
-	return count >= COUNT_MIN &&
-	       (kind == JACO_SYMPTOMS_LIMITED ? count > good : count >= 3 * good);
+	return kind == JACO_SYMPTOMS_LIMITED ? count >= JACO_TRAFFIC_MIN && count > good
+					     : jaco_traffic_is_fault(count, count + good);
 }
 
 static const char *symptoms_describe(enum jaco_symptoms_kind kind, const struct sum *sum,
@@ -229,7 +228,7 @@ struct jaco_symptoms_finding jaco_symptoms_judge(const struct jaco_view *view,
 	if (kind == JACO_SYMPTOMS_PATH)
 		found.text = symptoms_describe_path(reports, arena);
 	if (!sum.worst || !symptoms_are_most(kind, sum.count, sum.good) ||
-	    sum.span_ms < (is_of_pages ? WARM_UP_MS : SPAN_MS))
+	    sum.span_ms < (is_of_pages ? WARM_UP_MS : JACO_TRAFFIC_SPAN_MS))
 		return found;
 	if ((kind == JACO_SYMPTOMS_LIMITED && (!route || !route->rate)) ||
 	    (kind == JACO_SYMPTOMS_HANDSHAKES &&

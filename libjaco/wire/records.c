@@ -7,11 +7,11 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 
 #define NANO_PER_MILLI 1000000
 #define FILES_MAX      256
 #define VOLUMES_MAX    64 /* of one service's record */
-#define DATA_NAME_MAX  255 /* of expected_data.name */
 
 static struct wire_strs to_strs(const struct jaco_strings *strings, struct jaco_arena *arena)
 {
@@ -231,35 +231,9 @@ static void records_set_files(struct wire_service *out, const struct jaco_servic
 	}
 }
 
-static const char *data_name(const struct jaco_mount *mount)
-{
-	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-}
-
-/* Is the data of @mount lost with its node, and has the user not agreed to that?  A volume with
- * driver_opts is a view of data that is somewhere else. */
-static bool is_precious(const struct jaco_manifest *manifest, const struct jaco_mount *mount)
-{
-	const struct jaco_volume *volume = mount->type == JACO_MOUNT_VOLUME && mount->source
-						   ? jaco_manifest_volume(manifest, mount->source)
-						   : NULL;
-
-	if (!data_name(mount) || strlen(data_name(mount)) > DATA_NAME_MAX ||
-	    (volume && volume->driver_opts.n > 0))
-		return false;
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		const struct jaco_service *service = &manifest->services[i];
-
-		for (size_t k = 0; !service->job && k < service->n_mounts; k++)
-			if (!service->failover_stay && !service->mounts[k].read_only &&
-			    jaco_str_eq(data_name(&service->mounts[k]), data_name(mount)))
-				return false;
-	}
-	return true;
-}
-
 /* What the backup job @job saves: its own mount, or the data of its database. */
-static struct wire_strs to_data(const struct jaco_manifest *manifest,
+static struct wire_strs to_data(const struct wire_deployment *deployment,
+				const struct jaco_manifest *manifest,
 				const struct jaco_service *job, struct jaco_arena *arena)
 {
 	const struct jaco_service *owner =
@@ -269,10 +243,14 @@ static struct wire_strs to_data(const struct jaco_manifest *manifest,
 	out.v = jaco_arena_alloc_n(arena, VOLUMES_MAX, sizeof(*out.v));
 	for (size_t i = 0; owner && i < owner->n_mounts && out.n < VOLUMES_MAX; i++) {
 		const struct jaco_mount *mount = &owner->mounts[i];
+		const char *place = jaco_pieces_place(mount);
+		const struct wire_piece *piece =
+			place ? jaco_records_piece(deployment, place) : NULL;
 
 		if ((owner == job || jaco_mounts_role(owner, mount) == JACO_MOUNTS_DATA) &&
-		    is_precious(manifest, mount) && !wire_strs_has(&out, data_name(mount)))
-			out.v[out.n++] = data_name(mount);
+		    (piece ? !piece->disposable : place && mount->directory) &&
+		    !wire_strs_has(&out, place))
+			out.v[out.n++] = place;
 	}
 	return out;
 }
@@ -284,11 +262,11 @@ bool jaco_records_has_copies(const struct wire_service *service)
 	       (service->replicas > 1 && !service->together);
 }
 
-bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
-			    const char *name)
+bool jaco_records_fits_one_node(const struct wire_service *service)
 {
-	return !service->job && (name[0] == '/' ? jaco_str_eq(job->beside, service->name)
-						: wire_strs_has(&service->volumes, name));
+	return !jaco_records_has_copies(service) ||
+	       (!service->stateful && !service->max_per_node && service->host_ports.n == 0 &&
+		service->placement != JACO_PLACE_GLOBAL && service->placement != JACO_PLACE_HOSTS);
 }
 
 /* A dump runs in the container of its database, and a directory's backup next to its user. */
@@ -309,6 +287,25 @@ static struct wire_strs to_needs(const struct jaco_manifest *manifest,
 	return to_strs(&needs, arena);
 }
 
+/* A drill replaces the data of its database, but needs the other mounts. */
+static bool records_drill_roams(const struct jaco_manifest *manifest,
+				const struct jaco_service *job)
+{
+	const struct jaco_service *database =
+		job->backup && job->backup->is_drill && job->backup->service
+			? jaco_manifest_service(manifest, job->backup->service)
+			: NULL;
+
+	for (size_t i = 0; database && i < database->n_mounts; i++) {
+		const struct jaco_mount *mount = &database->mounts[i];
+
+		if (!mount->is_sent && (jaco_mounts_role(database, mount) == JACO_MOUNTS_INPUT ||
+				     (mount->type == JACO_MOUNT_BIND && !mount->directory)))
+			return false;
+	}
+	return database != NULL;
+}
+
 static struct wire_job *to_job(const struct jaco_manifest *manifest,
 			       const struct jaco_service *service, struct jaco_arena *arena)
 {
@@ -325,9 +322,8 @@ static struct wire_job *to_job(const struct jaco_manifest *manifest,
 				 .timeout_ms = (uint64_t)job->timeout_ms,
 				 .retries = job->retries,
 				 .needs = to_needs(manifest, service, arena),
+				 .roams = records_drill_roams(manifest, service),
 				 .backup = service->backup && !service->backup->is_drill};
-	if (out->backup)
-		out->data = to_data(manifest, service, arena);
 	return out;
 }
 
@@ -386,8 +382,12 @@ static void set_service(struct wire_service *out, const struct jaco_manifest *ma
 				     .network_mode = to_network_mode(service, arena),
 				     .beside = service->beside,
 				     .stateful = service->is_stateful,
-				     .one_shot = jaco_service_may_complete(service),
+				     .one_shot = service->is_one_shot ||
+						 (jaco_service_may_complete(service) &&
+						  !service->is_needed),
 				     .reschedule = !service->failover_stay,
+				     .disposable =
+					     service->failover_is_set && !service->failover_stay,
 				     .single = service->is_single || service->standby_of,
 				     .standby = to_standby(manifest, service, arena),
 				     .standby_of = service->standby_of,
@@ -483,6 +483,7 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 	out->acme_email = manifest->acme_email;
 	out->preview_of = manifest->preview_of;
 	set_certificates(out, manifest, arena);
+	jaco_records_set_pieces(out, manifest, arena);
 	out->services.v =
 		jaco_arena_alloc_n(arena, manifest->n_services + 1, sizeof(*out->services.v));
 	/* cycles were refused at load, so every round places at least one */
@@ -493,6 +494,9 @@ struct wire_deployment *jaco_records_deployment(const struct jaco_manifest *mani
 				continue;
 			set_service(&out->services.v[out->services.n++], manifest,
 				    &manifest->services[i], arena);
+			if (manifest->services[i].backup && !manifest->services[i].backup->is_drill)
+				out->services.v[out->services.n - 1].job->data =
+					to_data(out, manifest, &manifest->services[i], arena);
 			is_placed[i] = true;
 		}
 	} while (out->services.n < manifest->n_services && out->services.n > n_before);
@@ -544,6 +548,16 @@ const struct wire_service *jaco_records_service(const struct wire_deployment *de
 		if (jaco_str_eq(deployment->services.v[i].name, name))
 			return &deployment->services.v[i];
 	return NULL;
+}
+
+const struct wire_service *jaco_records_get_user(const struct wire_deployment *deployment,
+						 const struct wire_piece *piece, size_t i)
+{
+	if (i >= piece->writers.n + piece->readers.n)
+		return NULL;
+	return jaco_records_service(deployment, i < piece->writers.n
+							? piece->writers.v[i]
+							: piece->readers.v[i - piece->writers.n]);
 }
 
 const struct wire_network *jaco_records_network(const struct wire_deployment *deployment,

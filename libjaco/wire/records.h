@@ -30,9 +30,23 @@ const struct wire_network *jaco_records_membership(const struct wire_deployment 
 /* May the replicas of @service be on several nodes, each with its own copy of their volumes? */
 bool jaco_records_has_copies(const struct wire_service *service);
 
-/* Does @service, if it is no job, use @name from the data of the backup job @job? */
-bool jaco_records_uses_data(const struct wire_service *job, const struct wire_service *service,
-			    const char *name);
+/* Can all replicas of @service use one copy of their data, on one node?  Readers can. */
+bool jaco_records_fits_one_node(const struct wire_service *service);
+
+/* Set the table of data, as jaco_records_deployment() does. */
+void jaco_records_set_pieces(struct wire_deployment *out, const struct jaco_manifest *manifest,
+			     struct jaco_arena *arena);
+
+/* The row for @place in the table of @deployment, which may be NULL; NULL: there is none. */
+const struct wire_piece *jaco_records_piece(const struct wire_deployment *deployment,
+					    const char *place);
+
+/* User number @i of @piece, writers first; NULL after the last one. */
+const struct wire_service *jaco_records_get_user(const struct wire_deployment *deployment,
+						 const struct wire_piece *piece, size_t i);
+
+/* Does @service read or write @piece, which may be NULL? */
+bool jaco_records_is_user(const struct wire_piece *piece, const char *service);
 
 /* Iterate over the distinct images of a deployment, for all platforms.  @at starts at 0.  NULL
  * after the last one. */

@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import re
-import shlex
 import threading
 import time
 import traceback
@@ -14,7 +13,7 @@ from lab_firmware import firmware
 from lab_world import each
 
 STEPS = {}      # name: function of the cluster and the applications, in the order of a full run
-ONLY = {"slow_upgrade": Wiki}
+ONLY = {"slow_upgrade": Wiki, "lose_all_servers": Notes}
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 Result = collections.namedtuple("Result", "verdict reason", defaults=[""])
 
@@ -113,23 +112,12 @@ def scale(application):
     application.use()
 
 
-def swap_directories(application, server, printed):
-    """A directory is restored next to the original.  The user runs the three commands that the restore prints."""
-    stop, swap, start = re.search(r"jaco (stop .*)\n *on \S+: (.*)\n *jaco (start .*)", printed).groups()
-    application.jaco(stop)
-    application.jaco("server exec --on %s -- %s" % (server.target, shlex.quote(swap)))
-    application.jaco(start + " --wait")
-
-
 @step
 def back_up_and_restore(application):
     application.jaco("backup run " + application.name)
     saved = list(application.entries)
     application.add_entry()
-    server, = application.cluster.servers_of(application.name + "/" + application.web)
-    printed = application.jaco("backup restore --wait --yes " + application.name)
-    if isinstance(application, Git):
-        swap_directories(application, server, printed)
+    application.jaco("backup restore --wait --yes " + application.name)
     application.entries = saved
     application.use()
 
@@ -270,6 +258,36 @@ def lose_data_server(cluster, applications):
         server, = cluster.servers_of(databases[0])
         databases = [database for database in databases if server not in cluster.servers_of(database)]
         lose_server(cluster, applications, server)
+
+
+@step
+def lose_all_servers(application):
+    """Two minutes after a release, under writes, and without a backup by hand.  Directly after install, that release
+    has a migration."""
+    cluster = application.cluster
+    with open(application.directory + "/jaco.yaml", "a") as f:
+        f.write("  point_in_time: 7d\n")
+    application.jaco("apply --wait")
+    with author(application) as (_, times):
+        before = len(application.entries) - len(times)
+        application.edit(application.images[0], application.images[1])
+        application.jaco("apply --wait")
+        time.sleep(120)
+        each(lambda server: server.power_cut(), cluster.servers)
+        lost_at = time.monotonic()
+    servers = cluster.world.rent(3)
+    said = cluster.jaco("restore --recovery ~/.config/jaco/*.recovery --package dist "
+                        + " ".join(server.target for server in servers))
+    cluster.jaco("context use " + re.search(r"jaco --context (\S+) status", said)[1])
+    cluster.use(servers)
+    application.shows(application.versions[1])
+    found = application.read()["notes"]
+    missing = [moment for entry, moment in zip(application.entries[before:], times) if entry not in found]
+    age = lost_at - min(missing, default=lost_at)
+    cluster.say("%d of %d notes are missing, of the last %.0f s" % (len(missing), len(times), age))
+    require(age <= 65, "the notes of %.0f s are missing" % age)     # a minute, and the time to save it
+    application.entries = [entry for entry in application.entries if entry in found]
+    application.use()
 
 
 def play(cluster, name):

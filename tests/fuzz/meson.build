@@ -43,6 +43,8 @@ fuzz_deps = {
     'tsig': [dep_certd],
     'challenge': [dep_runtimed],
     'index': [dep_runtimed],
+    'snapshots': [dep_runtimed],
+    'when': [dep_cli],
 }
 
 if fuzz

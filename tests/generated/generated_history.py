@@ -16,7 +16,8 @@ from generated_rules import Ledger, Violation
 NODES = "n1", "n2", "n3"
 SETTLE_S, LOSS_S = 130, 300
 WAIT = "--wait", "--timeout", "10m"
-NEEDS_ACTION, REFUSED = 10, 65
+NEEDS_ACTION = 10
+REFUSALS = "would start with an empty|no command moves this data"
 
 # A step makes its own choices from its seed, so it keeps its meaning when others are left out.
 Step = collections.namedtuple("Step", "name seed")
@@ -37,7 +38,7 @@ class Life:
         self.project, self.applied, self.files = None, [], {}
         self.happened = []      # the names of the steps so far
         self.is_over, self.known = False, set()
-        self.has_moved_data, self.reinstalled = False, None
+        self.has_moved_data = False
 
     # --- the user ---
 
@@ -46,18 +47,7 @@ class Life:
 
     def read_events(self):
         for event in self.cluster.take_events():
-            try:
-                self.ledger.take(event)
-            except Violation as violation:
-                self.tolerate(violation)
-
-    def tolerate(self, violation):
-        """After a known fault, the history continues without that piece of data."""
-        name = generated_known.find(self, violation)
-        if not name:
-            raise violation
-        self.known.add(name)
-        self.ledger.ignored.add(violation.facts["piece"])
+            self.ledger.take(event)
 
     def jaco(self, *words):
         """The exit status and the output."""
@@ -103,6 +93,11 @@ class Life:
             for piece in set(old.pieces) - set(SHARED):
                 if not new or piece not in new.pieces or (piece == "own" and (old.own, new.own) == ("named", "image")):
                     self.ledger.forget("%s of %s" % (piece, old.name))
+        if self.project and project.generation != self.project.generation:
+            for piece in {"v1", "v2"} - {piece for s in self.project.active for piece in s.writes}:
+                self.ledger.forget(piece)       # only a volume that is written keeps its data under a new name
+        self.ledger.unbound = {"%s of %s" % (piece, s.name) for s in project.services if s.role != "server"
+                               for piece in ("anonymous", *["own"] * (s.own == "image"))}
         self.project = project
 
     def apply(self, project, may_fail=False):
@@ -118,10 +113,10 @@ class Life:
             if not (advice := re.search(r"first run: jaco (volume move .*)", output)):
                 break
             self.has_moved_data = True
-            self.must(*advice[1].split(), "--yes")
+            self.must(*advice[1].split())
             self.ledger.starts.clear()
             status, output = self.jaco(*words)
-        if status == REFUSED and "would start with an empty" in output and self.find_current() != project:
+        if status != 0 and re.search(REFUSALS, output) and self.find_current() != project:
             self.project = before
             return False
         if status != 0 and not may_fail:
@@ -153,10 +148,13 @@ class Life:
         if down and self.cluster.jaco("status", "--exit-code")[0] != NEEDS_ACTION:
             raise Violation("silence", "%s is down, and status reports no fault" % down[0], service=down[0])
 
-    def play(self, history):
+    def put_files(self):
         self.cluster.put_files("n2", ABSOLUTE)
         self.say("# on n2: mkdir %s, with a file" % ABSOLUTE)
         self.ledger.marks["absolute"][0] = 0
+
+    def play(self, history):
+        self.put_files()
         for step in [None, *history.steps]:
             self.ledger.starts.clear()
             self.has_moved_data = False
@@ -249,12 +247,12 @@ def delete_and_apply(life, dice):
 
 @step(4)
 def move(life, dice):
-    """The cluster may refuse, for example if two services have their data on different nodes."""
+    """The cluster may refuse, and it asks before it leaves data behind."""
     pieces = sorted({piece for s in life.project.active for piece in s.writes} & {"v1", "v2", "relative"})
     if pieces:
         piece = dice.choice(pieces)
         name = piece if piece == "relative" else generated_project.volume_name(life.project, piece)
-        life.jaco("volume", "move", "%s/%s" % (NAME, name), dice.choice(NODES), "--yes")
+        life.jaco("volume", "move", "%s/%s" % (NAME, name), dice.choice(NODES))
 
 
 @step(2)
@@ -323,7 +321,7 @@ def lose(life, dice):
 @step(1)
 def reinstall(life, dice):
     """Its data is gone, so the history ends unless everything runs again."""
-    node = life.reinstalled = choose_node(life, dice)
+    node = choose_node(life, dice)
     cut_power(life, node)
     life.settle(30, lambda: None)
     life.must("node", "remove", node, "--force")

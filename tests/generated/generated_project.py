@@ -107,8 +107,11 @@ def tidy(project):
         is_reader = set(s.pieces) <= set(s.reads) & written and not any(other.standby for other in project.active)
         if (s.pieces and not is_reader) or s.port == "publish":
             s = replace(s, replicas=1)
-        copied = {"v1", "v2", "relative"}
-        if s.is_inactive or s.own == "image" or not s.writes or not set(s.writes) <= copied or any(
+        joined = project.joined_pieces(s)
+        uncopied = {"absolute", "anonymous"} | set(SHARED) - written
+        lacks_some = any(other.own == "image" or uncopied & set(other.pieces)
+                         for other in (s, *project.services) if other is s or joined & set(other.pieces))
+        if s.is_inactive or not s.writes or lacks_some or any(
                 other.standby and set(other.pieces) & set(s.pieces) for other in done.values()):
             s = replace(s, standby="")
         done[s.name] = replace(s, fault="") if s.fault == "route" and s.port != "route" else s

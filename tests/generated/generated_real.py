@@ -18,7 +18,10 @@ COMPARE_S = 30
 
 
 def give_own_srv(host):
+    """An engine of tests/tools/with-engines takes its mounts when it starts."""
     lab.sh(*host.enter("mount", "--bind", host.dir + "/srv", os.path.dirname(ABSOLUTE)))
+    host.stop_engine()
+    host.start_engine()
 
 
 def run(host, directory, *argv):

@@ -27,13 +27,15 @@ class Ledger:
     def __init__(self):
         self.marks = collections.defaultdict(dict)      # by piece: the time of each mark
         self.at_risk = collections.defaultdict(set)     # those that a takeover may lose
-        self.homes = {}                                 # by piece: the node of its last mark
+        self.unbound, self.homes = set(), {}            # anonymous volumes of tasks, and their last nodes
         self.running = {}                               # by container: its start
-        self.ignored = set()
         self.starts, self.completed = collections.Counter(), set()
 
     def forget(self, piece):
+        """Its next container gets another volume, so the running one is no second writer."""
         self.marks.pop(piece, None)
+        for one in self.running.values():
+            one["forgotten"] = one.get("forgotten", set()) | {piece}
 
     def allow_takeover(self, pieces, lost_at):
         for piece in pieces:
@@ -44,20 +46,24 @@ class Ledger:
         for target, found in event["found"].items():
             piece, is_writer = piece_of(event, target), event["mounts"][target]["is_writable"]
             missing = set(self.marks[piece]) - set(found)
-            if missing - self.at_risk[piece] and piece not in self.ignored:
+            if piece in self.unbound and self.homes.setdefault(piece, event["node"]) != event["node"]:
+                self.homes[piece] = event["node"]
+                self.at_risk[piece] |= set(self.marks[piece])
+            if missing - self.at_risk[piece]:
                 raise Violation("data", "%s runs on %s with %d of the %d writes to %s" % (
                     service, event["node"], len(self.marks[piece]) - len(missing), len(self.marks[piece]), piece),
-                    service=service, piece=piece, home=self.homes.get(piece), node=event["node"])
+                    service=service, piece=piece, node=event["node"])
             if is_writer:
                 self.marks[piece] = {mark: time for mark, time in self.marks[piece].items() if mark not in missing}
-                self.marks[piece][event["mark"]], self.homes[piece] = event["time"], event["node"]
+                self.marks[piece][event["mark"]] = event["time"]
 
     def check_writers(self, event):
         def written(one):
-            return {piece_of(one, target) for target, mount in one["mounts"].items() if mount["is_writable"]}
+            return {piece_of(one, target) for target, mount in one["mounts"].items()
+                    if mount["is_writable"]} - one.get("forgotten", set())
         service = event["env"]["SERVICE"]
         for other in self.running.values():
-            for piece in written(other) & written(event) - self.ignored:
+            for piece in written(other) & written(event):
                 is_twin = other["env"]["SERVICE"] == service and other["id"] != event["id"]
                 if is_twin or other["node"] != event["node"]:
                     raise Violation("writers", "%s on %s and %s on %s write to %s" % (

@@ -19,7 +19,8 @@ class Simulated:
 
     def __init__(self):
         self.top = tempfile.mkdtemp(prefix="jaco-sim-", dir="/dev/shm")     # the daemons flush their files
-        self.directory, self.events, self.now = self.top + "/gen", [], 0
+        self.home = tempfile.mkdtemp(prefix="jaco-sim-")    # a path below /dev would be the system's
+        self.directory, self.events, self.now = self.home + "/gen", [], 0
         os.mkdir(self.directory)
         self.process = subprocess.Popen(
             [SIMULATOR, self.top], cwd=self.directory, text=True, stdin=subprocess.PIPE,
@@ -30,6 +31,7 @@ class Simulated:
         self.process.kill()
         self.process.communicate()
         shutil.rmtree(self.top)
+        shutil.rmtree(self.home)
 
     def explain_death(self):
         text = self.process.stderr.read()

@@ -2,7 +2,7 @@
 # which are not inlined within a file: gcc's -fPIC ensures it, and clang's does not.
 simulator_command = static_library('simulator-command', files('../../cli/main.c'),
     c_args: ['-Dmain=jaco_main', '-Wno-missing-prototypes'], dependencies: dep_cli)
-executable('simulator', build_version,
+simulator = executable('simulator', build_version,
     files('simulator/control.c', 'simulator/disk.c', 'simulator/engine.c', 'simulator/loop.c', 'simulator/main.c',
           'simulator/node.c'),
     link_with: simulator_command,

@@ -7,7 +7,7 @@ import generated_known
 from generated_simulator import Simulated
 
 SEEDS = range(200)
-RARE_SEEDS = [310, 1531]    # of the known faults that these miss
+RARE_SEEDS = [5349]   # of the faults that these miss
 
 
 def play(seeds):

@@ -2,11 +2,13 @@
 """The faults that generated histories have found, each as its smallest history.  Seeds change their meaning with the
 generator, and these do not."""
 import contextlib
+import random
+import re
 from dataclasses import replace
 
 import pytest
 
-from generated_history import LOSS_S, NODES, SETTLE_S, Life, cut_power
+from generated_history import LOSS_S, NODES, SETTLE_S, Life, cut_power, reinstall
 from generated_project import Project, Service
 from generated_simulator import Simulated
 
@@ -55,6 +57,7 @@ def test_service_that_gets_a_mount_moves_to_the_data(life, piece, replicas):
 @pytest.mark.parametrize("own", [{"writes": ("v2",)}, {"own": "image"}, {"reads": ("absolute",)}],
                          ids=["volume", "image", "read_only_path"])
 def test_service_with_its_own_data_is_refused_until_the_printed_move(life, own):
+    life.put_files()
     web = replace(WEB, **own)
     apply_apart(life, DB, web)
     apply(life, DB, replace(web, reads=web.reads + ("v1",)))
@@ -99,6 +102,37 @@ def test_reader_of_what_a_one_shot_wrote_waits_for_its_node(life):
     life.cluster.power(node, True)
 
 
+def test_named_volume_takes_over_that_of_the_image_for_good(life):
+    db = Service("db", own="image")
+    apply(life, db)
+    apply(life, replace(db, own="named"))
+    move(life, "db_own", "db")
+    life.must("rollback", "gen", "--wait")
+    life.project = life.find_current()
+
+
+@pytest.mark.parametrize("data", [{"own": "image"}, {"writes": ("absolute",)}, {"reads": ("absolute",)}],
+                         ids=["image", "path", "read_only_path"])
+def test_service_waits_for_the_node_of_data_without_a_name(life, data):
+    life.put_files()
+    apply(life, Service("db", **data))
+    node, = life.ledger.nodes_of("db")
+    assert life.jaco("node", "drain", node)[0] != 0
+    cut_power(life, node)
+    life.settle(LOSS_S, life.check_outage_is_reported)
+    life.cluster.power(node, True)
+
+
+@pytest.mark.parametrize("data", [{"own": "image"}, {"writes": ("v1",)}, {"writes": ("relative",)}],
+                         ids=["image", "volume", "directory"])
+def test_reinstalled_server_starts_empty_only_on_request(life, data):
+    apply(life, Service("db", **data))
+    reinstall(life, random.Random(0))
+    assert not life.ledger.running
+    life.ledger.marks.clear()
+    life.must(*re.search(r"`jaco (start .* --empty)`", life.cluster.jaco("status")[1])[1].split(), "--wait")
+
+
 def test_rollback_to_the_old_name_of_a_volume_keeps_its_current_data(life):
     apply(life, DB)
     apply(life, DB, generation=1)
@@ -114,3 +148,137 @@ def test_rollback_skips_a_release_that_was_paused_after_a_migration(life):
     apply(life, task, replace(web, release=2))
     roll_back(life)
     assert life.project == Project((task, web))
+
+
+def test_corrected_port_reaches_the_check_of_the_running_container(life):
+    web = replace(WEB, port="route")
+    life.apply(Project((replace(web, fault="route"),)), may_fail=True)
+    apply(life, web)
+    assert life.ledger.starts["web"] == 1
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_apply_tries_a_failed_replica_again(life, is_edited):
+    web = replace(WEB, restart="no", fault="crash")
+    life.apply(Project((web,)), may_fail=True)
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    life.apply(Project((web, *[Service("cache")] * is_edited)), may_fail=True)
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    assert life.ledger.starts["web"] == 2
+    apply(life, WEB)
+
+
+@pytest.mark.parametrize("is_first", [False, True])
+def test_failed_migration_runs_once_for_each_apply(life, is_first):
+    task, web = Service("init", role="task", restart="no"), replace(WEB, depends=(("init", "completed"),))
+    if not is_first:
+        apply(life, task, web)
+    for project in *[Project((replace(task, fault="crash"), web))] * 2, Project((replace(task, release=2), web)):
+        life.ledger.starts.clear()
+        life.apply(project, may_fail=True)
+        life.settle(SETTLE_S, life.check_outage_is_reported)
+        assert life.ledger.starts["init"] == 1
+
+
+def test_failed_task_runs_again_after_its_dependency_is_replaced_but_not_for_a_rollback(life):
+    db, task = replace(DB, has_check=True), Service("init", role="task", restart="no", fault="crash")
+    task = replace(task, depends=(("db", "healthy"),))
+    apply(life, db)
+    for release in 1, 2:
+        life.apply(Project((replace(db, release=release), task)), may_fail=True)
+        life.settle(SETTLE_S, life.check_outage_is_reported)
+    assert life.ledger.starts["init"] == 2
+    life.jaco("rollback", "gen", "--to", "2", "--wait")
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    assert life.ledger.starts["init"] == 2
+    apply(life, db)
+
+
+def test_apply_of_a_wrong_port_does_not_succeed(life):
+    web = replace(WEB, port="route")
+    apply(life, web)
+    life.save(Project((replace(web, fault="route"),)))
+    status, output = life.jaco("apply", "--wait", "--timeout", "1m")
+    assert status != 0 and "connection refused" in output, output
+    apply(life, web)
+    assert life.ledger.starts["web"] == 1
+
+
+@pytest.mark.parametrize("piece", ["v1", "relative"])
+def test_running_reader_moves_to_the_data_of_a_new_writer(life, piece):
+    readers = Service("db", reads=(piece,)), Service("cache")
+    apply_apart(life, *readers)
+    readers = readers[0], replace(readers[1], reads=(piece,))
+    apply(life, *readers)
+    apply(life, *readers, Service("admin", writes=(piece,)))
+
+
+def test_volume_that_nothing_writes_does_not_part_the_writers_of_another(life):
+    life.put_files()
+    apply(life, Service("cache", reads=("v2",)), Service("front", writes=("absolute",), reads=("v2",)),
+          Service("cron", writes=("v1",)), Service("web", writes=("v1",), reads=("v2",)))
+
+
+def test_data_on_two_nodes_gets_no_standby_that_lacks_half_of_it(life):
+    cron = Service("cron", writes=("relative",), standby="failover")
+    admin = Service("admin", writes=("v2",), reads=("v1",))
+    apply_apart(life, cron, admin)
+    assert life.apply(Project((replace(cron, reads=("v1",)), admin)))
+    life.cluster.settle(LOSS_S, None)
+    assert "have data on different nodes" in life.jaco("status")[1]
+    apply(life, cron, admin)
+
+
+def test_init_container_in_a_short_depends_on_runs_once(life):
+    task, web = Service("init", role="task"), replace(WEB, depends=(("init", "short"),))
+    apply(life, task, web)
+    assert life.ledger.starts["init"] == 1
+    apply(life, replace(task, release=2), replace(web, release=2))
+    assert life.ledger.starts["init"] == 2
+    for node in NODES:
+        life.must("node", "drain", node)
+        life.must("node", "uncordon", node)
+    assert life.ledger.starts["init"] == 2
+
+
+@pytest.mark.parametrize("condition", ["short", "healthy"])
+def test_lost_dependency_does_not_block_a_replacement(life, condition):
+    db = replace(DB, has_check=True)
+    apply(life, db, replace(WEB, depends=(("db", condition),)))
+    home, = life.ledger.nodes_of("db")
+    cut_power(life, home)
+    life.settle(LOSS_S, life.check_outage_is_reported)
+    before = life.ledger.starts["web"]
+    life.must("restart", "gen/web", "--wait")
+    assert life.ledger.starts["web"] == before + 1 and life.ledger.releases_of("web")
+    life.cluster.power(home, True)
+
+
+def test_first_apply_fails_for_a_service_that_keeps_exiting(life):
+    web = replace(WEB, port="expose", restart="unless-stopped")
+    life.use(Project((replace(web, fault="crash"),)))
+    life.save(life.project)
+    began = life.cluster.now
+    status, output = life.jaco("apply", "--wait")
+    assert status not in (0, 124) and "exited with status 1" in output
+    assert life.cluster.now - began < 60
+    starts = life.ledger.starts["web"]
+    life.settle(SETTLE_S, life.check_outage_is_reported)
+    assert life.ledger.starts["web"] > starts
+    apply(life, web)
+
+
+def test_takeover_does_not_wait_for_a_lost_dependency(life):
+    life.put_files()
+    front = Service("front", reads=("absolute",))
+    db = replace(DB, standby="failover", depends=(("front", "short"),))
+    life.must("node", "cordon", "n1")
+    life.must("node", "cordon", "n3")
+    life.apply(Project((front, db)))
+    life.must("node", "uncordon", "n3")
+    life.settle(LOSS_S, life.check_well)
+    life.must("node", "uncordon", "n1")
+    cut_power(life, "n2")
+    life.settle(LOSS_S, life.check_outage_is_reported)
+    assert life.ledger.nodes_of("db") == {"n3"}
+    life.cluster.power("n2", True)

@@ -11,10 +11,10 @@ from generated_real import Real
 pytestmark = pytest.mark.newer_engine
 
 
-@pytest.mark.parametrize("seed, known", [(2, set()), (8, {"build_argument_ignores_dotenv"})])
-def test_history_meets_only_its_known_faults(seed, known):
+@pytest.mark.parametrize("seed", [3, 8])  # 8 takes a build argument from .env
+def test_history_meets_no_fault(seed):
     if os.geteuid() != 0 or subprocess.run(["docker", "compose", "version"], capture_output=True).returncode:
         pytest.skip("needs root and docker compose v2: tests/tools/with-engines trixie")
     life, violation = generated_history.play(generated_history.generate(seed), Real)
     assert not violation, "\n".join(life.transcript)
-    assert life.known == known
+    assert not life.known

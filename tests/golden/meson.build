@@ -1,5 +1,6 @@
 # see tests/meson.build
 subdir('placement')
+subdir('plan')
 subdir('nft')
 subdir('mesh')
 subdir('dns')

@@ -105,14 +105,14 @@ class Lab:
             "compose": compose.encode()})
 
     def want(self, service, index=0, generations=((1, "run"),), deployment="shop", image="jaco/test:1",
-             revision=None):
-        """generations: (number, intent) or (number, intent, revision)."""
+             revision=None, **fields):
+        """generations: (number, intent) or (number, intent, revision).  Each gets the @fields."""
         rid = "%s-%s-%d" % (deployment, service, index)
         self.store.put("/replica/%s/%s/%d" % (deployment, service, index), {
             "id": rid, "deployment": deployment, "service": service, "index": index,
             "generations": [{"generation": g[0], "host": "n1", "intent": g[1], "image": image,
                              "revision": g[2] if len(g) > 2 else (revision or 1),
-                             "spec_hash": "hash-%d" % g[0]} for g in generations]})
+                             "spec_hash": "hash-%d" % g[0], **fields} for g in generations]})
         return rid
 
     def unwant(self, service, index=0, deployment="shop"):

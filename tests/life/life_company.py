@@ -223,6 +223,7 @@ class Company:
         self.hits = [Hit(server.name, time.monotonic()) for server in self.servers]
         self.packages, self.upgrades = self.dist, 0
         self.habits, self.release_numbers = set(), itertools.count(2)
+        self.was_rolled_back_in_trouble = False
         self.traits = {"r0": set(), "r1": set()}    # of each release
         self.checkout = self.home + "/r1"       # the last good files of the shop
         self.stopped = False

@@ -136,7 +136,10 @@ def release_crashing_docs(act):
 def rollback(act):
     company = act.company
     before = act.expect("answers of the shop", company.serving)
-    if act.attempt("jaco rollback shop" + WAIT):
+    is_done = act.attempt("jaco rollback shop" + WAIT, may_fail=company.was_rolled_back_in_trouble)
+    assert is_done or act.is_disturbed or "no_previous_revision" in act.output, act.output
+    company.was_rolled_back_in_trouble |= act.is_disturbed  # no rollback returns to a release that had an alarm
+    if is_done:
         act.expect("a change from %s" % before, lambda: not company.serving() & before)
         expect_own_site(act)
 

@@ -2,7 +2,7 @@
  *
  * recipe-command - prints a shell command of the database "db", as a node would run it.
  *
- *   recipe-command dump|load|check JACO-YAML-TEXT COMPOSE-TEXT */
+ *   recipe-command dump|configure|load|check JACO-YAML-TEXT COMPOSE-TEXT */
 #include <stdio.h>
 #include <string.h>
 
@@ -18,7 +18,8 @@ int main(int argc, char **argv)
 	const struct jaco_service *job;
 
 	if (argc != 4) {
-		fprintf(stderr, "usage: recipe-command dump|load|check JACO-YAML COMPOSE\n");
+		fprintf(stderr,
+			"usage: recipe-command dump|configure|load|check JACO-YAML COMPOSE\n");
 		return 2;
 	}
 	if (jaco_manifest_load(&(struct jaco_document){"jaco.yaml", argv[2], strlen(argv[2])},
@@ -34,6 +35,8 @@ int main(int argc, char **argv)
 	}
 	if (strcmp(argv[1], "dump") == 0)
 		puts(job->backup->dump);
+	else if (strcmp(argv[1], "configure") == 0)
+		puts(job->backup->configure ? job->backup->configure : "true");
 	else
 		puts(strcmp(argv[1], "load") == 0 ? job->backup->load : job->backup->check);
 	return 0;

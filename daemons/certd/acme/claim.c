@@ -8,21 +8,18 @@
 #include "daemons/certd/plan.h"
 #include "libjaco/base/str.h"
 #include "libjaco/crypto/ssl.h"
+#include "libjaco/rules/liveness.h"
 
 #define ORDER_TIMEOUT_MS INT64_C(600000) /* after this, assume the authority lost the order */
 
 bool claim_is_held(const struct certd *certd, const struct wire_acme_domain *record)
 {
-	const struct wire_obs_liveness *liveness =
-		record->holder ? jaco_view_getf(&certd->daemon->view, "/obs/node/%s/liveness",
-						record->holder)
-			       : NULL;
 	int64_t now_ms = jaco_time_wall_ms();
 
 	/* an unreachable node cannot write to the store, so its lease is void */
 	return record->holder && strcmp(record->holder, certd->daemon->host) != 0 &&
 	       plan_lease_end((int64_t)record->until, now_ms) > now_ms &&
-	       (!liveness || liveness->state != JACO_LIVENESS_UNREACHABLE);
+	       !jaco_liveness_is_lost(&certd->daemon->view, record->holder);
 }
 
 /* Resume the order that another node's certd, or an earlier process on this node, left behind. */

@@ -11,6 +11,7 @@
 #include "libjaco/crypto/chain.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/faults.h"
+#include "libjaco/rules/liveness.h"
 
 #define POLL_MS           INT64_C(1000)
 #define POLL_MAX_MS       INT64_C(60000)
@@ -176,8 +177,6 @@ static bool issue_is_propagated(const struct order *order)
 
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
-		const struct wire_obs_liveness *liveness =
-			jaco_view_getf(view, "/obs/node/%s/liveness", node->host);
 		const struct wire_obs_ingress *ingress =
 			jaco_view_getf(view, "/obs/node/%s/ingress", node->host);
 		const struct wire_obs_edge *edge =
@@ -186,7 +185,7 @@ static bool issue_is_propagated(const struct order *order)
 					 ? edge && edge->generation < order->lease.written
 					 : ingress && ingress->generation < order->lease.written;
 
-		if (is_behind && (!liveness || liveness->state != JACO_LIVENESS_UNREACHABLE))
+		if (is_behind && !jaco_liveness_is_lost(view, node->host))
 			return false;
 	}
 	return true;

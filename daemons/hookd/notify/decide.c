@@ -95,6 +95,8 @@ void decide_update(struct decide *decide, const struct decide_fact *facts, size_
 			alert->is_active |= alert->sent_ms && !alert->is_over;
 			continue;
 		}
+		if (alert->first_ms && now_ms - alert->last_ms > decide->settle_ms)
+			alert->has_returned = jaco_str_eq(facts[i].event, "alarm");
 		if (!alert->first_ms || now_ms - alert->last_ms > decide->settle_ms)
 			alert->first_ms = now_ms;
 		decide_set_text(alert, facts[i].event, facts[i].text, facts[i].summary_bytes);
@@ -118,6 +120,7 @@ void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, in
 	alert->sent_ms = sent->sent_ms;
 	alert->is_over = sent->is_over;
 	alert->is_once |= sent->is_once;
+	alert->has_returned = false;
 	alert->times = sent->times;
 }
 
@@ -125,7 +128,8 @@ void decide_mark_sent(struct decide *decide, const struct decide_alert *sent, in
 static int64_t decide_due_ms(const struct decide *decide, const struct decide_alert *one,
 			     int64_t now_ms)
 {
-	unsigned doublings = JACO_MIN(one->times, DOUBLINGS);
+	int64_t quiet_ms = decide->settle_ms * OVER_FACTOR << JACO_MIN(one->times, DOUBLINGS);
+	int64_t settled_ms = one->first_ms + decide->settle_ms;
 
 	if (one->is_queued)
 		return INT64_MAX;
@@ -133,12 +137,13 @@ static int64_t decide_due_ms(const struct decide *decide, const struct decide_al
 		return one->is_active && !one->sent_ms && now_ms - one->since_ms < ONCE_MS
 			       ? now_ms
 			       : INT64_MAX;
-	if (one->is_active)
-		return !one->sent_ms || one->is_over ? one->first_ms + decide->settle_ms
-						     : INT64_MAX;
-	return one->sent_ms && !one->is_over
-		       ? one->last_ms + (decide->settle_ms * OVER_FACTOR << doublings)
-		       : INT64_MAX;
+	if (!one->sent_ms || one->is_over)
+		return one->is_active ? settled_ms : INT64_MAX;
+	if (!one->is_active)
+		return one->last_ms + quiet_ms;
+	if (!one->has_returned)
+		return INT64_MAX;
+	return one->times ? JACO_MAX(settled_ms, one->sent_ms + quiet_ms) : settled_ms;
 }
 
 struct decide_alert *decide_next(struct decide *decide, int64_t now_ms, int64_t *out_next_ms)

@@ -4,8 +4,8 @@
  * notifications already sent.
  *
  * An alert must last for settle_ms before it is reported, and stay clear for longer before its end
- * is reported.  Recurrences in between count as the same alert, and each later one lengthens that
- * delay.  A flapping node therefore causes two calls, not a hundred. */
+ * is reported.  An alarm that returns in between is reported again; a node is not.  Each reported
+ * recurrence lengthens the delays, so flapping causes few calls. */
 #pragma once
 
 #include <stdbool.h>
@@ -39,6 +39,7 @@ struct decide_alert {
 	unsigned times;            /* recurrences */
 	bool is_active, is_once;
 	bool is_over;     /* the last notification reported its end */
+	bool has_returned; /* after that notification, it was clear for settle_ms */
 	bool is_queued;   /* a notification is queued or in progress */
 	bool is_combined; /* part of the "and N more" notification */
 };

@@ -33,7 +33,7 @@ static void notify_mark_sent(struct hook *hook, struct decide_alert *alert, bool
 	int64_t now = jaco_time_wall_ms();
 	struct decide_alert sent = *alert;
 
-	sent.times += alert->is_over && !is_over;
+	sent.times += alert->sent_ms && !is_over;
 	sent.is_over = is_over;
 	sent.sent_ms = JACO_MAX(now, alert->sent_ms + 1);
 	alert->is_queued = alert->is_combined = false;

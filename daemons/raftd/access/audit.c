@@ -101,7 +101,7 @@ static int next_event(struct audit_reader *reader, struct jaco_arena *arena,
 		if (!matches(reader, audit))
 			continue;
 		if (reader->call->read_only)
-			redact_audit_event(audit, arena);
+			redact_audit(audit, arena);
 		(void)jaco_str_to_u64(reader->after + sizeof(PREFIX) - 1, UINT64_MAX, &revision);
 		*out_event = (struct wire_audit_event){.revision = revision, .event = audit};
 		return 1;

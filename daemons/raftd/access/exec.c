@@ -22,12 +22,24 @@ static int exec_find_replica(struct raftd *raftd, struct jaco_call *call, const 
 	return rc < 0 ? rc : jaco_err_set(err, JACO_REPLICA_NOT_FOUND, "no replica %s", id);
 }
 
+static bool exec_is_own_data(const struct jaco_service *service, const struct jaco_gate *gate)
+{
+	for (size_t i = 0; gate->bound && i < service->n_mounts; i++)
+		if (service->mounts[i].directory &&
+		    jaco_str_eq(service->mounts[i].source, gate->bound))
+			return true;
+	return false;
+}
+
 /* Same rule as in admission: access that only reaches other deployments needs no privilege if the
  * token is unscoped. */
-static bool exec_has_shut_gate(const struct jaco_service *service, const struct jaco_strings *scope)
+static bool exec_has_shut_gate(const struct jaco_service *service, const struct jaco_strings *scope,
+			       bool allows_own_data)
 {
 	for (size_t i = 0; i < service->n_gates; i++)
-		if (!service->gates[i].is_of_engine && jaco_gate_is_shut(&service->gates[i], scope))
+		if (!service->gates[i].is_of_engine &&
+		    !(allows_own_data && exec_is_own_data(service, &service->gates[i])) &&
+		    jaco_gate_is_shut(&service->gates[i], scope))
 			return true;
 	return false;
 }
@@ -42,14 +54,14 @@ static const char *exec_next_in_chain(const struct jaco_service *service)
 /* A job has the access of its service, and a container has that of the services whose namespaces it
  * joins.  Each of those is one chain, since a service shares with only one other. */
 bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
-			const char *name)
+			const char *name, bool allows_own_data)
 {
 	const struct jaco_strings *scope = scope_names(call);
 
 	for (size_t i = 0; name && i <= manifest->n_services; i++) {
 		const struct jaco_service *service = jaco_manifest_service(manifest, name);
 
-		if (!service || exec_has_shut_gate(service, scope))
+		if (!service || exec_has_shut_gate(service, scope, allows_own_data))
 			return true;
 		name = exec_next_in_chain(service);
 	}
@@ -113,7 +125,7 @@ static int exec_needs_privilege(struct raftd *raftd, struct jaco_call *call,
 	manifest = deploy_manifest(&text, call->arena, err);
 	if (!manifest)
 		return -(int)err->code;
-	*out = exec_is_privileged(call, manifest, replica->service);
+	*out = exec_is_privileged(call, manifest, replica->service, false);
 	return exec_check_networks(raftd, call, manifest, replica->service, err);
 }
 

@@ -6,9 +6,10 @@
 #include "daemons/raftd/request/api.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* Does service @name have access that @call may use only with --allow-privileged? */
+/* Does service @name have access that @call may use only with --allow-privileged?  With
+ * @allows_own_data, its relative directories do not count. */
 bool exec_is_privileged(const struct jaco_call *call, const struct jaco_manifest *manifest,
-			const char *name);
+			const char *name, bool allows_own_data);
 
 /* Check that @call may use the shared networks that service @name is in.
  * Errors: PERMISSION_DENIED, INTERNAL. */

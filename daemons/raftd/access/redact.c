@@ -127,16 +127,12 @@ static struct wire_bin redact(const struct wire_bin *document, const char *name,
 	return (struct wire_bin){jaco_arena_memdup(arena, text.data, text.n), text.n};
 }
 
-int redact_revision(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		    struct jaco_err *err)
+void redact_revision(void *record, struct jaco_arena *arena)
 {
-	struct wire_revision revision;
+	struct wire_revision *revision = record;
 
-	if (jaco_unpack(&wire_revision_desc, packed, n, arena, &revision, err) < 0)
-		return -(int)err->code;
-	revision.jaco = redact(&revision.jaco, "jaco", arena);
-	revision.compose = redact(&revision.compose, "compose", arena);
-	return jaco_pack(out, &wire_revision_desc, &revision, err);
+	revision->jaco = redact(&revision->jaco, "jaco", arena);
+	revision->compose = redact(&revision->compose, "compose", arena);
 }
 
 static void hide_values(struct wire_dict *dict, struct jaco_arena *arena)
@@ -148,29 +144,25 @@ static void hide_values(struct wire_dict *dict, struct jaco_arena *arena)
 	dict->v = pairs;
 }
 
-int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		 struct jaco_err *err)
+void redact_route(void *record, struct jaco_arena *arena)
 {
-	struct wire_route route;
+	struct wire_route *route = record;
 	struct wire_basic_user *users;
-	struct wire_route_auth auth;
+	struct wire_route_auth *auth;
 
-	if (jaco_unpack(&wire_route_desc, packed, n, arena, &route, err) < 0)
-		return -(int)err->code;
-	hide_values(&route.request_set, arena);
-	hide_values(&route.response_set, arena);
-	users = jaco_arena_alloc_n(arena, route.basic_auth.n + 1, sizeof(*users));
-	for (size_t i = 0; i < route.basic_auth.n; i++)
-		users[i] = (struct wire_basic_user){.user = route.basic_auth.v[i].user,
+	hide_values(&route->request_set, arena);
+	hide_values(&route->response_set, arena);
+	users = jaco_arena_alloc_n(arena, route->basic_auth.n + 1, sizeof(*users));
+	for (size_t i = 0; i < route->basic_auth.n; i++)
+		users[i] = (struct wire_basic_user){.user = route->basic_auth.v[i].user,
 						    .password_hash = REDACTED};
-	route.basic_auth.v = users;
-	route.health_path = redact_url(arena, route.health_path);
-	if (route.forward_auth) {
-		auth = *route.forward_auth;
-		auth.path = redact_url(arena, auth.path);
-		route.forward_auth = &auth;
+	route->basic_auth.v = users;
+	route->health_path = redact_url(arena, route->health_path);
+	if (route->forward_auth) {
+		auth = jaco_arena_memdup(arena, route->forward_auth, sizeof(*auth));
+		auth->path = redact_url(arena, auth->path);
+		route->forward_auth = auth;
 	}
-	return jaco_pack(out, &wire_route_desc, &route, err);
 }
 
 /* What a container printed last, or its health check, is in the reason why it does not run. */
@@ -180,8 +172,9 @@ static void hide_words(const char **words)
 		*words = REDACTED;
 }
 
-void redact_audit_event(struct wire_audit *audit, struct jaco_arena *arena)
+void redact_audit(void *record, struct jaco_arena *arena)
 {
+	struct wire_audit *audit = record;
 	struct wire_pair *pairs = jaco_arena_alloc_n(arena, audit->payload.n + 1, sizeof(*pairs));
 
 	for (size_t i = 0; i < audit->payload.n; i++) {
@@ -192,37 +185,19 @@ void redact_audit_event(struct wire_audit *audit, struct jaco_arena *arena)
 	audit->payload.v = pairs;
 }
 
-int redact_audit(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		 struct jaco_err *err)
+void redact_deployment(void *record, struct jaco_arena *arena)
 {
-	struct wire_audit audit;
+	struct wire_deployment *deployment = record;
 
-	if (jaco_unpack(&wire_audit_desc, packed, n, arena, &audit, err) < 0)
-		return jaco_err_pass(err);
-	redact_audit_event(&audit, arena);
-	return jaco_pack(out, &wire_audit_desc, &audit, err);
+	hide_words(&deployment->message);
 }
 
-int redact_deployment(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		      struct jaco_err *err)
+void redact_obs_replica(void *record, struct jaco_arena *arena)
 {
-	struct wire_deployment deployment;
+	struct wire_obs_replica *replica = record;
 
-	if (jaco_unpack(&wire_deployment_desc, packed, n, arena, &deployment, err) < 0)
-		return -(int)err->code;
-	hide_words(&deployment.message);
-	return jaco_pack(out, &wire_deployment_desc, &deployment, err);
-}
-
-int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
-		       struct jaco_buf *out, struct jaco_err *err)
-{
-	struct wire_obs_replica replica;
-
-	if (jaco_unpack(&wire_obs_replica_desc, packed, n, arena, &replica, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < replica.generations.n; i++) {
-		struct wire_obs_gen *gen = &replica.generations.v[i];
+	for (size_t i = 0; i < replica->generations.n; i++) {
+		struct wire_obs_gen *gen = &replica->generations.v[i];
 
 		hide_words(&gen->message);
 		hide_words(&gen->not_pulled);
@@ -232,62 +207,52 @@ int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena,
 		hide_words(&gen->content);
 		hide_words(&gen->newer);
 	}
-	return jaco_pack(out, &wire_obs_replica_desc, &replica, err);
 }
 
-int redact_rollout(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		   struct jaco_err *err)
+void redact_rollout(void *record, struct jaco_arena *arena)
 {
-	struct wire_rollout rollout;
+	struct wire_rollout *rollout = record;
 
-	if (jaco_unpack(&wire_rollout_desc, packed, n, arena, &rollout, err) < 0)
-		return -(int)err->code;
-	hide_words(&rollout.reason);
-	return jaco_pack(out, &wire_rollout_desc, &rollout, err);
+	hide_words(&rollout->reason);
 }
 
-int redact_restart(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		   struct jaco_err *err)
+void redact_restart(void *record, struct jaco_arena *arena)
 {
-	struct wire_restart restart;
+	struct wire_restart *restart = record;
 
-	if (jaco_unpack(&wire_restart_desc, packed, n, arena, &restart, err) < 0)
-		return -(int)err->code;
-	hide_words(&restart.reason);
-	return jaco_pack(out, &wire_restart_desc, &restart, err);
+	hide_words(&restart->reason);
 }
 
-int redact_cron(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		struct jaco_err *err)
+void redact_cron(void *record, struct jaco_arena *arena)
 {
-	struct wire_cron cron;
+	struct wire_cron *cron = record;
 
-	if (jaco_unpack(&wire_cron_desc, packed, n, arena, &cron, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < cron.runs.n; i++)
-		hide_words(&cron.runs.v[i].message);
-	return jaco_pack(out, &wire_cron_desc, &cron, err);
+	for (size_t i = 0; i < cron->runs.n; i++)
+		hide_words(&cron->runs.v[i].message);
 }
 
-int redact_operation(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		     struct jaco_err *err)
+void redact_operation(void *record, struct jaco_arena *arena)
 {
-	struct wire_operation operation;
+	struct wire_operation *operation = record;
 
-	if (jaco_unpack(&wire_operation_desc, packed, n, arena, &operation, err) < 0)
-		return -(int)err->code;
-	hide_words(&operation.message);
-	hide_words(&operation.result);
-	return jaco_pack(out, &wire_operation_desc, &operation, err);
+	hide_words(&operation->message);
+	hide_words(&operation->result);
 }
 
-int redact_obs_hooks(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		     struct jaco_err *err)
+void redact_obs_hooks(void *record, struct jaco_arena *arena)
 {
-	struct wire_obs_hooks hooks;
+	struct wire_obs_hooks *hooks = record;
 
-	if (jaco_unpack(&wire_obs_hooks_desc, packed, n, arena, &hooks, err) < 0)
-		return -(int)err->code;
-	hooks.told.n = 0; /* of all deployments */
-	return jaco_pack(out, &wire_obs_hooks_desc, &hooks, err);
+	hooks->told.n = 0; /* of all deployments */
+}
+
+int redact_packed(redact_fn *hide_secrets, const struct jaco_desc *desc, struct wire_bin packed,
+		  struct jaco_arena *arena, struct jaco_buf *out, struct jaco_err *err)
+{
+	void *record = jaco_arena_alloc(arena, desc->size);
+
+	if (jaco_unpack(desc, packed.data, packed.n, arena, record, err) < 0)
+		return jaco_err_pass(err);
+	hide_secrets(record, arena);
+	return jaco_pack(out, desc, record, err);
 }

@@ -9,38 +9,34 @@
 
 #define REDACTED "(redacted)"
 
-/* The record @packed with both documents rendered anew: a value is replaced unless its row in
- * reach.def allows it.  Keys stay.  What cannot be read is left out whole. */
-int redact_revision(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		    struct jaco_err *err);
+/* Changes @record, which is the wire message that the function is named after. */
+typedef void redact_fn(void *record, struct jaco_arena *arena);
 
-/* The route @packed without the values of its headers, its password hashes and its queries. */
-int redact_route(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		 struct jaco_err *err);
+/* Append to @out the message @packed, as @hide_secrets leaves it.  Errors: those of the codec. */
+int redact_packed(redact_fn *hide_secrets, const struct jaco_desc *desc, struct wire_bin packed,
+		  struct jaco_arena *arena, struct jaco_buf *out, struct jaco_err *err);
+
+/* The record with both documents rendered anew: a value is replaced unless its row in
+ * reach.def allows it.  Keys stay.  What cannot be read is left out whole. */
+redact_fn redact_revision;
+
+/* The route without the values of its headers, its password hashes and its queries. */
+redact_fn redact_route;
 
 /* The event without the command of a registry login.  Of an exec, only the program is recorded. */
-void redact_audit_event(struct wire_audit *audit, struct jaco_arena *arena);
-int redact_audit(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		 struct jaco_err *err);
+redact_fn redact_audit;
 
-/* The deployment @packed without the message of its revision. */
-int redact_deployment(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		      struct jaco_err *err);
+/* The deployment without the message of its revision. */
+redact_fn redact_deployment;
 
-/* The record @packed without the reason why something failed: it quotes what a container or its
+/* The record without the reason why something failed: it quotes what a container or its
  * health check said last.  States, codes and times stay. */
-int redact_obs_replica(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		       struct jaco_err *err);
-int redact_rollout(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		   struct jaco_err *err);
-int redact_restart(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		   struct jaco_err *err);
-int redact_operation(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		     struct jaco_err *err);
-int redact_cron(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		struct jaco_err *err);
+redact_fn redact_obs_replica;
+redact_fn redact_rollout;
+redact_fn redact_restart;
+redact_fn redact_operation;
+redact_fn redact_cron;
 
-/* The record @packed without what hooks were told: it says how all deployments are, in the same
+/* The record without what hooks were told: it says how all deployments are, in the same
  * words. */
-int redact_obs_hooks(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		     struct jaco_err *err);
+redact_fn redact_obs_hooks;

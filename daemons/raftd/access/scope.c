@@ -107,21 +107,22 @@ static bool is_foreign(const struct jaco_call *call, const struct wire_entry *en
 
 static const struct veil {
 	const char *prefix, *end; /* of the key */
-	int (*redact)(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		      struct jaco_err *err);
+	const struct jaco_desc *desc;
+	redact_fn *redact;
 	bool from_readers; /* also what is their own */
 	bool from_others;  /* who has a scope, and not this in it */
 } veils[] = {
-	{REVISIONS, "", redact_revision, true, false}, /* check_key() keeps others away */
-	{ROUTES, "", redact_route, true, true},
-	{AUDIT, "", redact_audit, true, false},
-	{RECORDS, "", redact_deployment, false, true},
-	{OBSERVED, "", redact_obs_replica, false, true},
-	{ROLLOUTS, "", redact_rollout, false, true},
-	{RESTARTS, "", redact_restart, false, true},
-	{CRONS, "", redact_cron, false, true},
-	{NODES, "/hooks", redact_obs_hooks, false, true},
-	{"/operation/", "", redact_operation, false, true},
+	/* check_key() keeps others away from revisions */
+	{REVISIONS, "", &wire_revision_desc, redact_revision, true, false},
+	{ROUTES, "", &wire_route_desc, redact_route, true, true},
+	{AUDIT, "", &wire_audit_desc, redact_audit, true, false},
+	{RECORDS, "", &wire_deployment_desc, redact_deployment, false, true},
+	{OBSERVED, "", &wire_obs_replica_desc, redact_obs_replica, false, true},
+	{ROLLOUTS, "", &wire_rollout_desc, redact_rollout, false, true},
+	{RESTARTS, "", &wire_restart_desc, redact_restart, false, true},
+	{CRONS, "", &wire_cron_desc, redact_cron, false, true},
+	{NODES, "/hooks", &wire_obs_hooks_desc, redact_obs_hooks, false, true},
+	{"/operation/", "", &wire_operation_desc, redact_operation, false, true},
 };
 
 /* What stands between @call and the value, or NULL. */
@@ -209,7 +210,7 @@ void scope_veil(const struct jaco_call *call, struct wire_entry *entry, struct j
 	veil = find_veil(call, entry, arena);
 	if (!veil)
 		return;
-	rc = veil->redact(entry->value.data, entry->value.n, arena, &out, &err);
+	rc = redact_packed(veil->redact, veil->desc, entry->value, arena, &out, &err);
 	if (rc < 0) /* nothing rather than too much */
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "a value is hidden whole", &err,
 				 KV_STR(key, entry->key));

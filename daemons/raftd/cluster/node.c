@@ -3,6 +3,7 @@
  * node.c - what the administrator wants of a member: cordon, drain, labels. */
 #include <string.h>
 
+#include "daemons/raftd/data/whereabouts.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/member/absence.h"
 #include "daemons/raftd/member/member.h"
@@ -12,6 +13,8 @@
 #include "libjaco/base/buf.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/sites.h"
 
 #define AUDIT_BYTES 4096 /* of labels changed at once; more are not all named */
 
@@ -32,6 +35,28 @@ static int read_node(struct raftd *raftd, struct jaco_call *call, const char *ho
 }
 
 /* --- may it be drained? --- */
+
+/* Has @service data on @host that its files do not name, or that it only reads? */
+static bool drain_has_other_data(struct raftd *raftd, struct jaco_arena *arena, const char *host,
+				 const struct wire_deployment *deployment,
+				 const struct wire_service *service)
+{
+	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_site *site;
+	struct jaco_copies copies;
+	struct wire_expected stored;
+	bool is_early;
+
+	if (store_get(&raftd->node.store,
+		      jaco_keys_expected(arena, jaco_arena_printf(arena, "%s/" JACO_COPIES_PART,
+								  deployment->name)),
+		      &wire_expected_desc, &scratch, &stored, NULL, &ignored) <= 0 ||
+	    whereabouts_read(raftd, deployment, NULL, &scratch, &copies, &ignored) < 0)
+		return false;
+	site = &jaco_sites_decide(&copies, &is_early)[service - deployment->services.v];
+	return (site->is_bound || site->is_tied) && jaco_sites_has(&copies, site->nodes, host);
+}
 
 /* Why the replica cannot go to another node, or NULL. */
 static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const char *host,
@@ -54,6 +79,9 @@ static const char *bound_by(struct raftd *raftd, struct jaco_arena *arena, const
 
 		if (why)
 			return why;
+	} else if (!replica->done &&
+		   drain_has_other_data(raftd, arena, host, &deployment, service)) {
+		return "its data is on that node";
 	}
 	for (size_t i = 0; i < service->hosts.n; i++)
 		if (strcmp(service->hosts.v[i], host) != 0 &&

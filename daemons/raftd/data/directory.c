@@ -97,7 +97,6 @@ static const char *directory_find_new_name(struct draft *txn, const struct jaco_
 }
 
 static int directory_keep_all(struct draft *txn, const struct wire_deployment *old,
-			      const struct wire_deployment *now,
 			      const struct jaco_manifest *deleted, struct jaco_err *err)
 {
 	for (size_t i = 0; !old->deleting && i < old->services.n; i++) {
@@ -106,9 +105,7 @@ static int directory_keep_all(struct draft *txn, const struct wire_deployment *o
 		for (size_t k = 0; k < service->directories.n; k++) {
 			const char *path = service->directories.v[k], *node = NULL;
 
-			if (directory_find_writer(old, path) != service ||
-			    (now &&
-			     directory_is_written_by(deploy_service(now, service->name), path)))
+			if (directory_find_writer(old, path) != service)
 				continue;
 			if (directory_find_node(txn->raftd, txn->arena, old->name, service->name,
 						&node, err) < 0 ||
@@ -119,12 +116,6 @@ static int directory_keep_all(struct draft *txn, const struct wire_deployment *o
 		}
 	}
 	return 0;
-}
-
-int directory_keep(struct draft *txn, const struct wire_deployment *old,
-		   const struct wire_deployment *now, struct jaco_err *err)
-{
-	return directory_keep_all(txn, old, now, NULL, err);
 }
 
 /* The names of an earlier deletion lapse: they may mean other directories by now. */
@@ -148,7 +139,7 @@ int directory_keep_deleted(struct draft *txn, const struct wire_deployment *old,
 		kept.instead = NULL;
 		draft_replace(txn, key, stored, &wire_kept_volume_desc, &kept);
 	}
-	return rc < 0 ? rc : directory_keep_all(txn, old, NULL, manifest, err);
+	return rc < 0 ? rc : directory_keep_all(txn, old, manifest, err);
 }
 
 int directory_adopt(struct draft *txn, const struct wire_deployment *old,

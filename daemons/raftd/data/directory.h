@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * directory.h - records the node of a writable directory while no service's records tell it.
- *
- * Nodes do not report directories.  These records have revision 0, which schedd takes as a last
- * resort, unlike the record of a move. */
+ * directory.h - records the node and the name of a relative directory that was imported, or
+ * whose deployment is deleted.  These records have revision 0, unlike that of a move.  schedd
+ * reads them only for data that has no copy on record yet. */
 #pragma once
 
 #include "daemons/raftd/data/volume.h"
-
-/* Record the directories of @old whose writers are not in @now.  Errors: INTERNAL. */
-int directory_keep(struct draft *txn, const struct wire_deployment *old,
-		   const struct wire_deployment *now, struct jaco_err *err);
 
 /* Record all directories of @old, which is being deleted.  One that @manifest has adopted under
  * another name gets its source in kept_volume.instead, for the next apply.  @manifest may be NULL.

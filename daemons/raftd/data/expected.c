@@ -1,97 +1,130 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/data/expected.h"
 
+#include "daemons/raftd/data/whereabouts.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/service.h"
+#include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 
-/* The job that backs up @part, or NULL. */
-static const struct wire_service *expected_find_job(const struct wire_deployment *deployment,
-						    const char *part, struct jaco_arena *arena)
+/* Is @place one of @places, or inside one? */
+static bool expected_is_among(const char *place, const struct wire_strs *places)
 {
-	const struct wire_service *job =
-		deploy_service(deployment, jaco_arena_printf(arena, JACO_BACKUP_JOB "%s", part));
-
-	return job && job->job && job->job->backup ? job : NULL;
-}
-
-static bool expected_has_any(const struct wire_service *job, const struct wire_strs *names)
-{
-	for (size_t i = 0; i < names->n; i++)
-		if (wire_strs_has(&job->job->data, names->v[i]))
+	for (size_t i = 0; i < places->n; i++)
+		if (jaco_path_is_below(place, places->v[i]))
 			return true;
 	return false;
 }
 
-/* Replace the entries for @names with ones on @node; if that is NULL, with none. */
-static void expected_replace(struct wire_expected *record, const struct wire_service *job,
-			     const struct wire_strs *names, const struct wire_node *node,
-			     struct jaco_arena *arena)
+static void expected_write(struct draft *txn, const struct jaco_view *view,
+			   const struct wire_expected *record)
 {
-	const struct wire_strs *all = &job->job->data;
-	struct wire_expected_data *next = jaco_arena_alloc_n(arena, all->n + 1, sizeof(*next));
-	size_t n = 0;
+	const char *key =
+		jaco_arena_printf(txn->arena, "/expected/%s/%s", record->deployment, record->part);
+	const struct jaco_view_entry *stored = jaco_view_entry(view, key);
 
-	for (size_t i = 0; i < all->n; i++) {
-		bool is_named = wire_strs_has(names, all->v[i]);
-		size_t k = 0;
-
-		while (k < record->data.n && !jaco_str_eq(record->data.v[k].name, all->v[i]))
-			k++;
-		if (is_named && node)
-			next[n++] = (struct wire_expected_data){
-				.name = all->v[i], .node = node->host, .node_id = node->raft_id};
-		else if (!is_named && k < record->data.n)
-			next[n++] = record->data.v[k];
-	}
-	record->data.v = next;
-	record->data.n = n;
+	if (stored || record->copies.n > 0)
+		draft_replace(txn, key, stored ? stored->revision : 0, &wire_expected_desc, record);
 }
 
-static int expected_change(struct draft *txn, const struct wire_deployment *deployment,
-			   const struct wire_strs *names, const struct wire_node *node,
-			   struct jaco_err *err)
+/* Write @copies, in which a person has decided about @places. */
+static void expected_accept(struct draft *txn, const struct jaco_copies *copies,
+			    const struct wire_strs *places)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, "/expected/%s/", deployment->name);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_expected record;
-	uint64_t revision;
-	int rc;
+	struct wire_expected record = jaco_copies_record(copies);
+	struct jaco_expected one;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_expected_desc,
-				txn->arena, &record, &revision, err)) > 0) {
-		const struct wire_service *job =
-			expected_find_job(deployment, record.part, txn->arena);
+	expected_write(txn, copies->view, &record);
+	for (size_t at = 0; jaco_expected_next(copies->view, copies->deployment, &at, &one);) {
+		bool is_affected = false;
 
-		if (!job || !expected_has_any(job, names))
+		for (size_t i = 0; i < one.job->job->data.n; i++)
+			is_affected |= expected_is_among(one.job->job->data.v[i], places);
+		if (!one.record || !is_affected)
 			continue;
-		expected_replace(&record, job, names, node, txn->arena);
+		record = *one.record;
+		record.data.n = 0; /* @copies has taken those entries over */
 		record.deleted = 0;
 		record.accepted = (uint64_t)jaco_time_wall_ms();
-		draft_replace(txn, key, revision, &wire_expected_desc, &record);
+		expected_write(txn, copies->view, &record);
 	}
-	return rc;
 }
 
-int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
-		    const struct wire_strs *names, struct jaco_err *err)
+/* --- a switch --- */
+
+static void expected_add_copy(struct jaco_copies *copies, const struct wire_piece *piece,
+			      const struct wire_node *node)
 {
-	return expected_change(txn, deployment, names, NULL, err);
+	struct wire_copy copy = {.place = piece->place,
+				 .node = node->host,
+				 .node_id = node->raft_id,
+				 .written = true};
+	const struct wire_service *user;
+
+	copy.users.v = jaco_arena_alloc_n(copies->arena, piece->writers.n + piece->readers.n + 1,
+					  sizeof(*copy.users.v));
+	for (size_t i = 0; (user = jaco_records_get_user(copies->deployment, piece, i)); i++)
+		if (!user->job && !user->disposable && !jaco_records_has_copies(user))
+			copy.users.v[copy.users.n++] = user->name;
+	(void)jaco_copies_add(copies, copy);
 }
 
-int expected_accept_on(struct draft *txn, const struct wire_deployment *deployment,
-		       const struct wire_strs *paths, const char *host, struct jaco_err *err)
+static bool expected_uses_any(const struct wire_deployment *deployment, const char *service,
+			      const struct wire_strs *places)
 {
-	struct wire_node node;
-	int rc = store_get(&txn->raftd->node.store, jaco_keys_node(txn->arena, host),
-			   &wire_node_desc, txn->arena, &node, NULL, err);
+	for (size_t i = 0; i < places->n; i++)
+		if (jaco_records_is_user(jaco_records_piece(deployment, places->v[i]), service))
+			return true;
+	return false;
+}
 
-	if (rc == 0)
-		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "%s is no longer a member", host);
-	return rc < 0 ? rc : expected_change(txn, deployment, paths, &node, err);
+static void expected_leave_rest(const struct jaco_copies *copies, struct wire_copy *copy,
+				const struct expected_switch *change)
+{
+	struct wire_strs staying = {
+		.v = jaco_arena_alloc_n(copies->arena, copy->users.n + 1, sizeof(*staying.v))};
+
+	if (jaco_str_eq(copy->node, change->node) || jaco_copies_find_backup(copies, copy->place))
+		return;
+	for (size_t i = 0; i < copy->users.n; i++)
+		if (!expected_uses_any(copies->deployment, copy->users.v[i], &change->places))
+			staying.v[staying.n++] = copy->users.v[i];
+	copy->users = staying;
+}
+
+int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
+		    const struct expected_switch *change, struct jaco_err *err)
+{
+	const struct jaco_copies_member *member;
+	struct jaco_copies copies;
+	size_t n = 0;
+
+	if (change->places.n == 0)
+		return 0;
+	if (whereabouts_read(txn->raftd, deployment, NULL, txn->arena, &copies, err) < 0)
+		return jaco_err_pass(err);
+	member = jaco_copies_member(&copies, change->node);
+	if (change->node && !member)
+		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", change->node);
+	for (size_t i = 0; i < copies.n; i++) {
+		struct wire_copy copy = copies.v[i];
+
+		if (change->leaves_rest)
+			expected_leave_rest(&copies, &copy, change);
+		if (!expected_is_among(copy.place, &change->replaced) &&
+		    !(member && expected_is_among(copy.place, &change->places)))
+			copies.v[n++] = copy;
+	}
+	copies.n = n;
+	for (size_t i = 0; member && i < deployment->pieces.n; i++)
+		if (!deployment->pieces.v[i].disposable &&
+		    wire_strs_has(&change->places, deployment->pieces.v[i].place))
+			expected_add_copy(&copies, &deployment->pieces.v[i], member->node);
+	expected_accept(txn, &copies, &change->places);
+	return 0;
 }
 
 /* Host directories are not deleted, so they stay expected. */
@@ -105,13 +138,22 @@ int expected_delete_volumes(struct draft *txn, const char *deployment, struct ja
 
 	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_expected_desc,
 				txn->arena, &record, &revision, err)) > 0) {
-		if (record.data.n > 0 && record.data.v[0].name[0] == '/')
+		size_t n = 0;
+
+		if (record.directory || (record.data.n > 0 && record.data.v[0].name[0] == '/'))
 			continue;
+		for (size_t i = 0; i < record.copies.n; i++)
+			if (*record.copies.v[i].place == '/')
+				record.copies.v[n++] = record.copies.v[i];
+		record.copies.n = n;
 		record.data.n = 0;
 		record.accepted = 0;
 		if (record.saved >= record.deleted)
 			record.deleted = (uint64_t)jaco_time_wall_ms();
-		draft_replace(txn, key, revision, &wire_expected_desc, &record);
+		if (n == 0 && jaco_str_eq(record.part, JACO_COPIES_PART))
+			draft_delete(txn, key);
+		else
+			draft_replace(txn, key, revision, &wire_expected_desc, &record);
 	}
 	return rc;
 }
@@ -120,35 +162,22 @@ int expected_delete_volumes(struct draft *txn, const char *deployment, struct ja
 
 /* A replica waits for the node that has its data, even after its removal.  Drop such replicas, and
  * schedd places new ones. */
-static int expected_drop_stranded(struct draft *txn, const struct wire_deployment *deployment,
-				  const struct wire_service *job, struct jaco_err *err)
+static void expected_drop_stranded(struct draft *txn, const struct jaco_copies *copies,
+				   const struct wire_strs *places)
 {
-	const char *prefix = jaco_arena_printf(txn->arena, "/replica/%s/", deployment->name);
-	struct store *store = &txn->raftd->node.store;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	struct wire_node node;
-	int rc;
+	const char *prefix = jaco_copies_replicas(copies, NULL);
+	const struct jaco_view_entry *entry;
 
-	while ((rc = store_next(store, prefix, key, &wire_replica_desc, txn->arena, &replica, NULL,
-				err)) > 0) {
-		const struct wire_service *service = deploy_service(deployment, replica.service);
-		bool is_stranded = false;
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		bool is_stranded = replica->generations.n > 0 &&
+				   expected_uses_any(copies->deployment, replica->service, places);
 
-		for (size_t i = 0; service && i < job->job->data.n; i++)
-			is_stranded |= jaco_records_uses_data(job, service, job->job->data.v[i]);
-		for (size_t i = 0; is_stranded && i < replica.generations.n; i++) {
-			rc = store_get(store,
-				       jaco_keys_node(txn->arena, replica.generations.v[i].host),
-				       &wire_node_desc, txn->arena, &node, NULL, err);
-			if (rc < 0)
-				return rc;
-			is_stranded = rc == 0;
-		}
-		if (is_stranded && replica.generations.n > 0)
-			draft_delete(txn, key);
+		for (size_t i = 0; i < replica->generations.n; i++)
+			is_stranded &= !jaco_copies_member(copies, replica->generations.v[i].host);
+		if (is_stranded)
+			draft_delete(txn, entry->key);
 	}
-	return rc;
 }
 
 int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
@@ -156,19 +185,35 @@ int raftd_on_deploy_start_empty(struct raftd *raftd, struct jaco_call *call,
 {
 	struct draft txn = api_begin(raftd, call);
 	struct wire_deployment deployment;
-	const struct wire_service *job;
+	struct wire_strs places = {.n = 0};
+	struct jaco_copies copies;
+	struct jaco_expected part;
+	struct wire_copy *kept;
 	uint64_t revision;
+	size_t n = 0;
 
-	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0)
-		return -(int)err->code;
-	job = expected_find_job(&deployment, req->part, call->arena);
-	if (!job)
-		return jaco_err_set(err, JACO_PATH_NOT_FOUND,
-				    "jaco.yaml of %s does not list %s under backup:",
+	if (deploy_read(raftd, call, req->deployment, &deployment, &revision, err) < 0 ||
+	    whereabouts_read(raftd, &deployment, NULL, call->arena, &copies, err) < 0)
+		return jaco_err_pass(err);
+	places.v = jaco_arena_alloc_n(call->arena, copies.n + 1, sizeof(*places.v));
+	kept = jaco_arena_alloc_n(call->arena, copies.n + 1, sizeof(*kept));
+	for (size_t i = 0; i < copies.n; i++)
+		if (jaco_copies_is_meant(&copies, &copies.v[i], req->part) &&
+		    jaco_copies_check(&copies, &copies.v[i]) != JACO_COPY_PRESENT)
+			places.v[places.n++] = copies.v[i].place;
+		else
+			kept[n++] = copies.v[i];
+	copies.v = kept;
+	copies.n = n;
+	expected_drop_stranded(&txn, &copies, &places);
+	for (size_t at = 0;
+	     places.n == 0 && jaco_expected_next(copies.view, &deployment, &at, &part);)
+		if (jaco_str_eq(part.part, req->part))
+			places = part.job->job->data;
+	if (places.n == 0)
+		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "no data of %s/%s is missing",
 				    req->deployment, req->part);
-	if (expected_accept(&txn, &deployment, &job->job->data, err) < 0 ||
-	    expected_drop_stranded(&txn, &deployment, job, err) < 0)
-		return -(int)err->code;
+	expected_accept(&txn, &copies, &places);
 	draft_compare(&txn, deploy_key(call->arena, req->deployment), revision);
 	draft_audit(&txn, JACO_AUDIT_RESTART, call->identity,
 		    (const char *const[]){"deployment", req->deployment, "start_empty", req->part,

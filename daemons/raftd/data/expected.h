@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expected.h - ends the wait for expected data (libjaco/rules/expected.h) when a person replaces,
- * gives up or deletes it. */
+ * expected.h - changes the record of a deployment's copies (libjaco/rules/copies.h) when a person
+ * replaces, gives up or deletes data. */
 #pragma once
 
 #include "daemons/raftd/request/api.h"
 
-/* Accept whatever is now in @names, which are engine names or paths that @deployment uses.  The
- * parts that contain them no longer wait, and no longer offer the backups of deleted volumes.
- * Errors: INTERNAL. */
-int expected_accept(struct draft *txn, const struct wire_deployment *deployment,
-		    const struct wire_strs *names, struct jaco_err *err);
+/* All are engine names or paths. */
+struct expected_switch {
+	struct wire_strs places;   /* that the deployment uses from now on */
+	struct wire_strs replaced; /* that neither it nor a rollback will use again */
+	const char *node;          /* has @places; NULL: they stay where they are */
+	bool leaves_rest; /* their users give up their other data, unless it has a backup */
+};
 
-/* As expected_accept(), for directories that are now on @host.  They are expected there at once:
- * no node lists directories, and the service may not run for a long time.
- * Errors: NODE_NOT_FOUND, INTERNAL. */
-int expected_accept_on(struct draft *txn, const struct wire_deployment *deployment,
-		       const struct wire_strs *paths, const char *host, struct jaco_err *err);
+/* Record @change for the new record @deployment; only once in a transaction.  The parts with those
+ * places no longer offer the backups of deleted volumes.  Errors: NODE_NOT_FOUND, INTERNAL. */
+int expected_switch(struct draft *txn, const struct wire_deployment *deployment,
+		    const struct expected_switch *change, struct jaco_err *err);
 
 /* The volumes of @deployment are deleted: it may start empty, and their backups are offered.
  * Errors: INTERNAL. */

@@ -2,10 +2,13 @@
 #include "daemons/raftd/data/move.h"
 
 #include "daemons/raftd/data/volume.h"
+#include "daemons/raftd/data/whereabouts.h"
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/constraint.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
 #define QUESTIONS_MAX 64 /* of the reply */
@@ -17,8 +20,9 @@ struct move {
 	const struct wire_deployment *deployment;
 	const struct jaco_manifest *manifest;
 	struct wire_node target;
-	struct wire_strs together; /* volumes, with or without data */
-	struct wire_strs in_use;   /* those that a replica on the old node mounts */
+	struct jaco_copies copies;
+	struct jaco_strings together; /* volumes, with or without data */
+	struct jaco_strings in_use;   /* those that a replica on the old node mounts */
 	struct move_plan *out;
 };
 
@@ -34,48 +38,6 @@ static void move_ask(const struct move *move, const char *question)
 {
 	if (move->out->questions.n < QUESTIONS_MAX)
 		move_add(move->arena, &move->out->questions, question);
-}
-
-/* --- volumes that move together --- */
-
-/* The name of the volume or directory that moves with @mount; NULL if there is none. */
-static const char *move_data_name(const struct jaco_mount *mount)
-{
-	if (mount->directory)
-		return mount->directory->name;
-	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
-}
-
-static bool move_is_user(const struct move *move, const struct jaco_service *service,
-			 bool must_write)
-{
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (move_data_name(&service->mounts[i]) &&
-		    !(must_write && service->mounts[i].read_only) &&
-		    wire_strs_has(&move->together, move_data_name(&service->mounts[i])))
-			return true;
-	return false;
-}
-
-static void move_add_volumes(const struct move *move, struct wire_strs *list,
-			     const struct jaco_service *service)
-{
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (move_data_name(&service->mounts[i]))
-			move_add(move->arena, list, move_data_name(&service->mounts[i]));
-}
-
-/* A service moves with all its volumes, and so does every service that shares one of them. */
-static void move_collect_volumes(struct move *move)
-{
-	move_add(move->arena, &move->together, move->asked->part);
-	for (size_t n = 0; n < move->together.n;) {
-		n = move->together.n;
-		for (size_t i = 0; i < move->manifest->n_services; i++)
-			if (move_is_user(move, &move->manifest->services[i], false))
-				move_add_volumes(move, &move->together,
-						 &move->manifest->services[i]);
-	}
 }
 
 /* --- services --- */
@@ -103,13 +65,6 @@ static const char *move_find_label(const void *ctx, const char *name)
 	return wire_dict_get(&((const struct wire_node *)ctx)->labels, name);
 }
 
-bool move_fits_one_node(const struct wire_service *service)
-{
-	return !jaco_records_has_copies(service) ||
-	       (!service->stateful && !service->max_per_node && service->host_ports.n == 0 &&
-		service->placement != JACO_PLACE_GLOBAL && service->placement != JACO_PLACE_HOSTS);
-}
-
 int move_check_node(const struct wire_service *service, const struct wire_node *node,
 		    struct jaco_err *err)
 {
@@ -130,23 +85,70 @@ int move_check_node(const struct wire_service *service, const struct wire_node *
 	return 0;
 }
 
-/* Describe node-local data that the service writes to outside named volumes; NULL if none. */
+/* Would @service lose something with @mount, which has no name that could move it? */
+static bool move_leaves_mount(const struct move *move, const struct jaco_mount *mount)
+{
+	const char *place = jaco_pieces_place(mount);
+
+	if (!place || jaco_pieces_name(mount))
+		return mount->type == JACO_MOUNT_VOLUME && !mount->source;
+	if (!mount->read_only)
+		return true;
+	return jaco_copies_is_used(&move->copies, NULL, place) &&
+	       !jaco_sites_has(&move->copies, jaco_copies_locate(&move->copies, NULL, place),
+			       move->asked->node);
+}
+
+/* Does a container of @service have an anonymous volume that is not known to be empty? */
+static bool move_has_anonymous(const struct move *move, const char *service)
+{
+	const char *prefix = jaco_copies_replicas(&move->copies, service);
+	const struct jaco_copies_member *member =
+		jaco_copies_member(&move->copies, move->asked->from_node);
+	const struct jaco_view_entry *entry;
+	const struct wire_obs_gen *seen;
+
+	JACO_VIEW_FOREACH(move->copies.view, prefix, entry) {
+		(void)jaco_copies_find_container(move->copies.view, entry->msg, &seen);
+		if (seen && seen->keeps_data && seen->volumes.n == 0) /* an older version */
+			return true;
+		for (size_t i = 0; member && seen && i < seen->volumes.n; i++) {
+			const struct wire_obs_place *files =
+				jaco_copies_find_place(member, seen->volumes.v[i]);
+
+			if (files && files->content != JACO_CONTENT_EMPTY &&
+			    !jaco_records_piece(move->deployment, files->place))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Describe what the service uses on its node that does not move; NULL if there is nothing. */
 static const char *move_find_local_data(const struct move *move, const struct jaco_service *service)
 {
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		const struct jaco_mount *mount = &service->mounts[i];
 
-		if (mount->type == JACO_MOUNT_BIND && !mount->read_only && !mount->directory)
-			return jaco_arena_printf(move->arena, "%.200s of %s", mount->source,
-						 move->asked->from_node);
-		if (mount->type == JACO_MOUNT_VOLUME && !mount->source)
-			return jaco_arena_printf(move->arena, "an anonymous volume at %.200s",
+		if (!move_leaves_mount(move, mount))
+			continue;
+		if (!mount->source)
+			return jaco_arena_printf(move->arena,
+						 "writes to an anonymous volume at %.200s",
 						 mount->target);
+		return jaco_arena_printf(move->arena, "%s %.200s of %s",
+					 mount->read_only ? "reads" : "writes to", mount->source,
+					 move->asked->from_node);
 	}
-	return volume_has_anonymous(move->raftd, move->arena, move->deployment->name, service->name,
-				    move->asked->from_node)
-		       ? "an anonymous volume declared by its image"
+	return jaco_copies_is_bound(&move->copies, service->name) ||
+			       move_has_anonymous(move, service->name)
+		       ? "writes to an anonymous volume declared by its image"
 		       : NULL;
+}
+
+static enum jaco_access move_access(const struct move *move, const struct jaco_service *service)
+{
+	return jaco_pieces_access_to_any(move->manifest, service, &move->together);
 }
 
 /* A writer on another node has the current data: that on the old node would be a stale copy. */
@@ -158,8 +160,8 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 	const char *from = move->asked->from_node, *local = move_find_local_data(move, service);
 
 	/* replicas that each have their own data cannot be placed individually */
-	if (stored &&
-	    (!move_fits_one_node(stored) || (hosts.n > 1 && jaco_records_has_copies(stored))))
+	if (stored && (!jaco_records_fits_one_node(stored) ||
+		       (hosts.n > 1 && jaco_records_has_copies(stored))))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "%s has several replicas, and each may have its own data; only "
 				    "a single copy can move",
@@ -168,13 +170,13 @@ static int move_check_service(struct move *move, const struct jaco_service *serv
 		return -(int)err->code;
 	if (local)
 		move_ask(move, jaco_arena_printf(move->arena,
-						 "%s also writes to %s, which does not move.",
+						 "%s also %s, which does not move.",
 						 service->name, local));
 	if (service->job)
 		return 0;
 	if (wire_strs_has(&hosts, from))
-		move_add_volumes(move, &move->in_use, service);
-	for (size_t i = 0; i < hosts.n && move_is_user(move, service, true); i++)
+		jaco_pieces_add_names(&move->in_use, service, move->arena);
+	for (size_t i = 0; i < hosts.n && move_access(move, service) == JACO_ACCESS_WRITE; i++)
 		if (!jaco_str_eq(hosts.v[i], from))
 			return jaco_err_set(err, JACO_CONFLICT, "%s has its data on %s, not on %s",
 					    service->name, hosts.v[i], from);
@@ -325,7 +327,7 @@ static int move_check_volume(const struct move *move, const char *name, struct j
 					    "volumes %s and %s both have name: %s in the compose "
 					    "file. Merge them into one volume first",
 					    name, manifest->volumes[i].name, volume->engine_name);
-	if (!wire_strs_has(&move->in_use, name) &&
+	if (!jaco_str_is_in(name, move->in_use.items, move->in_use.n) &&
 	    !volume_is_on_node(move->raftd, move->arena, move->asked->from_node,
 			       volume->engine_name))
 		return move_check_absent(move, volume, err);
@@ -360,15 +362,19 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 			    .out = out};
 
 	*out = (struct move_plan){.volumes.n = 0};
-	if (move_check_target(&work, err) < 0)
+	if (move_check_target(&work, err) < 0 ||
+	    whereabouts_read(raftd, deployment, NULL, arena, &work.copies, err) < 0)
 		return -(int)err->code;
-	move_collect_volumes(&work);
+	jaco_copies_update(&work.copies);
+	work.together = (struct jaco_strings){jaco_arena_append(arena, NULL, 0, sizeof(char *)), 1};
+	work.together.items[0] = move->part;
+	jaco_pieces_join(&work.together, manifest, SIZE_MAX, arena);
 	for (size_t i = 0; i < manifest->n_services; i++)
-		if (move_is_user(&work, &manifest->services[i], false) &&
+		if (move_access(&work, &manifest->services[i]) &&
 		    move_check_service(&work, &manifest->services[i], err) < 0)
 			return -(int)err->code;
 	for (size_t i = 0; i < work.together.n; i++)
-		if (move_check_volume(&work, work.together.v[i], err) < 0)
+		if (move_check_volume(&work, work.together.items[i], err) < 0)
 			return -(int)err->code;
 	return 0;
 }

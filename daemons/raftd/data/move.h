@@ -20,9 +20,6 @@ int move_plan(struct raftd *raftd, struct jaco_arena *arena, const struct wire_o
 	      const struct wire_deployment *deployment, const struct jaco_manifest *manifest,
 	      struct move_plan *out, struct jaco_err *err);
 
-/* Can all replicas of @service use one copy of their data, on one node?  Readers can. */
-bool move_fits_one_node(const struct wire_service *service);
-
 /* Check that the hosts and constraints of @service allow @node.  Errors: CONFLICT. */
 int move_check_node(const struct wire_service *service, const struct wire_node *node,
 		    struct jaco_err *err);

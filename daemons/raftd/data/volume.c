@@ -7,6 +7,8 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/rules/copies.h"
 
 #define OVERRIDES_MARK VOLUME_APPENDED_MARK "where data is that was taken over.\nx-jaco-volumes:\n"
 #define KEY            "/volume/%s/%s"
@@ -95,8 +97,8 @@ int volume_check_names(const struct jaco_manifest *manifest, const struct wire_d
 	return 0;
 }
 
-static int volume_check_request(const struct jaco_call *call, const struct jaco_manifest *manifest,
-				const struct wire_apply *req, struct jaco_err *err)
+int volume_check_request(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			 const struct wire_apply *req, struct jaco_err *err)
 {
 	const char *own = jaco_arena_printf(call->arena, "jaco_%s_", manifest->deployment);
 
@@ -194,11 +196,19 @@ static bool volume_is_mount_requested(const struct wire_apply *req,
 	return false;
 }
 
-int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			    struct wire_apply *req, struct jaco_err *err)
+static bool volume_is_mounted(const struct jaco_manifest *manifest, const char *name)
+{
+	const struct jaco_volume *volume = jaco_manifest_volume(manifest, name);
+
+	return volume && jaco_pieces_access_by_any(manifest, volume->engine_name);
+}
+
+int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
+			    const struct jaco_manifest *manifest, struct wire_apply *req,
+			    struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf list = JACO_BUF_INIT, text = JACO_BUF_INIT;
-	const char *prefix = jaco_arena_printf(arena, KEY, deployment, "");
+	const char *prefix = jaco_arena_printf(arena, KEY, manifest->deployment, "");
 	char key[JACO_KEY_MAX + 1] = "";
 	struct wire_kept_volume kept;
 	int rc;
@@ -214,7 +224,8 @@ int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const
 	}
 	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_kept_volume_desc, arena,
 				&kept, NULL, err)) > 0)
-		if (kept.mount && !volume_is_mount_requested(req, &kept))
+		if (kept.mount && !volume_is_mount_requested(req, &kept) &&
+		    !volume_is_mounted(manifest, kept.volume))
 			volume_append_mount(&list, kept.volume, kept.mount);
 	if (rc < 0 || list.n == 0)
 		return rc;
@@ -235,8 +246,6 @@ int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 	struct wire_pair *chosen = jaco_arena_alloc_n(call->arena, n, sizeof(*chosen));
 	struct wire_pair *asked = jaco_arena_alloc_n(call->arena, n, sizeof(*asked));
 
-	if (volume_check_request(call, manifest, req, err) < 0)
-		return -(int)err->code;
 	*out = (struct wire_dict){.v = chosen};
 	for (size_t i = 0; i < manifest->n_volumes; i++) {
 		const struct jaco_volume *volume = &manifest->volumes[i];
@@ -322,34 +331,49 @@ static int volume_follow_switch(struct draft *txn, const struct jaco_manifest *m
 
 /* The way back to the default name is recorded too: schedd needs the revision of every switch. */
 int volume_put(struct draft *txn, const struct wire_deployment *now,
-	       const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-	       const struct wire_dict *volumes, const char *node, struct jaco_err *err)
+	       const struct volume_change *change, struct jaco_err *err)
 {
-	const char **names = jaco_arena_alloc_n(txn->arena, volumes->n + 1, sizeof(*names));
+	const struct jaco_manifest *old = change->old, *manifest = change->manifest;
+	size_t n = change->volumes.n + change->directories.n + 1;
+	struct expected_switch data = {
+		.places.v = jaco_arena_alloc_n(txn->arena, n, sizeof(char *)),
+		.replaced.v = jaco_arena_alloc_n(txn->arena, n, sizeof(char *)),
+		.node = change->node,
+		.leaves_rest = change->leaves_rest};
 
-	for (size_t i = 0; i < volumes->n; i++) {
-		const struct wire_pair *pair = &volumes->v[i];
+	for (size_t i = 0; i < change->volumes.n; i++) {
+		const struct wire_pair *pair = &change->volumes.v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, pair->key);
 		const struct jaco_volume *before =
 			old ? jaco_manifest_volume(old, pair->key) : NULL;
-		const struct wire_kept_volume kept = {
+		struct wire_kept_volume kept;
+		int rc = store_get(&txn->raftd->node.store,
+				   jaco_arena_printf(txn->arena, KEY, now->name, pair->key),
+				   &wire_kept_volume_desc, txn->arena, &kept, NULL, err);
+		const char *mount =
+			rc > 0 ? kept.mount : wire_dict_get(&change->adopted, pair->key);
+
+		kept = (struct wire_kept_volume){
 			.deployment = now->name,
 			.volume = pair->key,
 			.engine_name = pair->value,
-			.node = node,
-			.mount = volume->anonymous_at,
+			.node = change->node,
+			.mount = volume->anonymous_at ? volume->anonymous_at : mount,
 			.revision = now->revision,
 			.instead = volume_explicit_name(now->name, volume)};
-
 		volume_put_record(txn, kept);
 		if (old && !before)
 			volume_keep_old_names(txn, old, manifest, kept);
-		if (before &&
-		    volume_follow_switch(txn, manifest, before->engine_name, &kept, err) < 0)
+		if (rc < 0 || (before && volume_follow_switch(txn, manifest, before->engine_name,
+							      &kept, err) < 0))
 			return jaco_err_pass(err);
-		names[i] = pair->value;
+		data.places.v[data.places.n++] = pair->value;
+		if (before && !change->keeps_old && !jaco_str_eq(before->engine_name, pair->value))
+			data.replaced.v[data.replaced.n++] = before->engine_name;
 	}
-	return expected_accept(txn, now, &(struct wire_strs){.v = names, .n = volumes->n}, err);
+	for (size_t i = 0; i < change->directories.n; i++)
+		data.places.v[data.places.n++] = change->directories.v[i];
+	return expected_switch(txn, now, &data, err);
 }
 
 int volume_rehome(struct draft *txn, const char *deployment, const char *const *paths, size_t n,
@@ -442,17 +466,6 @@ int volume_admit_users(struct raftd *raftd, struct jaco_call *call, api_committe
 	return api_commit(&txn, call, NULL, then, NULL, err);
 }
 
-bool volume_is_reported(const struct wire_obs_volumes *seen, const char *engine_name)
-{
-	for (size_t i = 0; i < seen->volumes.n; i++)
-		if (jaco_str_eq(seen->volumes.v[i].name, engine_name))
-			return true;
-	for (size_t i = 0; i < seen->others.n; i++)
-		if (jaco_str_eq(seen->others.v[i].name, engine_name))
-			return true;
-	return wire_strs_has(&seen->named, engine_name);
-}
-
 bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 		       const char *engine_name)
 {
@@ -460,23 +473,5 @@ bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char
 
 	return read_observed(&raftd->node.records, host, "volumes", &wire_obs_volumes_desc, arena,
 			     &seen) &&
-	       volume_is_reported(&seen, engine_name);
-}
-
-bool volume_has_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			  const char *service, const char *host)
-{
-	const char *prefix = jaco_arena_printf(arena, "/obs/replica/%s-%s-", deployment, service);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct record *record = NULL;
-	struct wire_obs_replica seen;
-
-	while ((record = records_next(&raftd->node.records, prefix, record ? record->key : NULL)))
-		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
-				&seen, &ignored) >= 0 &&
-		    jaco_str_eq(seen.deployment, deployment) &&
-		    jaco_str_eq(seen.service, service) && jaco_str_eq(seen.host, host) &&
-		    seen.generations.n > 0 && seen.generations.v[seen.generations.n - 1].keeps_data)
-			return true;
-	return false;
+	       jaco_copies_is_listed(&seen, engine_name);
 }

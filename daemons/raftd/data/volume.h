@@ -32,27 +32,26 @@ int volume_check_names(const struct jaco_manifest *manifest, const struct wire_d
 
 /* Append to @req->compose where the imported anonymous volumes are mounted: those of @req, then
  * those of the records.  Returns 1 if there are any, else 0.  Errors: VALIDATION_FAILED. */
-int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			    struct wire_apply *req, struct jaco_err *err);
+int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
+			    const struct jaco_manifest *manifest, struct wire_apply *req,
+			    struct jaco_err *err);
+
+/* Errors: PERMISSION_DENIED - a scoped token names another deployment's data; VALIDATION_FAILED. */
+int volume_check_request(const struct jaco_call *call, const struct jaco_manifest *manifest,
+			 const struct wire_apply *req, struct jaco_err *err);
 
 /* List in @out the engine names that replace those of @manifest, from @req->volumes or the records.
  *
  * @old  the current manifest; NULL: none, or this is a rollback.  A default name that is written as
  *       name: since then is a request to switch back, and is added to @req->volumes.
  *
- * Errors: PERMISSION_DENIED - a scoped token names another deployment's data; VALIDATION_FAILED. */
+ * Errors: INTERNAL. */
 int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 		  const struct jaco_manifest *manifest, const struct jaco_manifest *old,
 		  struct wire_apply *req, struct wire_dict *out, struct jaco_err *err);
 
 /* Returns 1 if a stored revision has volumes that older versions do not read, else 0. */
 int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err);
-
-bool volume_is_reported(const struct wire_obs_volumes *seen, const char *engine_name);
-
-/* Does a container of @service on @host report data in anonymous volumes? */
-bool volume_has_anonymous(struct raftd *raftd, struct jaco_arena *arena, const char *deployment,
-			  const char *service, const char *host);
 
 /* Does the last report of @host list that volume? */
 bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char *host,
@@ -61,12 +60,20 @@ bool volume_is_on_node(struct raftd *raftd, struct jaco_arena *arena, const char
 /* Does a record replace a volume that has an explicit name: in the compose file? */
 bool volume_is_replaced(const struct jaco_manifest *manifest);
 
-/* Record that the revision @now switches to @volumes, which are on @node if that is not NULL.
- * Its services no longer wait for missing data there.  @old is the manifest so far, or NULL.
- * Errors: INTERNAL. */
+struct volume_change {
+	const struct jaco_manifest *old, *manifest; /* @old: so far, or NULL */
+	struct wire_dict volumes;                   /* name in the compose file -> in the engine */
+	struct wire_dict adopted;     /* those that were anonymous, each with <service>:<path> */
+	struct wire_strs directories; /* paths that were moved */
+	const char *node;             /* that has them all; NULL: they stay where they are */
+	bool leaves_rest;             /* see expected.h */
+	bool keeps_old;               /* a rollback returns to the volumes so far */
+};
+
+/* Record that the revision @now switches to other data.  Its services no longer wait for what was
+ * missing.  Errors: NODE_NOT_FOUND, INTERNAL. */
 int volume_put(struct draft *txn, const struct wire_deployment *now,
-	       const struct jaco_manifest *old, const struct jaco_manifest *manifest,
-	       const struct wire_dict *volumes, const char *node, struct jaco_err *err);
+	       const struct volume_change *change, struct jaco_err *err);
 
 /* The directories @paths were restored on @node, so earlier moves of them no longer count.
  * Errors: INTERNAL. */

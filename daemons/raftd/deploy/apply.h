@@ -6,6 +6,7 @@
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/sharing.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/rules/copies.h"
 
 /* A database that gets another major version, see upgrade.h. */
 struct apply_upgrade {
@@ -33,6 +34,9 @@ struct apply {
 	bool may_seal;                            /* all members can open them */
 	struct wire_strs kept_secrets;
 	struct wire_deployment *after; /* its record, with the numbers of jaco scale */
+	struct jaco_copies copies;     /* where its data is */
+	struct wire_dict adopted;      /* volumes that were anonymous, each with <service>:<path> */
+	struct wire_dict moves;        /* services that go to their data, each with that node */
 	struct sharing sharing;
 	struct apply_upgrade upgrade;
 	struct jaco_diff diff;

@@ -1,403 +1,274 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/raftd/deploy/colocate.h"
 
-#include "daemons/raftd/data/directory.h"
+#include <string.h>
+
 #include "daemons/raftd/data/move.h"
-#include "daemons/raftd/deploy/colocate_rule.h"
-#include "daemons/raftd/store/read.h"
+#include "daemons/raftd/data/whereabouts.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
-#include "libjaco/model/manifest/mounts.h"
-#include "libjaco/model/manifest/sources.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
-/* A service of the revision in force. */
-struct colocate_user {
-	const struct jaco_service *service;
-	const struct wire_service *record;
-	struct colocate_site site;
-	bool is_idle;      /* stopped or completed, so its site may be older than a move */
-	bool is_following; /* it has yet to reach its data_node, and has no data where it is */
-};
+#define ADOPTED_MAX 64 /* apply.volumes in raftd.def */
 
-struct colocate_facts {
-	struct apply *apply;
-	struct jaco_arena *arena;
-	struct colocate all;
-	struct colocate_user *users;
-	size_t n_users;
-	struct wire_kept_volume *kept;
-	size_t n_kept;
-	const char *hosts[JACO_NODES_MAX];
-	struct wire_node nodes[JACO_NODES_MAX];
-	struct wire_obs_volumes reports[JACO_NODES_MAX];
-	size_t n_hosts;
-};
-
-/* --- what the cluster has --- */
-
-/* What a removed node had is gone. */
-static void colocate_add_node(const struct colocate_facts *facts, struct colocate_site *site,
-			      const char *node)
+int colocate_read(struct apply *apply, struct jaco_err *err)
 {
-	if (!node || !jaco_str_is_in(node, facts->hosts, facts->n_hosts))
-		return;
-	site->is_scattered |= site->node && !jaco_str_eq(site->node, node);
-	site->node = site->node ? site->node : node;
-}
+	struct jaco_arena *arena = apply->call->arena;
+	struct wire_deployment *record = jaco_arena_alloc(arena, sizeof(*record));
 
-static int colocate_read_nodes(struct colocate_facts *facts, struct jaco_err *err)
-{
-	struct node *self = &facts->apply->raftd->node;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
-	int rc = 0;
-
-	while (facts->n_hosts < JACO_NODES_MAX &&
-	       (rc = store_next(&self->store, jaco_keys_node(facts->arena, ""), key,
-				&wire_node_desc, facts->arena, &node, NULL, err)) > 0) {
-		if (!read_observed(&self->records, node.host, "volumes", &wire_obs_volumes_desc,
-				   facts->arena, &facts->reports[facts->n_hosts]))
-			facts->reports[facts->n_hosts] = (struct wire_obs_volumes){.named.n = 0};
-		facts->nodes[facts->n_hosts] = node;
-		facts->hosts[facts->n_hosts++] = node.host;
+	record->name = apply->manifest->deployment;
+	if (apply->old_manifest) {
+		jaco_records_set_pieces(&apply->old, apply->old_manifest, arena);
+		record = &apply->old;
 	}
-	return rc;
-}
-
-static int colocate_read_kept(struct colocate_facts *facts, struct jaco_err *err)
-{
-	const char *prefix = jaco_keys_volume(
-		facts->arena,
-		jaco_arena_printf(facts->arena, "%s/", facts->apply->manifest->deployment));
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
-	int rc;
-
-	while ((rc = store_next(&facts->apply->raftd->node.store, prefix, key,
-				&wire_kept_volume_desc, facts->arena, &kept, NULL, err)) > 0) {
-		facts->kept =
-			jaco_arena_append(facts->arena, facts->kept, facts->n_kept, sizeof(kept));
-		facts->kept[facts->n_kept++] = kept;
-	}
-	return rc;
-}
-
-static int colocate_read_user(struct colocate_facts *facts, struct colocate_user *user,
-			      struct jaco_err *err)
-{
-	const struct apply *apply = facts->apply;
-	const char *prefix = jaco_keys_replica(
-		facts->arena,
-		jaco_arena_printf(facts->arena, "%s/%s/", apply->old.name, user->record->name));
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
-	const char *last = NULL;
-	int rc;
-
-	while ((rc = store_next(&apply->raftd->node.store, prefix, key, &wire_replica_desc,
-				facts->arena, &replica, NULL, err)) > 0) {
-		const struct wire_replica_gen *newest;
-
-		if (replica.generations.n == 0)
-			continue;
-		newest = &replica.generations.v[replica.generations.n - 1];
-		colocate_add_node(facts, &user->site, newest->host);
-		user->is_idle = replica.done;
-		user->is_following |= newest->revision < user->record->data_since;
-	}
-	if (rc < 0 || user->site.node)
-		return rc;
-	rc = directory_find_node(apply->raftd, facts->arena, apply->old.name, user->record->name,
-				 &last, err);
-	colocate_add_node(facts, &user->site, last);
-	user->is_idle = true;
-	user->is_following = user->record->data_node && !jaco_str_eq(last, user->record->data_node);
-	return rc;
-}
-
-static int colocate_read_users(struct colocate_facts *facts, struct jaco_err *err)
-{
-	const struct jaco_manifest *old = facts->apply->old_manifest;
-
-	facts->users = jaco_arena_alloc_n(facts->arena, old->n_services + 1, sizeof(*facts->users));
-	for (size_t i = 0; i < old->n_services; i++) {
-		struct colocate_user *user = &facts->users[facts->n_users];
-
-		user->service = &old->services[i];
-		user->record = deploy_service(&facts->apply->old, user->service->name);
-		if (!user->record || user->record->job)
-			continue;
-		if (colocate_read_user(facts, user, err) < 0)
-			return jaco_err_pass(err);
-		facts->n_users++;
-	}
+	if (whereabouts_read(apply->raftd, record, apply->req, arena, &apply->copies, err) < 0)
+		return jaco_err_pass(err);
+	if (apply->old_manifest)
+		jaco_copies_update(&apply->copies);
 	return 0;
 }
 
-/* --- where data is --- */
+/* --- anonymous volumes --- */
 
-/* NULL unless @mount is a named volume or a directory that lies on one node. */
-static const char *colocate_get_place(const struct jaco_manifest *manifest,
-				      const struct jaco_mount *mount)
+/* A service that is stopped has no replica, but the record knows its volume. */
+struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *service,
+					 const char *target)
 {
-	const struct jaco_volume *volume = mount->type == JACO_MOUNT_VOLUME && mount->source
-						   ? jaco_manifest_volume(manifest, mount->source)
-						   : NULL;
+	const struct jaco_copies *copies = &apply->copies;
+	const struct wire_service *record = jaco_records_service(&apply->old, service);
+	char name[JACO_REPLICA_VOLUME_BYTES];
+	const struct jaco_view_entry *entry;
+	const char *prefix;
 
-	if (mount->directory)
-		return mount->directory->path;
-	return volume && !jaco_mounts_find_server(volume) ? mount->engine_name : NULL;
-}
+	if (!apply->old_manifest || !record || record->job || record->replicas > 1 ||
+	    jaco_records_has_copies(record))
+		return (struct wire_copy){.place = NULL};
+	jaco_replica_volume_render(name, apply->old.name, "", target);
+	for (size_t i = 0; i < copies->n; i++)
+		if (wire_strs_has(&copies->v[i].users, service) &&
+		    jaco_str_starts(copies->v[i].place, JACO_REPLICA_VOLUME_PREFIX) &&
+		    !jaco_records_piece(&apply->old, copies->v[i].place) &&
+		    jaco_str_ends(copies->v[i].place, name + strlen(JACO_REPLICA_VOLUME_PREFIX)))
+			return copies->v[i];
+	prefix = jaco_copies_replicas(copies, service);
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_obs_gen *seen;
+		const struct wire_replica_gen *gen =
+			jaco_copies_find_container(copies->view, replica, &seen);
 
-static const char *colocate_get_name(const struct jaco_mount *mount)
-{
-	return mount->directory ? mount->directory->name : mount->source;
-}
-
-/* A restore or a move keeps the name of the data, and --adopt keeps its place. */
-static const struct jaco_mount *colocate_find_mount(const struct colocate_user *user,
-						    const struct colocate_mount *data)
-{
-	for (size_t i = 0; i < user->service->n_mounts; i++) {
-		const struct jaco_mount *mount = &user->service->mounts[i];
-		const char *place =
-			mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-
-		if (jaco_str_eq(mount->directory ? mount->directory->path : place, data->place) ||
-		    jaco_str_eq(colocate_get_name(mount), data->name))
-			return mount;
+		jaco_replica_volume_render(name, apply->old.name, replica->id, target);
+		if (seen && wire_strs_has(&seen->volumes, name) &&
+		    !jaco_records_piece(&apply->old, name))
+			return (struct wire_copy){.place = jaco_arena_strdup(copies->arena, name),
+						  .node = gen->host};
 	}
+	return (struct wire_copy){.place = NULL};
+}
+
+/* Would the engine create @volume, which may be NULL, empty? */
+static bool colocate_is_new(const struct apply *apply, const struct jaco_volume *volume)
+{
+	return volume && !volume->is_external && !volume->is_kept && volume->driver_opts.n == 0 &&
+	       !wire_dict_get(&apply->req->volumes, volume->name) &&
+	       !jaco_view_getf(apply->copies.view, "/volume/%s/%s", apply->manifest->deployment,
+			       volume->name) &&
+	       !jaco_pieces_access_by_any(apply->old_manifest, volume->engine_name) &&
+	       !jaco_copies_list_reporters(&apply->copies, volume->engine_name, JACO_CONTENT_FILLED,
+					   false);
+}
+
+static void colocate_add_pair(struct wire_dict *dict, struct wire_pair pair,
+			      struct jaco_arena *arena)
+{
+	struct wire_pair *all = jaco_arena_alloc_n(arena, dict->n + 1, sizeof(*all));
+
+	for (size_t i = 0; i < dict->n; i++)
+		all[i] = dict->v[i];
+	all[dict->n++] = pair;
+	dict->v = all;
+}
+
+void colocate_adopt(struct apply *apply, struct wire_apply *req)
+{
+	const struct jaco_manifest *manifest = apply->manifest;
+	struct jaco_arena *arena = apply->call->arena;
+
+	for (size_t i = 0; !req->no_adopt && !manifest->preview_of && i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_service *service = &manifest->services[i];
+			const struct jaco_mount *mount = &service->mounts[k];
+			const char *place = mount->engine_name && !mount->subpath &&
+							    req->volumes.n < ADOPTED_MAX
+						    ? colocate_find_anonymous(apply, service->name,
+									      mount->target)
+							      .place
+						    : NULL;
+
+			if (!place ||
+			    !colocate_is_new(apply, jaco_manifest_volume(manifest, mount->source)))
+				continue;
+			colocate_add_pair(&req->volumes, (struct wire_pair){mount->source, place},
+					  arena);
+			colocate_add_pair(
+				&apply->adopted,
+				(struct wire_pair){mount->source,
+						   jaco_arena_printf(arena, "%s:%s", service->name,
+								     mount->target)},
+				arena);
+		}
+}
+
+/* --- services that change their node --- */
+
+/* The first member in @nodes that the placement of @service allows; NULL if there is none. */
+static const char *colocate_find_node(const struct jaco_copies *copies,
+				      const struct wire_service *service, uint64_t nodes)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	for (size_t i = 0; i < copies->n_members; i++)
+		if ((nodes >> i & 1) &&
+		    (!service || move_check_node(service, copies->members[i].node, &ignored) == 0))
+			return copies->members[i].node->host;
 	return NULL;
 }
 
-static void colocate_ask_users(const struct colocate_facts *facts, struct colocate_mount *data,
-			       bool is_idle)
+/* Is a replica of @service, which has not completed, on a node that @site excludes? */
+static bool colocate_is_outside(const struct apply *apply, const char *service,
+				const struct jaco_site *site)
 {
-	for (size_t i = 0; i < facts->n_users; i++) {
-		const struct colocate_user *user = &facts->users[i];
-		const struct jaco_mount *mount = colocate_find_mount(user, data);
+	const char *prefix = jaco_copies_replicas(&apply->copies, service);
+	const struct jaco_view_entry *entry;
 
-		if (mount)
-			data->movable = colocate_get_name(mount);
-		if (!mount || user->is_following || user->is_idle != is_idle)
-			continue;
-		colocate_add_node(facts, &data->site, user->site.node);
-		data->site.is_scattered |= user->site.is_scattered;
+	JACO_VIEW_FOREACH(apply->copies.view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		size_t n = replica->done ? 0 : replica->generations.n;
+
+		if (n > 0 && !jaco_sites_has(&apply->copies, site->nodes,
+					     replica->generations.v[n - 1].host))
+			return true;
 	}
+	return false;
 }
 
-/* The last record that names the node of @place; NULL if there is none. */
-static const struct wire_kept_volume *colocate_find_kept(const struct colocate_facts *facts,
-							 const char *place)
+static const char *colocate_describe(const struct apply *apply, struct jaco_sites_tie tie)
 {
-	const struct wire_kept_volume *last = NULL;
+	const struct wire_piece *piece = jaco_records_piece(apply->after, tie.place);
 
-	for (size_t i = 0; i < facts->n_kept; i++)
-		if (facts->kept[i].node && jaco_str_eq(facts->kept[i].engine_name, place) &&
-		    (!last || facts->kept[i].revision > last->revision))
-			last = &facts->kept[i];
-	return last;
+	return jaco_arena_printf(apply->call->arena, "%.120s is on %s",
+				 !piece        ? "an anonymous volume"
+				 : piece->name ? piece->name
+					       : piece->place,
+				 colocate_find_node(&apply->copies, NULL, tie.nodes));
 }
 
-/* In the scheduler's order.  A record without a revision is not from a move. */
-static void colocate_locate(const struct colocate_facts *facts, struct colocate_mount *data)
+/* The command that brings @data to the node of @other and leaves nothing behind; or NULL. */
+static const char *colocate_find_move(const struct apply *apply, struct jaco_sites_tie data,
+				      struct jaco_sites_tie other)
 {
-	const struct wire_kept_volume *kept = colocate_find_kept(facts, data->place);
-
-	colocate_ask_users(facts, data, false);
-	if (!data->site.node && kept && kept->revision)
-		colocate_add_node(facts, &data->site, kept->node);
-	if (!data->site.node)
-		colocate_ask_users(facts, data, true);
-	if (!data->site.node && kept)
-		colocate_add_node(facts, &data->site, kept->node);
-	if (data->site.node)
-		return;
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (volume_is_reported(&facts->reports[i], data->place))
-			colocate_add_node(facts, &data->site, facts->hosts[i]);
-}
-
-/* What ties the service to its node and cannot move; NULL if nothing does. */
-static const char *colocate_find_tie(const struct colocate_facts *facts,
-				     const struct jaco_service *service,
-				     const struct colocate_user *user)
-{
-	const struct apply *apply = facts->apply;
-
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		const struct jaco_mount *mount = &service->mounts[i];
-		const char *target = mount->target;
-
-		if (mount->type == JACO_MOUNT_BIND && !mount->directory && !mount->is_sent &&
-		    !jaco_mounts_is_system(mount->source) &&
-		    jaco_sources_get(apply->old_manifest, user->service, target).mount)
-			return mount->source;
-	}
-	return volume_has_anonymous(apply->raftd, facts->arena, apply->old.name, service->name,
-				    user->site.node)
-		       ? jaco_arena_printf(facts->arena, "an anonymous volume of %s", service->name)
-		       : NULL;
-}
-
-static void colocate_add_mount(struct colocate_facts *facts, struct colocate_mount mount)
-{
-	struct colocate *all = &facts->all;
-
-	all->mounts = jaco_arena_append(facts->arena, all->mounts, all->n_mounts, sizeof(mount));
-	all->mounts[all->n_mounts++] = mount;
-}
-
-static void colocate_add_service(struct colocate_facts *facts, size_t index)
-{
-	const struct jaco_manifest *manifest = facts->apply->manifest;
-	const struct wire_service *record = &facts->apply->after->services.v[index];
-	const struct jaco_service *service = jaco_manifest_service(manifest, record->name);
-	const struct colocate_user *user = NULL;
-	struct colocate_mount tie = {.service = index};
-	size_t n_before = facts->all.n_mounts;
-
-	if (!service || record->job || record->placement == JACO_PLACE_GLOBAL ||
-	    (record->stateful && jaco_records_has_copies(record)))
-		return;
-	for (size_t i = 0; i < facts->n_users; i++)
-		if (jaco_str_eq(facts->users[i].record->name, record->name))
-			user = &facts->users[i];
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		struct colocate_mount mount = {
-			.service = index,
-			.name = colocate_get_name(&service->mounts[i]),
-			.place = colocate_get_place(manifest, &service->mounts[i])};
-
-		if (!mount.place)
-			continue;
-		mount.is_new = !user || user->is_following || !colocate_find_mount(user, &mount);
-		colocate_locate(facts, &mount);
-		colocate_add_mount(facts, mount);
-	}
-	if (user)
-		facts->all.services[index].site = tie.site = user->site;
-	if (record->placement == JACO_PLACE_HOSTS && record->hosts.n == 1) {
-		tie.name = record->name;
-		facts->all.services[index].site = tie.site =
-			(struct colocate_site){.node = record->hosts.v[0]};
-	} else if (user && facts->all.n_mounts > n_before) {
-		tie.name = colocate_find_tie(facts, service, user);
-	}
-	if (tie.name)
-		colocate_add_mount(facts, tie);
-}
-
-/* --- the decision --- */
-
-/* Would the scheduler send all replicas of @service to @host? */
-static bool colocate_may_go(const struct colocate_facts *facts, const struct wire_service *service,
-			    const char *host)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct wire_node *node = facts->nodes;
-
-	while (node < facts->nodes + facts->n_hosts && !jaco_str_eq(node->host, host))
-		node++;
-	return node < facts->nodes + facts->n_hosts && node->intent == JACO_NODE_INTENT_ACTIVE &&
-	       move_check_node(service, node, &ignored) == 0 && !service->beside &&
-	       !(service->network_mode && jaco_str_starts(service->network_mode, "service:")) &&
-	       move_fits_one_node(service);
-}
-
-/* Ties the services that run, and cannot go where the rule sends them.  Were there any? */
-static bool colocate_tie_unable(struct colocate_facts *facts)
-{
-	size_t n_before = facts->all.n_mounts;
-
-	for (size_t i = 0; i < facts->all.n_services; i++) {
-		const struct wire_service *record = &facts->apply->after->services.v[i];
-		const struct colocate_service *service = &facts->all.services[i];
-
-		if (service->goes_to && service->site.node &&
-		    !colocate_may_go(facts, record, service->goes_to))
-			colocate_add_mount(facts, (struct colocate_mount){.service = i,
-									  .name = record->name,
-									  .site = service->site});
-	}
-	return facts->all.n_mounts > n_before;
-}
-
-/* Would the cluster accept a move of @data to the node of @other? */
-static bool colocate_can_move(const struct apply *apply, const struct colocate_mount *data,
-			      const struct colocate_mount *other)
-{
-	struct wire_operation move = {.deployment = apply->old.name,
-				      .part = data->movable,
-				      .from_node = data->site.node,
-				      .node = other->site.node};
+	const struct wire_piece *piece = jaco_records_piece(&apply->old, data.place);
+	struct wire_operation move = {
+		.deployment = apply->old.name,
+		.part = piece ? piece->name : NULL,
+		.from_node = colocate_find_node(&apply->copies, NULL, data.nodes),
+		.node = colocate_find_node(&apply->copies, NULL, other.nodes)};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct move_plan plan;
 
-	return data->movable && move_plan(apply->raftd, apply->call->arena, &move, &apply->old,
-					  apply->old_manifest, &plan, &ignored) == 0;
+	if (!move.part ||
+	    move_plan(apply->raftd, apply->call->arena, &move, &apply->old, apply->old_manifest,
+		      &plan, &ignored) < 0 ||
+	    plan.questions.n > 0)
+		return NULL;
+	return jaco_arena_printf(apply->call->arena, "first run: jaco volume move %s/%s %s",
+				 move.deployment, move.part, move.node);
+}
+
+static void colocate_warn(struct apply *apply, const char *name, const char *text)
+{
+	jaco_findings_warn(&apply->findings, jaco_manifest_service(apply->manifest, name)->pos,
+			   jaco_arena_printf(apply->call->arena, "services.%s.volumes", name), NULL,
+			   "%s, so %s may get an empty copy. See jaco.yaml(5), Replicas and data",
+			   text, name);
 }
 
 /* Only new files are refused: a revision that the cluster makes must not wait for the user. */
-static int colocate_report(struct apply *apply, const struct colocate_conflict *conflict,
-			   struct jaco_err *err)
+static int colocate_report(struct apply *apply, const struct wire_service *service,
+			   const struct jaco_site *site, struct jaco_err *err)
 {
-	const struct colocate_mount *sides[] = {conflict->away, conflict->home};
-	const char *name = apply->after->services.v[conflict->service].name;
-	const char *text = jaco_arena_printf(apply->call->arena, "%.120s is on %s and %.120s on %s",
-					     sides[0]->name, sides[0]->site.node, sides[1]->name,
-					     sides[1]->site.node);
-	bool may_refuse = !apply->cause->undoes && !apply->cause->upgrade &&
-			  !has_same_files(apply) && !apply->cause->sets_secret &&
-			  !apply->cause->moved;
+	const struct deploy_cause *cause = apply->cause;
+	const char *text = jaco_arena_printf(apply->call->arena, "%s and %s",
+					     colocate_describe(apply, site->conflict),
+					     colocate_describe(apply, site->tie));
+	const char *hint = colocate_find_move(apply, site->conflict, site->tie);
 
-	for (size_t i = 0; may_refuse && i < 2; i++) {
-		if (!colocate_can_move(apply, sides[i], sides[1 - i]))
-			continue;
-		jaco_err_set(err, JACO_CONFLICT, "%s needs its data on one node, but %s", name,
-			     text);
-		jaco_err_detail(err, "hint", "first run: jaco volume move %s/%s %s",
-				apply->old.name, sides[i]->movable, sides[1 - i]->site.node);
-		return jaco_err_pass(err);
+	hint = hint ? hint : colocate_find_move(apply, site->tie, site->conflict);
+	if (cause->undoes || cause->upgrade || cause->sets_secret || cause->moved ||
+	    has_same_files(apply) || apply->req->no_adopt ||
+	    service->placement == JACO_PLACE_HOSTS || (cause->restored && !hint)) {
+		colocate_warn(apply, service->name, text);
+		return 0;
 	}
-	jaco_findings_warn(&apply->findings, jaco_manifest_service(apply->manifest, name)->pos,
-			   jaco_arena_printf(apply->call->arena, "services.%s.volumes", name), NULL,
-			   "%s. Neither can move, so %s may get an empty copy of one. See "
-			   "jaco.yaml(5), Replicas and data",
-			   text, name);
+	jaco_err_set(err, JACO_CONFLICT, "%s needs its data on one node, but %s", service->name,
+		     text);
+	jaco_err_detail(
+		err, "hint", "%s",
+		hint ? hint
+		     : "no command moves this data. To let the service start with an empty "
+		       "copy of one of them, add --no-adopt, or give it hosts: in jaco.yaml");
+	return jaco_err_pass(err);
+}
+
+/* @before: its site in the revision in force, or NULL.  What was wrong then is no reason to act. */
+static int colocate_check(struct apply *apply, const struct wire_service *service,
+			  const struct jaco_site *site, const struct jaco_site *before,
+			  struct jaco_err *err)
+{
+	const char *node = colocate_find_node(&apply->copies, service, site->nodes);
+
+	if (service->job || site->nodes == JACO_SITES_ANYWHERE)
+		return 0;
+	if (site->conflict.place)
+		return before && before->conflict.place
+			       ? 0
+			       : colocate_report(apply, service, site, err);
+	if (before && before->nodes == site->nodes)
+		return 0;
+	if (!node)
+		colocate_warn(apply, service->name,
+			      jaco_arena_printf(apply->call->arena,
+						"%s, which its placement excludes",
+						colocate_describe(apply, site->tie)));
+	else if (before && colocate_is_outside(apply, service->name, site))
+		colocate_add_pair(&apply->moves, (struct wire_pair){service->name, node},
+				  apply->call->arena);
 	return 0;
 }
 
 int colocate_decide(struct apply *apply, struct jaco_err *err)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	struct colocate_facts *facts = jaco_arena_alloc(arena, sizeof(*facts));
-	const struct colocate_conflict *conflicts;
-	struct colocate *all = &facts->all;
-	size_t n_conflicts;
+	const struct wire_deployment *old = apply->old_manifest ? &apply->old : NULL;
+	struct jaco_copies *copies = &apply->copies;
+	const struct jaco_site *before = NULL, *sites;
+	bool is_early;
 
-	if (!apply->old_manifest || !jaco_sources_are_few(apply->old_manifest) ||
-	    !jaco_sources_are_few(apply->manifest))
-		return 0;
-	facts->apply = apply;
-	facts->arena = arena;
-	if (colocate_read_nodes(facts, err) < 0 || colocate_read_kept(facts, err) < 0 ||
-	    colocate_read_users(facts, err) < 0)
-		return jaco_err_pass(err);
-	all->n_services = apply->after->services.n;
-	all->services = jaco_arena_alloc_n(arena, all->n_services + 1, sizeof(*all->services));
-	for (size_t i = 0; i < all->n_services; i++)
-		colocate_add_service(facts, i);
-	if (all->n_mounts == 0)
-		return 0;
-	do
-		conflicts = colocate_rule_apply(all, arena, &n_conflicts);
-	while (colocate_tie_unable(facts));
-	for (size_t i = 0; i < n_conflicts; i++)
-		if (colocate_report(apply, &conflicts[i], err) < 0)
+	if (old) {
+		before = jaco_sites_decide(copies, &is_early);
+		copies->deployment = apply->after;
+	} else {
+		*copies = jaco_copies_read(copies->view, apply->after, copies->arena);
+		jaco_copies_read_members(copies);
+	}
+	sites = jaco_sites_decide(copies, &is_early);
+	for (size_t i = 0; i < apply->after->services.n; i++) {
+		const struct wire_service *service = &apply->after->services.v[i];
+		const struct wire_service *same = jaco_records_service(old, service->name);
+
+		if (colocate_check(apply, service, &sites[i],
+				   old && same ? &before[same - old->services.v] : NULL, err) < 0)
 			return jaco_err_pass(err);
-	for (size_t i = 0; i < all->n_services; i++)
-		apply->after->services.v[i].data_node = all->services[i].goes_to;
+	}
 	return 0;
 }

@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * colocate.h - keeps a service that gets a mount from starting on an empty copy of that data.
- *
- * The scheduler replaces a container on its node, and does not know what the old one mounts.  So
- * the apply looks where the data is, and colocate_rule.h decides. */
+ * colocate.h - keeps an apply from separating a service from data: it takes anonymous volumes over,
+ * and finds the services that must change their node.  libjaco/rules/sites.h decides where to. */
 #pragma once
 
 #include "daemons/raftd/deploy/apply.h"
 
-/* Sets data_node in @apply->after for the services that must change their node, or start
- * on a certain one.  Warns of data on two nodes that no command can bring together.
- * Errors: CONFLICT - a move must come first; INTERNAL. */
+/* Read @apply->copies, for the revision in force.  Errors: INTERNAL. */
+int colocate_read(struct apply *apply, struct jaco_err *err);
+
+/* The copy of the anonymous volume that the only replica of @service has at @target, whether or not
+ * it has files; place NULL if there is none. */
+struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *service,
+					 const char *target);
+
+/* Add to @req the anonymous volumes that new named volumes are mounted over. */
+void colocate_adopt(struct apply *apply, struct wire_apply *req);
+
+/* Sets @apply->moves, and turns @apply->copies to the new revision.
+ * Errors: CONFLICT - a service would need data from two nodes. */
 int colocate_decide(struct apply *apply, struct jaco_err *err);

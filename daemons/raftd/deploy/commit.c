@@ -102,6 +102,7 @@ static void note_apply(const struct apply *apply, struct wire_deployment *deploy
 	const struct jaco_manifest *manifest = apply->manifest;
 
 	deployment->asked = (uint64_t)jaco_time_wall_ms();
+	deployment->by_user = apply->cause->is_by_user;
 	deployment->renamed = apply->req->renamed || apply->old.renamed;
 	deployment->pushed = apply->req->pushed || (apply->old.pushed && !apply->old.deleting);
 	deployment->expires =
@@ -114,8 +115,8 @@ static void commit_copy_placement(const struct apply *apply, struct wire_deploym
 		struct wire_service *service = &deployment->services.v[i];
 
 		service->together = apply->after->services.v[i].together;
-		service->data_node = apply->after->services.v[i].data_node;
-		service->data_since = service->data_node ? deployment->revision : 0;
+		if (wire_dict_get(&apply->moves, service->name))
+			service->restart_nonce++; /* its spec may be the same */
 	}
 }
 
@@ -125,6 +126,12 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	struct draft txn = api_begin(apply->raftd, call);
 	struct wire_deployment *deployment = jaco_records_deployment(apply->manifest, call->arena);
 	const char *key = deploy_key(call->arena, apply->manifest->deployment);
+	const struct volume_change change = {.old = apply->old_manifest,
+					     .manifest = apply->manifest,
+					     .volumes = apply->req->volumes,
+					     .adopted = apply->adopted,
+					     .node = apply->req->volumes_at,
+					     .keeps_old = apply->cause->upgrade != NULL};
 
 	note_apply(apply, deployment);
 	if (apply->may_seal) {
@@ -152,12 +159,10 @@ int commit_revision(struct apply *apply, struct wire_applied *answer, struct jac
 	put_revision(&txn, apply, deployment);
 	if (!apply->had_old && volume_inherit(&txn, deployment->name, err) < 0)
 		return -(int)err->code;
-	if ((apply->had_old && directory_keep(&txn, &apply->old, deployment, err) < 0) ||
-	    directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
+	if (directory_adopt(&txn, apply->had_old ? &apply->old : NULL, deployment,
 			    apply->req->volumes_at, err) < 0)
 		return -(int)err->code;
-	if (volume_put(&txn, deployment, apply->old_manifest, apply->manifest, &apply->req->volumes,
-		       apply->req->volumes_at, err) < 0 ||
+	if (volume_put(&txn, deployment, &change, err) < 0 ||
 	    claim_ingress(&txn, apply, deployment->revision, err) < 0)
 		return -(int)err->code;
 	upgrade_put(&txn, apply, deployment);

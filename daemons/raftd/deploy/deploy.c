@@ -185,7 +185,7 @@ static int keep_anonymous(struct apply *apply, struct wire_apply *req, struct ja
 		return -(int)err->code;
 	if (apply->manifest->preview_of)
 		return 0;
-	rc = volume_append_anonymous(apply->raftd, arena, apply->manifest->deployment, req, err);
+	rc = volume_append_anonymous(apply->raftd, arena, apply->manifest, req, err);
 	return rc > 0 ? load(apply, err) : rc;
 }
 
@@ -195,9 +195,13 @@ static int keep_volumes(struct apply *apply, struct wire_apply *req, struct jaco
 	int rc = feature_gate_is_open(apply->raftd, apply->call->arena, JACO_FEATURE_VOLUMES, err);
 
 	apply->may_record = rc > 0;
-	if (rc < 0 || volume_choose(apply->raftd, apply->call, apply->manifest,
-				    apply->cause->restored ? NULL : apply->old_manifest, req,
-				    &apply->volumes, err) < 0)
+	if (rc < 0 || volume_check_request(apply->call, apply->manifest, req, err) < 0)
+		return jaco_err_pass(err);
+	if (feature_gate_is_open(apply->raftd, apply->call->arena, JACO_FEATURE_ANONYMOUS, err) > 0)
+		colocate_adopt(apply, req);
+	if (volume_choose(apply->raftd, apply->call, apply->manifest,
+			  apply->cause->restored ? NULL : apply->old_manifest, req, &apply->volumes,
+			  err) < 0)
 		return -(int)err->code;
 	return apply->volumes.n > 0 ? load(apply, err) : 0;
 }
@@ -369,7 +373,8 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 	*own = *req;
 	*apply = (struct apply){.raftd = raftd, .call = call, .req = own, .cause = cause};
 	if (load_sent(apply, own, err) < 0 || load_old(apply, err) < 0 ||
-	    keep_anonymous(apply, own, err) < 0 || keep_volumes(apply, own, err) < 0 ||
+	    colocate_read(apply, err) < 0 || keep_anonymous(apply, own, err) < 0 ||
+	    keep_volumes(apply, own, err) < 0 ||
 	    deploy_choose_upgrade(apply, own, err) < 0 || check_size(apply, err) < 0 ||
 	    check_previews(apply, err) < 0 || check_certificates(apply, err) < 0 ||
 	    keep_images(apply, own, err) < 0 || keep_secrets(apply, own, err) < 0 ||
@@ -429,7 +434,7 @@ int deploy_run(struct raftd *raftd, struct jaco_call *call, const struct wire_ap
 int raftd_on_deploy_apply(struct raftd *raftd, struct jaco_call *call, const struct wire_apply *req,
 			  struct jaco_err *err)
 {
-	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .req = req};
+	struct deploy_cause cause = {.audit = JACO_AUDIT_APPLY, .is_by_user = true, .req = req};
 
 	return deploy_run(raftd, call, req, &cause, err);
 }

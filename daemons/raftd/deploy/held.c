@@ -4,21 +4,7 @@
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/holder.h"
-
-/* The engine name or the path that @mount reads; NULL if it is neither. */
-static const char *held_mount_data(const struct jaco_mount *mount)
-{
-	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-}
-
-static bool held_is_mounted(const struct jaco_manifest *manifest, const char *data)
-{
-	for (size_t i = 0; manifest && i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
-			if (jaco_str_eq(held_mount_data(&manifest->services[i].mounts[k]), data))
-				return true;
-	return false;
-}
+#include "libjaco/model/manifest/pieces.h"
 
 static int held_refuse(const char *service, const char *data, struct jaco_holder holder,
 		       struct jaco_err *err)
@@ -40,7 +26,7 @@ static int held_check_record(const struct jaco_desc *desc, const void *record,
 {
 	for (size_t i = 0; i < manifest->n_services; i++)
 		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
-			const char *data = held_mount_data(&manifest->services[i].mounts[k]);
+			const char *data = jaco_pieces_place(&manifest->services[i].mounts[k]);
 			struct jaco_holder holder;
 
 			if (!data)
@@ -48,7 +34,7 @@ static int held_check_record(const struct jaco_desc *desc, const void *record,
 			holder = jaco_holder_of(desc, record, data);
 			if (holder.kind != JACO_HOLDER_NONE &&
 			    !(jaco_str_eq(holder.deployment, manifest->deployment) &&
-			      held_is_mounted(old, data)))
+			      jaco_pieces_access_by_any(old, data)))
 				return held_refuse(manifest->services[i].name, data, holder, err);
 		}
 	return 0;

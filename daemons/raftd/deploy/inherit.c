@@ -108,6 +108,10 @@ int inherit_revision(struct apply *apply, struct wire_deployment *deployment, st
 		apply->next.skips = NULL;
 	}
 	deployment->previous = apply->next.previous;
+	deployment->previous_failed =
+		deployment->previous == old->revision
+			? apply->cause->is_failing
+			: deployment->previous == old->previous && old->previous_failed;
 	if (!restored)
 		deployment->restores = has_same_files(apply) ? old->restores : 0;
 	else if (apply->cause->undoes || (!revision_leads_forward(apply) &&

@@ -54,19 +54,6 @@ static bool is_expired(const struct wire_deployment *deployment)
 				       jaco_skew_is_future((int64_t)deployment->asked, now_ms));
 }
 
-/* NULL if it cannot be read, which must not prevent a deletion. */
-static const struct jaco_manifest *delete_read_manifest(struct raftd *raftd, struct jaco_call *call,
-							const struct wire_deployment *deployment)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_revision text;
-
-	if (deploy_read_revision(raftd, call, deployment->name, deployment->revision, &text,
-				 &ignored) < 0)
-		return NULL;
-	return deploy_manifest(&text, call->arena, &ignored);
-}
-
 /* What runs ends first, in the scheduler's order and with its names and networks; who has seen the
  * last of it asks again, and then the deployment goes. */
 int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
@@ -98,9 +85,11 @@ int raftd_on_deploy_delete(struct raftd *raftd, struct jaco_call *call,
 			    (const char *const[]){
 				    "deployment", req->deployment, "volumes",
 				    req->volumes || deployment.expires ? "true" : "false", NULL});
+	/* a manifest that cannot be read must not prevent a deletion */
 	if (!deployment.expires && !deployment.deleting &&
 	    directory_keep_deleted(&txn, &deployment,
-				   delete_read_manifest(raftd, call, &deployment), err) < 0)
+				   deploy_read_manifest(raftd, call, &deployment, &JACO_ERR_INIT),
+				   err) < 0)
 		return -(int)err->code;
 	deployment.deleting = true;
 	deployment.updated = (uint64_t)jaco_time_wall_ms();
@@ -130,14 +119,9 @@ static int scale_read_manifest(struct raftd *raftd, struct jaco_call *call,
 			       struct wire_service *service, bool is_reset, uint32_t *replicas,
 			       struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest;
+	const struct jaco_manifest *manifest = deploy_read_manifest(raftd, call, deployment, err);
 	const struct jaco_service *found;
-	struct wire_revision text;
 
-	if (deploy_read_revision(raftd, call, deployment->name, deployment->revision, &text, err) <
-	    0)
-		return -(int)err->code;
-	manifest = deploy_manifest(&text, call->arena, err);
 	if (!manifest)
 		return -(int)err->code;
 	found = jaco_manifest_service(manifest, service->name);
@@ -202,7 +186,8 @@ int raftd_on_deploy_restart(struct raftd *raftd, struct jaco_call *call,
 		if (req->service && service->job)
 			return deploy_refuse_job(req->deployment, req->service, err);
 		service->restart_nonce++;
-		if (deploy_resume(&txn, call, &deployment, service->name, err) < 0)
+		if (!deploy_is_release_held(raftd, call, &deployment, service) &&
+		    deploy_resume(&txn, call, &deployment, service->name, err) < 0)
 			return -(int)err->code;
 	}
 	deployment.updated = (uint64_t)jaco_time_wall_ms();

@@ -20,11 +20,14 @@
 #define LEFT_BYTES         (4 * JACO_PATH_MAX) /* one left_data */
 #define ANSWER_RESERVE     65536 /* for everything else in it */
 
+#define MOVES_TO "it moves to %s to share data there"
+
 struct plan {
 	const struct jaco_manifest *old; /* NULL: none */
 	const struct jaco_manifest *manifest;
 	const struct wire_deployment *record; /* of @manifest */
 	struct jaco_arena *arena;
+	const struct wire_dict *moves;
 	struct plan_rows mounts, neighbours;
 };
 
@@ -161,9 +164,9 @@ static const char *plan_add_sharing(const struct plan *plan, const struct jaco_c
 					     jaco_manifest_service(plan->manifest, item->name))
 			: NULL;
 
-	if (record && record->data_node && item->change == JACO_CHANGE_CHANGED)
-		effect = jaco_arena_printf(plan->arena, "%s; it moves to %s to share data there",
-					   effect, record->data_node);
+	if (record && wire_dict_get(plan->moves, item->name))
+		effect = jaco_arena_printf(plan->arena, "%s; " MOVES_TO, effect,
+					   wire_dict_get(plan->moves, item->name));
 	if (!data)
 		return effect;
 	return jaco_arena_printf(plan->arena,
@@ -259,12 +262,17 @@ int plan_answer_fill(const struct apply *apply, struct wire_applied *out, struct
 	const struct jaco_findings *findings = &apply->findings;
 	const struct jaco_diff *diff = &apply->diff;
 	struct jaco_arena *arena = apply->call->arena;
-	struct plan plan = {apply->old_manifest, apply->manifest, apply->after, arena};
+	struct plan plan = {apply->old_manifest, apply->manifest, apply->after, arena,
+			    &apply->moves};
 	size_t room = JACO_MESSAGE_MAX - ANSWER_RESERVE, n_compared;
 
 	if (plan_mounts_list(apply, &plan.mounts, out, err) < 0 ||
 	    plan_neighbours_list(apply, &plan.neighbours, err) < 0)
 		return jaco_err_pass(err);
+	for (size_t i = 0; i < apply->moves.n; i++)
+		plan_rows_add(&plan.mounts, arena, JACO_DIFF_CHANGED,
+			      jaco_arena_printf(arena, "service %s", apply->moves.v[i].key),
+			      jaco_arena_printf(arena, MOVES_TO, apply->moves.v[i].value));
 	room -= out->left.n * LEFT_BYTES;
 	out->deployment = apply->manifest->deployment;
 	out->findings.v = jaco_arena_alloc_n(arena, findings->n + 1, sizeof(*out->findings.v));

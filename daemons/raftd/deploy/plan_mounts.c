@@ -5,10 +5,13 @@
 #include <string.h>
 
 #include "daemons/raftd/data/directory.h"
+#include "daemons/raftd/deploy/colocate.h"
 #include "daemons/raftd/deploy/plan_rows.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/sources.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/wire/records.h"
 
 #define KEPT_MAX 64
@@ -17,8 +20,7 @@ struct mount_plan {
 	const struct apply *apply;
 	const struct jaco_manifest *old, *now; /* @old may be NULL */
 	struct jaco_arena *arena;
-	struct wire_strs members;
-	struct wire_dict directories; /* the recorded nodes, by path */
+	const struct jaco_copies *copies;
 	struct plan_rows *rows;
 	struct jaco_err *err; /* of the first read that failed */
 	int rc;
@@ -26,32 +28,40 @@ struct mount_plan {
 
 /* --- where data is --- */
 
-static int mounts_read_cluster(struct mount_plan *plan)
+/* The first member in @nodes, or NULL. */
+static const char *mounts_name_node(const struct mount_plan *plan, uint64_t nodes)
 {
-	struct store *store = &plan->apply->raftd->node.store;
-	struct jaco_arena *arena = plan->arena;
-	const char *prefix = jaco_keys_volume(
-		arena, jaco_arena_printf(arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
-	struct wire_dict *directories = &plan->directories;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
-	struct wire_node node;
-	int rc;
+	return nodes ? plan->copies->members[__builtin_ctzll(nodes)].node->host : NULL;
+}
 
-	while ((rc = store_next(store, jaco_keys_node(arena, ""), key, &wire_node_desc, arena,
-				&node, NULL, plan->err)) > 0) {
-		plan->members.v =
-			jaco_arena_append(arena, plan->members.v, plan->members.n, sizeof(char *));
-		plan->members.v[plan->members.n++] = node.host;
+/* The node that the records have for the data at @place; NULL if they have none. */
+static const char *mounts_find_recorded(const struct mount_plan *plan, const char *place)
+{
+	const char *node = mounts_name_node(plan, jaco_copies_locate(plan->copies, NULL, place));
+	const char *prefix = jaco_keys_volume(
+		plan->arena,
+		jaco_arena_printf(plan->arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(plan->copies->view, prefix, entry) {
+		const struct wire_kept_volume *kept = entry->msg;
+
+		if (!node && jaco_str_eq(kept->engine_name, place))
+			node = kept->node;
 	}
-	key[0] = '\0';
-	while (rc >= 0 && (rc = store_next(store, prefix, key, &wire_kept_volume_desc, arena, &kept,
-					   NULL, plan->err)) > 0) {
-		directories->v = jaco_arena_append(arena, directories->v, directories->n,
-						   sizeof(*directories->v));
-		directories->v[directories->n++] = (struct wire_pair){kept.engine_name, kept.node};
-	}
-	return rc;
+	return node;
+}
+
+static uint64_t mounts_list_filled(const struct mount_plan *plan, const char *place)
+{
+	return jaco_copies_list_reporters(plan->copies, place, JACO_CONTENT_FILLED, false);
+}
+
+/* Has every node looked at @place, and found no files? */
+static bool mounts_is_nowhere(const struct mount_plan *plan, const char *place)
+{
+	return !mounts_list_filled(plan, place) &&
+	       !jaco_copies_list_reporters(plan->copies, place, JACO_CONTENT_UNKNOWN, false);
 }
 
 /* Where @service, which may be NULL, runs or last ran; NULL if nowhere. */
@@ -78,19 +88,14 @@ static const struct wire_mount_source *mounts_find_source(const struct mount_pla
 	return NULL;
 }
 
-/* A node that is down reports nothing, so the last user of the volume counts too. */
-static const char *mounts_find_volume(struct mount_plan *plan, const char *engine_name)
+/* A node that is down reports nothing, so the last user of the data counts too. */
+static const char *mounts_find_place(struct mount_plan *plan, const char *place)
 {
-	const char *home = mounts_find_home(plan, jaco_sources_find_user(plan->old, engine_name));
+	const char *node = mounts_find_recorded(plan, place);
 
-	for (size_t i = 0; !home && i < plan->members.n; i++) {
-		jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
-
-		if (volume_is_on_node(plan->apply->raftd, &scratch, plan->members.v[i],
-				      engine_name))
-			return plan->members.v[i];
-	}
-	return home;
+	if (!node && *place != '/')
+		node = mounts_name_node(plan, mounts_list_filled(plan, place));
+	return node ? node : mounts_find_home(plan, jaco_sources_find_user(plan->old, place));
 }
 
 /* The node that has the data of @use already; NULL if none is known to. */
@@ -104,12 +109,12 @@ static const char *mounts_find_data(struct mount_plan *plan, const struct jaco_u
 		return req->volumes_at && jaco_str_eq(wire_dict_get(&req->volumes, use->name),
 						      use->place)
 			       ? req->volumes_at
-			       : mounts_find_volume(plan, use->place);
-	node = mounts_find_home(plan, jaco_sources_find_user(plan->old, use->place));
-	if (!node)
-		node = wire_dict_get(&plan->directories, use->place);
+			       : mounts_find_place(plan, use->place);
+	node = mounts_find_place(plan, use->place);
 	source = mounts_find_source(plan, use->service->name, use->mount->target);
-	return node || !source ? node : source->node;
+	if (!node && source)
+		node = source->node;
+	return node ? node : mounts_name_node(plan, mounts_list_filled(plan, use->place));
 }
 
 /* "n1", or words for it while the scheduler has not chosen. */
@@ -120,8 +125,10 @@ static const char *mounts_describe_node(struct mount_plan *plan, const struct ja
 		jaco_records_service(plan->apply->sharing.old, service->name);
 	const char *home;
 
-	if (plan->members.n == 1)
-		return plan->members.v[0];
+	if (wire_dict_get(&plan->apply->moves, service->name))
+		return wire_dict_get(&plan->apply->moves, service->name);
+	if (plan->copies->n_members == 1)
+		return plan->copies->members->node->host;
 	if (service->hosts.n == 1)
 		return service->hosts.items[0];
 	for (size_t i = 0; i < service->n_constraints; i++)
@@ -190,7 +197,7 @@ static bool mounts_is_unseen_part(const struct mount_plan *plan, const struct ja
 	       jaco_sources_find_user(plan->old, use->place) &&
 	       !jaco_sources_is_known(plan->old, use) &&
 	       !jaco_manifest_directory(plan->old, use->name) &&
-	       !wire_dict_get(&plan->directories, use->place);
+	       !mounts_find_recorded(plan, use->place);
 }
 
 static const char *mounts_describe_data(struct mount_plan *plan, const struct jaco_use *use)
@@ -204,13 +211,18 @@ static const char *mounts_describe_data(struct mount_plan *plan, const struct ja
 
 	if (server)
 		return jaco_arena_printf(plan->arena, "data, on its %s server", server);
+	if (volume && wire_dict_get(&plan->apply->adopted, volume->name))
+		return jaco_arena_printf(
+			plan->arena, "data, taken over from the anonymous volume at %.200s on %s",
+			use->mount->target, node ? node : mounts_describe_node(plan, use->service));
 	if (alias.kind)
 		state = jaco_arena_printf(plan->arena, "the same as %s,",
 					  mounts_name_object(plan, &alias));
 	else if (node)
 		state = mounts_is_unseen_part(plan, use) ? "starts empty unless it exists"
 							 : "exists";
-	else if (mounts_is_given(volume) || *use->name == '/')
+	else if (mounts_is_given(volume) ||
+		 (*use->name == '/' && !mounts_is_nowhere(plan, use->place)))
 		state = "used as it is";
 	else if (use->mount->directory && use->mount->directory->seed)
 		state = "starts with its files from Git";
@@ -381,7 +393,9 @@ static bool mounts_starts_empty(struct mount_plan *plan, const struct jaco_use *
 		       !mounts_find_data(plan, use);
 	return mounts_get_use(plan, plan->now, use->service->name, use->mount->target).kind ==
 		       JACO_USE_DATA &&
-	       !wire_dict_get(&plan->directories, use->mount->source) &&
+	       !mounts_find_recorded(plan, use->mount->source) &&
+	       !jaco_sites_has(plan->copies, mounts_list_filled(plan, use->mount->source),
+			       old_node) &&
 	       !(source && jaco_str_eq(source->node, old_node));
 }
 
@@ -404,7 +418,7 @@ static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
 				  *source->source != '/' && !jaco_str_eq(source->source, old->name);
 
 		if (!node && old->mount->type == JACO_MOUNT_VOLUME)
-			node = mounts_find_volume(plan, place);
+			node = mounts_find_place(plan, place);
 		if (!node || !(is_renamed || mounts_starts_empty(plan, now, node)) ||
 		    strlen(place) > JACO_PATH_MAX || strlen(old->name) > JACO_PATH_MAX ||
 		    strlen(now->mount->target) > JACO_PATH_MAX)
@@ -419,6 +433,66 @@ static void mounts_list_left(struct mount_plan *plan, struct wire_applied *out)
 	}
 }
 
+/* An absolute path that services only read, once the nodes have looked at it. */
+static void mounts_add_path(struct mount_plan *plan, const struct jaco_mount *mount)
+{
+	const struct wire_piece *piece = jaco_records_piece(plan->apply->after, mount->source);
+	const char *object = jaco_arena_printf(plan->arena, "directory %.200s", mount->source);
+	struct wire_strs nodes =
+		jaco_sites_list(plan->copies, mounts_list_filled(plan, mount->source));
+	const char *effect = "no node has files there, so it starts empty";
+
+	if (!piece || piece->name || piece->writers.n > 0 || plan_rows_find(plan->rows, object) ||
+	    jaco_pieces_access_by_any(plan->old, mount->source) ||
+	    (nodes.n == 0 && !mounts_is_nowhere(plan, mount->source)) ||
+	    nodes.n == plan->copies->n_members)
+		return;
+	if (nodes.n > 0)
+		effect = jaco_arena_printf(plan->arena, "exists on %s%s, so its services run there",
+					   nodes.v[0], nodes.n > 1 ? " and others" : "");
+	plan_rows_add(plan->rows, plan->arena, JACO_DIFF_ADDED, object, effect);
+}
+
+/* The files do not show the volumes of an image, so they are compared here. */
+static void mounts_add_hidden(struct mount_plan *plan, const struct jaco_service *service,
+			      const struct jaco_mount *mount, struct wire_applied *out)
+{
+	struct jaco_use now = jaco_sources_get(plan->now, service, mount->target);
+	struct wire_copy old = colocate_find_anonymous(plan->apply, service->name, mount->target);
+	const struct jaco_copies_member *member = jaco_copies_member(plan->copies, old.node);
+	const struct wire_obs_place *files =
+		member ? jaco_copies_find_place(member, old.place) : NULL;
+
+	if (!member || now.kind != JACO_USE_DATA || out->left.n == JACO_SOURCES_LEFT_MAX ||
+	    jaco_mounts_is_scratch(mount->target) ||
+	    (files && files->content == JACO_CONTENT_EMPTY) ||
+	    jaco_sources_get_data(plan->old, jaco_manifest_service(plan->old, service->name),
+				  mount->target)
+		    .kind ||
+	    !mounts_starts_empty(plan, &now, old.node))
+		return;
+	out->left.v[out->left.n++] = (struct wire_left_data){.service = service->name,
+							     .target = mount->target,
+							     .name = JACO_SOURCES_ANONYMOUS,
+							     .place = JACO_SOURCES_ANONYMOUS,
+							     .node = old.node};
+}
+
+static void mounts_add_others(struct mount_plan *plan, const struct jaco_service *service,
+			      struct wire_applied *out)
+{
+	for (size_t i = 0; !service->backup && i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
+		const struct wire_mount_source *source =
+			mounts_find_source(plan, service->name, mount->target);
+
+		if (mount->type == JACO_MOUNT_BIND && !(source && *source->source != '/'))
+			mounts_add_path(plan, mount);
+		if (!mount->read_only && strlen(mount->target) <= JACO_PATH_MAX)
+			mounts_add_hidden(plan, service, mount, out);
+	}
+}
+
 int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct wire_applied *out,
 		     struct jaco_err *err)
 {
@@ -427,13 +501,12 @@ int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct w
 				  .old = apply->old_manifest,
 				  .now = apply->manifest,
 				  .arena = apply->call->arena,
+				  .copies = &apply->copies,
 				  .rows = rows,
 				  .err = err};
 
 	if (!jaco_sources_are_few(plan.old) || !jaco_sources_are_few(plan.now))
 		return 0;
-	if (mounts_read_cluster(&plan) < 0)
-		return jaco_err_pass(err);
 	mounts_visit_data(&plan, plan.now, mounts_on_new, out);
 	mounts_visit_data(&plan, plan.old, mounts_on_old, out);
 	for (size_t i = 0; i < req->sources.n; i++)
@@ -443,5 +516,7 @@ int plan_mounts_list(const struct apply *apply, struct plan_rows *rows, struct w
 	if (apply->diff.n > 0)
 		mounts_visit_data(&plan, plan.now, mounts_on_kept, out);
 	mounts_list_left(&plan, out);
+	for (size_t i = 0; i < plan.now->n_services; i++)
+		mounts_add_others(&plan, &plan.now->services[i], out);
 	return JACO_MIN(plan.rc, 0);
 }

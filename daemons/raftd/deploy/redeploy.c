@@ -12,19 +12,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
 
-static int redeploy_read_current(struct raftd *raftd, struct jaco_call *call,
-				 const struct wire_deployment *now, struct wire_revision *out,
-				 struct jaco_err *err)
-{
-	int rc = store_get(&raftd->node.store,
-			   deploy_revision_key(call->arena, now->name, now->revision),
-			   &wire_revision_desc, call->arena, out, NULL, err);
-
-	return rc ? rc
-		  : jaco_err_set(err, JACO_INTERNAL, "revision %llu of %s is missing",
-				 (unsigned long long)now->revision, now->name);
-}
-
 /* The last healthy revision with other files; 0: none.  Older versions made the revision before a
  * switch of volumes the rollback target. */
 static int redeploy_find_release(struct raftd *raftd, struct jaco_call *call,
@@ -34,7 +21,7 @@ static int redeploy_find_release(struct raftd *raftd, struct jaco_call *call,
 	struct wire_revision current, earlier;
 	int rc = 0;
 
-	if (redeploy_read_current(raftd, call, now, &current, err) < 0)
+	if (deploy_read_revision(raftd, call, now->name, now->revision, &current, err) < 0)
 		return -(int)err->code;
 	for (*out = now->previous; *out > 0; *out = JACO_MIN(earlier.previous, *out - 1)) {
 		rc = store_get(&raftd->node.store,
@@ -60,6 +47,12 @@ static int redeploy_read_rollback_target(struct raftd *raftd, struct jaco_call *
 		return jaco_err_set(err, JACO_CONFLICT, "revision %llu of %s is current, not %llu",
 				    (unsigned long long)now.revision, req->deployment,
 				    (unsigned long long)req->undoes);
+	if (to == 0 && now.previous_failed)
+		return jaco_err_set(err, JACO_NO_PREVIOUS_REVISION,
+				    "%s was already rolled back, because revision %llu failed. To "
+				    "return to it anyway, add --to %llu",
+				    req->deployment, (unsigned long long)now.previous,
+				    (unsigned long long)now.previous);
 	if (to == 0 && redeploy_find_release(raftd, call, &now, &to, err) < 0)
 		return -(int)err->code;
 	if (to == 0)
@@ -89,6 +82,7 @@ int raftd_on_deploy_rollback(struct raftd *raftd, struct jaco_call *call,
 				     .rolled_back = rolled_back,
 				     .undoes = req->undoes,
 				     .may_discard = req->discard,
+				     .is_failing = req->failing,
 				     .req = req};
 	struct wire_apply apply = {.has = 0};
 
@@ -113,7 +107,7 @@ int raftd_on_secret_set(struct raftd *raftd, struct jaco_call *call,
 	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_SECRET_SET, err) < 0 ||
 	    deploy_read(raftd, call, req->deployment, &now, NULL, err) < 0 ||
 	    deploy_refuse_stopped(&now, err) < 0 ||
-	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
+	    deploy_read_revision(raftd, call, now.name, now.revision, &text, err) < 0)
 		return -(int)err->code;
 	if (secret_replace(raftd->seal_key, now.name, req->name, req->value, &text.compose,
 			   call->arena, err) < 0)
@@ -179,7 +173,7 @@ int raftd_on_deploy_follow(struct raftd *raftd, struct jaco_call *call,
 		return 0;
 	}
 	if (redeploy_check_no_rollout(raftd, call, now.name, err) < 0 ||
-	    redeploy_read_current(raftd, call, &now, &text, err) < 0)
+	    deploy_read_revision(raftd, call, now.name, now.revision, &text, err) < 0)
 		return -(int)err->code;
 	cause.is_pooled = text.pooled;
 	apply.jaco = text.jaco;

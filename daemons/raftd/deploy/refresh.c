@@ -9,13 +9,16 @@
 #include "libjaco/base/str.h"
 #include "libjaco/wire/records.h"
 
-#define POLL_MS 10000 /* poll until all members have this version */
+#define POLL_MS 1000 /* for this node to lead, and for all members to have this version */
+#define IDLE_MS 3000 /* for it to lead no longer */
 
 static void refresh_on_committed(void *ctx, const struct machine_result *result,
 				 const struct jaco_err *err)
 {
-	if (!result)
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update backup jobs", err);
+	if (result)
+		return;
+	JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record", err);
+	((struct raftd *)ctx)->is_refreshed = false;
 }
 
 static bool refresh_is_backup(const char *service)
@@ -49,7 +52,7 @@ static bool refresh_is_equal(const struct wire_deployment *a, const struct wire_
 	       memcmp(one.data, other.data, one.n) == 0;
 }
 
-/* Returns @old with the backup jobs of @fresh. */
+/* Returns @old with the table of data and the backup jobs of @fresh. */
 static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 					    const struct wire_deployment *fresh,
 					    struct jaco_arena *arena)
@@ -58,12 +61,16 @@ static struct wire_deployment refresh_merge(const struct wire_deployment *old,
 
 	now.services.v = jaco_arena_alloc_n(arena, old->services.n + fresh->services.n + 1,
 					    sizeof(*now.services.v));
+	now.pieces = fresh->pieces;
+	now.has_pieces = true;
 	for (size_t i = 0; i < old->services.n; i++)
 		now.services.v[i] = old->services.v[i];
 	for (size_t i = 0; i < fresh->services.n; i++) {
 		const struct wire_service *job = &fresh->services.v[i];
 		struct wire_service *before = deploy_service(&now, job->name);
 
+		if (before)
+			before->disposable = job->disposable;
 		if (!job->job || !refresh_is_backup(job->name))
 			continue;
 		if (before && before->job)
@@ -87,19 +94,22 @@ static void refresh_deployment(struct raftd *raftd, const char *key,
 
 	for (size_t i = 0; i < old->services.n; i++)
 		has_backup |= refresh_is_backup(old->services.v[i].name);
-	fresh = has_backup && !old->deleting ? refresh_resolve(raftd, arena, old) : NULL;
+	fresh = (has_backup || !old->has_pieces) && !old->deleting
+			? refresh_resolve(raftd, arena, old)
+			: NULL;
 	if (!fresh)
 		return;
 	now = refresh_merge(old, fresh, arena);
 	if (refresh_is_equal(old, &now))
 		return;
-	jaco_log_notice("backup jobs updated", KV_STR(deployment, old->name));
+	jaco_log_notice("record updated", KV_STR(deployment, old->name));
 	draft_replace(&txn, key, revision, &wire_deployment_desc, &now);
 	if (txn.err.code == JACO_OK)
 		(void)store_propose(&raftd->node.store, &txn.txn, refresh_on_committed, raftd,
 				    &txn.err);
 	if (txn.err.code != JACO_OK)
-		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update backup jobs", &txn.err);
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot update the deployment's record",
+				 &txn.err);
 }
 
 static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
@@ -110,15 +120,19 @@ static void refresh_on_timer(struct jaco_timer *timer, void *ctx)
 	struct wire_deployment deployment;
 	char key[JACO_KEY_MAX + 1] = "";
 	uint64_t revision;
+	bool is_due = false;
 
-	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store) ||
-	    feature_gate_is_open(raftd, &arena, JACO_FEATURE_VOLUMES, &err) <= 0) {
-		jaco_timer_arm(timer, POLL_MS);
-		return;
-	}
-	while (store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc, &arena,
-			  &deployment, &revision, &err) > 0)
+	jaco_timer_arm(timer, raftd->is_refreshed ? IDLE_MS : POLL_MS);
+	if (!raftd->node.is_initialised || !store_is_leader(&raftd->node.store))
+		raftd->is_refreshed = false; /* the leader may have an older version */
+	else if (!raftd->is_refreshed &&
+		 feature_gate_is_open(raftd, &arena, JACO_FEATURE_VOLUMES, &err) > 0)
+		raftd->is_refreshed = is_due = true;
+	while (is_due && store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
+				    &arena, &deployment, &revision, &err) > 0) {
 		refresh_deployment(raftd, key, &deployment, revision, &arena);
+		jaco_arena_reset(&arena);
+	}
 }
 
 void refresh_init(struct raftd *raftd)

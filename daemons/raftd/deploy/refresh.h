@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * refresh.h - update the backup jobs of deployments after an upgrade, as their next apply would do.
- * The leader does this once, when all members can run the current backup jobs. */
+ * refresh.h - updates the table of data and the backup jobs of deployments after an upgrade, as
+ * their next apply would do.  Each new leader does this once. */
 #pragma once
 
 struct raftd;

@@ -477,26 +477,42 @@ static bool secret_has_standby_here(struct raftd *raftd, struct jaco_arena *aren
 	return false;
 }
 
+/* Returns 1 if a replica of @service is on this node.  A finished one needs @may_be_done. */
+static int secret_has_replica_here(struct raftd *raftd, struct jaco_arena *arena,
+				   const char *deployment, const char *service, bool may_be_done,
+				   struct jaco_err *err)
+{
+	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", deployment, service);
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_replica replica;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, arena,
+				&replica, NULL, err)) > 0)
+		for (size_t i = 0; (may_be_done || !replica.done) && i < replica.generations.n; i++)
+			if (jaco_str_eq(replica.generations.v[i].host, raftd->node.host))
+				return 1;
+	return rc;
+}
+
+/* A drill runs a copy of its database, perhaps on another node. */
 static int secret_check_host(struct raftd *raftd, struct jaco_call *call,
 			     const struct wire_secrets_query *req, struct jaco_err *err)
 {
-	const char *prefix =
-		jaco_arena_printf(call->arena, "/replica/%s/%s/", req->deployment, req->service);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
+	const char *drill = jaco_arena_printf(call->arena, JACO_DRILL_JOB "%s", req->service);
 	int rc;
 
 	if (secret_is_restored_here(raftd, call->arena, req) ||
 	    secret_has_standby_here(raftd, call->arena, req))
 		return 0;
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
-				&replica, NULL, err)) > 0)
-		for (size_t i = 0; i < replica.generations.n; i++)
-			if (jaco_str_eq(replica.generations.v[i].host, raftd->node.host))
-				return 0;
-	return rc < 0 ? rc
-		      : jaco_err_set(err, JACO_PERMISSION_DENIED, "no replica of %s/%s is on %s",
-				     req->deployment, req->service, raftd->node.host);
+	rc = secret_has_replica_here(raftd, call->arena, req->deployment, req->service, true, err);
+	if (rc == 0)
+		rc = secret_has_replica_here(raftd, call->arena, req->deployment, drill, false,
+					     err);
+	if (rc != 0)
+		return JACO_MIN(rc, 0);
+	return jaco_err_set(err, JACO_PERMISSION_DENIED, "no replica of %s/%s is on %s",
+			    req->deployment, req->service, raftd->node.host);
 }
 
 static void secret_list(const struct jaco_service *service, struct jaco_arena *arena,

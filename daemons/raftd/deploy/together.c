@@ -10,6 +10,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/recipe/recipe.h"
 
 /* --- what the files say --- */
@@ -20,9 +21,9 @@ static bool together_has_other_user(const struct jaco_manifest *manifest,
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *other = &manifest->services[i];
 
-		for (size_t k = 0; other != service && !other->job && k < other->n_mounts; k++)
-			if (jaco_str_eq(other->mounts[k].engine_name, volume))
-				return true;
+		if (other != service && !other->job &&
+		    jaco_pieces_access(other, volume, JACO_REACH_EXACT))
+			return true;
 	}
 	return false;
 }
@@ -55,7 +56,7 @@ const char *together_find_data(const struct jaco_manifest *manifest,
 		const struct jaco_mount *mount = &service->mounts[i];
 
 		if (together_is_data(manifest, service, mount))
-			return mount->directory ? mount->directory->name : mount->source;
+			return jaco_pieces_name(mount) ? jaco_pieces_name(mount) : mount->source;
 	}
 	return NULL;
 }

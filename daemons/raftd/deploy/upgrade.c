@@ -9,6 +9,7 @@
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/recipe/major.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
@@ -40,65 +41,56 @@ static const char *upgrade_describe_age(const struct apply *apply, uint64_t wall
 	return jaco_arena_strdup(apply->call->arena, age);
 }
 
-static const char *upgrade_data(const struct jaco_mount *mount)
-{
-	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-}
-
-/* Returns the node that reports @volume, or NULL.  @out_is_sure: all nodes have reported. */
+/* Returns a node that has @volume, or NULL.  @out_is_sure: all nodes have reported. */
 static const char *upgrade_find_node(const struct apply *apply, const char *volume,
 				     bool *out_is_sure)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_obs_volumes seen;
-	struct wire_node node;
+	const struct jaco_copies *copies = &apply->copies;
 
 	*out_is_sure = true;
-	while (store_next(&apply->raftd->node.store, jaco_keys_node(arena, ""), key,
-			  &wire_node_desc, arena, &node, NULL, &ignored) > 0) {
-		if (volume_is_on_node(apply->raftd, arena, node.host, volume))
-			return node.host;
-		*out_is_sure &= read_observed(&apply->raftd->node.records, node.host, "volumes",
-					      &wire_obs_volumes_desc, arena, &seen);
+	for (size_t i = 0; i < copies->n_members; i++) {
+		const struct jaco_copies_member *member = &copies->members[i];
+
+		if (member->volumes && jaco_copies_is_listed(member->volumes, volume))
+			return member->node->host;
+		*out_is_sure &= member->volumes != NULL;
 	}
 	return NULL;
 }
 
-/* Has a container of @service been created?  A node lists its volume only a moment later. */
-static bool upgrade_has_container(const struct apply *apply, const char *service)
+/* The report on a container of @service with its current spec, or on any if @is_any; or NULL. */
+static const struct wire_obs_gen *upgrade_find_container(const struct apply *apply,
+							 const char *service, bool is_any)
 {
-	struct jaco_arena *arena = apply->call->arena;
-	const char *prefix = jaco_keys_obs_replica(arena, apply->old.name);
-	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct record *record = NULL;
-	struct wire_obs_replica seen;
+	const char *prefix = jaco_copies_replicas(&apply->copies, service);
+	const struct wire_service *record = deploy_service(&apply->old, service);
+	const struct jaco_view_entry *entry;
+	const struct wire_obs_gen *seen;
 
-	while ((record = records_next(&apply->raftd->node.records, prefix,
-				      record ? record->key : NULL))) {
-		if (jaco_unpack(&wire_obs_replica_desc, record->value.data, record->value.n, arena,
-				&seen, &ignored) < 0 ||
-		    !jaco_str_eq(seen.deployment, apply->old.name) ||
-		    !jaco_str_eq(seen.service, service))
-			continue;
-		for (size_t i = 0; i < seen.generations.n; i++)
-			if (seen.generations.v[i].container_id)
-				return true;
+	JACO_VIEW_FOREACH(apply->copies.view, prefix, entry) {
+		const struct wire_replica_gen *gen =
+			jaco_copies_find_container(apply->copies.view, entry->msg, &seen);
+
+		if (seen && seen->container_id &&
+		    (is_any || (record && jaco_str_eq(gen->spec_hash, record->spec_hash))))
+			return seen;
 	}
-	return false;
+	return NULL;
 }
 
 /* Returns 1 if @after is a PostgreSQL with data whose major version changes, else 0. */
 static int upgrade_read_database(const struct apply *apply, const struct jaco_service *after,
 				 struct database *out, struct jaco_err *err)
 {
+	const struct wire_obs_gen *seen = upgrade_find_container(apply, after->name, false);
 	int rc;
 
 	*out = (struct database){.before = jaco_manifest_service(apply->old_manifest, after->name),
 				 .after = after,
 				 .to = jaco_major_of_postgres(after)};
 	out->from = jaco_major_of_postgres(out->before);
+	if (!out->from && seen && out->before) /* a tag such as alpine */
+		out->from = seen->postgres;
 	if (!out->from || !out->to || out->from == out->to)
 		return 0;
 	out->old = jaco_major_find_data(out->before);
@@ -112,7 +104,7 @@ static int upgrade_read_database(const struct apply *apply, const struct jaco_se
 
 static bool upgrade_is_same_data(const struct database *db)
 {
-	return jaco_str_eq(upgrade_data(db->old), upgrade_data(db->new));
+	return jaco_str_eq(jaco_pieces_place(db->old), jaco_pieces_place(db->new));
 }
 
 /* --- back to the old data --- */
@@ -142,8 +134,8 @@ static const char *upgrade_find_missing(const struct apply *apply, const struct 
 {
 	if (db->new->type == JACO_MOUNT_BIND &&
 	    !volume_is_on_node(apply->raftd, apply->call->arena, db->last.node,
-			       upgrade_data(db->old)))
-		return upgrade_data(db->old);
+			       jaco_pieces_place(db->old)))
+		return jaco_pieces_place(db->old);
 	for (size_t i = 0; i < db->after->n_mounts; i++) {
 		const struct jaco_mount *mount = &db->after->mounts[i];
 		const char *name = mount == db->new ? db->last.data : mount->engine_name;
@@ -166,7 +158,7 @@ static int upgrade_ask_discard(const struct apply *apply, const struct database 
 		"%s/%s returns to PostgreSQL %u with its data from before the upgrade. It loses "
 		"everything that was written since %s (%s ago); that stays only in volume %s.",
 		apply->old.name, db->after->name, db->to, when,
-		upgrade_describe_age(apply, db->last.switched), upgrade_data(db->old));
+		upgrade_describe_age(apply, db->last.switched), jaco_pieces_place(db->old));
 	jaco_err_detail(err, JACO_DETAIL_NEEDS, "discard");
 	return jaco_err_pass(err);
 }
@@ -206,7 +198,7 @@ static int upgrade_go_back(struct apply *apply, struct wire_apply *req, const st
 	apply->upgrade = (struct apply_upgrade){.plan = {.service = db->after->name,
 							 .from = db->from,
 							 .to = db->to,
-							 .data = upgrade_data(db->old)},
+							 .data = jaco_pieces_place(db->old)},
 						.is_back = true};
 	if (!is_volume)
 		return 0;
@@ -230,7 +222,7 @@ static bool upgrade_needs_conversion(const struct apply *apply, const struct dat
 		return false;
 	return db->old->type == JACO_MOUNT_BIND ||
 	       upgrade_find_node(apply, db->old->engine_name, &is_sure) || !is_sure ||
-	       upgrade_has_container(apply, db->after->name);
+	       upgrade_find_container(apply, db->after->name, true); /* listed a moment later */
 }
 
 static int upgrade_check_database(const struct apply *apply, const struct database *db,
@@ -254,7 +246,7 @@ static int upgrade_check_database(const struct apply *apply, const struct databa
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "its data is in %.200s, and it has other volumes. Apply it "
 				    "without those first",
-				    upgrade_data(db->old));
+				    jaco_pieces_place(db->old));
 	if (record && (record->replicas > 1 || jaco_records_has_copies(record)))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "it has several replicas. Scale it to one first");
@@ -263,7 +255,7 @@ static int upgrade_check_database(const struct apply *apply, const struct databa
 				    "volume %s changes too. Apply that first",
 				    apply->req->volumes.v[0].key);
 	if (!apply->cause->upgrade && !apply->call->allow_privileged &&
-	    exec_is_privileged(apply->call, apply->old_manifest, db->before->name))
+	    exec_is_privileged(apply->call, apply->old_manifest, db->before->name, false))
 		return jaco_err_set(
 			err, JACO_PERMISSION_DENIED,
 			"it has access outside of its deployment, and the token of %s was "
@@ -286,8 +278,8 @@ static int upgrade_plan(struct apply *apply, const struct database *db, struct j
 		.plan = {.service = db->after->name,
 			 .from = db->from,
 			 .to = db->to,
-			 .data = upgrade_data(db->old),
-			 .node = upgrade_find_node(apply, upgrade_data(db->old), &is_sure)},
+			 .data = jaco_pieces_place(db->old),
+			 .node = upgrade_find_node(apply, jaco_pieces_place(db->old), &is_sure)},
 		.volume = db->new->source};
 	return 0;
 }
@@ -322,7 +314,7 @@ static int upgrade_decide_switch(struct apply *apply, struct wire_apply *req, st
 	if (rc < 0)
 		return rc;
 	if (rc == 0 || apply->old.created != operation->created ||
-	    !jaco_str_eq(upgrade_data(db.old), volume->from))
+	    !jaco_str_eq(jaco_pieces_place(db.old), volume->from))
 		return jaco_err_set(err, JACO_CONFLICT, "its data was replaced in the meantime");
 	if (upgrade_plan(apply, &db, err) < 0)
 		return jaco_err_pass(err);
@@ -411,8 +403,12 @@ static const char *upgrade_describe_service(const struct apply *apply,
 		return effect;
 	return jaco_arena_printf(arena,
 				 "%s; version %.32s upgrades the files in place, which a rollback "
-				 "cannot undo, and %s",
-				 effect, version, upgrade_describe_backup(apply, before));
+				 "cannot undo, and %s%s",
+				 effect, version, upgrade_describe_backup(apply, before),
+				 jaco_major_skips_system_tables(after)
+					 ? "; set MARIADB_AUTO_UPGRADE=1 to upgrade its system "
+					   "tables too"
+					 : "");
 }
 
 /* Data that is converted is not left behind, and its new volume does not start empty. */
@@ -507,12 +503,10 @@ static struct wire_strs upgrade_list_services(const struct apply *apply)
 	names.v[names.n++] = db->name;
 	for (size_t i = 0; i < old->n_services; i++) {
 		const struct jaco_service *other = &old->services[i];
-		bool is_user = upgrade_is_saved_by(db, other);
 
-		for (size_t k = 0; k < other->n_mounts; k++)
-			is_user |= jaco_str_eq(upgrade_data(&other->mounts[k]),
-					       apply->upgrade.plan.data);
-		if (is_user && other != db)
+		if (other != db && (upgrade_is_saved_by(db, other) ||
+				    jaco_pieces_access(other, apply->upgrade.plan.data,
+						       JACO_REACH_EXACT)))
 			names.v[names.n++] = other->name;
 	}
 	return names;

@@ -44,7 +44,7 @@ struct daemon_health {
 	char config_error[JACO_TEXT_MAX]; /* "": none */
 };
 
-static void daemon_health_write_record(struct daemon_health *daemon_health)
+void daemon_health_publish(struct daemon_health *daemon_health)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -87,11 +87,6 @@ static void daemon_health_write_record(struct daemon_health *daemon_health)
 	}
 }
 
-void daemon_health_publish(struct daemon_health *daemon_health)
-{
-	daemon_health_write_record(daemon_health);
-}
-
 bool daemon_health_has_trouble(const struct node *node, const char *host)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -121,7 +116,7 @@ static void daemon_health_note_result(struct check *check, bool has_answered)
 	else if (check->missed++ == 0)
 		check->since = (uint64_t)jaco_time_wall_ms();
 	if (was_silent != (check->missed >= MISSED_MAX))
-		daemon_health_write_record(check->daemon_health);
+		daemon_health_publish(check->daemon_health);
 }
 
 static void daemon_health_note_fault(struct check *check, const struct wire_hello *hello)
@@ -143,7 +138,7 @@ static void daemon_health_note_fault(struct check *check, const struct wire_hell
 	if (jaco_str_eq(fault.text, check->fault.text))
 		return;
 	check->fault = fault;
-	daemon_health_write_record(check->daemon_health);
+	daemon_health_publish(check->daemon_health);
 }
 
 static void daemon_health_on_hello(void *ctx, const void *out, const struct jaco_err *err)
@@ -185,7 +180,7 @@ static void daemon_health_check_config(struct daemon_health *daemon_health)
 			(void)jaco_str_copy(text, JACO_TEXT_MAX, err.text);
 		jaco_str_make_utf8(text);
 	}
-	daemon_health_write_record(daemon_health);
+	daemon_health_publish(daemon_health);
 }
 
 static void daemon_health_on_round(struct jaco_timer *timer, void *ctx)

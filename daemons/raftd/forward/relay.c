@@ -4,6 +4,7 @@
 #include "daemons/raftd/forward/relay.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "daemons/raftd/forward/spread.h"
 #include "libjaco/base/mem.h"
@@ -24,6 +25,7 @@ struct relay {
 	struct spread *spread;
 	struct jaco_client clients[RELAY_DAEMONS];
 	bool is_open[RELAY_DAEMONS];
+	ino_t sockets[RELAY_DAEMONS]; /* that the clients connected to */
 	TAILQ_HEAD(, relay_stream) streams;
 };
 
@@ -58,9 +60,11 @@ static void relay_on_state(struct jaco_client *client, bool is_up, void *ctx)
 	/* nothing to do: calls in flight have already failed, and the next call reconnects */
 }
 
-/* No automatic reconnect, so a stopped daemon costs nothing until it is called. */
+/* No automatic reconnect, so a stopped daemon costs nothing until it is called.  A new socket
+ * means a new process: the previous server of proxyd keeps its connection, and it may hang. */
 struct jaco_client *relay_client(struct relay *relay, const char *name)
 {
+	struct stat st = {0};
 	char path[108];
 
 	for (size_t i = 0; i < RELAY_DAEMONS; i++) {
@@ -68,11 +72,12 @@ struct jaco_client *relay_client(struct relay *relay, const char *name)
 
 		if (strcmp(relay_daemons[i], name) != 0)
 			continue;
-		if (relay->is_open[i] && client->is_up)
+		jaco_daemon_peer_path(relay->node->daemon, name, path);
+		if ((stat(path, &st) < 0 || st.st_ino == relay->sockets[i]) && client->is_up)
 			return client;
 		if (relay->is_open[i])
 			jaco_client_close(client);
-		jaco_daemon_peer_path(relay->node->daemon, name, path);
+		relay->sockets[i] = st.st_ino;
 		jaco_client_open(client, &relay->node->daemon->loop, path, relay_on_state, relay);
 		client->once = true;
 		jaco_timer_disarm(&client->retry);

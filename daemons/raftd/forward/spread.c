@@ -81,6 +81,7 @@ static const struct {
 	       {"volume.users", "runtimed", SPREAD_ONE, 0},
 	       {"volume.remove", "runtimed", SPREAD_ONE, 0},
 	       {"volume.list", "runtimed", SPREAD_ROWS, 0},
+	       {"volume.look", "runtimed", SPREAD_ROWS, 0},
 	       {"volume.sizes", "runtimed", SPREAD_ROWS, 0},
 	       {"load.history", "hookd", SPREAD_ROWS, 0},
 	       {"image.list", "runtimed", SPREAD_ROWS, 0},

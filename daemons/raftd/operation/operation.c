@@ -267,9 +267,16 @@ static int operation_switch_directories(struct draft *txn, const struct wire_dep
 	operation->switched = deployment->revision;
 	if (operation->from_node && !jaco_str_eq(operation->from_node, operation->node))
 		return 0; /* a copy on another node; the services stay with the original */
-	if (expected_accept_on(txn, deployment,
-			       &(struct wire_strs){.v = paths, .n = operation->volumes.n},
-			       operation->node, err) < 0)
+	if (operation->source == JACO_SOURCE_FILES) {
+		operation->exchanges = jaco_operation_exchanges(operation);
+		operation->result = operation->exchanges ? paths[0] : operation->result;
+		if (!jaco_str_eq(operation->result, paths[0]))
+			return 0; /* it is next to the original, which stays in use */
+	}
+	if (expected_switch(txn, deployment,
+			    &(struct expected_switch){.places = {paths, operation->volumes.n},
+						      .node = operation->node},
+			    err) < 0)
 		return -(int)err->code;
 	if (!operation->from_node && volume_rehome(txn, deployment->name, paths,
 						   operation->volumes.n, operation->node, err) < 0)
@@ -299,7 +306,7 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 				    struct wire_operation *operation, struct jaco_err *err)
 {
 	const struct jaco_manifest *manifest =
-		operation_draft_manifest(txn->raftd, call, deployment, err);
+		deploy_read_manifest(txn->raftd, call, deployment, err);
 	struct wire_pair *pairs =
 		jaco_arena_alloc_n(call->arena, operation->volumes.n + 1, sizeof(*pairs));
 	struct volume_switch change = {
@@ -309,9 +316,8 @@ static int operation_switch_volumes(struct draft *txn, struct jaco_call *call,
 						    sizeof(*change.directories.v)),
 		.node = operation_is_per_node(deployment, operation) ? NULL : operation->node,
 		.who = call->identity,
-		.why = operation->kind == JACO_OPERATION_MOVE ? "volume move"
-		       : operation->standby                   ? "standby promoted"
-							      : "backup restore"};
+		.leaves_rest = jaco_operation_type(operation)->changes_node,
+		.why = jaco_operation_type(operation)->message};
 
 	if (!manifest)
 		return -(int)err->code;

@@ -11,10 +11,13 @@
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/operation/promotion.h"
 #include "daemons/raftd/request/deployment.h"
+#include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/rules/operation.h"
 
 #define VOLUMES_MAX 64 /* of the record */
@@ -28,18 +31,6 @@ struct operation_draft {
 	struct wire_operation *out;
 	struct wire_strs *questions;
 };
-
-const struct jaco_manifest *operation_draft_manifest(struct raftd *raftd, struct jaco_call *call,
-						     const struct wire_deployment *deployment,
-						     struct jaco_err *err)
-{
-	struct wire_revision text;
-
-	if (deploy_read_revision(raftd, call, deployment->name, deployment->revision, &text, err) <
-	    0)
-		return NULL;
-	return deploy_manifest(&text, call->arena, err);
-}
 
 static bool draft_has(const struct wire_operation *operation, const char *name)
 {
@@ -88,7 +79,9 @@ static int draft_add_directory(const struct operation_draft *draft, const char *
 	if (!base || !base[1] || strchr(path, ':'))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "cannot restore directory %s",
 				    path);
-	if (draft->call->scope && !draft->call->allow_privileged)
+	if (draft->call->scope && !draft->call->allow_privileged &&
+	    !(out->kind == JACO_OPERATION_RESTORE &&
+	      jaco_manifest_directory(draft->manifest, path)))
 		return jaco_err_set(err, JACO_PERMISSION_DENIED,
 				    "the token of %s does not cover directory %s",
 				    draft->call->identity, path);
@@ -100,18 +93,16 @@ static int draft_add_directory(const struct operation_draft *draft, const char *
 			 err);
 }
 
-/* Another service that has its own data in @volume: it mounts it, or backs it up.  NULL: none. */
+/* Another service that mounts or backs up the volume at @place.  NULL: none. */
 static const struct jaco_service *draft_find_sharer(const struct operation_draft *draft,
 						    const struct jaco_service *database,
-						    const char *volume)
+						    const char *place)
 {
-	for (size_t i = 0; i < draft->manifest->n_services; i++) {
+	for (size_t i = 0; *place != '/' && i < draft->manifest->n_services; i++) {
 		const struct jaco_service *other = &draft->manifest->services[i];
 
-		for (size_t k = 0; other != database && k < other->n_mounts; k++)
-			if (other->mounts[k].type == JACO_MOUNT_VOLUME &&
-			    jaco_str_eq(other->mounts[k].source, volume))
-				return other;
+		if (other != database && jaco_pieces_access(other, place, JACO_REACH_EXACT))
+			return other;
 	}
 	return NULL;
 }
@@ -127,7 +118,8 @@ static void draft_ask_about_shared(const struct operation_draft *draft,
 	questions->v = jaco_arena_alloc_n(arena, out->volumes.n + 1, sizeof(*questions->v));
 	for (size_t i = 0; out->volumes.n > 1 && i < out->volumes.n && !questions->n; i++) {
 		const char *volume = out->volumes.v[i].name;
-		const struct jaco_service *other = draft_find_sharer(draft, database, volume);
+		const struct jaco_service *other =
+			draft_find_sharer(draft, database, out->volumes.v[i].from);
 
 		if (other)
 			questions->v[questions->n++] = jaco_arena_printf(
@@ -180,7 +172,7 @@ static const struct jaco_backup *draft_find_backup(const struct operation_draft 
 	if (scope_check(draft->call, of, err) < 0 ||
 	    deploy_read(draft->raftd, draft->call, of, &record, NULL, err) < 0)
 		return NULL;
-	manifest = operation_draft_manifest(draft->raftd, draft->call, &record, err);
+	manifest = deploy_read_manifest(draft->raftd, draft->call, &record, err);
 	if (!manifest)
 		return NULL;
 	job = jaco_manifest_service(manifest, name);
@@ -214,6 +206,10 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 		return jaco_err_set(
 			err, JACO_VALIDATION_FAILED,
 			"a restore to a time needs point_in_time under backup:, and no id");
+	if (req->at > (uint64_t)jaco_time_wall_ms() + JACO_SKEW_MS)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the time to restore is in the future. Check the clock and the "
+				    "time zone");
 	draft->out->at = JACO_MIN(req->at, (uint64_t)jaco_time_wall_ms());
 	draft->out->snapshot = req->snapshot;
 	draft->out->backup_of = req->backup_of;
@@ -221,6 +217,9 @@ static int draft_restore(const struct operation_draft *draft, struct jaco_err *e
 		backup->kind == JACO_BACKUP_DUMP ? JACO_SOURCE_DUMP : JACO_SOURCE_FILES;
 	if (backup->kind == JACO_BACKUP_DUMP)
 		return draft_add_database(draft, backup, err);
+	draft->out->exchanges =
+		backup->path && feature_gate_is_open(draft->raftd, draft->call->arena,
+						     JACO_FEATURE_EXCHANGE, err) > 0;
 	return backup->path ? draft_add_directory(draft, backup->path, backup->path, err)
 			    : draft_add_volume(draft, backup->part, err);
 }
@@ -260,7 +259,9 @@ static int draft_check_scope(const struct operation_draft *draft, struct jaco_er
 	for (size_t i = 0; call->scope && i < draft->out->volumes.n; i++) {
 		const char *from = draft->out->volumes.v[i].from;
 
-		if (from[0] == '/' ? !call->allow_privileged : !jaco_str_starts(from, own))
+		if (from[0] == '/' ? !call->allow_privileged
+				   : !jaco_str_starts(from, own) &&
+					     !jaco_str_starts(from, JACO_REPLICA_VOLUME_PREFIX))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "the token of %s does not cover %s %s", call->identity,
 					    from[0] == '/' ? "directory" : "volume", from);
@@ -312,14 +313,9 @@ static int draft_promotion(const struct operation_draft *draft, struct jaco_err 
 static bool draft_is_mounted_by(const struct wire_operation *operation,
 				const struct jaco_service *service)
 {
-	for (size_t i = 0; service && i < service->n_mounts; i++) {
-		const struct jaco_mount *mount = &service->mounts[i];
-
-		if ((mount->source && mount->type != JACO_MOUNT_IMAGE &&
-		     draft_has(operation, mount->source)) ||
-		    (mount->directory && draft_has(operation, mount->directory->name)))
+	for (size_t i = 0; i < operation->volumes.n; i++)
+		if (jaco_pieces_access(service, operation->volumes.v[i].from, JACO_REACH_INSIDE))
 			return true;
-	}
 	return false;
 }
 
@@ -345,6 +341,7 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 	const struct jaco_manifest *manifest = draft->manifest;
 	struct wire_strs *names = &draft->out->services;
 	struct jaco_call *call = draft->call;
+	bool is_own_backup = draft->out->kind == JACO_OPERATION_RESTORE && !draft->out->backup_of;
 
 	names->v = jaco_arena_alloc_n(call->arena, manifest->n_services + 1, sizeof(*names->v));
 	for (size_t i = 0; i < manifest->n_services; i++) {
@@ -356,7 +353,7 @@ static int draft_add_services(const struct operation_draft *draft, struct jaco_e
 		if (draft->out->kind == JACO_OPERATION_PROMOTE) /* the data stays the same */
 			continue;
 		if (!call->allow_privileged && !service->backup &&
-		    exec_is_privileged(call, manifest, service->name))
+		    exec_is_privileged(call, manifest, service->name, is_own_backup))
 			return jaco_err_set(err, JACO_PERMISSION_DENIED,
 					    "%s/%s has access outside of its deployment, and the "
 					    "token of %s was issued without --allow-privileged",
@@ -407,7 +404,7 @@ int operation_draft(struct raftd *raftd, struct jaco_call *call,
 				       .started = now_ms,
 				       .since = now_ms};
 	out->volumes.v = jaco_arena_alloc_n(call->arena, VOLUMES_MAX, sizeof(*out->volumes.v));
-	draft.manifest = operation_draft_manifest(raftd, call, deployment, err);
+	draft.manifest = deploy_read_manifest(raftd, call, deployment, err);
 	if (!draft.manifest || (req->node && draft_check_node(&draft, req->node, err) < 0) ||
 	    (req->kind == JACO_OPERATION_MOVE      ? draft_move
 	     : req->kind == JACO_OPERATION_PROMOTE ? draft_promotion

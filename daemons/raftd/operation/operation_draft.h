@@ -14,8 +14,3 @@ int operation_draft(struct raftd *raftd, struct jaco_call *call,
 		    const struct wire_deployment *deployment, uint64_t id,
 		    struct wire_operation *out, struct wire_strs *out_questions,
 		    struct jaco_err *err);
-
-/* The manifest of the current revision; NULL on error. */
-const struct jaco_manifest *operation_draft_manifest(struct raftd *raftd, struct jaco_call *call,
-						     const struct wire_deployment *deployment,
-						     struct jaco_err *err);

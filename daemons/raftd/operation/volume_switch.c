@@ -4,7 +4,6 @@
  * again: a switch must not fail because of a route or a node that is unrelated to the data. */
 #include "daemons/raftd/operation/volume_switch.h"
 
-#include "daemons/raftd/data/expected.h"
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/deploy/rerun.h"
@@ -91,13 +90,11 @@ static bool switch_moves_directory(const struct switching *sw, const struct wire
 	return false;
 }
 
-static int switch_put_directories(const struct switching *sw, struct jaco_err *err)
+static int switch_put_records(const struct switching *sw, struct jaco_err *err)
 {
 	const struct volume_switch *change = sw->change;
 	const char *name = sw->deployment.name;
 
-	if (change->directories.n == 0)
-		return 0;
 	for (size_t i = 0; i < change->directories.n; i++) {
 		const struct jaco_directory *one =
 			jaco_manifest_directory(sw->manifest, change->directories.v[i]);
@@ -112,8 +109,14 @@ static int switch_put_directories(const struct switching *sw, struct jaco_err *e
 						     .node = change->node,
 						     .revision = sw->deployment.revision});
 	}
-	return expected_accept_on(sw->txn, &sw->deployment, &change->directories, change->node,
-				  err);
+	return volume_put(sw->txn, &sw->deployment,
+			  &(struct volume_change){.old = sw->old,
+						  .manifest = sw->manifest,
+						  .volumes = change->volumes,
+						  .directories = change->directories,
+						  .node = change->node,
+						  .leaves_rest = change->leaves_rest},
+			  err);
 }
 
 /* Only services with other volumes get another spec, so no other container is replaced. */
@@ -123,6 +126,8 @@ static void switch_update_services(struct switching *sw)
 	struct wire_deployment *fresh = jaco_records_deployment(sw->manifest, arena);
 	bool has_specs = sw->revision.specs.n > 0;
 
+	sw->deployment.pieces = fresh->pieces;
+	sw->deployment.has_pieces = true;
 	if (has_specs) {
 		sw->revision.specs = (struct wire_dict){.n = 0};
 		secret_hide_hashes(sw->txn->raftd->seal_key, sw->manifest, &sw->deployment, NULL,
@@ -211,9 +216,7 @@ int volume_switch(struct draft *txn, const struct volume_switch *change, uint64_
 		switch_write(&sw, is_common);
 		switch_audit(&sw);
 	}
-	if (volume_put(txn, &sw.deployment, sw.old, sw.manifest, &change->volumes, change->node,
-		       err) < 0 ||
-	    switch_put_directories(&sw, err) < 0)
+	if (switch_put_records(&sw, err) < 0)
 		return -(int)err->code;
 	if (out_revision)
 		*out_revision = sw.deployment.revision;

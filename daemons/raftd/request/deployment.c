@@ -55,6 +55,17 @@ const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision
 
 /* --- services, routes and rollouts --- */
 
+const struct jaco_manifest *deploy_read_manifest(struct raftd *raftd, struct jaco_call *call,
+						 const struct wire_deployment *now,
+						 struct jaco_err *err)
+{
+	struct wire_revision text;
+
+	if (deploy_read_revision(raftd, call, now->name, now->revision, &text, err) < 0)
+		return NULL;
+	return deploy_manifest(&text, call->arena, err);
+}
+
 struct wire_service *deploy_service(const struct wire_deployment *deployment, const char *name)
 {
 	for (size_t i = 0; i < deployment->services.n; i++)
@@ -85,6 +96,12 @@ int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *depl
 	return rc;
 }
 
+static const char *deploy_rollout_key(struct jaco_arena *arena, const char *deployment,
+				      const char *service)
+{
+	return jaco_arena_printf(arena, "/rollout/%s/%s", deployment, service);
+}
+
 static bool deploy_is_rollback_pending(const struct wire_deployment *deployment,
 				       const struct wire_rollout *rollout)
 {
@@ -98,8 +115,7 @@ int deploy_resume(struct draft *txn, struct jaco_call *call,
 		  const struct wire_deployment *deployment, const char *service,
 		  struct jaco_err *err)
 {
-	const char *key =
-		jaco_arena_printf(call->arena, "/rollout/%s/%s", deployment->name, service);
+	const char *key = deploy_rollout_key(call->arena, deployment->name, service);
 	struct wire_rollout rollout;
 	uint64_t revision;
 	int rc = store_get(&txn->raftd->node.store, key, &wire_rollout_desc, call->arena, &rollout,
@@ -115,6 +131,32 @@ int deploy_resume(struct draft *txn, struct jaco_call *call,
 		draft_delete(txn, key);
 	}
 	return has_stopped;
+}
+
+bool deploy_is_release_held(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_deployment *deployment,
+			    const struct wire_service *service)
+{
+	const char *name = deployment->name;
+	const char *prefix = jaco_keys_replica(
+		call->arena, jaco_arena_printf(call->arena, "%s/%s/", name, service->name));
+	struct jaco_err ignored = JACO_ERR_INIT;
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_rollout rollout;
+	struct wire_replica replica;
+
+	if (service->one_shot ||
+	    store_get(&raftd->node.store, deploy_rollout_key(call->arena, name, service->name),
+		      &wire_rollout_desc, call->arena, &rollout, NULL, &ignored) <= 0 ||
+	    rollout.state != JACO_ROLLOUT_PAUSED || !rollout.migrated ||
+	    rollout.to_revision != deployment->revision)
+		return false;
+	while (store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
+			  &replica, NULL, &ignored) > 0)
+		if (replica.generations.n > 0 &&
+		    !jaco_str_eq(replica.generations.v[0].spec_hash, service->spec_hash))
+			return true;
+	return false;
 }
 
 bool deploy_waits_for_image(struct raftd *raftd, struct jaco_call *call, const char *deployment)

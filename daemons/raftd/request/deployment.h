@@ -24,6 +24,11 @@ int deploy_read_revision(struct raftd *raftd, struct jaco_call *call, const char
 const struct jaco_manifest *deploy_manifest(const struct wire_revision *revision,
 					    struct jaco_arena *arena, struct jaco_err *err);
 
+/* The manifest of the current revision of @now; NULL on error. */
+const struct jaco_manifest *deploy_read_manifest(struct raftd *raftd, struct jaco_call *call,
+						 const struct wire_deployment *now,
+						 struct jaco_err *err);
+
 /* Delete the routes and ports of @deployment whose keys are not in @keep.  Errors: internal. */
 int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *deployment,
 			const char *const *keep, size_t n_keep, struct jaco_err *err);
@@ -33,6 +38,11 @@ int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *depl
 int deploy_resume(struct draft *txn, struct jaco_call *call,
 		  const struct wire_deployment *deployment, const char *service,
 		  struct jaco_err *err);
+
+/* Is the rollout of @service paused after a migration, with replicas of an earlier release left? */
+bool deploy_is_release_held(struct raftd *raftd, struct jaco_call *call,
+			    const struct wire_deployment *deployment,
+			    const struct wire_service *service);
 
 /* Is any node waiting to retry a failed image pull for @deployment? */
 bool deploy_waits_for_image(struct raftd *raftd, struct jaco_call *call, const char *deployment);
@@ -55,11 +65,13 @@ struct deploy_cause {
 	enum jaco_audit_type audit;
 	const struct wire_revision *restored; /* rollback: the revision to apply again */
 	uint64_t undoes;                      /* failed revision being rolled back; 0: none */
+	bool is_by_user;                      /* deploy.apply, with the files of its caller */
 	bool sets_secret;                     /* keep the secret values as they are passed */
 	bool is_pooled;                       /* as the stored revision that is applied again */
 	const struct wire_follow *moved;      /* follow_tag: the tag that has a new image */
 	struct wire_rolled_back *rolled_back; /* rollback: details for the reply */
 	bool may_discard;                     /* rollback: rollback.discard */
+	bool is_failing;                      /* rollback: rollback.failing */
 	const struct wire_operation *upgrade; /* its switch applies the staged files */
 	uint64_t upgrade_revision;            /* store revision of that record */
 	const char *author;                   /* of those files; NULL: the caller */

@@ -7,15 +7,20 @@
 #include <jansson.h>
 
 #include "daemons/runtimed/backup/pipeline.h"
+#include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/rules/operation.h"
+#include "libjaco/wire/records.h"
 
 #define TOPIC        "archives"
 #define ROUND_MS     60000
-#define HURRY_MS     10000 /* during an operation, which ends with the database's stop */
+#define CHECK_MS     10000
+#define STOP_MS      10000 /* that a stop waits for the storage */
+#define LAST_STOP_MS 60000 /* the same, if no start follows */
 #define LATE_MS      150000
 #define BASE_MAX_MS  3600000 /* between failing base backups */
 #define DEADLINE_MS  10000
@@ -28,6 +33,8 @@ struct archive {
 	char deployment[JACO_DEPLOYMENT_MAX + 1], service[JACO_NAME_MAX + 1];
 	char database[ENGINE_ID_BYTES]; /* its container */
 	int64_t up_since_ms;
+	char *script; /* with @keep_ms: its settings, which outlive a removed service */
+	int64_t keep_ms;
 
 	struct once *restic;
 	char line[PIPELINE_OUTPUT_BYTES], words[LAST_OUTPUT_BYTES]; /* what it has printed */
@@ -41,6 +48,14 @@ struct archive {
 	uint64_t operation;           /* the newest one that has caused a round */
 	struct backoff backoff, base_backoff;
 	struct jaco_timer wake;
+
+	struct {
+		struct slot *slot; /* holds a reference; NULL: no stop waits */
+		void (*then)(struct slot *slot);
+		unsigned n_rounds; /* that have yet to begin */
+		bool is_last;      /* the last round shuts the server down */
+		int64_t deadline_ms;
+	} stop;
 
 	uint64_t saved;
 	bool has_gap, is_late;
@@ -70,6 +85,18 @@ static void archive_stop(struct archive *archive)
 	archive->position[0] = archive->storage[0] = '\0';
 }
 
+static void archive_release_stop(struct archive *archive, bool is_continued)
+{
+	struct slot *slot = archive->stop.slot;
+
+	if (!slot)
+		return;
+	archive->stop.slot = NULL;
+	if (is_continued && !jaco_life_is_over(&slot->life))
+		archive->stop.then(slot);
+	jaco_life_release(&slot->life);
+}
+
 /* The first failure is often a database that is stopping. */
 static void archive_note_failure(struct archive *archive, struct backoff *backoff, int64_t max_ms,
 				 const char *problem, char out[static JACO_TEXT_MAX + 1])
@@ -92,16 +119,32 @@ static void archive_fail(struct archive *archive, const char *problem)
 		archive_note_failure(archive, &archive->base_backoff, BASE_MAX_MS, problem,
 				     archive->base_problem);
 	archive_stop(archive);
+	archive_release_stop(archive, true);
 }
 
 /* --- the scripts --- */
 
-static const struct jaco_backup *archive_find_settings(const struct archive *archive)
+/* False if the database has no point_in_time now. */
+static bool archive_read_settings(struct archive *archive)
 {
 	const struct jaco_backup *backup =
 		once_find_backup(archive->rt, archive->deployment, archive->service);
 
-	return backup && backup->log_ms ? backup : NULL;
+	if (!backup || !backup->log_ms)
+		return false;
+	if (!jaco_str_eq(archive->script, backup->log_script)) {
+		jaco_free(archive->script);
+		archive->script = jaco_strdup(backup->log_script);
+	}
+	archive->keep_ms = backup->log_ms;
+	return true;
+}
+
+static const char *archive_choose_force(const struct archive *archive)
+{
+	if (archive->stop.slot && archive->stop.is_last && archive->stop.n_rounds == 1)
+		return "2";
+	return archive->is_forced ? "1" : "0";
 }
 
 static void archive_add_action(const struct archive *archive, const char *action,
@@ -117,24 +160,23 @@ static struct pipeline *archive_run(struct archive *archive, const char *print, 
 				    pipeline_done_fn *done)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	const struct jaco_backup *backup = archive_find_settings(archive);
 	struct pipeline_command writer = {.container = archive->database};
 	struct pipeline_command reader = {.container = save ? once_container(archive->restic) : ""};
 
-	if (!backup || !reader.container)
+	if (!reader.container)
 		return NULL;
 	jaco_strings_add(&arena, &writer.argv, "/bin/sh");
 	jaco_strings_add(&arena, &writer.argv, "-c");
 	jaco_strings_add(&arena, &writer.argv,
-			 jaco_arena_printf(&arena, "action=%s %s", print, backup->log_script));
+			 jaco_arena_printf(&arena, "action=%s %s", print, archive->script));
 	jaco_strings_add(&arena, &writer.argv, "sh");
-	jaco_strings_add(&arena, &writer.argv, archive->is_forced ? "1" : "0");
+	jaco_strings_add(&arena, &writer.argv, archive_choose_force(archive));
 	jaco_strings_add(&arena, &writer.argv, archive->position);
 	jaco_strings_add(&arena, &reader.argv, "/bin/sh");
 	jaco_strings_add(&arena, &reader.argv, JACO_BACKUP_RUN);
 	archive_add_action(archive, save ? save : "", &arena, &reader.argv);
 	jaco_strings_add(&arena, &reader.argv,
-			 jaco_arena_printf(&arena, "%" PRId64, backup->log_ms / 1000));
+			 jaco_arena_printf(&arena, "%" PRId64, archive->keep_ms / 1000));
 	return pipeline_begin(archive->rt->loop, archive->rt->engine, &writer,
 			      save ? &reader : NULL, done, archive);
 }
@@ -182,10 +224,16 @@ static void archive_on_round(void *ctx, const char *problem, const char *output)
 	archive->backoff = BACKOFF_INIT;
 	archive->problem[0] = '\0';
 	if (json_integer_value(json_object_get(state, "base")) && !archive->base &&
+	    !archive->stop.slot &&
 	    !archive->is_due && backoff_is_due(&archive->base_backoff, now))
 		archive->base = archive_run(archive, "base", "base", archive_on_base);
-	archive->is_due |= json_integer_value(json_object_get(state, "more")) != 0;
+	if (json_integer_value(json_object_get(state, "more"))) {
+		archive->is_due = true;
+		archive->stop.n_rounds++;
+	}
 	json_decref(state);
+	if (archive->stop.n_rounds == 0)
+		archive_release_stop(archive, true);
 	archive_changed(archive);
 }
 
@@ -287,11 +335,10 @@ static void archive_on_kept(void *ctx, const char *problem, const char *output)
 
 /* --- one database --- */
 
-/* A restore should find the log up to its start, and keep most of what follows restorable. */
-static bool archive_follow_operations(struct archive *archive)
+/* A restore should find the log up to its start. */
+static void archive_follow_operations(struct archive *archive)
 {
 	const struct jaco_view_entry *entry;
-	bool is_pending = false;
 
 	JACO_VIEW_FOREACH(archive->rt->view, "/operation/", entry) {
 		const struct wire_operation *record = entry->msg;
@@ -300,24 +347,25 @@ static bool archive_follow_operations(struct archive *archive)
 		    !jaco_str_eq(record->backup_of ? record->backup_of : record->deployment,
 				 archive->deployment))
 			continue;
-		is_pending |= !record->backup_of;
 		if (record->id > archive->operation)
 			archive->is_due = archive->is_forced = true;
 		archive->operation = JACO_MAX(archive->operation, record->id);
 	}
-	return is_pending;
 }
 
 static void archive_step(struct archive *archive)
 {
 	int64_t now = runtimed_now(archive->rt);
-	int64_t next =
-		archive->round_ms + (archive_follow_operations(archive) ? HURRY_MS : ROUND_MS);
+	int64_t next = archive->round_ms + ROUND_MS;
 	bool is_late = now - archive->success_ms >= LATE_MS;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	archive->rt->archives->is_dirty |= is_late != archive->is_late;
 	archive->is_late = is_late;
+	archive_follow_operations(archive);
+	if (archive->stop.slot && now >= archive->stop.deadline_ms)
+		archive_fail(archive, "the storage did not respond before the database's stop");
+	archive->is_due |= archive->stop.slot && archive->stop.n_rounds > 0;
 	if (archive->restic && once_is_stuck(archive->restic, &err))
 		archive_fail(archive, err.text);
 	if (!archive->round && !archive->restic) {
@@ -329,10 +377,13 @@ static void archive_step(struct archive *archive)
 		if (archive->round) {
 			archive->round_ms = now;
 			archive->is_due = archive->is_forced = false;
+			archive->stop.n_rounds -= archive->stop.n_rounds > 0;
 			archive_check_storage(archive);
 		}
 	}
-	jaco_timer_arm(&archive->wake, next > now ? next - now : HURRY_MS);
+	if (archive->stop.slot)
+		next = archive->stop.deadline_ms;
+	jaco_timer_arm(&archive->wake, next > now ? next - now : CHECK_MS);
 }
 
 static void archive_on_wake(struct jaco_timer *timer, void *ctx)
@@ -342,12 +393,16 @@ static void archive_on_wake(struct jaco_timer *timer, void *ctx)
 
 static void archive_on_over(struct jaco_life *life)
 {
-	jaco_free(JACO_CONTAINER_OF(life, struct archive, life));
+	struct archive *archive = JACO_CONTAINER_OF(life, struct archive, life);
+
+	jaco_free(archive->script);
+	jaco_free(archive);
 }
 
-static void archive_end(struct archive *archive)
+static void archive_end(struct archive *archive, bool is_stop_continued)
 {
 	archive_stop(archive);
+	archive_release_stop(archive, is_stop_continued);
 	TAILQ_REMOVE(&archive->rt->archives->list, archive, entry);
 	archive->rt->archives->is_dirty = true;
 	jaco_life_end(&archive->life);
@@ -356,7 +411,7 @@ static void archive_end(struct archive *archive)
 static bool archive_is_running(const struct slot *slot)
 {
 	return slot && slot->has_container && slot->c.state == ENGINE_RUNNING &&
-	       slot->c.is_inspected && slot->intent == PLAN_RUN && !slot->rt->is_evicted;
+	       slot->c.is_inspected && !slot->rt->is_evicted;
 }
 
 static struct archives *archive_get_all(struct runtimed *rt)
@@ -367,6 +422,17 @@ static struct archives *archive_get_all(struct runtimed *rt)
 		rt->archives->is_dirty = true;
 	}
 	return rt->archives;
+}
+
+static struct archive *archive_find(const struct slot *slot)
+{
+	struct archive *archive =
+		slot->rt->archives ? TAILQ_FIRST(&slot->rt->archives->list) : NULL;
+
+	while (archive && (!jaco_str_eq(archive->database, slot->c.id) ||
+			   archive->up_since_ms != slot->up_since_ms))
+		archive = TAILQ_NEXT(archive, entry);
+	return archive;
 }
 
 /* Further replicas would have other data. */
@@ -380,12 +446,8 @@ void archive_check(struct slot *slot)
 	    slot->index != 0 || !archive_is_running(slot))
 		return;
 	backup = once_find_backup(rt, slot->deployment, slot->service_name);
-	if (!backup || !backup->log_ms)
+	if (!backup || !backup->log_ms || archive_find(slot))
 		return;
-	TAILQ_FOREACH(archive, &archive_get_all(rt)->list, entry)
-		if (jaco_str_eq(archive->database, slot->c.id) &&
-		    archive->up_since_ms == slot->up_since_ms)
-			return;
 	archive = jaco_alloc(sizeof(*archive));
 	archive->rt = rt;
 	archive->up_since_ms = slot->up_since_ms;
@@ -395,8 +457,50 @@ void archive_check(struct slot *slot)
 	(void)jaco_str_copy(archive->database, sizeof(archive->database), slot->c.id);
 	jaco_life_begin(&archive->life, rt->loop, archive_on_over);
 	jaco_life_timer(&archive->life, &archive->wake, archive_on_wake, archive);
-	TAILQ_INSERT_TAIL(&rt->archives->list, archive, entry);
+	(void)archive_read_settings(archive);
+	TAILQ_INSERT_TAIL(&archive_get_all(rt)->list, archive, entry);
 	rt->archives->is_dirty = true;
+}
+
+/* The new primary saves the rest of the log, and writes may be paused already. */
+static bool archive_is_handed_over(const struct archive *archive)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(archive->rt->view, "/operation/", entry) {
+		const struct wire_operation *record = entry->msg;
+
+		if (record->kind == JACO_OPERATION_PROMOTE && record->phase < JACO_PHASE_DONE &&
+		    jaco_str_eq(record->deployment, archive->deployment) &&
+		    wire_strs_has(&record->services, archive->service))
+			return true;
+	}
+	return false;
+}
+
+void archive_before_stop(struct slot *slot, void (*then)(struct slot *slot))
+{
+	struct archive *archive = archive_find(slot);
+	const struct wire_deployment *record =
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
+	bool is_last = !record || record->deleting || record->stopped ||
+		       !jaco_records_service(record, slot->service_name);
+	int64_t now = runtimed_now(slot->rt);
+
+	if (!archive || !archive_is_running(slot) || fence_is_expired(slot, now) ||
+	    (!is_last && (!archive->saved || archive->backoff.count > 0 || archive->is_late ||
+			  archive_is_handed_over(archive)))) {
+		then(slot);
+		return;
+	}
+	jaco_life_hold(&slot->life);
+	archive->stop.slot = slot;
+	archive->stop.then = then;
+	archive->stop.is_last = is_last;
+	archive->stop.n_rounds = is_last ? 2 : 1;
+	archive->stop.deadline_ms = now + (is_last ? LAST_STOP_MS : STOP_MS);
+	archive->backoff.next_ms = now;
+	runtimed_poke(slot->rt);
 }
 
 /* --- all databases --- */
@@ -445,11 +549,12 @@ void archive_sweep(struct runtimed *rt)
 		const struct slot *slot = slot_find_container(rt, one->database);
 
 		next = TAILQ_NEXT(one, entry);
-		if (archive_is_running(slot) && slot->up_since_ms == one->up_since_ms &&
-		    archive_find_settings(one))
+		if ((one->stop.slot && one->round) ||
+		    (archive_is_running(slot) && slot->up_since_ms == one->up_since_ms &&
+		     (archive_read_settings(one) || slot->intent != PLAN_RUN)))
 			archive_step(one);
 		else
-			archive_end(one);
+			archive_end(one, true);
 	}
 	if (rt->archives->is_dirty)
 		archive_publish(rt, key);
@@ -458,7 +563,7 @@ void archive_sweep(struct runtimed *rt)
 void archive_fini(struct runtimed *rt)
 {
 	while (rt->archives && !TAILQ_EMPTY(&rt->archives->list))
-		archive_end(TAILQ_FIRST(&rt->archives->list));
+		archive_end(TAILQ_FIRST(&rt->archives->list), false);
 	jaco_free(rt->archives);
 	rt->archives = NULL;
 }

@@ -29,7 +29,7 @@ const char *backup_pipe(const struct jaco_backup *backup)
 
 bool backup_has_images(const struct jaco_backup *backup)
 {
-	return backup->kind != JACO_BACKUP_STATE && !backup->is_drill;
+	return !backup->is_drill;
 }
 
 bool backup_has_replay(const struct jaco_backup *backup)
@@ -86,7 +86,9 @@ static int backup_write_files(const struct slot *slot, const struct wire_backup_
 	    backup_write_file(dir, "log", backup_log_sh, strlen(backup_log_sh), err) < 0 ||
 	    backup_write_file(dir, "run", backup_script_sh, strlen(backup_script_sh), err) < 0)
 		return -(int)err->code;
-	if ((backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
+	if (backup_write_file(dir, BACKUP_ANSWER, "", 0, err) < 0 ||
+	    backup_make_pipe(dir, BACKUP_ASK, err) < 0 ||
+	    (backup_has_images(backup) && backup_make_pipe(dir, BACKUP_IMAGES, err) < 0) ||
 	    (backup_has_replay(backup) && backup_make_pipe(dir, BACKUP_REPLAY, err) < 0) ||
 	    (backup_pipe(backup) && backup_make_pipe(dir, backup_pipe(backup), err) < 0))
 		return -(int)err->code;

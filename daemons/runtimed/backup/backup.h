@@ -13,13 +13,17 @@
 #define BACKUP_END    "end"    /* file created at the end; empty, or contains the error */
 #define BACKUP_IMAGES "images" /* a pipe with the list of images that no registry has */
 #define BACKUP_REPLAY "replay" /* pipe of a drill for a base backup and its log */
+#define BACKUP_CUT    "cut"    /* file that exists if runtimed was restarted during the run */
+#define BACKUP_FULL   "full"   /* file that exists if a drill was ended for lack of disk space */
+#define BACKUP_ASK    "ask"    /* see questions.h */
+#define BACKUP_ANSWER "answer"
 
 #define BACKUP_PIPE_BYTES 16
 
 /* The name of the pipe; NULL: none is needed. */
 const char *backup_pipe(const struct jaco_backup *backup);
 
-/* True if the job also saves the images of the deployment. */
+/* True if the job also saves images: those of its deployment, or with the state those of all. */
 bool backup_has_images(const struct jaco_backup *backup);
 
 /* True if the job is a drill that also replays the log. */

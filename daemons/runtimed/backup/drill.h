@@ -12,7 +12,8 @@ struct drill;
 typedef void drill_done_fn(void *ctx, const char *problem);
 
 /* @job names the database; restic writes the dump to the pipe @take_fd, or with @is_replay its
- * log.  @done is called at most once, from the loop, and before the pipe is closed. */
+ * log.  @done is called at most once, from the loop, and before the pipe is closed.  NULL if
+ * the database was removed. */
 struct drill *drill_begin(const struct slot *job, int take_fd, bool is_replay, drill_done_fn *done,
 			  void *ctx);
 

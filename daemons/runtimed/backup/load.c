@@ -12,10 +12,12 @@
 #include "libjaco/io/sock.h"
 #include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/major.h"
 #include "libjaco/model/recipe/recipe.h"
 
 #define POLL_MS     1
 #define READ_BYTES  65536
+#define HEAD_BYTES  (256 * 1024) /* the start of a dump, which has its settings */
 #define SHUTDOWN_S  120 /* at least, for a server to write what it has in memory */
 #define KILLED      137 /* exit status of a command whose container ends */
 #define KILLED_MS   5000 /* until the engine has reported that end, with the reason */
@@ -63,6 +65,9 @@ enum load_step {
 	LOAD_START,
 	LOAD_INSPECT,
 	LOAD_AWAIT,
+	LOAD_HEAD, /* of the dump is read */
+	LOAD_CONFIGURE,
+	LOAD_RESTART,
 	LOAD_LOAD,
 	LOAD_CHECK,
 	LOAD_PLACES,
@@ -74,7 +79,7 @@ struct load {
 	struct jaco_life life;
 	struct runtimed *rt;
 	struct jaco_arena arena;
-	const char *load, *check;
+	const char *configure, *load, *check;
 	bool is_kept, may_omit, has_summary, is_replay;
 	const char *omitted; /* what the load could not make; NULL: nothing */
 	const char *user;    /* of the commands; NULL: the container's */
@@ -89,6 +94,7 @@ struct load {
 	int fd;
 	uint64_t bytes;
 	bool is_read;
+	struct jaco_buf head; /* for both configure and load */
 	struct jaco_io io;
 	struct jaco_timer room, killed;
 	char log[LAST_OUTPUT_BYTES];   /* last stderr lines of the database */
@@ -104,6 +110,7 @@ static void load_on_over(struct jaco_life *life)
 	struct load *load = JACO_CONTAINER_OF(life, struct load, life);
 
 	jaco_fd_close(&load->fd);
+	jaco_buf_fini(&load->head);
 	jaco_arena_fini(&load->arena);
 	jaco_free(load);
 }
@@ -184,7 +191,9 @@ static void load_on_start(void *ctx)
 {
 	struct load *load = ctx;
 
-	if (load->step == LOAD_LOAD)
+	if (load->head.n > 0 && load->step <= LOAD_LOAD)
+		engine_attach_write(load->attach, load->head.data, load->head.n);
+	if (load->step == LOAD_LOAD && !load->is_read)
 		jaco_io_set(&load->io, JACO_IO_READ);
 	else
 		engine_attach_finish(load->attach);
@@ -205,6 +214,12 @@ static void load_note_omitted(struct load *load)
 		load_finish(load, text);
 }
 
+static void load_restart(struct load *load)
+{
+	load->step = LOAD_RESTART;
+	once_restart(load->once, SHUTDOWN_S);
+}
+
 static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 {
 	struct load *load = ctx;
@@ -218,6 +233,8 @@ static void load_on_end(void *ctx, int status, const struct jaco_err *err)
 		jaco_timer_arm(&load->killed, KILLED_MS);
 	else if (status == 0 || load->step == LOAD_AWAIT)
 		load_advance(load);
+	else if (load->step == LOAD_CONFIGURE && status == JACO_RECIPE_RESTART)
+		load_restart(load);
 	else if (load->is_replay && *load->words)
 		load_finish(load, load->words);
 	else if (load->step == LOAD_LOAD && status == JACO_RECIPE_PARTLY)
@@ -298,12 +315,22 @@ static void load_replay(struct load *load)
 	load->user = NULL;
 }
 
+static void load_read_head(struct load *load)
+{
+	load->step = LOAD_HEAD;
+	jaco_io_set(&load->io, JACO_IO_READ);
+}
+
 /* The load is over once its command has exited and the whole dump was read. */
 static void load_advance(struct load *load)
 {
 	if (load->attach || (load->step == LOAD_LOAD && !load->is_read))
 		return;
-	if (load->step == LOAD_AWAIT)
+	if (load->step == LOAD_AWAIT && load->configure)
+		load_read_head(load);
+	else if (load->step == LOAD_HEAD)
+		load_run(load, LOAD_CONFIGURE, load->configure, NULL);
+	else if (load->step < LOAD_LOAD)
 		load_run(load, LOAD_LOAD, load->load, NULL);
 	else if (load->step == LOAD_LOAD && load->is_replay)
 		load_replay(load);
@@ -340,6 +367,13 @@ static void load_on_dump(struct jaco_io *io, unsigned events, void *ctx)
 		load->bytes += (uint64_t)n;
 		if (load->attach)
 			engine_attach_write(load->attach, data, (size_t)n);
+		if (load->step != LOAD_HEAD)
+			return;
+		jaco_buf_add(&load->head, data, (size_t)n);
+		if (load->head.n >= HEAD_BYTES) {
+			jaco_io_set(&load->io, 0);
+			load_advance(load);
+		}
 		return;
 	}
 	jaco_io_stop(&load->io);
@@ -454,6 +488,7 @@ static void load_on_image(void *ctx, const struct engine_image *image, const str
 		load_finish(load, why ? why->text : err.text);
 		return;
 	}
+	service = jaco_major_fit_image(service, service, image->postgres.data, &load->arena);
 	for (size_t i = 0; i < service->n_mounts; i++)
 		load_add_mount(load, service, &service->mounts[i]);
 	for (size_t i = 0; i < image->n_volumes; i++)
@@ -476,6 +511,8 @@ void load_check(struct load *load)
 	struct jaco_err err = JACO_ERR_INIT;
 	const struct slot *slot;
 
+	if (load->step == LOAD_RESTART && once_container(load->once))
+		load_advance(load);
 	if (load->step != LOAD_START)
 		return;
 	slot = once_slot(load->once);
@@ -497,8 +534,13 @@ struct load_progress load_progress(const struct load *load)
 		.is_checking = load->step > LOAD_LOAD,
 		.waits_for = load->step == LOAD_START && *once_waits_for(load->once)
 				     ? once_waits_for(load->once)
-			     : load->step < LOAD_LOAD ? "the temporary database is starting"
+			     : load->step < LOAD_HEAD ? "the temporary database is starting"
 						      : ""};
+}
+
+static const char *load_copy_command(struct load *load, const char *command)
+{
+	return command ? jaco_arena_strdup(&load->arena, command) : NULL;
 }
 
 struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn *done, void *ctx)
@@ -507,8 +549,9 @@ struct load *load_begin(const struct load_spec *spec, int take_fd, load_done_fn 
 
 	load->rt = spec->of->rt;
 	load->fd = take_fd;
-	load->load = jaco_arena_strdup(&load->arena, spec->load);
-	load->check = spec->check ? jaco_arena_strdup(&load->arena, spec->check) : NULL;
+	load->configure = load_copy_command(load, spec->commands->configure);
+	load->load = load_copy_command(load, spec->commands->load);
+	load->check = load_copy_command(load, spec->commands->check);
 	load->is_kept = spec->places != NULL;
 	load->may_omit = spec->may_omit;
 	load->has_summary = spec->has_summary;

@@ -9,14 +9,15 @@
 struct load;
 
 struct load_spec {
-	const struct slot *of;    /* a replica of the database, or once_find_service() */
-	const char *load, *check; /* shell commands; @check may be NULL */
-	const char *replay;       /* log_script, instead of both: the pipe has a base and a log */
+	const struct slot *of;              /* the database: once_find_service() */
+	const struct jaco_backup
+		*commands;  /* load; and configure and check, unless they are NULL */
+	const char *replay; /* log_script, instead of those: the pipe has a base and a log */
 	/* Where the data goes: once_replace_mounts().  NULL: nowhere, for a drill. */
 	const struct jaco_pairs *places;
 	/* JACO_RECIPE_PARTLY is no failure, and what is missing is appended to @found. */
 	bool may_omit;
-	bool has_summary; /* without a check: @found is the last line that @load printed */
+	bool has_summary; /* without a check: @found is the last line that the load printed */
 };
 
 /* @problem is "" if the dump was loaded; @found is then the last line that the check printed. */

@@ -26,51 +26,16 @@ base_ms=86400000 base_bytes=2000000000 # a new base backup is due after this muc
 
 # --- what the storage has ---
 
-# Print "base ID SIZE" or "log ID SIZE FIELDS..." for each snapshot.
-log_list() {
-	restic snapshots --no-lock --json --tag "$part:log" --tag "$part:base" >/tmp/log-list || exit
-	tr ',{}[]' '\n' </tmp/log-list | awk -F '"' '
-		$2 ~ /^position=[0-9a-f:-]*$/ { position = substr($2, 10); gsub(":", " ", position) }
-		$2 == "total_bytes_processed" { size = substr($3, 2) }
-		$2 == "id" { print position ? "log" : "base", substr($4, 1, 16), size ? size : 0, position; position = size = "" }'
-}
-
-# Run the awk program $1 on the last snapshots of the groups, oldest first.  ok[i]: its times can be restored.
-log_query() {
-	program=$1
+# log_ask QUESTION [NUMBER...]
+log_ask() {
+	restic snapshots --no-lock --json --tag "$part:log" --tag "$part:base" >/tmp/list || exit
+	question=$1
 	shift
-	log_list >/tmp/log-rows
-	{
-		grep ^base /tmp/log-rows
-		grep ^log /tmp/log-rows | sort -k 4,4n -k 7,7n -k 8,8n -k 11,11n -k 10,10n
-	} | awk "$@" '
-		$1 == "base" { bases[++n_bases] = $2; base_size[$2] = $3; next }
-		{ all[++n_all] = $0; last[$12] = n_all }
-		END {
-			for (k = 1; k <= n_all; k++) {
-				split(all[k], f, " ")
-				if (last[f[12]] != k) { replaced = replaced " " f[2]; continue }
-				n++
-				row[n] = all[k]; id[n] = f[2]; size[n] = f[3]; series[n] = f[4]; timeline[n] = f[7]; lsn[n] = f[8] + 0
-				since[n] = f[10] + 0; until[n] = f[11] + 0; base[n] = f[14] ""; from[n] = f[15] + 0
-				if (series[n] != series[n - 1] || f[13] + 0 > lsn[n - 1] || f[13] + 0 < start) start = f[13] + 0
-				ok[n] = (base[n] in base_size) && start <= from[n]
-			}
-			'"$program"'
-		}'
+	ask "log-$question" "$part" "$@" || exit
 }
 
 log_spans() {
-	log_query '
-		printf "["
-		for (i = 1; i <= n; i++) {
-			if (!ok[i]) continue
-			a = since[i]; b = until[i]
-			for (; ok[i + 1] && series[i + 1] == series[i] && since[i + 1] <= b; i++)
-				if (until[i + 1] > b) b = until[i + 1]
-			printf "%s{\"since\":%.0f,\"until\":%.0f}", count++ ? "," : "", a, b
-		}
-		print "]"'
+	log_ask spans
 }
 
 # --- saving ---
@@ -96,28 +61,18 @@ log_report() {
 	printf '{"position":"%s","saved":%s,"gap":%s,"base":%s,"more":%s}\n' "$(log_position)" "$1" "$gap" "$2" "$3"
 }
 
-# A restic that is killed leaves its lock behind.
-log_close() {
-	killall -INT restic 2>/dev/null || exit 0
-	for _ in 1 2 3 4 5; do ! pidof restic >/dev/null || sleep 1; done
-	exit 0
-}
-
 # If the last snapshot lacks its base backup or a part of its log, a new base backup is due.
 log_open() {
-	trap log_close TERM
 	[ -z "$(restic list locks --no-lock --quiet)" ] || restic unlock --quiet
-	log_query 'if (n) print ok[n], row[n]' >/tmp/last
+	log_ask last >/tmp/last
 	# shellcheck disable=SC2086
-	read -r is_whole _ _ _ $fields </tmp/last || for field in is_whole $fields; do eval "$field=0"; done
+	read -r is_whole size $fields </tmp/last || for field in is_whole size $fields; do eval "$field=0"; done
+	echo "$size" >/tmp/base.size
 	[ "$is_whole" = 1 ] || [ "$base" = 0 ] || base=0 gap=1
 	log_store
 	log_position
 	kill "$watcher"
-	while :; do
-		sleep 86400 &
-		wait
-	done
+	while sleep 86400; do :; done
 }
 
 # Without watch_storage, since two of these may run at once.  restic gives up by itself after 15 minutes.
@@ -168,20 +123,10 @@ log_adopt_base() {
 	base=$new_base base_from=$new_from base_end=$lsn base_time=$new_time gap=0
 }
 
-# Keep the groups that end after the cutoff, the last one that can be restored, and what they need.  A base backup
-# after the last one in use may be about to count.  The next backup of the part frees the space.
+# The daily prune frees the space.
 log_forget() {
 	limit="timeout 5m"
-	old=$(log_query '
-		for (i = n; i > 0; i--) {
-			is_kept = until[i] >= cutoff || i == n || (ok[i] && !has_ok)
-			has_ok += ok[i]
-			if (is_kept && ok[i]) { used[base[i]] = 1; needed[series[i]] = from[i] }
-			if (!is_kept && !((series[i] in needed) && lsn[i] > needed[series[i]])) print id[i]
-		}
-		for (i = n_bases; i > 0; i--)
-			if (bases[i] in used) is_before = 1; else if (is_before) print bases[i]
-		print replaced' -v cutoff=$((($(date +%s) - $1) * 1000))) || exit
+	old=$(log_ask old "$1") || exit
 	# shellcheck disable=SC2086
 	[ -z "$old" ] || log_restic forget --quiet $old
 }
@@ -213,7 +158,7 @@ log_save() {
 	if [ -z "${APPEND_ONLY:-}" ] && [ -z "$(find /tmp/forgot -mmin -60 2>/dev/null)" ]; then
 		(log_forget "$1") >/dev/null 2>&1 && touch /tmp/forgot || true # another restic may have a lock
 	fi
-	size=$(awk -v id="$base" '$2 == id { print $3 }' /tmp/log-rows)
+	size=$(cat /tmp/base.size)
 	is_due=$((${#base} == 1 || until - base_time > base_ms || lsn - base_end > base_bytes + ${size:-0}))
 	[ ! -e /tmp/base ] || is_due=0
 	log_report "$until" $is_due $((${10} == 0))
@@ -227,29 +172,20 @@ log_base() {
 		'{ tee /dev/fd/3 <&4 | tail -c 32 | tail -n 1 >/tmp/base.end; } 3>&1 && grep -qxE "complete [1-9][0-9]{0,17}" /tmp/base.end' \
 		4<&0 >/tmp/base.json
 	id=$(sed -n 's/.*"snapshot_id":"\(.\{16\}\).*/\1/p' /tmp/base.json)
+	sed -n 's/.*"total_bytes_processed":\([0-9]*\).*/\1/p' /tmp/base.json >/tmp/base.size
 	echo "$series $id $lsn $(cut -d ' ' -f 2 /tmp/base.end)" >/tmp/base.new
 	mv /tmp/base.new /tmp/base
 }
 
 # --- restoring ---
 
-# Write "AT TIMELINE BASE SIZE TOTAL" and the ids of the groups to /tmp/plan; nothing if the log lacks the time $1.
-# With $1 empty, that is the end of the log.
+# Set what restores the time $1, or the end of the log for 0.  Fail if the log lacks that time.
 log_plan() {
 	limit="timeout -s KILL 10"
 	restic cat config >/dev/null 2>&1 || wait=--no-lock
 	limit=
-	log_query '
-		if (at == "") at = until[n]
-		for (i = 1; i <= n; i++)
-			if (ok[i] && since[i] <= at + 0 && (at + 0 <= until[i] || (i == n && at + 0 <= saved + 0))) to = i
-		if (!to) exit
-		total = base_size[base[to]]
-		for (i = to; series[i] == series[to] && i > 0; i--)
-			if (i == to || lsn[i] > from[to]) { ids = ids " " id[i]; total += size[i] }
-		printf "%.0f %s %s %s %.0f\n%s\n", at, timeline[to], base[to], base_size[base[to]], total, ids
-		' -v at="$1" -v saved="$2" >/tmp/plan
-	{ read -r at timeline base size total && read -r groups; } </tmp/plan
+	log_ask plan "$1" "$2" >/tmp/plan
+	read -r at timeline base size total groups </tmp/plan
 }
 
 log_print_file() {
@@ -266,7 +202,7 @@ log_print() {
 		if [ "$base" ]; then
 			log_print_file /log/settings
 			echo "base.tar $size"
-			restic dump "$wait" --quiet "$base" /base.tar
+			dump "$base" /base.tar
 			base=
 		fi
 		for file in /log/*.*; do
@@ -277,29 +213,36 @@ log_print() {
 }
 
 log_fetch() {
-	trap log_close TERM
 	log_plan "$1" "$2" || {
 		echo "the saved log of $part does not reach that time. To see what it covers, run: jaco backup list $part" >&2
 		return 1
 	}
-	printf '{"backup":"%.8s","total_bytes":%s}\n' "$base" "$total"
-	log_print >/jaco/dump &
-	wait $!
+	announce "$base" "$total"
+	log_print >/jaco/dump
 }
 
 # runtimed replays what is written to /jaco/replay.
 log_drill() {
 	began=$(date +%s)
-	if ! log_plan '' 0; then
-		log_query 'if (n && base[n] != "0") print "the saved log lacks its base backup or a part"' | grep . >&2 && return 1
+	if ! log_plan 0 0; then
+		ask log-last "$part" >/tmp/last
+		# shellcheck disable=SC2086
+		read -r _ _ $fields </tmp/last || base=0
+		[ "$base" = 0 ] || { echo "the saved log lacks its base backup or a part" >&2 && return 1; }
+		[ -s /tmp/found ] || { echo "$part has no backup" >&2 && return 1; }
 		echo "$part: the log has no base backup yet"
 		return
 	fi
-	log_print >/jaco/replay 2>/tmp/errors &
+	for _ in $(seq 30); do # the copy of the dump may still exist
+		if [ ! -s /tmp/found ] || ask room "$total" 2>/dev/null; then break; fi
+		sleep 1
+	done
+	require_room "$total"
+	log_print 2>/tmp/errors >/jaco/replay &
 	until [ -e /jaco/replay.end ]; do sleep 1; done
 	if [ -s /jaco/replay.end ]; then
-		cat /jaco/replay.end /tmp/errors >&2
-		return 1
+		cat /tmp/errors >&2
+		fail_drill /jaco/replay.end
 	fi
 	echo "$part: replayed the log in $(($(date +%s) - began))s: $(cat /jaco/replayed)"
 }

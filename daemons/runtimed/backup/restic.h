@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * restic.h - runs one action of the backup script (prepare/script.sh) for a restore, in a one-off
+ * restic.h - runs one action of the backup script (backup/script.sh) for a restore, in a one-off
  * container, and copies its progress to the fill. */
 #pragma once
 

@@ -6,12 +6,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "daemons/runtimed/backup/load.h"
 #include "daemons/runtimed/backup/backup.h"
-#include "daemons/runtimed/prepare/files.h"
+#include "daemons/runtimed/backup/load.h"
 #include "daemons/runtimed/backup/restic.h"
+#include "daemons/runtimed/prepare/files.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/recipe/recipe.h"
 #include "libjaco/rules/archive.h"
 #include "libjaco/rules/operation.h"
 
@@ -118,15 +119,17 @@ static void restore_files(struct fill *fill)
 {
 	const struct wire_operation_volume *volume = &fill->record->volumes.v[0];
 	const char *path = jaco_operation_is_directory(fill->record) ? volume->from : NULL;
+	const char *from_node = fill->record->from_node;
+	bool replaces = fill->record->exchanges &&
+			(!from_node || jaco_str_eq(from_node, fill->record->node));
 	struct restic *restic = &restore_new(fill)->restic;
 
 	restic->on_end = restore_on_files;
-	restic_run(restic, "fetch", (const char *const[]){restore_snapshot(fill), path, NULL},
+	restic_run(restic, "fetch",
+		   (const char *const[]){restore_snapshot(fill), path, replaces ? volume->to : NULL,
+					 NULL},
 		   path ? path : volume->to);
 }
-
-const struct fill_source restore_files_source = {
-	.fill = restore_files, .check = restore_check, .end = restore_end};
 
 /* --- a dump --- */
 
@@ -175,6 +178,25 @@ static void restore_on_read(struct fill *fill, int status, const char *words)
 		restore_conclude(fill);
 }
 
+/* Another deployment may have another version of the database, and its volume at another path. */
+static const struct jaco_backup *restore_fit_commands(struct fill *fill, const struct slot *of,
+						      const struct jaco_backup *backup)
+{
+	struct jaco_arena *arena = &((struct restore *)fill->state)->arena;
+	const struct spec *spec =
+		spec_get(&fill->rt->specs, fill->rt->view, of->deployment, of->revision);
+	const struct jaco_service *service =
+		spec && spec->manifest ? jaco_manifest_service(spec->manifest, of->service_name)
+				       : NULL;
+	struct jaco_backup *own = jaco_arena_memdup(arena, backup, sizeof(*backup));
+
+	if (service && own->recipe)
+		jaco_recipe_expand(jaco_recipe_find_type(own->recipe), service, arena, own);
+	if (service && own->log_script)
+		own->log_script = jaco_recipe_log(service, own, arena);
+	return own;
+}
+
 /* The database starts only now, so a mistyped id or failing storage costs nothing. */
 static void restore_on_found(struct fill *fill)
 {
@@ -199,13 +221,12 @@ static void restore_on_found(struct fill *fill)
 						     strerror(errno)));
 		return;
 	}
-	spec.load = backup->load;
-	spec.check = backup->check;
+	spec.commands = restore_fit_commands(fill, spec.of, backup);
 	spec.may_omit = backup->recipe != NULL;
 	if (fill->record->at)
-		spec.replay =
-			jaco_arena_printf(&restore->arena, "is_copy=%s %s",
-					  fill->record->backup_of ? "1" : "", backup->log_script);
+		spec.replay = jaco_arena_printf(&restore->arena, "is_copy=%s %s",
+						fill->record->backup_of ? "1" : "",
+						spec.commands->log_script);
 	restore->load = load_begin(&spec, fd, restore_on_loaded, fill);
 }
 
@@ -252,7 +273,7 @@ static void restore_check_dump(struct fill *fill)
 		restore_check(fill);
 }
 
-/* --- directories of a database --- */
+/* --- directories that are exchanged --- */
 
 /* Run @what for the current directory.  Returns false if all are done. */
 static bool restore_run_directory(struct fill *fill, const char *what,
@@ -367,6 +388,12 @@ static void restore_discard(struct fill *fill)
 	(void)restore_new(fill);
 	(void)restore_run_directory(fill, "discard", restore_on_discarded);
 }
+
+const struct fill_source restore_files_source = {.fill = restore_files,
+						 .exchange = restore_exchange,
+						 .discard = restore_discard,
+						 .check = restore_check,
+						 .end = restore_end};
 
 const struct fill_source restore_dump_source = {.fill = restore_dump,
 						.exchange = restore_exchange,

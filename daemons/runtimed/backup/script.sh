@@ -11,6 +11,7 @@
 #                    /jaco/dump
 #   directory prepare|exchange|discard PATH NEW KEPT  create NEW for a database in PATH; move PATH to KEPT and NEW to
 #                    PATH; remove NEW.  Their parent is at /host
+#   state            print the latest dump, where no runtimed answers: for `jaco restore`
 #   create           create the repository, unless it exists
 #   confirm          remove old backups again, although the data shrank
 #   log-*            see log.sh, which is /jaco/log
@@ -19,6 +20,8 @@
 #
 # /jaco/storage has the repository and its keys.  /jaco/end appears at the end of the dump and has its error, if any;
 # /jaco/PIPE.end is the same for the list of images and for each image.
+#
+# This script runs programs.  runtimed reads their lists, and decides what is restored or removed: see `ask`.
 set -eu
 action=$1 part=$2
 shift 2
@@ -59,6 +62,7 @@ explain() {
 		s/[A-Z][a-z]* "[^"]*": //
 		s/: write \/[^ ]*: /: /
 		/^subprocess .*: Terminated$/d
+		/cannot dump file: context canceled$/d
 		/^$/d' "$1" >&2
 }
 
@@ -73,6 +77,17 @@ restic() {
 	return "$status"
 }
 
+# restic dump.  If its reader has gone, restic would die of SIGPIPE and leave its lock.  So it is ended instead.
+dump() (
+	set -o pipefail
+	restic dump "$wait" --quiet "$@" | {
+		cat && exit
+		killall restic 2>/dev/null || true
+		wc -c >/dev/null
+		exit 1
+	}
+)
+
 # restic retries a request for 15 minutes.  When an upload has failed for good, it still waits for the command that
 # feeds it.  Both would keep a database's transaction open, or writers stopped.  Only a new error ends the wait: on a
 # slow link, a retry that succeeds takes minutes.
@@ -82,7 +97,7 @@ watch_storage() {
 		before=$line line=$(tail -n 1 /tmp/said)
 		case $line in
 		*' returned error, retrying after '*) failing=$((failing + 2)) ;;
-		'Save('*') failed: '*) killall cat || true ;;
+		'Save('*') failed: '*) [ "$action" != save ] || killall cat || true ;;
 		*) failing=0 ;;
 		esac
 		if [ $failing -lt $patience ] || [ "$line" = "$before" ]; then continue; fi
@@ -92,16 +107,31 @@ watch_storage() {
 	done
 }
 
+# Print runtimed's answer to a question about the snapshots in /tmp/list; answer.h has the questions.  A runtimed that
+# was restarted meanwhile is asked again.
+ask() {
+	read -r number </proc/sys/kernel/random/uuid
+	while :; do
+		(echo "$number $*" && cat /tmp/list) >/jaco/ask || true
+		for _ in $(seq 500); do
+			sleep 0.02
+			{
+				read -r answered failed || continue
+				[ "$answered" = "$number" ] || continue
+				cat >&$((failed + 1))
+				return "$failed"
+			} </jaco/answer
+		done
+	done
+}
+
 snapshots() {
 	restic snapshots "$wait" --json --tag "$part" "$@"
 }
 
-ids() {
-	tr ',{}' '\n' | sed -n 's/^"short_id":"\(.*\)"$/\1/p'
-}
-
 newest() {
-	snapshots --latest 1 | ids | tail -1
+	snapshots --latest 1 >/tmp/list
+	ask find "$part" latest | cut -d ' ' -f 1
 }
 
 # Wait for a running prune.  A lock that has not been refreshed for half an hour was left by a killed restic, and is
@@ -170,15 +200,10 @@ save_pipe() {
 	return 1
 }
 
-# Save each image that no registry has, once.  Keep the last 10, and those in use.
-save_images() {
-	images=${part%%/*}:images
-	cat /jaco/images >/tmp/images
-	if [ -s /jaco/images.end ]; then
-		cat /jaco/images.end >&2
-		return 1
-	fi
-	[ -s /tmp/images ] || return 0
+# Save each image of /tmp/images under the tag $1, once.  Keep the last 10, and those in use.
+save_images_of() {
+	images=$1
+	shift
 	restic snapshots "$wait" --json --tag "$images" >/tmp/saved
 	added=
 	while read -r image pipe; do
@@ -190,24 +215,26 @@ save_images() {
 		added=1
 	done </tmp/images
 	[ -z "$added" ] || [ "${APPEND_ONLY:-}" ] ||
-		restic forget "$wait" --quiet --host jaco --tag "$images" --group-by host --keep-last 10 --prune "$@" || [ $? = 11 ]
+		alone forget --host jaco --tag "$images" --group-by host --keep-last 10 "$@" || [ $? = 11 ]
 }
 
-# Print how much the data shrank ("98%"), if by more than half.  Backups before the last `confirm` are ignored.
-find_shrink() {
-	restic snapshots "$wait" --json --tag "$part" --tag "$part.confirmed" | tr ',{}' '\n' | awk -F: -v part="$part" '
-		$1 == "\"tags\"" { is_mark = index($2, part ".confirmed\"") }
-		$1 != "\"total_bytes_processed\"" { next }
-		is_mark { before = last = 0; next }
-		before && $2 * 2 >= before { before = 0 }
-		!before && $2 * 2 < last { before = last }
-		{ last = $2 }
-		END { if (before) printf "%d%%\n", 100 - 100 * last / before }'
+# Save the images that no registry has.
+save_images() {
+	cat /jaco/images >/tmp/offered
+	if [ -s /jaco/images.end ]; then
+		cat /jaco/images.end >&2
+		return 1
+	fi
+	owners=$(cut -d ' ' -f 1 /tmp/offered | uniq)
+	for owner in $owners; do
+		sed -n "s/^$owner //p" /tmp/offered >/tmp/images
+		save_images_of "$owner:images"
+	done
 }
 
-# Set $id to backup $1 of the part, for reading; a guessed id could belong to another deployment.  A lock keeps prunes
-# away from the reader.  But storage that is full, read-only or locked by a dead server is read without one.
-open_backup() {
+# List the backups of the part, for reading.  A lock keeps prunes away from the reader.  But storage that is full,
+# read-only or locked by a dead server is read without one.
+list_backups() {
 	limit="timeout -s KILL 10"
 	restic snapshots --json --tag "$part" >/tmp/list 2>/dev/null || true
 	limit=
@@ -217,38 +244,77 @@ open_backup() {
 	fi
 	[ "$status" = 0 ] || wait=--no-lock
 	[ "$wait" != --no-lock ] || snapshots >/tmp/list
-	id=$(ids </tmp/list | if [ "$1" = latest ]; then tail -1; else grep -xF "$1" || true; fi)
-	[ -z "$id" ] || return 0
+}
+
+# Set $id, $bytes and $kind to those of backup $1 of the part; a guessed id could belong to another deployment.
+choose_backup() {
+	ask find "$part" "$1" >/tmp/found
+	! read -r id bytes kind </tmp/found || return 0
 	if [ "$1" = latest ]; then echo "$part has no backup"; else echo "$part has no backup $1"; fi >&2
 	return 1
 }
 
+open_backup() {
+	list_backups
+	choose_backup "$1"
+}
+
+# Run a command that needs the repository for itself.  Status 11: it is locked, and a later run does the work.  The
+# state's job does not wait, since it may have the next change to save.
+alone() {
+	if [ "${part#*/}" = state ]; then restic "$@" --quiet; else restic "$@" --quiet --retry-lock=5m; fi
+}
+
+# A snapshot with the tag $1 records when something was done.
+mark() {
+	echo | restic backup "$wait" --quiet --host jaco --tag "$1" --stdin --stdin-filename "${1##*.}"
+}
+
 # Remove the backups that the options do not keep, except for the most recent ones.
 remove_old() {
+	snapshots --tag "$part.confirmed" --tag jaco.pruned >/tmp/list
+	ask old "$part" >/tmp/found
+	read -r shrink is_prune_due </tmp/found
+	if [ "$shrink" != 0 ]; then
+		echo "the data shrank by $shrink%" >&2
+		exit 80 # JACO_BACKUP_SHRANK
+	fi
+	[ -z "${APPEND_ONLY:-}" ] || return 0
 	before=
 	for word; do
 		[ "$before" != --keep-last ] || [ "$word" -lt "$recent" ] || recent=$word
 		before=$word
 	done
-	# 11: the repository is locked; the next run prunes it
-	restic forget --retry-lock=5m --quiet --host jaco --tag "$part" --group-by tags --prune "$@" \
-		--keep-last "$recent" || [ $? = 11 ]
+	alone forget --host jaco --tag "$part" --group-by tags "$@" --keep-last "$recent" || [ $? = 11 ]
+	[ "$is_prune_due" = 0 ] ||
+		{ alone prune && alone forget --tag jaco.pruned --unsafe-allow-remove-all && mark jaco.pruned; } || [ $? = 11 ]
+}
+
+# End a drill whose copy of $1 bytes does not fit on this node.
+require_room() {
+	ask room "$1" || exit 82 # JACO_BACKUP_NO_ROOM
+}
+
+# Print the error in the end file $1, and exit.
+fail_drill() {
+	cat "$1" >&2
+	[ ! -e /jaco/full ] || exit 82
+	exit 1
 }
 
 # runtimed loads the dump from the pipe, and checks the result if $2 is set.  Opening the pipe blocks if the drill
 # has failed already.
 drill_dump() {
+	require_room "$bytes"
 	began=$(date +%s)
-	command restic dump "$wait" --quiet "$1" /dump >/jaco/dump 2>/tmp/said & # not the function, which would be killed alone
+	dump "$1" /dump 2>/tmp/errors >/jaco/dump &
 	until [ -e /jaco/end ]; do sleep 1; done
 	if [ -s /jaco/end ]; then
-		kill $! 2>/dev/null || true
-		explain /tmp/said # the load may have failed for lack of the dump
-		cat /jaco/end >&2
-		return 1
+		cat /tmp/errors >&2 # the load may have failed for lack of the dump
+		fail_drill /jaco/end
 	fi
 	if ! wait $!; then
-		explain /tmp/said
+		cat /tmp/errors >&2
 		return 1
 	fi
 	found=$(cat /jaco/found 2>/dev/null || true)
@@ -259,7 +325,7 @@ drill_dump() {
 drill_files() {
 	[ "${part#*/}" = state ] || require_files
 	{
-		restic dump "$wait" --quiet "$1" / 2>/tmp/errors && rm /tmp/errors
+		dump "$1" / 2>/tmp/errors && rm /tmp/errors
 	} | head -c "$sample" | wc -c >/tmp/bytes
 	read -r bytes </tmp/bytes
 	if [ "$bytes" -lt "$sample" ] && [ -e /tmp/errors ]; then
@@ -272,37 +338,24 @@ drill_files() {
 # Write data/ to $1, with its owner and mode.
 restore() {
 	export RESTIC_PROGRESS_FPS=2
-	command restic restore "$wait" --json --target "$@" --include /data 2>/tmp/said &
-	trap 'kill $!' TERM
-	wait $! && return
+	command restic restore "$wait" --json --target "$@" --include /data 2>/tmp/said && return
 	sed -n 's/.*"message":"\([^"]*\)".*/\1/p' /tmp/said | head -1 >&2
 	[ ! -e /tmp/given-up ] || explain /tmp/given-up
 	return 1
 }
 
-# Print the id and the size of the backup $id.
+# announce ID BYTES
 announce() {
-	tr ',{}' '\n' </tmp/list | awk -F: -v id="$id" '
-		$1 == "\"total_bytes_processed\"" { bytes = $2 }
-		$1 != "\"short_id\"" { next }
-		$2 == "\"" id "\"" { printf "{\"backup\":\"%s\",\"total_bytes\":%s}\n", id, bytes ? bytes : 0 }
-		{ bytes = 0 }'
+	printf '{"backup":"%.8s","total_bytes":%s}\n' "$1" "$2"
 }
 
 pipe_dump() {
-	command restic dump "$wait" --quiet "$id" /dump >/jaco/dump 2>/tmp/said &
-	trap 'kill $!' TERM
-	wait $! && return
-	explain /tmp/said
-	[ ! -e /tmp/given-up ] || explain /tmp/given-up
-	return 1
+	dump "$id" /dump >/jaco/dump
 }
 
 # The part may have been a dump before, from which restic would restore no file, and succeed.
 require_files() {
-	tr ',{}' '\n' </tmp/list | awk -v id="\"short_id\":\"$id\"" '
-		/^"paths":/ { is_files = $0 == "\"paths\":[\"/data\"]" }
-		$0 == id { exit !is_files }' && return
+	[ "$kind" != files ] || return 0
 	echo "backup $id of $part is a dump, not files. Choose another one, or write it to a file with --output" >&2
 	return 1
 }
@@ -314,8 +367,13 @@ fetch_files() {
 	disk=/data
 	[ -z "$1" ] || disk=/host
 	while sleep 1; do sync -f $disk; done >/dev/null 2>&1 &
-	if [ "$1" ]; then restore_directory "$1" "$id"; else restore / "$id"; fi
+	if [ "$1" ]; then restore_directory "$1" "$id" "$2"; else restore / "$id"; fi
 	sync -f $disk
+}
+
+# Is $1 a link or a mount point?
+is_fixed() {
+	[ -L "$1" ] || { [ -d "$1" ] && [ "$(stat -c %d "$1")" != "$(stat -c %d /host)" ]; }
 }
 
 # Each action may be repeated after a crash.  Exit status 3: PATH cannot be renamed, and nothing was changed; 4: it is
@@ -325,7 +383,7 @@ database_directory() {
 	case $1 in
 	prepare)
 		[ ! -e "$old" ] || [ -d "$old" ] || exit 4
-		if [ -L "$old" ] || { [ -d "$old" ] && [ "$(stat -c %d "$old")" != "$(stat -c %d /host)" ]; }; then
+		if is_fixed "$old"; then
 			echo "$2 is a link or a mount point, so it cannot be replaced. Mount a directory below it instead" >&2
 			exit 3
 		fi
@@ -355,11 +413,10 @@ database_directory() {
 	esac
 }
 
-# If the directory contains more than lost+found, keep it and restore next to it under another name.
-# Do the same for a symbolic link, which would resolve inside this container.
+# If the directory contains more than lost+found, keep it and restore next to it: as $3 if that is given and an exchange is
+# possible, else under a dated name.  A symbolic link would resolve inside this container.  Prints where the files are.
 restore_directory() {
 	path=$1 old=/host/${1##*/} new=/host/.${1##*/}.jaco
-	shift
 	mkdir -p "$new"
 	exec 9<"$new"
 	if ! flock -n 9; then
@@ -367,19 +424,26 @@ restore_directory() {
 		return 1
 	fi
 	rm -rf "$new/data" # left by a killed restore
-	if ! restore "$new" "$@"; then
+	if ! restore "$new" "$2"; then
 		rm -rf "$new/data"
 		rmdir "$new" 2>/dev/null || true
 		return 1
 	fi
-	if [ ! -e "$old" ] && [ ! -L "$old" ]; then
-		mv "$new/data" "$old"
+	if [ ! -e "$old" ] && [ ! -L "$old" ]; then # containers may still have the removed one
+		if [ "${3:-}" ] && [ -d "$new/data" ] && [ "$(ls -A "$new/data")" ]; then
+			path=$3
+			rm -rf "/host/${3##*/}"
+		fi
+		mv "$new/data" "/host/${path##*/}"
 	elif [ ! -L "$old" ] && [ -e "$new/moving" ]; then # complete what an interrupted restore has begun
 		cp -a "$new/data/." "$old/"
 	elif [ -L "$old" ] || ls -A "$old" | grep -qvx lost+found; then
-		now=$(date +%Y%m%d-%H%M%S)
-		mv "$new/data" "$old.$now"
-		path=$path.$now
+		path=$path.$(date +%Y%m%d-%H%M%S)
+		if [ "${3:-}" ] && [ -d "$old" ] && ! is_fixed "$old" && [ "$(ls -A "$new/data")" ]; then
+			path=$3
+			rm -rf "/host/${3##*/}"
+		fi
+		mv "$new/data" "/host/${path##*/}"
 	else # containers may have it mounted
 		chown "$(stat -c %u:%g "$new/data")" "$old"
 		chmod "$(stat -c %a "$new/data")" "$old"
@@ -395,55 +459,18 @@ restore_directory() {
 	echo "$path" >&2
 }
 
-# shellcheck disable=SC1091
-[ ! -e /jaco/log ] || . /jaco/log # the jaco command runs this file alone
-case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
-
-: >/tmp/said
-watch_storage >/dev/null 2>&1 &
-# shellcheck disable=SC2034
-watcher=$!
-
-case $action in
-save)
-	unlock
-	if [ -p /jaco/dump ]; then save_pipe dump end --tag "$part"; elif [ -p /jaco/stop ]; then save_stopped; else save_volume; fi
-	[ ! -p /jaco/images ] || save_images
-	shrink=$(find_shrink)
-	if [ "$shrink" ]; then
-		echo "the data shrank by $shrink" >&2
-		exit 80 # JACO_BACKUP_SHRANK
+# A database that has only a log so far is tested with that.
+drill() {
+	list_backups
+	ask find "$part" latest >/tmp/found
+	if [ -s /tmp/found ] || [ ! -p /jaco/replay ]; then
+		choose_backup latest
+		if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
 	fi
-	[ "${APPEND_ONLY:-}" ] || remove_old "$@"
-	;;
-list)
-	wait=--no-lock
-	snapshots
-	;;
-read)
-	open_backup "$1"
-	if [ -p /jaco/dump ] || [ "${part#*:}" = images ]; then
-		restic dump "$wait" --quiet "$id" /dump
-	elif [ "${2:-}" = inside ]; then
-		restic dump "$wait" --quiet "$id:/data" /
-	else
-		restic dump "$wait" --quiet "$id" /
-	fi
-	;;
-restore)
-	open_backup "$1"
-	require_files
-	if [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
-	;;
-drill)
-	open_backup latest
-	if [ -p /jaco/dump ]; then drill_dump "$id" "$@"; else drill_files "$id"; fi
 	[ ! -p /jaco/replay ] || log_drill
-	;;
-confirm)
-	echo | restic backup "$wait" --quiet --host jaco --tag "$part.confirmed" --stdin --stdin-filename confirmed
-	;;
-create)
+}
+
+create() {
 	# This comes first: if the server or the bucket is missing, other commands retry for minutes.
 	if [ "${RESTIC_REPOSITORY%%:*}" = rclone ] && ! command -v rclone >/dev/null; then
 		echo "restic's image has no rclone. Run rclone serve restic on another machine, and use its rest: address" >&2
@@ -460,12 +487,75 @@ create)
 			echo "the repository already exists and has another password. Pass its recovery file with --env-file" >&2
 		exit 1
 	}
-	;;
-fetch)
-	open_backup "$1"
-	announce
-	if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}"; fi
-	;;
-log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
-directory) database_directory "$@" ;;
-esac
+}
+
+act() {
+	case $action in
+	save)
+		unlock
+		if [ -p /jaco/dump ]; then save_pipe dump end --tag "$part"; elif [ -p /jaco/stop ]; then save_stopped; else save_volume; fi
+		[ ! -p /jaco/images ] || save_images
+		remove_old "$@"
+		;;
+	list)
+		wait=--no-lock
+		snapshots
+		;;
+	read)
+		open_backup "$1"
+		if [ -p /jaco/dump ] || [ "${part#*:}" = images ]; then
+			dump "$id" /dump
+		elif [ "${2:-}" = inside ]; then
+			dump "$id:/data" /
+		else
+			dump "$id" /
+		fi
+		;;
+	state)
+		list_backups
+		dump --tag "$part" latest /dump
+		;;
+	restore)
+		open_backup "$1"
+		require_files
+		if [ "${2:-}" ]; then restore_directory "$2" "$id"; else restore / "$id"; fi
+		;;
+	drill) drill "$@" ;;
+	confirm) mark "$part.confirmed" ;;
+	create) create ;;
+	fetch)
+		open_backup "$1"
+		announce "$id" "$bytes"
+		if [ -p /jaco/dump ]; then pipe_dump; else fetch_files "${2:-}" "${3:-}"; fi
+		;;
+	log-open | log-spans | log-fetch) "log_${action#log-}" "$@" ;;
+	directory) database_directory "$@" ;;
+	esac
+}
+
+# A restic that is killed leaves its lock behind, so it gets the time to remove it.  It waits for the cat that feeds it.
+# Exits with status $1.
+close() {
+	echo 'the run was stopped' >/tmp/given-up
+	for _ in $(seq 40); do
+		killall restic 2>/dev/null || break
+		killall cat 2>/dev/null || true
+		sleep 0.2
+	done
+	[ "$1" != 1 ] || [ ! -e /jaco/cut ] || exit 83 # JACO_BACKUP_INTERRUPTED
+	exit "$1"
+}
+
+# shellcheck disable=SC1091
+[ ! -e /jaco/log ] || . /jaco/log # the jaco command runs this file alone
+case $action in log-save | log-base) "log_${action#log-}" "$@"; exit ;; esac
+
+: >/tmp/said
+watch_storage >/dev/null 2>&1 &
+# shellcheck disable=SC2034
+watcher=$!
+
+# A trap waits for a command in the foreground.
+trap 'close 143' TERM INT
+act "$@" &
+wait $! || close $?

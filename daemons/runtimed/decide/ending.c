@@ -38,14 +38,17 @@ bool ending_is_cut_short(const struct ending_run *run)
 	       (run->is_stopped || run->is_cut || (is_timed && ending_is_killed(run)));
 }
 
-/* A killed process may exit with 0 too, so only a job (restart: no) always completes then. */
-bool ending_is_final(const struct jaco_service *service, bool is_own, bool hides_kills)
+/* A killed process may exit with 0 too, so only a job (restart: no) always completes then.
+ * An init container may use the image of a database, but it opens no port. */
+bool ending_is_final(const struct jaco_service *service, bool is_own, bool hides_kills,
+		     bool has_listened)
 {
 	if (!service || service->is_one_shot)
 		return service != NULL;
 	if (service->restart.kind == JACO_RESTART_ON_FAILURE)
 		return is_own || hides_kills;
-	return is_own && !hides_kills && jaco_service_may_complete(service);
+	return is_own && !hides_kills && jaco_service_may_complete(service) &&
+	       !(has_listened && service->is_needed);
 }
 
 static bool ending_has_external_status(const struct ending_run *run)
@@ -76,7 +79,7 @@ enum ending ending_of(const struct ending_run *run)
 	if (run->is_unwanted || run->is_stopped)
 		return ENDING_REQUESTED;
 	if (run->exit_code == 0 && !ending_is_cut_short(run) &&
-	    ending_is_final(run->service, ending_is_own(run), run->hides_kills))
+	    ending_is_final(run->service, ending_is_own(run), run->hides_kills, run->has_listened))
 		return ENDING_DONE;
 	if (ending_is_unobserved_failure(run))
 		return ENDING_FAILED;

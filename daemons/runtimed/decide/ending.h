@@ -28,6 +28,7 @@ struct ending_run {
 	bool is_cut;                        /* a previous runtimed interrupted it */
 	bool is_since_boot;                 /* it exited after the last boot */
 	bool hides_kills;                   /* the engine does not report kills (Podman) */
+	bool has_listened;                  /* on a port that its image exposes */
 	bool is_out_of_memory;
 	int exit_code;
 	int64_t killed_ms; /* last external signal that may terminate it; 0: none */
@@ -45,6 +46,7 @@ bool ending_is_own(const struct ending_run *run);
 bool ending_is_cut_short(const struct ending_run *run);
 
 /* True if exit status 0 completes the service, so that it is not restarted. */
-bool ending_is_final(const struct jaco_service *service, bool is_own, bool hides_kills);
+bool ending_is_final(const struct jaco_service *service, bool is_own, bool hides_kills,
+		     bool has_listened);
 
 enum ending ending_of(const struct ending_run *run);

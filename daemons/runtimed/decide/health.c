@@ -153,6 +153,34 @@ void health_begin(struct health *h, const struct health_rule *rule, bool was_goo
 		h->next_ms = was_good ? INT64_MAX : now_ms + rule->settle_ms;
 }
 
+static bool health_is_same_check(const struct health_rule *a, const struct health_rule *b)
+{
+	if (a->kind != b->kind || a->exposed.n != b->exposed.n)
+		return false;
+	if (a->kind == HEALTH_HTTP)
+		return a->port == b->port && a->expects_proxy == b->expects_proxy &&
+		       jaco_str_eq(a->path, b->path) && jaco_str_eq(a->host, b->host) &&
+		       a->expect_min == b->expect_min && a->expect_max == b->expect_max;
+	return a->kind != HEALTH_TCP || a->exposed.n > 0 || a->port == b->port;
+}
+
+bool health_revise(struct health *h, struct health_rule *rule, const struct health_rule *next,
+		   int64_t now_ms)
+{
+	bool was_good = h->verdict == HEALTH_GOOD, is_different = !health_is_same_check(rule, next);
+	bool is_spared = was_good || h->is_spared;
+
+	if (is_different) {
+		health_begin(h, next, was_good, now_ms);
+		h->is_spared = is_spared;
+		h->is_unproven = was_good && h->next_ms != INT64_MAX && next->exposed.n == 0;
+	} else if (h->next_ms != INT64_MAX && next->interval_ms < rule->interval_ms) {
+		h->next_ms = now_ms;
+	}
+	*rule = *next;
+	return is_different;
+}
+
 void health_skip_settle(struct health *h, const struct health_rule *rule, int64_t now_ms)
 {
 	if (rule->kind == HEALTH_SETTLE && h->verdict == HEALTH_UNKNOWN)
@@ -196,6 +224,7 @@ static bool health_may_ignore_timeout(struct health *h, const struct health_rule
 static void health_set_good(struct health *h)
 {
 	h->verdict = HEALTH_GOOD;
+	h->is_spared = false;
 	h->fails = 0;
 	h->excused_ms = 0;
 	h->next_ms = INT64_MAX;
@@ -213,6 +242,9 @@ static void health_set_bad(struct health *h, int64_t now_ms)
 void health_on_probe(struct health *h, const struct health_rule *rule, enum health_result result,
 		     const char *output, int64_t now_ms)
 {
+	if (h->is_unproven && result == HEALTH_FAILED)
+		h->verdict = HEALTH_UNKNOWN;
+	h->is_unproven = false;
 	if (result == HEALTH_PASSED) {
 		health_set_good(h);
 	} else if (rule->kind == HEALTH_ENGINE && !h->is_overruled) {
@@ -261,7 +293,7 @@ bool health_is_unchecked(const struct health *h, const struct health_rule *rule)
 int64_t health_restart_ms(const struct health *h, const struct health_rule *rule,
 			  const struct jaco_service *service, bool keeps_data)
 {
-	if (service->probe.is_left_running)
+	if (service->probe.is_left_running || h->is_spared)
 		return INT64_MAX;
 	if (!rule->is_inferred || service->probe.is_written)
 		return 0;

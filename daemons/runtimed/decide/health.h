@@ -84,6 +84,8 @@ struct health {
 	int64_t started_ms;
 	int64_t bad_ms;                      /* when the verdict became HEALTH_BAD */
 	struct health_image_port image_port; /* in this run */
+	bool is_unproven;   /* healthy by a previous check; the new one has no result yet */
+	bool is_spared;     /* the same, until the new one passes: it may be wrong, so no restart */
 	bool is_overruled;  /* the engine said unhealthy under overload: our probes decide */
 	int64_t excused_ms; /* first uncounted failure since the last success; 0: none */
 	int64_t took_ms;    /* duration of the last check command; the minimum pause */
@@ -114,6 +116,11 @@ void health_rule_route(const struct jaco_manifest *manifest, const struct jaco_s
 
 /* The container was started or adopted at @now_ms.  @was_good: a previous runtimed saw it pass. */
 void health_begin(struct health *h, const struct health_rule *rule, bool was_good, int64_t now_ms);
+
+/* An apply replaces @rule with @next.  A different check starts over, as for a new container, and
+ * the result is true.  A healthy container stays in service until the first probe ends. */
+bool health_revise(struct health *h, struct health_rule *rule, const struct health_rule *next,
+		   int64_t now_ms);
 
 /* Skip the settle time: an identical container has been running on this node for a while. */
 void health_skip_settle(struct health *h, const struct health_rule *rule, int64_t now_ms);

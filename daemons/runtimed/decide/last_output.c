@@ -11,6 +11,7 @@
 
 #define SEPARATOR  " | "
 #define LINE_BYTES ((LAST_OUTPUT_BYTES - sizeof(SEPARATOR)) / 2) /* two lines always fit */
+#define LONG_BYTES 176 /* of a line that may state the error; the next one gets the rest */
 #define ERROR_AGE  12 /* lines that may follow an error; initdb prints this many */
 
 /* The rank of a line is the sum of these. */
@@ -84,15 +85,10 @@ static void words_drop_line(char *words, const char *keep)
 		*words = '\0';
 }
 
-bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, const char *text,
-		     size_t n)
+static bool words_append(char words[static LAST_OUTPUT_BYTES], const char *keep, char *line)
 {
-	char line[LAST_OUTPUT_BYTES];
 	size_t room, used = strlen(words);
 
-	if (words_skip_meter(&text, &n))
-		return false;
-	jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, LINE_BYTES), text);
 	last_output_sanitize(line);
 	if (!line[0] || words_is_repeat(words, used, line))
 		return line[0];
@@ -106,20 +102,40 @@ bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, con
 	return true;
 }
 
+bool last_output_add(char words[static LAST_OUTPUT_BYTES], const char *keep, const char *text,
+		     size_t n)
+{
+	char line[LAST_OUTPUT_BYTES];
+
+	if (words_skip_meter(&text, &n))
+		return false;
+	jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, LINE_BYTES), text);
+	return words_append(words, keep, line);
+}
+
 static bool words_is_inside_character(char byte)
 {
 	return ((unsigned char)byte & 0xc0) == 0x80;
 }
 
-void last_output_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t n)
+/* Shorten @text to @max bytes.  A message has its cause at the end, so its middle is left out; but
+ * first the escaped stack trace or the PHP file that follows the message. */
+static void words_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t max)
 {
-	size_t head = LINE_BYTES / 3, tail;
+	static const char *const ends[] = {"\\n    at ", "\\n\\tat ", ",\"stacktrace\":", " in /"};
+	size_t n = strlen(text), head = max / 2, tail;
 
-	if (n <= LINE_BYTES) {
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(ends) && n > max; i++) {
+		const char *end = strstr(text, ends[i]);
+
+		if (end && (*end != ' ' || strstr(end, ".php")))
+			n = JACO_MIN(n, (size_t)(end - text));
+	}
+	if (n <= max) {
 		(void)jaco_str_format(out, LAST_OUTPUT_BYTES, "%.*s", (int)n, text);
 		return;
 	}
-	tail = n - (LINE_BYTES - head - strlen("..."));
+	tail = n - (max - head - strlen("..."));
 	while (head > 0 && words_is_inside_character(text[head]))
 		head--;
 	while (tail < n && words_is_inside_character(text[tail]))
@@ -137,7 +153,8 @@ const char *last_output_line(const char *words)
 	return words;
 }
 
-/* Node.js, Java, .NET and Rust; Ruby; Python; Java's "... 12 more". */
+/* Indented: Node.js, Java, .NET and Rust; Ruby; Python; Java's "... 12 more".  Not indented: PHP's
+ * "#0 /app/index.php(3)", and Ruby's "app.rb:9:in 'run'". */
 static bool trace_is_frame(const char *line)
 {
 	static const char *const starts[] = {"at ", "from ", "File \"", "... "};
@@ -146,14 +163,16 @@ static bool trace_is_frame(const char *line)
 	for (size_t i = 0; indent > 0 && i < JACO_ARRAY_SIZE(starts); i++)
 		if (jaco_str_starts(line + indent, starts[i]))
 			return true;
-	return false;
+	return (line[0] == '#' && jaco_ascii_is_digit(line[1]) && strstr(line, ".php(")) ||
+	       (strstr(line, ".rb:") && jaco_str_ends(line, "'") && !strstr(line, "': "));
 }
 
-/* Go, PHP and Rust. */
+/* Go, PHP, Rust, and Python between two traces. */
 static bool trace_is_heading(const char *line)
 {
 	return (jaco_str_starts(line, "goroutine ") && jaco_str_ends(line, "]:")) ||
-	       jaco_str_eq(line, "Stack trace:") || jaco_str_eq(line, "stack backtrace:");
+	       jaco_str_eq(line, "Stack trace:") || jaco_str_eq(line, "stack backtrace:") ||
+	       jaco_str_eq(line, "[stacktrace]") || strcasestr(line, "the above exception");
 }
 
 /* Besides indented lines: "#0 /app/index.php(3)", and Go's "main.run(0x1, 0x2)". */
@@ -165,15 +184,16 @@ static bool trace_continues(const char *line)
 	       jaco_str_starts(line, "created by ");
 }
 
-bool last_output_is_error(const char *line)
+static bool last_output_is_error(const char *line)
 {
 	static const char *const words[] = {"error",  "exception", "fatal",    "panic",
 					    "fail",   "cannot",    "can't",    "refused",
-					    "denied", "timed out", "no space", "read-only"};
+					    "denied", "timed out", "no space", "read-only",
+					    "] DETAIL: "};
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(words); i++)
 		if (strcasestr(line, words[i]))
-			return !trace_is_frame(line);
+			return true;
 	return false;
 }
 
@@ -202,24 +222,28 @@ static bool output_skip_trace(struct last_output *output, const char *line)
 
 void last_output_take(struct last_output *output, bool is_stderr, const char *text, size_t n)
 {
-	char line[4 * LAST_OUTPUT_BYTES];
+	char line[16 * LAST_OUTPUT_BYTES], shown[LAST_OUTPUT_BYTES];
+	const char *keep;
 	unsigned rank;
 
+	if (words_skip_meter(&text, &n))
+		return;
 	(void)jaco_str_format(line, sizeof(line), "%.*s", (int)JACO_MIN(n, sizeof(line) - 1), text);
-	if (jaco_str_ends(line, "\r"))
-		line[strlen(line) - 1] = '\0';
-	if (output_skip_trace(output, line))
+	if (!line[0] || output_skip_trace(output, line))
 		return;
 	if (output->age >= ERROR_AGE) {
 		output->error[0] = '\0';
 		output->rank = 0;
 	}
-	rank = output->is_traceback
+	rank = output->is_traceback || jaco_str_starts(line, "Caused by: ")
 		       ? RANK_TRACE
 		       : RANK_STDERR * is_stderr + RANK_WORD * last_output_is_error(line);
-	if (!last_output_add(output->words, rank >= output->rank ? "" : output->error, text, n))
-		return;
 	output->is_in_trace = output->is_traceback = false;
+	keep = rank >= output->rank ? "" : output->error;
+	words_shorten(shown, line,
+		      JACO_MIN(LAST_OUTPUT_BYTES - sizeof(SEPARATOR) - strlen(keep), LONG_BYTES));
+	if ((output->only_errors && !rank) || !words_append(output->words, keep, shown))
+		return;
 	output->age++;
 	if (rank > 0 && rank >= output->rank)
 		output_keep_last_line(output, rank);

@@ -32,19 +32,13 @@ struct last_output {
 	char error[LAST_OUTPUT_BYTES]; /* the line of @words that is dropped last */
 	unsigned rank;                 /* how likely that line states the error */
 	unsigned age;                  /* lines since then */
+	bool only_errors;              /* set by the caller: other lines are left out */
 	bool is_in_trace;
 	bool is_traceback; /* Python's: the error follows the frames */
 };
 
-/* Add the next line, of @n bytes. */
+/* Add the next line, of @n bytes.  A long one loses its middle. */
 void last_output_take(struct last_output *output, bool is_stderr, const char *text, size_t n);
-
-/* True if @line has a word such as "error" or "failed", and is no frame of a stack trace. */
-bool last_output_is_error(const char *line);
-
-/* Copy a line of @n bytes.  If last_output_add() would cut it, its middle is left out instead: an
- * error message has its cause at the end. */
-void last_output_shorten(char out[static LAST_OUTPUT_BYTES], const char *text, size_t n);
 
 /* The line that was added last. */
 const char *last_output_line(const char *words);

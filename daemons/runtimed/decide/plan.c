@@ -67,6 +67,10 @@ static void plan_describe_exit(const struct plan_facts *f, int64_t wait_ms,
 		replica_reason_set(reason, code, "ran out of memory and was killed by the kernel%s",
 				   wait);
 		reason->fault = JACO_FAULTS_OUT_OF_MEMORY;
+	} else if (f->has_lost_engine && (f->exit_code == 0 || f->exit_code > SIGNAL_EXIT)) {
+		replica_reason_set(reason, code, "stopped when its container engine restarted%s",
+				   wait);
+		reason->fault = JACO_FAULTS_ENGINE_RESTARTED;
 	} else {
 		if (f->exit_code > SIGNAL_EXIT && f->exit_code < SIGNAL_EXIT + 65)
 			replica_reason_set(reason, code, "ended by signal %d%s",
@@ -131,7 +135,24 @@ static bool plan_may_retry_start(const struct replica *r, const struct plan_fact
 	return false;
 }
 
-static void plan_start(const struct plan_facts *f, struct plan_decision *d,
+/* The engine would put an empty volume or directory in the place of missing data. */
+static void plan_find_data(const struct plan_facts *f, int64_t now_ms, struct plan_decision *d,
+			   enum jaco_replica_state waiting)
+{
+	if (f->needs_view) {
+		plan_wait(d, waiting, 0, "the cluster's state");
+		return;
+	}
+	plan_wait(d, waiting, f->data_retry_ms, f->missing_data ? f->missing_data : "its data");
+	if (f->missing_data)
+		replica_reason_set(&d->reason, JACO_REPLICA_DATA_MISSING, "its data is missing");
+	if (now_ms >= f->data_retry_ms) {
+		plan_set(d, PLAN_FIND_DATA, waiting);
+		d->reason.retry_ms = 0;
+	}
+}
+
+static void plan_start(const struct plan_facts *f, int64_t now_ms, struct plan_decision *d,
 		       enum jaco_replica_state waiting)
 {
 	if (f->owner) {
@@ -164,7 +185,9 @@ static void plan_start(const struct plan_facts *f, struct plan_decision *d,
 				   "a container of docker compose or Swarm uses its data: stop it");
 		return;
 	}
-	if (plan_is_gate_open(f, d, waiting))
+	if (f->needs_data)
+		plan_find_data(f, now_ms, d, waiting);
+	else if (plan_is_gate_open(f, d, waiting))
 		plan_set(d, PLAN_START, JACO_REPLICA_STARTING);
 }
 
@@ -222,7 +245,7 @@ static void plan_exited(const struct replica *r, const struct plan_facts *f, int
 		plan_set(d, PLAN_DELETE, JACO_REPLICA_DEGRADED);
 		return;
 	}
-	plan_start(f, d, JACO_REPLICA_DEGRADED);
+	plan_start(f, now_ms, d, JACO_REPLICA_DEGRADED);
 	d->state = JACO_REPLICA_DEGRADED; /* until the engine has started it */
 }
 
@@ -440,25 +463,6 @@ static bool plan_is_backing_off(const struct replica *r, const struct plan_facts
 	return true;
 }
 
-/* Data that has a backup must not be replaced by an empty volume. */
-static void plan_find_data(const struct plan_facts *f, int64_t now_ms, struct plan_decision *d,
-			   enum jaco_replica_state waiting)
-{
-	if (!f->view_is_current) {
-		plan_wait(d, waiting, 0, "the cluster's state");
-		return;
-	}
-	if (f->missing_data) {
-		plan_wait(d, waiting, f->data_retry_ms, f->missing_data);
-		replica_reason_set(&d->reason, JACO_REPLICA_DATA_MISSING,
-				   "its data is missing, and has a backup");
-	}
-	if (!f->missing_data || now_ms >= f->data_retry_ms) {
-		plan_set(d, PLAN_FIND_DATA, waiting);
-		d->reason.retry_ms = 0;
-	}
-}
-
 static void plan_absent(const struct replica *r, const struct plan_facts *f, int64_t now_ms,
 			struct plan_decision *d)
 {
@@ -477,7 +481,7 @@ static void plan_absent(const struct replica *r, const struct plan_facts *f, int
 		if (!plan_is_backing_off(r, f, now_ms, d, waiting))
 			plan_find_data(f, now_ms, d, waiting);
 	} else if (f->unmet || f->owner) {
-		plan_start(f, d, JACO_REPLICA_PENDING);
+		plan_start(f, now_ms, d, JACO_REPLICA_PENDING);
 	} else if (!plan_may_retry_start(r, f, now_ms, d, waiting) ||
 		   plan_is_backing_off(r, f, now_ms, d, waiting)) {
 		return;
@@ -548,7 +552,7 @@ static void plan_created(const struct replica *r, const struct plan_facts *f, in
 	if (!plan_may_retry_start(r, f, now_ms, d, waiting))
 		return;
 	if (!f->needs_addresses || f->has_networks)
-		plan_start(f, d, waiting);
+		plan_start(f, now_ms, d, waiting);
 	else if (!plan_is_backing_off(r, f, now_ms, d, waiting))
 		/* created by a previous runtimed, so its leases are unknown */
 		plan_set(d, f->has_addresses ? PLAN_NETWORKS : PLAN_LEASE, waiting);

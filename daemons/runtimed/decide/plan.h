@@ -46,7 +46,8 @@ struct plan_facts {
 	bool is_data_in_use;     /* by one that is about to end, fence/data.h */
 	bool is_data_taken;      /* over, and a container that is not ours runs on it */
 	bool is_data_copied;     /* somebody copies it, and nobody may write meanwhile */
-	bool needs_data;         /* it has a backup, and has not been found yet */
+	bool needs_data;         /* that it has used, and that has not been found yet */
+	bool needs_view;         /* for that: a saved one is not enough */
 	const char *missing_data; /* what the last look did not find */
 	int64_t data_retry_ms;   /* monotonic: when to look again */
 	const char *unmet;       /* depends_on that does not hold yet: "db (service_healthy)" */
@@ -92,6 +93,7 @@ struct plan_facts {
 	bool is_inspected; /* exit code is known */
 	int exit_code;
 	bool oom_killed;
+	bool has_lost_engine; /* the engine went away, and its run did not outlast that */
 	const char *container_error;
 	const char *last_words; /* what it wrote last, when it failed */
 	int64_t words_ms;       /* monotonic: until then they are waited for */

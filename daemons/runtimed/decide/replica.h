@@ -45,7 +45,7 @@ struct replica {
 	enum jaco_replica_state state;
 	struct replica_reason reason;
 	int64_t since_wall_ms;
-	bool is_exhausted; /* the restart budget is used up: sticky for this generation */
+	bool is_exhausted; /* the restart budget is used up: until the next apply */
 	uint32_t restarts; /* since placed */
 	struct backoff restart;
 	struct jaco_repeat crashes; /* failures after it was healthy */

@@ -5,6 +5,8 @@
 
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
+#include "libjaco/rules/liveness.h"
 
 #define PREFIX_BYTES (JACO_DEPLOYMENT_MAX + JACO_NAME_MAX + 32)
 
@@ -23,26 +25,11 @@ static bool world_gen_meets(const struct wire_obs_gen *gen, enum jaco_condition 
 	return false;
 }
 
-static bool world_is_reachable(const struct jaco_view *view, const char *host)
-{
-	const struct wire_obs_liveness *liveness =
-		jaco_view_getf(view, "/obs/node/%s/liveness", host);
-
-	return !liveness || liveness->state != JACO_LIVENESS_UNREACHABLE;
-}
-
 /* The state that the node of @wanted reports for that generation; NULL: none. */
 static const struct wire_obs_gen *world_find_observed(const struct jaco_view *view, const char *id,
 						      const struct wire_replica_gen *wanted)
 {
-	const struct wire_obs_replica *seen =
-		jaco_view_getf(view, "/obs/replica/%s@%s", id, wanted->host);
-
-	for (size_t i = 0;
-	     seen && i < seen->generations.n && world_is_reachable(view, wanted->host); i++)
-		if (seen->generations.v[i].generation == wanted->generation)
-			return &seen->generations.v[i];
-	return NULL;
+	return jaco_liveness_is_lost(view, wanted->host) ? NULL : jaco_view_seen(view, id, wanted);
 }
 
 /* A job stays completed even if its node is gone.  @spec_hash: the dependency's in this revision;
@@ -66,7 +53,7 @@ static bool world_replica_meets(const struct jaco_view *view, const struct wire_
 		    (is_job && !jaco_str_eq(wanted->spec_hash, spec_hash)))
 			continue;
 		if ((seen && world_gen_meets(seen, condition)) ||
-		    (is_job && is_newest && replica->done))
+		    (condition != JACO_CONDITION_HEALTHY && is_newest && replica->done))
 			return true;
 	}
 	return false;
@@ -90,50 +77,59 @@ static const char *world_spec_hash(const struct jaco_view *view,
 	return stored || !service ? stored : service->spec_hash;
 }
 
-static bool world_is_met(const struct jaco_view *view, const struct jaco_manifest *manifest,
-			 uint64_t revision, const struct jaco_dependency *d)
+/* Is @replica about to start, with nothing against that so far? */
+static bool world_is_starting(const struct jaco_view *view, const struct wire_replica *replica)
+{
+	static const char *const steps[] = {JACO_REPLICA_PREPARED, JACO_REPLICA_DATA_IN_USE,
+					    "isolation_pending", "depends_on_unmet"};
+	size_t n = replica->generations.n;
+	const struct wire_replica_gen *wanted = n ? &replica->generations.v[n - 1] : NULL;
+	const struct wire_obs_gen *seen;
+
+	if (!wanted || replica->code || jaco_liveness_is_lost(view, wanted->host))
+		return false;
+	seen = world_find_observed(view, replica->id, wanted);
+	return !seen || !seen->code || jaco_str_is_in(seen->code, steps, JACO_ARRAY_SIZE(steps));
+}
+
+static bool world_blocks(const struct jaco_view *view, const struct jaco_manifest *manifest,
+			 uint64_t revision, const struct jaco_dependency *d, bool skips_down)
 {
 	const char *spec_hash = world_spec_hash(view, manifest, revision, d->service);
 	const struct wire_deployment *now = jaco_keys_find_deployment(view, manifest->deployment);
 	uint64_t born = now && now->born <= revision ? now->born : 0;
+	bool is_strict = !skips_down || d->condition == JACO_CONDITION_COMPLETED;
+	bool blocks = is_strict && d->required;
 	const struct jaco_view_entry *entry;
 	char prefix[PREFIX_BYTES];
 
 	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
 			d->service);
-	JACO_VIEW_FOREACH(view, prefix, entry)
+	JACO_VIEW_FOREACH(view, prefix, entry) {
 		if (world_replica_meets(view, entry->msg, d->condition, spec_hash, born, revision))
-			return true;
-	return false;
-}
-
-static bool world_has_replicas(const struct jaco_view *view, const char *deployment,
-			       const char *service)
-{
-	char prefix[PREFIX_BYTES];
-
-	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", deployment, service);
-	return jaco_view_below(view, jaco_view_lower(view, prefix), prefix);
+			return false;
+		blocks |= is_strict || world_is_starting(view, entry->msg);
+	}
+	return blocks;
 }
 
 /* A migration passes its dependencies on: it may have completed before they last stopped. */
 static const struct jaco_dependency *
 world_find_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
-		 uint64_t revision, const struct jaco_service *service, bool *is_visited)
+		 uint64_t revision, const struct jaco_service *service, bool skips_down,
+		 bool *is_visited)
 {
 	for (size_t i = 0; i < service->n_depends_on; i++) {
 		const struct jaco_dependency *d = &service->depends_on[i];
 		const struct jaco_service *other = jaco_manifest_service(manifest, d->service);
 
-		if (!d->required && !world_has_replicas(view, manifest->deployment, d->service))
-			continue;
-		if (!world_is_met(view, manifest, revision, d))
+		if (world_blocks(view, manifest, revision, d, skips_down))
 			return d;
 		if (d->condition != JACO_CONDITION_COMPLETED || !other ||
 		    is_visited[other - manifest->services])
 			continue;
 		is_visited[other - manifest->services] = true;
-		d = world_find_unmet(view, manifest, revision, other, is_visited);
+		d = world_find_unmet(view, manifest, revision, other, skips_down, is_visited);
 		if (d)
 			return d;
 	}
@@ -141,19 +137,41 @@ world_find_unmet(const struct jaco_view *view, const struct jaco_manifest *manif
 }
 
 bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manifest,
-		 uint64_t revision, const struct jaco_service *service, char *out, size_t bytes)
+		 uint64_t revision, const struct jaco_service *service, bool skips_down, char *out,
+		 size_t bytes)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	const struct jaco_dependency *d;
 
 	if (service->n_depends_on == 0)
 		return false;
-	d = world_find_unmet(view, manifest, revision, service,
+	d = world_find_unmet(view, manifest, revision, service, skips_down,
 			     jaco_arena_alloc_n(&arena, manifest->n_services + 1, sizeof(bool)));
 	if (d)
 		jaco_str_format(out, bytes, "%s (%s)", d->service,
 				jaco_condition_name(d->condition));
 	return d != NULL;
+}
+
+bool world_is_dependency_changing(const struct jaco_view *view, const struct wire_deployment *now,
+				  const struct wire_service *service)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[PREFIX_BYTES];
+
+	for (size_t i = 0; i < service->depends_on.n; i++) {
+		jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", now->name,
+				service->depends_on.v[i].service);
+		JACO_VIEW_FOREACH(view, prefix, entry) {
+			const struct wire_replica *replica = entry->msg;
+
+			if (replica->generations.n != 1 ||
+			    replica->generations.v[0].revision != now->revision ||
+			    (replica->phase && !jaco_str_eq(replica->phase, "settled")))
+				return true;
+		}
+	}
+	return false;
 }
 
 uint64_t world_gate_revision(const struct jaco_view *view, const char *deployment,
@@ -200,15 +218,10 @@ bool world_is_drained(const struct jaco_view *view, const char *replica, uint32_
 
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
-		const struct wire_obs_liveness *liveness =
-			jaco_view_getf(view, "/obs/node/%s/liveness", node->host);
 		const struct wire_obs_ingress *ingress =
-			jaco_view_getf(view, "/obs/node/%s/ingress", node->host);
-		const struct wire_obs_dns *dns =
-			jaco_view_getf(view, "/obs/node/%s/dns", node->host);
+			jaco_liveness_topic(view, node->host, "ingress");
+		const struct wire_obs_dns *dns = jaco_liveness_topic(view, node->host, "dns");
 
-		if (liveness && liveness->state == JACO_LIVENESS_UNREACHABLE)
-			continue;
 		if (ingress && !world_ingress_is_drained(ingress, replica, generation))
 			return false;
 		/* A dnsd without listeners cannot return the replica's address. */
@@ -261,8 +274,9 @@ static struct turn_replica world_turn_of_replica(const struct jaco_view *view,
 {
 	struct turn_replica best = {.id = replica->id, .state = TURN_GONE};
 
-	for (size_t i = 0; i < replica->generations.n && world_is_reachable(view, replica->host);
-	     i++) {
+	if (jaco_liveness_is_lost(view, replica->host))
+		return best;
+	for (size_t i = 0; i < replica->generations.n; i++) {
 		struct turn_replica gen = world_turn_of_gen(&replica->generations.v[i], now_ms);
 
 		if (gen.state <= best.state) {

@@ -51,6 +51,7 @@ struct engine_call {
 		engine_network_fn *network;
 		engine_image_fn *image;
 		engine_usage_fn *usage;
+		engine_largest_fn *largest;
 	} done;
 	union {
 		void (*container)(void *ctx, const struct engine_container *c);

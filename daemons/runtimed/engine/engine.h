@@ -18,6 +18,7 @@
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/manifest/service.h"
 
 #define ENGINE_API_MINOR_MIN 40 /* Docker 19.03, Podman 3 */
@@ -277,6 +278,16 @@ struct engine_call *engine_volumes_list(struct engine *engine, const char *clust
 typedef void engine_size_fn(void *ctx, const char *name, const char *deployment, uint64_t bytes);
 struct engine_call *engine_volumes_measure(struct engine *engine, const char *cluster_id,
 					   engine_size_fn *each, engine_done_fn *done, void *ctx);
+
+/* usage.c: find the largest of the containers' own files, the volumes and the build cache.  This
+ * takes as long as measuring the volumes.  After an error, its bytes are 0. */
+struct engine_largest {
+	enum jaco_faults_id kind;
+	const char *name;
+	int64_t bytes;
+};
+typedef void engine_largest_fn(void *ctx, const struct engine_largest *largest);
+struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx);
 
 /* --- compose.c: volumes and containers of docker compose --- */
 

@@ -4,11 +4,13 @@
 #include "daemons/runtimed/engine/json.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
+#include "libjaco/model/manifest/mounts.h"
 
 /* A decimal label; absent is 0. */
 static uint64_t parse_number_label(const struct json_cursor *labels, const char *label)
@@ -184,20 +186,44 @@ static void parse_container_state(const struct json_cursor *state, struct engine
 	}
 }
 
-static bool has_replica_volume(const struct json_cursor *at)
+static void parse_anonymous_volume(const json_t *mount, const char *name,
+				   struct engine_container *c)
+{
+	const char *source = json_string_value(json_object_get(mount, "Source"));
+	const char *target = json_string_value(json_object_get(mount, "Destination"));
+	const char *id = name + strlen(JACO_REPLICA_VOLUME_PREFIX);
+	const char *end = source ? strstr(source, name) : NULL;
+	struct engine_anonymous *out = &c->anonymous;
+	size_t n = strlen(c->labels.replica_id);
+
+	c->keeps_data = true;
+	if (!end || !target || out->n == JACO_ARRAY_SIZE(out->v) ||
+	    strncmp(id, c->labels.replica_id, n) != 0 || id[n] != '.' ||
+	    !jaco_str_copy(out->v[out->n].suffix, sizeof(out->v->suffix), id + n + 1))
+		return;
+	(void)jaco_str_format(out->directory, sizeof(out->directory), "%.*s", (int)(end - source),
+			      source);
+	out->v[out->n++].is_scratch = jaco_mounts_is_scratch(target);
+}
+
+/* Each entry begins with its suffix. */
+static int compare_suffixes(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+static void parse_anonymous_volumes(const struct json_cursor *at, struct engine_container *c)
 {
 	const json_t *mounts = json_cursor_array(at, "Mounts");
-	const json_t *mount;
-	size_t i;
 
-	json_array_foreach(mounts, i, mount)
-	{
+	for (size_t i = 0; i < json_array_size(mounts); i++) {
+		const json_t *mount = json_array_get(mounts, i);
 		const char *name = json_string_value(json_object_get(mount, "Name"));
 
 		if (name && jaco_str_starts(name, JACO_REPLICA_VOLUME_PREFIX))
-			return true;
+			parse_anonymous_volume(mount, name, c);
 	}
-	return false;
+	qsort(c->anonymous.v, c->anonymous.n, sizeof(*c->anonymous.v), compare_suffixes);
 }
 
 /* "5432/tcp", or "5432" */
@@ -267,7 +293,8 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	parse_shared_namespaces(&host, &c);
 	parse_exposed_ports(&config, &c.exposed);
 	c.pid = clamp_to_int(json_cursor_int(&state, "Pid"));
-	c.keeps_data = has_replica_volume(&at);
+	parse_anonymous_volumes(&at, &c);
+	c.postgres = engine_json_postgres(config.object);
 	if (!c.id[0])
 		json_cursor_fail(&at, "Id", "is missing");
 	if (!json_cursor_is_ok(&at))

@@ -8,6 +8,8 @@
  * Reference: Docker Engine API v1.41 and the Podman compatibility layer. */
 #pragma once
 
+#include <jansson.h>
+
 #include "daemons/runtimed/engine/types.h"
 #include "libjaco/base/err.h"
 
@@ -45,6 +47,9 @@ int engine_json_pull(const char *data, size_t n, struct engine_pull_line *out_li
 int engine_json_image_list(const char *data, size_t n, bool is_podman,
 			   void (*each)(void *ctx, const struct engine_listed_image *image),
 			   void *ctx, struct jaco_err *err);
+
+/* From the member Config of a container or an image. */
+struct engine_postgres engine_json_postgres(const json_t *config);
 
 /* "/images/<name>/json".  @is_podman: digests mean something else there. */
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,

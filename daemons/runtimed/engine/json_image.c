@@ -127,6 +127,27 @@ int engine_json_image_list(const char *data, size_t n, bool is_podman,
 	return 0;
 }
 
+/* pgautoupgrade has PGTARGET. */
+struct engine_postgres engine_json_postgres(const json_t *config)
+{
+	const json_t *variables = json_object_get(config, "Env");
+	struct engine_postgres out = {.major = 0};
+	uint64_t major = 0;
+
+	for (size_t i = 0; i < json_array_size(variables); i++) {
+		const char *text = json_string_value(json_array_get(variables, i));
+
+		if (text && jaco_str_starts(text, "PGTARGET="))
+			return (struct engine_postgres){.major = 0};
+		if (text && jaco_str_starts(text, "PG_MAJOR=") &&
+		    jaco_str_to_u64(text + strlen("PG_MAJOR="), 999, &major))
+			out.major = (uint32_t)major;
+		if (text && jaco_str_starts(text, "PGDATA=/"))
+			(void)jaco_str_copy(out.data, sizeof(out.data), text + strlen("PGDATA="));
+	}
+	return out;
+}
+
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,
 		      struct jaco_err *err)
 {
@@ -147,6 +168,7 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;
 	parse_image_details(root, &image);
+	image.postgres = engine_json_postgres(config.object);
 	image.is_named = json_array_size(json_object_get(root, "RepoTags")) > 0;
 	image.has_ports = json_object_size(json_object_get(config.object, "ExposedPorts")) > 0;
 	path = parse_repo_digest(root);

@@ -17,7 +17,6 @@
 #define ENGINE_ID_BYTES       72  /* 64 hex digits, "sha256:" */
 #define ENGINE_NAME_BYTES     256
 #define ENGINE_TEXT_BYTES     400 /* one sentence of the engine's, shortened */
-#define ENGINE_SIGNAL_BYTES   24
 #define ENGINE_NETWORKS_MAX   JACO_NETWORKS_PER_SERVICE
 #define ENGINE_CONTAINERS_MAX 8192 /* more on one node is refused, not truncated */
 #define ENGINE_CLUSTER_BYTES  72
@@ -70,6 +69,24 @@ struct engine_ports {
 	size_t n;
 };
 
+#define ENGINE_ANONYMOUS_MAX 8 /* obs_gen.volumes in state.def */
+
+/* The volumes without a name that belong to the container's own replica. */
+struct engine_anonymous {
+	char directory[ENGINE_NAME_BYTES]; /* that has the engine's volumes, with a final slash */
+	struct {
+		char suffix[16]; /* of its name, after the id of the replica */
+		bool is_scratch;
+	} v[ENGINE_ANONYMOUS_MAX];
+	size_t n;
+};
+
+/* What the variables of an official image say about its PostgreSQL. */
+struct engine_postgres {
+	uint32_t major;               /* PG_MAJOR; 0: none, or it upgrades the files itself */
+	char data[ENGINE_NAME_BYTES]; /* PGDATA */
+};
+
 struct engine_container {
 	char id[ENGINE_ID_BYTES];
 	char name[ENGINE_NAME_BYTES]; /* without the leading slash */
@@ -87,6 +104,8 @@ struct engine_container {
 	int64_t started_ms;
 	int64_t finished_ms;
 	struct engine_labels labels;
+	struct engine_anonymous anonymous;
+	struct engine_postgres postgres;
 	struct engine_ports exposed;                    /* TCP, with those of its image */
 	char shares[ENGINE_SHARE_END][ENGINE_ID_BYTES]; /* whose; "": its own */
 	size_t n_networks;
@@ -105,6 +124,7 @@ struct engine_image {
 	char layers[ENGINE_LAYERS_MAX][ENGINE_ID_BYTES];
 	bool is_named; /* it has a tag */
 	bool has_ports; /* it exposes some */
+	struct engine_postgres postgres;
 	size_t n_volumes;
 	char volumes[ENGINE_VOLUMES_MAX][ENGINE_NAME_BYTES]; /* paths that it declares */
 };

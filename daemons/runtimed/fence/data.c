@@ -6,18 +6,7 @@
 #include "daemons/runtimed/slot/slot.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
-
-/* System paths that many containers mount to reach the host or to use its settings. */
-static bool data_is_system_path(const char *path)
-{
-	static const char *const trees[] = {"/dev/", "/etc/", "/proc/",
-					    "/run/", "/sys/", "/var/run/"};
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
-		if (jaco_str_starts(path, trees[i]))
-			return true;
-	return false;
-}
+#include "libjaco/model/manifest/pieces.h"
 
 static bool data_is_same_repository(const char *a, const char *b)
 {
@@ -28,18 +17,7 @@ static bool data_is_same_repository(const char *a, const char *b)
 	return strncmp(a, b, n) == 0 && strchr(":@", b[n]) != NULL; /* also matches the NUL */
 }
 
-/* Host directories are often shared on purpose, so they count only if @has_binds. */
-static bool data_mounts_conflict(const struct jaco_mount *a, const struct jaco_mount *b,
-				 bool has_binds)
-{
-	if (a->read_only || b->read_only || a->type != b->type || !a->source || !b->source)
-		return false;
-	return a->type == JACO_MOUNT_VOLUME ? jaco_str_eq(a->engine_name, b->engine_name)
-					    : has_binds && a->type == JACO_MOUNT_BIND &&
-						      !data_is_system_path(a->source) &&
-						      jaco_str_eq(a->source, b->source);
-}
-
+/* Host directories are often shared on purpose, so they count only between related services. */
 static bool data_slots_conflict(const struct slot *slot, const struct slot *other)
 {
 	const struct jaco_service *a = slot->service, *b = other->service;
@@ -47,10 +25,14 @@ static bool data_slots_conflict(const struct slot *slot, const struct slot *othe
 			 (jaco_str_eq(slot->deployment, other->deployment) ||
 			  data_is_same_repository(a->image, b->image));
 
-	for (size_t i = 0; i < a->n_mounts; i++)
-		for (size_t k = 0; k < b->n_mounts; k++)
-			if (data_mounts_conflict(&a->mounts[i], &b->mounts[k], has_binds))
-				return true;
+	for (size_t i = 0; i < a->n_mounts; i++) {
+		const char *place =
+			a->mounts[i].read_only ? NULL : jaco_pieces_place(&a->mounts[i]);
+
+		if (place && jaco_pieces_access(b, place, JACO_REACH_EXACT) == JACO_ACCESS_WRITE &&
+		    (*place != '/' || (has_binds && !jaco_pieces_is_system(place))))
+			return true;
+	}
 	return false;
 }
 

@@ -2,6 +2,7 @@
 #include "daemons/runtimed/image/content.h"
 
 #include "daemons/runtimed/image/pull.h"
+#include "daemons/runtimed/slot/budget.h"
 #include "daemons/runtimed/slot/memory.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
@@ -121,8 +122,11 @@ void content_set_apply(struct slot *slot, uint64_t asked)
 		slot->answered = asked;
 }
 
+/* This answers an apply.  A container that it will replace must not run again meanwhile. */
 static void content_set_newer(struct slot *slot, const char *newer)
 {
+	if (slot->answered != slot->asked && !*newer && slot->may_retry)
+		budget_renew(slot);
 	if (slot->answered != slot->asked || !jaco_str_eq(slot->newer, newer))
 		memory_note(slot);
 	slot->answered = slot->asked;
@@ -130,9 +134,12 @@ static void content_set_newer(struct slot *slot, const char *newer)
 }
 
 /* Wait for a current view: a saved one may have an older apply than the last one handled.  Also
- * wait for the applied revision, whose pull policy decides whether a registry is queried. */
+ * wait for the applied revision, whose pull policy decides whether a registry is queried.  The
+ * apply ends with this answer, so a changed health check must have its first result. */
 static bool content_is_check_due(const struct slot *slot)
 {
+	if (slot->r.health.is_unproven && slot->r.health.verdict == HEALTH_GOOD)
+		return false;
 	return slot->answered != slot->asked && slot->rt->view->is_current && !slot->is_behind;
 }
 

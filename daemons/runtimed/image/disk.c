@@ -15,6 +15,10 @@
 #define KEEP_INODES 10000
 #define TIGHT_BYTES (20ull << 30)
 #define TIGHT_PART  7
+#define COPY_BYTES  (2ull << 30) /* reserve beside a copy, well above KEEP_BYTES */
+#define COPY_PART   10
+#define FILLER_PART 10     /* what uses less of a disk is not what fills it */
+#define FILLER_MS   300000 /* between measurements, which read all directories */
 #define MIB         (1ull << 20)
 
 struct disk {
@@ -25,6 +29,9 @@ struct disk {
 	bool is_tight;
 	char ours[ENGINE_TEXT_BYTES + ENGINE_NAME_BYTES]; /* same for JACO's disk */
 	struct jaco_err info_error;                       /* of "docker info" */
+	struct engine_call *measure;
+	int64_t measure_ms;     /* monotonic: when the next one is due */
+	struct jaco_err filler; /* what fills the engine's disk, if known */
 };
 
 bool disk_is_full(uint64_t free_bytes, uint64_t total_bytes, bool was_full)
@@ -42,6 +49,13 @@ bool disk_lacks_inodes(uint64_t n_free, uint64_t n_total, bool was_full)
 bool disk_is_tight(uint64_t free_bytes, uint64_t total_bytes)
 {
 	return total_bytes > 0 && free_bytes < JACO_MIN(total_bytes / TIGHT_PART, TIGHT_BYTES);
+}
+
+uint64_t disk_lacks_for_copy(uint64_t free_bytes, uint64_t total_bytes, uint64_t copy_bytes)
+{
+	uint64_t needed = copy_bytes + JACO_MIN(total_bytes / COPY_PART, COPY_BYTES);
+
+	return needed - JACO_MIN(needed, free_bytes);
 }
 
 bool disk_is_no_space_error(const struct jaco_err *err)
@@ -132,6 +146,24 @@ static void disk_check_paths(struct runtimed *rt)
 		disk_check_path(rt, "containerd's", store, -1, disk->store);
 }
 
+static void disk_on_largest(void *ctx, const struct engine_largest *largest)
+{
+	struct runtimed *rt = ctx;
+	struct disk *disk = rt->disk;
+	uint64_t bytes = (uint64_t)largest->bytes;
+	struct statvfs fs;
+
+	disk->measure = NULL;
+	jaco_err_clear(&disk->filler);
+	if (statvfs(disk->path, &fs) == 0 && bytes > fs.f_blocks * fs.f_frsize / FILLER_PART &&
+	    !disk_lacks_inodes(fs.f_favail, fs.f_files, true))
+		(void)jaco_faults_set(&disk->filler, largest->kind,
+				      JACO_VALUES("node", rt->daemon->host, "name", largest->name,
+						  "mib", JACO_FAULTS_NUMBER(bytes / MIB)));
+	rt->is_engine_dirty = true;
+	runtimed_poke(rt);
+}
+
 void disk_check(struct runtimed *rt)
 {
 	struct disk *disk = rt->disk ? rt->disk : jaco_alloc(sizeof(*disk));
@@ -140,6 +172,13 @@ void disk_check(struct runtimed *rt)
 	if (!disk->call && (!disk->path[0] || engine_info(rt->engine)->is_remap_unknown))
 		disk->call = engine_data_dir(rt->engine, disk_on_data_dir, rt);
 	disk_check_paths(rt);
+	if (!disk->full[0]) {
+		jaco_err_clear(&disk->filler);
+		disk->measure_ms = 0;
+	} else if (!disk->measure && runtimed_now(rt) >= disk->measure_ms) {
+		disk->measure_ms = runtimed_now(rt) + FILLER_MS;
+		disk->measure = engine_find_largest(rt->engine, disk_on_largest, rt);
+	}
 }
 
 const char *disk_full(const struct runtimed *rt)
@@ -161,6 +200,29 @@ int disk_need_room(struct runtimed *rt, struct jaco_err *err)
 	return disk_full(rt) ? jaco_err_set(err, JACO_IMAGE_PULL_FAILED, "%s", disk_full(rt)) : 0;
 }
 
+int disk_check_copy(const struct runtimed *rt, const char *directory, uint64_t bytes,
+		    struct jaco_err *err)
+{
+	const char *path = directory ? directory : rt->disk ? rt->disk->path : "";
+	struct statvfs fs;
+	uint64_t lack;
+
+	if (statvfs(path, &fs) < 0)
+		return 0;
+	lack = disk_lacks_for_copy((uint64_t)fs.f_bavail * fs.f_frsize,
+				   (uint64_t)fs.f_blocks * fs.f_frsize, bytes);
+	if (lack == 0)
+		return 0;
+	if (bytes == 0)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%s has no room for the rest of the copy: only a reserve of "
+				    "%llu MB is free",
+				    rt->daemon->host,
+				    (unsigned long long)fs.f_bavail * fs.f_frsize / 1000000);
+	return jaco_err_set(err, JACO_CONFLICT, "%s lacks %llu MB of disk space for the copy",
+			    rt->daemon->host, (unsigned long long)(lack + 999999) / 1000000);
+}
+
 const char *disk_any_full(const struct runtimed *rt)
 {
 	return disk_full(rt)                   ? disk_full(rt)
@@ -168,9 +230,11 @@ const char *disk_any_full(const struct runtimed *rt)
 					       : NULL;
 }
 
-const struct jaco_err *disk_info_error(const struct runtimed *rt)
+const struct jaco_err *disk_fault(const struct runtimed *rt)
 {
-	return rt->disk ? &rt->disk->info_error : NULL;
+	if (!rt->disk)
+		return NULL;
+	return disk_any_full(rt) ? &rt->disk->filler : &rt->disk->info_error;
 }
 
 bool disk_is_info_pending(const struct runtimed *rt)
@@ -181,8 +245,10 @@ bool disk_is_info_pending(const struct runtimed *rt)
 
 void disk_fini(struct runtimed *rt)
 {
-	if (rt->disk)
-		engine_cancel(rt->disk->call);
+	if (!rt->disk)
+		return;
+	engine_cancel(rt->disk->call);
+	engine_cancel(rt->disk->measure);
 	jaco_free(rt->disk);
 	rt->disk = NULL;
 }

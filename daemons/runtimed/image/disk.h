@@ -18,6 +18,10 @@ bool disk_lacks_inodes(uint64_t n_free, uint64_t n_total, bool was_full);
 /* True if space is so low that unused images are removed at once.  Pure. */
 bool disk_is_tight(uint64_t free_bytes, uint64_t total_bytes);
 
+/* The bytes that are missing for a second copy of data, and for the reserve that the running
+ * services keep beside it.  Pure. */
+uint64_t disk_lacks_for_copy(uint64_t free_bytes, uint64_t total_bytes, uint64_t copy_bytes);
+
 /* True if @err, from the engine or from JACO, reports a lack of disk space.  Pure. */
 bool disk_is_no_space_error(const struct jaco_err *err);
 
@@ -31,14 +35,20 @@ const char *disk_full(const struct runtimed *rt);
 /* Check during a pull that running containers keep enough space.  Errors: IMAGE_PULL_FAILED. */
 int disk_need_room(struct runtimed *rt, struct jaco_err *err);
 
+/* disk_lacks_for_copy() for @directory, or for volumes if it is NULL.  Call this with the size of a
+ * copy before it begins, and then every DISK_COPY_MS with 0.  Errors: CONFLICT. */
+#define DISK_COPY_MS 100
+int disk_check_copy(const struct runtimed *rt, const char *directory, uint64_t bytes,
+		    struct jaco_err *err);
+
 /* disk_is_tight() for the disks that store images, as of the last check. */
 bool disk_wants_room(const struct runtimed *rt);
 
 /* Like disk_full(), but including JACO's own disk, which is needed to lease addresses. */
 const char *disk_any_full(const struct runtimed *rt);
 
-/* The fault if "docker info" fails; else clear or NULL. */
-const struct jaco_err *disk_info_error(const struct runtimed *rt);
+/* What fills the engine's disk; if no disk is full, why "docker info" fails.  Or clear, or NULL. */
+const struct jaco_err *disk_fault(const struct runtimed *rt);
 
 /* True while the engine's userns-remap settings are being queried.  Containers wait for them,
  * unless the query has failed before. */

@@ -7,6 +7,7 @@
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/strmap.h"
+#include "libjaco/rules/liveness.h"
 
 #define COPIES 3
 
@@ -44,11 +45,9 @@ static bool sent_is_keeper(const struct runtimed *rt, const char *deployment)
 
 	JACO_VIEW_FOREACH(rt->view, "/node/", entry) {
 		const char *host = ((const struct wire_node *)entry->msg)->host;
-		const struct wire_obs_liveness *live =
-			jaco_view_getf(rt->view, "/obs/node/%s/liveness", host);
 
 		n_before += sent_rank(deployment, host) < own &&
-			    !(live && live->state == JACO_LIVENESS_UNREACHABLE);
+			    !jaco_liveness_is_lost(rt->view, host);
 	}
 	return n_before < COPIES;
 }

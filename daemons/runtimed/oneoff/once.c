@@ -15,6 +15,9 @@
 #define SETTLE_MS 10
 #define STUCK_MS  60000
 
+/* Only a limit.  A load builds indexes of full tables, for which pgvector needs shared memory. */
+#define SHM_BYTES (INT64_C(256) << 30)
+
 struct once {
 	struct jaco_life life;
 	struct slot *slot; /* holds a reference, since the slot may end; NULL: released */
@@ -32,6 +35,8 @@ struct once {
 	struct jaco_service service;     /* @from with our overrides */
 	struct engine_attach *attach;
 	bool is_attached;
+	struct engine_call *call; /* of a restart */
+	int64_t ended_run_ms;     /* start of the run that a restart has ended */
 	struct jaco_timer refused, settled;
 	bool has_ended; /* @status is set, but the start may still turn out to have failed */
 	int status;
@@ -55,6 +60,7 @@ void once_end(struct once *once)
 	if (!slot)
 		return;
 	engine_attach_cancel(once->attach);
+	engine_cancel(once->call);
 	slot->once = NULL;
 	if (slot->service) /* our copy is about to be freed; engine calls may be pending */
 		slot->service = once->from;
@@ -144,6 +150,53 @@ void once_fail(struct once *once, const struct jaco_err *err)
 		jaco_timer_arm_if_idle(&once->refused, 0);
 }
 
+/* --- a restart --- */
+
+static void once_on_restarted(void *ctx, const struct jaco_err *err)
+{
+	struct once *once = ctx;
+
+	once->call = NULL;
+	if (err)
+		once_fail(once, err);
+	else
+		slot_inspect(once->slot);
+}
+
+static void once_on_reattached(void *ctx)
+{
+	struct once *once = ctx;
+
+	once->call = engine_container_start(once->slot->rt->engine, once->slot->c.id,
+					    once_on_restarted, once);
+}
+
+static void once_on_stopped(void *ctx, const struct jaco_err *err)
+{
+	static const struct engine_attach_ops ops = {
+		.on_output = once_on_output, .on_start = once_on_reattached, .on_end = once_on_end};
+	struct once *once = ctx;
+
+	once->call = NULL;
+	if (err)
+		once_fail(once, err);
+	else
+		once->attach = engine_attach_container(once->slot->rt->engine, once->slot->c.id,
+						       once->has_terminal, &ops, once);
+}
+
+void once_restart(struct once *once, int grace_s)
+{
+	struct slot *slot = once->slot;
+
+	engine_attach_cancel(once->attach);
+	once->attach = NULL;
+	once->ended_run_ms = slot->c.started_ms;
+	slot->is_exit_expected = true;
+	once->call =
+		engine_container_stop(slot->rt->engine, slot->c.id, grace_s, once_on_stopped, once);
+}
+
 /* --- setup --- */
 
 static void once_copy_spec(struct once *once, const struct engine_attach_spec *spec)
@@ -181,7 +234,9 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 {
 	const struct wire_deployment *record = jaco_keys_find_deployment(rt->view, deployment);
 	const struct wire_service *service = jaco_records_service(record, name);
-	const struct slot *replica;
+	const char *prefix =
+		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, name));
+	const struct jaco_view_entry *entry;
 	struct slot *slot;
 
 	if (!record || !service)
@@ -194,11 +249,20 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	(void)jaco_str_copy(slot->service_name, sizeof(slot->service_name), name);
 	(void)jaco_str_copy(slot->spec_hash, sizeof(slot->spec_hash), service->spec_hash);
 	(void)jaco_str_copy(slot->image, sizeof(slot->image), service->image ? service->image : "");
-	TAILQ_FOREACH(replica, &rt->slots, entry) /* its tag may have moved to another version */
-		if (!service->job && jaco_str_eq(replica->deployment, deployment) &&
-		    jaco_str_eq(replica->service_name, name) &&
-		    jaco_str_eq(replica->spec_hash, slot->spec_hash) && replica->content[0])
-			(void)jaco_str_copy(slot->content, sizeof(slot->content), replica->content);
+	if (service->job)
+		return slot;
+	/* its tag may have moved to another version */
+	JACO_VIEW_FOREACH(rt->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+
+		for (size_t i = 0; i < replica->generations.n; i++) {
+			const struct wire_replica_gen *gen = &replica->generations.v[i];
+
+			if (gen->content && jaco_str_eq(gen->spec_hash, slot->spec_hash))
+				(void)jaco_str_copy(slot->content, sizeof(slot->content),
+						    gen->content);
+		}
+	}
 	return slot;
 }
 
@@ -341,6 +405,8 @@ const char *once_container(const struct once *once)
 {
 	const struct slot *slot = once->slot;
 
+	if (once->ended_run_ms && (once->call || slot->c.started_ms <= once->ended_run_ms))
+		return NULL;
 	return once->is_attached && slot->has_container && engine_container_is_up(&slot->c)
 		       ? slot->c.id
 		       : NULL;
@@ -465,6 +531,7 @@ static void once_isolate(struct once *once)
 	own->mounts = mounts;
 	own->network_service = own->ipc = own->pid = own->mac_address = NULL;
 	own->n_ports = own->n_expose = 0;
+	own->shm_bytes = (struct jaco_opt_i64){.is_set = true, .value = SHM_BYTES};
 	if (once->is_idle)
 		once_make_idle(once);
 	if (!once->is_idle || once->is_offline) {

@@ -62,6 +62,9 @@ const char *once_waits_for(const struct once *once);
 /* True, with the reason in @err, if its image has not been available for a minute. */
 bool once_is_stuck(struct once *once, struct jaco_err *err);
 
+/* Stop the running container and start it again.  once_container() is NULL meanwhile. */
+void once_restart(struct once *once, int grace_s);
+
 /* Have the container removed; no callback follows.  Accepts NULL. */
 void once_end(struct once *once);
 

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/volume/fill.h"
-#include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/backup/restore.h"
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/upgrade.h"
+#include "daemons/runtimed/volume/fill.h"
+#include "daemons/runtimed/volume/survey.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
@@ -46,7 +48,8 @@ struct operation {
 	enum stage stage;
 	size_t n_removed, n_created;
 	struct engine_call *call;
-	struct jaco_timer retry;
+	struct jaco_timer retry, room;
+	bool is_compared; /* its size, with the free space */
 	struct jaco_err error;
 	bool is_wanted;
 };
@@ -108,12 +111,71 @@ static void operation_on_done(struct fill *fill, const struct jaco_err *err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "operation failed", err,
 				 KV_STR(deployment, fill->record->deployment));
 	}
+	for (size_t i = 0; i < fill->record->volumes.n; i++)
+		if (*fill->record->volumes.v[i].from == '/')
+			(void)survey_look(fill->rt, fill->record->volumes.v[i].from,
+					  runtimed_now(fill->rt));
 	operation_report_soon(fill->rt);
+}
+
+static void operation_stop(struct operation *operation)
+{
+	engine_cancel(operation->call);
+	operation->call = NULL;
+	jaco_timer_disarm(&operation->retry);
+	operation->source->end(&operation->fill);
+	operation->fill.state = NULL;
+}
+
+/* A dump, or an old volume, may be twice as large as its tables.  A guess must not prevent a copy
+ * that fits. */
+static uint64_t operation_estimate_size(const struct fill *fill)
+{
+	uint64_t rest = fill->total - JACO_MIN(fill->bytes, fill->total);
+
+	return fill->record->source == JACO_SOURCE_NODE || fill->record->source == JACO_SOURCE_FILES
+		       ? rest
+		       : rest / (fill->record->at ? 1 : 2);
+}
+
+/* Compare the size once, when the source knows it; from then on, watch the reserves.  Several
+ * directories may be on several disks, and the size is that of all. */
+static bool operation_has_room(struct operation *operation)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct fill *fill = &operation->fill;
+	size_t n = operation->phase > JACO_PHASE_HOLD ? 0 : fill->record->volumes.n;
+	bool is_one_disk = n == 1 || (n > 1 && *fill->record->volumes.v[n - 1].to != '/');
+	uint64_t bytes = is_one_disk && !operation->is_compared ? operation_estimate_size(fill) : 0;
+	struct jaco_err err = JACO_ERR_INIT;
+
+	operation->is_compared = fill->total > 0;
+	for (size_t i = 0; i < n; i++) {
+		const char *to = fill->record->volumes.v[i].to, *name = strrchr(to, '/');
+		const char *parent =
+			name ? jaco_arena_strndup(&arena, to, (size_t)(name - to) + 1) : NULL;
+
+		if (disk_check_copy(fill->rt, parent, bytes, &err) < 0) {
+			operation_stop(operation);
+			operation_on_done(fill, &err);
+			return false;
+		}
+	}
+	return true;
+}
+
+static void operation_on_room(struct jaco_timer *timer, void *ctx)
+{
+	struct operation *operation = ctx;
+
+	if (operation->stage == STAGE_SOURCE && operation_has_room(operation))
+		jaco_timer_arm(timer, DISK_COPY_MS);
 }
 
 static void operation_run(struct operation *operation, void (*step)(struct fill *fill))
 {
 	operation->stage = STAGE_SOURCE;
+	jaco_timer_arm(&operation->room, DISK_COPY_MS);
 	if (step)
 		step(&operation->fill);
 	else
@@ -246,15 +308,6 @@ static void operation_try(struct operation *operation)
 
 /* --- following the record --- */
 
-static void operation_stop(struct operation *operation)
-{
-	engine_cancel(operation->call);
-	operation->call = NULL;
-	jaco_timer_disarm(&operation->retry);
-	operation->source->end(&operation->fill);
-	operation->fill.state = NULL;
-}
-
 /* Drop all work, and wait to begin @phase of @record. */
 static void operation_reset(struct operation *operation, const struct jaco_view_entry *record,
 			    enum jaco_operation_phase phase, uint32_t attempt)
@@ -271,6 +324,7 @@ static void operation_reset(struct operation *operation, const struct jaco_view_
 	operation->attempt = attempt;
 	operation->stage = STAGE_WAITING;
 	operation->n_removed = operation->n_created = 0;
+	operation->is_compared = false;
 	rt->operations->is_dirty = true;
 }
 
@@ -303,6 +357,7 @@ static struct operation *operation_get(struct runtimed *rt, const struct jaco_vi
 	operation->source = sources[record->source];
 	jaco_life_begin(&operation->life, rt->loop, operation_on_over);
 	jaco_life_timer(&operation->life, &operation->retry, operation_on_retry, operation);
+	jaco_life_timer(&operation->life, &operation->room, operation_on_room, operation);
 	TAILQ_INSERT_TAIL(&rt->operations->list, operation, entry);
 	operation_reset(operation, entry, JACO_PHASE_FILL, 0);
 	return operation;
@@ -322,8 +377,7 @@ static void operation_follow(struct runtimed *rt, const struct jaco_view_entry *
 	struct operation *operation = operation_get(rt, entry);
 	uint32_t attempt =
 		jaco_str_eq(record->worker, rt->operations->worker) ? record->attempt : 0;
-	bool is_exchange = record->phase == JACO_PHASE_SWITCH &&
-			   jaco_operation_is_directory(record) && operation->source->exchange;
+	bool is_exchange = record->phase == JACO_PHASE_SWITCH && jaco_operation_exchanges(record);
 
 	operation->is_wanted = true;
 	if (record->phase == JACO_PHASE_FAILED || is_exchange) {
@@ -340,7 +394,8 @@ static void operation_follow(struct runtimed *rt, const struct jaco_view_entry *
 	}
 	if (operation->stage == STAGE_WAITING && operation->attempt > 0)
 		operation_try(operation);
-	else if (operation->stage == STAGE_SOURCE && operation->source->check)
+	else if (operation->stage == STAGE_SOURCE && operation_has_room(operation) &&
+		 operation->source->check)
 		operation->source->check(&operation->fill);
 }
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/backup/load.h"
+#include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/oneoff/once.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
@@ -37,6 +37,7 @@ struct upgrade {
 	struct once *old;
 	const char *export;
 	struct engine_attach *dump;
+	struct engine_call *measuring;
 	int fd; /* to the load */
 	struct jaco_io io;
 	struct jaco_buf queued; /* for @fd; the dump is paused while there is any */
@@ -95,6 +96,8 @@ static void upgrade_stop(struct upgrade *upgrade)
 {
 	upgrade->step = UPGRADE_END;
 	engine_attach_cancel(upgrade->dump);
+	engine_cancel(upgrade->measuring);
+	upgrade->measuring = NULL;
 	once_end(upgrade->old);
 	load_end(upgrade->load);
 	upgrade->dump = NULL;
@@ -304,6 +307,41 @@ static void upgrade_on_loaded(void *ctx, const char *problem, const char *found)
 	runtimed_poke(fill->rt);
 }
 
+/* The settings for the backup of the database in the new files; NULL if it has none. */
+static const struct jaco_backup *upgrade_find_backup(struct upgrade *upgrade)
+{
+	const struct wire_operation *record = upgrade->fill->record;
+	struct runtimed *rt = upgrade->fill->rt;
+	const struct spec *spec =
+		spec_get(&rt->specs, rt->view, record->deployment, JACO_REVISION_STAGED);
+	const struct jaco_service *job = jaco_manifest_service(
+		spec->manifest,
+		jaco_arena_printf(&upgrade->arena, JACO_BACKUP_JOB "%s", record->part));
+
+	return job ? job->backup : NULL;
+}
+
+/* --- its size --- */
+
+static void upgrade_on_size(void *ctx, const char *name, const char *deployment, uint64_t bytes)
+{
+	struct fill *fill = ((struct upgrade *)ctx)->fill;
+
+	if (jaco_str_eq(name, fill->record->volumes.v[0].from))
+		fill->total = bytes;
+}
+
+/* Without a size, only the reserve protects the disk. */
+static void upgrade_on_measured(void *ctx, const struct jaco_err *err)
+{
+	struct upgrade *upgrade = ctx;
+
+	upgrade->measuring = NULL;
+	runtimed_poke(upgrade->fill->rt);
+}
+
+/* --- steps --- */
+
 static void upgrade_fill(struct fill *fill)
 {
 	const struct wire_operation_volume *volume = &fill->record->volumes.v[0];
@@ -311,6 +349,7 @@ static void upgrade_fill(struct fill *fill)
 	struct upgrade *upgrade = jaco_alloc(sizeof(*upgrade));
 	struct slot *of = jaco_arena_alloc(&upgrade->arena, sizeof(*of));
 	const struct jaco_service *service;
+	struct jaco_backup commands;
 	int fds[2];
 
 	upgrade->fill = fill;
@@ -327,15 +366,16 @@ static void upgrade_fill(struct fill *fill)
 	}
 	upgrade->fd = fds[0];
 	jaco_life_watch(&upgrade->life, &upgrade->io, upgrade->fd, 0, upgrade_on_room, upgrade);
+	commands = jaco_major_import(service, upgrade_find_backup(upgrade), &upgrade->arena);
 	upgrade->load = load_begin(
 		&(struct load_spec){.of = of,
-				    .load = jaco_major_import(service, &upgrade->arena),
+				    .commands = &commands,
 				    .has_summary = true,
 				    .places = &(struct jaco_pairs){.items = &place, .n = 1}},
 		fds[1], upgrade_on_loaded, upgrade);
+	upgrade->measuring = engine_volumes_measure(fill->rt->engine, fill->rt->cluster_id,
+						    upgrade_on_size, upgrade_on_measured, upgrade);
 }
-
-/* --- steps --- */
 
 static void upgrade_check_load(struct upgrade *upgrade)
 {
@@ -352,7 +392,7 @@ static void upgrade_check_load(struct upgrade *upgrade)
 			    upgrade->step == UPGRADE_STOP    ? "the database is stopping"
 			    : upgrade->step == UPGRADE_START ? once_waits_for(upgrade->old)
 							     : progress.waits_for);
-	if (upgrade->step == UPGRADE_PREPARE && !*progress.waits_for) {
+	if (upgrade->step == UPGRADE_PREPARE && !*progress.waits_for && !upgrade->measuring) {
 		upgrade->step = UPGRADE_READY;
 		fill->done(fill, NULL);
 	}

@@ -5,12 +5,12 @@
 
 #include <sys/stat.h>
 
+#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/create/create.h"
 #include "daemons/runtimed/create/tar.h"
 #include "daemons/runtimed/image/content.h"
 #include "daemons/runtimed/image/image.h"
 #include "daemons/runtimed/oneoff/once.h"
-#include "daemons/runtimed/backup/backup.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
 #include "daemons/runtimed/prepare/net.h"
@@ -20,6 +20,10 @@
 #include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/recipe/major.h"
+#include "libjaco/model/recipe/recipe.h"
 
 static bool container_is_host_file(const char *path)
 {
@@ -122,7 +126,8 @@ static void container_adopt(struct slot *slot, const char *id)
 	jaco_str_copy(slot->c.labels.spec_hash, sizeof(slot->c.labels.spec_hash), slot->spec_hash);
 	slot->has_container = slot->is_made_here = slot->is_seen = true;
 	slot->created_wall_ms = jaco_time_wall_ms();
-	if (slot->service && slot->service->is_stateful)
+	if (slot->service &&
+	    (slot->service->n_mounts > 0 || content_choose(slot)->info.n_volumes > 0))
 		volumes_refresh(slot->rt);
 	slot->is_listed = false;
 	slot->at = slot_needs_addresses(slot) ? 1 : 0;
@@ -242,6 +247,32 @@ static int container_check_sources(const struct create_input *in, struct jaco_er
 	return 0;
 }
 
+/* A tag such as alpine hides the version.  The old container keeps serving if this one is refused.
+ * Another PGDATA in the files is the user's own way to upgrade. */
+static int container_check_postgres(struct slot *slot, uint32_t major, struct jaco_err *err)
+{
+	const char *own = jaco_pairs_get(&slot->service->environment, "PGDATA");
+
+	for (const struct slot *old = slot_first(slot->rt, slot->id); old; old = old->sibling) {
+		const struct engine_postgres *had = &old->c.postgres;
+		const struct jaco_mount *data =
+			major && had->major && had->major != major && old->service &&
+					old->r.state == JACO_REPLICA_RUNNING
+				? jaco_recipe_find_mount(old->service, had->data)
+				: NULL;
+
+		if (data && (!own || jaco_str_eq(own, had->data)) &&
+		    jaco_pieces_access(slot->service, jaco_pieces_place(data), JACO_REACH_EXACT))
+			return jaco_err_set(
+				err, JACO_VALIDATION_FAILED,
+				"its image has PostgreSQL %u, which cannot read the data of "
+				"version %u. Write a version in the image's tag: %u keeps "
+				"the data as it is, and a later one converts it",
+				major, had->major, had->major);
+	}
+	return 0;
+}
+
 static void container_send_create(struct slot *slot, bool with_generation)
 {
 	struct create_network networks[JACO_NETWORKS_PER_SERVICE];
@@ -268,10 +299,13 @@ static void container_send_create(struct slot *slot, bool with_generation)
 		outcome_none(slot);
 		return;
 	}
+	in.service = jaco_major_fit_image(jaco_manifest_service(in.manifest, slot->service_name),
+					  in.service, in.image->postgres.data, &arena);
 	files_dir(slot, files);
 	in.files_dir = files;
 	in.resolv_conf = files_resolv(slot, resolv) ? resolv : NULL;
 	if (container_check_sources(&in, &err) < 0 ||
+	    container_check_postgres(slot, in.image->postgres.major, &err) < 0 ||
 	    create_container_json(&in, false, &body, &err) < 0) {
 		outcome_bad(slot, &err);
 		return;

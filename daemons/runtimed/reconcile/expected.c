@@ -1,32 +1,74 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/reconcile/expected.h"
 
-#include <dirent.h>
 #include <errno.h>
+#include <string.h>
 #include <sys/stat.h>
 
+#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/reconcile/outcome.h"
+#include "daemons/runtimed/volume/survey.h"
+#include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/rules/expected.h"
+#include "libjaco/rules/operation.h"
 #include "libjaco/wire/records.h"
 
 #define RETRY_MS 5000 /* somebody may copy the data back by hand */
+#define POLL_MS  5    /* for the look at a path */
 
-/* The entry for the mount at @index, and its part; NULL if that data is not expected. */
-static const struct wire_expected_data *expected_of_mount(const struct slot *slot, size_t index,
-							  struct jaco_expected *out)
+static struct jaco_copies expected_read(const struct slot *slot, struct jaco_arena *arena)
 {
-	const struct jaco_view *view = slot->rt->view;
 	const struct wire_deployment *deployment =
-		jaco_keys_find_deployment(view, slot->deployment);
-	const struct jaco_mount *mount = &slot->service->mounts[index];
-	const char *name = mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-	const struct wire_expected_data *entry = NULL;
+		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
 
-	for (size_t at = 0; name && !entry && jaco_expected_next(view, deployment, &at, out);)
-		entry = jaco_expected_entry(out, name);
-	return entry;
+	return deployment ? jaco_copies_read(slot->rt->view, deployment, arena)
+			  : (struct jaco_copies){.n = 0};
+}
+
+/* Is @place one of its anonymous volumes, and not hidden by another mount now? */
+static bool expected_is_own_anonymous(const struct slot *slot, const char *place)
+{
+	char name[JACO_REPLICA_VOLUME_BYTES];
+
+	for (size_t i = 0; i < slot->service->n_mounts; i++) {
+		const struct jaco_mount *mount = &slot->service->mounts[i];
+
+		jaco_replica_volume_render(name, slot->deployment, slot->id, mount->target);
+		if (jaco_str_eq(name, place))
+			return mount->type == JACO_MOUNT_VOLUME && !mount->source;
+	}
+	(void)jaco_str_format(name, sizeof(name), JACO_REPLICA_VOLUME_PREFIX "%s.", slot->id);
+	return jaco_str_starts(place, name);
+}
+
+/* The next place after @after that @slot must find; NULL if there is none.  A container keeps its
+ * volumes, but the engine creates a missing path again at each start. */
+static const char *expected_find_next(const struct slot *slot, const struct jaco_copies *copies,
+				      const char *after)
+{
+	const char *next = NULL;
+
+	for (size_t i = 0; i < copies->n; i++) {
+		const struct wire_copy *copy = &copies->v[i];
+		const struct wire_piece *piece =
+			jaco_records_piece(copies->deployment, copy->place);
+
+		if (copy->users.n == 0 || strcmp(copy->place, after) <= 0 ||
+		    (next && strcmp(copy->place, next) >= 0) ||
+		    (slot->has_container && *copy->place != '/'))
+			continue;
+		if (jaco_pieces_access(slot->service, copy->place,
+				       copy->written || (piece && piece->name)
+					       ? JACO_REACH_INSIDE
+					       : JACO_REACH_EXACT) ||
+		    (jaco_copies_is_anonymous(copies, copy) &&
+		     expected_is_own_anonymous(slot, copy->place)))
+			next = copy->place;
+	}
+	return next;
 }
 
 /* A saved view may be older than the first backup, or than a restore of the cluster's state. */
@@ -36,7 +78,7 @@ static bool expected_is_unknown(const struct slot *slot)
 	struct jaco_expected one;
 	size_t at = 0;
 
-	return !view->is_current && slot->service->is_stateful &&
+	return !view->is_current && !slot->has_container && slot->service->is_stateful &&
 	       jaco_expected_next(view, jaco_keys_find_deployment(view, slot->deployment), &at,
 				  &one);
 }
@@ -49,74 +91,83 @@ static bool expected_is_superseded(const struct slot *slot)
 	const struct wire_service *service = jaco_records_service(
 		jaco_keys_find_deployment(slot->rt->view, slot->deployment), slot->service_name);
 
-	return name[0] && name[0] != '/' && service && !wire_strs_has(&service->volumes, name);
+	return name[0] != '/' && jaco_pieces_access(slot->service, name, JACO_REACH_EXACT) &&
+	       service && !wire_strs_has(&service->volumes, name);
+}
+
+static void expected_reset(struct slot *slot, bool is_found)
+{
+	slot->expected = (struct slot_expected){.is_found = is_found,
+						.surveyed_ms = slot->expected.surveyed_ms};
 }
 
 /* One-off containers are exempt: a restore fills the data in one. */
 void expected_add_facts(struct slot *slot, struct plan_facts *facts)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct slot_expected *state = &slot->expected;
-	struct jaco_expected one;
-	bool is_any = false;
+	struct jaco_copies copies = {.n = 0};
 
-	if (slot->has_container || slot->is_once || slot->intent != PLAN_RUN) {
-		*state = (struct slot_expected){.is_found = false};
+	if (slot_may_run(slot) || slot->is_once || slot->intent != PLAN_RUN ||
+	    slot->r.state == JACO_REPLICA_COMPLETED) {
+		expected_reset(slot, false);
 		return;
 	}
-	for (size_t i = 0; !state->is_found && !is_any && i < slot->service->n_mounts; i++)
-		is_any = expected_of_mount(slot, i, &one) != NULL;
-	facts->needs_data = is_any || expected_is_unknown(slot) || expected_is_superseded(slot);
+	if (state->had_container && !slot->has_container)
+		expected_reset(slot, false);
+	state->had_container = slot->has_container;
+	if (!state->is_found)
+		copies = expected_read(slot, &arena);
+	facts->needs_view = expected_is_unknown(slot);
+	facts->needs_data = expected_find_next(slot, &copies, "") || facts->needs_view ||
+			    expected_is_superseded(slot);
 	facts->missing_data = state->missing[0] ? state->missing : NULL;
 	facts->data_retry_ms = state->retry_ms;
 }
 
-/* This daemon has its own /tmp and /dev, and may not enter every directory. */
 bool expected_is_absent(const char *path)
 {
 	struct stat st;
 
-	return !jaco_str_starts(path, "/tmp/") && !jaco_str_starts(path, "/var/tmp/") &&
-	       !jaco_str_starts(path, "/dev/") && stat(path, &st) < 0 && errno == ENOENT;
+	return !jaco_pieces_is_hidden(path) && stat(path, &st) < 0 && errno == ENOENT;
 }
 
-static struct jaco_expected_found expected_probe_directory(const char *path)
+/* Does a restore still fill the directory that @slot has missed?  It has files before the end. */
+static bool expected_is_half_restored(const struct slot *slot)
 {
-	struct jaco_expected_found found = {JACO_FOUND_EMPTY};
-	const struct dirent *file;
-	struct stat st;
-	DIR *dir;
+	const struct jaco_view_entry *entry;
 
-	if (stat(path, &st) < 0) {
-		found.what = expected_is_absent(path) ? JACO_FOUND_NOTHING : JACO_FOUND_UNKNOWN;
-		return found;
+	JACO_VIEW_FOREACH(slot->rt->view, "/operation/", entry) {
+		const struct wire_operation *operation = entry->msg;
+
+		if (jaco_str_eq(slot->expected.missing, slot->expected.place) &&
+		    jaco_operation_is_pending(operation) &&
+		    jaco_operation_is_directory(operation) &&
+		    jaco_str_eq(operation->node, slot->rt->daemon->host) &&
+		    operation_is_used_by(operation, slot))
+			return true;
 	}
-	dir = opendir(path);
-	if (!dir) /* a file, or closed to others by its database */
-		return (struct jaco_expected_found){JACO_FOUND_DATA};
-	while (found.what == JACO_FOUND_EMPTY && (file = readdir(dir)))
-		if (!jaco_str_eq(file->d_name, ".") && !jaco_str_eq(file->d_name, "..") &&
-		    !jaco_str_eq(file->d_name, "lost+found"))
-			found.what = JACO_FOUND_DATA;
-	(void)closedir(dir);
-	return found;
+	return false;
 }
 
-/* Judge the current mount, and pass on to the next.  False: the step has ended. */
-static bool expected_judge(struct slot *slot, struct jaco_expected_found found)
+/* Judge the current place.  False: the step has ended. */
+static bool expected_judge(struct slot *slot, struct jaco_copies_found found)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies = expected_read(slot, &arena);
 	struct slot_expected *state = &slot->expected;
-	struct jaco_expected one;
-	const struct wire_expected_data *entry =
-		slot->service && state->at < slot->service->n_mounts
-			? expected_of_mount(slot, state->at, &one)
-			: NULL;
 
-	state->at++;
-	if (!entry ||
-	    jaco_expected_admits(&one, entry, slot->service_name, slot->rt->daemon->host, found))
+	if (!found.is_pending && !expected_is_half_restored(slot) &&
+	    jaco_copies_admits(&copies, slot->service_name, state->place, slot->rt->daemon->host,
+			       found))
 		return true;
-	(void)jaco_str_copy(state->missing, sizeof(state->missing), entry->name);
-	state->retry_ms = runtimed_now(slot->rt) + RETRY_MS;
+	state->retry_ms = runtimed_now(slot->rt) + (found.is_pending ? POLL_MS : RETRY_MS);
+	if (!found.is_pending) {
+		if (!state->missing[0])
+			volumes_refresh(slot->rt);
+		(void)jaco_str_copy(state->missing, sizeof(state->missing), state->place);
+		state->since_ms = 0;
+	}
 	outcome_good(slot);
 	return false;
 }
@@ -129,28 +180,27 @@ static void expected_on_volume(void *ctx, const char *name, const char *deployme
 
 static void expected_continue(struct slot *slot, engine_done_fn *on_inspected)
 {
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct jaco_copies copies = expected_read(slot, &arena);
 	struct slot_expected *state = &slot->expected;
-	struct jaco_expected one;
+	const char *place;
 
-	while (slot->service && state->at < slot->service->n_mounts) {
-		const struct wire_expected_data *entry = expected_of_mount(slot, state->at, &one);
-
-		if (!entry) {
-			state->at++;
-		} else if (entry->name[0] != '/') {
+	while (slot->service && (place = expected_find_next(slot, &copies, state->place))) {
+		(void)jaco_str_copy(state->place, sizeof(state->place), place);
+		if (*place != '/') {
 			state->created_ms = 0;
-			slot->call = engine_volume_inspect(slot->rt->engine, slot->rt->cluster_id,
-							   entry->name, expected_on_volume,
-							   on_inspected, slot);
-			return;
-		} else if (!expected_judge(slot, expected_probe_directory(entry->name))) {
+			slot->call =
+				engine_volume_inspect(slot->rt->engine, slot->rt->cluster_id, place,
+						      expected_on_volume, on_inspected, slot);
 			return;
 		}
+		if (!expected_judge(slot, survey_look(slot->rt, place, state->since_ms)))
+			return;
 	}
-	if (expected_is_superseded(slot))
+	if (slot->service && expected_is_superseded(slot))
 		state->retry_ms = runtimed_now(slot->rt) + RETRY_MS;
 	else
-		*state = (struct slot_expected){.is_found = slot->service != NULL};
+		expected_reset(slot, slot->service != NULL);
 	outcome_good(slot);
 }
 
@@ -158,8 +208,8 @@ static void expected_continue(struct slot *slot, engine_done_fn *on_inspected)
 static void expected_on_inspected(void *ctx, const struct jaco_err *err)
 {
 	struct slot *slot = ctx;
-	struct jaco_expected_found found = {err ? JACO_FOUND_NOTHING : JACO_FOUND_DATA,
-					    (uint64_t)slot->expected.created_ms};
+	struct jaco_copies_found found = {err ? JACO_CONTENT_MISSING : JACO_CONTENT_FILLED,
+					  (uint64_t)slot->expected.created_ms};
 
 	slot->call = NULL;
 	if (err && err->code != JACO_PATH_NOT_FOUND)
@@ -170,6 +220,8 @@ static void expected_on_inspected(void *ctx, const struct jaco_err *err)
 
 void expected_find(struct slot *slot)
 {
-	slot->expected.at = 0;
+	slot->expected.place[0] = '\0';
+	if (!slot->expected.since_ms)
+		slot->expected.since_ms = runtimed_now(slot->rt);
 	expected_continue(slot, expected_on_inspected);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expected.h - looks for the expected data of a replica before its container is created, since the
- * engine would create an empty volume or directory in its place. */
+ * expected.h - looks for the data that a replica has used before its container starts, since the
+ * engine would create an empty volume or directory in its place.  rules/copies.h decides. */
 #pragma once
 
 #include "daemons/runtimed/slot/slot.h"

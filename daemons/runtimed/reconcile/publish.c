@@ -22,6 +22,8 @@ struct addresses {
 	char text[JACO_NETWORKS_PER_SERVICE][JACO_IPV4_TEXT_BYTES];
 	struct wire_fault fault;
 	struct wire_pair network; /* its only value */
+	const char *volumes[ENGINE_ANONYMOUS_MAX];
+	char names[ENGINE_ANONYMOUS_MAX][JACO_REPLICA_VOLUME_BYTES];
 };
 
 /* The IPv6 address is the one that the engine gave: networks of earlier versions have none. */
@@ -118,6 +120,12 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 		gen->created = (uint64_t)slot->created_wall_ms;
 	}
 	gen->keeps_data = slot->c.keeps_data;
+	gen->postgres = slot->c.postgres.major;
+	gen->volumes = (struct wire_strs){a->volumes, slot->c.anonymous.n};
+	for (size_t i = 0; i < slot->c.anonymous.n; i++) {
+		slot_name_anonymous(slot, i, a->names[i]);
+		a->volumes[i] = a->names[i];
+	}
 	gen->diagnosis = diagnose_findings(slot);
 	content_fill(slot, gen);
 	follow_fill(slot, gen);
@@ -186,11 +194,13 @@ void publish_engine(struct runtimed *rt)
 	const char *full = disk_any_full(rt);
 	struct wire_obs_engine record = {.state = !rt->is_engine_up ? "engine_unavailable"
 						  : full            ? "disk_full"
-								    : "ready",
-					 .message = !rt->is_engine_up ? rt->engine_error : full};
+								    : "ready"};
 
+	record.message = rt->is_engine_up
+				 ? jaco_faults_export(disk_fault(rt), &record.fault, &arena)
+				 : rt->engine_error;
 	if (!record.message)
-		record.message = jaco_faults_export(disk_info_error(rt), &record.fault, &arena);
+		record.message = full;
 	record.logs = jaco_faults_export(log_export_problem(rt), &record.logs_fault, &arena);
 	record.image_came = (uint64_t)rt->last_upload_ms;
 	record.since = rt->is_engine_up ? 0 : (uint64_t)rt->engine_lost_wall_ms;

@@ -3,6 +3,7 @@
  * reconcile.c - one pass: what the cluster wants of this node becomes intents, what is seen becomes
  * facts, plan_next() says what to do, and the step is begun.  Harmless to repeat. */
 #include "daemons/runtimed/reconcile/reconcile.h"
+#include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/session/feed.h"
 #include "daemons/runtimed/slot/port_watch.h"
 #include "daemons/runtimed/telemetry/log_export.h"
@@ -20,6 +21,8 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/oneoff/once.h"
+#include "daemons/runtimed/operation/move_send.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/namespace.h"
@@ -40,9 +43,8 @@
 #include "daemons/runtimed/slot/run.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/standby.h"
-#include "daemons/runtimed/operation/move_send.h"
-#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/volume/seed.h"
+#include "daemons/runtimed/volume/survey.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volume_users.h"
@@ -50,21 +52,12 @@
 #include "libjaco/base/fault.h"
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
+#include "libjaco/wire/records.h"
 
 #define DRAIN_DEFAULT_MS 10000
 #define SILENCE_MS       30000 /* an engine away for that long after our start is told */
 #define VISITS_PER_MS    32    /* of the pause after a pass, in which events can gather */
 #define SWEEP_SLOT_MS    2     /* for each slot, before a full pass that only cleans up */
-
-static bool is_behind(const struct wire_deployment *deployment, const struct wire_replica *replica,
-		      const struct wire_replica_gen *gen)
-{
-	for (size_t i = 0; deployment && i < deployment->services.n; i++)
-		if (jaco_str_eq(deployment->services.v[i].name, replica->service))
-			return gen->revision != deployment->revision &&
-			       jaco_str_eq(deployment->services.v[i].spec_hash, gen->spec_hash);
-	return false;
-}
 
 static void want(struct runtimed *rt, const struct wire_replica *replica,
 		 const struct wire_replica_gen *gen)
@@ -72,13 +65,16 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	struct slot *slot = slot_find(rt, replica->id, gen->generation);
 	const struct jaco_view_entry *deployment;
 	const struct wire_deployment *record;
+	const struct wire_service *service;
 	char key[JACO_KEY_MAX];
 	uint64_t asked_at, applied;
+	bool is_kept;
 
 	(void)jaco_str_format(key, sizeof(key), "/deployment/%s", replica->deployment);
 	deployment = jaco_view_entry(rt->view, key);
 	asked_at = deployment ? deployment->revision : 0;
 	record = deployment ? deployment->msg : NULL;
+	service = record ? jaco_records_service(record, replica->service) : NULL;
 	applied = record ? record->asked : 0;
 	rt->applied = JACO_MAX(rt->applied, applied);
 	if (gen->image && (!slot || asked_at > slot->asked_at))
@@ -89,12 +85,18 @@ static void want(struct runtimed *rt, const struct wire_replica *replica,
 	if (applied != slot->asked) /* the cause may have been fixed outside the container */
 		slot->r.crashes = (struct jaco_repeat){.count = 0};
 	content_set_apply(slot, applied);
-	slot->is_behind = is_behind(record, replica, gen);
+	is_kept = service && jaco_str_eq(service->spec_hash, gen->spec_hash);
+	slot->may_retry = is_kept && !replica->done && !service->job &&
+			  (record->by_user || !service->one_shot);
+	slot->is_behind = is_kept && (gen->revision != record->revision ||
+				      (slot->r.state == JACO_REPLICA_FAILED && slot->may_retry &&
+				       world_is_dependency_changing(rt->view, record, service)));
 	slot->asked_at = asked_at;
 	slot->intent = gen->intent == JACO_INTENT_DRAIN ? PLAN_DRAIN : PLAN_RUN;
 	slot->is_held = gen->intent == JACO_INTENT_PREPARE;
 	slot->is_done =
 		replica->done && gen == &replica->generations.v[replica->generations.n - 1];
+	slot->ran_before = gen->ran_before;
 	slot->revision = gen->revision;
 	/* a deadline from a clock that was ahead would keep the container for as long */
 	slot->drain_until_wall_ms = gen->drain_until;
@@ -186,32 +188,46 @@ static bool is_vouched_for(const struct slot *slot, int64_t now)
 	return false;
 }
 
-/* A run that has no health rule yet gets one as soon as the service is known. */
-static void begin_health(struct slot *slot, int64_t now)
+static void reconcile_read_rule(struct slot *slot, struct health_rule *rule)
 {
-	bool was_good = slot->r.health.verdict == HEALTH_GOOD;
-
-	if (slot->has_health_begun || !slot->service || !slot->has_container ||
-	    !slot->c.is_inspected || !engine_container_is_up(&slot->c))
-		return;
-	health_rule_of(slot->service, !slot_needs_addresses(slot), &slot->rule);
-	health_rule_route(slot->spec->manifest, slot->service, &slot->rule);
+	health_rule_of(slot->service, !slot_needs_addresses(slot), rule);
+	health_rule_route(slot->spec->manifest, slot->service, rule);
 	/* A check that came with the image counts like one of compose. */
 	if (slot->c.health != ENGINE_HEALTH_NONE && slot->service->probe.kind == JACO_PROBE_NONE &&
-	    slot->rule.kind != HEALTH_ENGINE)
-		health_rule_engine(slot->service, &slot->rule);
+	    rule->kind != HEALTH_ENGINE)
+		health_rule_engine(slot->service, rule);
 	if (slot->c.keeps_data)
-		health_rule_keeps_data(slot->service, &slot->rule);
+		health_rule_keeps_data(slot->service, rule);
 	/* What keeps failing has to last as long as it was left alone before: in a loop of crashes
 	 * it would be well for a moment each time. */
 	if (slot->r.restart.count > 0)
-		slot->rule.settle_ms = JACO_MAX(HEALTH_SETTLE_MS, slot->r.restart.wait_ms);
+		rule->settle_ms = JACO_MAX(HEALTH_SETTLE_MS, slot->r.restart.wait_ms);
 	if (slot_needs_addresses(slot) && slot->c.exposed.n > 0)
-		health_rule_exposed(slot->service, &slot->c.exposed, exposed_recall(slot),
-				    &slot->rule);
-	health_begin(&slot->r.health, &slot->rule, was_good, now);
+		health_rule_exposed(slot->service, &slot->c.exposed, exposed_recall(slot), rule);
+}
+
+/* A run gets its health rule as soon as the service is known, and again with each revision. */
+static void begin_health(struct slot *slot, int64_t now)
+{
+	struct health *health = &slot->r.health;
+	struct health_rule rule;
+
+	if ((slot->has_health_begun && slot->rule_of == slot->revision) || !slot->service ||
+	    !slot->has_container || !slot->c.is_inspected || !engine_container_is_up(&slot->c))
+		return;
+	reconcile_read_rule(slot, &rule);
+	slot->rule_of = slot->revision;
+	if (slot->has_health_begun) {
+		if (health_revise(health, &slot->rule, &rule, now)) {
+			probe_cancel(slot);
+			slot->needs_inspect = true; /* for the engine's verdict */
+		}
+		return;
+	}
+	slot->rule = rule;
+	health_begin(health, &rule, health->verdict == HEALTH_GOOD, now);
 	if (is_vouched_for(slot, now))
-		health_skip_settle(&slot->r.health, &slot->rule, now);
+		health_skip_settle(health, &rule, now);
 	slot->has_health_begun = true;
 	slot_on_engine_health(slot, slot->c.health, slot->c.health_output);
 }
@@ -349,6 +365,7 @@ static void add_container_facts(const struct slot *slot, struct plan_facts *f)
 	f->is_inspected = slot->c.is_inspected;
 	f->exit_code = slot->c.exit_code;
 	f->oom_killed = slot->c.oom_killed;
+	f->has_lost_engine = slot->has_lost_engine && !slot->is_watched;
 	f->container_error = slot->c.error;
 	f->last_words = slot->output.words;
 	if (slot->output_call)
@@ -384,6 +401,27 @@ static void add_namespace_facts(const struct slot *slot, struct plan_facts *f)
 		f->is_spec_different = true;
 		break;
 	}
+}
+
+/* Dependencies order a start.  A replica that ran before starts without those that are down.  If
+ * that uses up its restart budget, it waits for them and then gets a new one. */
+static bool reconcile_must_wait(struct slot *slot, const struct plan_facts *f, char *unmet,
+				size_t bytes)
+{
+	const struct jaco_view *view = slot->rt->view;
+	const struct jaco_manifest *manifest = slot->spec->manifest;
+	bool is_new = !f->has_container || f->container == ENGINE_CREATED;
+	bool is_unmet =
+		(is_new || slot->is_early) &&
+		world_unmet(view, manifest, slot->revision, slot->service, false, unmet, bytes);
+
+	if (slot->is_early && !is_unmet)
+		slot->r.restart = BACKOFF_INIT;
+	slot->is_early = is_unmet && slot->ran_before;
+	if (!slot->is_early || backoff_is_exhausted(&slot->r.restart, f->restart_budget))
+		return is_unmet;
+	return is_new &&
+	       world_unmet(view, manifest, slot->revision, slot->service, true, unmet, bytes);
 }
 
 static void gather(struct slot *slot, const struct gate_state *gate, int64_t now, char *unmet,
@@ -456,10 +494,7 @@ static void gather(struct slot *slot, const struct gate_state *gate, int64_t now
 	f->spared_ms = reconcile_spared_ms(slot);
 	if (slot->r.health.verdict == HEALTH_BAD && now >= f->spared_ms)
 		add_turn(slot, now, f);
-	/* Dependencies hold back a first start, never the restart of what has run. */
-	if (slot->intent == PLAN_RUN && (!f->has_container || f->container == ENGINE_CREATED) &&
-	    world_unmet(rt->view, slot->spec->manifest, slot->revision, service, unmet,
-			unmet_bytes))
+	if (slot->intent == PLAN_RUN && reconcile_must_wait(slot, f, unmet, unmet_bytes))
 		f->unmet = unmet;
 }
 
@@ -531,6 +566,7 @@ static bool advance(struct slot *slot, const struct gate_state *gate, int64_t no
 	content_check(slot);
 	cgroup_locate(slot);
 	feed_check(slot);
+	questions_check(slot);
 	pg_cleanup_check(slot);
 	archive_check(slot);
 	if (slot->busy != PLAN_NOTHING)
@@ -599,6 +635,7 @@ static void reconcile_slots(struct runtimed *rt, int64_t now)
 			continue;
 		slot->is_visited = false;
 		memory_note(slot);
+		survey_watch(slot);
 		if (may_publish(rt, now))
 			publish_replica(rt, slot->id);
 		if (slot->is_idle)
@@ -636,6 +673,7 @@ void reconcile(struct runtimed *rt)
 	rt->needs_relisting = false;
 	changes = agenda_begin(rt, now);
 	read_wanted(rt, &changes);
+	survey_follow(rt, &changes);
 	image_check_uploads(rt);
 	wake = oom_check(rt, now);
 	reconcile_slots(rt, now);
@@ -647,6 +685,7 @@ void reconcile(struct runtimed *rt)
 	unpack_sweep(rt);
 	files_sweep(rt);
 	feed_sweep(rt, false);
+	questions_sweep(rt, false);
 	operation_sweep(rt);
 	move_send_sweep(rt);
 	standby_sweep(rt);

@@ -2,6 +2,7 @@
  *
  * runtimed.c - ties the parts together: opens and closes them, and turns pokes into passes. */
 #include "daemons/runtimed/reconcile/runtimed.h"
+#include "daemons/runtimed/backup/questions.h"
 #include "daemons/runtimed/session/feed.h"
 
 #include "daemons/runtimed/backup/archive.h"
@@ -13,6 +14,8 @@
 #include "daemons/runtimed/image/prune.h"
 #include "daemons/runtimed/image/pull.h"
 #include "daemons/runtimed/image/put.h"
+#include "daemons/runtimed/operation/move_send.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/prepare/gate.h"
 #include "daemons/runtimed/prepare/net.h"
 #include "daemons/runtimed/reconcile/observe.h"
@@ -26,10 +29,9 @@
 #include "daemons/runtimed/telemetry/log_export.h"
 #include "daemons/runtimed/telemetry/logs.h"
 #include "daemons/runtimed/telemetry/usage.h"
-#include "daemons/runtimed/operation/move_send.h"
-#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/volume/seed.h"
 #include "daemons/runtimed/volume/sizes.h"
+#include "daemons/runtimed/volume/survey.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "daemons/runtimed/volume/volume_users.h"
@@ -66,6 +68,7 @@ static void on_pass(struct jaco_timer *timer, void *ctx)
 static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 {
 	feed_sweep(rt, true);
+	questions_sweep(rt, true);
 	operation_fini(rt);
 	archive_fini(rt);
 	standby_stop_all(rt);
@@ -76,6 +79,7 @@ static void end_sessions(struct runtimed *rt, const struct jaco_err *why)
 	exec_stop_all(rt, why);
 	volume_users_fini(rt, why);
 	sizes_end(rt, why);
+	survey_close(rt, why);
 	image_export_stop_all(rt, why);
 	image_put_stop_all(rt, why);
 }
@@ -126,6 +130,7 @@ int runtimed_open(struct runtimed *rt, struct jaco_daemon *daemon, struct jaco_e
 	TAILQ_INIT(&rt->awake);
 	TAILQ_INIT(&rt->nets);
 	TAILQ_INIT(&rt->feeds);
+	TAILQ_INIT(&rt->questions);
 	TAILQ_INIT(&rt->images);
 	TAILQ_INIT(&rt->specs);
 	TAILQ_INIT(&rt->streams);

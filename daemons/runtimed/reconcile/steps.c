@@ -3,6 +3,7 @@
  * steps.c - implements the steps of a slot.  Each ends with an outcome (outcome.h). */
 #include "daemons/runtimed/reconcile/steps.h"
 
+#include "daemons/runtimed/backup/archive.h"
 #include "daemons/runtimed/fence/fence.h"
 #include "daemons/runtimed/fence/watchdog.h"
 #include "daemons/runtimed/image/content.h"
@@ -278,13 +279,18 @@ static void step_send_stop(struct slot *slot)
 					   step_on_stopped, slot);
 }
 
+static void step_save_log(struct slot *slot)
+{
+	archive_before_stop(slot, step_send_stop);
+}
+
 static void step_stop(struct slot *slot)
 {
 	slot->is_exit_expected = true;
 	slot->is_cut_short = slot->intent == PLAN_RUN;
 	memory_note(slot);
 	probe_cancel(slot);
-	hooks_before_stop(slot, step_send_stop);
+	hooks_before_stop(slot, step_save_log);
 }
 
 static void step_on_deleted(void *ctx, const struct jaco_err *err)

@@ -6,17 +6,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/backup/backup.h"
+#include "daemons/runtimed/backup/drill.h"
+#include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/prepare/files.h"
 #include "daemons/runtimed/prepare/namespace.h"
-#include "daemons/runtimed/backup/drill.h"
 #include "daemons/runtimed/volume/transfer.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
-#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/rules/expected.h"
 #include "libjaco/wire/records.h"
 #include "libjaco/wire/state_file.h"
 
@@ -50,7 +50,8 @@ struct feed {
 		uint64_t created;
 		bool is_from_registry;
 	} image;
-	size_t n_listed; /* images of the deployment checked so far */
+	char owner[JACO_DEPLOYMENT_MAX + 1]; /* the deployment whose images are being listed */
+	size_t n_listed;                     /* of these, so far */
 	unsigned n_images;
 	bool has_client;
 	struct jaco_client client; /* dedicated: it is paused while restic is slow */
@@ -256,18 +257,10 @@ static void feed_on_drill_done(void *ctx, const char *problem)
 
 static void feed_run_drill(struct feed *feed)
 {
-	const char *service = feed->slot->service->backup->service;
-	char problem[128];
-	int fd = feed->fd;
-
-	if (namespace_owner(feed->slot, service)) {
-		feed->fd = -1;
-		feed->drill = drill_begin(feed->slot, fd, jaco_str_eq(feed->pipe, BACKUP_REPLAY),
-					  feed_on_drill_done, feed);
-		return;
-	}
-	(void)jaco_str_format(problem, sizeof(problem), "%s has no replica on this node", service);
-	feed_close(feed, problem);
+	feed->drill = drill_begin(feed->slot, jaco_fd_take(&feed->fd),
+				  jaco_str_eq(feed->pipe, BACKUP_REPLAY), feed_on_drill_done, feed);
+	if (!feed->drill)
+		feed_close(feed, "the database was removed");
 }
 
 /* --- volumes whose writers are stopped --- */
@@ -387,8 +380,11 @@ static struct feed *feed_begin(struct slot *slot, const char *pipe, void (*run)(
 	TAILQ_INSERT_TAIL(&slot->rt->feeds, feed, entry);
 	(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, feed->end);
 	(void)unlink(path);  /* left by an earlier run of the same container */
-	if (!slot->is_begun) /* the job may already wait for the end file, or open the pipe later */
+	if (!slot->is_begun) { /* the job may wait for the end file, or open the pipe later */
+		(void)jaco_str_format(path, sizeof(path), "%s/%s", feed->dir, BACKUP_CUT);
+		(void)jaco_fs_replace(path, "", 0, 0644, &JACO_ERR_INIT); /* else the run fails */
 		feed_close(feed, RESTARTED);
+	}
 	jaco_life_timer(&feed->life, &feed->poll, feed_on_poll, feed);
 	jaco_timer_arm(&feed->poll, 0);
 	return feed;
@@ -443,7 +439,8 @@ static int feed_offer_image(struct feed *feed, struct jaco_err *err)
 	if (backup_make_pipe(feed->dir, pipe, err) < 0)
 		return -(int)err->code;
 	feed_begin(feed->slot, pipe, feed_run_image)->image = feed->image;
-	jaco_buf_printf(&feed->waiting, "%s=%s %s\n", feed->image.name, feed->image.id, pipe);
+	jaco_buf_printf(&feed->waiting, "%s %s=%s %s\n", feed->owner, feed->image.name,
+			feed->image.id, pipe);
 	return 0;
 }
 
@@ -477,12 +474,42 @@ static void feed_on_holders_end(void *ctx, const void *reply, const struct jaco_
 		feed_list_images(feed);
 }
 
+/* A saved state is of no use without the images of its releases. */
+static bool feed_saves_images_of(const struct feed *feed, const struct wire_deployment *record)
+{
+	const struct slot *job = feed->slot;
+	struct jaco_expected part;
+	size_t at = 0;
+
+	return jaco_str_eq(job->deployment, JACO_BACKUP_DEPLOYMENT)
+		       ? jaco_expected_next(job->rt->view, record, &at, &part) &&
+				 !jaco_str_eq(record->name, job->deployment)
+		       : jaco_str_eq(record->name, job->deployment);
+}
+
+static const char *feed_next_image(struct feed *feed)
+{
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(feed->slot->rt->view, "/deployment/", entry) {
+		const struct wire_deployment *record = entry->msg;
+		const char *image;
+
+		if (strcmp(record->name, feed->owner) < 0 || !feed_saves_images_of(feed, record))
+			continue;
+		if (!jaco_str_eq(record->name, feed->owner))
+			feed->n_listed = 0;
+		(void)jaco_str_copy(feed->owner, sizeof(feed->owner), record->name);
+		image = jaco_records_next_image(record, &feed->n_listed);
+		if (image)
+			return image;
+	}
+	return NULL;
+}
+
 static void feed_list_images(struct feed *feed)
 {
-	const struct wire_deployment *record =
-		jaco_keys_find_deployment(feed->slot->rt->view, feed->slot->deployment);
-	struct wire_image_query query = {
-		.image = record ? jaco_records_next_image(record, &feed->n_listed) : NULL};
+	struct wire_image_query query = {.image = feed_next_image(feed)};
 
 	if (!query.image) {
 		feed_flush(feed);

@@ -4,7 +4,7 @@
  * database dump from another container, or the cluster state.  In a drill, the pipe carries the
  * dump back.  For a volume backup, the writers are stopped while the pipe is open.
  *
- * BACKUP_IMAGES lists the images of the deployment that no registry has, one per line: "NAME=ID
+ * BACKUP_IMAGES lists the images that no registry has, one per line: "DEPLOYMENT NAME=ID
  * PIPE".  Reading that pipe yields the archive of the image.
  *
  * A backup is complete only if BACKUP_END exists and is empty; for the other pipes, PIPE.end.  So

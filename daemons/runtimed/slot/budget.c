@@ -19,7 +19,20 @@ void budget_spend(struct slot *slot)
 	if (slot->r.state == JACO_REPLICA_RUNNING)
 		jaco_repeat_add(&slot->r.crashes, crash_rule, runtimed_now(slot->rt));
 	backoff_restart(&slot->r.restart, runtimed_now(slot->rt));
-	slot->r.is_exhausted = backoff_is_exhausted(&slot->r.restart, budget);
+	slot->r.is_exhausted = !slot->is_early && backoff_is_exhausted(&slot->r.restart, budget);
+	memory_note(slot);
+}
+
+void budget_renew(struct slot *slot)
+{
+	struct replica *r = &slot->r;
+
+	if (r->state == JACO_REPLICA_FAILED)
+		(void)replica_enter(r, JACO_REPLICA_DEGRADED, &r->reason, jaco_time_wall_ms());
+	if (r->is_exhausted)
+		r->restart = BACKOFF_INIT;
+	r->is_exhausted = false;
+	r->restart.next_ms = r->start.next_ms = r->engine.next_ms = 0;
 	memory_note(slot);
 }
 

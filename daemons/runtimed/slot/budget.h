@@ -9,6 +9,9 @@ struct slot;
 
 void budget_spend(struct slot *slot);
 
+/* An apply may have removed the cause of its failures: try again now, also after the limit. */
+void budget_renew(struct slot *slot);
+
 /* How often it failed after it was healthy, while that keeps happening; else 0. */
 uint32_t budget_count_crashes(const struct slot *slot);
 

@@ -15,7 +15,7 @@
 #include "libjaco/status/requests.h"
 
 #define REPEAT_MS  10000
-#define LOG_LINES  50
+#define LOG_LINES  300 /* a stack trace may follow the error */
 #define LOG_S      120
 #define FILE_BYTES (256u * 1024) /* listening sockets come first */
 #define FULL_BYTES (1u << 20)
@@ -25,7 +25,8 @@ struct diagnose {
 	struct procfs_listeners listeners;
 	const char *addresses[PROCFS_LISTENERS_MAX];
 	char full[JACO_PATH_MAX + 1], read_only[JACO_PATH_MAX + 1];
-	char errors[LAST_OUTPUT_BYTES], new_errors[LAST_OUTPUT_BYTES];
+	char errors[LAST_OUTPUT_BYTES];
+	struct last_output output; /* being read */
 	struct engine_call *logs;
 	int64_t next_ms;
 };
@@ -139,16 +140,9 @@ static void diagnose_on_line(void *ctx, bool is_stderr, const char *text, size_t
 {
 	struct slot *slot = ctx;
 	size_t prefix = demux_time_prefix(text);
-	char line[LAST_OUTPUT_BYTES], shown[LAST_OUTPUT_BYTES];
 
 	prefix = JACO_MIN(prefix + (prefix > 0), n);
-	(void)jaco_str_format(line, sizeof(line), "%.*s",
-			      (int)JACO_MIN(n - prefix, sizeof(line) - 1), text + prefix);
-	last_output_shorten(shown, text + prefix, n - prefix);
-	for (char *at = shown; (at = strchr(at, '`'));) /* alarms use it for commands to run */
-		*at = '\'';
-	if (last_output_is_error(line))
-		(void)last_output_add(slot->diagnose->new_errors, "", shown, strlen(shown));
+	last_output_take(&slot->diagnose->output, false, text + prefix, n - prefix);
 }
 
 static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)
@@ -157,7 +151,9 @@ static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)
 	struct diagnose *d = slot->diagnose;
 
 	d->logs = NULL;
-	(void)jaco_str_copy(d->errors, sizeof(d->errors), d->new_errors);
+	(void)jaco_str_copy(d->errors, sizeof(d->errors), d->output.words);
+	for (char *at = d->errors; (at = strchr(at, '`'));) /* alarms use it for commands to run */
+		*at = '\'';
 	d->found.errors = d->errors[0] ? d->errors : NULL;
 	slot_poke(slot);
 }
@@ -175,7 +171,7 @@ static void diagnose_run(struct slot *slot, struct diagnose *d)
 	}
 	if (d->logs || !slot->rt->is_engine_up)
 		return;
-	d->new_errors[0] = '\0';
+	d->output = (struct last_output){.only_errors = true};
 	d->logs = engine_logs(slot->rt->engine, slot->c.id, &options, diagnose_on_line,
 			      diagnose_on_log_end, slot);
 }

@@ -138,7 +138,7 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 								    : HEALTH_FAILED;
 	char was[ENGINE_TEXT_BYTES], why[128], explained[ENGINE_TEXT_BYTES];
 	uint16_t open_port = is_ok ? slot->probe->port : 0;
-	bool is_refused = slot->probe->is_refused, has_learned;
+	bool is_refused = slot->probe->is_refused, was_unproven = health->is_unproven, has_learned;
 
 	if (!is_ok && !is_late && probe_may_diagnose(slot) &&
 	    (fault = diagnose_port(slot, slot->rule.port, why, sizeof(why)))) {
@@ -160,7 +160,7 @@ static void probe_finish(struct slot *slot, bool is_ok, bool is_late, const char
 		(!slot->image_port.is_known || slot->image_port.port != health->image_port.port);
 	if (has_learned)
 		slot->image_port = health->image_port;
-	if (slot->needs_inspect || has_learned || before != health->verdict ||
+	if (slot->needs_inspect || has_learned || was_unproven || before != health->verdict ||
 	    !jaco_str_eq(was, health->output)) {
 		slot_poke(slot);
 		memory_note(slot);

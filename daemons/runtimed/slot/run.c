@@ -173,6 +173,8 @@ static const struct memory_item *run_find_saved(const struct slot *slot,
 
 void slot_on_engine_lost(struct slot *slot)
 {
+	if (slot->is_watched)
+		slot->has_lost_engine = !slot->is_exit_counted || slot->killed_ms;
 	slot->is_watched = false;
 	if (!slot->has_ended || runtimed_now(slot->rt) - slot->ended_ms > ENGINE_END_MS)
 		return;
@@ -200,7 +202,7 @@ static void run_begin(struct slot *slot, const struct engine_container *c, bool 
 	hooks_cancel(slot);
 	slot->has_health_begun = false; /* reconcile() begins health once the rule is known */
 	slot->is_bad_counted = slot->is_exit_expected = slot->is_exit_counted = false;
-	slot->has_ended = slot->is_cut_short = false;
+	slot->has_ended = slot->is_cut_short = slot->has_lost_engine = false;
 	slot->killed_ms = 0;
 	slot->r.health = (struct health){
 		.verdict = known && known->is_good ? HEALTH_GOOD : HEALTH_UNKNOWN};
@@ -233,6 +235,7 @@ static struct ending_run run_describe_exit(const struct slot *slot,
 				   .is_cut = known && known->is_cut_short,
 				   .is_since_boot = is_since_boot,
 				   .hides_kills = engine_info(slot->rt->engine)->is_podman,
+				   .has_listened = slot->image_port.port,
 				   .is_out_of_memory = c->oom_killed,
 				   .exit_code = c->exit_code,
 				   .killed_ms = slot->killed_ms,

@@ -5,6 +5,7 @@
 
 #include "daemons/runtimed/decide/ending.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/pieces.h"
 
 void slot_wake(struct slot *slot)
 {
@@ -60,9 +61,27 @@ bool slot_may_run(const struct slot *slot)
 				       engine_container_is_up(&slot->c));
 }
 
+void slot_name_anonymous(const struct slot *slot, size_t i,
+			 char out[static JACO_REPLICA_VOLUME_BYTES])
+{
+	(void)jaco_str_format(out, JACO_REPLICA_VOLUME_BYTES, JACO_REPLICA_VOLUME_PREFIX "%s.%s",
+			      slot->id, slot->c.anonymous.v[i].suffix);
+}
+
+/* A parent, such as .:/app for ./data, counts only in the own deployment: others mount /srv to
+ * monitor it or to back it up. */
 enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, const char *data)
 {
-	return jaco_writer_decide(slot->service, jaco_str_eq(slot->deployment, deployment), data);
+	enum jaco_access access = jaco_pieces_access(slot->service, data, JACO_REACH_INSIDE);
+	bool is_own = jaco_str_eq(slot->deployment, deployment);
+
+	if (!slot->service)
+		return is_own ? JACO_WRITER_MAYBE : JACO_WRITER_NO;
+	if (access == JACO_ACCESS_WRITE ||
+	    (is_own &&
+	     jaco_pieces_access(slot->service, data, JACO_REACH_ABOVE) == JACO_ACCESS_WRITE))
+		return JACO_WRITER_YES;
+	return access && *data == '/' ? JACO_WRITER_READS : JACO_WRITER_NO;
 }
 
 bool slot_needs_addresses(const struct slot *slot)
@@ -172,5 +191,5 @@ bool slot_is_zero_final(const struct slot *slot)
 {
 	return !slot->is_cut_short &&
 	       ending_is_final(slot->service, slot->has_ended,
-			       engine_info(slot->rt->engine)->is_podman);
+			       engine_info(slot->rt->engine)->is_podman, slot->image_port.port);
 }

@@ -10,7 +10,6 @@
 #include "daemons/runtimed/slot/state.h"
 #include "libjaco/base/digest.h"
 #include "libjaco/io/life.h"
-#include "libjaco/rules/writer.h"
 
 struct diagnose;
 struct once;
@@ -54,11 +53,13 @@ struct slot_hooks {
 
 /* reconcile/expected.h */
 struct slot_expected {
-	bool is_found;      /* all of its data, since it last had a container */
-	char missing[256];  /* what the last look did not find; "": nothing */
-	int64_t retry_ms;   /* monotonic: when to look again */
-	size_t at;          /* index of the mount that is looked for */
-	int64_t created_ms; /* label of that volume */
+	bool is_found; /* all of its data, since its container last ran */
+	bool had_container;
+	char missing[JACO_PLACE_MAX + 1]; /* what the last look did not find; "": nothing */
+	char place[JACO_PLACE_MAX + 1];   /* what is looked for */
+	int64_t since_ms, retry_ms;       /* monotonic: when this look began, and when to go on */
+	int64_t created_ms;               /* label of that volume */
+	int64_t surveyed_ms;              /* the start of its container that survey.c knows */
 };
 
 /* Resource usage of the container. */
@@ -110,6 +111,8 @@ struct slot {
 	enum plan_intent intent;
 	bool is_held;      /* prepare, but do not start yet */
 	bool is_done;      /* the cluster has recorded its completion */
+	bool ran_before;   /* in an earlier generation, with this spec */
+	bool is_early;     /* so it has started without a dependency, which is still down */
 	bool is_once;      /* one-off container, oneoff/once.h; never published */
 	struct once *once; /* its command; NULL once the client has gone */
 	bool is_filling;   /* one-off container that mounts only new volumes, or none */
@@ -123,7 +126,8 @@ struct slot {
 	char image[JACO_IMAGE_MAX + 1];
 	char content[JACO_IMAGE_MAX + 1]; /* pinned image, image/content.h; "": use the name */
 	uint64_t asked;                   /* wall time of the last apply */
-	/* a new revision keeps this container, but schedd has not recorded that yet */
+	bool may_retry;                   /* that apply starts it again if it has failed */
+	/* a new revision keeps this container, but schedd or its dependencies lag behind that */
 	bool is_behind;
 	struct slot_fence fence;
 	char group[SLOT_GROUP_BYTES]; /* of the last run, cgroup.h; "": unknown */
@@ -154,6 +158,7 @@ struct slot {
 	bool is_misplaced;  /* the container has an outdated address and is recreated */
 	bool needs_inspect; /* a probe failed: inspect for a lost network in the next pass */
 	struct health_rule rule;
+	uint64_t rule_of;                    /* its revision */
 	struct health_image_port image_port; /* of the last run that showed it */
 	struct health_image_port inherited;  /* the same of other containers, exposed.h */
 	bool has_inherited;                  /* they were looked for */
@@ -163,6 +168,7 @@ struct slot {
 	bool is_name_taken;    /* the plain name is in use: append the generation */
 	bool is_exit_counted;  /* the current exit has been processed */
 	bool is_watched;       /* the event stream covers the current run */
+	bool has_lost_engine;  /* the event stream ended during that run, or its shutdown */
 	int64_t killed_ms;     /* monotonic: last external signal; 0: none */
 	int64_t ended_ms;      /* monotonic: when the last exit was observed */
 	bool has_ended;        /* the last run exited on its own */
@@ -243,6 +249,17 @@ uint32_t slot_address(const struct slot *slot);
 
 /* True if the container is running, or is being started and may already run. */
 bool slot_may_run(const struct slot *slot);
+
+/* The engine's name of the anonymous volume number @i of its container. */
+void slot_name_anonymous(const struct slot *slot, size_t i,
+			 char out[static JACO_REPLICA_VOLUME_BYTES]);
+
+enum jaco_writer {
+	JACO_WRITER_NO,
+	JACO_WRITER_READS, /* it would keep the old directory if that were exchanged */
+	JACO_WRITER_MAYBE, /* its service is unknown: wait for it, but do not stop it */
+	JACO_WRITER_YES,
+};
 
 /* What it does with @data, a volume or a host directory of @deployment. */
 enum jaco_writer slot_writes(const struct slot *slot, const char *deployment, const char *data);

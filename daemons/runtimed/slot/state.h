@@ -94,6 +94,7 @@ struct runtimed {
 	struct jaco_strmap nets_by_name;
 	bool is_files_swept;
 	TAILQ_HEAD(, feed) feeds;
+	TAILQ_HEAD(, questions) questions;
 	char backup_repository[JACO_PATH_MAX]; /* last known; a path means a local directory */
 
 	struct image_list images;
@@ -110,6 +111,7 @@ struct runtimed {
 	TAILQ_HEAD(, image_upload) uploads;
 
 	struct volumes *volumes;
+	struct survey *survey;
 	struct operations *operations; /* NULL until the view is current */
 	struct usage_sampler *usage;
 	int64_t load_ms;    /* monotonic: the last sample of telemetry/load.c; 0: none */

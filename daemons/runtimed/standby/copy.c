@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/standby/copy.h"
 
+#include "daemons/runtimed/operation/move_send.h"
 #include "daemons/runtimed/standby/copy_follow.h"
 #include "daemons/runtimed/standby/copy_serve.h"
-#include "daemons/runtimed/operation/move_send.h"
 #include "libjaco/base/str.h"
 
 static bool copy_is_here(const struct standby *standby)

@@ -7,11 +7,11 @@
 #include <string.h>
 
 #include "daemons/runtimed/copy/record.h"
+#include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/operation/relay.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/standby/copy_save.h"
 #include "daemons/runtimed/standby/writers.h"
-#include "daemons/runtimed/operation/operation.h"
-#include "daemons/runtimed/operation/relay.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

@@ -8,6 +8,7 @@
 # server reads none of the service's configuration, so it cannot archive, run jobs or serve clients.
 set -eu
 action=$1 mount=$2 name=$3 argument=${4:-}
+[ "$mount" != /var/lib/postgresql/data ] || grep -q " $mount " /proc/self/mounts || mount=${mount%/*} # follow_volumes
 for variable in $(env | sed -n 's/^\(PG[A-Z_]*\)=.*/\1/p'); do
 	unset "$variable"
 done

@@ -6,11 +6,11 @@
 
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/helper/copier.h"
+#include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/standby/pg_cleanup.h"
 #include "daemons/runtimed/standby/pg_decide.h"
 #include "daemons/runtimed/standby/pg_helper.h"
 #include "daemons/runtimed/standby/pg_script.h"
-#include "daemons/runtimed/operation/operation.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"

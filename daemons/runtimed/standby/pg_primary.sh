@@ -7,6 +7,7 @@
 # synchronous_standby_names is "NAME, jaco_round_N".  No standby has the second name: it stores the round, in the same
 # durable write that starts the waiting.
 action=$1 volumes=$2 name=$3 argument=${4:-}
+follow_volumes
 role=jaco_standby
 rule="host replication $role all scram-sha-256"
 

@@ -7,10 +7,10 @@
 
 #include "daemons/runtimed/fence/stale.h"
 #include "daemons/runtimed/image/prefetch.h"
-#include "daemons/runtimed/standby/copy.h"
-#include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/operation/directories.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/standby/copy.h"
+#include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/volumes.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"

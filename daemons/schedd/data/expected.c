@@ -9,7 +9,8 @@
 #include "libjaco/rules/gate.h"
 #include "libjaco/wire/txn.h"
 
-#define CHANGES_MAX 32 /* in one transaction */
+#define CHANGES_MAX  32           /* in one transaction */
+#define BYTES_MAX    (256u << 10) /* after which it takes no more */
 
 /* An older leader would not update the records when volumes are deleted or replaced. */
 static bool expected_is_supported(const struct jaco_view *view)
@@ -19,30 +20,33 @@ static bool expected_is_supported(const struct jaco_view *view)
 
 static bool expected_is_full(const struct wire_txn *txn)
 {
-	return txn->puts.n + txn->deletes.n >= CHANGES_MAX;
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < txn->puts.n; i++)
+		bytes += txn->puts.v[i].value.n;
+	return txn->puts.n + txn->deletes.n >= CHANGES_MAX || bytes > BYTES_MAX;
 }
 
-static void expected_put(struct wire_txn *txn, const struct jaco_expected *one, int64_t now_ms,
-			 struct jaco_arena *arena)
+static void expected_put(struct wire_txn *txn, const struct jaco_view *view,
+			 const struct wire_expected *record, struct jaco_arena *arena)
 {
 	const char *key =
-		jaco_arena_printf(arena, "/expected/%s/%s", one->deployment->name, one->part);
-	const struct jaco_view_entry *stored = jaco_view_entry(one->view, key);
-	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
+		jaco_arena_printf(arena, "/expected/%s/%s", record->deployment, record->part);
+	const struct jaco_view_entry *stored = jaco_view_entry(view, key);
+	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_BOUND(JACO_VALUE_MAX - BYTES_MAX);
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_expected next;
 
-	if (!jaco_expected_update(one, (uint64_t)now_ms, arena, &next) ||
-	    jaco_pack(&packed, &wire_expected_desc, &next, &ignored) < 0 ||
+	if (expected_is_full(txn) ||
+	    jaco_pack(&packed, &wire_expected_desc, record, &ignored) < 0 ||
 	    jaco_view_equals(stored, packed.data, packed.n))
 		return;
 	(void)jaco_txn_put(txn, arena, key, stored ? stored->revision : 0, &wire_expected_desc,
-			   &next, NULL);
+			   record, NULL);
 }
 
 /* The record of a deleted deployment stays: its volumes or its backups do. */
 static void expected_drop_unlisted(struct wire_txn *txn, const struct jaco_view *view,
-				   const struct wire_deployment *deployment,
+				   const struct wire_deployment *deployment, bool has_copies,
 				   struct jaco_arena *arena)
 {
 	const char *prefix = jaco_arena_printf(arena, "/expected/%s/", deployment->name);
@@ -51,15 +55,31 @@ static void expected_drop_unlisted(struct wire_txn *txn, const struct jaco_view 
 
 	JACO_VIEW_FOREACH(view, prefix, entry)
 		if (!expected_is_full(txn) &&
+		    !(has_copies && jaco_str_eq(entry->key + strlen(prefix), JACO_COPIES_PART)) &&
 		    !jaco_expected_find(view, deployment->name, entry->key + strlen(prefix), &one))
 			jaco_txn_delete(txn, arena, entry->key, entry->revision);
 }
 
-bool expected_build(struct wire_txn *out, const struct jaco_view *view, int64_t now_ms,
-		    struct jaco_arena *arena)
+static void expected_put_all(struct wire_txn *txn, const struct jaco_view *view,
+			     const struct wire_deployment *deployment, struct jaco_arena *arena)
+{
+	struct jaco_copies copies = jaco_copies_read(view, deployment, arena);
+	struct wire_expected record;
+	struct jaco_expected one;
+
+	jaco_copies_update(&copies);
+	record = jaco_copies_record(&copies);
+	if (copies.n > 0)
+		expected_put(txn, view, &record, arena);
+	for (size_t at = 0; jaco_expected_next(view, deployment, &at, &one);)
+		if (jaco_expected_update(&one, &copies, &record))
+			expected_put(txn, view, &record, arena);
+	expected_drop_unlisted(txn, view, deployment, copies.n > 0, arena);
+}
+
+bool expected_build(struct wire_txn *out, const struct jaco_view *view, struct jaco_arena *arena)
 {
 	const struct jaco_view_entry *entry;
-	struct jaco_expected one;
 
 	*out = (struct wire_txn){.has = 0};
 	if (!expected_is_supported(view))
@@ -70,10 +90,7 @@ bool expected_build(struct wire_txn *out, const struct jaco_view *view, int64_t 
 
 		if (deployment->deleting || deployment->preview_of)
 			continue;
-		for (size_t at = 0;
-		     !expected_is_full(out) && jaco_expected_next(view, deployment, &at, &one);)
-			expected_put(out, &one, now_ms, arena);
-		expected_drop_unlisted(out, view, deployment, arena);
+		expected_put_all(out, view, deployment, arena);
 		if (out->puts.n + out->deletes.n > before)
 			jaco_txn_compare(out, arena, entry->key, entry->revision);
 	}
@@ -87,5 +104,5 @@ bool expected_is_missing(const struct jaco_view *view, const char *deployment, c
 
 	return jaco_str_starts(job, JACO_BACKUP_JOB) &&
 	       jaco_expected_find(view, deployment, job + strlen(JACO_BACKUP_JOB), &one) &&
-	       jaco_expected_check(&one, &node) == JACO_EXPECTED_MISSING;
+	       jaco_expected_check(&one, &node) == JACO_COPY_MISSING;
 }

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * expected.h - keeps the records of expected data current, as libjaco/rules/expected.h decides. */
+ * expected.h - keeps the records of copies and of backed-up parts current. */
 #pragma once
 
 #include "libjaco/daemon/view.h"
 #include "libjaco/wire/wire.h"
 
 /* Fill @out with the next changes to /expected/.  False: there are none. */
-bool expected_build(struct wire_txn *out, const struct jaco_view *view, int64_t now_ms,
-		    struct jaco_arena *arena);
+bool expected_build(struct wire_txn *out, const struct jaco_view *view, struct jaco_arena *arena);
 
 /* Is the data of the backup job @job of @deployment missing? */
 bool expected_is_missing(const struct jaco_view *view, const char *deployment, const char *job);

@@ -66,11 +66,6 @@ static const struct world_service *step_service(const struct step *step, size_t 
 
 /* --- before the switch --- */
 
-static bool operation_has_hold(const struct world_operation *operation)
-{
-	return operation->source == JACO_SOURCE_NODE || operation->source == JACO_SOURCE_SERVER;
-}
-
 /* Why @host cannot work, and since when; NULL if it can. */
 static const char *step_find_trouble(const struct step *step, const struct world_node *node,
 				     int64_t *out_since_ms)
@@ -98,7 +93,7 @@ static void step_check_node(struct step *step, const char *host)
 	const struct world_node *node = world_node(step->world, host);
 	bool is_promotion = one->source == JACO_SOURCE_STANDBY;
 	bool is_holding =
-		is_promotion || (operation_has_hold(one) && one->phase != JACO_PHASE_FILL);
+		is_promotion || (one->has_hold && one->phase != JACO_PHASE_FILL);
 	bool has_directory = is_promotion ? one->volumes[one->n_volumes - 1][0] == '/'
 					  : one->is_directory;
 	int64_t since_ms = 0;
@@ -175,8 +170,8 @@ static void step_on_finished(struct step *step)
 	struct world_operation *one = step->one;
 	bool is_filled = one->phase == JACO_PHASE_FILL;
 
-	if (one->is_directory && one->source == JACO_SOURCE_DUMP && !step_can_exchange(step)) {
-		step_fail(step, "the database was removed from backup: in jaco.yaml");
+	if (one->is_directory && !step_can_exchange(step)) {
+		step_fail(step, "its data was removed from backup: in jaco.yaml");
 		return;
 	}
 	if (is_filled && step_has_running_backup(step) &&
@@ -184,7 +179,7 @@ static void step_on_finished(struct step *step)
 		return;
 	one->bytes = one->work.bytes;
 	one->result = one->work.result;
-	step_enter(step, is_filled && operation_has_hold(one) ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
+	step_enter(step, is_filled && one->has_hold ? JACO_PHASE_HOLD : JACO_PHASE_SWITCH,
 		   "its node has the data");
 }
 
@@ -214,13 +209,12 @@ static void step_switch(struct step *step)
 {
 	const struct world_operation *one = step->one;
 	const struct world_node *node = world_node(step->world, one->node);
-	bool is_exchanged = one->is_directory && one->source == JACO_SOURCE_DUMP;
 	bool is_reported = one->work.worker && one->work.phase == JACO_PHASE_SWITCH;
 
-	if (is_exchanged && is_reported && one->work.error)
+	if (one->exchanges && is_reported && one->work.error)
 		step_fail(step, one->work.error);
 	else if (node && node->is_reachable &&
-		 (!is_exchanged || (is_reported && one->work.is_finished)))
+		 (!one->exchanges || (is_reported && one->work.is_finished)))
 		plan_op(step->plan, PLAN_SWITCH, "its node has the data")->operation = *one;
 }
 

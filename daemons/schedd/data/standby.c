@@ -10,6 +10,7 @@
 #include "libjaco/rules/loss.h"
 #include "libjaco/rules/operation.h"
 #include "libjaco/rules/reversal.h"
+#include "libjaco/rules/sites.h"
 #include "libjaco/rules/standby.h"
 #include "libjaco/status/standby.h"
 #include "libjaco/wire/records.h"
@@ -176,6 +177,29 @@ static bool keeper_has_rival(const struct keeper *keeper, const char *host)
 	return false;
 }
 
+/* Does @host lack files that the services read at an absolute path on @home? */
+static bool keeper_lacks_path(const struct keeper *keeper, const char *home, const char *host)
+{
+	const struct wire_deployment *deployment = keeper->deployment;
+	const struct wire_strs *names = &keeper->owner->standby->services;
+	struct jaco_copies copies = jaco_copies_read(keeper->view, deployment, keeper->arena);
+
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &deployment->pieces.v[i];
+		uint64_t nodes = piece->name || piece->writers.n > 0
+					 ? 0
+					 : jaco_copies_list_reporters(&copies, piece->place,
+								      JACO_CONTENT_FILLED, true);
+
+		for (size_t k = 0; nodes && k < names->n; k++)
+			if (jaco_records_is_user(piece, names->v[k]) &&
+			    jaco_sites_has(&copies, nodes, home) &&
+			    !jaco_sites_has(&copies, nodes, host))
+				return true;
+	}
+	return false;
+}
+
 /* PostgreSQL's files depend on the architecture. */
 static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 						   const struct world_node *home)
@@ -197,7 +221,7 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		    !keeper_allows(keeper, node) || keeper_has_rival(keeper, node->name))
 			continue;
 		n = keeper_count_on(keeper, node->name);
-		if (n < least) {
+		if (n < least && !keeper_lacks_path(keeper, home->name, node->name)) {
 			least = n;
 			best = node;
 		}
@@ -252,8 +276,9 @@ static bool standby_is_replaced_by(const struct wire_operation *one,
 		return false;
 	return one->kind == JACO_OPERATION_MOVE ||
 	       (jaco_operation_is_directory(one) &&
-		(!one->from_node ||
-		 (one->source == JACO_SOURCE_DUMP && jaco_str_eq(one->node, one->from_node))));
+		(!one->from_node || (jaco_str_eq(one->node, one->from_node) &&
+				     (one->source == JACO_SOURCE_DUMP ||
+				      jaco_str_eq(one->result, one->volumes.v[0].from)))));
 }
 
 /* --- a new standby --- */
@@ -280,6 +305,7 @@ static void keeper_create(const struct keeper *keeper)
 				      .round = 1};
 
 	if (!node || keeper_find_operation(keeper, &record, standby_is_pending) ||
+	    jaco_standby_is_scattered(keeper->view, keeper->deployment, policy) ||
 	    jaco_view_get(keeper->view,
 			  jaco_standby_key(record.deployment, record.id, keeper->arena)))
 		return;

@@ -5,6 +5,7 @@
 
 #include "daemons/schedd/place/constraint.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 
 static bool data_may_move(const struct world_service *service)
 {
@@ -29,12 +30,37 @@ static const struct world_node *data_move_target(const struct world *world,
 	return node && constraint_allows(service, node) ? node : NULL;
 }
 
-static bool data_has_left(const struct world *world, const struct world_service *service,
-			  const struct world_shape *shape)
+static bool data_is_held_by(const struct world_service *service, const struct world_node *node)
 {
-	const struct world_node *now = data_move_target(world, service);
+	return jaco_str_is_in(node->name, service->holders, service->n_holders) &&
+	       constraint_allows(service, node);
+}
 
-	return now && strcmp(now->name, shape->host) != 0 && shape->revision < service->data_since;
+static const struct world_node *data_find_holder(const struct world *world,
+						 const struct world_service *service)
+{
+	for (size_t i = 0; i < service->n_holders; i++) {
+		const struct world_node *node = world_node(world, service->holders[i]);
+
+		if (node && constraint_allows(service, node))
+			return node;
+	}
+	return NULL;
+}
+
+const struct world_node *data_find_new_node(const struct world *world,
+					    const struct world_service *service,
+					    const struct world_shape *shape)
+{
+	const struct world_node *node = data_find_holder(world, service);
+
+	if (node)
+		return jaco_str_is_in(shape->host, service->holders, service->n_holders) ? NULL
+											 : node;
+	node = data_move_target(world, service);
+	return node && strcmp(node->name, shape->host) != 0 && shape->revision < service->data_since
+		       ? node
+		       : NULL;
 }
 
 /* Is a replica on @host from before its service's data was on another node? */
@@ -44,11 +70,11 @@ static bool data_is_stale_on(const struct world *world, const struct world_servi
 	const struct world_replica *replicas = NULL;
 	size_t n = 0;
 
-	if (service->data_on && strcmp(service->data_on, host) != 0)
+	if (service->n_holders > 0 || (service->data_on && strcmp(service->data_on, host) != 0))
 		replicas = world_replicas(world, service->deployment, service->name, &n);
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(replicas[i].now.host, host) == 0 &&
-		    data_has_left(world, service, &replicas[i].now))
+		    data_find_new_node(world, service, &replicas[i].now))
 			return true;
 	return false;
 }
@@ -63,6 +89,9 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 	    data_is_stale_on(p->world, service, at->name))
 		return;
 	for (size_t i = 0; i < service->n_volumes; i++) {
+		/* it must not draw a service away from the writer of another volume */
+		if (jaco_str_is_in(service->volumes[i], service->unwritten, service->n_unwritten))
+			continue;
 		p->shared = jaco_arena_grow(p->arena, p->shared, &p->cap_shared, p->n_shared + 1,
 					    sizeof(*p->shared));
 		p->shared[p->n_shared++] = (struct placement_volume){
@@ -160,66 +189,13 @@ static bool data_mark_moved(struct placement *p)
 
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape)
 {
-	return data_has_left(p->world, p->service, shape);
+	return data_find_new_node(p->world, p->service, shape);
 }
 
 bool data_is_replaced(const struct world_service *service, const struct world_shape *shape)
 {
 	return shape->generation && shape->revision < service->switched_in &&
 	       strcmp(shape->spec_hash, service->spec_hash) != 0;
-}
-
-static bool data_has_directory(const struct world_service *service)
-{
-	return service->n_volumes > 0 && service->volumes[service->n_volumes - 1][0] == '/';
-}
-
-static bool data_writes_directory_of(const struct world_service *writer,
-				     const struct world_service *service)
-{
-	if (!writer->is_stateful || writer->job || writer->is_retired ||
-	    writer->placement == JACO_PLACE_GLOBAL ||
-	    strcmp(writer->deployment, service->deployment) != 0)
-		return false;
-	for (size_t i = 0; i < service->n_volumes; i++)
-		if (service->volumes[i][0] == '/' && data_is_mounted(writer, service->volumes[i]))
-			return true;
-	return false;
-}
-
-/* Nodes do not report directories, so they are where their writer last ran.  NULL: that is unknown,
- * or a writer is placed, and draws the others to its node. */
-static const char *data_find_directories(const struct world *world,
-					 const struct world_service *service)
-{
-	const char *home = service->left_on;
-
-	for (size_t i = 0; i < world->n_services; i++) {
-		const struct world_service *writer = &world->services[i];
-		const struct world_replica *replicas;
-		const struct world_counter *counter;
-		const struct world_node *node;
-		size_t n;
-
-		if (!data_writes_directory_of(writer, service))
-			continue;
-		replicas = world_replicas(world, writer->deployment, writer->name, &n);
-		for (size_t k = 0; k < n; k++)
-			if (replicas[k].now.generation)
-				return NULL;
-		counter = world_counter(world, writer->deployment, writer->name);
-		node = counter ? world_node(world, counter->home) : NULL;
-		if (node && constraint_allows(writer, node))
-			home = node->name;
-	}
-	return home;
-}
-
-static const char *data_find_home(const struct placement *p)
-{
-	if (p->service->is_stateful && p->home && p->home[0])
-		return p->home;
-	return data_has_directory(p->service) ? data_find_directories(p->world, p->service) : NULL;
 }
 
 /* Fall back to the last replica's node.  Volumes that users created are not reported, nor are those
@@ -276,38 +252,67 @@ static bool data_is_stranded(const struct placement *p)
 	return false;
 }
 
-void data_select(struct placement *p)
+static enum placement_data data_select_rule(struct placement *p)
 {
 	const struct world_service *service = p->service;
-	bool has_own = service->n_volumes || service->is_together ||
-		       (service->is_stateful && p->home && p->home[0]);
-	const char *home;
+	const char *home = service->is_stateful && p->home && p->home[0] ? p->home : NULL;
 	bool follows_others = service->shares_data && service->placement != JACO_PLACE_HOSTS;
-	bool is_fixed;
 
-	p->data = DATA_ANYWHERE;
-	if (!has_own || service->placement == JACO_PLACE_GLOBAL || service->per_host)
-		return;
+	if (!service->n_volumes && !service->is_together && !home)
+		return DATA_ANYWHERE;
 	memset(p->has_data, 0, p->world->n_nodes * sizeof(*p->has_data));
-	/* the others may have failed over since it joined them */
-	if ((service->is_together && data_mark_together(p)) ||
-	    (service->has_joined && follows_others && data_mark_shared(p, service, false))) {
-		p->data = DATA_SHARED;
-		return;
-	}
-	home = data_find_home(p);
-	/* a reader that had to start elsewhere must not draw the writer to an empty directory */
-	is_fixed = data_mark_moved(p) || (home && data_has_directory(service) &&
-					  !data_may_move(service) && data_mark_unused(p, home));
-	if (!is_fixed && follows_others &&
+	if (service->is_together && data_mark_together(p))
+		return DATA_SHARED;
+	if (data_mark_moved(p))
+		return DATA_LEFT;
+	if (follows_others &&
 	    (data_mark_shared(p, service, false) || data_mark_shared(p, service, true)))
-		p->data = DATA_SHARED;
-	else if (is_fixed ||
-		 (!(service->is_stateful && service->is_rescheduled) &&
-		  data_mark_unused(p, home)) ||
-		 data_is_stranded(p))
-		p->data = DATA_LEFT;
-	else if (follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true)))
+		return DATA_SHARED;
+	if ((!(service->is_stateful && service->is_rescheduled) && data_mark_unused(p, home)) ||
+	    data_is_stranded(p))
+		return DATA_LEFT;
+	return follows_others && (data_mark_joined(p, false) || data_mark_joined(p, true))
+		       ? DATA_JOINED
+		       : DATA_ANYWHERE;
+}
+
+/* The rule only chooses among the nodes that are known to have the data. */
+static void data_keep_holders(struct placement *p)
+{
+	const struct world_node *nodes = p->world->nodes;
+	bool agrees = false;
+
+	for (size_t i = 0; p->data != DATA_ANYWHERE && i < p->world->n_nodes; i++)
+		agrees |= p->has_data[i] && data_is_held_by(p->service, &nodes[i]);
+	for (size_t i = 0; i < p->world->n_nodes; i++)
+		p->has_data[i] =
+			(p->has_data[i] || !agrees) && data_is_held_by(p->service, &nodes[i]);
+	p->data = DATA_LEFT;
+}
+
+static bool data_mark_preferred(struct placement *p)
+{
+	const struct world_service *service = p->service;
+	bool is_any = false;
+
+	for (size_t i = 0; service->n_preferred > 0 && i < p->world->n_nodes; i++) {
+		p->has_data[i] = p->verdict[i] == PLACEMENT_N_RULES && !data_is_in_use(p, i) &&
+				 jaco_str_is_in(p->world->nodes[i].name, service->preferred,
+						service->n_preferred);
+		is_any |= p->has_data[i];
+	}
+	return is_any;
+}
+
+void data_select(struct placement *p)
+{
+	p->data = DATA_ANYWHERE;
+	if (p->service->placement == JACO_PLACE_GLOBAL || p->service->per_host)
+		return;
+	p->data = data_select_rule(p);
+	if (data_find_holder(p->world, p->service))
+		data_keep_holders(p);
+	else if (p->data == DATA_ANYWHERE && data_mark_preferred(p))
 		p->data = DATA_JOINED;
 }
 

@@ -2,17 +2,18 @@
  *
  * data.h - restricts the next replica of a service to the nodes that have its data.
  *
- * Pure.  The first rule that matches any node applies, and only its nodes are eligible:
+ * Pure.  If the table of data names nodes (rules/sites.h), only those are eligible.  These rules
+ * choose among them, and place services whose data is new.  The first that matches a node applies:
  *
  *   DATA_SHARED    the node of the service's other replicas, if they share one copy of their data
- *   DATA_LEFT      the node that a user moved the data to, or that has the data of a new mount,
- *                  unless a replica of the service writes there
+ *   DATA_LEFT      the node that a user moved the data to, unless a replica writes there
  *   DATA_SHARED    nodes where a service of the deployment, this one included, uses the same
  *                  volume; services pinned to hosts count only if there are no others, and so
  *                  does, for a reader, a writer that has completed
  *   DATA_LEFT      nodes with the service's data but no replica; of several, the one that its last
  *                  replica wrote to
- *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several
+ *   DATA_JOINED    nodes with a volume that is joined to its own by services that mount several,
+ *                  else those with a path that it prefers
  *   DATA_ANYWHERE  there is no data, or each replica has its own and no copy is unused
  *
  * Data counts only on nodes that the service may use.  A movable service is not tied to a draining
@@ -30,8 +31,12 @@ void data_add(struct placement *p, const struct world_service *service, size_t n
 /* Select the rule for the current service's next replica.  Call after each placement or removal. */
 void data_select(struct placement *p);
 
-/* Was the current service's data moved from the node of @shape to another eligible node?  False for
- * a container placed after the move (because that node was lost): it has its own data. */
+/* A node that @service may use and that has its data, if the node of @shape lacks it; else NULL. */
+const struct world_node *data_find_new_node(const struct world *world,
+					    const struct world_service *service,
+					    const struct world_shape *shape);
+
+/* Is there such a node for the current service? */
 bool data_is_gone_from(const struct placement *p, const struct world_shape *shape);
 
 /* Does the container of @shape mount a volume that @service has been switched away from? */

@@ -17,6 +17,7 @@
 #include "daemons/schedd/place/constraint.h"
 #include "daemons/schedd/place/data.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/ids.h"
 
 #define NAMED_MAX 5 /* replicas in a message for people */
 
@@ -227,6 +228,13 @@ void drain_lost(struct plan_pass *pass)
 			lose_one(pass, i);
 }
 
+static bool drain_lacks_data(const struct plan_pass *pass, const struct world_replica *replica)
+{
+	const struct world_observed *seen = world_seen(pass->world, replica);
+
+	return seen && strcmp(seen->code, JACO_REPLICA_DATA_MISSING) == 0;
+}
+
 bool drain_must_move(const struct plan_pass *pass, const struct world_replica *replica,
 		     const char **out_why)
 {
@@ -234,7 +242,8 @@ bool drain_must_move(const struct plan_pass *pass, const struct world_replica *r
 
 	if (!node || replica->is_global)
 		return false;
-	if (replica_is_outdated(pass, replica) &&
+	if ((replica_is_outdated(pass, replica) || drain_lacks_data(pass, replica) ||
+	     (pass->service->is_drawn && !replica->is_done)) &&
 	    data_is_gone_from(pass->placement, &replica->now)) {
 		*out_why = "its data was moved";
 		return true;
@@ -356,6 +365,9 @@ bool drain_is_bound(const struct world *world, const struct world_replica *repli
 		return false;
 	if (service->is_stateful && !service->is_rescheduled)
 		return !service->is_promotable;
+	if (service->is_tied &&
+	    jaco_str_is_in(replica->now.host, service->holders, service->n_holders))
+		return true;
 	for (size_t i = 0; i < service->n_hosts; i++)
 		if (strcmp(service->hosts[i], replica->now.host) != 0 &&
 		    world_node(world, service->hosts[i]))

@@ -200,6 +200,13 @@ static void find_owners(struct placement *p)
 	}
 }
 
+void placement_set_owner(struct placement *p, const char *host)
+{
+	memset(p->has_owner, 0, p->world->n_nodes * sizeof(*p->has_owner));
+	p->n_owners = 0;
+	add_owner(p, host);
+}
+
 bool placement_is_left(const struct placement *p, const struct world_node *node)
 {
 	return p->n_owners && !p->has_owner[node - p->world->nodes];

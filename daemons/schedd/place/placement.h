@@ -112,6 +112,9 @@ void placement_init(struct placement *p, const struct world *world, struct jaco_
 void placement_begin(struct placement *p, const struct world_service *service,
 		     const struct world_replica *replicas, size_t n);
 
+/* Place the current service, a guest, on @host instead of the node of its owner. */
+void placement_set_owner(struct placement *p, const char *host);
+
 /* Node index for replica @index of the current service, or PLACEMENT_NONE and @out_reasons. */
 size_t placement_choose(struct placement *p, uint64_t index, struct placement_reasons *out_reasons);
 

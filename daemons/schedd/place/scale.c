@@ -3,7 +3,7 @@
  * How many replicas there should be, and which.
  *
  * The lowest indices stay when there are too many; a new one takes the next number of the service's
- * counter, which never goes back, so a name never means two things in the logs. */
+ * counter, so a name never means two things in the logs.  Only data keeps a name in use. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -153,7 +153,9 @@ size_t scale_add(struct plan_pass *pass)
 	char id[JACO_REPLICA_ID_BYTES];
 	size_t i = add(pass);
 
-	pass->work[i].index = pass->next_index++;
+	pass->work[i].index =
+		i == 0 && pass->service->has_index ? pass->service->index : pass->next_index;
+	pass->next_index = JACO_MAX(pass->next_index, pass->work[i].index + 1);
 	JACO_ASSERT(jaco_replica_id_render(id, pass->deployment, pass->name, pass->work[i].index));
 	give_name(pass, i, id);
 	return i;

@@ -180,7 +180,7 @@ static const char *without_why_blocks(struct placement *placement,
 				      const struct world_replica *replica, bool owner_stays)
 {
 	if (drain_is_bound(placement->world, replica))
-		return service->is_stateful && !service->is_rescheduled
+		return (service->is_stateful && !service->is_rescheduled) || service->is_tied
 			       ? "its data is on that node"
 			       : "it may run on no other node";
 	if (service->job || service->is_promotable)

@@ -163,8 +163,12 @@ const char *content_next(struct plan_pass *pass, size_t i, const char *host)
 
 struct world_shape content_keep(const struct plan_pass *pass, const struct world_replica *replica)
 {
+	const struct world_observed *seen = world_seen(pass->world, replica);
 	struct world_shape shape = replica->now;
 
 	shape.content = content_get(pass, replica);
+	/* the report of a lost node may be gone */
+	shape.ran_before |=
+		!pass->service->is_job && !(seen && strcmp(seen->code, "depends_on_unmet") == 0);
 	return shape;
 }

@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "daemons/schedd/place/constraint.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 #include "libjaco/model/manifest/service.h"
 
+#define TRIES_MAX 5 /* other nodes, before that of the database */
 #define NO_IMAGE "-" /* for files, and for a database that did not run */
 
 /* The runs that have made backups for the drill @job; NULL if there are none.  A restored cluster
@@ -84,4 +86,67 @@ bool drill_is_due(struct plan *plan, const struct world *world, const struct wor
 		return false;
 	return plan_is_due(plan, world, backups->succeeded_ms + DRILL_DELAY_MS) &&
 	       !drill_waits_for_backup(world, job);
+}
+
+/* --- its node --- */
+
+bool drill_is_of_database(const struct world_service *job)
+{
+	return jaco_str_starts(job->name, JACO_DRILL_JOB) && job->network_of && job->network_of[0];
+}
+
+/* How many runs of the current drill lacked disk space: on @host, or on any node for NULL. */
+static size_t drill_count_tries(const struct world_cron *cron, const char *host)
+{
+	size_t n = 0;
+
+	for (size_t i = cron->n_runs; i-- > 0;) {
+		const struct world_run *run = &cron->runs[i];
+
+		if (run->state == JACO_RUN_RUNNING)
+			continue;
+		if (run->state != JACO_RUN_STOPPED || run->exit_code != JACO_BACKUP_NO_ROOM)
+			break;
+		n += !host || jaco_str_eq(run->host, host);
+	}
+	return n;
+}
+
+/* The copy takes as much memory as its settings allow, which were chosen for @home.  A log can be
+ * replayed only on the same architecture. */
+static bool drill_fits(const struct world_service *database, const struct world_node *home,
+		       const struct world_node *node)
+{
+	return node != home && node->is_reachable && node->has_engine && node->has_isolation &&
+	       !node->is_full && node->intent == JACO_NODE_INTENT_ACTIVE &&
+	       jaco_str_eq(node->arch, home->arch) &&
+	       node->memory_bytes >= home->memory_bytes / 10 * 9 &&
+	       constraint_allows(database, node);
+}
+
+const char *drill_choose_node(const struct world *world, const struct world_service *job,
+			      const struct world_cron *cron)
+{
+	const struct world_service *database;
+	const struct world_replica *replicas;
+	const struct world_node *home;
+	size_t n;
+
+	if (!drill_is_of_database(job))
+		return NULL;
+	database = world_service(world, job->deployment, job->network_of);
+	replicas = world_replicas(world, job->deployment, job->network_of, &n);
+	home = database && n > 0 ? world_node(world, replicas[0].now.host) : NULL;
+	if (!home || drill_count_tries(cron, home->name) > 0)
+		return NULL;
+	if (!job->job->roams || !world->can_roam || drill_count_tries(cron, NULL) >= TRIES_MAX)
+		return home->name;
+	for (size_t i = 1; i < world->n_nodes; i++) { /* the next ones, so that drills spread */
+		const struct world_node *node =
+			&world->nodes[((size_t)(home - world->nodes) + i) % world->n_nodes];
+
+		if (drill_fits(database, home, node) && drill_count_tries(cron, node->name) == 0)
+			return node->name;
+	}
+	return home->name;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * drill.h - decides when a drill runs outside its schedule: after the first backup, and after the
- * image of its database has changed. */
+ * drill.h - decides where a drill runs, and when it runs outside its schedule: after the first
+ * backup, and after the image of its database has changed. */
 #pragma once
 
 #include "daemons/schedd/pass.h"
@@ -21,3 +21,11 @@ const char *drill_get_tested(struct plan *plan, const struct world *world,
 /* Should @job run now, if its record has @tested?  Wakes @plan if that is a matter of time. */
 bool drill_is_due(struct plan *plan, const struct world *world, const struct world_service *job,
 		  const char *tested);
+
+bool drill_is_of_database(const struct world_service *job);
+
+/* The node for the next run of @job.  The database's own comes last, and those that the latest runs
+ * in @cron left for lack of disk space do not count.  NULL if there is none, or if @job is no drill
+ * of a database. */
+const char *drill_choose_node(const struct world *world, const struct world_service *job,
+			      const struct world_cron *cron);

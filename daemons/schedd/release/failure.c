@@ -8,13 +8,9 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "daemons/schedd/place/absence.h"
 #include "daemons/schedd/place/data.h"
 #include "daemons/schedd/release/verdict.h"
-
-static bool failure_has_data(const struct world_service *service, const struct world_observed *seen)
-{
-	return service->is_stateful || (seen && seen->keeps_data);
-}
 
 /* Does a rollback replace it?  If that fails, the newer release returns. */
 static bool failure_is_rollback(const struct world_service *service,
@@ -30,7 +26,8 @@ bool failure_is_upgrade(const struct world *world, const struct world_service *s
 	const struct world_observed *seen = world_seen(world, replica);
 
 	return replica->old.generation && !service->is_job &&
-	       !failure_is_rollback(service, replica) && failure_has_data(service, seen) &&
+	       !failure_is_rollback(service, replica) &&
+	       absence_has_data(world, service, replica) &&
 	       !data_is_replaced(service, &replica->old) && content_is_new(replica, seen);
 }
 
@@ -68,8 +65,9 @@ static uint64_t failure_last_migration(const struct plan_pass *pass,
 
 bool failure_is_crossing(const struct plan_pass *pass)
 {
-	for (const struct world_service *service = order_first_service(pass);
-	     service && pass->service->restores; service = order_next_service(pass, service))
+	if (!pass->service->restores)
+		return false;
+	ORDER_FOREACH(pass, service)
 		if (failure_last_migration(pass, service) > pass->service->restores)
 			return true;
 	return false;
@@ -100,8 +98,7 @@ static bool failure_pins_revision(const struct plan_pass *pass)
 {
 	if (!progress_is_active(pass) || !pass->rollout.from_revision)
 		return false;
-	for (const struct world_service *service = order_first_service(pass); service;
-	     service = order_next_service(pass, service))
+	ORDER_FOREACH(pass, service)
 		if (failure_last_migration(pass, service) > pass->rollout.from_revision ||
 		    (service != pass->service && failure_is_migrating(pass->world, service)))
 			return true;
@@ -127,8 +124,7 @@ static bool failure_pins_replica(const struct plan_pass *pass, const struct worl
 	if (pass->migrated > replica->old.revision ||
 	    ((was_healthy || had_time) && failure_is_upgrade(pass->world, own, replica)))
 		return true;
-	for (const struct world_service *service = order_first_service(pass); service;
-	     service = order_next_service(pass, service))
+	ORDER_FOREACH(pass, service)
 		if (service->is_job && failure_last_migration(pass, service) >
 					       JACO_MIN(replica->old.revision, own->revision - 1))
 			return true;
@@ -202,7 +198,7 @@ enum failure_action failure_decide(const struct plan_pass *pass,
 	is_pinned = failure_pins_replica(pass, replica);
 	if (failure_is_starting(pass, replica) && !is_move &&
 	    (service->is_undo || !failure_is_rollback(service, replica)) &&
-	    (is_pinned || service->is_job || failure_has_data(service, seen)))
+	    (is_pinned || service->is_job || absence_has_data(pass->world, service, replica)))
 		return FAILURE_WAIT;
 	if (!is_pinned)
 		return failure_pins_revision(pass) ? FAILURE_RETURN_AND_PAUSE : FAILURE_RETURN;

@@ -32,7 +32,7 @@
 /* Number of runs whose containers are kept for their logs, plus the last failed run. */
 #define LOGS_KEPT 5
 
-/* The state is saved this long after the data, so that one run covers all parts. */
+/* The state is saved this long after a change, so that one run covers several. */
 #define STATE_DELAY_MS 10000
 
 struct jobs {
@@ -125,12 +125,14 @@ static void job_correct_due_times(struct jobs *jobs)
 
 /* --- runs --- */
 
-/* Drop the oldest run, preferring skipped ones.  Keep an active run: its entry tracks its state. */
+/* Drop the oldest run, preferring skipped ones.  A skipped drill ends a series of tries, and
+ * the entry of an active run tracks its state. */
 static void job_drop_oldest_run(struct world_cron *cron)
 {
 	size_t i = 0;
 
-	while (i < cron->n_runs && cron->runs[i].state != JACO_RUN_SKIPPED)
+	while (i < cron->n_runs && (cron->runs[i].state != JACO_RUN_SKIPPED ||
+				    cron->runs[i].exit_code == JACO_BACKUP_NO_ROOM))
 		i++;
 	if (i == cron->n_runs)
 		i = 0;
@@ -238,6 +240,28 @@ static void job_fail_lost_runs(struct jobs *jobs)
 	}
 }
 
+/* The drill goes to the next node.  After the last one it counts as skipped, not as failed. */
+static void job_end_cramped_drill(struct jobs *jobs, size_t i, const char *message)
+{
+	struct world_run *run = job_find_run(jobs, jobs->pass->work[i].id);
+
+	job_end_run(jobs, i, JACO_RUN_STOPPED, JACO_BACKUP_NO_ROOM, message);
+	if (drill_choose_node(jobs->pass->world, jobs->pass->service, &jobs->cron))
+		jobs->cron.retry_ms = jobs->pass->world->now_ms;
+	else
+		run->state = JACO_RUN_SKIPPED;
+}
+
+static void job_place_run(struct jobs *jobs, size_t i)
+{
+	struct plan_pass *pass = jobs->pass;
+	const char *host = drill_choose_node(pass->world, pass->service, &jobs->cron);
+
+	if (host)
+		placement_set_owner(pass->placement, host);
+	scale_place(pass, i);
+}
+
 /* Update a started run from the observed state of its replica. */
 static void job_update_run(struct jobs *jobs, size_t i)
 {
@@ -254,6 +278,14 @@ static void job_update_run(struct jobs *jobs, size_t i)
 		}
 	} else if (seen && seen->state == JACO_REPLICA_COMPLETED) {
 		job_end_run(jobs, i, JACO_RUN_SUCCEEDED, seen->exit_code, "");
+	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
+		   seen->exit_code == JACO_BACKUP_NO_ROOM && drill_is_of_database(pass->service)) {
+		job_end_cramped_drill(jobs, i, seen->message);
+	} else if (seen && seen->state == JACO_REPLICA_FAILED &&
+		   seen->exit_code == JACO_BACKUP_INTERRUPTED && jobs->job->retries > 0 &&
+		   (jobs->job->is_backup || drill_is_of_database(pass->service))) {
+		job_end_run(jobs, i, JACO_RUN_STOPPED, seen->exit_code, seen->message);
+		jobs->cron.retry_ms = pass->world->now_ms + RETRY_MS;
 	} else if (seen && seen->state == JACO_REPLICA_FAILED) {
 		job_end_run(jobs, i,
 			    jobs->job->is_backup && seen->exit_code == JACO_BACKUP_SHRANK
@@ -276,7 +308,7 @@ static void job_update_run(struct jobs *jobs, size_t i)
 	} else if (job_has_timed_out(jobs, replica)) {
 		job_end_run(jobs, i, JACO_RUN_FAILED, -1, "it took longer than its timeout");
 	} else if (replica->now.generation == 0) {
-		scale_place(pass, i);
+		job_place_run(jobs, i);
 	}
 	if (!pass->is_dropped[i] && !replica->is_done)
 		jobs->active = replica->id;
@@ -288,7 +320,7 @@ static void job_start_run(struct jobs *jobs, int64_t due_ms, unsigned retry)
 	struct world_run *run = job_add_run(jobs, JACO_RUN_RUNNING);
 
 	if (!jobs->pass->service->lacks_data) /* the next pass ends the run */
-		scale_place(jobs->pass, i);
+		job_place_run(jobs, i);
 	run->replica = jobs->active = jobs->pass->work[i].id;
 	run->host = jobs->pass->work[i].now.host;
 	run->due_ms = due_ms;
@@ -388,9 +420,16 @@ static bool job_has_succeeded_once(const struct world_cron *cron)
 	return n == 1;
 }
 
-/* Data is useless without the state that it belongs to.  So the job that saves the state also runs
- * after the first backup of any data, after a backup of a deployment that has changed, and after a
- * switch to other volumes. */
+static bool job_is_unsaved(const struct plan_pass *pass, int64_t changed_ms, int64_t saved_ms)
+{
+	return changed_ms > saved_ms &&
+	       plan_is_due(pass->plan, pass->world, changed_ms + STATE_DELAY_MS);
+}
+
+/* Data is useless without the state that it belongs to, and a log saves data each minute.  So the
+ * job that saves the state also runs after each change of a deployment, after a switch to other
+ * volumes, and after the first backup of any data.  A restored cluster has no runs, and nothing new
+ * to save. */
 static bool job_is_state_due(struct jobs *jobs)
 {
 	const struct plan_pass *pass = jobs->pass;
@@ -400,25 +439,29 @@ static bool job_is_state_due(struct jobs *jobs)
 
 	if (!jobs->job->is_backup || !jaco_str_eq(pass->deployment, JACO_BACKUP_DEPLOYMENT))
 		return false;
+	if (job_is_unsaved(pass, world->changed_ms, saved_ms))
+		return true;
+	for (size_t i = 0; own->n_runs > 0 && i < world->n_services; i++)
+		if (!jaco_str_eq(world->services[i].deployment, pass->deployment) &&
+		    job_is_unsaved(pass, world->services[i].applied_ms, saved_ms))
+			return true;
 	for (size_t i = 0; i < world->n_operations; i++) {
 		const struct world_operation *one = &world->operations[i];
 
-		if (one->switched && one->phase != JACO_PHASE_WATCH && one->since_ms > saved_ms &&
-		    plan_is_due(pass->plan, world, one->since_ms + STATE_DELAY_MS))
+		if (one->switched && one->phase != JACO_PHASE_WATCH &&
+		    job_is_unsaved(pass, one->since_ms, saved_ms))
 			return true;
 	}
 	for (size_t i = 0; i < world->n_crons; i++) {
 		const struct world_cron *cron = &world->crons[i];
 		const struct world_service *data;
 
-		/* a restored cluster has no runs, and nothing new to save */
-		if (cron->n_runs == 0 || cron->succeeded_ms <= saved_ms ||
+		if (!job_has_succeeded_once(cron) ||
 		    jaco_str_eq(cron->deployment, pass->deployment))
 			continue;
 		data = world_service(world, cron->deployment, cron->service);
 		if (data && data->job && data->job->is_backup &&
-		    (data->job->applied_ms > saved_ms || job_has_succeeded_once(cron)) &&
-		    plan_is_due(pass->plan, world, cron->succeeded_ms + STATE_DELAY_MS))
+		    job_is_unsaved(pass, cron->succeeded_ms, saved_ms))
 			return true;
 	}
 	return false;

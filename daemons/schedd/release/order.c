@@ -37,7 +37,7 @@ static enum dependency_state order_dependency_state(const struct world *world,
 	if (is_job &&
 	    (content_has_newer(world, replica) || content_must_rerun(world, service, replica)))
 		return DEPENDENCY_PENDING;
-	if (is_job && replica->is_done)
+	if (need != JACO_DEPEND_HEALTHY && replica->is_done)
 		return DEPENDENCY_MET;
 	if (!observed)
 		return DEPENDENCY_PENDING;
@@ -160,8 +160,7 @@ const char *order_waits_for(const struct plan_pass *pass, bool is_change)
 
 bool order_is_paused(const struct plan_pass *pass)
 {
-	for (const struct world_service *service = order_first_service(pass); service;
-	     service = order_next_service(pass, service)) {
+	ORDER_FOREACH(pass, service) {
 		const struct world_rollout *rollout =
 			world_rollout(pass->world, service->deployment, service->name);
 
@@ -214,8 +213,7 @@ bool order_is_needed(const struct plan_pass *pass)
 
 	if (!pass->service)
 		return false;
-	for (const struct world_service *service = order_first_service(pass); service;
-	     service = order_next_service(pass, service)) {
+	ORDER_FOREACH(pass, service) {
 		const struct world_replica *replicas =
 			world_replicas(pass->world, pass->deployment, service->name, &n);
 
@@ -245,8 +243,7 @@ bool order_must_move_later(const struct plan_pass *pass, const struct world_repl
 	due = JACO_MAX(node->drain_started_ms, node->drain_progress_ms) + DEPENDENTS_WAIT_MS;
 	if (pass->world->now_ms >= due)
 		return false;
-	for (const struct world_service *service = order_first_service(pass); service;
-	     service = order_next_service(pass, service)) {
+	ORDER_FOREACH(pass, service) {
 		const struct world_replica *replicas =
 			world_replicas(pass->world, pass->deployment, service->name, &n);
 

@@ -196,19 +196,6 @@ struct clients {
 	size_t n;
 };
 
-static uint64_t remembered_start_of(const struct jaco_view *view, const char *id,
-				    const struct wire_replica_gen *gen)
-{
-	const struct wire_obs_replica *seen =
-		jaco_view_getf(view, "/obs/replica/%s@%s", id, gen->host);
-
-	for (size_t i = 0; seen && i < seen->generations.n; i++)
-		if (seen->generations.v[i].generation == gen->generation &&
-		    seen->generations.v[i].started)
-			return seen->generations.v[i].started;
-	return gen->placed;
-}
-
 /* Uses the desired replicas, because reports are missing for a while after a restart. */
 static void remembered_add_clients(const struct update *u, struct clients *clients,
 				   const char *deployment, const char *service)
@@ -221,12 +208,13 @@ static void remembered_add_clients(const struct update *u, struct clients *clien
 
 		for (size_t i = 0; !replica->done && i < replica->generations.n; i++) {
 			const struct wire_replica_gen *gen = &replica->generations.v[i];
+			const struct wire_obs_gen *seen = jaco_view_seen(u->view, replica->id, gen);
 
 			clients->oldest_ms = JACO_MIN(clients->oldest_ms, gen->placed);
 			clients->started_ms = jaco_arena_append(u->arena, clients->started_ms,
 								clients->n, sizeof(uint64_t));
 			clients->started_ms[clients->n++] =
-				remembered_start_of(u->view, replica->id, gen);
+				seen && seen->started ? seen->started : gen->placed;
 		}
 	}
 }

@@ -74,7 +74,7 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 	case JACO_REPLICA_RUNNING:
 		return pass->service->is_job ? GATE_WAITING : GATE_PASSED;
 	case JACO_REPLICA_COMPLETED:
-		return pass->service->is_one_shot ? GATE_PASSED : GATE_FAILED;
+		return GATE_PASSED;
 	case JACO_REPLICA_FAILED:
 		return GATE_FAILED;
 	case JACO_REPLICA_PULLING:
@@ -88,6 +88,9 @@ static enum gate gate_of(const struct plan_pass *pass, const struct world_replic
 		if (replica->phase == WORLD_PREPARING &&
 		    strcmp(observed->code, JACO_REPLICA_PREPARED) == 0)
 			return GATE_PASSED;
+		if (replica->phase == WORLD_PREPARING &&
+		    strcmp(observed->code, jaco_code_name(JACO_VALIDATION_FAILED)) == 0)
+			return GATE_FAILED; /* its node will not change its mind */
 		return gate_deadline(pass, replica->since_ms, patience_ms);
 	case JACO_REPLICA_END:
 		return gate_deadline(pass, replica->since_ms, patience_ms);
@@ -501,17 +504,24 @@ static void advance_settled(struct plan_pass *pass, size_t i)
 		fail(pass, i);
 }
 
-static size_t replace_choose_node(struct plan_pass *pass, const struct world_replica *replica)
+/* The node that @replica would get if it left @from; that may be @from again, or PLACEMENT_NONE. */
+static size_t replace_choose_node(struct plan_pass *pass, const struct world_replica *replica,
+				  size_t from)
 {
-	size_t node = absence_find_return(pass->placement, replica);
 	struct placement_reasons reasons;
+	size_t node;
 
-	return node != PLACEMENT_NONE ? node
-				      : placement_choose(pass->placement, replica->index, &reasons);
+	placement_remove(pass->placement, from);
+	node = absence_find_return(pass->placement, replica);
+	if (node == PLACEMENT_NONE)
+		node = placement_choose(pass->placement, replica->index, &reasons);
+	placement_add(pass->placement, from);
+	return node;
 }
 
-/* Where a stop-first replacement goes: where it was, unless that node is to be left. */
-static size_t stop_first_target(struct plan_pass *pass, const struct world_replica *replica)
+/* Where a replacement goes: where it was, unless that node is to be left and another takes it.
+ * PLACEMENT_NONE: it has to wait. */
+static size_t replace_find_target(struct plan_pass *pass, const struct world_replica *replica)
 {
 	const struct world_node *node = world_node(pass->world, replica->now.host);
 	size_t from, target;
@@ -522,14 +532,10 @@ static size_t stop_first_target(struct plan_pass *pass, const struct world_repli
 	from = (size_t)(node - pass->world->nodes);
 	if (!drain_must_move(pass, replica, &why))
 		return from;
+	target = replace_choose_node(pass, replica, from);
+	if (target == PLACEMENT_NONE) /* without its data it would begin with nothing */
+		return data_is_gone_from(pass->placement, &replica->now) ? PLACEMENT_NONE : from;
 	placement_remove(pass->placement, from);
-	target = replace_choose_node(pass, replica);
-	if (target == PLACEMENT_NONE && data_is_gone_from(pass->placement, &replica->now)) {
-		placement_add(pass->placement, from);
-		return PLACEMENT_NONE; /* here it would begin with nothing */
-	}
-	if (target == PLACEMENT_NONE)
-		target = from;
 	placement_add(pass->placement, target);
 	return target;
 }
@@ -537,7 +543,7 @@ static size_t stop_first_target(struct plan_pass *pass, const struct world_repli
 static void replace_alone(struct plan_pass *pass, size_t i)
 {
 	struct world_shape old = content_keep(pass, &pass->work[i]);
-	size_t target = stop_first_target(pass, &pass->work[i]);
+	size_t target = replace_find_target(pass, &pass->work[i]);
 
 	if (target == PLACEMENT_NONE)
 		return;
@@ -561,7 +567,7 @@ static void replace_stopped(struct plan_pass *pass, size_t i)
 	}
 	if (replica_is_superseded(pass, replica) && node) {
 		if (data_is_gone_from(pass->placement, &replica->now))
-			target = stop_first_target(pass, replica);
+			target = replace_find_target(pass, replica);
 		if (target == PLACEMENT_NONE)
 			return;
 		replica_place(pass, i, target);
@@ -628,45 +634,21 @@ void replace_advance(struct plan_pass *pass, size_t i)
 static bool has_elsewhere(struct plan_pass *pass, const struct world_replica *replica)
 {
 	size_t from = (size_t)(world_node(pass->world, replica->now.host) - pass->world->nodes);
-	size_t target;
+	size_t target = replace_choose_node(pass, replica, from);
 
-	placement_remove(pass->placement, from);
-	target = replace_choose_node(pass, replica);
-	placement_add(pass->placement, from);
 	return target != PLACEMENT_NONE && target != from;
 }
 
-static void begin_start_first(struct plan_pass *pass, size_t i, const char *why)
+/* The new container is made while the old one serves. */
+static void replace_beside(struct plan_pass *pass, size_t i, enum world_phase phase,
+			   const char *why)
 {
 	struct world_replica *replica = &pass->work[i];
-	const struct world_node *node = world_node(pass->world, replica->now.host);
-	struct world_shape old = content_keep(pass, replica);
-	size_t from = (size_t)(node - pass->world->nodes), target = from;
-	const char *move_why;
-
-	if (drain_must_move(pass, replica, &move_why)) {
-		placement_remove(pass->placement, from);
-		target = replace_choose_node(pass, replica);
-		placement_add(pass->placement, target == PLACEMENT_NONE ? from : target);
-		if (target == PLACEMENT_NONE && !replica_is_superseded(pass, replica))
-			return; /* nowhere to go: it stays */
-		if (target == PLACEMENT_NONE)
-			target = from;
-	}
-	replica_place(pass, i, target);
-	replica->old = old;
-	pass_enter(pass, i, WORLD_STARTING, why);
-}
-
-static void prepare(struct plan_pass *pass, size_t i, const char *why)
-{
-	struct world_replica *replica = &pass->work[i];
-	const struct world_node *node = world_node(pass->world, replica->now.host);
 	struct world_shape old = content_keep(pass, replica);
 
-	replica_place(pass, i, (size_t)(node - pass->world->nodes));
+	replica_place(pass, i, replace_find_target(pass, replica));
 	replica->old = old;
-	pass_enter(pass, i, WORLD_PREPARING, why);
+	pass_enter(pass, i, phase, why);
 }
 
 /* Returns whether the step was begun. */
@@ -699,12 +681,11 @@ bool replace_begin(struct plan_pass *pass, size_t i, const char *why)
 		replace_alone(pass, i);
 		return pass->why[i] != NULL;
 	}
-	if (!pass->service->is_stop_first && (moves || !hold_passes_volumes(pass, replica))) {
-		begin_start_first(pass, i, why);
-		return pass->why[i] != NULL;
-	}
-	if (moves)
+	if (!pass->service->is_stop_first && (moves || !hold_passes_volumes(pass, replica)))
+		replace_beside(pass, i, WORLD_STARTING, why);
+	else if (moves)
 		return stop_old(pass, i, why);
-	prepare(pass, i, why);
+	else
+		replace_beside(pass, i, WORLD_PREPARING, why);
 	return true;
 }

@@ -40,8 +40,8 @@ static void note_done(struct plan_pass *pass, size_t i)
 		replica->is_done = false;
 		pass->why[i] = pass->why[i] ? pass->why[i] : "runs again";
 	}
-	if (replica->is_done || replica->phase != WORLD_SETTLED || !pass->service->is_one_shot ||
-	    !observed || observed->state != JACO_REPLICA_COMPLETED)
+	if (replica->is_done || replica->phase != WORLD_SETTLED || !observed ||
+	    observed->state != JACO_REPLICA_COMPLETED)
 		return;
 	replica->is_done = true;
 	pass->why[i] = pass->why[i] ? pass->why[i] : "completed";
@@ -59,7 +59,7 @@ static void rollout_skip_migration(struct plan_pass *pass, size_t i)
 	    !replica->now.generation || replica->phase == WORLD_LEAVING)
 		return;
 	if (data_is_gone_from(pass->placement, &replica->now)) /* for the next run */
-		node = world_node(pass->world, service->data_on);
+		node = data_find_new_node(pass->world, service, &replica->now);
 	if (!pass_is_current(pass, &replica->now))
 		replica_place(pass, i, (size_t)(node - pass->world->nodes));
 	else if (i < pass->n_before || pass->migrated <= service->restores)
@@ -91,7 +91,7 @@ static bool is_candidate(const struct plan_pass *pass, size_t i, const char **ou
 		return false;
 	if (replica_keeps_release(pass, replica)) {
 		*out_why = "restart";
-		if (progress_is_active(pass) && replica->nonce != pass->service->nonce)
+		if (replica->nonce != pass->service->nonce)
 			return true;
 	} else if (replica_is_outdated(pass, replica)) {
 		bool is_restart = pass_is_current(pass, &replica->now);
@@ -103,6 +103,9 @@ static bool is_candidate(const struct plan_pass *pass, size_t i, const char **ou
 			return !has_failed(pass, replica) || is_retry_due(pass, replica);
 		if (!is_restart)
 			return false;
+		if (pass->rollout.is_migrated && replica->nonce != pass->service->nonce &&
+		    pass->rollout.state == JACO_ROLLOUT_PAUSED)
+			return true; /* a restart leaves that pause in place */
 	}
 	return drain_must_move(pass, replica, out_why) && is_retry_due(pass, replica) &&
 	       !(pass->service->is_stop_first && order_must_move_later(pass, replica));

@@ -95,70 +95,58 @@ static int64_t serving_up_since(const struct world *world, const struct world_se
 		const struct world_node *node = world_node(world, replica->now.host);
 		const struct world_observed *seen = world_seen(world, replica);
 
+		if (replica->is_done)
+			return INT64_MIN;
 		if (node && node->is_reachable && seen && seen->state == JACO_REPLICA_RUNNING)
 			since_ms = JACO_MIN(since_ms, seen->since_ms);
 	}
 	return since_ms;
 }
 
-/* Many compose files do not list their database in depends_on, so any stateful service counts. */
-static int64_t serving_dependencies_since(const struct plan_pass *pass)
+/* Many compose files do not list their database in depends_on, so any stateful service counts.  A
+ * proxy's own error may be about any service. */
+static int64_t serving_dependencies_since(const struct plan_pass *pass, bool is_of_proxy)
 {
 	int64_t since_ms = INT64_MIN;
 
-	for (size_t i = 0; i < pass->world->n_services; i++) {
-		const struct world_service *other = &pass->world->services[i];
-
+	ORDER_FOREACH(pass, other)
 		if (other != pass->service && !other->job && !other->is_one_shot &&
-		    !other->is_retired && strcmp(other->deployment, pass->deployment) == 0 &&
-		    (other->is_stateful || order_needs(pass->service, other->name)))
+		    !other->is_retired &&
+		    (is_of_proxy || other->is_stateful || order_needs(pass->service, other->name)))
 			since_ms = JACO_MAX(since_ms, serving_up_since(pass->world, other));
-	}
 	return since_ms;
-}
-
-/* 502 and 504 say that a proxy cannot reach the service, for example because it has cached the
- * address of a replaced replica.  That would be the same with any release. */
-static bool serving_is_passed_on(const struct world_requests *its, int64_t since_ms)
-{
-	return its->first_failed_ms >= since_ms && its->status >= 500 && its->status != 502 &&
-	       its->status != 504;
 }
 
 static void serving_add_dependent(struct world_requests its, int64_t since_ms,
 				  struct world_requests *sum)
 {
-	if (!its.is_failing || (since_ms != ANY_ERROR && !serving_is_passed_on(&its, since_ms)))
+	if (!its.is_failing ||
+	    (since_ms != ANY_ERROR && (its.first_failed_ms < since_ms || its.status < 500)))
 		its.failed = its.sample.regressed = its.sample.failed_clients = 0;
 	its.has_waiting = false;
 	its.hung_ms = 0;
 	world_add_requests(sum, &its);
 }
 
-/* The requests of the service's dependents, estimated for the time since they began to fail.  Their
- * errors count if they come from the service and began at @since_ms or later, or with ANY_ERROR. */
+/* The requests of the service's dependents.  Their errors count if they are responses and began at
+ * @since_ms or later, or with ANY_ERROR. */
 static struct world_requests serving_sum_dependents(const struct plan_pass *pass, int64_t since_ms)
 {
 	const struct world *world = pass->world;
 	struct world_requests sum = {.ok = 0};
 
-	for (size_t i = 0; i < world->n_services; i++) {
-		const struct world_service *other = &world->services[i];
-		const struct world_replica *replicas;
+	ORDER_FOREACH(pass, other) {
 		size_t n;
+		const struct world_replica *replicas =
+			world_replicas(world, other->deployment, other->name, &n);
 
-		if (strcmp(other->deployment, pass->deployment) != 0 ||
-		    !order_needs(other, pass->name))
-			continue;
-		replicas = world_replicas(world, other->deployment, other->name, &n);
-		for (size_t k = 0; k < n; k++) {
+		for (size_t k = 0; k < n && order_needs(other, pass->name); k++) {
 			const struct world_observed *seen = world_seen(world, &replicas[k]);
 
 			if (seen)
 				serving_add_dependent(seen->requests, since_ms, &sum);
 		}
 	}
-	sum.ok = verdict_recent_ok(&sum);
 	return sum;
 }
 
@@ -170,6 +158,7 @@ struct world_baseline serving_baseline(const struct plan_pass *pass)
 	struct world_requests dependents = serving_sum_dependents(pass, ANY_ERROR);
 	struct world_baseline baseline = verdict_baseline(&old);
 
+	dependents.ok = verdict_recent_ok(&dependents);
 	if (baseline.ok + baseline.failed == 0 && dependents.failed &&
 	    dependents.failed * 100 >= (dependents.ok + dependents.failed) * DEPENDENTS_PERCENT) {
 		baseline.ok = dependents.ok;
@@ -257,7 +246,14 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 		/* a rollback often follows a release at once, whose start has left errors */
 		facts.own =
 			serving_sum_dependents(pass, is_crossing ? 0 : pass->rollout.started_ms);
-		facts.timeout_ms = is_crossing ? facts.warm_up_ms : facts.timeout_ms;
+		facts.own.ok = verdict_recent_ok(&facts.own);
+		facts.is_of_proxy = facts.own.status == 502 || facts.own.status == 504;
+		if (facts.is_of_proxy && pass->service->is_one_shot) /* no remembered address */
+			facts.own = (struct world_requests){.ok = 0};
+		if (is_crossing || (facts.is_of_proxy && !seen->has_no_check))
+			facts.timeout_ms = facts.warm_up_ms;
+		else if (facts.is_of_proxy) /* it may not be listening yet */
+			facts.timeout_ms = JACO_MIN(facts.timeout_ms, 3 * facts.warm_up_ms);
 		facts.is_backend = true;
 		facts.own.span_ms =
 			JACO_MIN(facts.own.span_ms, facts.own.last_failed_ms - facts.since_ms);
@@ -269,7 +265,7 @@ static struct verdict_facts serving_gather(const struct plan_pass *pass,
 		facts.old = serving_sum_old(pass, facts.own.closed_port);
 	}
 	if (facts.own.failed || facts.own.hung_ms)
-		facts.dependencies_ms = serving_dependencies_since(pass);
+		facts.dependencies_ms = serving_dependencies_since(pass, facts.is_of_proxy);
 	return facts;
 }
 
@@ -330,8 +326,11 @@ bool serving_awaits_requests(const struct plan_pass *pass, const struct world_re
 {
 	const struct world_observed *seen = serving_find_subject(pass, replica);
 
-	return seen && pass->rollout.baseline.ok >= AWAITED_MIN &&
-	       seen->requests.ok + seen->requests.failed + seen->requests.sample.datagrams == 0;
+	if (!seen || seen->requests.ok + seen->requests.failed + seen->requests.sample.datagrams)
+		return false;
+	/* a proxy in front of it may have used the old replicas until the last one left */
+	return pass->rollout.baseline.ok >= AWAITED_MIN ||
+	       serving_sum_dependents(pass, ANY_ERROR).ok >= AWAITED_MIN;
 }
 
 static const char *serving_describe_failures(const struct verdict_facts *facts,

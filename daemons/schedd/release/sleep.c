@@ -50,7 +50,7 @@ static bool sleep_is_finished(const struct world *world, const struct world_serv
 
 	if (!service->job && !service->replicas && service->placement != JACO_PLACE_GLOBAL)
 		return true;
-	if (service->job ? sleep_is_job_due(world, service) : !service->is_one_shot || n == 0)
+	if (service->job ? sleep_is_job_due(world, service) : n == 0)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (!replicas[i].is_done)

@@ -11,18 +11,16 @@
 #include "daemons/schedd/release/verdict.h"
 
 #include "libjaco/base/auto.h"
+#include "libjaco/rules/traffic.h"
 
 #define FAILURES_MIN   3
 #define ALONE_MIN      15    /* failures, without a flawless old replica to compare with */
-#define FAILING_MS     10000 /* from the first failure to the last; a warm-up may be shorter */
 #define HANG_MS        40000 /* a single-threaded program may be busy with one request */
 #define RECENT_MS      5000 /* a failure this shortly before the timeout says that it still fails */
 #define DOUBT_MS       30000 /* beyond monitor, for enough requests to arrive */
 #define WINDOW_MS      60000 /* that the ingress reports */
 #define PERCENT_MIN    20    /* of its requests, in addition to twice the old replicas' share */
 #define PERCENT_BROKEN 10    /* if the old replicas failed so many, an outage may have begun */
-#define PERCENT_MOST   75
-#define MOST_MIN       5     /* responses that are slow or 404 */
 #define SLOW_STEPS     3     /* doublings of the response time that are many times slower */
 #define POLL_STEP      6     /* a request that took 8 seconds may be older than the sample */
 #define BUSY_MIN       20    /* requests a minute; with fewer, a comparison would take too long */
@@ -124,7 +122,7 @@ static bool verdict_has_hung(const struct verdict_facts *f, struct verdict *v, i
 
 static bool verdict_keeps_failing(const struct world_requests *requests)
 {
-	return requests->failed >= FAILURES_MIN && requests->span_ms >= FAILING_MS;
+	return requests->failed >= FAILURES_MIN && requests->span_ms >= JACO_TRAFFIC_SPAN_MS;
 }
 
 /* Shares mislead when both releases fail: errors return sooner than long polls, and a replica that
@@ -137,7 +135,7 @@ static bool verdict_would_old_serve(const struct verdict_facts *f)
 	uint64_t prompt = old->ok - JACO_MIN(old->slow[POLL_STEP], old->ok);
 
 	if (f->is_backend)
-		return own->regressed && f->own.failed >= ALONE_MIN;
+		return (own->regressed || f->is_of_proxy) && f->own.failed >= ALONE_MIN;
 	if (!verdict_can_compare(f))
 		return own->regressed >= ALONE_MIN && verdict_percent(before) < PERCENT_BROKEN;
 	if (prompt < FAILURES_MIN || !verdict_is_significant(verdict_failures(own->ok, own->failed),
@@ -152,8 +150,8 @@ static bool verdict_would_old_serve(const struct verdict_facts *f)
 
 static bool verdict_is_to_blame(const struct verdict_facts *f, struct verdict *v)
 {
-	bool hangs = verdict_has_hung(f, v, FAILING_MS);
-	int64_t since_ms = (hangs ? f->now_ms : f->own.last_failed_ms) - FAILING_MS;
+	bool hangs = verdict_has_hung(f, v, JACO_TRAFFIC_SPAN_MS);
+	int64_t since_ms = (hangs ? f->now_ms : f->own.last_failed_ms) - JACO_TRAFFIC_SPAN_MS;
 	bool old_fails = f->old.is_failing && f->old.last_failed_ms >= since_ms;
 
 	if (f->dependencies_ms > since_ms || f->old.hung_ms ||
@@ -221,7 +219,8 @@ static void verdict_check_failures(const struct verdict_facts *f, struct verdict
 /* A health check may pass before the program listens, so it has the rollout's timeout for that. */
 static void verdict_check_route_port(const struct verdict_facts *f, struct verdict *v)
 {
-	int64_t due_ms = JACO_MAX(f->since_ms + f->timeout_ms, f->own.closed_ms + FAILING_MS);
+	int64_t due_ms =
+		JACO_MAX(f->since_ms + f->timeout_ms, f->own.closed_ms + JACO_TRAFFIC_SPAN_MS);
 
 	if (!f->baseline.has_closed_port && f->old.closed_port != f->own.closed_port)
 		verdict_find(v, VERDICT_CLOSED_PORT, verdict_is_due(f, v, due_ms));
@@ -259,10 +258,10 @@ static bool verdict_check_most(const struct verdict_facts *f, struct verdict *v,
 	int64_t warm_ms = f->since_ms + f->warm_up_ms;
 	bool is_proven;
 
-	if (verdict_percent(own) < PERCENT_MOST || old.all < FAILURES_MIN ||
-	    verdict_percent(old) > 100 - PERCENT_MOST)
+	if (!jaco_traffic_is_most(own.part, own.all) || old.all < FAILURES_MIN ||
+	    !jaco_traffic_is_most(old.all - JACO_MIN(old.part, old.all), old.all))
 		return false;
-	is_proven = verdict_is_due(f, v, warm_ms) && own.part >= MOST_MIN &&
+	is_proven = verdict_is_due(f, v, warm_ms) && jaco_traffic_is_fault(own.part, own.all) &&
 		    verdict_is_significant(own, old);
 	if (is_proven || !verdict_is_due(f, v, warm_ms + DOUBT_MS))
 		verdict_find(v, fault, is_proven);
@@ -307,7 +306,7 @@ static void verdict_plan_comparison(const struct verdict_facts *f, struct verdic
 	int64_t sample_ms = f->since_ms + JACO_MIN(3 * f->monitor_ms, SAMPLE_MS);
 	bool is_busy = JACO_MAX(f->baseline.ok, f->old.ok) >= BUSY_MIN;
 	bool is_broken = old->failed >= FAILURES_MIN &&
-			 verdict_percent(verdict_failures(old->ok, old->failed)) >= PERCENT_MOST &&
+			 jaco_traffic_is_most(old->failed, old->ok + old->failed) &&
 			 !verdict_is_one_client(old->failed_clients, old);
 
 	v->is_final = f->is_last && (is_broken || (f->n_sampled && f->now_ms >= end_ms));

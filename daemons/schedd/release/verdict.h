@@ -23,6 +23,7 @@ struct verdict_facts {
 	int64_t dependencies_ms; /* since when all that it needs is up; INT64_MAX: it is not */
 	bool is_stateful;
 	bool is_backend;    /* @own is about the services in front of it */
+	bool is_of_proxy;   /* and those cannot reach their upstream, whatever the request */
 	bool is_first;      /* no old container has left yet */
 	bool is_last;       /* only its predecessor is left */
 	uint64_t n_sampled; /* requests in the samples of all new replicas */

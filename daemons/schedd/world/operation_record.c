@@ -66,6 +66,8 @@ static struct world_operation operation_record_read(const struct jaco_view *view
 		.volumes = jaco_arena_alloc_n(arena, record->volumes.n + 1, sizeof(char *)),
 		.n_volumes = record->volumes.n,
 		.is_directory = jaco_operation_is_directory(record),
+		.has_hold = jaco_operation_type(record)->has_hold,
+		.exchanges = jaco_operation_exchanges(record),
 		.is_clone = record->backup_of != NULL,
 		.is_orphan = !owner || owner->deleting || owner->created != record->created,
 		.services = record->services.v,

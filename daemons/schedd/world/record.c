@@ -7,6 +7,7 @@
 #include "libjaco/base/limits.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/wire/records.h"
 
 #define GUEST "service:" /* of which network_mode */
 
@@ -39,11 +40,6 @@ static void take_policy(struct world_service *out, const struct wire_service *se
 	out->is_on_failure_written = policy->on_failure_written;
 }
 
-static bool has_volume(const struct wire_service *service, const char *name)
-{
-	return wire_strs_has(&service->volumes, name) || wire_strs_has(&service->directories, name);
-}
-
 /* Placement treats directories like volumes. */
 static struct wire_strs record_list_data(const struct wire_service *service,
 					 struct jaco_arena *arena)
@@ -61,15 +57,19 @@ static struct wire_strs record_list_data(const struct wire_service *service,
 	return all;
 }
 
-static bool shares_data(const struct wire_deployment *deployment,
-			const struct wire_service *service, const struct wire_strs *data)
+/* A job goes where the data is. */
+static bool record_shares_data(const struct wire_deployment *deployment,
+			       const struct wire_service *service, const struct wire_strs *data)
 {
-	for (size_t i = 0; i < deployment->services.n; i++)
-		for (size_t v = 0; v < data->n; v++)
-			if (&deployment->services.v[i] != service &&
-			    !deployment->services.v[i].job && /* it goes where the data is */
-			    has_volume(&deployment->services.v[i], data->v[v]))
+	for (size_t i = 0; i < data->n; i++) {
+		const struct wire_piece *piece = jaco_records_piece(deployment, data->v[i]);
+		const struct wire_service *other;
+
+		for (size_t k = 0; piece && (other = jaco_records_get_user(deployment, piece, k));
+		     k++)
+			if (other != service && !other->job)
 				return true;
+	}
 	return false;
 }
 
@@ -101,8 +101,7 @@ static void take_depends(struct world_service *out, const struct wire_service *s
 	out->n_depends = service->depends_on.n;
 }
 
-static const struct world_job *job_of(const struct wire_job *job, uint64_t applied,
-				      struct jaco_arena *arena)
+static const struct world_job *job_of(const struct wire_job *job, struct jaco_arena *arena)
 {
 	struct world_job *out;
 
@@ -118,7 +117,7 @@ static const struct world_job *job_of(const struct wire_job *job, uint64_t appli
 		.retries = job->retries,
 		.asked = job->asked,
 		.is_backup = job->backup,
-		.applied_ms = record_ms(applied),
+		.roams = job->roams,
 		.needs = job->needs.v,
 		.n_needs = job->needs.n,
 	};
@@ -180,11 +179,8 @@ struct world_service record_service(const struct wire_deployment *deployment,
 		.volumes = data.v,
 		.n_volumes = data.n,
 		.is_together = service->together,
-		.shares_data = shares_data(deployment, service, &data),
-		.data_on = service->data_node,
-		.data_since = service->data_since,
-		.has_joined = service->data_node != NULL,
-		.job = job_of(service->job, deployment->asked, arena),
+		.shares_data = record_shares_data(deployment, service, &data),
+		.job = job_of(service->job, arena),
 		.sleep_ms = record_ms(service->sleep_ms),
 	};
 
@@ -237,6 +233,7 @@ static struct world_shape shape_of(const struct wire_replica_gen *gen)
 		.revision = gen->revision,
 		.placed_ms = record_ms(gen->placed),
 		.content = text(gen->content),
+		.ran_before = gen->ran_before,
 		.fence_ms = record_ms(gen->fence_ms),
 		.fence_before_ms = gen->fence_before < 0
 					   ? -1
@@ -345,6 +342,7 @@ struct world_observed record_observed(const struct wire_obs_replica *replica,
 		.fence_ms = record_ms(gen->fence_ms),
 		.failures = gen->failures,
 		.is_gone = gen->gone,
+		.has_no_check = gen->unchecked,
 		.listener = gen->diagnosis && gen->diagnosis->listeners.n
 				    ? gen->diagnosis->listeners.v[0]
 				    : NULL,
@@ -444,6 +442,7 @@ static struct wire_replica_gen gen_of(const struct world_replica *replica,
 		.content = shape->content && shape->content[0] ? shape->content : NULL,
 		.fence_ms = (uint64_t)shape->fence_ms,
 		.fence_before = shape->fence_before_ms,
+		.ran_before = shape->ran_before,
 	};
 
 	for (size_t i = 0; i < n; i++)
@@ -597,10 +596,4 @@ const char *record_replica_key(const struct world_replica *replica, struct jaco_
 	(void)jaco_replica_id_suffix(replica->id, replica->deployment, replica->service, &suffix);
 	return jaco_arena_printf(arena, "/replica/%s/%s/%s", replica->deployment, replica->service,
 				 suffix);
-}
-
-const char *record_service_key(const char *prefix, const char *deployment, const char *service,
-			       struct jaco_arena *arena)
-{
-	return jaco_arena_printf(arena, "%s%s/%s", prefix, deployment, service);
 }

@@ -34,7 +34,5 @@ struct wire_cron record_from_cron(const struct world_cron *cron, struct jaco_are
 /* Generations of @replica that drain, by its phase: at most two; returns how many. */
 size_t record_draining(const struct world_replica *replica, uint64_t out_generations[static 2]);
 
-/* Keys of the store; memory from @arena. */
+/* Its key in the store; memory from @arena. */
 const char *record_replica_key(const struct world_replica *replica, struct jaco_arena *arena);
-const char *record_service_key(const char *prefix, const char *deployment, const char *service,
-			       struct jaco_arena *arena);

@@ -72,10 +72,12 @@ struct world_job {
 	unsigned retries;
 	uint64_t asked; /* moves with `jaco run` */
 	bool is_backup;
-	int64_t applied_ms; /* last apply of its deployment */
+	bool roams; /* a drill that may run on another node than its database */
 	const char *const *needs; /* services that a run wakes, and waits for if they have idle */
 	size_t n_needs;
 };
+
+#define WORLD_SURVEY_MS 3000 /* that a new path waits for the reports of the nodes */
 
 struct world_service {
 	const char *deployment, *name;
@@ -105,6 +107,8 @@ struct world_service {
 	const char *const *host_ports;    /* bound on its node: "53/udp", "53/udp@10.0.0.1" */
 	size_t n_host_ports;
 	bool is_stateful;
+	bool has_index;      /* a first replica needs @index, to find its anonymous volumes */
+	uint64_t index;
 	bool is_single;      /* never two containers at once */
 	bool has_standby;    /* its data may be promoted on another node */
 	bool is_promotable;  /* and a drain can count on that */
@@ -125,17 +129,23 @@ struct world_service {
 	const char *network_of; /* the service whose network it shares; "": none */
 	const struct world_depend *depends;
 	size_t n_depends;
-	bool is_one_shot;     /* exit 0 completes it */
+	bool is_one_shot;     /* it is expected to complete; others may too */
 	bool is_job;          /* others wait until it has: it takes as long as it takes */
 	const struct world_job *job; /* NULL: it runs all the time */
 	const char *const *volumes; /* named ones */
 	size_t n_volumes;
 	bool is_together;     /* its replicas share one copy of them */
 	bool shares_data;     /* another service of the deployment mounts one of them */
-	const char *data_on;  /* the node that they were moved to, or that it joins; or NULL */
-	uint64_t data_since;  /* the revision that decided so */
-	bool has_joined;      /* by a new mount, and not by a move */
-	const char *left_on;  /* the node where earlier services left its directories, or NULL */
+	const char *data_on;  /* the node that they were moved to, or NULL */
+	uint64_t data_since;  /* the revision that moved them */
+	const char *const *holders;   /* the nodes that have its data, rules/sites.h; none: any */
+	const char *const *preferred; /* nodes with a path that it can do without */
+	size_t n_holders, n_preferred;
+	bool is_tied;         /* only one node has a path that it reads */
+	bool is_drawn; /* a running replica moves to the holders too: rules/sites.h */
+	const char **unwritten; /* of its volumes: those that the deployment only reads */
+	size_t n_unwritten;
+	int64_t surveyed_ms;  /* until then, nodes may still report a new path of its deployment */
 	uint64_t switched_in; /* the last revision that switched one of them; 0: none */
 	bool lacks_data;      /* a backup job whose data is missing */
 };
@@ -148,6 +158,7 @@ struct world_shape {
 	const char *content; /* the image by digest or id; NULL or "": what its name means */
 	int64_t fence_ms;    /* a node that hears nothing for so long has ended it; 0: it runs on */
 	int64_t fence_before_ms; /* what its node may still go by, -1: no fence; 0: it knows */
+	bool ran_before;         /* a dependency that is down does not block its start */
 };
 
 struct world_replica {
@@ -228,6 +239,7 @@ struct world_observed {
 	int64_t fence_ms;    /* that its node goes by; 0: none */
 	unsigned failures;   /* by itself, without 60 s of running in between */
 	bool is_gone;        /* no process of it is left, and no engine could start one */
+	bool has_no_check;   /* healthy only means that it runs */
 	const char *listener; /* an address that it listens on, if it fails; NULL: unknown */
 	struct world_requests requests;
 };
@@ -339,6 +351,7 @@ struct world_operation {
 	const char **names, **volumes; /* of the data in use: in the compose file, in the engine */
 	size_t n_volumes;
 	bool is_directory, is_clone;
+	bool has_hold, exchanges; /* rules/operation.h */
 	bool is_orphan; /* its deployment was deleted */
 	const char *const *services;
 	size_t n_services;
@@ -361,6 +374,8 @@ struct world_operation {
 struct world {
 	int64_t now_ms;
 	int64_t reschedule_after_ms; /* < 0: off */
+	int64_t changed_ms;          /* of the last change of a deployment that this leader saw */
+	bool can_roam;               /* all nodes support world_job.roams */
 	int64_t connected_ms;        /* no former member was reachable after this time */
 	struct world_node *nodes;    /* by name */
 	size_t n_nodes;

@@ -344,6 +344,7 @@ static void add_backup(struct canon *canon, const struct jaco_backup *backup)
 	if (backup->is_still && !backup->is_drill)
 		add_flag(canon, "backup.stop", true);
 	if (backup->is_drill) {
+		add_list(canon, "backup.omit", backup->omit.items, backup->omit.n);
 		add(canon, "backup.load", backup->recipe ? NULL : backup->load);
 		add(canon, "backup.check", backup->recipe ? backup->own_check : backup->check);
 	}

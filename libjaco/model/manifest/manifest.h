@@ -299,6 +299,7 @@ struct jaco_manifest_options {
 	const char *commit;  /* default of JACO_COMMIT; may be NULL */
 	const char *preview; /* --preview: "pr-42"; NULL: the deployment itself */
 	bool is_strict;   /* warnings are errors */
+	bool is_building; /* resolve build.args and build.secrets; the result must not be sent */
 	bool is_at_home;  /* the only node has the caller's files */
 	bool is_remote;   /* no node has them */
 	const char *imported_on; /* the node on which docker compose has run the files, or NULL */
@@ -310,6 +311,8 @@ struct jaco_manifest_options {
 	const struct jaco_builts *built;
 	jaco_manifest_read_fn read;
 	void *read_ctx; /* of all of these */
+	/* Where @read finds @path, for a builder that reads it itself.  Needed if is_building. */
+	const char *(*locate)(void *ctx, const char *path);
 	/* Asked of files without :ro, which stay what they are.  NULL: nothing is deployed. */
 	enum jaco_mounted (*mounted)(void *ctx, const char *deployment, const char *service,
 				     const char *target);

@@ -5,6 +5,7 @@
 
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -22,24 +23,22 @@ static bool mounts_is_named(const struct jaco_mount *mount)
 	return mount->type == JACO_MOUNT_VOLUME && mount->source && !mount->read_only;
 }
 
+bool jaco_mounts_is_scratch(const char *target)
+{
+	static const char *const scratch[] = {"/var/log", "/var/run", "/run", "/tmp", "/dev", NULL};
+
+	return mounts_is_below(target, scratch);
+}
+
 /* What the target alone says of a writable mount; DATA: it may hold the database. */
 static enum jaco_mounts_role mounts_target_role(const char *target)
 {
 	static const char *const inputs[] = {"/etc", "/usr/local/etc",
 					     "/docker-entrypoint-initdb.d", NULL};
-	static const char *const scratch[] = {"/var/log", "/var/run", "/run", "/tmp", "/dev", NULL};
 
-	return mounts_is_below(target, inputs)    ? JACO_MOUNTS_INPUT
-	       : mounts_is_below(target, scratch) ? JACO_MOUNTS_SCRATCH
-						  : JACO_MOUNTS_DATA;
-}
-
-bool jaco_mounts_is_system(const char *path)
-{
-	static const char *const system[] = {"/dev", "/etc",     "/proc", "/run",
-					     "/sys", "/var/run", NULL};
-
-	return mounts_is_below(path, system) || jaco_str_eq(path, "/tmp") || jaco_str_eq(path, "/");
+	return mounts_is_below(target, inputs)  ? JACO_MOUNTS_INPUT
+	       : jaco_mounts_is_scratch(target) ? JACO_MOUNTS_SCRATCH
+						: JACO_MOUNTS_DATA;
 }
 
 /* Directories of the host itself are never renamed. */
@@ -49,7 +48,7 @@ static bool mounts_is_replaceable(const struct jaco_service *service, const char
 		if (mounts_is_named(&service->mounts[i]) &&
 		    mounts_target_role(service->mounts[i].target) == JACO_MOUNTS_DATA)
 			return false;
-	return !jaco_mounts_is_system(path) && !strchr(path, ':');
+	return !jaco_pieces_is_system(path) && !strchr(path, ':');
 }
 
 enum jaco_mounts_role jaco_mounts_role(const struct jaco_service *service,

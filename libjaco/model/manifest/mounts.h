@@ -28,8 +28,8 @@ bool jaco_mounts_is_outside_dump(const struct jaco_service *service,
 /* The name of @mount's volume or directory under backup.volumes. */
 const char *jaco_mounts_backup_name(const struct jaco_mount *mount);
 
-/* Is @path a directory of the host itself, such as /tmp or /run/x? */
-bool jaco_mounts_is_system(const char *path);
+/* Is @target, a path in a container, a place for logs, sockets or temporary files? */
+bool jaco_mounts_is_scratch(const char *target);
 
 /* The type of the file server that the compose file names for @volume, such as "nfs"; or NULL. */
 const char *jaco_mounts_find_server(const struct jaco_volume *volume);

@@ -336,6 +336,7 @@ struct jaco_gate {
 	bool is_of_scope;
 	bool is_of_node; /* and to files of the nodes: so every token needs it */
 	bool is_of_engine; /* only the engine acts on it: the container itself gains nothing */
+	const char *bound; /* the source of a bind mount that is_of_scope; else NULL */
 	const char *owner; /* the deployment that it leads to, whose tokens may use it; or NULL */
 };
 
@@ -370,6 +371,8 @@ struct jaco_backup {
 	const char *dump;    /* shell command that writes the data to standard output */
 	struct jaco_pos pos;
 	const char *load, *check; /* read a dump, and judge the result; or NULL */
+	const char *configure;    /* before @load: JACO_RECIPE_RESTART in recipe.h; or NULL */
+	struct jaco_strings omit; /* what a recipe's load may fail to make, by its printed name */
 	const char *recipe;       /* type of the recipe that made the three commands; or NULL */
 	const char *own_check;    /* with @recipe: check: as written, a part of @check; or NULL */
 	const char *sqlite;       /* path of an SQLite file in the container; or NULL */
@@ -382,6 +385,8 @@ struct jaco_backup {
 #define JACO_BACKUP_JOB  "backup-" /* begins the job's name; the part follows */
 #define JACO_DRILL_JOB    "drill-"  /* the same, of the job that tests its backups */
 #define JACO_BACKUP_SHRANK 80 /* exit status: complete, but old backups were not removed */
+#define JACO_BACKUP_NO_ROOM 82 /* exit status of a drill: its node lacks disk space */
+#define JACO_BACKUP_INTERRUPTED 83 /* exit status: runtimed was restarted during the run */
 #define JACO_BACKUP_IMAGE "restic/restic:0.18.1"
 #define JACO_BACKUP_DEPLOYMENT "jaco-backup" /* saves the cluster's state */
 
@@ -483,6 +488,7 @@ struct jaco_service {
 	struct jaco_restart restart;
 	bool is_one_shot; /* restart: no, or somebody waits for it to complete */
 	bool is_needed;   /* somebody waits for it to run */
+	bool must_be_healthy; /* and to pass its check, which may be that of its image */
 
 	/* place */
 	uint32_t replicas; /* 0 is legal; meaningless with per_host or GLOBAL */
@@ -496,6 +502,7 @@ struct jaco_service {
 	uint32_t max_replicas_per_node; /* 0: no bound */
 	struct jaco_rollout rollout;
 	bool failover_stay; /* resolved: stateful services stay unless written */
+	bool failover_is_set;
 	bool is_single;      /* single: true */
 	const struct jaco_standby *standby; /* that it owns; or NULL */
 	const char *standby_of; /* the owner of the standby whose data it writes; or NULL */
@@ -512,7 +519,7 @@ uint32_t jaco_service_restart_budget(const struct jaco_service *service);
 
 /* Can an exit with 0 be the end of its work?  That of a one-shot service is; and it may be where no
  * restart: says that it is to go on, and nothing that it serves anybody: no port, no healthcheck,
- * no other service that wants it to run. */
+ * no other service that waits for it to be healthy. */
 bool jaco_service_may_complete(const struct jaco_service *service);
 
 /* Is its image Traefik, nginx-proxy, caddy-docker-proxy, or a companion of one?  JACO's ingress

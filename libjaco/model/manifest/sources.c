@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 
 #define MOUNTS_MAX 2000
 
@@ -25,7 +26,7 @@ static bool sources_is_host_data(const struct jaco_service *service, const struc
 	enum jaco_mounts_role role = jaco_mounts_role(service, mount);
 
 	return (role == JACO_MOUNTS_DATA || role == JACO_MOUNTS_FOREIGN) &&
-	       !jaco_mounts_is_system(mount->source) &&
+	       !jaco_pieces_is_system(mount->source) &&
 	       (!strchr(strrchr(mount->target, '/'), '.') || strstr(mount->target, "/."));
 }
 
@@ -128,25 +129,16 @@ bool jaco_sources_are_same(const struct jaco_use *a, const struct jaco_use *b, c
 
 /* --- data --- */
 
-static const char *sources_get_place(const struct jaco_mount *mount)
-{
-	return mount->type == JACO_MOUNT_BIND ? mount->source : mount->engine_name;
-}
-
 /* A service that mounts all of /srv to back it up does not keep the data in use. */
 static const struct jaco_service *sources_find(const struct jaco_manifest *manifest,
 					       const char *place, bool must_write)
 {
 	for (size_t i = 0; manifest && i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
+		enum jaco_access access = jaco_pieces_access(service, place, JACO_REACH_ABOVE);
 
-		for (size_t k = 0; k < service->n_mounts; k++) {
-			const char *own = sources_get_place(&service->mounts[k]);
-
-			if (own && jaco_path_is_below(place, own) &&
-			    !(must_write && (service->job || service->mounts[k].read_only)))
-				return service;
-		}
+		if (must_write ? access == JACO_ACCESS_WRITE && !service->job : access)
+			return service;
 	}
 	return NULL;
 }
@@ -219,10 +211,10 @@ static struct uses sources_list_lost(const struct jaco_manifest *before,
 				sources_describe(before, service, &service->mounts[k]);
 
 			/* a file with data, if the revision does not say so */
-			if (old.kind == JACO_USE_PATH && !jaco_mounts_is_system(old.mount->source))
+			if (old.kind == JACO_USE_PATH && !jaco_pieces_is_system(old.mount->source))
 				old.kind = JACO_USE_DATA;
 			if (!sources_is_precious(&old) ||
-			    sources_find(after, sources_get_place(old.mount), true))
+			    sources_find(after, jaco_pieces_place(old.mount), true))
 				continue;
 			lost.v = jaco_arena_append(arena, lost.v, lost.n, sizeof(old));
 			lost.v[lost.n++] = old;
@@ -265,20 +257,15 @@ static bool sources_is_listed(const struct jaco_replacement *list, size_t n,
 			      const struct jaco_use *use)
 {
 	for (size_t i = 0; use->mount->source && i < n; i++)
-		if (jaco_str_eq(sources_get_place(list[i].after.mount),
-				sources_get_place(use->mount)))
+		if (jaco_str_eq(jaco_pieces_place(list[i].after.mount),
+				jaco_pieces_place(use->mount)))
 			return true;
 	return false;
 }
 
 bool jaco_sources_is_known(const struct jaco_manifest *manifest, const struct jaco_use *use)
 {
-	for (size_t i = 0; i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
-			if (jaco_str_eq(sources_get_place(&manifest->services[i].mounts[k]),
-					sources_get_place(use->mount)))
-				return true;
-	return false;
+	return jaco_pieces_access_by_any(manifest, jaco_pieces_place(use->mount));
 }
 
 /* An anonymous volume belongs to one service and target, so only a mount there is compared with it.

@@ -2,9 +2,10 @@
 # shellcheck shell=sh disable=SC2154
 # What all recipes share.  A command consists of these variables, this file, one recipe, and the line that runs it:
 #
-#   action        dump, load, check or save: the function of the recipe to call
+#   action        dump, configure, load, check or save: the function of the recipe to call
 #   volumes       where the service mounts its writable volumes and directories, one per line
 #   command_line  the words of the service's entrypoint and command, one per line
+#   accepted      omit: of jaco.yaml, one name per line
 #   own_check     check: of jaco.yaml, or nothing
 #
 # The shell may be dash, bash or busybox.  The last line on stderr becomes the reason of a failure.
@@ -49,7 +50,7 @@ option() {
 # Run the command until it succeeds.  Init scripts may run for a long time before a load.
 await() {
 	seconds=1800
-	[ "$action" = load ] || seconds=120
+	[ "$action" = load ] || [ "$action" = configure ] || seconds=120
 	deadline=$(($(date +%s) + seconds))
 	until "$@" >/dev/null 2>&1 </dev/null; do
 		[ "$(date +%s)" -lt "$deadline" ] || fail "the server did not accept connections within $seconds seconds"
@@ -65,9 +66,16 @@ is_final_server() {
 		grep -qvE ': ([0-9A-F]{6}7F|0{24}01000000):'
 }
 
+# runtimed mounts a volume one directory higher if the image has its data there: jaco_major_fit_image().
+follow_volumes() {
+	grep -q ' /var/lib/postgresql/data ' /proc/self/mounts ||
+		volumes=$(printf '%s\n' "$volumes" | sed 's|^\(/var/lib/postgresql\)/data$|\1|')
+}
+
 # Fail unless the directory $1 is in one of $volumes.  Data in a volume that only the image declares would be lost
 # with this container.
 require_volume() {
+	follow_volumes
 	directory=$(cd "$1" 2>/dev/null && pwd -P) || directory=$1
 	holder=
 	while read -r _ mount _; do

@@ -117,6 +117,12 @@ const char *jaco_major_find_one_way(const struct jaco_service *before,
 	return to > from ? jaco_arena_strndup(arena, tag, strcspn(tag, "-@")) : NULL;
 }
 
+bool jaco_major_skips_system_tables(const struct jaco_service *service)
+{
+	return major_is_image(service, "library/mariadb") &&
+	       !jaco_pairs_get(&service->environment, "MARIADB_AUTO_UPGRADE");
+}
+
 /* --- mounts --- */
 
 const struct jaco_mount *jaco_major_find_data(const struct jaco_service *service)
@@ -138,14 +144,12 @@ const struct jaco_mount *jaco_major_find_data(const struct jaco_service *service
 	return found ? found : jaco_recipe_find_mount(service, "/home/postgres/pgdata/data");
 }
 
-const struct jaco_mount *jaco_major_move_mount(struct jaco_service *service)
+/* The volume at the path of versions before 18, unless the data has another place. */
+static struct jaco_mount *major_find_old_mount(const struct jaco_service *service)
 {
 	struct jaco_mount *data = NULL;
 
-	if (jaco_major_of_postgres(service) < POSTGRES_NEW_PATH ||
-	    jaco_pairs_get(&service->environment, "PGDATA") ||
-	    !(major_is_image(service, "library/postgres") || major_is_image(service, "pgvector") ||
-	      major_is_image(service, "postgis")))
+	if (jaco_pairs_get(&service->environment, "PGDATA"))
 		return NULL;
 	for (size_t i = 0; i < service->n_mounts; i++) {
 		struct jaco_mount *mount = &service->mounts[i];
@@ -158,18 +162,65 @@ const struct jaco_mount *jaco_major_move_mount(struct jaco_service *service)
 			 jaco_str_starts(mount->target, POSTGRES_HOME "/2"))
 			return NULL; /* the data has its own mount */
 	}
-	if (data)
-		data->target = POSTGRES_HOME;
 	return data;
+}
+
+const struct jaco_mount *jaco_major_move_mount(struct jaco_service *service)
+{
+	struct jaco_mount *data = major_find_old_mount(service);
+
+	if (!data || jaco_major_of_postgres(service) < POSTGRES_NEW_PATH ||
+	    !(major_is_image(service, "library/postgres") || major_is_image(service, "pgvector") ||
+	      major_is_image(service, "postgis")))
+		return NULL;
+	data->target = POSTGRES_HOME;
+	return data;
+}
+
+/* Only the image's entry point refuses the old path, and only when it starts the server. */
+static bool major_starts_server(const struct jaco_service *service)
+{
+	const struct jaco_argv *command = &service->command;
+
+	for (size_t i = 0; i < command->n; i++)
+		if (strstr(command->items[i], POSTGRES_DATA))
+			return false;
+	return !service->entrypoint.is_set &&
+	       (command->n == 0 || *command->items[0] == '-' ||
+		jaco_str_eq(command->items[0], "postgres"));
+}
+
+const struct jaco_service *jaco_major_fit_image(const struct jaco_service *written,
+						const struct jaco_service *service,
+						const char *pgdata, struct jaco_arena *arena)
+{
+	const char *rest = jaco_str_starts(pgdata, POSTGRES_HOME "/")
+				   ? pgdata + strlen(POSTGRES_HOME "/")
+				   : "";
+	struct jaco_service *own;
+	uint32_t major;
+
+	if (!written || !major_read_number(&rest, &major) || !jaco_str_eq(rest, "/docker") ||
+	    !major_starts_server(written) || !major_find_old_mount(written))
+		return service;
+	own = jaco_arena_memdup(arena, service, sizeof(*service));
+	own->mounts = jaco_arena_memdup(arena, own->mounts, own->n_mounts * sizeof(*own->mounts));
+	for (size_t i = 0; i < own->n_mounts; i++)
+		if (jaco_str_eq(own->mounts[i].target, POSTGRES_DATA))
+			own->mounts[i].target = POSTGRES_HOME;
+	return own;
 }
 
 /* --- commands --- */
 
-static struct jaco_backup major_expand(const struct jaco_service *service, struct jaco_arena *arena)
+static struct jaco_backup major_expand(const struct jaco_service *service,
+				       const struct jaco_backup *settings, struct jaco_arena *arena)
 {
 	struct jaco_recipe recipe = *jaco_recipe_find_type("postgres");
 	struct jaco_backup commands = {.dump = NULL};
 
+	if (settings)
+		commands.omit = settings->omit;
 	recipe.script = jaco_arena_printf(arena, "%s%s", recipe.script, major_postgres_upgrade_sh);
 	jaco_recipe_expand(&recipe, service, arena, &commands);
 	return commands;
@@ -177,10 +228,14 @@ static struct jaco_backup major_expand(const struct jaco_service *service, struc
 
 const char *jaco_major_export(const struct jaco_service *service, struct jaco_arena *arena)
 {
-	return major_expand(service, arena).dump;
+	return major_expand(service, NULL, arena).dump;
 }
 
-const char *jaco_major_import(const struct jaco_service *service, struct jaco_arena *arena)
+struct jaco_backup jaco_major_import(const struct jaco_service *service,
+				     const struct jaco_backup *settings, struct jaco_arena *arena)
 {
-	return major_expand(service, arena).load;
+	struct jaco_backup commands = major_expand(service, settings, arena);
+
+	commands.check = NULL;
+	return commands;
 }

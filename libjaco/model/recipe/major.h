@@ -22,16 +22,26 @@ const struct jaco_mount *jaco_major_find_data(const struct jaco_service *service
  * it, or NULL. */
 const struct jaco_mount *jaco_major_move_mount(struct jaco_service *service);
 
+/* The same for an image whose name does not tell, by its @pgdata.  Returns @service or a copy of
+ * it.  That is @written, which may be NULL, or a one-off container that is made from it. */
+const struct jaco_service *jaco_major_fit_image(const struct jaco_service *written,
+						const struct jaco_service *service,
+						const char *pgdata, struct jaco_arena *arena);
+
 /* If @after is a database that upgrades the files of @before in place, for a new major version:
  * that version.  Otherwise NULL. */
 const char *jaco_major_find_one_way(const struct jaco_service *before,
 				    const struct jaco_service *after, struct jaco_arena *arena);
 
+/* Is @service a MariaDB whose image leaves the system tables of an earlier version as they are? */
+bool jaco_major_skips_system_tables(const struct jaco_service *service);
+
 /* The shell commands of a conversion.  The first runs in the old server and writes to stdout.  The
  * second reads that in the new server, fails unless it then has the same tables and rows, and
- * prints a summary. */
+ * prints a summary.  @settings are those of the database's backup, or NULL. */
 const char *jaco_major_export(const struct jaco_service *service, struct jaco_arena *arena);
-const char *jaco_major_import(const struct jaco_service *service, struct jaco_arena *arena);
+struct jaco_backup jaco_major_import(const struct jaco_service *service,
+				     const struct jaco_backup *settings, struct jaco_arena *arena);
 
 /* Embedded by the build. */
 extern const char major_postgres_upgrade_sh[];

@@ -30,9 +30,13 @@ dump() {
 	for option in set-gtid-purged=OFF dump-history; do # of MySQL, and of newer MariaDB
 		! "$dumper" --help | grep -q -e "--${option%=*}" || set -- "$@" "--$option"
 	done
+	# A new version cannot list these until mariadb-upgrade has run.  MariaDB also has them in tables of the dump.
+	! sql -e 'show function status' >/dev/null 2>&1 || set -- "$@" --routines
+	! sql -e 'select 1 from information_schema.events' >/dev/null 2>&1 || set -- "$@" --events
+	case $client in *mariadb) ;; *) set -- "$@" --routines --events ;; esac
 	echo "$header"
 	"$dumper" -uroot -hlocalhost --protocol=socket --max-allowed-packet=1G --default-character-set=utf8mb4 \
-		--all-databases --single-transaction --routines --events --hex-blob --flush-privileges "$@"
+		--all-databases --single-transaction --hex-blob --flush-privileges "$@"
 	echo "SELECT 'end of dump';"
 }
 

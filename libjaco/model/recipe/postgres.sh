@@ -66,16 +66,20 @@ dump_extensions() {
 		where extname || extversion ~ '^[A-Za-z0-9_.+-]+\$' order by 2"
 }
 
-# No row can look like the line with the number, because COPY doubles a backslash.
+# No row can look like the line with the number, because COPY doubles a backslash.  A later version may reserve a name.
 dump_database() {
 	number=$((number + 1))
 	printf '%s\n' "\\set jaco_database $number"
-	pg_dump -w --create
+	pg_dump -w --create --quote-all-identifiers
 }
 
+# $1, if given, prints more lines for the preamble.
 dump() {
 	number=0
+	preamble=$(print_preamble)
+	more=$("${1:-true}")
 	echo "$header"
+	printf '%s\n' "$preamble" "$more" | sed -n "/./s/^/$own_line/p"
 	for_each_database dump_extensions
 	dump_roles
 	echo "$end_of_roles"
@@ -114,15 +118,20 @@ choose_version() { # number of the database, name, version
 	esac
 }
 
-# Read the dump up to the end of the roles, into $roles.  The superuser $1 exists already, and keeps the password that
-# the service sets now.  The role of a standby belongs to the data that was dumped.  Since version 16, which
-# writes INHERIT in every grant of a role, the grantor must itself be a member of that role.
+# Read the dump up to the end of the roles, into $preamble and $roles.  The superuser $1 exists already, and keeps the
+# password that the service sets now.  The role of a standby belongs to the data that was dumped.  Since version 16,
+# which writes INHERIT in every grant of a role, the grantor must itself be a member of that role.
 read_roles() {
 	while IFS= read -r line && [ "$line" != "$end_of_roles" ]; do
 		case $line in
 		"$extension "*" "*" "*)
 			line=${line#"$extension "} name=${line#* }
 			choose_version "${line%% *}" "${name%% *}" "${line##* }"
+			continue
+			;;
+		"$own_line"*)
+			preamble="$preamble${line#"$own_line"}
+"
 			continue
 			;;
 		"CREATE ROLE $1;" | "CREATE ROLE jaco_standby;" | "ALTER ROLE jaco_standby "*) continue ;;
@@ -182,8 +191,9 @@ finish_database() {
 name_omission() {
 	set -f
 	# shellcheck disable=SC2086
-	set -- $1
+	set -- $(printf %s "$1" | tr -d '"')
 	case $* in
+	'CREATE EXTENSION IF NOT EXISTS '*) echo "extension $6" ;;
 	'CREATE INDEX '*) echo "index $3" ;;
 	'CREATE UNIQUE INDEX '*) echo "unique index $4" ;;
 	'CREATE VIEW '*) echo "view $3" ;;
@@ -203,7 +213,7 @@ name_omission() {
 # Print the reason, and end psql, which would take the rows of a missing table for statements.
 abort_load() {
 	kill -PIPE "$psql" 2>/dev/null || true # the shell would report any other signal
-	printf '%s\n' "${absent:+the image lacks$absent: }$1"
+	printf '%s\n' "${absent:+the image lacks$absent (if unused, DROP EXTENSION in the source): }$1"
 	exit 1
 }
 
@@ -217,8 +227,12 @@ judge_error() {
 		case $error in 5[378]* | XX*) abort_load "${error#*: }" ;; esac
 		name=$(name_omission "$statement") || abort_load "${error#*: }"
 		printf '%s\n' "-- ${error#*: }" "$statement" '' >>"$data/$omissions"
-		reason=${reason:-${error#*: }}
-		case ", $names, " in *", $name, "*) ;; *) names=${names:+$names${name:+, }}$name ;; esac
+		if printf '%s\n' "$accepted" | grep -qxF -e "${name:-owners or comments}"; then
+			has_accepted=1
+		elif [ "$name" ] || [ -z "$has_accepted" ]; then # else it belongs to what was accepted
+			reason=${reason:-${error#*: }}
+			case ", $names, " in *", $name, "*) ;; *) names=${names:+$names${name:+, }}$name ;; esac
+		fi
 		;;
 	esac
 	error='' statement=
@@ -227,7 +241,7 @@ judge_error() {
 # Read the process id and the output of psql.  Print what is missing; or fail, and print why.
 judge_load() {
 	read -r psql
-	error='' statement='' names='' reason='' last=
+	error='' statement='' names='' reason='' has_accepted='' last=
 	while IFS= read -r line; do
 		case $line in
 		psql:*': ERROR:  '*) judge_error && error=${line#*: ERROR:  } ;;
@@ -278,16 +292,21 @@ load() {
 	require_volume "$data"
 	start=$(dd bs=1 count=5 2>/dev/null)
 	[ "$start" = PGDMP ] || { IFS= read -r line && [ "$start$line" = "$header" ]; } || fail_format PostgreSQL
-	roles='' edits='' absent='' is_archive=false
+	roles='' preamble='' edits='' absent='' is_archive=false
+	PGOPTIONS="$PGOPTIONS -c synchronous_commit=off" # the load ends with a checkpoint
+	printf '%s\n' '\restrict a' | sql >/dev/null 2>&1 || # pg_dump writes this since August 2025
+		edits='/^\\\(un\)\{0,1\}restrict [A-Za-z0-9]\{63\}$/d
+		'
 	rm -f "$data/$omissions"
 	sql -c 'set timescaledb.restoring = on; alter role all set timescaledb.restoring = on'
 	if [ "$start" = PGDMP ]; then load_archive; else load_script; fi
 	for_each_database finish_database
 	sql -c 'alter role all reset timescaledb.restoring'
+	finish_configuration
 	sql -c checkpoint
-	[ "$missing" ] || return 0
-	chown "$(stat -c %u:%g "$data")" "$data/$omissions" || true
-	fail_partly "$missing"
+	[ -z "$lost" ] || { echo "--$lost" >>"$data/$omissions"; } 2>/dev/null || true
+	[ ! -e "$data/$omissions" ] || chown "$(stat -c %u:%g "$data")" "$data/$omissions" || true
+	[ -z "$missing" ] || fail_partly "$missing"
 }
 
 # Tables of extensions do not count, nor do the default databases while they are empty.
@@ -303,5 +322,6 @@ check() {
 		databases=$((databases + 1)) tables=$((tables + $1)) bytes=$((bytes + $2))
 		shift 2
 	done
-	report $databases $tables table $bytes
+	lost=$(sed -n '$s/^--\(; not carried over:\)/\1/p' "$(sql -c 'show data_directory')/$omissions" 2>/dev/null) || true
+	echo "$(report $databases $tables table $bytes)$lost"
 }

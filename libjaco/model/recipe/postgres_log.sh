@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2154,SC2015,SC2016
 # Reads and replays the write-ahead log of PostgreSQL.  It follows common.sh and postgres.sh; its counterpart at the
-# storage is runtimed's prepare/log.sh, which describes the streams.
+# storage is runtimed's backup/log.sh, which describes the streams.
 #
 #   keep                    make the server keep its log until it is saved, within a limit
-#   piece FORCE POSITION    the same; then print the log after POSITION, the last one that the storage has
+#   piece FORCE POSITION    the same; then print the log after POSITION, the last one that the storage has.  FORCE 1:
+#                           even if nothing was written; 2: the last piece, for which the server shuts down
 #   base                    print a base backup
 #   unpack                  as root in an idle container: write the files from stdin, and print OWNER DIRECTORY
 #   replay DIRECTORY        as that owner: replay the log, and run the check.  is_copy is set for a restore with --as
@@ -131,7 +132,6 @@ print_text() {
 }
 
 print_files() {
-	settings=$(print_settings)
 	print_text settings "$settings"
 	[ -z "$history" ] || print_text "$history_file" "$history"
 	while [ "$from" -lt "$lsn" ]; do
@@ -157,6 +157,25 @@ release_log() {
 	EOF
 }
 
+# Run the query $1 once no client can commit any more.  A smart shutdown refuses new connections, and waits for this
+# session, which lasts as long as the script.
+query_last() {
+	{
+		cat <<-EOF
+			copy (select where false) to program 'kill -TERM $(as_server head -n 1 "$data/postmaster.pid")';
+			do \$\$ begin loop
+				perform pg_sleep(0.05), pg_stat_clear_snapshot();
+				perform pg_terminate_backend(pid) from pg_stat_activity
+					where backend_type = 'client backend' and pid <> pg_backend_pid();
+				exit when not found;
+			end loop; end \$\$;
+			checkpoint;
+			$1;
+		EOF
+		while kill -0 $$ && echo; do sleep 0.2 || sleep 1; done
+	} 2>/dev/null | sql -F ' ' 2>/dev/null &
+}
+
 # The time is taken first, so every commit that was acknowledged by then is in the piece.
 piece() {
 	is_forced=$1
@@ -164,9 +183,12 @@ piece() {
 		$2
 	EOF
 	keep
-	facts=$(sql -F ' ' -c "select (extract(epoch from now()) * 1000)::bigint - 1, pg_current_wal_flush_lsn() - '0/0',
+	settings=$(print_settings)
+	query="select (extract(epoch from now()) * 1000)::bigint - 1, pg_current_wal_flush_lsn() - '0/0',
 		('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::int,
-		(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint")
+		(extract(epoch from pg_postmaster_start_time()) * 1000)::bigint"
+	if [ "$is_forced" = 2 ]; then facts=$(query_last "$query" | head -n 1); else facts=$(sql -F ' ' -c "$query"); fi
+	[ "$facts" ] || fail "cannot shut the server down for the last piece of its log"
 	read -r until lsn timeline started <<-EOF
 		$facts
 	EOF
@@ -186,7 +208,7 @@ piece() {
 	elif [ "$from$timeline$is_forced" = "$lsn${saved_timeline}0" ]; then
 		is_idle=1
 	fi
-	release_log $((from - 1))
+	[ "$is_forced" = 2 ] || release_log $((from - 1))
 	if [ "${is_idle:-}" ]; then
 		echo "idle $until"
 		return

@@ -136,6 +136,20 @@ const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service)
 	return named;
 }
 
+bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe)
+{
+	bool is_web = false;
+
+	for (size_t i = 0; i < service->n_expose + service->n_ports; i++) {
+		uint16_t port = i < service->n_expose
+					? service->expose[i]
+					: service->ports[i - service->n_expose].target;
+
+		is_web |= port == 80 || port == 443;
+	}
+	return is_web && !recipe_has_image(service, recipe->images);
+}
+
 const char *jaco_recipe_find_unlogged_extension(const struct jaco_service *service)
 {
 	static const struct {
@@ -228,11 +242,20 @@ void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_serv
 			struct jaco_arena *arena, struct jaco_backup *backup)
 {
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	bool is_postgres = jaco_str_eq(recipe->type, "postgres");
 
+	jaco_buf_add_str(&body, "accepted='");
+	for (size_t i = 0; i < backup->omit.n; i++)
+		recipe_add_line(&body, backup->omit.items[i]);
+	jaco_buf_add_str(&body, "' ");
 	recipe_add_variables(&body, service, backup->own_check);
-	jaco_buf_printf(&body, "%s%srun", recipe_common_sh, recipe->script);
+	jaco_buf_printf(&body, "%s%s%srun", recipe_common_sh,
+			is_postgres ? recipe_postgres_settings_sh : "", recipe->script);
 	backup->recipe = recipe->type;
 	backup->dump = jaco_arena_printf(arena, "action=dump %s", jaco_buf_str(&body));
+	if (is_postgres)
+		backup->configure =
+			jaco_arena_printf(arena, "action=configure %s", jaco_buf_str(&body));
 	backup->load = jaco_arena_printf(arena, "action=load %s", jaco_buf_str(&body));
 	backup->check = jaco_arena_printf(arena, "action=check %s", jaco_buf_str(&body));
 }

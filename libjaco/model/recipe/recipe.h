@@ -27,6 +27,9 @@ struct jaco_recipe {
 /* Exit status of load: all rows were loaded, but the last line on stderr names what is missing. */
 #define JACO_RECIPE_PARTLY 81
 
+/* Exit status of configure, which reads the start of a dump: restart the server before the load. */
+#define JACO_RECIPE_RESTART 83
+
 #define JACO_RECIPE_TYPES "postgres, mariadb, mysql, mongo, redis or valkey"
 
 /* NULL if there is no such type. */
@@ -35,6 +38,9 @@ const struct jaco_recipe *jaco_recipe_find_type(const char *type);
 /* By the image's name, or else by where a volume is mounted; NULL if neither is known.  The
  * environment and the command do not count, because they are hidden from read-only tokens. */
 const struct jaco_recipe *jaco_recipe_find(const struct jaco_service *service);
+
+/* Is @service a web application that only contains the database of @recipe, as OnlyOffice does? */
+bool jaco_recipe_is_embedded(const struct jaco_service *service, const struct jaco_recipe *recipe);
 
 /* The writable volume or directory that contains @path, or any of them if @path is NULL.  NULL if
  * there is none. */
@@ -48,7 +54,7 @@ const char *jaco_recipe_find_unlogged_extension(const struct jaco_service *servi
 bool jaco_recipe_is_data_directory(const struct jaco_service *service,
 				   const struct jaco_mount *mount);
 
-/* Set dump, load and check of @backup.  Its own_check runs before the recipe's. */
+/* Set dump, configure, load and check of @backup.  Its own_check runs before the recipe's. */
 void jaco_recipe_expand(const struct jaco_recipe *recipe, const struct jaco_service *service,
 			struct jaco_arena *arena, struct jaco_backup *backup);
 
@@ -61,4 +67,4 @@ const char *jaco_recipe_log(const struct jaco_service *service, const struct jac
 
 /* The scripts, embedded by the build. */
 extern const char recipe_common_sh[], recipe_mongo_sh[], recipe_mysql_sh[], recipe_postgres_sh[],
-	recipe_postgres_log_sh[], recipe_redis_sh[];
+	recipe_postgres_log_sh[], recipe_postgres_settings_sh[], recipe_redis_sh[];

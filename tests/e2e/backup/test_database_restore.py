@@ -58,6 +58,7 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     # The dump lacks this function, so the drill fails and the restore warns.
     sql("create extension citext; create function extra(int) returns int immutable language sql as 'select $1';"
         "alter extension citext add function extra; create index by_extra on orders(extra(id))")
+    sql("alter system set max_locks_per_transaction = 77")    # the copy is restarted for it
     host.do("backup", "run", "shop/db")
     sql("delete from orders")
     done = host.jaco("backup", "drill", "shop/db")
@@ -66,6 +67,7 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     done = host.jaco("backup", "restore", "shop/db", "--yes")
     assert done.returncode == 0 and "cannot make index by_extra" in done.stdout + done.stderr, done
     assert lab.wait_for("the database", lambda: sql("select count(*) from orders")) == "1000"
+    assert sql("show max_locks_per_transaction") == "77"
 
     # The application is killed in the middle of its writes, and the latest ones are only in the WAL.
     written = int(lab.wait_for("the notes", lambda: host.do("exec", "shop/notes", "--", "sqlite3", "/srv/notes.db",

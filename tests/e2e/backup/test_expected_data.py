@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Data that has a backup is not replaced by an empty volume unnoticed."""
+"""Data is not replaced by an empty volume unnoticed."""
 import base64
 import json
+import os
 import re
 import shutil
 import subprocess
+import tempfile
 
 import pytest
 
@@ -40,10 +42,10 @@ def inside(host, name, script):
 
 
 def wait_until_expected(host, name, volume, part="data"):
-    def look():
-        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/%s" % (name, part)})).get("entry")
-        return entry and volume.encode() in base64.b64decode(entry["value"]["base64"])
-    lab.wait_for("the record of " + volume, look)
+    def read(key):
+        entry = host.get("rpc", "kv.get", json.dumps({"key": "/expected/%s/%s" % (name, key)})).get("entry")
+        return base64.b64decode(entry["value"]["base64"]) if entry else b""
+    lab.wait_for("the record of " + volume, lambda: read(part) and volume.encode() in read("-"))
 
 
 def back_up(host, name):
@@ -131,19 +133,49 @@ def test_backups_of_deleted_volumes_are_offered_for_restore(host):
     assert offer not in host.do("backup", "restore", "--missing", "blog", "--yes")
 
 
-def test_a_directory_that_is_restored_while_stopped_stays_expected(host):
-    directory = host.dir + "/pictures"
-    assert "cannot see whether " + directory in apply(host, "album", directory)
+@pytest.fixture
+def visible():
+    """The sandbox of jaco-runtimed has its own /tmp, so it never calls a path there missing.  The engine sees /run."""
+    with tempfile.TemporaryDirectory(prefix="jaco-e2e-", dir="/run") as path:
+        yield path
+
+
+def test_a_directory_that_is_restored_while_stopped_stays_expected(host, visible):
+    directory = visible + "/pictures"
+    apply(host, "album", directory)
     assert directory + " is a host directory" in host.jaco("volume", "move", "album/pictures", "n1").stderr
     inside(host, "album", "echo good > /data/rows")
     host.do("backup", "run", "album")
     host.do("stop", "album", "--wait")
-    said = host.do("backup", "restore", "album", "--yes", "--wait")
-    assert "album still uses " + directory in said and "new data" not in said
-    key = "/expected/album/" + backups(host, "album")[0]["part"].split("/")[1]
-    entry = host.get("rpc", "kv.get", json.dumps({"key": key}))["entry"]
-    assert directory.encode() in base64.b64decode(entry["value"]["base64"])
+    host.do("backup", "restore", "album", "--yes", "--wait")
+    os.rename(directory, directory + "-away")
+    host.do("start", "album")
+    wait_until_it_waits(host, "album")
+    os.rename(directory + "-away", directory)
+    assert inside(host, "album", "cat /data/rows") == "good\n"
     host.do("delete", "album", "--yes", "--wait")
+
+
+def test_own_token_restores_a_directory_and_the_container_has_it(host):
+    token = host.get("token", "issue", "--name", "wiki", "--deployment", "wiki", "--context")["context"]
+
+    def own(*argv, status=0):
+        r = subprocess.run(host.enter(lab.JACO, *argv), capture_output=True, text=True, timeout=lab.COMMAND_S,
+                           env={"PATH": os.environ["PATH"], "HOME": host.dir, "JACO_TOKEN": token})
+        assert r.returncode == status, r
+    apply(host, "wiki", "./data")
+    inside(host, "wiki", "echo good > /data/rows")
+    own("backup", "run", "wiki")
+    inside(host, "wiki", "echo bad > /data/rows")
+    own("backup", "restore", "wiki", "--yes", "--wait")
+    assert inside(host, "wiki", "cat /data/rows") == "good\n"
+    shutil.rmtree(host.dir + "/app-wiki/data")      # under the running container
+    own("backup", "restore", "wiki", "--yes", "--wait")
+    assert inside(host, "wiki", "cat /data/rows") == "good\n"
+    host.apply(lab.write_manifest(host, "wiki", COMPOSE % ('%s/other:/other", "./data' % host.dir),
+                                  OVERLAY % ("wiki", "./data")))
+    own("backup", "restore", "wiki", "--yes", status=77)    # that path is not the deployment's
+    host.do("delete", "wiki", "--yes", "--wait")
 
 
 def test_directory_is_expected_after_restoring_state_older_than_its_backup(host):

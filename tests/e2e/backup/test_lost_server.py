@@ -34,6 +34,10 @@ def items(host):
                                              if status == 200])[0]
 
 
+def count_images(host, recovery):
+    return len(json.loads(restic(host, recovery, "snapshots", "--no-lock", "--json", "--tag", "shop:images").stdout))
+
+
 def test_application_is_restored_without_its_source_or_registry(tmp_path):
     """All servers are lost, no registry has its image, and there are two new servers."""
     source = str(tmp_path / "shop")
@@ -50,8 +54,11 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
         inside(old.n1, "store", "echo done 41 > /data/marker")
         old.n1.do("backup", "run", "shop")
         old.n1.do("backup", "run", "shop")     # nothing new
-        old.n1.do("backup", "run", "jaco-backup")
-        assert len(json.loads(restic(old.n1, recovery, "snapshots", "--json", "--tag", "shop:images").stdout)) == 1
+        assert count_images(old.n1, recovery) == 1
+        with open(source + "/Dockerfile", "a", encoding="ascii") as file:
+            file.write("ENV RELEASE=second\n")
+        build(old.n1, source, old.n1)          # no backup follows
+        lab.wait_for("the state of that release", lambda: count_images(old.n1, recovery) == 2)
     shutil.rmtree(source)
     with Cluster(count=2, join=False) as new:
         first = new.n1
@@ -68,6 +75,6 @@ def test_application_is_restored_without_its_source_or_registry(tmp_path):
         said = first.do("backup", "restore", "--missing", "--yes", "--wait")
         assert "image jaco.local/shop/" in said and "shop/data: " in said
         assert inside(first, "store", "cat /data/marker") == "done 41\n"
-        assert "api" in items(first)
+        assert "api" in items(first) and inside(first, "api", "echo $RELEASE") == "second\n"
         assert first.http("shop.localhost", "/")[0] == 200
         assert "nothing is missing" in first.do("backup", "restore", "--missing")

@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import tempfile
 
+import msgpack
 import pytest
 
 import lab
@@ -18,7 +19,7 @@ import lab_backup
 from lab import wait_for
 from lab_cluster import Cluster
 from lab_dashboard import chromium, click, dialog, go, open_dashboard
-from lab_log import PATIENCE_S, Shop, format_time, now, parse_time, wait_spans
+from lab_log import LOGIN, PATIENCE_S, Shop, format_time, now, parse_time, wait_spans
 from test_backup_storage import restic
 
 pytestmark = pytest.mark.newer_engine
@@ -73,6 +74,10 @@ def test_log_continues_after_a_restart_and_the_list_shows_the_release(shop):
     assert snapshots(shop, "shop/db") == []     # all that older versions look at
 
 
+def test_log_counts_as_a_backup_before_the_first_dump(shop):
+    assert msgpack.unpackb(shop.by.call("kv.get", key="/expected/shop/db")["entry"]["value"])["saved"]
+
+
 def test_dashboard_lists_the_span_with_its_release(shop):
     with open_dashboard("--root", shop.by.root) as address, chromium() as page:
         go(page, address, "shop/volumes", "database")
@@ -83,6 +88,7 @@ def test_dashboard_lists_the_span_with_its_release(shop):
 
 
 def test_drill_replays_the_log(shop):
+    assert "replayed the log" in shop.by.do("backup", "drill", "shop/db")   # which is all that it has so far
     shop.by.do("backup", "run", "shop/db")
     assert re.search(r"replayed the log in \d+s: 1 database, 1 table", shop.by.do("backup", "drill", "shop/db"))
 
@@ -121,6 +127,8 @@ def test_failing_storage_is_reported_and_lost_log_starts_a_new_span(shop):
     os.rename(shop.storage + "/config", shop.storage + "/away")
     shop.host().kill("runtimed")
     wait_for("the fault", lambda: shop.by.condition("log_not_saved", name="shop/db"), PATIENCE_S)
+    refused = shop.by.jaco("delete", "shop", "--volumes")
+    assert refused.returncode != 0 and "may be in no backup" in refused.stdout + refused.stderr, refused
     lost = now()
     shop.sql("create table large as select md5(g::text) from generate_series(1, 100000) g", "drop table large",
              "checkpoint", "select pg_switch_wal()", "checkpoint", "alter system reset max_slot_wal_keep_size",
@@ -152,14 +160,21 @@ def test_lost_volume_is_restored_to_the_end_of_the_log(shop):
 
 
 def test_deleted_volume_is_restored_from_a_span_that_began_after_the_dump(shop):
-    shop.write()
-    expected = shop.tokens()
-    shop.save_now()
-    shop.by.do("delete", "shop", "--volumes", "--yes", "--wait")
+    """A client commits until the server goes away, and has written down each row that was acknowledged."""
+    shop.wait_saved(1)
+    container, = (c for c in shop.by.containers(jaco__replica_id="shop-db-0") if c["State"] == "running")
+    client = subprocess.Popen(
+        ["docker", "-H", "unix://" + shop.by.socket, "exec", "-i", container["Id"], *LOGIN, "psql", "-qAt"],
+        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    client.stdin.write("insert into rows(filler) values ('late') returning token \\watch 0.02\n")
+    client.stdin.flush()
+    first = client.stdout.readline()
+    assert "warning" not in shop.by.do("delete", "shop", "--volumes", "--yes", "--wait")
+    expected = set((first + client.communicate()[0]).split())
     shop.apply()
     wait_spans(shop.by, lambda spans: len(spans) == 4)     # the last is that of the empty database
     shop.by.do("backup", "restore", "--missing", "--yes", "--wait")
-    assert shop.tokens() == expected
+    assert len(expected) > 10 and expected <= shop.tokens()
     wait_spans(shop.by, lambda spans: len(spans) == 5)
 
 

@@ -95,6 +95,11 @@ class Server:
 
     def restore(self, dump):
         """Load, check, and replace the container.  Returns what check found."""
+        configured = self.attempt("configure", dump[:1 << 18])
+        if configured.returncode == 83:
+            self.docker("restart", self.name)
+        else:
+            self.output(configured)
         self.run("load", dump)
         found = self.run("check").decode().splitlines()[-1]
         self.docker("stop", "--time=120", self.name)
@@ -232,8 +237,36 @@ def test_postgres_restores_paths_and_versions_and_names_what_is_missing(host):
     assert done.returncode == 81, done
     assert done.stderr.startswith(b"cannot make view public.extras, unique index by_extra, grants on public.extra (")
     assert psql(new, "select t from orders; select 'last'::regclass") == ["seed", "last"]
-    assert b"CREATE UNIQUE INDEX by_extra ON" in new.sh("cat $PGDATA/jaco-not-restored.txt")
+    assert b'CREATE UNIQUE INDEX "by_extra" ON' in new.sh("cat $PGDATA/jaco-not-restored.txt")
     assert "needs timescaledb 2.1.0" in new.refuses("load", dump.replace(b" hstore 1.4\n", b" timescaledb 2.1.0\n"))
+
+
+PG_SETTINGS = """
+    set password_encryption = md5; create role app login password 'app';
+    create table t(system_user text); insert into t values ('kept'); grant select on t to app;
+    create extension unaccent;
+    alter system set max_connections = 77; alter system set timezone = 'ETC/GMT-3'; alter system set archive_mode = on;
+    alter system set shared_preload_libraries = unaccent;
+    copy (values ('local all all md5'), ('host all all all md5')) to program 'cat >pg_hba.conf';
+"""
+
+
+def test_postgres_keeps_its_settings_and_logins(host):
+    old = postgres(host).wait()
+    psql(old, PG_SETTINGS)
+    dump = old.run("dump")
+    new = postgres(host)
+    assert new.restore(dump).endswith("; not carried over: archive_mode")
+    assert psql(new, "table t; show max_connections; show timezone; show archive_mode", "app", "app") \
+        == ["kept", "77", "ETC/GMT-3", "off"]
+    assert psql(new, "show shared_preload_libraries") == ["unaccent"]
+    assert b'"system_user"' in dump     # reserved since version 16
+    assert new.attempt("configure", dump).returncode == 0   # nothing is left to change
+
+    lacking = dump.replace(b'EXISTS "unaccent"', b'EXISTS "adminpack2"')
+    assert new.refuses("load", lacking).startswith("cannot make extension adminpack2")
+    new.overlay = new.overlay.replace("[db]", "[{service: db, omit: [extension adminpack2]}]")
+    new.run("load", lacking)
 
 
 def test_postgres_that_was_replaced_starts_no_new_log(host):
@@ -296,6 +329,9 @@ def test_mysql_keeps_all_databases_and_accounts(host, image, variable):
     assert mysql(new, "select count(*) from shop.orders", "new") == ["2"]
     if image == "mariadb":
         new.sh("mariadb --defaults-extra-file=/var/lib/mysql/.my-healthcheck.cnf -h 127.0.0.1 -e 'do 0'")
+        mysql(new, "alter table mysql.proc drop column aggregate; flush tables", "new")   # as under a newer server
+        assert b"INSERT INTO `proc`" in new.run("dump")
+        mysql(new, "alter table mysql.proc add aggregate enum('NONE', 'GROUP') not null default 'NONE'", "new")
     assert "is not a dump of MariaDB" in new.refuses("load")
     assert "is incomplete" in new.refuses("load", dump[:dump.index(b"\n--\n") + 1])
     assert "Column count" in new.refuses("load", dump.replace(b"(2,'two',", b"(2,"))

@@ -2,6 +2,7 @@
 """Backups of databases and volumes, with the real restic.  Later tests use the backups of earlier ones."""
 import json
 import os
+import pathlib
 import re
 import subprocess
 import time
@@ -110,7 +111,12 @@ def test_older_dump_is_restored_as_a_separate_deployment(host, monkeypatch):
     assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump", "/run/secrets/key") == "good\nhunter2"
     assert inside(host, "db", "cat /data/dump") == "new\n"
     r = host.jaco("backup", "restore", "shop/db", "--as", "shop-old")
-    assert r.returncode != 0 and "shop-old already exists" in r.stderr, r
+    assert r.returncode != 0 and "replaces the data of shop-old/db" in r.stderr, r
+    host.do("exec", "shop-old/db", "--", "sh", "-c", "echo changed > /data/dump")
+    host.do("backup", "restore", "shop/db", "--as", "shop-old", "--yes", "--wait")
+    assert host.do("exec", "shop-old/db", "--", "cat", "/data/dump") == "good\n"
+    r = host.jaco("backup", "restore", "shop/db", "--at", time.strftime("%F %T UTC", time.gmtime(time.time() + 600)))
+    assert r.returncode != 0 and "is in the future" in r.stderr, r
     for when in "yesterday", time.strftime("%FT%TZ", time.gmtime(time.time() - 7200)):
         r = host.jaco("backup", "restore", "shop/db", "--at", when)
         assert r.returncode != 0 and "shop/db has no backup that old" in r.stderr, r
@@ -131,7 +137,7 @@ def test_older_volume_is_restored_as_a_separate_deployment(host):
     host.do("delete", "shop-old", "--volumes", "--yes", "--wait")
 
 
-def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
+def test_host_directory_is_exchanged_for_its_backup_and_kept(host):
     path = host.dir + "/files"
     part = "files/" + re.sub("[^a-zA-Z0-9]", "-", path[1:])
     os.makedirs(path)
@@ -145,10 +151,9 @@ def test_nonempty_host_directory_is_restored_to_a_sibling_directory(host):
     run("echo old > /srv/a; chown 7:8 /srv; chmod 750 /srv")
     host.do("backup", "run", part)
     run("echo new > /srv/a")
-    said = host.do("backup", "restore", part)
-    beside = said.split(" restored to ")[1].split()[0]
-    assert beside.startswith(path + ".") and open(beside + "/a", encoding="ascii").read() == "old\n"
-    assert run("cat /srv/a") == "new\n"
+    host.do("backup", "restore", part, "--yes", "--wait")
+    before, = pathlib.Path(host.dir).glob("files.before-*")
+    assert run("cat /srv/a; stat -c '%a %u %g' /srv") == "old\n750 7 8\n" and (before / "a").read_text() == "new\n"
     run("rm /srv/a; mkdir /srv/lost+found; chown 0:0 /srv")
     os.makedirs(host.dir + "/.files.jaco", exist_ok=True)
     with subprocess.Popen(["flock", host.dir + "/.files.jaco", "cat"], stdin=subprocess.PIPE) as other:

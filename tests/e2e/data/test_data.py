@@ -8,7 +8,7 @@ import tarfile
 
 import pytest
 
-from lab import JACO, wait_for, write_manifest
+from lab import JACO, sh, wait_for, write_manifest
 from lab_cluster import Cluster
 
 APP = """services:
@@ -183,3 +183,37 @@ def test_volume_import_accepts_a_plain_tar_archive(cluster, tmp_path):
 def test_volume_export_reports_an_unknown_volume_or_deployment(cluster):
     assert b"app has no volume nothing" in jaco(cluster.n1, "volume", "export", "app/nothing").stderr
     assert b"there is no deployment gone" in jaco(cluster.n1, "volume", "export", "gone/data").stderr
+
+
+def apply_image(host, name, tag, changes, volumes=()):
+    """Applies one service, whose image is the test image with these lines of a Dockerfile."""
+    docker = ("docker", "-H", "unix://" + host.socket)
+    container = sh(*docker, "create", "jaco/test:1").strip()
+    sh(*docker, "commit", *("--change=" + change for change in changes), container, tag)
+    sh(*docker, "rm", container)
+    compose = {"services": {"db": {"image": tag, "stop_signal": "KILL", "volumes": volumes}}, "volumes": {"data": {}}}
+    overlay = HOSTS.replace("app", name).replace("box", "db").replace("n2", host.name)
+    return host.try_apply(write_manifest(host, name, json.dumps(compose), overlay))
+
+
+def test_data_in_a_volume_of_the_image_outlives_no_replicas_and_gets_a_name(cluster):
+    host = cluster.n1
+    assert apply_image(host, "notes", "notes:1", ["VOLUME /data"]).returncode == 0
+    host.do("exec", "notes/db", "--", "sh", "-c", "echo row > /data/rows")
+    wait_for("the node to see the data", lambda: any(row.get("data_of") for row in host.get("get", "volumes", "notes")))
+    for replicas in "0", "1":
+        host.do("scale", "notes/db", replicas, "--wait")
+    assert host.do("exec", "notes/db", "--", "cat", "/data/rows") == "row\n"
+    assert "taken over" in apply_image(host, "notes", "notes:2", ["VOLUME /data"], ["data:/data"]).stdout
+    assert host.do("exec", "notes/db", "--", "cat", "/data/rows") == "row\n"
+    host.delete("notes")
+
+
+def test_another_major_version_behind_a_tag_does_not_stop_the_database(cluster):
+    host, data = cluster.n1, ["data:/data"]
+    assert apply_image(host, "rows", "rows:old", ["ENV PG_MAJOR=15 PGDATA=/data"], data).returncode == 0
+    before = [one["Id"] for one in host.containers(jaco__deployment="rows")]
+    r = apply_image(host, "rows", "rows:new", ["ENV PG_MAJOR=18 PGDATA=/data"], data)
+    assert r.returncode and "PostgreSQL 18, which cannot read the data of version 15" in r.stdout + r.stderr, r
+    assert [one["Id"] for one in host.containers(jaco__deployment="rows") if one["State"] == "running"] == before
+    host.delete("rows")

@@ -300,7 +300,8 @@ def test_source_node_with_stale_state_does_not_write_after_a_power_cut(cluster):
 def test_move_and_drain_warn_about_anonymous_volumes(cluster):
     n1 = cluster.n1
     n1.apply(write_manifest(n1, "kept", "services: {db: {image: 'jaco/store:1', volumes: ['more:/more']}, "
-                            "kv: {image: 'jaco/store:1'}}\nvolumes: {more: {}}\n", "deployment: kept\nacme: off\n"))
+                            "kv: {image: 'jaco/store:1'}}\nvolumes: {more: {}}\n",
+                            "deployment: kept\nacme: off\nservices: [{name: kv, failover: reschedule}]\n"))
     rows = {r["service"]: r["node"] for r in n1.replicas("kept")}
     asked = move(n1, "kept/more", next(h.name for h in cluster.hosts if h.name != rows["db"]))
     assert asked.returncode == 65 and "db also writes to an anonymous volume declared by its image" in asked.stderr

@@ -154,8 +154,8 @@ def test_pushed_directory_and_sent_files_are_backed_up_and_restored():
         host.do("backup", "run", "blog")
         pathlib.Path(data, "post").write_text("damaged")
         host.do("backup", "restore", "blog/data", "--yes", "--wait")
-        restored, = pathlib.Path(data).parent.glob("data.*")
-        assert (read_tree(restored), read_tree(data)) == ({"post": "hello"}, {"post": "damaged"})
+        before, = pathlib.Path(data).parent.glob("data.*")
+        assert (read_tree(data), read_tree(before)) == ({"post": "hello"}, {"post": "damaged"})
 
 
 def test_read_only_directory_belongs_to_the_revision_and_only_changes_are_sent(cluster):

@@ -213,13 +213,13 @@ def test_standby_and_backups_follow_and_both_mounts_mean_the_same(shop):
         assert shop.host() is not container[0]
 
 
-def test_log_continues_with_a_new_base_and_earlier_times_get_a_dump(shop):
+def test_log_continues_with_a_new_base_and_earlier_times_get_the_old_version(shop):
     shop.wait_spans(2)
     expected = shop.acknowledged()
     said, rows = shop.restore_copy(now())
     assert "restored to" in said and expected <= rows, said
     said, rows = shop.restore_copy(shop.before)
-    assert "only PostgreSQL 15 can replay" in said and shop.dumped <= rows, said
+    assert "the copy gets PostgreSQL 15" in said and "restored to" in said and shop.dumped <= rows, said
 
 
 def test_only_a_confirmed_rollback_returns_to_the_old_data(shop):

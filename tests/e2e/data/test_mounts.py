@@ -38,13 +38,13 @@ class Project:
         self.on_node.mkdir()
         self.token = self.host.get("token", "issue", "--name", name, "--context", "--allow-privileged")["context"]
 
-    def describe(self, mounts, service="app", more=None, **keys):
+    def describe(self, mounts, service="app", more=None, rollout=None, **keys):
         self.service = "%s/%s" % (self.name, service)
         volumes = {mount.split(":")[0]: {} for mount in mounts if mount[0].isalpha()}
         (self.files / "compose.yaml").write_text(json.dumps({"volumes": volumes, **(more or {}), "services": {
             service: {"image": "jaco/test:1", "stop_signal": "KILL", "volumes": mounts, **keys}}}))
         (self.files / "jaco.yaml").write_text(json.dumps({"deployment": self.name, "acme": "off", "services": [
-            {"name": service, "rollout": {"monitor": "0s"}}]}))
+            {"name": service, "rollout": {"monitor": "0s", **(rollout or {})}}]}))
 
     def jaco(self, *argv, status=0):
         env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "JACO_TOKEN": self.token}
@@ -117,8 +117,9 @@ def test_node_creates_sources_as_the_laptop_has_them_and_changed_files_get_a_lat
 def test_file_with_content_is_never_replaced_by_an_empty_one(cluster):
     project = Project(cluster, "geo")
     (project.files / "geo.db").write_bytes(b"\0rows")
-    project.describe(["./geo.db:/geo.db"])
-    assert "which must have it" in project.jaco("apply", "--no-wait").stdout
+    project.describe(["./geo.db:/geo.db"], rollout={"timeout": "5s"})
+    failed = project.jaco("apply", "--wait", status=1)
+    assert "which must have it" in failed.stdout and "the file is missing on this node" in failed.stderr
     wait_for("the reason", lambda: "the file is missing on this node" in json.dumps(cluster.n1.replicas("geo")))
     assert not (project.on_node / "geo.db").exists()
     shutil.copy(project.files / "geo.db", project.on_node)
@@ -173,8 +174,12 @@ def test_apply_stops_before_a_changed_name_leaves_data_behind(cluster):
     project.describe(["./data-shop:/data", "store:/db", "/more"], service="web")
     project.apply()
     assert project.run("cat /data/rows /db/rows") == "row\nrow\n"
-    project.describe(["./data-shop:/data", "store:/db", "more:/more"], service="web")
+    project.run("echo row > /more/rows")
+    project.describe(["./data-shop:/data", "store:/db", "./more:/more"], service="web")
     assert "its data in the anonymous volume at /more" in project.jaco("apply", "--adopt", status=65).stderr
+    project.describe(["./data-shop:/data", "store:/db", "more:/more"], service="web")
+    assert "taken over from the anonymous volume" in project.apply()["volume more"]
+    assert project.run("cat /more/rows") == "row\n"
     for name in "shop", "ballast":
         cluster.n1.delete(name)
 

@@ -271,7 +271,7 @@ def test_standby_keeps_its_copy_when_the_original_is_deleted(shop):
     primary, standby = shop.wait_synchronous()
     original = shop.wait_record("the record", lambda r: True)["volumes"][0]["from"]
     shop.by.do("stop", "shop", "--wait")
-    assert [row["volume"] for row in shop.by.get("get", "volumes", "shop") if row.get("data_of")] == [original]
+    assert [row["volume"] for row in shop.by.get("get", "volumes", "shop") if row.get("data_of") == "db"] == [original]
     primary.api.call("DELETE", "/volumes/" + original)
     shop.by.do("start", "shop")
     wait_for("a detached standby", lambda: "detached" in shop.by.jaco("status", "shop").stdout)

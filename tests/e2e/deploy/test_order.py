@@ -120,6 +120,9 @@ def test_a_migrated_release_pauses_and_a_rollback_runs_no_migration(alone, tmp_p
     lab.wait_for("the pause", lambda: rollouts()["web"] == "paused" and len(alone.replicas("schema/web")) == 1)
     assert "jaco rollback schema" in alone.jaco("explain", "schema").stdout
     assert started(alone, "schema/web") == before and len(alone.get("history", "schema")) == 3
+    alone.do("restart", "schema/web", "--wait")
+    assert started(alone, "schema/web") != before and rollouts()["web"] == "paused"
+    assert "V=2" in alone.do("exec", "schema/web", "--", "busybox", "env")
 
     back = alone.jaco("rollback", "schema", "--to", "1", "--wait")
     assert back.returncode == 0 and "schema/migrate may have migrated the data since revision 1" in back.stderr, back

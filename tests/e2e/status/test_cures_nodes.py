@@ -81,6 +81,11 @@ def join(told, member, host):
     tell("a node that was removed", told, [issue, "jaco node join TOKEN"], host.do("status").split("\n")[0])
 
 
+def list_node_alarms(host):
+    """The data of a removed node has its own, which lasts until the data is back."""
+    return [text for text in alarms(host) if not text.startswith("the data of books/data is missing")]
+
+
 def was_removed(host):
     return wait_for("what it says itself", lambda: next(
         (text for text in alarms(host) if "jaco node join" in text), None))
@@ -95,7 +100,7 @@ def test_advice_removes_a_lost_node_and_lets_it_rejoin(cluster):
     told = n1.jaco("node", "remove", lost.name).stderr      # the alarm says so only after five minutes
     remove = "jaco node remove %s %s" % (lost.name, re.search("add (--[a-z]+)", told)[1])
     enter(n1, remove)
-    wait_for("its end", lambda: not alarms(n1))
+    wait_for("its end", lambda: not list_node_alarms(n1))
     tell("a node is gone for good", told, remove, n1.do("status").split("\n")[0])
 
     lost.power_on()
@@ -116,11 +121,11 @@ def test_advice_recovers_from_quorum_loss_with_data(cluster):
     told = wait_for("the alarm", lambda: next((t for t in alarms(left) if "jaco cluster recover" in t), None))
     recover = command(told, "jaco cluster recover")
     enter(left, recover)
-    wait_for("its end", lambda: not alarms(left))
+    wait_for("its end", lambda: not list_node_alarms(left))
     tell("two of three nodes are gone", told, recover, left.do("status").split("\n")[0])
 
-    advice = Advice(left, "books", "its data is on", "the node with the data was removed")
-    advice.follow(slice(1, 2), words={"VOLUME": "data", "HOST": left.name}, more=" <" + archive, is_shown=True)
+    advice = Advice(left, "books", "is missing", "the node with the data was removed")
+    advice.follow(slice(0, 1), words={"HOST": left.name}, more=" <" + archive, is_shown=True)
     advice.has_helped()
     assert left.do("exec", "books/web", "--", "cat", "/data/f") == "kept\n"
     others[0].power_on()

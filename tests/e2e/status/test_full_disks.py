@@ -4,7 +4,7 @@ goes on by itself when there is room."""
 import os
 
 import pytest
-from conditions import is_shown
+from conditions import commands, is_shown
 from lab import DATA, STATE, Host, wait_for, write_manifest
 from lab_cluster import SWIFT, Cluster
 from test_images import docker
@@ -70,6 +70,14 @@ def test_full_engine_disk_is_reported_and_containers_keep_running(host):
     host.make_room(DATA)
     wait_for("all to be well", lambda: host.running("second", 1) and host.running("ends", 1) and is_well(host))
     assert [c["Id"] for c in host.containers(jaco__deployment="first")] == before
+    assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
+
+
+def test_container_that_fills_the_disk_is_named_and_the_remedy_frees_it(host):
+    host.exec("first-a-0", "sh", "-c", "echo precious >/data/f; cat /dev/zero >/tmp/app.log")
+    for words in commands(wait_full(host, "n9", "first-a-0")):
+        docker(host, *words.split()[1:])
+    wait_for("all to be well", lambda: host.running("first", 1) and is_well(host))
     assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
 
 

@@ -170,7 +170,7 @@ def test_long_event_log_is_listed_completely_and_torn_lines_are_skipped(host):
     with open(host.root + "/lib/hookd/events.old", "w") as f:
         f.writelines(lines[:5000] + ["12\ttorn\n", "\n"] + lines[5000:])
     told = host.do("events", "old", "--since", "1970-01-01T00:00:01Z", "--until", "1971-01-01")
-    assert [line.split()[3] for line in told.splitlines()] == ["old-web-%d" % i for i in range(10000)]
+    assert [line.split()[-2] for line in told.splitlines()] == ["old-web-%d" % i for i in range(10000)]
 
 
 def test_event_log_is_rotated_at_its_size_limit(host):

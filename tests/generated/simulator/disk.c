@@ -2,10 +2,11 @@
  *
  * disk.c - models the data of the nodes, and replaces jaco-copy in moves and standbys.  Data is a
  * list of marks, which programs append to. */
-#include "daemons/runtimed/standby/copy.h"
 #include "daemons/runtimed/operation/directories.h"
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/operation.h"
+#include "daemons/runtimed/standby/copy.h"
+#include "daemons/runtimed/volume/peek.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/rules/operation.h"
@@ -15,11 +16,13 @@
 
 json_t *disk_ensure(struct sim_node *node, const char *name, const char *deployment)
 {
+	static int n_inodes;
+
 	if (!json_object_get(node->disk, name))
-		json_object_set_new(node->disk, name,
-				    json_pack("{s:[], s:s?, s:I}", "marks", "deployment",
-					      deployment, "created",
-					      (json_int_t)jaco_time_wall_ms()));
+		json_object_set_new(
+			node->disk, name,
+			json_pack("{s:[], s:s?, s:I, s:i}", "marks", "deployment", deployment,
+				  "created", (json_int_t)jaco_time_wall_ms(), "inode", ++n_inodes));
 	return json_object_get(node->disk, name);
 }
 
@@ -79,6 +82,41 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 		}
 	}
 	return NULL; /* there is nothing to wait for */
+}
+
+/* --- looks at paths; an anonymous volume is at /volumes/NAME/_data --- */
+
+struct peek {
+	struct wire_obs_place seen;
+};
+
+struct peek *peek_begin(struct runtimed *rt, const char *path)
+{
+	struct peek *peek = jaco_alloc(sizeof(*peek));
+	char name[PATH_MAX];
+	const json_t *entry;
+
+	if (sscanf(path, "/volumes/%255[^/]", name) != 1)
+		(void)jaco_str_copy(name, sizeof(name), path);
+	entry = json_object_get(node_of(rt)->disk, name);
+	peek->seen.content = !entry ? JACO_CONTENT_MISSING
+			     : json_array_size(json_object_get(entry, "marks"))
+				     ? JACO_CONTENT_FILLED
+				     : JACO_CONTENT_EMPTY;
+	peek->seen.id = (uint64_t)json_integer_value(json_object_get(entry, "inode"));
+	return peek;
+}
+
+bool peek_read(const struct peek *peek, struct wire_obs_place *out)
+{
+	out->content = peek->seen.content;
+	out->id = peek->seen.id;
+	return true;
+}
+
+void peek_end(struct peek *peek)
+{
+	jaco_free(peek);
 }
 
 /* --- moves: fill->state is set in the phase hold --- */

@@ -314,8 +314,20 @@ static void container_describe(const json_t *container, struct engine_container 
 	(void)jaco_str_to_u64(model_text(labels, "jaco.generation"), INT64_MAX,
 			      &out->labels.generation);
 	image_format_id(out->image_id, out->image);
-	json_object_foreach(json_object_get(container, "mounts"), target, mount) out->keeps_data |=
-		jaco_str_starts(model_text(mount, "source"), JACO_REPLICA_VOLUME_PREFIX);
+	(void)jaco_str_copy(out->anonymous.directory, sizeof(out->anonymous.directory),
+			    "/volumes/");
+	json_object_foreach(json_object_get(container, "mounts"), target, mount)
+	{
+		const char *name = model_text(mount, "source");
+
+		if (!jaco_str_starts(name, JACO_REPLICA_VOLUME_PREFIX))
+			continue;
+		out->keeps_data = true;
+		if (jaco_str_starts(strchr(name, '.') + 1, out->labels.replica_id))
+			(void)jaco_str_copy(out->anonymous.v[out->anonymous.n++].suffix,
+					    sizeof(out->anonymous.v->suffix),
+					    strrchr(name, '.') + 1);
+	}
 }
 
 static void container_on_inspect(struct request *request)

@@ -13,8 +13,10 @@
  *   observed shop-web-0 1 n1 running [code message]
  *   observed all running                    every desired generation runs
  *   keeps-data shop-web-0 1                 it has volumes that nobody named
+ *   no-check shop-web-0 1                   it is healthy as soon as it runs
  *   failures shop-web-0 1 2                 it has ended twice by itself
  *   restarts shop-web-0 1 2                 its node has restarted it twice
+ *   exit-code shop-web-0 1 3                its last exit status
  *   fence shop-web-0 1 60s                  its node knows of that
  *   listens shop-web-0 1 127.0.0.1:80       its node has found that
  *   gone shop-web-0 1                       its engine is away, and no process of it is left
@@ -185,11 +187,23 @@ static void do_keeps_data(char **save)
 	get_observed(save)->keeps_data = true;
 }
 
+static void do_no_check(char **save)
+{
+	get_observed(save)->has_no_check = true;
+}
+
 static void do_failures(char **save)
 {
 	struct world_observed *o = get_observed(save);
 
 	o->failures = (unsigned)words_number(strtok_r(NULL, " ", save));
+}
+
+static void do_exit_code(char **save)
+{
+	struct world_observed *o = get_observed(save);
+
+	o->exit_code = (int)words_number(strtok_r(NULL, " ", save));
 }
 
 static void do_restarts(char **save)
@@ -403,8 +417,12 @@ static void play(char *line)
 		do_observed(&save);
 	} else if (strcmp(verb, "keeps-data") == 0) {
 		do_keeps_data(&save);
+	} else if (strcmp(verb, "no-check") == 0) {
+		do_no_check(&save);
 	} else if (strcmp(verb, "failures") == 0) {
 		do_failures(&save);
+	} else if (strcmp(verb, "exit-code") == 0) {
+		do_exit_code(&save);
 	} else if (strcmp(verb, "restarts") == 0) {
 		do_restarts(&save);
 	} else if (strcmp(verb, "listens") == 0) {

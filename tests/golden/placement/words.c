@@ -268,8 +268,10 @@ static void service_option(struct world_service *service, char *word)
 	} else if (strcmp(word, "data") == 0) {
 		service->data_on = jaco_arena_strdup(&scene.store, value);
 		service->data_since = service->revision;
-	} else if (strcmp(word, "left") == 0) {
-		service->left_on = jaco_arena_strdup(&scene.store, value);
+	} else if (strcmp(word, "holders") == 0) {
+		service->holders = list(value, &service->n_holders);
+	} else if (strcmp(word, "preferred") == 0) {
+		service->preferred = list(value, &service->n_preferred);
 	} else if (strcmp(word, "switched") == 0) {
 		service->switched_in = words_number(value);
 	} else if (strcmp(word, "hash") == 0) {

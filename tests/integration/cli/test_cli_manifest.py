@@ -317,6 +317,50 @@ def test_an_apply_keeps_what_was_built_before(run):
     assert r.returncode == 10 and "keeps" not in r.stdout and "image" in r.stdout, r
 
 
+BUILDER = """#!/bin/sh
+[ "$1" = build ] || { echo 1; exit; }
+printf '%s\\n' "$@" "$JACO_SECRET_1" >asked
+exit 1
+"""
+
+
+def test_build_gets_its_arguments_and_secrets_but_the_cluster_does_not(run):
+    def build(*argv, **env):
+        r = run("apply", "--build", *argv, PATH=str(run.where), DOCKER_CONFIG=str(run.where), **env)
+        assert "build failed" in r.stderr, r
+        return (run.where / "asked").read_text().splitlines()
+
+    (run.where / "cli-plugins").mkdir()
+    for path in run.where / "docker", run.where / "cli-plugins/docker-buildx":
+        path.write_text(BUILDER)
+        path.chmod(0o755)
+    (run.where / ".env").write_text("URL=from-file\nMODE=from-file\nTOKEN=hidden\n")
+    compose = """
+services:
+  web: {build: {context: ., args: [URL, MODE, UNSET], secrets: [npmrc, {source: token, target: api}]}}
+secrets: {npmrc: {file: ./npmrc}, token: {environment: TOKEN}}
+"""
+    (run.where / "compose.yaml").write_text(compose)
+    *words, value = build("--set", "MODE=set")
+    assert {"URL=from-file", "MODE=set", "UNSET", "id=npmrc,src=npmrc", "id=api,env=JACO_SECRET_1"} <= set(words)
+    assert value == "hidden" and "hidden" not in "".join(words)
+
+    repository = run.where / "pushed"       # a git push has its .env beside the checkout
+    (repository / "checkout").mkdir(parents=True)
+    (repository / "tree").mkdir()
+    (repository / "tree/npmrc").touch()
+    (repository / "env").write_text("URL=stored\n")
+    (repository / "checkout/jaco.yaml").write_text("deployment: shop\n")
+    (repository / "checkout/compose.yaml").write_text(compose)
+    assert {"URL=stored", "id=npmrc,src=%s/tree/npmrc" % repository} <= set(
+        build(str(repository / "checkout"), JACO_REPOSITORY=str(repository)))
+
+    sent = config(run.where)
+    assert "from-file" not in sent and "hidden" not in sent
+    (run.where / "compose.yaml").write_text("services: {web: {build: {context: ., secrets: [lost]}}}")
+    assert "build secret lost has no value" in run("apply", "--build", PATH=str(run.where)).stderr
+
+
 def test_a_wait_that_runs_out_says_for_what(run):
     r = run("apply", "--timeout", "100ms")
     assert r.returncode == 124, r

@@ -156,6 +156,12 @@ def test_dashboard_users_cannot_read_files_of_the_node(site):
         assert got["status"] != 0 and "cannot be read from the dashboard" in got["error"], got
 
 
+def test_error_of_an_action_reaches_the_page_as_fields(site):
+    cookie = site.sign_in(site.jaco("token", "issue", "--name", "joe"))
+    got = site.run(cookie, "restart", "nothing", merge=True)
+    assert got["status"] != 0 and not got["text"] and json.loads(got["error"])["code"] == "deployment_not_found", got
+
+
 def test_pasted_file_gets_its_variables_but_not_the_token_of_the_session(site):
     cookie = site.sign_in(site.jaco("token", "issue", "--name", "fay"))
     got = site.run(cookie, "config", "--jaco", "/dev/fd/3", "-f", "-", "--env-file", "/dev/fd/4", "-o", "json",

@@ -38,10 +38,10 @@ class Repository:
             shutil.copy(FLEET / source, self.path / "hooks" / name)
             (self.path / "hooks" / name).chmod(0o700)
 
-    def push(self, deployment, status=0):
+    def push(self, deployment, status=0, options=""):
         (self.root / "work" / "jaco.yaml").write_text("deployment: %s\n" % deployment)
         return self.shell("cd work; git add -A; git -c user.name=a -c user.email=a@a.test commit -qm a --allow-empty; "
-                          "git push %s main" % self.path, status)
+                          "git push %s %s main" % (options, self.path), status)
 
 
 @pytest.fixture(autouse=True)
@@ -76,3 +76,12 @@ def test_a_new_repository_deploys_under_its_own_name(tmp_path):
     repository.upgrade()
     said = repository.push("shop")
     assert "--name shop-staging" in said and "rejected" not in said, said
+
+
+def test_only_a_push_option_agrees_to_an_upgrade(tmp_path):
+    repository = Repository(tmp_path, "shop")
+    repository.upgrade()
+    repository.shell("git -C shop config receive.advertisePushOptions true")
+    assert "--yes" not in repository.push("shop")
+    assert "--wait --yes --name shop" in repository.push("shop", options="-o upgrade")
+    assert "The only push option is" in repository.push("shop", options="-o force")

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import signal
+import socket
 import subprocess
 
 import msgpack
@@ -173,6 +174,18 @@ def test_dead_or_hung_daemon_is_reported_until_it_responds(tmp_path):
         assert [jaco(tmp_path, "status", *more).returncode for more in ([], ["--exit-code"])] == [0, 10]
         ipamd.process.send_signal(signal.SIGCONT)
         wait(lambda: "ipamd" not in silent())
+        path = str(tmp_path / "run/ipamd/ipamd.sock")
+        with socket.socket(socket.AF_UNIX) as mute:  # like a server of proxyd that hangs and outlives its restart
+            ipamd.kill()
+            os.unlink(path)
+            mute.bind(path)
+            mute.listen()
+            mute.settimeout(60)
+            with mute.accept()[0]:
+                wait(lambda: "ipamd" in silent())
+                os.unlink(path)
+                ipamd.start()
+                wait(lambda: "ipamd" not in silent())
     finally:
         ipamd.kill()
         raftd.stop()

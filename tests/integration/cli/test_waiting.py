@@ -91,7 +91,7 @@ class Lab:
         self.send(host, "/obs/node/%s/engine" % host, {"state": "ready"})
         self.send(host, "/obs/node/%s/firewall" % host, {"generation": 1 << 40, "ready": True})
         if host == "n1":
-            self.send(host, "/obs/node/n1/volumes", {"named": ["jaco_move-%s_data" % fault for fault in FAULTS]})
+            self.send(host, "/obs/node/n1/volumes", {"named": sorted("jaco_move-%s_data" % each for each in FAULTS)})
         for key, record in self.reports.items():
             if record["host"] == host:
                 self.send(host, key, record)

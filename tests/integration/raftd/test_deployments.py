@@ -288,6 +288,18 @@ def test_a_rollback_returns_to_what_came_up(node):
     rpc.call("deploy.delete", deployment="shop")
 
 
+def test_a_second_rollback_does_not_return_to_a_failing_release(node):
+    rpc = node.rpc()
+    for tag in "1", "2":
+        rpc.call("deploy.apply", jaco=b"deployment: twice\n", compose=b"services: {web: {image: 'x:%s'}}" % tag.encode())
+    assert rpc.call("deploy.rollback", deployment="twice", to=1, failing=True)["revision"] == 3
+    assert not rpc.call("deploy.rollback", deployment="twice", to=1).get("changed")
+    fails("no_previous_revision", "add --to 2", rpc.call, "deploy.rollback", deployment="twice")
+    assert rpc.call("deploy.rollback", deployment="twice", to=2)["revision"] == 4
+    assert rpc.call("deploy.rollback", deployment="twice")["rolled_back"]["revision"] == 3
+    rpc.call("deploy.delete", deployment="twice")
+
+
 def test_a_rollback_names_a_database_that_it_downgrades(node):
     rpc = node.rpc()
     for tag in "9.6", "17":

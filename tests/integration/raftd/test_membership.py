@@ -110,7 +110,7 @@ def test_a_survivor_that_holds_less_names_the_one_that_holds_more(cluster):
     behind.kill()
     assert put(ahead, "more", 1)["succeeded"]
     wait(lambda: get(ahead, "more") == 1)
-    for node in [leader] + others[2:]:
+    for node in others[2:] + [leader]:      # the leader last: a successor would send `behind` what it lacks
         node.kill()
     behind.start()
     wait(lambda: refused(ahead))

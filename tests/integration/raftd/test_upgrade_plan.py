@@ -99,8 +99,8 @@ def test_plan_names_the_last_backup_of_a_database_that_upgrades_in_place(node):
     def effect(image):
         changes = shop.apply(image, dry_run=True)["changes"]
         return next(one["effect"] for one in changes if one["object"] == "service db")
-    assert effect("mariadb:11.4").endswith("which a rollback cannot undo, and it has no backup")
+    assert "which a rollback cannot undo, and it has no backup; set MARIADB_AUTO_UPGRADE=1" in effect("mariadb:11.4")
     shop.put("/cron/wiki/backup-db", {"deployment": "wiki", "job": "backup-db", "clock": "",
                                       "succeeded": int(time.time() - 3.5 * 3600) * 1000})
-    assert effect("mariadb:11.4").endswith("its last backup is 3h old")
+    assert "its last backup is 3h old" in effect("mariadb:11.4")
     assert "undo" not in effect("mariadb:10.11.9")

@@ -404,6 +404,18 @@ services:
     assert lab.seen("shop-init-0")["exit_code"] == 0
 
 
+def test_a_replacement_that_exits_without_its_dependency_waits_for_it(lab):
+    lab.apply("""
+services:
+  db: {image: "jaco/test:1", expose: ["8080"]}
+  web: {image: "jaco/test:1", command: [exit, "1"], restart: "on-failure:1", depends_on: [db]}
+""")
+    web = lab.want("web", ran_before=True)
+    assert lab.wait_told(web, lambda g: g.get("code") == "depends_on_unmet", "waits")["restarts"] == 1
+    lab.want("db")
+    assert lab.wait_state(web, "failed")["restarts"] == 3
+
+
 def test_an_absent_image_is_explained_and_tried_again(lab):
     lab.apply(WEB.replace("jaco/test:1", "jaco/later:1"))
     rid = lab.want("web", image="jaco/later:1")
@@ -426,6 +438,7 @@ def test_an_engine_restart_is_survived(lab):
     assert lab.store.get("/obs/node/n1/engine")["message"]
     assert lab.seen(rid)["state"] == "running", "what runs is left as it was"
     lab.engine.start()
+    lab.wait(lambda: lab.seen(rid).get("fault", {}).get("code") == "engine_restarted", "the reason", 60)
     lab.wait(lambda: lab.store.get("/obs/node/n1/engine")["state"] == "ready", "back", 60)
     lab.wait_healthy(rid)
 

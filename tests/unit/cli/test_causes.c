@@ -187,7 +187,7 @@ JT_CASE(release_of_a_neighbour_is_named_unless_its_own_is_newer)
 
 	site_open(&site, 50);
 	put(&site.world, "/rollout/data/db", &wire_rollout_desc, &rollout);
-	expect_alarm(&site, "neighbour_released", "`jaco rollback data`");
+	expect_alarm(&site, "neighbour_released", "`jaco rollback data --to 1`");
 	site.data.service.stateful = true;
 	expect_alarm(&site, "neighbour_released", "`jaco logs data/db`");
 	site.blog.record.updated = rollout.updated + 1;

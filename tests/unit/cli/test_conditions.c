@@ -293,7 +293,7 @@ JT_CASE(a_start_is_noted_after_a_minute_with_the_way_to_end_it)
 	begin(&world);
 	list = (struct jaco_conditions){.view = &world.view, .arena = &world.arena};
 	put(&world, "/deployment/shop", &wire_deployment_desc,
-	    &(struct wire_deployment){.name = "shop", .services = {&web, 1}});
+	    &(struct wire_deployment){.name = "shop", .previous = 1, .services = {&web, 1}});
 	put(&world, "/rollout/shop/web", &wire_rollout_desc,
 	    &(struct wire_rollout){.deployment = "shop",
 				   .service = "web",
@@ -341,10 +341,10 @@ JT_CASE(a_paused_migration_offers_the_backup_from_before_it)
 	const char *remedy;
 
 	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop`") && strstr(remedy, "restore"));
+	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") && strstr(remedy, "restore"));
 	job.job = NULL;
 	(void)jaco_report_rollout(&shop, &rollout, &remedy, &arena);
-	JT_TRUE(strstr(remedy, "`jaco rollback shop`") && !strstr(remedy, "restore"));
+	JT_TRUE(strstr(remedy, "`jaco rollback shop --to 1`") && !strstr(remedy, "restore"));
 }
 
 JT_MAIN(JT_RUN(a_run_that_blocks_three_others_is_a_fault_unless_the_job_has_a_timeout),

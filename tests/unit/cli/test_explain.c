@@ -115,7 +115,7 @@ JT_CASE(status_names_the_domain_of_an_expiring_certificate)
 	lay(&world, CERT("expiring", "it ends on Sunday; import a newer one"));
 	rows = jaco_report_deployments(&world.view, NULL, &world.arena, &n);
 	JT_TRUE(strstr(rows[0].reason, "shop.example.com") && strstr(rows[0].reason, "Sunday"));
-	JT_NOT_NULL(CONDITION_IN(world, CERT_EXPIRING));
+	JT_NOT_NULL(CONDITION_IN(world, CERT_WAITING));
 	end(&world);
 }
 

@@ -70,8 +70,9 @@ static bool is_alarm_after(struct world *world, enum jaco_conditions_id id, cons
 	return one && !one->is_excused && jaco_conditions_item_needs_action(one);
 }
 
-static void expect_two_minutes(bool is_complete, enum jaco_conditions_id id)
+static void expect_two_minutes(bool is_complete, const char *code)
 {
+	enum jaco_conditions_id id = JACO_CONDITIONS_STANDBY_BEHIND;
 	struct world world;
 
 	open_shop(&world, is_complete);
@@ -79,17 +80,18 @@ static void expect_two_minutes(bool is_complete, enum jaco_conditions_id id)
 	JT_FALSE(is_alarm_after(&world, id, "n2", 60000));
 	JT_TRUE(is_alarm_after(&world, id, "n2", 130000));
 	JT_TRUE(is_alarm_after(&world, id, "n3", 60000));
+	JT_STR(find_condition(&world.view, NULL, id, &world.arena)->code, code);
 	end(&world);
 }
 
 JT_CASE(standby_may_be_behind_just_after_the_reboot_of_one_of_its_nodes)
 {
-	expect_two_minutes(true, JACO_CONDITIONS_STANDBY_BEHIND);
+	expect_two_minutes(true, "standby_behind");
 }
 
 JT_CASE(first_copy_may_fail_just_after_the_reboot_of_one_of_its_nodes)
 {
-	expect_two_minutes(false, JACO_CONDITIONS_STANDBY_FAILING);
+	expect_two_minutes(false, "standby_missing");
 }
 
 /* Without a condition under the same key, hooks would report an earlier alarm as resolved. */

@@ -285,7 +285,8 @@ JT_CASE(a_certificate_that_ends_is_an_alarm_with_its_command)
 	put(&world, "/obs/node/n1/certs", &wire_obs_certs_desc, &certs);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 1);
-	JT_STR(COMMANDS_IN(world, CERT_FAILED), "jaco cert renew shop.example.com");
+	JT_STR(COMMANDS_IN(world, CERT_WAITING), "jaco cert renew shop.example.com");
+	JT_STR(CONDITION_IN(world, CERT_WAITING)->code, "cert_failed");
 	JACO_SET(&wait, cert_wait, ends, UINT64_C(4102444800000));
 	put(&world, "/obs/node/n1/certs", &wire_obs_certs_desc, &certs);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);

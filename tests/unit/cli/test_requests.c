@@ -237,7 +237,11 @@ JT_CASE(failures_after_a_stateless_release_suggest_a_rollback)
 				   .to_revision = 2,
 				   .started = 500,
 				   .updated = (uint64_t)jaco_time_wall_ms()});
-	expect(&shop, "requests_failing", "if revision 2 is the cause, run `jaco rollback shop`");
+	expect(&shop, "requests_failing",
+	       "if revision 2 is the cause, run `jaco rollback shop --to 1`");
+	shop.deployment.previous_failed = true;
+	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
+	shop.deployment.previous_failed = false;
 	shop.services[0].stateful = true;
 	JT_TRUE(!strstr(status(&shop).alarms.v[0], "rollback"));
 	end(&shop.world);
@@ -421,9 +425,9 @@ JT_CASE(slow_or_missing_pages_are_an_alarm_only_since_a_release)
 	release_web(&shop, JACO_ROLLOUT_IN_PROGRESS, now);
 	JT_TRUE(status(&shop).conditions.v[0].is_note);
 	release_web(&shop, JACO_ROLLOUT_COMPLETED, now);
-	expect(&shop, "pages_slow", "`jaco rollback shop`");
+	expect(&shop, "pages_slow", "`jaco rollback shop --to 1`");
 	shop.symptoms = (struct wire_route_requests){.missing = &pages};
-	expect(&shop, "pages_missing", "`jaco rollback shop`");
+	expect(&shop, "pages_missing", "`jaco rollback shop --to 1`");
 	pages.by_login = true;
 	shop.route.forward_auth = &auth;
 	JT_FALSE(status(&shop).needs_action);

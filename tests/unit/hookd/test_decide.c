@@ -13,7 +13,7 @@
 struct story {
 	struct decide decide;
 	int64_t now;
-	bool is_excused;
+	bool is_excused, is_alarm;
 };
 
 /* How it is from now on, and @ms later; "begun", "over" or "" for what is told by then. */
@@ -24,6 +24,7 @@ static const char *after(struct story *story, bool is_active, int64_t ms)
 	int64_t next = INT64_MAX;
 
 	fact.is_excused = story->is_excused;
+	fact.event = story->is_alarm ? "alarm" : fact.event;
 	decide_update(&story->decide, &fact, is_active, story->now);
 	story->now += ms;
 	decide_update(&story->decide, &fact, is_active, story->now);
@@ -32,7 +33,7 @@ static const char *after(struct story *story, bool is_active, int64_t ms)
 		return "";
 	sent = *alert;
 	alert->is_queued = false;
-	sent.times += alert->is_over;
+	sent.times += alert->sent_ms && is_active;
 	sent.is_over = !is_active;
 	sent.sent_ms = story->now;
 	decide_mark_sent(&story->decide, &sent, story->now);
@@ -92,6 +93,26 @@ JT_CASE(flapping_alert_causes_few_notifications)
 	for (int64_t i = 0; i < 288; i++) /* away for five minutes, and five back */
 		n += *after(&story, i % 2, 300000) != '\0';
 	JT_TRUE(n < 12);
+	decide_fini(&story.decide);
+}
+
+JT_CASE(second_outage_is_sent_although_the_first_was_not_resolved_yet)
+{
+	struct story story = begin();
+	unsigned n = 0;
+
+	story.is_alarm = true;
+	JT_STR(after(&story, true, SETTLE), "begun");
+	JT_STR(after(&story, false, SETTLE / 2), "");
+	JT_STR(after(&story, true, 2 * SETTLE), ""); /* the same outage */
+	JT_STR(after(&story, false, 2 * SETTLE), "");
+	JT_STR(after(&story, true, SETTLE - 1), "");
+	JT_STR(after(&story, true, 1), "begun");
+	JT_STR(after(&story, true, 100 * SETTLE), "");
+	for (int64_t i = 0; i < 1440; i++) /* a day of flapping */
+		n += *after(&story, i % 2, 60000) != '\0';
+	JT_TRUE(n > 0 && n < 30);
+	JT_STR(after(&story, false, 200 * SETTLE), "over");
 	decide_fini(&story.decide);
 }
 
@@ -205,7 +226,8 @@ JT_CASE(fact_without_a_time_began_when_it_was_first_seen)
 	decide_fini(&story.decide);
 }
 
-JT_MAIN(JT_RUN(fact_without_a_time_began_when_it_was_first_seen),
+JT_MAIN(JT_RUN(second_outage_is_sent_although_the_first_was_not_resolved_yet),
+	JT_RUN(fact_without_a_time_began_when_it_was_first_seen),
 	JT_RUN(an_alert_that_began_while_the_clock_was_ahead_is_sent_after_the_correction),
 	JT_RUN(lasting_alert_is_sent_once_and_resolved_once), JT_RUN(brief_alert_is_not_sent),
 	JT_RUN(flapping_alert_causes_few_notifications),

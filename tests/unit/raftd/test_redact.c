@@ -52,7 +52,8 @@ JT_CASE(a_revision_keeps_names_and_no_values)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	JT_OK(jaco_pack(&in, &wire_revision_desc, &revision, &err), &err);
-	JT_OK(redact_revision(in.data, in.n, &arena, &out, &err), &err);
+	JT_OK(redact_packed(redact_revision, &wire_revision_desc, (struct wire_bin){in.data, in.n},
+			    &arena, &out, &err), &err);
 	JT_FALSE(memmem(out.data, out.n, "secret", 6));
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(kept); i++)
 		JT_TRUE(memmem(out.data, out.n, kept[i], strlen(kept[i])));
@@ -70,16 +71,14 @@ JT_CASE(a_route_keeps_names_and_no_values)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	JT_OK(jaco_pack(&in, &wire_route_desc, &route, &err), &err);
-	JT_OK(redact_route(in.data, in.n, &arena, &out, &err), &err);
+	JT_OK(redact_packed(redact_route, &wire_route_desc, (struct wire_bin){in.data, in.n},
+			    &arena, &out, &err), &err);
 	JT_FALSE(memmem(out.data, out.n, "secret", 6));
 	JT_TRUE(memmem(out.data, out.n, "Authorization", 13));
 	JT_TRUE(memmem(out.data, out.n, "bob", 3));
 }
 
-typedef int redactor(const void *packed, size_t n, struct jaco_arena *arena, struct jaco_buf *out,
-		     struct jaco_err *err);
-
-static void expect_no_words(redactor *redact, const struct jaco_desc *desc, const void *record,
+static void expect_no_words(redact_fn *redact, const struct jaco_desc *desc, const void *record,
 			    const char *kept)
 {
 	jaco_auto(jaco_buf) struct jaco_buf in = JACO_BUF_INIT, out = JACO_BUF_INIT;
@@ -88,7 +87,8 @@ static void expect_no_words(redactor *redact, const struct jaco_desc *desc, cons
 
 	JT_OK(jaco_pack(&in, desc, record, &err), &err);
 	JT_TRUE(memmem(in.data, in.n, "secret", 6));
-	JT_OK(redact(in.data, in.n, &arena, &out, &err), &err);
+	JT_OK(redact_packed(redact, desc, (struct wire_bin){in.data, in.n}, &arena, &out, &err),
+	      &err);
 	JT_FALSE(memmem(out.data, out.n, "secret", 6));
 	JT_TRUE(memmem(out.data, out.n, kept, strlen(kept)));
 }

@@ -35,6 +35,10 @@ static const struct {
 	{JACO_FEATURE_UPGRADE, 35},       {JACO_FEATURE_LOGIN_OPTIONS, 36},
 	{JACO_FEATURE_POINT_IN_TIME, 37}, {JACO_FEATURE_PATHS, 38},
 	{JACO_FEATURE_DOMAIN, 39},
+	{JACO_FEATURE_EXCHANGE, 40},
+	{JACO_FEATURE_SURVEY, 40},
+	{JACO_FEATURE_OMIT, 41},
+	{JACO_FEATURE_ROAMING, 41},
 };
 
 static void put_node(struct jaco_view *view, const char *host, uint32_t level)

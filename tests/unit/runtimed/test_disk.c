@@ -38,6 +38,15 @@ JT_CASE(image_pruning_starts_before_the_disk_is_full)
 	JT_FALSE(disk_is_tight(0, 0));
 }
 
+JT_CASE(copy_leaves_a_reserve_above_that_of_a_full_disk)
+{
+	JT_EQ(disk_lacks_for_copy(12 * GIB, 4000 * GIB, 10 * GIB), 0);
+	JT_EQ(disk_lacks_for_copy(11 * GIB, 4000 * GIB, 10 * GIB), GIB);
+	JT_EQ(disk_lacks_for_copy(GIB / 2, 10 * GIB, 0), GIB / 2);
+	JT_FALSE(disk_is_full(GIB, 10 * GIB, true));
+	JT_EQ(disk_lacks_for_copy(0, 0, 0), 0);
+}
+
 JT_CASE(no_space_error_is_recognized_by_its_message)
 {
 	struct jaco_err err = JACO_ERR_INIT;
@@ -60,6 +69,7 @@ JT_CASE(unused_image_is_pruned_after_a_week_or_when_space_is_low)
 
 JT_MAIN(JT_RUN(unused_image_is_pruned_after_a_week_or_when_space_is_low),
 	JT_RUN(disk_is_full_below_a_reserve),
+	JT_RUN(copy_leaves_a_reserve_above_that_of_a_full_disk),
 	JT_RUN(disk_low_on_inodes_is_full_unless_it_has_no_inode_limit),
 	JT_RUN(image_pruning_starts_before_the_disk_is_full),
 	JT_RUN(no_space_error_is_recognized_by_its_message),

@@ -135,7 +135,21 @@ JT_CASE(an_unknown_service_is_never_done)
 	JT_EQ(ending_of(&(struct ending_run){.is_watched = true}), ENDING_FAILED);
 }
 
-JT_MAIN(JT_RUN(requested_stop_is_not_a_failure), JT_RUN(observed_exit_of_a_server_is_a_failure),
+JT_CASE(a_dependency_completes_unless_it_is_a_server)
+{
+	struct jaco_service needed = {.restart = {.kind = JACO_RESTART_ALWAYS}, .is_needed = true};
+	struct ending_run run = {.service = &needed, .is_watched = true};
+
+	JT_EQ(ending_of(&run), ENDING_DONE);
+	run.has_listened = true;
+	JT_EQ(ending_of(&run), ENDING_FAILED);
+	run.has_listened = false;
+	needed.must_be_healthy = true;
+	JT_EQ(ending_of(&run), ENDING_FAILED);
+}
+
+JT_MAIN(JT_RUN(a_dependency_completes_unless_it_is_a_server),
+	JT_RUN(requested_stop_is_not_a_failure), JT_RUN(observed_exit_of_a_server_is_a_failure),
 	JT_RUN(external_kill_is_not_a_failure), JT_RUN(job_with_status_0_is_done_even_if_signalled),
 	JT_RUN(a_worker_is_done_when_it_ended_by_itself),
 	JT_RUN(exit_on_podman_is_classified_without_kill_events),

@@ -334,6 +334,24 @@ static struct jaco_service service_without_check(uint16_t port)
 	return (struct jaco_service){.default_probe_port = port, .rollout = {.timeout_ms = 600000}};
 }
 
+JT_CASE(changed_check_restarts_no_container_that_was_healthy)
+{
+	struct jaco_service s = service_without_check(80);
+	struct health_rule rule, next;
+	struct health h;
+
+	s.probe = (struct jaco_probe){.kind = JACO_PROBE_HTTP, .path = "/up"};
+	health_rule_of(&s, false, &rule);
+	health_begin(&h, &rule, true, 0);
+	s.probe.path = "/pu";
+	health_rule_of(&s, false, &next);
+	JT_TRUE(health_revise(&h, &rule, &next, 0));
+	health_on_probe(&h, &rule, HEALTH_FAILED, "404", 1000);
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), INT64_MAX);
+	health_on_probe(&h, &rule, HEALTH_PASSED, NULL, 2000);
+	JT_EQ(health_restart_ms(&h, &rule, &s, false), 0);
+}
+
 JT_CASE(inferred_check_restarts_late_and_never_with_data)
 {
 	struct jaco_service s = service_without_check(80);
@@ -430,7 +448,8 @@ JT_CASE(ports_of_the_image_yield_to_the_file)
 	JT_EQ(rule.kind, HEALTH_SETTLE);
 }
 
-JT_MAIN(JT_RUN(inferred_check_restarts_late_and_never_with_data),
+JT_MAIN(JT_RUN(changed_check_restarts_no_container_that_was_healthy),
+	JT_RUN(inferred_check_restarts_late_and_never_with_data),
 	JT_RUN(closed_port_of_the_image_delays_but_never_blocks_a_release),
 	JT_RUN(port_of_the_image_is_checked_once_it_has_opened),
 	JT_RUN(ports_of_the_image_yield_to_the_file),

@@ -131,18 +131,98 @@ JT_CASE(control_sequences_are_removed)
 	JT_STR(words, "caf\xc3\xa9");
 }
 
+static const char *quote_lines(const char *text, bool only_errors)
+{
+	static struct last_output output;
+
+	output = (struct last_output){.only_errors = only_errors};
+	for (const char *end; (end = strchr(text, '\n')); text = end + 1)
+		last_output_take(&output, !only_errors, text, (size_t)(end - text));
+	return output.words;
+}
+
 JT_CASE(a_shortened_line_keeps_its_end)
 {
-	const char *line = "psql: error: connection to server at \"db\" (10.244.4.3), port 5432 "
-			   "failed: FATAL:  password authentication failed for user \"app\"";
-	char words[LAST_OUTPUT_BYTES] = "", shown[LAST_OUTPUT_BYTES];
+	const char *words = quote_lines(
+		"psql: error: connection to server at \"db.shop.internal.example.com\" "
+		"(fd00:1234:5678:9abc::1234), port 5432 failed: FATAL:  password authentication "
+		"failed for user \"application_of_the_shop\"\n",
+		false);
 
-	last_output_shorten(shown, line, 11);
-	JT_STR(shown, "psql: error");
-	last_output_shorten(shown, line, strlen(line));
-	add(words, shown);
 	JT_TRUE(jaco_str_starts(words, "psql: error: ") && strstr(words, "..."));
-	JT_TRUE(jaco_str_ends(words, "password authentication failed for user \"app\""));
+	JT_TRUE(jaco_str_ends(words, "authentication failed for user \"application_of_the_shop\""));
+	JT_STR(quote_lines("psql: error\n", false), "psql: error");
+}
+
+/* clang-format off */
+static const struct {
+	const char *cause, *frame, *text;
+} shapes[] = {
+	{"[Errno 111] Connection refused", "raise ",
+	 "Traceback (most recent call last):\n"
+	 "  File \"/usr/lib/python3/urllib3/connection.py\", line 174, in _new_conn\n"
+	 "    raise NewConnectionError(\n"
+	 "ConnectionRefusedError: [Errno 111] Connection refused\n\n"
+	 "During handling of the above exception, another exception occurred:\n\n"
+	 "Traceback (most recent call last):\n"
+	 "  File \"/usr/lib/python3/requests/adapters.py\", line 565, in send\n"
+	 "    raise ConnectionError(e, request=request)\n"
+	 "requests.exceptions.ConnectionError: HTTPConnectionPool(host='api', port=80): Max retries "
+	 "exceeded with url: /v1/items (Caused by NewConnectionError('<urllib3.connection."
+	 "HTTPConnection object at 0x7f3a>: Failed to establish a new connection: [Errno 111] "
+	 "Connection refused'))\n"},
+	{"relation \"shop_item\" does not exist", "raise ",
+	 "Internal Server Error: /\nTraceback (most recent call last):\n"
+	 "  File \"/app/django/db/utils.py\", line 91, in __exit__\n"
+	 "    raise dj_exc_value.with_traceback(traceback) from exception\n"
+	 "django.db.utils.ProgrammingError: relation \"shop_item\" does not exist\n"
+	 "LINE 1: SELECT \"shop_item\".\"id\" FROM \"shop_item\"\n"},
+	{"Connection to db:5432 refused", "\tat ",
+	 "org.springframework.beans.factory.BeanCreationException: Error creating bean with name "
+	 "'flywayInitializer' defined in class path resource [org/springframework/boot/autoconfigure/"
+	 "flyway/FlywayAutoConfiguration.class]: Unable to obtain connection from database\n"
+	 "\tat org.springframework.beans.factory.support.AbstractBeanFactory.get(Abstract.java:326)\n"
+	 "Caused by: org.postgresql.util.PSQLException: Connection to db:5432 refused. Check that the "
+	 "hostname and port are correct and that the postmaster is accepting TCP/IP connections.\n"
+	 "\tat org.postgresql.core.v3.ConnectionFactoryImpl.open(ConnectionFactoryImpl.java:342)\n"
+	 "\t... 31 common frames omitted\n"},
+	{"connect ECONNREFUSED 10.0.0.3:6379", "afterConnect",
+	 "{\"level\":50,\"time\":1735689600000,\"pid\":1,\"hostname\":\"0123456789ab\",\"err\":{\"type\":"
+	 "\"Error\",\"message\":\"connect ECONNREFUSED 10.0.0.3:6379\",\"stack\":\"Error: connect "
+	 "ECONNREFUSED 10.0.0.3:6379\\n    at TCPConnectWrap.afterConnect [as oncomplete] "
+	 "(node:net:1555:16)\\n    at TCPConnectWrap.callbackTrampoline (node:internal/async_hooks)\"}}\n"},
+	{"connect: connection refused", "errors.go",
+	 "panic: cannot start: migrate the database: failed to connect to `host=db user=shop "
+	 "database=shop`: dial error (dial tcp 10.244.4.3:5432: connect: connection refused)\n\n"
+	 "goroutine 1 [running]:\nmain.exitOnError({0x9a1c40, 0xc000128000})\n"
+	 "\t/src/errors.go:12 +0x1d\n"},
+	{"Connection refused (PG::ConnectionBad)", "show_exceptions",
+	 "/usr/local/bundle/gems/pg-1.5.4/lib/pg/connection.rb:696:in `async_connect_or_reset': "
+	 "connection to server at \"10.244.4.3\", port 5432 failed: Connection refused "
+	 "(PG::ConnectionBad)\n"
+	 "actionpack (7.1.2) lib/action_dispatch/middleware/show_exceptions.rb:31:in `call'\n"},
+	{"Access denied for user 'shop'", "HandleExceptions",
+	 "[31-Dec-2026 00:00:00 UTC] PHP Fatal error:  Uncaught PDOException: SQLSTATE[HY000] [1045] "
+	 "Access denied for user 'shop'@'10.244.4.2' (using password: YES) in /var/www/html/vendor/"
+	 "laravel/framework/src/Illuminate/Database/Connectors/Connector.php:65\n"
+	 "#0 /var/www/html/vendor/laravel/Foundation/HandleExceptions.php(255): handleError()\n"},
+	{"which is not compatible with this version 17.2", "\t",
+	 "2026-12-31 00:00:00.000 UTC [1] FATAL:  database files are incompatible with server\n"
+	 "2026-12-31 00:00:00.000 UTC [1] DETAIL:  The data directory was initialized by PostgreSQL "
+	 "version 15, which is not compatible with this version 17.2 (Debian 17.2-1.pgdg120+1).\n"},
+};
+/* clang-format on */
+
+JT_CASE(real_errors_are_quoted_with_their_cause_and_without_frames)
+{
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(shapes); i++)
+		for (int only_errors = 0; only_errors < 2; only_errors++) {
+			const char *words = quote_lines(shapes[i].text, only_errors);
+
+			if (!strstr(words, shapes[i].cause) || strstr(words, shapes[i].frame))
+				fail_msg("wanted \"%s\" in \"%s\"", shapes[i].cause, words);
+		}
+	JT_STR(quote_lines("GET / 200\nerror: no key\nGET / 500\n", true), "error: no key");
 }
 
 /* Takes @head, @frame a hundred times, and @tail. */
@@ -212,7 +292,8 @@ JT_CASE(stderr_outranks_an_error_word_on_stdout)
 	JT_TRUE(jaco_str_starts(output.words, "unknown option | "));
 }
 
-JT_MAIN(JT_RUN(error_is_quoted_instead_of_its_stack_trace),
+JT_MAIN(JT_RUN(real_errors_are_quoted_with_their_cause_and_without_frames),
+	JT_RUN(error_is_quoted_instead_of_its_stack_trace),
 	JT_RUN(error_outlasts_the_lines_that_follow_it_but_not_for_ever),
 	JT_RUN(stderr_outranks_an_error_word_on_stdout), JT_RUN(a_shortened_line_keeps_its_end),
 	JT_RUN(empty_line_is_distinguished_from_a_repeated_one),

@@ -110,9 +110,9 @@ JT_CASE(expected_data_is_found_before_anything_is_created)
 	struct plan_facts f = ready_to_run();
 
 	f.needs_data = true;
-	f.view_is_current = false;
+	f.needs_view = true;
 	JT_EQ(next(&fresh, &f).step, PLAN_NOTHING);
-	f.view_is_current = true;
+	f.needs_view = false;
 	JT_EQ(next(&fresh, &f).step, PLAN_FIND_DATA);
 	f.missing_data = "jaco_shop_data";
 	f.data_retry_ms = NOW + 1;
@@ -333,6 +333,8 @@ JT_CASE(a_crash_is_restarted_after_its_wait)
 	JT_EQ(d.state, JACO_REPLICA_DEGRADED);
 	JT_STR(d.reason.message, "ended by signal 9, restarting after 8s");
 	JT_EQ(d.reason.retry_ms, NOW + 1000);
+	f.has_lost_engine = true;
+	JT_EQ(next(&r, &f).reason.fault, JACO_FAULTS_ENGINE_RESTARTED);
 	f.is_fenced_out = true;
 	d = next(&r, &f);
 	JT_STR(d.reason.code, "quorum_lost");

@@ -5,6 +5,7 @@
 #include "tests/lib/test.h"
 
 static struct jaco_view view;
+static bool skips_down;
 
 static void put(const char *key, uint64_t revision, const struct jaco_desc *desc, const void *msg)
 {
@@ -57,7 +58,8 @@ static bool unmet_in(uint64_t revision, enum jaco_condition condition, bool requ
 	struct jaco_manifest manifest = {.deployment = "shop", .services = services,
 					 .n_services = 2};
 	char text[100];
-	bool is_unmet = world_unmet(&view, &manifest, revision, &services[1], text, sizeof(text));
+	bool is_unmet = world_unmet(&view, &manifest, revision, &services[1], skips_down, text,
+				    sizeof(text));
 
 	if (is_unmet)
 		JT_NOT_NULL(strstr(text, "db (service_"));
@@ -124,10 +126,10 @@ JT_CASE(a_migration_passes_its_dependencies_on)
 	view = (struct jaco_view){.loop = NULL};
 	want("migrate", "b", JACO_INTENT_RUN, true);
 	want("db", "b", JACO_INTENT_RUN, false);
-	JT_TRUE(world_unmet(&view, &manifest, 1, &all[2], text, sizeof(text)));
+	JT_TRUE(world_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
 	JT_NOT_NULL(strstr(text, "db (service_healthy)"));
 	put_replica("db", JACO_REPLICA_RUNNING, true, 5);
-	JT_FALSE(world_unmet(&view, &manifest, 1, &all[2], text, sizeof(text)));
+	JT_FALSE(world_unmet(&view, &manifest, 1, &all[2], false, text, sizeof(text)));
 	jaco_view_close(&view);
 }
 
@@ -287,7 +289,27 @@ JT_CASE(one_that_fails_its_check_waits_for_the_restart_of_another)
 	jaco_view_close(&view);
 }
 
-JT_MAIN(JT_RUN(conditions_ask_for_what_they_say),
+JT_CASE(a_replacement_waits_only_for_what_is_starting)
+{
+	struct wire_obs_liveness gone = {.state = JACO_LIVENESS_UNREACHABLE};
+
+	view = (struct jaco_view){.loop = NULL};
+	skips_down = true;
+	JT_FALSE(unmet(JACO_CONDITION_HEALTHY, true)); /* scaled to 0 */
+	want("db", "b", JACO_INTENT_RUN, false);
+	JT_TRUE(unmet(JACO_CONDITION_HEALTHY, true));
+	put_replica("db", JACO_REPLICA_STARTING, false, 5);
+	JT_TRUE(unmet(JACO_CONDITION_HEALTHY, true));
+	put("/obs/node/n2/liveness", 1, &wire_obs_liveness_desc, &gone);
+	JT_FALSE(unmet(JACO_CONDITION_HEALTHY, true));
+	JT_TRUE(unmet(JACO_CONDITION_COMPLETED, true));
+	skips_down = false;
+	JT_TRUE(unmet(JACO_CONDITION_HEALTHY, true));
+	jaco_view_close(&view);
+}
+
+JT_MAIN(JT_RUN(a_replacement_waits_only_for_what_is_starting),
+	JT_RUN(conditions_ask_for_what_they_say),
 	JT_RUN(the_job_of_another_revision_is_not_the_one_waited_for),
 	JT_RUN(a_later_migration_stands_in_for_an_earlier_one),
 	JT_RUN(a_migration_passes_its_dependencies_on), JT_RUN(a_job_whose_node_is_gone_stays_done),

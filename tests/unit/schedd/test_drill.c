@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * When a drill runs outside its schedule. */
+ * Where a drill runs, and when it runs outside its schedule. */
 #include "daemons/schedd/release/drill.h"
 
+#include "libjaco/model/manifest/service.h"
 #include "tests/lib/test.h"
 
 #define NOW INT64_C(1800000000000)
@@ -110,6 +111,44 @@ JT_CASE(a_drill_waits_for_backups_and_releases)
 	assert_false(is_due("old"));
 }
 
-JT_MAIN(JT_RUN(the_first_backup_is_tested_once_while_it_is_recent),
+JT_CASE(a_drill_tries_other_nodes_before_that_of_its_database)
+{
+	static const struct world_job roaming = {.roams = true};
+	static const char *const names[] = {"n0", "n1", "n2", "n3"}, *const order[] = {"n3", "n0",
+										       "n1"};
+	struct world_node nodes[JACO_ARRAY_SIZE(names)];
+	struct world_run runs[JACO_ARRAY_SIZE(order)];
+	struct world_cron cron = {.runs = runs};
+	const struct world_service *job = &the.services[2];
+
+	begin();
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(nodes); i++)
+		nodes[i] = (struct world_node){.name = names[i],
+					       .arch = "amd64",
+					       .intent = JACO_NODE_INTENT_ACTIVE,
+					       .is_reachable = true,
+					       .has_engine = true,
+					       .has_isolation = true,
+					       .memory_bytes = i == 2 ? 1000 : 4000};
+	the.world.nodes = nodes;
+	the.world.n_nodes = JACO_ARRAY_SIZE(nodes);
+	the.world.can_roam = true;
+	the.services[1].platform = "";
+	world_sort(&the.world, &the.arena);
+	JT_STR(drill_choose_node(&the.world, job, &cron), "n1"); /* it needs a path there */
+	the.services[2].job = &roaming;
+	for (; cron.n_runs < JACO_ARRAY_SIZE(order); cron.n_runs++) {
+		JT_STR(drill_choose_node(&the.world, job, &cron), order[cron.n_runs]);
+		runs[cron.n_runs] = (struct world_run){.state = JACO_RUN_STOPPED,
+						       .exit_code = JACO_BACKUP_NO_ROOM,
+						       .host = order[cron.n_runs]};
+	}
+	JT_NULL(drill_choose_node(&the.world, job, &cron));
+	runs[2].state = JACO_RUN_SKIPPED;
+	JT_STR(drill_choose_node(&the.world, job, &cron), "n3");
+}
+
+JT_MAIN(JT_RUN(a_drill_tries_other_nodes_before_that_of_its_database),
+	JT_RUN(the_first_backup_is_tested_once_while_it_is_recent),
 	JT_RUN(a_drill_without_a_backup_does_not_count),
 	JT_RUN(a_drill_waits_for_backups_and_releases))

@@ -60,6 +60,8 @@ static void begin(enum jaco_operation_source source)
 	*the.one = (struct world_operation){.deployment = "shop",
 					    .id = 1,
 					    .source = source,
+					    .has_hold = source != JACO_SOURCE_FILES &&
+							source != JACO_SOURCE_DUMP,
 					    .names = names,
 					    .volumes = volumes,
 					    .n_volumes = 1,
@@ -187,7 +189,7 @@ JT_CASE(runtimed_restart_begins_a_new_attempt_and_old_reports_are_ignored)
 JT_CASE(directories_are_exchanged_before_the_switch_however_long_that_takes)
 {
 	begin_filling(JACO_SOURCE_DUMP);
-	the.one->is_directory = true;
+	the.one->is_directory = the.one->exchanges = true;
 	report("a", 1, JACO_PHASE_FILL, true);
 	JT_EQ(next_phase(), JACO_PHASE_SWITCH);
 	JT_EQ(pass(PLAN_SWITCH), 0);

@@ -106,6 +106,10 @@ int jaco_client_fetch(struct jaco_client *client, const char *path, struct jaco_
 bool jaco_client_read(struct jaco_client *client, const char *path, struct jaco_pos pos,
 		      const char *key_path, struct jaco_document *out);
 
+/* Give each name without a value under @key of @parent, which may be NULL, its value in @vars. */
+void jaco_client_bind(struct jaco_client *client, struct jaco_yaml_node *parent, const char *key,
+		      const struct jaco_vars *vars);
+
 /* An env file into @vars, its format raw when @is_raw; unset names in its values are warned about.
  * Errors: UNAVAILABLE - there is none; VALIDATION_FAILED, both with the path. */
 int jaco_client_read_env(struct jaco_client *client, const char *path, bool is_raw,

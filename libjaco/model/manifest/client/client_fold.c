@@ -232,6 +232,34 @@ static void fold_blobs(struct jaco_client *client, struct jaco_yaml_node *root, 
 						    map->entries[i].key));
 }
 
+/* Turn the list build.secrets into a map, "ID: {file: PATH}" or "ID: {content: TEXT}". */
+static void fold_build_secrets(struct jaco_client *client, const struct jaco_yaml_node *declared,
+			       struct jaco_yaml_node *list)
+{
+	const struct jaco_manifest_options *options = client->options;
+
+	if (!list || list->kind != JACO_YAML_SEQ)
+		return;
+	list->kind = JACO_YAML_MAP;
+	for (struct jaco_yaml_entry *one = list->entries; one < list->entries + list->n; one++) {
+		const char *source = jaco_yaml_text(one->value, "source");
+		const char *target = jaco_yaml_text(one->value, "target");
+		const char *name = source ? source : one->value->text;
+		const char *file = jaco_yaml_text(jaco_yaml_get(declared, name), "file");
+		const char *variable = jaco_yaml_text(jaco_yaml_get(declared, name), "environment");
+		const char *value = file       ? options->locate(options->read_ctx, file)
+				    : variable ? jaco_vars_get(client->vars, variable)
+					       : NULL;
+
+		one->key = target ? target : name;
+		one->value = jaco_yaml_new(client->arena, JACO_YAML_MAP, one->pos);
+		if (file || variable)
+			jaco_yaml_append(
+				client->arena, one->value, file ? "file" : "content", one->pos,
+				jaco_yaml_new_text(client->arena, value ? value : "", one->pos));
+	}
+}
+
 /* -- profiles and networks ---------------------------------------------------------------- */
 
 /* The empty profile is nobody's: files list it beside others for "also when none is chosen". */
@@ -430,9 +458,15 @@ void jaco_client_fold(struct jaco_client *client, struct jaco_yaml_node *root)
 		jaco_client_fold_hooks(client, services);
 		for (size_t i = 0; i < services->n; i++) {
 			struct jaco_yaml_entry *service = &services->entries[i];
+			struct jaco_yaml_node *build = jaco_yaml_get(service->value, "build");
 
 			if (service->value->kind != JACO_YAML_MAP)
 				continue;
+			if (client->options->is_building) {
+				jaco_client_bind(client, build, "args", client->vars);
+				fold_build_secrets(client, jaco_yaml_get(root, "secrets"),
+						   jaco_yaml_get(build, "secrets"));
+			}
 			jaco_client_fold_environment(client, service->value, service->key);
 			join_network(client, root, service->value);
 		}

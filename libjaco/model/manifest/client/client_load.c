@@ -280,6 +280,25 @@ static void include_default_env(struct jaco_client *client, struct jaco_vars *va
 			   jaco_arena_strdup(client->arena, err.text));
 }
 
+void jaco_client_bind(struct jaco_client *client, struct jaco_yaml_node *parent, const char *key,
+		      const struct jaco_vars *vars)
+{
+	struct jaco_yaml_node *written = jaco_yaml_get(parent, key);
+	struct jaco_yaml_node *map = written ? jaco_merge_pairs_map(client->arena, written) : NULL;
+
+	if (!map || map->kind != JACO_YAML_MAP)
+		return;
+	for (size_t i = 0; i < map->n; i++) {
+		struct jaco_yaml_entry *entry = &map->entries[i];
+		const char *value =
+			jaco_yaml_is_null(entry->value) ? jaco_vars_get(vars, entry->key) : NULL;
+
+		if (value)
+			entry->value = jaco_yaml_new_text(client->arena, value, entry->pos);
+	}
+	jaco_yaml_set(client->arena, parent, key, written->pos, map);
+}
+
 /* Resolve "environment: [V]" now, because the variables of an include are freed afterwards. */
 static void include_bind_environment(struct jaco_client *client, struct jaco_yaml_node *included,
 				     const struct jaco_vars *vars)
@@ -288,21 +307,10 @@ static void include_bind_environment(struct jaco_client *client, struct jaco_yam
 
 	for (size_t i = 0; services && services->kind == JACO_YAML_MAP && i < services->n; i++) {
 		struct jaco_yaml_node *service = services->entries[i].value;
-		struct jaco_yaml_node *environment = jaco_yaml_get(service, "environment");
-		struct jaco_yaml_node *map =
-			environment ? jaco_merge_pairs_map(client->arena, environment) : NULL;
 
-		for (size_t j = 0; map && map->kind == JACO_YAML_MAP && j < map->n; j++) {
-			struct jaco_yaml_entry *entry = &map->entries[j];
-			const char *value = jaco_yaml_is_null(entry->value)
-						    ? jaco_vars_get(vars, entry->key)
-						    : NULL;
-
-			if (value)
-				entry->value = jaco_yaml_new_text(client->arena, value, entry->pos);
-		}
-		if (map && map->kind == JACO_YAML_MAP)
-			jaco_yaml_set(client->arena, service, "environment", environment->pos, map);
+		jaco_client_bind(client, service, "environment", vars);
+		if (client->options->is_building)
+			jaco_client_bind(client, jaco_yaml_get(service, "build"), "args", vars);
 	}
 }
 

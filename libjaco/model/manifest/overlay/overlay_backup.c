@@ -127,6 +127,8 @@ static const struct jaco_key_row database_rows[] = {
 	{"check", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, check)},
 	{"dump", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, dump)},
 	{"load", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, load)},
+	{"omit", JACO_HONOURED, jaco_fill_set, offsetof(struct jaco_backup, omit),
+	 .since = JACO_FEATURE_OMIT},
 	{"service", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, service)},
 	{"sqlite", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, sqlite)},
 	{"type", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, recipe)},
@@ -141,6 +143,9 @@ static bool backup_check_database(struct jaco_read *read, const struct jaco_back
 	if (!!part->dump + !!part->recipe + !!part->sqlite > 1)
 		return jaco_read_error(read, part->pos, "keep one of them",
 				       "dump, type and sqlite exclude each other");
+	if (part->omit.n > 0 && part->dump)
+		return jaco_read_error(read, part->pos, "remove omit:",
+				       "omit has no effect on your own load command");
 	if (part->load && !part->dump)
 		return jaco_read_error(read, part->pos,
 				       "add dump:, or remove load:", "load needs a dump command");

@@ -327,6 +327,7 @@ static void check_mount(struct resolve *resolve, struct jaco_service *service,
 		gate.why = jaco_arena_printf(resolve->read->arena, "bind mount of %s",
 					     mount->source);
 		gate.is_of_scope = !is_gated_path(mount->source);
+		gate.bound = gate.is_of_scope ? mount->source : NULL;
 	}
 	gate.is_of_node = path && !is_free_path(resolve, path);
 	if (gate.why)

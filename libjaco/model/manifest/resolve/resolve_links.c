@@ -212,6 +212,7 @@ static void check_dependencies(struct resolve *resolve, struct jaco_service *s)
 			target->s.is_one_shot = true;
 		else
 			target->s.is_needed = true;
+		target->s.must_be_healthy |= dependency->condition == JACO_CONDITION_HEALTHY;
 		s->depends_on[kept++] = *dependency;
 	}
 	s->n_depends_on = kept;

@@ -64,6 +64,9 @@ static bool recipe_use(struct jaco_read *read, const struct compose_doc *doc,
 		part->recipe ? jaco_recipe_find_type(part->recipe) : jaco_recipe_find(service);
 	const char *obstacle, *remedy;
 
+	if (part->omit.n > 0 && recipe && !jaco_str_eq(recipe->type, "postgres"))
+		return jaco_read_error(read, part->pos, "remove omit:",
+				       "omit is only for PostgreSQL");
 	if (part->sqlite || (recipe && recipe->is_sqlite))
 		return recipe_use_sqlite(read, doc, service,
 					 part->sqlite ? part->sqlite : recipe->paths, part);

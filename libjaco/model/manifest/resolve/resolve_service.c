@@ -474,7 +474,7 @@ bool jaco_service_may_complete(const struct jaco_service *service)
 		return service->is_one_shot;
 	if (service->restart.is_set)
 		return service->restart.kind == JACO_RESTART_ON_FAILURE;
-	return service->healthcheck.test.n == 0 && !service->is_needed;
+	return service->healthcheck.test.n == 0 && !service->must_be_healthy;
 }
 
 static void check_single(struct resolve *resolve, const struct jaco_service *s,
@@ -513,6 +513,7 @@ void jaco_resolve_service(struct resolve *resolve, struct compose_service *servi
 	resolve_rollout(service, overlay);
 	s->failover_stay = s->is_stateful;
 	if (overlay) {
+		s->failover_is_set = overlay->failover_is_set;
 		if (overlay->failover_is_set)
 			s->failover_stay = overlay->failover_stay;
 		s->probe = overlay->probe;

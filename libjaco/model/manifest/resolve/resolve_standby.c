@@ -4,6 +4,7 @@
  * services that move with it. */
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
 #include "libjaco/model/recipe/recipe.h"
 
@@ -14,42 +15,15 @@ struct group {
 	struct jaco_standby standby;
 };
 
-/* The name of the volume or directory of @mount; NULL if a standby cannot cover it. */
-static const char *standby_data_name(const struct jaco_mount *mount)
-{
-	if (mount->directory)
-		return mount->directory->name;
-	return mount->type == JACO_MOUNT_VOLUME ? mount->source : NULL;
-}
-
-static bool standby_has(const struct jaco_strings *list, const char *name)
-{
-	return name && jaco_str_is_in(name, list->items, list->n);
-}
-
 static void standby_add(const struct group *group, struct jaco_strings *list, const char *name)
 {
-	if (!name || standby_has(list, name))
-		return;
-	list->items = jaco_arena_append(group->resolve->read->arena, list->items, list->n,
-					sizeof(*list->items));
-	list->items[list->n++] = name;
+	if (name && !jaco_str_is_in(name, list->items, list->n))
+		jaco_strings_add(group->resolve->read->arena, list, name);
 }
 
-static bool standby_is_user(const struct jaco_strings *data, const struct jaco_service *s,
-			    bool must_write)
+static enum jaco_access standby_access(const struct group *group, const struct jaco_service *s)
 {
-	for (size_t i = 0; i < s->n_mounts; i++)
-		if (!(must_write && s->mounts[i].read_only) &&
-		    standby_has(data, standby_data_name(&s->mounts[i])))
-			return true;
-	return false;
-}
-
-static void standby_add_mounts(struct group *group, const struct jaco_service *s)
-{
-	for (size_t i = 0; i < s->n_mounts; i++)
-		standby_add(group, &group->standby.data, standby_data_name(&s->mounts[i]));
+	return jaco_pieces_access_to_any(group->resolve->manifest, s, &group->standby.data);
 }
 
 /* Why replication cannot cover the data of this PostgreSQL; NULL if it can, with @out_name. */
@@ -64,13 +38,12 @@ static const char *standby_find_obstacle(const struct group *group, const char *
 			continue;
 		if (*out_name)
 			return "it has several volumes";
-		*out_name = standby_data_name(&owner->mounts[i]);
+		*out_name = jaco_pieces_name(&owner->mounts[i]);
 	}
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *other = &manifest->services[i];
 
-		if (other != owner && !other->job &&
-		    standby_is_user(&group->standby.data, other, false))
+		if (other != owner && !other->job && standby_access(group, other))
 			return jaco_arena_printf(group->resolve->read->arena,
 						 "it shares a volume with %s", other->name);
 	}
@@ -103,7 +76,8 @@ static bool standby_choose_postgres(struct group *group)
 	const struct jaco_recipe *recipe = jaco_recipe_find(group->owner);
 	const char *obstacle, *name = NULL;
 
-	if (!recipe || !jaco_str_eq(recipe->unfit ? recipe->unfit : recipe->type, "postgres"))
+	if (!recipe || !jaco_str_eq(recipe->unfit ? recipe->unfit : recipe->type, "postgres") ||
+	    jaco_recipe_is_embedded(group->owner, recipe))
 		return false;
 	obstacle = recipe->unfit ? "JACO does not support the layout of this image"
 				 : standby_find_obstacle(group, &name);
@@ -119,20 +93,6 @@ static bool standby_choose_postgres(struct group *group)
 	group->standby.data = (struct jaco_strings){.n = 0};
 	standby_add(group, &group->standby.data, name);
 	return true;
-}
-
-/* A service moves with all its volumes, and so does every service that shares one of them. */
-static void standby_collect(struct group *group)
-{
-	const struct jaco_manifest *manifest = group->resolve->manifest;
-	struct jaco_strings *data = &group->standby.data;
-
-	for (size_t n = 0; n < data->n && data->n <= JACO_STANDBY_DATA_MAX;) {
-		n = data->n;
-		for (size_t i = 0; i < manifest->n_services; i++)
-			if (standby_is_user(data, &manifest->services[i], false))
-				standby_add_mounts(group, &manifest->services[i]);
-	}
 }
 
 static void standby_put_volumes_first(struct group *group)
@@ -155,7 +115,7 @@ static void standby_check_mounts(const struct group *group, const struct jaco_se
 		const struct jaco_mount *mount = &s->mounts[i];
 		enum jaco_mounts_role role = jaco_mounts_role(s, mount);
 
-		if (standby_data_name(mount) || role == JACO_MOUNTS_INPUT ||
+		if (jaco_pieces_name(mount) || role == JACO_MOUNTS_INPUT ||
 		    role == JACO_MOUNTS_SCRATCH)
 			continue;
 		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
@@ -180,7 +140,7 @@ static void standby_add_member(struct group *group, struct jaco_service *s)
 				   "%s may run only on %s, so no node can have the standby",
 				   s->name, s->hosts.items[0]);
 	standby_add(group, &group->standby.services, s->name);
-	if (!standby_is_user(&group->standby.data, s, true))
+	if (standby_access(group, s) != JACO_ACCESS_WRITE)
 		return;
 	if (!s->job)
 		standby_check_mounts(group, s);
@@ -195,8 +155,8 @@ static void standby_resolve(struct group *group)
 	const struct jaco_manifest *manifest = group->resolve->manifest;
 	struct jaco_standby *standby = &group->standby;
 
-	standby_add_mounts(group, group->owner);
-	if (!standby_is_user(&standby->data, group->owner, true) || group->owner->job) {
+	jaco_pieces_add_names(&standby->data, group->owner, group->resolve->read->arena);
+	if (standby_access(group, group->owner) != JACO_ACCESS_WRITE || group->owner->job) {
 		jaco_resolve_error(group->resolve, JACO_VALIDATION_FAILED, group->pos,
 				   group->owner->name, "standby",
 				   "mount a named volume, or a directory next to the compose file",
@@ -204,7 +164,8 @@ static void standby_resolve(struct group *group)
 		return;
 	}
 	if (!standby_choose_postgres(group))
-		standby_collect(group);
+		jaco_pieces_join(&standby->data, manifest, JACO_STANDBY_DATA_MAX,
+				 group->resolve->read->arena);
 	if (standby->data.n > JACO_STANDBY_DATA_MAX) {
 		jaco_resolve_error(group->resolve, JACO_LIMIT_EXCEEDED, group->pos,
 				   group->owner->name, "standby", NULL,
@@ -214,7 +175,7 @@ static void standby_resolve(struct group *group)
 	}
 	standby_put_volumes_first(group);
 	for (size_t i = 0; i < manifest->n_services; i++)
-		if (standby_is_user(&standby->data, &manifest->services[i], false))
+		if (standby_access(group, &manifest->services[i]))
 			standby_add_member(group, &manifest->services[i]);
 	group->owner->standby =
 		jaco_arena_memdup(group->resolve->read->arena, standby, sizeof(*standby));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_writer.c - whether a container writes to a volume or a host directory. */
-#include "libjaco/rules/writer.h"
+#include "daemons/runtimed/slot/slot.h"
 
 #include "tests/lib/test.h"
 
@@ -40,13 +40,21 @@ static const struct row {
 };
 /* clang-format on */
 
+static enum jaco_writer decide(const struct jaco_service *service, bool is_own, const char *data)
+{
+	static struct slot slot = {.deployment = "shop"};
+
+	slot.service = service;
+	return slot_writes(&slot, is_own ? "shop" : "other", data);
+}
+
 JT_CASE(each_row_gets_its_verdict)
 {
 	for (const struct row *row = rows; row < rows + JACO_ARRAY_SIZE(rows); row++) {
 		struct jaco_mount mounts[] = {row->mounts[0], row->mounts[1]};
 		struct jaco_service service = {.mounts = mounts, .n_mounts = row->n_mounts};
-		enum jaco_writer own = jaco_writer_decide(&service, true, row->data);
-		enum jaco_writer other = jaco_writer_decide(&service, false, row->data);
+		enum jaco_writer own = decide(&service, true, row->data);
+		enum jaco_writer other = decide(&service, false, row->data);
 
 		if (own != row->own || other != row->other)
 			fail_msg("%s: own %d, other %d", row->name, own, other);
@@ -55,8 +63,8 @@ JT_CASE(each_row_gets_its_verdict)
 
 JT_CASE(an_unknown_container_of_the_deployment_may_write)
 {
-	JT_EQ(jaco_writer_decide(NULL, true, DATA), JACO_WRITER_MAYBE);
-	JT_EQ(jaco_writer_decide(NULL, false, DATA), JACO_WRITER_NO);
+	JT_EQ(decide(NULL, true, DATA), JACO_WRITER_MAYBE);
+	JT_EQ(decide(NULL, false, DATA), JACO_WRITER_NO);
 }
 
 JT_MAIN(JT_RUN(each_row_gets_its_verdict), JT_RUN(an_unknown_container_of_the_deployment_may_write))

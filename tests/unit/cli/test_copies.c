@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * test_expected.c - which data is missing, who may start without it, and what is recorded. */
+ * test_copies.c - which data is missing, who may start without it, and what is recorded. */
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/feature.h"
 #include "libjaco/rules/expected.h"
 
 #include <string.h>
@@ -14,11 +16,13 @@
 #include "tests/unit/cli/world.h"
 
 #define VOLUME  "jaco_shop_data"
+#define PATH    "/srv/db"
 #define CREATED 1000
 
-static const struct jaco_expected_found nothing = {JACO_FOUND_NOTHING};
-static const struct jaco_expected_found original = {JACO_FOUND_DATA, CREATED};
-static const struct jaco_expected_found newer = {JACO_FOUND_DATA, CREATED + 1};
+static const struct jaco_copies_found nothing = {JACO_CONTENT_MISSING};
+static const struct jaco_copies_found unknown = {JACO_CONTENT_UNKNOWN};
+static const struct jaco_copies_found original = {JACO_CONTENT_FILLED, CREATED};
+static const struct jaco_copies_found newer = {JACO_CONTENT_FILLED, CREATED + 1};
 
 /* @service: the keys of db in jaco.yaml; @mount: what it has at /data, which is backed up. */
 static void deploy(struct world *world, const char *service, const char *mount, const char *volume)
@@ -48,7 +52,9 @@ static void deploy(struct world *world, const char *service, const char *mount, 
 static void add_node(struct world *world, const char *host, uint64_t id)
 {
 	put(world, jaco_arena_printf(&world->arena, "/node/%s", host), &wire_node_desc,
-	    &(struct wire_node){.host = host, .raft_id = id, .intent = JACO_NODE_INTENT_ACTIVE});
+	    &(struct wire_node){.host = host, .raft_id = id,
+				.intent = JACO_NODE_INTENT_ACTIVE,
+				.knows = JACO_FEATURE_SURVEY});
 }
 
 /* @created: of the volume; 0: @host does not have it. */
@@ -58,6 +64,15 @@ static void list_volume(struct world *world, const char *host, uint64_t created)
 
 	put(world, jaco_arena_printf(&world->arena, "/obs/node/%s/volumes", host),
 	    &wire_obs_volumes_desc, &(struct wire_obs_volumes){.volumes = {&volume, created > 0}});
+}
+
+static void report_path(struct world *world, const char *host, enum jaco_content content,
+			uint64_t id)
+{
+	struct wire_obs_place seen = {.place = PATH, .content = content, .id = id};
+
+	put(world, jaco_arena_printf(&world->arena, "/obs/node/%s/places", host),
+	    &wire_obs_places_desc, &(struct wire_obs_places){.places = {&seen, 1}});
 }
 
 static void place_seen(struct world *world, const char *host, struct wire_obs_gen seen)
@@ -99,16 +114,29 @@ static struct jaco_expected part(struct world *world)
 	return one;
 }
 
-/* As schedd does.  Returns the number of entries; -1: there is no record. */
+static struct jaco_copies read_copies(struct world *world)
+{
+	return jaco_copies_read(&world->view, jaco_keys_find_deployment(&world->view, "shop"),
+				&world->arena);
+}
+
+/* As schedd does.  Returns the number of copies that db has used. */
 static int record(struct world *world)
 {
+	struct jaco_copies copies = read_copies(world);
 	struct jaco_expected one = part(world);
 	struct wire_expected next;
+	int n = 0;
 
-	if (!jaco_expected_update(&one, CREATED, &world->arena, &next))
-		return -1;
-	put(world, "/expected/shop/db", &wire_expected_desc, &next);
-	return (int)next.data.n;
+	jaco_copies_update(&copies);
+	for (size_t i = 0; i < copies.n; i++)
+		n += wire_strs_has(&copies.v[i].users, "db");
+	next = jaco_copies_record(&copies);
+	put(world, "/expected/shop/-", &wire_expected_desc, &next);
+	copies = read_copies(world);
+	if (jaco_expected_update(&one, &copies, &next))
+		put(world, "/expected/shop/db", &wire_expected_desc, &next);
+	return n;
 }
 
 static void back_up(struct world *world)
@@ -128,6 +156,8 @@ static void set_up(struct world *world, const char *service, const char *mount)
 	add_node(world, "n2", 2);
 	list_volume(world, "n1", CREATED);
 	list_volume(world, "n2", 0);
+	report_path(world, "n1", JACO_CONTENT_FILLED, CREATED);
+	report_path(world, "n2", JACO_CONTENT_MISSING, 0);
 	deploy(world, service, mount, "");
 	place(world, "n1", "c");
 	back_up(world);
@@ -136,14 +166,14 @@ static void set_up(struct world *world, const char *service, const char *mount)
 }
 
 static bool admits(struct world *world, const char *service, const char *host,
-		   struct jaco_expected_found found)
+		   struct jaco_copies_found found)
 {
-	struct jaco_expected one = part(world);
+	struct jaco_copies copies = read_copies(world);
 
-	return jaco_expected_admits(&one, &one.record->data.v[0], service, host, found);
+	return jaco_copies_admits(&copies, service, copies.v[0].place, host, found);
 }
 
-static enum jaco_expected_state check(struct world *world)
+static enum jaco_copy_state check(struct world *world)
 {
 	struct jaco_expected one = part(world);
 	const char *node;
@@ -156,7 +186,7 @@ JT_CASE(single_writer_requires_the_original_volume)
 	struct world world;
 
 	set_up(&world, "replicas: 1", "data");
-	JT_EQ(check(&world), JACO_EXPECTED_PRESENT);
+	JT_EQ(check(&world), JACO_COPY_PRESENT);
 	JT_TRUE(admits(&world, "db", "n1", original));
 	JT_TRUE(!admits(&world, "db", "n1", nothing));
 	JT_TRUE(!admits(&world, "db", "n1", newer));
@@ -165,7 +195,7 @@ JT_CASE(single_writer_requires_the_original_volume)
 	list_volume(&world, "n1", 0);
 	list_volume(&world, "n2", CREATED + 1);
 	JT_EQ(record(&world), 1);
-	JT_EQ(check(&world), JACO_EXPECTED_MISSING);
+	JT_EQ(check(&world), JACO_COPY_MISSING);
 	end(&world);
 }
 
@@ -182,14 +212,13 @@ JT_CASE(another_replica_starts_empty_while_some_node_has_the_data)
 		add_node(&world, "n1", 3); /* another server of that name */
 		list_volume(&world, "n1", 0);
 		JT_TRUE(!admits(&world, "db", "n2", nothing));
-		list_volume(&world, "n2", CREATED + 1);
-		JT_TRUE(admits(&world, "db", "n1", nothing));
-		JT_EQ(check(&world), JACO_EXPECTED_PRESENT);
+		JT_TRUE(!admits(&world, "db", "n1", nothing));
+		JT_EQ(check(&world), JACO_COPY_MISSING);
 		end(&world);
 	}
 }
 
-JT_CASE(data_is_expected_only_with_a_backup_and_once_it_was_seen)
+JT_CASE(data_is_expected_once_a_container_has_it)
 {
 	struct world world;
 
@@ -197,15 +226,14 @@ JT_CASE(data_is_expected_only_with_a_backup_and_once_it_was_seen)
 	add_node(&world, "n1", 1);
 	deploy(&world, "replicas: 1", "data", "");
 	place(&world, "n1", "c");
-	JT_EQ(record(&world), -1);
-	back_up(&world);
 	JT_EQ(record(&world), 0); /* its engine has not listed yet */
 	list_volume(&world, "n1", CREATED);
 	JT_EQ(record(&world), 1);
 	deploy(&world, "replicas: 1", "data", "name: other");
 	place(&world, "n1", NULL);
-	JT_EQ(check(&world), JACO_EXPECTED_PRESENT);
+	JT_EQ(check(&world), JACO_COPY_PRESENT);
 	JT_EQ(record(&world), 0);
+	JT_EQ(read_copies(&world).v[0].until, 1); /* a rollback needs it */
 	end(&world);
 }
 
@@ -216,110 +244,102 @@ JT_CASE(disposable_or_remote_data_is_not_expected)
 	set_up(&world, "replicas: 1", "data");
 	list_volume(&world, "n1", 0);
 	deploy(&world, "failover: reschedule", "data", "");
-	JT_EQ(check(&world), JACO_EXPECTED_PRESENT);
+	JT_EQ(check(&world), JACO_COPY_PRESENT);
 	deploy(&world, "replicas: 1", "data", "driver_opts: {type: nfs, device: ':/x'}");
-	JT_EQ(check(&world), JACO_EXPECTED_PRESENT);
+	JT_EQ(check(&world), JACO_COPY_PRESENT);
 	deploy(&world, "replicas: 1", "data", "");
-	JT_EQ(check(&world), JACO_EXPECTED_MISSING);
-	add_node(&world, "n3", 3); /* which has not listed yet */
-	JT_EQ(check(&world), JACO_EXPECTED_UNSURE);
+	JT_EQ(check(&world), JACO_COPY_MISSING);
+	add_node(&world, "n1", 3); /* the server may be back under another name */
+	add_node(&world, "n3", 4); /* which has not listed yet */
+	JT_EQ(check(&world), JACO_COPY_UNSURE);
 	end(&world);
 }
 
-JT_CASE(directory_must_be_verified_on_a_different_server)
+JT_CASE(empty_directory_counts_only_if_it_is_the_same)
 {
-	static const struct jaco_expected_found empty = {JACO_FOUND_EMPTY};
-	static const struct jaco_expected_found unknown = {JACO_FOUND_UNKNOWN};
+	static const struct jaco_copies_found emptied = {JACO_CONTENT_EMPTY, CREATED};
+	static const struct jaco_copies_found unmounted = {JACO_CONTENT_EMPTY, CREATED + 1};
 	struct world world;
 
-	set_up(&world, "replicas: 1", "/srv/db");
-	JT_TRUE(admits(&world, "db", "n1", empty) && admits(&world, "db", "n1", unknown));
-	JT_TRUE(!admits(&world, "db", "n1", nothing));
+	set_up(&world, "replicas: 1", PATH);
+	JT_TRUE(admits(&world, "db", "n1", emptied) && admits(&world, "db", "n1", unknown));
+	JT_TRUE(!admits(&world, "db", "n1", nothing) && !admits(&world, "db", "n1", unmounted));
+	JT_TRUE(admits(&world, "db", "n1", newer) && !admits(&world, "db", "n2", newer));
 	add_node(&world, "n1", 3);
-	JT_TRUE(!admits(&world, "db", "n1", empty) && !admits(&world, "db", "n1", unknown));
-	JT_TRUE(admits(&world, "db", "n1", original));
-	JT_EQ(check(&world), JACO_EXPECTED_UNSURE); /* until n1 has looked */
-	place(&world, "gone", NULL);
-	JT_EQ(check(&world), JACO_EXPECTED_MISSING);
+	JT_TRUE(!admits(&world, "db", "n1", unmounted) && !admits(&world, "db", "n1", unknown));
+	JT_TRUE(admits(&world, "db", "n1", newer)); /* somebody has put the files back */
+	report_path(&world, "n1", JACO_CONTENT_MISSING, 0);
+	report_path(&world, "n2", JACO_CONTENT_FILLED, CREATED + 1); /* left by an earlier move */
+	JT_EQ(check(&world), JACO_COPY_MISSING);
 	end(&world);
 }
 
-/* db has a backup and no entry, as after a restore, and last ran on n1. */
-static void set_up_unused(struct world *world, const char *mount, uint64_t accepted)
+JT_CASE(same_directory_counts_elsewhere_only_on_a_network_mount)
+{
+	struct jaco_copies_found mounted = {JACO_CONTENT_FILLED, CREATED, .is_shared = true};
+	struct world world;
+
+	set_up(&world, "replicas: 1", PATH);
+	JT_TRUE(admits(&world, "db", "n2", mounted));
+	JT_TRUE(!admits(&world, "db", "n2", original)); /* a clone of the server */
+	end(&world);
+}
+
+/* db last ran on n1, and an older version has recorded no copy. */
+static void set_up_stopped(struct world *world, const char *mount)
 {
 	begin(world);
 	add_node(world, "n1", 1);
 	add_node(world, "n2", 2);
 	deploy(world, "replicas: 1", mount, "");
-	back_up(world);
 	put(world, "/counter/shop/db", &wire_counter_desc, &(struct wire_counter){.home = "n1"});
-	put(world, "/expected/shop/db", &wire_expected_desc,
-	    &(struct wire_expected){.deployment = "shop", .part = "db", .accepted = accepted});
 }
 
-JT_CASE(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected)
+JT_CASE(directory_of_a_stopped_service_is_found_where_it_last_ran)
 {
 	struct world world;
 
-	set_up_unused(&world, "/srv/db", 0);
-	JT_EQ(record(&world), 1);
-	JT_TRUE(!admits(&world, "db", "n1", nothing));
-	end(&world);
-	set_up_unused(&world, "/srv/db", (uint64_t)jaco_time_wall_ms()); /* given up since */
+	set_up_stopped(&world, PATH);
+	report_path(&world, "n2", JACO_CONTENT_FILLED, CREATED + 1);
 	JT_EQ(record(&world), 0);
+	report_path(&world, "n1", JACO_CONTENT_FILLED, CREATED);
+	JT_EQ(record(&world), 1);
+	JT_TRUE(!admits(&world, "db", "n1", nothing) && !admits(&world, "db", "n2", newer));
 	end(&world);
 }
 
-JT_CASE(a_filled_volume_is_expected_before_it_has_a_container)
+JT_CASE(record_of_a_move_counts_more_than_the_last_node)
 {
 	struct world world;
 
-	set_up_unused(&world, "data", 0);
-	place(&world, "n2", NULL);
+	set_up_stopped(&world, "data");
 	list_volume(&world, "n1", CREATED);
 	list_volume(&world, "n2", CREATED + 1);
-	JT_EQ(record(&world), 0);
 	put(&world, "/volume/shop/data", &wire_kept_volume_desc,
-	    &(struct wire_kept_volume){
-		    .deployment = "shop", .volume = "data", .engine_name = VOLUME, .node = "n2"});
+	    &(struct wire_kept_volume){.deployment = "shop",
+				       .volume = "data",
+				       .engine_name = VOLUME,
+				       .node = "n2",
+				       .revision = 1});
 	JT_EQ(record(&world), 1);
 	JT_TRUE(admits(&world, "db", "n2", newer) && !admits(&world, "db", "n1", original));
 	end(&world);
 }
 
-JT_CASE(an_old_listing_does_not_bring_back_data_that_was_given_up)
+JT_CASE(entries_of_an_older_version_still_protect_the_data)
 {
+	struct wire_expected_data entry = {
+		.name = VOLUME, .node = "n1", .node_id = 1, .created = CREATED};
 	struct world world;
 
-	set_up_unused(&world, "data", 1);
-	place_seen(&world, "n1",
-		   (struct wire_obs_gen){.state = JACO_REPLICA_PENDING,
-					 .code = JACO_REPLICA_DATA_MISSING,
-					 .waits_for = VOLUME});
-	list_volume(&world, "n1", CREATED);
-	put(&world, "/volume/shop/data", &wire_kept_volume_desc,
-	    &(struct wire_kept_volume){
-		    .deployment = "shop", .volume = "data", .engine_name = VOLUME, .node = "n1"});
-	JT_EQ(record(&world), 0);
+	set_up_stopped(&world, "data");
+	list_volume(&world, "n1", 0);
+	put(&world, "/expected/shop/db", &wire_expected_desc,
+	    &(struct wire_expected){.deployment = "shop", .part = "db", .data = {&entry, 1}});
+	JT_TRUE(!admits(&world, "db", "n1", nothing) && admits(&world, "db", "n1", original));
+	JT_EQ(record(&world), 1);
+	JT_EQ(check(&world), JACO_COPY_MISSING);
 	end(&world);
-}
-
-JT_CASE(data_that_was_just_given_up_is_not_expected_until_it_is_listed_again)
-{
-	for (int is_recent = 0; is_recent < 2; is_recent++) {
-		struct world world;
-
-		set_up_unused(&world, "data", is_recent ? CREATED : 0);
-		place(&world, "n1", NULL);
-		list_volume(&world, "n1", CREATED);
-		put(&world, "/volume/shop/data", &wire_kept_volume_desc,
-		    &(struct wire_kept_volume){.deployment = "shop",
-					       .volume = "data",
-					       .engine_name = VOLUME,
-					       .node = "n1"});
-		JT_EQ(record(&world), !is_recent);
-		end(&world);
-	}
 }
 
 JT_CASE(a_restore_says_that_services_start_only_if_they_do)
@@ -377,7 +397,8 @@ JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
 	JT_STR(COMMANDS_IN(world, DATA_ONLY_COPY),
-	       "jaco node remove n1 --force; jaco volume import shop/VOLUME --node HOST");
+	       "jaco node remove n1 --force; jaco volume import shop/VOLUME --node HOST; "
+	       "jaco start shop/db --empty");
 	end(&world);
 }
 
@@ -408,14 +429,14 @@ JT_CASE(backup_of_a_directory_wakes_its_service)
 
 JT_MAIN(JT_RUN(single_writer_requires_the_original_volume),
 	JT_RUN(another_replica_starts_empty_while_some_node_has_the_data),
-	JT_RUN(data_is_expected_only_with_a_backup_and_once_it_was_seen),
+	JT_RUN(data_is_expected_once_a_container_has_it),
 	JT_RUN(disposable_or_remote_data_is_not_expected),
-	JT_RUN(directory_must_be_verified_on_a_different_server),
-	JT_RUN(a_directory_that_is_backed_up_while_its_service_sleeps_is_expected),
-	JT_RUN(backup_of_a_directory_wakes_its_service),
-	JT_RUN(a_filled_volume_is_expected_before_it_has_a_container),
-	JT_RUN(an_old_listing_does_not_bring_back_data_that_was_given_up),
-	JT_RUN(data_that_was_just_given_up_is_not_expected_until_it_is_listed_again),
+	JT_RUN(empty_directory_counts_only_if_it_is_the_same),
+	JT_RUN(same_directory_counts_elsewhere_only_on_a_network_mount),
+	JT_RUN(directory_of_a_stopped_service_is_found_where_it_last_ran),
+	JT_RUN(record_of_a_move_counts_more_than_the_last_node),
+	JT_RUN(entries_of_an_older_version_still_protect_the_data),
 	JT_RUN(a_restore_says_that_services_start_only_if_they_do),
 	JT_RUN(status_names_the_data_of_a_lost_node_and_then_the_restore),
-	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup))
+	JT_RUN(status_says_if_the_data_of_a_lost_node_has_no_backup),
+	JT_RUN(backup_of_a_directory_wakes_its_service))

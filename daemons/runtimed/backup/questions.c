@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/backup/questions.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemons/runtimed/backup/answer.h"
+#include "daemons/runtimed/backup/backup.h"
+#include "daemons/runtimed/image/disk.h"
+#include "daemons/runtimed/prepare/files.h"
+#include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
+#include "libjaco/io/fs.h"
+#include "libjaco/io/sock.h"
+
+#define LIST_MAX   (256u << 20) /* about 250,000 snapshots */
+#define READ_BYTES 65536
+#define ROOM       "room "
+
+struct questions {
+	struct jaco_life life;
+	TAILQ_ENTRY(questions) entry;
+	struct slot *slot; /* holds a reference */
+	int fd;
+	struct jaco_io io;
+	struct jaco_buf input;
+};
+
+static void questions_name_file(const struct slot *slot, const char *name,
+				char out[static FILES_PATH_BYTES])
+{
+	char dir[FILES_DIR_BYTES];
+
+	files_dir(slot, dir);
+	(void)jaco_str_format(out, FILES_PATH_BYTES, "%s/%s", dir, name);
+}
+
+static int questions_answer(const struct questions *questions, const char *question,
+			    const char *list, struct jaco_buf *out, struct jaco_err *err)
+{
+	const struct jaco_buf *input = &questions->input;
+	uint64_t bytes;
+
+	if (jaco_str_starts(question, ROOM) &&
+	    jaco_str_to_u64(question + strlen(ROOM), INT64_MAX, &bytes))
+		return disk_check_copy(questions->slot->rt, NULL, bytes, err);
+	if (input->overflow)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "the list of snapshots exceeds 256 MB. Remove old ones with "
+				    "restic forget");
+	return answer_question(question, list, input->n - (size_t)(list - input->data),
+			       jaco_time_wall_ms(), out, err);
+}
+
+/* The script asks again if no answer comes. */
+static void questions_reply(struct questions *questions)
+{
+	jaco_auto(jaco_buf) struct jaco_buf answer = JACO_BUF_INIT, file = JACO_BUF_INIT;
+	char *list = questions->input.data, *question = strsep(&list, "\n");
+	const char *number = strsep(&question, " ");
+	struct jaco_err err = JACO_ERR_INIT;
+	char path[FILES_PATH_BYTES];
+
+	if (!list || !question)
+		return;
+	if (questions_answer(questions, question, list, &answer, &err) < 0)
+		jaco_buf_printf(&file, "%.64s 1\n%s\n", number, err.text);
+	else
+		jaco_buf_printf(&file, "%.64s 0\n%s", number, jaco_buf_str(&answer));
+	questions_name_file(questions->slot, BACKUP_ANSWER, path);
+	jaco_err_clear(&err);
+	if (jaco_fs_replace(path, file.data, file.n, 0644, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot answer a backup job", &err,
+				 KV_STR(replica, questions->slot->id));
+}
+
+static int questions_open_pipe(const struct slot *slot)
+{
+	char path[FILES_PATH_BYTES];
+
+	questions_name_file(slot, BACKUP_ASK, path);
+	return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+static void questions_end(struct questions *questions)
+{
+	TAILQ_REMOVE(&questions->slot->rt->questions, questions, entry);
+	jaco_life_release(&questions->slot->life);
+	jaco_life_end(&questions->life);
+}
+
+/* A pipe keeps reporting its end, so it is opened anew for the next question. */
+static void questions_on_input(struct jaco_io *io, unsigned events, void *ctx)
+{
+	struct questions *questions = ctx;
+	char data[READ_BYTES];
+	ssize_t n = read(questions->fd, data, sizeof(data));
+
+	if (n > 0)
+		jaco_buf_add(&questions->input, data, (size_t)n);
+	if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
+		return;
+	questions_end(questions);
+	questions_check(questions->slot);
+	questions_reply(questions);
+}
+
+static void questions_on_over(struct jaco_life *life)
+{
+	struct questions *questions = JACO_CONTAINER_OF(life, struct questions, life);
+
+	jaco_fd_close(&questions->fd);
+	jaco_buf_fini(&questions->input);
+	jaco_free(questions);
+}
+
+static bool questions_has_container(const struct slot *slot)
+{
+	return !jaco_life_is_over(&slot->life) && slot->has_container &&
+	       engine_container_is_up(&slot->c);
+}
+
+void questions_check(struct slot *slot)
+{
+	struct questions *questions;
+	int fd;
+
+	if (!slot->service || !slot->service->backup || !questions_has_container(slot))
+		return;
+	TAILQ_FOREACH(questions, &slot->rt->questions, entry)
+		if (questions->slot == slot)
+			return;
+	fd = questions_open_pipe(slot);
+	if (fd < 0) /* an older version has started it */
+		return;
+	questions = jaco_alloc(sizeof(*questions));
+	questions->slot = slot;
+	questions->fd = fd;
+	questions->input = JACO_BUF_BOUND(LIST_MAX);
+	jaco_life_hold(&slot->life);
+	jaco_life_begin(&questions->life, slot->rt->loop, questions_on_over);
+	jaco_life_watch(&questions->life, &questions->io, fd, JACO_IO_READ, questions_on_input,
+			questions);
+	TAILQ_INSERT_TAIL(&slot->rt->questions, questions, entry);
+}
+
+void questions_sweep(struct runtimed *rt, bool all)
+{
+	for (struct questions *one = TAILQ_FIRST(&rt->questions), *next; one; one = next) {
+		next = TAILQ_NEXT(one, entry);
+		if (all || !questions_has_container(one->slot))
+			questions_end(one);
+	}
+}

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "daemons/runtimed/backup/snapshots.h"
+
+#include <string.h>
+
+#include <jansson.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+
+#define POSITION     "position="
+#define POSITION_MAX 512
+#define SHORT_DIGITS 8
+#define NUMBER_MAX   (UINT64_C(1) << 62)
+#define PRUNE_MS     (INT64_C(24) * 3600 * 1000)
+
+enum position_field {
+	FIELD_SERIES,
+	FIELD_SYSTEM,
+	FIELD_GAP,
+	FIELD_TIMELINE,
+	FIELD_LSN,
+	FIELD_SUM,
+	FIELD_SINCE,
+	FIELD_UNTIL,
+	FIELD_GROUP,
+	FIELD_FIRST,
+	FIELD_BASE,
+	FIELD_BASE_FROM,
+	FIELD_BASE_END,
+	FIELD_BASE_TIME,
+	FIELD_END
+};
+
+/* --- reading --- */
+
+static bool snapshots_read_position(const char *tag, struct jaco_arena *arena,
+				    struct snapshot_position *out)
+{
+	char *fields[FIELD_END], *text, *rest;
+
+	if (strlen(tag) > POSITION_MAX || tag[strspn(tag, "0123456789abcdef:-")])
+		return false;
+	rest = jaco_arena_strdup(arena, tag);
+	for (size_t i = 0; i < FIELD_END; i++) {
+		fields[i] = strsep(&rest, ":");
+		if (!fields[i] || !*fields[i])
+			return false;
+	}
+	out->text = text = jaco_arena_strdup(arena, tag);
+	while ((text = strchr(text, ':')))
+		*text = ' ';
+	out->group = fields[FIELD_GROUP];
+	out->base = fields[FIELD_BASE];
+	return !rest && jaco_str_to_u64(fields[FIELD_SERIES], NUMBER_MAX, &out->series) &&
+	       jaco_str_to_u64(fields[FIELD_TIMELINE], NUMBER_MAX, &out->timeline) &&
+	       jaco_str_to_u64(fields[FIELD_LSN], NUMBER_MAX, &out->lsn) &&
+	       jaco_str_to_u64(fields[FIELD_SINCE], NUMBER_MAX, &out->since) &&
+	       jaco_str_to_u64(fields[FIELD_UNTIL], NUMBER_MAX, &out->until) &&
+	       jaco_str_to_u64(fields[FIELD_FIRST], NUMBER_MAX, &out->first) &&
+	       jaco_str_to_u64(fields[FIELD_BASE_FROM], NUMBER_MAX, &out->base_from);
+}
+
+/* SNAPSHOT_KIND_END if @tag is not one of @part. */
+static enum snapshot_kind snapshots_read_kind(const char *tag, const char *part)
+{
+	static const char *const suffixes[] = {[SNAPSHOT_BACKUP] = "",
+					       [SNAPSHOT_BASE] = ":base",
+					       [SNAPSHOT_LOG] = ":log",
+					       [SNAPSHOT_CONFIRMED] = ".confirmed"};
+
+	for (size_t i = 0; jaco_str_starts(tag, part) && i < JACO_ARRAY_SIZE(suffixes); i++)
+		if (jaco_str_eq(tag + strlen(part), suffixes[i]))
+			return (enum snapshot_kind)i;
+	return jaco_str_eq(tag, "jaco.pruned") ? SNAPSHOT_PRUNED : SNAPSHOT_KIND_END;
+}
+
+static bool snapshots_read_one(const json_t *item, const char *part, struct jaco_arena *arena,
+			       struct snapshot *out)
+{
+	const json_t *tags = json_object_get(item, "tags"), *paths = json_object_get(item, "paths");
+	const char *id = json_string_value(json_object_get(item, "id"));
+	const char *time = json_string_value(json_object_get(item, "time"));
+	json_int_t bytes = json_integer_value(
+		json_object_get(json_object_get(item, "summary"), "total_bytes_processed"));
+	const char *position = "";
+
+	*out = (struct snapshot){
+		.kind = SNAPSHOT_KIND_END,
+		.bytes = JACO_MIN((uint64_t)JACO_MAX(bytes, (json_int_t)0), NUMBER_MAX),
+		.is_files = json_array_size(paths) == 1 &&
+			    jaco_str_eq(json_string_value(json_array_get(paths, 0)), "/data")};
+	if (!id || strspn(id, "0123456789abcdef") < SNAPSHOTS_ID_DIGITS || !time ||
+	    !jaco_rfc3339_parse(time, &out->time_ms))
+		return false;
+	memcpy(out->id, id, SNAPSHOTS_ID_DIGITS);
+	for (size_t i = 0; i < json_array_size(tags); i++) {
+		const char *tag = json_string_value(json_array_get(tags, i));
+
+		if (tag && jaco_str_starts(tag, POSITION))
+			position = tag + strlen(POSITION);
+		else if (tag && out->kind == SNAPSHOT_KIND_END)
+			out->kind = snapshots_read_kind(tag, part);
+	}
+	return out->kind == SNAPSHOT_LOG ? snapshots_read_position(position, arena, &out->position)
+					 : out->kind != SNAPSHOT_KIND_END;
+}
+
+static size_t snapshots_skip_space(const char *json, size_t n, size_t at)
+{
+	while (at < n && jaco_ascii_is_space(json[at]))
+		at++;
+	return at;
+}
+
+/* Item by item, since a log on append-only storage leaves a snapshot each minute. */
+int snapshots_read(const char *json, size_t n, const char *part, struct jaco_arena *arena,
+		   struct snapshots *out, struct jaco_err *err)
+{
+	size_t at = snapshots_skip_space(json, n, 0);
+
+	*out = (struct snapshots){.n = 0};
+	if (n - at >= strlen("null") && memcmp(json + at, "null", strlen("null")) == 0)
+		return 0;
+	for (char before = '['; at < n && json[at] == before; before = ',') {
+		json_error_t where;
+		json_t *item;
+
+		at = snapshots_skip_space(json, n, at + 1);
+		if (before == '[' && at < n && json[at] == ']')
+			return 0;
+		item = json_loadb(json + at, n - at, JSON_DISABLE_EOF_CHECK, &where);
+		if (!item)
+			break;
+		out->v = jaco_arena_append(arena, out->v, out->n, sizeof(*out->v));
+		out->n += snapshots_read_one(item, part, arena, &out->v[out->n]);
+		json_decref(item);
+		at = snapshots_skip_space(json, n, at + (size_t)where.position);
+		if (at < n && json[at] == ']')
+			return 0;
+	}
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "restic's list of snapshots is not valid at byte %zu", at);
+}
+
+/* --- backups --- */
+
+const struct snapshot *snapshots_find(const struct snapshots *all, const char *id)
+{
+	for (size_t i = all->n; i-- > 0;)
+		if (all->v[i].kind == SNAPSHOT_BACKUP &&
+		    (jaco_str_eq(id, "latest") ||
+		     (strlen(id) == SHORT_DIGITS && jaco_str_starts(all->v[i].id, id))))
+			return &all->v[i];
+	return NULL;
+}
+
+unsigned snapshots_find_shrink(const struct snapshots *all)
+{
+	uint64_t before = 0, last = 0;
+
+	for (size_t i = 0; i < all->n; i++) {
+		const struct snapshot *one = &all->v[i];
+
+		if (one->kind == SNAPSHOT_CONFIRMED)
+			before = last = 0;
+		if (one->kind != SNAPSHOT_BACKUP)
+			continue;
+		if (one->bytes * 2 >= before)
+			before = 0;
+		if (!before && one->bytes * 2 < last)
+			before = last;
+		last = one->bytes;
+	}
+	return before ? (unsigned)(100 - 100.0 * (double)last / (double)before) : 0;
+}
+
+/* A mark from the future must not end all prunes. */
+bool snapshots_is_prune_due(const struct snapshots *all, int64_t now_ms)
+{
+	int64_t last_ms = all->n > 0 ? all->v[0].time_ms : now_ms;
+	bool is_asked = false;
+
+	for (size_t i = 0; i < all->n; i++) {
+		if (all->v[i].kind == SNAPSHOT_PRUNED) {
+			last_ms = all->v[i].time_ms;
+			is_asked = false;
+		}
+		is_asked |= all->v[i].kind == SNAPSHOT_CONFIRMED;
+	}
+	return is_asked || now_ms - last_ms >= PRUNE_MS || last_ms - now_ms >= PRUNE_MS;
+}

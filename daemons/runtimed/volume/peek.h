@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * peek.h - looks whether a path exists and has files.  It uses a thread, since a network mount can
+ * block for ever. */
+#pragma once
+
+#include "libjaco/wire/wire.h"
+
+struct peek;
+struct runtimed;
+
+struct peek *peek_begin(struct runtimed *rt, const char *path);
+
+/* False while it runs.  Otherwise sets all but the place in @out. */
+bool peek_read(const struct peek *peek, struct wire_obs_place *out);
+
+/* Release @peek, which may be NULL, or still running. */
+void peek_end(struct peek *peek);

@@ -1,0 +1,356 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * copies_update.c - learns from containers and reports which copies exist, and who has used them.
+ * A container of the current spec proves it.  Older records only help to find data without one. */
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/rules/copies.h"
+#include "libjaco/wire/records.h"
+
+#define UNUSED_MAX 64 /* copies that the files no longer name */
+
+/* A replica that is placed. */
+struct placed {
+	const char *host;
+	const struct jaco_copies_member *member; /* NULL: it was removed */
+	const struct wire_obs_gen *seen;         /* of a current container; else NULL */
+	bool is_current;
+};
+
+struct user {
+	const struct wire_service *service;
+	struct placed *v;
+	size_t n;
+	bool is_done; /* a one-shot that has completed */
+};
+
+static struct user update_read_user(struct jaco_copies *copies, const struct wire_service *service)
+{
+	const char *prefix = jaco_copies_replicas(copies, service->name);
+	struct user user = {.service = service};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_obs_gen *seen;
+		const struct wire_replica_gen *gen =
+			jaco_copies_find_container(copies->view, replica, &seen);
+		struct placed one;
+
+		if (!gen || gen->revision < copies->deployment->born)
+			continue;
+		one = (struct placed){.host = gen->host,
+				      .is_current =
+					      jaco_str_eq(gen->spec_hash, service->spec_hash) &&
+					      replica->restart_nonce == service->restart_nonce};
+		if (one.is_current && seen && seen->container_id &&
+		    !jaco_str_eq(seen->code, JACO_REPLICA_DATA_MISSING))
+			one.seen = seen;
+		if (one.seen && one.seen->volumes.n > 0)
+			jaco_copies_read_members(copies);
+		user.is_done |= replica->done;
+		one.member = jaco_copies_member(copies, gen->host);
+		user.v = jaco_arena_append(copies->arena, user.v, user.n, sizeof(one));
+		user.v[user.n++] = one;
+	}
+	return user;
+}
+
+static bool update_is_on(const struct user *user, const char *host)
+{
+	for (size_t i = 0; i < user->n; i++)
+		if (jaco_str_eq(user->v[i].host, host))
+			return true;
+	return false;
+}
+
+/* The first copy at @place on @host, or on any node if that is NULL. */
+static struct wire_copy *update_find(const struct jaco_copies *copies, const char *place,
+				     const char *host)
+{
+	for (size_t i = 0; i < copies->n; i++)
+		if (jaco_str_eq(copies->v[i].place, place) &&
+		    (!host || jaco_str_eq(copies->v[i].node, host)))
+			return &copies->v[i];
+	return NULL;
+}
+
+static struct wire_copy *update_add(struct jaco_copies *copies, const char *place, const char *host)
+{
+	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
+
+	return jaco_copies_add(copies,
+			       (struct wire_copy){.place = place,
+						  .node = host,
+						  .node_id = member ? member->node->raft_id : 0});
+}
+
+/* The list of users is borrowed, so it is replaced, and not changed. */
+static void update_set_user(const struct jaco_copies *copies, struct wire_copy *copy,
+			    const char *service, bool is_user)
+{
+	struct wire_strs users = {.n = 0};
+
+	if (wire_strs_has(&copy->users, service) == is_user)
+		return;
+	users.v = jaco_arena_alloc_n(copies->arena, copy->users.n + 1, sizeof(*users.v));
+	for (size_t i = 0; i < copy->users.n; i++)
+		if (!jaco_str_eq(copy->users.v[i], service))
+			users.v[users.n++] = copy->users.v[i];
+	if (is_user && users.n < JACO_SERVICES_MAX)
+		users.v[users.n++] = service;
+	copy->users = users;
+}
+
+static void update_identify(struct wire_copy *copy, const struct jaco_copies_member *member,
+			    struct jaco_copies_found found)
+{
+	copy->node_id = member->node->raft_id;
+	if (found.content == JACO_CONTENT_FILLED)
+		copy->id = found.id;
+}
+
+/* --- containers --- */
+
+/* @user has a copy in use, so it no longer needs those on nodes that it has left.  Nor does a
+ * service that no longer mounts the data. */
+static void update_release(struct jaco_copies *copies, const struct wire_piece *piece,
+			   const struct user *user)
+{
+	for (size_t i = 0; i < copies->n; i++) {
+		struct wire_copy *copy = &copies->v[i];
+		const struct wire_strs before = copy->users;
+
+		if (!jaco_str_eq(copy->place, piece->place))
+			continue;
+		if (!update_is_on(user, copy->node))
+			update_set_user(copies, copy, user->service->name, false);
+		for (size_t k = 0; k < before.n; k++)
+			if (!jaco_records_is_user(piece, before.v[k]))
+				update_set_user(copies, copy, before.v[k], false);
+	}
+}
+
+/* Its last run may have been on a node that the data has left. */
+static bool update_follows_others(const struct user *user)
+{
+	return user->service->job || user->is_done;
+}
+
+/* A reader depends on its node only for files that were there without it.  If the node cannot look,
+ * the copy is only a hint for placement, unless it has a backup: nothing could prove later that
+ * the data is back. */
+static void update_witness(struct jaco_copies *copies, const struct wire_piece *piece,
+			   const struct user *user, const struct jaco_copies_member *member)
+{
+	struct jaco_copies_found found = jaco_copies_look(copies, member, piece->place);
+	struct wire_copy *copy = update_find(copies, piece->place, member->node->host);
+	bool writes = wire_strs_has(&piece->writers, user->service->name);
+
+	if (found.is_pending || found.content == JACO_CONTENT_MISSING ||
+	    (update_follows_others(user) && !copy && update_find(copies, piece->place, NULL)))
+		return;
+	if (!copy && (writes || (found.is_given && found.content == JACO_CONTENT_FILLED)))
+		copy = update_add(copies, piece->place, member->node->host);
+	if (!copy)
+		return;
+	update_identify(copy, member, found);
+	copy->written |= writes;
+	if (update_follows_others(user) && copy->users.n > 0)
+		return;
+	if (found.content != JACO_CONTENT_UNKNOWN || jaco_copies_find_backup(copies, piece->place))
+		update_set_user(copies, copy, user->service->name, true);
+	update_release(copies, piece, user);
+}
+
+/* The anonymous volumes of a service with one replica are its data, once they have files. */
+static void update_anonymous(struct jaco_copies *copies, const struct user *user)
+{
+	const struct wire_service *service = user->service;
+	const struct placed *one = user->n == 1 && user->v->seen ? user->v : NULL;
+	bool is_data = !service->disposable && !service->job && !user->is_done &&
+		       service->replicas <= 1 && !jaco_records_has_copies(service) &&
+		       !copies->deployment->preview_of;
+
+	for (size_t i = 0; i < copies->n; i++)
+		if (jaco_copies_is_anonymous(copies, &copies->v[i]) &&
+		    (!is_data || (one && !wire_strs_has(&one->seen->volumes, copies->v[i].place))))
+			update_set_user(copies, &copies->v[i], service->name, false);
+	for (size_t i = 0; is_data && one && one->member && i < one->seen->volumes.n; i++) {
+		const char *place = one->seen->volumes.v[i];
+		const struct wire_obs_place *files = jaco_copies_find_place(one->member, place);
+		struct jaco_copies_found found = jaco_copies_look(copies, one->member, place);
+		struct wire_copy *copy = update_find(copies, place, one->host);
+
+		if (jaco_records_piece(copies->deployment, place) ||
+		    found.content != JACO_CONTENT_FILLED ||
+		    (!copy && (!files || files->content == JACO_CONTENT_EMPTY)))
+			continue;
+		copy = copy ? copy : update_add(copies, place, one->host);
+		if (!copy)
+			continue;
+		update_identify(copy, one->member, found);
+		copy->written = true;
+		update_set_user(copies, copy, service->name, true);
+	}
+}
+
+/* --- data that no container shows --- */
+
+/* The node that the records of moves, imports and deletions name for @place; or NULL. */
+static const char *update_find_kept(const struct jaco_copies *copies, const char *place,
+				    bool is_switched)
+{
+	const char *prefix =
+		jaco_arena_printf(copies->arena, "/volume/%s/", copies->deployment->name);
+	const struct wire_kept_volume *last = NULL;
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_kept_volume *kept = entry->msg;
+
+		if (kept->node && jaco_str_eq(kept->engine_name, place) &&
+		    (kept->revision > 0) == is_switched &&
+		    (!last || kept->revision > last->revision ||
+		     (!is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0])))
+			last = kept;
+	}
+	return last ? last->node : NULL;
+}
+
+/* Is the data of @piece on @host, as far as its reports tell?  Then record it for @writer. */
+static bool update_seed(struct jaco_copies *copies, const struct wire_piece *piece,
+			const struct user *writer, const char *host)
+{
+	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
+	struct jaco_copies_found found;
+	struct wire_copy *copy;
+
+	if (!member)
+		return false;
+	found = jaco_copies_look(copies, member, piece->place);
+	if (found.content == JACO_CONTENT_MISSING || found.content == JACO_CONTENT_EMPTY)
+		return false;
+	copy = found.is_pending ? NULL : update_add(copies, piece->place, host);
+	if (!copy)
+		return true;
+	update_identify(copy, member, found);
+	copy->written = true;
+	if (found.content == JACO_CONTENT_FILLED && (writer->n == 0 || update_is_on(writer, host)))
+		update_set_user(copies, copy, writer->service->name, true);
+	return true;
+}
+
+/* For a piece without a copy: @writer is stopped or asleep, or its node cannot report. */
+static void update_search(struct jaco_copies *copies, const struct wire_piece *piece,
+			  const struct user *writer)
+{
+	const struct wire_counter *counter = jaco_view_getf(
+		copies->view, "/counter/%s/%s", copies->deployment->name, writer->service->name);
+	const struct placed *one = writer->n > 0 ? writer->v : NULL;
+	struct wire_copy *copy;
+
+	if (one && one->is_current && (!one->member || one->member->is_lost)) {
+		copy = update_add(copies, piece->place, one->host);
+		if (copy)
+			copy->written = true;
+		if (copy && !one->member)
+			update_set_user(copies, copy, writer->service->name, true);
+	} else if (!update_seed(copies, piece, writer,
+				update_find_kept(copies, piece->place, true)) &&
+		   !update_seed(copies, piece, writer, counter && !one ? counter->home : NULL)) {
+		(void)update_seed(copies, piece, writer,
+				  update_find_kept(copies, piece->place, false));
+	}
+}
+
+/* --- copies that nobody needs --- */
+
+/* Those that the files no longer name stay for a rollback, or for the next deployment. */
+static bool update_keeps(const struct jaco_copies *copies, struct wire_copy *copy, size_t *n_unused)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	const struct wire_piece *piece = jaco_records_piece(deployment, copy->place);
+	const struct jaco_copies_member *home = jaco_copies_home(copies, copy);
+	bool is_mounted = piece || jaco_copies_find_backup(copies, copy->place) ||
+			  (jaco_copies_is_anonymous(copies, copy) && copy->users.n > 0 &&
+			   jaco_records_service(deployment, copy->users.v[0]));
+
+	if (piece && piece->disposable)
+		return false;
+	if (!is_mounted) {
+		copy->users.n = 0;
+		copy->until = copy->until ? copy->until : JACO_MAX(deployment->revision - 1, 1u);
+	} else {
+		copy->until = 0;
+	}
+	if (copy->users.n > 0)
+		return true;
+	if (!home || !copy->written || (piece && jaco_copies_is_used(copies, NULL, copy->place)) ||
+	    (!home->is_lost &&
+	     jaco_copies_look(copies, home, copy->place).content == JACO_CONTENT_MISSING))
+		return false;
+	return is_mounted || ++*n_unused <= UNUSED_MAX;
+}
+
+static void update_prune(struct jaco_copies *copies)
+{
+	bool *is_kept = jaco_arena_alloc_n(copies->arena, copies->n + 1, sizeof(*is_kept));
+	size_t n = 0, n_unused = 0;
+
+	for (size_t i = copies->n; i-- > 0;) /* the newest first */
+		is_kept[i] = update_keeps(copies, &copies->v[i], &n_unused);
+	for (size_t i = 0; i < copies->n; i++)
+		if (is_kept[i])
+			copies->v[n++] = copies->v[i];
+	copies->n = n;
+}
+
+/* Writers come first, so that readers find their copies. */
+static void update_piece(struct jaco_copies *copies, const struct wire_piece *piece,
+			 const struct user *users, bool are_followers)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	const struct wire_service *service;
+	const struct user *first = NULL;
+
+	for (size_t i = 0; (service = jaco_records_get_user(deployment, piece, i)); i++) {
+		const struct user *user = &users[service - deployment->services.v];
+
+		if (i < piece->writers.n && !first && !service->job &&
+		    !jaco_records_has_copies(service))
+			first = user;
+		if (service->disposable || update_follows_others(user) != are_followers)
+			continue;
+		for (size_t k = 0; k < user->n; k++)
+			if (user->v[k].seen && user->v[k].member)
+				update_witness(copies, piece, user, user->v[k].member);
+	}
+	if (are_followers && first && !update_find(copies, piece->place, NULL))
+		update_search(copies, piece, first);
+}
+
+void jaco_copies_update(struct jaco_copies *copies)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	struct user *users =
+		jaco_arena_alloc_n(copies->arena, deployment->services.n + 1, sizeof(*users));
+
+	for (size_t i = 0; i < deployment->services.n; i++) {
+		const struct wire_service *service = &deployment->services.v[i];
+
+		users[i] = deployment->pieces.n > 0 || service->replicas <= 1
+				   ? update_read_user(copies, service)
+				   : (struct user){.service = service};
+		update_anonymous(copies, &users[i]);
+	}
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		if (deployment->pieces.v[i].disposable)
+			continue;
+		update_piece(copies, &deployment->pieces.v[i], users, false);
+		update_piece(copies, &deployment->pieces.v[i], users, true);
+	}
+	update_prune(copies);
+}

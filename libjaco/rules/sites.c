@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/rules/sites.h"
+
+#include <string.h>
+
+#include "libjaco/base/str.h"
+#include "libjaco/model/feature.h"
+#include "libjaco/wire/records.h"
+
+#define GUEST "service:"
+
+struct sites {
+	const struct jaco_copies *copies;
+	const struct wire_deployment *deployment;
+	struct jaco_site *v;
+	size_t *parents;   /* of the services that need one node */
+	bool *is_gathered; /* by the root of such a group */
+};
+
+struct wire_strs jaco_sites_list(const struct jaco_copies *copies, uint64_t nodes)
+{
+	struct wire_strs names = {.n = 0};
+
+	for (size_t i = 0; nodes != JACO_SITES_ANYWHERE && i < copies->n_members; i++) {
+		if (!(nodes >> i & 1))
+			continue;
+		names.v = jaco_arena_append(copies->arena, names.v, names.n, sizeof(*names.v));
+		names.v[names.n++] = copies->members[i].node->host;
+	}
+	return names;
+}
+
+static uint64_t sites_bit(const struct jaco_copies *copies, const char *host)
+{
+	const struct jaco_copies_member *member = jaco_copies_member(copies, host);
+
+	return member ? UINT64_C(1) << (member - copies->members) : 0;
+}
+
+bool jaco_sites_has(const struct jaco_copies *copies, uint64_t nodes, const char *host)
+{
+	return nodes == JACO_SITES_ANYWHERE || (nodes & sites_bit(copies, host));
+}
+
+static struct jaco_site *sites_of(const struct sites *sites, const struct wire_service *service)
+{
+	return &sites->v[service - sites->deployment->services.v];
+}
+
+static void sites_narrow(struct jaco_site *site, struct jaco_sites_tie tie)
+{
+	if (tie.nodes == 0 || (site->nodes & tie.nodes) == site->nodes)
+		return;
+	if (site->nodes & tie.nodes) {
+		site->nodes &= tie.nodes;
+		site->tie = (struct jaco_sites_tie){tie.place, site->nodes};
+	} else if (!site->conflict.place) {
+		site->conflict = tie;
+	}
+}
+
+/* --- data that exists --- */
+
+/* The replicas of a reader may spread over the nodes that have what nothing here writes to. */
+static bool sites_follows(const struct wire_service *service, const struct wire_piece *piece)
+{
+	return jaco_records_fits_one_node(service) ||
+	       (piece->writers.n == 0 && service->placement != JACO_PLACE_GLOBAL &&
+		!service->per_host);
+}
+
+static bool sites_is_recorded(const struct jaco_copies *copies, const char *place, bool as_written)
+{
+	for (size_t i = 0; i < copies->n; i++)
+		if ((copies->v[i].written || !as_written) && jaco_str_eq(copies->v[i].place, place))
+			return true;
+	return false;
+}
+
+/* The members whose version cannot look at a path.  Their replicas stay during an upgrade. */
+static uint64_t sites_list_blind(const struct jaco_copies *copies)
+{
+	uint64_t nodes = 0;
+
+	for (size_t i = 0; i < copies->n_members; i++)
+		if (!jaco_feature_is_supported(JACO_FEATURE_SURVEY, copies->members[i].node->knows))
+			nodes |= UINT64_C(1) << i;
+	return nodes;
+}
+
+/* Without a record, the reports tell.  A volume that only its reader has created is no data.  An
+ * empty directory may have been prepared for the service, but the engine may have left it, too. */
+static void sites_follow(const struct sites *sites, const struct wire_piece *piece,
+			 const struct wire_service *service)
+{
+	const struct jaco_copies *copies = sites->copies;
+	struct jaco_site *site = sites_of(sites, service);
+	uint64_t nodes =
+		sites_is_recorded(copies, piece->place, false)
+			? jaco_copies_locate(copies, service->name, piece->place)
+			: jaco_copies_list_reporters(copies, piece->place, JACO_CONTENT_FILLED,
+						     piece->writers.n == 0);
+
+	if (nodes && *piece->place == '/' && piece->writers.n == 0 && !piece->name)
+		nodes |= sites_list_blind(copies);
+	if (nodes && !piece->disposable && !service->disposable && sites_follows(service, piece)) {
+		sites_narrow(site, (struct jaco_sites_tie){piece->place, nodes});
+		site->is_drawn |= sites_is_recorded(copies, piece->place, true) &&
+				  !jaco_copies_is_used(copies, service->name, piece->place);
+		site->is_tied |= !piece->name && piece->writers.n == 0 && !(nodes & (nodes - 1));
+	} else if (*piece->place == '/' && (nodes || !site->preferred)) {
+		site->preferred = nodes ? nodes
+					: jaco_copies_list_reporters(copies, piece->place,
+								     JACO_CONTENT_EMPTY, true);
+	}
+}
+
+/* What a service has used counts first. */
+static void sites_follow_all(const struct sites *sites, bool is_used)
+{
+	const struct wire_service *service;
+
+	for (size_t i = 0; i < sites->deployment->pieces.n; i++) {
+		const struct wire_piece *piece = &sites->deployment->pieces.v[i];
+
+		for (size_t k = 0; (service = jaco_records_get_user(sites->deployment, piece, k));
+		     k++)
+			if (jaco_copies_is_used(sites->copies, service->name, piece->place) ==
+			    is_used)
+				sites_follow(sites, piece, service);
+	}
+}
+
+static void sites_follow_anonymous(const struct sites *sites, const struct wire_copy *copy)
+{
+	const struct wire_service *service =
+		copy->users.n > 0 && jaco_copies_is_anonymous(sites->copies, copy)
+			? jaco_records_service(sites->deployment, copy->users.v[0])
+			: NULL;
+
+	if (!service)
+		return;
+	sites_of(sites, service)->is_bound = true;
+	sites_narrow(sites_of(sites, service),
+		     (struct jaco_sites_tie){
+			     copy->place,
+			     jaco_copies_locate(sites->copies, service->name, copy->place)});
+}
+
+/* Is @place an anonymous volume of a replica of @service?  Then set its index. */
+static bool sites_read_index(const struct sites *sites, const struct wire_service *service,
+			     const char *place, uint64_t *out_index)
+{
+	char id[JACO_REPLICA_VOLUME_BYTES], *dot;
+	const char *suffix;
+
+	if (!jaco_str_copy(id, sizeof(id), place + strlen(JACO_REPLICA_VOLUME_PREFIX)) ||
+	    !(dot = strrchr(id, '.')))
+		return false;
+	*dot = '\0';
+	return jaco_replica_id_suffix(id, sites->deployment->name, service->name, &suffix) &&
+	       jaco_str_to_u64(suffix, UINT32_MAX, out_index);
+}
+
+/* A service that comes back, by a rollback or after a deletion, returns to its last volume. */
+static void sites_recall_anonymous(const struct sites *sites, const struct wire_service *service)
+{
+	struct jaco_site *site = sites_of(sites, service);
+
+	if (service->job || service->disposable || service->replicas > 1)
+		return;
+	for (size_t i = sites->copies->n; !site->has_index && i-- > 0;) {
+		const struct wire_copy *copy = &sites->copies->v[i];
+
+		site->has_index = (copy->users.n > 0) == site->is_bound &&
+				  jaco_copies_is_anonymous(sites->copies, copy) &&
+				  sites_read_index(sites, service, copy->place, &site->index);
+		if (site->has_index)
+			site->preferred = sites_bit(sites->copies, copy->node);
+	}
+}
+
+/* --- services that need one node --- */
+
+static size_t sites_find_root(const struct sites *sites, const struct wire_service *service)
+{
+	size_t *parents = sites->parents, i = (size_t)(service - sites->deployment->services.v);
+
+	while (parents[i] != i)
+		i = parents[i] = parents[parents[i]];
+	return i;
+}
+
+static void sites_join(const struct sites *sites, const struct wire_service *a,
+		       const struct wire_service *b)
+{
+	size_t root = sites_find_root(sites, a);
+
+	sites->parents[sites_find_root(sites, b)] = root;
+}
+
+static bool sites_may_join(const struct wire_service *service)
+{
+	return service && !service->job && jaco_records_fits_one_node(service);
+}
+
+/* Do several members see the same directory at @place? */
+static bool sites_is_network_mount(const struct jaco_copies *copies, const char *place)
+{
+	uint64_t id = 0;
+
+	for (size_t i = 0; *place == '/' && i < copies->n_members; i++) {
+		struct jaco_copies_found found =
+			jaco_copies_look(copies, &copies->members[i], place);
+		uint64_t own = found.is_shared ? found.id : 0;
+
+		if (own && own == id)
+			return true;
+		id = own ? own : id;
+	}
+	return false;
+}
+
+/* Is @piece shared, and without a record of where it is written? */
+static bool sites_is_unsettled(const struct sites *sites, const struct wire_piece *piece)
+{
+	return piece->writers.n > 0 && piece->writers.n + piece->readers.n > 1 &&
+	       !sites_is_recorded(sites->copies, piece->place, true) &&
+	       (piece->name || !sites_is_network_mount(sites->copies, piece->place));
+}
+
+static void sites_join_users(const struct sites *sites, const struct wire_piece *piece)
+{
+	const struct wire_service *first = NULL, *service;
+
+	for (size_t i = 0; (service = jaco_records_get_user(sites->deployment, piece, i)); i++) {
+		if (!sites_may_join(service) || (!first && i >= piece->writers.n))
+			continue;
+		first = first ? first : service;
+		sites_join(sites, first, service);
+		if (!piece->name && service != first)
+			sites_of(sites, first)->group = sites_of(sites, service)->group =
+				piece->place;
+	}
+}
+
+static void sites_join_owner(const struct sites *sites, const struct wire_service *guest)
+{
+	const char *mode = guest->network_mode ? guest->network_mode : "";
+	const struct wire_service *owner = jaco_records_service(
+		sites->deployment,
+		jaco_str_starts(mode, GUEST) ? mode + strlen(GUEST) : guest->beside);
+
+	if (sites_may_join(guest) && sites_may_join(owner))
+		sites_join(sites, owner, guest);
+}
+
+/* The node of @writer among @nodes, if it will stay there; else 0. */
+static uint64_t sites_find_anchor(const struct sites *sites, const struct wire_service *writer,
+				  uint64_t nodes)
+{
+	const struct jaco_copies *copies = sites->copies;
+	const char *prefix = jaco_copies_replicas(copies, writer->name);
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		const struct wire_obs_gen *seen;
+		const struct wire_replica_gen *gen =
+			jaco_copies_find_container(copies->view, replica, &seen);
+		const struct jaco_copies_member *member =
+			gen && !replica->done ? jaco_copies_member(copies, gen->host) : NULL;
+
+		if (member && (nodes & sites_bit(copies, gen->host)) && !member->is_lost &&
+		    (!writer->reschedule || member->node->intent == JACO_NODE_INTENT_ACTIVE))
+			return sites_bit(copies, gen->host);
+	}
+	return 0;
+}
+
+/* The users of @piece gather at a writer: if there is a choice, at one whose node has the data.
+ * That writer itself stays free, or it could never leave. */
+static void sites_gather(const struct sites *sites, const struct wire_piece *piece, uint64_t among)
+{
+	const struct wire_deployment *deployment = sites->deployment;
+
+	for (size_t i = 0; i < piece->writers.n; i++) {
+		const struct wire_service *writer =
+			jaco_records_get_user(sites->deployment, piece, i);
+		uint64_t node = sites_may_join(writer) &&
+						!sites->is_gathered[sites_find_root(sites, writer)]
+					? sites_find_anchor(sites, writer,
+							    sites_of(sites, writer)->nodes & among)
+					: 0;
+
+		for (size_t k = 0; node && k < deployment->services.n; k++)
+			if (&deployment->services.v[k] != writer && (sites->v[k].nodes & node) &&
+			    sites_find_root(sites, &deployment->services.v[k]) ==
+				    sites_find_root(sites, writer))
+				sites_narrow(&sites->v[k],
+					     (struct jaco_sites_tie){piece->place, node});
+		if (node) {
+			sites->is_gathered[sites_find_root(sites, writer)] = true;
+			return;
+		}
+	}
+}
+
+static void sites_share(const struct sites *sites)
+{
+	const struct wire_deployment *deployment = sites->deployment;
+	size_t n = deployment->services.n;
+	struct jaco_site *groups = jaco_arena_alloc_n(sites->copies->arena, n + 1, sizeof(*groups));
+
+	for (size_t i = 0; i < n; i++)
+		groups[i].nodes = JACO_SITES_ANYWHERE;
+	for (size_t i = 0; i < n; i++)
+		sites_narrow(&groups[sites_find_root(sites, &deployment->services.v[i])],
+			     sites->v[i].tie);
+	for (size_t i = 0; i < n; i++)
+		sites_narrow(&sites->v[i],
+			     groups[sites_find_root(sites, &deployment->services.v[i])].tie);
+}
+
+static bool sites_is_early(const struct jaco_copies *copies, const struct wire_piece *piece)
+{
+	if (*piece->place != '/' || copies->n_members < 2 ||
+	    sites_is_recorded(copies, piece->place, false))
+		return false;
+	for (size_t i = 0; i < copies->n_members; i++)
+		if (jaco_copies_look(copies, &copies->members[i], piece->place).is_pending)
+			return true;
+	return false;
+}
+
+struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_is_early)
+{
+	const struct wire_deployment *deployment = copies->deployment;
+	const struct wire_piece *pieces = deployment->pieces.v;
+	size_t n = deployment->services.n;
+	struct sites sites = {copies, deployment,
+			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.v)),
+			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.parents)),
+			      jaco_arena_alloc_n(copies->arena, n + 1, sizeof(*sites.is_gathered))};
+
+	*out_is_early = false;
+	for (size_t i = 0; i < n; i++) {
+		sites.v[i].nodes = JACO_SITES_ANYWHERE;
+		sites.parents[i] = i;
+	}
+	if (copies->n_members == 0)
+		return sites.v;
+	for (size_t i = 0; i < copies->n; i++)
+		sites_follow_anonymous(&sites, &copies->v[i]);
+	for (size_t i = 0; i < n; i++)
+		sites_recall_anonymous(&sites, &deployment->services.v[i]);
+	sites_follow_all(&sites, true);
+	sites_follow_all(&sites, false);
+	for (size_t i = 0; i < n; i++)
+		sites_join_owner(&sites, &deployment->services.v[i]);
+	for (size_t i = 0; i < deployment->pieces.n; i++) {
+		*out_is_early |= sites_is_early(copies, &pieces[i]);
+		if (sites_is_unsettled(&sites, &pieces[i]))
+			sites_join_users(&sites, &pieces[i]);
+	}
+	sites_share(&sites);
+	for (size_t i = 0; i < deployment->pieces.n; i++)
+		if (sites_is_unsettled(&sites, &pieces[i]))
+			sites_gather(&sites, &pieces[i],
+				     jaco_copies_list_reporters(copies, pieces[i].place,
+								JACO_CONTENT_FILLED, false));
+	for (size_t i = 0; i < deployment->pieces.n; i++)
+		if (sites_is_unsettled(&sites, &pieces[i]))
+			sites_gather(&sites, &pieces[i], JACO_SITES_ANYWHERE);
+	return sites.v;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * sites.h - decides on which nodes the services of a deployment find their data.  Pure.
+ *
+ * Services follow data, and never the reverse.  Those that share data which does not exist yet need
+ * one node, and so do a service and the owner of its network.  A service whose replicas each have
+ * their own copy is free. */
+#pragma once
+
+#include "libjaco/rules/copies.h"
+
+#define JACO_SITES_ANYWHERE UINT64_MAX
+
+/* Data that ties a service to some members. */
+struct jaco_sites_tie {
+	const char *place;
+	uint64_t nodes;
+};
+
+struct jaco_site {
+	uint64_t nodes;     /* never 0 */
+	uint64_t preferred; /* have a path or volume that it can do without; 0: none do */
+	bool is_bound;      /* by data in an anonymous volume */
+	bool has_index;     /* it has or had such a volume, which is named after its replica: */
+	uint64_t index;
+	bool is_tied;       /* by files that only one member has, and that no command moves */
+	bool is_drawn;      /* to data that others write, and that it has not seen yet */
+	const char *group;  /* a path that it shares with others, who need one node; or NULL */
+	/* It follows @tie.  No node satisfies @conflict as well, unless that has no place. */
+	struct jaco_sites_tie tie, conflict;
+};
+
+/* The site of each service, in the order of the deployment's record.  Memory from the arena of
+ * @copies.  *@out_is_early: some member has yet to report on a new path. */
+struct jaco_site *jaco_sites_decide(const struct jaco_copies *copies, bool *out_is_early);
+
+/* The names of the members in @nodes; none for JACO_SITES_ANYWHERE. */
+struct wire_strs jaco_sites_list(const struct jaco_copies *copies, uint64_t nodes);
+
+/* Is @host, which may be NULL, a member in @nodes? */
+bool jaco_sites_has(const struct jaco_copies *copies, uint64_t nodes, const char *host);
