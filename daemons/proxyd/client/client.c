@@ -160,10 +160,12 @@ bool client_has_left(const struct client *c)
 
 void client_next_request(struct client *c)
 {
+	const struct worker *w = c->part.worker;
+
 	c->has_begun = false;
 	c->was_blank = false;
 	c->scan = (struct http1_scan){0};
-	part_time(&c->part, c->part.worker->limits.client_idle_ms);
+	part_time(&c->part, w->is_draining ? w->last_ms : w->limits.client_idle_ms);
 	if (!c->is_running)
 		c->part.kind->on_turn(&c->part);
 }

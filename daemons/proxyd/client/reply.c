@@ -216,7 +216,7 @@ static void op_answer(struct stream *s, const struct answer *a)
 {
 	struct client *c = s->owner;
 
-	if (!s->up.is_done)
+	if (!s->up.is_done || s->part.worker->is_draining)
 		c->keep_alive = false;
 	c->stream = NULL;
 	stream_end(s, false);

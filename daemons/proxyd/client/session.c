@@ -98,16 +98,13 @@ static bool session_is_idle(const struct client *c)
 	return !c->stream && !c->has_begun && !c->is_lingering && !(c->out && c->out->n);
 }
 
-/* An idle client may be sending a request right now.  Serve it with Connection: close, and close
- * the connection only if it stays silent. */
+/* An idle client may be sending a request right now, and one that reads a response has been told
+ * that it may send another.  Serve it with Connection: close, and close the connection only if it
+ * stays silent. */
 static void session_drain(struct part *part)
 {
-	struct client *c = client_of(part);
-
-	if (session_is_idle(c))
+	if (session_is_idle(client_of(part)))
 		part_time(part, part->worker->last_ms);
-	else
-		c->keep_alive = false;
 }
 
 /* --- requests --- */

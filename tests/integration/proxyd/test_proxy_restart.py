@@ -176,6 +176,9 @@ def test_open_connections_survive_two_restarts(kept, lab, slow):
     assert upload.response()[2] == b"abcdef"
     slow.go.set()
     assert download.response()[2] == b"halffull"
+    download.send(GET)  # the head of that response has allowed another request
+    status, head, _ = download.response()
+    assert status == 200 and "connection: close" in head.lower()
     for peer in (websocket, tcp):
         peer.send(b"cd")
         peer.sock.shutdown(socket.SHUT_WR)
