@@ -12,6 +12,7 @@
 #include "libjaco/base/skew.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/wire/txn.h"
 
 #define DOMAINS      "/domain/"
@@ -21,6 +22,8 @@
 #define CONFIRMED_MS (30 * 24 * HOUR_MS) /* a certificate is renewed after 60 days */
 #define NEW_PER_HOUR 100
 #define REVIEWED_MAX 50 /* per hour */
+#define FAILURES_MIN 3  /* in a row, for an alarm */
+#define REPEAT_MS    5000
 
 static bool domains_is_recent(uint64_t past_ms, uint64_t period_ms, uint64_t now_ms)
 {
@@ -104,10 +107,33 @@ static void domains_write_next(struct domains *domains)
 
 static void domains_on_answers(struct jaco_io *io, JACO_UNUSED unsigned events, void *ctx)
 {
+	struct domains *domains = ctx;
+	unsigned n_before = domains->failure.n;
 	uint64_t count;
 
 	(void)!read(io->fd, &count, sizeof(count)); /* only a wake-up */
-	domains_write_next(ctx);
+	domains->failure = ondemand_get_failure(domains->ondemand);
+	if (domains->failure.n)
+		jaco_timer_arm(&domains->repeat, REPEAT_MS);
+	if ((domains->failure.n >= FAILURES_MIN) != (n_before >= FAILURES_MIN))
+		jaco_view_schedule_pass(&domains->daemon->view);
+	domains_write_next(domains);
+}
+
+void domains_find_fault(const struct domains *domains, struct jaco_err *out)
+{
+	const struct ondemand_failure *failure = &domains->failure;
+	const struct wire_route *route = failure->n >= FAILURES_MIN
+						 ? jaco_view_get(&domains->daemon->view, ANY_DOMAIN)
+						 : NULL;
+
+	if (route && route->ask_service)
+		(void)jaco_faults_set(
+			out, JACO_FAULTS_ASK_FAILS,
+			JACO_VALUES("deployment", route->deployment, "service", route->ask_service,
+				    "status",
+				    failure->status ? JACO_FAULTS_NUMBER((uint64_t)failure->status)
+						    : "no response"));
 }
 
 /* --- periodic review --- */
@@ -116,6 +142,16 @@ static void domains_query_task(struct worker *worker, void *take_name)
 {
 	(void)ondemand_want(worker, take_name, NULL);
 	jaco_free(take_name);
+}
+
+/* The alarm begins and ends without waiting for the next customer. */
+static void domains_on_repeat(struct jaco_timer *timer, void *ctx)
+{
+	struct domains *domains = ctx;
+
+	if (domains->failure.n)
+		worker_post(domains->worker, domains_query_task,
+			    jaco_strdup(domains->failure.name));
 }
 
 static void domains_on_review(struct jaco_timer *timer, void *ctx)
@@ -142,6 +178,7 @@ void domains_open(struct domains *domains, struct jaco_daemon *daemon, struct on
 	*domains = (struct domains){.daemon = daemon, .ondemand = ondemand, .worker = worker};
 	jaco_io_start(&daemon->loop, &domains->io, ondemand_fd(ondemand), JACO_IO_READ,
 		      domains_on_answers, domains);
+	jaco_timer_init(&daemon->loop, &domains->repeat, domains_on_repeat, domains);
 	jaco_timer_init(&daemon->loop, &domains->review, domains_on_review, domains);
 	jaco_timer_arm(&domains->review, HOUR_MS);
 }
@@ -152,6 +189,7 @@ void domains_close(struct domains *domains)
 		return;
 	jaco_client_cancel(domains->txn);
 	jaco_timer_fini(&domains->review);
+	jaco_timer_fini(&domains->repeat);
 	jaco_io_stop(&domains->io);
 	domains->daemon = NULL;
 }

@@ -17,10 +17,14 @@ struct domains {
 	struct ondemand *ondemand;
 	struct worker *worker; /* runs the periodic queries */
 	struct jaco_io io;
-	struct jaco_timer review;
+	struct jaco_timer review, repeat;
+	struct ondemand_failure failure;
 	struct jaco_pending *txn; /* one answer is written at a time */
 };
 
 void domains_open(struct domains *domains, struct jaco_daemon *daemon, struct ondemand *ondemand,
 		  struct worker *worker);
 void domains_close(struct domains *domains);
+
+/* Set @out if the application fails to answer. */
+void domains_find_fault(const struct domains *domains, struct jaco_err *out);

@@ -397,6 +397,7 @@ static void live_report_fault(struct live *live, struct wire_obs_ingress *out)
 		(void)jaco_faults_set(&fault, JACO_FAULTS_ACCESS_LOG_FAILS,
 				      JACO_VALUES("path", live->daemon->config.ingress_access_log,
 						  "output", strerror(error)));
+	domains_find_fault(&live->domains, &fault);
 	out->message = jaco_faults_export(&fault, &out->fault, &live->arena);
 }
 

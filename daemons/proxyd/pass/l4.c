@@ -36,6 +36,7 @@
 #define ALIVE_PROBES     4
 #define LOST_RETRANSMITS 7
 #define CHECK_MS         10000
+#define ANSWER_MS        2000 /* a client that leaves sooner has not waited */
 
 struct l4_side {
 	struct jaco_io io;
@@ -44,7 +45,7 @@ struct l4_side {
 	int pipe[2];       /* replaces buf while splicing; -1: none */
 	size_t in_pipe;
 	bool readable, writable, hangup, eof;
-	bool is_bulk;
+	bool is_bulk, has_spoken;
 	bool is_shut; /* the other side's EOF has been forwarded to this one */
 };
 
@@ -63,6 +64,7 @@ struct l4_conn {
 	uint16_t nth; /* index in a port range, from 0 */
 	uint32_t idle_ms;
 	int64_t idle_until_ms;
+	int64_t waits_since_ms; /* for the replica's first byte; 0: no longer */
 	struct jaco_netmatch_ip ip;
 };
 
@@ -165,6 +167,7 @@ static enum move l4_read_buf(struct l4_conn *c, struct l4_side *from)
 		return l4_io_failed(&from->readable);
 	from->buf->n = (uint32_t)n;
 	from->eof = n == 0;
+	from->has_spoken |= n > 0;
 	if ((size_t)n == from->buf->cap)
 		from->is_bulk = true;
 	else if (!from->hangup)
@@ -221,11 +224,38 @@ static bool l4_move(struct l4_conn *c, struct l4_side *from, struct l4_side *to)
 	return m != MOVE_DEAD;
 }
 
+/* The kernel also accepts connections for a program that hangs.  One without an answer has failed
+ * if its client used to get one, and nobody else has got one meanwhile.  So a scanner, a pool of
+ * idle connections and a protocol without answers never fail. */
+static void l4_watch_answer(struct l4_conn *c, bool is_over)
+{
+	const struct route_l4 *l4 = route_table_l4(c->hold->table, c->id);
+	struct outcome *port = l4 ? l4->outcome : NULL;
+	struct worker *w = c->part.worker;
+	uint64_t client = UINT64_C(1) << sample_client(&c->ip);
+
+	if (port && c->server.has_spoken) {
+		atomic_store(&port->answered_ms, w->now_ms);
+		atomic_fetch_or(&port->answered[!c->client.has_spoken], client);
+	} else if (!port || !is_over) {
+		return;
+	} else if (w->now_ms - c->waits_since_ms >= ANSWER_MS &&
+		   atomic_load(&port->answered_ms) < c->waits_since_ms &&
+		   (atomic_load(&port->answered[!c->client.has_spoken]) & client)) {
+		outcome_count(port, w->index, OUTCOME_TIMED_OUT, 0);
+		outcome_count(c->upstream->endpoint.outcome, w->index, OUTCOME_TIMED_OUT, 0);
+	}
+	c->waits_since_ms = 0;
+}
+
 static void l4_pump(struct l4_conn *c)
 {
+	bool is_alive = l4_move(c, &c->client, &c->server) && l4_move(c, &c->server, &c->client);
+
 	c->idle_until_ms = c->part.worker->now_ms + c->idle_ms;
-	if (!l4_move(c, &c->client, &c->server) || !l4_move(c, &c->server, &c->client) ||
-	    (c->client.is_shut && c->server.is_shut))
+	if (c->waits_since_ms)
+		l4_watch_answer(c, !is_alive || c->client.eof);
+	if (!is_alive || (c->client.is_shut && c->server.is_shut))
 		part_end(&c->part);
 }
 
@@ -310,6 +340,7 @@ static void l4_connected(struct l4_conn *c, const struct route_l4 *l4)
 	outcome_count(c->upstream->endpoint.outcome, c->part.worker->index, OUTCOME_ACCEPTED, 0);
 	jaco_sock_set_keepalive(c->server.fd, ALIVE_IDLE_S, ALIVE_INTERVAL_S, ALIVE_PROBES);
 	c->is_connecting = false;
+	c->waits_since_ms = c->part.worker->now_ms;
 	if (l4)
 		queue_connected(l4->queue, &c->waiter);
 	if (l4 && l4->sleep != ROUTE_STAYS_UP)
@@ -468,6 +499,8 @@ static void l4_on_timeout(struct part *part)
 		l4_give_up(c, route_table_l4(c->hold->table, c->id));
 		return;
 	}
+	if (c->waits_since_ms)
+		l4_watch_answer(c, true);
 	if (!c->is_connecting && idle_ms > 0 && !l4_has_lost_replica(c)) {
 		part_time(part, JACO_MIN(idle_ms, CHECK_MS));
 		return;

@@ -39,6 +39,7 @@ struct ondemand {
 	pthread_mutex_t lock;
 	int fd;
 	struct name names[ONDEMAND_NAMES];
+	struct ondemand_failure failure;
 };
 
 /* One query to the application. */
@@ -87,6 +88,7 @@ static struct name *ondemand_find_name(struct ondemand *ondemand, const char *te
 	return NULL;
 }
 
+/* @status is 0 without a response, and -1 without a replica, which has its own alarm. */
 static void ondemand_store_answer(struct worker *w, const char *text, int status)
 {
 	struct ondemand *ondemand = w->ondemand;
@@ -104,9 +106,11 @@ static void ondemand_store_answer(struct worker *w, const char *text, int status
 					      : name->state == NAME_ALLOWED ? AGAIN_MS
 									    : KEEP_MS);
 	}
+	ondemand->failure.n = is_final || status < 0 ? 0 : ondemand->failure.n + 1;
+	ondemand->failure.status = status;
+	(void)jaco_str_copy(ondemand->failure.name, sizeof(ondemand->failure.name), text);
 	pthread_mutex_unlock(&ondemand->lock);
-	if (is_final)
-		(void)!write(ondemand->fd, &one, sizeof(one)); /* if full, a wake-up is pending */
+	(void)!write(ondemand->fd, &one, sizeof(one)); /* if full, a wake-up is pending */
 }
 
 /* --- queries --- */
@@ -165,7 +169,7 @@ static void ondemand_query_begin(struct worker *w, const struct route *route, co
 
 	if (!route->n_ask_targets) {
 		ondemand_wake_service(w->table, route->ask_service);
-		ondemand_store_answer(w, name, 0);
+		ondemand_store_answer(w, name, -1);
 		return;
 	}
 	at = (uint32_t)(jaco_prng_next(&w->prng) % route->n_ask_targets);
@@ -225,6 +229,16 @@ bool ondemand_want(struct worker *w, const char *name, const struct jaco_netmatc
 int ondemand_fd(const struct ondemand *ondemand)
 {
 	return ondemand->fd;
+}
+
+struct ondemand_failure ondemand_get_failure(struct ondemand *ondemand)
+{
+	struct ondemand_failure failure;
+
+	pthread_mutex_lock(&ondemand->lock);
+	failure = ondemand->failure;
+	pthread_mutex_unlock(&ondemand->lock);
+	return failure;
 }
 
 bool ondemand_take(struct ondemand *ondemand, struct ondemand_answer *out)

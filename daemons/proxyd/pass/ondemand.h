@@ -33,7 +33,16 @@ struct ondemand_answer {
 	bool is_allowed;
 };
 
-/* Readable when answers are pending. */
+/* The queries since the last answer. */
+struct ondemand_failure {
+	unsigned n;
+	int status;                     /* of the last one; 0: no response */
+	char name[JACO_DOMAIN_MAX + 1]; /* the same */
+};
+
+struct ondemand_failure ondemand_get_failure(struct ondemand *ondemand);
+
+/* Readable when a query has ended. */
 int ondemand_fd(const struct ondemand *ondemand);
 
 /* Take the next pending answer; returns false if there is none. */

@@ -49,6 +49,8 @@ struct outcome {
 	_Atomic int64_t watched_ms;    /* monotonic: no other probe for a hang starts before then */
 	_Atomic int64_t slow_ms;       /* how long a recent slow response of the route took */
 	_Atomic int64_t slow_until_ms; /* monotonic: when that is forgotten */
+	_Atomic int64_t answered_ms;   /* monotonic: a published port last sent a first byte */
+	_Atomic uint64_t answered[2]; /* its clients, by hash: those that spoke first, and others */
 	_Atomic uint32_t status;       /* of the last failure; 0: it had none */
 	struct sample_pages *pages;    /* of a route; else NULL */
 	_Atomic uint64_t failing_paths;    /* from paths_expire() */

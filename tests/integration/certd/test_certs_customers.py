@@ -29,6 +29,7 @@ class Application(http.server.BaseHTTPRequestHandler):
             (text,) = parse_qs(url.query)["domain"]
             self.server.asked.append(text)
             status = 200 if text in self.server.allowed or text.endswith(".customers.net") else 404
+            status = self.server.failure or status
         self.send_response(status)
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
@@ -45,7 +46,7 @@ def lab(tmp_path):
         node = made.nodes[0]
         with made.entering, made.net:
             app = http.server.ThreadingHTTPServer(("127.0.0.50", 8080), Application)
-        app.asked, app.allowed, app.daemon_threads = [], {CUSTOMER}, True
+        app.asked, app.allowed, app.failure, app.daemon_threads = [], {CUSTOMER}, None, True
         threading.Thread(target=app.serve_forever, daemon=True).start()
         made.servers.append(app)
         made.app = app
@@ -102,6 +103,18 @@ def test_ask_request_wakes_an_idle_application(lab):
         wait(lambda: not lab.node.get("/sleep/shop/web", role="schedd").get("since"))
         observe(lab, "running")
         assert "hello " + CUSTOMER in page.result()
+
+
+def test_failing_ask_url_is_a_fault_until_it_answers(lab):
+    def fault():
+        return lab.node.get("/obs/node/n1/ingress").get("fault", {}).get("code")
+
+    lab.app.failure = 500
+    assert "hello " + CUSTOMER in lab.ask(lab.node.ip, CUSTOMER)
+    wait(lambda: fault() == "ask_fails")
+    lab.app.failure = None
+    wait(lambda: not fault())
+    lab.wait_served(CUSTOMER)
 
 
 def test_http_request_is_served_and_triggers_issuance(lab):

@@ -175,6 +175,32 @@ def test_hung_replica_is_skipped_until_it_responds(node, lab):  # noqa: F811
     node.daemon.wait(lambda: node.ask()[2] == b"hung", WAIT_S, "it serves again")
 
 
+def test_port_that_stops_answering_fails_only_for_clients_that_it_has_answered(node, lab):  # noqa: F811
+    def serve(peer, n):
+        if peer.sock.recv(1) == b"a":
+            peer.send(b"!")
+        peer.rest()
+
+    def say(data, source):
+        client = socket.create_connection(("127.0.0.1", port), LIMIT, (source, 0))
+        client.sendall(data)
+        return client
+    store, port = node.store, free_port()
+    put_replica(store, 0, "127.0.0.1")
+    publish(store, port, lab.replica(serve))
+    settle(store)
+    with say(b"a", "127.0.0.1") as client:
+        assert client.recv(1) == b"!"
+    scanners = [say(b"?", "127.0.0.%d" % n) for n in range(2, 10)]
+    with say(b"", "127.0.0.1"), say(b"?", "127.0.0.1"):
+        store.wait(lambda: entry(store, "routes", port=port).get("counts", {}).get("timed_out"), WAIT_S,
+                   why="the silence is reported")
+    counts = entry(store, "routes", port=port)["counts"]
+    assert counts["failed"] == counts["timed_out"] < len(scanners)  # two addresses may have the same hash
+    for scanner in scanners:
+        scanner.close()
+
+
 def test_long_poll_is_not_treated_as_a_hang(node, lab):  # noqa: F811
     probed = threading.Event()
 
