@@ -34,8 +34,9 @@ function spanList(ref, spans) {
       h("ul", null, (span.releases || []).map(release))))));
 }
 
-// A directory of the host is restored next to the original, and the output has the commands that swap the two.
-const nextSteps = (said) => h("details", { key: "steps", open: said.includes("jaco stop ") }, h("summary", null, "Output"), h("pre", { class: "output" }, masked(said)));
+// The output says where the previous data is, and may have commands that the user must run.
+const nextSteps = (said) => h("details", {key : "steps", open : true}, h("summary", null, "Output"),
+			      h("pre", {class : "output"}, masked(said)));
 
 export function restore(ref) {
   const values = { where: "here", name: ref.split("/")[0] + "-old" };

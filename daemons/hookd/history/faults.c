@@ -62,7 +62,7 @@ void faults_update(struct faults *faults, const struct jaco_conditions *list,
 
 		if (!jaco_strmap_find(&next.by_key, old->key))
 			on_event(ctx, old->object,
-				 jaco_arena_printf(list->arena, "ended: %s", old->effect),
+				 jaco_arena_printf(list->arena, FAULTS_ENDED "%s", old->effect),
 				 old->deployment);
 	}
 	faults_fini(faults);

@@ -9,6 +9,8 @@
 #include "libjaco/base/strmap.h"
 #include "libjaco/status/conditions.h"
 
+#define FAULTS_ENDED "ended: " /* how the journal stores past_event.ends */
+
 /* The current faults.  Zeroed: none. */
 struct faults {
 	struct jaco_arena arena;

@@ -271,12 +271,15 @@ static void journal_parse_line(struct listing *listing, char *line)
 	event.time = time;
 	event.object = jaco_arena_strdup(listing->arena, object);
 	event.what = jaco_arena_strdup(listing->arena, what);
+	if (jaco_str_starts(what, FAULTS_ENDED))
+		event.ends = event.what + strlen(FAULTS_ENDED);
 	if (event.kind)
 		event.kind = jaco_arena_strdup(listing->arena, event.kind);
 	if (deployment && strlen(deployment) <= JACO_DEPLOYMENT_MAX)
 		event.deployment = jaco_arena_strdup(listing->arena, deployment);
 	out->events.v[out->events.n++] = event;
-	listing->bytes += strlen(object) + strlen(what) + (deployment ? strlen(deployment) : 0);
+	listing->bytes += strlen(object) + strlen(what) * (event.ends ? 2 : 1) +
+			  (deployment ? strlen(deployment) : 0);
 }
 
 static void journal_read_file(struct listing *listing, const struct journal *journal,

@@ -262,7 +262,8 @@ def test_a_run_is_one_event_and_a_mark_and_scripts_get_the_changes_as_before(pag
 
 def test_planned_work_explains_only_faults_that_end_with_it_and_close_marks_merge(page, address):
     def fault(minute, what):
-        return {"time": minute * 60000, "object": "deployment shop fault", "deployment": "shop", "what": what}
+        return {"time": minute * 60000, "object": "deployment shop fault", "deployment": "shop", "what": what,
+                "ends": what.partition("ended: ")[2]}
 
     events = [fault(1, "early: why"), fault(11, "brief: why"), fault(11, "lasting: why"), fault(12, "ended: brief"),
               fault(12, "ended: early"),
