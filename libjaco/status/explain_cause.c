@@ -11,8 +11,12 @@
 #include "libjaco/status/needs.h"
 #include "libjaco/wire/records.h"
 
-/* A running replica of the failing service. */
+#define RESTART_MS  60000 /* a restart explains failures that begin this close to it */
+#define TOGETHER_MS 10000 /* replicas that start this close belong to one release */
+
+/* A running replica of the failing service, or of one behind it. */
 struct suspect {
+	const struct jaco_requests_fault *fault;
 	const struct wire_replica_row *row;
 	struct jaco_requests_replica seen;
 	const struct wire_diagnosis *found; /* never NULL */
@@ -96,9 +100,13 @@ static bool cause_does_not_listen(struct chain *chain, const struct suspect *s)
 	return true;
 }
 
+/* A server behind the failing service gets no probes, but leaves its sockets unread. */
 static bool cause_hangs(struct chain *chain, const struct suspect *s)
 {
-	if (!s->seen.hung)
+	bool is_own = jaco_str_eq(s->row->service, s->fault->service);
+
+	if (is_own ? !s->seen.hung && !(s->fault->is_unanswered && s->seen.has_failed)
+		   : !s->found->listeners.n || !s->found->is_deaf)
 		return false;
 	chain_add(chain, s->seen.hung, "%s on %s accepts connections but hangs", s->row->id,
 		  s->row->node);
@@ -259,6 +267,25 @@ static bool cause_needed_service(struct chain *chain, const struct suspect *s)
 	       jaco_needs_explain(chain, s->row, s->found->errors);
 }
 
+static bool cause_restarted(struct chain *chain, const struct suspect *s)
+{
+	const struct jaco_requests_fault *fault = s->fault;
+	const struct wire_replica_row *row = s->row;
+	size_t n;
+	const struct wire_replica_row *clients = jaco_report_replicas(
+		chain->view, fault->deployment, fault->service, chain->arena, &n);
+
+	if (!s->found->listeners.n || n == 0 || clients[0].since + TOGETHER_MS > row->since ||
+	    row->since + RESTART_MS < fault->began || fault->began + RESTART_MS < row->since)
+		return false;
+	chain_add(chain, row->since, "%s on %s was restarted", row->id, row->node);
+	chain_remedy(chain, "backend_restarted",
+		     "`jaco logs %s` may show why; if %s does not connect again, run `jaco restart "
+		     "%s/%s`",
+		     row->id, fault->service, fault->deployment, fault->service);
+	return true;
+}
+
 static bool cause_outside(struct chain *chain, const struct suspect *s)
 {
 	return chain_node_network(chain, s->row) ||
@@ -268,20 +295,22 @@ static bool cause_outside(struct chain *chain, const struct suspect *s)
 
 /* --- the search --- */
 
-static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fault, cause_fn *cause)
+static bool cause_try_service(struct chain *chain, const struct jaco_requests_fault *fault,
+			      const char *service, cause_fn *cause)
 {
 	static const struct wire_diagnosis nothing;
 	size_t n;
-	const struct wire_replica_row *rows = jaco_report_replicas(
-		chain->view, fault->deployment, fault->service, chain->arena, &n);
+	const struct wire_replica_row *rows =
+		jaco_report_replicas(chain->view, fault->deployment, service, chain->arena, &n);
+	const char *only = jaco_str_eq(service, fault->service) ? fault->replica : NULL;
 
 	for (size_t i = 0; i < n; i++) {
 		const struct wire_replica_gen gen = {.generation = rows[i].generation,
 						     .host = rows[i].node};
 		const struct wire_obs_gen *seen = jaco_view_seen(chain->view, rows[i].id, &gen);
-		struct suspect suspect = {.row = &rows[i], .found = &nothing};
+		struct suspect suspect = {.fault = fault, .row = &rows[i], .found = &nothing};
 
-		if (!seen || (fault->replica && !jaco_str_eq(fault->replica, rows[i].id)) ||
+		if (!seen || (only && !jaco_str_eq(only, rows[i].id)) ||
 		    jaco_liveness_is_lost(chain->view, gen.host))
 			continue;
 		suspect.seen = jaco_requests_of_replica(chain->view, rows[i].id, gen.generation);
@@ -292,6 +321,22 @@ static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fau
 		if (cause(chain, &suspect))
 			return true;
 	}
+	return false;
+}
+
+static bool cause_try(struct chain *chain, const struct jaco_requests_fault *fault, cause_fn *cause)
+{
+	return cause_try_service(chain, fault, fault->service, cause);
+}
+
+/* Services are in dependency order, so a database comes before an application that waits for it. */
+static bool cause_try_backends(struct chain *chain, const struct jaco_requests_fault *fault,
+			       const struct wire_deployment *record, cause_fn *cause)
+{
+	for (size_t i = 0; i < record->services.n; i++)
+		if (!jaco_str_eq(record->services.v[i].name, fault->service) &&
+		    cause_try_service(chain, fault, record->services.v[i].name, cause))
+			return true;
 	return false;
 }
 
@@ -341,7 +386,7 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 
 	chain_add(chain, fault->since, "%s", fault->text);
 	if (chain_ingress_fault(chain, fault)) {
-		cause_offer_rollback(chain, fault->finding.release);
+		cause_offer_rollback(chain, fault->slow ? NULL : fault->finding.release);
 		return;
 	}
 	if (fault->login) {
@@ -359,7 +404,9 @@ void chain_requests_fault(struct chain *chain, const struct jaco_requests_fault 
 		if (!record->services.v[i].one_shot &&
 		    cause_service_down(chain, fault, &record->services.v[i]))
 			return;
-	if (cause_try(chain, fault, cause_outside))
+	if (cause_try(chain, fault, cause_outside) ||
+	    cause_try_backends(chain, fault, record, cause_hangs) ||
+	    cause_try_backends(chain, fault, record, cause_restarted))
 		return;
 	if (!cause_try(chain, fault, cause_hangs) && !chain_ingress_timeout(chain, fault) &&
 	    !cause_try(chain, fault, cause_logged) && !cause_try(chain, fault, cause_crash_loop))

@@ -64,12 +64,23 @@ static void ingress_explain_release(struct chain *chain, const struct jaco_reque
 		     found->by_login ? found->route->forward_auth->service : fault->service);
 }
 
+static void ingress_explain_replica(struct chain *chain, const struct jaco_requests_fault *fault)
+{
+	chain_add(chain, 0, "only %s is slow", fault->slow);
+	chain_remedy(chain, "replica_slow",
+		     "`jaco top` and `jaco logs %s` may show why; to start it again, run `jaco "
+		     "restart %s/%s`",
+		     fault->slow, fault->deployment, fault->service);
+}
+
 bool chain_ingress_fault(struct chain *chain, const struct jaco_requests_fault *fault)
 {
 	if (fault->finding.kind == JACO_SYMPTOMS_HANDSHAKES)
 		ingress_explain_handshakes(chain, &fault->finding);
 	else if (fault->finding.kind == JACO_SYMPTOMS_LIMITED)
 		ingress_explain_rate(chain, &fault->finding);
+	else if (fault->slow)
+		ingress_explain_replica(chain, fault);
 	else if (fault->finding.release)
 		ingress_explain_release(chain, fault);
 	else

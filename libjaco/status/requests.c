@@ -92,7 +92,7 @@ bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			if ((failed * 100 >= (failed + route->counts->ok) * MANY_PERCENT ||
 			     requests_has_failing_path(route)) &&
 			    jaco_str_eq(route->deployment, deployment) &&
-			    jaco_str_eq(route->service, service))
+			    (!service || jaco_str_eq(route->service, service)))
 				return true;
 		}
 		for (size_t i = 0; report && i < report->replicas.n; i++) {
@@ -101,7 +101,7 @@ bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			if (!requests_is_failing_replica(one))
 				break;
 			if (one->unreachable && jaco_str_eq(one->deployment, deployment) &&
-			    jaco_str_eq(one->service, service))
+			    (!service || jaco_str_eq(one->service, service)))
 				return true;
 		}
 	}
@@ -357,6 +357,10 @@ static void requests_find_routes(struct faults *faults)
 				 requests_is_listening(faults, route->service);
 		fault->finding.route = record;
 		fault->out_of_files = totals[i].out_of_files;
+		fault->began = totals[i].latest->first_failed;
+		if (route->failed) /* it reaches back further than a minute */
+			fault->began = route->counts->last_failed - route->failed->span_ms;
+		fault->is_unanswered = !route->domain && totals[i].latest->timed_out;
 		fault->by_timeout = totals[i].latest->by_timeout;
 		if (route->domain && !requests_are_users_affected(&totals[i])) {
 			fault->name =
@@ -365,6 +369,33 @@ static void requests_find_routes(struct faults *faults)
 			fault->is_note = true;
 		}
 	}
+}
+
+/* The only replica of @service with responses near @ms, while others serve. */
+static const char *requests_find_slow(const struct faults *faults, const char *service, uint32_t ms)
+{
+	const struct jaco_view_entry *node;
+	const char *slow = NULL, *quick = NULL;
+
+	JACO_VIEW_FOREACH(faults->view, "/node/", node) {
+		const struct wire_obs_requests *report = requests_of_node(faults->view, node);
+
+		for (size_t i = 0; report && i < report->replicas.n; i++) {
+			const struct wire_replica_requests *one = &report->replicas.v[i];
+			const struct wire_request_sample *sample = one->sample;
+
+			if (!sample || !sample->served || !jaco_str_eq(one->service, service) ||
+			    !jaco_str_eq(one->deployment, faults->deployment->name))
+				continue;
+			if (!sample->slow.n || sample->slow.v[sample->slow.n - 1].over_ms < ms / 4)
+				quick = one->replica;
+			else if (slow && !jaco_str_eq(slow, one->replica))
+				return NULL;
+			else
+				slow = one->replica;
+		}
+	}
+	return quick && !jaco_str_eq(quick, slow) ? slow : NULL;
 }
 
 /* A failing path has the name of its route: hooks see one event while its share crosses 5 %. */
@@ -397,6 +428,8 @@ static void requests_find_symptoms(struct faults *faults, const struct total *to
 		fault->domain = route->domain;
 		fault->path = route->path;
 		fault->finding = found;
+		if (kind == JACO_SYMPTOMS_SLOW && found.release && !found.by_login)
+			fault->slow = requests_find_slow(faults, route->service, found.ms);
 		fault->by_timeout = total->latest && total->latest->by_timeout;
 		fault->is_note = found.excuse != NULL;
 	}

@@ -18,10 +18,13 @@ struct jaco_requests_fault {
 	uint64_t since;   /* 0: unknown */
 	const char *domain, *path; /* of a route, as in route_requests; else NULL */
 	const char *replica;       /* NULL unless it is the fault of one replica */
+	const char *slow;          /* the only replica whose pages are slow; else NULL */
 	const struct wire_route_auth *login; /* the login service that fails; else NULL */
 	struct jaco_symptoms_finding finding; /* of a route */
 	const char
 		*out_of_files; /* a node on which it fails, and whose ingress has no descriptors */
+	uint64_t began;        /* the first failure of a route or port; 0: unknown */
+	bool is_unanswered;    /* a published port accepts connections, and answers none */
 	bool by_timeout;       /* the route's response timeout caused the last failure */
 	bool is_note; /* the finding has an excuse, or the service does not use this port */
 };
@@ -44,6 +47,6 @@ struct jaco_requests_replica jaco_requests_of_replica(const struct jaco_view *vi
 /* Has the replica failed repeatedly, and not run for long since? */
 bool jaco_requests_is_crash_loop(const struct wire_replica_row *row);
 
-/* Might the service be about to have a fault?  Its nodes then look for causes. */
+/* Might @service, or any if that is NULL, be about to have a fault?  Nodes then look for causes. */
 bool jaco_requests_suspect(const struct jaco_view *view, const char *deployment,
 			   const char *service);

@@ -236,6 +236,7 @@ struct jaco_symptoms_finding jaco_symptoms_judge(const struct jaco_view *view,
 	      symptoms_is_certificate_awaited(view, route->domain))))
 		return found;
 	found.text = symptoms_describe(kind, &sum, arena);
+	found.ms = sum.worst->ms;
 	found.is_general = symptoms_is_general(&sum);
 	found.by_login = login && sum.worst->by_login;
 	if (!symptoms_are_most(kind, sum.of_users, sum.good))

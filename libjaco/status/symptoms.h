@@ -31,6 +31,7 @@ struct jaco_symptoms_finding {
 	const char *excuse; /* why it is only a note; NULL: it is an alarm */
 	const struct wire_route *route;
 	const struct wire_deployment *release; /* that made pages 404 or slow; else NULL */
+	uint32_t ms;                           /* how long a slow page took */
 	bool by_login;
 	bool is_general; /* most are, as the message symptom defines it */
 };

@@ -125,6 +125,16 @@ void procfs_add_port(struct procfs_port *sum, const char *text, bool is_udp, uns
 	}
 }
 
+uint64_t procfs_count_unread(const char *text)
+{
+	char word[WORD_BYTES];
+	uint64_t n = 0;
+
+	for (const char *end; (end = strchr(text, '\n')); text = end + 1)
+		n += procfs_parse_queue(procfs_word(text, 4, word));
+	return n;
+}
+
 enum jaco_faults_id procfs_explain_port(const struct procfs_listeners *listeners, unsigned port,
 					char *out, size_t size)
 {

@@ -38,6 +38,9 @@ struct procfs_port {
 /* Add the sockets of @port in @text, from net/tcp and net/tcp6, or net/udp and net/udp6. */
 void procfs_add_port(struct procfs_port *sum, const char *text, bool is_udp, unsigned port);
 
+/* The connections and bytes in @text, from net/tcp and net/tcp6, that wait for the program. */
+uint64_t procfs_count_unread(const char *text);
+
 struct procfs_mount {
 	bool is_read_only; /* the mount or its file system */
 	bool is_local;     /* statvfs(3) does not depend on a server, so it cannot hang */

@@ -29,6 +29,7 @@ struct diagnose {
 	struct last_output output; /* being read */
 	struct engine_call *logs;
 	int64_t next_ms;
+	uint64_t unread; /* at the last look */
 };
 
 /* Returns the beginning of /proc/PID/@name, or NULL. */
@@ -97,6 +98,11 @@ enum jaco_faults_id diagnose_port(const struct slot *slot, unsigned port, char *
 
 static void diagnose_sockets(const struct slot *slot, struct diagnose *d)
 {
+	jaco_auto(jaco_ptr) char *sockets = diagnose_read_sockets(slot, false);
+	uint64_t before = d->unread;
+
+	d->unread = sockets ? procfs_count_unread(sockets) : 0;
+	d->found.is_deaf = before && d->unread >= before;
 	d->found.has_listeners = diagnose_read_listeners(slot, &d->listeners);
 	for (size_t i = 0; i < d->listeners.n; i++)
 		d->addresses[i] = d->listeners.v[i];
@@ -158,7 +164,8 @@ static void diagnose_on_log_end(void *ctx, const struct jaco_err *err)
 	slot_poke(slot);
 }
 
-static void diagnose_run(struct slot *slot, struct diagnose *d)
+/* Unless it @is_suspect, the requests fail at another service, which may use it. */
+static void diagnose_run(struct slot *slot, struct diagnose *d, bool is_suspect)
 {
 	struct engine_logs_options options = {.since_s = jaco_time_wall_ms() / 1000 - LOG_S,
 					      .tail = LOG_LINES,
@@ -169,7 +176,7 @@ static void diagnose_run(struct slot *slot, struct diagnose *d)
 		diagnose_sockets(slot, d);
 		diagnose_mounts(slot, d);
 	}
-	if (d->logs || !slot->rt->is_engine_up)
+	if (d->logs || !slot->rt->is_engine_up || !is_suspect)
 		return;
 	d->output = (struct last_output){.only_errors = true};
 	d->logs = engine_logs(slot->rt->engine, slot->c.id, &options, diagnose_on_line,
@@ -180,7 +187,7 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms)
 {
 	if (!slot->service || slot->is_once || !slot->has_container ||
 	    !engine_container_is_up(&slot->c) ||
-	    !jaco_requests_suspect(slot->rt->view, slot->deployment, slot->service_name)) {
+	    !jaco_requests_suspect(slot->rt->view, slot->deployment, NULL)) {
 		diagnose_end(slot);
 		return INT64_MAX;
 	}
@@ -188,7 +195,9 @@ int64_t diagnose_check(struct slot *slot, int64_t now_ms)
 		slot->diagnose = jaco_alloc(sizeof(*slot->diagnose));
 	if (now_ms >= slot->diagnose->next_ms) {
 		slot->diagnose->next_ms = now_ms + REPEAT_MS;
-		diagnose_run(slot, slot->diagnose);
+		diagnose_run(slot, slot->diagnose,
+			     jaco_requests_suspect(slot->rt->view, slot->deployment,
+						   slot->service_name));
 	}
 	return slot->diagnose->next_ms;
 }

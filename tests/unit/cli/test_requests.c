@@ -438,6 +438,35 @@ JT_CASE(slow_or_missing_pages_are_an_alarm_only_since_a_release)
 	end(&shop.world);
 }
 
+JT_CASE(one_slow_replica_is_not_blamed_on_the_release)
+{
+	uint64_t now = (uint64_t)jaco_time_wall_ms();
+	struct wire_symptom pages = {.count = 30, .span_ms = 20000, .good_at = now, .ms = 3000};
+	struct wire_slow_responses slow = {.over_ms = 2000, .count = 30};
+	struct wire_request_sample own = {.served = 30, .slow = {&slow, 1}}, its = {.served = 5};
+	struct wire_replica_requests other;
+	struct wire_obs_requests report = {.replicas = {&other, 1}};
+	struct shop shop;
+
+	open_shop(&shop);
+	set_counts(&shop, 40, 0);
+	shop.symptoms.slow = &pages;
+	shop.replica.sample = &own;
+	other = shop.replica;
+	other.replica = "shop-web-1";
+	other.sample = &its;
+	release_web(&shop, JACO_ROLLOUT_COMPLETED, now);
+	put(&shop.world, "/node/n2", &wire_node_desc,
+	    &(struct wire_node){.host = "n2", .raft_id = 2});
+	put(&shop.world, "/obs/node/n2/requests", &wire_obs_requests_desc, &report);
+	expect(&shop, "replica_slow", "only shop-web-0 is slow");
+	JT_FALSE(strstr(status(&shop).alarms.v[0], "rollback"));
+	its = own;
+	put(&shop.world, "/obs/node/n2/requests", &wire_obs_requests_desc, &report);
+	expect(&shop, "pages_slow", "`jaco rollback shop --to 1`");
+	end(&shop.world);
+}
+
 JT_CASE(rate_that_refuses_most_users_is_an_alarm)
 {
 	struct wire_symptom limited = {.count = 41, .client = STRANGER, .span_ms = 10000};
@@ -591,6 +620,24 @@ JT_CASE(port_that_never_accepted_is_a_note_if_another_one_works)
 	end(&shop.world);
 }
 
+JT_CASE(published_port_without_answers_is_a_hang)
+{
+	struct shop shop;
+	struct wire_route_requests port = {
+		.deployment = "shop", .service = "web", .port = 5432, .counts = &shop.counts};
+	struct jaco_conditions list;
+
+	open_shop(&shop);
+	set_counts(&shop, 9, 9);
+	shop.counts.timed_out = 9;
+	(void)status(&shop);
+	put(&shop.world, "/obs/node/n1/requests", &wire_obs_requests_desc,
+	    &(struct wire_obs_requests){.routes = {&port, 1}, .replicas = {&shop.replica, 1}});
+	list = jaco_conditions_list(&shop.world.view, NULL, NULL, &shop.world.arena);
+	JT_STR(list.v[0].code, "replica_hangs");
+	end(&shop.world);
+}
+
 JT_CASE(another_service_that_is_down_is_the_cause)
 {
 	struct shop shop;
@@ -722,6 +769,8 @@ JT_MAIN(JT_RUN(restart_in_a_crash_loop_is_no_recovery),
 	JT_RUN(failures_on_an_older_node_count_for_the_users),
 	JT_RUN(rare_path_that_fails_for_everyone_is_an_alarm),
 	JT_RUN(slow_or_missing_pages_are_an_alarm_only_since_a_release),
+	JT_RUN(one_slow_replica_is_not_blamed_on_the_release),
+	JT_RUN(published_port_without_answers_is_a_hang),
 	JT_RUN(rate_that_refuses_most_users_is_an_alarm),
 	JT_RUN(failing_handshakes_are_an_alarm_unless_the_certificate_is_being_ordered),
 	JT_RUN(limits_of_the_ingress_outrank_log_lines),
