@@ -420,18 +420,22 @@ static void watch_unchecked(struct waiter *waiter, const struct jaco_view *view,
 	}
 }
 
-/* Neither a missing certificate nor a slow start ends the wait, but each is worth a line. */
+/* A missing certificate, a slow start or a kept file does not end the wait, but is worth a line. */
 static void tell_delays(struct waiter *waiter, const struct jaco_view *view,
 			struct jaco_arena *arena)
 {
 	struct jaco_conditions list = {.view = view, .arena = arena};
+	size_t n_delays;
 
 	jaco_conditions_certificate_add(&list, waiter->deployment);
 	jaco_conditions_slow_add(&list, waiter->deployment);
+	n_delays = list.n;
+	jaco_conditions_replica_add(&list, waiter->deployment);
 	for (size_t i = 0; i < list.n; i++) {
 		const char *text = jaco_conditions_item_text(&list.v[i], arena);
 
-		if (jaco_shown_is_news(&waiter->shown, list.v[i].key, text))
+		if ((i < n_delays || list.v[i].id == JACO_CONDITIONS_FILE_KEPT) &&
+		    jaco_shown_is_news(&waiter->shown, list.v[i].key, text))
 			out_say(waiter->cli, "%s", text);
 	}
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * conditions_replica.c - detects problems of running containers: repeated crashes, OOM-killed
- * worker processes, a slow start, or an old image because the new one could not be pulled. */
+ * worker processes, a slow start, or an old image or file that could not be replaced. */
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
@@ -31,6 +31,21 @@ static void replica_add_pull_error(struct jaco_conditions *list, enum jaco_condi
 		JACO_VALUES("registry", jaco_remedy_registry(image, list->arena)));
 }
 
+static void replica_add_kept(struct jaco_conditions *list, const struct wire_replica *replica,
+			     const char *path)
+{
+	struct jaco_conditions_item *one = jaco_conditions_item_add(list, JACO_CONDITIONS_FILE_KEPT,
+								    NULL, replica->id, path, 0);
+
+	one->deployment = replica->deployment;
+	one->remedy = jaco_conditions_item_remedy(
+		list,
+		"to replace it, run `jaco cp FILE {replica}:{path}` and `jaco restart "
+		"{deployment}/{service}`",
+		JACO_VALUES("replica", replica->id, "path", path, "deployment", replica->deployment,
+			    "service", replica->service));
+}
+
 static void replica_check_generation(struct jaco_conditions *list,
 				     const struct wire_replica *replica, const char *image,
 				     const struct wire_obs_gen *seen)
@@ -51,6 +66,8 @@ static void replica_check_generation(struct jaco_conditions *list,
 							   JACO_PLURAL(seen->oom_kills)),
 					 seen->oom_killed)
 			->deployment = replica->deployment;
+	if (seen->kept)
+		replica_add_kept(list, replica, seen->kept);
 	if (seen->not_followed)
 		replica_add_pull_error(list, JACO_CONDITIONS_NOT_FOLLOWED, replica, image,
 				       seen->not_followed);

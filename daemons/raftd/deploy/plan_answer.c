@@ -116,7 +116,7 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return row ? row->effect : NULL;
 	}
 	if (item->kind == JACO_CHANGE_DIRECTORY)
-		return "its data is kept; these files are used only if it is empty";
+		return "updated on its node, except files that have changed there";
 	if (item->kind == JACO_CHANGE_NETWORK)
 		return effect_on_network(plan, item->name);
 	if (item->kind != JACO_CHANGE_SERVICE)

@@ -5,13 +5,14 @@
  *   jaco-copy send DIR      writes the records of a move to stdout, see passes.h
  *   jaco-copy receive DIR   applies the records on stdin, and reports its progress on stdout
  *   jaco-copy measure DIR NAME...  prints a line for each subdirectory: the bytes in its NAME
- *   jaco-copy seed DIR      gives a directory its first files, see place.h
+ *   jaco-copy seed DIR CONTENT [edited]     gives a directory its files from Git, see merge.h;
+ *                                           prints the file that it keeps, or an empty line
  *   jaco-copy create DIR TYPE NAME ATTRS    creates the source of a mount, see place.h
  *   jaco-copy place DIR NAME NEW KEPT...    in each subdirectory, replaces NAME with NEW
  *   jaco-copy discard DIR NAME NEW KEPT...  removes NEW instead
  *   jaco-copy release DIR PATH STANDBY      ends PostgreSQL's waiting for a standby, see release.h
  *
- * The last five print "placed" when they have finished.  For standbys:
+ * The last four print "placed" when they have finished.  For standbys:
  *
  *   jaco-copy serve DIR            like send, see passes.h
  *   jaco-copy follow DIR [ORIGIN]  like receive, see follow.h
@@ -124,7 +125,7 @@ static int main_promote(int base, char **names, size_t n, struct jaco_err *err)
 
 static int main_run_on(int base, const char *role, char **args, size_t n, struct jaco_err *err)
 {
-	char identity[RECORD_IDENTITY_BYTES] = "";
+	char identity[RECORD_IDENTITY_BYTES] = "", kept[PATH_MAX] = "";
 
 	if (n == 0 && jaco_str_eq(role, "send"))
 		return passes_serve_move(base, STDIN_FILENO, STDOUT_FILENO, err);
@@ -132,8 +133,8 @@ static int main_run_on(int base, const char *role, char **args, size_t n, struct
 		return receive_all(base, STDIN_FILENO, STDOUT_FILENO, err);
 	if (jaco_str_eq(role, "measure"))
 		return main_measure(base, args, n, err);
-	if (n == 0 && jaco_str_eq(role, "seed"))
-		return main_report(place_seed(base, err), "placed", err);
+	if (n >= 1 && jaco_str_eq(role, "seed"))
+		return main_report(place_seed(base, args[0], n > 1, kept, err), kept, err);
 	if (n == 3 && jaco_str_eq(role, "create"))
 		return main_report(place_create(base, args[0], args[1], args[2], err), "placed",
 				   err);

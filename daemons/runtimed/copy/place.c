@@ -7,89 +7,19 @@
 #include <linux/magic.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <sys/sendfile.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "daemons/runtimed/copy/merge.h"
 #include "daemons/runtimed/copy/names.h"
 #include "daemons/runtimed/copy/receive.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/imageref.h"
 
 #define DIR_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define DEPTH_MAX 256
 #define KEPT_MAX  100 /* more than a move has attempts */
-
-static int place_copy_file(int from, int to, const char *name)
-{
-	jaco_auto(names_fd) int in = openat(from, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	jaco_auto(names_fd) int out =
-		openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-	ssize_t n = in < 0 || out < 0 ? -1 : 1;
-
-	while (n > 0)
-		n = sendfile(out, in, NULL, INT_MAX);
-	return (int)n;
-}
-
-static int place_copy_link(int from, int to, const char *name)
-{
-	char target[PATH_MAX] = "";
-
-	return readlinkat(from, name, target, sizeof(target) - 1) < 0 ? -1
-								      : symlinkat(target, to, name);
-}
-
-static int place_set_attrs(int dir, const char *name, const struct stat *st, struct jaco_err *err)
-{
-	const struct timespec times[] = {st->st_mtim, st->st_mtim};
-
-	if (fchownat(dir, name, st->st_uid, st->st_gid, AT_SYMLINK_NOFOLLOW) < 0 ||
-	    (!S_ISLNK(st->st_mode) && fchmodat(dir, name, st->st_mode & 0777, 0) < 0) ||
-	    utimensat(dir, name, times, AT_SYMLINK_NOFOLLOW) < 0)
-		return jaco_err_errno(err, "cannot set the owner and mode of %.200s", name);
-	return 0;
-}
-
-static int place_copy_tree(int from, int to, unsigned depth, struct jaco_err *err);
-
-static int place_copy_directory(int from, int to, const char *name, unsigned depth,
-				struct jaco_err *err)
-{
-	jaco_auto(names_fd) int in = openat(from, name, DIR_FLAGS);
-	jaco_auto(names_fd) int out =
-		mkdirat(to, name, S_IRWXU) < 0 ? -1 : openat(to, name, DIR_FLAGS);
-
-	return in < 0 || out < 0 ? jaco_err_errno(err, "cannot copy %.200s", name)
-				 : place_copy_tree(in, out, depth + 1, err);
-}
-
-/* Devices and pipes are skipped: the client sends none. */
-static int place_copy_tree(int from, int to, unsigned depth, struct jaco_err *err)
-{
-	jaco_auto(names) struct names names = {.n = 0};
-
-	if (depth > DEPTH_MAX)
-		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "too many nested directories");
-	if (names_read(&names, from, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < names.n; i++) {
-		const char *name = names.items[i];
-		struct stat st;
-
-		if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-		    (S_ISREG(st.st_mode) && place_copy_file(from, to, name) < 0) ||
-		    (S_ISLNK(st.st_mode) && place_copy_link(from, to, name) < 0))
-			return jaco_err_errno(err, "cannot copy %.200s", name);
-		if (S_ISDIR(st.st_mode) && place_copy_directory(from, to, name, depth, err) < 0)
-			return -(int)err->code;
-		if ((S_ISREG(st.st_mode) || S_ISLNK(st.st_mode) || S_ISDIR(st.st_mode)) &&
-		    place_set_attrs(to, name, &st, err) < 0)
-			return -(int)err->code;
-	}
-	return 0;
-}
 
 /* Returns 1 if @dir has data, and not only what an interrupted copy has left. */
 static int place_find_data(int dir, struct jaco_err *err)
@@ -100,50 +30,33 @@ static int place_find_data(int dir, struct jaco_err *err)
 		return 0;
 	if (names_read(&names, dir, err) < 0)
 		return -(int)err->code;
-	return names.n > 1 || (names.n == 1 && !jaco_str_eq(names.items[0], "lost+found"));
-}
-
-/* Move the complete copy up into @dir.  Nothing there is replaced, whoever has written it. */
-static int place_publish(int dir, int staged, struct jaco_err *err)
-{
-	jaco_auto(names) struct names names = {.n = 0};
-	struct stat st;
-
-	if (names_read(&names, staged, err) < 0)
-		return -(int)err->code;
-	if (syncfs(dir) < 0)
-		return jaco_err_errno(err, "cannot flush the directory to disk");
 	for (size_t i = 0; i < names.n; i++)
-		if (fstatat(dir, names.items[i], &st, AT_SYMLINK_NOFOLLOW) < 0 &&
-		    renameat(staged, names.items[i], dir, names.items[i]) < 0)
-			return jaco_err_errno(err, "cannot move %.200s", names.items[i]);
+		if (!jaco_str_eq(names.items[i], "lost+found") &&
+		    !jaco_str_eq(names.items[i], MERGE_RECORD))
+			return 1;
 	return 0;
 }
 
-int place_seed(int base, struct jaco_err *err)
+int place_seed(int base, const char *content, bool is_edited, char out_kept[static PATH_MAX],
+	       struct jaco_err *err)
 {
 	jaco_auto(names_fd) int from = openat(base, "0/" JACO_SENT_SEED, DIR_FLAGS);
 	jaco_auto(names_fd) int to = openat(base, "1", DIR_FLAGS);
-	jaco_auto(names_fd) int staged = -1;
-	struct stat st;
+	struct merge_spec spec = {from, to, content, .is_edited = is_edited};
 	int rc;
 
 	if (to < 0 && errno == ENOTDIR) /* the node has a file there */
 		return 0;
-	if (from < 0 || to < 0 || fstat(from, &st) < 0)
+	if (from < 0 || to < 0)
 		return jaco_err_errno(err, "cannot open the directory");
+	(void)flock(to, LOCK_EX); /* against the helper of another revision */
 	rc = place_find_data(to, err);
-	if (rc != 0)
-		return JACO_MIN(rc, 0);
-	(void)mkdirat(to, PLACE_SEEDING, S_IRWXU);
-	if (receive_empty_directory(to, PLACE_SEEDING, err) < 0)
-		return -(int)err->code;
-	staged = openat(to, PLACE_SEEDING, DIR_FLAGS);
-	if (staged < 0)
+	spec.is_new = rc == 0;
+	if (spec.is_new && mkdirat(to, PLACE_SEEDING, S_IRWXU) < 0 && errno != EEXIST)
 		return jaco_err_errno(err, "cannot write to the directory");
-	if (place_copy_tree(from, staged, 0, err) < 0 || place_publish(to, staged, err) < 0 ||
-	    place_set_attrs(to, ".", &st, err) < 0 || receive_remove(to, PLACE_SEEDING, err) < 0)
-		return -(int)err->code;
+	if (rc < 0 || merge_run(&spec, out_kept, err) < 0 ||
+	    (spec.is_new && receive_remove(to, PLACE_SEEDING, err) < 0))
+		return jaco_err_pass(err);
 	return fsync(to) < 0 ? jaco_err_errno(err, "cannot flush the directory to disk") : 0;
 }
 

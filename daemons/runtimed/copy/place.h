@@ -3,12 +3,16 @@
  * place.h - puts files into directories of the node: their first files, and those of a move. */
 #pragma once
 
+#include <limits.h>
+#include <stdbool.h>
+
 #include "libjaco/base/err.h"
 
 #define PLACE_SEEDING ".jaco-seeding" /* exists in a directory until its first files are complete */
 
-/* Copy @base/0/seed to @base/1, unless that has data. */
-int place_seed(int base, struct jaco_err *err);
+/* Copy @base/0/seed to @base/1, or update the files there; see merge.h. */
+int place_seed(int base, const char *content, bool is_edited, char out_kept[static PATH_MAX],
+	       struct jaco_err *err);
 
 /* Create a mount's source with the owner and mode in @attrs, "UID:GID:MODE" in decimal.  What
  * exists stays as it is.  By @type:

@@ -56,7 +56,8 @@ static int receive_open(const struct receiver *receiver, const char *path, struc
 
 /* --- names --- */
 
-int receive_empty_directory(int parent, const char *name, struct jaco_err *err)
+/* Remove only what the directory @name contains. */
+static int receive_empty_directory(int parent, const char *name, struct jaco_err *err)
 {
 	jaco_auto(names_fd) int dir =
 		openat(parent, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);

@@ -36,6 +36,3 @@ int receive_all(int base, int in, int report, struct jaco_err *err);
 
 /* Remove @name from @dir, with all that it contains.  Succeeds if it is missing. */
 int receive_remove(int dir, const char *name, struct jaco_err *err);
-
-/* Remove only what the directory @name contains. */
-int receive_empty_directory(int parent, const char *name, struct jaco_err *err);

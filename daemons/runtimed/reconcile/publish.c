@@ -115,6 +115,7 @@ static void fill_gen(const struct slot *slot, struct addresses *a, struct wire_o
 	if (!slot->has_container)
 		return;
 	gen->container_id = slot->c.id;
+	gen->kept = slot->kept[0] ? slot->kept : NULL;
 	if (slot->created_wall_ms) {
 		gen->fetched = (uint64_t)slot->fetched_wall_ms;
 		gen->created = (uint64_t)slot->created_wall_ms;

@@ -320,7 +320,7 @@ static void add_image_facts(struct slot *slot, int64_t now, struct plan_facts *f
 		slot->fetched_wall_ms = jaco_time_wall_ms();
 }
 
-static void reconcile_add_file_facts(const struct slot *slot, struct plan_facts *f)
+static void reconcile_add_file_facts(struct slot *slot, struct plan_facts *f)
 {
 	struct sent_wait wait = {.error = NULL};
 

@@ -137,7 +137,7 @@ static void step_networks(struct slot *slot)
 /* --- mounted files --- */
 
 /* Replicas share this work, which triggers a pass when it ends. */
-static void step_unpack(const struct slot *slot)
+static void step_unpack(struct slot *slot)
 {
 	struct sent_wait ignored;
 

@@ -197,6 +197,7 @@ struct slot {
 	void (*after_log)(struct slot *slot);
 	size_t at; /* index of the network that the step is working on */
 	struct jaco_err step_error;
+	char kept[256];                            /* as in obs_gen; "": none */
 	char start_error[JACO_ERR_TEXT_MAX];       /* until one start succeeds */
 	char made_name[JACO_CONTAINER_NAME_BYTES]; /* name in the last create request */
 	bool is_create_late; /* the create request timed out, but may still succeed */

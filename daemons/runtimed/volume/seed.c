@@ -4,22 +4,28 @@
 #include "daemons/runtimed/volume/seed.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "daemons/runtimed/copy/merge.h"
 #include "daemons/runtimed/copy/place.h"
 #include "daemons/runtimed/helper/copier.h"
 #include "daemons/runtimed/volume/unpack.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/path.h"
 #include "libjaco/base/str.h"
+#include "libjaco/io/sock.h"
+#include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/compose/compose.h"
 
 struct seed {
 	TAILQ_ENTRY(seed) entry;
 	struct runtimed *rt;
 	char path[JACO_PATH_MAX + 1];
-	bool is_creation; /* of a jaco_node_path, without files */
+	char image[JACO_IMAGE_MAX + 1]; /* with its files; "": it creates a jaco_node_path */
+	char kept[JACO_PATH_MAX + 1];   /* see merge.h */
 	struct copier *copier;
 	bool is_done;
 	struct backoff backoff;
@@ -38,7 +44,8 @@ static bool seed_sees_data(const char *path)
 	while (!is_partial && (file = readdir(dir))) {
 		is_partial = jaco_str_eq(file->d_name, PLACE_SEEDING);
 		has_data |= !jaco_str_eq(file->d_name, ".") && !jaco_str_eq(file->d_name, "..") &&
-			    !jaco_str_eq(file->d_name, "lost+found");
+			    !jaco_str_eq(file->d_name, "lost+found") &&
+			    !jaco_str_eq(file->d_name, MERGE_RECORD);
 	}
 	(void)closedir(dir);
 	return has_data && !is_partial;
@@ -53,18 +60,34 @@ static bool seed_sees_source(const char *path)
 	       (!S_ISDIR(st.st_mode) || st.st_uid != 0 || seed_sees_data(path));
 }
 
-static struct seed *seed_get(struct runtimed *rt, const char *path, bool is_creation)
+static bool seed_sees_files(const struct jaco_directory *directory)
 {
+	char path[PATH_MAX], content[JACO_SENT_DIGITS + 1] = "";
+	jaco_auto(jaco_fd) int fd = -1;
+
+	(void)jaco_str_format(path, sizeof(path), "%s/" MERGE_RECORD, directory->path);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	return seed_sees_data(directory->path) &&
+	       (read(fd, content, JACO_SENT_DIGITS) == JACO_SENT_DIGITS
+			? jaco_str_starts(jaco_imageref_content(directory->seed), content)
+			: !directory->is_edited);
+}
+
+/* @directory is NULL for a jaco_node_path. */
+static struct seed *seed_get(struct runtimed *rt, const char *path,
+			     const struct jaco_directory *directory)
+{
+	const char *image = directory ? directory->seed : "";
 	struct seed *seed;
 
 	TAILQ_FOREACH(seed, &rt->seeds, entry)
-		if (jaco_str_eq(seed->path, path) && seed->is_creation == is_creation)
+		if (jaco_str_eq(seed->path, path) && jaco_str_eq(seed->image, image))
 			return seed;
 	seed = jaco_alloc(sizeof(*seed));
 	seed->rt = rt;
-	seed->is_creation = is_creation;
-	seed->is_done = is_creation ? seed_sees_source(path) : seed_sees_data(path);
+	seed->is_done = directory ? seed_sees_files(directory) : seed_sees_source(path);
 	(void)jaco_str_copy(seed->path, sizeof(seed->path), path);
+	(void)jaco_str_copy(seed->image, sizeof(seed->image), image);
 	TAILQ_INSERT_TAIL(&rt->seeds, seed, entry);
 	return seed;
 }
@@ -76,10 +99,12 @@ static void seed_stop(struct seed *seed)
 	runtimed_poke(seed->rt);
 }
 
-static void seed_on_done(void *ctx, const void *data, size_t n)
+static void seed_on_done(void *ctx, char *line)
 {
 	struct seed *seed = ctx;
 
+	if (jaco_str_is_utf8(line, strlen(line)))
+		(void)jaco_str_copy(seed->kept, sizeof(seed->kept), line);
 	seed->is_done = true;
 	seed_stop(seed);
 }
@@ -89,7 +114,7 @@ static void seed_on_failure(void *ctx, const struct jaco_err *err)
 	struct seed *seed = ctx;
 
 	(void)jaco_str_format(seed->error, sizeof(seed->error), "cannot %s %.200s: %s",
-			      seed->is_creation ? "mount" : "write the first files of", seed->path,
+			      seed->image[0] ? "write the files of" : "mount", seed->path,
 			      err->text);
 	backoff_fail(&seed->backoff, runtimed_now(seed->rt), BACKOFF_RESTART_MAX_MS);
 	unpack_doubt(seed->rt);
@@ -99,7 +124,7 @@ static void seed_on_failure(void *ctx, const struct jaco_err *err)
 static void seed_run(struct seed *seed, const struct copier_spec *spec, bool may_start,
 		     struct sent_wait *out)
 {
-	static const struct copier_ops ops = {.on_output = seed_on_done,
+	static const struct copier_ops ops = {.on_line = seed_on_done,
 					      .on_failure = seed_on_failure};
 	bool is_due = backoff_is_due(&seed->backoff, runtimed_now(seed->rt));
 
@@ -109,16 +134,24 @@ static void seed_run(struct seed *seed, const struct copier_spec *spec, bool may
 		seed->copier = copier_begin(seed->rt, spec, &ops, seed);
 }
 
-static bool seed_directory(struct runtimed *rt, const struct jaco_directory *directory,
-			   bool may_start, struct sent_wait *out)
+static bool seed_directory(struct slot *slot, const struct jaco_mount *mount, bool may_start,
+			   struct sent_wait *out)
 {
-	struct seed *seed = seed_get(rt, directory->path, false);
+	const struct jaco_directory *directory = mount->directory;
+	struct seed *seed = seed_get(slot->rt, directory->path, directory);
 	const char *volumes[2] = {NULL, directory->path};
-	struct copier_spec spec = {.task = "seed", .volumes = volumes, .n_volumes = 2};
+	const char *args[] = {jaco_imageref_content(directory->seed), "edited"};
+	struct copier_spec spec = {.task = "seed",
+				   .volumes = volumes,
+				   .n_volumes = 2,
+				   .args = {args, directory->is_edited ? 2 : 1}};
 
+	if (seed->kept[0] && jaco_str_eq(mount->source, directory->path) &&
+	    !jaco_str_format(slot->kept, sizeof(slot->kept), "%s%s", mount->target, seed->kept))
+		slot->kept[0] = '\0';
 	if (seed->is_done)
 		return true;
-	volumes[0] = unpack_volume(rt, directory->seed, may_start, out);
+	volumes[0] = unpack_volume(slot->rt, directory->seed, may_start, out);
 	if (volumes[0])
 		seed_run(seed, &spec, may_start, out);
 	return false;
@@ -128,7 +161,7 @@ static bool seed_directory(struct runtimed *rt, const struct jaco_directory *dir
 static bool seed_create(const struct slot *slot, const struct jaco_node_path *one, bool may_start,
 			struct sent_wait *out)
 {
-	struct seed *seed = seed_get(slot->rt, one->path, true);
+	struct seed *seed = seed_get(slot->rt, one->path, NULL);
 	const char *name = strrchr(one->path, '/') + 1;
 	char dir[JACO_PATH_MAX + 1], attrs[40];
 	const char *volumes[] = {dir}, *args[] = {jaco_compose_path_type(one->type), name, attrs};
@@ -169,16 +202,14 @@ static const struct jaco_directory *seed_of_mount(const struct slot *slot, size_
 		       : NULL;
 }
 
-bool seed_is_ready(const struct slot *slot, bool may_start, struct sent_wait *out)
+bool seed_is_ready(struct slot *slot, bool may_start, struct sent_wait *out)
 {
 	const struct jaco_manifest *manifest = slot->spec->manifest;
 
-	for (size_t i = 0; i < slot->service->n_mounts; i++) {
-		const struct jaco_directory *directory = seed_of_mount(slot, i);
-
-		if (directory && !seed_directory(slot->rt, directory, may_start, out))
+	for (size_t i = 0; i < slot->service->n_mounts; i++)
+		if (seed_of_mount(slot, i) &&
+		    !seed_directory(slot, &slot->service->mounts[i], may_start, out))
 			return false;
-	}
 	for (size_t i = 0; !slot->is_filling && !slot->service->backup && i < manifest->n_paths;
 	     i++) {
 		const struct jaco_node_path *one = &manifest->paths[i];
@@ -196,7 +227,7 @@ static bool seed_is_awaited(const struct seed *seed)
 	const struct slot *slot;
 
 	TAILQ_FOREACH(slot, &seed->rt->slots, entry)
-		if (seed->is_creation && seed_is_mounted(slot, seed->path))
+		if (!seed->image[0] && seed_is_mounted(slot, seed->path))
 			return true;
 	TAILQ_FOREACH(slot, &seed->rt->slots, entry)
 		for (size_t i = 0; slot->service && !slot->has_container &&
@@ -204,7 +235,8 @@ static bool seed_is_awaited(const struct seed *seed)
 		     i++) {
 			const struct jaco_directory *directory = seed_of_mount(slot, i);
 
-			if (directory && jaco_str_eq(directory->path, seed->path))
+			if (directory && jaco_str_eq(directory->path, seed->path) &&
+			    jaco_str_eq(directory->seed, seed->image))
 				return true;
 		}
 	return false;

@@ -122,6 +122,47 @@ static enum jaco_change_kind kind_of(const struct jaco_service *service)
 	return service->job ? JACO_CHANGE_JOB : JACO_CHANGE_SERVICE;
 }
 
+static bool diff_has_new_files(const struct jaco_directory *old, const struct jaco_directory *new)
+{
+	return old && new && (old->seed || new->seed) &&
+	       !jaco_imageref_is_same_content(old->seed, new->seed);
+}
+
+static bool diff_has_new_check(const struct jaco_probe *old, const struct jaco_probe *new)
+{
+	bool is_same = old->kind == new->kind && old->command.n == new->command.n &&
+		       old->interval_ms == new->interval_ms && old->timeout_ms == new->timeout_ms &&
+		       old->retries == new->retries;
+
+	for (size_t i = 0; is_same && i < new->command.n; i++)
+		is_same = jaco_str_eq(old->command.items[i], new->command.items[i]);
+	return !is_same && (old->kind == JACO_PROBE_CMD || new->kind == JACO_PROBE_CMD);
+}
+
+/* A container also gets health.cmd and the files from Git when it is created.  Its hash lacks them,
+ * so that it is that of earlier versions; raftd derives a new one (deploy/rerun.h).  A database in
+ * ./db does not restart for the files of a service that mounts the whole project. */
+static void diff_find_unhashed(struct differ *differ, struct jaco_change_item *item,
+			       const struct jaco_service *before, const struct jaco_service *after)
+{
+	item->recreates |= diff_has_new_check(&before->probe, &after->probe);
+	for (size_t i = 0;
+	     !item->recreates && !after->job && i < JACO_MIN(before->n_mounts, after->n_mounts);
+	     i++) {
+		const struct jaco_mount *mount = &after->mounts[i];
+
+		item->recreates =
+			diff_has_new_files(before->mounts[i].directory, mount->directory) &&
+			mount->directory->seed &&
+			jaco_str_eq(mount->source, mount->directory->path);
+		if (item->recreates)
+			add_field(differ->arena, item,
+				  jaco_arena_printf(differ->arena, "because of %s",
+						    mount->directory->source),
+				  NULL, NULL);
+	}
+}
+
 static void compare_service(struct differ *differ, const struct jaco_service *before,
 			    const struct jaco_service *after)
 {
@@ -135,6 +176,7 @@ static void compare_service(struct differ *differ, const struct jaco_service *be
 	item.recreates = strcmp(before->spec_hash, after->spec_hash) != 0;
 	walk_pairs(differ->arena, &item, &canon_before, &canon_after);
 	walk_pairs(differ->arena, &item, &place_before, &place_after);
+	diff_find_unhashed(differ, &item, before, after);
 	if (item.n_fields)
 		*add(differ, item.kind, JACO_CHANGE_CHANGED, after->name) = item;
 }
@@ -311,8 +353,7 @@ static void diff_compare_seeds(struct differ *differ, const struct jaco_manifest
 		const struct jaco_directory *new = &after->directories[i];
 		const struct jaco_directory *old = jaco_manifest_directory(before, new->path);
 
-		if (old && (old->seed || new->seed) &&
-		    !jaco_imageref_is_same_content(old->seed, new->seed))
+		if (diff_has_new_files(old, new))
 			add_field(differ->arena,
 				  add(differ, JACO_CHANGE_DIRECTORY, JACO_CHANGE_CHANGED,
 				      new->source),

@@ -91,7 +91,8 @@ struct jaco_directory {
 	const char *name;   /* for commands: "db-data" */
 	const char *source; /* relative to jaco.yaml: "./db/data" */
 	const char *path;   /* on the node */
-	const char *seed;   /* the image with the files that it starts with; NULL: none */
+	const char *seed;   /* the image with its files from Git; NULL: none */
+	bool is_edited;     /* these have changed since its first revision */
 	struct jaco_pos pos;
 };
 

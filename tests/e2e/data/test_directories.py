@@ -90,7 +90,7 @@ def cordoned(host, *names):
 def read_tree(path):
     found = {}
     for parent, _, names in os.walk(path):
-        for name in names:
+        for name in set(names) - {".jaco-sent"}:
             full = os.path.join(parent, name)
             with open(full) as f:
                 found[os.path.relpath(full, path)] = "-> " + os.readlink(full) if os.path.islink(full) else f.read()
@@ -234,15 +234,20 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
 
     with open(data + "/conf/settings", "w") as f:
         f.write("saved by the application")
-    wait_for("its size", lambda: sizes(cluster.n1).get((data, home.name)) == len("saved by the application"))
+    wait_for("its size", lambda: sizes(cluster.n1).get((data, home.name)) == len("saved by the application") +
+             os.path.getsize(data + "/.jaco-sent"))
     os.rename(data, data + ".away")
     assert (data, home.name) not in sizes(cluster.n1) and not os.path.exists(data), "measuring creates no directory"
     os.rename(data + ".away", data)
     laptop.write({"data/conf/settings": "changed in Git"})
     plan = laptop.jaco("diff", laptop.project, "--exit-code")
     assert plan.returncode == 10 and "directory ./data" in plan.stdout, plan
-    assert "files in ./data have changed here, but the node keeps its own" in laptop.apply()
+    laptop.write({"data/conf/added": "new in Git"})
+    sh("git", "-C", laptop.project, "add", "data/conf")
+    assert "/data/conf/settings has changed on the node too" in laptop.apply()
     assert mounted(cluster, "wiki-app-0", "/data") == (home, data)
+    assert read_tree(data) == {"conf/settings": "saved by the application", "conf/added": "new in Git"}
+    cluster.n1.do("rollback", "wiki", "--wait")
 
     target = next(host for host in cluster if host is not home)
     inode = os.stat(data).st_ino

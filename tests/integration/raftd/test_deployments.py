@@ -50,7 +50,7 @@ x-jaco-directories: {data: {source: ./data, path: /srv/wiki/data, seed: "jaco.lo
     assert not apply("a", dry_run=True)["changed"]
     plan = apply("b", dry_run=True)
     assert plan["changed"] and [(c["object"], c["fields"]) for c in plan["changes"]] == [
-        ("directory ./data", ["first files"])]
+        ("service web", ["because of ./data"]), ("directory ./data", ["first files"])]
     fails("conflict", "not the current plan", apply, "c", plan=plan["plan"])
     done = apply("b", image="1", plan=plan["plan"])     # the image gets its id only when it is sent
     assert (done["revision"], done["changes"]) == (2, plan["changes"])

@@ -193,3 +193,77 @@ def test_release_frees_postgres_from_one_standby_and_keeps_the_rest(tmp_path, is
     assert settings.read_text() == "# Do not edit\nwork_mem = '7MB'\n"
     assert (settings.stat().st_uid, settings.stat().st_gid) == (70, 71)
     assert sorted(os.listdir(data / "pg_replslot")) == ["jaco_1_2"] * is_running + ["jaco_1_23", "mine"]
+
+
+# --- the files from Git in a writable directory ---
+
+def send_files(top, files, *edited):
+    """Returns the file that the directory keeps.  A value of None is a directory, and "-> x" a link."""
+    shutil.rmtree(top / "0", ignore_errors=True)
+    os.makedirs(top / "1", exist_ok=True)
+    put_files(top / "0/seed", files)
+    return subprocess.run([PROGRAM, "seed", top, "%016x" % random.getrandbits(64), *edited], stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, text=True, check=True, timeout=60).stdout.strip()
+
+
+def put_files(top, files):
+    for name, text in files.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        if text is None:
+            (top / name).mkdir()
+        elif text.startswith("-> "):
+            (top / name).symlink_to(text[3:])
+        else:
+            (top / name).write_text(text)
+
+
+def list_files(top):
+    return {str(path.relative_to(top)): "-> " + os.readlink(path) if path.is_symlink() else path.read_text()
+            for path in top.rglob("*") if (path.is_symlink() or path.is_file()) and path.name != ".jaco-sent"}
+
+
+def test_untouched_files_follow_git_there_and_back(tmp_path):
+    old = {"a": "1", "gone/b": "1", "link": "-> a", "was-file": "1", "was-dir/c": "1"}
+    new = {"a": "2", "added/deep/d": "2", "link": "-> added", "was-file/e": "2", "was-dir": "2"}
+    send_files(tmp_path, old)
+    os.chown(tmp_path / "1/a", 33, 33)
+    for files in (new, old, new):
+        assert send_files(tmp_path, files) == "" and list_files(tmp_path / "1") == files
+    assert os.stat(tmp_path / "1/a").st_uid == 33 and not (tmp_path / "1/gone").exists()
+
+
+def test_what_a_container_wrote_or_deleted_stays(tmp_path):
+    send_files(tmp_path, {"db": "1", "install.php": "1", "setup/a": "1", "uploads/logo": "1", "z.conf": "1"})
+    written = {"db": "rows", "uploads/photo": "jpeg", "z.conf": "saved", "new": "own"}
+    put_files(tmp_path / "1", written)
+    (tmp_path / "1/install.php").unlink()
+    shutil.rmtree(tmp_path / "1/setup")
+    assert send_files(tmp_path, {"db": "1", "install.php": "1", "setup/a": "1", "z.conf": "2"}) == "/z.conf"
+    assert send_files(tmp_path, {"install.php": "2", "new": "2", "setup/b": "2", "uploads": "2"}) == "/install.php"
+    assert list_files(tmp_path / "1") == written
+
+
+def test_links_of_a_container_are_not_followed(tmp_path):
+    send_files(tmp_path, {"dir/a": "1", "b": "1"})
+    os.rename(tmp_path / "1/dir", tmp_path / "outside")
+    (tmp_path / "1/b").unlink()
+    put_files(tmp_path / "1", {"dir": "-> ../outside", "b": "-> ../outside/a", ".jaco-sent.new": "-> ../outside/a"})
+    assert send_files(tmp_path, {"dir/a": "2", "dir/c": "2", "b": "2"}) == "/b"
+    assert list_files(tmp_path / "outside") == {"a": "1"}
+
+
+def test_directory_without_a_record_gets_only_the_files_that_an_edit_adds(tmp_path):
+    put_files(tmp_path / "1", {"a": "1"})
+    assert send_files(tmp_path, {"a": "2", "b": "2"}) == send_files(tmp_path, {"a": "1"}, "edited") == ""
+    assert os.listdir(tmp_path / "1") == ["a"], "a checkout on the node gets no record"
+    assert send_files(tmp_path, {"a": "2", "b": "2"}, "edited") == "/a"
+    assert list_files(tmp_path / "1") == {"a": "1", "b": "2"}
+
+
+@pytest.mark.parametrize("left", [{}, {".jaco-seeding": None, "a": "cu"}])
+def test_emptied_or_half_filled_directory_is_filled_again(tmp_path, left):
+    send_files(tmp_path, {"a": "cut short"})
+    (tmp_path / "1/a").unlink()
+    put_files(tmp_path / "1", left)
+    send_files(tmp_path, {"a": "cut short"})
+    assert sorted(os.listdir(tmp_path / "1")) == [".jaco-sent", "a"] and (tmp_path / "1/a").read_text() == "cut short"

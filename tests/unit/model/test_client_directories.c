@@ -162,20 +162,23 @@ JT_CASE(imported_source_follows_a_project_that_moved_on_the_only_node)
 			    "found; to keep the old path, write it as an absolute path");
 }
 
-JT_CASE(changed_seed_causes_a_warning_and_replaces_no_container)
+JT_CASE(changed_files_replace_the_container_without_another_hash)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct project project = {.arena = &arena, .compose = DATA, .packed.image = FILES("0")};
+	const struct jaco_manifest *edited;
 
 	project.deployed = project_resolve(&project);
 	assert_string_equal(project_resolve(&project)->directories[0].seed, FILES("0"));
+	assert_false(project_resolve(&project)->directories[0].is_edited);
 	assert_string_equal(project.said, "");
 	project.packed.image = FILES("1");
-	assert_string_equal(project_resolve(&project)->services[0].spec_hash,
-			    project.deployed->services[0].spec_hash);
-	assert_string_equal(project.said,
-			    "files in ./data have changed here, but the node keeps its own; "
-			    "add :ro if the container only reads them, or use jaco cp");
+	edited = project_resolve(&project);
+	assert_string_equal(edited->services[0].spec_hash, project.deployed->services[0].spec_hash);
+	assert_true(jaco_manifest_diff(project.deployed, edited, &arena).items[0].recreates);
+	project.deployed = edited;
+	assert_true(project_resolve(&project)->directories[0].is_edited);
+	assert_string_equal(project.said, "");
 }
 
 JT_CASE(untracked_files_cause_a_warning)
@@ -262,7 +265,7 @@ JT_MAIN(JT_RUN(directory_keeps_its_deployed_path),
 	JT_RUN(narrowed_or_widened_directory_keeps_its_deployed_path),
 	JT_RUN(directory_follows_a_project_that_moved_on_the_only_node),
 	JT_RUN(imported_source_follows_a_project_that_moved_on_the_only_node),
-	JT_RUN(changed_seed_causes_a_warning_and_replaces_no_container),
+	JT_RUN(changed_files_replace_the_container_without_another_hash),
 	JT_RUN(untracked_files_cause_a_warning), JT_RUN(directory_over_the_limit_is_refused),
 	JT_RUN(only_the_content_of_sent_files_decides_the_spec),
 	JT_RUN(data_below_a_sent_directory_is_mounted_into_it))

@@ -193,7 +193,35 @@ JT_CASE(admission_names_the_owner_of_a_route)
 	}
 }
 
+static bool recreates_for_health(const char *before, const char *after)
+{
+	static const char compose[] = "services: {web: {image: a}}\n";
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *texts[] = {before, after};
+	const struct jaco_manifest *both[2];
+	struct jaco_diff diff;
+
+	for (size_t i = 0; i < 2; i++)
+		both[i] = load(&arena,
+			       jaco_arena_printf(
+				       &arena, "deployment: d\nservices: [{name: web, health: %s}]",
+				       texts[i]),
+			       compose);
+	diff = jaco_manifest_diff(both[0], both[1], &arena);
+	return find(&diff, "web")->recreates;
+}
+
+JT_CASE(only_a_check_that_the_engine_runs_needs_a_new_container)
+{
+	JT_TRUE(recreates_for_health("{cmd: [a]}", "{cmd: [b]}"));
+	JT_TRUE(recreates_for_health("{cmd: [a]}", "{cmd: [a], retries: 9}"));
+	JT_TRUE(recreates_for_health("{cmd: [a]}", "{tcp: 80}"));
+	JT_FALSE(recreates_for_health("{cmd: [a]}", "{cmd: [a], restart: false}"));
+	JT_FALSE(recreates_for_health("{tcp: 80}", "{tcp: 81}"));
+}
+
 JT_MAIN(JT_RUN(a_diff_names_what_a_person_would_call_a_change),
+	JT_RUN(only_a_check_that_the_engine_runs_needs_a_new_container),
 	JT_RUN(a_page_is_part_of_the_revision),
 	JT_RUN(fields_are_named_as_they_were_written_and_a_list_is_one),
 	JT_RUN(nothing_differs_from_itself_and_scaling_recreates_nothing),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * client_directories.c - lists the writable directories next to the compose file, which the cluster
- * treats like volumes, and finds the files that they start with. */
+ * treats like volumes, and finds their files from Git. */
 #include <string.h>
 
 #include "libjaco/base/str.h"
@@ -68,7 +68,7 @@ bool jaco_client_is_data(const struct jaco_client *client, const char *path, boo
 	return false;
 }
 
-/* --- the first files --- */
+/* --- the files from Git --- */
 
 static const char *directories_key(const struct jaco_client *client, const char *service)
 {
@@ -118,12 +118,9 @@ static void directories_seed(struct jaco_client *client, struct jaco_client_dire
 				: packed.obstacle,
 			"the files in %.200s are not sent to the node of the replica",
 			one->d.source);
-	if (packed.image && before && before->seed &&
-	    !jaco_imageref_is_same_content(before->seed, packed.image))
-		jaco_findings_warn(client->findings, one->d.pos, key,
-				   "add :ro if the container only reads them, or use jaco cp",
-				   "files in %.200s have changed here, but the node keeps its own",
-				   one->d.source);
+	one->d.is_edited =
+		packed.image && before &&
+		(before->is_edited || !jaco_imageref_is_same_content(before->seed, packed.image));
 }
 
 /* On the only node, the directory is the one that the caller sees.  A push fills its own. */
@@ -263,8 +260,10 @@ static void directories_write(struct jaco_client *client, struct jaco_yaml_node 
 	struct jaco_yaml_node *all = jaco_yaml_get(root, JACO_DIRECTORIES_KEY);
 	struct jaco_yaml_node *map = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
 	const char *name = jaco_client_name_directory(client, root, one->source);
-	const struct jaco_pair keys[] = {
-		{"source", one->source}, {"path", one->path}, {"seed", one->seed}};
+	const struct jaco_pair keys[] = {{"source", one->source},
+					 {"path", one->path},
+					 {"seed", one->seed},
+					 {"x-edited", one->is_edited ? "true" : NULL}};
 
 	if (!all || all->kind != JACO_YAML_MAP) {
 		all = jaco_yaml_new(arena, JACO_YAML_MAP, one->pos);
