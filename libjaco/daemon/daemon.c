@@ -485,6 +485,17 @@ void jaco_daemon_peer_path(const struct jaco_daemon *daemon, const char *name, c
 	(void)jaco_str_format(out, 108, "%s/%s/%s.sock", daemon->run_dir, name, name);
 }
 
+bool jaco_daemon_connect(struct jaco_daemon *daemon, struct jaco_client *client, const char *name)
+{
+	char path[108];
+
+	jaco_daemon_peer_path(daemon, name, path);
+	jaco_client_open(client, &daemon->loop, path, NULL, NULL);
+	client->once = true;
+	jaco_timer_disarm(&client->retry);
+	return client->is_up;
+}
+
 /* --- publications --- */
 
 static void forget_publication(struct jaco_publication *pub)

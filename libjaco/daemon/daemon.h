@@ -167,6 +167,10 @@ const char *jaco_daemon_option(const struct jaco_daemon *daemon, const char *nam
 void jaco_daemon_peer_path(const struct jaco_daemon *daemon, const char *name,
 			   char out[static 108]);
 
+/* Open @client to that daemon, without reconnecting, and return whether it is connected.  Close it
+ * in either case. */
+bool jaco_daemon_connect(struct jaco_daemon *daemon, struct jaco_client *client, const char *name);
+
 /* Publish an observed record of this node; sent again whenever raftd comes back.  Equal content is
  * not sent twice. */
 int jaco_daemon_publish(struct jaco_daemon *daemon, const char *key, const struct jaco_desc *desc,

@@ -93,23 +93,14 @@ static void gather_on_empty(struct jaco_timer *timer, void *ctx)
 	gather_finish(ctx);
 }
 
-static void gather_on_state(struct jaco_client *client, bool is_up, void *ctx)
-{
-}
-
 static void gather_query(struct jaco_gather *gather, size_t i, const char *routes_of)
 {
 	const struct wire_metrics_filter filter = {.routes_of = routes_of};
 	struct part *part = &gather->parts[i];
-	char path[108];
 
-	jaco_daemon_peer_path(gather->daemon, daemon_names[i], path);
 	part->gather = gather;
 	part->is_open = true;
-	jaco_client_open(&part->client, &gather->daemon->loop, path, gather_on_state, part);
-	part->client.once = true;
-	jaco_timer_disarm(&part->client.retry);
-	if (!part->client.is_up)
+	if (!jaco_daemon_connect(gather->daemon, &part->client, daemon_names[i]))
 		return;
 	gather->n_awaited++;
 	(void)jaco_client_call(&part->client, &wire_daemon_metrics, &filter, ANSWER_MS,

@@ -55,11 +55,6 @@ const char *relay_owner(const char *method)
 	return NULL;
 }
 
-static void relay_on_state(struct jaco_client *client, bool is_up, void *ctx)
-{
-	/* nothing to do: calls in flight have already failed, and the next call reconnects */
-}
-
 /* No automatic reconnect, so a stopped daemon costs nothing until it is called.  A new socket
  * means a new process: the previous server of proxyd keeps its connection, and it may hang. */
 struct jaco_client *relay_client(struct relay *relay, const char *name)
@@ -78,11 +73,8 @@ struct jaco_client *relay_client(struct relay *relay, const char *name)
 		if (relay->is_open[i])
 			jaco_client_close(client);
 		relay->sockets[i] = st.st_ino;
-		jaco_client_open(client, &relay->node->daemon->loop, path, relay_on_state, relay);
-		client->once = true;
-		jaco_timer_disarm(&client->retry);
 		relay->is_open[i] = true;
-		return client->is_up ? client : NULL;
+		return jaco_daemon_connect(relay->node->daemon, client, name) ? client : NULL;
 	}
 	return NULL;
 }
@@ -112,16 +104,14 @@ static void relay_on_cancel(struct jaco_call *call, void *ctx)
 int relay_ask(struct relay *relay, struct jaco_call *call, const char *name, const char *method,
 	      struct wire_bin params, jaco_raw_fn *on_reply, struct jaco_err *err)
 {
-	static const uint8_t empty_map = 0x80;
 	struct jaco_client *client = relay_client(relay, name);
 
 	if (!client)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not running on this node", name);
 	jaco_call_on_cancel(call, relay_on_cancel,
-			    jaco_client_call_raw(client, method,
-						 params.n ? params.data : &empty_map,
-						 params.n ? params.n : 1, call->identity,
-						 RELAY_DEADLINE_MS, NULL, on_reply, call));
+			    jaco_client_call_raw(client, method, params.data, params.n,
+						 call->identity, RELAY_DEADLINE_MS, NULL, on_reply,
+						 call));
 	return 0;
 }
 
@@ -197,18 +187,13 @@ static int relay_stream_open(struct relay *relay, struct jaco_call *call, const 
 			     const void *params, size_t n, struct jaco_err *err)
 {
 	struct relay_stream *stream = jaco_alloc(sizeof(*stream));
-	char path[108];
 
 	stream->relay = relay;
 	stream->call = call;
 	TAILQ_INSERT_TAIL(&relay->streams, stream, link);
 	jaco_life_begin(&stream->life, &relay->node->daemon->loop, relay_stream_free);
 	jaco_life_timer(&stream->life, &stream->drain, relay_stream_on_drain, stream);
-	jaco_daemon_peer_path(relay->node->daemon, name, path);
-	jaco_client_open(&stream->client, &relay->node->daemon->loop, path, relay_on_state, stream);
-	stream->client.once = true;
-	jaco_timer_disarm(&stream->client.retry);
-	if (!stream->client.is_up) {
+	if (!jaco_daemon_connect(relay->node->daemon, &stream->client, name)) {
 		relay_stream_end(stream);
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not running on this node", name);
 	}

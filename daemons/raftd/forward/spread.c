@@ -107,23 +107,6 @@ bool spread_takes_one(const char *method)
 	return spread_takes(method) && spreads[find_spread(method)].how == SPREAD_ONE;
 }
 
-static void on_state(struct jaco_client *client, bool is_up, void *ctx)
-{
-	/* calls in flight have failed by themselves */
-}
-
-static bool open_client(struct node *node, struct jaco_client *client, const char *daemon,
-			void *ctx)
-{
-	char path[108];
-
-	jaco_daemon_peer_path(node->daemon, daemon, path);
-	jaco_client_open(client, &node->daemon->loop, path, on_state, ctx);
-	client->once = true;
-	jaco_timer_disarm(&client->retry);
-	return client->is_up;
-}
-
 /* --- the asking side --- */
 
 static void on_gathering_over(struct jaco_life *life)
@@ -432,7 +415,7 @@ int spread_call(struct spread *spread, struct jaco_call *call, const char *daemo
 		return ask_one(spread, call, params, n, err);
 	g = gathering_new(spread, call);
 	g->endless = spread_find_endless(call, params, n);
-	if (!open_client(spread->node, &g->client, daemon, g)) {
+	if (!jaco_daemon_connect(spread->node->daemon, &g->client, daemon)) {
 		gathering_end(g);
 		return jaco_err_set(err, JACO_UNAVAILABLE, "%s is not running on this node",
 				    daemon);
@@ -568,7 +551,7 @@ void spread_on_ask(struct spread *spread, struct link_peer *peer, struct link_co
 	TAILQ_INSERT_TAIL(&spread->errands, errand, next);
 	link_asker_begin(&errand->asker, conn, on_asker_gone, errand);
 	jaco_life_begin(&errand->life, &spread->node->daemon->loop, on_errand_over);
-	if (!open_client(spread->node, &errand->client, spreads[which].daemon, errand)) {
+	if (!jaco_daemon_connect(spread->node->daemon, &errand->client, spreads[which].daemon)) {
 		char text[64];
 
 		(void)jaco_str_format(text, sizeof(text), "its %s is not running",
