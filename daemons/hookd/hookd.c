@@ -358,7 +358,6 @@ static void hookd_on_test_result(void *ctx, const struct jaco_err *err)
 		hookd_retry_now(probe->hook);
 	if (--test->n_awaited)
 		return;
-	jaco_call_on_cancel(test->call, NULL, NULL);
 	jaco_call_reply(test->call, hookd_test, &test->results);
 }
 

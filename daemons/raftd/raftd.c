@@ -229,8 +229,6 @@ int raftd_listen(struct raftd *raftd, struct jaco_err *err)
 
 void raftd_close(struct raftd *raftd)
 {
-	struct raftd_leader_reader *reader;
-
 	if (!raftd->node.daemon)
 		return;
 	jaco_metrics_server_free(raftd->metrics);
@@ -244,14 +242,10 @@ void raftd_close(struct raftd *raftd)
 	jaco_timer_fini(&raftd->selfcheck.timer);
 	daemon_health_free(raftd->daemon_health);
 	relay_free(raftd->relay);
-	audit_fini(raftd);
+	jaco_timer_fini(&raftd->retention);
 	jaco_timer_fini(&raftd->dashboard.timer);
 	jaco_timer_fini(&raftd->refresh);
 	jaco_timer_fini(&raftd->certificates);
-	while ((reader = TAILQ_FIRST(&raftd->leader_readers))) {
-		TAILQ_REMOVE(&raftd->leader_readers, reader, link);
-		jaco_free(reader);
-	}
 	join_fini(raftd);
 	recover_fini(raftd);
 	integrity_fini(raftd);

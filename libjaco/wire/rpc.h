@@ -119,7 +119,8 @@ int jaco_call_event_raw(struct jaco_call *call, const void *data, size_t n, stru
 /* Bytes queued towards the caller. */
 size_t jaco_call_queued(const struct jaco_call *call);
 
-/* @fn is called at once when the connection went while the handler was at work. */
+/* @fn is called at once when the connection went while the handler was at work.  It is never called
+ * during or after an answer, so there is no need to remove it first. */
 void jaco_call_on_cancel(struct jaco_call *call, void (*fn)(struct jaco_call *call, void *ctx),
 			 void *ctx);
 

@@ -135,7 +135,6 @@ static void on_cancel(struct jaco_call *call, void *ctx)
 	struct audit_reader *reader = ctx;
 
 	TAILQ_REMOVE(&reader->raftd->audit_readers, reader, link);
-	jaco_free(reader);
 }
 
 void audit_pump(struct raftd *raftd)
@@ -175,7 +174,7 @@ static int seek_newest(struct audit_reader *reader, uint32_t limit, struct jaco_
 int raftd_on_audit_list(struct raftd *raftd, struct jaco_call *call,
 			const struct wire_audit_query *req, struct jaco_err *err)
 {
-	struct audit_reader *reader = jaco_alloc(sizeof(*reader));
+	struct audit_reader *reader = jaco_arena_alloc(call->arena, sizeof(*reader));
 	uint32_t limit = req->limit ? JACO_MIN(req->limit, (uint32_t)LIMIT_MAX) : LIMIT_DEFAULT;
 
 	reader->raftd = raftd;
@@ -183,13 +182,10 @@ int raftd_on_audit_list(struct raftd *raftd, struct jaco_call *call,
 	reader->since = req->since;
 	(void)jaco_str_copy(reader->identity, sizeof(reader->identity),
 			    req->identity ? req->identity : "");
-	if (read_types(reader, &req->types, err) < 0 || seek_newest(reader, limit, err) < 0) {
-		jaco_free(reader);
-		return -(int)err->code;
-	}
+	if (read_types(reader, &req->types, err) < 0 || seek_newest(reader, limit, err) < 0)
+		return jaco_err_pass(err);
 	pump_reader(reader);
 	if (!req->follow) {
-		jaco_free(reader);
 		jaco_call_end(call);
 		return 0;
 	}
@@ -255,16 +251,4 @@ void audit_init(struct raftd *raftd)
 	TAILQ_INIT(&raftd->audit_readers);
 	jaco_timer_init(&raftd->node.daemon->loop, &raftd->retention, on_retention, raftd);
 	jaco_timer_arm(&raftd->retention, RETENTION_MS);
-}
-
-void audit_fini(struct raftd *raftd)
-{
-	struct audit_reader *reader;
-
-	jaco_timer_fini(&raftd->retention);
-	while ((reader = TAILQ_FIRST(&raftd->audit_readers))) {
-		TAILQ_REMOVE(&raftd->audit_readers, reader, link);
-		jaco_call_on_cancel(reader->call, NULL, NULL);
-		jaco_free(reader);
-	}
 }

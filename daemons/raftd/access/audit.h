@@ -6,7 +6,6 @@
 #include "daemons/raftd/raftd.h"
 
 void audit_init(struct raftd *raftd);
-void audit_fini(struct raftd *raftd);
 
 /* Tell followers what was applied. */
 void audit_pump(struct raftd *raftd);

@@ -43,14 +43,11 @@ static void on_cancel(struct jaco_call *call, void *ctx)
 
 static void end(struct backup *backup, const struct jaco_err *err)
 {
-	struct jaco_call *call = backup->call;
-
-	jaco_call_on_cancel(call, NULL, NULL);
-	backup_free(backup);
 	if (err)
-		jaco_call_fail(call, err);
+		jaco_call_fail(backup->call, err);
 	else
-		jaco_call_end(call);
+		jaco_call_end(backup->call);
+	backup_free(backup);
 }
 
 /* 1 sent, 0 that was all. */

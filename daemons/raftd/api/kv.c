@@ -10,7 +10,6 @@
 #include "daemons/raftd/data/volume.h"
 #include "daemons/raftd/kv/access.h"
 #include "daemons/raftd/request/api.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 
@@ -122,7 +121,6 @@ static void on_txn_done(void *ctx, const struct machine_result *result, const st
 	struct txn_call *txn_call = ctx;
 	struct wire_txn_result answer;
 
-	jaco_call_on_cancel(txn_call->call, NULL, NULL);
 	if (!result) {
 		jaco_call_fail(txn_call->call, err);
 		return;
@@ -189,7 +187,6 @@ static void on_read(void *ctx, const struct jaco_err *err)
 	struct read_call *read_call = ctx;
 	struct jaco_err failed = *err;
 
-	jaco_call_on_cancel(read_call->call, NULL, NULL);
 	if (err->code != JACO_OK ||
 	    read_call->answer(read_call->raftd, read_call->call, read_call->req, &failed) < 0)
 		jaco_call_fail(read_call->call, &failed);
@@ -396,15 +393,11 @@ int raftd_on_obs_put(struct raftd *raftd, struct jaco_call *call, const struct w
 
 /* --- leadership --- */
 
-static void reader_free(struct raftd_leader_reader *reader)
-{
-	TAILQ_REMOVE(&reader->raftd->leader_readers, reader, link);
-	jaco_free(reader);
-}
-
 static void on_leader_cancel(struct jaco_call *call, void *ctx)
 {
-	reader_free(ctx);
+	struct raftd_leader_reader *reader = ctx;
+
+	TAILQ_REMOVE(&reader->raftd->leader_readers, reader, link);
 }
 
 static void tell_leader(struct raftd_leader_reader *reader)
@@ -438,7 +431,7 @@ void api_tell_leadership(struct raftd *raftd)
 int raftd_on_leader_watch(struct raftd *raftd, struct jaco_call *call,
 			  const struct wire_nothing *req, struct jaco_err *err)
 {
-	struct raftd_leader_reader *reader = jaco_alloc(sizeof(*reader));
+	struct raftd_leader_reader *reader = jaco_arena_alloc(call->arena, sizeof(*reader));
 
 	*reader = (struct raftd_leader_reader){.raftd = raftd, .call = call};
 	TAILQ_INSERT_TAIL(&raftd->leader_readers, reader, link);

@@ -39,7 +39,6 @@ static void metrics_on_gathered(void *ctx, const struct jaco_buf *text)
 	const char *at = jaco_buf_str(text);
 	struct jaco_err err = JACO_ERR_INIT;
 
-	jaco_call_on_cancel(call, NULL, NULL);
 	for (size_t n = metrics_chunk_length(at); n; at += n, n = metrics_chunk_length(at)) {
 		struct wire_node_metrics chunk = {.host = request->host,
 						  .text = jaco_arena_strndup(call->arena, at, n)};

@@ -182,7 +182,6 @@ static void relayed_on_daemon_reply(void *ctx, const void *packed, size_t n,
 	struct jaco_call *call = ctx;
 	struct wire_daemon_answer answer = {.result = {packed, n}};
 
-	jaco_call_on_cancel(call, NULL, NULL);
 	if (err && err->code != JACO_OK)
 		jaco_call_fail(call, err);
 	else

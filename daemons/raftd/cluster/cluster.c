@@ -173,7 +173,6 @@ static int propose(struct init *init, struct jaco_err *err)
 
 static void fail_init(struct init *init, const struct jaco_err *err)
 {
-	jaco_call_on_cancel(init->call, NULL, NULL);
 	jaco_call_fail(init->call, err);
 	init_free(init);
 }

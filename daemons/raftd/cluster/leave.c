@@ -39,7 +39,6 @@ static void on_cancel(struct jaco_call *call, void *ctx)
 static void on_deadline(struct jaco_timer *timer, void *ctx)
 {
 	struct leave_wait *wait = ctx;
-	struct jaco_call *call = wait->call;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	if (wait->raft_id)
@@ -47,9 +46,8 @@ static void on_deadline(struct jaco_timer *timer, void *ctx)
 			     "the member is removed, but still part of the raft configuration");
 	else
 		jaco_err_set(&err, JACO_TIMEOUT, "no other node became the leader");
+	jaco_call_fail(wait->call, &err);
 	wait_free(wait);
-	jaco_call_on_cancel(call, NULL, NULL);
-	jaco_call_fail(call, &err);
 }
 
 static void wait_for(struct raftd *raftd, struct jaco_call *call, uint64_t raft_id, uint64_t leader,
@@ -89,17 +87,13 @@ static void reply_leadership(struct raftd *raftd, struct jaco_call *call)
 
 static void reply(struct leave_wait *wait)
 {
-	struct raftd *raftd = wait->raftd;
-	struct jaco_call *call = wait->call;
 	struct wire_changed changed = {.revision = wait->revision};
-	bool is_removal = wait->raft_id != 0;
 
-	wait_free(wait);
-	jaco_call_on_cancel(call, NULL, NULL);
-	if (is_removal)
-		jaco_call_reply(call, raftd_node_remove, &changed);
+	if (wait->raft_id)
+		jaco_call_reply(wait->call, raftd_node_remove, &changed);
 	else
-		reply_leadership(raftd, call);
+		reply_leadership(wait->raftd, wait->call);
+	wait_free(wait);
 }
 
 void leave_pump(struct raftd *raftd)
@@ -294,11 +288,8 @@ static void on_asked(void *ctx, const void *out, const struct jaco_err *err)
 		if (wait->raft_id == 0)
 			break;
 	if (wait) {
-		struct jaco_call *call = wait->call;
-
+		jaco_call_fail(wait->call, err);
 		wait_free(wait);
-		jaco_call_on_cancel(call, NULL, NULL);
-		jaco_call_fail(call, err);
 	}
 }
 

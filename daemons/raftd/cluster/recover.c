@@ -50,8 +50,6 @@ static void finish(struct recovery *recovery, const struct jaco_err *err)
 {
 	struct jaco_call *call = recovery->call;
 
-	if (call)
-		jaco_call_on_cancel(call, NULL, NULL);
 	if (call && err)
 		jaco_call_fail(call, err);
 	else if (call)
@@ -389,8 +387,6 @@ int raftd_on_cluster_recover(struct raftd *raftd, struct jaco_call *call,
 	raftd->recovery = recovery;
 	jaco_call_on_cancel(call, on_cancel, recovery);
 	if (list_members(recovery, err) < 0) {
-		recovery->call = NULL;
-		jaco_call_on_cancel(call, NULL, NULL);
 		recovery_free(recovery);
 		return -(int)err->code;
 	}

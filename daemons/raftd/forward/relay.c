@@ -79,10 +79,8 @@ struct jaco_client *relay_client(struct relay *relay, const char *name)
 	return NULL;
 }
 
-static void relay_finish_call(struct jaco_call *call, const void *packed, size_t n,
-			      const struct jaco_err *err)
+static void relay_on_reply(void *call, const void *packed, size_t n, const struct jaco_err *err)
 {
-	jaco_call_on_cancel(call, NULL, NULL);
 	if (err && err->code != JACO_OK)
 		jaco_call_fail(call, err);
 	else
@@ -90,11 +88,6 @@ static void relay_finish_call(struct jaco_call *call, const void *packed, size_t
 }
 
 /* --- calls with a single reply share one connection --- */
-
-static void relay_on_reply(void *ctx, const void *packed, size_t n, const struct jaco_err *err)
-{
-	relay_finish_call(ctx, packed, n, err);
-}
 
 static void relay_on_cancel(struct jaco_call *call, void *ctx)
 {
@@ -174,7 +167,7 @@ static void relay_stream_on_reply(void *ctx, const void *packed, size_t n,
 
 	if (!stream->call)
 		return;
-	relay_finish_call(stream->call, packed, n, err);
+	relay_on_reply(stream->call, packed, n, err);
 	relay_stream_end(stream);
 }
 

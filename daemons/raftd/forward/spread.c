@@ -149,7 +149,6 @@ static void answer_if_over(struct gathering *g)
 	for (size_t i = 0; i < g->n_legs; i++)
 		if (!g->legs[i].is_over)
 			return;
-	jaco_call_on_cancel(call, NULL, NULL);
 	if (g->failure.code != JACO_OK)
 		jaco_call_fail(call, &g->failure);
 	else
@@ -242,7 +241,6 @@ static void on_local_reply(void *ctx, const void *packed, size_t n, const struct
 	else if (err && err->code != JACO_OK)
 		g->failure = *err; /* what is wrong with the question is wrong everywhere */
 	if (g->endless && g->failure.code != JACO_OK) { /* its reader must learn of it */
-		jaco_call_on_cancel(g->call, NULL, NULL);
 		jaco_call_fail(g->call, &g->failure);
 		gathering_end(g);
 		return;
@@ -395,7 +393,6 @@ static int ask_one(struct spread *spread, struct jaco_call *call, const void *pa
 	g->legs[g->n_legs++].is_over = true;
 	if (g->failure.code != JACO_OK) { /* not heard */
 		*err = g->failure;
-		jaco_call_on_cancel(call, NULL, NULL);
 		gathering_end(g);
 		return -(int)err->code;
 	}

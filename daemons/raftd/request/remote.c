@@ -193,7 +193,6 @@ static void on_failure_due(struct jaco_timer *timer, void *ctx)
 	struct failure *failure = ctx;
 
 	jaco_timer_fini(timer);
-	jaco_call_on_cancel(failure->call, NULL, NULL);
 	jaco_call_dismiss(failure->call, &failure->err);
 }
 
