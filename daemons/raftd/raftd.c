@@ -80,45 +80,34 @@ static void on_peer_down(struct raftd *raftd, struct link_peer *peer)
 	spread_peer_down(raftd->spread, peer);
 }
 
-static void on_gossip(struct raftd *raftd, struct link_peer *peer,
-		      const struct wire_raft_gossip *msg)
+static void on_notice(struct raftd *raftd, struct link_peer *peer, struct link_conn *conn,
+		      const struct jaco_desc *desc, const void *msg)
 {
-	gossip_on_records(&raftd->gossip, peer, msg);
-}
-
-static void on_digest(struct raftd *raftd, struct link_peer *peer,
-		      const struct wire_raft_digest *msg)
-{
-	gossip_on_digest(&raftd->gossip, peer, msg);
-}
-
-static void on_message(struct raftd *raftd, struct link_peer *peer,
-		       const struct wire_raft_message *msg)
-{
-	if (raftd->node.store.is_open)
+	if (desc == &wire_raft_message_desc && raftd->node.store.is_open)
 		raftmsg_receive(&raftd->node.store, peer->raft_id, msg);
+	else if (desc == &wire_raft_gossip_desc)
+		gossip_on_records(&raftd->gossip, peer, msg);
+	else if (desc == &wire_raft_digest_desc)
+		gossip_on_digest(&raftd->gossip, peer, msg);
+	else if (desc == &wire_raft_ask_desc)
+		spread_on_ask(raftd->spread, peer, conn, msg);
+	else if (desc == &wire_raft_told_desc)
+		spread_on_told(raftd->spread, peer, msg);
+	else if (desc == &wire_raft_taken_desc)
+		spread_on_taken(raftd->spread, peer, msg);
 }
 
-static void on_ask(struct raftd *raftd, struct link_peer *peer, struct link_conn *conn,
-		   const struct wire_raft_ask *msg)
+static void on_request(struct raftd *raftd, struct link_call *call, const struct jaco_desc *desc,
+		       const void *msg)
 {
-	spread_on_ask(raftd->spread, peer, conn, msg);
-}
-
-static void on_told(struct raftd *raftd, struct link_peer *peer, const struct wire_raft_told *msg)
-{
-	spread_on_told(raftd->spread, peer, msg);
-}
-
-static void on_taken(struct raftd *raftd, struct link_peer *peer, const struct wire_raft_taken *msg)
-{
-	spread_on_taken(raftd->spread, peer, msg);
-}
-
-static void on_submit(struct raftd *raftd, struct link_call *call,
-		      const struct wire_raft_submit *msg)
-{
-	submit_on_txn(&raftd->submits, call, msg);
+	if (desc == &wire_raft_submit_desc)
+		submit_on_txn(&raftd->submits, call, msg);
+	else if (desc == &wire_raft_join_desc)
+		join_on_request(raftd, call, msg);
+	else if (desc == &wire_leader_transfer_desc)
+		leave_on_transfer(raftd, call, msg);
+	else
+		probe_on_ask(&raftd->link, call, msg);
 }
 
 static void on_read(struct raftd *raftd, struct link_call *call)
@@ -126,22 +115,9 @@ static void on_read(struct raftd *raftd, struct link_call *call)
 	submit_on_read(&raftd->submits, call);
 }
 
-static void on_probe(struct raftd *raftd, struct link_call *call, const struct wire_raft_probe *msg)
-{
-	probe_on_ask(&raftd->link, call, msg);
-}
-
-static const struct link_events link_events = {.on_message = on_message,
-					       .on_gossip = on_gossip,
-					       .on_digest = on_digest,
-					       .on_ask = on_ask,
-					       .on_told = on_told,
-					       .on_taken = on_taken,
-					       .on_submit = on_submit,
+static const struct link_events link_events = {.on_notice = on_notice,
+					       .on_request = on_request,
 					       .on_read = on_read,
-					       .on_join = join_on_request,
-					       .on_transfer = leave_on_transfer,
-					       .on_probe = on_probe,
 					       .on_survey = recover_on_survey,
 					       .on_leader = introduction_answer,
 					       .on_refused = removed_hear,

@@ -80,7 +80,6 @@ static void on_over(struct link_conn *conn, const struct jaco_err *err)
 		peer_on_inbound_closed(conn->peer, conn);
 	if (err->code != JACO_PERMISSION_DENIED)
 		return;
-	conn->link->n_refused++;
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "incoming connection refused", err,
 			 KV_STR(peer, conn->peer ? conn->peer->host : "stranger"));
 }

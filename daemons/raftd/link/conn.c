@@ -21,6 +21,7 @@
 #define HELLO_MS     10000
 #define TCP_GIVE_UP_MS 5000 /* unacknowledged data: the path is gone (tcp(7) TCP_USER_TIMEOUT) */
 #define STRANGER_MAX (64 * 1024)       /* a request to join is a few thousand bytes */
+#define FRAME_KEEP_MAX (256 * 1024)      /* a larger frame buffer is freed after use */
 #define ASKED_MAX    8192 /* questions under way in each direction: twice what submit.c lets wait */
 
 bool conn_is_stranger(const struct link_conn *conn)
@@ -41,32 +42,32 @@ static bool may_send(struct link_conn *conn)
 	return false;
 }
 
-void conn_send(struct link_conn *conn, const struct jaco_buf *frame)
+static void conn_send(struct link_conn *conn, const struct jaco_buf *frame)
 {
 	if (may_send(conn))
 		tls_send(&conn->tls, frame->data, frame->n);
 }
 
-void conn_queue(struct link_conn *conn, const struct jaco_buf *frame)
+void conn_notify(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
+		 const void *msg, bool is_queued)
 {
-	if (may_send(conn))
-		tls_queue(&conn->tls, frame->data, frame->n);
-}
-
-static void conn_notify(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
-			const void *msg)
-{
-	jaco_auto(jaco_buf) struct jaco_buf frame = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
+	struct jaco_buf *frame;
 
-	jaco_frame_event(&frame, 0, method);
-	if (jaco_pack(&frame, desc, msg, &err) >= 0)
-		conn_send(conn, &frame);
-}
-
-static void send_hello(struct link_conn *conn, const struct wire_raft_hello *hello)
-{
-	conn_notify(conn, "raft.hello", &wire_raft_hello_desc, hello);
+	if (!conn)
+		return;
+	frame = &conn->link->frame;
+	jaco_buf_reset(frame);
+	jaco_frame_event(frame, 0, method);
+	if (jaco_pack(frame, desc, msg, &err) < 0)
+		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot encode a message", &err,
+				 KV_STR(method, method));
+	else if (!is_queued)
+		conn_send(conn, frame);
+	else if (may_send(conn))
+		tls_queue(&conn->tls, frame->data, frame->n);
+	if (frame->cap > FRAME_KEEP_MAX)
+		jaco_buf_fini(frame);
 }
 
 bool conn_may_ask(const struct link_conn *conn)
@@ -145,6 +146,38 @@ void link_asker_end(struct link_asker *asker)
 
 /* --- receiving --- */
 
+struct conn_method {
+	const char *name; /* NULL ends a table */
+	const struct jaco_desc *desc;
+};
+
+static const struct conn_method conn_requests[] = {
+	{"raft.join", &wire_raft_join_desc},
+	{"raft.submit", &wire_raft_submit_desc},
+	{"raft.transfer", &wire_leader_transfer_desc},
+	{"raft.probe", &wire_raft_probe_desc},
+	{NULL, NULL},
+};
+
+static const struct conn_method conn_notices[] = {
+	{"raft.message", &wire_raft_message_desc},
+	{"raft.beat", &wire_raft_beat_desc},
+	{"raft.duplicate", &wire_raft_duplicate_desc},
+	{"raft.gossip", &wire_raft_gossip_desc},
+	{"raft.digest", &wire_raft_digest_desc},
+	{"raft.ask", &wire_raft_ask_desc},
+	{"raft.told", &wire_raft_told_desc},
+	{"raft.taken", &wire_raft_taken_desc},
+	{NULL, NULL},
+};
+
+static const struct jaco_desc *conn_find_desc(const struct conn_method *row, const char *method)
+{
+	while (row->name && strcmp(row->name, method) != 0)
+		row++;
+	return row->desc;
+}
+
 static void take_reply(struct link_conn *conn, const struct jaco_frame *frame)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
@@ -196,6 +229,7 @@ static void take_request(struct link_conn *conn, const struct jaco_frame *frame,
 			 struct jaco_arena *arena)
 {
 	const struct link_events *events = conn->link->events;
+	const struct jaco_desc *desc = conn_find_desc(conn_requests, frame->method);
 	struct raftd *raftd = conn->link->raftd;
 	struct jaco_err err = JACO_ERR_INIT;
 	struct link_call *call;
@@ -215,33 +249,15 @@ static void take_request(struct link_conn *conn, const struct jaco_frame *frame,
 	}
 	conn->has_asked = true;
 	call = new_call(conn, frame->id);
-	if (strcmp(frame->method, "raft.join") == 0) {
-		msg = unpack(conn, &wire_raft_join_desc, frame, arena);
-		if (msg)
-			events->on_join(raftd, call, msg);
-		else
-			link_refuse(call, &err); /* the connection is over: releases it */
-	} else if (!conn->peer) {
+	if (!conn->peer && desc != &wire_raft_join_desc) {
 		jaco_err_set(&err, JACO_PERMISSION_DENIED, "non-members may only join");
 		link_refuse(call, &err);
-	} else if (strcmp(frame->method, "raft.submit") == 0) {
-		msg = unpack(conn, &wire_raft_submit_desc, frame, arena);
+	} else if (desc) {
+		msg = unpack(conn, desc, frame, arena);
 		if (msg)
-			events->on_submit(raftd, call, msg);
+			events->on_request(raftd, call, desc, msg);
 		else
-			link_refuse(call, &err);
-	} else if (strcmp(frame->method, "raft.transfer") == 0) {
-		msg = unpack(conn, &wire_leader_transfer_desc, frame, arena);
-		if (msg)
-			events->on_transfer(raftd, call, msg);
-		else
-			link_refuse(call, &err);
-	} else if (strcmp(frame->method, "raft.probe") == 0) {
-		msg = unpack(conn, &wire_raft_probe_desc, frame, arena);
-		if (msg)
-			events->on_probe(raftd, call, msg);
-		else
-			link_refuse(call, &err);
+			link_refuse(call, &err); /* the connection is over: releases it */
 	} else if (strcmp(frame->method, "raft.read") == 0) {
 		events->on_read(raftd, call);
 	} else if (strcmp(frame->method, "raft.survey") == 0) {
@@ -288,45 +304,17 @@ static void conn_take_duplicate(struct link_conn *conn, const struct wire_raft_d
 static void take_notice(struct link_conn *conn, const struct jaco_frame *frame,
 			struct jaco_arena *arena)
 {
-	const struct link_events *events = conn->link->events;
-	struct raftd *raftd = conn->link->raftd;
-	const void *msg;
+	const struct jaco_desc *desc = conn_find_desc(conn_notices, frame->method);
+	const void *msg = desc && conn->peer ? unpack(conn, desc, frame, arena) : NULL;
 
-	if (!conn->peer)
+	if (!msg)
 		return;
-	if (strcmp(frame->method, "raft.message") == 0) {
-		msg = unpack(conn, &wire_raft_message_desc, frame, arena);
-		if (msg)
-			events->on_message(raftd, conn->peer, msg);
-	} else if (strcmp(frame->method, "raft.beat") == 0) {
-		msg = unpack(conn, &wire_raft_beat_desc, frame, arena);
-		if (msg)
-			take_beat(conn, msg);
-	} else if (strcmp(frame->method, "raft.duplicate") == 0) {
-		msg = unpack(conn, &wire_raft_duplicate_desc, frame, arena);
-		if (msg)
-			conn_take_duplicate(conn, msg);
-	} else if (strcmp(frame->method, "raft.gossip") == 0) {
-		msg = unpack(conn, &wire_raft_gossip_desc, frame, arena);
-		if (msg)
-			events->on_gossip(raftd, conn->peer, msg);
-	} else if (strcmp(frame->method, "raft.digest") == 0) {
-		msg = unpack(conn, &wire_raft_digest_desc, frame, arena);
-		if (msg)
-			events->on_digest(raftd, conn->peer, msg);
-	} else if (strcmp(frame->method, "raft.ask") == 0) {
-		msg = unpack(conn, &wire_raft_ask_desc, frame, arena);
-		if (msg)
-			events->on_ask(raftd, conn->peer, conn, msg);
-	} else if (strcmp(frame->method, "raft.told") == 0) {
-		msg = unpack(conn, &wire_raft_told_desc, frame, arena);
-		if (msg)
-			events->on_told(raftd, conn->peer, msg);
-	} else if (strcmp(frame->method, "raft.taken") == 0) {
-		msg = unpack(conn, &wire_raft_taken_desc, frame, arena);
-		if (msg)
-			events->on_taken(raftd, conn->peer, msg);
-	}
+	if (desc == &wire_raft_beat_desc)
+		take_beat(conn, msg);
+	else if (desc == &wire_raft_duplicate_desc)
+		conn_take_duplicate(conn, msg);
+	else
+		conn->link->events->on_notice(conn->link->raftd, conn->peer, conn, desc, msg);
 }
 
 /* The connection stays until the other end has read it and closes, or the deadline: closing first
@@ -344,7 +332,7 @@ static void refuse(struct link_conn *conn, const struct wire_raft_hello *theirs)
 	}
 	conn->has_asked = true;
 	hello_fill_refusal(conn->link, theirs, text, &hello);
-	send_hello(conn, &hello);
+	conn_notify(conn, "raft.hello", &wire_raft_hello_desc, &hello, false);
 }
 
 /* False: @conn is refused, and stays open as in refuse(). */
@@ -359,7 +347,8 @@ static bool conn_admit_machine(struct link_conn *conn, const struct wire_raft_he
 		conn->is_duplicate = true;
 		conn->peer = NULL;
 		if (notice.address)
-			conn_notify(conn, "raft.duplicate", &wire_raft_duplicate_desc, &notice);
+			conn_notify(conn, "raft.duplicate", &wire_raft_duplicate_desc, &notice,
+				    false);
 		return false;
 	}
 	if (!loser)
@@ -479,7 +468,7 @@ static void on_up(struct tls *tls, void *ctx)
 	if (conn->is_nobody)
 		return; /* its hello is answered with the reason */
 	hello_fill(conn->link, &hello);
-	send_hello(conn, &hello);
+	conn_notify(conn, "raft.hello", &wire_raft_hello_desc, &hello, false);
 }
 
 static void on_end(struct tls *tls, const struct jaco_err *err, void *ctx)
@@ -509,7 +498,6 @@ static void on_life_over(struct jaco_life *life)
 	struct link_conn *conn = JACO_CONTAINER_OF(life, struct link_conn, life);
 
 	TAILQ_REMOVE(&conn->link->conns, conn, next);
-	conn->link->n_conns--;
 	tls_close(&conn->tls);
 	jaco_free(conn);
 }
@@ -537,7 +525,6 @@ struct link_conn *conn_new(struct link *link, const struct conn_kind *kind,
 	TAILQ_INIT(&conn->calls);
 	TAILQ_INIT(&conn->askers);
 	TAILQ_INSERT_TAIL(&link->conns, conn, next);
-	link->n_conns++;
 	jaco_life_begin(&conn->life, link->loop, on_life_over);
 	jaco_life_timer(&conn->life, &conn->deadline, on_deadline, conn);
 	jaco_timer_arm(&conn->deadline, CHAOS_NUMBER(link_patience_ms, HELLO_MS));

@@ -64,12 +64,14 @@ bool conn_is_stranger(const struct link_conn *conn);
 /* Its questions are answered with @err, its peer and its joining hear of it; nothing follows.  Not
  * from inside a function that sends: whoever sends goes on with what the callbacks may undo. */
 void conn_end(struct link_conn *conn, const struct jaco_err *err);
+
 static inline bool conn_is_over(const struct link_conn *conn)
 {
 	return jaco_life_is_over(&conn->life);
 }
-void conn_send(struct link_conn *conn, const struct jaco_buf *frame);
-void conn_queue(struct link_conn *conn, const struct jaco_buf *frame); /* until tls_flush() */
+/* Send a notification; if @is_queued, only with tls_flush().  @conn may be NULL: it is lost. */
+void conn_notify(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
+		 const void *msg, bool is_queued);
 bool conn_may_ask(const struct link_conn *conn); /* fewer are under way than there may be */
 void conn_ask(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
 	      const void *msg, const struct jaco_desc *out, link_reply_fn *on_reply, void *ctx);

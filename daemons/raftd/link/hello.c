@@ -50,7 +50,6 @@ void hello_fill_refusal(struct link *link, const struct wire_raft_hello *theirs,
 	hello->refused = text;
 	JACO_SET(hello, raft_hello, revision,
 		 node->store.is_open ? node->store.machine.applied : 0);
-	link->n_refused++;
 	jaco_log_info("incoming connection refused", KV_STR(peer, theirs->host),
 		      KV_STR(reason, text));
 }

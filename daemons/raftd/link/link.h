@@ -113,28 +113,14 @@ struct link_asker {
 };
 
 struct link_events {
-	/* A notification or question of a member; @msg is unpacked.  Borrowed for the call. */
-	void (*on_message)(struct raftd *raftd, struct link_peer *peer,
-			   const struct wire_raft_message *msg);
-	void (*on_gossip)(struct raftd *raftd, struct link_peer *peer,
-			  const struct wire_raft_gossip *msg);
-	void (*on_digest)(struct raftd *raftd, struct link_peer *peer,
-			  const struct wire_raft_digest *msg);
-	void (*on_ask)(struct raftd *raftd, struct link_peer *peer, struct link_conn *conn,
-		       const struct wire_raft_ask *msg);
-	void (*on_told)(struct raftd *raftd, struct link_peer *peer,
-			const struct wire_raft_told *msg);
-	void (*on_taken)(struct raftd *raftd, struct link_peer *peer,
-			 const struct wire_raft_taken *msg);
-	void (*on_submit)(struct raftd *raftd, struct link_call *call,
-			  const struct wire_raft_submit *msg);
+	/* A notification or question of a member.  @msg is unpacked, and borrowed for the call.
+	 * Its type, @desc, tells the method: see the tables in conn.c. */
+	void (*on_notice)(struct raftd *raftd, struct link_peer *peer, struct link_conn *conn,
+			  const struct jaco_desc *desc, const void *msg);
+	void (*on_request)(struct raftd *raftd, struct link_call *call,
+			   const struct jaco_desc *desc, const void *msg);
+	/* The questions without a message. */
 	void (*on_read)(struct raftd *raftd, struct link_call *call);
-	void (*on_join)(struct raftd *raftd, struct link_call *call,
-			const struct wire_raft_join *msg);
-	void (*on_transfer)(struct raftd *raftd, struct link_call *call,
-			    const struct wire_leader_transfer *msg);
-	void (*on_probe)(struct raftd *raftd, struct link_call *call,
-			 const struct wire_raft_probe *msg);
 	void (*on_survey)(struct raftd *raftd, struct link_call *call);
 	void (*on_leader)(struct link *link, struct link_call *call);
 	/* A member whose certificate was checked says that this node is none. */
@@ -165,14 +151,12 @@ struct link {
 	int listen_fd; /* -1 */
 	struct link_peers peers;
 	TAILQ_HEAD(, link_conn) conns;
-	size_t n_conns;
 	struct jaco_timer beat; /* armed while there are peers */
 	struct jaco_timer rest; /* armed: no descriptor was free, accepting goes on when it fires */
 	struct jaco_buf frame;  /* a notice while it is packed */
 	struct link_duplicate duplicate; /* of this node, as members report it */
 	struct jaco_time disputed;       /* when a member last refused this node as a duplicate */
 	struct link_introduction introduction;
-	uint64_t n_refused;
 };
 
 /* With an identity on disk, start to connect. */

@@ -14,14 +14,12 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
-#include "libjaco/wire/frame.h"
 
 #define RETRY_FIRST_MS  50
 #define RETRY_MAX_MS    1000
 #define RETRY_NAT_MS    30000 /* while a member behind NAT is reached over its connection */
 #define HOSTS_PATH      "/etc/hosts"
 #define HOSTS_BYTES_MAX (1024 * 1024)
-#define FRAME_KEEP_MAX  (256 * 1024) /* a larger frame buffer is freed after use */
 
 struct link_peer *link_find(struct link *link, const char *host)
 {
@@ -64,43 +62,22 @@ bool link_is_heard(const struct link_peer *peer, int64_t ms)
 
 /* --- notifications and requests --- */
 
-static void peer_send_notice(struct link_conn *conn, const char *method,
-			     const struct jaco_desc *desc, const void *msg,
-			     void (*send)(struct link_conn *conn, const struct jaco_buf *frame))
-{
-	struct jaco_buf *frame = &conn->link->frame;
-	struct jaco_err err = JACO_ERR_INIT;
-
-	jaco_buf_reset(frame);
-	jaco_frame_event(frame, 0, method);
-	if (jaco_pack(frame, desc, msg, &err) < 0)
-		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot encode a message", &err,
-				 KV_STR(method, method));
-	else
-		send(conn, frame);
-	if (frame->cap > FRAME_KEEP_MAX)
-		jaco_buf_fini(frame);
-}
-
 void link_send(struct link_peer *peer, const char *method, const struct jaco_desc *desc,
 	       const void *msg)
 {
-	if (link_is_up(peer))
-		peer_send_notice(peer_active_conn(peer), method, desc, msg, conn_send);
+	conn_notify(peer_active_conn(peer), method, desc, msg, false);
 }
 
 void link_tell(struct link_conn *conn, const char *method, const struct jaco_desc *desc,
 	       const void *msg)
 {
-	if (conn)
-		peer_send_notice(conn, method, desc, msg, conn_send);
+	conn_notify(conn, method, desc, msg, false);
 }
 
 void link_queue(struct link_peer *peer, const char *method, const struct jaco_desc *desc,
 		const void *msg)
 {
-	if (link_is_up(peer))
-		peer_send_notice(peer_active_conn(peer), method, desc, msg, conn_queue);
+	conn_notify(peer_active_conn(peer), method, desc, msg, true);
 }
 
 void link_flush(struct link *link)
