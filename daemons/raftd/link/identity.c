@@ -262,37 +262,44 @@ int identity_renew(const struct identity *ca, const char *cluster_id, const char
 	return rc;
 }
 
-/* Of the @n bytes at @take_der; negative: there was no certificate to take them from. */
-static int hash(uint8_t *take_der, int n, char out_text[static IDENTITY_FINGERPRINT_TEXT],
-		struct jaco_err *err)
+/* --- reading --- */
+
+bool identity_hash(const X509 *cert, bool is_of_key,
+		   char out_text[static IDENTITY_FINGERPRINT_TEXT])
 {
-	if (n < 0)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "this is not a PEM certificate");
-	jaco_sha256_text(take_der, (size_t)n, out_text);
-	OPENSSL_free(take_der);
-	return 0;
+	uint8_t *der = NULL;
+	int n = 0;
+
+	if (cert)
+		n = is_of_key ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert), &der)
+			      : i2d_X509(cert, &der);
+	if (n > 0)
+		jaco_sha256_text(der, (size_t)n, out_text);
+	OPENSSL_free(der);
+	return n > 0;
+}
+
+static int identity_hash_pem(const char *cert_pem, bool is_of_key,
+			     char out_text[static IDENTITY_FINGERPRINT_TEXT], struct jaco_err *err)
+{
+	X509 *cert = jaco_ssl_cert(cert_pem);
+	bool is_read = identity_hash(cert, is_of_key, out_text);
+
+	X509_free(cert);
+	return is_read ? 0
+		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "this is not a PEM certificate");
 }
 
 int identity_key_fingerprint(const char *cert_pem, char out_text[static IDENTITY_FINGERPRINT_TEXT],
 			     struct jaco_err *err)
 {
-	X509 *cert = jaco_ssl_cert(cert_pem);
-	uint8_t *der = NULL;
-	int n = cert ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert), &der) : -1;
-
-	X509_free(cert);
-	return hash(der, n, out_text, err);
+	return identity_hash_pem(cert_pem, true, out_text, err);
 }
 
 int identity_fingerprint(const char *cert_pem, char out_text[static IDENTITY_FINGERPRINT_TEXT],
 			 struct jaco_err *err)
 {
-	X509 *cert = jaco_ssl_cert(cert_pem);
-	uint8_t *der = NULL;
-	int n = cert ? i2d_X509(cert, &der) : -1;
-
-	X509_free(cert);
-	return hash(der, n, out_text, err);
+	return identity_hash_pem(cert_pem, false, out_text, err);
 }
 
 static bool to_seconds(const ASN1_TIME *time, int64_t *out_seconds)

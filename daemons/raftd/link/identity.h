@@ -11,6 +11,7 @@
 #include "libjaco/base/err.h"
 
 struct jaco_buf;
+struct x509_st;
 
 #define IDENTITY_PEM_MAX          8192
 #define IDENTITY_FINGERPRINT_TEXT 65
@@ -59,6 +60,10 @@ int identity_renew(const struct identity *ca, const char *cluster_id, const char
  * hex: it stays when a certificate is renewed.  Errors: VALIDATION_FAILED - not a certificate. */
 int identity_key_fingerprint(const char *cert_pem, char out_text[static IDENTITY_FINGERPRINT_TEXT],
 			     struct jaco_err *err);
+
+/* Either fingerprint of a parsed certificate, which may be NULL.  False: there is none. */
+bool identity_hash(const struct x509_st *cert, bool is_of_key,
+		   char out_text[static IDENTITY_FINGERPRINT_TEXT]);
 
 /* Was @cert_pem signed by @ca_pem and is it in force now?  Errors: VALIDATION_FAILED. */
 int identity_verify(const char *ca_pem, const char *cert_pem, struct jaco_err *err);

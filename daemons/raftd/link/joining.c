@@ -8,6 +8,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/io/sock.h"
+#include "libjaco/wire/tls.h"
 
 struct link_joining {
 	struct link_conn *conn;
@@ -96,7 +97,7 @@ static void on_over(struct link_conn *conn, const struct jaco_err *err)
 	joining->conn = NULL;
 	if (!joining->is_asked && joining->on_reply)
 		on_answer(joining, NULL, &why);
-	tls_context_free(joining->context);
+	jaco_tls_context_free(joining->context);
 	jaco_free(joining);
 }
 
@@ -114,11 +115,11 @@ struct link_joining *link_join(struct link *link, const char *addr, const char *
 	int fd;
 
 	if (jaco_addr_parse(&at, addr, 0, err) < 0 ||
-	    tls_context_new(&context, NULL, NULL, err) < 0)
+	    tls_context_new(&context, NULL, NULL, NULL, err) < 0)
 		return NULL;
 	fd = jaco_sock_connect(&at, &pending, err);
 	if (fd < 0) {
-		tls_context_free(context);
+		jaco_tls_context_free(context);
 		return NULL;
 	}
 	joining = jaco_alloc(sizeof(*joining));
@@ -128,7 +129,7 @@ struct link_joining *link_join(struct link *link, const char *addr, const char *
 			    ca_fingerprint);
 	joining->conn = conn_new(link, &as_stranger, context, fd, pending, NULL);
 	if (!joining->conn) {
-		tls_context_free(context);
+		jaco_tls_context_free(context);
 		jaco_free(joining);
 		jaco_err_set(err, JACO_UNAVAILABLE, "cannot set up TLS");
 		return NULL;

@@ -11,6 +11,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/life.h"
+#include "libjaco/wire/tls.h"
 
 static void on_beat(struct jaco_timer *timer, void *ctx)
 {
@@ -25,26 +26,17 @@ static void on_beat(struct jaco_timer *timer, void *ctx)
 		jaco_timer_arm(timer, LINK_BEAT_MS);
 }
 
-static int read_pem(struct link *link, const char *name, char *out, struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
-
-	if (identity_read(link->node->dir, name, &text, err) < 0)
-		return -(int)err->code;
-	(void)jaco_str_copy(out, IDENTITY_PEM_MAX, jaco_buf_str(&text));
-	return 0;
-}
-
 static int load(struct link *link, struct ssl_ctx_st **out_context, struct jaco_err *err)
 {
-	jaco_auto(identity) struct identity own = {.key = ""};
-	char ca[IDENTITY_PEM_MAX];
+	jaco_auto(jaco_buf) struct jaco_buf ca = JACO_BUF_INIT, cert = JACO_BUF_INIT,
+					    key = JACO_BUF_SECRET(0);
 
-	if (read_pem(link, "ca.crt", ca, err) < 0 ||
-	    read_pem(link, "node.crt", own.cert, err) < 0 ||
-	    read_pem(link, "node.key", own.key, err) < 0)
-		return -(int)err->code;
-	return tls_context_new(out_context, &own, ca, err);
+	if (identity_read(link->node->dir, "ca.crt", &ca, err) < 0 ||
+	    identity_read(link->node->dir, "node.crt", &cert, err) < 0 ||
+	    identity_read(link->node->dir, "node.key", &key, err) < 0)
+		return jaco_err_pass(err);
+	return tls_context_new(out_context, jaco_buf_str(&cert), jaco_buf_str(&key),
+			       jaco_buf_str(&ca), err);
 }
 
 int link_start(struct link *link, struct jaco_err *err)
@@ -63,11 +55,9 @@ int link_renew(struct link *link, struct jaco_err *err)
 
 	if (!old)
 		return 0;
-	if (load(link, &link->context, err) < 0) {
-		link->context = old;
-		return -(int)err->code;
-	}
-	tls_context_free(old); /* connections hold a reference of their own */
+	if (load(link, &link->context, err) < 0)
+		return jaco_err_pass(err);
+	jaco_tls_context_free(old); /* connections hold a reference of their own */
 	return 0;
 }
 
@@ -82,7 +72,7 @@ void link_stop(struct link *link)
 	TAILQ_FOREACH (conn, &link->conns, next)
 		if (!conn->joining)
 			conn_end(conn, &err);
-	tls_context_free(link->context);
+	jaco_tls_context_free(link->context);
 	link->context = NULL;
 	link->introduction.by = 0;
 	jaco_timer_disarm(&link->beat);
@@ -121,7 +111,7 @@ void link_close(struct link *link)
 		peer_forget(peer);
 	jaco_life_settle(link->loop);
 	jaco_timer_fini(&link->beat);
-	tls_context_free(link->context);
+	jaco_tls_context_free(link->context);
 	jaco_buf_fini(&link->frame);
 	link->loop = NULL;
 }

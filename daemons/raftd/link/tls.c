@@ -5,7 +5,6 @@
 
 #include <openssl/ssl.h>
 
-#include "libjaco/base/digest.h"
 #include "libjaco/base/str.h"
 #include "libjaco/crypto/ssl.h"
 
@@ -14,13 +13,13 @@
 
 /* --- contexts --- */
 
-int tls_context_new(struct ssl_ctx_st **out_context, const struct identity *own, const char *ca_pem,
-		    struct jaco_err *err)
+int tls_context_new(struct ssl_ctx_st **out_context, const char *cert_pem, const char *key_pem,
+		    const char *ca_pem, struct jaco_err *err)
 {
 	SSL_CTX *context = jaco_pump_context();
 
 	/* the CA is sent along: a joining node knows only its fingerprint */
-	if (!context || (own && !jaco_pump_show(context, own->cert, own->key)) ||
+	if (!context || (cert_pem && !jaco_pump_show(context, cert_pem, key_pem)) ||
 	    (ca_pem &&
 	     !(jaco_pump_trust(context, ca_pem) && jaco_pump_send_along(context, ca_pem)))) {
 		SSL_CTX_free(context);
@@ -31,11 +30,6 @@ int tls_context_new(struct ssl_ctx_st **out_context, const struct identity *own,
 	SSL_CTX_set_verify(context, ca_pem ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, NULL);
 	*out_context = context;
 	return 0;
-}
-
-void tls_context_free(struct ssl_ctx_st *context)
-{
-	SSL_CTX_free(context);
 }
 
 /* --- the stream --- */
@@ -160,29 +154,9 @@ void tls_close(struct tls *tls)
 
 /* --- who is there --- */
 
-static bool fingerprint_of(X509 *cert, char out_text[static IDENTITY_FINGERPRINT_TEXT])
-{
-	uint8_t *der = NULL;
-	int n = i2d_X509(cert, &der);
-
-	if (n <= 0)
-		return false;
-	jaco_sha256_text(der, (size_t)n, out_text);
-	OPENSSL_free(der);
-	return true;
-}
-
 bool tls_peer_key(const struct tls *tls, char out_text[static IDENTITY_FINGERPRINT_TEXT])
 {
-	X509 *cert = SSL_get0_peer_certificate(tls->pump.ssl);
-	uint8_t *der = NULL;
-	int n = cert ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(cert), &der) : -1;
-
-	if (n <= 0)
-		return false;
-	jaco_sha256_text(der, (size_t)n, out_text);
-	OPENSSL_free(der);
-	return true;
+	return identity_hash(SSL_get0_peer_certificate(tls->pump.ssl), true, out_text);
 }
 
 bool tls_is_vouched_by(const struct tls *tls, const char *ca_fingerprint)
@@ -194,7 +168,7 @@ bool tls_is_vouched_by(const struct tls *tls, const char *ca_fingerprint)
 	for (int i = 0; cert && chain && i < sk_X509_num(chain); i++) {
 		X509 *ca = sk_X509_value(chain, i);
 
-		if (fingerprint_of(ca, text) && jaco_str_eq(text, ca_fingerprint))
+		if (identity_hash(ca, false, text) && jaco_str_eq(text, ca_fingerprint))
 			return X509_cmp(ca, cert) != 0 &&
 			       X509_verify(cert, X509_get0_pubkey(ca)) == 1;
 	}

@@ -31,11 +31,11 @@ struct tls {
 	void *ctx;
 };
 
-/* Certificates of this process.  @own NULL: none yet (a joining node).  @ca_pem NULL: believe no
- * certificate by itself; the owner checks with tls_is_vouched_by(). */
-int tls_context_new(struct ssl_ctx_st **out_context, const struct identity *own, const char *ca_pem,
-		    struct jaco_err *err);
-void tls_context_free(struct ssl_ctx_st *context);
+/* Certificates of this process.  @cert_pem NULL: none yet (a joining node).  @ca_pem NULL: believe
+ * no certificate by itself; the owner checks with tls_is_vouched_by().  Release the context with
+ * jaco_tls_context_free(). */
+int tls_context_new(struct ssl_ctx_st **out_context, const char *cert_pem, const char *key_pem,
+		    const char *ca_pem, struct jaco_err *err);
 
 /* Take over @take_fd for the object with @life, whose @fini calls tls_close().  @pending: a
  * connect(2) is under way. */

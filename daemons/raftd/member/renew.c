@@ -10,7 +10,6 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
-#include "libjaco/io/fs.h"
 
 #define LOOK_MAX_MS (10 * 60 * 1000ll)
 #define LOOKS       20   /* in a life, at least */
@@ -21,16 +20,13 @@ static int renew(struct raftd *raftd, struct jaco_err *err)
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	jaco_auto(identity) struct identity ca = {.key = ""};
 	jaco_auto(jaco_buf) struct jaco_buf key = JACO_BUF_SECRET(0);
-	char cert[IDENTITY_PEM_MAX], path[640];
+	char cert[IDENTITY_PEM_MAX];
 	struct wire_cluster_meta meta;
-	int rc;
 
 	if (ca_open(raftd, &arena, &ca, &meta, err) < 0 ||
-	    identity_read(raftd->node.dir, "node.key", &key, err) < 0)
-		return -(int)err->code;
-	rc = identity_renew(&ca, meta.id, raftd->node.host, jaco_buf_str(&key), cert, err);
-	(void)jaco_str_format(path, sizeof(path), "%s/node.crt", raftd->node.dir);
-	if (rc < 0 || jaco_fs_replace(path, cert, strlen(cert), 0600, err) < 0 ||
+	    identity_read(raftd->node.dir, "node.key", &key, err) < 0 ||
+	    identity_renew(&ca, meta.id, raftd->node.host, jaco_buf_str(&key), cert, err) < 0 ||
+	    identity_write(raftd->node.dir, "node.crt", cert, strlen(cert), err) < 0 ||
 	    link_renew(&raftd->link, err) < 0)
 		return -(int)err->code;
 	jaco_timer_arm(&raftd->remote.review, 0);
