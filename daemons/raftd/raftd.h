@@ -104,8 +104,6 @@ struct raftd {
 	struct jaco_metrics_server *metrics; /* of all daemons of the node; NULL: off */
 	size_t n_backups; /* being sent */
 	unsigned tries; /* of the call whose handler runs again after a conflict */
-	uint64_t n_writes;
-	uint64_t n_refused;
 };
 
 /* Open what is on disk; make sockets.  @raftd is zeroed but for its lock_fd, which is -1.

@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +19,9 @@
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/kv/machine.h"
 #include "daemons/raftd/link/identity.h"
+#include "daemons/raftd/request/api.h"
 #include "daemons/raftd/request/deployment.h"
+#include "daemons/raftd/store/draft.h"
 #include "daemons/raftd/store/store.h"
 #include "daemons/raftd/store/takeover.h"
 #include "libjaco/base/digest_run.h"
@@ -53,8 +56,7 @@ struct restore {
 	char state_hash[DIGEST_TEXT_BYTES];
 	uint64_t cert_not_after;
 	struct wire_dict labels; /* that services may ask of the node */
-	struct txn_op *ops;      /* of the first transaction */
-	size_t n_ops, cap;
+	struct draft txn;        /* the first transaction */
 };
 
 /* --- taking the archive apart --- */
@@ -194,32 +196,12 @@ static int make_identity(struct restore *restore, const char *host,
 	if (identity_make_node(&ca, cluster->id, host, &node, err) < 0 ||
 	    identity_key_fingerprint(node.cert, out_fingerprint, err) < 0 ||
 	    identity_get_life(node.cert, &life, err) < 0 ||
-	    identity_write(restore->dir, "ca.crt", ca.cert, strlen(ca.cert), err) < 0 ||
-	    identity_write(restore->dir, "node.crt", node.cert, strlen(node.cert), err) < 0 ||
-	    identity_write(restore->dir, "node.key", node.key, strlen(node.key), err) < 0 ||
+	    identity_save(restore->dir, ca.cert, node.cert, node.key, err) < 0 ||
 	    identity_write(restore->dir, "seal.key", restore->seal_key, sizeof(restore->seal_key),
 			   err) < 0)
 		return -(int)err->code;
 	restore->cert_not_after = (uint64_t)life.not_after * 1000;
 	return 0;
-}
-
-static struct kv_bytes pack(struct restore *restore, const struct jaco_desc *desc, const void *msg)
-{
-	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
-	struct jaco_err err = JACO_ERR_INIT;
-
-	(void)jaco_pack(&out, desc, msg, &err); /* an empty value is refused by the next start */
-	return (struct kv_bytes){jaco_arena_memdup(&restore->arena, out.data, out.n), out.n};
-}
-
-static void add_op(struct restore *restore, enum txn_op_kind kind, const char *key,
-		   struct kv_bytes value)
-{
-	restore->ops = jaco_arena_grow(&restore->arena, restore->ops, &restore->cap,
-				       restore->n_ops + 1, sizeof(*restore->ops));
-	restore->ops[restore->n_ops++] =
-		(struct txn_op){.kind = kind, .key = KV_TEXT(key), .value = value};
 }
 
 /* The volumes of new servers are empty until the backups are restored.  So backups that were due
@@ -241,12 +223,11 @@ static int put_off_backups(struct restore *restore, struct machine *machine, str
 		cron.clock = "";
 		cron.next = cron.retry = 0;
 		cron.runs.n = 0;
-		add_op(restore, TXN_PUT,
-		       jaco_arena_printf(arena, "/cron/%s/%s", cron.deployment, cron.job),
-		       pack(restore, &wire_cron_desc, &cron));
-		add_op(restore, TXN_DELETE_PREFIX,
-		       jaco_arena_printf(arena, "/replica/%s/%s/", cron.deployment, cron.job),
-		       (struct kv_bytes){.n = 0});
+		draft_put(&restore->txn,
+			  jaco_arena_printf(arena, "/cron/%s/%s", cron.deployment, cron.job),
+			  &wire_cron_desc, &cron);
+		draft_delete_prefix(&restore->txn, jaco_arena_printf(arena, "/replica/%s/%s/",
+								     cron.deployment, cron.job));
 	}
 	return rc;
 }
@@ -283,7 +264,7 @@ static void expect_part(struct restore *restore, struct machine *machine, const 
 	for (record.data.n = 0; record.data.n < names->n; record.data.n++)
 		record.data.v[record.data.n] = (struct wire_expected_data){
 			.name = names->v[record.data.n], .created = (uint64_t)jaco_time_wall_ms()};
-	add_op(restore, TXN_PUT, key, pack(restore, &wire_expected_desc, &record));
+	draft_put(&restore->txn, key, &wire_expected_desc, &record);
 }
 
 /* The entries of expect_part() count only for data that has no copy on record. */
@@ -303,7 +284,7 @@ static void expect_no_copies(struct restore *restore, struct machine *machine,
 		if (!jaco_copies_find_backup(&copies, record.copies.v[i].place))
 			record.copies.v[n++] = record.copies.v[i];
 	record.copies.n = n;
-	add_op(restore, TXN_PUT, key, pack(restore, &wire_expected_desc, &record));
+	draft_put(&restore->txn, key, &wire_expected_desc, &record);
 }
 
 /* No service starts on a new server before its data is restored.  The state of an older version
@@ -335,8 +316,8 @@ static int expect_data(struct restore *restore, struct machine *machine, struct 
 		}
 		expect_no_copies(restore, machine, &record);
 		if (is_changed)
-			add_op(restore, TXN_PUT, deploy_key(&restore->arena, record.name),
-			       pack(restore, &wire_deployment_desc, &record));
+			draft_put(&restore->txn, deploy_key(&restore->arena, record.name),
+				  &wire_deployment_desc, &record);
 	}
 	return rc;
 }
@@ -357,34 +338,26 @@ static int plan(struct restore *restore, const char *host, struct wire_cluster_m
 				 .labels = restore->labels,
 				 .version = jaco_version,
 				 .knows = feature_gate_level()};
-	struct wire_pair pairs[] = {
-		{"host", host},
-		{"cluster_epoch", jaco_arena_printf(&restore->arena, "%llu",
-						    (unsigned long long)++cluster->cluster_epoch)},
-		{"revision", jaco_arena_printf(&restore->arena, "%llu",
-					       (unsigned long long)restore->meta.revision)}};
-	struct wire_audit audit = {.type = JACO_AUDIT_RESTORE_COMPLETED,
-				   .identity = jaco_arena_printf(&restore->arena, "system:raftd@%s",
-								 host),
-				   .time = now,
-				   .payload = {pairs, JACO_ARRAY_SIZE(pairs)}};
-	struct txn_compare compare = {.kind = TXN_AT_REVISION,
-				      .key = KV_TEXT("/cluster/meta"),
-				      .revision = cluster_revision};
-	struct txn txn = {.compares = &compare,
-			  .n_compares = 1,
-			  .audit = pack(restore, &wire_audit_desc, &audit)};
+	struct draft *txn = &restore->txn;
 
-	add_op(restore, TXN_PUT, "/cluster/meta", pack(restore, &wire_cluster_meta_desc, cluster));
-	add_op(restore, TXN_DELETE_PREFIX, "/node/", (struct kv_bytes){.n = 0});
+	restore->result.cluster_epoch = ++cluster->cluster_epoch;
+	draft_replace(txn, "/cluster/meta", cluster_revision, &wire_cluster_meta_desc, cluster);
+	draft_delete_prefix(txn, "/node/");
 	/* they may have been completed since, and must neither switch nor remove anything now */
-	add_op(restore, TXN_DELETE_PREFIX, "/operation/", (struct kv_bytes){.n = 0});
-	add_op(restore, TXN_DELETE_PREFIX, "/standby/", (struct kv_bytes){.n = 0});
-	add_op(restore, TXN_PUT, key, pack(restore, &wire_node_desc, &node));
-	txn.ops = restore->ops;
-	txn.n_ops = restore->n_ops;
-	restore->result.cluster_epoch = cluster->cluster_epoch;
-	return takeover_plan(restore->dir, raft_id, &txn, err);
+	draft_delete_prefix(txn, "/operation/");
+	draft_delete_prefix(txn, "/standby/");
+	draft_put(txn, key, &wire_node_desc, &node);
+	draft_audit(txn, JACO_AUDIT_RESTORE_COMPLETED,
+		    jaco_arena_printf(txn->arena, "system:raftd@%s", host),
+		    (const char *const[]){
+			    "host", host, "cluster_epoch",
+			    jaco_arena_printf(txn->arena, "%" PRIu64, cluster->cluster_epoch),
+			    "revision",
+			    jaco_arena_printf(txn->arena, "%" PRIu64, restore->meta.revision),
+			    NULL});
+	if (api_check(txn, err) < 0)
+		return jaco_err_pass(err);
+	return takeover_plan(restore->dir, raft_id, &txn->txn, err);
 }
 
 /* The labels the node had; one with a new name takes the place of the one that took the backup. */
@@ -528,7 +501,8 @@ static int run(struct restore *restore, struct jaco_daemon *daemon, struct jaco_
 
 bool restore_was_asked(struct jaco_daemon *daemon, int *out_status)
 {
-	struct restore restore = {.arena = JACO_ARENA_INIT, .snapshot_fd = -1};
+	struct restore restore = {
+		.arena = JACO_ARENA_INIT, .snapshot_fd = -1, .txn.arena = &restore.arena};
 	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
 	char unused[JACO_SHA256_TEXT_BYTES];

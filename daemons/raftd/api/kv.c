@@ -129,7 +129,6 @@ static void on_txn_done(void *ctx, const struct machine_result *result, const st
 					  .revision = result->revision};
 	if (!result->is_committed && result->failed_compare < txn_call->n_compares)
 		answer.failed_key = txn_call->compares[result->failed_compare].key.data;
-	txn_call->raftd->n_writes += result->is_committed;
 	jaco_call_reply(txn_call->call, raftd_kv_txn, &answer);
 }
 
@@ -150,10 +149,8 @@ int raftd_on_kv_txn(struct raftd *raftd, struct jaco_call *call, const struct wi
 		draft_audit_raw(&txn, &audit);
 	}
 	api_request_id(&txn, call, req->request_id);
-	if (txn.err.code != JACO_OK) {
-		*err = txn.err;
-		return -(int)err->code;
-	}
+	if (api_check(&txn, err) < 0)
+		return jaco_err_pass(err);
 	*txn_call = (struct txn_call){.raftd = raftd,
 				      .call = call,
 				      .compares = txn.txn.compares,

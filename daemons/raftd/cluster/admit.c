@@ -368,10 +368,8 @@ static int propose(struct admission *admission, const struct wire_raft_join *msg
 	draft_audit(&txn, JACO_AUDIT_NODE_JOIN,
 		    jaco_arena_printf(&admission->arena, "system:raftd@%s", msg->host),
 		    (const char *const[]){"host", msg->host, "peer_addr", msg->peer_addr, NULL});
-	if (txn.err.code != JACO_OK) {
-		*err = txn.err;
-		return -(int)err->code;
-	}
+	if (api_check(&txn, err) < 0)
+		return jaco_err_pass(err);
 	return submit_txn(&admission->raftd->submits, &txn.txn, on_admitted, admission, err);
 }
 

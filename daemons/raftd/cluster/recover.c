@@ -282,10 +282,8 @@ static int plan(struct recovery *recovery, struct jaco_err *err)
 					  jaco_arena_printf(&recovery->arena, "%llu",
 							    (unsigned long long)meta.cluster_epoch),
 					  NULL});
-	if (txn.err.code != JACO_OK) {
-		*err = txn.err;
-		return -(int)err->code;
-	}
+	if (api_check(&txn, err) < 0)
+		return jaco_err_pass(err);
 	return takeover_plan(raftd->node.dir, raftd->node.store.raft_id, &txn.txn, err);
 }
 

@@ -38,6 +38,13 @@ void api_request_id(struct draft *txn, const struct jaco_call *call, const char 
 	txn->txn.has_request = true;
 }
 
+int api_check(const struct draft *txn, struct jaco_err *err)
+{
+	if (txn->err.code != JACO_OK)
+		*err = txn->err;
+	return jaco_err_pass(&txn->err);
+}
+
 /* --- committing --- */
 
 struct commit {
@@ -103,12 +110,10 @@ static void on_done(void *ctx, const struct machine_result *result, const struct
 
 	jaco_call_on_cancel(call, NULL, NULL);
 	if (!result) {
-		commit->raftd->n_refused++;
 		jaco_call_fail(call, err);
 		return;
 	}
 	if (result->is_committed) {
-		commit->raftd->n_writes++;
 		commit->on_committed(commit->raftd, call, result->revision, commit->ctx);
 		return;
 	}
@@ -135,10 +140,8 @@ int api_commit(struct draft *txn, struct jaco_call *call, const void *req,
 {
 	struct commit *commit = jaco_arena_alloc(call->arena, sizeof(*commit));
 
-	if (txn->err.code != JACO_OK) {
-		*err = txn->err;
-		return -(int)err->code;
-	}
+	if (api_check(txn, err) < 0)
+		return jaco_err_pass(err);
 	*commit = (struct commit){
 		.raftd = txn->raftd,
 		.call = call,

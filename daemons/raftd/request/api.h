@@ -20,6 +20,9 @@ struct draft api_begin(struct raftd *raftd, struct jaco_call *call);
  * first try was; what others call alike is something else.  NULL or "": none. */
 void api_request_id(struct draft *txn, const struct jaco_call *call, const char *request_id);
 
+/* Fail with the first error of building @txn, if there was one. */
+int api_check(const struct draft *txn, struct jaco_err *err);
+
 /* Answers the call when the transaction is committed. */
 typedef void api_committed_fn(struct raftd *raftd, struct jaco_call *call, uint64_t revision,
 			      void *ctx);
