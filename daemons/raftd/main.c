@@ -32,7 +32,7 @@ static const struct jaco_daemon_spec raftd_spec = {
 	.sandbox = JACO_SANDBOX_PLAIN,
 	.metrics = raftd_metrics,
 	.facts = raftd_facts,
-	.reloaded = dashboard_reloaded,
+	.reloaded = dashboard_review,
 };
 
 static int run(struct raftd *raftd, struct jaco_daemon *daemon, int argc, char **argv)

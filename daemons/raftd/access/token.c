@@ -10,17 +10,13 @@
 #include "libjaco/base/digest.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/name.h"
 
 #define TOKEN_BYTES 32
 #define TOKENS_MAX  1024
 #define TTL_MAX_MS  (100ull * 365 * 24 * 3600 * 1000)
 #define AUDIT_BYTES (64 * (JACO_DEPLOYMENT_MAX + 1)) /* as many deployments as a token names */
-
-static const char *token_key(struct jaco_call *call, const char *identity)
-{
-	return jaco_arena_printf(call->arena, "/token/%s", identity);
-}
 
 struct issued {
 	const char *identity;
@@ -140,8 +136,8 @@ int raftd_on_token_issue(struct raftd *raftd, struct jaco_call *call,
 				    "%s cannot grant rights that it does not have", call->identity);
 	if (remote_check_expiry(raftd, call, token.expires, err) < 0)
 		return -(int)err->code;
-	rc = store_get(&raftd->node.store, token_key(call, req->identity), &wire_token_desc,
-		       call->arena, &old, &revision, err);
+	rc = store_get(&raftd->node.store, jaco_keys_token(call->arena, req->identity),
+		       &wire_token_desc, call->arena, &old, &revision, err);
 	if (rc < 0)
 		return rc;
 	if (rc > 0 && !old.revoked && (old.expires == 0 || old.expires > now))
@@ -151,7 +147,8 @@ int raftd_on_token_issue(struct raftd *raftd, struct jaco_call *call,
 	jaco_random_hex(issued->text, TOKEN_BYTES);
 	jaco_sha256_text(issued->text, strlen(issued->text), hash);
 	issued->identity = req->identity;
-	draft_replace(&txn, token_key(call, req->identity), revision, &wire_token_desc, &token);
+	draft_replace(&txn, jaco_keys_token(call->arena, req->identity), revision, &wire_token_desc,
+		      &token);
 	audit_issue(&txn, call, &token);
 	return api_commit(&txn, call, NULL, on_issued, issued, err);
 }
@@ -162,8 +159,8 @@ int raftd_on_token_revoke(struct raftd *raftd, struct jaco_call *call,
 	struct draft txn = api_begin(raftd, call);
 	struct wire_token token;
 	uint64_t revision;
-	int rc = store_get(&raftd->node.store, token_key(call, req->identity), &wire_token_desc,
-			   call->arena, &token, &revision, err);
+	int rc = store_get(&raftd->node.store, jaco_keys_token(call->arena, req->identity),
+			   &wire_token_desc, call->arena, &token, &revision, err);
 
 	if (rc < 0)
 		return rc;
@@ -174,9 +171,9 @@ int raftd_on_token_revoke(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
-	token.revoked = true;
 	JACO_SET(&token, token, revoked, true);
-	draft_replace(&txn, token_key(call, req->identity), revision, &wire_token_desc, &token);
+	draft_replace(&txn, jaco_keys_token(call->arena, req->identity), revision, &wire_token_desc,
+		      &token);
 	draft_audit(&txn, JACO_AUDIT_TOKEN_REVOKE, call->identity,
 		    (const char *const[]){"identity", req->identity, NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);

@@ -275,14 +275,11 @@ static void dashboard_on_timer(struct jaco_timer *timer, void *ctx)
 		jaco_timer_arm(timer, RETRY_MS);
 }
 
-void dashboard_review(struct raftd *raftd)
+void dashboard_review(void *self)
 {
-	jaco_timer_arm(&raftd->dashboard.timer, 0);
-}
+	struct raftd *raftd = self;
 
-void dashboard_reloaded(void *self)
-{
-	dashboard_review(self);
+	jaco_timer_arm(&raftd->dashboard.timer, 0);
 }
 
 void dashboard_init(struct raftd *raftd)

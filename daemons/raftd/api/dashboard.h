@@ -8,8 +8,5 @@
 
 void dashboard_init(struct raftd *raftd);
 
-/* Call when the configuration, the leader or the CA may have changed. */
-void dashboard_review(struct raftd *raftd);
-
-/* The `reloaded` callback of raftd's jaco_daemon_spec. */
-void dashboard_reloaded(void *self);
+/* Call when the configuration, the leader or the CA may have changed.  @self is the raftd. */
+void dashboard_review(void *self);

@@ -157,21 +157,20 @@ int relayed_call(void *ctx, struct jaco_call *call, const void *req, struct jaco
 				    call->method_name);
 	if (relayed_limit_query(call, method, err) < 0)
 		return -(int)err->code;
-	if (jaco_str_eq(call->method_name, wire_runtimed_exec_open.name))
+	if (method == &wire_runtimed_exec_open)
 		return exec_admit(raftd, call, relayed_on_audited, err);
-	if (jaco_str_eq(call->method_name, wire_runtimed_volume_open.name))
+	if (method == &wire_runtimed_volume_open)
 		return volume_admit(raftd, call, relayed_on_audited, err);
-	if (jaco_str_eq(call->method_name, wire_runtimed_backup_open.name))
+	if (method == &wire_runtimed_backup_open)
 		return relayed_audit_backup(raftd, call, err);
-	if (jaco_str_eq(call->method_name, wire_runtimed_volume_users.name))
+	if (method == &wire_runtimed_volume_users)
 		return volume_admit_users(raftd, call, relayed_on_audited, err);
-	if (jaco_str_eq(call->method_name, wire_runtimed_volume_remove.name))
+	if (method == &wire_runtimed_volume_remove)
 		return volume_admit_removal(raftd, call, relayed_on_audited, err);
-	if (jaco_str_eq(call->method_name, wire_runtimed_image_put.name))
+	if (method == &wire_runtimed_image_put)
 		return relayed_audit_image(raftd, call, err);
-	return jaco_str_eq(call->method_name, wire_runtimed_volumes_remove.name)
-		       ? relayed_audit_removal(raftd, call, err)
-		       : relay_pass(raftd->relay, call, err);
+	return method == &wire_runtimed_volumes_remove ? relayed_audit_removal(raftd, call, err)
+						       : relay_pass(raftd->relay, call, err);
 }
 
 /* --- daemon.call: methods that every daemon has, addressed by daemon name --- */

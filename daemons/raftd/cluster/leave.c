@@ -125,10 +125,7 @@ static bool has_volume(struct raftd *raftd, struct jaco_arena *arena, const char
 	for (size_t i = 0; i < seen.others.n; i++)
 		if (strcmp(seen.others.v[i].name, volume) == 0)
 			return true;
-	for (size_t i = 0; i < seen.named.n; i++)
-		if (strcmp(seen.named.v[i], volume) == 0)
-			return true;
-	return false;
+	return wire_strs_has(&seen.named, volume);
 }
 
 static bool has_it_alone(struct raftd *raftd, struct jaco_arena *arena, const char *host,

@@ -18,16 +18,11 @@
 
 #define AUDIT_BYTES 4096 /* of labels changed at once; more are not all named */
 
-static const char *node_key(struct jaco_call *call, const char *host)
-{
-	return jaco_arena_printf(call->arena, "/node/%s", host);
-}
-
 static int read_node(struct raftd *raftd, struct jaco_call *call, const char *host,
 		     struct wire_node *out_node, uint64_t *out_revision, struct jaco_err *err)
 {
-	int rc = store_get(&raftd->node.store, node_key(call, host), &wire_node_desc, call->arena,
-			   out_node, out_revision, err);
+	int rc = store_get(&raftd->node.store, jaco_keys_node(call->arena, host), &wire_node_desc,
+			   call->arena, out_node, out_revision, err);
 
 	if (rc == 0)
 		return jaco_err_set(err, JACO_NODE_NOT_FOUND, "there is no node %s", host);
@@ -158,7 +153,8 @@ static int set_intent(struct raftd *raftd, struct jaco_call *call, const struct 
 		node.drain_force = req->force;
 		node.drain_limit_ms = req->drain_limit_ms;
 	}
-	draft_replace(&txn, node_key(call, req->host), revision, &wire_node_desc, &node);
+	draft_replace(&txn, jaco_keys_node(call->arena, req->host), revision, &wire_node_desc,
+		      &node);
 	draft_audit(&txn, is_drain ? JACO_AUDIT_NODE_DRAIN : JACO_AUDIT_NODE_CORDON, call->identity,
 		    (const char *const[]){"host", req->host, "intent",
 					  jaco_enum_word(&jaco_node_intent_enum, (int)intent),
@@ -205,7 +201,7 @@ int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
 		return jaco_err_pass(err);
 	raftd->is_going_down = true;
 	absence_begin(&node);
-	draft_replace(&txn, node_key(call, host), revision, &wire_node_desc, &node);
+	draft_replace(&txn, jaco_keys_node(call->arena, host), revision, &wire_node_desc, &node);
 	draft_audit(&txn, JACO_AUDIT_NODE_DRAIN, call->identity,
 		    (const char *const[]){"host", host, "intent", "absent", NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
@@ -222,7 +218,8 @@ int raftd_on_node_rotate_key(struct raftd *raftd, struct jaco_call *call,
 	if (read_node(raftd, call, req->host, &node, &revision, err) < 0)
 		return -(int)err->code;
 	JACO_SET(&node, node, wg_rotate, node.wg_rotate + 1);
-	draft_replace(&txn, node_key(call, req->host), revision, &wire_node_desc, &node);
+	draft_replace(&txn, jaco_keys_node(call->arena, req->host), revision, &wire_node_desc,
+		      &node);
 	draft_audit(&txn, JACO_AUDIT_KEY_ROTATED, call->identity,
 		    (const char *const[]){"host", req->host, "key", "wireguard", NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
@@ -243,14 +240,6 @@ int raftd_on_node_software(struct raftd *raftd, struct jaco_call *call,
 		    (const char *const[]){"host", raftd->node.host, "from", req->from, "to",
 					  req->to, is_key ? "key" : NULL, "release", NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
-}
-
-static bool is_removed(const struct wire_node_label *req, const char *key)
-{
-	for (size_t i = 0; i < req->remove.n; i++)
-		if (strcmp(req->remove.v[i], key) == 0)
-			return true;
-	return wire_dict_get(&req->set, key) != NULL;
 }
 
 /* A constraint is "node.labels.KEY == VALUE": what cannot stand there is no label. */
@@ -305,12 +294,14 @@ int raftd_on_node_label(struct raftd *raftd, struct jaco_call *call,
 	labels.v = jaco_arena_alloc_n(call->arena, node.labels.n + req->set.n + 1,
 				      sizeof(*labels.v));
 	for (size_t i = 0; i < node.labels.n; i++)
-		if (!is_removed(req, node.labels.v[i].key))
+		if (!wire_strs_has(&req->remove, node.labels.v[i].key) &&
+		    !wire_dict_get(&req->set, node.labels.v[i].key))
 			labels.v[labels.n++] = node.labels.v[i];
 	for (size_t i = 0; i < req->set.n; i++)
 		labels.v[labels.n++] = req->set.v[i];
 	node.labels = labels;
-	draft_replace(&txn, node_key(call, req->host), revision, &wire_node_desc, &node);
+	draft_replace(&txn, jaco_keys_node(call->arena, req->host), revision, &wire_node_desc,
+		      &node);
 	audit_labels(&txn, call, req);
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
 }

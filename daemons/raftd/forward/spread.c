@@ -474,8 +474,7 @@ static void on_asker_gone(void *ctx)
 {
 	struct errand *errand = ctx;
 
-	if (!jaco_life_is_over(&errand->life))
-		jaco_life_end(&errand->life);
+	jaco_life_end(&errand->life);
 }
 
 static void tell(struct link_conn *conn, const struct wire_raft_told *msg)
@@ -503,11 +502,10 @@ static void on_reply(void *ctx, const void *packed, size_t n, const struct jaco_
 
 	if (jaco_life_is_over(&errand->life))
 		return;
-	if (err && err->code != JACO_OK)
-		msg = (struct wire_raft_told){.id = errand->id,
-					      .end = true,
-					      .error = err->text,
-					      .code = jaco_code_name(err->code)};
+	if (err && err->code != JACO_OK) {
+		msg.error = err->text;
+		msg.code = jaco_code_name(err->code);
+	}
 	tell(errand->asker.conn, &msg);
 	jaco_life_end(&errand->life);
 }

@@ -97,7 +97,7 @@ bool submit_has_quorum(struct submits *submits)
 	return n_reached > n_voters / 2;
 }
 
-static int no_leader(struct submits *submits, bool was_asked, struct jaco_err *err)
+static void no_leader(struct submits *submits, struct jaco_err *err)
 {
 	if (!submit_has_quorum(submits))
 		(void)jaco_err_set(err, JACO_QUORUM_LOST,
@@ -107,9 +107,6 @@ static int no_leader(struct submits *submits, bool was_asked, struct jaco_err *e
 				   submits->node->host, submits->node->behind.text);
 	else
 		(void)jaco_err_set(err, JACO_NO_LEADER, "no leader is known");
-	if (was_asked)
-		jaco_faults_mark_uncertain(err);
-	return jaco_err_pass(err);
 }
 
 /* --- asking --- */
@@ -140,7 +137,7 @@ static void give_up(struct submit *submit, const struct jaco_err *why)
 	if (why->code == JACO_UNAVAILABLE)
 		jaco_err_set(&err, why->code, "%s", why->text);
 	else
-		(void)no_leader(submit->of, false, &err);
+		no_leader(submit->of, &err);
 	if (submit->was_asked)
 		jaco_faults_mark_uncertain(&err);
 	finish(submit, &err);
@@ -281,14 +278,9 @@ static void try(struct submit *submit)
 		submit->was_asked = true;
 		return;
 	}
-	if (status.leader != 0 && !is_transient(&err)) {
-		finish(submit, &err);
-		return;
-	}
-	if (is_over(submit))
-		give_up(submit, &err);
-	else
-		wait_again(submit);
+	if (status.leader == 0)
+		err.code = JACO_NO_LEADER;
+	on_failed(submit, &err);
 }
 
 /* A leader that stands still (a paused machine, a disk that hangs) keeps its connections and never
@@ -362,7 +354,7 @@ static struct submit *begin(struct submits *submits, void *ctx, struct jaco_err 
 	struct submit *submit;
 
 	if (store_status(&submits->node->store).leader == 0 && !submit_has_quorum(submits)) {
-		(void)no_leader(submits, false, err);
+		no_leader(submits, err);
 		return NULL;
 	}
 	if (submits->n >= WAITING_MAX) {
@@ -467,32 +459,24 @@ struct served {
 	struct link_call *call;
 };
 
-static void answer(struct served *served, const struct machine_result *result)
-{
-	struct wire_raft_outcome outcome = {.committed = result->is_committed,
-					    .revision = result->revision,
-					    .failed_compare = result->failed_compare,
-					    .actual = result->actual,
-					    .repeat = result->is_repeat};
-
-	/* its caller waits until its own state holds it */
-	store_tell(&served->of->node->store, link_call_from(served->call));
-	link_answer(served->call, &wire_raft_outcome_desc, &outcome);
-	jaco_free(served);
-}
-
-static void refuse(struct served *served, const struct jaco_err *err)
-{
-	link_refuse(served->call, err);
-	jaco_free(served);
-}
-
 static void on_served(void *ctx, const struct machine_result *result, const struct jaco_err *err)
 {
-	if (result)
-		answer(ctx, result);
-	else
-		refuse(ctx, err);
+	struct served *served = ctx;
+
+	if (result) {
+		struct wire_raft_outcome outcome = {.committed = result->is_committed,
+						    .revision = result->revision,
+						    .failed_compare = result->failed_compare,
+						    .actual = result->actual,
+						    .repeat = result->is_repeat};
+
+		/* its caller waits until its own state holds it */
+		store_tell(&served->of->node->store, link_call_from(served->call));
+		link_answer(served->call, &wire_raft_outcome_desc, &outcome);
+	} else {
+		link_refuse(served->call, err);
+	}
+	jaco_free(served);
 }
 
 static void on_confirmed(void *ctx, const struct jaco_err *err)
@@ -500,10 +484,7 @@ static void on_confirmed(void *ctx, const struct jaco_err *err)
 	struct served *served = ctx;
 	struct machine_result result = {.revision = served->of->node->store.machine.applied};
 
-	if (err->code == JACO_OK)
-		answer(served, &result);
-	else
-		refuse(served, err);
+	on_served(served, err->code == JACO_OK ? &result : NULL, err);
 }
 
 static struct served *serve(struct submits *submits, struct link_call *call)
@@ -529,7 +510,7 @@ void submit_on_txn(struct submits *submits, struct link_call *call,
 		 txn_unpack((struct kv_bytes){msg->txn.data, msg->txn.n}, &arena, &txn, &err) >= 0)
 		(void)store_propose(&submits->node->store, &txn, on_served, served, &err);
 	if (err.code != JACO_OK)
-		refuse(served, &err);
+		on_served(served, NULL, &err);
 }
 
 void submit_on_read(struct submits *submits, struct link_call *call)
@@ -542,5 +523,5 @@ void submit_on_read(struct submits *submits, struct link_call *call)
 	else
 		(void)store_read(&submits->node->store, on_confirmed, served, &err);
 	if (err.code != JACO_OK)
-		refuse(served, &err);
+		on_served(served, NULL, &err);
 }

@@ -18,6 +18,7 @@
 #include "daemons/raftd/link/link.h"
 #include "daemons/raftd/store/read.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/daemon/nets.h"
 #include "libjaco/io/fs.h"
 #include "libjaco/io/interface.h"
@@ -111,11 +112,10 @@ static bool face_recorded(struct node *self, enum face_use use, struct jaco_addr
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	uint16_t port = jaco_addr_port(addr);
 	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX];
+	const char *key = jaco_keys_node(&arena, self->host);
 	struct wire_node node;
 	const char *text;
 
-	(void)jaco_str_format(key, sizeof(key), "/node/%s", self->host);
 	if (!self->store.is_open ||
 	    store_get(&self->store, key, &wire_node_desc, &arena, &node, NULL, &ignored) <= 0)
 		return false;

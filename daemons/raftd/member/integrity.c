@@ -187,7 +187,6 @@ void integrity_init(struct raftd *raftd)
 {
 	struct integrity *integrity = &raftd->integrity;
 
-	integrity->raftd = raftd;
 	jaco_timer_init(&raftd->node.daemon->loop, &integrity->tell, on_tell, raftd);
 	jaco_timer_init(&raftd->node.daemon->loop, &integrity->read, on_read, raftd);
 }

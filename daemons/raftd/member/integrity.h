@@ -22,7 +22,6 @@
 struct raftd;
 
 struct integrity {
-	struct raftd *raftd;
 	struct jaco_timer tell;  /* publish and compare */
 	struct jaco_timer read;  /* the next piece of the state */
 	struct trail trail;

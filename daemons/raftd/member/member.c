@@ -84,37 +84,28 @@ static size_t member_gather_facts(struct raftd *raftd, struct jaco_arena *arena,
 
 static void member_run_step(struct raftd *raftd, enum member_step step, uint64_t id)
 {
+	static const struct {
+		const char *what;
+		enum core_change change;
+	} steps[] = {
+		[MEMBER_ADD] = {"a member joins as a learner", CORE_SET_LEARNER},
+		[MEMBER_PROMOTE] = {"a member becomes a voter", CORE_SET_VOTER},
+		[MEMBER_DEMOTE] = {"a voter becomes a learner", CORE_SET_LEARNER},
+		[MEMBER_REMOVE] = {"a member is removed", CORE_REMOVE},
+		[MEMBER_HAND_OVER] = {.what = "leadership is handed over"},
+	};
 	struct jaco_err err = JACO_ERR_INIT;
 	struct link_peer *peer = link_find_id(&raftd->link, id);
-	const char *what = "";
-	int rc = 0;
+	int rc;
 
-	switch (step) {
-	case MEMBER_NONE:
+	if (step == MEMBER_NONE)
 		return;
-	case MEMBER_ADD:
-		what = "a member joins as a learner";
-		rc = store_change(&raftd->node.store, CORE_SET_LEARNER, id, &err);
-		break;
-	case MEMBER_PROMOTE:
-		what = "a member becomes a voter";
-		rc = store_change(&raftd->node.store, CORE_SET_VOTER, id, &err);
-		break;
-	case MEMBER_DEMOTE:
-		what = "a voter becomes a learner";
-		rc = store_change(&raftd->node.store, CORE_SET_LEARNER, id, &err);
-		break;
-	case MEMBER_REMOVE:
-		what = "a member is removed";
-		rc = store_change(&raftd->node.store, CORE_REMOVE, id, &err);
-		break;
-	case MEMBER_HAND_OVER:
-		what = "leadership is handed over";
+	if (step == MEMBER_HAND_OVER)
 		rc = store_transfer(&raftd->node.store, id, &err);
-		break;
-	}
+	else
+		rc = store_change(&raftd->node.store, steps[step].change, id, &err);
 	if (rc >= 0)
-		jaco_log_notice(what, KV_STR(peer, peer ? peer->host : "-"));
+		jaco_log_notice(steps[step].what, KV_STR(peer, peer ? peer->host : "-"));
 	else if (err.code != JACO_CONFLICT && err.code != JACO_UNAVAILABLE)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "membership cannot change", &err);
 }
@@ -137,8 +128,7 @@ static void member_publish(struct draft *txn, const char *key, uint64_t revision
 	struct raftd *raftd = txn->raftd;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	draft_compare(txn, key, revision);
-	draft_put(txn, key, &wire_node_desc, node);
+	draft_replace(txn, key, revision, &wire_node_desc, node);
 	raftd->is_publishing = txn->err.code == JACO_OK;
 	if (raftd->is_publishing &&
 	    submit_txn(&raftd->submits, &txn->txn, member_on_published, raftd, &err) < 0)
@@ -158,7 +148,7 @@ static bool member_publish_self(struct raftd *raftd)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct draft txn = {.raftd = raftd, .arena = &arena};
-	char key[JACO_KEY_MAX];
+	const char *key = jaco_keys_node(&arena, raftd->node.host);
 	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_node node;
 	char when[JACO_RFC3339_BYTES];
@@ -166,7 +156,6 @@ static bool member_publish_self(struct raftd *raftd)
 
 	if (raftd->is_publishing)
 		return false;
-	(void)jaco_str_format(key, sizeof(key), "/node/%s", raftd->node.host);
 	if (store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, &revision, &err) <=
 		    0 ||
 	    member_is_record_current(raftd, &node))
@@ -232,12 +221,11 @@ static bool member_publish_peers(struct raftd *raftd)
 	TAILQ_FOREACH(peer, &raftd->link.peers, next) {
 		jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 		struct draft txn = {.raftd = raftd, .arena = &arena};
-		char key[JACO_KEY_MAX];
+		const char *key = jaco_keys_node(&arena, peer->host);
 		struct jaco_err err = JACO_ERR_INIT;
 		struct wire_node node;
 		uint64_t revision;
 
-		(void)jaco_str_format(key, sizeof(key), "/node/%s", peer->host);
 		if (raftd->is_publishing || !link_is_up(peer) ||
 		    store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, &revision,
 			      &err) <= 0 ||

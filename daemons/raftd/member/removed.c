@@ -16,6 +16,7 @@
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/fs.h"
 
 #define REFUSED  "refused\n" /* by a member: there is nobody to talk to any more */
@@ -80,11 +81,9 @@ int removed_membership(struct raftd *raftd, uint64_t *out_revision, struct jaco_
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct wire_node node;
-	char key[JACO_KEY_MAX];
-	int rc;
+	int rc = store_get(&raftd->node.store, jaco_keys_node(&arena, raftd->node.host),
+			   &wire_node_desc, &arena, &node, out_revision, err);
 
-	(void)jaco_str_format(key, sizeof(key), "/node/%s", raftd->node.host);
-	rc = store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, out_revision, err);
 	return rc > 0 && node.raft_id != raftd->node.store.raft_id ? 0 : rc;
 }
 

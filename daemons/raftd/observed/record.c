@@ -7,6 +7,7 @@
 
 #include "libjaco/base/hash.h"
 #include "libjaco/base/mem.h"
+#include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 
 void records_init(struct records *records, const char *host, uint64_t incarnation)
@@ -336,10 +337,7 @@ size_t records_refute(struct records *records, const struct record *incoming)
 /* A hash that does not depend on the order, so that nothing has to be sorted (splitmix64). */
 static uint64_t mix(uint64_t x)
 {
-	x += 0x9e3779b97f4a7c15u;
-	x = (x ^ x >> 30) * 0xbf58476d1ce4e5b9u;
-	x = (x ^ x >> 27) * 0x94d049bb133111ebu;
-	return x ^ x >> 31;
+	return jaco_prng_next(&x);
 }
 
 static uint64_t hash_of(const struct record *record)

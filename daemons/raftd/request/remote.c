@@ -15,6 +15,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/base/version.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/io/sock.h"
 #include "libjaco/wire/tls.h"
 
@@ -69,11 +70,6 @@ static void follow_certificate(struct raftd *raftd)
 
 /* --- tokens --- */
 
-static const char *key_of(struct jaco_arena *arena, const char *identity)
-{
-	return jaco_arena_printf(arena, "/token/%s", identity);
-}
-
 static int check_member(const struct raftd *raftd, struct jaco_err *err)
 {
 	return raftd->node.removed[0]
@@ -89,8 +85,8 @@ static int look_up(struct raftd *raftd, const char *identity, const char *hash,
 
 	if (check_member(raftd, err) < 0)
 		return -(int)err->code;
-	rc = store_get(&raftd->node.store, key_of(arena, identity), &wire_token_desc, arena,
-		       out_token, NULL, err);
+	rc = store_get(&raftd->node.store, jaco_keys_token(arena, identity), &wire_token_desc,
+		       arena, out_token, NULL, err);
 	if (rc < 0)
 		return rc;
 	/* reissued under the same name, or the session has ended */
@@ -106,8 +102,8 @@ uint64_t remote_token_revision(struct raftd *raftd, struct jaco_call *call)
 	struct wire_token token;
 	uint64_t revision = 0;
 
-	(void)store_get(&raftd->node.store, key_of(call->arena, call->identity), &wire_token_desc,
-			call->arena, &token, &revision, &err);
+	(void)store_get(&raftd->node.store, jaco_keys_token(call->arena, call->identity),
+			&wire_token_desc, call->arena, &token, &revision, &err);
 	return revision;
 }
 
@@ -119,8 +115,8 @@ uint64_t remote_token_end(struct raftd *raftd, struct jaco_call *call)
 	if (!call->is_remote)
 		return UINT64_MAX;
 	/* revoked and gone meanwhile: the compare of the write says so */
-	if (store_get(&raftd->node.store, key_of(call->arena, call->identity), &wire_token_desc,
-		      call->arena, &token, NULL, &err) <= 0)
+	if (store_get(&raftd->node.store, jaco_keys_token(call->arena, call->identity),
+		      &wire_token_desc, call->arena, &token, NULL, &err) <= 0)
 		return 0;
 	return token.expires ? token.expires : UINT64_MAX;
 }
