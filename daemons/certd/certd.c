@@ -58,11 +58,11 @@ static void certd_on_keys(void *ctx, const void *out, const struct jaco_err *err
 	if (!keys || keys->cert.n != JACO_SEAL_KEY_BYTES || keys->acme.n != JACO_SEAL_KEY_BYTES) {
 		if (!keys)
 			JACO_LOG_FAILURE(JACO_LOG_WARNING, "no keys from raftd yet", err);
-		wake_in(&certd->wake, CALL_MS);
+		jaco_timer_arm(&certd->wake, CALL_MS);
 		return;
 	}
 	certd_set_keys(certd, keys);
-	wake_soon(&certd->wake);
+	certd_wake_soon(certd);
 }
 
 static void certd_on_probe_written(void *ctx, const void *out, const struct jaco_err *err)
@@ -72,7 +72,7 @@ static void certd_on_probe_written(void *ctx, const void *out, const struct jaco
 	certd->probe = NULL;
 	if (!out)
 		JACO_LOG_FAILURE(JACO_LOG_DEBUG, "not written", err);
-	wake_in(&certd->wake, CALL_MS); /* the view update normally comes first */
+	jaco_timer_arm(&certd->wake, CALL_MS); /* the view update normally comes first */
 }
 
 /* Store a random self-check response, which only the nodes of this cluster can serve. */
@@ -465,18 +465,18 @@ static void certd_run_pass(struct certd *certd)
 	certd_publish(&pass);
 	sweep_leftovers(&pass);
 	sweep_record(&pass);
-	wake_in(&certd->wake, pass.next_ms - pass.now_ms);
+	jaco_timer_arm(&certd->wake, pass.next_ms - pass.now_ms);
 	jaco_arena_fini(&pass.arena);
 }
 
 static void certd_try_pass(struct certd *certd)
 {
-	int64_t pause_ms = wake_pause_ms(&certd->wake);
+	int64_t pause_ms = jaco_time_diff_ms(certd->paused_until, jaco_time_now());
 
 	if (!certd_is_ready(certd) || jaco_view_is_behind(&certd->daemon->view))
 		; /* the pending reply or view update triggers the next pass */
 	else if (pause_ms > 0)
-		wake_in(&certd->wake, pause_ms);
+		jaco_timer_arm(&certd->wake, pause_ms);
 	else
 		certd_run_pass(certd);
 	certd_set_status(certd);
@@ -514,7 +514,7 @@ int certd_open(struct certd *certd, struct jaco_daemon *daemon, struct jaco_err 
 	TAILQ_INIT(&certd->orders);
 	renewals_init(&certd->renewals);
 	delegation_init(&certd->delegation, daemon);
-	wake_init(&certd->wake, &daemon->loop, certd_on_wake, certd);
+	jaco_timer_init(&daemon->loop, &certd->wake, certd_on_wake, certd);
 	certd_check_key_file(certd);
 	return 0;
 }
@@ -532,7 +532,7 @@ void certd_cleanup(struct certd *certd)
 	jaco_client_cancel(certd->probe);
 	jaco_client_cancel(certd->sweep);
 	jaco_http_free(certd->http);
-	wake_fini(&certd->wake);
+	jaco_timer_fini(&certd->wake);
 	jaco_wipe(certd->cert_key, sizeof(certd->cert_key));
 	jaco_wipe(certd->acme_key, sizeof(certd->acme_key));
 	*certd = CERTD_INIT;
@@ -550,7 +550,7 @@ void certd_reloaded(void *self)
 		if (order->state == ORDER_PRECHECK)
 			order_end(order);
 	}
-	wake_soon(&certd->wake);
+	certd_wake_soon(certd);
 }
 
 static void certd_render_expiries(const struct certd *certd, struct jaco_buf *out)

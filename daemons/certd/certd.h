@@ -12,7 +12,6 @@
 #include "daemons/certd/acme/renewal.h"
 #include "daemons/certd/delegation.h"
 #include "daemons/certd/removal.h"
-#include "daemons/certd/wake.h"
 #include "libjaco/crypto/seal.h"
 #include "libjaco/daemon/daemon.h"
 #include "libjaco/io/http.h"
@@ -22,12 +21,16 @@
 #define CERTD_PROBE_KEY "/acme/challenge/" CERTD_PROBE
 #define CERTD_LEDGER    "/acme/ledger/"
 
+#define CERTD_PAUSE_MS 5000
+#define CERTD_SOON_MS  20
+
 struct order;
 
 struct certd {
 	struct jaco_daemon *daemon;
 	struct jaco_http *http;
-	struct wake wake;                      /* schedules the next pass */
+	struct jaco_timer wake; /* the next pass */
+	struct jaco_time paused_until;
 	struct jaco_pending *keys_call;        /* request for the seal keys */
 	struct jaco_pending *probe;            /* write of the self-check record */
 	struct jaco_pending *sweep;            /* deletion of stale records */
@@ -44,6 +47,18 @@ struct certd {
 };
 
 #define CERTD_INIT ((struct certd){.daemon = NULL})
+
+/* Run a pass shortly, because an order ended or made progress. */
+static inline void certd_wake_soon(struct certd *certd)
+{
+	jaco_timer_arm(&certd->wake, CERTD_SOON_MS);
+}
+
+/* Pause passes for a few seconds: the store is not ready, or another certd was faster. */
+static inline void certd_pause(struct certd *certd)
+{
+	certd->paused_until = jaco_time_add_ms(jaco_time_now(), CERTD_PAUSE_MS);
+}
 
 int certd_open(struct certd *certd, struct jaco_daemon *daemon, struct jaco_err *err);
 void certd_cleanup(struct certd *certd);

@@ -29,8 +29,8 @@ static void removal_on_store_deleted(void *ctx, const void *out, const struct ja
 		jaco_view_await(&certd->daemon->view, result->revision);
 	else
 		/* the store is not writable, or another certd was faster */
-		wake_pause(&certd->wake);
-	wake_soon(&certd->wake);
+		certd_pause(certd);
+	certd_wake_soon(certd);
 }
 
 static void removal_on_dns_deleted(void *ctx, const struct update_place *place,
@@ -54,16 +54,12 @@ static void removal_on_dns_deleted(void *ctx, const struct update_place *place,
 		removal->txn = txn_send(&txn, &certd->daemon->raftd, removal_on_store_deleted,
 					certd, &unsent);
 	}
-	wake_soon(&certd->wake);
+	certd_wake_soon(certd);
 }
 
 void removal_begin(struct certd *certd, const struct jaco_view_entry *entry)
 {
 	const struct wire_acme_challenge *record = entry->msg;
-	struct updater_params params = {.loop = &certd->daemon->loop,
-					.config = &certd->daemon->config,
-					.fn = removal_on_dns_deleted,
-					.ctx = certd};
 	struct update_place place = {.step = UPDATE_FOUND};
 	char text[UPDATE_TEXT_BYTES];
 
@@ -72,7 +68,8 @@ void removal_begin(struct certd *certd, const struct jaco_view_entry *entry)
 	(void)jaco_str_copy(certd->removal.key, sizeof(certd->removal.key), entry->key);
 	certd->removal.revision = entry->revision;
 	update_text(record->answer, text);
-	certd->removal.updater = updater_change(&params, &place, text, false);
+	certd->removal.updater =
+		updater_change(certd->daemon, &place, text, false, removal_on_dns_deleted, certd);
 }
 
 void removal_stop(struct certd *certd)

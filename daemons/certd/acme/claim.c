@@ -27,11 +27,10 @@ static void claim_take_over(struct order *order, const struct wire_acme_domain *
 {
 	jaco_auto(jaco_buf) struct jaco_buf pem = JACO_BUF_SECRET(0);
 	struct jaco_err err = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX];
 
 	if (!record->order || !answer_is_url(record->order) ||
 	    !jaco_str_eq(record->directory, order->session.directory_url) ||
-	    jaco_seal_open(order->certd->cert_key, order_key(order, key), record->key.data,
+	    jaco_seal_open(order->certd->cert_key, order->record_key, record->key.data,
 			   record->key.n, &pem, &err) < 0)
 		return;
 	order->key = jaco_ssl_key(jaco_buf_str(&pem));
@@ -57,9 +56,8 @@ static const char *claim_choose_directory(struct order *order,
 void claim_begin(struct order *order)
 {
 	const struct jaco_config *config = &order->certd->daemon->config;
-	char key[JACO_KEY_MAX];
 	const struct jaco_view_entry *entry =
-		jaco_view_entry(&order->certd->daemon->view, order_key(order, key));
+		jaco_view_entry(&order->certd->daemon->view, order->record_key);
 
 	if (entry && claim_is_held(order->certd, entry->msg)) {
 		order_end(order);
@@ -75,7 +73,7 @@ void claim_begin(struct order *order)
 		(void)account_choose(order);
 	session_init(&order->session, order->certd->http,
 		     claim_choose_directory(order, entry ? entry->msg : NULL),
-		     config->acme_ca_bundle, NULL);
+		     config->acme_ca_bundle);
 	order->lease.revision = entry ? entry->revision : 0;
 	if (entry) {
 		const struct wire_acme_domain *record = entry->msg;
@@ -84,5 +82,5 @@ void claim_begin(struct order *order)
 		claim_take_over(order, record);
 	}
 	order_keep_lease(order, issue_begin);
-	wake_soon(&order->certd->wake);
+	certd_wake_soon(order->certd);
 }

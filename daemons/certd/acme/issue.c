@@ -84,7 +84,7 @@ static void issue_store_certificate(struct order *order, const char *chain,
 		record.key = (struct wire_bin){sealed.data, sealed.n};
 	txn_put(&txn, key, &wire_cert_desc, &record);
 	order_drop_challenge(order, &txn);
-	txn_delete(&txn, order_key(order, key), JACO_TXN_ANY);
+	txn_delete(&txn, order->record_key, JACO_TXN_ANY);
 	txn_audit(&txn,
 		  order->is_renewal ? JACO_AUDIT_CERTIFICATE_RENEWED
 				    : JACO_AUDIT_CERTIFICATE_ISSUED,

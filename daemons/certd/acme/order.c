@@ -42,16 +42,10 @@ void order_end(struct order *order)
 	jaco_client_cancel(order->lease.txn);
 	TAILQ_REMOVE(&order->certd->orders, order, link);
 	jaco_life_end(&order->life);
-	wake_soon(&order->certd->wake);
+	certd_wake_soon(order->certd);
 }
 
 /* --- the store --- */
-
-const char *order_key(const struct order *order, char out[static JACO_KEY_MAX])
-{
-	(void)jaco_str_format(out, JACO_KEY_MAX, "/acme/domain/%s", order->domain);
-	return out;
-}
 
 /* Did another order change a shared ledger record first? */
 static bool order_is_conflict(const struct wire_txn_result *result)
@@ -76,7 +70,7 @@ static void order_on_written(void *ctx, const void *out, const struct jaco_err *
 					 KV_STR(domain, order->domain));
 		else /* another certd took over the domain */
 			jaco_log_debug("lost the lease", KV_STR(domain, order->domain));
-		wake_pause(&order->certd->wake);
+		certd_pause(order->certd);
 		order_end(order);
 		return;
 	}
@@ -88,16 +82,15 @@ static void order_on_written(void *ctx, const void *out, const struct jaco_err *
 void order_write(struct order *order, struct txn *take_txn, void (*next)(struct order *order))
 {
 	struct jaco_err err = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX];
 
-	txn_compare(take_txn, order_key(order, key), order->lease.revision);
+	txn_compare(take_txn, order->record_key, order->lease.revision);
 	order->next = next;
 	order->lease.txn =
 		txn_send(take_txn, &order->certd->daemon->raftd, order_on_written, order, &err);
 	if (order->lease.txn)
 		return;
 	JACO_LOG_FAILURE(JACO_LOG_ERR, "order stalled", &err, KV_STR(domain, order->domain));
-	wake_pause(&order->certd->wake);
+	certd_pause(order->certd);
 	order_end(order);
 }
 
@@ -115,9 +108,7 @@ int order_seal_key(struct order *order, const char *name, struct jaco_buf *out,
 static void order_put_progress(struct order *order, struct wire_acme_domain *record,
 			       struct jaco_buf *sealed, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX];
-
-	if (!order->run.url[0] || order_seal_key(order, order_key(order, key), sealed, err) < 0)
+	if (!order->run.url[0] || order_seal_key(order, order->record_key, sealed, err) < 0)
 		return;
 	record->directory = order->session.directory_url;
 	record->order = order->run.url;
@@ -146,7 +137,6 @@ void order_put_lease(struct order *order, struct txn *txn)
 					  .holder = order->certd->daemon->host,
 					  .failures = order->failures,
 					  .turn = order->turn};
-	char key[JACO_KEY_MAX];
 
 	if (order->turn)
 		JACO_SET(&record, acme_domain, turn, order->turn);
@@ -154,7 +144,7 @@ void order_put_lease(struct order *order, struct txn *txn)
 	order->lease.until_ms = jaco_time_wall_ms() + PLAN_LEASE_MS;
 	record.until = (uint64_t)order->lease.until_ms;
 	order_put_progress(order, &record, &sealed, &txn->err);
-	txn_put(txn, order_key(order, key), &wire_acme_domain_desc, &record);
+	txn_put(txn, order->record_key, &wire_acme_domain_desc, &record);
 }
 
 void order_keep_lease(struct order *order, void (*next)(struct order *order))
@@ -226,7 +216,6 @@ void order_fail(struct order *order, const struct jaco_err *err, bool is_counted
 		JACO_MAX(plan_backoff(record.failures, is_counted), order->session.wait_ms);
 	bool is_kept = !is_counted || session_is_limited(err);
 	bool is_failover = order_fail_over(order, is_kept, wait_ms, &record);
-	char key[JACO_KEY_MAX];
 
 	record.message = jaco_faults_export(err, &record.fault, &arena);
 	order->certd->n_failed++;
@@ -246,7 +235,7 @@ void order_fail(struct order *order, const struct jaco_err *err, bool is_counted
 	JACO_LOG_FAILURE(JACO_LOG_WARNING, "no certificate; trying again", err,
 			 KV_STR(domain, order->domain), KV_INT(ms, wait_ms));
 	order_drop_challenge(order, &txn);
-	txn_put(&txn, order_key(order, key), &wire_acme_domain_desc, &record);
+	txn_put(&txn, order->record_key, &wire_acme_domain_desc, &record);
 	txn_audit(&txn, JACO_AUDIT_CERTIFICATE_FAILED, order->domain, order->asked_by, err->text);
 	order_write(order, &txn, order_end);
 }
@@ -261,7 +250,6 @@ void order_release(struct order *order)
 	jaco_auto(jaco_buf) struct jaco_buf sealed = JACO_BUF_INIT;
 	struct txn txn = TXN_INIT;
 	struct wire_acme_domain record = {.domain = order->domain};
-	char key[JACO_KEY_MAX];
 
 	order->wants_dns = false; /* the stored account now has the values for the TXT record */
 	if (!order->is_staging)
@@ -273,9 +261,9 @@ void order_release(struct order *order)
 		JACO_SET(&record, acme_domain, failures, order->failures);
 	order_put_request(order, &record);
 	if (record.has)
-		txn_put(&txn, order_key(order, key), &wire_acme_domain_desc, &record);
+		txn_put(&txn, order->record_key, &wire_acme_domain_desc, &record);
 	else
-		txn_delete(&txn, order_key(order, key), JACO_TXN_ANY);
+		txn_delete(&txn, order->record_key, JACO_TXN_ANY);
 	order_write(order, &txn, order_end);
 }
 
@@ -299,6 +287,8 @@ struct order *order_new(struct certd *certd, const struct order_params *params)
 	order->turn = record ? record->turn : 0;
 	order->since_ms = jaco_time_wall_ms();
 	(void)jaco_str_copy(order->domain, sizeof(order->domain), params->domain);
+	(void)jaco_str_format(order->record_key, sizeof(order->record_key), "/acme/domain/%s",
+			      order->domain);
 	(void)jaco_str_copy(order->contact, sizeof(order->contact),
 			    params->contact ? params->contact : "");
 	if (record && record->asked) {

@@ -84,7 +84,8 @@ struct order {
 	struct certd *certd;
 	enum order_state state;
 	char domain[JACO_DOMAIN_MAX + 1];
-	char contact[256]; /* "": none */
+	char record_key[JACO_KEY_MAX]; /* "/acme/domain/<domain>" */
+	char contact[256];             /* "": none */
 	bool is_wildcard;
 	bool is_private_ca; /* the authority can reach private addresses */
 	bool is_customer;   /* the first clients are waiting for the certificate */
@@ -131,9 +132,6 @@ struct order_params {
 struct order *order_new(struct certd *certd, const struct order_params *params);
 
 /* --- for the stages of an order, from prepare.c to issue.c --- */
-
-/* "/acme/domain/<domain>" */
-const char *order_key(const struct order *order, char out[static JACO_KEY_MAX]);
 
 /* Append the certificate's key, sealed for the record @name. */
 int order_seal_key(struct order *order, const char *name, struct jaco_buf *out,

@@ -34,7 +34,7 @@ static void prepare_retry(struct order *order, const struct jaco_err *why)
 	}
 	order->is_listed = true;
 	order_wait(order, prepare_interval(order->precheck.n++), prepare_begin);
-	wake_soon(&order->certd->wake);
+	certd_wake_soon(order->certd);
 }
 
 /* --- dns-persist-01 --- */
@@ -231,13 +231,9 @@ static void prepare_on_zone(void *ctx, const struct update_place *place, const s
 /* @why: the reason that http-01 cannot work; clear if it does not apply. */
 static void prepare_find_zone(struct order *order, const struct jaco_err *why)
 {
-	struct updater_params params = {.loop = &order->certd->daemon->loop,
-					.config = &order->certd->daemon->config,
-					.fn = prepare_on_zone,
-					.ctx = order};
-
 	order->precheck.problem = *why;
-	order->record.updater = updater_find(&params, order->domain);
+	order->record.updater =
+		updater_find(order->certd->daemon, order->domain, prepare_on_zone, order);
 }
 
 /* --- dns-01 through the public zone --- */

@@ -8,16 +8,6 @@
 #define POLL_MS    INT64_C(2000) /* poll interval while the secondaries catch up */
 #define REMOVAL_MS INT64_C(100)
 
-typedef void done_fn(void *ctx, const struct update_place *place, const struct jaco_err *err);
-
-static struct updater_params record_params(struct order *order, done_fn *fn)
-{
-	return (struct updater_params){.loop = &order->certd->daemon->loop,
-				       .config = &order->certd->daemon->config,
-				       .fn = fn,
-				       .ctx = order};
-}
-
 static void record_verify(struct order *order);
 
 /* Another authority would hit the same problem, so back off instead of failing over. */
@@ -34,7 +24,7 @@ static void record_on_verified(void *ctx, const struct update_place *place,
 
 	order->record.updater = NULL;
 	order->obstacle = err ? *err : JACO_ERR_INIT;
-	wake_soon(&order->certd->wake);
+	certd_wake_soon(order->certd);
 	if (!err)
 		order->record.next(order);
 	else if (jaco_time_diff_ms(order->deadline, jaco_time_now()) < POLL_MS)
@@ -47,10 +37,9 @@ static void record_on_verified(void *ctx, const struct update_place *place,
 
 static void record_verify(struct order *order)
 {
-	struct updater_params params = record_params(order, record_on_verified);
-
-	order->record.updater = updater_verify(&params, &order->record.place, order->record.text,
-					       order->is_private_ca);
+	order->record.updater =
+		updater_verify(order->certd->daemon, &order->record.place, order->record.text,
+			       order->is_private_ca, record_on_verified, order);
 }
 
 static void record_on_added(void *ctx, const struct update_place *place, const struct jaco_err *err)
@@ -66,10 +55,8 @@ static void record_on_added(void *ctx, const struct update_place *place, const s
 
 static void record_add(struct order *order)
 {
-	struct updater_params params = record_params(order, record_on_added);
-
-	order->record.updater =
-		updater_change(&params, &order->record.place, order->record.text, true);
+	order->record.updater = updater_change(order->certd->daemon, &order->record.place,
+					       order->record.text, true, record_on_added, order);
 }
 
 /* Write the record to the store first, so that it is always cleaned up.  The key ends in ".dns"

@@ -59,7 +59,7 @@ static void renewal_finish(struct renewal *renewal, int64_t again_ms)
 	renewal->is_answered = true;
 	renewal->certd->renewals.n_fetching--;
 	renewal->next = jaco_time_add_ms(jaco_time_now(), again_ms);
-	wake_soon(&renewal->certd->wake);
+	certd_wake_soon(renewal->certd);
 }
 
 static void renewal_log_window(const struct renewal *renewal, const struct answer_renewal *answer)
@@ -120,7 +120,7 @@ static void renewal_fetch(struct renewal *renewal, const struct wire_cert *cert)
 	renewal->is_fetching = true;
 	renewal->certd->renewals.n_fetching++;
 	session_fini(&renewal->session);
-	session_init(&renewal->session, renewal->certd->http, cert->authority, bundle, NULL);
+	session_init(&renewal->session, renewal->certd->http, cert->authority, bundle);
 	session_open(&renewal->session, renewal_on_directory, renewal);
 }
 

@@ -67,8 +67,7 @@ static void session_fill_answer(const struct jaco_http_reply *reply, struct sess
 {
 	const char *location = jaco_http_header(reply->call, "Location");
 
-	*out = (struct session_answer){.status = reply->status,
-				       .body = reply->body,
+	*out = (struct session_answer){.body = reply->body,
 				       .body_bytes = reply->body_bytes,
 				       .location =
 					       location && answer_is_url(location) ? location : ""};
@@ -231,9 +230,9 @@ void session_open(struct session *session, session_fn *fn, void *ctx)
 }
 
 void session_init(struct session *session, struct jaco_http *http, const char *directory_url,
-		  const char *ca_file, struct evp_pkey_st *key)
+		  const char *ca_file)
 {
-	*session = (struct session){.http = http, .key = key};
+	*session = (struct session){.http = http};
 	(void)jaco_str_copy(session->directory_url, sizeof(session->directory_url), directory_url);
 	(void)jaco_str_copy(session->ca_file, sizeof(session->ca_file), ca_file);
 }

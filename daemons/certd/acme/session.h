@@ -20,7 +20,6 @@ struct evp_pkey_st;
 #define SESSION_NONCE_BYTES 256
 
 struct session_answer {
-	int status;
 	const char *body; /* borrowed until the callback returns */
 	size_t body_bytes;
 	const char *location; /* "" if missing or invalid */
@@ -53,9 +52,9 @@ struct session {
 	void *ctx;
 };
 
-/* @http and @key must outlive the session. */
+/* @http must outlive the session.  Set its key before session_post(). */
 void session_init(struct session *session, struct jaco_http *http, const char *directory_url,
-		  const char *ca_file, struct evp_pkey_st *key);
+		  const char *ca_file);
 
 /* No callback follows.  Safe to call before session_init(). */
 void session_stop(struct session *session);

@@ -21,7 +21,9 @@ typedef void answer_fn(struct updater *u, const ldns_pkt *answer);
 struct updater {
 	struct jaco_life life;
 	struct jaco_timer timer; /* defers the first step to the loop */
-	struct updater_params params;
+	struct jaco_loop *loop;
+	updater_fn *fn;
+	void *ctx;
 	char server[JACO_CONFIG_TEXT], file[JACO_CONFIG_TEXT];
 	struct tsig_key key;
 	struct jaco_addr primary[ADDRS_MAX]; /* addresses of acme_dns_server */
@@ -50,7 +52,7 @@ struct updater {
 static void updater_finish(struct updater *u, const struct jaco_err *err)
 {
 	jaco_life_end(&u->life);
-	u->params.fn(u->params.ctx, &u->place, err);
+	u->fn(u->ctx, &u->place, err);
 }
 
 static void updater_free(struct jaco_life *life)
@@ -132,8 +134,7 @@ static void updater_send(struct updater *u, const struct jaco_addr *servers, siz
 	if (!take_pkt || (with_key && !u->mac) ||
 	    ldns_pkt2wire(&wire, take_pkt, &n) != LDNS_STATUS_OK)
 		n = 0;
-	u->exchange =
-		exchange_start(u->params.loop, servers, n_servers, wire, n, updater_on_response, u);
+	u->exchange = exchange_start(u->loop, servers, n_servers, wire, n, updater_on_response, u);
 	LDNS_FREE(wire);
 	ldns_pkt_free(take_pkt);
 }
@@ -223,16 +224,18 @@ static void updater_on_timer(struct jaco_timer *timer, void *ctx)
 	}
 }
 
-static struct updater *updater_new(const struct updater_params *params,
-				   void (*work)(struct updater *u))
+static struct updater *updater_new(struct jaco_daemon *daemon, void (*work)(struct updater *u),
+				   updater_fn *fn, void *ctx)
 {
 	struct updater *u = jaco_alloc(sizeof(*u));
 
-	u->params = *params;
+	u->loop = &daemon->loop;
+	u->fn = fn;
+	u->ctx = ctx;
 	u->work = work;
-	(void)jaco_str_copy(u->server, sizeof(u->server), params->config->acme_dns_server);
-	(void)jaco_str_copy(u->file, sizeof(u->file), params->config->acme_dns_key);
-	jaco_life_begin(&u->life, params->loop, updater_free);
+	(void)jaco_str_copy(u->server, sizeof(u->server), daemon->config.acme_dns_server);
+	(void)jaco_str_copy(u->file, sizeof(u->file), daemon->config.acme_dns_key);
+	jaco_life_begin(&u->life, u->loop, updater_free);
 	jaco_life_timer(&u->life, &u->timer, updater_on_timer, u);
 	jaco_timer_arm(&u->timer, 0);
 	return u;
@@ -259,10 +262,10 @@ static void updater_send_update(struct updater *u)
 			      updater_on_updated);
 }
 
-struct updater *updater_change(const struct updater_params *params,
-			       const struct update_place *place, const char *text, bool is_added)
+struct updater *updater_change(struct jaco_daemon *daemon, const struct update_place *place,
+			       const char *text, bool is_added, updater_fn *fn, void *ctx)
 {
-	struct updater *u = updater_new(params, updater_send_update);
+	struct updater *u = updater_new(daemon, updater_send_update, fn, ctx);
 
 	u->place = *place;
 	u->is_added = is_added;
@@ -317,9 +320,10 @@ static void updater_search_zone(struct updater *u)
 	}
 }
 
-struct updater *updater_find(const struct updater_params *params, const char *domain)
+struct updater *updater_find(struct jaco_daemon *daemon, const char *domain, updater_fn *fn,
+			     void *ctx)
 {
-	struct updater *u = updater_new(params, updater_search_zone);
+	struct updater *u = updater_new(daemon, updater_search_zone, fn, ctx);
 
 	if (!update_begin(&u->place, domain))
 		u->place.step = UPDATE_NO_ZONE;
@@ -401,11 +405,10 @@ static void updater_query_ns(struct updater *u)
 			      updater_on_ns_list);
 }
 
-struct updater *updater_verify(const struct updater_params *params,
-			       const struct update_place *place, const char *text,
-			       bool is_private_ca)
+struct updater *updater_verify(struct jaco_daemon *daemon, const struct update_place *place,
+			       const char *text, bool is_private_ca, updater_fn *fn, void *ctx)
 {
-	struct updater *u = updater_new(params, updater_query_ns);
+	struct updater *u = updater_new(daemon, updater_query_ns, fn, ctx);
 
 	u->place = *place;
 	u->is_private_ca = is_private_ca;

@@ -6,35 +6,29 @@
 #pragma once
 
 #include "daemons/certd/dns/update.h"
-#include "libjaco/daemon/config.h"
-#include "libjaco/io/loop.h"
+#include "libjaco/daemon/daemon.h"
 
 struct updater;
 
-struct updater_params {
-	struct jaco_loop *loop;
-	const struct jaco_config *config;
-	/* @err is NULL on success.  @place and @err are borrowed until the callback returns. */
-	void (*fn)(void *ctx, const struct update_place *place, const struct jaco_err *err);
-	void *ctx;
-};
+/* @err is NULL on success.  @place and @err are borrowed until the callback returns. */
+typedef void updater_fn(void *ctx, const struct update_place *place, const struct jaco_err *err);
 
 /* These functions never return NULL, and call @fn once, from the loop.
  * Errors: CERT_FAILED, and those of tsig_read(). */
 
 /* Find the name and zone of the record for @domain, and check that the key may update it.  Changes
  * nothing.  Errors: also with the detail `nowhere` - the server has no zone for it. */
-struct updater *updater_find(const struct updater_params *params, const char *domain);
+struct updater *updater_find(struct jaco_daemon *daemon, const char *domain, updater_fn *fn,
+			     void *ctx);
 
 /* Add a value to the TXT record, or delete it. */
-struct updater *updater_change(const struct updater_params *params,
-			       const struct update_place *place, const char *text, bool is_added);
+struct updater *updater_change(struct jaco_daemon *daemon, const struct update_place *place,
+			       const char *text, bool is_added, updater_fn *fn, void *ctx);
 
 /* Check that all reachable name servers of the zone have the value, or acme_dns_server if none is
  * reachable.  @is_private_ca: include private addresses, which a private authority can reach. */
-struct updater *updater_verify(const struct updater_params *params,
-			       const struct update_place *place, const char *text,
-			       bool is_private_ca);
+struct updater *updater_verify(struct jaco_daemon *daemon, const struct update_place *place,
+			       const char *text, bool is_private_ca, updater_fn *fn, void *ctx);
 
 /* No callback follows.  Accepts NULL. */
 void updater_cancel(struct updater *updater);
