@@ -180,7 +180,7 @@ bool answer_has_profile(const struct answer_directory *directory, const char *na
 int answer_read_directory(const char *data, size_t n, struct answer_directory *out,
 			  struct jaco_err *err)
 {
-	json_t *root = answer_load_json(data, n, err);
+	json_auto_t *root = answer_load_json(data, n, err);
 	const json_t *meta = json_object_get(root, "meta");
 	int rc;
 
@@ -196,21 +196,22 @@ int answer_read_directory(const char *data, size_t n, struct answer_directory *o
 	answer_copy_line(answer_get_string(meta, "termsOfService"), out->terms, sizeof(out->terms));
 	answer_parse_issuer(meta, out);
 	answer_parse_profiles(meta, out->profiles);
-	if (answer_is_url(answer_get_string(root, "renewalInfo")))
-		(void)jaco_str_copy(out->renewal_info, sizeof(out->renewal_info),
-				    answer_get_string(root, "renewalInfo"));
-	json_decref(root);
+	(void)answer_copy_url(root, "renewalInfo", out->renewal_info, NULL);
 	return rc;
 }
 
-static int answer_parse_order(const json_t *root, struct answer_order *out, struct jaco_err *err)
+int answer_read_order(const char *data, size_t n, struct answer_order *out, struct jaco_err *err)
 {
+	json_auto_t *root = answer_load_json(data, n, err);
 	const json_t *list = json_object_get(root, "authorizations");
 	const char *first = json_string_value(json_array_get(list, 0));
 
+	if (!root)
+		return jaco_err_pass(err);
+	*out = (struct answer_order){.state = ANSWER_PENDING};
 	if (answer_parse_state(root, &out->state, err) < 0 ||
 	    answer_copy_url(root, "finalize", out->finalize, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	if (json_array_size(list) != 1 || !first || !answer_is_url(first))
 		return answer_invalid(err, "single authorization");
 	(void)jaco_str_copy(out->authorization, sizeof(out->authorization), first);
@@ -218,19 +219,6 @@ static int answer_parse_order(const json_t *root, struct answer_order *out, stru
 	if (out->state != ANSWER_VALID)
 		return 0;
 	return answer_copy_url(root, "certificate", out->certificate, err);
-}
-
-int answer_read_order(const char *data, size_t n, struct answer_order *out, struct jaco_err *err)
-{
-	json_t *root = answer_load_json(data, n, err);
-	int rc;
-
-	if (!root)
-		return -(int)err->code;
-	*out = (struct answer_order){.state = ANSWER_PENDING};
-	rc = answer_parse_order(root, out, err);
-	json_decref(root);
-	return rc;
 }
 
 /* Only http-01 and dns-01 have tokens.  A malformed dns-01 challenge is ignored, so that it does
@@ -262,79 +250,59 @@ static int answer_parse_challenge(const json_t *challenge, struct answer_authori
 	if (known[i].url == out->txt_url) {
 		if (!answer_copy_name(challenge, "issuer-domain-names", out->txt_issuer))
 			(void)answer_copy_name(challenge, "issuerDomainNames", out->txt_issuer);
-		if (answer_is_url(answer_get_string(challenge, "accounturi")))
-			(void)jaco_str_copy(out->txt_account, sizeof(out->txt_account),
-					    answer_get_string(challenge, "accounturi"));
+		(void)answer_copy_url(challenge, "accounturi", out->txt_account, NULL);
 	}
 	if (json_object_get(challenge, "error"))
 		answer_parse_problem(json_object_get(challenge, "error"), &out->problem);
 	return answer_copy_url(challenge, "url", known[i].url, err);
 }
 
-static int answer_parse_authorization(const json_t *root, struct answer_authorization *out,
-				      struct jaco_err *err)
-{
-	const json_t *list = json_object_get(root, "challenges");
-	size_t n = json_array_size(list);
-
-	if (answer_parse_state(root, &out->state, err) < 0)
-		return -(int)err->code;
-	if (!jaco_str_copy(out->domain, sizeof(out->domain),
-			   answer_get_string(json_object_get(root, "identifier"), "value")))
-		return answer_invalid(err, "identifier");
-	if (n > MEMBERS_MAX)
-		return answer_invalid(err, "list of challenges");
-	for (size_t i = 0; i < n; i++)
-		if (answer_parse_challenge(json_array_get(list, i), out, err) < 0)
-			return -(int)err->code;
-	return 0;
-}
-
 int answer_read_authorization(const char *data, size_t n, struct answer_authorization *out,
 			      struct jaco_err *err)
 {
-	json_t *root = answer_load_json(data, n, err);
-	int rc;
+	json_auto_t *root = answer_load_json(data, n, err);
+	const json_t *list = json_object_get(root, "challenges");
 
 	if (!root)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	*out = (struct answer_authorization){.state = ANSWER_PENDING};
-	rc = answer_parse_authorization(root, out, err);
-	json_decref(root);
-	return rc;
+	if (answer_parse_state(root, &out->state, err) < 0)
+		return jaco_err_pass(err);
+	if (!jaco_str_copy(out->domain, sizeof(out->domain),
+			   answer_get_string(json_object_get(root, "identifier"), "value")))
+		return answer_invalid(err, "identifier");
+	if (json_array_size(list) > MEMBERS_MAX)
+		return answer_invalid(err, "list of challenges");
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (answer_parse_challenge(json_array_get(list, i), out, err) < 0)
+			return jaco_err_pass(err);
+	return 0;
 }
 
 int answer_read_renewal(const char *data, size_t n, struct answer_renewal *out,
 			struct jaco_err *err)
 {
-	json_t *root = answer_load_json(data, n, err);
+	json_auto_t *root = answer_load_json(data, n, err);
 	const json_t *window = json_object_get(root, "suggestedWindow");
 	struct answer_renewal renewal = {.why = ""};
-	int rc = 0;
 
 	if (!root)
 		return -(int)err->code;
 	if (!jaco_rfc3339_parse(answer_get_string(window, "start"), &renewal.start_ms) ||
 	    !jaco_rfc3339_parse(answer_get_string(window, "end"), &renewal.end_ms) ||
 	    renewal.end_ms <= renewal.start_ms)
-		rc = answer_invalid(err, "renewal window");
-	if (answer_is_url(answer_get_string(root, "explanationURL")))
-		(void)jaco_str_copy(renewal.why, sizeof(renewal.why),
-				    answer_get_string(root, "explanationURL"));
-	json_decref(root);
-	if (rc >= 0)
-		*out = renewal;
-	return rc;
+		return answer_invalid(err, "renewal window");
+	(void)answer_copy_url(root, "explanationURL", renewal.why, NULL);
+	*out = renewal;
+	return 0;
 }
 
 void answer_read_problem(const char *data, size_t n, struct answer_problem *out)
 {
 	struct jaco_err err = JACO_ERR_INIT;
-	json_t *root = answer_load_json(data, n, &err);
+	json_auto_t *root = answer_load_json(data, n, &err);
 
 	*out = (struct answer_problem){.type = ""};
-	if (!root)
-		return;
-	answer_parse_problem(root, out);
-	json_decref(root);
+	if (root)
+		answer_parse_problem(root, out);
 }

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include <jansson.h>
 #include <openssl/bio.h>
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
@@ -96,31 +95,16 @@ int jose_thumbprint(struct evp_pkey_st *key, char out[static JOSE_THUMBPRINT_BYT
 	return 0;
 }
 
-static int jose_on_json(const char *data, size_t n, void *ctx)
-{
-	jaco_buf_add(ctx, data, n);
-	return 0;
-}
-
-static void jose_add_string(struct jaco_buf *out, const char *text)
-{
-	json_t *value = json_string(text);
-
-	JACO_ASSERT(value); /* callers have checked that it is UTF-8 */
-	(void)json_dump_callback(value, jose_on_json, out, JSON_ENCODE_ANY);
-	json_decref(value);
-}
-
 static int jose_add_header(struct jaco_buf *out, EVP_PKEY *key, const char *account,
 			   const char *nonce, const char *url, struct jaco_err *err)
 {
 	jaco_buf_add_str(out, "{\"alg\":\"ES256\",\"nonce\":");
-	jose_add_string(out, nonce);
+	jaco_buf_add_json(out, nonce);
 	jaco_buf_add_str(out, ",\"url\":");
-	jose_add_string(out, url);
+	jaco_buf_add_json(out, url);
 	jaco_buf_add_str(out, account ? ",\"kid\":" : ",\"jwk\":");
 	if (account)
-		jose_add_string(out, account);
+		jaco_buf_add_json(out, account);
 	else if (jose_add_jwk(key, out, err) < 0)
 		return -(int)err->code;
 	jaco_buf_add_char(out, '}');
@@ -207,9 +191,9 @@ int jose_bind(struct evp_pkey_st *key, const char *kid, const char *secret, cons
 	if (n <= 0)
 		return jaco_err_set(err, JACO_CERT_FAILED, "the key of %.80s is not base64", kid);
 	jaco_buf_add_str(&header, "{\"alg\":\"HS256\",\"kid\":");
-	jose_add_string(&header, kid);
+	jaco_buf_add_json(&header, kid);
 	jaco_buf_add_str(&header, ",\"url\":");
-	jose_add_string(&header, url);
+	jaco_buf_add_json(&header, url);
 	jaco_buf_add_char(&header, '}');
 	if (jose_add_jwk(key, &payload, err) < 0)
 		return -(int)err->code;
@@ -266,8 +250,7 @@ int jose_csr(struct evp_pkey_st *key, const char *domain, struct jaco_buf *out,
 bool jose_cert_id(const char *chain, char out[static JOSE_CERT_ID_BYTES])
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	BIO *bio = BIO_new_mem_buf(chain, -1);
-	X509 *cert = bio ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
+	X509 *cert = jaco_ssl_cert(chain);
 	const ASN1_OCTET_STRING *issuer = cert ? X509_get0_authority_key_id(cert) : NULL;
 	uint8_t *serial = NULL;
 	int n = issuer ? i2d_ASN1_INTEGER(X509_get0_serialNumber(cert), &serial) : 0;
@@ -281,6 +264,5 @@ bool jose_cert_id(const char *chain, char out[static JOSE_CERT_ID_BYTES])
 	}
 	OPENSSL_free(serial);
 	X509_free(cert);
-	BIO_free(bio);
 	return text.n && jaco_str_copy(out, JOSE_CERT_ID_BYTES, jaco_buf_str(&text));
 }

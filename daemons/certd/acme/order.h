@@ -9,7 +9,6 @@
 
 #include <sys/queue.h>
 
-#include "daemons/certd/acme/contact.h"
 #include "daemons/certd/acme/session.h"
 #include "daemons/certd/certd.h"
 #include "daemons/certd/dns/txt.h"
@@ -17,6 +16,8 @@
 #include "daemons/certd/txn.h"
 #include "libjaco/io/life.h"
 #include "libjaco/model/txtproof.h"
+
+#define CONTACT_BYTES 256 /* addresses separated by spaces */
 
 enum order_state {
 	ORDER_PRECHECK, /* running the precheck, or waiting to repeat it */
