@@ -108,8 +108,8 @@ int book_load(struct book *book, struct lease_table *table, size_t *out_n_bad,
 	return rc == MDB_NOTFOUND ? 0 : failed(err, "read", rc);
 }
 
-static int pack(struct jaco_buf *out, const struct lease *lease, const char *address,
-		struct jaco_err *err)
+struct wire_lease_item book_describe(const struct lease *lease,
+				     char address[static JACO_IPV4_TEXT_BYTES])
 {
 	struct wire_lease_item item = {
 		.replica = lease->replica,
@@ -119,23 +119,23 @@ static int pack(struct jaco_buf *out, const struct lease *lease, const char *add
 		.address = address,
 	};
 
+	jaco_ipv4_render(address, lease->addr);
 	if (lease->released_ms)
 		item.quarantined_until = (uint64_t)(lease->released_ms + LEASE_QUARANTINE_MS);
-	return jaco_pack(out, &wire_lease_item_desc, &item, err);
+	return item;
 }
 
 int book_change(void *ctx, const struct lease *lease, bool is_gone, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf buf = JACO_BUF_INIT;
 	char address[JACO_IPV4_TEXT_BYTES];
+	struct wire_lease_item item = book_describe(lease, address);
 	struct book *book = ctx;
 	MDB_val key, value;
 	MDB_txn *txn;
 	int rc;
 
-	jaco_ipv4_render(address, lease->addr);
-	rc = is_gone ? 0 : pack(&buf, lease, address, err);
-	if (rc < 0)
+	if (!is_gone && jaco_pack(&buf, &wire_lease_item_desc, &item, err) < 0)
 		return jaco_err_wrap(err, "lease book");
 	key = (MDB_val){.mv_data = address, .mv_size = strlen(address)};
 	value = (MDB_val){.mv_data = buf.data, .mv_size = buf.n};

@@ -10,6 +10,7 @@
 
 #include "daemons/ipamd/lease.h"
 #include "libjaco/base/err.h"
+#include "libjaco/wire/wire.h"
 
 struct book {
 	MDB_env *env; /* NULL when closed */
@@ -25,6 +26,10 @@ void book_close(struct book *book);
 /* Fill @table; entries that cannot be read are left out and counted in @out_n_bad. */
 int book_load(struct book *book, struct lease_table *table, size_t *out_n_bad,
 	      struct jaco_err *err);
+
+/* @lease as the book stores it and `list` shows it; borrows from @lease and fills @address. */
+struct wire_lease_item book_describe(const struct lease *lease,
+				     char address[static JACO_IPV4_TEXT_BYTES]);
 
 /* Write one change through to the disk; a lease_changed_fn with the book as its context. */
 int book_change(void *book, const struct lease *lease, bool is_gone, struct jaco_err *err);

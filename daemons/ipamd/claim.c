@@ -11,14 +11,16 @@
 #include <string.h>
 
 #include "daemons/ipamd/ipamd.h"
-#include "daemons/ipamd/demand.h"
 #include "daemons/ipamd/ipv6.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/fault.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/keys.h"
 #include "libjaco/model/ids.h"
+#include "libjaco/wire/records.h"
 #include "libjaco/wire/txn.h"
+#include "libjaco/wire/wire.h"
 
 #define NEXT_KEY         "/scope/next"
 #define CLAIMS_PER_TXN   256
@@ -49,9 +51,11 @@ static uint64_t revision_of(const struct ipamd *ipamd, const char *key)
 
 /* --- sending it --- */
 
-static void finish(struct ipamd *ipamd, const struct wire_txn_result *result,
-		   const struct jaco_err *err)
+static void on_written(void *ctx, const void *out, const struct jaco_err *err)
 {
+	const struct wire_txn_result *result = out;
+	struct ipamd *ipamd = ctx;
+
 	ipamd->txn = NULL;
 	if (result && result->succeeded) {
 		jaco_view_await(&ipamd->daemon->view, result->revision);
@@ -69,15 +73,8 @@ static void finish(struct ipamd *ipamd, const struct wire_txn_result *result,
 
 static void on_claimed(void *ctx, const void *out, const struct jaco_err *err)
 {
-	struct ipamd *ipamd = ctx;
-
 	CHAOS(ipamd_claimed);
-	finish(ipamd, out, err);
-}
-
-static void on_freed(void *ctx, const void *out, const struct jaco_err *err)
-{
-	finish(ctx, out, err);
+	on_written(ctx, out, err);
 }
 
 static void send_txn(struct ipamd *ipamd, struct builder *b, jaco_reply_fn *on_reply)
@@ -122,15 +119,61 @@ static uint32_t scope_of(struct ipamd *ipamd, struct builder *b, const char *dep
 	const char *key = jaco_arena_printf(&b->arena, "/scope/%s/%s", deployment, network);
 	const struct wire_scope *stored = jaco_view_get(&ipamd->daemon->view, key);
 	uint32_t scope = pool_scope(&ipamd->pool, deployment, network, stored ? stored->id : 0);
-	struct wire_scope record;
 
 	if (scope == 0)
 		scope = (*next)++;
-	record.has = 0;
-	record.id = scope;
 	if (!stored)
-		put(b, key, 0, &wire_scope_desc, &record);
+		put(b, key, 0, &wire_scope_desc, &(struct wire_scope){.id = scope});
 	return scope;
+}
+
+static size_t demand_count_placed(const struct jaco_view *view, const char *deployment,
+				  const char *service, const char *host)
+{
+	const struct jaco_view_entry *entry;
+	char prefix[JACO_KEY_MAX];
+	size_t n = 0;
+
+	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", deployment, service);
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_replica *replica = entry->msg;
+		size_t n_gens = replica->generations.n;
+
+		n += n_gens && jaco_str_eq(replica->generations.v[n_gens - 1].host, host);
+	}
+	return n;
+}
+
+static size_t demand_share(const struct wire_service *service, size_t n_members)
+{
+	size_t n_hosts = service->placement == JACO_PLACE_HOSTS ? service->hosts.n : n_members;
+
+	if (service->placement == JACO_PLACE_GLOBAL)
+		return 1;
+	return n_hosts ? service->replicas / n_hosts : service->replicas;
+}
+
+/* Each service counts with the replicas that are placed on @host, and at least with its even share,
+ * rounded down.  @bits is ipam_prefix. */
+static struct pool_need demand_estimate(const struct jaco_view *view, const char *deployment,
+					const char *network, const char *host, unsigned bits)
+{
+	const struct wire_deployment *record = jaco_keys_find_deployment(view, deployment);
+	struct pool_need need = {.bits = bits};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, "/node/", entry)
+		need.n_members += entry->desc == &wire_node_desc;
+	for (size_t i = 0; record && i < record->services.n; i++) {
+		const struct wire_service *service = &record->services.v[i];
+		size_t placed = demand_count_placed(view, deployment, service->name, host);
+		size_t share = demand_share(service, need.n_members);
+
+		for (size_t k = 0; k < service->networks.n; k++)
+			if (jaco_str_eq(service->networks.v[k].name, network))
+				need.containers += JACO_MAX(placed, share);
+	}
+	return need;
 }
 
 /* The subnet in which a container runs already: this node had it before it was removed. */
@@ -322,9 +365,8 @@ static bool is_network_known(const struct ipamd *ipamd, const struct wire_subnet
 
 	if (!deployment || deployment->deleting)
 		return false;
-	for (size_t i = 0; i < deployment->networks.n; i++)
-		if (strcmp(deployment->networks.v[i].name, subnet->network) == 0)
-			return true;
+	if (jaco_records_network(deployment, subnet->network))
+		return true;
 	for (size_t i = 0; i < deployment->services.n; i++)
 		for (size_t j = 0; j < deployment->services.v[i].networks.n; j++)
 			if (strcmp(deployment->services.v[i].networks.v[j].name,
@@ -426,7 +468,7 @@ void claim_free_unused(struct ipamd *ipamd)
 	if (b.n_claims) {
 		ipamd->n_freed += b.n_claims;
 		ipamd->is_freeing = true;
-		send_txn(ipamd, &b, on_freed);
+		send_txn(ipamd, &b, on_written);
 	}
 	jaco_arena_fini(&b.arena);
 }
@@ -437,11 +479,9 @@ static bool is_internal(const struct ipamd *ipamd, const struct wire_subnet *sub
 {
 	const struct wire_deployment *deployment =
 		jaco_view_getf(&ipamd->daemon->view, "/deployment/%s", subnet->deployment);
+	const struct wire_network *network = jaco_records_network(deployment, subnet->network);
 
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (strcmp(deployment->networks.v[i].name, subnet->network) == 0)
-			return deployment->networks.v[i].internal;
-	return subnet->internal;
+	return network ? network->internal : subnet->internal;
 }
 
 void claim_follow(struct ipamd *ipamd)

@@ -60,18 +60,15 @@ static bool compose_is_single_node(const struct jaco_view *view)
 static void compose_read_network(const struct wire_deployment *deployment, const char *name,
 				 struct compose_ipam *out)
 {
+	const struct wire_network *network = jaco_records_network(deployment, name);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	for (size_t i = 0; i < deployment->networks.n; i++) {
-		const struct wire_network *network = &deployment->networks.v[i];
-
-		if (strcmp(network->name, name) != 0)
-			continue;
-		if (network->subnet)
-			(void)jaco_cidr_parse(network->subnet, &out->wish.subnet, &ignored);
-		out->has_ipv6 = network->ipv6;
-		out->subnet6 = network->subnet6;
-	}
+	if (!network)
+		return;
+	if (network->subnet)
+		(void)jaco_cidr_parse(network->subnet, &out->wish.subnet, &ignored);
+	out->has_ipv6 = network->ipv6;
+	out->subnet6 = network->subnet6;
 }
 
 struct compose_ipam compose_ipam_read(const struct jaco_view *view, const char *deployment,

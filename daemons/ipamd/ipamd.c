@@ -5,16 +5,17 @@
 #include "daemons/ipamd/ipamd.h"
 
 #include <inttypes.h>
+#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "daemons/ipamd/ipv6.h"
-#include "daemons/ipamd/remembered.h"
-#include "daemons/ipamd/route.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
+#include "libjaco/io/route.h"
 #include "libjaco/wire/faults.h"
+#include "libjaco/wire/wire.h"
 #include "libjaco/wire/pass_methods.h"
 #define METHOD(d, m, n, in, out, r, f) JACO_THUNK(struct ipamd, d, m, in)
 #include "libjaco/wire/def/ipamd.def"
@@ -26,6 +27,30 @@ const struct jaco_service_row ipamd_methods[] = {
 #include "libjaco/wire/pass_end.h"
 
 /* --- the pool and the host --- */
+
+/* Those of @deployment, or with NULL those of the whole cluster.  Allocates from @arena. */
+static struct lease_avoided remembered_list(const struct jaco_view *view, const char *deployment,
+					    struct jaco_arena *arena)
+{
+	const char *prefix = deployment ? jaco_arena_printf(arena, "/remembered/%s/", deployment)
+					: "/remembered/";
+	struct lease_avoided all = {.n = 0};
+	const struct jaco_view_entry *entry;
+
+	JACO_VIEW_FOREACH(view, prefix, entry) {
+		const struct wire_remembered *record = entry->msg;
+
+		for (size_t i = 0; i < record->addresses.n; i++) {
+			struct lease_avoid avoid = {.is_needed = record->addresses.v[i].needed};
+
+			if (!jaco_ipv4_parse(record->addresses.v[i].address, &avoid.addr))
+				continue;
+			all.v = jaco_arena_append(arena, all.v, all.n, sizeof(avoid));
+			all.v[all.n++] = avoid;
+		}
+	}
+	return all;
+}
 
 /* Fill the pool from the view. */
 static void ipamd_refill(struct ipamd *ipamd)
@@ -51,6 +76,36 @@ static void ipamd_refill(struct ipamd *ipamd)
 			(void)jaco_netmatch_parse(subnet->cidr6, &claim.net6, &ignored);
 		pool_add(&ipamd->pool, &claim);
 	}
+}
+
+/* Every unicast route of every table, memory from @arena.  Routes of type local and broadcast are
+ * left out: they repeat what the connected route says. */
+static int route_list(struct jaco_arena *arena, struct pool_route **out_routes, size_t *out_n,
+		      struct jaco_err *err)
+{
+	struct jaco_routes all = {.arena = arena};
+	char name[IF_NAMESIZE] = "";
+	unsigned named = 0; /* most routes lead to the mesh, and a lookup opens a socket */
+
+	if (jaco_route_list(&all, AF_INET, RT_TABLE_UNSPEC) < 0)
+		return jaco_err_errno(err, "rtnetlink");
+	*out_routes = jaco_arena_alloc_n(arena, all.n, sizeof(**out_routes));
+	*out_n = 0;
+	for (size_t i = 0; i < all.n; i++) {
+		const uint8_t *b = all.v[i].to.ip.b + 12;
+		struct pool_route *route = &(*out_routes)[*out_n];
+
+		if (all.v[i].is_local)
+			continue;
+		route->cidr.addr = (uint32_t)b[0] << 24 | (uint32_t)(b[1] << 16 | b[2] << 8 | b[3]);
+		route->cidr.bits = (uint8_t)(all.v[i].to.bits - 96);
+		if (all.v[i].iface != named && !if_indextoname(all.v[i].iface, name))
+			name[0] = '\0';
+		named = all.v[i].iface;
+		memcpy(route->iface, name, sizeof(name));
+		++*out_n;
+	}
+	return 0;
 }
 
 /* What covers the whole range is told, but not avoided: our subnets are the longer prefix. */
@@ -373,18 +428,9 @@ int ipamd_on_list(struct ipamd *ipamd, struct jaco_call *call, const struct wire
 		qsort(sorted, table->n, sizeof(*sorted), by_address);
 	list.items.v = jaco_arena_alloc_n(call->arena, table->n + 1, sizeof(*list.items.v));
 	for (size_t i = 0; i < table->n; i++) {
-		struct wire_lease_item *item = &list.items.v[list.items.n++];
-		char text[JACO_IPV4_TEXT_BYTES];
+		char *address = jaco_arena_alloc(call->arena, JACO_IPV4_TEXT_BYTES);
 
-		jaco_ipv4_render(text, sorted[i]->addr);
-		item->replica = sorted[i]->replica;
-		item->generation = (uint32_t)sorted[i]->generation;
-		item->deployment = sorted[i]->deployment;
-		item->network = sorted[i]->network;
-		item->address = jaco_arena_strdup(call->arena, text);
-		if (sorted[i]->released_ms)
-			item->quarantined_until =
-				(uint64_t)(sorted[i]->released_ms + LEASE_QUARANTINE_MS);
+		list.items.v[list.items.n++] = book_describe(sorted[i], address);
 	}
 	jaco_call_reply(call, ipamd_list, &list);
 	return 0;
