@@ -35,9 +35,6 @@ struct device_ops {
 
 	/* Forget the device and leave it running: sessions outlive this process. */
 	void (*leave)(struct device *device);
-
-	/* Take it away for good. */
-	void (*remove)(struct device *device);
 };
 
 struct device {
@@ -51,7 +48,6 @@ struct device {
 	struct jaco_time start_after; /* back-off */
 	struct jaco_time answer_by;
 	int64_t backoff_ms;
-	unsigned n_starts;
 	/* kernel */
 	uint16_t family;
 };
@@ -61,3 +57,6 @@ extern const struct device_ops device_user_ops;
 
 /* Is a userspace implementation in PATH? */
 bool device_user_exists(void);
+
+/* Take a userspace device away for good. */
+void device_user_remove(struct device *device);

@@ -308,18 +308,10 @@ static void kernel_leave(JACO_UNUSED struct device *device)
 	/* the kernel keeps it */
 }
 
-static void kernel_remove(struct device *device)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-
-	(void)link_delete(device->name, &ignored); /* nobody is left to tell */
-}
-
 const struct device_ops device_kernel_ops = {
 	.name = "kernel",
 	.open = kernel_open,
 	.get = kernel_get,
 	.apply = kernel_apply,
 	.leave = kernel_leave,
-	.remove = kernel_remove,
 };

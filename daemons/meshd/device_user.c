@@ -171,7 +171,6 @@ static int start_child(struct device *device, struct jaco_err *err)
 		jaco_time_backoff(JACO_MAX(device->backoff_ms, BACKOFF_MIN_MS / 2), BACKOFF_MAX_MS);
 	device->start_after = jaco_time_add_ms(now, device->backoff_ms);
 	device->answer_by = jaco_time_add_ms(now, ANSWER_MS);
-	device->n_starts++;
 	hand_down_net_admin();
 	rc = jaco_proc_start(device->loop, &device->child, &options, on_child_exit, device, err);
 	return rc < 0 ? rc : 1;
@@ -179,14 +178,13 @@ static int start_child(struct device *device, struct jaco_err *err)
 
 static int user_open(struct device *device, struct jaco_err *err)
 {
-	struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
 	struct mesh_device seen;
 	bool answers = if_nametoindex(device->name) != 0 &&
 		       user_get(device, &arena, &seen, &ignored) == 0;
 	pid_t pid;
 
-	jaco_arena_fini(&arena);
 	if (answers) {
 		device->backoff_ms = 0;
 		return 0;
@@ -213,7 +211,7 @@ static void user_leave(struct device *device)
 	device->child = JACO_PROC_INIT;
 }
 
-static void user_remove(struct device *device)
+void device_user_remove(struct device *device)
 {
 	pid_t pid = owner(device);
 
@@ -229,5 +227,4 @@ const struct device_ops device_user_ops = {
 	.get = user_get,
 	.apply = user_apply,
 	.leave = user_leave,
-	.remove = user_remove,
 };

@@ -3,14 +3,6 @@
 
 #include <string.h>
 
-bool endpoint_is_known(const char *const *known, size_t n, const char *current)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(known[i], current) == 0)
-			return true;
-	return false;
-}
-
 const char *endpoint_pick(const char *const *known, size_t n, const char *current, bool has_moved,
 			  int64_t handshake_age_ms, int64_t in_use_ms, int64_t stale_ms)
 {

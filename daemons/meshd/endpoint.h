@@ -29,6 +29,3 @@
  */
 const char *endpoint_pick(const char *const *known, size_t n, const char *current, bool has_moved,
 			  int64_t handshake_age_ms, int64_t in_use_ms, int64_t stale_ms);
-
-/* Is @current one of @known? */
-bool endpoint_is_known(const char *const *known, size_t n, const char *current);

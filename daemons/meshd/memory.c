@@ -61,7 +61,7 @@ static void choose(struct memory_peer *mind, struct mesh_peer *peer, const struc
 			      has_moved(mind, best, current, now.time), age,
 			      jaco_time_diff_ms(now.time, mind->endpoint_set), now.stale_ms);
 
-	if (endpoint_is_known(peer->endpoints, peer->n_endpoints, current))
+	if (jaco_str_is_in(current, peer->endpoints, peer->n_endpoints))
 		(void)jaco_str_copy(mind->published, sizeof(mind->published), current);
 	(void)jaco_str_copy(mind->best, sizeof(mind->best), best);
 	if (pick && jaco_str_copy(peer->endpoint, sizeof(peer->endpoint), pick))

@@ -499,15 +499,10 @@ int meshd_open(struct meshd *meshd, struct jaco_daemon *daemon, struct jaco_err 
 				    daemon->config.ipam_pool);
 	(void)jaco_str_format(meshd->key_path, sizeof(meshd->key_path), "%s/private.key",
 			      daemon->state_dir);
-	rc = key_load(meshd->key_path, meshd->private_key, err);
-	if (rc < 0)
-		return rc;
-	rc = key_public(meshd->private_key, meshd->public_key, err);
-	if (rc < 0)
-		return rc;
-	rc = rotate_open(meshd, err);
-	if (rc < 0)
-		return rc;
+	if (key_load(meshd->key_path, meshd->private_key, err) < 0 ||
+	    key_public(meshd->private_key, meshd->public_key, err) < 0 ||
+	    rotate_open(meshd, err) < 0)
+		return jaco_err_pass(err);
 	meshd->monitor_fd = link_monitor_open(err);
 	if (meshd->monitor_fd < 0)
 		return meshd->monitor_fd;
@@ -526,7 +521,7 @@ bool meshd_down(struct meshd *meshd)
 
 	if (!jaco_daemon_option(meshd->daemon, "down"))
 		return false;
-	device_user_ops.remove(&meshd->device);
+	device_user_remove(&meshd->device);
 	for (int i = 0; i < 2; i++)
 		(void)source_sync(i ? AF_INET6 : AF_INET, NULL,
 				  (uint16_t)meshd->daemon->config.wg_port, NULL, 0, &meshd->arena,

@@ -31,14 +31,15 @@ static int by_net(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct jaco_netmatch));
 }
 
-static const struct jaco_netmatch *plan_sort_allowed(const struct mesh_peer *peer,
-						     struct jaco_arena *arena)
+/* For bsearch(3): a cluster may have thousands of subnets, and every pass compares them. */
+static struct jaco_netmatch *sorted(const struct jaco_netmatch *nets, size_t n,
+				    struct jaco_arena *arena)
 {
-	struct jaco_netmatch *nets =
-		jaco_arena_memdup(arena, peer->allowed, peer->n_allowed * sizeof(*nets));
+	struct jaco_netmatch *copy = jaco_arena_alloc_n(arena, n + 1, sizeof(*copy));
 
-	qsort(nets, peer->n_allowed, sizeof(*nets), by_net);
-	return nets;
+	if (n > 0)
+		qsort(memcpy(copy, nets, n * sizeof(*copy)), n, sizeof(*copy), by_net);
+	return copy;
 }
 
 static bool has_net(const struct jaco_netmatch *sorted, size_t n, const struct jaco_netmatch *net)
@@ -53,8 +54,8 @@ static bool diff_allowed(struct mesh_step *step, const struct mesh_peer *want,
 {
 	struct jaco_netmatch *added =
 		jaco_arena_alloc_n(arena, want->n_allowed + 1, sizeof(*added));
-	const struct jaco_netmatch *wanted = plan_sort_allowed(want, arena);
-	const struct jaco_netmatch *present = plan_sort_allowed(have, arena);
+	const struct jaco_netmatch *wanted = sorted(want->allowed, want->n_allowed, arena);
+	const struct jaco_netmatch *present = sorted(have->allowed, have->n_allowed, arena);
 	size_t n_added = 0;
 
 	for (size_t i = 0; i < have->n_allowed; i++)
@@ -225,17 +226,6 @@ static size_t wanted_routes(const struct mesh_device *desired, struct jaco_arena
 	return n;
 }
 
-/* For bsearch(3): a cluster may have thousands of subnets, and every pass compares them. */
-static struct jaco_netmatch *sorted(const struct jaco_netmatch *nets, size_t n,
-				    struct jaco_arena *arena)
-{
-	struct jaco_netmatch *copy = jaco_arena_alloc_n(arena, n + 1, sizeof(*copy));
-
-	if (n > 0)
-		qsort(memcpy(copy, nets, n * sizeof(*copy)), n, sizeof(*copy), by_net);
-	return copy;
-}
-
 size_t plan_routes(const struct mesh_device *desired, const struct jaco_netmatch *observed,
 		   size_t n_observed, struct jaco_arena *arena, struct mesh_route_step **out_steps)
 {
@@ -247,10 +237,10 @@ size_t plan_routes(const struct mesh_device *desired, const struct jaco_netmatch
 	struct jaco_netmatch *by_observed = sorted(observed, n_observed, arena);
 
 	for (size_t i = 0; i < n_observed; i++)
-		if (!bsearch(&observed[i], by_wanted, n_wanted, sizeof(*wanted), by_net))
+		if (!has_net(by_wanted, n_wanted, &observed[i]))
 			steps[n++] = (struct mesh_route_step){.is_add = false, .net = observed[i]};
 	for (size_t i = 0; i < n_wanted; i++)
-		if (!bsearch(&wanted[i], by_observed, n_observed, sizeof(*observed), by_net))
+		if (!has_net(by_observed, n_observed, &wanted[i]))
 			steps[n++] = (struct mesh_route_step){.is_add = true, .net = wanted[i]};
 	*out_steps = steps;
 	return n;

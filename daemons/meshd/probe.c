@@ -69,7 +69,6 @@ static void take_answer(struct probe *probe, uint32_t from, const struct packet 
 	if (age > PROBE_WINDOW)
 		return;
 	path->answered |= 1u << age;
-	path->answered_at = now;
 	if (age == 0)
 		path->rtt_us = (uint64_t)(now.ns - path->sent_at.ns) / 1000;
 }

@@ -32,7 +32,6 @@ struct probe_path {
 	uint32_t answered; /* bit i: the probe i before the last one came back */
 	uint64_t rtt_us;   /* of the last answer; 0 none */
 	struct jaco_time sent_at;
-	struct jaco_time answered_at;
 	struct jaco_time heard_at; /* a question or an answer of it came in; .ns 0: never */
 	struct mtu mtu;
 	struct jaco_repeat losses; /* an outage of any length counts once */
