@@ -54,12 +54,9 @@ static void fill_services(struct jaco_read *read, const struct jaco_yaml_node *n
 		return;
 	doc->services =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(struct compose_service *));
-	for (size_t i = 0; i < node->n; i++) {
-		if (jaco_str_starts(node->entries[i].key, "x-"))
-			continue;
-		jaco_read_push(read, node->entries[i].key);
-		read_one_service(read, &node->entries[i], doc);
-		jaco_read_pop(read);
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
+		if (!jaco_str_starts(entry->key, "x-"))
+			read_one_service(read, entry, doc);
 	}
 	if (doc->n_services > 1)
 		qsort(doc->services, doc->n_services, sizeof(struct compose_service *),
@@ -246,14 +243,12 @@ static void fill_networks(struct jaco_read *read, const struct jaco_yaml_node *n
 	    !jaco_compose_check_count(read, node, COMPOSE_NETWORKS_MAX, "networks"))
 		return;
 	doc->networks = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*doc->networks));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct network_form form = {0};
 		struct jaco_err err;
 
 		if (jaco_str_starts(entry->key, "x-"))
 			continue;
-		jaco_read_push(read, entry->key);
 		form.net.n.name =
 			strcmp(entry->key, "default") == 0 ? JACO_DEFAULT_NETWORK : entry->key;
 		form.net.n.pos = entry->pos;
@@ -267,7 +262,6 @@ static void fill_networks(struct jaco_read *read, const struct jaco_yaml_node *n
 			check_network(read, entry, &form);
 		}
 		doc->networks[doc->n_networks++] = form.net;
-		jaco_read_pop(read);
 	}
 }
 
@@ -330,22 +324,18 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 	    !jaco_compose_check_count(read, node, COMPOSE_VOLUMES_MAX, "volumes"))
 		return;
 	doc->volumes = jaco_arena_alloc_n(read->arena, COMPOSE_VOLUMES_MAX, sizeof(*doc->volumes));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct volume_form form = {.v = {.name = entry->key, .pos = entry->pos}};
 		struct jaco_err err;
 
 		if (jaco_str_starts(entry->key, "x-"))
 			continue;
-		jaco_read_push(read, entry->key);
 		if (jaco_name_check_volume(entry->key, &err) < 0)
 			jaco_read_error(read, entry->pos, NULL, "%s", err.text);
-		if (!jaco_read_is_unset(entry->value) && jaco_read_is_map(read, entry->value))
-			jaco_read_rows(read, entry->value, volume_rows, &form, "a volume");
+		jaco_fill_rows(read, entry->value, volume_rows, &form, "a volume");
 		form.v.engine_name = volume_engine_name(read, &form);
 		form.v.has_name = form.literal_name || form.external_name;
 		doc->volumes[doc->n_volumes++] = form.v;
-		jaco_read_pop(read);
 	}
 	jaco_sort_by_text(doc->volumes, doc->n_volumes, sizeof(*doc->volumes),
 			  offsetof(struct jaco_volume, name));

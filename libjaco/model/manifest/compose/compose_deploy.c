@@ -78,14 +78,12 @@ void jaco_compose_read_constraints(struct jaco_read *read, const struct jaco_yam
 	if (jaco_read_is_unset(list) || !jaco_read_is_seq(read, list))
 		return;
 	*out = jaco_arena_alloc_n(read->arena, list->n + 1, sizeof(**out));
-	for (size_t i = 0; i < list->n; i++) {
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, list, &entry);) {
 		bool is_ignored;
 
-		jaco_read_push_item(read, list, i);
-		if (read_constraint(read, list->entries[i].value, &(*out)[*out_n], &is_ignored) &&
+		if (read_constraint(read, entry->value, &(*out)[*out_n], &is_ignored) &&
 		    !is_ignored)
 			++*out_n;
-		jaco_read_pop(read);
 	}
 }
 
@@ -163,9 +161,7 @@ static bool read_device_request(struct jaco_read *read, const struct jaco_yaml_n
 	if (form.count && form.device_ids.n)
 		return jaco_read_error(read, node->pos, "keep one of them",
 				       "count and device_ids cannot be used together");
-	if (is_gpu && form.capabilities.n == 0)
-		jaco_strings_add(read->arena, &form.capabilities, "gpu");
-	else if (is_gpu && !jaco_strings_has(&form.capabilities, "gpu")) {
+	if (is_gpu && !jaco_strings_has(&form.capabilities, "gpu")) {
 		jaco_strings_add(read->arena, &form.capabilities, "gpu");
 		jaco_strings_sort(&form.capabilities, true);
 	}
@@ -193,12 +189,9 @@ static void add_requests(struct jaco_read *read, const struct jaco_yaml_node *no
 {
 	if (jaco_read_is_unset(node) || !jaco_read_is_seq(read, node))
 		return;
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		service->n_device_requests += read_device_request(
-			read, node->entries[i].value, is_gpu, new_request(read, service));
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		service->n_device_requests +=
+			read_device_request(read, entry->value, is_gpu, new_request(read, service));
 }
 
 void jaco_compose_fill_gpus(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -428,11 +421,9 @@ void jaco_compose_fill_ulimits(struct jaco_read *read, const struct jaco_yaml_no
 	if (jaco_read_is_unset(node) || !jaco_read_is_map(read, node))
 		return;
 	s->ulimits = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*s->ulimits));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct ulimit_form form = {0};
 
-		jaco_read_push(read, entry->key);
 		if (entry->value->kind == JACO_YAML_MAP) {
 			jaco_read_rows(read, entry->value, ulimit_rows, &form, "a ulimit");
 			if (!form.soft.is_set)
@@ -451,7 +442,6 @@ void jaco_compose_fill_ulimits(struct jaco_read *read, const struct jaco_yaml_no
 			s->ulimits[s->n_ulimits++] = (struct jaco_ulimit){.name = entry->key,
 									  .soft = form.soft.value,
 									  .hard = form.hard.value};
-		jaco_read_pop(read);
 	}
 	jaco_sort_by_text(s->ulimits, s->n_ulimits, sizeof(*s->ulimits),
 			  offsetof(struct jaco_ulimit, name));
@@ -476,11 +466,10 @@ static void fill_blkio_list(struct jaco_read *read, const struct jaco_yaml_node 
 	if (jaco_read_is_unset(node) || !jaco_read_is_seq(read, node))
 		return;
 	list->items = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*list->items));
-	for (size_t i = 0; i < node->n; i++) {
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct blkio_form form = {0};
-		const struct jaco_yaml_node *item = node->entries[i].value;
+		const struct jaco_yaml_node *item = entry->value;
 
-		jaco_read_push_item(read, node, i);
 		if (jaco_read_is_map(read, item)) {
 			jaco_read_rows(read, item, blkio_item_rows, &form, "a blkio device");
 			if (!form.path || (!form.rate.is_set && !form.weight.is_set))
@@ -492,7 +481,6 @@ static void fill_blkio_list(struct jaco_read *read, const struct jaco_yaml_node 
 					.value = (uint64_t)(form.rate.is_set ? form.rate.value
 									     : form.weight.value)};
 		}
-		jaco_read_pop(read);
 	}
 }
 

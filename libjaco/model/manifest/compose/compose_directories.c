@@ -52,16 +52,13 @@ void jaco_compose_fill_directories(struct jaco_read *read, const struct jaco_yam
 	    !jaco_compose_check_count(read, node, COMPOSE_DIRECTORIES_MAX, "directories"))
 		return;
 	doc->directories = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*doc->directories));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct jaco_directory one = {.name = entry->key, .pos = entry->pos};
 
-		jaco_read_push(read, entry->key);
 		if (jaco_read_is_map(read, entry->value)) {
 			jaco_read_rows(read, entry->value, directory_rows, &one, "a directory");
 			if (directories_check(read, &one))
 				doc->directories[doc->n_directories++] = one;
 		}
-		jaco_read_pop(read);
 	}
 }

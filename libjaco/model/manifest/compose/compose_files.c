@@ -78,11 +78,8 @@ static void fill_files(struct jaco_read *read, const struct jaco_yaml_node *node
 	if (jaco_read_is_unset(node) || !jaco_read_is_seq(read, node) ||
 	    !jaco_compose_check_count(read, node, COMPOSE_BLOBS_MAX, "files of one service"))
 		return;
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		read_file_use(read, node->entries[i].value, is_secret, service);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		read_file_use(read, entry->value, is_secret, service);
 }
 
 void jaco_compose_fill_configs(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -199,9 +196,6 @@ void jaco_compose_read_blobs(struct jaco_read *read, const struct jaco_yaml_node
 	if (jaco_read_is_unset(map) || !jaco_read_is_map(read, map) ||
 	    !jaco_compose_check_count(read, map, COMPOSE_BLOBS_MAX, "configs or secrets"))
 		return;
-	for (size_t i = 0; i < map->n; i++) {
-		jaco_read_push(read, map->entries[i].key);
-		read_blob(read, &map->entries[i], is_secret, doc);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, map, &entry);)
+		read_blob(read, entry, is_secret, doc);
 }

@@ -36,11 +36,10 @@ void jaco_compose_fill_hooks(struct jaco_read *read, const struct jaco_yaml_node
 	    !jaco_compose_check_count(read, node, HOOKS_MAX, "hooks"))
 		return;
 	hooks->items = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*hooks->items));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_node *item = node->entries[i].value;
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
+		const struct jaco_yaml_node *item = entry->value;
 		struct jaco_hook *hook = &hooks->items[hooks->n];
 
-		jaco_read_push_item(read, node, i);
 		if (jaco_read_is_map(read, item)) {
 			jaco_read_rows(read, item, hook_rows, hook, "a hook");
 			if (hook->command.n > 0)
@@ -49,6 +48,5 @@ void jaco_compose_fill_hooks(struct jaco_read *read, const struct jaco_yaml_node
 				jaco_read_error(read, item->pos,
 						"add command:", "a hook needs a command");
 		}
-		jaco_read_pop(read);
 	}
 }

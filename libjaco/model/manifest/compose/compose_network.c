@@ -116,11 +116,8 @@ void jaco_compose_fill_networks(struct jaco_read *read, const struct jaco_yaml_n
 		return;
 	}
 	s->attachments = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*s->attachments));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		kept += read_attachment(read, &node->entries[i], &s->attachments[kept]);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		kept += read_attachment(read, entry, &s->attachments[kept]);
 	jaco_sort_by_text(s->attachments, kept, sizeof(*s->attachments),
 			  offsetof(struct jaco_attachment, network));
 	s->n_attachments = 0;
@@ -270,11 +267,8 @@ void jaco_compose_fill_extra_hosts(struct jaco_read *read, const struct jaco_yam
 		return;
 	}
 	hosts.items = jaco_arena_alloc_n(read->arena, n + 1, sizeof(*hosts.items));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		add_host_entry(read, &hosts, &node->entries[i]);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		add_host_entry(read, &hosts, entry);
 	jaco_pairs_sort(&hosts);
 	service->s.extra_hosts = hosts;
 }

@@ -18,17 +18,15 @@ void jaco_compose_read_forms(struct jaco_read *read, const struct jaco_yaml_node
 			     struct jaco_service *service, jaco_compose_form_fn read_short,
 			     jaco_compose_form_fn read_long)
 {
-	for (size_t i = 0; i < list->n; i++) {
-		const struct jaco_yaml_node *item = list->entries[i].value;
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, list, &entry);) {
+		const struct jaco_yaml_node *item = entry->value;
 
-		jaco_read_push_item(read, list, i);
 		if (item->kind == JACO_YAML_MAP)
 			read_long(read, service, item);
 		else if (jaco_read_is_unset(item))
 			jaco_read_skip_empty(read, item);
 		else if (jaco_read_is_scalar(read, item))
 			read_short(read, service, item);
-		jaco_read_pop(read);
 	}
 }
 

@@ -69,16 +69,13 @@ void jaco_compose_fill_paths(struct jaco_read *read, const struct jaco_yaml_node
 	    !jaco_compose_check_count(read, node, COMPOSE_PATHS_MAX, "paths"))
 		return;
 	doc->paths = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*doc->paths));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct path_form form = {.path = NULL};
 
-		jaco_read_push(read, entry->key);
 		if (jaco_read_is_map(read, entry->value)) {
 			jaco_read_rows(read, entry->value, path_rows, &form, "a path");
 			doc->n_paths +=
 				paths_convert(read, entry, &form, &doc->paths[doc->n_paths]);
 		}
-		jaco_read_pop(read);
 	}
 }

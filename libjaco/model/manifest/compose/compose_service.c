@@ -110,10 +110,6 @@ static void fill_pull_policy(struct jaco_read *read, const struct jaco_yaml_node
 				"\"%.40s\" is not a pull policy", text);
 }
 
-struct build_form {
-	struct jaco_build b;
-};
-
 static const struct jaco_key_row build_rows[] = {
 	{"additional_contexts", JACO_SILENT, NULL},
 	{"args", JACO_HONOURED, jaco_fill_pairs, offsetof(struct jaco_build, args)},

@@ -88,8 +88,7 @@ static void read_short(struct jaco_read *read, struct jaco_service *service,
 	char *colon = strchr(text, ':');
 	char *mode = NULL;
 
-	if (colon && colon == text + 1 && (text[2] == '\\' || text[2] == '/') &&
-	    jaco_ascii_is_alnum(text[0]) && text[2] == '\\') {
+	if (colon && colon == text + 1 && jaco_ascii_is_alnum(text[0]) && text[2] == '\\') {
 		jaco_read_error(read, node->pos, VOLUME_REMEDY, "\"%.80s\" is a Windows path",
 				node->text);
 		return;
@@ -354,13 +353,9 @@ void jaco_compose_fill_volumes_from(struct jaco_read *read, const struct jaco_ya
 		return;
 	service->volumes_from =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*service->volumes_from));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		service->n_volumes_from +=
-			read_from(read, node->entries[i].value,
-				  &service->volumes_from[service->n_volumes_from]);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		service->n_volumes_from += read_from(
+			read, entry->value, &service->volumes_from[service->n_volumes_from]);
 }
 
 void jaco_compose_fill_tmpfs(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
@@ -478,11 +473,8 @@ void jaco_compose_fill_devices(struct jaco_read *read, const struct jaco_yaml_no
 		return;
 	service->s.devices =
 		jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(struct jaco_device));
-	for (size_t i = 0; i < node->n; i++) {
-		jaco_read_push_item(read, node, i);
-		kept += read_device(read, node->entries[i].value, &service->s.devices[kept]);
-		jaco_read_pop(read);
-	}
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
+		kept += read_device(read, entry->value, &service->s.devices[kept]);
 	service->s.n_devices = kept;
 	if (kept > 1)
 		qsort(service->s.devices, kept, sizeof(struct jaco_device), compare_devices);

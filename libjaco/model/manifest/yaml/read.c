@@ -33,6 +33,20 @@ void jaco_read_pop(struct jaco_read *read)
 	read->depth--;
 }
 
+bool jaco_read_next(struct jaco_read *read, const struct jaco_yaml_node *node,
+		    const struct jaco_yaml_entry **entry)
+{
+	size_t i = *entry ? (size_t)(*entry - node->entries) + 1 : 0;
+
+	if (*entry)
+		jaco_read_pop(read);
+	if (i >= node->n)
+		return false;
+	jaco_read_push_item(read, node, i);
+	*entry = &node->entries[i];
+	return true;
+}
+
 const char *jaco_read_path(struct jaco_read *read)
 {
 	char text[512];
@@ -482,12 +496,10 @@ bool jaco_read_pairs(struct jaco_read *read, const struct jaco_yaml_node *node,
 		return jaco_read_error(read, node->pos, "write a mapping or a list of KEY=value",
 				       "a mapping or a list is needed here, not a scalar");
 	pairs.items = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*pairs.items));
-	for (size_t i = 0; i < node->n; i++) {
-		const struct jaco_yaml_entry *entry = &node->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);) {
 		struct jaco_pair *pair = &pairs.items[pairs.n];
 		bool item_ok;
 
-		jaco_read_push_item(read, node, i);
 		if (entry->key) {
 			pair->key = entry->key;
 			pair->value = "";
@@ -497,12 +509,10 @@ bool jaco_read_pairs(struct jaco_read *read, const struct jaco_yaml_node *node,
 		} else {
 			if (jaco_read_is_unset(entry->value)) {
 				jaco_read_skip_empty(read, entry->value);
-				jaco_read_pop(read);
 				continue;
 			}
 			item_ok = pair_from_item(read, entry->value, pair);
 		}
-		jaco_read_pop(read);
 		if (item_ok)
 			pairs.n++;
 		ok = ok && item_ok;

@@ -32,6 +32,10 @@ void jaco_read_push(struct jaco_read *read, const char *key);
 /* Element @i of @list, by its key when it has one. */
 void jaco_read_push_item(struct jaco_read *read, const struct jaco_yaml_node *list, size_t i);
 void jaco_read_pop(struct jaco_read *read);
+/* Advance *@entry, at first NULL, to the next element of @node, and keep that element on the path.
+ * False at the end, which a loop must reach. */
+bool jaco_read_next(struct jaco_read *read, const struct jaco_yaml_node *node,
+		    const struct jaco_yaml_entry **entry);
 const char *jaco_read_path(struct jaco_read *read); /* "services.web.ports[0]" */
 
 /* Report at a place under the current path.  The error forms return false. */

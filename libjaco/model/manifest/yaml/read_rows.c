@@ -107,19 +107,16 @@ void jaco_read_rows(struct jaco_read *read, const struct jaco_yaml_node *map,
 
 	while (rows[n_rows].key)
 		n_rows++;
-	for (size_t i = 0; i < map->n; i++) {
-		const struct jaco_yaml_entry *entry = &map->entries[i];
+	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, map, &entry);) {
 		const struct jaco_key_row *row =
 			bsearch(entry->key, rows, n_rows, sizeof(*rows), compare_row);
 
 		if (!row && jaco_str_starts(entry->key, "x-"))
 			continue;
-		jaco_read_push(read, entry->key);
 		if (row)
 			read_row(read, entry, row, base);
 		else
 			refuse_unknown(read, entry, rows, what);
-		jaco_read_pop(read);
 	}
 }
 
