@@ -21,12 +21,12 @@ static const char *caddy_strip_order(const char *key)
 	return n && key[n] == '_' ? key + n + 1 : key;
 }
 
-/* Returns the directive that @key sets for @site, or NULL. */
-static const char *caddy_directive(const char *key, const char *site)
+/* Returns the directive that @label sets for @site, or NULL. */
+static const char *caddy_directive(const struct label *label, const struct label *site)
 {
-	size_t n = strlen(site);
+	const char *rest = label_option(label->key, "", site->key);
 
-	return strncmp(key, site, n) == 0 && key[n] == '.' ? caddy_strip_order(key + n + 1) : NULL;
+	return rest && strcmp(label->service, site->service) == 0 ? caddy_strip_order(rest) : NULL;
 }
 
 /* Returns the value of @directive in @site, or NULL. */
@@ -34,8 +34,7 @@ static const char *caddy_get(const struct label_reader *reader, const struct lab
 			     const char *directive)
 {
 	for (size_t i = 0; i < reader->n_labels; i++)
-		if (strcmp(reader->labels[i].service, site->service) == 0 &&
-		    jaco_str_eq(caddy_directive(reader->labels[i].key, site->key), directive))
+		if (jaco_str_eq(caddy_directive(&reader->labels[i], site), directive))
 			return reader->labels[i].value;
 	return NULL;
 }
@@ -44,7 +43,7 @@ static const char *caddy_get(const struct label_reader *reader, const struct lab
 static bool caddy_is_login(const struct label_reader *reader, const struct label *site,
 			   const struct label *label)
 {
-	const char *directive = caddy_directive(label->key, site->key);
+	const char *directive = caddy_directive(label, site);
 	const char *address = caddy_get(reader, site, "forward_auth");
 	const char *uri = caddy_get(reader, site, "forward_auth.uri");
 
@@ -65,9 +64,7 @@ static bool caddy_is_guarded(const struct label_reader *reader, const struct lab
 
 	for (size_t i = 0; i < reader->n_labels; i++) {
 		const struct label *label = &reader->labels[i];
-		const char *word = strcmp(label->service, site->service) == 0
-					   ? caddy_directive(label->key, site->key)
-					   : NULL;
+		const char *word = caddy_directive(label, site);
 
 		if (word && caddy_is_login(reader, site, label))
 			continue;
@@ -179,9 +176,7 @@ static void caddy_read_handle(struct label_reader *reader, const struct label *s
 {
 	for (size_t i = 0; i < reader->n_labels; i++) {
 		const struct label *label = &reader->labels[i];
-		const char *directive = strcmp(label->service, site->service) == 0
-						? caddy_directive(label->key, handle->key)
-						: NULL;
+		const char *directive = caddy_directive(label, handle);
 
 		if (jaco_str_eq(directive, "reverse_proxy"))
 			caddy_add_route(reader, site, label,
@@ -238,9 +233,7 @@ void label_read_caddy(struct label_reader *reader)
 			continue;
 		for (size_t k = 0; k < reader->n_labels; k++) {
 			const struct label *label = &reader->labels[k];
-			const char *directive = strcmp(label->service, site->service) == 0
-							? caddy_directive(label->key, site->key)
-							: NULL;
+			const char *directive = caddy_directive(label, site);
 
 			if (directive)
 				caddy_read_directive(reader, site, label, directive);

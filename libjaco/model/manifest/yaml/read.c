@@ -176,15 +176,9 @@ bool jaco_read_is_unset(const struct jaco_yaml_node *node)
 
 static const char *kind_name(const struct jaco_yaml_node *node)
 {
-	switch (node->kind) {
-	case JACO_YAML_SCALAR:
+	if (node->kind == JACO_YAML_SCALAR)
 		return jaco_yaml_is_null(node) ? "nothing" : "a scalar";
-	case JACO_YAML_SEQ:
-		return "a list";
-	case JACO_YAML_MAP:
-		return "a mapping";
-	}
-	return "";
+	return node->kind == JACO_YAML_SEQ ? "a list" : "a mapping";
 }
 
 bool jaco_read_is_scalar(struct jaco_read *read, const struct jaco_yaml_node *node)

@@ -13,13 +13,13 @@
 
 #include <yaml.h>
 
+#include "libjaco/base/arena.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/limits.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/strmap.h"
 #include "libjaco/model/manifest/yaml/textfile.h"
-#include "libjaco/model/manifest/yaml/yaml_remedy.h"
 
 struct anchor {
 	const char *name;
@@ -179,11 +179,6 @@ static bool charge(struct builder *builder, size_t n, struct jaco_pos pos)
 	return false;
 }
 
-static struct anchor *find_anchor(struct builder *builder, const char *name)
-{
-	return jaco_strmap_find(&builder->anchors, name);
-}
-
 static struct anchor *set_anchor(struct builder *builder, const yaml_char_t *name,
 				 struct jaco_yaml_node *node, bool is_open)
 {
@@ -191,7 +186,7 @@ static struct anchor *set_anchor(struct builder *builder, const yaml_char_t *nam
 
 	if (!name)
 		return NULL;
-	anchor = find_anchor(builder, (const char *)name);
+	anchor = jaco_strmap_find(&builder->anchors, (const char *)name);
 	if (!anchor) {
 		anchor = jaco_arena_alloc(builder->arena, sizeof(*anchor));
 		anchor->name = jaco_arena_strdup(builder->arena, (const char *)name);
@@ -297,8 +292,7 @@ static void on_alias(struct builder *builder, const yaml_event_t *event)
 {
 	const char *name = (const char *)event->data.alias.anchor;
 	struct jaco_pos pos = place(builder, event->start_mark);
-	struct anchor *anchor = find_anchor(builder, name);
-	struct jaco_yaml_node *copy;
+	struct anchor *anchor = jaco_strmap_find(&builder->anchors, name);
 
 	if (!anchor || anchor->is_open) {
 		jaco_findings_error(builder->findings, JACO_PARSE_FAILED, pos, "",
@@ -315,8 +309,7 @@ static void on_alias(struct builder *builder, const yaml_event_t *event)
 		fail(builder, pos, "flatten it", "the document is nested deeper than 64 levels");
 		return;
 	}
-	copy = jaco_yaml_copy(builder->arena, anchor->node);
-	attach(builder, copy);
+	attach(builder, jaco_yaml_copy(builder->arena, anchor->node));
 }
 
 static void on_open(struct builder *builder, enum jaco_yaml_kind kind, const yaml_char_t *anchor,
@@ -395,6 +388,113 @@ static bool on_event(struct builder *builder, const yaml_event_t *event, unsigne
 	return false;
 }
 
+/* -- advice for syntax errors ------------------------------------------------------------ */
+
+/* Most errors come from a value that needs quotes or from wrong indentation.  The start of the line
+ * shows which one applies. */
+static const struct {
+	const char *problem;
+	const char *in_value; /* after "key: " or "- " */
+	const char *at_key;   /* elsewhere; NULL: same as in_value */
+} remedies[] = {
+	{"found character that cannot start any token", "quote a value that begins with @, ` or %",
+	 NULL},
+	{"mapping values are not allowed in this context", "quote a value that has \": \" in it",
+	 "indent it like the neighbouring keys, and check that the line above has its \": \""},
+	{"did not find expected key", "quote the whole value, and close the quotes above it",
+	 "indent it like the neighbouring keys"},
+	{"did not find expected '-' indicator",
+	 "quote the whole value, and close the quotes above it",
+	 "begin each line of a list with \"- \", indented alike"},
+	{"could not find expected ':'", "write \"key: value\", or \"- value\" in a list", NULL},
+	{"block sequence entries are not allowed in this context",
+	 "begin the list on a line of its own", "indent it like the neighbouring lines"},
+	{"did not find expected ',' or ']'",
+	 "close the list with ], or quote a value that begins with [", NULL},
+	{"did not find expected ',' or '}'",
+	 "close the mapping with }, or quote a value that begins with {", NULL},
+	{"did not find expected node content", "quote a value that begins with , ] or }",
+	 "close the [ or { above it"},
+	{"did not find expected comment or line break", "quote a value that begins with | or >",
+	 NULL},
+	{"found an indentation indicator equal to 0", "quote a value that begins with | or >",
+	 NULL},
+	{"did not find expected alphabetic or numeric character",
+	 "quote a value that begins with * or &", NULL},
+	{"did not find expected whitespace or line break", "quote a value that begins with !",
+	 NULL},
+	{"found undefined tag handle", "quote a value that begins with !", NULL},
+	{"found unknown escape character", "write \\\\ for a backslash, or use single quotes",
+	 NULL},
+	{"did not find expected hexdecimal number",
+	 "write \\\\ for a backslash, or use single quotes", NULL},
+	{"found unexpected end of stream", "close the quote", NULL},
+	{"found unexpected document indicator", "close the quote", NULL},
+	{"did not find expected <document start>", "indent it like the first line", NULL},
+	{"control characters are not allowed", "remove it", NULL},
+	{"invalid leading UTF-8 octet", "save the file as UTF-8", NULL},
+	{"invalid trailing UTF-8 octet", "save the file as UTF-8", NULL},
+	{"incomplete UTF-8 octet sequence", "save the file as UTF-8", NULL},
+};
+
+/* Detect copy-and-paste artifacts: Markdown fences and no-break spaces. */
+static const char *remedy_for_paste(const char *line, size_t n)
+{
+	if (n >= 3 && memcmp(line, "```", 3) == 0)
+		return "remove the lines with ```: they belong to the page it was copied from";
+	if (memmem(line, n, "\xc2\xa0", 2))
+		return "retype the spaces in this line: one of them is a no-break space";
+	return NULL;
+}
+
+/* Returns a fix for libyaml's error message @problem at character @index of @data, or NULL if none
+ * is known. */
+static const char *find_remedy(const char *problem, const char *data, size_t n, size_t index)
+{
+	const char *copied;
+	size_t at = 0;
+	size_t line;
+	size_t above;
+	size_t end;
+
+	while (at < n && (((unsigned char)data[at] & 0xc0) == 0x80 || index-- > 0))
+		at++;
+	if (at < n && data[at] == '\t')
+		return "indent with spaces, not with tabs";
+	/* libyaml treats the end of the file as a separate line */
+	end = at;
+	for (line = at; at < n && line > 0 && !strchr("\r\n", data[line - 1]);)
+		line--;
+	while (end < n && !strchr("\r\n", data[end]))
+		end++;
+	/* the mistake may be in the previous line, since libyaml can notice it late */
+	for (above = line ? line - 1 : 0; above > 0 && !strchr("\r\n", data[above - 1]);)
+		above--;
+	copied = remedy_for_paste(data + above, end - above);
+	if (copied)
+		return copied;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(remedies); i++)
+		if (strcmp(remedies[i].problem, problem) == 0)
+			return !remedies[i].at_key || memmem(data + line, at - line, ": ", 2) ||
+					       memmem(data + line, at - line, "- ", 2)
+				       ? remedies[i].in_value
+				       : remedies[i].at_key;
+	return NULL;
+}
+
+/* Returns the first git conflict marker, or NULL. */
+static const char *find_conflict(const char *data, size_t n)
+{
+	static const char *const marks[] = {"<<<<<<< ", ">>>>>>> "};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(marks); i++)
+		for (const char *at = data;
+		     (at = memmem(at, n - (size_t)(at - data), marks[i], strlen(marks[i]))); at++)
+			if (at == data || at[-1] == '\n')
+				return at;
+	return NULL;
+}
+
 /* Line and column of a byte, for complaints of libyaml's reader, which knows only offsets. */
 static struct jaco_pos place_of_offset(const struct builder *builder, const char *data, size_t n,
 				       size_t offset)
@@ -417,7 +517,7 @@ static void report_syntax(struct builder *builder, const yaml_parser_t *parser, 
 {
 	const char *problem = parser->problem ? parser->problem : "malformed";
 	struct jaco_pos pos = place(builder, parser->problem_mark);
-	const char *conflict = jaco_yaml_find_conflict(data, n);
+	const char *conflict = find_conflict(data, n);
 	char begin[48] = "";
 
 	if (conflict) {
@@ -434,7 +534,7 @@ static void report_syntax(struct builder *builder, const yaml_parser_t *parser, 
 				      parser->context_mark.line + 1);
 	builder->is_failed = true;
 	jaco_findings_error(builder->findings, JACO_PARSE_FAILED, pos, "",
-			    jaco_yaml_remedy(problem, data, n, parser->problem_mark.index),
+			    find_remedy(problem, data, n, parser->problem_mark.index),
 			    "not well-formed YAML: %s%s%s%s", problem, parser->context ? " " : "",
 			    parser->context ? parser->context : "", begin);
 }
@@ -460,6 +560,8 @@ static bool has_few_tags(struct builder *builder, const char *data, size_t n)
 	}
 	return true;
 }
+
+/* -- the document ------------------------------------------------------------------------ */
 
 static void run_parser(struct builder *builder, const char *data, size_t n)
 {

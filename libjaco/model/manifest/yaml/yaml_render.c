@@ -45,49 +45,44 @@ static bool looks_typed(const char *text)
 	return strchr("0123456789.", *text) != NULL;
 }
 
+/* Write what @text begins with, which is not plain ASCII.  Returns how many bytes that was. */
+static size_t add_special(struct jaco_buf *out, const char *text)
+{
+	static const char *const escapes[][2] = {
+		{"\"", "\\\""},
+		{"\\", "\\\\"},
+		{"\n", "\\n"},
+		{"\t", "\\t"},
+		{"\r", "\\r"},
+		/* NEL, LS, PS and the BOM are breaks or unprintable to a reader */
+		{"\xc2\x85", "\\x85"},
+		{"\xe2\x80\xa8", "\\u2028"},
+		{"\xe2\x80\xa9", "\\u2029"},
+		{"\xef\xbb\xbf", "\\ufeff"}};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(escapes); i++) {
+		if (!jaco_str_starts(text, escapes[i][0]))
+			continue;
+		jaco_buf_add_str(out, escapes[i][1]);
+		return strlen(escapes[i][0]);
+	}
+	if ((unsigned char)*text < 0x20 || *text == 0x7f)
+		jaco_buf_printf(out, "\\x%02x", (unsigned char)*text);
+	else
+		jaco_buf_add_char(out, *text);
+	return 1;
+}
+
 static void add_quoted(struct jaco_buf *out, const char *text)
 {
 	jaco_buf_add_char(out, '"');
-	for (const char *c = text; *c; c++) {
-		size_t n_plain = 0;
+	while (*text) {
+		size_t n = 0;
 
-		while (c[n_plain] >= ' ' && c[n_plain] < 0x7f && !strchr("\"\\", c[n_plain]))
-			n_plain++;
-		jaco_buf_add(out, c, n_plain);
-		c += n_plain;
-		switch (*c) {
-		case '\0':
-			c--; /* the end, which the loop looks for */
-			break;
-		case '"':
-		case '\\':
-			jaco_buf_add_char(out, '\\');
-			jaco_buf_add_char(out, *c);
-			break;
-		case '\n':
-			jaco_buf_add_str(out, "\\n");
-			break;
-		case '\t':
-			jaco_buf_add_str(out, "\\t");
-			break;
-		case '\r':
-			jaco_buf_add_str(out, "\\r");
-			break;
-		default:
-			if ((unsigned char)*c < 0x20 || *c == 0x7f)
-				jaco_buf_printf(out, "\\x%02x", (unsigned char)*c);
-			/* NEL, LS, PS and the BOM are breaks or unprintable to a reader */
-			else if (strncmp(c, "\xc2\x85", 2) == 0 && (c += 1))
-				jaco_buf_add_str(out, "\\x85");
-			else if (strncmp(c, "\xe2\x80\xa8", 3) == 0 && (c += 2))
-				jaco_buf_add_str(out, "\\u2028");
-			else if (strncmp(c, "\xe2\x80\xa9", 3) == 0 && (c += 2))
-				jaco_buf_add_str(out, "\\u2029");
-			else if (strncmp(c, "\xef\xbb\xbf", 3) == 0 && (c += 2))
-				jaco_buf_add_str(out, "\\ufeff");
-			else
-				jaco_buf_add_char(out, *c);
-		}
+		while (text[n] >= ' ' && text[n] < 0x7f && !strchr("\"\\", text[n]))
+			n++;
+		jaco_buf_add(out, text, n);
+		text += n > 0 ? n : add_special(out, text);
 	}
 	jaco_buf_add_char(out, '"');
 }
