@@ -480,11 +480,10 @@ static struct jaco_pending *start(struct jaco_client *client, const struct jaco_
 	pending->method = method;
 	pending->on_reply = on_reply;
 	pending->on_event = on_event;
-	if (req && jaco_pack(&body, method->in, req, &err) < 0) {
+	if (req && jaco_pack(&body, method->in, req, &err) < 0)
 		doom(pending, &err);
-		return pending;
-	}
-	send_request(pending, body.data, body.n, NULL);
+	else
+		send_request(pending, body.data, body.n, NULL);
 	return pending;
 }
 

@@ -128,6 +128,19 @@ static void pack_clean(struct jaco_buf *out, const char *text)
 	jaco_pack_str(out, text);
 }
 
+/* The bytes or entries of a field; 0 for the kinds that have no length. */
+static size_t length_of(const struct jaco_field *field, const void *at)
+{
+	if (field->kind == JACO_KIND_STR)
+		return *(const char *const *)at ? strlen(*(const char *const *)at) : 0;
+	if (field->kind == JACO_KIND_BIN)
+		return ((const struct wire_bin *)at)->n;
+	if (field->kind == JACO_KIND_STRS || field->kind == JACO_KIND_DICT ||
+	    field->kind == JACO_KIND_LIST)
+		return ((const struct any_list *)at)->n;
+	return 0;
+}
+
 static int too_long(const struct jaco_desc *desc, const struct jaco_field *field, size_t n,
 		    struct jaco_err *err)
 {
@@ -141,12 +154,9 @@ static int too_long(const struct jaco_desc *desc, const struct jaco_field *field
 static int pack_msg(struct jaco_buf *out, const struct jaco_desc *desc, const void *msg,
 		    unsigned depth, struct jaco_err *err);
 
-static int pack_list(struct jaco_buf *out, const struct jaco_desc *desc,
-		     const struct jaco_field *field, const struct any_list *list, unsigned depth,
-		     struct jaco_err *err)
+static int pack_list(struct jaco_buf *out, const struct jaco_field *field,
+		     const struct any_list *list, unsigned depth, struct jaco_err *err)
 {
-	if (list->n > field->max)
-		return too_long(desc, field, list->n, err);
 	jaco_pack_array(out, list->n);
 	for (size_t i = 0; i < list->n; i++)
 		if (pack_msg(out, field->item, (const char *)list->v + i * field->item->size, depth,
@@ -155,57 +165,23 @@ static int pack_list(struct jaco_buf *out, const struct jaco_desc *desc,
 	return 0;
 }
 
-static int pack_strs(struct jaco_buf *out, const struct jaco_desc *desc,
-		     const struct jaco_field *field, const struct wire_strs *strs,
-		     struct jaco_err *err)
-{
-	if (strs->n > field->max)
-		return too_long(desc, field, strs->n, err);
-	jaco_pack_array(out, strs->n);
-	for (size_t i = 0; i < strs->n; i++)
-		pack_clean(out, strs->v[i]);
-	return 0;
-}
-
-static int pack_dict(struct jaco_buf *out, const struct jaco_desc *desc,
-		     const struct jaco_field *field, const struct wire_dict *dict,
-		     struct jaco_err *err)
-{
-	if (dict->n > field->max)
-		return too_long(desc, field, dict->n, err);
-	jaco_pack_map(out, dict->n);
-	for (size_t i = 0; i < dict->n; i++) {
-		pack_clean(out, dict->v[i].key);
-		pack_clean(out, dict->v[i].value);
-	}
-	return 0;
-}
-
-static int pack_text(struct jaco_buf *out, const struct jaco_desc *desc,
-		     const struct jaco_field *field, const char *text, struct jaco_err *err)
-{
-	if (!text)
-		text = "";
-	if (strlen(text) > field->max)
-		return too_long(desc, field, strlen(text), err);
-	pack_clean(out, text);
-	return 0;
-}
-
 static int pack_field(struct jaco_buf *out, const struct jaco_desc *desc,
 		      const struct jaco_field *field, const void *at, unsigned depth,
 		      struct jaco_err *err)
 {
 	msgpack_packer packer = packer_for(out);
-	const struct wire_bin *bin;
+	const struct wire_bin *bin = at;
+	const struct wire_strs *strs = at;
+	const struct wire_dict *dict = at;
+	size_t n = length_of(field, at);
 
+	if (n > field->max)
+		return too_long(desc, field, n, err);
 	switch (field->kind) {
 	case JACO_KIND_STR:
-		return pack_text(out, desc, field, *(const char *const *)at, err);
+		pack_clean(out, n ? *(const char *const *)at : "");
+		return 0;
 	case JACO_KIND_BIN:
-		bin = at;
-		if (bin->n > field->max)
-			return too_long(desc, field, bin->n, err);
 		msgpack_pack_bin(&packer, bin->n);
 		msgpack_pack_bin_body(&packer, bin->data ? bin->data : "", bin->n);
 		return 0;
@@ -229,14 +205,22 @@ static int pack_field(struct jaco_buf *out, const struct jaco_desc *desc,
 		jaco_pack_str(out, jaco_enum_word(field->words, *(const int *)at));
 		return 0;
 	case JACO_KIND_STRS:
-		return pack_strs(out, desc, field, at, err);
+		jaco_pack_array(out, n);
+		for (size_t i = 0; i < n; i++)
+			pack_clean(out, strs->v[i]);
+		return 0;
 	case JACO_KIND_DICT:
-		return pack_dict(out, desc, field, at, err);
+		jaco_pack_map(out, n);
+		for (size_t i = 0; i < n; i++) {
+			pack_clean(out, dict->v[i].key);
+			pack_clean(out, dict->v[i].value);
+		}
+		return 0;
 	case JACO_KIND_SUB:
 		JACO_ASSERT(*(const void *const *)at);
 		return pack_msg(out, field->item, *(const void *const *)at, depth, err);
 	case JACO_KIND_LIST:
-		return pack_list(out, desc, field, at, depth, err);
+		return pack_list(out, field, at, depth, err);
 	}
 	JACO_UNREACHABLE();
 }

@@ -3,8 +3,6 @@
  * cursor.c - the msgpack reader. */
 #include "libjaco/wire/cursor.h"
 
-#include <string.h>
-
 #include "libjaco/base/limits.h"
 
 struct jaco_cursor jaco_cursor_over(const void *data, size_t n)
@@ -23,21 +21,6 @@ static size_t left(const struct jaco_cursor *cursor)
 	return (size_t)(cursor->end - cursor->at);
 }
 
-static uint64_t big_endian(struct jaco_cursor *cursor, size_t n)
-{
-	uint64_t value = 0;
-
-	if (cursor->state != JACO_CURSOR_OK)
-		return 0;
-	if (left(cursor) < n) {
-		cursor->state = JACO_CURSOR_SHORT;
-		return 0;
-	}
-	for (size_t i = 0; i < n; i++)
-		value = value << 8 | *cursor->at++;
-	return value;
-}
-
 static const uint8_t *slice(struct jaco_cursor *cursor, uint64_t n)
 {
 	const uint8_t *at = cursor->at;
@@ -50,6 +33,16 @@ static const uint8_t *slice(struct jaco_cursor *cursor, uint64_t n)
 	}
 	cursor->at += n;
 	return at;
+}
+
+static uint64_t big_endian(struct jaco_cursor *cursor, size_t n)
+{
+	const uint8_t *at = slice(cursor, n);
+	uint64_t value = 0;
+
+	for (size_t i = 0; at && i < n; i++)
+		value = value << 8 | at[i];
+	return value;
 }
 
 static enum jaco_cursor_type type_of(uint8_t tag)
@@ -165,25 +158,6 @@ int64_t jaco_cursor_i64(struct jaco_cursor *cursor)
 	return negative ? (int64_t)-value : (int64_t)value;
 }
 
-static double jaco_cursor_float(struct jaco_cursor *cursor)
-{
-	uint8_t tag = take_tag(cursor, JACO_CURSOR_FLOAT);
-
-	if (tag == 0xca) {
-		uint32_t bits = (uint32_t)big_endian(cursor, 4);
-		float value;
-
-		memcpy(&value, &bits, sizeof(value));
-		return value;
-	} else {
-		uint64_t bits = big_endian(cursor, 8);
-		double value;
-
-		memcpy(&value, &bits, sizeof(value));
-		return value;
-	}
-}
-
 const char *jaco_cursor_str(struct jaco_cursor *cursor, size_t *out_n)
 {
 	uint8_t tag = take_tag(cursor, JACO_CURSOR_STR);
@@ -257,7 +231,7 @@ static uint64_t step(struct jaco_cursor *cursor)
 		(void)integer(cursor, &negative);
 		return 0;
 	case JACO_CURSOR_FLOAT:
-		(void)jaco_cursor_float(cursor);
+		(void)slice(cursor, take_tag(cursor, JACO_CURSOR_FLOAT) == 0xca ? 4 : 8);
 		return 0;
 	case JACO_CURSOR_STR:
 		(void)jaco_cursor_str(cursor, &n);

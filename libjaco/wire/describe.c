@@ -5,34 +5,14 @@
 
 #include "libjaco/wire/wire.h"
 
-static const char *kind_name(const struct jaco_field *field)
-{
-	switch (field->kind) {
-	case JACO_KIND_STR:
-		return "text";
-	case JACO_KIND_BIN:
-		return "binary";
-	case JACO_KIND_U32:
-	case JACO_KIND_U64:
-		return "unsigned";
-	case JACO_KIND_TIME:
-		return "time (ms)";
-	case JACO_KIND_I64:
-		return "integer";
-	case JACO_KIND_BOOL:
-		return "boolean";
-	case JACO_KIND_ENUM:
-		return "word";
-	case JACO_KIND_STRS:
-		return "list of text";
-	case JACO_KIND_DICT:
-		return "map of text";
-	case JACO_KIND_SUB:
-	case JACO_KIND_LIST:
-		break;
-	}
-	return field->kind == JACO_KIND_SUB ? "map" : "list";
-}
+static const char *const kind_names[] = {
+	[JACO_KIND_STR] = "text",          [JACO_KIND_BIN] = "binary",
+	[JACO_KIND_U32] = "unsigned",      [JACO_KIND_U64] = "unsigned",
+	[JACO_KIND_TIME] = "time (ms)",    [JACO_KIND_I64] = "integer",
+	[JACO_KIND_BOOL] = "boolean",      [JACO_KIND_ENUM] = "word",
+	[JACO_KIND_STRS] = "list of text", [JACO_KIND_DICT] = "map of text",
+	[JACO_KIND_SUB] = "map",           [JACO_KIND_LIST] = "list",
+};
 
 /* mdoc gives a meaning to a leading dot or quote and to a backslash. */
 static void add_text(struct jaco_buf *out, const char *text)
@@ -50,7 +30,7 @@ static void add_text(struct jaco_buf *out, const char *text)
 
 static void add_field(struct jaco_buf *out, const struct jaco_field *field)
 {
-	jaco_buf_printf(out, ".It Va %s : %s%s%s%s\n", field->name, kind_name(field),
+	jaco_buf_printf(out, ".It Va %s : %s%s%s%s\n", field->name, kind_names[field->kind],
 			field->item ? " of " : "", field->item ? field->item->name : "",
 			field->is_required ? " , No required" : "");
 	add_text(out, field->doc);

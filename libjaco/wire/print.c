@@ -267,15 +267,11 @@ static int take_field(const struct jaco_desc *desc, const struct jaco_field *fie
 	return 0;
 }
 
-static const struct jaco_field *find_field(const struct jaco_desc *desc, const char *key,
-					   size_t *out_i)
+static const struct jaco_field *find_field(const struct jaco_desc *desc, const char *key)
 {
-	for (size_t i = 0; i < desc->n_fields; i++) {
-		if (strcmp(desc->fields[i].name, key) == 0) {
-			*out_i = i;
+	for (size_t i = 0; i < desc->n_fields; i++)
+		if (strcmp(desc->fields[i].name, key) == 0)
 			return &desc->fields[i];
-		}
-	}
 	return NULL;
 }
 
@@ -303,14 +299,13 @@ int jaco_json_to_msg(const struct jaco_desc *desc, const json_t *json, struct ja
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s: expected an object",
 				    desc->name);
 	json_object_foreach((json_t *)json, key, value) {
-		size_t i;
-		const struct jaco_field *field = find_field(desc, key, &i);
+		const struct jaco_field *field = find_field(desc, key);
 
 		if (!field)
 			return unknown(desc, key, err);
 		if (take_field(desc, field, value, arena, (char *)out_msg + field->offset, err) < 0)
 			return -(int)err->code;
-		*has |= UINT64_C(1) << i;
+		*has |= UINT64_C(1) << (field - desc->fields);
 	}
 	for (size_t i = 0; i < desc->n_fields; i++)
 		if (desc->fields[i].is_required && !(*has >> i & 1))

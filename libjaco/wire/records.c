@@ -132,9 +132,9 @@ static const char *host_port_text(const struct jaco_port *port, struct jaco_aren
 	return port->host_ip ? jaco_arena_printf(arena, "%s@%s", text, port->host_ip) : text;
 }
 
-static void add_port(struct wire_strs *list, const char *text)
+static void records_add_once(struct wire_strs *list, const char *text, size_t max)
 {
-	if (list->n < JACO_PORTS_PER_SERVICE && !wire_strs_has(list, text))
+	if (text && list->n < max && !wire_strs_has(list, text))
 		list->v[list->n++] = text;
 }
 
@@ -147,17 +147,21 @@ static void set_ports(struct wire_service *out, const struct jaco_service *servi
 	out->expose.v = jaco_arena_alloc_n(arena, n, sizeof(*out->expose.v));
 	out->host_ports.v = jaco_arena_alloc_n(arena, n, sizeof(*out->host_ports.v));
 	if (service->default_probe_port)
-		add_port(&out->expose,
-			 port_text(service->default_probe_port, JACO_PROTO_TCP, arena));
+		records_add_once(&out->expose,
+				 port_text(service->default_probe_port, JACO_PROTO_TCP, arena),
+				 JACO_PORTS_PER_SERVICE);
 	for (size_t i = 0; i < service->n_expose; i++)
-		add_port(&out->expose, port_text(service->expose[i], JACO_PROTO_TCP, arena));
+		records_add_once(&out->expose, port_text(service->expose[i], JACO_PROTO_TCP, arena),
+				 JACO_PORTS_PER_SERVICE);
 	for (size_t i = 0; i < service->n_ports; i++) {
 		const struct jaco_port *port = &service->ports[i];
 
 		if (!port->more)
-			add_port(&out->expose, port_text(port->target, port->proto, arena));
+			records_add_once(&out->expose, port_text(port->target, port->proto, arena),
+					 JACO_PORTS_PER_SERVICE);
 		if (port->mode == JACO_PORT_HOST)
-			add_port(&out->host_ports, host_port_text(port, arena));
+			records_add_once(&out->host_ports, host_port_text(port, arena),
+					 JACO_PORTS_PER_SERVICE);
 	}
 }
 
@@ -206,12 +210,6 @@ static void set_volumes(struct wire_service *out, const struct jaco_service *ser
 		if (mount->type == JACO_MOUNT_VOLUME && mount->engine_name)
 			out->volumes.v[out->volumes.n++] = mount->engine_name;
 	}
-}
-
-static void records_add_once(struct wire_strs *list, const char *text, size_t max)
-{
-	if (text && list->n < max && !wire_strs_has(list, text))
-		list->v[list->n++] = text;
 }
 
 static void records_set_files(struct wire_service *out, const struct jaco_service *service,
