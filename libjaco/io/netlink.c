@@ -168,13 +168,6 @@ static int ack_result(const struct nlmsghdr *msg, struct jaco_err *err)
 	return jaco_err_errno(err, "the kernel rejected the request");
 }
 
-static void stamp(struct jaco_netlink *nl, struct nlmsghdr *request, uint16_t flags)
-{
-	request->nlmsg_flags |= flags | NLM_F_REQUEST;
-	request->nlmsg_seq = ++nl->seq;
-	request->nlmsg_pid = nl->port;
-}
-
 /* 1: the conversation is over, 0: more to come. */
 static int take_answer(const struct nlmsghdr *msg, jaco_netlink_fn *fn, void *ctx,
 		       bool *interrupted, struct jaco_err *err)
@@ -204,11 +197,17 @@ static int take_answer(const struct nlmsghdr *msg, jaco_netlink_fn *fn, void *ct
 	return rc < 0 ? rc : 0;
 }
 
-static int converse(struct jaco_netlink *nl, jaco_netlink_fn *fn, void *ctx, struct jaco_err *err)
+static int converse(struct jaco_netlink *nl, struct nlmsghdr *request, uint16_t flags,
+		    jaco_netlink_fn *fn, void *ctx, struct jaco_err *err)
 {
 	alignas(NLMSG_ALIGNTO) char buf[READ_BYTES];
 	bool interrupted = false;
 
+	request->nlmsg_flags |= flags | NLM_F_REQUEST;
+	request->nlmsg_seq = ++nl->seq;
+	request->nlmsg_pid = nl->port;
+	if (send_all(nl, request, request->nlmsg_len, err) < 0)
+		return jaco_err_pass(err);
 	for (;;) {
 		const struct nlmsghdr *msg = (const struct nlmsghdr *)buf;
 		size_t n = 0;
@@ -237,23 +236,16 @@ static int converse(struct jaco_netlink *nl, jaco_netlink_fn *fn, void *ctx, str
 int jaco_netlink_ask(struct jaco_netlink *nl, struct nlmsghdr *request, jaco_netlink_fn *fn,
 		     void *ctx, struct jaco_err *err)
 {
-	stamp(nl, request, NLM_F_ACK);
-	if (send_all(nl, request, request->nlmsg_len, err) < 0)
-		return -(int)err->code;
-	return converse(nl, fn, ctx, err);
+	return converse(nl, request, NLM_F_ACK, fn, ctx, err);
 }
 
 int jaco_netlink_dump(struct jaco_netlink *nl, struct nlmsghdr *request, jaco_netlink_fn *fn,
 		      void *ctx, struct jaco_err *err)
 {
-	stamp(nl, request, NLM_F_DUMP);
-	if (send_all(nl, request, request->nlmsg_len, err) < 0)
-		return -(int)err->code;
-	return converse(nl, fn, ctx, err);
+	return converse(nl, request, NLM_F_DUMP, fn, ctx, err);
 }
 
-int jaco_netlink_transact(struct jaco_netlink *nl, const void *data, size_t n, uint32_t *out_seq,
-			  struct jaco_err *err)
+int jaco_netlink_transact(struct jaco_netlink *nl, const void *data, size_t n, struct jaco_err *err)
 {
 	alignas(NLMSG_ALIGNTO) char buf[READ_BYTES];
 	int failed = 0, wait_ms = ANSWER_WAIT_MS;
@@ -274,13 +266,9 @@ int jaco_netlink_transact(struct jaco_netlink *nl, const void *data, size_t n, u
 			return failed;
 		wait_ms = 0; /* all answers are queued before sendmsg(2) returns */
 		for (left = (int)got; jaco_netlink_fits(msg, left);
-		     msg = mnl_nlmsg_next(msg, &left)) {
-			if (msg->nlmsg_type != NLMSG_ERROR || failed)
-				continue;
-			failed = ack_result(msg, err);
-			if (failed && out_seq)
-				*out_seq = msg->nlmsg_seq;
-		}
+		     msg = mnl_nlmsg_next(msg, &left))
+			if (msg->nlmsg_type == NLMSG_ERROR && !failed)
+				failed = ack_result(msg, err);
 	}
 }
 

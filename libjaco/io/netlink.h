@@ -54,9 +54,8 @@ int jaco_netlink_dump(struct jaco_netlink *nl, struct nlmsghdr *request, jaco_ne
 		      void *ctx, struct jaco_err *err);
 
 /* Send a run of messages whose last one asks for an acknowledgement (NLM_F_ACK), for protocols
- * where a run is one transaction.  On failure *@out_seq (may be NULL) is the sequence number of the
- * first message that was refused. */
-int jaco_netlink_transact(struct jaco_netlink *nl, const void *data, size_t n, uint32_t *out_seq,
+ * where a run is one transaction. */
+int jaco_netlink_transact(struct jaco_netlink *nl, const void *data, size_t n,
 			  struct jaco_err *err);
 
 /* Hand all waiting notifications to @fn.

@@ -89,50 +89,29 @@ bool jaco_fd_pass(int sock, const char *text, int fd)
 	return sendmsg(sock, &msg, MSG_NOSIGNAL) >= 0;
 }
 
-static int parse_port(const char *text, uint16_t default_port, uint16_t *out)
-{
-	uint64_t port = default_port;
-
-	if (text && !jaco_str_to_u64(text, 65535, &port))
-		return -1;
-	if (!text && !default_port)
-		return -1;
-	*out = (uint16_t)port;
-	return 0;
-}
-
-static int parse_v6(struct jaco_addr *out, char *host, const char *port_text, uint16_t default_port)
+static bool parse_v6(struct jaco_addr *out, char *host)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&out->storage;
 	char *zone = strchr(host, '%');
-	uint16_t port;
 
 	if (zone)
 		*zone++ = '\0';
-	if (parse_port(port_text, default_port, &port) < 0 ||
-	    inet_pton(AF_INET6, host, &in6->sin6_addr) != 1)
-		return -1;
+	if (inet_pton(AF_INET6, host, &in6->sin6_addr) != 1)
+		return false;
 	in6->sin6_family = AF_INET6;
-	in6->sin6_port = htons(port);
 	if (zone)
 		in6->sin6_scope_id = if_nametoindex(zone);
 	out->n = sizeof(*in6);
-	return 0;
+	return true;
 }
 
-static int parse_v4(struct jaco_addr *out, const char *host, const char *port_text,
-		    uint16_t default_port)
+static bool parse_v4(struct jaco_addr *out, const char *host)
 {
 	struct sockaddr_in *in4 = (struct sockaddr_in *)&out->storage;
-	uint16_t port;
 
-	if (parse_port(port_text, default_port, &port) < 0 ||
-	    inet_pton(AF_INET, host, &in4->sin_addr) != 1)
-		return -1;
 	in4->sin_family = AF_INET;
-	in4->sin_port = htons(port);
 	out->n = sizeof(*in4);
-	return 0;
+	return inet_pton(AF_INET, host, &in4->sin_addr) == 1;
 }
 
 int jaco_addr_parse(struct jaco_addr *out, const char *text, uint16_t default_port,
@@ -140,8 +119,10 @@ int jaco_addr_parse(struct jaco_addr *out, const char *text, uint16_t default_po
 {
 	struct jaco_addr addr = {.n = 0};
 	char copy[JACO_ADDR_TEXT_BYTES];
+	uint64_t port = default_port;
+	const char *port_text = NULL;
 	char *colon;
-	int rc;
+	bool is_host;
 
 	if (!jaco_str_copy(copy, sizeof(copy), text))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "address too long: %.40s...",
@@ -153,18 +134,20 @@ int jaco_addr_parse(struct jaco_addr *out, const char *text, uint16_t default_po
 			return jaco_err_set(err, JACO_VALIDATION_FAILED, "not an address: %s",
 					    text);
 		*close_bracket = '\0';
-		rc = parse_v6(&addr, copy + 1, close_bracket[1] ? close_bracket + 2 : NULL,
-			      default_port);
+		port_text = close_bracket[1] ? close_bracket + 2 : NULL;
+		is_host = parse_v6(&addr, copy + 1);
 	} else if ((colon = strchr(copy, ':')) && strchr(colon + 1, ':')) {
-		rc = parse_v6(&addr, copy, NULL, default_port);
+		is_host = parse_v6(&addr, copy);
 	} else {
 		if (colon)
 			*colon++ = '\0';
-		rc = parse_v4(&addr, copy, colon, default_port);
+		port_text = colon;
+		is_host = parse_v4(&addr, copy);
 	}
-	if (rc < 0)
+	if (!is_host || (port_text ? !jaco_str_to_u64(port_text, 65535, &port) : port == 0))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "not an address%s: %s",
 				    default_port ? "" : " with a port", text);
+	jaco_addr_set_port(&addr, (uint16_t)port);
 	*out = addr;
 	return 0;
 }

@@ -324,7 +324,7 @@ static int chains_restore(struct chains *chains, const struct scan *scan, struct
 	}
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	rc = jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err);
+	rc = jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
 	if (rc == 0) {
 		out_made->n = batch.n_messages;
 		out_made->is_nat =

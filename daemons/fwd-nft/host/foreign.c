@@ -349,7 +349,7 @@ static int foreign_sync_chain(struct jaco_netlink *nl, const struct place *place
 	*changed += (unsigned)batch.n_messages;
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err);
+	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
 }
 
 static bool foreign_is_engine_chain(const struct readback_base *base)

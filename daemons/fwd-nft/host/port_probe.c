@@ -171,7 +171,7 @@ static int probe_load_counters(struct jaco_netlink *nl, const struct probe *prob
 	batch_add_owned(&batch, probe->table, &ruleset);
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err) < 0)
+	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
 		return jaco_err_wrap(err, "loading table inet %s", probe->table);
 	return 0;
 }

@@ -43,7 +43,7 @@ static int clients_sync_table(struct jaco_netlink *nl, bool is_wanted, struct ja
 	batch_add_clients(&batch, CLIENTS_TABLE, CLIENTS_CHAIN, is_wanted ? CLIENTS_MARK : 0);
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err);
+	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
 }
 
 /* --- policy routing --- */

@@ -42,7 +42,7 @@ static int commit(struct nft *nft, struct batch *batch, struct jaco_err *err)
 
 	batch_end(batch);
 	nft->nl.seq = batch->seq;
-	rc = jaco_netlink_transact(&nft->nl, batch->bytes.data, batch->bytes.n, NULL, err);
+	rc = jaco_netlink_transact(&nft->nl, batch->bytes.data, batch->bytes.n, err);
 	nft->stats.commit_ns = jaco_time_now().ns - start.ns;
 	return rc;
 }

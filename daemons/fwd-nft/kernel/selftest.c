@@ -157,7 +157,7 @@ static int load_witnesses(struct jaco_netlink *nl, const struct trip *trip, stru
 	batch_add_owned(&batch, SELFTEST_TABLE, &ruleset);
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err) < 0)
+	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
 		return jaco_err_wrap(err, "loading table inet %s", SELFTEST_TABLE);
 	return 0;
 }

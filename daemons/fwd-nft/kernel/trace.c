@@ -59,7 +59,7 @@ int trace_open(struct jaco_netlink *nl, struct jaco_err *err)
 	batch_add_owned(&batch, TRACE_TABLE, &ruleset);
 	batch_end(&batch);
 	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, NULL, err) < 0)
+	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
 		return jaco_err_wrap(err, "loading table inet %s", TRACE_TABLE);
 	jaco_netlink_set_room(nl, ROOM);
 	return jaco_netlink_subscribe(nl, NFNLGRP_NFTRACE, err);
