@@ -78,19 +78,10 @@ static int add_subnet(struct ruleset_subnet *out, const struct jaco_view *view,
 	return 0;
 }
 
-static size_t count_below(const struct jaco_view *view, const char *prefix)
-{
-	size_t first = jaco_view_lower(view, prefix), i = first;
-
-	while (jaco_view_below(view, i, prefix))
-		i++;
-	return i - first;
-}
-
 static int collect_subnets(struct input *out, const struct jaco_view *view, const char *host,
 			   const char *mesh, struct jaco_arena *arena, struct jaco_err *err)
 {
-	size_t n = count_below(view, "/subnet/");
+	size_t n = jaco_view_count(view, "/subnet/");
 	struct ruleset_subnet *subnets = jaco_arena_alloc_n(arena, n + 1, sizeof(*subnets));
 	struct jaco_cidrs theirs = jaco_nets_of_others(mesh, arena);
 	const struct jaco_view_entry *entry;
@@ -159,7 +150,7 @@ static bool parse_mesh_addr(const char *text, uint32_t *out_address)
 static void collect_nodes(struct input *out, const struct jaco_view *view, struct jaco_arena *arena)
 {
 	uint32_t *nodes =
-		jaco_arena_alloc_n(arena, count_below(view, "/node/") + 1, sizeof(*nodes));
+		jaco_arena_alloc_n(arena, jaco_view_count(view, "/node/") + 1, sizeof(*nodes));
 	const struct jaco_view_entry *entry;
 
 	JACO_VIEW_FOREACH(view, "/node/", entry) {

@@ -47,16 +47,6 @@ static uint32_t compose_static_address(const struct wire_service *service, const
 	return addr;
 }
 
-static bool compose_is_single_node(const struct jaco_view *view)
-{
-	const struct jaco_view_entry *entry;
-	size_t n = 0;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		n += entry->msg != NULL;
-	return n <= 1;
-}
-
 static void compose_read_network(const struct wire_deployment *deployment, const char *name,
 				 struct compose_ipam *out)
 {
@@ -98,7 +88,7 @@ struct compose_ipam compose_ipam_read(const struct jaco_view *view, const char *
 				out.others[out.n_others++] = all[i];
 	}
 	out.wish.addresses = all;
-	if (!compose_is_single_node(view)) {
+	if (jaco_view_count(view, "/node/") > 1) {
 		out.wish = (struct pool_wish){.n = 0};
 		out.subnet6 = NULL;
 	}
@@ -127,7 +117,8 @@ void compose_ipam_report_mismatch(const struct jaco_view *view, const struct lea
 				  const struct pool *pool, unsigned bits,
 				  struct jaco_arena *scratch, struct jaco_err *out)
 {
-	for (size_t i = 0; compose_is_single_node(view) && i < table->n && !out->code; i++) {
+	for (size_t i = 0; jaco_view_count(view, "/node/") <= 1 && i < table->n && !out->code;
+	     i++) {
 		const struct lease *lease = &table->leases[i];
 		struct compose_ipam compose = {.own = 0};
 

@@ -11,15 +11,6 @@
 #include "libjaco/daemon/uplink.h"
 #include "libjaco/model/ip6.h"
 
-static size_t desired_count_keys(const struct jaco_view *view, const char *prefix)
-{
-	size_t n = 0;
-
-	for (size_t i = jaco_view_lower(view, prefix); jaco_view_below(view, i, prefix); i++)
-		n++;
-	return n;
-}
-
 static size_t desired_fill_members(const struct meshd *meshd, struct jaco_arena *arena,
 				   struct mesh_member **out)
 {
@@ -28,8 +19,7 @@ static size_t desired_fill_members(const struct meshd *meshd, struct jaco_arena 
 	struct mesh_member *members;
 	size_t n = 0;
 
-	members =
-		jaco_arena_alloc_n(arena, desired_count_keys(view, "/node/") + 1, sizeof(*members));
+	members = jaco_arena_alloc_n(arena, jaco_view_count(view, "/node/") + 1, sizeof(*members));
 	JACO_VIEW_FOREACH(view, "/node/", entry) {
 		const struct wire_node *node = entry->msg;
 		struct mesh_member *member = &members[n++];
@@ -137,7 +127,7 @@ void desired_fill(struct meshd *meshd)
 	struct jaco_daemon *daemon = meshd->daemon;
 	struct mesh_member *members;
 	size_t n_members = desired_fill_members(meshd, &meshd->arena, &members);
-	size_t n_max = 2 * desired_count_keys(&daemon->view, "/subnet/") + n_members + 1;
+	size_t n_max = 2 * jaco_view_count(&daemon->view, "/subnet/") + n_members + 1;
 	struct mesh_subnet *subnets = jaco_arena_alloc_n(&meshd->arena, n_max, sizeof(*subnets));
 	size_t n_subnets = desired_fill_subnets(meshd, &meshd->arena, subnets);
 

@@ -532,11 +532,6 @@ static void send_publication(struct jaco_daemon *daemon, struct jaco_publication
 	(void)jaco_client_call(&daemon->raftd, &wire_raftd_obs_put, &req, 0, on_published, pub);
 }
 
-static struct jaco_publication *find_publication(struct jaco_daemon *daemon, const char *key)
-{
-	return jaco_strmap_find(&daemon->publication_keys, key);
-}
-
 static struct jaco_publication *add_publication(struct jaco_daemon *daemon, const char *key)
 {
 	struct jaco_publication *pub = jaco_alloc(sizeof(*pub));
@@ -552,7 +547,7 @@ int jaco_daemon_publish(struct jaco_daemon *daemon, const char *key, const struc
 			const void *msg, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_BOUND(JACO_VALUE_MAX);
-	struct jaco_publication *pub = find_publication(daemon, key);
+	struct jaco_publication *pub = jaco_strmap_find(&daemon->publication_keys, key);
 
 	if (jaco_pack(&packed, desc, msg, err) < 0)
 		return -(int)err->code;
@@ -590,7 +585,7 @@ bool jaco_daemon_mute(struct jaco_daemon *daemon)
 
 void jaco_daemon_withdraw(struct jaco_daemon *daemon, const char *key)
 {
-	struct jaco_publication *pub = find_publication(daemon, key);
+	struct jaco_publication *pub = jaco_strmap_find(&daemon->publication_keys, key);
 
 	if (pub && !pub->data)
 		return; /* that is under way */

@@ -174,6 +174,15 @@ bool jaco_view_below(const struct jaco_view *view, size_t i, const char *prefix)
 	return i < view->n && jaco_str_starts(view->v[i]->key, prefix);
 }
 
+size_t jaco_view_count(const struct jaco_view *view, const char *prefix)
+{
+	size_t first = jaco_view_lower(view, prefix), i = first;
+
+	while (jaco_view_below(view, i, prefix))
+		i++;
+	return i - first;
+}
+
 const struct jaco_view_entry *jaco_view_entry(const struct jaco_view *view, const char *key)
 {
 	size_t i = jaco_view_lower(view, key);
@@ -354,14 +363,12 @@ int jaco_view_put(struct jaco_view *view, const char *key, uint64_t revision, co
 	int rc = space ? view_measure(view, &draft, err)
 		       : jaco_err_set(err, JACO_VALIDATION_FAILED, "no such keyspace");
 
-	if (rc < 0) {
-		view->n_undecodable++;
+	if (rc < 0)
 		rc = jaco_err_wrap(err, "%s", key);
-	} else if (draft.need == JACO_VIEW_NOTHING) {
+	else if (draft.need == JACO_VIEW_NOTHING)
 		jaco_view_remove(view, key);
-	} else {
+	else
 		view_store(view, &draft, key, revision);
-	}
 	jaco_arena_fini(&draft.arena);
 	return rc;
 }

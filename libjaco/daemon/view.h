@@ -89,7 +89,6 @@ struct jaco_view {
 	size_t n_unsaved, cap_unsaved;
 	struct jaco_timer resubscribe;
 	struct jaco_timer uncarry;     /* the end of entries that are carried */
-	uint64_t n_undecodable;        /* values of a newer version: kept out, counted */
 	jaco_view_fn *on_change;
 	void *ctx;
 };
@@ -136,6 +135,7 @@ bool jaco_view_equals(const struct jaco_view_entry *entry, const void *raw, size
 /* Index of the first entry at or after @prefix; v[i] belongs to it while the key starts with it. */
 size_t jaco_view_lower(const struct jaco_view *view, const char *prefix);
 bool jaco_view_below(const struct jaco_view *view, size_t i, const char *prefix);
+size_t jaco_view_count(const struct jaco_view *view, const char *prefix);
 
 /* for each `const struct jaco_view_entry *entry` below @prefix, in key order */
 #define JACO_VIEW_FOREACH(view, prefix, entry)                                                     \

@@ -42,14 +42,10 @@ static void port_monitor_collect(struct port_monitor *monitor, const struct jaco
 {
 	const struct jaco_config *config = &monitor->daemon->config;
 	const struct jaco_view_entry *entry;
-	size_t n_nodes = 0, n_routes = 0;
+	size_t n_routes = jaco_view_count(view, "/route/");
 
 	monitor->n_ports = 0;
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		n_nodes++;
-	JACO_VIEW_FOREACH(view, "/route/", entry)
-		n_routes++;
-	if (n_nodes > 1) {
+	if (jaco_view_count(view, "/node/") > 1) {
 		port_monitor_add_address(monitor, config->cluster_addr);
 		port_monitor_add(monitor, IPPROTO_UDP, config->wg_port, 0);
 	}
