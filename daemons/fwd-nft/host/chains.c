@@ -313,7 +313,7 @@ static int chains_restore(struct chains *chains, const struct scan *scan, struct
 	jaco_auto(batch) struct batch batch = BATCH_INIT;
 	int rc;
 
-	batch_begin(&batch, nl->seq + 1);
+	batch_begin(&batch, nl);
 	batch_expect(&batch, scan->generation);
 	for (size_t i = 0; i < CHAINS_TABLES; i++) {
 		if (chains_has_chain(&scan->present[i], MAIN_CHAIN))
@@ -322,9 +322,7 @@ static int chains_restore(struct chains *chains, const struct scan *scan, struct
 		chains_restore_jumps(&batch, &chains->saved[i], &scan->present[i],
 				     jaco_str_eq(tables[i].table, "filter"));
 	}
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	rc = jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
+	rc = batch_send(&batch, nl, err);
 	if (rc == 0) {
 		out_made->n = batch.n_messages;
 		out_made->is_nat =

@@ -340,16 +340,14 @@ static int foreign_sync_chain(struct jaco_netlink *nl, const struct place *place
 	chain.policy = place->policy;
 	rc = readback_chain(nl, place->family, place->table, &chain, &exists, err);
 	if (rc == 0 && exists) {
-		batch_begin(&batch, nl->seq + 1);
+		batch_begin(&batch, nl);
 		foreign_plan_chain(&batch, place, &chain, want);
 	}
 	jaco_free(chain.rules);
 	if (rc < 0 || batch.n_messages == 0)
 		return rc;
 	*changed += (unsigned)batch.n_messages;
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
+	return batch_send(&batch, nl, err);
 }
 
 static bool foreign_is_engine_chain(const struct readback_base *base)

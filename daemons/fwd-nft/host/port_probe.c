@@ -163,17 +163,10 @@ static int probe_load_counters(struct jaco_netlink *nl, const struct probe *prob
 			       struct jaco_err *err)
 {
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
-	jaco_auto(batch) struct batch batch = BATCH_INIT;
 
 	for (size_t i = 0; i <= probe->n_bases; i++)
 		probe_add_counter(&ruleset, probe, i);
-	batch_begin(&batch, nl->seq + 1);
-	batch_add_owned(&batch, probe->table, &ruleset);
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
-		return jaco_err_wrap(err, "loading table inet %s", probe->table);
-	return 0;
+	return batch_load_owned(nl, probe->table, &ruleset, err);
 }
 
 /* Set @out_reached[k] to the number of counter chains that saw the packet for port k. */

@@ -70,12 +70,12 @@ static void end_msg(struct batch *batch, const struct nlmsghdr *msg)
 	batch->n_messages++;
 }
 
-void batch_begin(struct batch *batch, uint32_t seq)
+void batch_begin(struct batch *batch, const struct jaco_netlink *nl)
 {
 	char *at = jaco_buf_reserve(&batch->bytes, MESSAGE_ROOM);
 
 	JACO_ASSERT(at && batch->bytes.n == 0);
-	batch->seq = seq;
+	batch->seq = nl->seq + 1;
 	batch->bytes.n += NLMSG_ALIGN(nftnl_batch_begin(at, batch->seq)->nlmsg_len);
 }
 
@@ -89,13 +89,15 @@ void batch_expect(struct batch *batch, uint32_t generation)
 	batch->bytes.n = NLMSG_ALIGN(msg->nlmsg_len);
 }
 
-void batch_end(struct batch *batch)
+int batch_send(struct batch *batch, struct jaco_netlink *nl, struct jaco_err *err)
 {
 	char *at = jaco_buf_reserve(&batch->bytes, MESSAGE_ROOM);
 
 	JACO_ASSERT(at && batch->n_messages > 0);
 	((struct nlmsghdr *)(batch->bytes.data + batch->last_at))->nlmsg_flags |= NLM_F_ACK;
 	batch->bytes.n += NLMSG_ALIGN(nftnl_batch_end(at, ++batch->seq)->nlmsg_len);
+	nl->seq = batch->seq;
+	return jaco_netlink_transact(nl, batch->bytes.data, batch->bytes.n, err);
 }
 
 void batch_fini(struct batch *batch)
@@ -126,8 +128,7 @@ static void put_table(struct batch *batch, uint16_t type, const char *name, uint
 static void set_byte_order(struct nftnl_set *nset, const struct ruleset_set *set)
 {
 	enum { HOST = 1, NETWORK = 2 };
-	char room[UDATA_ROOM];
-	struct nftnl_udata_buf *udata = MUST(nftnl_udata_buf_alloc(sizeof(room)));
+	struct nftnl_udata_buf *udata = MUST(nftnl_udata_buf_alloc(UDATA_ROOM));
 
 	nftnl_udata_put_u32(udata, NFTNL_UDATA_SET_KEYBYTEORDER,
 			    set->key_type == RULESET_TYPE_IFACE ? HOST : NETWORK);
@@ -425,18 +426,23 @@ static void put_comment(struct nftnl_rule *nrule, const char *comment)
 	nftnl_udata_buf_free(udata);
 }
 
-static void fill_rule(struct nftnl_rule *nrule, const struct ruleset_rule *rule,
-		      const struct ruleset *ruleset)
+static struct nftnl_expr *add_expr(struct nftnl_rule *rule, const char *name)
 {
-	for (size_t i = 0; i < rule->n_exprs; i++) {
-		const struct ruleset_expr *expr = &rule->exprs[i];
-		struct nftnl_expr *nexpr = MUST(nftnl_expr_alloc(expr_name(expr)));
+	struct nftnl_expr *expr = MUST(nftnl_expr_alloc(name));
 
-		fill_expr(nexpr, expr, set_id_of(ruleset, expr->set));
-		nftnl_rule_add_expr(nrule, nexpr);
-	}
-	if (rule->comment[0])
-		put_comment(nrule, rule->comment);
+	nftnl_rule_add_expr(rule, expr);
+	return expr;
+}
+
+/* Write the message about @take_rule, which is in @chain of @table. */
+static void put_rule_msg(struct batch *batch, struct nlmsghdr *msg, const char *table,
+			 const char *chain, struct nftnl_rule *take_rule)
+{
+	nftnl_rule_set_str(take_rule, NFTNL_RULE_TABLE, table);
+	nftnl_rule_set_str(take_rule, NFTNL_RULE_CHAIN, chain);
+	nftnl_rule_nlmsg_build_payload(msg, take_rule);
+	end_msg(batch, msg);
+	nftnl_rule_free(take_rule);
 }
 
 static void put_rule(struct batch *batch, uint8_t family, const char *table, const char *chain,
@@ -447,12 +453,14 @@ static void put_rule(struct batch *batch, uint8_t family, const char *table, con
 	struct nlmsghdr *msg = put_msg(batch, NFT_MSG_NEWRULE, family,
 				       ruleset ? NLM_F_CREATE | NLM_F_APPEND : NLM_F_CREATE);
 
-	nftnl_rule_set_str(nrule, NFTNL_RULE_TABLE, table);
-	nftnl_rule_set_str(nrule, NFTNL_RULE_CHAIN, chain);
-	fill_rule(nrule, rule, ruleset);
-	nftnl_rule_nlmsg_build_payload(msg, nrule);
-	end_msg(batch, msg);
-	nftnl_rule_free(nrule);
+	for (size_t i = 0; i < rule->n_exprs; i++) {
+		const struct ruleset_expr *expr = &rule->exprs[i];
+
+		fill_expr(add_expr(nrule, expr_name(expr)), expr, set_id_of(ruleset, expr->set));
+	}
+	if (rule->comment[0])
+		put_comment(nrule, rule->comment);
+	put_rule_msg(batch, msg, table, chain, nrule);
 }
 
 void batch_add_rule(struct batch *batch, uint8_t family, const char *table, const char *chain,
@@ -467,12 +475,8 @@ void batch_add_rule_removal(struct batch *batch, uint8_t family, const char *tab
 	struct nftnl_rule *nrule = MUST(nftnl_rule_alloc());
 	struct nlmsghdr *msg = put_msg(batch, NFT_MSG_DELRULE, family, 0);
 
-	nftnl_rule_set_str(nrule, NFTNL_RULE_TABLE, table);
-	nftnl_rule_set_str(nrule, NFTNL_RULE_CHAIN, chain);
 	nftnl_rule_set_u64(nrule, NFTNL_RULE_HANDLE, handle);
-	nftnl_rule_nlmsg_build_payload(msg, nrule);
-	end_msg(batch, msg);
-	nftnl_rule_free(nrule);
+	put_rule_msg(batch, msg, table, chain, nrule);
 }
 
 void batch_add_again(struct batch *batch, uint16_t type, uint16_t flags,
@@ -504,19 +508,17 @@ static void put_chains(struct batch *batch, const char *table, const struct rule
 				 &desired->chains[i].rules[k], desired);
 }
 
-void batch_add_owned(struct batch *batch, const char *name, const struct ruleset *desired)
+int batch_load_owned(struct jaco_netlink *nl, const char *name, const struct ruleset *desired,
+		     struct jaco_err *err)
 {
+	jaco_auto(batch) struct batch batch = BATCH_INIT;
+
 	JACO_ASSERT(desired->n_sets == 0);
-	put_table(batch, NFT_MSG_NEWTABLE, name, TABLE_OWNER);
-	put_chains(batch, name, desired);
-}
-
-static struct nftnl_expr *add_expr(struct nftnl_rule *rule, const char *name)
-{
-	struct nftnl_expr *expr = MUST(nftnl_expr_alloc(name));
-
-	nftnl_rule_add_expr(rule, expr);
-	return expr;
+	batch_begin(&batch, nl);
+	put_table(&batch, NFT_MSG_NEWTABLE, name, TABLE_OWNER);
+	put_chains(&batch, name, desired);
+	return batch_send(&batch, nl, err) < 0 ? jaco_err_wrap(err, "loading table inet %s", name)
+					       : 0;
 }
 
 static void add_equal(struct nftnl_rule *rule, const void *data, uint32_t n)
@@ -566,13 +568,9 @@ void batch_add_clients(struct batch *batch, const char *name, const char *chain_
 	put_chain(batch, name, &chain);
 	rule = MUST(nftnl_rule_alloc());
 	msg = put_msg(batch, NFT_MSG_NEWRULE, NFPROTO_INET, NLM_F_CREATE | NLM_F_APPEND);
-	nftnl_rule_set_str(rule, NFTNL_RULE_TABLE, name);
-	nftnl_rule_set_str(rule, NFTNL_RULE_CHAIN, chain_name);
 	fill_clients_rule(rule, mark);
 	put_comment(rule, BATCH_CLIENTS_COMMENT);
-	nftnl_rule_nlmsg_build_payload(msg, rule);
-	end_msg(batch, msg);
-	nftnl_rule_free(rule);
+	put_rule_msg(batch, msg, name, chain_name, rule);
 }
 
 void batch_add_replacement(struct batch *batch, const struct ruleset *desired)

@@ -2,8 +2,8 @@
  *
  * batch.h - a plan as netlink messages: one batch is one kernel transaction.
  *
- * Builds bytes, sends nothing.  The message layout is nfnetlink's (linux/netfilter/nfnetlink.h,
- * nf_tables.h), written by libnftnl. */
+ * The message layout is nfnetlink's (linux/netfilter/nfnetlink.h, nf_tables.h), written by
+ * libnftnl. */
 #pragma once
 
 #include <stddef.h>
@@ -12,6 +12,7 @@
 #include "daemons/fwd-nft/rules/plan.h"
 #include "daemons/fwd-nft/rules/ruleset.h"
 #include "libjaco/base/buf.h"
+#include "libjaco/io/netlink.h"
 
 struct nlmsghdr;
 
@@ -24,8 +25,8 @@ struct batch {
 
 #define BATCH_INIT ((struct batch){.bytes = JACO_BUF_INIT})
 
-/* Open a transaction; messages are numbered from @seq on. */
-void batch_begin(struct batch *batch, uint32_t seq);
+/* Open a transaction that is going to be sent on @nl. */
+void batch_begin(struct batch *batch, const struct jaco_netlink *nl);
 
 /* Right after it: the kernel refuses the transaction (ERESTART) when anybody has changed anything
  * since @generation, the number of NFT_MSG_GETGEN. */
@@ -34,9 +35,10 @@ void batch_expect(struct batch *batch, uint32_t generation);
 /* Delete the table if it exists and make it anew with all it should hold. */
 void batch_add_replacement(struct batch *batch, const struct ruleset *desired);
 
-/* Make table inet @name with chains and rules, without sets; it ends with the socket that sends
- * this (NFT_TABLE_F_OWNER, Linux 5.12). */
-void batch_add_owned(struct batch *batch, const char *name, const struct ruleset *desired);
+/* In a transaction of its own, make table inet @name with chains and rules, without sets; it ends
+ * with the socket @nl (NFT_TABLE_F_OWNER, Linux 5.12). */
+int batch_load_owned(struct jaco_netlink *nl, const char *name, const struct ruleset *desired,
+		     struct jaco_err *err);
 
 /* Table inet @name anew, whose @chain of prerouting gives @mark to what comes from our bridges for
  * a transparent socket; @mark 0: no such table. */
@@ -60,8 +62,8 @@ void batch_add_rule_removal(struct batch *batch, uint8_t family, const char *tab
 void batch_add_again(struct batch *batch, uint16_t type, uint16_t flags,
 		     const struct nlmsghdr *told, uint32_t attrs);
 
-/* Close the transaction: the bytes are ready for jaco_netlink_transact(). */
-void batch_end(struct batch *batch);
+/* Close the transaction and have the kernel carry it out. */
+int batch_send(struct batch *batch, struct jaco_netlink *nl, struct jaco_err *err);
 
 void batch_fini(struct batch *batch);
 #define batch_cleanup batch_fini

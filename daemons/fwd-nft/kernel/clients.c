@@ -39,11 +39,9 @@ static int clients_sync_table(struct jaco_netlink *nl, bool is_wanted, struct ja
 		return -(int)err->code;
 	if (is_wanted ? is_right : !exists)
 		return 0;
-	batch_begin(&batch, nl->seq + 1);
+	batch_begin(&batch, nl);
 	batch_add_clients(&batch, CLIENTS_TABLE, CLIENTS_CHAIN, is_wanted ? CLIENTS_MARK : 0);
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	return jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err);
+	return batch_send(&batch, nl, err);
 }
 
 /* --- policy routing --- */

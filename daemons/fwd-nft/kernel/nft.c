@@ -38,11 +38,8 @@ int nft_refresh(struct nft *nft, struct jaco_err *err)
 static int commit(struct nft *nft, struct batch *batch, struct jaco_err *err)
 {
 	struct jaco_time start = jaco_time_now();
-	int rc;
+	int rc = batch_send(batch, &nft->nl, err);
 
-	batch_end(batch);
-	nft->nl.seq = batch->seq;
-	rc = jaco_netlink_transact(&nft->nl, batch->bytes.data, batch->bytes.n, err);
 	nft->stats.commit_ns = jaco_time_now().ns - start.ns;
 	return rc;
 }
@@ -52,7 +49,7 @@ static int send_plan(struct nft *nft, const struct plan *plan, const struct rule
 {
 	jaco_auto(batch) struct batch batch = BATCH_INIT;
 
-	batch_begin(&batch, nft->nl.seq + 1);
+	batch_begin(&batch, &nft->nl);
 	if (plan->is_replacement)
 		batch_add_replacement(&batch, desired);
 	else
@@ -127,7 +124,7 @@ int nft_remove(struct nft *nft, struct jaco_err *err)
 		return -(int)err->code;
 	if (!nft->has_table)
 		return 0;
-	batch_begin(&batch, nft->nl.seq + 1);
+	batch_begin(&batch, &nft->nl);
 	batch_add_removal(&batch);
 	if (commit(nft, &batch, err) < 0)
 		return jaco_err_wrap(err, "removing table inet %s", RULESET_TABLE);

@@ -147,19 +147,12 @@ static void add_counters(struct ruleset_chain *chain, const struct trip *trip)
 static int load_witnesses(struct jaco_netlink *nl, const struct trip *trip, struct jaco_err *err)
 {
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
-	jaco_auto(batch) struct batch batch = BATCH_INIT;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(witnesses); i++)
 		add_counters(ruleset_add_base(&ruleset, witnesses[i].chain, "filter",
 					      NF_INET_FORWARD, witnesses[i].priority),
 			     trip);
-	batch_begin(&batch, nl->seq + 1);
-	batch_add_owned(&batch, SELFTEST_TABLE, &ruleset);
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
-		return jaco_err_wrap(err, "loading table inet %s", SELFTEST_TABLE);
-	return 0;
+	return batch_load_owned(nl, SELFTEST_TABLE, &ruleset, err);
 }
 
 struct seen {

@@ -48,19 +48,14 @@ static void trace_add_chain(struct ruleset *ruleset, const char *name, uint32_t 
 int trace_open(struct jaco_netlink *nl, struct jaco_err *err)
 {
 	jaco_auto(ruleset) struct ruleset ruleset = RULESET_INIT;
-	jaco_auto(batch) struct batch batch = BATCH_INIT;
 
 	if (jaco_netlink_open(nl, NETLINK_NETFILTER, err) < 0)
 		return jaco_err_pass(err);
 	trace_add_chain(&ruleset, "prerouting", NF_INET_PRE_ROUTING, false);
 	trace_add_chain(&ruleset, "forward", NF_INET_FORWARD, false);
 	trace_add_chain(&ruleset, "end", NF_INET_FORWARD, true);
-	batch_begin(&batch, nl->seq + 1);
-	batch_add_owned(&batch, TRACE_TABLE, &ruleset);
-	batch_end(&batch);
-	nl->seq = batch.seq;
-	if (jaco_netlink_transact(nl, batch.bytes.data, batch.bytes.n, err) < 0)
-		return jaco_err_wrap(err, "loading table inet %s", TRACE_TABLE);
+	if (batch_load_owned(nl, TRACE_TABLE, &ruleset, err) < 0)
+		return jaco_err_pass(err);
 	jaco_netlink_set_room(nl, ROOM);
 	return jaco_netlink_subscribe(nl, NFNLGRP_NFTRACE, err);
 }
