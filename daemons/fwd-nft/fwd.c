@@ -537,7 +537,7 @@ int fwd_open(struct fwd *fwd, struct jaco_daemon *daemon, struct jaco_err *err)
 	(void)jaco_str_format(dir, sizeof(dir), "%s/%s", daemon->run_dir, daemon->spec->name);
 	chains_open(&fwd->chains, dir, jaco_loop_now(&daemon->loop));
 	unmanaged_open(&fwd->unmanaged, dir);
-	jaco_io_start(&daemon->loop, &fwd->watch_io, fwd->watch.nl.fd, JACO_IO_READ, on_news, fwd);
+	jaco_io_start(&daemon->loop, &fwd->watch_io, fwd->watch.fd, JACO_IO_READ, on_news, fwd);
 	return bridges_open(&fwd->bridges, daemon, fwd_on_link, fwd, err);
 }
 
@@ -556,7 +556,7 @@ void fwd_cleanup(struct fwd *fwd)
 	redirect_fini(&fwd->redirects);
 	port_monitor_close(&fwd->monitor);
 	path_monitor_close(&fwd->paths);
-	watch_close(&fwd->watch);
+	jaco_netlink_close(&fwd->watch);
 	nft_close(&fwd->nft);
 	jaco_free(fwd->addresses);
 	*fwd = FWD_INIT;

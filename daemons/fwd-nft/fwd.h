@@ -28,7 +28,7 @@ struct fwd {
 	struct unmanaged unmanaged;
 	struct redirects redirects;
 	struct reset reset;
-	struct watch watch;
+	struct jaco_netlink watch;
 	struct jaco_io watch_io;
 	struct jaco_timer retry; /* after a failure: look and apply again */
 	struct jaco_timer check; /* after a foreign change: compare and repair */
@@ -63,7 +63,7 @@ struct fwd {
 	} flushed;
 };
 
-#define FWD_INIT ((struct fwd){.nft = NFT_INIT, .watch = WATCH_INIT})
+#define FWD_INIT ((struct fwd){.nft = NFT_INIT, .watch = JACO_NETLINK_INIT})
 
 extern const struct jaco_service_row fwd_methods[];
 

@@ -33,8 +33,7 @@ static struct reset_socket *reset_find(const struct reset *reset, size_t n,
 static void reset_stop_capture(struct reset *reset)
 {
 	jaco_io_stop(&reset->capture);
-	jaco_fd_cleanup(&reset->fd);
-	reset->fd = -1;
+	jaco_fd_close(&reset->fd);
 }
 
 static void reset_finish(struct reset *reset)

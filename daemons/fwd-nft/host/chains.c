@@ -65,21 +65,31 @@ static void chains_append_msg(struct jaco_buf *buf, const struct nlmsghdr *msg)
 	jaco_buf_add(buf, padding, NLMSG_ALIGN(msg->nlmsg_len) - msg->nlmsg_len);
 }
 
-static const struct nlmsghdr *chains_first_msg(const struct jaco_buf *buf, int *out_left)
+/* The message after @msg in @buf, the first one for NULL; NULL at the end. */
+static const struct nlmsghdr *chains_next_msg(const struct jaco_buf *buf,
+					      const struct nlmsghdr *msg)
 {
-	*out_left = (int)buf->n;
-	return (const struct nlmsghdr *)buf->data;
+	size_t at = msg ? (size_t)((const char *)msg - buf->data) + NLMSG_ALIGN(msg->nlmsg_len) : 0;
+
+	if (at >= buf->n)
+		return NULL;
+	msg = (const struct nlmsghdr *)(buf->data + at);
+	return jaco_netlink_fits(msg, (int)(buf->n - at)) ? msg : NULL;
+}
+
+static bool chains_has(const struct jaco_buf *buf, uint16_t attr, const char *text)
+{
+	const struct nlmsghdr *msg = NULL;
+
+	while ((msg = chains_next_msg(buf, msg)))
+		if (jaco_str_eq(message_text(msg, attr), text))
+			return true;
+	return false;
 }
 
 static bool chains_has_chain(const struct jaco_buf *present, const char *name)
 {
-	int left;
-
-	for (const struct nlmsghdr *msg = chains_first_msg(present, &left);
-	     jaco_netlink_fits(msg, left); msg = mnl_nlmsg_next(msg, &left))
-		if (jaco_str_eq(message_text(msg, NFTA_CHAIN_NAME), name))
-			return true;
-	return false;
+	return chains_has(present, NFTA_CHAIN_NAME, name);
 }
 
 /* The index in tables[] of a chain or rule message, or CHAINS_TABLES if it is in none of them. */
@@ -177,17 +187,6 @@ static int chains_on_rule(const struct nlmsghdr *msg, void *ctx, struct jaco_err
 	return 0;
 }
 
-static bool chains_has_rule(const struct jaco_buf *rules, const char *chain)
-{
-	int left;
-
-	for (const struct nlmsghdr *msg = chains_first_msg(rules, &left);
-	     jaco_netlink_fits(msg, left); msg = mnl_nlmsg_next(msg, &left))
-		if (jaco_str_eq(message_text(msg, NFTA_RULE_CHAIN), chain))
-			return true;
-	return false;
-}
-
 static void jumps_cleanup(struct jumps *jumps)
 {
 	jaco_buf_fini(&jumps->rules);
@@ -203,8 +202,7 @@ static int chains_save_table(struct jaco_buf *saved, size_t which, const struct 
 	alignas(NLMSG_ALIGNTO) char storage[REQUEST_BYTES] = {0};
 	struct nlmsghdr *request =
 		nftnl_nlmsg_build_hdr(storage, NFT_MSG_GETRULE, tables[which].family, 0, 0);
-	const struct nlmsghdr *msg;
-	int left;
+	const struct nlmsghdr *msg = NULL;
 
 	mnl_attr_put_strz(request, NFTA_RULE_TABLE, tables[which].table);
 	if (jaco_netlink_dump(nl, request, chains_on_rule, &jumps, err) < 0 ||
@@ -213,10 +211,9 @@ static int chains_save_table(struct jaco_buf *saved, size_t which, const struct 
 	if (generation != scan->generation)
 		return jaco_err_set(err, JACO_CONFLICT, "the rules changed while they were read");
 	jaco_buf_reset(saved);
-	for (msg = chains_first_msg(present, &left); jaco_netlink_fits(msg, left);
-	     msg = mnl_nlmsg_next(msg, &left))
+	while ((msg = chains_next_msg(present, msg)))
 		if (!message_attr(msg, NFTA_CHAIN_HOOK) ||
-		    chains_has_rule(&jumps.rules, message_text(msg, NFTA_CHAIN_NAME)))
+		    chains_has(&jumps.rules, NFTA_RULE_CHAIN, message_text(msg, NFTA_CHAIN_NAME)))
 			chains_append_msg(saved, msg);
 	jaco_buf_add(saved, jumps.rules.data, jumps.rules.n);
 	return 0;
@@ -246,15 +243,13 @@ void chains_open(struct chains *chains, const char *dir, struct jaco_time now)
 {
 	jaco_auto(jaco_buf) struct jaco_buf all = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct nlmsghdr *msg;
-	int left;
+	const struct nlmsghdr *msg = NULL;
 
 	chains->since = now;
 	(void)jaco_str_format(chains->path, sizeof(chains->path), "%s/chains", dir);
 	if (jaco_fs_read(chains->path, FILE_MAX, &all, &ignored) < 0)
 		return; /* first start since boot */
-	for (msg = chains_first_msg(&all, &left); jaco_netlink_fits(msg, left);
-	     msg = mnl_nlmsg_next(msg, &left))
+	while ((msg = chains_next_msg(&all, msg)))
 		if (mnl_nlmsg_get_payload_len(msg) >= sizeof(struct nfgenmsg) &&
 		    chains_table_index(msg) < CHAINS_TABLES)
 			chains_append_msg(&chains->saved[chains_table_index(msg)], msg);
@@ -270,11 +265,9 @@ void chains_open(struct chains *chains, const char *dir, struct jaco_time now)
 static void chains_restore_chains(struct batch *batch, const struct jaco_buf *saved,
 				  const struct jaco_buf *present)
 {
-	const struct nlmsghdr *msg;
-	int left;
+	const struct nlmsghdr *msg = NULL;
 
-	for (msg = chains_first_msg(saved, &left); jaco_netlink_fits(msg, left);
-	     msg = mnl_nlmsg_next(msg, &left)) {
+	while ((msg = chains_next_msg(saved, msg))) {
 		if (NFNL_MSG_TYPE(msg->nlmsg_type) != NFT_MSG_NEWCHAIN ||
 		    chains_has_chain(present, message_text(msg, NFTA_CHAIN_NAME)))
 			continue;
@@ -291,13 +284,11 @@ static void chains_restore_chains(struct batch *batch, const struct jaco_buf *sa
 static void chains_restore_jumps(struct batch *batch, const struct jaco_buf *saved,
 				 const struct jaco_buf *present, bool is_filter)
 {
-	const struct nlmsghdr *rules[RULES_MAX], *msg;
+	const struct nlmsghdr *rules[RULES_MAX], *msg = NULL;
 	char target[RULESET_NAME_BYTES];
 	size_t n = 0;
-	int left;
 
-	for (msg = chains_first_msg(saved, &left); jaco_netlink_fits(msg, left) && n < RULES_MAX;
-	     msg = mnl_nlmsg_next(msg, &left))
+	while (n < RULES_MAX && (msg = chains_next_msg(saved, msg)))
 		if (chains_is_engine_jump(msg, target) && !chains_has_chain(present, target))
 			rules[n++] = msg;
 	for (size_t i = 0; i < n; i++)

@@ -17,6 +17,7 @@
 #include <stdalign.h>
 #include <string.h>
 
+#include "daemons/fwd-nft/kernel/message.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/io/netlink.h"
 
@@ -71,16 +72,6 @@ static bool tuple_mentions(const struct search *search, const struct nlattr *tup
 	return ip && is_wanted(search, find_nested(ip, is_v4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC));
 }
 
-static const struct nlattr *flush_find_attr(const struct nlmsghdr *msg, uint16_t type)
-{
-	const struct nlattr *attr;
-
-	mnl_attr_for_each(attr, msg, sizeof(struct nfgenmsg))
-		if (mnl_attr_get_type(attr) == type)
-			return attr;
-	return NULL;
-}
-
 static bool flush_read(void *out, size_t bytes, const struct nlattr *outer, uint16_t type)
 {
 	const struct nlattr *attr = find_nested(outer, type);
@@ -94,8 +85,7 @@ static bool flush_read(void *out, size_t bytes, const struct nlattr *outer, uint
 /* Is it a TCP connection in a state from @first to half-closed? */
 static bool flush_is_tcp_from(const struct nlmsghdr *msg, enum tcp_conntrack first)
 {
-	const struct nlattr *tcp =
-		find_nested(flush_find_attr(msg, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+	const struct nlattr *tcp = find_nested(message_attr(msg, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
 	uint8_t state;
 
 	return flush_read(&state, 1, tcp, CTA_PROTOINFO_TCP_STATE) && state >= first &&
@@ -161,8 +151,8 @@ static bool flush_read_flow(struct segment_flow *out, const struct nlattr *tuple
 /* An unanswered SYN from one of the addresses has no socket behind it. */
 static int flush_on_peer(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err)
 {
-	const struct nlattr *sent = flush_find_attr(msg, CTA_TUPLE_ORIG), *own = NULL;
-	const struct nlattr *reply = flush_find_attr(msg, CTA_TUPLE_REPLY);
+	const struct nlattr *sent = message_attr(msg, CTA_TUPLE_ORIG), *own = NULL;
+	const struct nlattr *reply = message_attr(msg, CTA_TUPLE_REPLY);
 	const struct search *search = ctx;
 	struct segment_flow flow;
 

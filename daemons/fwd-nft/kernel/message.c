@@ -545,8 +545,7 @@ static bool is_plain(const char *name)
 	static const char others[] = "_-./";
 
 	for (const char *c = name; *c; c++)
-		if (!(*c >= '0' && *c <= '9') && !(*c >= 'a' && *c <= 'z') &&
-		    !(*c >= 'A' && *c <= 'Z') && !strchr(others, *c))
+		if (!jaco_ascii_is_alnum(*c) && !strchr(others, *c))
 			return false;
 	return *name != '\0' && *name != '-';
 }

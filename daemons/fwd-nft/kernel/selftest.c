@@ -31,15 +31,10 @@ enum end { SENDER, SAME, OTHER, OUTSIDE, N_ENDS };
 
 /* --- which subnets --- */
 
-static bool overlaps(struct jaco_cidr a, struct jaco_cidr b)
-{
-	return jaco_cidr_covers(a, b) || jaco_cidr_covers(b, a);
-}
-
 static bool is_free(const struct ruleset_input *input, struct jaco_cidr block)
 {
 	for (size_t i = 0; i < input->n_subnets; i++)
-		if (overlaps(input->subnets[i].cidr, block))
+		if (jaco_cidr_overlaps(input->subnets[i].cidr, block))
 			return false;
 	for (size_t i = 0; i < input->n_nodes; i++)
 		if (jaco_cidr_contains(block, input->nodes[i]))

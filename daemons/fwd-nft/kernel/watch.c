@@ -15,23 +15,17 @@
 
 #define ROOM (4 * 1024 * 1024) /* another program's load of some 10,000 elements */
 
-int watch_open(struct watch *watch, uint32_t own_port, struct jaco_err *err)
+int watch_open(struct jaco_netlink *nl, uint32_t own_port, struct jaco_err *err)
 {
-	if (jaco_netlink_open(&watch->nl, NETLINK_NETFILTER, err) < 0)
+	if (jaco_netlink_open(nl, NETLINK_NETFILTER, err) < 0)
 		return -(int)err->code;
-	jaco_netlink_set_room(&watch->nl, ROOM);
-	if (jaco_netlink_ignore_port(&watch->nl, own_port, err) < 0 ||
-	    jaco_netlink_subscribe(&watch->nl, NFNLGRP_NFTABLES, err) < 0) {
-		watch_close(watch);
+	jaco_netlink_set_room(nl, ROOM);
+	if (jaco_netlink_ignore_port(nl, own_port, err) < 0 ||
+	    jaco_netlink_subscribe(nl, NFNLGRP_NFTABLES, err) < 0) {
+		jaco_netlink_close(nl);
 		return jaco_err_wrap(err, "nftables monitor");
 	}
 	return 0;
-}
-
-void watch_close(struct watch *watch)
-{
-	if (watch)
-		jaco_netlink_close(&watch->nl);
 }
 
 void watch_take(struct watch_news *news, const struct nlmsghdr *msg)
@@ -59,10 +53,10 @@ static int on_notification(const struct nlmsghdr *msg, void *ctx, struct jaco_er
 	return 0;
 }
 
-int watch_drain(struct watch *watch, struct watch_news *news, struct jaco_err *err)
+int watch_drain(struct jaco_netlink *nl, struct watch_news *news, struct jaco_err *err)
 {
 	for (;;) {
-		int rc = jaco_netlink_drain(&watch->nl, on_notification, news, err);
+		int rc = jaco_netlink_drain(nl, on_notification, news, err);
 
 		if (rc == 0 || err->code != JACO_LIMIT_EXCEEDED)
 			return rc;

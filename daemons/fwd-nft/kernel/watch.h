@@ -10,12 +10,6 @@
 
 #include "libjaco/io/netlink.h"
 
-struct watch {
-	struct jaco_netlink nl;
-};
-
-#define WATCH_INIT ((struct watch){.nl = JACO_NETLINK_INIT})
-
 struct watch_news {
 	bool ours;   /* table inet jaco */
 	bool foreign; /* another program's table: foreign.h */
@@ -23,12 +17,10 @@ struct watch_news {
 };
 
 /* @own_port: the acting socket's. */
-int watch_open(struct watch *watch, uint32_t own_port, struct jaco_err *err);
-void watch_close(struct watch *watch);
-#define watch_cleanup watch_close
+int watch_open(struct jaco_netlink *nl, uint32_t own_port, struct jaco_err *err);
 
 /* Read all that waits; flags are added to @news. */
-int watch_drain(struct watch *watch, struct watch_news *news, struct jaco_err *err);
+int watch_drain(struct jaco_netlink *nl, struct watch_news *news, struct jaco_err *err);
 
 /* One notification into @news. */
 struct nlmsghdr;
