@@ -28,14 +28,6 @@ const struct jaco_service_row hookd_methods[] = {
 
 /* --- choosing the caller --- */
 
-static bool hookd_has_id(struct wire_strs list, const char *id)
-{
-	for (size_t i = 0; i < list.n; i++)
-		if (jaco_str_eq(list.v[i], id))
-			return true;
-	return false;
-}
-
 /* Does the hookd on @host have this hook, and does it appear to be up? */
 static bool hookd_can_call(const struct hook *hook, const char *host, bool *out_is_working)
 {
@@ -48,11 +40,11 @@ static bool hookd_can_call(const struct hook *hook, const char *host, bool *out_
 		*out_is_working = !notify_is_failing(hook);
 		return true;
 	}
-	if (!hooks || (hooks->hooks.n && !hookd_has_id(hooks->hooks, hook->id)))
+	if (!hooks || (hooks->hooks.n && !wire_strs_has(&hooks->hooks, hook->id)))
 		return false;
 	/* An older hookd lists no hook ids and calls all hooks. */
 	*out_is_working =
-		hooks->hooks.n ? !hookd_has_id(hooks->failing, hook->id) : !hooks->message;
+		hooks->hooks.n ? !wire_strs_has(&hooks->failing, hook->id) : !hooks->message;
 	return (!live || live->state != JACO_LIVENESS_UNREACHABLE) &&
 	       !jaco_conditions_node_silent(view, host, "hookd");
 }
@@ -112,7 +104,7 @@ static void hookd_merge_sent(struct hook *hook, const struct wire_obs_hooks *hoo
 					    .is_once = one->once,
 					    .times = one->times};
 
-		if (one->hooks.n && !hookd_has_id(one->hooks, hook->id))
+		if (one->hooks.n && !wire_strs_has(&one->hooks, hook->id))
 			continue;
 		(void)jaco_str_format(sent.about, sizeof(sent.about), "%s", one->about);
 		(void)jaco_str_format(sent.event, sizeof(sent.event), "%s", one->event);

@@ -73,14 +73,6 @@ static void take_answer(struct probe *probe, uint32_t from, const struct packet 
 		path->rtt_us = (uint64_t)(now.ns - path->sent_at.ns) / 1000;
 }
 
-static void note_heard(struct probe *probe, uint32_t from)
-{
-	struct probe_path *path = find(probe, from);
-
-	if (path)
-		path->heard_at = jaco_loop_now(probe->loop);
-}
-
 static void reply(const struct probe *probe, struct packet *packet, uint32_t kind,
 		  const struct sockaddr_in *to)
 {
@@ -98,7 +90,8 @@ static void take(struct probe *probe, struct packet *packet, size_t n,
 	uint32_t addr = ntohl(from->sin_addr.s_addr);
 	struct probe_path *path = find(probe, addr);
 
-	note_heard(probe, addr);
+	if (path)
+		path->heard_at = jaco_loop_now(probe->loop);
 	if (packet->kind == ANSWER) {
 		take_answer(probe, addr, packet);
 	} else if (packet->kind == ASK) {

@@ -23,7 +23,6 @@ struct parser {
 	struct mesh_device *device;
 	struct mesh_peer *peer; /* the one whose lines follow; NULL before the first */
 	size_t n_allowed_total;
-	uint64_t handshake_s;
 	uint64_t result;
 	struct jaco_err *err;
 };

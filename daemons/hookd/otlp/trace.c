@@ -7,6 +7,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/report.h"
+#include "libjaco/wire/records.h"
 
 /* Allowed clock skew between nodes.  Replicas placed even earlier are not part of the change. */
 #define SKEW_MS 1000
@@ -78,12 +79,11 @@ static struct trace_gen *trace_get_gen(struct trace *trace, const char *replica,
 	return gen;
 }
 
-static bool trace_is_job(const struct wire_deployment *deployment, const char *service)
+static bool trace_is_job(const struct wire_deployment *deployment, const char *name)
 {
-	for (size_t i = 0; i < deployment->services.n; i++)
-		if (jaco_str_eq(deployment->services.v[i].name, service))
-			return deployment->services.v[i].job != NULL;
-	return false;
+	const struct wire_service *service = jaco_records_service(deployment, name);
+
+	return service && service->job;
 }
 
 /* Record the scheduler's decisions since the change. */
@@ -271,14 +271,14 @@ void trace_update(struct trace *trace, const struct jaco_view *view, int64_t now
 	JACO_VIEW_FOREACH(view, wanted, entry) {
 		const struct wire_replica *replica = entry->msg;
 
-		if (!deployment || !trace_is_job(deployment, replica->service))
+		if (!trace_is_job(deployment, replica->service))
 			trace_update_desired(trace, replica);
 	}
 	JACO_VIEW_FOREACH(view, observed, entry) {
 		const struct wire_obs_replica *replica = entry->msg;
 
 		if (jaco_str_eq(replica->deployment, trace->deployment) &&
-		    (!deployment || !trace_is_job(deployment, replica->service)))
+		    !trace_is_job(deployment, replica->service))
 			trace_update_observed(trace, replica);
 	}
 	for (size_t i = 0; i < trace->n; i++)
