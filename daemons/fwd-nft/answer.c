@@ -251,7 +251,7 @@ int fwd_forget(struct fwd *fwd, const struct jaco_netmatch_ip *addresses, size_t
 int fwd_on_flush(struct fwd *fwd, struct jaco_call *call, const struct wire_fwd_addresses *req,
 		 struct jaco_err *err)
 {
-	struct flush_totals before = fwd->flushed;
+	struct flush_count before = fwd->flushed;
 	struct jaco_netmatch_ip addresses[ADDRESSES_MAX];
 	struct wire_fwd_flushed out = {0};
 

@@ -264,10 +264,8 @@ static void keep_clients(struct fwd *fwd)
 {
 	const struct jaco_view_entry *entry;
 	struct jaco_err err = JACO_ERR_INIT;
-	bool is_wanted = false, has_ipv6 = false;
+	bool is_wanted = jaco_view_count(&fwd->daemon->view, "/tcproute/") > 0, has_ipv6 = false;
 
-	JACO_VIEW_FOREACH(&fwd->daemon->view, "/tcproute/", entry)
-		is_wanted |= entry->msg != NULL;
 	JACO_VIEW_FOREACH(&fwd->daemon->view, "/subnet/", entry) {
 		const struct wire_subnet *subnet = entry->msg;
 

@@ -12,6 +12,7 @@
 #include "daemons/fwd-nft/host/port_monitor.h"
 #include "daemons/fwd-nft/host/unmanaged.h"
 #include "daemons/fwd-nft/input.h"
+#include "daemons/fwd-nft/kernel/flush.h"
 #include "daemons/fwd-nft/kernel/nft.h"
 #include "daemons/fwd-nft/kernel/watch.h"
 #include "daemons/fwd-nft/redirect.h"
@@ -57,10 +58,7 @@ struct fwd {
 	uint64_t since; /* of this state, ms since the epoch */
 	uint64_t repairs;
 	uint64_t engine_repairs;
-	struct flush_totals {
-		uint64_t connections;
-		uint64_t neighbours;
-	} flushed;
+	struct flush_count flushed;
 };
 
 #define FWD_INIT ((struct fwd){.nft = NFT_INIT, .watch = JACO_NETLINK_INIT})

@@ -53,10 +53,9 @@ enum jaco_view_need input_trim(const struct jaco_desc *desc, void *msg, const ch
 /* What the compose file says now; the subnet record keeps what it said when it was claimed. */
 static bool is_internal(const struct wire_deployment *deployment, const struct wire_subnet *subnet)
 {
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (jaco_str_eq(deployment->networks.v[i].name, subnet->network))
-			return deployment->networks.v[i].internal;
-	return subnet->internal;
+	const struct wire_network *network = jaco_records_network(deployment, subnet->network);
+
+	return network ? network->internal : subnet->internal;
 }
 
 static int add_subnet(struct ruleset_subnet *out, const struct jaco_view *view,

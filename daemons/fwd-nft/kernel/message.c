@@ -377,32 +377,28 @@ static int add_rule(struct ruleset_chain *chain, const struct attrs *attrs, stru
 	return 0;
 }
 
-static int take_rule(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
+static int take_rule(struct ruleset *out, const struct attrs *attrs, struct jaco_err *err)
 {
-	struct ruleset_chain *chain;
-	struct attrs attrs;
+	struct ruleset_chain *chain = ruleset_find_chain(out, get_str(attrs, NFTA_RULE_CHAIN));
 
-	read_msg(&attrs, msg);
-	chain = ruleset_find_chain(out, get_str(&attrs, NFTA_RULE_CHAIN));
-	return chain && is_ours(&attrs, NFTA_RULE_TABLE) ? add_rule(chain, &attrs, err) : 0;
+	return chain && is_ours(attrs, NFTA_RULE_TABLE) ? add_rule(chain, attrs, err) : 0;
 }
 
-static int take_chain(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
+static int take_chain(struct ruleset *out, const struct attrs *attrs, struct jaco_err *err)
 {
 	struct ruleset_chain *chain;
-	struct attrs attrs, hook;
+	struct attrs hook;
 
-	read_msg(&attrs, msg);
-	if (!is_ours(&attrs, NFTA_CHAIN_TABLE))
+	if (!is_ours(attrs, NFTA_CHAIN_TABLE))
 		return 0;
 	if (out->n_chains >= CHAINS_MAX)
 		return too_many(err, "chains");
-	read_nest(&hook, attrs.v[NFTA_CHAIN_HOOK]);
-	chain = ruleset_add_chain(out, get_str(&attrs, NFTA_CHAIN_NAME));
-	(void)jaco_str_copy(chain->type, sizeof(chain->type), get_str(&attrs, NFTA_CHAIN_TYPE));
+	read_nest(&hook, attrs->v[NFTA_CHAIN_HOOK]);
+	chain = ruleset_add_chain(out, get_str(attrs, NFTA_CHAIN_NAME));
+	(void)jaco_str_copy(chain->type, sizeof(chain->type), get_str(attrs, NFTA_CHAIN_TYPE));
 	chain->hook = get_u32(&hook, NFTA_HOOK_HOOKNUM);
 	chain->priority = (int32_t)get_u32(&hook, NFTA_HOOK_PRIORITY);
-	chain->policy = get_u32(&attrs, NFTA_CHAIN_POLICY);
+	chain->policy = get_u32(attrs, NFTA_CHAIN_POLICY);
 	return 0;
 }
 
@@ -429,22 +425,21 @@ static bool maps_to_addresses(const struct ruleset_set *map, const struct attrs 
 	       ruleset_data_bytes(map) <= sizeof(map->elems->data);
 }
 
-static int take_set(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
+static int take_set(struct ruleset *out, const struct attrs *attrs, struct jaco_err *err)
 {
 	struct ruleset_set *set;
-	struct attrs attrs, desc;
+	struct attrs desc;
 	uint32_t flags, key_bytes;
 
-	read_msg(&attrs, msg);
-	if (!is_ours(&attrs, NFTA_SET_TABLE))
+	if (!is_ours(attrs, NFTA_SET_TABLE))
 		return 0;
 	if (out->n_sets >= SETS_MAX)
 		return too_many(err, "sets");
-	flags = get_u32(&attrs, NFTA_SET_FLAGS);
-	key_bytes = get_u32(&attrs, NFTA_SET_KEY_LEN);
-	read_nest(&desc, attrs.v[NFTA_SET_DESC]);
-	set = ruleset_add_set(out, get_str(&attrs, NFTA_SET_NAME));
-	set->key_type = get_u32(&attrs, NFTA_SET_KEY_TYPE);
+	flags = get_u32(attrs, NFTA_SET_FLAGS);
+	key_bytes = get_u32(attrs, NFTA_SET_KEY_LEN);
+	read_nest(&desc, attrs->v[NFTA_SET_DESC]);
+	set = ruleset_add_set(out, get_str(attrs, NFTA_SET_NAME));
+	set->key_type = get_u32(attrs, NFTA_SET_KEY_TYPE);
 	set->is_interval = flags & NFT_SET_INTERVAL;
 	set->size = get_u32(&desc, NFTA_SET_DESC_SIZE);
 	if (flags & NFT_SET_CONCAT)
@@ -452,7 +447,7 @@ static int take_set(struct ruleset *out, const struct nlmsghdr *msg, struct jaco
 	/* another map, or a key we cannot hold, is none of ours: the shape then differs */
 	set->is_map = flags & NFT_SET_MAP;
 	set->key_bytes = key_bytes <= RULESET_KEY_MAX ? (uint8_t)key_bytes : 0;
-	if (set->is_map && !maps_to_addresses(set, &attrs))
+	if (set->is_map && !maps_to_addresses(set, attrs))
 		set->key_bytes = 0;
 	return 0;
 }
@@ -474,16 +469,12 @@ static void take_elem(struct ruleset *out, struct ruleset_set *set, const struct
 		elem->comment = jaco_arena_strndup(&out->arena, comment, n);
 }
 
-static int take_elems(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
+static int take_elems(struct ruleset *out, const struct attrs *attrs, struct jaco_err *err)
 {
-	const struct nlattr *list, *elem;
-	struct ruleset_set *set;
-	struct attrs attrs;
+	const struct nlattr *list = attrs->v[NFTA_SET_ELEM_LIST_ELEMENTS], *elem;
+	struct ruleset_set *set = ruleset_find_set(out, get_str(attrs, NFTA_SET_ELEM_LIST_SET));
 
-	read_msg(&attrs, msg);
-	list = attrs.v[NFTA_SET_ELEM_LIST_ELEMENTS];
-	set = ruleset_find_set(out, get_str(&attrs, NFTA_SET_ELEM_LIST_SET));
-	if (!list || !set || !is_ours(&attrs, NFTA_SET_ELEM_LIST_TABLE))
+	if (!list || !set || !is_ours(attrs, NFTA_SET_ELEM_LIST_TABLE))
 		return 0;
 	mnl_attr_for_each_nested(elem, list) {
 		if (set->n_elems >= ELEMS_MAX)
@@ -502,24 +493,21 @@ static int type_of(const struct nlmsghdr *msg)
 	return NFNL_MSG_TYPE(msg->nlmsg_type);
 }
 
-static int take_table(struct ruleset *out, const struct nlmsghdr *msg)
-{
-	struct attrs attrs;
-
-	read_msg(&attrs, msg);
-	if (jaco_str_eq(get_str(&attrs, NFTA_TABLE_NAME), RULESET_TABLE))
-		out->table_flags = get_u32(&attrs, NFTA_TABLE_FLAGS);
-	return 0;
-}
-
 int message_take(struct ruleset *out, const struct nlmsghdr *msg, struct jaco_err *err)
 {
-	switch (type_of(msg)) {
-	case NFT_MSG_NEWTABLE: return take_table(out, msg);
-	case NFT_MSG_NEWCHAIN: return take_chain(out, msg, err);
-	case NFT_MSG_NEWRULE: return take_rule(out, msg, err);
-	case NFT_MSG_NEWSET: return take_set(out, msg, err);
-	case NFT_MSG_NEWSETELEM: return take_elems(out, msg, err);
+	int type = type_of(msg);
+	struct attrs attrs;
+
+	if (type < 0)
+		return 0;
+	read_msg(&attrs, msg);
+	if (type == NFT_MSG_NEWTABLE && is_ours(&attrs, NFTA_TABLE_NAME))
+		out->table_flags = get_u32(&attrs, NFTA_TABLE_FLAGS);
+	switch (type) {
+	case NFT_MSG_NEWCHAIN: return take_chain(out, &attrs, err);
+	case NFT_MSG_NEWRULE: return take_rule(out, &attrs, err);
+	case NFT_MSG_NEWSET: return take_set(out, &attrs, err);
+	case NFT_MSG_NEWSETELEM: return take_elems(out, &attrs, err);
 	default: return 0;
 	}
 }
