@@ -73,15 +73,21 @@ static int cert_list_stored(struct raftd *raftd, struct cert_lister *l, struct j
 	return 0;
 }
 
-static bool cert_node_is_unreachable(struct raftd *raftd, struct jaco_arena *arena, const char *key)
+/* Decode @record if it is a report on @topic from a reachable node. */
+static bool cert_read_report(struct raftd *raftd, struct jaco_arena *arena,
+			     const struct record *record, const char *topic,
+			     const struct jaco_desc *desc, void *out)
 {
-	const char *host = key + sizeof(NODES) - 1;
+	const char *host = record->key + sizeof(NODES) - 1;
 	struct wire_obs_liveness liveness;
 
-	return read_observed(&raftd->node.records,
-			     jaco_arena_strndup(arena, host, strcspn(host, "/")), "liveness",
-			     &wire_obs_liveness_desc, arena, &liveness) &&
-	       liveness.state == JACO_LIVENESS_UNREACHABLE;
+	if (!jaco_str_ends(record->key, topic) || record->value.n == 0)
+		return false;
+	if (read_observed(&raftd->node.records, jaco_arena_strndup(arena, host, strcspn(host, "/")),
+			  "liveness", &wire_obs_liveness_desc, arena, &liveness) &&
+	    liveness.state == JACO_LIVENESS_UNREACHABLE)
+		return false;
+	return jaco_unpack(desc, record->value.data, record->value.n, arena, out, NULL) >= 0;
 }
 
 /* Find or add the row of @domain; NULL if the list is full. */
@@ -108,14 +114,11 @@ static void cert_add_pending(struct cert_lister *l, const struct wire_cert_wait 
 static void cert_list_pending(struct raftd *raftd, struct cert_lister *l)
 {
 	const struct record *record = NULL;
-	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_obs_certs certs;
 
 	while ((record = records_next(&raftd->node.records, NODES, record ? record->key : NULL))) {
-		if (!jaco_str_ends(record->key, "/certs") || record->value.n == 0 ||
-		    cert_node_is_unreachable(raftd, l->arena, record->key) ||
-		    jaco_unpack(&wire_obs_certs_desc, record->value.data, record->value.n, l->arena,
-				&certs, &err) < 0)
+		if (!cert_read_report(raftd, l->arena, record, "/certs", &wire_obs_certs_desc,
+				      &certs))
 			continue;
 		for (size_t i = 0; i < certs.waiting.n; i++)
 			cert_add_pending(l, &certs.waiting.v[i]);
@@ -150,26 +153,17 @@ static void cert_add_refused(struct cert_lister *l, const char *key,
 static void cert_list_files(struct raftd *raftd, struct cert_lister *l)
 {
 	const struct record *record = NULL;
-	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_obs_ingress ingress;
 
 	while ((record = records_next(&raftd->node.records, NODES, record ? record->key : NULL))) {
-		if (!jaco_str_ends(record->key, "/ingress") || record->value.n == 0 ||
-		    cert_node_is_unreachable(raftd, l->arena, record->key) ||
-		    jaco_unpack(&wire_obs_ingress_desc, record->value.data, record->value.n,
-				l->arena, &ingress, &err) < 0)
+		if (!cert_read_report(raftd, l->arena, record, "/ingress", &wire_obs_ingress_desc,
+				      &ingress))
 			continue;
 		for (size_t i = 0; i < ingress.files.n; i++)
 			cert_add_file(l, &ingress.files.v[i]);
 		for (size_t i = 0; i < ingress.refused.n; i++)
 			cert_add_refused(l, record->key, &ingress.refused.v[i]);
 	}
-}
-
-static int cert_compare_rows(const void *a, const void *b)
-{
-	return strcmp(((const struct wire_cert_row *)a)->domain,
-		      ((const struct wire_cert_row *)b)->domain);
 }
 
 int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct wire_nothing *req,
@@ -181,8 +175,8 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 		return -(int)err->code;
 	cert_list_pending(raftd, &l);
 	cert_list_files(raftd, &l);
-	if (l.list.items.n)
-		qsort(l.list.items.v, l.list.items.n, sizeof(*l.list.items.v), cert_compare_rows);
+	jaco_sort_by_text(l.list.items.v, l.list.items.n, sizeof(*l.list.items.v),
+			  offsetof(struct wire_cert_row, domain));
 	jaco_call_reply(call, raftd_cert_list, &l.list);
 	return 0;
 }

@@ -191,11 +191,8 @@ int raftd_on_daemon_call(struct raftd *raftd, struct jaco_call *call,
 			 const struct wire_daemon_call *req, struct jaco_err *err)
 {
 	const struct jaco_method *method = jaco_method_find(req->method);
-	bool is_known = false;
 
-	for (size_t i = 0; i < RELAY_DAEMONS; i++)
-		is_known |= strcmp(relay_daemons[i], req->daemon) == 0;
-	if (!is_known)
+	if (!jaco_str_is_in(req->daemon, relay_daemons, RELAY_DAEMONS))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "daemon: there is no daemon %s to forward calls to",
 				    req->daemon);

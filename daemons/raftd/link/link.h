@@ -24,6 +24,7 @@
 #include "libjaco/base/limits.h"
 #include "libjaco/base/repeat.h"
 #include "libjaco/io/loop.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/wire/wire.h"
 
 #define LINK_PROTOCOL    1
@@ -32,6 +33,9 @@
 #define LINK_STRANGERS_MAX         64
 #define LINK_STRANGERS_PER_ADDRESS 16
 #define LINK_SKEW_MAX_MS 60000
+
+/* The advice at the end of a refusal. */
+#define REMOVED_REMEDY JACO_REMEDY_REJOIN("it")
 
 struct raftd;
 struct link_conn;

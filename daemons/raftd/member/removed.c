@@ -12,7 +12,6 @@
 
 #include "daemons/raftd/raftd.h"
 #include "daemons/raftd/store/read.h"
-#include "daemons/raftd/link/hello.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
