@@ -96,11 +96,7 @@ static int fwd_main(struct jaco_daemon *daemon, struct fwd *fwd, struct jaco_err
 {
 	if (jaco_daemon_option(daemon, "remove"))
 		return fwd_remove(fwd, err);
-	if (jaco_daemon_subscribe(daemon, fwd_on_view, fwd, err) < 0 ||
-	    jaco_daemon_serve(daemon, fwd, err) < 0 || jaco_daemon_confine(daemon, err) < 0 ||
-	    jaco_daemon_ready(daemon, err) < 0 || jaco_loop_run(&daemon->loop, err) < 0)
-		return -(int)err->code;
-	return 0;
+	return jaco_daemon_run(daemon, fwd_on_view, fwd, err);
 }
 
 int main(int argc, char **argv)

@@ -44,11 +44,7 @@ int main(int argc, char **argv)
 		return jaco_daemon_exit(&daemon, &err);
 	if (meshd_down(&meshd))
 		return jaco_daemon_exit(&daemon, NULL);
-	if (jaco_daemon_subscribe(&daemon, meshd_on_view, &meshd, &err) < 0 ||
-	    jaco_daemon_serve(&daemon, &meshd, &err) < 0 ||
-	    jaco_daemon_confine(&daemon, &err) < 0 ||
-	    jaco_daemon_ready(&daemon, &err) < 0 ||
-	    jaco_loop_run(&daemon.loop, &err) < 0)
+	if (jaco_daemon_run(&daemon, meshd_on_view, &meshd, &err) < 0)
 		return jaco_daemon_exit(&daemon, &err);
 	return jaco_daemon_exit(&daemon, NULL);
 }

@@ -427,6 +427,16 @@ int jaco_daemon_ready(struct jaco_daemon *daemon, struct jaco_err *err)
 	return 0;
 }
 
+int jaco_daemon_run(struct jaco_daemon *daemon, jaco_view_fn *on_view, void *self,
+		    struct jaco_err *err)
+{
+	if (jaco_daemon_subscribe(daemon, on_view, self, err) < 0 ||
+	    jaco_daemon_serve(daemon, self, err) < 0 || jaco_daemon_confine(daemon, err) < 0 ||
+	    jaco_daemon_ready(daemon, err) < 0)
+		return jaco_err_pass(err);
+	return jaco_loop_run(&daemon->loop, err);
+}
+
 int jaco_daemon_exit(struct jaco_daemon *daemon, const struct jaco_err *err)
 {
 	if (!err) {

@@ -12,11 +12,7 @@
  *
  *           if (jaco_daemon_begin(&daemon, argc, argv, &err) < 0 ||
  *               ipamd_open(&ipamd, &daemon, &err) < 0 ||
- *               jaco_daemon_subscribe(&daemon, ipamd_on_view, &ipamd, &err) < 0 ||
- *               jaco_daemon_serve(&daemon, &ipamd, &err) < 0 ||
- *               jaco_daemon_confine(&daemon, &err) < 0 ||
- *               jaco_daemon_ready(&daemon, &err) < 0 ||
- *               jaco_loop_run(&daemon.loop, &err) < 0)
+ *               jaco_daemon_run(&daemon, ipamd_on_view, &ipamd, &err) < 0)
  *                   return jaco_daemon_exit(&daemon, &err);
  *           return jaco_daemon_exit(&daemon, NULL);
  *   }
@@ -151,6 +147,10 @@ int jaco_daemon_confine(struct jaco_daemon *daemon, struct jaco_err *err);
 
 /* READY=1, watchdog. */
 int jaco_daemon_ready(struct jaco_daemon *daemon, struct jaco_err *err);
+
+/* The four steps above in their order, and then the loop until a signal ends it. */
+int jaco_daemon_run(struct jaco_daemon *daemon, jaco_view_fn *on_view, void *self,
+		    struct jaco_err *err);
 
 /* The exit status; logs @err once when not NULL. */
 int jaco_daemon_exit(struct jaco_daemon *daemon, const struct jaco_err *err);

@@ -25,11 +25,6 @@
 #define BACKLOG       1024
 #define SMALL_SEGMENT (1280 - 40 - 20) /* IPv6, TCP */
 
-void jaco_fd_cleanup(int *fd)
-{
-	jaco_fd_close(fd);
-}
-
 int jaco_fd_take(int *fd)
 {
 	int taken = *fd;

@@ -13,7 +13,7 @@
 #include "libjaco/base/err.h"
 
 /* Guard for a descriptor: jaco_auto(jaco_fd) int fd = -1; */
-void jaco_fd_cleanup(int *fd);
+#define jaco_fd_cleanup jaco_fd_close
 int jaco_fd_take(int *fd); /* leaves -1 behind */
 void jaco_fd_close(int *fd); /* close when open, leave -1 */
 int jaco_fd_set_nonblock(int fd, bool on, struct jaco_err *err);
