@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <unistd.h>
 
 #include "libjaco/base/log.h"
 #include "libjaco/base/mem.h"
@@ -60,14 +59,16 @@ static bool nets_is_docker_bridge(const char *name)
 }
 
 /* With @mesh, skip loopback and JACO's interfaces. */
-static int nets_list_interfaces(int fd, const char *mesh, bool only_docker,
-				struct jaco_arena *arena, struct jaco_cidrs *out)
+static int nets_read(const char *mesh, bool only_docker, struct jaco_arena *arena,
+		     struct jaco_cidrs *out, struct jaco_err *err)
 {
+	jaco_auto(jaco_fd) int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	jaco_auto(jaco_ptr) struct ifreq *all = NULL;
 	size_t n;
 
-	if (nets_query(fd, &all, &n) < 0)
-		return -1;
+	*out = (struct jaco_cidrs){.n = 0};
+	if (fd < 0 || nets_query(fd, &all, &n) < 0)
+		return jaco_err_errno(err, "SIOCGIFCONF");
 	out->v = jaco_arena_alloc_n(arena, n + 1, sizeof(*out->v));
 	for (size_t i = 0; i < n; i++) {
 		struct jaco_cidr net = {.addr = nets_ipv4_of(&all[i].ifr_addr), .bits = 32};
@@ -82,21 +83,6 @@ static int nets_list_interfaces(int fd, const char *mesh, bool only_docker,
 		out->v[out->n++] = net;
 	}
 	return 0;
-}
-
-static int nets_read(const char *mesh, bool only_docker, struct jaco_arena *arena,
-		     struct jaco_cidrs *out, struct jaco_err *err)
-{
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	int rc;
-
-	*out = (struct jaco_cidrs){.n = 0};
-	rc = fd < 0 || nets_list_interfaces(fd, mesh, only_docker, arena, out) < 0
-		     ? jaco_err_errno(err, "SIOCGIFCONF")
-		     : 0;
-	if (fd >= 0)
-		close(fd);
-	return rc;
 }
 
 int jaco_nets_list(struct jaco_arena *arena, struct jaco_cidrs *out, struct jaco_err *err)

@@ -58,21 +58,19 @@ const char *jaco_otlp_refusal(const char *answer, size_t n, uint64_t *out_reject
 {
 	static const char *const counts[] = {"rejectedSpans", "rejectedDataPoints",
 					     "rejectedLogRecords"};
-	json_t *json = json_loadb(answer, n, 0, NULL);
+	json_auto_t *json = json_loadb(answer, n, 0, NULL);
 	const json_t *partial = json_object_get(json, "partialSuccess");
 	const char *why = json_string_value(json_object_get(partial, "errorMessage"));
-	const char *refusal = NULL;
 	uint64_t rejected = 0;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(counts); i++)
 		rejected = JACO_MAX(rejected, otlp_count(json_object_get(partial, counts[i])));
-	if (rejected)
-		refusal = jaco_arena_printf(arena, "it rejected %" PRIu64 " records%s%.200s",
-					    rejected, why ? ": " : "", why ? why : "");
 	if (out_rejected)
 		*out_rejected = rejected;
-	json_decref(json);
-	return refusal;
+	if (!rejected)
+		return NULL;
+	return jaco_arena_printf(arena, "it rejected %" PRIu64 " records%s%.200s", rejected,
+				 why ? ": " : "", why ? why : "");
 }
 
 const char *jaco_otlp_check(const struct jaco_http_reply *reply, const struct jaco_err *err,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
@@ -59,15 +60,12 @@ static int pairs_compare_stable(const void *a, const void *b)
 
 void jaco_pairs_sort(struct jaco_pairs *pairs)
 {
-	struct indexed_pair small[32];
-	struct indexed_pair *indexed = small;
-	struct jaco_arena scratch = JACO_ARENA_INIT;
+	jaco_auto(jaco_ptr) struct indexed_pair *indexed = NULL;
 	size_t kept = 0;
 
 	if (pairs->n < 2)
 		return;
-	if (pairs->n > JACO_ARRAY_SIZE(small))
-		indexed = jaco_arena_alloc_n(&scratch, pairs->n, sizeof(*indexed));
+	indexed = jaco_alloc_n(pairs->n, sizeof(*indexed));
 	for (size_t i = 0; i < pairs->n; i++)
 		indexed[i] = (struct indexed_pair){pairs->items[i], i};
 	qsort(indexed, pairs->n, sizeof(*indexed), pairs_compare_stable);
@@ -79,7 +77,6 @@ void jaco_pairs_sort(struct jaco_pairs *pairs)
 			pairs->items[kept++] = indexed[i].pair;
 	}
 	pairs->n = kept;
-	jaco_arena_fini(&scratch);
 }
 
 const char *jaco_pairs_get(const struct jaco_pairs *pairs, const char *key)
