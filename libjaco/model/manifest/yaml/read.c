@@ -67,33 +67,14 @@ const char *jaco_read_path(struct jaco_read *read)
 	return jaco_arena_strdup(read->arena, text);
 }
 
-JACO_PRINTF(5, 0)
-static void report(struct jaco_read *read, enum jaco_code code, struct jaco_pos pos,
-		   const char *remedy, const char *fmt, va_list args)
-{
-	const char *path = jaco_findings_has_room(read->findings, code) ? jaco_read_path(read) : "";
-
-	jaco_findings_addv(read->findings, code, pos, path, remedy, fmt, args);
-}
-
-bool jaco_read_error(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-		     const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	report(read, JACO_VALIDATION_FAILED, pos, remedy, fmt, args);
-	va_end(args);
-	return false;
-}
-
 bool jaco_read_error_code(struct jaco_read *read, enum jaco_code code, struct jaco_pos pos,
 			  const char *remedy, const char *fmt, ...)
 {
+	const char *path = jaco_findings_has_room(read->findings, code) ? jaco_read_path(read) : "";
 	va_list args;
 
 	va_start(args, fmt);
-	report(read, code, pos, remedy, fmt, args);
+	jaco_findings_addv(read->findings, code, pos, path, remedy, fmt, args);
 	va_end(args);
 	return false;
 }
@@ -124,36 +105,6 @@ bool jaco_read_error_empty(struct jaco_read *read, const struct jaco_yaml_node *
 		finding.detail_value = node->empty;
 	}
 	jaco_findings_add(read->findings, &finding);
-	return false;
-}
-
-void jaco_read_warn(struct jaco_read *read, struct jaco_pos pos, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	report(read, JACO_OK, pos, NULL, fmt, args);
-	va_end(args);
-}
-
-void jaco_read_warn_remedy(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-			   const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	report(read, JACO_OK, pos, remedy, fmt, args);
-	va_end(args);
-}
-
-bool jaco_read_mistake(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-		       const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	report(read, read->is_client ? JACO_VALIDATION_FAILED : JACO_OK, pos, remedy, fmt, args);
-	va_end(args);
 	return false;
 }
 

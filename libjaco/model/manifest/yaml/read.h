@@ -38,22 +38,22 @@ bool jaco_read_next(struct jaco_read *read, const struct jaco_yaml_node *node,
 		    const struct jaco_yaml_entry **entry);
 const char *jaco_read_path(struct jaco_read *read); /* "services.web.ports[0]" */
 
-/* Report at a place under the current path.  The error forms return false. */
-bool jaco_read_error(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-		     const char *fmt, ...) JACO_PRINTF(4, 5);
+/* Report at a place under the current path, and return false.  With JACO_OK it is a warning. */
 bool jaco_read_error_code(struct jaco_read *read, enum jaco_code code, struct jaco_pos pos,
 			  const char *remedy, const char *fmt, ...) JACO_PRINTF(5, 6);
+#define jaco_read_error(read, pos, remedy, ...)                                                    \
+	jaco_read_error_code(read, JACO_VALIDATION_FAILED, pos, remedy, __VA_ARGS__)
 /* The same where a value is missing at @node; when a variable left it empty, its name is said. */
 bool jaco_read_error_empty(struct jaco_read *read, const struct jaco_yaml_node *node,
 			   const char *remedy, const char *fmt, ...) JACO_PRINTF(4, 5);
 /* What cannot work but was taken by a release: the client refuses it, and a server that reads what
  * it has stored only warns.  Returns false. */
-bool jaco_read_mistake(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-		       const char *fmt, ...) JACO_PRINTF(4, 5);
-void jaco_read_warn(struct jaco_read *read, struct jaco_pos pos, const char *fmt, ...)
-	JACO_PRINTF(3, 4);
-void jaco_read_warn_remedy(struct jaco_read *read, struct jaco_pos pos, const char *remedy,
-			   const char *fmt, ...) JACO_PRINTF(4, 5);
+#define jaco_read_mistake(read, pos, remedy, ...)                                                  \
+	jaco_read_error_code(read, (read)->is_client ? JACO_VALIDATION_FAILED : JACO_OK, pos,      \
+			     remedy, __VA_ARGS__)
+#define jaco_read_warn(read, pos, ...) jaco_read_warn_remedy(read, pos, NULL, __VA_ARGS__)
+#define jaco_read_warn_remedy(read, pos, remedy, ...)                                              \
+	((void)jaco_read_error_code(read, JACO_OK, pos, remedy, __VA_ARGS__))
 
 /* Say that the empty element @node of a list is left out, and which variable left it so.  Written
  * empty it is a mistake, as for docker compose. */
