@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "daemons/hookd/notify/facts.h"
-#include "daemons/hookd/status.h"
 #include "libjaco/base/log.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -414,12 +413,6 @@ int hookd_on_load_history(struct hookd *hookd, struct jaco_call *call,
 {
 	load_record_refresh(&hookd->recorder);
 	return load_query_start(&hookd->queries, hookd->daemon, call, req, err);
-}
-
-int hookd_on_status_report(struct hookd *hookd, struct jaco_call *call,
-			   const struct wire_status_query *req, struct jaco_err *err)
-{
-	return status_answer(hookd->daemon, call, req, err);
 }
 
 /* --- lifetime --- */

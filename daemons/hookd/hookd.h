@@ -94,3 +94,9 @@ void notify_queue_due(struct hook *hook, int64_t now_ms, int64_t *next_ms);
 
 /* Has @hook been failing for a minute? */
 bool notify_is_failing(const struct hook *hook);
+
+/* --- status.c --- */
+
+/* Answer with the report that `jaco status` prints.  Errors: UNAVAILABLE - no current view. */
+int hookd_on_status_report(struct hookd *hookd, struct jaco_call *call,
+			   const struct wire_status_query *req, struct jaco_err *err);

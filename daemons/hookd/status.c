@@ -4,8 +4,8 @@
  *
  * That call shares its connection with the view's watch.  When it returns, the view therefore has
  * every change that raftd announced before the query, such as the caller's own. */
-#include "daemons/hookd/status.h"
 
+#include "daemons/hookd/hookd.h"
 #include "libjaco/status/report.h"
 
 #define RAFTD_MS    10000
@@ -46,7 +46,6 @@ static void status_on_cluster(void *ctx, const void *out, const struct jaco_err 
 	const struct status_call *one = ctx;
 	struct jaco_err err = JACO_ERR_INIT;
 
-	jaco_call_on_cancel(one->call, NULL, NULL);
 	if (!out)
 		jaco_call_fail(one->call, why);
 	else if (status_pack(one, out, &packed, &err) < 0)
@@ -60,9 +59,10 @@ static void status_on_cancel(struct jaco_call *call, void *ctx)
 	jaco_client_cancel(ctx);
 }
 
-int status_answer(struct jaco_daemon *daemon, struct jaco_call *call,
-		  const struct wire_status_query *req, struct jaco_err *err)
+int hookd_on_status_report(struct hookd *hookd, struct jaco_call *call,
+			   const struct wire_status_query *req, struct jaco_err *err)
 {
+	struct jaco_daemon *daemon = hookd->daemon;
 	struct status_call *one = jaco_arena_alloc(call->arena, sizeof(*one));
 
 	if (req->service && !req->deployment)
