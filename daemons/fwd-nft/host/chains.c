@@ -171,7 +171,7 @@ static bool chains_is_engine_jump(const struct nlmsghdr *msg, char out[static RU
 }
 
 struct jumps {
-	struct jaco_buf rules;
+	struct jaco_buf *rules;
 	const struct jaco_buf *present;
 };
 
@@ -183,13 +183,8 @@ static int chains_on_rule(const struct nlmsghdr *msg, void *ctx, struct jaco_err
 
 	if (chains_is_engine_jump(msg, target) &&
 	    chains_has_chain(jumps->present, message_text(msg, NFTA_RULE_CHAIN)))
-		chains_append_msg(&jumps->rules, msg);
+		chains_append_msg(jumps->rules, msg);
 	return 0;
-}
-
-static void jumps_cleanup(struct jumps *jumps)
-{
-	jaco_buf_fini(&jumps->rules);
 }
 
 /* Save the engine's chains, the jumps to them and their base chains, all from one generation. */
@@ -197,7 +192,8 @@ static int chains_save_table(struct jaco_buf *saved, size_t which, const struct 
 			     struct jaco_netlink *nl, struct jaco_err *err)
 {
 	const struct jaco_buf *present = &scan->present[which];
-	jaco_auto(jumps) struct jumps jumps = {.present = present};
+	jaco_auto(jaco_buf) struct jaco_buf rules = JACO_BUF_INIT;
+	struct jumps jumps = {&rules, present};
 	uint32_t generation = 0;
 	alignas(NLMSG_ALIGNTO) char storage[REQUEST_BYTES] = {0};
 	struct nlmsghdr *request =
@@ -213,9 +209,9 @@ static int chains_save_table(struct jaco_buf *saved, size_t which, const struct 
 	jaco_buf_reset(saved);
 	while ((msg = chains_next_msg(present, msg)))
 		if (!message_attr(msg, NFTA_CHAIN_HOOK) ||
-		    chains_has(&jumps.rules, NFTA_RULE_CHAIN, message_text(msg, NFTA_CHAIN_NAME)))
+		    chains_has(&rules, NFTA_RULE_CHAIN, message_text(msg, NFTA_CHAIN_NAME)))
 			chains_append_msg(saved, msg);
-	jaco_buf_add(saved, jumps.rules.data, jumps.rules.n);
+	jaco_buf_add(saved, rules.data, rules.n);
 	return 0;
 }
 

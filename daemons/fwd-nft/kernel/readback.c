@@ -27,12 +27,6 @@ static int on_object(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err
 	return message_take(ctx, msg, err);
 }
 
-static int on_anything(const struct nlmsghdr *msg, void *ctx, struct jaco_err *err)
-{
-	*(bool *)ctx = true;
-	return 0;
-}
-
 static bool is_absent(const struct jaco_err *err)
 {
 	return err->code == JACO_INTERNAL && err->sys_errno == ENOENT;
@@ -125,14 +119,13 @@ int readback_chain(struct jaco_netlink *nl, uint8_t family, const char *table,
 	struct chain_target target = {.chain = out, .table = table};
 	alignas(NLMSG_ALIGNTO) char room[ASK_ROOM] = {0};
 	struct nlmsghdr *msg = nftnl_nlmsg_build_hdr(room, NFT_MSG_GETCHAIN, family, 0, 0);
-	bool exists = false;
 	int rc;
 
 	mnl_attr_put_strz(msg, NFTA_CHAIN_TABLE, table);
 	mnl_attr_put_strz(msg, NFTA_CHAIN_NAME, out->name);
-	rc = jaco_netlink_ask(nl, msg, on_anything, &exists, err);
+	rc = jaco_netlink_ask(nl, msg, NULL, NULL, err);
 	if (out_exists)
-		*out_exists = rc == 0 && exists;
+		*out_exists = rc == 0;
 	if (rc < 0)
 		return is_absent(err) ? 0 : rc;
 	msg = nftnl_nlmsg_build_hdr(room, NFT_MSG_GETRULE, family, 0, 0);
@@ -221,7 +214,6 @@ int readback_bases(struct jaco_netlink *nl, uint8_t family, uint32_t hook,
 }
 
 /* ---- single elements ---- */
-
 
 static int ask_elem(struct jaco_netlink *nl, const struct ruleset_set *set,
 		    const struct ruleset_elem *elem, struct ruleset *out, struct jaco_err *err)
