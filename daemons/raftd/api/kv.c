@@ -101,24 +101,28 @@ static int build_txn(struct draft *txn, struct jaco_call *call, const struct wir
 	return 0;
 }
 
-struct txn_call {
+/* A call that waits for the leader: for its transaction, or to read. */
+struct kv_call {
 	struct raftd *raftd;
 	struct jaco_call *call;
 	const struct txn_compare *compares; /* the caller's, then ours */
 	size_t n_compares;
+	const void *req; /* of a read */
+	int (*answer)(struct raftd *raftd, struct jaco_call *call, const void *req,
+		      struct jaco_err *err);
 };
 
-static void on_txn_cancel(struct jaco_call *call, void *ctx)
+static void on_cancel(struct jaco_call *call, void *ctx)
 {
-	struct txn_call *txn_call = ctx;
+	struct kv_call *kv_call = ctx;
 
-	submit_forget(&txn_call->raftd->submits, ctx);
+	submit_forget(&kv_call->raftd->submits, ctx);
 }
 
 /* A failed compare is an answer here, not an error. */
 static void on_txn_done(void *ctx, const struct machine_result *result, const struct jaco_err *err)
 {
-	struct txn_call *txn_call = ctx;
+	struct kv_call *txn_call = ctx;
 	struct wire_txn_result answer;
 
 	if (!result) {
@@ -136,7 +140,7 @@ int raftd_on_kv_txn(struct raftd *raftd, struct jaco_call *call, const struct wi
 		    struct jaco_err *err)
 {
 	struct draft txn = api_begin(raftd, call);
-	struct txn_call *txn_call = jaco_arena_alloc(call->arena, sizeof(*txn_call));
+	struct kv_call *txn_call = jaco_arena_alloc(call->arena, sizeof(*txn_call));
 
 	if (build_txn(&txn, call, req, err) < 0)
 		return -(int)err->code;
@@ -151,37 +155,21 @@ int raftd_on_kv_txn(struct raftd *raftd, struct jaco_call *call, const struct wi
 	api_request_id(&txn, call, req->request_id);
 	if (api_check(&txn, err) < 0)
 		return jaco_err_pass(err);
-	*txn_call = (struct txn_call){.raftd = raftd,
-				      .call = call,
-				      .compares = txn.txn.compares,
-				      .n_compares = txn.txn.n_compares};
+	*txn_call = (struct kv_call){.raftd = raftd,
+				     .call = call,
+				     .compares = txn.txn.compares,
+				     .n_compares = txn.txn.n_compares};
 	if (submit_txn(&raftd->submits, &txn.txn, on_txn_done, txn_call, err) < 0)
 		return -(int)err->code;
-	jaco_call_on_cancel(call, on_txn_cancel, txn_call);
+	jaco_call_on_cancel(call, on_cancel, txn_call);
 	return 0;
 }
 
 /* --- reading --- */
 
-/* A read that waits until leadership is confirmed. */
-struct read_call {
-	struct raftd *raftd;
-	struct jaco_call *call;
-	const void *req;
-	int (*answer)(struct raftd *raftd, struct jaco_call *call, const void *req,
-		      struct jaco_err *err);
-};
-
-static void on_read_cancel(struct jaco_call *call, void *ctx)
-{
-	struct read_call *read_call = ctx;
-
-	submit_forget(&read_call->raftd->submits, ctx);
-}
-
 static void on_read(void *ctx, const struct jaco_err *err)
 {
-	struct read_call *read_call = ctx;
+	struct kv_call *read_call = ctx;
 	struct jaco_err failed = *err;
 
 	if (err->code != JACO_OK ||
@@ -194,13 +182,12 @@ static int confirm(struct raftd *raftd, struct jaco_call *call, const void *req,
 				 struct jaco_err *err),
 		   struct jaco_err *err)
 {
-	struct read_call *read_call = jaco_arena_alloc(call->arena, sizeof(*read_call));
+	struct kv_call *read_call = jaco_arena_alloc(call->arena, sizeof(*read_call));
 
-	*read_call = (struct read_call){
-		.raftd = raftd, .call = call, .req = req, .answer = answer};
+	*read_call = (struct kv_call){.raftd = raftd, .call = call, .req = req, .answer = answer};
 	if (submit_read(&raftd->submits, on_read, read_call, err) < 0)
 		return -(int)err->code;
-	jaco_call_on_cancel(call, on_read_cancel, read_call);
+	jaco_call_on_cancel(call, on_cancel, read_call);
 	return 0;
 }
 
