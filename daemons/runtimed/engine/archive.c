@@ -69,15 +69,15 @@ static void archive_finish_read(struct engine_call *call, const struct jaco_http
 	engine_attach_complete(attach, err->code == JACO_OK ? NULL : err);
 }
 
-static void archive_begin_read(struct engine_attach *attach)
+static void archive_send(struct engine_attach *attach, const char *method, engine_finish_fn *finish,
+			 struct jaco_http_request request)
 {
 	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
 
-	attach->call = engine_call_new(attach->engine, archive_finish_read, attach);
+	attach->call = engine_call_new(attach->engine, finish, attach);
 	engine_call_path(&path, "/containers/", attach->archive->container, "/archive?path=");
 	jaco_http_escape(&path, attach->archive->path);
-	engine_call_send(attach->call, "GET", &path,
-			 (struct jaco_http_request){.on_data = archive_on_data});
+	engine_call_send(attach->call, method, &path, request);
 }
 
 /* --- writing --- */
@@ -212,7 +212,11 @@ static void archive_after_stat(struct engine_attach *attach, const struct found 
 		archive_stat(attach); /* one engine would create a missing parent */
 		return;
 	}
-	(is_written ? archive_begin_write : archive_begin_read)(attach);
+	if (is_written)
+		archive_begin_write(attach);
+	else
+		archive_send(attach, "GET", archive_finish_read,
+			     (struct jaco_http_request){.on_data = archive_on_data});
 }
 
 static void archive_finish_stat(struct engine_call *call, const struct jaco_http_reply *reply,
@@ -239,13 +243,8 @@ static void archive_finish_stat(struct engine_call *call, const struct jaco_http
 
 static void archive_stat(struct engine_attach *attach)
 {
-	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
-
-	attach->call = engine_call_new(attach->engine, archive_finish_stat, attach);
-	engine_call_path(&path, "/containers/", attach->archive->container, "/archive?path=");
-	jaco_http_escape(&path, attach->archive->path);
-	engine_call_send(attach->call, "HEAD", &path,
-			 (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS});
+	archive_send(attach, "HEAD", archive_finish_stat,
+		     (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS});
 }
 
 struct engine_attach *engine_archive(struct engine *engine, const char *container,

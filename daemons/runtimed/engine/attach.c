@@ -43,9 +43,7 @@ static void attach_query_status(struct engine_attach *attach);
 static void attach_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 	int64_t status = json_cursor_int(&at, "ExitCode");
@@ -68,9 +66,7 @@ static void attach_finish_inspect(struct engine_call *call, const struct jaco_ht
 static void attach_finish_wait(struct engine_call *call, const struct jaco_http_reply *reply,
 			       struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
@@ -83,20 +79,15 @@ static void attach_finish_wait(struct engine_call *call, const struct jaco_http_
 
 static void attach_query_status(struct engine_attach *attach)
 {
-	bool is_container = attach->kind == ATTACH_CONTAINER;
-	struct engine_call *call = engine_call_new(
-		attach->engine, is_container ? attach_finish_wait : attach_finish_inspect, attach);
-	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
-
-	attach->call = call;
-	if (is_container) {
-		engine_call_path(&path, "/containers/", attach->id, "/wait");
-		engine_call_send(call, "POST", &path, (struct jaco_http_request){.timeout_ms = 0});
-		return;
+	if (attach->kind == ATTACH_CONTAINER) {
+		attach->call = engine_call_new(attach->engine, attach_finish_wait, attach);
+		engine_call_request(attach->call, "POST", "/containers/", attach->id, "/wait",
+				    (struct jaco_http_request){.timeout_ms = 0});
+	} else {
+		attach->call = engine_call_new(attach->engine, attach_finish_inspect, attach);
+		engine_call_request(attach->call, "GET", "/exec/", attach->id, "/json",
+				    (struct jaco_http_request){.timeout_ms = ENGINE_QUICK_MS});
 	}
-	engine_call_path(&path, "/exec/", attach->id, "/json");
-	engine_call_send(call, "GET", &path,
-			 (struct jaco_http_request){.timeout_ms = ENGINE_QUICK_MS});
 }
 
 static void attach_close_input(struct engine_attach *attach)
@@ -116,7 +107,9 @@ static void attach_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct engine_attach *attach = ctx;
 
-	if (attach->stage == STAGE_STREAMING)
+	if (attach->why.code)
+		engine_attach_complete(attach, &attach->why);
+	else if (attach->stage == STAGE_STREAMING)
 		attach_close_input(attach);
 	else
 		attach_query_status(attach);
@@ -208,14 +201,11 @@ static int attach_start_exec(struct engine_attach *attach, struct jaco_err *err)
 static void attach_finish_create(struct engine_call *call, const struct jaco_http_reply *reply,
 				 struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
-	if (root)
-		json_cursor_name(&at, "Id", attach->id, sizeof(attach->id));
+	json_cursor_name(&at, "Id", attach->id, sizeof(attach->id));
 	if (err->code == JACO_OK && strspn(attach->id, "0123456789abcdef") == 0)
 		json_cursor_fail(&at, "Id", "is missing");
 	if (!engine_call_end(call))
@@ -225,23 +215,19 @@ static void attach_finish_create(struct engine_call *call, const struct jaco_htt
 		engine_attach_complete(attach, err);
 }
 
-static void attach_write_spec(const struct engine_attach_spec *spec, const char *mark,
-			      struct jaco_buf *out)
+static json_t *attach_describe_exec(const struct engine_attach_spec *spec, const char *mark)
 {
 	json_t *root = json_pack("{s:b, s:b, s:b, s:b}", "AttachStdin", true, "AttachStdout", true,
 				 "AttachStderr", true, "Tty", spec->has_terminal);
+	json_t *env = json_out_strings(spec->env);
 
 	json_out_set_strings(root, "Cmd", spec->command);
-	json_out_set_strings(root, "Env", spec->env);
-	if (*mark) {
-		if (spec->env->n == 0)
-			json_object_set_new(root, "Env", json_array());
-		json_array_append_new(json_object_get(root, "Env"), json_string(mark));
-	}
+	if (*mark)
+		json_array_append_new(env, json_string(mark));
+	json_out_list(root, "Env", env);
 	json_out_str(root, "User", spec->user);
 	json_out_str(root, "WorkingDir", spec->workdir);
-	json_out_dump(root, false, out);
-	json_decref(root);
+	return root;
 }
 
 static struct engine_attach *attach_new(struct engine *engine, enum engine_attach_kind kind,
@@ -258,7 +244,6 @@ struct engine_attach *engine_attach(struct engine *engine, const char *container
 				    const struct engine_attach_ops *ops, void *ctx)
 {
 	struct engine_attach *attach = attach_new(engine, ATTACH_COMMAND, ops, ctx);
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 
 	attach->has_terminal = spec->has_terminal;
 	if (spec->has_terminal) {
@@ -268,17 +253,18 @@ struct engine_attach *engine_attach(struct engine *engine, const char *container
 				    container);
 	}
 	attach->call = engine_call_new(engine, attach_finish_create, attach);
-	attach_write_spec(spec, attach->terminal.mark, &body);
-	engine_call_request(attach->call, "POST", "/containers/", container, "/exec",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body.data,
-						       .body_bytes = body.n});
+	engine_call_post_json(attach->call, "/containers/", container, "/exec",
+			      attach_describe_exec(spec, attach->terminal.mark));
 	return attach;
 }
 
 /* Report @err from the loop: the caller of engine_attach_container() or engine_attach_port() does
  * not have the handle yet. */
-static void attach_fail_later(struct engine_attach *attach, const struct jaco_err *err);
+static void attach_fail_later(struct engine_attach *attach, const struct jaco_err *err)
+{
+	attach->why = *err;
+	jaco_timer_arm(&attach->timer, 0);
+}
 
 struct engine_attach *engine_attach_container(struct engine *engine, const char *container,
 					      bool has_terminal,
@@ -317,21 +303,6 @@ static void attach_on_connected(struct jaco_io *io, unsigned events, void *ctx)
 	attach->has_chan = attach->chan.hears_out = true;
 	attach->stage = STAGE_STREAMING;
 	attach->ops->on_start(attach->ctx);
-}
-
-static void attach_on_failure(struct jaco_timer *timer, void *ctx)
-{
-	struct engine_attach *attach = ctx;
-
-	engine_attach_complete(attach, &attach->why);
-}
-
-static void attach_fail_later(struct engine_attach *attach, const struct jaco_err *err)
-{
-	attach->why = *err;
-	jaco_timer_fini(&attach->timer);
-	jaco_life_timer(&attach->life, &attach->timer, attach_on_failure, attach);
-	jaco_timer_arm(&attach->timer, 0);
 }
 
 struct engine_attach *engine_attach_port(struct engine *engine, uint32_t address, uint16_t port,
@@ -392,8 +363,8 @@ void engine_attach_resize(struct engine_attach *attach, uint32_t rows, uint32_t 
 	if (!attach->has_terminal || attach->stage != STAGE_STREAMING)
 		return;
 	engine_cancel(attach->resize);
-	attach->resize = engine_call_new(attach->engine, engine_call_finish, attach);
-	attach->resize->done.plain = attach_on_resized;
+	attach->resize =
+		engine_call_begin(attach->engine, engine_call_finish, attach_on_resized, attach);
 	engine_call_path(&path, attach->kind == ATTACH_CONTAINER ? "/containers/" : "/exec/",
 			 attach->id, "/resize");
 	jaco_buf_printf(&path, "?h=%u&w=%u", rows, columns);

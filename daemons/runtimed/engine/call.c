@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json.h"
+#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -142,6 +143,33 @@ void engine_call_request(struct engine_call *call, const char *method, const cha
 	engine_call_send(call, method, &path, request);
 }
 
+void engine_call_post(struct engine_call *call, const char *before, const char *name,
+		      const char *after, const struct jaco_buf *body)
+{
+	engine_call_request(call, "POST", before, name, after,
+			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
+						       .body = body->data,
+						       .body_bytes = body->n});
+}
+
+void engine_call_post_json(struct engine_call *call, const char *before, const char *name,
+			   const char *after, json_t *take_body)
+{
+	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+
+	json_out_dump(take_body, false, &body);
+	json_decref(take_body);
+	engine_call_post(call, before, name, after, &body);
+}
+
+void engine_call_enqueue(struct engine_call *call, const char *text)
+{
+	struct jaco_strings *queue = &call->queue;
+
+	queue->items = jaco_realloc(queue->items, (queue->n + 1) * sizeof(*queue->items));
+	queue->items[queue->n++] = jaco_strdup(text);
+}
+
 void engine_call_filter(struct jaco_buf *path, json_t *take_filter)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -163,6 +191,17 @@ void engine_call_complete(struct engine_call *call, const struct jaco_err *err)
 {
 	if (engine_call_end(call))
 		call->done.plain(call->ctx, err->code ? err : NULL);
+}
+
+void engine_call_complete_id(struct engine_call *call, const char *id, const struct jaco_err *err)
+{
+	if (engine_call_end(call))
+		call->done.id(call->ctx, err->code ? NULL : id, err->code ? err : NULL);
+}
+
+json_t *engine_call_object(const struct jaco_http_reply *reply, struct jaco_err *err)
+{
+	return err->code ? NULL : json_cursor_load_object(reply->body, reply->body_bytes, err);
 }
 
 void engine_call_finish(struct engine_call *call, const struct jaco_http_reply *reply,
@@ -206,9 +245,8 @@ void engine_call_list(struct engine_call *call, const char *path, const char *cl
 struct engine_call *engine_call_remove(struct engine *engine, const char *before, const char *name,
 				       const char *after, engine_done_fn *done, void *ctx)
 {
-	struct engine_call *call = engine_call_new(engine, engine_call_finish_gone, ctx);
+	struct engine_call *call = engine_call_begin(engine, engine_call_finish_gone, done, ctx);
 
-	call->done.plain = done;
 	engine_call_request(call, "DELETE", before, name, after,
 			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS});
 	return call;

@@ -96,6 +96,12 @@ void engine_call_send(struct engine_call *call, const char *method, const struct
 void engine_call_request(struct engine_call *call, const char *method, const char *before,
 			 const char *name, const char *after, struct jaco_http_request request);
 
+/* POST @body, or @take_body as JSON, to the path built by engine_call_path(). */
+void engine_call_post(struct engine_call *call, const char *before, const char *name,
+		      const char *after, const struct jaco_buf *body);
+void engine_call_post_json(struct engine_call *call, const char *before, const char *name,
+			   const char *after, json_t *take_body);
+
 /* GET the path built by engine_call_path(), and buffer the whole reply. */
 void engine_call_get(struct engine_call *call, const char *before, const char *name,
 		     const char *after, int64_t timeout_ms);
@@ -128,13 +134,23 @@ bool engine_call_end(struct engine_call *call);
 /* End @call and invoke done.plain unless it was cancelled.  An @err without a code becomes NULL. */
 void engine_call_complete(struct engine_call *call, const struct jaco_err *err);
 
-/* Add @service's external volumes to call->queue by name.  Volumes to create are JSON objects. */
-void engine_call_need_volumes(struct engine_call *call, const struct jaco_service *service);
+/* The same for done.id, which gets @id only on success. */
+void engine_call_complete_id(struct engine_call *call, const char *id, const struct jaco_err *err);
 
-/* Create or look up the volumes in call->queue, if any, then POST @body to @path and continue with
- * call->finish.  In volumes.c. */
-void engine_call_after_volumes(struct engine_call *call, const struct jaco_buf *path,
-			       const struct jaco_buf *body);
+/* The JSON object in @reply.  NULL if @err is set, before or by this call. */
+json_t *engine_call_object(const struct jaco_http_reply *reply, struct jaco_err *err);
+
+/* Append a copy of @text to call->queue. */
+void engine_call_enqueue(struct engine_call *call, const char *text);
+
+/* Create the volumes in call->queue, which are JSON objects, and look up @service's external ones.
+ * Then POST @body to @path and continue with call->finish.  In volumes.c. */
+void engine_call_after_volumes(struct engine_call *call, const struct jaco_service *service,
+			       const struct jaco_buf *path, const struct jaco_buf *body);
+
+/* Enqueue the volumes of @container, a create body, since Podman ignores their labels and driver
+ * options there.  In podman.c. */
+void engine_podman_volumes(struct engine_call *call, const struct jaco_buf *container);
 
 /* Reply handler for removals: 404 is success; an object that is in use or protected is CONFLICT. */
 void engine_call_finish_gone(struct engine_call *call, const struct jaco_http_reply *reply,

@@ -144,10 +144,7 @@ engine_volume_users(struct engine *engine, const char *cluster_id, const char *v
 static void compose_finish_policy(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	static const char body[] = "{\"RestartPolicy\":{\"Name\":\"unless-stopped\"}}";
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	const json_t *policy =
 		json_object_get(json_object_get(root, "HostConfig"), "RestartPolicy");
 
@@ -157,10 +154,8 @@ static void compose_finish_policy(struct engine_call *call, const struct jaco_ht
 		return;
 	}
 	call->finish = engine_call_finish;
-	engine_call_request(call, "POST", "/containers/", jaco_buf_str(&call->line), "/update",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body,
-						       .body_bytes = sizeof(body) - 1});
+	engine_call_post_json(call, "/containers/", jaco_buf_str(&call->line), "/update",
+			      json_pack("{s:{s:s}}", "RestartPolicy", "Name", "unless-stopped"));
 }
 
 struct engine_call *engine_container_disable_restart(struct engine *engine, const char *name,

@@ -9,12 +9,6 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
-static void docker_report_id(struct engine_call *call, const char *id, const struct jaco_err *err)
-{
-	if (engine_call_end(call))
-		call->done.id(call->ctx, err->code ? NULL : id, err->code ? err : NULL);
-}
-
 static void docker_finish_create(struct engine_call *call, const struct jaco_http_reply *reply,
 				 struct jaco_err *err)
 {
@@ -24,9 +18,9 @@ static void docker_finish_create(struct engine_call *call, const struct jaco_htt
 		err->code = JACO_IMAGE_NOT_FOUND;
 	else if (reply && reply->status == 409)
 		err->code = JACO_CONFLICT;
-	if (reply && err->code == JACO_OK)
+	if (err->code == JACO_OK)
 		(void)engine_json_id(reply->body, reply->body_bytes, id, err);
-	docker_report_id(call, id, err);
+	engine_call_complete_id(call, id, err);
 }
 
 static void docker_finish_image(struct engine_call *call, const struct jaco_http_reply *reply,
@@ -36,7 +30,7 @@ static void docker_finish_image(struct engine_call *call, const struct jaco_http
 
 	if (reply && reply->status == 404)
 		err->code = JACO_IMAGE_NOT_FOUND;
-	if (reply && err->code == JACO_OK)
+	if (err->code == JACO_OK)
 		(void)engine_json_image(reply->body, reply->body_bytes,
 					call->engine->info.is_podman, &image, err);
 	if (engine_call_end(call))
@@ -51,7 +45,7 @@ static void docker_finish_container(struct engine_call *call, const struct jaco_
 
 	if (is_absent)
 		jaco_err_clear(err);
-	else if (reply && err->code == JACO_OK)
+	else if (err->code == JACO_OK)
 		(void)engine_json_container(reply->body, reply->body_bytes, &container, err);
 	if (engine_call_end(call))
 		call->done.container(call->ctx, err->code || is_absent ? NULL : &container,
@@ -59,13 +53,6 @@ static void docker_finish_container(struct engine_call *call, const struct jaco_
 }
 
 /* --- handshake --- */
-
-static void docker_get_info(struct engine_call *call)
-{
-	engine_call_request(call, "GET", "/info", "", "",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_INFO_MS,
-						       .body_max = ENGINE_INSPECT_MAX});
-}
 
 static void docker_finish_version(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
@@ -145,7 +132,7 @@ static void docker_finish_data_dir(struct engine_call *call, const struct jaco_h
 				      call->engine->info.image_dir);
 	if (err->code == JACO_OK)
 		(void)engine_json_data_dir(reply->body, reply->body_bytes, path, err);
-	docker_report_id(call, path, err);
+	engine_call_complete_id(call, path, err);
 }
 
 struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, void *ctx)
@@ -153,7 +140,7 @@ struct engine_call *engine_data_dir(struct engine *engine, engine_id_fn *done, v
 	struct engine_call *call = engine_call_new(engine, docker_finish_data_dir, ctx);
 
 	call->done.id = done;
-	docker_get_info(call);
+	engine_call_get(call, "/info", "", "", ENGINE_INFO_MS);
 	return call;
 }
 
@@ -202,9 +189,8 @@ struct engine_call *engine_container_create(struct engine *engine, const char *n
 	if (service->platform)
 		engine_call_path(&path, "&platform=", service->platform, "");
 	if (engine->info.is_podman)
-		engine_podman_volumes(body, &call->queue);
-	engine_call_need_volumes(call, service);
-	engine_call_after_volumes(call, &path, body);
+		engine_podman_volumes(call, body);
+	engine_call_after_volumes(call, service, &path, body);
 	return call;
 }
 

@@ -320,11 +320,6 @@ struct engine_call *engine_container_disable_restart(struct engine *engine, cons
 #define ENGINE_PODMAN_CONTAINERS "/v4.0.0/libpod/containers/"
 void engine_podman_network_json(const struct engine_network_spec *spec, struct jaco_buf *out);
 
-/* Podman ignores volume labels and driver options in a container's create body, so the volumes of
- * @container (that body) are created first.  Appends one "/volumes/create" body per volume to @out,
- * which must be empty and owns them. */
-void engine_podman_volumes(const struct jaco_buf *container, struct jaco_strings *out);
-
 /* The status that Docker would return.  Podman often returns 500 for an object that is missing or
  * in use, and gives the cause at the end of its message. */
 int engine_podman_status(int status, const char *message);

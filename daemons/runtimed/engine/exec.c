@@ -4,6 +4,7 @@
  * this too: neither Docker nor Podman can run a check on request without counting the result. */
 #include "daemons/runtimed/engine/call.h"
 
+#include "daemons/runtimed/engine/json.h"
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
@@ -16,11 +17,9 @@ static void exec_inspect(struct engine_call *call);
 static void exec_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
-	int64_t status = root ? json_cursor_int(&at, "ExitCode") : 0;
+	int64_t status = json_cursor_int(&at, "ExitCode");
 
 	if (err->code == JACO_OK && json_cursor_bool(&at, "Running") &&
 	    call->n_polls++ < POLLS_MAX) {
@@ -55,16 +54,8 @@ static void exec_finish_create(struct engine_call *call, const struct jaco_http_
 			       struct jaco_err *err)
 {
 	static const char how[] = "{\"Detach\":false,\"Tty\":false}";
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
-	struct json_cursor at = {.object = root, .where = "", .err = err};
 
-	if (root)
-		json_cursor_name(&at, "Id", call->filter, sizeof(call->filter));
-	if (err->code == JACO_OK && !*call->filter)
-		json_cursor_fail(&at, "Id", "is missing");
-	if (err->code != JACO_OK) {
+	if (err->code || engine_json_id(reply->body, reply->body_bytes, call->filter, err) < 0) {
 		engine_call_complete(call, err);
 		return;
 	}
@@ -77,7 +68,7 @@ static void exec_finish_create(struct engine_call *call, const struct jaco_http_
 						       .on_data = engine_call_on_output});
 }
 
-static void exec_write_request(const struct jaco_hook *hook, struct jaco_buf *out)
+static json_t *exec_describe_hook(const struct jaco_hook *hook)
 {
 	json_t *root = json_pack("{s:b, s:b}", "AttachStdout", true, "AttachStderr", true);
 	json_t *env = json_array();
@@ -91,18 +82,7 @@ static void exec_write_request(const struct jaco_hook *hook, struct jaco_buf *ou
 	json_out_str(root, "WorkingDir", hook->working_dir);
 	if (hook->privileged)
 		json_object_set_new(root, "Privileged", json_true());
-	json_out_dump(root, false, out);
-	json_decref(root);
-}
-
-static void exec_create(struct engine_call *call, const char *container,
-			const struct jaco_buf *body)
-{
-	call->finish = exec_finish_create;
-	engine_call_request(call, "POST", "/containers/", container, "/exec",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body->data,
-						       .body_bytes = body->n});
+	return root;
 }
 
 struct engine_call *engine_exec(struct engine *engine, const char *container,
@@ -110,11 +90,9 @@ struct engine_call *engine_exec(struct engine *engine, const char *container,
 				engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, exec_finish_create, done, ctx);
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 
 	call->each.line = each_line;
-	exec_write_request(hook, &body);
-	exec_create(call, container, &body);
+	engine_call_post_json(call, "/containers/", container, "/exec", exec_describe_hook(hook));
 	return call;
 }
 
@@ -147,14 +125,10 @@ static json_t *exec_healthcheck_argv(const struct json_cursor *config)
 static void exec_finish_container(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct json_cursor config = json_cursor_enter(&at, "Config");
 	json_t *argv = err->code == JACO_OK ? exec_healthcheck_argv(&config) : NULL;
-	json_t *request;
 
 	if (err->code == JACO_OK && !argv)
 		jaco_err_set(err, JACO_DOCKER_ERROR, "the engine reports no health check");
@@ -163,11 +137,10 @@ static void exec_finish_container(struct engine_call *call, const struct jaco_ht
 		engine_call_complete(call, err);
 		return;
 	}
-	request = json_pack("{s:b, s:b, s:o}", "AttachStdout", true, "AttachStderr", true, "Cmd",
-			    argv);
-	json_out_dump(request, false, &body);
-	json_decref(request);
-	exec_create(call, call->filter, &body);
+	call->finish = exec_finish_create;
+	engine_call_post_json(call, "/containers/", call->filter, "/exec",
+			      json_pack("{s:b, s:b, s:o}", "AttachStdout", true, "AttachStderr",
+					true, "Cmd", argv));
 }
 
 struct engine_call *engine_check(struct engine *engine, const char *container,

@@ -28,7 +28,7 @@ static void hangup_on_done(void *ctx, const struct jaco_err *err)
 {
 	int fd = (int)(intptr_t)ctx;
 
-	if (err && err->code != JACO_OK) /* the container has ended or has no shell */
+	if (err) /* the container has ended or has no shell */
 		(void)send(fd, ENGINE_HANGUP_KEYS, strlen(ENGINE_HANGUP_KEYS),
 			   MSG_DONTWAIT | MSG_NOSIGNAL);
 	jaco_fd_close(&fd);
@@ -38,22 +38,16 @@ static void hangup_finish_create(struct engine_call *call, const struct jaco_htt
 				 struct jaco_err *err)
 {
 	static const char detached[] = "{\"Detach\":true}";
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
-	struct engine *engine = call->engine;
 	char id[ENGINE_ID_BYTES] = "";
-	void *fd = call->ctx;
 
-	if (root)
-		json_cursor_name(&at, "Id", id, sizeof(id));
-	if (!engine_call_end(call) || err->code != JACO_OK || !*id) {
-		hangup_on_done(fd, err);
+	json_cursor_name(&at, "Id", id, sizeof(id));
+	if (!*id) {
+		engine_call_complete(call, err);
 		return;
 	}
-	call = engine_call_new(engine, engine_call_finish, fd);
-	call->done.plain = hangup_on_done;
+	call->finish = engine_call_finish;
 	engine_call_request(call, "POST", "/exec/", id, "/start",
 			    (struct jaco_http_request){.timeout_ms = ENGINE_QUICK_MS,
 						       .body = detached,
@@ -72,17 +66,11 @@ void engine_hangup(struct engine *engine, const char *container, const char *use
 				     "[ -z \"$all\" ] || kill -HUP $all";
 	const char *words[] = {"sh", "-c", script, "sh", mark};
 	struct jaco_strings command = {.items = words, .n = JACO_ARRAY_SIZE(words)};
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
-	struct engine_call *call =
-		engine_call_new(engine, hangup_finish_create, (void *)(intptr_t)take_fd);
+	struct engine_call *call = engine_call_begin(engine, hangup_finish_create, hangup_on_done,
+						     (void *)(intptr_t)take_fd);
 	json_t *root = json_object();
 
 	json_out_set_strings(root, "Cmd", &command);
 	json_out_str(root, "User", user);
-	json_out_dump(root, false, &body);
-	json_decref(root);
-	engine_call_request(call, "POST", "/containers/", container, "/exec",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body.data,
-						       .body_bytes = body.n});
+	engine_call_post_json(call, "/containers/", container, "/exec", root);
 }

@@ -86,8 +86,7 @@ static void image_finish_load(struct engine_call *call, const struct jaco_http_r
 {
 	if (err->code == JACO_OK)
 		*err = call->stream_err;
-	if (engine_call_end(call))
-		call->done.id(call->ctx, err->code ? NULL : call->loaded, err->code ? err : NULL);
+	engine_call_complete_id(call, call->loaded, err);
 }
 
 struct engine_call *engine_image_load(struct engine *engine, void (*on_room)(void *ctx),
@@ -178,8 +177,7 @@ static void image_finish_digest(struct engine_call *call, const struct jaco_http
 
 	if (err->code == JACO_OK)
 		(void)engine_json_descriptor(reply->body, reply->body_bytes, digest, err);
-	if (engine_call_end(call))
-		call->done.id(call->ctx, err->code ? NULL : digest, err->code ? err : NULL);
+	engine_call_complete_id(call, digest, err);
 }
 
 struct engine_call *engine_image_digest(struct engine *engine, const char *image, const char *auth,

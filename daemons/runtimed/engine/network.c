@@ -7,7 +7,6 @@
 
 #include "daemons/runtimed/engine/json.h"
 #include "daemons/runtimed/engine/json_cursor.h"
-#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
@@ -42,20 +41,15 @@ struct engine_call *engine_network_create(struct engine *engine,
 					  engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
-	jaco_auto(jaco_buf) struct jaco_buf path = JACO_BUF_INIT;
 	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 
 	if (engine->info.is_podman) {
-		jaco_buf_add_str(&path, ENGINE_PODMAN_NETWORK_PATH);
 		engine_podman_network_json(spec, &body);
+		engine_call_post(call, ENGINE_PODMAN_NETWORK_PATH, "", "", &body);
 	} else {
-		jaco_buf_add_str(&path, "/networks/create");
 		engine_network_json(spec, &engine->info, &body);
+		engine_call_post(call, "/networks/create", "", "", &body);
 	}
-	engine_call_send(call, "POST", &path,
-			 (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						    .body = body.data,
-						    .body_bytes = body.n});
 	return call;
 }
 
@@ -94,10 +88,7 @@ struct engine_call *engine_network_connect(struct engine *engine, const char *na
 
 	if (engine->info.api_offered >= JACO_API_CONNECT_MAC)
 		jaco_str_format(where, sizeof(where), "/v1.%d/networks/", JACO_API_CONNECT_MAC);
-	engine_call_request(call, "POST", where, name, "/connect",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body->data,
-						       .body_bytes = body->n});
+	engine_call_post(call, where, name, "/connect", body);
 	return call;
 }
 
@@ -117,50 +108,33 @@ static void network_finish_disconnect(struct engine_call *call, const struct jac
 
 static void network_disconnect_next(struct engine_call *call)
 {
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 	jaco_auto(jaco_ptr) char *id = NULL;
-	json_t *root;
 
 	if (call->queue.n == 0) {
-		struct jaco_err err = call->stream_err;
-
-		engine_call_complete(call, &err);
+		engine_call_complete(call, &call->stream_err);
 		return;
 	}
 	id = (char *)call->queue.items[--call->queue.n];
-	root = json_pack("{s:s, s:b}", "Container", id, "Force", 1);
-	json_out_dump(root, false, &body);
-	json_decref(root);
 	call->finish = network_finish_disconnect;
-	engine_call_send(call, "POST", &call->then_path,
-			 (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						    .body = body.data,
-						    .body_bytes = body.n});
+	engine_call_post_json(call, jaco_buf_str(&call->then_path), "", "",
+			      json_pack("{s:s, s:b}", "Container", id, "Force", 1));
 }
 
 static void network_finish_members(struct engine_call *call, const struct jaco_http_reply *reply,
 				   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = NULL;
-	json_t *members, *value;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	const char *id;
-	size_t cap = 0;
+	json_t *value;
 
 	if (reply && reply->status == 404)
 		jaco_err_clear(err);
-	else if (reply && err->code == JACO_OK)
-		root = json_cursor_load_object(reply->body, reply->body_bytes, err);
 	if (!root) {
 		engine_call_complete(call, err);
 		return;
 	}
-	members = json_object_get(root, "Containers");
-	json_object_foreach(members, id, value)
-	{
-		call->queue.items = jaco_grow(call->queue.items, &cap, call->queue.n + 1,
-					      sizeof(*call->queue.items));
-		call->queue.items[call->queue.n++] = jaco_strdup(id);
-	}
+	json_object_foreach(json_object_get(root, "Containers"), id, value)
+		engine_call_enqueue(call, id);
 	network_disconnect_next(call);
 }
 

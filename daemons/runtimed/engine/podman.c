@@ -6,6 +6,7 @@
  * Its bridge always masquerades and it cannot be told not to; fwd-nft's own chain comes first and
  * keeps the source of what stays in the pool.  What Docker's API calls a bridge's name is never
  * answered, so a label tells it again. */
+#include "daemons/runtimed/engine/call.h"
 #include "daemons/runtimed/engine/engine.h"
 
 #include <string.h>
@@ -45,8 +46,8 @@ void engine_podman_network_json(const struct engine_network_spec *spec, struct j
 	json_decref(root);
 }
 
-/* The body of a volume's creation for one of a container's mounts; NULL when it needs none. */
-static char *volume_body(const json_t *mount)
+/* Enqueue the body of a volume's creation for one of a container's mounts, if it needs one. */
+static void podman_enqueue_volume(struct engine_call *call, const json_t *mount)
 {
 	const json_t *options = json_object_get(mount, "VolumeOptions");
 	const json_t *driver = json_object_get(options, "DriverConfig");
@@ -57,31 +58,22 @@ static char *volume_body(const json_t *mount)
 
 	if (!jaco_str_eq(json_string_value(json_object_get(mount, "Type")), "volume") || !name ||
 	    !labels)
-		return NULL;
+		return;
 	body = json_pack("{s:s, s:s, s:O}", "Name", name, "Driver", "local", "Labels", labels);
 	if (driver)
 		json_object_set(body, "DriverOpts", json_object_get(driver, "Options"));
 	json_out_dump(body, false, &text);
 	json_decref(body);
-	return jaco_strdup(jaco_buf_str(&text));
+	engine_call_enqueue(call, jaco_buf_str(&text));
 }
 
-void engine_podman_volumes(const struct jaco_buf *container, struct jaco_strings *out)
+void engine_podman_volumes(struct engine_call *call, const struct jaco_buf *container)
 {
 	json_t *root = json_loadb(container->data, container->n, 0, NULL);
 	const json_t *mounts = json_object_get(json_object_get(root, "HostConfig"), "Mounts");
-	const json_t *mount;
-	size_t i, cap = 0;
 
-	json_array_foreach(mounts, i, mount)
-	{
-		char *body = volume_body(mount);
-
-		if (!body)
-			continue;
-		out->items = jaco_grow(out->items, &cap, out->n + 1, sizeof(*out->items));
-		out->items[out->n++] = body;
-	}
+	for (size_t i = 0; i < json_array_size(mounts); i++)
+		podman_enqueue_volume(call, json_array_get(mounts, i));
 	json_decref(root);
 }
 

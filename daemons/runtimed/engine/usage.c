@@ -59,9 +59,7 @@ static void usage_keep_largest(struct engine_largest *largest, enum jaco_faults_
 static void usage_finish_disk(struct engine_call *call, const struct jaco_http_reply *reply,
 			      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	struct engine_largest largest = {.bytes = 0};
 	uint64_t cache = 0;
 	json_t *one;

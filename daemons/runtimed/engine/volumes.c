@@ -29,20 +29,15 @@ static void report_volume(const struct engine_call *call, const json_t *entry)
 				  json_object_get(labels, "jaco.preview") != NULL);
 }
 
-static void each_volume(const struct engine_call *call, const struct jaco_http_reply *reply)
-{
-	json_t *root = json_loadb(reply->body, reply->body_bytes, 0, NULL), *entry;
-	size_t i;
-
-	json_array_foreach(json_object_get(root, "Volumes"), i, entry) report_volume(call, entry);
-	json_decref(root);
-}
-
 static void finish_list(struct engine_call *call, const struct jaco_http_reply *reply,
 			struct jaco_err *err)
 {
-	if (err->code == JACO_OK)
-		each_volume(call, reply);
+	jaco_auto(json_ref) json_t *root =
+		err->code == JACO_OK ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
+	const json_t *volumes = json_object_get(root, "Volumes");
+
+	for (size_t i = 0; i < json_array_size(volumes); i++)
+		report_volume(call, json_array_get(volumes, i));
 	engine_call_complete(call, err);
 }
 
@@ -73,9 +68,7 @@ static void volume_report_size(const struct engine_call *call, const json_t *ent
 static void volume_finish_sizes(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	const json_t *volumes = json_object_get(root, "Volumes");
 
 	for (size_t i = 0; i < json_array_size(volumes); i++)
@@ -114,18 +107,13 @@ static const char *find_keeper(const json_t *volume)
 
 	if (driver && !jaco_str_eq(driver, "local"))
 		return driver;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(servers); i++)
-		if (jaco_str_eq(type, servers[i]))
-			return type;
-	return NULL;
+	return type && jaco_str_is_in(type, servers, JACO_ARRAY_SIZE(servers)) ? type : NULL;
 }
 
 static void finish_keeper(struct engine_call *call, const struct jaco_http_reply *reply,
 			  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	const char *remote = find_keeper(root);
 
 	if (remote)
@@ -145,9 +133,7 @@ static struct engine_call *volume_query(struct engine *engine, const char *name,
 static void finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 			   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 
 	report_volume(call, root);
 	finish_find(call, reply, err);
@@ -173,17 +159,14 @@ struct engine_call *engine_volume_find(struct engine *engine, const char *name,
 static void volume_finish_path(struct engine_call *call, const struct jaco_http_reply *reply,
 			       struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
-		err->code == JACO_OK ? json_cursor_load_object(reply->body, reply->body_bytes, err)
-				     : NULL;
+	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
 	const char *path = json_string_value(json_object_get(root, "Mountpoint"));
 
 	if (reply && reply->status == 404)
 		err->code = JACO_PATH_NOT_FOUND;
 	else if (root && !path)
 		jaco_err_set(err, JACO_DOCKER_ERROR, "the engine reports no path of the volume");
-	if (engine_call_end(call))
-		call->done.id(call->ctx, path, err->code ? err : NULL);
+	engine_call_complete_id(call, path, err);
 }
 
 struct engine_call *engine_volume_path(struct engine *engine, const char *name, engine_id_fn *done,
@@ -211,21 +194,15 @@ struct engine_call *engine_volume_create(struct engine *engine,
 					 engine_done_fn *done, void *ctx)
 {
 	struct engine_call *call = engine_call_begin(engine, engine_call_finish, done, ctx);
-	jaco_auto(jaco_buf) struct jaco_buf body = JACO_BUF_INIT;
 	json_t *labels =
 		json_pack("{s:s, s:s, s:s, s:o}", "jaco.cluster_id", spec->cluster_id,
 			  "jaco.deployment", spec->deployment, "jaco.volume", spec->volume,
 			  "jaco.created", json_sprintf("%lld", (long long)spec->created_ms));
-	jaco_auto(json_ref) json_t *root =
-		json_pack("{s:s, s:o}", "Name", spec->name, "Labels", labels);
 
 	if (spec->is_preview)
 		json_out_str(labels, "jaco.preview", "true");
-	json_out_dump(root, false, &body);
-	engine_call_request(call, "POST", "/volumes/", "create", "",
-			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
-						       .body = body.data,
-						       .body_bytes = body.n});
+	engine_call_post_json(call, "/volumes/create", "", "",
+			      json_pack("{s:s, s:o}", "Name", spec->name, "Labels", labels));
 	return call;
 }
 
@@ -251,19 +228,6 @@ struct engine_call *engine_image_make_empty(struct engine *engine, const char *n
 }
 
 /* --- made or found before their container --- */
-
-void engine_call_need_volumes(struct engine_call *call, const struct jaco_service *service)
-{
-	size_t cap = call->queue.n;
-
-	for (size_t i = 0; i < service->n_mounts; i++) {
-		if (!service->mounts[i].is_external)
-			continue;
-		call->queue.items = jaco_grow(call->queue.items, &cap, call->queue.n + 1,
-					      sizeof(*call->queue.items));
-		call->queue.items[call->queue.n++] = jaco_strdup(service->mounts[i].engine_name);
-	}
-}
 
 static void make_next_volume(struct engine_call *call);
 
@@ -292,38 +256,33 @@ static void finish_made(struct engine_call *call, const struct jaco_http_reply *
 
 static void make_next_volume(struct engine_call *call)
 {
-	struct jaco_buf path = JACO_BUF_INIT;
-	struct jaco_http_request request = {.timeout_ms = ENGINE_SLOW_MS};
-	char *body;
+	jaco_auto(jaco_ptr) char *item = NULL;
 
 	if (call->queue.n == 0) {
 		call->finish = call->then_finish;
-		request.timeout_ms = ENGINE_CREATE_MS;
-		request.body = call->then_body.data;
-		request.body_bytes = call->then_body.n;
-		engine_call_send(call, "POST", &call->then_path, request);
+		engine_call_send(call, "POST", &call->then_path,
+				 (struct jaco_http_request){.timeout_ms = ENGINE_CREATE_MS,
+							    .body = call->then_body.data,
+							    .body_bytes = call->then_body.n});
 		return;
 	}
-	body = (char *)call->queue.items[--call->queue.n];
-	if (*body == '{') {
+	item = (char *)call->queue.items[--call->queue.n];
+	if (*item == '{') {
 		call->finish = finish_made;
-		jaco_buf_add_str(&path, "/volumes/create");
-		request.body = body;
-		request.body_bytes = strlen(body);
-		engine_call_send(call, "POST", &path, request);
+		engine_call_post(call, "/volumes/create", "", "",
+				 &(struct jaco_buf){.data = item, .n = strlen(item)});
 	} else {
 		call->finish = finish_found;
-		engine_call_path(&path, "/volumes/", body, "");
-		request.body_max = ENGINE_INSPECT_MAX;
-		engine_call_send(call, "GET", &path, request);
+		engine_call_get(call, "/volumes/", item, "", ENGINE_SLOW_MS);
 	}
-	jaco_buf_fini(&path);
-	jaco_free(body);
 }
 
-void engine_call_after_volumes(struct engine_call *call, const struct jaco_buf *path,
-			       const struct jaco_buf *body)
+void engine_call_after_volumes(struct engine_call *call, const struct jaco_service *service,
+			       const struct jaco_buf *path, const struct jaco_buf *body)
 {
+	for (size_t i = 0; i < service->n_mounts; i++)
+		if (service->mounts[i].is_external)
+			engine_call_enqueue(call, service->mounts[i].engine_name);
 	jaco_buf_add(&call->then_path, path->data, path->n);
 	jaco_buf_add(&call->then_body, body->data, body->n);
 	call->then_finish = call->finish;
