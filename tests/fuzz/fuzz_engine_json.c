@@ -34,10 +34,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		struct engine_image image;
 		struct engine_event event;
 		struct engine_pull_line line;
+		struct engine_usage usage;
+		struct engine_largest largest;
 		struct engine_info info;
 		char id[ENGINE_ID_BYTES];
 		char text[ENGINE_TEXT_BYTES];
 	} out;
+	struct engine_info info = {.is_remap_unknown = true};
 	struct demux demux;
 	size_t sum = 0;
 	const char *text = (const char *)data + 1;
@@ -46,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	size--;
 	memset(&out, 0, sizeof(out));
-	switch (data[0] % 10) {
+	switch (data[0] % 13) {
 	case 0:
 		engine_json_container_list(text, size, "c1", on_container, &sum, &err);
 		break;
@@ -75,6 +78,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		break;
 	case 8:
 		engine_json_message(text, size, out.text);
+		break;
+	case 10:
+		out.largest = engine_json_largest(text, size);
+		break;
+	case 11:
+		engine_json_usage(text, size, &out.usage, &err);
+		break;
+	case 12:
+		engine_json_info(text, size, &info, out.text, &err);
 		break;
 	default:
 		demux_init(&demux, false, on_line, &sum);

@@ -9,6 +9,8 @@
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
+#define USAGE_MAX (256 * 1024)
+
 static void docker_finish_create(struct engine_call *call, const struct jaco_http_reply *reply,
 				 struct jaco_err *err)
 {
@@ -121,17 +123,9 @@ static void docker_finish_data_dir(struct engine_call *call, const struct jaco_h
 {
 	char path[ENGINE_NAME_BYTES] = "";
 
-	if (err->code == JACO_OK && call->engine->info.is_remap_unknown) {
-		engine_json_remap(reply->body, reply->body_bytes, &call->engine->info);
-		call->engine->info.is_remap_unknown = false;
-		call->engine->info.is_classic =
-			!engine_json_is_containerd(reply->body, reply->body_bytes);
-	}
 	if (err->code == JACO_OK)
-		engine_json_image_dir(reply->body, reply->body_bytes,
-				      call->engine->info.image_dir);
-	if (err->code == JACO_OK)
-		(void)engine_json_data_dir(reply->body, reply->body_bytes, path, err);
+		(void)engine_json_info(reply->body, reply->body_bytes, &call->engine->info, path,
+				       err);
 	engine_call_complete_id(call, path, err);
 }
 
@@ -173,6 +167,30 @@ struct engine_call *engine_container_inspect(struct engine *engine, const char *
 
 	call->done.container = done;
 	engine_call_get(call, "/containers/", id, "/json", ENGINE_SLOW_MS);
+	return call;
+}
+
+static void docker_finish_usage(struct engine_call *call, const struct jaco_http_reply *reply,
+				struct jaco_err *err)
+{
+	struct engine_usage usage;
+
+	if (err->code == JACO_OK)
+		(void)engine_json_usage(reply->body, reply->body_bytes, &usage, err);
+	if (engine_call_end(call))
+		call->done.usage(call->ctx, err->code ? NULL : &usage, err->code ? err : NULL);
+}
+
+/* One sample, without waiting for rates. */
+struct engine_call *engine_container_usage(struct engine *engine, const char *id,
+					   engine_usage_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_new(engine, docker_finish_usage, ctx);
+
+	call->done.usage = done;
+	engine_call_request(
+		call, "GET", "/containers/", id, "/stats?stream=false&one-shot=true",
+		(struct jaco_http_request){.timeout_ms = ENGINE_QUICK_MS, .body_max = USAGE_MAX});
 	return call;
 }
 

@@ -18,7 +18,6 @@
 #include "libjaco/base/err.h"
 #include "libjaco/io/loop.h"
 #include "libjaco/model/cidr.h"
-#include "libjaco/model/faults.h"
 #include "libjaco/model/manifest/service.h"
 
 #define ENGINE_API_MINOR_MIN 40 /* Docker 19.03, Podman 3 */
@@ -68,10 +67,6 @@ struct engine_call *engine_container_list(struct engine *engine, const char *clu
 struct engine_call *engine_container_inspect(struct engine *engine, const char *id,
 					     engine_container_fn *done, void *ctx);
 
-struct engine_usage {
-	uint64_t cpu_ns;       /* since the container started */
-	uint64_t memory_bytes; /* without reclaimable page cache */
-};
 typedef void engine_usage_fn(void *ctx, const struct engine_usage *usage,
 			     const struct jaco_err *err);
 struct engine_call *engine_container_usage(struct engine *engine, const char *id,
@@ -279,13 +274,8 @@ typedef void engine_size_fn(void *ctx, const char *name, const char *deployment,
 struct engine_call *engine_volumes_measure(struct engine *engine, const char *cluster_id,
 					   engine_size_fn *each, engine_done_fn *done, void *ctx);
 
-/* usage.c: find the largest of the containers' own files, the volumes and the build cache.  This
- * takes as long as measuring the volumes.  After an error, its bytes are 0. */
-struct engine_largest {
-	enum jaco_faults_id kind;
-	const char *name;
-	int64_t bytes;
-};
+/* Find the largest of the containers' own files, the volumes and the build cache.  This takes as
+ * long as measuring the volumes.  After an error, its bytes are 0. */
 typedef void engine_largest_fn(void *ctx, const struct engine_largest *largest);
 struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx);
 

@@ -303,6 +303,28 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	return 0;
 }
 
+int engine_json_usage(const char *data, size_t n, struct engine_usage *out_usage,
+		      struct jaco_err *err)
+{
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "stats", .err = err};
+	struct json_cursor cpu = json_cursor_enter(&at, "cpu_stats");
+	struct json_cursor memory = json_cursor_enter(&at, "memory_stats");
+	struct json_cursor time = json_cursor_enter(&cpu, "cpu_usage");
+	struct json_cursor kinds = json_cursor_enter(&memory, "stats");
+	int64_t used = json_cursor_int(&memory, "usage");
+	int64_t cache = json_cursor_int(&kinds, "inactive_file");
+	struct engine_usage usage;
+
+	if (!cache) /* cgroup v1 */
+		cache = json_cursor_int(&kinds, "total_inactive_file");
+	usage.cpu_ns = (uint64_t)json_cursor_int(&time, "total_usage");
+	usage.memory_bytes = (uint64_t)used - (used > cache ? (uint64_t)cache : 0);
+	if (json_cursor_is_ok(&at))
+		*out_usage = usage;
+	return jaco_err_pass(err);
+}
+
 static void parse_engine_network(const struct json_cursor *at, struct engine_network *out)
 {
 	struct json_cursor labels = json_cursor_enter(at, "Labels");
@@ -394,8 +416,6 @@ int engine_json_id(const char *data, size_t n, char out_id[static ENGINE_ID_BYTE
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	char id[ENGINE_ID_BYTES];
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	json_cursor_name(&at, "Id", id, sizeof(id));
 	if (!id[0])
 		json_cursor_fail(&at, "Id", "is missing");

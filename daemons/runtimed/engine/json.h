@@ -67,19 +67,17 @@ int engine_json_id(const char *data, size_t n, char out_id[static ENGINE_ID_BYTE
 int engine_json_version(const char *data, size_t n, struct engine_info *out_info,
 			struct jaco_err *err);
 
-/* "/info": where containerd keeps the images of this engine; "": the engine has them itself. */
-void engine_json_image_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES]);
+/* "/info": @out_dir is where the engine keeps its data.  Even on failure, this sets image_dir of
+ * @info and, if its is_remap_unknown is set, first_uid, first_gid and is_classic. */
+int engine_json_info(const char *data, size_t n, struct engine_info *info,
+		     char out_dir[static ENGINE_NAME_BYTES], struct jaco_err *err);
 
-/* "/info": where the engine keeps its data. */
-int engine_json_data_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES],
-			 struct jaco_err *err);
+/* "/system/df".  Malformed entries count as empty, and so does a malformed answer. */
+struct engine_largest engine_json_largest(const char *data, size_t n);
 
-/* "/info": whose ids the containers of an engine with userns-remap have; else both are 0. */
-void engine_json_remap(const char *data, size_t n, struct engine_info *info);
-
-/* "/info": does it keep images in containerd?  Then it takes an archive with holes, says nothing,
- * and gives the image away with the same holes. */
-bool engine_json_is_containerd(const char *data, size_t n);
+/* "/containers/<id>/stats". */
+int engine_json_usage(const char *data, size_t n, struct engine_usage *out_usage,
+		      struct jaco_err *err);
 
 /* The "message" (or "cause") of an error answer, else its first line, printable and cut. */
 void engine_json_message(const char *data, size_t n, char out_text[static ENGINE_TEXT_BYTES]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * json_image.c - parses the engine's JSON for images and for its own version and settings. */
+ * json_image.c - parses the engine's JSON for images and for its own version, settings and disk. */
 #include "daemons/runtimed/engine/json.h"
 
 #include <string.h>
@@ -212,41 +212,22 @@ int engine_json_version(const char *data, size_t n, struct engine_info *out_info
 	return 0;
 }
 
-int engine_json_data_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES],
-			 struct jaco_err *err)
-{
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
-	struct json_cursor at = {.object = root, .where = "", .err = err};
-	char path[ENGINE_NAME_BYTES];
-
-	if (!root)
-		return -JACO_DOCKER_ERROR;
-	json_cursor_name(&at, "DockerRootDir", path, sizeof(path));
-	if (!json_cursor_is_ok(&at))
-		return -(int)err->code;
-	jaco_str_copy(out_path, ENGINE_NAME_BYTES, path);
-	return 0;
-}
-
 /* With userns-remap, the data directory is named after the ids: "/var/lib/docker/UID.GID". */
-void engine_json_remap(const char *data, size_t n, struct engine_info *info)
+static void parse_remap(const json_t *root, const char *dir, struct engine_info *info)
 {
-	char path[ENGINE_NAME_BYTES] = "", *slash, *dot;
-	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
-	uint64_t uid, gid;
+	const json_t *options = json_object_get(root, "SecurityOptions");
+	char path[ENGINE_NAME_BYTES], *slash, *dot;
 	bool is_remapped = false;
-	const json_t *option;
-	size_t i;
+	uint64_t uid, gid;
 
 	info->first_uid = info->first_gid = 0;
-	json_array_foreach(json_object_get(root, "SecurityOptions"), i, option) is_remapped |=
-		jaco_str_eq(json_string_value(option), "name=userns");
-	if (!is_remapped || engine_json_data_dir(data, n, path, &ignored) < 0)
-		return;
+	for (size_t i = 0; i < json_array_size(options); i++)
+		is_remapped |=
+			jaco_str_eq(json_string_value(json_array_get(options, i)), "name=userns");
+	(void)jaco_str_copy(path, sizeof(path), dir);
 	slash = strrchr(path, '/');
 	dot = slash ? strchr(slash, '.') : NULL;
-	if (!dot)
+	if (!is_remapped || !dot)
 		return;
 	*dot = '\0';
 	if (jaco_str_to_u64(slash + 1, UINT32_MAX, &uid) &&
@@ -256,25 +237,10 @@ void engine_json_remap(const char *data, size_t n, struct engine_info *info)
 	}
 }
 
-/* A containerd started by the engine keeps its data in the engine's directory.  We cannot read the
- * configuration of the system's containerd, so assume the default, which is rarely changed. */
-void engine_json_image_dir(const char *data, size_t n, char out_path[static ENGINE_NAME_BYTES])
+/* Such an engine takes an archive with holes, says nothing, and gives the image away with the same
+ * holes. */
+static bool has_containerd_store(const json_t *root)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
-	const char *address =
-		json_string_value(json_object_get(json_object_get(root, "Containerd"), "Address"));
-
-	*out_path = '\0';
-	if (engine_json_is_containerd(data, n) && address &&
-	    jaco_str_eq(address, "/run/containerd/containerd.sock"))
-		(void)jaco_str_copy(out_path, ENGINE_NAME_BYTES, "/var/lib/containerd");
-}
-
-bool engine_json_is_containerd(const char *data, size_t n)
-{
-	struct jaco_err ignored = JACO_ERR_INIT;
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, &ignored);
 	const json_t *pair;
 	size_t i;
 
@@ -288,6 +254,63 @@ bool engine_json_is_containerd(const char *data, size_t n)
 			return true;
 	}
 	return false;
+}
+
+/* A containerd started by the engine keeps its data in the engine's directory.  We cannot read the
+ * configuration of the system's containerd, so assume the default, which is rarely changed. */
+int engine_json_info(const char *data, size_t n, struct engine_info *info,
+		     char out_dir[static ENGINE_NAME_BYTES], struct jaco_err *err)
+{
+	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	struct json_cursor at = {.object = root, .where = "", .err = err};
+	const char *address =
+		json_string_value(json_object_get(json_object_get(root, "Containerd"), "Address"));
+
+	json_cursor_name(&at, "DockerRootDir", out_dir, ENGINE_NAME_BYTES);
+	if (info->is_remap_unknown) {
+		parse_remap(root, out_dir, info);
+		info->is_remap_unknown = false;
+		info->is_classic = !has_containerd_store(root);
+	}
+	info->image_dir[0] = '\0';
+	if (has_containerd_store(root) && jaco_str_eq(address, "/run/containerd/containerd.sock"))
+		jaco_str_copy(info->image_dir, sizeof(info->image_dir), "/var/lib/containerd");
+	return jaco_err_pass(err);
+}
+
+static void parse_keep_largest(struct engine_largest *largest, enum jaco_faults_id kind,
+			       const json_t *name, json_int_t bytes)
+{
+	const char *text = json_is_string(name) ? json_string_value(name) : "";
+
+	if (bytes <= largest->bytes)
+		return;
+	*largest = (struct engine_largest){.kind = kind, .bytes = bytes};
+	text += *text == '/';
+	json_cursor_copy_line(largest->name, sizeof(largest->name), text, strlen(text));
+}
+
+struct engine_largest engine_json_largest(const char *data, size_t n)
+{
+	jaco_auto(json_ref) json_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
+	struct engine_largest largest = {.bytes = 0};
+	uint64_t cache = 0;
+	json_t *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(root, "Containers"), i, one)
+		parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_FILES,
+				   json_array_get(json_object_get(one, "Names"), 0),
+				   json_integer_value(json_object_get(one, "SizeRw")));
+	json_array_foreach(json_object_get(root, "Volumes"), i, one)
+		parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_DATA, json_object_get(one, "Name"),
+				   json_integer_value(json_object_get(
+					   json_object_get(one, "UsageData"), "Size")));
+	json_array_foreach(json_object_get(root, "BuildCache"), i, one)
+		if (!json_is_true(json_object_get(one, "Shared"))) /* an image keeps those */
+			cache += (uint64_t)json_integer_value(json_object_get(one, "Size"));
+	parse_keep_largest(&largest, JACO_FAULTS_FULL_OF_CACHE, NULL, (json_int_t)cache);
+	return largest;
 }
 
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "libjaco/base/limits.h"
+#include "libjaco/model/faults.h"
 #include "libjaco/model/ids.h"
 
 #define ENGINE_ID_BYTES       72  /* 64 hex digits, "sha256:" */
@@ -193,6 +194,18 @@ static inline bool engine_has_api(const struct engine_info *engine, unsigned min
 {
 	return engine->api_major > 1 || engine->api_minor >= minor;
 }
+
+struct engine_usage {
+	uint64_t cpu_ns;       /* since the container started */
+	uint64_t memory_bytes; /* without reclaimable page cache */
+};
+
+/* What uses most of the engine's disk. */
+struct engine_largest {
+	enum jaco_faults_id kind;
+	char name[ENGINE_NAME_BYTES];
+	int64_t bytes;
+};
 
 /* One line of an image pull. */
 struct engine_pull_line {

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "daemons/runtimed/engine/json.h"
 #include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
@@ -84,6 +85,28 @@ struct engine_call *engine_volumes_measure(struct engine *engine, const char *cl
 	call->each.size = each;
 	(void)jaco_str_copy(call->filter, sizeof(call->filter), cluster_id);
 	engine_call_request(call, "GET", "/system/", "df", "?type=volume",
+			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
+						       .body_max = ENGINE_LIST_MAX});
+	return call;
+}
+
+static void volume_finish_largest(struct engine_call *call, const struct jaco_http_reply *reply,
+				  struct jaco_err *err)
+{
+	struct engine_largest largest = {.bytes = 0};
+
+	if (err->code == JACO_OK)
+		largest = engine_json_largest(reply->body, reply->body_bytes);
+	if (engine_call_end(call))
+		call->done.largest(call->ctx, &largest);
+}
+
+struct engine_call *engine_find_largest(struct engine *engine, engine_largest_fn *done, void *ctx)
+{
+	struct engine_call *call = engine_call_new(engine, volume_finish_largest, ctx);
+
+	call->done.largest = done;
+	engine_call_request(call, "GET", "/system/", "df", "",
 			    (struct jaco_http_request){.timeout_ms = ENGINE_SLOW_MS,
 						       .body_max = ENGINE_LIST_MAX});
 	return call;

@@ -363,6 +363,38 @@ JT_CASE(a_refusal_for_want_of_chains_says_what_to_do)
 	JT_TRUE(strstr(text, "restart the engine: Failed to program NAT chain") != NULL);
 }
 
+static struct engine_info read_info(const char *text)
+{
+	struct engine_info info = {.is_remap_unknown = true, .image_dir = "/before"};
+	struct jaco_err err = JACO_ERR_INIT;
+	char dir[ENGINE_NAME_BYTES];
+
+	(void)engine_json_info(text, strlen(text), &info, dir, &err);
+	return info;
+}
+
+JT_CASE(the_data_directory_names_the_remapped_ids)
+{
+	struct engine_info info = read_info("{\"DockerRootDir\":\"/var/lib/docker/1000.2000\","
+					    "\"SecurityOptions\":[\"name=userns\"]}");
+
+	JT_TRUE(info.first_uid == 1000 && info.first_gid == 2000 && !info.is_remap_unknown);
+	JT_TRUE(read_info("{\"DockerRootDir\":\"/var/lib/docker/1000.2000\"}").first_uid == 0);
+}
+
+JT_CASE(the_largest_user_of_the_disk_is_found)
+{
+	static const char disk[] =
+		"{\"Containers\":[{\"Names\":[\"/web\"],\"SizeRw\":70},7],"
+		"\"Volumes\":[{\"Name\":\"data\",\"UsageData\":{\"Size\":20}}],"
+		"\"BuildCache\":[{\"Size\":50},{\"Size\":60,\"Shared\":true}]}";
+	struct engine_largest largest = engine_json_largest(disk, strlen(disk));
+
+	JT_TRUE(largest.kind == JACO_FAULTS_FULL_OF_FILES && largest.bytes == 70);
+	JT_STR(largest.name, "web");
+	JT_TRUE(engine_json_largest("[", 1).bytes == 0);
+}
+
 JT_CASE(an_engine_says_where_containerd_has_its_images)
 {
 	static const char own[] = "{\"DriverStatus\":[[\"driver-type\","
@@ -373,14 +405,13 @@ JT_CASE(an_engine_says_where_containerd_has_its_images)
 				    "\"Address\":\"/run/containerd/containerd.sock\"}}";
 	static const char unused[] =
 		"{\"Containerd\":{\"Address\":\"/run/containerd/containerd.sock\"}}";
-	char path[ENGINE_NAME_BYTES];
+	struct engine_info info = read_info(own);
 
-	engine_json_image_dir(own, strlen(own), path);
-	JT_STR(path, "");
-	engine_json_image_dir(other, strlen(other), path);
-	JT_STR(path, "/var/lib/containerd");
-	engine_json_image_dir(unused, strlen(unused), path);
-	JT_STR(path, "");
+	JT_STR(info.image_dir, "");
+	info = read_info(other);
+	JT_STR(info.image_dir, "/var/lib/containerd");
+	info = read_info(unused);
+	JT_STR(info.image_dir, "");
 }
 
 JT_CASE(an_engine_says_that_it_keeps_images_in_containerd)
@@ -390,13 +421,14 @@ JT_CASE(an_engine_says_that_it_keeps_images_in_containerd)
 	static const char other[] = "{\"DriverStatus\":[[\"driver-type\","
 				    "\"io.containerd.snapshotter.v1\"]]}";
 
-	JT_FALSE(engine_json_is_containerd(classic, strlen(classic)));
-	JT_FALSE(engine_json_is_containerd("{}", 2));
-	JT_FALSE(engine_json_is_containerd("[", 1));
-	JT_TRUE(engine_json_is_containerd(other, strlen(other)));
+	JT_TRUE(read_info(classic).is_classic);
+	JT_TRUE(read_info("{}").is_classic);
+	JT_TRUE(read_info("[").is_classic);
+	JT_FALSE(read_info(other).is_classic);
 }
 
-JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed),
+JT_MAIN(JT_RUN(only_tcp_ports_count_as_exposed), JT_RUN(the_data_directory_names_the_remapped_ids),
+	JT_RUN(the_largest_user_of_the_disk_is_found),
 	JT_RUN(an_engine_says_that_it_keeps_images_in_containerd),
 	JT_RUN(an_engine_says_where_containerd_has_its_images),
 	JT_RUN(of_a_long_refusal_its_end_is_kept), JT_RUN(an_inspected_container_is_read_whole),
