@@ -134,25 +134,29 @@ static void put_expose(struct create_out *o)
 {
 	const struct jaco_service *service = o->service;
 	json_t *ports;
+	char key[32];
 
 	if (service->n_expose + service->n_ports == 0)
 		return;
 	ports = json_object();
-	for (size_t i = 0; i < service->n_expose; i++)
-		json_out_new_key(ports, json_object(), "%u/tcp", service->expose[i]);
-	for (size_t i = 0; i < service->n_ports; i++)
+	for (size_t i = 0; i < service->n_expose; i++) {
+		jaco_str_format(key, sizeof(key), "%u/tcp", service->expose[i]);
+		json_object_set_new(ports, key, json_object());
+	}
+	for (size_t i = 0; i < service->n_ports; i++) {
+		jaco_str_format(key, sizeof(key), "%u/%s", service->ports[i].target,
+				jaco_proto_name(service->ports[i].proto));
 		if (!service->ports[i].more) /* the engine would list each port of a range */
-			json_out_new_key(ports, json_object(), "%u/%s", service->ports[i].target,
-				 jaco_proto_name(service->ports[i].proto));
+			json_object_set_new(ports, key, json_object());
+	}
 	json_object_set_new(o->root, "ExposedPorts", ports);
 }
 
 static json_t *health_test(const char *kind, const struct jaco_strings *words)
 {
-	json_t *test = json_pack("[s]", kind);
+	json_t *test = json_out_strings(words);
 
-	for (size_t i = 0; i < words->n; i++)
-		json_array_append_new(test, json_string(words->items[i]));
+	json_array_insert_new(test, 0, json_string(kind));
 	return test;
 }
 

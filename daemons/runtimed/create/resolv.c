@@ -6,13 +6,6 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/cidr.h"
 
-static const char *resolv_skip_space(const char *at)
-{
-	while (*at == ' ' || *at == '\t')
-		at++;
-	return at;
-}
-
 void resolv_host_search(const char *text, char out_search[static RESOLV_SEARCH_BYTES])
 {
 	out_search[0] = '\0';
@@ -22,7 +15,7 @@ void resolv_host_search(const char *text, char out_search[static RESOLV_SEARCH_B
 
 		if ((key == 6 && memcmp(text, "search", key) == 0) ||
 		    (key == 6 && memcmp(text, "domain", key) == 0)) {
-			const char *value = resolv_skip_space(text + key);
+			const char *value = text + key + strspn(text + key, " \t");
 
 			jaco_str_format(out_search, RESOLV_SEARCH_BYTES, "%.*s",
 					(int)JACO_MIN((size_t)(text + n - value),

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/engine/json_out.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-
 #include "libjaco/base/assert.h"
-
-#define KEY_BYTES 128
 
 void json_out_str(json_t *object, const char *key, const char *text)
 {
@@ -56,17 +51,6 @@ void json_out_set_i64(json_t *object, const char *key, struct jaco_opt_i64 value
 {
 	if (value.is_set)
 		json_object_set_new(object, key, json_integer(value.value));
-}
-
-void json_out_new_key(json_t *object, json_t *take_value, const char *fmt, ...)
-{
-	char key[KEY_BYTES];
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(key, sizeof(key), fmt, ap);
-	va_end(ap);
-	json_object_set_new(object, key, take_value);
 }
 
 static int append(const char *data, size_t n, void *ctx)

@@ -25,8 +25,5 @@ void json_out_set_strings(json_t *object, const char *key, const struct jaco_str
 void json_out_set_pairs(json_t *object, const char *key, const struct jaco_pairs *pairs);
 void json_out_set_i64(json_t *object, const char *key, struct jaco_opt_i64 value);
 
-/* Set a formatted key to @take_value. */
-void json_out_new_key(json_t *object, json_t *take_value, const char *fmt, ...) JACO_PRINTF(3, 4);
-
 /* Append the text: compact, or for people with sorted keys. */
 void json_out_dump(const json_t *value, bool is_pretty, struct jaco_buf *out);

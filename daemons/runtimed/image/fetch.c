@@ -91,8 +91,10 @@ static void fetch_open_client(struct image_fetch *fetch)
 	jaco_timer_disarm(&fetch->client.retry);
 }
 
-static void fetch_cancel_all(struct image_fetch *fetch)
+void image_fetch_cancel(struct image_fetch *fetch)
 {
+	if (!fetch)
+		return;
 	jaco_client_cancel(fetch->rpc);
 	fetch->rpc = NULL;
 	engine_cancel(fetch->engine);
@@ -100,24 +102,13 @@ static void fetch_cancel_all(struct image_fetch *fetch)
 	fetch_abort_load(fetch);
 	layers_scan_cancel(fetch->scan);
 	fetch->scan = NULL;
-}
-
-void image_fetch_cancel(struct image_fetch *fetch)
-{
-	if (!fetch)
-		return;
-	fetch_cancel_all(fetch);
 	jaco_life_end(&fetch->life);
 }
 
 static void fetch_finish(struct image_fetch *fetch, const char *id, const struct jaco_err *err)
 {
-	image_fetch_fn *done = fetch->done;
-	void *ctx = fetch->ctx;
-
-	fetch_cancel_all(fetch);
-	jaco_life_end(&fetch->life); /* @id and @err stay valid until the pass ends */
-	done(ctx, id, err);
+	image_fetch_cancel(fetch); /* @id and @err stay valid until the pass ends */
+	fetch->done(fetch->ctx, id, err);
 }
 
 /* --- replies to image.list --- */

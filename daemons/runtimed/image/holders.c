@@ -11,7 +11,6 @@
 void holders_clear(struct holders *holders)
 {
 	jaco_arena_fini(&holders->arena);
-	holders->arena = (struct jaco_arena)JACO_ARENA_INIT;
 	holders->n = holders->n_layers = 0;
 	holders->is_silent = false;
 	holders->other_platform[0] = '\0';
@@ -32,7 +31,6 @@ static void holders_hash_layers(const char *const *layers, size_t n,
 static void holders_copy_layers(struct holders *holders, const struct wire_strs *layers)
 {
 	jaco_arena_fini(&holders->arena);
-	holders->arena = (struct jaco_arena)JACO_ARENA_INIT;
 	holders->layers =
 		jaco_arena_alloc_n(&holders->arena, layers->n + 1, sizeof(*holders->layers));
 	holders->n_layers = layers->n;

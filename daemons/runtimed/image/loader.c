@@ -41,13 +41,18 @@ void loader_cancel(struct loader *loader)
 	jaco_life_end(&loader->life);
 }
 
+static void loader_finish(struct loader *loader, const char *id, const struct jaco_err *err)
+{
+	loader_cancel(loader);
+	loader->done(loader->ctx, id, err);
+}
+
 static void loader_on_removed(void *ctx, const struct jaco_err *ignored)
 {
 	struct loader *loader = ctx;
 
 	loader->removal = NULL;
-	loader_cancel(loader);
-	loader->done(loader->ctx, NULL, &loader->failure);
+	loader_finish(loader, NULL, &loader->failure);
 }
 
 /* The next attempt would find an image that failed to unpack, and take it for complete. */
@@ -63,8 +68,7 @@ static void loader_on_loaded(void *ctx, const char *id, const struct jaco_err *e
 			engine_image_remove(loader->rt->engine, broken, loader_on_removed, loader);
 		return;
 	}
-	loader_cancel(loader);
-	loader->done(loader->ctx, id, err);
+	loader_finish(loader, id, err);
 }
 
 static void loader_on_resume(struct jaco_timer *timer, void *ctx)
@@ -130,19 +134,13 @@ static bool loader_end_archive(struct loader *loader)
 	return true;
 }
 
-static void loader_fail(struct loader *loader, const struct jaco_err *err)
-{
-	loader_cancel(loader);
-	loader->done(loader->ctx, NULL, err);
-}
-
 static void loader_on_base_data(void *ctx, const void *data, size_t n)
 {
 	struct loader *loader = ctx;
 	struct jaco_err full = JACO_ERR_INIT;
 
 	if (disk_need_room(loader->rt, &full) < 0) {
-		loader_fail(loader, &full);
+		loader_finish(loader, NULL, &full);
 		return;
 	}
 	loader_feed(loader, data, n);
@@ -160,7 +158,7 @@ static void loader_on_base_end(void *ctx, const struct jaco_err *why)
 		return;
 	jaco_err_set(&err, JACO_DOCKER_ERROR, "cannot reuse the layers of image %s: %s",
 		     loader->base, why ? why->text : "some are missing");
-	loader_fail(loader, &err);
+	loader_finish(loader, NULL, &err);
 }
 
 void loader_feed_end(struct loader *loader)

@@ -419,20 +419,12 @@ static void pull_on_login(void *ctx, const void *reply, const struct jaco_err *e
 
 static void pull_on_login_timer(struct jaco_timer *timer, void *ctx)
 {
-	static const struct wire_nothing nothing;
 	struct image *image = ctx;
 
 	if (image->error[0] && !image_is_busy(image))
 		image->rpc =
 			jaco_client_call(&image->rt->daemon->raftd, &wire_raftd_registry_secrets,
-					 &nothing, CREDENTIALS_DEADLINE_MS, pull_on_login, image);
-}
-
-static void pull_start(struct image *image, const char *auth)
-{
-	image->call = engine_image_pull(image->rt->engine, image->name,
-					image->platform[0] ? image->platform : NULL, auth,
-					pull_on_progress, pull_on_registry_done, image);
+					 NULL, CREDENTIALS_DEADLINE_MS, pull_on_login, image);
 }
 
 static void pull_on_credentials(void *ctx, const void *reply, const struct jaco_err *err)
@@ -444,16 +436,16 @@ static void pull_on_credentials(void *ctx, const void *reply, const struct jaco_
 	image->rpc = NULL;
 	jaco_str_copy(image->credential, sizeof(image->credential), key ? key : "");
 	image->credential_hash = pull_hash_credential(&auth);
-	pull_start(image, key ? jaco_buf_str(&auth) : NULL);
+	image->call = engine_image_pull(
+		image->rt->engine, image->name, image->platform[0] ? image->platform : NULL,
+		key ? jaco_buf_str(&auth) : NULL, pull_on_progress, pull_on_registry_done, image);
 }
 
 static void pull_from_registry(struct image *image)
 {
-	static const struct wire_nothing nothing;
-
 	image->may_ask_registry = false;
 	image->rpc =
-		jaco_client_call(&image->rt->daemon->raftd, &wire_raftd_registry_secrets, &nothing,
+		jaco_client_call(&image->rt->daemon->raftd, &wire_raftd_registry_secrets, NULL,
 				 CREDENTIALS_DEADLINE_MS, pull_on_credentials, image);
 }
 

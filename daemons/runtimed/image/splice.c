@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "daemons/runtimed/image/splice.h"
 
+#include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/str.h"
 
 static const char *const oci_files[] = {"index.json", "oci-layout"};
@@ -48,12 +49,6 @@ static void splice_put_file(const char *name, const char *data, size_t n, struct
 	jaco_buf_add(out, zeros, -n % JACO_TAR_BLOCK);
 }
 
-static int splice_on_json(const char *data, size_t n, void *text)
-{
-	jaco_buf_add(text, data, n);
-	return 0;
-}
-
 static void splice_put_index(const struct splice *splice, struct jaco_buf *out)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
@@ -65,7 +60,7 @@ static void splice_put_index(const struct splice *splice, struct jaco_buf *out)
 		if (file && file->json)
 			splice_put_file(file->name, file->json, file->bytes, out);
 	}
-	(void)json_dump_callback(splice->received.manifest, splice_on_json, &text, JSON_COMPACT);
+	json_out_dump(splice->received.manifest, false, &text);
 	splice_put_file(JACO_IMAGE_ARCHIVE_MANIFEST, text.data, text.n, out);
 	jaco_buf_add(out, zeros, sizeof(zeros));
 }

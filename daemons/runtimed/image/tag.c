@@ -319,7 +319,6 @@ static void on_tag_credentials(void *ctx, const void *reply, const struct jaco_e
 
 struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *done, void *ctx)
 {
-	static const struct wire_nothing nothing;
 	struct tag_query *query = jaco_alloc(sizeof(*query));
 
 	*query = (struct tag_query){.rt = rt,
@@ -331,7 +330,7 @@ struct tag_query *tag_resolve(struct runtimed *rt, const char *image, tag_fn *do
 	jaco_life_begin(&query->life, rt->loop, on_tag_over);
 	(void)jaco_str_copy(query->image, sizeof(query->image), image);
 	(void)jaco_imageref_repository(image, query->repository);
-	query->rpc = jaco_client_call(&rt->daemon->raftd, &wire_raftd_registry_secrets, &nothing,
+	query->rpc = jaco_client_call(&rt->daemon->raftd, &wire_raftd_registry_secrets, NULL,
 				      TAG_MS, on_tag_credentials, query);
 	return query;
 }

@@ -94,12 +94,12 @@ static bool files_manages_resolv(const struct jaco_service *service)
 	return true;
 }
 
-static void files_resolv_path(const struct slot *slot, char out_path[static FILES_PATH_BYTES])
+static void files_path(const struct slot *slot, const char *name, char out[static FILES_PATH_BYTES])
 {
 	char dir[FILES_DIR_BYTES];
 
 	files_dir(slot, dir);
-	jaco_str_format(out_path, FILES_PATH_BYTES, "%s/resolv.conf", dir);
+	jaco_str_format(out, FILES_PATH_BYTES, "%s/%s", dir, name);
 }
 
 static int files_write_resolv(const struct slot *slot, struct jaco_err *err);
@@ -126,7 +126,7 @@ bool files_resolv(const struct slot *slot, char out_path[static FILES_PATH_BYTES
 		owner = namespace_owner(slot, slot->service->network_service);
 	if (!owner || (owner == slot && !slot_needs_addresses(slot)))
 		return false;
-	files_resolv_path(owner, out_path);
+	files_path(owner, "resolv.conf", out_path);
 	return access(out_path, F_OK) == 0 || files_restore_resolv(owner);
 }
 
@@ -161,7 +161,7 @@ static int files_write_resolv(const struct slot *slot, struct jaco_err *err)
 	size_t n = files_read_gateways(slot, gateways);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	files_resolv_path(slot, path);
+	files_path(slot, "resolv.conf", path);
 	if (n == 0)
 		return access(path, F_OK) == 0
 			       ? 0
@@ -196,7 +196,6 @@ int files_write(const struct slot *slot, struct jaco_err *err)
 	const struct jaco_service *service = slot->service;
 	bool has_resolv = slot_needs_addresses(slot) && files_manages_resolv(service);
 	char dir[FILES_DIR_BYTES];
-	bool is_made = false;
 
 	files_dir(slot, dir);
 	if (has_resolv && (jaco_fs_mkdirs(dir, 0700, err) < 0 || files_write_resolv(slot, err) < 0))
@@ -206,10 +205,8 @@ int files_write(const struct slot *slot, struct jaco_err *err)
 
 		if (!file->content || tar_reaches(service, file))
 			continue;
-		if (!is_made && jaco_fs_mkdirs(dir, 0700, err) < 0)
-			return -(int)err->code;
-		is_made = true;
-		if (files_write_entry(slot, dir, i, file->content, file->content_bytes, err) < 0)
+		if (jaco_fs_mkdirs(dir, 0700, err) < 0 ||
+		    files_write_entry(slot, dir, i, file->content, file->content_bytes, err) < 0)
 			return -(int)err->code;
 	}
 	return 0;
@@ -256,14 +253,6 @@ bool files_need_secrets(const struct slot *slot, bool is_new)
 	return false;
 }
 
-static void files_digest_path(const struct slot *slot, char out_path[static FILES_PATH_BYTES])
-{
-	char dir[FILES_DIR_BYTES];
-
-	files_dir(slot, dir);
-	jaco_str_format(out_path, FILES_PATH_BYTES, "%s/secrets", dir);
-}
-
 /* Compute the digest of the desired secrets and certificates. */
 static void files_digest_secrets(const struct slot *slot,
 				 char out_digest[static JACO_SHA256_TEXT_BYTES])
@@ -292,7 +281,7 @@ bool files_have_new_secrets(struct slot *slot)
 	    (slot->secrets_of == slot->revision && slot->secrets_at == slot->asked_at) ||
 	    !files_need_secrets(slot, true) || files_missing_certificate(slot))
 		return false;
-	files_digest_path(slot, path);
+	files_path(slot, "secrets", path);
 	files_digest_secrets(slot, digest);
 	(void)jaco_fs_read(path, sizeof(digest), &known, &absent);
 	if (!jaco_str_eq(jaco_buf_str(&known), digest))
@@ -308,7 +297,7 @@ int files_save_digest(const struct slot *slot, struct jaco_err *err)
 
 	if (!slot->service || !slot->service->reload_signal)
 		return 0;
-	files_digest_path(slot, path);
+	files_path(slot, "secrets", path);
 	return files_replace(path, slot->secrets_fetched, strlen(slot->secrets_fetched), 0600,
 			     getuid(), getgid(), err);
 }

@@ -35,10 +35,8 @@ static void gate_on_status(void *ctx, const void *reply, const struct jaco_err *
 
 static void gate_query_peer(struct peer *peer)
 {
-	static const struct wire_nothing nothing;
-
 	if (!peer->rpc)
-		peer->rpc = jaco_client_call(&peer->client, &wire_daemon_status, &nothing, POLL_MS,
+		peer->rpc = jaco_client_call(&peer->client, &wire_daemon_status, NULL, POLL_MS,
 					     gate_on_status, peer);
 }
 

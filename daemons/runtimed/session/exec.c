@@ -135,11 +135,26 @@ static void session_on_send_cancel(struct jaco_call *call, void *ctx)
 	session_drop_send(ctx);
 }
 
-/* End the session and its exec.open call. */
-static void session_close(struct exec_session *session)
+static void session_send_status(struct exec_session *session, int status)
+{
+	struct wire_exec_said event = {.is_stderr = false};
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	JACO_SET(&event, exec_said, status, (uint32_t)status);
+	(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
+}
+
+/* End the session and its exec.open call.  @status: the exit status of a command, else NULL. */
+static void session_reply(struct exec_session *session, const int *status,
+			  const struct jaco_err *err)
 {
 	jaco_call_on_cancel(session->call, NULL, NULL);
-	jaco_call_end(session->call);
+	if (!err && status)
+		session_send_status(session, *status);
+	if (err)
+		jaco_call_fail(session->call, err);
+	else
+		jaco_call_end(session->call);
 	session_end(session);
 }
 
@@ -165,7 +180,7 @@ int runtimed_on_exec_send(struct runtimed *rt, struct jaco_call *call,
 		return jaco_err_set(err, JACO_CONTAINER_EXITED, "the command has ended");
 	if (req->gone) {
 		jaco_call_end(call);
-		session_close(session);
+		session_reply(session, NULL, NULL);
 		return 0;
 	}
 	if (session->n_sends >= SENDS_MAX || req->number < session->next)
@@ -231,25 +246,6 @@ static void session_on_start(void *ctx)
 	session_drain_sends(session);
 }
 
-/* End the call.  @status: the exit status of a command, else NULL. */
-static void session_reply(struct exec_session *session, const int *status,
-			  const struct jaco_err *err)
-{
-	struct wire_exec_said event = {.is_stderr = false};
-	struct jaco_err ignored = JACO_ERR_INIT;
-
-	jaco_call_on_cancel(session->call, NULL, NULL);
-	if (!err && status) {
-		JACO_SET(&event, exec_said, status, (uint32_t)*status);
-		(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
-	}
-	if (err)
-		jaco_call_fail(session->call, err);
-	else
-		jaco_call_end(session->call);
-	session_end(session);
-}
-
 static void session_on_released(void *ctx)
 {
 	struct exec_session *session = ctx;
@@ -262,12 +258,8 @@ static void session_on_released(void *ctx)
 /* Release the volume, and reply only after the cleanup has finished. */
 static void session_release_volume(struct exec_session *session, const struct jaco_err *err)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_exec_said event = {.is_stderr = false};
-
 	if (session->is_holding && !err) {
-		JACO_SET(&event, exec_said, status, 0);
-		(void)jaco_call_event(session->call, runtimed_exec_open, &event, &ignored);
+		session_send_status(session, 0);
 		return; /* keep the volume until the caller disconnects */
 	}
 	if (err)
@@ -309,24 +301,18 @@ static const struct slot *exec_find_slot(struct runtimed *rt, const char *replic
 	return found;
 }
 
-static size_t session_count(const struct runtimed *rt)
+static int session_check_limit(struct runtimed *rt, const struct jaco_call *call, const char *name,
+			       struct jaco_err *err)
 {
 	const struct exec_session *session;
 	size_t n = 0;
 
 	TAILQ_FOREACH(session, &rt->sessions, entry)
 		n++;
-	return n;
-}
-
-static int session_check_limit(struct runtimed *rt, const struct jaco_call *call, const char *name,
-			       struct jaco_err *err)
-{
-	return session_count(rt) < SESSIONS_MAX && !session_find(rt, call, name)
-		       ? 0
-		       : jaco_err_set(err, JACO_TOO_MANY_REQUESTS,
-				      "%d commands are already attached on this node",
-				      SESSIONS_MAX);
+	if (n < SESSIONS_MAX && !session_find(rt, call, name))
+		return 0;
+	return jaco_err_set(err, JACO_TOO_MANY_REQUESTS,
+			    "%d commands are already attached on this node", SESSIONS_MAX);
 }
 
 static struct exec_session *session_new(struct runtimed *rt, struct jaco_call *call,
@@ -604,9 +590,6 @@ void exec_stop_all(struct runtimed *rt, const struct jaco_err *why)
 {
 	struct exec_session *session;
 
-	while ((session = TAILQ_FIRST(&rt->sessions))) {
-		jaco_call_on_cancel(session->call, NULL, NULL);
-		jaco_call_fail(session->call, why);
-		session_end(session);
-	}
+	while ((session = TAILQ_FIRST(&rt->sessions)))
+		session_reply(session, NULL, why);
 }

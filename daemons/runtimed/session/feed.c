@@ -232,7 +232,6 @@ static void feed_on_state_end(void *ctx, const void *reply, const struct jaco_er
 
 static void feed_run_state(struct feed *feed)
 {
-	static const struct wire_nothing nothing;
 	struct jaco_err err = JACO_ERR_INIT;
 	char path[FILES_PATH_BYTES];
 
@@ -242,7 +241,7 @@ static void feed_run_state(struct feed *feed)
 		return;
 	}
 	feed->rpc = jaco_client_stream(&feed->slot->rt->daemon->raftd, &wire_raftd_backup_take,
-				       &nothing, feed_on_state_chunk, feed_on_state_end, feed);
+				       NULL, feed_on_state_chunk, feed_on_state_end, feed);
 }
 
 /* --- drills --- */
