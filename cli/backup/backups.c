@@ -195,8 +195,7 @@ static bool backups_needs_state(struct cli *cli, const struct backup_part *part)
 	       (!own || !own->succeeded || backups_last_start(state) < record->asked);
 }
 
-/* Move @why to @err, and print the error that it replaces. */
-static void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err)
+void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err)
 {
 	if (err->code != JACO_OK)
 		out_say(cli, "%s", err->text);
@@ -238,13 +237,17 @@ int backups_drill(struct cli *cli, struct jaco_err *err)
 	return backups_run_parts(cli, true, err);
 }
 
-static int backups_read_all(struct channel *channel, struct jaco_buf *out, struct jaco_err *err)
+int backups_call(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
+		 struct jaco_err *err)
 {
+	struct channel channel;
 	char data[32768];
-	int64_t n;
+	int64_t n = channel_open_backup(&channel, cli, open, err);
 
-	while ((n = channel_read_some(channel, data, sizeof(data), err)) > 0)
-		jaco_buf_add(out, data, (size_t)n);
+	while (n >= 0 && (n = channel_read_some(&channel, data, sizeof(data), err)) > 0)
+		if (out)
+			jaco_buf_add(out, data, (size_t)n);
+	channel_close(&channel);
 	return (int)n;
 }
 
@@ -256,37 +259,18 @@ int backups_prune(struct cli *cli, struct jaco_err *err)
 	if (backups_find_parts(cli, cli_arg(cli, 0), &parts, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < parts.n; i++) {
-		jaco_auto(jaco_buf) struct jaco_buf ignored = JACO_BUF_BOUND(LIST_MAX);
-		struct channel channel;
-		int rc = channel_open_backup(
-			&channel, cli,
-			&(struct wire_backup_open){.node = parts.node,
-						   .deployment = parts.items[i].deployment,
-						   .part = parts.items[i].name,
-						   .confirm = true},
-			err);
+		const struct wire_backup_open open = {.node = parts.node,
+						      .deployment = parts.items[i].deployment,
+						      .part = parts.items[i].name,
+						      .confirm = true};
 
-		if (rc >= 0)
-			rc = backups_read_all(&channel, &ignored, err);
-		channel_close(&channel);
-		if (rc < 0)
-			return rc;
+		if (backups_call(cli, &open, NULL, err) < 0)
+			return jaco_err_pass(err);
 	}
 	return backups_run_parts(cli, false, err);
 }
 
 /* --- list --- */
-
-int backups_open_part(struct cli *cli, struct channel *channel, const char *node,
-		      const struct backup_part *part, const char *id, struct jaco_err *err)
-{
-	return channel_open_backup(channel, cli,
-				   &(struct wire_backup_open){.node = node,
-							      .deployment = part->deployment,
-							      .part = part->name,
-							      .snapshot = id},
-				   err);
-}
 
 static void backups_fill_row(struct cli *cli, const struct backup_part *part, const json_t *item,
 			     struct wire_saved_row *row)
@@ -309,14 +293,9 @@ json_t *backups_read_list(struct cli *cli, const struct wire_backup_open *open,
 			  struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_BOUND(LIST_MAX);
-	struct channel channel;
-	int rc = channel_open_backup(&channel, cli, open, err);
 	json_t *list;
 
-	if (rc >= 0)
-		rc = backups_read_all(&channel, &text, err);
-	channel_close(&channel);
-	if (rc < 0)
+	if (backups_call(cli, open, &text, err) < 0)
 		return NULL;
 	list = json_loadb(text.data, text.n, 0, NULL);
 	if (!list)

@@ -245,18 +245,6 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 	return 0;
 }
 
-void missing_warn(struct cli *cli, const char *node, const struct backup_part *part)
-{
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	struct jaco_err ignored = JACO_ERR_INIT;
-	struct missing known;
-
-	if (deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0)
-		return;
-	known = missing_read(cli, &view, part->deployment, part->name);
-	missing_offer_earlier(cli, node, part, &known);
-}
-
 static struct missing missing_read_part(struct cli *cli, const struct backup_part *part)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
@@ -265,6 +253,13 @@ static struct missing missing_read_part(struct cli *cli, const struct backup_par
 	return deployment_view_open(cli, &view, part->deployment, NULL, NULL, &ignored) < 0
 		       ? (struct missing){.state = JACO_COPY_PRESENT}
 		       : missing_read(cli, &view, part->deployment, part->name);
+}
+
+void missing_warn(struct cli *cli, const char *node, const struct backup_part *part)
+{
+	struct missing known = missing_read_part(cli, part);
+
+	missing_offer_earlier(cli, node, part, &known);
 }
 
 bool missing_is_lost(struct cli *cli, const struct backup_part *part)

@@ -342,14 +342,6 @@ static void restore_say_result(struct cli *cli, const struct restore *restore,
 		operation_say_previous(cli, done);
 }
 
-/* Keep @why for the exit status, after printing the error that it replaces. */
-static void restore_note_failure(struct cli *cli, const struct jaco_err *why, struct jaco_err *err)
-{
-	if (err->code != JACO_OK)
-		out_say(cli, "%s", err->text);
-	*err = *why;
-}
-
 static void restore_conclude(struct cli *cli, const struct restore *restore,
 			     const struct wire_operation *done, struct jaco_err *err)
 {
@@ -361,7 +353,7 @@ static void restore_conclude(struct cli *cli, const struct restore *restore,
 		return;
 	if (restore->is_fresh && !done->switched)
 		clone_delete(cli, done->deployment);
-	restore_note_failure(cli, &why, err);
+	backups_keep_error(cli, &why, err);
 }
 
 /* Wait for the deployments of @all, which are in order.  A stopped one stays stopped. */
@@ -406,7 +398,7 @@ static int restore_all(struct cli *cli, struct restore *restores, size_t n, int6
 	for (size_t i = 0; i < n; i++) {
 		jaco_err_clear(&why);
 		if (restore_submit(cli, &restores[i], &all[n_running], &why) < 0) {
-			restore_note_failure(cli, &why, err);
+			backups_keep_error(cli, &why, err);
 			continue;
 		}
 		is_watched |= !restores[i].part->is_volume;
@@ -419,7 +411,7 @@ static int restore_all(struct cli *cli, struct restore *restores, size_t n, int6
 	if (operation_follow(cli, all, n_running,
 			     ms < 0 && is_watched && !cli_opt(cli, "no-wait") ? CLI_WAIT_MS : ms,
 			     &why) < 0) {
-		restore_note_failure(cli, &why, err);
+		backups_keep_error(cli, &why, err);
 		return -(int)err->code;
 	}
 	for (size_t i = 0; i < n_running; i++)
@@ -433,7 +425,9 @@ static int restore_part_to_file(struct cli *cli, const struct backup_part *part,
 				const char *id, const char *path, struct jaco_err *err)
 {
 	struct channel channel;
-	int rc = backups_open_part(cli, &channel, node, part, id, err);
+	const struct wire_backup_open open = {
+		.node = node, .deployment = part->deployment, .part = part->name, .snapshot = id};
+	int rc = channel_open_backup(&channel, cli, &open, err);
 
 	if (rc >= 0)
 		rc = restore_write_file(&channel, path, err);
@@ -638,7 +632,7 @@ static int restore_parts(struct cli *cli, const struct backup_parts *parts, int6
 			n++;
 			continue;
 		}
-		restore_note_failure(cli, &why, err);
+		backups_keep_error(cli, &why, err);
 		if (!cli_opt(cli, "missing"))
 			return -(int)err->code;
 	}

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/backup/backups.h"
 #include "cli/backup/sftp.h"
 #include "cli/backup/storage.h"
 #include "cli/command/ask.h"
@@ -18,7 +19,6 @@
 #include "cli/follow/job.h"
 #include "cli/image/recovery_file.h"
 #include "cli/image/ship.h"
-#include "cli/stream/channel.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
@@ -148,8 +148,7 @@ static int storage_prompt_keys(struct cli *cli, struct wire_dict *env, struct ja
 static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco_err *err)
 {
 	const char *path = cli_opt(cli, "env-file");
-	uint8_t entropy[24];
-	char password[2 * sizeof(entropy) + 1];
+	char password[2 * 24 + 1];
 
 	env->v = jaco_arena_alloc_n(&cli->arena, VARIABLES_MAX, sizeof(*env->v));
 	if ((path ? storage_read_env(cli, path, env, err) : storage_prompt_keys(cli, env, err)) < 0)
@@ -158,8 +157,7 @@ static int storage_build_env(struct cli *cli, struct wire_dict *env, struct jaco
 	    sftp_add_keys(cli, cli_arg(cli, 0), env, err) < 0)
 		return -(int)err->code;
 	if (!wire_dict_get(env, PASSWORD)) {
-		jaco_random_bytes(entropy, sizeof(entropy));
-		jaco_hex_encode(password, entropy, sizeof(entropy));
+		jaco_random_hex(password, sizeof(password) / 2);
 		storage_env_add(cli, env, PASSWORD, password);
 	}
 	if (cli_opt(cli, "append-only") && !wire_dict_get(env, APPEND_ONLY))
@@ -294,28 +292,14 @@ int storage_fetch_state(struct cli *cli, const char *recovery, int fd, struct ja
 
 /* --- setup --- */
 
-static int storage_probe_once(struct cli *cli, const char *node, bool create, struct jaco_err *err)
-{
-	struct channel channel;
-	char ignored[4096];
-	int64_t n = channel_open_backup(
-		&channel, cli,
-		&(struct wire_backup_open){
-			.node = node, .deployment = DEPLOYMENT, .part = "state", .create = create},
-		err);
-
-	while (n >= 0 && (n = channel_read_some(&channel, ignored, sizeof(ignored), err)) > 0)
-		;
-	channel_close(&channel);
-	return (int)n;
-}
-
 /* Retry, since a new node needs a moment to see the deployment and to connect to its engine. */
 static int storage_probe_node(struct cli *cli, const char *node, bool create, struct jaco_err *err)
 {
+	const struct wire_backup_open open = {
+		.node = node, .deployment = DEPLOYMENT, .part = "state", .create = create};
 	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), PROBE_MS);
 
-	while (storage_probe_once(cli, node, create, err) < 0) {
+	while (backups_call(cli, &open, NULL, err) < 0) {
 		if ((err->code != JACO_PATH_NOT_FOUND && err->code != JACO_UNAVAILABLE) ||
 		    jaco_time_before(give_up, jaco_time_now()))
 			return jaco_err_wrap(err, "%s", node);

@@ -107,28 +107,28 @@ const char *channel_amount(const struct channel *channel)
 	return jaco_arena_printf(&channel->cli->arena, "%.1f MB ", (double)channel->n_moved / 1e6);
 }
 
-static void channel_start_progress(struct channel *channel)
-{
-	jaco_timer_init(&channel->cli->loop, &channel->progress, channel_on_progress, channel);
-	channel->since = jaco_loop_now(&channel->cli->loop);
-	if (isatty(STDERR_FILENO) && !channel->cli->is_quiet)
-		jaco_timer_arm(&channel->progress, PROGRESS_MS);
-}
-
 /* --- the stream --- */
 
-static void channel_init(struct channel *channel, struct cli *cli)
+static void channel_init(struct channel *channel, struct cli *cli, const char *node,
+			 const char *replica)
 {
-
-	*channel = (struct channel){.cli = cli, .client = &cli->client, .in = JACO_BUF_INIT};
+	*channel = (struct channel){
+		.cli = cli, .client = &cli->client, .node = node, .replica = replica};
 	jaco_random_hex(channel->session, sizeof(channel->session) / 2);
 	jaco_signal_start(&cli->loop, &channel->ended[0], SIGINT, channel_on_signal, channel);
 	jaco_signal_start(&cli->loop, &channel->ended[1], SIGTERM, channel_on_signal, channel);
-	channel_start_progress(channel);
+	jaco_timer_init(&cli->loop, &channel->progress, channel_on_progress, channel);
+	channel->since = jaco_loop_now(&cli->loop);
+	if (isatty(STDERR_FILENO) && !cli->is_quiet)
+		jaco_timer_arm(&channel->progress, PROGRESS_MS);
 }
 
-static int channel_wait_open(struct channel *channel, struct jaco_err *err)
+/* Call @method with @req, and wait until the node has opened the session. */
+static int channel_request(struct channel *channel, const struct jaco_method *method,
+			   const void *req, struct jaco_err *err)
 {
+	(void)jaco_client_stream(channel->client, method, req, channel_on_output, channel_on_end,
+				 channel);
 	while (!channel->is_started && !channel->is_done)
 		channel_run_loop(channel);
 	if (channel->err.code == JACO_OK)
@@ -140,12 +140,11 @@ static int channel_wait_open(struct channel *channel, struct jaco_err *err)
 int channel_open(struct channel *channel, struct cli *cli, const struct wire_exec_open *open,
 		 struct jaco_err *err)
 {
-	channel_init(channel, cli);
-	channel->open = *open;
-	channel->open.session = channel->session;
-	(void)jaco_client_stream(channel->client, &wire_runtimed_exec_open, &channel->open,
-				 channel_on_output, channel_on_end, channel);
-	return channel_wait_open(channel, err);
+	struct wire_exec_open own = *open;
+
+	channel_init(channel, cli, open->node, open->replica);
+	own.session = channel->session;
+	return channel_request(channel, &wire_runtimed_exec_open, &own, err);
 }
 
 int channel_open_volume(struct channel *channel, struct cli *cli,
@@ -153,24 +152,9 @@ int channel_open_volume(struct channel *channel, struct cli *cli,
 {
 	struct wire_volume_open own = *open;
 
-	channel_init(channel, cli);
+	channel_init(channel, cli, open->node, "-");
 	own.session = channel->session;
-	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
-	(void)jaco_client_stream(channel->client, &wire_runtimed_volume_open, &own,
-				 channel_on_output, channel_on_end, channel);
-	return channel_wait_open(channel, err);
-}
-
-/* Use a separate connection; only the channel on the command's connection shows progress. */
-static int channel_init_separate(struct channel *channel, struct cli *cli, struct jaco_err *err)
-{
-	channel_init(channel, cli);
-	jaco_timer_disarm(&channel->progress);
-	channel->client = &channel->own;
-	if (cli_connect_separate(cli, channel->client, err) >= 0)
-		return 0;
-	channel->err = *err;
-	return -(int)err->code;
+	return channel_request(channel, &wire_runtimed_volume_open, &own, err);
 }
 
 int channel_open_backup(struct channel *channel, struct cli *cli,
@@ -178,13 +162,13 @@ int channel_open_backup(struct channel *channel, struct cli *cli,
 {
 	struct wire_backup_open own = *open;
 
-	if (channel_init_separate(channel, cli, err) < 0)
+	channel_init(channel, cli, open->node, "-");
+	jaco_timer_disarm(&channel->progress); /* only the command's own connection shows it */
+	channel->client = &channel->own;
+	if (cli_connect_separate(cli, channel->client, err) < 0)
 		return jaco_err_pass(err);
 	own.session = channel->session;
-	channel->open = (struct wire_exec_open){.node = own.node, .replica = "-"};
-	(void)jaco_client_stream(channel->client, &wire_runtimed_backup_open, &own,
-				 channel_on_output, channel_on_end, channel);
-	return channel_wait_open(channel, err);
+	return channel_request(channel, &wire_runtimed_backup_open, &own, err);
 }
 
 int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct jaco_err *err)
@@ -210,21 +194,6 @@ int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct j
 	return (int64_t)n;
 }
 
-int channel_read(struct channel *channel, void *out, size_t n, struct jaco_err *err)
-{
-	for (char *at = out; n > 0;) {
-		int64_t some = channel_read_some(channel, at, n, err);
-
-		if (some < 0)
-			return (int)some;
-		if (some == 0)
-			return jaco_err_set(err, JACO_UNAVAILABLE, "the archive is incomplete");
-		at += some;
-		n -= (size_t)some;
-	}
-	return 0;
-}
-
 static void channel_on_sent(void *ctx, const void *reply, const struct jaco_err *err)
 {
 	struct channel *channel = ctx;
@@ -238,8 +207,8 @@ static void channel_on_sent(void *ctx, const void *reply, const struct jaco_err 
 
 static void channel_send_chunk(struct channel *channel, struct wire_exec_send *chunk)
 {
-	chunk->node = channel->open.node;
-	chunk->replica = channel->open.replica;
+	chunk->node = channel->node;
+	chunk->replica = channel->replica;
 	chunk->session = channel->session;
 	chunk->number = channel->number++;
 	channel->n_in_flight++;

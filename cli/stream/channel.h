@@ -10,9 +10,9 @@ struct channel {
 	struct cli *cli;
 	struct jaco_client *client; /* the command's connection, or &own */
 	struct jaco_client own;     /* used by channel_open_backup() */
-	struct wire_exec_open open;
+	const char *node, *replica;
 	char session[33];
-	bool is_dir;      /* open.path is a directory; valid once open */
+	bool is_dir;      /* the path is a directory; valid once open */
 	uint64_t n_moved; /* bytes sent or received */
 
 	uint64_t number; /* sequence number of the next chunk */
@@ -40,9 +40,6 @@ int channel_open_volume(struct channel *channel, struct cli *cli,
  * Errors: CONTAINER_EXITED - restic failed, with its reason. */
 int channel_open_backup(struct channel *channel, struct cli *cli,
 			const struct wire_backup_open *open, struct jaco_err *err);
-
-/* Read exactly @n bytes.  Errors: UNAVAILABLE - the stream ends early or fails. */
-int channel_read(struct channel *channel, void *out, size_t n, struct jaco_err *err);
 
 /* Read up to @n bytes; returns 0 at EOF. */
 int64_t channel_read_some(struct channel *channel, void *out, size_t n, struct jaco_err *err);

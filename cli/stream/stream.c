@@ -33,7 +33,17 @@ static int stream_write_stdout(void *ctx, const void *data, size_t n, struct jac
 
 int stream_read_channel(void *ctx, void *out, size_t n, struct jaco_err *err)
 {
-	return channel_read(ctx, out, n, err);
+	for (char *at = out; n > 0;) {
+		int64_t some = channel_read_some(ctx, at, n, err);
+
+		if (some < 0)
+			return (int)some;
+		if (some == 0)
+			return jaco_err_set(err, JACO_UNAVAILABLE, "the archive is incomplete");
+		at += some;
+		n -= (size_t)some;
+	}
+	return 0;
 }
 
 int stream_write_channel(void *ctx, const void *data, size_t n, struct jaco_err *err)

@@ -209,11 +209,9 @@ static int unpack_write_content(struct unpacking *un, struct tar_reader *reader,
 	char data[CHUNK_BYTES];
 	int64_t n;
 
-	while ((n = tar_content(reader, data, sizeof(data), err)) > 0) {
+	while ((n = tar_content(reader, data, sizeof(data), err)) > 0)
 		if (jaco_fd_write(fd, data, (size_t)n, -1) < 0)
 			return jaco_err_errno(err, "%s", un->path);
-		un->out->n_bytes += (uint64_t)n;
-	}
 	if (n < 0)
 		return (int)n;
 	if (un->options->has_owners && fchown(fd, entry->uid, entry->gid) < 0)
