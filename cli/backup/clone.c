@@ -210,12 +210,11 @@ int clone_create(struct cli *cli, const struct jaco_service *service,
 	struct wire_apply req = {.jaco = {jaco, strlen(jaco)},
 				 .message = MESSAGE,
 				 .secrets_of = revision->deployment};
-	struct wire_applied got;
 
 	if (clone_write_compose(cli, service, &revision->compose, &text, err) < 0)
 		return -(int)err->code;
 	req.compose = (struct wire_bin){text.data, text.n};
-	return cli_call(cli, &wire_raftd_deploy_apply, &req, &got, err);
+	return cli_call(cli, &wire_raftd_deploy_apply, &req, NULL, err);
 }
 
 bool clone_is_unused(struct cli *cli, const char *name)
@@ -231,9 +230,8 @@ void clone_delete(struct cli *cli, const char *name)
 {
 	struct wire_delete req = {.deployment = name, .volumes = true};
 	struct jaco_err err = JACO_ERR_INIT;
-	struct wire_changed got;
 
-	if (cli_call(cli, &wire_raftd_deploy_delete, &req, &got, &err) < 0 ||
+	if (cli_call(cli, &wire_raftd_deploy_delete, &req, NULL, &err) < 0 ||
 	    operate_remove_data(cli, name, true, &err) < 0)
 		out_say(cli, "could not delete %s: %s", name, err.text);
 }

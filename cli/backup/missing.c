@@ -365,7 +365,6 @@ int missing_start_empty(struct cli *cli, const char *deployment, const char *par
 	jaco_auto(await) struct await await = {.cli = cli, .deployment = deployment};
 	struct giving_up all = {.cli = cli, .deployment = deployment, .only = part};
 	struct jaco_expected one;
-	struct wire_changed got;
 
 	if (await_until(&await, REPORT_MS, missing_list_names, &all, err) < 0)
 		return jaco_err_pass(err);
@@ -379,7 +378,7 @@ int missing_start_empty(struct cli *cli, const char *deployment, const char *par
 					  deployment, req.part)
 				: "";
 
-		if (cli_call(cli, &wire_raftd_deploy_start_empty, &req, &got, err) < 0)
+		if (cli_call(cli, &wire_raftd_deploy_start_empty, &req, NULL, err) < 0)
 			return jaco_err_pass(err);
 		out_say(cli, "%s/%s: %s%s", deployment, req.part,
 			i < all.n_missing ? "starts without its data"

@@ -51,6 +51,9 @@ static const char manifest[] = "# Backs up the cluster's state. Created by jaco 
 			       "  schedule: \"@hourly\"\n"
 			       "  keep: {hourly: 24, daily: 30}\n";
 static const char compose[] = "services: {}\n";
+static const struct wire_apply state_backup = {.jaco = {manifest, sizeof(manifest) - 1},
+					       .compose = {compose, sizeof(compose) - 1},
+					       .message = "backup setup"};
 
 static const char *const prefixes[] = {"/node/", "/obs/node/", "/deployment/", NULL};
 
@@ -332,26 +335,15 @@ static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
-static int storage_apply_state_backup(struct cli *cli, struct jaco_err *err)
-{
-	struct wire_apply req = {.jaco = {manifest, sizeof(manifest) - 1},
-				 .compose = {compose, sizeof(compose) - 1},
-				 .message = "backup setup"};
-	struct wire_applied applied;
-
-	return cli_call(cli, &wire_raftd_deploy_apply, &req, &applied, err);
-}
-
 /* Revert to the previous storage @before, which may be empty. */
 static void storage_revert(struct cli *cli, const struct wire_backup_storage *before)
 {
 	struct wire_delete delete = {.deployment = DEPLOYMENT};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_changed changed;
 
-	(void)cli_call(cli, &wire_raftd_backup_setup, before, &changed, &ignored);
+	(void)cli_call(cli, &wire_raftd_backup_setup, before, NULL, &ignored);
 	if (before->env.n == 0)
-		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, &changed, &ignored);
+		(void)cli_call(cli, &wire_raftd_deploy_delete, &delete, NULL, &ignored);
 }
 
 int storage_save_state(struct cli *cli, struct jaco_err *err)
@@ -384,7 +376,6 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 	const char *path;
 	struct wire_backup_storage storage = {.has = 0}, before = {.has = 0};
 	struct jaco_err none = JACO_ERR_INIT;
-	struct wire_changed changed;
 	int rc;
 
 	if (storage_build_env(cli, &storage.env, err) < 0)
@@ -397,9 +388,9 @@ int storage_setup(struct cli *cli, struct jaco_err *err)
 	path = storage_choose_recovery(cli, err);
 	if (!path || storage_write_recovery(path, &storage.env, err) < 0)
 		return -(int)err->code;
-	rc = cli_call(cli, &wire_raftd_backup_setup, &storage, &changed, err);
+	rc = cli_call(cli, &wire_raftd_backup_setup, &storage, NULL, err);
 	if (rc >= 0)
-		rc = storage_apply_state_backup(cli, err);
+		rc = cli_call(cli, &wire_raftd_deploy_apply, &state_backup, NULL, err);
 	if (rc >= 0)
 		rc = storage_probe_nodes(cli, err);
 	if (rc < 0) {

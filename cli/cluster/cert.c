@@ -17,11 +17,10 @@
 int cert_renew(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_cert_renew req = {.domain = cli_arg(cli, 0)};
-	struct wire_changed got;
 
 	if (cli_opt(cli, "force"))
 		JACO_SET(&req, cert_renew, force, true);
-	if (cli_call_print(cli, &wire_raftd_cert_renew, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_cert_renew, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "requested a new certificate for %s. To follow it, run: jaco cert list",
 		req.domain);
@@ -104,7 +103,6 @@ int cert_import(struct cli *cli, struct jaco_err *err)
 	jaco_auto(jaco_buf) struct jaco_buf chain = JACO_BUF_INIT, key = JACO_BUF_SECRET(0);
 	const char *chain_file = cli_opt(cli, "cert"), *key_file = cli_opt(cli, "key");
 	struct wire_cert_import req = {.domain = cli_arg(cli, 0)};
-	struct wire_changed got;
 
 	if (!chain_file || !key_file)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
@@ -114,7 +112,7 @@ int cert_import(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	req.chain = jaco_buf_str(&chain);
 	req.key = (struct wire_bin){key.data, key.n};
-	if (cli_call_print(cli, &wire_raftd_cert_import, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_cert_import, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "all nodes now use it for %s", req.domain);
 	return 0;

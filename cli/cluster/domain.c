@@ -200,16 +200,15 @@ static int domain_turn_on(struct cli *cli, struct jaco_err *err)
 	jaco_auto(await) struct await await = {.cli = cli, .what = "the check"};
 	struct wire_domain_change req = {.name = cli_arg(cli, 0)};
 	int n = cli_opt(cli, "open-firewall") ? fleet_members(cli, servers, err) : 0, n_failed = 0;
-	struct wire_changed got;
 
-	if (n < 0 || cli_call(cli, &wire_raftd_cluster_domain, &req, &got, err) < 0 ||
+	if (n < 0 || cli_call(cli, &wire_raftd_cluster_domain, &req, NULL, err) < 0 ||
 	    await_until(&await, CHECK_MS, domain_check_done, NULL, err) < 0)
 		return jaco_err_pass(err);
 	if (n > 0) { /* jaco doctor opens port 53 only once its node has the zone */
 		fleet_open(servers, (size_t)n);
 		n_failed = fanout_run(cli, servers, (size_t)n, prepare_open_firewall, NULL, err);
 		if (n_failed < 0 ||
-		    cli_call(cli, &wire_raftd_cluster_domain, &req, &got, err) < 0 ||
+		    cli_call(cli, &wire_raftd_cluster_domain, &req, NULL, err) < 0 ||
 		    await_until(&await, CHECK_MS, domain_check_done, NULL, err) < 0)
 			return jaco_err_pass(err);
 	}
@@ -219,7 +218,6 @@ static int domain_turn_on(struct cli *cli, struct jaco_err *err)
 static int domain_turn_off(struct cli *cli, const char *name, struct jaco_err *err)
 {
 	struct wire_domain_change req = {.off = true};
-	struct wire_changed got;
 	int yes = cli_confirm(
 		cli,
 		jaco_arena_printf(&cli->arena,
@@ -229,7 +227,7 @@ static int domain_turn_off(struct cli *cli, const char *name, struct jaco_err *e
 
 	if (yes <= 0)
 		return yes < 0 ? yes : 1;
-	if (cli_call(cli, &wire_raftd_cluster_domain, &req, &got, err) < 0)
+	if (cli_call(cli, &wire_raftd_cluster_domain, &req, NULL, err) < 0)
 		return jaco_err_pass(err);
 	out_say(cli, "delete the records of %s at your DNS provider", name);
 	return domain_print_off(cli);

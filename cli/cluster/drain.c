@@ -192,16 +192,6 @@ static int begin_drain(struct cli *cli, const struct wire_node_ref *req, struct 
 	return rc;
 }
 
-static int drain(struct cli *cli, const struct wire_node_ref *req, bool is_removal,
-		 struct jaco_err *err)
-{
-	struct wire_changed got;
-
-	if (begin_drain(cli, req, &got, err) < 0)
-		return -(int)err->code;
-	return follow(cli, req->host, is_removal, err);
-}
-
 /* One row for each service that cannot leave @host.  An older schedd lists what a handover would
  * leave there, which differs; a confined token may not ask. */
 static struct wire_without_answer drain_list_blockers(struct cli *cli, const char *host)
@@ -311,10 +301,10 @@ int node_drain(struct cli *cli, struct jaco_err *err)
 	rc = ask_nameless(cli, &req, err);
 	if (rc <= 0)
 		return rc < 0 ? rc : 1;
-	if (!cli_opt(cli, "no-wait"))
-		return drain(cli, &req, false, err);
 	if (begin_drain(cli, &req, &got, err) < 0)
 		return -(int)err->code;
+	if (!cli_opt(cli, "no-wait"))
+		return follow(cli, req.host, false, err);
 	(void)out_message(cli, &wire_changed_desc, &got);
 	out_say(cli, "%s is draining; jaco get nodes shows how many replicas are left", req.host);
 	return 0;
@@ -369,7 +359,6 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_node_ref req = {.host = cli_arg(cli, 0),
 				    .force = cli_opt(cli, "force") != NULL};
-	struct wire_changed got;
 	struct wire_member member;
 	bool is_alone = false, has_address = false, is_name_server = false;
 	int rc;
@@ -383,13 +372,14 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 		return rc < 0 ? rc : 1;
 	/* one that is up and hosts something is drained first */
 	if (!is_alone && (member.replicas > 0 || has_address) &&
-	    member.state != JACO_NODE_UNREACHABLE && drain(cli, &req, true, err) < 0) {
+	    member.state != JACO_NODE_UNREACHABLE &&
+	    (begin_drain(cli, &req, NULL, err) < 0 || follow(cli, req.host, true, err) < 0)) {
 		if (!req.force)
 			return -(int)err->code;
 		out_say(cli, "some replicas could not be moved: %s", err->text);
 		*err = JACO_ERR_INIT;
 	}
-	if (cli_call_print(cli, &wire_raftd_node_remove, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_node_remove, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s is removed from the cluster; its containers stop when it reconnects",
 		req.host);

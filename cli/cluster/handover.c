@@ -232,10 +232,9 @@ static int handover_end(struct handover *handover, struct jaco_err *err)
 {
 	jaco_auto(await) struct await await = {.cli = handover->cli};
 	struct wire_handover req = {.end = true};
-	struct wire_changed changed;
 	int rc;
 
-	if (cli_call(handover->cli, &wire_raftd_node_handover, &req, &changed, err) < 0)
+	if (cli_call(handover->cli, &wire_raftd_node_handover, &req, NULL, err) < 0)
 		return jaco_err_pass(err);
 	if (cli_opt(handover->cli, "no-wait"))
 		return 0;
@@ -279,10 +278,9 @@ static void handover_pass_leadership(struct cli *cli, const struct wire_cluster_
 		const struct wire_member *member = &info->members.v[i];
 		struct wire_leader_transfer req = {.to = member->host};
 		struct jaco_err ignored = JACO_ERR_INIT;
-		struct wire_leadership got;
 
 		if (member->voter && !member->leader && member->state == JACO_NODE_READY &&
-		    cli_call(cli, &wire_raftd_cluster_leader_transfer, &req, &got, &ignored) >= 0)
+		    cli_call(cli, &wire_raftd_cluster_leader_transfer, &req, NULL, &ignored) >= 0)
 			return;
 	}
 }
@@ -370,12 +368,11 @@ static int handover_announce(struct handover *handover, struct await *await,
 	struct cli *cli = handover->cli;
 	struct wire_handover req = {.end = false};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	struct wire_changed changed;
 	int rc;
 
 	handover_say(handover, jaco_arena_printf(&cli->arena, "%s hands over", info->host));
 	handover_pass_leadership(cli, info);
-	if (cli_call(cli, &wire_raftd_node_handover, &req, &changed, err) < 0)
+	if (cli_call(cli, &wire_raftd_node_handover, &req, NULL, err) < 0)
 		return jaco_err_pass(err);
 	handover->busy = handover->drained = handover->had_quorum = jaco_time_now();
 	await->what = "the handover";
@@ -387,7 +384,7 @@ static int handover_announce(struct handover *handover, struct await *await,
 		jaco_err_set(err, JACO_TIMEOUT, "%s cannot hand over in time", info->host);
 	req.end = true;
 	if (!handover->is_forced)
-		(void)cli_call(cli, &wire_raftd_node_handover, &req, &changed, &ignored);
+		(void)cli_call(cli, &wire_raftd_node_handover, &req, NULL, &ignored);
 	else if (handover_age_ms(handover->had_quorum) <= NO_QUORUM_MS) /* it goes down anyway */
 		(void)domain_await_release(await, info->host, &ignored);
 	return jaco_err_pass(err);

@@ -18,9 +18,8 @@ static int change(struct cli *cli, const struct jaco_method *method, const char 
 {
 	struct wire_node_ref req = {.host = cli_arg(cli, 0),
 				    .force = cli_opt(cli, "force") != NULL};
-	struct wire_changed got;
 
-	if (cli_call_print(cli, method, &req, &got, err) < 0)
+	if (cli_call_print(cli, method, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s %s", req.host, what);
 	return 0;
@@ -116,7 +115,6 @@ int node_join(struct cli *cli, struct jaco_err *err)
 int node_label(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_node_label req = {.host = cli_arg(cli, 0)};
-	struct wire_changed got;
 
 	req.set.v = jaco_arena_alloc_n(&cli->arena, cli->n_args, sizeof(*req.set.v));
 	req.remove.v = jaco_arena_alloc_n(&cli->arena, cli->n_args, sizeof(*req.remove.v));
@@ -136,7 +134,7 @@ int node_label(struct cli *cli, struct jaco_err *err)
 					    "\"%s\" is neither k=v nor k-", word);
 		}
 	}
-	if (cli_call_print(cli, &wire_raftd_node_label, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_node_label, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s labelled", req.host);
 	return 0;

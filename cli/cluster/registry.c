@@ -71,7 +71,6 @@ static int registry_login_command(struct cli *cli, struct wire_registry_login *r
 				  struct jaco_err *err)
 {
 	const char *every = cli_opt(cli, "every");
-	struct wire_changed got;
 	int64_t ms = 0;
 
 	if (!req->user)
@@ -82,7 +81,7 @@ static int registry_login_command(struct cli *cli, struct wire_registry_login *r
 				    every);
 	req->every_ms = (uint64_t)ms;
 	req->password = NULL; /* an older raftd would ignore the command and store this */
-	if (cli_call_print(cli, &wire_raftd_registry_login, req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_registry_login, req, NULL, err) < 0)
 		return jaco_legacy_needs_password(err)
 			       ? jaco_err_set(
 					 err, JACO_UNAVAILABLE,
@@ -103,7 +102,6 @@ int registry_login(struct cli *cli, struct jaco_err *err)
 					  .user = cli_opt(cli, "username"),
 					  .password = password,
 					  .command = cli_opt(cli, "command")};
-	struct wire_changed got;
 	int rc;
 
 	if (req.command)
@@ -119,7 +117,7 @@ int registry_login(struct cli *cli, struct jaco_err *err)
 	req.user = req.user ? req.user : user;
 	if (ask_secret("password", password, sizeof(password), err) < 0)
 		return -(int)err->code;
-	rc = cli_call_print(cli, &wire_raftd_registry_login, &req, &got, err);
+	rc = cli_call_print(cli, &wire_raftd_registry_login, &req, NULL, err);
 	jaco_wipe(password, sizeof(password));
 	if (rc < 0)
 		return rc;
@@ -130,9 +128,8 @@ int registry_login(struct cli *cli, struct jaco_err *err)
 int registry_logout(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_registry_ref req = {.registry = cli_arg(cli, 0)};
-	struct wire_changed got;
 
-	if (cli_call_print(cli, &wire_raftd_registry_logout, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_registry_logout, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "credential for %s deleted", req.registry);
 	return 0;

@@ -107,9 +107,8 @@ int token_issue(struct cli *cli, struct jaco_err *err)
 int token_revoke(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_token_ref req = {.identity = cli_arg(cli, 0)};
-	struct wire_changed got;
 
-	if (cli_call_print(cli, &wire_raftd_token_revoke, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_token_revoke, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "token of %s revoked", req.identity);
 	return 0;

@@ -137,7 +137,7 @@ bool cli_is_rejected(const struct jaco_client *client);
 /* Add what to do to an error that comes from a lost connection. */
 void cli_explain_lost(const struct cli *cli, struct jaco_err *err);
 
-/* One call; @out_msg is filled, memory from the command's arena. */
+/* One call; @out_msg is filled unless it is NULL, memory from the command's arena. */
 int cli_call(struct cli *cli, const struct jaco_method *method, const void *req, void *out_msg,
 	     struct jaco_err *err);
 

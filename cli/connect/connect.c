@@ -168,6 +168,8 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 
 	if (cli_connect(cli, err) < 0)
 		return -(int)err->code;
+	if (!out_msg)
+		out_msg = jaco_arena_alloc(&cli->arena, method->out->size);
 	/* an election takes less than a second; a write that was proposed is never retried */
 	do {
 		rc = jaco_client_sync(&cli->client, method, req, CLI_CALL_MS, &cli->arena, out_msg,
@@ -187,6 +189,8 @@ int cli_call(struct cli *cli, const struct jaco_method *method, const void *req,
 int cli_call_print(struct cli *cli, const struct jaco_method *method, const void *req,
 		   void *out_msg, struct jaco_err *err)
 {
+	if (!out_msg)
+		out_msg = jaco_arena_alloc(&cli->arena, method->out->size);
 	if (cli_call(cli, method, req, out_msg, err) < 0)
 		return -(int)err->code;
 	(void)out_message(cli, method->out, out_msg);
@@ -260,10 +264,9 @@ static int connect_view(struct cli *cli, struct jaco_view *view, const char *con
 {
 	struct jaco_time deadline = jaco_time_add_ms(jaco_time_now(), 2 * CLI_CALL_MS);
 	struct wire_get probe = {.key = "/cluster/meta"};
-	struct wire_got got;
 
 	/* A view would wait for a cluster to exist; this call fails at once if there is none. */
-	if (cli_call(cli, &wire_raftd_kv_get, &probe, &got, err) < 0)
+	if (cli_call(cli, &wire_raftd_kv_get, &probe, NULL, err) < 0)
 		return -(int)err->code;
 	while (prefixes) {
 		jaco_err_clear(err);

@@ -12,7 +12,6 @@ int publish_dashboard(struct cli *cli, struct jaco_err *err)
 	const char *const prefixes[] = {jaco_keys_node(&cli->arena, ""), "/cluster/", NULL};
 	char *domain = jaco_arena_strdup(&cli->arena, cli_arg(cli, 0));
 	struct wire_dashboard_domain req = {.domain = domain};
-	struct wire_changed got;
 	struct jaco_view view;
 	const char *record;
 
@@ -21,7 +20,7 @@ int publish_dashboard(struct cli *cli, struct jaco_err *err)
 		return jaco_err_pass(err);
 	record = jaco_dns_advice_record(&view, &cli->arena);
 	jaco_view_close(&view);
-	if (cli_call_print(cli, &wire_raftd_dashboard_publish, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_dashboard_publish, &req, NULL, err) < 0)
 		return jaco_err_pass(err);
 	out_say(cli, "published the dashboard at https://%s", domain);
 	out_say(cli, "if %s has no DNS record yet, %s", domain, record);
@@ -33,10 +32,7 @@ int publish_dashboard(struct cli *cli, struct jaco_err *err)
 
 int publish_withdraw(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_nothing req = {.has = 0};
-	struct wire_changed got;
-
-	if (cli_call_print(cli, &wire_raftd_dashboard_unpublish, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_dashboard_unpublish, NULL, NULL, err) < 0)
 		return jaco_err_pass(err);
 	out_say(cli, "the dashboard is not served at any domain. Tokens stay valid; to see them, "
 		     "run: jaco token list");

@@ -109,9 +109,8 @@ int net_scopes(struct cli *cli, struct jaco_err *err)
 int net_create(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_network_ref req = {.name = cli_arg(cli, 0)};
-	struct wire_changed got;
 
-	if (cli_call_print(cli, &wire_raftd_network_create, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_network_create, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "network %s exists; deployments that name it join with their next jaco apply",
 		req.name);
@@ -121,9 +120,8 @@ int net_create(struct cli *cli, struct jaco_err *err)
 int net_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_network_ref req = {.name = cli_arg(cli, 0)};
-	struct wire_changed got;
 
-	if (cli_call_print(cli, &wire_raftd_network_remove, &req, &got, err) < 0)
+	if (cli_call_print(cli, &wire_raftd_network_remove, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "network %s removed", req.name);
 	return 0;

@@ -15,7 +15,7 @@ struct unpack_options {
 };
 
 struct unpacked {
-	uint64_t n_files, n_bytes;
+	uint64_t n_files;
 	uint64_t n_left_out; /* devices and pipes */
 };
 

@@ -5,7 +5,6 @@
 
 #include "cli/command/cli.h"
 #include "cli/stream/channel.h"
-#include "cli/stream/tar.h"
 #include "libjaco/model/manifest/manifest.h"
 #include "libjaco/wire/wire.h"
 
@@ -28,14 +27,6 @@ int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct 
 /* The same, but @ref may also be a directory next to the compose file. */
 int data_find_movable(struct cli *cli, const char *ref, struct data_volume *out,
 		      struct jaco_err *err);
-
-/* A new, timestamped engine name for a volume that replaces @volume. */
-const char *data_next_name(struct cli *cli, const struct data_volume *volume);
-
-struct data_source {
-	tar_read_fn *read; /* reads an archive */
-	void *ctx;
-};
 
 /* Check that a new volume on one node can take the place of @volume.  Errors: CONFLICT - it is on a
  * file server, or on several nodes of which --node selects none. */

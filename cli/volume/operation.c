@@ -417,7 +417,6 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 	const char *deployment = NULL, *part = NULL;
 	const struct jaco_view_entry *entry;
 	struct wire_operation *found = NULL;
-	struct wire_changed got;
 	size_t n = 0;
 
 	if ((ref && cli_split_ref(cli, ref, &deployment, &part, err) < 0) ||
@@ -436,7 +435,7 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 		struct wire_operation_ref req = {.deployment = found[i].deployment,
 						 .id = found[i].id};
 
-		if (operation_call(cli, &wire_raftd_operation_cancel, &req, &got, err) < 0)
+		if (operation_call(cli, &wire_raftd_operation_cancel, &req, NULL, err) < 0)
 			return -(int)err->code;
 		out_say(cli, "%s/%s: the %s %s", found[i].deployment, found[i].part,
 			operation_kind(kind),

@@ -42,10 +42,9 @@ static int remove_find_volume(struct cli *cli, struct wire_volume_remove *out, s
 int volume_remove(struct cli *cli, struct jaco_err *err)
 {
 	struct wire_volume_remove req;
-	struct wire_nothing got;
 
 	if (remove_find_volume(cli, &req, err) < 0 ||
-	    cli_call(cli, &wire_runtimed_volume_remove, &req, &got, err) < 0)
+	    cli_call(cli, &wire_runtimed_volume_remove, &req, NULL, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "volume %s of %s removed", req.volume, req.node);
 	return 0;

@@ -13,6 +13,7 @@
 #include "cli/follow/revision.h"
 #include "cli/follow/wait.h"
 #include "cli/stream/stream.h"
+#include "cli/stream/tar.h"
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "cli/volume/inventory.h"
@@ -255,7 +256,8 @@ int volume_export(struct cli *cli, struct jaco_err *err)
 	return rc < 0 ? jaco_err_wrap(err, "%s", cli_arg(cli, 0)) : 0;
 }
 
-const char *data_next_name(struct cli *cli, const struct data_volume *volume)
+/* A new, timestamped engine name for a volume that replaces @volume. */
+static const char *data_next_name(struct cli *cli, const struct data_volume *volume)
 {
 	return jaco_arena_printf(&cli->arena, "jaco_%s_%s.%lld", volume->deployment, volume->name,
 				 (long long)(jaco_time_wall_ms() / 1000));
@@ -274,15 +276,6 @@ static int volume_apply(struct cli *cli, const struct wire_revision *revision,
 				 .plan = plan};
 
 	return cli_call(cli, &wire_raftd_deploy_apply, &req, out, err);
-}
-
-/* Dry-run @change, before any data is copied. */
-static int data_check_change(struct cli *cli, const struct wire_revision *revision,
-			     const struct data_change *change, struct jaco_err *err)
-{
-	struct wire_applied ignored;
-
-	return volume_apply(cli, revision, change, NULL, &ignored, err);
 }
 
 static bool volume_change_is_applied(const struct data_volume *now,
@@ -366,15 +359,13 @@ static bool volume_is_export_format(const struct tar_entry *first)
 	       (jaco_str_eq(first->path, "data") || jaco_str_eq(first->path, "data/"));
 }
 
-/* Create volume @name on @volume->node and fill it from an archive.  The volume is kept only if
+/* Create volume @name on @volume->node and fill it from standard input.  The volume is kept only if
  * channel_finish() succeeds.  Always close @channel. */
 static int data_fill(struct cli *cli, const struct data_volume *volume, const char *name,
-		     const struct data_source *source, struct channel *channel,
-		     struct jaco_err *err)
+		     struct channel *channel, struct jaco_err *err)
 {
 	struct intake intake = {.early = JACO_BUF_INIT};
-	struct tar_pass pass = {
-		.read = source->read, .from = source->ctx, .write = intake_write, .to = &intake};
+	struct tar_pass pass = {.read = stream_read_stdin, .write = intake_write, .to = &intake};
 	struct tar_reader *reader = jaco_arena_alloc(&cli->arena, sizeof(*reader));
 	struct wire_volume_open open = {.volume = name, .into = true};
 	int rc;
@@ -451,21 +442,21 @@ int data_check_replace(struct cli *cli, const struct data_volume *volume, struct
 			    volume->n_nodes, volume->deployment, volume->name);
 }
 
-/* Replace @volume with a new one that is filled from @source, then wait up to @ms. */
-static int volume_replace(struct cli *cli, const struct data_volume *volume,
-			  const struct data_source *source, int64_t ms, struct jaco_err *err)
+/* Replace @volume with a new one that is filled from standard input, then wait up to @ms. */
+static int volume_replace(struct cli *cli, const struct data_volume *volume, int64_t ms,
+			  struct jaco_err *err)
 {
 	const char *ref = cli_arg(cli, 0);
 	struct wire_pair pair = {volume->name, data_next_name(cli, volume)};
 	struct data_change change = {.pairs = &pair, .n = 1, .why = "volume import"};
 	struct channel channel = {.cli = NULL};
 	const char *amount = "";
-	int rc = data_check_change(cli, &volume->revision, &change, err);
+	int rc = volume_apply(cli, &volume->revision, &change, NULL, NULL, err); /* a dry run */
 
 	if (rc >= 0)
 		rc = data_check_replace(cli, volume, err);
 	if (rc >= 0)
-		rc = data_fill(cli, volume, pair.value, source, &channel, err);
+		rc = data_fill(cli, volume, pair.value, &channel, err);
 	if (rc >= 0)
 		rc = channel_finish(&channel, err);
 	if (rc >= 0)
@@ -487,7 +478,6 @@ static int volume_replace(struct cli *cli, const struct data_volume *volume,
 
 int volume_import(struct cli *cli, struct jaco_err *err)
 {
-	static const struct data_source source = {.read = stream_read_stdin};
 	struct data_volume volume;
 	int64_t ms;
 
@@ -496,5 +486,5 @@ int volume_import(struct cli *cli, struct jaco_err *err)
 				    "the archive is read from standard input. Add < FILE.tar");
 	if (wait_asked(cli, &ms, err) < 0 || data_find(cli, cli_arg(cli, 0), &volume, err) < 0)
 		return -(int)err->code;
-	return volume_replace(cli, &volume, &source, ms, err);
+	return volume_replace(cli, &volume, ms, err);
 }
