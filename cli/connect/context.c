@@ -17,21 +17,22 @@ static const struct out_column context_columns[] = {
 };
 
 /* The first one is the one in use. */
-static int store(struct cli *cli, struct contexts *contexts, const struct context *context,
-		 struct jaco_err *err)
+static int store(struct cli *cli, const struct context *context, struct jaco_err *err)
 {
-	if (contexts_find(contexts, context->name) && !cli_opt(cli, "force"))
+	struct contexts contexts;
+
+	if (context_check(context, err) < 0 || contexts_open(cli, &contexts, err) < 0)
+		return -(int)err->code;
+	if (contexts_find(&contexts, context->name) && !cli_opt(cli, "force"))
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "context %s already exists. To replace it, add --force",
 				    context->name);
-	if (contexts_put(contexts, context, err) < 0)
+	if (!contexts.current)
+		contexts.current = context->name;
+	if (contexts_put(&contexts, context, err) < 0 || contexts_save(cli, &contexts, err) < 0)
 		return -(int)err->code;
-	if (!contexts->current)
-		contexts->current = context->name;
-	if (contexts_save(cli, contexts, err) < 0)
-		return -(int)err->code;
-	out_say(cli, "context %s stored in %s%s", context->name, contexts->path,
-		jaco_str_eq(contexts->current, context->name) ? ", in use" : "");
+	out_say(cli, "context %s stored in %s%s", context->name, contexts.path,
+		jaco_str_eq(contexts.current, context->name) ? ", in use" : "");
 	return 0;
 }
 
@@ -39,7 +40,6 @@ int context_add(struct cli *cli, struct jaco_err *err)
 {
 	struct context context = {.name = cli_arg(cli, 0), .token = cli_opt(cli, "token")};
 	const char *token_file = cli_opt(cli, "token-file"), *ca = cli_opt(cli, "ca-cert");
-	struct contexts contexts;
 
 	for (size_t i = 0; cli_opt_nth(cli, "server", i); i++)
 		if (context_add_servers(cli, &context, cli_opt_nth(cli, "server", i), err) < 0)
@@ -53,16 +53,13 @@ int context_add(struct cli *cli, struct jaco_err *err)
 	if (context.token)
 		context.token = jaco_arena_strndup(&cli->arena, context.token,
 						   strcspn(context.token, " \r\n\t"));
-	if (context_check(&context, err) < 0 || contexts_open(cli, &contexts, err) < 0)
-		return -(int)err->code;
-	return store(cli, &contexts, &context, err);
+	return store(cli, &context, err);
 }
 
 int context_import(struct cli *cli, struct jaco_err *err)
 {
 	char line[2 * CONTEXT_STRING_MAX];
 	const char *text = cli_arg(cli, 0);
-	struct contexts contexts;
 	struct context context;
 
 	if (!text || strcmp(text, "-") == 0) {
@@ -75,9 +72,7 @@ int context_import(struct cli *cli, struct jaco_err *err)
 		return -(int)err->code;
 	if (cli_opt(cli, "name"))
 		context.name = cli_opt(cli, "name");
-	if (context_check(&context, err) < 0 || contexts_open(cli, &contexts, err) < 0)
-		return -(int)err->code;
-	return store(cli, &contexts, &context, err);
+	return store(cli, &context, err);
 }
 
 int context_use(struct cli *cli, struct jaco_err *err)

@@ -301,19 +301,6 @@ const char *context_render(struct cli *cli, const struct context *context)
 	return out;
 }
 
-/* The line at @at, which moves past it; NULL at the end. */
-static char *next_line(char **at)
-{
-	char *line = *at;
-	char *end = line ? strchr(line, '\n') : NULL;
-
-	if (!end)
-		return NULL;
-	*end = '\0';
-	*at = end + 1;
-	return line;
-}
-
 bool context_is_line(const char *text)
 {
 	return text && strstr(text, PREFIX);
@@ -335,10 +322,10 @@ int context_parse(struct cli *cli, const char *text, struct context *out_context
 	}
 	if (n > 0 && !memchr(plain, 0, (size_t)n)) {
 		plain[n] = '\0';
-		out_context->name = next_line(&at);
-		out_context->token = next_line(&at);
-		servers = next_line(&at);
-		if (servers && strstr(at, "-----END CERTIFICATE-----")) {
+		out_context->name = strsep(&at, "\n");
+		out_context->token = strsep(&at, "\n");
+		servers = strsep(&at, "\n");
+		if (at && strstr(at, "-----END CERTIFICATE-----")) {
 			out_context->ca = at;
 			return context_add_servers(cli, out_context, servers, err) < 0
 				       ? -(int)err->code

@@ -183,14 +183,12 @@ static int forward_parse_ports(struct forward *forward, const char *text, uint16
 			       struct jaco_err *err)
 {
 	const char *colon = strchr(text, ':');
+	const char *first =
+		jaco_arena_strndup(&forward->cli->arena, text, strcspn(text, ":"));
 	uint64_t local, port;
 
-	if (!jaco_str_to_u64(colon ? colon + 1 : text, UINT16_MAX, &port) || port == 0)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not [LOCAL:]PORT", text);
-	local = port;
-	if (colon && !jaco_str_to_u64(jaco_arena_strndup(&forward->cli->arena, text,
-							 (size_t)(colon - text)),
-				      UINT16_MAX, &local))
+	if (!jaco_str_to_u64(colon ? colon + 1 : text, UINT16_MAX, &port) || port == 0 ||
+	    !jaco_str_to_u64(first, UINT16_MAX, &local))
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s is not [LOCAL:]PORT", text);
 	forward->port = (uint16_t)port;
 	*out_local = (uint16_t)local;

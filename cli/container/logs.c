@@ -162,10 +162,7 @@ static void on_line(void *ctx, const void *msg)
 		fflush(stdout);
 		return;
 	}
-	if (logs->n == logs->cap) {
-		logs->cap = logs->cap ? logs->cap * 2 : 256;
-		logs->held = jaco_realloc(logs->held, logs->cap * sizeof(*logs->held));
-	}
+	logs->held = jaco_grow(logs->held, &logs->cap, logs->n + 1, sizeof(*logs->held));
 	logs->held[logs->n] = (struct held){.line = keep(line), .order = logs->n};
 	logs->n++;
 	logs->bytes += strlen(line->text);

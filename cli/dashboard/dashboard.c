@@ -203,18 +203,12 @@ static int dashboard_serve_session(struct dashboard *dashboard, struct jaco_err 
 
 /* --- main loop --- */
 
-static bool dashboard_token_is_rejected(const struct jaco_client *client)
-{
-	return !client->is_up && client->last_err.code >= JACO_TOKEN_INVALID &&
-	       client->last_err.code <= JACO_TOKEN_EXPIRED;
-}
-
 static bool dashboard_keeps_running(const struct dashboard *dashboard)
 {
 	const struct cli *cli = dashboard->cli;
 
 	return !cli->loop.is_stopping &&
-	       !(dashboard->is_session && dashboard_token_is_rejected(&cli->client));
+	       !(dashboard->is_session && cli_is_rejected(&cli->client));
 }
 
 static int dashboard_serve(struct dashboard *dashboard, struct jaco_err *err)

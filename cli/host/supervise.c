@@ -70,29 +70,19 @@ int supervise_find_binary(const char *libexec, const char *name, char out[static
 			  struct jaco_err *err)
 {
 	char self[PATH_MAX] = "";
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *slash;
+	const char *dir = libexec ? libexec : JACO_LIBEXECDIR;
+	char *slash =
+		readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
 
-	if (n > 0)
-		self[n] = '\0';
-	slash = strrchr(self, '/');
 	if (slash)
 		*slash = '\0';
-	if (libexec) {
-		(void)jaco_str_format(out, PATH_MAX, "%s/jaco-%s", libexec, name);
-		if (access(out, X_OK) == 0)
-			return 0;
-	} else {
-		(void)jaco_str_format(out, PATH_MAX, "%.3000s/../daemons/%s/jaco-%s", self, name,
-				      name);
-		if (access(out, X_OK) == 0)
-			return 0;
-		(void)jaco_str_format(out, PATH_MAX, "%s/jaco-%s", JACO_LIBEXECDIR, name);
-		if (access(out, X_OK) == 0)
-			return 0;
-	}
+	(void)jaco_str_format(out, PATH_MAX, "%.3000s/../daemons/%s/jaco-%s", self, name, name);
+	if (libexec || access(out, X_OK) < 0)
+		(void)jaco_str_format(out, PATH_MAX, "%s/jaco-%s", dir, name);
+	if (access(out, X_OK) == 0)
+		return 0;
 	return jaco_err_set(err, JACO_UNAVAILABLE, "jaco-%s is not in %s; pass --libexec DIR", name,
-			    libexec ? libexec : JACO_LIBEXECDIR);
+			    dir);
 }
 
 static int open_log(const struct child *child, struct jaco_err *err)
@@ -229,18 +219,15 @@ static void on_restart(struct jaco_timer *timer, void *ctx)
 		start_child(child);
 }
 
-static void on_kill(struct jaco_timer *timer, void *ctx)
-{
-	struct supervisor *supervisor = ctx;
-
-	for (size_t i = 0; i < N_CHILDREN; i++)
-		jaco_proc_signal(&supervisor->children[i].proc, SIGKILL);
-}
-
 static void signal_all(struct supervisor *supervisor, int signo)
 {
 	for (size_t i = 0; i < N_CHILDREN; i++)
 		jaco_proc_signal(&supervisor->children[i].proc, signo);
+}
+
+static void on_kill(struct jaco_timer *timer, void *ctx)
+{
+	signal_all(ctx, SIGKILL);
 }
 
 static void on_stop(struct jaco_signal *sig, int signo, void *ctx)

@@ -19,6 +19,7 @@
 #include "libjaco/model/constraint.h"
 #include "libjaco/model/imageref.h"
 #include "libjaco/model/manifest/yaml/yaml.h"
+#include "libjaco/wire/records.h"
 
 #define ARGS_MAX 512
 
@@ -52,11 +53,8 @@ static int build_check_keys(const struct jaco_yaml_node *build, const char *serv
 
 	for (size_t i = 0; build && build->kind == JACO_YAML_MAP && i < build->n; i++) {
 		const char *key = build->entries[i].key;
-		bool is_known = false;
 
-		for (size_t k = 0; k < JACO_ARRAY_SIZE(known); k++)
-			is_known |= jaco_str_eq(known[k], key);
-		if (is_known)
+		if (jaco_str_is_in(key, known, JACO_ARRAY_SIZE(known)))
 			continue;
 		jaco_err_set(err, JACO_VALIDATION_FAILED,
 			     "service %s: --build does not support build.%s", service, key);
@@ -490,13 +488,10 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 static const struct wire_service *built_find_deployed(const struct wire_deployment *deployed,
 						      const char *service)
 {
-	for (size_t i = 0; i < deployed->services.n; i++) {
-		const struct wire_service *one = &deployed->services.v[i];
+	const struct wire_service *one = jaco_records_service(deployed, service);
 
-		if (jaco_str_eq(one->name, service) && one->image &&
-		    jaco_str_starts(one->image, JACO_BUILT) && strchr(one->image, ':'))
-			return one;
-	}
+	if (one && one->image && jaco_str_starts(one->image, JACO_BUILT) && strchr(one->image, ':'))
+		return one;
 	return NULL;
 }
 

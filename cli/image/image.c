@@ -31,7 +31,7 @@ static const struct out_column columns[] = {
 struct places {
 	struct cli *cli;
 	struct wire_image_place *v;
-	size_t n, cap;
+	size_t n;
 };
 
 /* Insert @text in sorted order, unless it is already in @list. */
@@ -63,7 +63,7 @@ static void image_list_add(struct places *places, const struct wire_image_row *r
 		if (jaco_str_eq(places->v[i].image, name) && jaco_str_eq(places->v[i].id, row->id))
 			place = &places->v[i];
 	if (!place) {
-		places->v = jaco_grow(places->v, &places->cap, places->n + 1, sizeof(*places->v));
+		places->v = jaco_arena_append(arena, places->v, places->n, sizeof(*places->v));
 		place = &places->v[places->n++];
 		*place = (struct wire_image_place){.image = jaco_arena_strdup(arena, name),
 						   .id = jaco_arena_strdup(arena, row->id),
@@ -102,35 +102,23 @@ static void image_list_add_users(struct places *places, const struct wire_replic
 	}
 }
 
-static int image_list_find_users(struct cli *cli, struct places *places, struct jaco_err *err)
-{
-	static const char *const prefixes[] = {"/replica/", NULL};
-	const struct jaco_view_entry *entry;
-	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	int rc = cli_view(cli, &view, prefixes, NULL, NULL, err);
-
-	if (rc < 0)
-		return rc;
-	JACO_VIEW_FOREACH(&view, "/replica/", entry)
-		image_list_add_users(places, entry->msg);
-	return 0;
-}
-
 int image_list(struct cli *cli, struct jaco_err *err)
 {
+	static const char *const prefixes[] = {"/replica/", NULL};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_image_query all = {.image = NULL};
 	struct places places = {.cli = cli};
-	int rc = cli_stream(cli, &wire_runtimed_image_list, &all, image_list_on_row, &places, err);
+	const struct jaco_view_entry *entry;
 
-	if (rc >= 0)
-		rc = image_list_find_users(cli, &places, err);
-	if (rc >= 0) {
-		jaco_sort_by_text(places.v, places.n, sizeof(*places.v),
-				  offsetof(struct wire_image_place, image));
-		out_rows(cli, &wire_image_place_desc, places.v, places.n, columns);
-	}
-	jaco_free(places.v);
-	return rc < 0 ? rc : 0;
+	if (cli_stream(cli, &wire_runtimed_image_list, &all, image_list_on_row, &places, err) < 0 ||
+	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
+		return jaco_err_pass(err);
+	JACO_VIEW_FOREACH(&view, "/replica/", entry)
+		image_list_add_users(&places, entry->msg);
+	jaco_sort_by_text(places.v, places.n, sizeof(*places.v),
+			  offsetof(struct wire_image_place, image));
+	out_rows(cli, &wire_image_place_desc, places.v, places.n, columns);
+	return 0;
 }
 
 /* --- image prune --- */

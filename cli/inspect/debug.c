@@ -71,41 +71,24 @@ static int call_far(struct cli *cli, const char *daemon, const struct jaco_metho
 			   err);
 }
 
-static int rpc_far(struct cli *cli, const char *daemon, const struct jaco_method *method,
-		   const void *req, struct jaco_err *err)
-{
-	void *got = jaco_arena_alloc(&cli->arena, method->out->size);
-
-	if (call_far(cli, daemon, method, req, got, err) < 0)
-		return -(int)err->code;
-	(void)out_message(cli, method->out, got);
-	return 0;
-}
-
 int debug_rpc(struct cli *cli, struct jaco_err *err)
 {
 	const char *daemon = cli_opt(cli, "daemon");
 	const struct jaco_method *method = jaco_method_find(cli_arg(cli, 0));
 	const char *text = cli_arg(cli, 1) ? cli_arg(cli, 1) : "{}";
 	json_error_t where;
-	json_t *json = json_loads(text, 0, &where);
+	json_auto_t *json = json_loads(text, 0, &where);
 	struct rpc rpc = {cli, method};
-	void *req;
-	void *got;
-	int rc;
+	void *req, *got;
 
 	if (!json)
 		return jaco_err_set(err, JACO_PARSE_FAILED,
 				    "argument is not JSON: line %d column %d: %s", where.line,
 				    where.column, where.text);
-	if (!method) {
-		json_decref(json);
+	if (!method)
 		return unknown_method(cli_arg(cli, 0), err);
-	}
-	if (target_choose(cli, err) < 0) {
-		json_decref(json);
+	if (target_choose(cli, err) < 0)
 		return -(int)err->code;
-	}
 	if (daemon && !cli->is_remote) {
 		char path[108];
 
@@ -116,15 +99,16 @@ int debug_rpc(struct cli *cli, struct jaco_err *err)
 		cli->format = CLI_JSON;
 	req = jaco_arena_alloc(&cli->arena, method->in->size);
 	got = jaco_arena_alloc(&cli->arena, method->out->size);
-	rc = jaco_json_to_msg(method->in, json, &cli->arena, req, err);
-	json_decref(json);
-	if (rc < 0)
-		return rc;
-	if (daemon && cli->is_remote && !(method->flags & METHOD_STREAM))
-		return rpc_far(cli, daemon, method, req, err);
+	if (jaco_json_to_msg(method->in, json, &cli->arena, req, err) < 0)
+		return jaco_err_pass(err);
 	if (method->flags & METHOD_STREAM)
 		return cli_stream(cli, method, req, on_event, &rpc, err);
-	return cli_call_print(cli, method, req, got, err);
+	if (!daemon || !cli->is_remote)
+		return cli_call_print(cli, method, req, got, err);
+	if (call_far(cli, daemon, method, req, got, err) < 0)
+		return jaco_err_pass(err);
+	(void)out_message(cli, method->out, got);
+	return 0;
 }
 
 static const char *const daemons[] = {"raftd", "schedd",  "ipamd",  "meshd",
@@ -136,30 +120,18 @@ static int ask_daemon(struct cli *cli, const char *name, struct wire_daemon_stat
 	struct jaco_err err = JACO_ERR_INIT;
 	int rc;
 
-	if (cli->is_remote) {
-		rc = call_far(cli, name, &wire_daemon_status, NULL, out, &err);
-		if (rc < 0)
-			*out = (struct wire_daemon_status){
-				.state = "away",
-				.message = jaco_arena_strdup(&cli->arena, err.text)};
-		out->name = name;
-		out->facts = (struct wire_dict){0};
-		return rc;
-	}
 	if (strcmp(name, "raftd") == 0)
 		(void)jaco_str_copy(other.socket, sizeof(other.socket), cli->socket);
 	else
 		cli_daemon_socket(cli, name, other.socket);
-	rc = cli_call(&other, &wire_daemon_status, NULL, out, &err);
-	if (rc >= 0) {
-		out->message = out->message ? jaco_arena_strdup(&cli->arena, out->message) : NULL;
-		out->state = jaco_arena_strdup(&cli->arena, out->state);
-		out->facts = (struct wire_dict){0};
-	} else {
-		*out = (struct wire_daemon_status){
-			.state = "away", .message = jaco_arena_strdup(&cli->arena, err.text)};
-	}
+	rc = cli->is_remote ? call_far(cli, name, &wire_daemon_status, NULL, out, &err)
+			    : cli_call(&other, &wire_daemon_status, NULL, out, &err);
+	if (rc < 0)
+		*out = (struct wire_daemon_status){.state = "away", .message = err.text};
 	out->name = name;
+	out->state = jaco_arena_strdup(&cli->arena, out->state);
+	out->message = out->message ? jaco_arena_strdup(&cli->arena, out->message) : NULL;
+	out->facts = (struct wire_dict){0};
 	cli_fini(&other);
 	return rc;
 }

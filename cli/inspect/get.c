@@ -343,19 +343,17 @@ int get_route(struct cli *cli, struct jaco_err *err)
 	const char *domain = cli_arg(cli, 0);
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_route_row *rows;
-	struct wire_route_row *mine;
 	size_t n_mine = 0;
 	size_t n;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return -(int)err->code;
 	rows = jaco_report_routes(&view, NULL, &cli->arena, &n);
-	mine = jaco_arena_alloc_n(&cli->arena, n, sizeof(*mine));
 	for (size_t i = 0; i < n; i++)
 		if (jaco_str_eq_nocase(rows[i].domain, domain))
-			mine[n_mine++] = rows[i];
+			rows[n_mine++] = rows[i];
 	if (n_mine)
-		out_rows(cli, &wire_route_row_desc, mine, n_mine, get_route_columns);
+		out_rows(cli, &wire_route_row_desc, rows, n_mine, get_route_columns);
 	return n_mine ? 0 : jaco_err_set(err, JACO_ROUTE_NOT_FOUND, "no route for %s", domain);
 }
 

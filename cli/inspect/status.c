@@ -96,27 +96,17 @@ static int status_fetch(struct status *status, struct jaco_err *err)
 
 /* --- printing it --- */
 
-static void status_add_table(struct jaco_buf *out, const struct cli *cli,
-			     const struct jaco_desc *desc, const void *rows, size_t n,
-			     const struct out_column *columns)
-{
-	if (n == 0)
-		return;
-	jaco_buf_add_char(out, '\n');
-	out_table(out, cli, desc, rows, n, columns);
-}
-
 static void status_add_details(struct jaco_buf *out, const struct cli *cli,
 			       struct wire_status_report *report)
 {
-	status_add_table(out, cli, &wire_replica_row_desc, report->replicas.v, report->replicas.n,
+	table_add_section(out, cli, &wire_replica_row_desc, report->replicas.v, report->replicas.n,
 			 get_replica_columns);
-	status_add_table(out, cli, &wire_route_row_desc, report->routes.v, report->routes.n,
+	table_add_section(out, cli, &wire_route_row_desc, report->routes.v, report->routes.n,
 			 get_route_columns);
 	report->ports.n = jaco_report_join_ports(report->ports.v, report->ports.n);
-	status_add_table(out, cli, &wire_port_row_desc, report->ports.v, report->ports.n,
+	table_add_section(out, cli, &wire_port_row_desc, report->ports.v, report->ports.n,
 			 get_port_columns);
-	status_add_table(out, cli, &wire_backup_row_desc, report->backups.v, report->backups.n,
+	table_add_section(out, cli, &wire_backup_row_desc, report->backups.v, report->backups.n,
 			 backup_columns);
 }
 
@@ -187,11 +177,11 @@ static void status_print(struct status *status, bool is_watching)
 	for (size_t i = 0; i < report->deployments.n && !status->query.deployment; i++)
 		report->deployments.v[i].reason =
 			status_shorten_reason(status, &report->deployments.v[i]);
-	status_add_table(&out, cli, &wire_deployment_row_desc, report->deployments.v,
+	table_add_section(&out, cli, &wire_deployment_row_desc, report->deployments.v,
 			 report->deployments.n, get_deployment_columns);
 	if (status->query.deployment)
 		status_add_details(&out, cli, report);
-	status_add_table(&out, cli, &wire_standby_row_desc, report->standbys.v, report->standbys.n,
+	table_add_section(&out, cli, &wire_standby_row_desc, report->standbys.v, report->standbys.n,
 			 standby_columns);
 	if (!cli->is_quiet) {
 		status_add_hint(&out, report);

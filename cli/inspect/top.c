@@ -62,7 +62,6 @@ static void *top_get_entry(struct top_scrape *scrape, struct jaco_strmap *map, c
 	if (found)
 		return found;
 	found = jaco_arena_alloc(&scrape->arena, bytes);
-	memset(found, 0, bytes);
 	jaco_strmap_put(map, jaco_arena_strdup(&scrape->arena, key), found);
 	return found;
 }

@@ -73,16 +73,6 @@ static int top_collect(struct cli *cli, struct top_scrape *out, struct jaco_err 
 	return top_add_unresponsive(cli, out, err);
 }
 
-static void top_add_table(struct jaco_buf *out, const struct cli *cli, const struct jaco_desc *desc,
-			  const void *rows, size_t n, const struct out_column *columns)
-{
-	if (n == 0)
-		return;
-	if (out->n)
-		jaco_buf_add_char(out, '\n');
-	out_table(out, cli, desc, rows, n, columns);
-}
-
 struct live {
 	struct cli *cli;
 	struct screen screen;
@@ -94,11 +84,11 @@ struct live {
 static void top_add_report(struct jaco_buf *out, const struct cli *cli,
 			   const struct wire_top_report *report)
 {
-	top_add_table(out, cli, &wire_top_node_desc, report->nodes.v, report->nodes.n,
+	table_add_section(out, cli, &wire_top_node_desc, report->nodes.v, report->nodes.n,
 		      node_columns);
-	top_add_table(out, cli, &wire_top_route_desc, report->routes.v, report->routes.n,
+	table_add_section(out, cli, &wire_top_route_desc, report->routes.v, report->routes.n,
 		      route_columns);
-	top_add_table(out, cli, &wire_top_replica_desc, report->replicas.v, report->replicas.n,
+	table_add_section(out, cli, &wire_top_replica_desc, report->replicas.v, report->replicas.n,
 		      replica_columns);
 }
 

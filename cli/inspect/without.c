@@ -138,12 +138,10 @@ int without_run(struct cli *cli, const char *host, struct jaco_err *err)
 		return jaco_err_pass(err);
 	if (out_message(cli, &wire_without_report_desc, &report))
 		return 0;
-	puts(report.summary);
-	if (!report.replicas.n)
-		return 0;
-	jaco_buf_add_char(&out, '\n');
-	out_table(&out, cli, &wire_without_row_desc, report.replicas.v, report.replicas.n, columns);
-	if (report.omitted)
+	jaco_buf_printf(&out, "%s\n", report.summary);
+	table_add_section(&out, cli, &wire_without_row_desc, report.replicas.v, report.replicas.n,
+			  columns);
+	if (report.replicas.n && report.omitted)
 		jaco_buf_printf(&out, "and %u more\n", report.omitted);
 	fwrite(out.data, 1, out.n, stdout);
 	return 0;

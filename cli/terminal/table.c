@@ -330,3 +330,13 @@ void out_table(struct jaco_buf *out, const struct cli *cli, const struct jaco_de
 			grid_add_text_below(out, &grid, cells[grid.n_columns - 1]);
 	}
 }
+
+void table_add_section(struct jaco_buf *out, const struct cli *cli, const struct jaco_desc *desc,
+		       const void *rows, size_t n, const struct out_column *columns)
+{
+	if (n == 0)
+		return;
+	if (out->n)
+		jaco_buf_add_char(out, '\n');
+	out_table(out, cli, desc, rows, n, columns);
+}

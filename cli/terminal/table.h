@@ -20,5 +20,9 @@ struct out_column {
 void out_table(struct jaco_buf *out, const struct cli *cli, const struct jaco_desc *desc,
 	       const void *rows, size_t n, const struct out_column *columns);
 
+/* The same, after an empty line if @out has text.  A table without rows is omitted. */
+void table_add_section(struct jaco_buf *out, const struct cli *cli, const struct jaco_desc *desc,
+		       const void *rows, size_t n, const struct out_column *columns);
+
 /* Append the value of @field, formatted as a table cell. */
 void table_add_cell(struct jaco_buf *out, const struct jaco_field *field, const void *row);
