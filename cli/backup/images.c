@@ -53,7 +53,7 @@ static int images_find_in_deployment(struct cli *cli, const struct wire_backup_o
 {
 	struct wire_deployment record;
 	const char *name;
-	json_t *list = NULL;
+	json_auto_t *list = NULL;
 	size_t at = 0;
 
 	if (!revision_current(cli, backup->deployment, true, &record))
@@ -66,7 +66,6 @@ static int images_find_in_deployment(struct cli *cli, const struct wire_backup_o
 			return -(int)err->code;
 		images_add_newest(cli, backup, list, name, out);
 	}
-	json_decref(list);
 	return 0;
 }
 

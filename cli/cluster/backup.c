@@ -70,20 +70,16 @@ int backup_take(struct cli *cli, struct jaco_err *err)
 static int take_result(struct cli *cli, const char *text, size_t n, struct wire_backup_result *out,
 		       struct jaco_err *err)
 {
-	json_t *json = json_loadb(text, n, 0, NULL);
+	json_auto_t *json = json_loadb(text, n, 0, NULL);
 	json_t *error = json_object_get(json, "error");
 	const char *code = json_string_value(json_object_get(error, "code"));
 	const char *message = json_string_value(json_object_get(error, "message"));
-	int rc;
 
 	if (code && message)
-		rc = jaco_err_set(err, jaco_code_find(code), "%s", message);
-	else if (json)
-		rc = jaco_json_to_msg(&wire_backup_result_desc, json, &cli->arena, out, err);
-	else
-		rc = jaco_err_set(err, JACO_UNAVAILABLE, "jaco-raftd failed");
-	json_decref(json);
-	return rc;
+		return jaco_err_set(err, jaco_code_find(code), "%s", message);
+	if (!json)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "jaco-raftd failed");
+	return jaco_json_to_msg(&wire_backup_result_desc, json, &cli->arena, out, err);
 }
 
 static int run_raftd(struct cli *cli, const char **argv, struct wire_backup_result *out,

@@ -241,14 +241,13 @@ void command_run(struct commands *commands, struct jaco_httpd_call *http, const 
 {
 	size_t n;
 	const char *body = jaco_httpd_body(http, &n);
-	json_t *request = json_loadb(body, n, 0, NULL);
+	json_auto_t *request = json_loadb(body, n, 0, NULL);
 	const json_t *words = json_object_get(request, "words");
 	struct jaco_err err = JACO_ERR_INIT;
 	struct command *command;
 	char id[16];
 
 	if (!allowlist_has(words)) {
-		json_decref(request);
 		jaco_httpd_reply(http, 400, fields, NULL, 0);
 		return;
 	}
@@ -268,7 +267,6 @@ void command_run(struct commands *commands, struct jaco_httpd_call *http, const 
 	jaco_httpd_send(http, id, strlen(id));
 	if (command_start(command, request, &err) < 0)
 		command_finish(command, 1, err.text);
-	json_decref(request);
 }
 
 void command_input(struct commands *commands, struct jaco_httpd_call *http, const char *fields)

@@ -73,12 +73,11 @@ void documents_amend(struct jaco_httpd_call *http, const char *fields)
 	struct jaco_err err = JACO_ERR_INIT;
 	size_t n;
 	const char *body = jaco_httpd_body(http, &n), *text = "", *addition = "";
-	json_t *request = json_loadb(body, n, 0, NULL);
+	json_auto_t *request = json_loadb(body, n, 0, NULL);
 
 	(void)json_unpack(request, "{s:s, s:s}", "text", &text, "addition", &addition);
 	if (amend_document(text, addition, &out, &err) < 0)
 		jaco_httpd_reply(http, 400, fields, err.text, strlen(err.text));
 	else
 		jaco_httpd_reply(http, 200, fields, out.data, out.n);
-	json_decref(request);
 }

@@ -395,7 +395,7 @@ static bool exchange_read_cookie(const struct exchange *exchange, char *fields, 
 {
 	char text[1024];
 	ssize_t n = pread(exchange->out_fd, text, sizeof(text), 0);
-	json_t *answer = json_loadb(text, n > 0 ? (size_t)n : 0, 0, NULL);
+	json_auto_t *answer = json_loadb(text, n > 0 ? (size_t)n : 0, 0, NULL);
 	const char *token = json_string_value(json_object_get(answer, "token"));
 	bool is_valid = token && domain_is_token(token);
 
@@ -404,7 +404,6 @@ static bool exchange_read_cookie(const struct exchange *exchange, char *fields, 
 				      "Set-Cookie: " COOKIE "=%s" COOKIE_RULES
 				      "; Max-Age=%d\r\n" TEXT,
 				      token, COOKIE_S);
-	json_decref(answer);
 	jaco_wipe(text, sizeof(text));
 	return is_valid;
 }

@@ -60,10 +60,9 @@ static void news_send_state(struct news_stream *stream, const char *name, const 
 
 static void news_send_whole(struct news_stream *stream, json_t *state)
 {
-	json_t *whole = stream->takes_patches ? json_incref(state) : state_flatten(state);
+	json_auto_t *whole = stream->takes_patches ? json_incref(state) : state_flatten(state);
 
 	news_send_state(stream, "state", whole);
-	json_decref(whole);
 }
 
 /* Rebuild the state, and send each page what it lacks. */

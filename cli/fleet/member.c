@@ -46,12 +46,11 @@ static const char *member_address_family(const json_t *info)
 int member_read(const char *text, struct jaco_arena *arena, struct member *out_member,
 		struct jaco_err *err)
 {
-	json_t *info = json_loads(text, 0, NULL);
+	json_auto_t *info = json_loads(text, 0, NULL);
 
 	*out_member = (struct member){.host = member_copy_string(info, "host", arena),
 				      .family = member_address_family(info)};
 	member_read_cluster(info, arena, out_member);
-	json_decref(info);
 	if (!*text)
 		return 0;
 	if (!out_member->host)

@@ -155,19 +155,13 @@ static void facts_parse_line(struct facts *facts, const char *key, const char *v
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(texts); i++)
 		if (strcmp(key, texts[i].key) == 0)
 			(void)jaco_str_format(texts[i].at, texts[i].size, "%s", value);
-	if (strcmp(key, "systemd") == 0)
-		facts->has_systemd = true;
-	else if (strcmp(key, "private") == 0)
-		facts->is_private = true;
-	else if (strcmp(key, "archive") == 0)
-		facts->is_archive = true;
-	else if (strcmp(key, "deb") == 0)
-		facts->is_deb = true;
-	else if (strcmp(key, "held") == 0)
-		facts->is_held = true;
-	else if (strcmp(key, "unfinished") == 0)
-		facts->is_unfinished = true;
-	else if (strcmp(key, "time") == 0)
+	facts->has_systemd |= jaco_str_eq(key, "systemd");
+	facts->is_private |= jaco_str_eq(key, "private");
+	facts->is_archive |= jaco_str_eq(key, "archive");
+	facts->is_deb |= jaco_str_eq(key, "deb");
+	facts->is_held |= jaco_str_eq(key, "held");
+	facts->is_unfinished |= jaco_str_eq(key, "unfinished");
+	if (strcmp(key, "time") == 0)
 		(void)jaco_str_to_u64(value, UINT64_MAX, &facts->time);
 	else if (strcmp(key, "free") == 0)
 		(void)jaco_str_to_u64(value, UINT64_MAX, &facts->free_kib);
@@ -348,33 +342,29 @@ int prepare_switch_family(struct cli *cli, const char *host, void *ctx, struct j
 /* Parse the rows of jaco doctor; a failed check means that JACO cannot work on the server. */
 static int prepare_parse_doctor(const char *text, struct jaco_err *err)
 {
-	json_t *rows = json_loads(text, 0, NULL), *row;
-	const char *result, *message, *remedy;
-	bool is_closed;
-	size_t i;
-	int rc = 0;
+	json_auto_t *rows = json_loads(text, 0, NULL);
+	const char *message = json_string_value(json_object_get(rows, "message"));
 
-	if (!json_is_array(rows)) { /* an error, such as an unreadable jacod.yaml */
-		message = json_string_value(json_object_get(rows, "message"));
-		rc = jaco_err_set(err, JACO_INTERNAL, "jaco doctor failed: %s",
-				  message ? message : "it printed nothing");
-	}
-	json_array_foreach(rows, i, row)
-	{
-		result = json_string_value(json_object_get(row, "result"));
-		message = json_string_value(json_object_get(row, "message"));
-		remedy = json_string_value(json_object_get(row, "remedy"));
+	if (!json_is_array(rows)) /* an error, such as an unreadable jacod.yaml */
+		return jaco_err_set(err, JACO_INTERNAL, "jaco doctor failed: %s",
+				    message ? message : "it printed nothing");
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		const char *result = json_string_value(json_object_get(row, "result"));
+		const char *remedy = json_string_value(json_object_get(row, "remedy"));
 		/* only a warning for a single node, but members could not reach each other */
-		is_closed =
+		bool is_closed =
 			jaco_str_eq(result, "warning") &&
 			jaco_str_eq(json_string_value(json_object_get(row, "check")), "firewall");
-		if (rc >= 0 && jaco_str_eq(result, "warning") && !is_closed)
+
+		message = json_string_value(json_object_get(row, "message"));
+		if (jaco_str_eq(result, "warning") && !is_closed)
 			fanout_print("note: %s%s%s", message ? message : "",
 				     remedy ? ". To fix it: " : "", remedy ? remedy : "");
-		if (rc < 0 || (!jaco_str_eq(result, "failed") && !is_closed))
+		if (!jaco_str_eq(result, "failed") && !is_closed)
 			continue;
-		rc = jaco_err_set(err, JACO_VALIDATION_FAILED, "%s",
-				  message ? message : "jaco doctor reports a fault");
+		jaco_err_set(err, JACO_VALIDATION_FAILED, "%s",
+			     message ? message : "jaco doctor reports a fault");
 		if (is_closed && remedy) /* too long for an error message */
 			fanout_print("its firewall blocks JACO. To open the ports, run: %s",
 				     remedy);
@@ -382,9 +372,9 @@ static int prepare_parse_doctor(const char *text, struct jaco_err *err)
 			jaco_err_detail(err, "hint", "%s",
 					is_closed ? "to open the ports, add --open-firewall"
 						  : remedy);
+		return jaco_err_pass(err);
 	}
-	json_decref(rows);
-	return rc;
+	return 0;
 }
 
 int prepare_open_firewall(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)

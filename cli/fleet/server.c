@@ -193,8 +193,8 @@ static int server_check_mesh(const char *seed, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT; /* the servers have joined in any case */
-	json_t *status, *row;
-	int rc = 0;
+	json_auto_t *status = NULL;
+	json_t *row;
 	size_t i;
 
 	(void)ssh_run(seed, "jaco status -o json", -1, &output, &ignored);
@@ -203,17 +203,15 @@ static int server_check_mesh(const char *seed, struct jaco_err *err)
 		const char *code, *effect, *cause = "", *remedy = "";
 		int is_fault;
 
-		if (rc == 0 &&
-		    json_unpack(row, "{s:s, s:b, s:s, s?s, s?s}", "code", &code, "is_fault",
+		if (json_unpack(row, "{s:s, s:b, s:s, s?s, s?s}", "code", &code, "is_fault",
 				&is_fault, "effect", &effect, "cause", &cause, "remedy",
 				&remedy) == 0 &&
 		    is_fault &&
 		    (jaco_str_eq(code, "mesh_lost") || jaco_str_eq(code, "mesh_unavailable")))
-			rc = jaco_err_set(err, JACO_UNAVAILABLE, "%s: %s; %s", effect, cause,
-					  remedy);
+			return jaco_err_set(err, JACO_UNAVAILABLE, "%s: %s; %s", effect, cause,
+					    remedy);
 	}
-	json_decref(status);
-	return rc;
+	return 0;
 }
 
 /* Wait up to a minute until all members are ready, can reach each other, and have their votes:

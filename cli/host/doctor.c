@@ -161,12 +161,11 @@ static struct wire_doctor_row check_cgroups(struct doctor *doctor)
 static bool ask_engine(const char *path, const char *what, const char *key, char *out,
 		       size_t out_bytes)
 {
-	json_t *answer = trial_engine_get(path, what);
+	json_auto_t *answer = trial_engine_get(path, what);
 	const char *text = json_string_value(json_object_get(answer, key));
 
 	if (text)
 		(void)jaco_str_format(out, out_bytes, "%s", text);
-	json_decref(answer);
 	return text != NULL;
 }
 
@@ -193,7 +192,7 @@ static bool is_open_to_runtimed(const char *path)
 
 static void doctor_read_engine(struct doctor *doctor, const char *path)
 {
-	json_t *info = trial_engine_get(path, "/info");
+	json_auto_t *info = trial_engine_get(path, "/info");
 	const char *root = json_string_value(json_object_get(info, "DockerRootDir"));
 	const char *backend = json_string_value(
 		json_object_get(json_object_get(info, "FirewallBackend"), "Driver"));
@@ -202,7 +201,6 @@ static void doctor_read_engine(struct doctor *doctor, const char *path)
 	doctor->engine_root = root ? jaco_arena_strdup(&doctor->cli->arena, root) : NULL;
 	doctor->has_containers = json_integer_value(json_object_get(info, "ContainersRunning")) > 0;
 	doctor->needs_forwarding = jaco_str_starts(backend ? backend : "", "nftables");
-	json_decref(info);
 }
 
 static struct wire_doctor_row check_engine(struct doctor *doctor)

@@ -44,7 +44,7 @@ static int trial_engine_call(const char *socket_path, const struct trial_request
 	const char *status, *body, *message;
 	struct jaco_addr addr;
 	char chunk[4096];
-	json_t *json;
+	json_auto_t *json = NULL;
 	bool pending;
 	ssize_t n;
 
@@ -67,16 +67,13 @@ static int trial_engine_call(const char *socket_path, const struct trial_request
 	if (!status || !body)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "the engine did not answer");
 	json = json_loads(body, JSON_DISABLE_EOF_CHECK, NULL);
-	if (status[1] == '2' && out_json) {
-		*out_json = json;
-		return 0;
-	}
 	message = json_string_value(json_object_get(json, "message"));
 	if (status[1] != '2')
-		jaco_err_set(err, JACO_DOCKER_ERROR, "%.300s",
-			     message ? message : "no reason given");
-	json_decref(json);
-	return status[1] == '2' ? 0 : -JACO_DOCKER_ERROR;
+		return jaco_err_set(err, JACO_DOCKER_ERROR, "%.300s",
+				    message ? message : "no reason given");
+	if (out_json)
+		*out_json = json_incref(json);
+	return 0;
 }
 
 json_t *trial_engine_get(const char *socket_path, const char *path)
@@ -146,7 +143,7 @@ static int trial_engine_create(const char *socket_path, const char *name, struct
 
 static int trial_engine_start(const char *socket_path, const char *name, struct jaco_err *err)
 {
-	json_t *result = NULL;
+	json_auto_t *result = NULL;
 	json_int_t status;
 	char path[128];
 
@@ -157,7 +154,6 @@ static int trial_engine_start(const char *socket_path, const char *name, struct 
 	if (trial_engine_call(socket_path, &(struct trial_request){"POST", path}, &result, err) < 0)
 		return jaco_err_pass(err);
 	status = json_integer_value(json_object_get(result, "StatusCode"));
-	json_decref(result);
 	return status == 0 ? 0
 			   : jaco_err_set(err, JACO_INTERNAL, "it exited with status %lld",
 					  (long long)status);

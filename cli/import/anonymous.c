@@ -26,19 +26,6 @@ static bool anonymous_is_empty(const char *path)
 	return !entry;
 }
 
-static size_t anonymous_count_replicas(const struct import_project *project, const char *service)
-{
-	const json_t *container;
-	size_t i, n = 0;
-
-	json_array_foreach(project->containers, i, container)
-	{
-		n += !import_is_one_off(container) &&
-		     jaco_str_eq(import_label(container, "service"), service);
-	}
-	return n;
-}
-
 /* "db-data-1a2b3c" for "db:/var/lib/postgresql/data": the same at every import. */
 static const char *anonymous_name(struct jaco_arena *arena, const char *service, const char *mount)
 {
@@ -63,7 +50,7 @@ static void anonymous_add(struct cli *cli, const struct import_project *project,
 	const char *name = import_container_name(container);
 	struct adopt_volume *volume;
 
-	if (anonymous_count_replicas(project, service) > 1) {
+	if (import_count_replicas(project, service) > 1) {
 		if (is_verbose)
 			out_say(cli,
 				"%s of %s is not imported, because each replica has its own "

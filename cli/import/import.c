@@ -39,7 +39,7 @@ struct project {
 
 static int import_list_projects(struct cli *cli, const char *engine, struct jaco_err *err)
 {
-	json_t *containers = import_inspect(cli, engine, "container", LABEL, err);
+	json_auto_t *containers = import_inspect(cli, engine, "container", LABEL, err);
 	const char *listed = "|";
 	const json_t *item;
 	size_t i;
@@ -57,7 +57,6 @@ static int import_list_projects(struct cli *cli, const char *engine, struct jaco
 		out_say(cli, "%s in %s: jaco import %s", name,
 			import_label(item, "project.working_dir"), name);
 	}
-	json_decref(containers);
 	if (stack_list(cli, engine) == 0 && !listed[1])
 		out_say(cli, "there is no docker compose project or Swarm stack on this machine");
 	return 0;
@@ -385,8 +384,7 @@ int data_import(struct cli *cli, struct jaco_err *err)
 {
 	const char *name = cli_arg(cli, 0), *engine = ship_engine(err);
 	struct project project = {.of = {.engine = engine, .name = name}};
-	json_t *containers;
-	int rc;
+	json_auto_t *containers = NULL;
 
 	if (!engine)
 		return jaco_err_pass(err);
@@ -398,14 +396,11 @@ int data_import(struct cli *cli, struct jaco_err *err)
 	if (!containers)
 		return jaco_err_pass(err);
 	if (json_array_size(containers) > 0)
-		rc = import_project(cli, &project, err);
-	else if (stack_exists(cli, engine, name))
-		rc = stack_import(cli, engine, name, err);
-	else
-		rc = jaco_err_set(err, JACO_PATH_NOT_FOUND,
-				  "docker compose and docker stack have no project %.200s on this "
-				  "machine. To list them, run: jaco import",
-				  name);
-	json_decref(containers);
-	return rc;
+		return import_project(cli, &project, err);
+	if (stack_exists(cli, engine, name))
+		return stack_import(cli, engine, name, err);
+	return jaco_err_set(err, JACO_PATH_NOT_FOUND,
+			    "docker compose and docker stack have no project %.200s on this "
+			    "machine. To list them, run: jaco import",
+			    name);
 }

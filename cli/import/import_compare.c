@@ -159,7 +159,7 @@ static void compare_environment(const struct comparison *all)
 	const json_t *env = import_get(all->container, "Config/Env");
 	const struct jaco_pairs *written = &all->service->environment;
 	struct jaco_arena *arena = all->findings->arena;
-	json_t *of_image = compare_read_image_env(all);
+	json_auto_t *of_image = compare_read_image_env(all);
 	const char *names = "";
 	const json_t *item;
 	size_t i;
@@ -178,7 +178,6 @@ static void compare_environment(const struct comparison *all)
 		    !jaco_str_eq(compare_env_value(of_image, name), compare_env_value(env, name)))
 			names = jaco_arena_printf(arena, "%s%s%s", names, *names ? ", " : "", name);
 	}
-	json_decref(of_image);
 	if (*names)
 		compare_report(all, "environment", "set the values of the container in the files",
 			       jaco_arena_printf(
@@ -289,18 +288,17 @@ bool import_is_one_off(const json_t *container)
 	return strcasecmp(import_label(container, "oneoff"), "true") == 0;
 }
 
-static bool compare_has_container(const struct import_project *project, const char *service)
+size_t import_count_replicas(const struct import_project *project, const char *service)
 {
-	const json_t *item;
-	size_t i;
+	const json_t *container;
+	size_t i, n = 0;
 
-	json_array_foreach(project->containers, i, item)
+	json_array_foreach(project->containers, i, container)
 	{
-		if (jaco_str_eq(import_label(item, "service"), service) &&
-		    !import_is_one_off(item))
-			return true;
+		n += !import_is_one_off(container) &&
+		     jaco_str_eq(import_label(container, "service"), service);
 	}
-	return false;
+	return n;
 }
 
 static void compare_container(struct comparison *all)
@@ -347,7 +345,7 @@ void import_compare(const struct import_project *project, const struct jaco_mani
 		/* compose has no service for a pre_start step */
 		if (!all.service->job && all.service->replicas > 0 &&
 		    !strstr(all.service->name, "-pre-start-") &&
-		    !compare_has_container(project, all.service->name))
+		    import_count_replicas(project, all.service->name) == 0)
 			compare_report(&all, "",
 				       "start it with docker compose, or remove it from the files",
 				       "docker compose has no container for it");

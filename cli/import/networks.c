@@ -96,19 +96,13 @@ static void networks_add(struct cli *cli, const struct import_project *project,
 int networks_find_shared(struct cli *cli, const struct import_project *project,
 			 struct wire_strs *out, struct jaco_err *err)
 {
-	json_t *networks = import_inspect(cli, project->engine, "network", NULL, err);
-	json_t *containers =
+	json_auto_t *networks = import_inspect(cli, project->engine, "network", NULL, err);
+	json_auto_t *containers =
 		networks ? import_inspect(cli, project->engine, "container", NULL, err) : NULL;
-	int rc = containers ? 0 : jaco_err_pass(err);
-	const json_t *item;
-	size_t i;
 
-	json_array_foreach(networks, i, item)
-	{
-		if (containers)
-			networks_add(cli, project, containers, item, out);
-	}
-	json_decref(networks);
-	json_decref(containers);
-	return rc;
+	if (!containers)
+		return jaco_err_pass(err);
+	for (size_t i = 0; i < json_array_size(networks); i++)
+		networks_add(cli, project, containers, json_array_get(networks, i), out);
+	return 0;
 }

@@ -30,7 +30,7 @@
 struct stack {
 	struct cli *cli;
 	const char *engine, *name, *deployment, *dir;
-	json_t *services, *networks; /* output of docker inspect */
+	json_t *services; /* output of docker inspect */
 	struct stack_file file;
 	const char *rollback; /* shell commands that restart the stack */
 	struct deploy_request request;
@@ -106,14 +106,6 @@ static const char *stack_rollback_command(const struct stack *stack)
 
 /* --- generated files --- */
 
-static int stack_write_if_missing(const char *path, const void *data, size_t n, mode_t mode,
-				  struct jaco_err *err)
-{
-	if (jaco_fs_exists(path))
-		return 0;
-	return jaco_fs_replace(path, data, n, jaco_fs_apply_umask(mode), err);
-}
-
 static int stack_make_dir(const struct stack *stack, const char *suffix, mode_t mode,
 			  struct jaco_err *err)
 {
@@ -129,7 +121,7 @@ static int stack_write_config(const struct stack *stack, const char *key, const 
 				    "{{json .Spec.Data}}", name, NULL};
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	jaco_auto(jaco_ptr) uint8_t *data = NULL;
-	json_t *base64;
+	json_auto_t *base64 = NULL;
 	long n;
 
 	if (jaco_fs_exists(path))
@@ -140,10 +132,9 @@ static int stack_write_config(const struct stack *stack, const char *key, const 
 	data = jaco_alloc(text.n + 1);
 	n = json_is_string(base64) ? jaco_base64_decode(json_string_value(base64), data, text.n)
 				   : -1;
-	json_decref(base64);
 	if (n < 0)
 		return jaco_err_set(err, JACO_DOCKER_ERROR, "config %s cannot be read", name);
-	return stack_write_if_missing(path, data, (size_t)n, 0644, err);
+	return jaco_fs_replace(path, data, (size_t)n, jaco_fs_apply_umask(0644), err);
 }
 
 static int stack_write_configs(const struct stack *stack, struct jaco_err *err)
@@ -195,7 +186,7 @@ static int stack_check_secrets(const struct stack *stack, struct jaco_err *err)
 static int stack_write_compose(struct stack *stack, struct jaco_err *err)
 {
 	const char *path = jaco_arena_printf(&stack->cli->arena, "%s/compose.yaml", stack->dir);
-	json_t *document = stack_file_render(&stack->file, stack->services);
+	json_auto_t *document = stack_file_render(&stack->file, stack->services);
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	int rc;
 
@@ -204,7 +195,6 @@ static int stack_write_compose(struct stack *stack, struct jaco_err *err)
 			"# Back to it: jaco delete %s && %s\n",
 			stack->name, stack->deployment, stack->rollback);
 	jaco_yaml_from_json(&text, document);
-	json_decref(document);
 	if (jaco_fs_exists(path)) {
 		out_say(stack->cli, "%s already exists and is used unchanged", path);
 		return 0;
@@ -344,28 +334,23 @@ int stack_import(struct cli *cli, const char *engine, const char *name, struct j
 			      .name = name,
 			      .deployment = deployment,
 			      .dir = dir ? dir : deployment};
-	json_t *all = json_pack("[{}, {}, {}, {}, {}, {}]");
-	int rc;
+	json_auto_t *all = json_pack("[{}, {}, {}, {}, {}, {}]");
+	json_auto_t *services =
+		import_inspect(cli, engine, "service", stack_label_filter(cli, name), err);
+	json_auto_t *networks = services ? import_inspect(cli, engine, "network", NULL, err) : NULL;
 
-	stack.services = import_inspect(cli, engine, "service", stack_label_filter(cli, name), err);
-	stack.networks = stack.services ? import_inspect(cli, engine, "network", NULL, err) : NULL;
+	if (!networks)
+		return jaco_err_pass(err);
+	stack.services = services;
 	stack.file = (struct stack_file){.name = name,
 					 .deployment = deployment,
-					 .networks = stack.networks,
+					 .networks = networks,
 					 .services = json_array_get(all, 0),
 					 .volumes = json_array_get(all, 1),
 					 .configs = json_array_get(all, 2),
 					 .secrets = json_array_get(all, 3),
 					 .others = json_array_get(all, 4),
 					 .names = json_array_get(all, 5)};
-	if (stack.networks) {
-		stack.rollback = stack_rollback_command(&stack);
-		rc = stack_convert(&stack, err);
-	} else {
-		rc = jaco_err_pass(err);
-	}
-	json_decref(stack.services);
-	json_decref(stack.networks);
-	json_decref(all);
-	return rc;
+	stack.rollback = stack_rollback_command(&stack);
+	return stack_convert(&stack, err);
 }

@@ -430,7 +430,7 @@ static json_t *spec_escape_dollars(const json_t *value)
 
 json_t *stack_file_render(const struct stack_file *stack, const json_t *services)
 {
-	json_t *document = json_object(), *escaped;
+	json_auto_t *document = json_object();
 	const json_t *item;
 	size_t i;
 
@@ -447,7 +447,5 @@ json_t *stack_file_render(const struct stack_file *stack, const json_t *services
 	spec_put(document, "volumes", json_incref(stack->volumes));
 	spec_put(document, "configs", json_incref(stack->configs));
 	spec_put(document, "secrets", json_incref(stack->secrets));
-	escaped = spec_escape_dollars(document);
-	json_decref(document);
-	return escaped;
+	return spec_escape_dollars(document);
 }
