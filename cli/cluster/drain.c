@@ -20,18 +20,6 @@
 #define ANONYMOUS_STAYS                                                                            \
 	"%s: data in anonymous volumes stays on %s, and the service starts without it elsewhere"
 
-static int take_limit(struct cli *cli, struct wire_node_ref *req, struct jaco_err *err)
-{
-	const char *text = cli_opt(cli, "drain-timeout");
-	int64_t ms = 0;
-
-	if (text && (!jaco_duration_parse(text, &ms) || ms <= 0))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--drain-timeout %s is not a duration such as 5m", text);
-	req->drain_limit_ms = (uint64_t)ms;
-	return 0;
-}
-
 struct drained {
 	struct cli *cli;
 	struct jaco_shown *shown;
@@ -294,7 +282,7 @@ int node_drain(struct cli *cli, struct jaco_err *err)
 	struct wire_changed got;
 	int rc;
 
-	if (take_limit(cli, &req, err) < 0)
+	if (cli_duration(cli, "drain-timeout", "5m", &req.drain_limit_ms, err) < 0)
 		return -(int)err->code;
 	if (cli_opt(cli, "dry-run"))
 		return drain_print_plan(cli, &req, err);
@@ -363,7 +351,7 @@ int node_remove(struct cli *cli, struct jaco_err *err)
 	bool is_alone = false, has_address = false, is_name_server = false;
 	int rc;
 
-	if (take_limit(cli, &req, err) < 0 ||
+	if (cli_duration(cli, "drain-timeout", "5m", &req.drain_limit_ms, err) < 0 ||
 	    find_member(cli, req.host, &member, &is_alone, err) < 0 ||
 	    (!is_alone && drain_read_zone(cli, req.host, &has_address, &is_name_server, err) < 0))
 		return -(int)err->code;

@@ -42,16 +42,11 @@ int node_rotate_key(struct cli *cli, struct jaco_err *err)
 
 int node_issue_join_token(struct cli *cli, struct jaco_err *err)
 {
-	const char *ttl = cli_opt(cli, "ttl");
 	struct wire_join_token_issue req = {.ttl_ms = 0};
 	struct wire_join_token_issued got;
-	int64_t ms = 0;
 
-	if (ttl && (!jaco_duration_parse(ttl, &ms) || ms <= 0))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--ttl %s is not a duration such as 24h", ttl);
-	req.ttl_ms = (uint64_t)ms;
-	if (cli_call(cli, &wire_raftd_node_issue_join_token, &req, &got, err) < 0)
+	if (cli_duration(cli, "ttl", "24h", &req.ttl_ms, err) < 0 ||
+	    cli_call(cli, &wire_raftd_node_issue_join_token, &req, &got, err) < 0)
 		return -(int)err->code;
 	if (out_message(cli, &wire_join_token_issued_desc, &got))
 		return 0;

@@ -71,15 +71,12 @@ static int registry_login_command(struct cli *cli, struct wire_registry_login *r
 				  struct jaco_err *err)
 {
 	const char *every = cli_opt(cli, "every");
-	int64_t ms = 0;
 
 	if (!req->user)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "the command prints only the password: add --username");
-	if (every && (!jaco_duration_parse(every, &ms) || ms <= 0))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--every %s is not a duration",
-				    every);
-	req->every_ms = (uint64_t)ms;
+	if (cli_duration(cli, "every", NULL, &req->every_ms, err) < 0)
+		return jaco_err_pass(err);
 	req->password = NULL; /* an older raftd would ignore the command and store this */
 	if (cli_call_print(cli, &wire_raftd_registry_login, req, NULL, err) < 0)
 		return jaco_legacy_needs_password(err)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/io/fs.h"
 
 #define SUGGEST_MAX     3
@@ -391,6 +392,20 @@ int cli_split_ref(struct cli *cli, const char *text, const char **out_deployment
 	*out_deployment =
 		slash ? jaco_arena_strndup(&cli->arena, text, (size_t)(slash - text)) : text;
 	*out_service = slash ? slash + 1 : NULL;
+	return 0;
+}
+
+int cli_duration(const struct cli *cli, const char *name, const char *example, uint64_t *ms,
+		 struct jaco_err *err)
+{
+	const char *text = cli_opt(cli, name);
+	int64_t parsed = 0;
+
+	if (text && (!jaco_duration_parse(text, &parsed) || parsed <= 0))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--%s %s is not a duration%s%s",
+				    name, text, example ? " such as " : "", example ? example : "");
+	if (text)
+		*ms = (uint64_t)parsed;
 	return 0;
 }
 

@@ -171,6 +171,11 @@ int cli_split_ref(struct cli *cli, const char *text, const char **out_deployment
 /* The text of a file of at most @max bytes, maybe secret; NULL: @err. */
 const char *cli_read_file(struct cli *cli, const char *path, size_t max, struct jaco_err *err);
 
+/* Parse the option --@name, a duration above 0, into @ms, which stays unchanged if it is absent.
+ * Errors: VALIDATION_FAILED, which names @example unless that is NULL. */
+int cli_duration(const struct cli *cli, const char *name, const char *example, uint64_t *ms,
+		 struct jaco_err *err);
+
 /* Ask on the terminal; without one fail naming @flag.  1 yes, 0 no. */
 int cli_confirm(struct cli *cli, const char *question, const char *flag, struct jaco_err *err);
 

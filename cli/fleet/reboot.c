@@ -25,7 +25,7 @@ enum reboot_state { REBOOT_DONE, REBOOT_BEGUN, REBOOT_DUE, REBOOT_LEADER, REBOOT
 struct reboot {
 	const char *command;   /* --run; or NULL */
 	unsigned long long id; /* of a run with that command */
-	int64_t timeout_ms;
+	uint64_t timeout_ms;
 	bool only_if_needed;
 	enum reboot_state state; /* of the server at hand */
 };
@@ -67,7 +67,7 @@ static int reboot_await_state(struct cli *cli, const struct reboot *reboot, cons
 			return rc;
 		if (cli_opt(cli, "dry-run"))
 			return jaco_err_wrap(err, "a reboot would wait for it");
-		if (jaco_time_diff_ms(jaco_time_now(), began) >= reboot->timeout_ms)
+		if (jaco_time_diff_ms(jaco_time_now(), began) >= (int64_t)reboot->timeout_ms)
 			return jaco_err_wrap(err, "it is not back in time");
 		if (n == 0 && !must_be_done)
 			fanout_print("waiting for it: %s", err->text);
@@ -182,13 +182,10 @@ int server_reboot(struct cli *cli, struct jaco_err *err)
 	struct reboot reboot = {.command = cli_opt(cli, "run"),
 				.timeout_ms = JACO_ABSENCE_MS,
 				.only_if_needed = cli_opt(cli, "if-needed") != NULL};
-	const char *timeout = cli_opt(cli, "timeout");
 	int n, n_failed;
 
-	if (timeout &&
-	    (!jaco_duration_parse(timeout, &reboot.timeout_ms) || reboot.timeout_ms <= 0))
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "--timeout %s is not a duration such as 10m", timeout);
+	if (cli_duration(cli, "timeout", "10m", &reboot.timeout_ms, err) < 0)
+		return jaco_err_pass(err);
 	reboot.id = jaco_hash_text(JACO_HASH_START, reboot.command ? reboot.command : "");
 	n = fleet_choose(cli, servers, err);
 	if (n < 0)

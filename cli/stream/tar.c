@@ -10,6 +10,10 @@
 #define SKIPPED   32768 /* bytes skipped per read; at least one block */
 #define EXTRA_MAX 65536 /* a pax header or a long name */
 
+/* The type flags of each kind; the first one is written. */
+static const char *const tar_types[] = {
+	[TAR_FILE] = "07", [TAR_DIR] = "5", [TAR_LINK] = "1", [TAR_SYMLINK] = "2", [TAR_OTHER] = "634"};
+
 static int tar_err_invalid(struct jaco_err *err)
 {
 	return jaco_err_set(err, JACO_PARSE_FAILED, "this is not a tar archive");
@@ -26,29 +30,12 @@ static bool tar_is_zero_block(const struct jaco_tar_head *head)
 
 static bool tar_parse_kind(char type, enum tar_kind *out)
 {
-	switch (type) {
-	case '\0':
-	case '0':
-	case '7':
-		*out = TAR_FILE;
-		return true;
-	case '1':
-		*out = TAR_LINK;
-		return true;
-	case '2':
-		*out = TAR_SYMLINK;
-		return true;
-	case '5':
-		*out = TAR_DIR;
-		return true;
-	case '3':
-	case '4':
-	case '6':
-		*out = TAR_OTHER;
-		return true;
-	default:
-		return false;
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(tar_types); i++) {
+		*out = (enum tar_kind)i;
+		if (strchr(tar_types[i], type ? type : '0'))
+			return true;
 	}
+	return false;
 }
 
 /* Fill @entry from @head, except for fields that an extended header has already set. */
@@ -275,13 +262,8 @@ static void tar_add_pax_number(struct jaco_buf *records, const char *key, uint64
 
 int tar_put(tar_write_fn *write, void *ctx, const struct tar_entry *entry, struct jaco_err *err)
 {
-	static const char types[] = {[TAR_FILE] = '0',
-				     [TAR_DIR] = '5',
-				     [TAR_LINK] = '1',
-				     [TAR_SYMLINK] = '2',
-				     [TAR_OTHER] = '6'};
 	struct jaco_tar_head head =
-		jaco_tar_head(types[entry->kind], entry->mode, entry->uid, entry->gid, entry->size,
+		jaco_tar_head(tar_types[entry->kind][0], entry->mode, entry->uid, entry->gid, entry->size,
 			      entry->mtime_s > 0 ? (uint64_t)entry->mtime_s : 0);
 	jaco_auto(jaco_buf) struct jaco_buf records = JACO_BUF_INIT;
 

@@ -57,14 +57,9 @@ static const struct unit {
 
 static const struct unit *cell_find_unit(const char *name)
 {
-	size_t n = strlen(name);
-
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(units); i++) {
-		size_t m = strlen(units[i].suffix);
-
-		if (n > m && strcmp(name + n - m, units[i].suffix) == 0)
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(units); i++)
+		if (jaco_str_ends(name, units[i].suffix))
 			return &units[i];
-	}
 	return NULL;
 }
 
