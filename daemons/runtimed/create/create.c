@@ -40,6 +40,8 @@ static void put_as_written(struct create_out *o)
 	json_out_str(o->root, "StopSignal", service->stop_signal);
 	if (service->tty)
 		json_object_set_new(o->root, "Tty", json_true());
+	if (service->init != JACO_TRI_UNSET)
+		json_object_set_new(o->host, "Init", json_boolean(service->init == JACO_TRI_TRUE));
 }
 
 static void put_environment(struct create_out *o)
@@ -121,13 +123,6 @@ static void put_stop_grace_period(struct create_out *o)
 	if (grace.is_set)
 		json_object_set_new(o->root, "StopTimeout",
 				    json_integer((grace.value + 999) / 1000));
-}
-
-static void put_init(struct create_out *o)
-{
-	if (o->service->init != JACO_TRI_UNSET)
-		json_object_set_new(o->host, "Init",
-				    json_boolean(o->service->init == JACO_TRI_TRUE));
 }
 
 static void put_expose(struct create_out *o)
@@ -228,7 +223,7 @@ static const struct create_row process_rows[] = {
 	{"stdin_open", put_stdin_open},
 	{"stop_signal", NULL},
 	{"stop_grace_period", put_stop_grace_period},
-	{"init", put_init},
+	{"init", NULL},
 	{"expose", put_expose},
 	{"ports", NULL},
 	{"healthcheck", put_healthcheck},

@@ -209,14 +209,10 @@ static void put_tmpfs(struct create_out *o)
 	json_object_set_new(o->host, "Tmpfs", map);
 }
 
-static void put_read_only(struct create_out *o)
+static void put_root(struct create_out *o)
 {
 	if (o->service->read_only)
 		json_object_set_new(o->host, "ReadonlyRootfs", json_true());
-}
-
-static void put_storage_opt(struct create_out *o)
-{
 	json_out_set_pairs(o->host, "StorageOpt", &o->service->storage_opt);
 }
 
@@ -225,7 +221,7 @@ const struct create_row create_files_rows[] = {
 	{"configs", NULL}, /* those that are bound */
 	{"secrets", NULL},
 	{"tmpfs", put_tmpfs},
-	{"read_only", put_read_only},
-	{"storage_opt", put_storage_opt},
+	{"read_only", put_root},
+	{"storage_opt", NULL},
 	{NULL, NULL},
 };

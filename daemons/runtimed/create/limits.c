@@ -25,6 +25,9 @@ static void put_resources(struct create_out *o)
 	json_out_str(o->host, "CpusetCpus", r->cpuset);
 	json_out_set_i64(o->host, "PidsLimit", r->pids);
 	json_out_set_i64(o->host, "ShmSize", o->service->shm_bytes);
+	json_out_set_i64(o->host, "OomScoreAdj", o->service->oom_score_adj);
+	if (o->service->oom_kill_disable)
+		json_object_set_new(o->host, "OomKillDisable", json_true());
 }
 
 static void set_blkio(json_t *host, const char *key, const char *value_key,
@@ -50,13 +53,6 @@ static void put_blkio_config(struct create_out *o)
 	set_blkio(o->host, "BlkioDeviceWriteBps", "Rate", &b->write_bps);
 	set_blkio(o->host, "BlkioDeviceReadIOps", "Rate", &b->read_iops);
 	set_blkio(o->host, "BlkioDeviceWriteIOps", "Rate", &b->write_iops);
-}
-
-static void put_oom(struct create_out *o)
-{
-	json_out_set_i64(o->host, "OomScoreAdj", o->service->oom_score_adj);
-	if (o->service->oom_kill_disable)
-		json_object_set_new(o->host, "OomKillDisable", json_true());
 }
 
 static void put_logging(struct create_out *o)
@@ -86,7 +82,7 @@ const struct create_row create_limits_rows[] = {
 	{"pids_limit", NULL},
 	{"blkio_config", put_blkio_config},
 	{"shm_size", NULL},
-	{"oom_score_adj", put_oom},
+	{"oom_score_adj", NULL},
 	{"oom_kill_disable", NULL},
 	{"logging", put_logging},
 	{NULL, NULL},

@@ -274,8 +274,6 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 	struct json_cursor state, config, labels, settings, host;
 	char name[ENGINE_NAME_BYTES + 1];
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	state = json_cursor_enter(&at, "State");
 	config = json_cursor_enter(&at, "Config");
 	labels = json_cursor_enter(&config, "Labels");
@@ -375,8 +373,6 @@ int engine_json_network(const char *data, size_t n, struct engine_network *out_n
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_network net = {0};
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	parse_engine_network(&at, &net);
 	if (!json_cursor_is_ok(&at))
 		return -(int)err->code;

@@ -90,8 +90,6 @@ int engine_json_event(const char *data, size_t n, struct engine_event *out_event
 	struct json_cursor actor, attributes;
 	char type[JACO_NAME_MAX + 1];
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	json_cursor_text(&at, "Type", type, sizeof(type));
 	actor = json_cursor_enter(&at, "Actor");
 	attributes = json_cursor_enter(&actor, "Attributes");
@@ -116,8 +114,6 @@ int engine_json_pull(const char *data, size_t n, struct engine_pull_line *out_li
 	struct json_cursor progress;
 	int64_t done, total;
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	progress = json_cursor_enter(&at, "progressDetail");
 	json_cursor_text(&at, "id", line.layer, sizeof(line.layer));
 	json_cursor_text(&at, "status", line.status, sizeof(line.status));

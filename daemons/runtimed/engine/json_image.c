@@ -158,8 +158,6 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 	const char *path;
 	const json_t *value;
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	config = json_cursor_enter(&at, "Config");
 	volumes = json_cursor_enter(&config, "Volumes");
 	json_cursor_name(&at, "Id", image.id, sizeof(image.id));
@@ -194,8 +192,6 @@ int engine_json_version(const char *data, size_t n, struct engine_info *out_info
 	const json_t *components, *entry;
 	size_t i;
 
-	if (!root)
-		return -JACO_DOCKER_ERROR;
 	json_cursor_text(&at, "Version", info.server_version, sizeof(info.server_version));
 	parse_image_platform(&at, "Arch", NULL, info.platform, sizeof(info.platform));
 	components = json_cursor_array(&at, "Components");

@@ -108,51 +108,40 @@ static void usage_render_node(struct jaco_buf *out)
 			   "Used memory of the node, without caches.", used);
 }
 
-static double usage_cpu_seconds(const struct slot_usage *usage)
-{
-	return (double)usage->cpu_ns / 1e9;
-}
+/* The memory comes last: older versions of jaco top read the last metric as memory. */
+static const struct {
+	const char *name, *type, *help;
+} families[] = {
+	{"jaco_runtimed_replica_cpu_seconds_total", "counter", "CPU time used by the container."},
+	{"jaco_runtimed_replica_seen_seconds", "gauge",
+	 "Time of the last measurement, by the clock of the node."},
+	{"jaco_runtimed_replica_memory_bytes", "gauge",
+	 "Memory used by the container, without the page cache that can be freed."},
+};
 
-static double usage_seen_seconds(const struct slot_usage *usage)
-{
-	return (double)usage->seen_ms / 1e3;
-}
-
-static double usage_memory_bytes(const struct slot_usage *usage)
-{
-	return (double)usage->memory_bytes;
-}
-
-static void usage_render_family(const struct runtimed *rt, struct jaco_buf *out, const char *name,
-				const char *type, const char *help,
-				double (*value_of)(const struct slot_usage *))
+static void usage_render_family(const struct runtimed *rt, struct jaco_buf *out, size_t i)
 {
 	const struct slot *slot;
 
-	jaco_metrics_family(out, name, type, help);
+	jaco_metrics_family(out, families[i].name, families[i].type, families[i].help);
 	TAILQ_FOREACH(slot, &rt->slots, entry) {
+		const double values[JACO_ARRAY_SIZE(families)] = {(double)slot->usage.cpu_ns / 1e9,
+								  (double)slot->usage.seen_ms / 1e3,
+								  (double)slot->usage.memory_bytes};
 		char label[JACO_REPLICA_ID_MAX + 64];
 
 		if (!slot->usage.is_known || !slot->has_container)
 			continue;
 		jaco_str_format(label, sizeof(label), "replica=\"%s\",generation=\"%u\"", slot->id,
 				(unsigned)slot->generation);
-		jaco_metrics_sample(out, name, label, value_of(&slot->usage));
+		jaco_metrics_sample(out, families[i].name, label, values[i]);
 	}
 }
 
 void usage_render(struct runtimed *rt, struct jaco_buf *out)
 {
 	usage_render_node(out);
-	usage_render_family(rt, out, "jaco_runtimed_replica_cpu_seconds_total", "counter",
-			    "CPU time used by the container.", usage_cpu_seconds);
-	/* Must precede the memory: older versions of jaco top read the last metric as memory. */
-	usage_render_family(rt, out, "jaco_runtimed_replica_seen_seconds", "gauge",
-			    "Time of the last measurement, by the clock of the node.",
-			    usage_seen_seconds);
-	usage_render_family(
-		rt, out, "jaco_runtimed_replica_memory_bytes", "gauge",
-		"Memory used by the container, without the page cache that can be freed.",
-		usage_memory_bytes);
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(families); i++)
+		usage_render_family(rt, out, i);
 	usage_begin_round(rt);
 }
