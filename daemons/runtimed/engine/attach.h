@@ -59,7 +59,7 @@ struct engine_attach *engine_archive(struct engine *engine, const char *containe
 				     const struct engine_archive_spec *spec,
 				     const struct engine_attach_ops *ops, void *ctx);
 
-/* Disconnect without a callback.  Its terminal's programs get SIGHUP (hangup.h).  Accepts NULL. */
+/* Disconnect without a callback.  Its terminal's programs get SIGHUP.  Accepts NULL. */
 void engine_attach_cancel(struct engine_attach *attach);
 
 /* Write to stdin.  Only after on_start. */

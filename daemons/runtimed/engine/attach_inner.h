@@ -5,10 +5,10 @@
 
 #include "daemons/runtimed/engine/attach.h"
 #include "daemons/runtimed/engine/call.h"
-#include "daemons/runtimed/engine/hangup.h"
 #include "daemons/runtimed/engine/owners.h"
 #include "libjaco/wire/chan.h"
 
+#define ENGINE_HANGUP_MARK  64
 #define ENGINE_ATTACH_PART  32768        /* most bytes per on_output call */
 #define ENGINE_ATTACH_INPUT (256u << 10) /* input buffer: a response header, or part of a chunk */
 
