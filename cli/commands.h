@@ -15,7 +15,7 @@ CLI_RUN(cluster_init);
 CLI_RUN(cluster_status);
 CLI_RUN(cluster_leader_transfer);
 CLI_RUN(cluster_recover);
-/* On a new member: start JACO at boot, and keep the IPv6 default route (accept_ra.h). */
+/* On a new member: start JACO at boot, and keep the IPv6 default route (forwarding.h). */
 void cluster_set_up_host(struct cli *cli);
 
 /* Before this node becomes a member.  Errors: VALIDATION_FAILED - ipam_pool overlaps
@@ -139,6 +139,7 @@ CLI_RUN(server_add);
 CLI_RUN(server_list);
 CLI_RUN(server_remove);
 CLI_RUN(server_exec);
+CLI_RUN(server_push);
 CLI_RUN(server_reboot);
 /* fleet/trust.c */
 CLI_RUN(server_trust);
@@ -149,8 +150,6 @@ CLI_RUN(self_upgrade);
 CLI_RUN(image_list);
 CLI_RUN(image_prune);
 CLI_RUN(image_push);
-/* fleet/push.c */
-CLI_RUN(server_push);
 /* fleet/git.c */
 CLI_RUN(server_git);
 /* audit.c */

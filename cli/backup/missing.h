@@ -35,3 +35,21 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
  * Errors: CONFLICT - nothing is missing, or the data is on an unreachable member. */
 int missing_start_empty(struct cli *cli, const char *deployment, const char *part,
 			struct jaco_err *err);
+
+struct backup_image {
+	struct wire_backup_open backup;
+	const char *name;
+	const char *id; /* the image id in the engine it was saved from */
+};
+
+struct backup_images {
+	struct backup_image *items;
+	size_t n;
+};
+
+/* Append and print the images of the deployments in @parts that no node has. */
+int missing_find_images(struct cli *cli, const struct backup_parts *parts,
+			struct backup_images *out, struct jaco_err *err);
+
+/* Send the image to one node; the other nodes copy it from there. */
+int missing_restore_image(struct cli *cli, const struct backup_image *image, struct jaco_err *err);

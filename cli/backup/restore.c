@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/backup/clone.h"
-#include "cli/backup/images.h"
 #include "cli/backup/missing.h"
 #include "cli/backup/spans.h"
 #include "cli/command/when.h"
@@ -18,7 +17,6 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "cli/volume/operation.h"
-#include "cli/volume/shared.h"
 #include "libjaco/base/assert.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -137,10 +135,10 @@ static int restore_check_volume(struct cli *cli, const char *deployment, const c
 
 	if (rc == -JACO_CONFLICT && !volume.has_copies) {
 		jaco_err_clear(err);
-		rc = shared_check_import(cli, &volume, err);
+		rc = data_check_import(cli, &volume, err);
 	} else if (rc >= 0 && volume.exists) {
 		rc = volume.has_copies ? data_check_replace(cli, &volume, err)
-				       : shared_check_import(cli, &volume, err);
+				       : data_check_import(cli, &volume, err);
 	}
 	if (rc != -JACO_UNAVAILABLE)
 		return rc;
@@ -593,7 +591,7 @@ static int restore_find_missing(struct cli *cli, struct backup_parts *parts,
 {
 	struct backup_images images = {.n = 0};
 
-	if (images_find_missing(cli, parts, &images, err) < 0 ||
+	if (missing_find_images(cli, parts, &images, err) < 0 ||
 	    missing_filter(cli, parts, left, err) < 0)
 		return -(int)err->code;
 	if (parts->n + images.n == 0 && left->n_away + left->n_other > 0)
@@ -605,7 +603,7 @@ static int restore_find_missing(struct cli *cli, struct backup_parts *parts,
 	if (restore_confirm(cli, "Restore this?", err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < images.n; i++)
-		if (images_restore(cli, &images.items[i], err) < 0)
+		if (missing_restore_image(cli, &images.items[i], err) < 0)
 			return -(int)err->code;
 	return 0;
 }

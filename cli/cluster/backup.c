@@ -10,7 +10,7 @@
 
 #include "cli/backup/storage.h"
 #include "cli/commands.h"
-#include "cli/fleet/rebuild.h"
+#include "cli/fleet/server.h"
 #include "cli/terminal/out.h"
 #include "libjaco/io/archive.h"
 #include "libjaco/io/proc.h"
@@ -180,7 +180,7 @@ int backup_restore(struct cli *cli, struct jaco_err *err)
 	const char *recovery = cli_opt(cli, "recovery");
 
 	if (cli->n_args > 0 && recovery && !input && !name)
-		return rebuild_run(cli, recovery, err);
+		return server_rebuild(cli, recovery, err);
 	if (cli->n_args > 0)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "servers need --recovery FILE, without --input and --name");

@@ -7,7 +7,7 @@
 
 #include "cli/command/program.h"
 #include "cli/commands.h"
-#include "cli/host/accept_ra.h"
+#include "cli/host/forwarding.h"
 #include "cli/terminal/out.h"
 
 #define PREFLIGHT_MS 20000
@@ -31,7 +31,7 @@ void cluster_set_up_host(struct cli *cli)
 	if (program_run(argv, &err) != 0)
 		fprintf(stderr, "Warning: JACO does not start at the next boot. Run: sudo "
 				"systemctl enable jaco.target\n");
-	if (accept_ra_keep(&err) < 0)
+	if (forwarding_keep_ipv6_route(&err) < 0)
 		fprintf(stderr, "Warning: containers get no IPv6, because this host would lose its "
 				"IPv6 default route. Run: sudo jaco doctor --fix\n");
 }

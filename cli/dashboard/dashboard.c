@@ -11,19 +11,23 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/command/cli.h"
 #include "cli/commands.h"
+#include "cli/dashboard/amend.h"
 #include "cli/dashboard/command.h"
-#include "cli/dashboard/documents.h"
 #include "cli/dashboard/domain.h"
 #include "cli/dashboard/guard.h"
-#include "cli/dashboard/load.h"
+#include "cli/dashboard/load_table.h"
 #include "cli/dashboard/news.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/mem.h"
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
+#include "libjaco/daemon/httpd.h"
 #include "libjaco/io/life.h"
 #include "libjaco/io/manager.h"
 #include "libjaco/io/notify.h"
+#include "libjaco/wire/print.h"
 
 #define SECRET_BYTES 24
 #define SECRET_TEXT  (JACO_BASE64_BYTES(SECRET_BYTES))
@@ -32,6 +36,10 @@
 #define JSON "Content-Type: application/json\r\n" GUARD_FIELDS
 
 #define IDLE_MS 300000 /* an idle session's process exits; the next request starts a new one */
+#define ANSWER_MS 10000
+#define STEPS_MAX     400
+#define ALL_STEPS_MAX 64 /* for all deployments */
+#define TIME_MAX      (UINT64_C(1) << 48)
 
 struct dashboard {
 	struct cli *cli;
@@ -84,6 +92,190 @@ static const char *dashboard_strip_secret(const struct dashboard *dashboard, con
 		return path + 1;
 	return dashboard_secret_matches(dashboard, path + 1) && path[n + 1] == '/' ? path + n + 2
 										   : NULL;
+}
+
+/* --- the documents of a revision --- */
+
+struct documents {
+	struct jaco_httpd_call *http;
+	struct jaco_pending *pending; /* NULL once the reply has arrived */
+	char fields[1024];
+};
+
+static void documents_on_disconnect(struct jaco_httpd_call *http, void *ctx)
+{
+	struct documents *documents = ctx;
+
+	jaco_client_cancel(documents->pending);
+	jaco_free(documents);
+}
+
+static void documents_on_record(void *ctx, const void *out, const struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct documents *documents = ctx;
+	const struct wire_got *got = out;
+	struct wire_revision revision;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	json_t *json;
+
+	documents->pending = NULL;
+	if (err || !got->entry ||
+	    jaco_unpack(&wire_revision_desc, got->entry->value.data, got->entry->value.n, &arena,
+			&revision, &ignored) < 0) {
+		jaco_httpd_reply(documents->http, 404, documents->fields, NULL, 0);
+		return;
+	}
+	json = jaco_json_from_msg(&wire_revision_desc, &revision);
+	jaco_json_print_compact(&text, json);
+	json_decref(json);
+	jaco_httpd_reply(documents->http, 200, documents->fields, text.data, text.n);
+}
+
+/* Reply to @http, whose query is "DEPLOYMENT/REVISION", with the record as JSON, or 404. */
+static void documents_send(struct cli *cli, struct jaco_httpd_call *http, const char *fields)
+{
+	const char *name = jaco_httpd_query(http);
+	char key[JACO_DEPLOYMENT_MAX + 64];
+	struct wire_get req = {.key = key};
+	struct documents *documents;
+
+	if (strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_./") != strlen(name) ||
+	    !jaco_str_format(key, sizeof(key), "/revision/%s", name)) {
+		jaco_httpd_reply(http, 400, fields, NULL, 0);
+		return;
+	}
+	documents = jaco_alloc(sizeof(*documents));
+	documents->http = http;
+	(void)jaco_str_copy(documents->fields, sizeof(documents->fields), fields);
+	jaco_httpd_on_gone(http, documents_on_disconnect, documents);
+	documents->pending = jaco_client_call(&cli->client, &wire_raftd_kv_get, &req, ANSWER_MS,
+					      documents_on_record, documents);
+}
+
+/* Answer a POST of {text, addition} with the result of amend_document(), or 400 and the reason. */
+static void documents_amend(struct jaco_httpd_call *http, const char *fields)
+{
+	jaco_auto(jaco_buf) struct jaco_buf out = JACO_BUF_INIT;
+	struct jaco_err err = JACO_ERR_INIT;
+	size_t n;
+	const char *body = jaco_httpd_body(http, &n), *text = "", *addition = "";
+	json_auto_t *request = json_loadb(body, n, 0, NULL);
+
+	(void)json_unpack(request, "{s:s, s:s}", "text", &text, "addition", &addition);
+	if (amend_document(text, addition, &out, &err) < 0)
+		jaco_httpd_reply(http, 400, fields, err.text, strlen(err.text));
+	else
+		jaco_httpd_reply(http, 200, fields, out.data, out.n);
+}
+
+/* --- the history of CPU, memory and requests, for the graphs --- */
+
+struct load_request {
+	struct jaco_life life;
+	struct jaco_httpd_call *http;
+	const char *fields;
+	struct jaco_pending *pending;
+	struct jaco_timer deadline;
+	struct load_table table;
+};
+
+static void load_request_free(struct jaco_life *life)
+{
+	struct load_request *request = JACO_CONTAINER_OF(life, struct load_request, life);
+
+	load_table_fini(&request->table);
+	jaco_free(request);
+}
+
+static void load_on_disconnect(struct jaco_httpd_call *http, void *ctx)
+{
+	struct load_request *request = ctx;
+
+	jaco_client_cancel(request->pending);
+	jaco_life_end(&request->life);
+}
+
+/* @problem may be NULL. */
+static void load_reply(struct load_request *request, const char *problem)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+
+	load_table_add(&request->table, &(struct wire_load_series){.node = "", .problem = problem});
+	load_table_print(&request->table, &text);
+	jaco_httpd_on_gone(request->http, NULL, NULL);
+	jaco_httpd_reply(request->http, 200, request->fields, text.data, text.n);
+	load_on_disconnect(NULL, request);
+}
+
+static void load_on_series(void *ctx, const void *event)
+{
+	load_table_add(&((struct load_request *)ctx)->table, event);
+}
+
+static void load_on_end(void *ctx, const void *out, const struct jaco_err *err)
+{
+	struct load_request *request = ctx;
+
+	request->pending = NULL;
+	if (err && err->code == JACO_UNKNOWN_METHOD)
+		load_reply(request, "this version of JACO keeps no history. Upgrade the cluster");
+	else
+		load_reply(request, err ? err->text : NULL);
+}
+
+static void load_on_deadline(struct jaco_timer *timer, void *ctx)
+{
+	load_reply(ctx, "not all nodes answered in time");
+}
+
+/* Modifies @text, from which @query borrows. */
+static bool load_parse(char *text, struct wire_load_query *query, uint64_t *out_n)
+{
+	const char *start = strsep(&text, "/"), *step = strsep(&text, "/");
+	const char *n = strsep(&text, "/");
+
+	if (!text || !jaco_str_to_u64(start, TIME_MAX, &query->since) ||
+	    !jaco_str_to_u64(step, TIME_MAX, &query->step_ms) ||
+	    !jaco_str_to_u64(n, *text ? STEPS_MAX : ALL_STEPS_MAX, out_n) || !query->step_ms ||
+	    !*out_n)
+		return false;
+	query->until = query->since + *out_n * query->step_ms;
+	query->nodes = jaco_str_eq(text, "-");
+	query->deployment = *text && !query->nodes ? text : NULL;
+	return true;
+}
+
+/* Reply to the query "START/STEP/N/WHAT" with a table (load_table.h) of N steps; times are in
+ * milliseconds.  WHAT is a deployment for its services, "-" for the nodes, or empty for all
+ * deployments and nodes.  A failure is the problem of the node "".  @fields: complete response
+ * header lines, in static storage. */
+static void load_send(struct cli *cli, struct jaco_httpd_call *http, const char *fields)
+{
+	struct wire_load_query query = {.has = 0};
+	struct load_request *request;
+	char text[128];
+	uint64_t n;
+
+	if (!jaco_str_copy(text, sizeof(text), jaco_httpd_query(http)) ||
+	    !load_parse(text, &query, &n)) {
+		jaco_httpd_reply(http, 400, fields, NULL, 0);
+		return;
+	}
+	request = jaco_alloc(sizeof(*request));
+	*request = (struct load_request){.http = http,
+					 .fields = fields,
+					 .table = {.start_ms = query.since,
+						   .step_ms = query.step_ms,
+						   .n = (size_t)n,
+						   .by_service = query.deployment != NULL}};
+	jaco_life_begin(&request->life, &cli->loop, load_request_free);
+	jaco_life_timer(&request->life, &request->deadline, load_on_deadline, request);
+	jaco_timer_arm(&request->deadline, ANSWER_MS);
+	jaco_httpd_on_gone(http, load_on_disconnect, request);
+	request->pending = jaco_client_stream(&cli->client, &wire_hookd_load_history, &query,
+					      load_on_series, load_on_end, request);
 }
 
 /* --- requests --- */

@@ -21,7 +21,6 @@
 
 #include "cli/commands.h"
 #include "cli/connect/target.h"
-#include "cli/host/accept_ra.h"
 #include "cli/host/firewall.h"
 #include "cli/host/forwarding.h"
 #include "cli/host/trial_engine.h"
@@ -392,7 +391,7 @@ static struct wire_doctor_row check_forwarding(struct doctor *doctor)
 	struct jaco_uplink uplink;
 
 	jaco_uplink_read(&doctor->cli->arena, &uplink);
-	if (uplink.at_risk && !(cli_opt(doctor->cli, "fix") && accept_ra_keep(&err) >= 0))
+	if (uplink.at_risk && !(cli_opt(doctor->cli, "fix") && forwarding_keep_ipv6_route(&err) >= 0))
 		return row("warning",
 			   jaco_arena_printf(&doctor->cli->arena,
 					     "containers get no IPv6: %s would lose its IPv6 "

@@ -42,3 +42,7 @@ struct data_change {
 /* Apply @change to the latest revision.  Errors: CONFLICT - the deployment keeps changing. */
 int data_apply_change(struct cli *cli, const struct data_volume *volume,
 		      const struct data_change *change, struct jaco_err *err);
+
+/* Check that an archive may replace the contents of @asked; a volume on a file server may not be
+ * replaced.  Errors: CONFLICT - with advice on how to copy the files. */
+int data_check_import(struct cli *cli, const struct data_volume *asked, struct jaco_err *err);

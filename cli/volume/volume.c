@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * volume.c - jaco volume export and import, and the volume operations that other commands share.
+ * volume.c - jaco volume export, import and remove, and the lookups that other commands share.
  *
  * Data is never modified in place.  An import fills a new volume; once that is complete, a new
  * revision of the deployment switches to it, and the old volume is kept. */
@@ -17,11 +17,11 @@
 #include "cli/terminal/out.h"
 #include "cli/volume/data.h"
 #include "cli/volume/inventory.h"
-#include "cli/volume/shared.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/manifest/manifest.h"
+#include "libjaco/model/manifest/mounts.h"
 #include "libjaco/rules/copies.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
@@ -220,6 +220,71 @@ int data_find(struct cli *cli, const char *ref, struct data_volume *out, struct 
 	return jaco_err_set(err, JACO_VALIDATION_FAILED,
 			    "%s is the directory %s on %s. Copy its files with jaco cp", ref,
 			    out->directory->path, out->node);
+}
+
+/* --- volumes on a file server --- */
+
+/* The type of network storage, such as "nfs"; NULL for a local volume.  The compose file is
+ * authoritative unless the volume was created elsewhere or has been replaced. */
+static const char *shared_find_server(const struct jaco_volume *volume,
+				      const struct inventory_users *users)
+{
+	return users->server ? users->server : jaco_mounts_find_server(volume);
+}
+
+/* Query the engine about a volume that others may have created or may use.  Skip the deployment's
+ * own volumes: the compose file describes them, and a deployment-scoped token may not query. */
+static int shared_query_engine(struct cli *cli, const struct data_volume *asked,
+			       const struct jaco_volume *volume, struct inventory_users *out,
+			       struct jaco_err *err)
+{
+	const char *own = jaco_arena_printf(&cli->arena, "jaco_%s_", asked->deployment);
+
+	*out = (struct inventory_users){.names = ""};
+	return !volume->is_external && jaco_str_starts(volume->engine_name, own)
+		       ? 0
+		       : inventory_users(cli, asked->node, volume->engine_name, false, out, err);
+}
+
+/* A writable mount of the volume as a jaco cp target, "shop/db:/var/lib/x"; or NULL. */
+static const char *shared_find_cp_target(struct cli *cli, const struct data_volume *asked)
+{
+	const struct jaco_manifest *manifest = asked->manifest;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		for (size_t k = 0; k < manifest->services[i].n_mounts; k++) {
+			const struct jaco_mount *mount = &manifest->services[i].mounts[k];
+
+			if (mount->type == JACO_MOUNT_VOLUME && !mount->read_only &&
+			    jaco_str_eq(mount->source, asked->name))
+				return jaco_arena_printf(&cli->arena, "%s/%s:%s", asked->deployment,
+							 manifest->services[i].name, mount->target);
+		}
+	return NULL;
+}
+
+int data_check_import(struct cli *cli, const struct data_volume *asked, struct jaco_err *err)
+{
+	const struct jaco_volume *volume = jaco_manifest_volume(asked->manifest, asked->name);
+	const char *server, *cp_target;
+	struct inventory_users users;
+
+	if (shared_query_engine(cli, asked, volume, &users, err) < 0) {
+		/* a deployment-scoped token may not query; rely on the compose file, unless the
+		 * volume is external */
+		if (err->code != JACO_PERMISSION_DENIED || volume->is_external)
+			return -(int)err->code;
+		*err = JACO_ERR_INIT;
+	}
+	server = shared_find_server(volume, &users);
+	if (!server)
+		return 0;
+	cp_target = shared_find_cp_target(cli, asked);
+	return jaco_err_set(err, JACO_CONFLICT,
+			    "volume %s is on a server (%s), but import only creates local volumes. "
+			    "Unpack the archive to DIR, then run: jaco cp DIR/. %s",
+			    volume->name, server,
+			    cp_target ? cp_target : "to a service that writes to the volume");
 }
 
 /* --- export and import --- */
@@ -432,7 +497,7 @@ static int volume_watch(struct cli *cli, const struct data_volume *volume, const
 
 int data_check_replace(struct cli *cli, const struct data_volume *volume, struct jaco_err *err)
 {
-	if (shared_check_import(cli, volume, err) < 0)
+	if (data_check_import(cli, volume, err) < 0)
 		return -(int)err->code;
 	if (volume->n_nodes <= 1 || cli_opt(cli, "node"))
 		return 0;
@@ -487,4 +552,49 @@ int volume_import(struct cli *cli, struct jaco_err *err)
 	if (wait_asked(cli, &ms, err) < 0 || data_find(cli, cli_arg(cli, 0), &volume, err) < 0)
 		return -(int)err->code;
 	return volume_replace(cli, &volume, ms, err);
+}
+
+/* --- remove: the node refuses to delete a volume that is in use --- */
+
+static int remove_find_volume(struct cli *cli, struct wire_volume_remove *out, struct jaco_err *err)
+{
+	const char *name = cli_arg(cli, 0), *node = cli_opt(cli, "node");
+	struct wire_volume_row *rows;
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	size_t n, n_found = 0;
+
+	if (cli_view_report(cli, &view, err) < 0)
+		return -(int)err->code;
+	rows = jaco_report_volumes(&view, NULL, &cli->arena, &n);
+	for (size_t i = 0; i < n; i++) {
+		if (!jaco_str_eq(rows[i].volume, name) ||
+		    (node && !jaco_str_eq(rows[i].node, node)))
+			continue;
+		n_found++;
+		*out = (struct wire_volume_remove){
+			.node = jaco_arena_strdup(&cli->arena, rows[i].node),
+			.deployment = jaco_arena_strdup(&cli->arena, rows[i].deployment),
+			.volume = name};
+	}
+	if (n_found == 0)
+		return jaco_err_set(
+			err, JACO_PATH_NOT_FOUND,
+			"there is no volume %s%s%s. To list the volumes, run: jaco volume list",
+			name, node ? " on " : "", node ? node : "");
+	if (n_found > 1)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "%zu nodes have a volume %s; choose one with --node HOST",
+				    n_found, name);
+	return 0;
+}
+
+int volume_remove(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_volume_remove req;
+
+	if (remove_find_volume(cli, &req, err) < 0 ||
+	    cli_call(cli, &wire_runtimed_volume_remove, &req, NULL, err) < 0)
+		return -(int)err->code;
+	out_say(cli, "volume %s of %s removed", req.volume, req.node);
+	return 0;
 }
