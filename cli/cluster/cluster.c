@@ -109,7 +109,6 @@ static const struct out_column recover_columns[] = {
 
 int cluster_recover(struct cli *cli, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf table = JACO_BUF_INIT;
 	struct wire_cluster_recover req = {.confirm = false};
 	struct wire_cluster_recovery got;
 	const char *question;
@@ -118,9 +117,8 @@ int cluster_recover(struct cli *cli, struct jaco_err *err)
 	if (cli_call(cli, &wire_raftd_cluster_recover, &req, &got, err) < 0)
 		return -(int)err->code;
 	if (cli->format == CLI_TABLE) {
-		out_table(&table, cli, &wire_recover_member_desc, got.members.v, got.members.n,
-			  recover_columns);
-		fputs(jaco_buf_str(&table), stdout);
+		out_rows(cli, &wire_recover_member_desc, got.members.v, got.members.n,
+			 recover_columns);
 		putchar('\n');
 		for (size_t i = 0; i < got.losses.n; i++)
 			out_say(cli, "%s", got.losses.v[i]);

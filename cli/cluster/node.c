@@ -7,8 +7,6 @@
 #include "cli/commands.h"
 #include "cli/terminal/out.h"
 #include "libjaco/base/str.h"
-#include "libjaco/base/time.h"
-#include "libjaco/io/fs.h"
 
 #define CA_BYTES_MAX    8191
 #define TOKEN_BYTES_MAX 16384
@@ -79,7 +77,7 @@ static bool may_be_member(enum jaco_code code)
 
 int node_join(struct cli *cli, struct jaco_err *err)
 {
-	jaco_auto(jaco_buf) struct jaco_buf ca = JACO_BUF_INIT;
+	const char *ca = cli_opt(cli, "ca-cert");
 	struct wire_node_join req = {.token = cli_arg(cli, 0),
 				     .peer = cli_opt(cli, "peer"),
 				     .secret = cli_opt(cli, "token")};
@@ -88,11 +86,8 @@ int node_join(struct cli *cli, struct jaco_err *err)
 
 	if (jaco_str_eq(req.token, "-") && !(req.token = read_token(cli, err)))
 		return -(int)err->code;
-	if (cli_opt(cli, "ca-cert")) {
-		if (jaco_fs_read(cli_opt(cli, "ca-cert"), CA_BYTES_MAX, &ca, err) < 0)
-			return -(int)err->code;
-		req.ca_cert = jaco_buf_str(&ca);
-	}
+	if (ca && !(req.ca_cert = cli_read_file(cli, ca, CA_BYTES_MAX, err)))
+		return -(int)err->code;
 	if (cluster_preflight(cli, err) < 0)
 		return -(int)err->code;
 	rc = cli_call(cli, &wire_raftd_node_join, &req, &got, err);

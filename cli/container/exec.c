@@ -269,10 +269,7 @@ static void exec_stop_watchers(struct exec *exec)
 {
 	exec_restore_terminal(exec);
 	jaco_timer_fini(&exec->read_timer);
-	if (exec->is_pollable)
-		jaco_io_stop(&exec->input);
-	if (!exec->open.terminal)
-		return;
+	jaco_io_stop(&exec->input);
 	jaco_signal_stop(&exec->resized);
 	jaco_signal_stop(&exec->ended[0]);
 	jaco_signal_stop(&exec->ended[1]);

@@ -204,7 +204,7 @@ static int command_start(struct command *command, const json_t *request, struct 
 					    .die_with_parent = true,
 					    .fd_names = "manifest:variables:errors"};
 	bool is_merged = command->has_terminal || json_is_true(json_object_get(request, "merge"));
-	int ends[2], files[3];
+	int ends[2];
 
 	if (command->has_terminal) {
 		if (command_open_pty(command, json_object_get(request, "size"), &out, err) < 0)
@@ -227,11 +227,8 @@ static int command_start(struct command *command, const json_t *request, struct 
 	options.in_fd = command->has_terminal ? out : in;
 	options.out_fd = out;
 	options.err_fd = is_merged ? out : command->err_fd;
-	files[0] = file;
-	files[1] = variables;
-	files[2] = command->err_fd;
-	options.fds = files;
-	options.n_fds = JACO_ARRAY_SIZE(files);
+	options.fds = (const int[]){file, variables, command->err_fd};
+	options.n_fds = 3;
 	jaco_io_start(&cli->loop, &command->out, command->out_fd, JACO_IO_READ, command_on_output,
 		      command);
 	return jaco_proc_start(&cli->loop, &command->proc, &options, command_on_exit, command, err);

@@ -7,8 +7,8 @@
 #include "cli/commands.h"
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/rules/neighbours.h"
 
 int image_push(struct cli *cli, struct jaco_err *err)
 {
@@ -37,19 +37,8 @@ struct places {
 /* Insert @text in sorted order, unless it is already in @list. */
 static void strs_insert_sorted(struct jaco_arena *arena, struct wire_strs *list, const char *text)
 {
-	const char **v;
-	size_t at = 0;
-
-	if (wire_strs_has(list, text))
-		return;
-	v = jaco_arena_alloc_n(arena, list->n + 1, sizeof(*v));
-	while (at < list->n && strcmp(list->v[at], text) < 0)
-		at++;
-	for (size_t i = 0; i < list->n; i++)
-		v[i + (i >= at)] = list->v[i];
-	v[at] = jaco_arena_strdup(arena, text);
-	list->v = v;
-	list->n++;
+	jaco_neighbours_add(list, text, arena);
+	jaco_sort_by_text(list->v, list->n, sizeof(*list->v), 0);
 }
 
 /* A name may refer to different images on different nodes; each image gets its own row. */

@@ -30,7 +30,7 @@ struct ship {
 	pid_t pid; /* of docker save; 0: not running */
 	int fd;
 	struct jaco_io io;
-	bool is_watched, is_done;
+	bool is_done;
 	bool is_relayed; /* relaying the archive from image->from or image->write */
 	unsigned n_in_flight;
 	uint64_t bytes, bytes_shown;
@@ -145,7 +145,7 @@ static void ship_on_sent(void *ctx, const void *reply, const struct jaco_err *er
 		return;
 	if (err && err->code != JACO_UNAVAILABLE)
 		ship_finish(ship, err);
-	else if (ship->is_watched) /* if a chunk is rejected, image.put reports why */
+	else if (ship->pid > 0) /* if a chunk is rejected, image.put reports why */
 		jaco_io_set(&ship->io, err ? 0 : JACO_IO_READ);
 }
 
@@ -215,7 +215,6 @@ static void ship_on_archive(struct jaco_io *io, unsigned events, void *ctx)
 		return;
 	}
 	jaco_io_stop(io);
-	ship->is_watched = false;
 	ship->pid = 0;
 	if (!program_wait_ok(pid)) {
 		jaco_err_set(&err, JACO_INTERNAL, "%s save %s failed", ship->image->engine,
@@ -242,7 +241,6 @@ static void ship_start_save(struct ship *ship)
 		return;
 	}
 	jaco_io_start(&ship->cli->loop, &ship->io, ship->fd, JACO_IO_READ, ship_on_archive, ship);
-	ship->is_watched = true;
 }
 
 /* Only that store compresses layers, and can have an image without all of them. */
@@ -369,8 +367,7 @@ static int ship_send_once(struct cli *cli, const struct ship_image *image, struc
 			(image->write ? ship_write_archive : ship_relay_chunk)(&ship);
 		else
 			jaco_loop_once(&cli->loop, 1000);
-	if (ship.is_watched)
-		jaco_io_stop(&ship.io);
+	jaco_io_stop(&ship.io);
 	jaco_fd_close(&ship.fd); /* a remaining writer gets SIGPIPE */
 	if (ship.pid > 0)
 		(void)program_wait_ok(ship.pid);

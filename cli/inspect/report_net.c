@@ -8,6 +8,7 @@
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/netmatch.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/rules/neighbours.h"
 #include "libjaco/status/report.h"
 #include "libjaco/wire/records.h"
 
@@ -186,15 +187,9 @@ static void add_missing(struct wire_scope_row **rows, size_t *n, struct wire_sco
 static void list_members(struct wire_scope_row *row, const struct wire_scope_row *rows, size_t n,
 			 struct jaco_arena *arena)
 {
-	struct wire_strs *members = &row->members;
-
-	for (size_t i = 0; row->shared && i < n && members->n < JACO_SERVICES_MAX; i++) {
-		if (!jaco_str_eq(rows[i].shared, row->shared) || !*rows[i].deployment ||
-		    wire_strs_has(members, rows[i].deployment))
-			continue;
-		members->v = jaco_arena_append(arena, members->v, members->n, sizeof(*members->v));
-		members->v[members->n++] = rows[i].deployment;
-	}
+	for (size_t i = 0; row->shared && i < n && row->members.n < JACO_SERVICES_MAX; i++)
+		if (jaco_str_eq(rows[i].shared, row->shared) && *rows[i].deployment)
+			jaco_neighbours_add(&row->members, rows[i].deployment, arena);
 }
 
 struct wire_scope_row *report_scopes(const struct jaco_view *view, const struct wire_strs *created,

@@ -15,7 +15,6 @@
 
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/assert.h"
-#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 
 void engine_podman_network_json(const struct engine_network_spec *spec, struct jaco_buf *out)
