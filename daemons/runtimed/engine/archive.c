@@ -61,12 +61,7 @@ static void archive_on_data(void *ctx, struct jaco_http_call *http, const void *
 static void archive_finish_read(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {
-	struct engine_attach *attach = call->ctx;
-
-	if (!engine_call_end(call))
-		return;
-	attach->call = NULL;
-	engine_attach_complete(attach, err->code == JACO_OK ? NULL : err);
+	engine_attach_complete(call->ctx, err->code == JACO_OK ? NULL : err);
 }
 
 static void archive_send(struct engine_attach *attach, const char *method, engine_finish_fn *finish,
@@ -225,8 +220,7 @@ static void archive_finish_stat(struct engine_call *call, const struct jaco_http
 	struct engine_attach *attach = call->ctx;
 	struct found found = {.is_dir = false};
 
-	if (!engine_call_end(call))
-		return;
+	(void)engine_call_end(call);
 	attach->call = NULL;
 	if (reply && reply->status == 404 && attach->kind == ATTACH_WRITE &&
 	    !attach->archive->is_parent)

@@ -121,8 +121,7 @@ static void attach_finish_inspect(struct engine_call *call, const struct jaco_ht
 	int64_t status = json_cursor_int(&at, "ExitCode");
 	bool is_running = json_cursor_bool(&at, "Running");
 
-	if (!engine_call_end(call))
-		return;
+	(void)engine_call_end(call);
 	attach->call = NULL;
 	if (err->code == JACO_OK && is_running && attach->n_polls++ < POLLS_MAX) {
 		jaco_timer_arm(&attach->timer, POLL_MS);
@@ -142,9 +141,6 @@ static void attach_finish_wait(struct engine_call *call, const struct jaco_http_
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
-	if (!engine_call_end(call))
-		return;
-	attach->call = NULL;
 	attach->status = (int)(json_cursor_int(&at, "StatusCode") & 0xff);
 	engine_attach_complete(attach, err->code == JACO_OK ? NULL : err);
 }
@@ -280,8 +276,7 @@ static void attach_finish_create(struct engine_call *call, const struct jaco_htt
 	json_cursor_name(&at, "Id", attach->id, sizeof(attach->id));
 	if (err->code == JACO_OK && strspn(attach->id, "0123456789abcdef") == 0)
 		json_cursor_fail(&at, "Id", "is missing");
-	if (!engine_call_end(call))
-		return;
+	(void)engine_call_end(call);
 	attach->call = NULL;
 	if (err->code != JACO_OK || attach_start_exec(attach, err) < 0)
 		engine_attach_complete(attach, err);

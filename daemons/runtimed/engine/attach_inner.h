@@ -56,7 +56,7 @@ struct engine_attach {
 struct engine_attach *engine_attach_new(struct engine *engine, enum engine_attach_kind kind,
 					const struct engine_attach_ops *ops, void *ctx);
 
-/* End the attachment without a callback. */
+/* End the attachment and its calls, without a callback. */
 void engine_attach_release(struct engine_attach *attach);
 
 /* End the attachment and call on_end, unless it has already ended.  @err is NULL on success. */

@@ -33,6 +33,7 @@ struct engine {
 	TAILQ_HEAD(, engine_call) calls;
 };
 
+/* Not called for a call that was cancelled. */
 typedef void engine_finish_fn(struct engine_call *call, const struct jaco_http_reply *reply,
 		       struct jaco_err *err);
 

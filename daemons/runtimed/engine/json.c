@@ -337,10 +337,7 @@ static void parse_engine_network(const struct json_cursor *at, struct engine_net
 	char text[JACO_NAME_MAX + 1];
 	uint64_t mtu = 0;
 
-	json_cursor_name(at, "Id", out->id, sizeof(out->id));
 	json_cursor_name(at, "Name", out->name, sizeof(out->name));
-	json_cursor_name(at, "Driver", out->driver, sizeof(out->driver));
-	out->is_internal = json_cursor_bool(at, "Internal");
 	json_cursor_name(&options, "com.docker.network.bridge.name", out->bridge,
 			 sizeof(out->bridge));
 	json_cursor_name(&options, "com.docker.network.bridge.enable_ip_masquerade", text,

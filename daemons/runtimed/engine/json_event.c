@@ -27,10 +27,7 @@ static bool event_is_harmless_signal(const struct json_cursor *attributes)
 	char text[JACO_NAME_MAX + 1];
 
 	json_cursor_name(attributes, "signal", text, sizeof(text));
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(signals); i++)
-		if (jaco_str_eq(signals[i], text))
-			return true;
-	return false;
+	return jaco_str_is_in(text, signals, JACO_ARRAY_SIZE(signals));
 }
 
 /* Docker sends "health_status: healthy".  Podman sends "health_status" and a separate member. */

@@ -141,9 +141,7 @@ struct engine_listed_image {
 };
 
 struct engine_network {
-	char id[ENGINE_ID_BYTES];
 	char name[ENGINE_NAME_BYTES];
-	char driver[JACO_NAME_MAX + 1];
 	char bridge[JACO_BRIDGE_NAME_BYTES];
 	char subnet[JACO_CIDR_MAX];
 	char gateway[JACO_ADDR_MAX];
@@ -151,7 +149,6 @@ struct engine_network {
 	char cluster_id[ENGINE_CLUSTER_BYTES];
 	char deployment[JACO_DEPLOYMENT_MAX + 1];
 	char network[JACO_NAME_MAX + 1];
-	bool is_internal;
 	bool has_masquerade;
 	unsigned mtu; /* 0: the engine's default */
 	size_t n_containers;

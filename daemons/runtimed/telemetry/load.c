@@ -10,6 +10,7 @@
 #include "daemons/runtimed/slot/pressure.h"
 #include "daemons/runtimed/slot/slot.h"
 #include "daemons/runtimed/telemetry/usage.h"
+#include "libjaco/base/str.h"
 
 #define SAMPLES_MAX ((size_t)4096) /* the limit of load_samples */
 
@@ -44,20 +45,14 @@ static bool load_sample_slot(struct slot *slot, struct jaco_arena *arena,
 	return true;
 }
 
-static int load_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct wire_load_sample *)a)->service,
-		      ((const struct wire_load_sample *)b)->service);
-}
-
 /* Leave one sample for each service, and return their number. */
 static size_t load_add_up(struct wire_load_sample *samples, size_t n)
 {
 	size_t last = 0;
 
-	qsort(samples, n, sizeof(*samples), load_compare);
+	jaco_sort_by_text(samples, n, sizeof(*samples), offsetof(struct wire_load_sample, service));
 	for (size_t i = 1; i < n; i++) {
-		if (load_compare(&samples[last], &samples[i]) != 0) {
+		if (!jaco_str_eq(samples[last].service, samples[i].service)) {
 			samples[++last] = samples[i];
 			continue;
 		}

@@ -40,11 +40,6 @@ static bool log_archive_parse_name(struct saved_log *log, struct jaco_arena *are
 	return log->replica && jaco_str_to_u64(time, INT64_MAX, &log->removed_ms);
 }
 
-static int log_archive_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct saved_log *)a)->name, ((const struct saved_log *)b)->name);
-}
-
 /* Oldest first. */
 static struct saved_log *log_archive_list(const struct runtimed *rt, struct jaco_arena *arena,
 					  size_t *out_n)
@@ -66,8 +61,7 @@ static struct saved_log *log_archive_list(const struct runtimed *rt, struct jaco
 	}
 	if (dir)
 		closedir(dir);
-	if (logs)
-		qsort(logs, *out_n, sizeof(*logs), log_archive_compare);
+	jaco_sort_by_text(logs, *out_n, sizeof(*logs), offsetof(struct saved_log, name));
 	return logs;
 }
 
