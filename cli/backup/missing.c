@@ -98,13 +98,6 @@ static const char *missing_format_time(struct cli *cli, uint64_t ms)
 	return jaco_arena_printf(&cli->arena, "%.10s %.5s UTC", time, time + 11);
 }
 
-/* A copy of what the cluster knows of a part: the view changes during calls. */
-struct missing {
-	enum jaco_copy_state state;
-	const char *node;
-	uint64_t saved, deleted, accepted;
-};
-
 static struct missing missing_read(struct cli *cli, const struct jaco_view *view,
 				   const char *deployment, const char *part)
 {
@@ -247,7 +240,7 @@ int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_l
 	return 0;
 }
 
-static struct missing missing_read_part(struct cli *cli, const struct backup_part *part)
+struct missing missing_read_part(struct cli *cli, const struct backup_part *part)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
@@ -262,23 +255,6 @@ void missing_warn(struct cli *cli, const char *node, const struct backup_part *p
 	struct missing known = missing_read_part(cli, part);
 
 	missing_offer_earlier(cli, node, part, &known);
-}
-
-bool missing_is_lost(struct cli *cli, const struct backup_part *part)
-{
-	return missing_read_part(cli, part).state == JACO_COPY_MISSING;
-}
-
-bool missing_is_gone(struct cli *cli, const struct backup_part *part)
-{
-	enum jaco_copy_state state = missing_read_part(cli, part).state;
-
-	return state == JACO_COPY_MISSING || state == JACO_COPY_AWAY;
-}
-
-uint64_t missing_find_deletion(struct cli *cli, const struct backup_part *part)
-{
-	return missing_read_part(cli, part).deleted;
 }
 
 /* The records are read, not the deployment, which this node may not have yet. */

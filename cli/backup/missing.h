@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/backup/backups.h"
+#include "libjaco/rules/expected.h"
 
 /* The numbers of parts that are not known to be present, and cannot be restored now. */
 struct missing_left {
@@ -15,14 +16,15 @@ struct missing_left {
 int missing_filter(struct cli *cli, struct backup_parts *parts, struct missing_left *out_left,
 		   struct jaco_err *err);
 
-/* Does the cluster know that data of @part is missing? */
-bool missing_is_lost(struct cli *cli, const struct backup_part *part);
+/* A copy of what the cluster knows of a part: the view changes during calls. */
+struct missing {
+	enum jaco_copy_state state;
+	const char *node;
+	uint64_t saved, deleted, accepted; /* wall times; 0: never */
+};
 
-/* The same, or its node is unreachable. */
-bool missing_is_gone(struct cli *cli, const struct backup_part *part);
-
-/* When the volumes of @part were deleted; 0 if they were not, or it has been restored since. */
-uint64_t missing_find_deletion(struct cli *cli, const struct backup_part *part);
+/* The data counts as present if the cluster cannot be asked. */
+struct missing missing_read_part(struct cli *cli, const struct backup_part *part);
 
 /* After an apply: name the command that restores the missing or deleted data of @deployment. */
 void missing_offer(struct cli *cli, const char *deployment);

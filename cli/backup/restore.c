@@ -265,7 +265,7 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 	JACO_ASSERT(restore->backup);
 	if (restore_check_volumes(cli, restore, err) < 0)
 		return -(int)err->code;
-	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP && missing_is_lost(cli, part);
+	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP && missing_read_part(cli, part).state == JACO_COPY_MISSING;
 	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))
 		return 0;
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,
@@ -508,13 +508,15 @@ static uint64_t restore_choose_time(struct cli *cli, struct restore *restore,
 
 	if (at)
 		return at;
-	if (!cli_opt(cli, "at") && dump && !missing_is_gone(cli, part))
-		begun = cli_opt(cli, "missing")
-				? JACO_MAX(dump->time, missing_find_deletion(cli, part))
-				: 0;
-	else if (!cli_opt(cli, "at") && !missing_is_gone(cli, part) &&
-		 missing_find_deletion(cli, part))
-		begun = missing_find_deletion(cli, part);
+	if (!cli_opt(cli, "at")) {
+		struct missing known = missing_read_part(cli, part);
+		bool is_gone = known.state == JACO_COPY_MISSING || known.state == JACO_COPY_AWAY;
+
+		if (!is_gone && dump)
+			begun = cli_opt(cli, "missing") ? JACO_MAX(dump->time, known.deleted) : 0;
+		else if (!is_gone && known.deleted)
+			begun = known.deleted;
+	}
 	at = spans_find_time(spans, wanted, begun);
 	if (dump && dump->time > at)
 		at = 0;

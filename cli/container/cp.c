@@ -123,15 +123,15 @@ static int cp_download(struct channel *channel, const struct endpoint *from,
 	struct cli *cli = channel->cli;
 	struct tar_reader *reader = jaco_arena_alloc(&cli->arena, sizeof(*reader));
 	struct unpack_options options = {.has_owners = cli_opt(cli, "archive")};
-	struct unpacked done = {.n_files = 0};
+	uint64_t n_left_out = 0;
 	jaco_auto(jaco_fd) int dir =
 		cp_open_destination(cli, from, to, channel->is_dir, &options.as, err);
 
 	*reader = (struct tar_reader){.read = stream_read_channel, .ctx = channel};
-	if (dir < 0 || unpack(reader, dir, &options, &done, err) < 0 ||
+	if (dir < 0 || unpack(reader, dir, &options, &n_left_out, err) < 0 ||
 	    stream_drain(channel, err) < 0)
 		return -(int)err->code;
-	cp_print_summary(cli, channel, done.n_left_out);
+	cp_print_summary(cli, channel, n_left_out);
 	return 0;
 }
 

@@ -66,17 +66,6 @@ const char *fleet_host(const struct fleet *fleet, size_t i)
 	return fleet->context.servers[i] + strlen(SSH_SCHEME);
 }
 
-int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
-{
-	struct fleet fleet;
-
-	if (fleet_require(cli, &fleet, err) < 0)
-		return -(int)err->code;
-	for (size_t i = 0; i < fleet.context.n_servers; i++)
-		members[i] = (struct fanout_host){.host = fleet_host(&fleet, i)};
-	return (int)fleet.context.n_servers;
-}
-
 size_t fleet_find(const struct fleet *fleet, const char *host)
 {
 	size_t i = 0;
@@ -156,16 +145,16 @@ int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
 				      name);
 }
 
-int fleet_choose(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
+int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
 {
 	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
 	struct fleet fleet;
 	int n = 0;
 
-	if (!cli_opt(cli, "on"))
-		return fleet_members(cli, members, err);
 	if (fleet_require(cli, &fleet, err) < 0)
 		return jaco_err_pass(err);
+	for (size_t i = 0; !cli_opt(cli, "on") && i < fleet.context.n_servers; i++)
+		members[n++] = (struct fanout_host){.host = fleet_host(&fleet, i)};
 	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
 		int at = fleet_resolve(cli, &fleet, cli_opt_nth(cli, "on", i), err);
 

@@ -20,7 +20,8 @@ int fleet_load(struct cli *cli, struct fleet *fleet, struct jaco_err *err);
 int fleet_require(struct cli *cli, struct fleet *fleet, struct jaco_err *err);
 const char *fleet_host(const struct fleet *fleet, size_t i);
 
-/* All servers of the current cluster.  Returns their number.  Errors: VALIDATION_FAILED. */
+/* All servers of the current cluster.  Returns their number.  Errors: VALIDATION_FAILED.
+ * If the command has --on, only the servers that it names, with the errors of fleet_resolve(). */
 int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err *err);
 
 /* The index of @host, or n_servers if it is not found. */
@@ -30,9 +31,6 @@ size_t fleet_find(const struct fleet *fleet, const char *host);
  * the latter, the servers are queried.  Errors: VALIDATION_FAILED - there is no such server. */
 int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
 		  struct jaco_err *err);
-
-/* The servers of --on, or all of them.  Returns their number.  Errors: VALIDATION_FAILED. */
-int fleet_choose(struct cli *cli, struct fanout_host *members, struct jaco_err *err);
 
 /* Save the context, merging concurrent changes; a context without servers is deleted. */
 int fleet_store(struct cli *cli, struct fleet *fleet, struct jaco_err *err);

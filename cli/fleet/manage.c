@@ -91,7 +91,7 @@ int server_exec(struct cli *cli, struct jaco_err *err)
 {
 	struct fanout_host members[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	jaco_auto(jaco_buf) struct jaco_buf command = JACO_BUF_INIT;
-	int n = fleet_choose(cli, members, err), n_failed;
+	int n = fleet_members(cli, members, err), n_failed;
 
 	if (n < 0)
 		return n;

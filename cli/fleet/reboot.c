@@ -187,7 +187,7 @@ int server_reboot(struct cli *cli, struct jaco_err *err)
 	if (cli_duration(cli, "timeout", "10m", &reboot.timeout_ms, err) < 0)
 		return jaco_err_pass(err);
 	reboot.id = jaco_hash_text(JACO_HASH_START, reboot.command ? reboot.command : "");
-	n = fleet_choose(cli, servers, err);
+	n = fleet_members(cli, servers, err);
 	if (n < 0)
 		return n;
 	fleet_open(servers, (size_t)n);

@@ -156,15 +156,14 @@ static struct wire_doctor_row check_cgroups(struct doctor *doctor)
 		   "mount -t cgroup2 none /sys/fs/cgroup");
 }
 
-/* The text that @key has in the engine's JSON at @what. */
-static bool ask_engine(const char *path, const char *what, const char *key, char *out,
-		       size_t out_bytes)
+/* False if no engine responds at @path. */
+static bool ask_version(const char *path, char out[static 64])
 {
-	json_auto_t *answer = trial_engine_get(path, what);
-	const char *text = json_string_value(json_object_get(answer, key));
+	json_auto_t *answer = trial_engine_get(path, "/version");
+	const char *text = json_string_value(json_object_get(answer, "Version"));
 
 	if (text)
-		(void)jaco_str_format(out, out_bytes, "%s", text);
+		(void)jaco_str_copy(out, 64, text);
 	return text != NULL;
 }
 
@@ -182,8 +181,7 @@ static bool is_open_to_runtimed(const char *path)
 	if (pid == 0)
 		_exit(initgroups(user->pw_name, user->pw_gid) == 0 && setgid(user->pw_gid) == 0 &&
 				      setuid(user->pw_uid) == 0 &&
-				      ask_engine(path, "/version", "Version", version,
-						 sizeof(version))
+				      ask_version(path, version)
 			      ? 0
 			      : 1);
 	return pid < 0 || waitpid(pid, &status, 0) != pid || status == 0;
@@ -213,7 +211,7 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(paths); i++) {
 		if (!*paths[i] ||
-		    !ask_engine(paths[i], "/version", "Version", version, sizeof(version)))
+		    !ask_version(paths[i], version))
 			continue;
 		doctor_read_engine(doctor, paths[i]);
 		is_open = is_open_to_runtimed(paths[i]);

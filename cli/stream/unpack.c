@@ -33,7 +33,7 @@ struct unpacking {
 	const struct unpack_options *options;
 	struct level levels[DEPTH_MAX];
 	size_t n; /* levels[0] is the destination */
-	struct unpacked *out;
+	uint64_t *n_left_out;
 	bool has_root;
 	char root[TAR_PATH_MAX];       /* path of the first entry; all others are below it */
 	char path[TAR_PATH_MAX + 256]; /* the current entry, relative to the destination */
@@ -184,7 +184,6 @@ static int unpack_rename_temp(struct unpacking *un, const char *temp, const char
 
 	if (renameat(dir, temp, dir, name) == 0) {
 		(void)unlinkat(dir, temp, 0); /* remains if both are links to one file */
-		un->out->n_files++;
 		return 0;
 	}
 	if (errno == EISDIR || errno == EEXIST || errno == ENOTEMPTY)
@@ -315,19 +314,19 @@ static int unpack_entry(struct unpacking *un, struct tar_reader *reader, struct 
 	case TAR_LINK:
 		return unpack_hard_link(un, entry, err);
 	case TAR_OTHER:
-		un->out->n_left_out++;
+		++*un->n_left_out;
 	}
 	return 0;
 }
 
 int unpack(struct tar_reader *reader, int dir, const struct unpack_options *options,
-	   struct unpacked *out, struct jaco_err *err)
+	   uint64_t *out_left_out, struct jaco_err *err)
 {
 	struct unpacking *un = jaco_alloc(sizeof(*un));
 	int rc;
 
 	un->options = options;
-	un->out = out;
+	un->n_left_out = out_left_out;
 	un->levels[un->n++] = (struct level){.fd = dir};
 	while ((rc = tar_next(reader, err)) > 0 && (rc = unpack_entry(un, reader, err)) >= 0)
 		;

@@ -14,15 +14,11 @@ struct unpack_options {
 	bool has_owners; /* also restore owners and set-id bits */
 };
 
-struct unpacked {
-	uint64_t n_files;
-	uint64_t n_left_out; /* devices and pipes */
-};
-
 /* Every entry must be the first entry or lie below it.  Files appear atomically: each is renamed
  * into place after its last byte is written.
  *
  * Errors: PARSE_FAILED, PERMISSION_DENIED - an entry would escape @dir; CONFLICT - a file exists
- * where a directory belongs, or the reverse; INTERNAL with errno; read errors. */
+ * where a directory belongs, or the reverse; INTERNAL with errno; read errors.
+ * @out_left_out is increased for each device or pipe, which are skipped. */
 int unpack(struct tar_reader *reader, int dir, const struct unpack_options *options,
-	   struct unpacked *out, struct jaco_err *err);
+	   uint64_t *out_left_out, struct jaco_err *err);

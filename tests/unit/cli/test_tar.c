@@ -73,7 +73,7 @@ static void put(struct tape *tape, enum tar_kind kind, const char *path, const c
 static int unpack_in(struct tape *tape, const char *as, struct jaco_err *err)
 {
 	struct tar_reader *reader = calloc(1, sizeof(*reader));
-	struct unpacked out = {.n_files = 0};
+	uint64_t out = 0;
 	int dir = open("in", O_RDONLY | O_DIRECTORY), rc;
 
 	*reader = (struct tar_reader){.read = play, .ctx = tape};
