@@ -265,7 +265,8 @@ static int restore_prepare(struct cli *cli, struct restore *restore, struct jaco
 	JACO_ASSERT(restore->backup);
 	if (restore_check_volumes(cli, restore, err) < 0)
 		return -(int)err->code;
-	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP && missing_read_part(cli, part).state == JACO_COPY_MISSING;
+	restore->was_lost = restore->backup->kind == JACO_BACKUP_DUMP &&
+			    missing_read_part(cli, part).state == JACO_COPY_MISSING;
 	if (restore->backup->kind != JACO_BACKUP_DUMP || cli_opt(cli, "missing"))
 		return 0;
 	rc = operation_find_pending(cli, JACO_OPERATION_RESTORE, part->deployment, part->name,

@@ -43,10 +43,10 @@
 
 #define VARIABLES_MAX 64 /* as in backup_storage */
 #define VARIABLES_OWN 5  /* added by storage_build_env() */
-#define OUTPUT_MAX 16384
-#define HOST_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-"
-#define SFTP_KEY   "SSH_KEY"         /* private key */
-#define SFTP_HOSTS "SSH_KNOWN_HOSTS" /* lines of known_hosts */
+#define OUTPUT_MAX    16384
+#define HOST_CHARS    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-"
+#define SFTP_KEY      "SSH_KEY"         /* private key */
+#define SFTP_HOSTS    "SSH_KNOWN_HOSTS" /* lines of known_hosts */
 
 static const char manifest[] = "# Backs up the cluster's state. Created by jaco backup setup.\n"
 			       "deployment: " DEPLOYMENT "\n"
@@ -187,7 +187,7 @@ static int sftp_confirm(struct sftp *sftp, bool has_key, struct jaco_err *err)
 /* Add a new key pair and the host keys of the server in @repository to @env, unless it has them.
  * The user confirms both. */
 static int sftp_add_keys(struct cli *cli, const char *repository, struct wire_dict *env,
-		  struct jaco_err *err)
+			 struct jaco_err *err)
 {
 	struct sftp sftp = {.cli = cli, .dir = "/tmp/jaco-sftp-XXXXXX"};
 	const char *key = wire_dict_get(env, SFTP_KEY), *hosts = wire_dict_get(env, SFTP_HOSTS);

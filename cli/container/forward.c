@@ -183,8 +183,7 @@ static int forward_parse_ports(struct forward *forward, const char *text, uint16
 			       struct jaco_err *err)
 {
 	const char *colon = strchr(text, ':');
-	const char *first =
-		jaco_arena_strndup(&forward->cli->arena, text, strcspn(text, ":"));
+	const char *first = jaco_arena_strndup(&forward->cli->arena, text, strcspn(text, ":"));
 	uint64_t local, port;
 
 	if (!jaco_str_to_u64(colon ? colon + 1 : text, UINT16_MAX, &port) || port == 0 ||

@@ -36,7 +36,7 @@
 #define JSON "Content-Type: application/json\r\n" GUARD_FIELDS
 
 #define IDLE_MS 300000 /* an idle session's process exits; the next request starts a new one */
-#define ANSWER_MS 10000
+#define ANSWER_MS     10000
 #define STEPS_MAX     400
 #define ALL_STEPS_MAX 64 /* for all deployments */
 #define TIME_MAX      (UINT64_C(1) << 48)
@@ -399,8 +399,7 @@ static bool dashboard_keeps_running(const struct dashboard *dashboard)
 {
 	const struct cli *cli = dashboard->cli;
 
-	return !cli->loop.is_stopping &&
-	       !(dashboard->is_session && cli_is_rejected(&cli->client));
+	return !cli->loop.is_stopping && !(dashboard->is_session && cli_is_rejected(&cli->client));
 }
 
 static int dashboard_serve(struct dashboard *dashboard, struct jaco_err *err)

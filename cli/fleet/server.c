@@ -413,7 +413,7 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 /* Install JACO on the servers, let them join, and store them in the context of @fleet.  Running it
  * again completes an interrupted run. */
 static int server_gather(struct cli *cli, struct fleet *fleet, const struct server_origin *origin,
-		  struct jaco_err *err)
+			 struct jaco_err *err)
 {
 	struct fanout_host members[CLI_ARGS_MAX + CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	struct prepare prepare = {.named_by = "--package",

@@ -179,8 +179,7 @@ static bool is_open_to_runtimed(const char *path)
 	pid = fork();
 	if (pid == 0)
 		_exit(initgroups(user->pw_name, user->pw_gid) == 0 && setgid(user->pw_gid) == 0 &&
-				      setuid(user->pw_uid) == 0 &&
-				      ask_version(path, version)
+				      setuid(user->pw_uid) == 0 && ask_version(path, version)
 			      ? 0
 			      : 1);
 	return pid < 0 || waitpid(pid, &status, 0) != pid || status == 0;
@@ -209,8 +208,7 @@ static struct wire_doctor_row check_engine(struct doctor *doctor)
 	bool is_open;
 
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(paths); i++) {
-		if (!*paths[i] ||
-		    !ask_version(paths[i], version))
+		if (!*paths[i] || !ask_version(paths[i], version))
 			continue;
 		doctor_read_engine(doctor, paths[i]);
 		is_open = is_open_to_runtimed(paths[i]);
@@ -388,7 +386,8 @@ static struct wire_doctor_row check_forwarding(struct doctor *doctor)
 	struct jaco_uplink uplink;
 
 	jaco_uplink_read(&doctor->cli->arena, &uplink);
-	if (uplink.at_risk && !(cli_opt(doctor->cli, "fix") && forwarding_keep_ipv6_route(&err) >= 0))
+	if (uplink.at_risk &&
+	    !(cli_opt(doctor->cli, "fix") && forwarding_keep_ipv6_route(&err) >= 0))
 		return row("warning",
 			   jaco_arena_printf(&doctor->cli->arena,
 					     "containers get no IPv6: %s would lose its IPv6 "

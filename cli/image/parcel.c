@@ -27,7 +27,7 @@
 #define LAYERS_MAX   64          /* engines allow about 125 */
 #define SLACK_BYTES  (64u << 20) /* of replaced files, besides the size of the current ones */
 #define DIGEST       "sha256:"
-#define ENTRY_DIGITS 24 /* of a file's digest in the record */
+#define ENTRY_DIGITS 24        /* of a file's digest in the record */
 #define REAL_TIME_S  631152000 /* 1990: reproducible builds give all files an earlier time */
 
 struct cli_parcel {
@@ -268,7 +268,7 @@ static void layer_configure(struct layer *layer, const json_t *layers, struct ja
 /* Compare the hashed @tree with @base, which may be NULL or malformed.  Without a usable base, and
  * when the layers have grown too much, the new layer has all files.  Release @out->record. */
 static int layer_build(struct layer *out, const struct tree *tree, const json_t *base,
-		struct jaco_arena *arena, struct jaco_err *err)
+		       struct jaco_arena *arena, struct jaco_err *err)
 {
 	char digest[JACO_SHA256_TEXT_BYTES];
 	struct layer_sink sink = {.bytes = 0};

@@ -189,7 +189,7 @@ static int anonymous_find_node(struct cli *cli, struct adopt_anonymous *out, str
  *
  * Errors: PATH_NOT_FOUND - no node has them. */
 static int anonymous_find(struct cli *cli, const struct import_project *project, bool is_verbose,
-		   struct adopt_anonymous *out, struct jaco_err *err)
+			  struct adopt_anonymous *out, struct jaco_err *err)
 {
 	const json_t *container, *mount;
 	size_t i, k;
@@ -297,7 +297,7 @@ static void networks_add(struct cli *cli, const struct import_project *project,
 /* List in @out the networks that become shared networks of the cluster, and warn of the running
  * containers in them, which the import disconnects from @project.  Errors: UNAVAILABLE. */
 static int networks_find_shared(struct cli *cli, const struct import_project *project,
-			 struct wire_strs *out, struct jaco_err *err)
+				struct wire_strs *out, struct jaco_err *err)
 {
 	json_auto_t *networks = import_inspect(cli, project->engine, "network", NULL, err);
 	json_auto_t *containers =

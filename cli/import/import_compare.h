@@ -17,10 +17,10 @@ struct import_project {
 const char *import_label(const json_t *container, const char *key);
 const char *import_container_name(const json_t *container);
 bool import_is_up(const json_t *container);
-bool import_is_one_off(const json_t *container);
+bool import_is_one_off(const json_t *container); /* of docker compose run */
 
 /* The containers of @service, without those of docker compose run. */
-size_t import_count_replicas(const struct import_project *project, const char *service); /* of docker compose run */
+size_t import_count_replicas(const struct import_project *project, const char *service);
 
 /* Add an error to @findings for each difference in services, images, volumes and environment;
  * values of variables are never shown. */

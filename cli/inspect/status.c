@@ -100,14 +100,14 @@ static void status_add_details(struct jaco_buf *out, const struct cli *cli,
 			       struct wire_status_report *report)
 {
 	table_add_section(out, cli, &wire_replica_row_desc, report->replicas.v, report->replicas.n,
-			 get_replica_columns);
+			  get_replica_columns);
 	table_add_section(out, cli, &wire_route_row_desc, report->routes.v, report->routes.n,
-			 get_route_columns);
+			  get_route_columns);
 	report->ports.n = jaco_report_join_ports(report->ports.v, report->ports.n);
 	table_add_section(out, cli, &wire_port_row_desc, report->ports.v, report->ports.n,
-			 get_port_columns);
+			  get_port_columns);
 	table_add_section(out, cli, &wire_backup_row_desc, report->backups.v, report->backups.n,
-			 backup_columns);
+			  backup_columns);
 }
 
 /* Where to read what to do about the deployments that do not recover on their own. */
@@ -178,11 +178,11 @@ static void status_print(struct status *status, bool is_watching)
 		report->deployments.v[i].reason =
 			status_shorten_reason(status, &report->deployments.v[i]);
 	table_add_section(&out, cli, &wire_deployment_row_desc, report->deployments.v,
-			 report->deployments.n, get_deployment_columns);
+			  report->deployments.n, get_deployment_columns);
 	if (status->query.deployment)
 		status_add_details(&out, cli, report);
 	table_add_section(&out, cli, &wire_standby_row_desc, report->standbys.v, report->standbys.n,
-			 standby_columns);
+			  standby_columns);
 	if (!cli->is_quiet) {
 		status_add_hint(&out, report);
 		status_add_notes(&out, status);

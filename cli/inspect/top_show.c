@@ -85,11 +85,11 @@ static void top_add_report(struct jaco_buf *out, const struct cli *cli,
 			   const struct wire_top_report *report)
 {
 	table_add_section(out, cli, &wire_top_node_desc, report->nodes.v, report->nodes.n,
-		      node_columns);
+			  node_columns);
 	table_add_section(out, cli, &wire_top_route_desc, report->routes.v, report->routes.n,
-		      route_columns);
+			  route_columns);
 	table_add_section(out, cli, &wire_top_replica_desc, report->replicas.v, report->replicas.n,
-		      replica_columns);
+			  replica_columns);
 }
 
 static void live_show(struct live *live)

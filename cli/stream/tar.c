@@ -12,7 +12,9 @@
 
 /* The type flags of each kind; the first one is written. */
 static const char *const tar_types[] = {
-	[TAR_FILE] = "07", [TAR_DIR] = "5", [TAR_LINK] = "1", [TAR_SYMLINK] = "2", [TAR_OTHER] = "634"};
+	[TAR_FILE] = "07",   [TAR_DIR] = "5",     [TAR_LINK] = "1",
+	[TAR_SYMLINK] = "2", [TAR_OTHER] = "634",
+};
 
 static int tar_err_invalid(struct jaco_err *err)
 {
@@ -263,8 +265,8 @@ static void tar_add_pax_number(struct jaco_buf *records, const char *key, uint64
 int tar_put(tar_write_fn *write, void *ctx, const struct tar_entry *entry, struct jaco_err *err)
 {
 	struct jaco_tar_head head =
-		jaco_tar_head(tar_types[entry->kind][0], entry->mode, entry->uid, entry->gid, entry->size,
-			      entry->mtime_s > 0 ? (uint64_t)entry->mtime_s : 0);
+		jaco_tar_head(tar_types[entry->kind][0], entry->mode, entry->uid, entry->gid,
+			      entry->size, entry->mtime_s > 0 ? (uint64_t)entry->mtime_s : 0);
 	jaco_auto(jaco_buf) struct jaco_buf records = JACO_BUF_INIT;
 
 	tar_set_text_field(head.name, sizeof(head.name), "path", entry->path, &records);

@@ -21,7 +21,7 @@
 #define HEADER_BYTES 8
 #define POLL_MS      20  /* for the exit status, and for queued input */
 #define POLLS_MAX    250 /* a command normally exits soon after its output closes */
-#define MARK_BYTES 16
+#define MARK_BYTES         16
 #define ENGINE_HANGUP_KEYS "\x03\x04" /* Ctrl+C, Ctrl+D */
 
 /* --- hanging up: the engine leaves the programs of a terminal running when its user disconnects.
@@ -71,8 +71,8 @@ static void hangup_finish_create(struct engine_call *call, const struct jaco_htt
 /* Send SIGHUP to all processes with @mark, as the @user who started them (NULL: the container's).
  * Does not wait.  @take_fd: the terminal connection, which gets ENGINE_HANGUP_KEYS if the container
  * has no shell. */
-static void engine_hangup(struct engine *engine, const char *container, const char *user, const char *mark,
-		   int take_fd)
+static void engine_hangup(struct engine *engine, const char *container, const char *user,
+			  const char *mark, int take_fd)
 {
 	/* Skip daemons, which have detached from the terminal: their tty_nr is 0 (proc(5)).  Other
 	 * processes lose the terminal when their shell exits, so collect all pids first. */

@@ -444,9 +444,8 @@ static void pull_on_credentials(void *ctx, const void *reply, const struct jaco_
 static void pull_from_registry(struct image *image)
 {
 	image->may_ask_registry = false;
-	image->rpc =
-		jaco_client_call(&image->rt->daemon->raftd, &wire_raftd_registry_secrets, NULL,
-				 CREDENTIALS_DEADLINE_MS, pull_on_credentials, image);
+	image->rpc = jaco_client_call(&image->rt->daemon->raftd, &wire_raftd_registry_secrets, NULL,
+				      CREDENTIALS_DEADLINE_MS, pull_on_credentials, image);
 }
 
 /* Prefer an image that a node built under this name.  A public registry may have an unrelated image

@@ -384,10 +384,9 @@ JT_CASE(the_data_directory_names_the_remapped_ids)
 
 JT_CASE(the_largest_user_of_the_disk_is_found)
 {
-	static const char disk[] =
-		"{\"Containers\":[{\"Names\":[\"/web\"],\"SizeRw\":70},7],"
-		"\"Volumes\":[{\"Name\":\"data\",\"UsageData\":{\"Size\":20}}],"
-		"\"BuildCache\":[{\"Size\":50},{\"Size\":60,\"Shared\":true}]}";
+	static const char disk[] = "{\"Containers\":[{\"Names\":[\"/web\"],\"SizeRw\":70},7],"
+				   "\"Volumes\":[{\"Name\":\"data\",\"UsageData\":{\"Size\":20}}],"
+				   "\"BuildCache\":[{\"Size\":50},{\"Size\":60,\"Shared\":true}]}";
 	struct engine_largest largest = engine_json_largest(disk, strlen(disk));
 
 	JT_TRUE(largest.kind == JACO_FAULTS_FULL_OF_FILES && largest.bytes == 70);
