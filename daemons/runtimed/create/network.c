@@ -141,9 +141,8 @@ const struct create_row create_network_rows[] = {
 void create_connect_json(const struct create_input *in, size_t index, const char *container_id,
 			 struct jaco_buf *out)
 {
-	json_t *root = json_pack("{s:s, s:o}", "Container", container_id, "EndpointConfig",
-				 endpoint(in, index));
+	json_auto_t *root = json_pack("{s:s, s:o}", "Container", container_id, "EndpointConfig",
+				      endpoint(in, index));
 
 	json_out_dump(root, false, out);
-	json_decref(root);
 }

@@ -150,8 +150,7 @@ static void archive_parse_stat(const struct jaco_http_reply *reply, struct found
 	const char *text = jaco_http_header(reply->call, "X-Docker-Container-Path-Stat");
 	char json[STAT_MAX];
 	long n = text ? jaco_base64_decode(text, (uint8_t *)json, sizeof(json)) : -1;
-	jaco_auto(json_ref) json_t *root =
-		n > 0 ? json_cursor_load_object(json, (size_t)n, err) : NULL;
+	json_auto_t *root = n > 0 ? json_cursor_load_object(json, (size_t)n, err) : NULL;
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	int64_t mode = json_cursor_int(&at, "mode");
 

@@ -52,7 +52,7 @@ static void hangup_finish_create(struct engine_call *call, const struct jaco_htt
 				 struct jaco_err *err)
 {
 	static const char detached[] = "{\"Detach\":true}";
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	char id[ENGINE_ID_BYTES] = "";
 
@@ -115,7 +115,7 @@ static void attach_query_status(struct engine_attach *attach);
 static void attach_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 	int64_t status = json_cursor_int(&at, "ExitCode");
@@ -137,7 +137,7 @@ static void attach_finish_inspect(struct engine_call *call, const struct jaco_ht
 static void attach_finish_wait(struct engine_call *call, const struct jaco_http_reply *reply,
 			       struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 
@@ -269,7 +269,7 @@ static int attach_start_exec(struct engine_attach *attach, struct jaco_err *err)
 static void attach_finish_create(struct engine_call *call, const struct jaco_http_reply *reply,
 				 struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_attach *attach = call->ctx;
 

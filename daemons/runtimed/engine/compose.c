@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/ids.h"
 
@@ -32,7 +31,7 @@ static const char *compose_strip_stack(const char *name, const char *stack)
 static void compose_finish_volumes(struct engine_call *call, const struct jaco_http_reply *reply,
 				   struct jaco_err *err)
 {
-	json_t *root =
+	json_auto_t *root =
 		err->code == JACO_OK ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
 	json_t *entry;
 	size_t i;
@@ -53,7 +52,6 @@ static void compose_finish_volumes(struct engine_call *call, const struct jaco_h
 			 strlen(name) < ENGINE_NAME_BYTES)
 			call->each.compose(call->ctx, name, NULL, NULL, false);
 	}
-	json_decref(root);
 	engine_call_complete(call, err);
 }
 
@@ -99,7 +97,7 @@ static void compose_report_mounts(struct engine_call *call, const json_t *contai
 static void compose_finish_users(struct engine_call *call, const struct jaco_http_reply *reply,
 				 struct jaco_err *err)
 {
-	json_t *root =
+	json_auto_t *root =
 		err->code == JACO_OK ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
 	const json_t *entry;
 	size_t i;
@@ -113,7 +111,6 @@ static void compose_finish_users(struct engine_call *call, const struct jaco_htt
 		if (call->line.n || compose_label(labels, PROJECT) || compose_label(labels, STACK))
 			compose_report_mounts(call, entry, jaco_buf_str(&call->line));
 	}
-	json_decref(root);
 	engine_call_complete(call, err);
 }
 
@@ -144,7 +141,7 @@ engine_volume_users(struct engine *engine, const char *cluster_id, const char *v
 static void compose_finish_policy(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	const json_t *policy =
 		json_object_get(json_object_get(root, "HostConfig"), "RestartPolicy");
 

@@ -17,7 +17,7 @@ static void exec_inspect(struct engine_call *call);
 static void exec_finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	int64_t status = json_cursor_int(&at, "ExitCode");
 
@@ -125,7 +125,7 @@ static json_t *exec_healthcheck_argv(const struct json_cursor *config)
 static void exec_finish_container(struct engine_call *call, const struct jaco_http_reply *reply,
 				  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct json_cursor config = json_cursor_enter(&at, "Config");
 	json_t *argv = err->code == JACO_OK ? exec_healthcheck_argv(&config) : NULL;

@@ -125,7 +125,7 @@ int engine_json_container_list(const char *data, size_t n, const char *cluster_i
 			       void (*on_container)(void *ctx, const struct engine_container *c),
 			       void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
+	json_auto_t *root = json_cursor_load_list(data, n, err);
 	size_t i, count = 0;
 	json_t *entry;
 
@@ -268,7 +268,7 @@ static void parse_shared_namespaces(const struct json_cursor *host, struct engin
 int engine_json_container(const char *data, size_t n, struct engine_container *out_container,
 			  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_container c = {.is_inspected = true};
 	struct json_cursor state, config, labels, settings, host;
@@ -304,7 +304,7 @@ int engine_json_container(const char *data, size_t n, struct engine_container *o
 int engine_json_usage(const char *data, size_t n, struct engine_usage *out_usage,
 		      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "stats", .err = err};
 	struct json_cursor cpu = json_cursor_enter(&at, "cpu_stats");
 	struct json_cursor memory = json_cursor_enter(&at, "memory_stats");
@@ -366,7 +366,7 @@ static void parse_engine_network(const struct json_cursor *at, struct engine_net
 int engine_json_network(const char *data, size_t n, struct engine_network *out_network,
 			struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_network net = {0};
 
@@ -381,7 +381,7 @@ int engine_json_network_list(const char *data, size_t n, const char *cluster_id,
 			     void (*on_network)(void *ctx, const struct engine_network *net),
 			     void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
+	json_auto_t *root = json_cursor_load_list(data, n, err);
 	json_t *entry;
 	size_t i;
 
@@ -405,7 +405,7 @@ int engine_json_network_list(const char *data, size_t n, const char *cluster_id,
 int engine_json_id(const char *data, size_t n, char out_id[static ENGINE_ID_BYTES],
 		   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	char id[ENGINE_ID_BYTES];
 
@@ -438,7 +438,7 @@ static void add_firewall_hint(char text[static ENGINE_TEXT_BYTES])
 
 void engine_json_message(const char *data, size_t n, char out_text[static ENGINE_TEXT_BYTES])
 {
-	jaco_auto(json_ref) json_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
+	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
 	const json_t *text = json_object_get(root, "message");
 	const char *end;
 

@@ -22,11 +22,6 @@ struct json_cursor {
 	struct jaco_err *err; /* sticky */
 };
 
-static inline void json_ref_cleanup(json_t **ref)
-{
-	json_decref(*ref);
-}
-
 bool json_cursor_is_ok(const struct json_cursor *at);
 void json_cursor_fail(const struct json_cursor *at, const char *member, const char *what);
 

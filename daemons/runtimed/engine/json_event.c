@@ -81,7 +81,7 @@ static void event_parse_action(const struct json_cursor *at, const struct json_c
 int engine_json_event(const char *data, size_t n, struct engine_event *out_event,
 		      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_event event = {.what = ENGINE_EVENT_OTHER};
 	struct json_cursor actor, attributes;
@@ -105,7 +105,7 @@ int engine_json_event(const char *data, size_t n, struct engine_event *out_event
 int engine_json_pull(const char *data, size_t n, struct engine_pull_line *out_line,
 		     struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_pull_line line = {0};
 	struct json_cursor progress;

@@ -110,7 +110,7 @@ int engine_json_image_list(const char *data, size_t n, bool is_podman,
 			   void (*each)(void *ctx, const struct engine_listed_image *image),
 			   void *ctx, struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_list(data, n, err);
+	json_auto_t *root = json_cursor_load_list(data, n, err);
 	json_t *entry;
 	size_t i;
 
@@ -151,7 +151,7 @@ struct engine_postgres engine_json_postgres(const json_t *config)
 int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_image *out_image,
 		      struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_image image = {.n_volumes = 0};
 	struct json_cursor config, volumes;
@@ -186,7 +186,7 @@ int engine_json_image(const char *data, size_t n, bool is_podman, struct engine_
 int engine_json_version(const char *data, size_t n, struct engine_info *out_info,
 			struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	struct engine_info info = *out_info;
 	const json_t *components, *entry;
@@ -257,7 +257,7 @@ static bool has_containerd_store(const json_t *root)
 int engine_json_info(const char *data, size_t n, struct engine_info *info,
 		     char out_dir[static ENGINE_NAME_BYTES], struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err};
 	const char *address =
 		json_string_value(json_object_get(json_object_get(root, "Containerd"), "Address"));
@@ -288,7 +288,7 @@ static void parse_keep_largest(struct engine_largest *largest, enum jaco_faults_
 
 struct engine_largest engine_json_largest(const char *data, size_t n)
 {
-	jaco_auto(json_ref) json_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
+	json_auto_t *root = json_loadb(data, n, JSON_ALLOW_NUL, NULL);
 	struct engine_largest largest = {.bytes = 0};
 	uint64_t cache = 0;
 	json_t *one;
@@ -312,7 +312,7 @@ struct engine_largest engine_json_largest(const char *data, size_t n)
 int engine_json_descriptor(const char *data, size_t n, char out_digest[static ENGINE_ID_BYTES],
 			   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = json_cursor_load_object(data, n, err);
+	json_auto_t *root = json_cursor_load_object(data, n, err);
 	struct json_cursor at = {.object = root, .where = "", .err = err}, descriptor;
 
 	if (!root)

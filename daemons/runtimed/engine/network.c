@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json.h"
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/model/engine_api.h"
@@ -123,7 +122,7 @@ static void network_disconnect_next(struct engine_call *call)
 static void network_finish_members(struct engine_call *call, const struct jaco_http_reply *reply,
 				   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	const char *id;
 	json_t *value;
 

@@ -68,12 +68,11 @@ static void podman_enqueue_volume(struct engine_call *call, const json_t *mount)
 
 void engine_podman_volumes(struct engine_call *call, const struct jaco_buf *container)
 {
-	json_t *root = json_loadb(container->data, container->n, 0, NULL);
+	json_auto_t *root = json_loadb(container->data, container->n, 0, NULL);
 	const json_t *mounts = json_object_get(json_object_get(root, "HostConfig"), "Mounts");
 
 	for (size_t i = 0; i < json_array_size(mounts); i++)
 		podman_enqueue_volume(call, json_array_get(mounts, i));
-	json_decref(root);
 }
 
 int engine_podman_status(int status, const char *message)

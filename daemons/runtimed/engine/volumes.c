@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "daemons/runtimed/engine/json.h"
-#include "daemons/runtimed/engine/json_cursor.h"
 #include "daemons/runtimed/engine/json_out.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -33,7 +32,7 @@ static void report_volume(const struct engine_call *call, const json_t *entry)
 static void finish_list(struct engine_call *call, const struct jaco_http_reply *reply,
 			struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root =
+	json_auto_t *root =
 		err->code == JACO_OK ? json_loadb(reply->body, reply->body_bytes, 0, NULL) : NULL;
 	const json_t *volumes = json_object_get(root, "Volumes");
 
@@ -69,7 +68,7 @@ static void volume_report_size(const struct engine_call *call, const json_t *ent
 static void volume_finish_sizes(struct engine_call *call, const struct jaco_http_reply *reply,
 				struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	const json_t *volumes = json_object_get(root, "Volumes");
 
 	for (size_t i = 0; i < json_array_size(volumes); i++)
@@ -136,7 +135,7 @@ static const char *find_keeper(const json_t *volume)
 static void finish_keeper(struct engine_call *call, const struct jaco_http_reply *reply,
 			  struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	const char *remote = find_keeper(root);
 
 	if (remote)
@@ -156,7 +155,7 @@ static struct engine_call *volume_query(struct engine *engine, const char *name,
 static void finish_inspect(struct engine_call *call, const struct jaco_http_reply *reply,
 			   struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 
 	report_volume(call, root);
 	finish_find(call, reply, err);
@@ -182,7 +181,7 @@ struct engine_call *engine_volume_find(struct engine *engine, const char *name,
 static void volume_finish_path(struct engine_call *call, const struct jaco_http_reply *reply,
 			       struct jaco_err *err)
 {
-	jaco_auto(json_ref) json_t *root = engine_call_object(reply, err);
+	json_auto_t *root = engine_call_object(reply, err);
 	const char *path = json_string_value(json_object_get(root, "Mountpoint"));
 
 	if (reply && reply->status == 404)

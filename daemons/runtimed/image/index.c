@@ -51,8 +51,8 @@ bool index_is_update(const struct index_document *now, const struct index_docume
 		     const char *platforms)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	json_t *now_root = json_loadb(now->json, now->bytes, 0, NULL);
-	json_t *next_root = json_loadb(next->json, next->bytes, 0, NULL);
+	json_auto_t *now_root = json_loadb(now->json, now->bytes, 0, NULL);
+	json_auto_t *next_root = json_loadb(next->json, next->bytes, 0, NULL);
 	bool is_readable = json_is_object(now_root) && json_is_object(next_root);
 	bool is_listed = false, has_changed = false, is_incomplete = false;
 	char *save = NULL;
@@ -66,7 +66,5 @@ bool index_is_update(const struct index_document *now, const struct index_docume
 		has_changed |= !jaco_str_eq(before, after);
 		is_incomplete |= *before && !*after;
 	}
-	json_decref(now_root);
-	json_decref(next_root);
 	return !is_listed || (has_changed && !is_incomplete);
 }

@@ -67,7 +67,7 @@ static void prune_save(struct runtimed *rt)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_err err = JACO_ERR_INIT;
-	json_t *root = json_array();
+	json_auto_t *root = json_array();
 
 	for (size_t i = 0; i < rt->prune->n; i++)
 		json_array_append_new(root, json_pack("{s:s, s:s, s:I}", "image",
@@ -75,7 +75,6 @@ static void prune_save(struct runtimed *rt)
 						      rt->prune->items[i].id, "idle_ms",
 						      (json_int_t)rt->prune->items[i].idle_ms));
 	json_out_dump(root, false, &text);
-	json_decref(root);
 	if (jaco_fs_replace_cache(rt->prune->path, text.data, text.n, 0600, &err) < 0)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot save the list of images", &err);
 }
