@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cli/dashboard/patch.h"
-#include "cli/dashboard/state.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
 #include "libjaco/status/report.h"

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 #include "cli/command/cli.h"
-#include "cli/dashboard/calm.h"
+#include "cli/dashboard/state.h"
 #include "libjaco/daemon/httpd.h"
 #include "libjaco/status/integrity_alarms.h"
 
