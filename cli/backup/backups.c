@@ -237,20 +237,6 @@ int backups_drill(struct cli *cli, struct jaco_err *err)
 	return backups_run_parts(cli, true, err);
 }
 
-int backups_call(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
-		 struct jaco_err *err)
-{
-	struct channel channel;
-	char data[32768];
-	int64_t n = channel_open_backup(&channel, cli, open, err);
-
-	while (n >= 0 && (n = channel_read_some(&channel, data, sizeof(data), err)) > 0)
-		if (out)
-			jaco_buf_add(out, data, (size_t)n);
-	channel_close(&channel);
-	return (int)n;
-}
-
 /* Confirm the smaller data, so that later runs delete old backups again. */
 int backups_prune(struct cli *cli, struct jaco_err *err)
 {
@@ -264,7 +250,7 @@ int backups_prune(struct cli *cli, struct jaco_err *err)
 						      .part = parts.items[i].name,
 						      .confirm = true};
 
-		if (backups_call(cli, &open, NULL, err) < 0)
+		if (channel_run_backup(cli, &open, NULL, err) < 0)
 			return jaco_err_pass(err);
 	}
 	return backups_run_parts(cli, false, err);
@@ -295,7 +281,7 @@ json_t *backups_read_list(struct cli *cli, const struct wire_backup_open *open,
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_BOUND(LIST_MAX);
 	json_t *list;
 
-	if (backups_call(cli, open, &text, err) < 0)
+	if (channel_run_backup(cli, open, &text, err) < 0)
 		return NULL;
 	list = json_loadb(text.data, text.n, 0, NULL);
 	if (!list)

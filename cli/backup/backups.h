@@ -39,9 +39,5 @@ json_t *backups_read_list(struct cli *cli, const struct wire_backup_open *open,
 int backups_read_rows(struct cli *cli, const char *node, const struct backup_part *part,
 		      struct backup_rows *rows, struct jaco_err *err);
 
-/* Run the request @open to its end, and append what it prints to @out unless that is NULL. */
-int backups_call(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
-		 struct jaco_err *err);
-
 /* Move @why to @err, for the exit status, and print the error that it replaces. */
 void backups_keep_error(struct cli *cli, struct jaco_err *why, struct jaco_err *err);

@@ -462,7 +462,7 @@ static int storage_probe_node(struct cli *cli, const char *node, bool create, st
 		.node = node, .deployment = DEPLOYMENT, .part = "state", .create = create};
 	struct jaco_time give_up = jaco_time_add_ms(jaco_time_now(), PROBE_MS);
 
-	while (backups_call(cli, &open, NULL, err) < 0) {
+	while (channel_run_backup(cli, &open, NULL, err) < 0) {
 		if ((err->code != JACO_PATH_NOT_FOUND && err->code != JACO_UNAVAILABLE) ||
 		    jaco_time_before(give_up, jaco_time_now()))
 			return jaco_err_wrap(err, "%s", node);

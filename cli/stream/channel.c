@@ -269,3 +269,17 @@ void channel_close(struct channel *channel)
 	jaco_buf_fini(&channel->in);
 	channel->cli = NULL;
 }
+
+int channel_run_backup(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
+		       struct jaco_err *err)
+{
+	struct channel channel;
+	char data[32768];
+	int64_t n = channel_open_backup(&channel, cli, open, err);
+
+	while (n >= 0 && (n = channel_read_some(&channel, data, sizeof(data), err)) > 0)
+		if (out)
+			jaco_buf_add(out, data, (size_t)n);
+	channel_close(&channel);
+	return (int)n;
+}

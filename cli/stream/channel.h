@@ -54,3 +54,7 @@ const char *channel_amount(const struct channel *channel);
 
 /* Unless the stream ended cleanly, this closes the connection too. */
 void channel_close(struct channel *channel);
+
+/* Run the request @open to its end, and append what it prints to @out unless that is NULL. */
+int channel_run_backup(struct cli *cli, const struct wire_backup_open *open, struct jaco_buf *out,
+		       struct jaco_err *err);
