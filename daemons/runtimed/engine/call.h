@@ -144,14 +144,10 @@ json_t *engine_call_object(const struct jaco_http_reply *reply, struct jaco_err 
 /* Append a copy of @text to call->queue. */
 void engine_call_enqueue(struct engine_call *call, const char *text);
 
-/* Create the volumes in call->queue, which are JSON objects, and look up @service's external ones.
+/* Create the volumes of @body that Podman needs beforehand, and look up @service's external ones.
  * Then POST @body to @path and continue with call->finish.  In volumes.c. */
 void engine_call_after_volumes(struct engine_call *call, const struct jaco_service *service,
 			       const struct jaco_buf *path, const struct jaco_buf *body);
-
-/* Enqueue the volumes of @container, a create body, since Podman ignores their labels and driver
- * options there.  In podman.c. */
-void engine_podman_volumes(struct engine_call *call, const struct jaco_buf *container);
 
 /* Reply handler for removals: 404 is success; an object that is in use or protected is CONFLICT. */
 void engine_call_finish_gone(struct engine_call *call, const struct jaco_http_reply *reply,

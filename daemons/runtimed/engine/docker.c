@@ -206,8 +206,6 @@ struct engine_call *engine_container_create(struct engine *engine, const char *n
 	engine_call_path(&path, "/containers/create?name=", name, "");
 	if (service->platform)
 		engine_call_path(&path, "&platform=", service->platform, "");
-	if (engine->info.is_podman)
-		engine_podman_volumes(call, body);
 	engine_call_after_volumes(call, service, &path, body);
 	return call;
 }

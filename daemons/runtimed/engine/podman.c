@@ -6,7 +6,6 @@
  * Its bridge always masquerades and it cannot be told not to; fwd-nft's own chain comes first and
  * keeps the source of what stays in the pool.  What Docker's API calls a bridge's name is never
  * answered, so a label tells it again. */
-#include "daemons/runtimed/engine/call.h"
 #include "daemons/runtimed/engine/engine.h"
 
 #include <string.h>
@@ -43,36 +42,6 @@ void engine_podman_network_json(const struct engine_network_spec *spec, struct j
 	}
 	json_out_dump(root, false, out);
 	json_decref(root);
-}
-
-/* Enqueue the body of a volume's creation for one of a container's mounts, if it needs one. */
-static void podman_enqueue_volume(struct engine_call *call, const json_t *mount)
-{
-	const json_t *options = json_object_get(mount, "VolumeOptions");
-	const json_t *driver = json_object_get(options, "DriverConfig");
-	json_t *labels = json_object_get(options, "Labels");
-	const char *name = json_string_value(json_object_get(mount, "Source"));
-	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
-	json_t *body;
-
-	if (!jaco_str_eq(json_string_value(json_object_get(mount, "Type")), "volume") || !name ||
-	    !labels)
-		return;
-	body = json_pack("{s:s, s:s, s:O}", "Name", name, "Driver", "local", "Labels", labels);
-	if (driver)
-		json_object_set(body, "DriverOpts", json_object_get(driver, "Options"));
-	json_out_dump(body, false, &text);
-	json_decref(body);
-	engine_call_enqueue(call, jaco_buf_str(&text));
-}
-
-void engine_podman_volumes(struct engine_call *call, const struct jaco_buf *container)
-{
-	json_auto_t *root = json_loadb(container->data, container->n, 0, NULL);
-	const json_t *mounts = json_object_get(json_object_get(root, "HostConfig"), "Mounts");
-
-	for (size_t i = 0; i < json_array_size(mounts); i++)
-		podman_enqueue_volume(call, json_array_get(mounts, i));
 }
 
 int engine_podman_status(int status, const char *message)

@@ -299,9 +299,42 @@ static void make_next_volume(struct engine_call *call)
 	}
 }
 
+/* Enqueue the body of a volume's creation for one of a container's mounts, if it needs one. */
+static void volume_enqueue_mount(struct engine_call *call, const json_t *mount)
+{
+	const json_t *options = json_object_get(mount, "VolumeOptions");
+	const json_t *driver = json_object_get(options, "DriverConfig");
+	json_t *labels = json_object_get(options, "Labels");
+	const char *name = json_string_value(json_object_get(mount, "Source"));
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	json_t *body;
+
+	if (!jaco_str_eq(json_string_value(json_object_get(mount, "Type")), "volume") || !name ||
+	    !labels)
+		return;
+	body = json_pack("{s:s, s:s, s:O}", "Name", name, "Driver", "local", "Labels", labels);
+	if (driver)
+		json_object_set(body, "DriverOpts", json_object_get(driver, "Options"));
+	json_out_dump(body, false, &text);
+	json_decref(body);
+	engine_call_enqueue(call, jaco_buf_str(&text));
+}
+
+/* Podman ignores the labels and driver options of volumes in @container, a create body. */
+static void volume_enqueue_for_podman(struct engine_call *call, const struct jaco_buf *container)
+{
+	json_auto_t *root = json_loadb(container->data, container->n, 0, NULL);
+	const json_t *mounts = json_object_get(json_object_get(root, "HostConfig"), "Mounts");
+
+	for (size_t i = 0; i < json_array_size(mounts); i++)
+		volume_enqueue_mount(call, json_array_get(mounts, i));
+}
+
 void engine_call_after_volumes(struct engine_call *call, const struct jaco_service *service,
 			       const struct jaco_buf *path, const struct jaco_buf *body)
 {
+	if (call->engine->info.is_podman)
+		volume_enqueue_for_podman(call, body);
 	for (size_t i = 0; i < service->n_mounts; i++)
 		if (service->mounts[i].is_external)
 			engine_call_enqueue(call, service->mounts[i].engine_name);
