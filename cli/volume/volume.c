@@ -564,7 +564,7 @@ static int remove_find_volume(struct cli *cli, struct wire_volume_remove *out, s
 	size_t n, n_found = 0;
 
 	if (cli_view_report(cli, &view, err) < 0)
-		return -(int)err->code;
+		return jaco_err_pass(err);
 	rows = jaco_report_volumes(&view, NULL, &cli->arena, &n);
 	for (size_t i = 0; i < n; i++) {
 		if (!jaco_str_eq(rows[i].volume, name) ||
@@ -590,7 +590,7 @@ static int remove_find_volume(struct cli *cli, struct wire_volume_remove *out, s
 
 int volume_remove(struct cli *cli, struct jaco_err *err)
 {
-	struct wire_volume_remove req;
+	struct wire_volume_remove req = {.volume = NULL};
 
 	if (remove_find_volume(cli, &req, err) < 0 ||
 	    cli_call(cli, &wire_runtimed_volume_remove, &req, NULL, err) < 0)
