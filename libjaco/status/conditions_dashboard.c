@@ -74,8 +74,7 @@ void jaco_conditions_dashboard_add(struct jaco_conditions *list)
 			jaco_buf_printf(&others, "%s%s", others.n ? ", " : "", host);
 	}
 	if (others.n)
-		(void)jaco_conditions_item_add(list,
-					       is_served ? JACO_CONDITIONS_DASHBOARD_UNSURE
-							 : JACO_CONDITIONS_DASHBOARD_OFF,
-					       NULL, domain, jaco_buf_str(&others), 0);
+		jaco_conditions_item_add(list, JACO_CONDITIONS_DASHBOARD_OFF, NULL, domain,
+					 jaco_buf_str(&others), 0)
+			->is_note = is_served;
 }

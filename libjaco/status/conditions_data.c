@@ -254,8 +254,8 @@ void jaco_conditions_away_add(struct jaco_conditions *list, const struct wire_de
 
 		if (node && !data_has_backup(list, record, service) &&
 		    !data_has_standby(list, record, service))
-			data_add(list, JACO_CONDITIONS_DATA_ONLY_COPY, node, record->name,
-				 service->name, NULL)
+			data_add(list, JACO_CONDITIONS_DATA_AWAY, node, record->name, service->name,
+				 "it has no backup")
 				->remedy = jaco_conditions_item_remedy(
 				list,
 				"wait for {node}; if it is gone for good, run `jaco node remove "

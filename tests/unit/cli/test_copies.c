@@ -396,7 +396,7 @@ JT_CASE(status_says_if_the_data_of_a_lost_node_has_no_backup)
 	place(&world, "n1", "c");
 	put(&world, "/obs/node/n1/liveness", &wire_obs_liveness_desc,
 	    &(struct wire_obs_liveness){.state = JACO_LIVENESS_UNREACHABLE});
-	JT_STR(COMMANDS_IN(world, DATA_ONLY_COPY),
+	JT_STR(COMMANDS_IN(world, DATA_AWAY),
 	       "jaco node remove n1 --force; jaco volume import shop/VOLUME --node HOST; "
 	       "jaco start shop/db --empty");
 	end(&world);

@@ -324,7 +324,7 @@ JT_CASE(a_dashboard_that_is_not_served_is_reported)
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
 	JT_EQ(report.alarms.n, 0);
-	JT_NOT_NULL(CONDITION_IN(world, DASHBOARD_UNSURE));
+	JT_TRUE(CONDITION_IN(world, DASHBOARD_OFF)->is_note);
 	route.published = true;
 	put(&world, "/route/jaco.example.com/x", &wire_route_desc, &route);
 	report = jaco_report_status(&world.view, NULL, NULL, NULL, &world.arena);
