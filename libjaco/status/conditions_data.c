@@ -69,8 +69,9 @@ static const char *data_advise(const struct jaco_copies *copies, const struct wi
 
 	if (state == JACO_COPY_BARRED)
 		return piece && piece->name
-			       ? "allow {node} in the service's placement, or run `jaco "
-				 "volume move {name}/{volume} HOST`"
+			       ? "allow {node} in the service's placement, or run `jaco stop "
+				 "{name} --wait`, `jaco volume move {name}/{volume} HOST` and "
+				 "`jaco start {name} --wait`"
 			       : "allow {node} in the service's placement";
 	if (has_backup)
 		return "run `jaco backup restore --missing {name}`";
