@@ -17,6 +17,13 @@ def commands(row):
     return [" ".join(command["words"]) for command in row.get("commands", ())]
 
 
+def advised(row, start):
+    """The words of the first command of its remedy that begins with @start."""
+    found = [command["words"] for command in row.get("commands", ()) if " ".join(command["words"]).startswith(start)]
+    assert found, "no `%s` in %s" % (start, row)
+    return found[0]
+
+
 def is_shown(row, text, *parts):
     """Does @text for people have these @parts of the condition, by default its effect?  Lines may be wrapped."""
     return all(" ".join(row[part].split()) in " ".join(text.split()) for part in parts or ["effect"])

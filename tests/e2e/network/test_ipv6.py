@@ -7,6 +7,7 @@ from ipaddress import ip_address
 import msgpack
 import pytest
 
+from conditions import advised
 from jacorpc import Rpc
 from lab import JACO, Host, sh, wait_for, write_manifest
 from lab_cluster import Cluster
@@ -76,11 +77,11 @@ def reaches(host, replica, address):
     return within(host, replica, "ping", "-c1", "-W2", address).returncode == 0
 
 
-def fix(host):
+def fix(host, words=("doctor", "--fix")):
     """Without a trace on this machine, and as if the engine had no network yet."""
     script = ('mount -t tmpfs jaco /etc/sysctl.d; v4=/proc/sys/net/ipv4/ip_forward; before=$(cat $v4); echo 0 >$v4; '
               '"$@" >&2; echo $before >$v4; cat /etc/sysctl.d/*')
-    said = sh(*host.enter("unshare", "-m", "sh", "-c", script, "sh", JACO, "--root", host.root, "doctor", "--fix"))
+    said = sh(*host.enter("unshare", "-m", "sh", "-c", script, "sh", JACO, "--root", host.root, *words))
     assert said == "net/ipv6/conf/eth0/accept_ra = 2\n"
 
 
@@ -121,14 +122,14 @@ def test_network_has_ipv6_only_when_enabled(alone):
 def test_default_route_from_router_advertisement_is_kept(ipv6_only):
     """Linux ignores advertisements once an engine has switched on forwarding, unless it is told not to."""
     n1 = ipv6_only.n1
-    path = write_manifest(n1, "silent", SILENT, "deployment: silent\n")
-    n1.apply(path)
+    n1.apply(write_manifest(n1, "silent", SILENT, "deployment: silent\n"))
     assert addresses(n1, "silent-web-0")[1] is None
-    wait_for("the alarm", lambda: "run jaco doctor --fix" in n1.do("status"))
-    fix(n1)
-    n1.delete("silent")
-    n1.apply(path)
+    alarm = wait_for("the alarm", lambda: n1.condition("address_clash", node="n1"))
+    fix(n1, advised(alarm, "jaco doctor")[1:])
+    n1.do(*advised(alarm, "jaco stop")[1:])
+    n1.do(*advised(alarm, "jaco start")[1:])
     assert addresses(n1, "silent-web-0")[1] and default_route(n1)
+    wait_for("the end of the alarm", lambda: not n1.condition("address_clash"))
 
 
 def test_containers_on_an_ipv6_only_node_reach_external_hosts(ipv6_only):

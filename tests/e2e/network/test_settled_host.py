@@ -5,6 +5,7 @@ import sys
 import tarfile
 
 import pytest
+from conditions import advised
 from lab import JACO, Host, begin, sh, wait_for, write_manifest
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: network namespaces")
@@ -77,9 +78,9 @@ def test_containers_survive_an_engine_restart(host):
 
 def test_disabled_ip_forwarding_is_reported(host):
     sh(*host.enter("sysctl", "-w", "net.ipv4.ip_forward=0"))
-    wait_for("forwarding to be told", lambda: is_told(host, "sysctl -w net.ipv4.ip_forward=1"))
+    alarm = wait_for("the alarm", lambda: host.condition("host_setting", is_fault=True))
     assert "forwarding" in host.jaco("doctor").stdout
-    sh(*host.enter("sysctl", "-w", "net.ipv4.ip_forward=1"))
+    sh(*host.enter(*advised(alarm, "sysctl")))
     wait_for("all to be well", lambda: is_well(host))
 
 

@@ -120,7 +120,7 @@ def test_a_written_address_that_is_not_to_be_had_is_told(lab):
     assert lease(n1, "shop-web-0", ["front"])[0]["address"] == "10.203.0.2"
     written(lab, "172.22.1.0/24", web=None, dns="172.22.1.254")
     assert lease(n1, "shop-dns-0", ["front"])[0]["address"] == "10.203.0.3"
-    lab.store.wait(lambda: "shop-dns-0 has 10.203.0.3, not 172.22.1.254 as written; run jaco stop shop --wait" in
+    lab.store.wait(lambda: "shop-dns-0 has 10.203.0.3, not 172.22.1.254 as written; run `jaco stop shop --wait" in
                    (lab.store.get("/obs/node/n1/addresses") or {}).get("message", ""), why="it is told")
     n1.kill()
     lab.deployment("shop", ["front"])
@@ -189,7 +189,7 @@ def test_without_ipv4_containers_get_ipv6(lab, ipv6_only):
     assert "address6" not in lease(n1, "other-web-0", ["front"], deployment="other")[0]
     lab.store.put("/deployment/other", {"name": "other", "revision": 2, "updated": 2,
                                         "networks": [{"name": "front", "ipv6": True}]})
-    lab.store.wait(lambda: "network other/front has no IPv6: it was created without it; run jaco stop other" in
+    lab.store.wait(lambda: "network other/front has no IPv6: it was created without it; run `jaco stop other" in
                    (lab.store.get("/obs/node/n1/addresses") or {}).get("message", ""), why="it is told")
     assert "address6" not in lease(n1, "other-web-1", ["front"], deployment="other")[0]
     for i in 0, 1:

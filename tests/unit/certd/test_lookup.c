@@ -69,13 +69,13 @@ JT_CASE(suggested_a_record_lists_only_public_addresses)
 	JT_STR(judge(&rig, "9.9.9.12", false), "a.org resolves to 9.9.9.12, where port 80 is not "
 					       "responding; open it there, or create an "
 					       "A record with 9.9.9.10, 9.9.9.11. If only the "
-					       "nodes cannot reach it, run jaco cert renew "
-					       "a.org --force; if it must stay closed, validate "
-					       "the name through DNS: jaco cert dns a.org");
+					       "nodes cannot reach it, run `jaco cert renew "
+					       "a.org --force`; if it must stay closed, validate "
+					       "the name through DNS: `jaco cert dns a.org`");
 	JT_STR(judge(&rig, "10.0.0.1", true),
 	       "a.org resolves to 10.0.0.1, which no public authority can reach; create an A "
 	       "record with "
-	       "9.9.9.10, 9.9.9.11, or validate it through DNS: jaco cert dns a.org");
+	       "9.9.9.10, 9.9.9.11, or validate it through DNS: `jaco cert dns a.org`");
 	end(&rig);
 }
 

@@ -151,7 +151,7 @@ static const struct fault faults[] = {
 	{"no free subnet", {WEB(STUCK("subnet_pool_exhausted", "no free subnet is left"))}, "shop",
 	 "subnet_pool_exhausted", ""},
 	{"no free address", {WEB(STUCK("address_pool_exhausted", "no free address is left"))}, "shop",
-	 "address_pool_exhausted", "jaco scale shop/web N; jaco server add HOST; jaco stop shop --wait; jaco start shop"},
+	 "address_pool_exhausted", "jaco scale shop/web N; jaco server add HOST; jaco stop shop --wait; jaco start shop --wait"},
 	/* health */
 	{"health check fails", {WEB(DOWN("health_gate_failed", "unhealthy: HTTP 500"))}, "shop",
 	 "health_gate_failed", "jaco apply"},

@@ -40,7 +40,7 @@ static bool is_command(const char *text, size_t n, struct jaco_err *err)
 {
 	static const char *const others[] = {
 		"apt-get",  "df",  "docker", "ebtables",  "iptables-legacy", "journalctl",
-		"modprobe", "nft", "ss",     "systemctl", "timedatectl"};
+		"modprobe", "nft", "ss",     "sysctl",    "systemctl",       "timedatectl"};
 	struct cli cli = {
 		.commands = commands, .global_options = global_options, .arena = JACO_ARENA_INIT};
 	char *words = jaco_arena_strndup(&cli.arena, text, n), *save = NULL;

@@ -19,13 +19,13 @@ JT_CASE(disabled_forwarding_and_full_conntrack_are_reported_with_a_remedy)
 	JT_STR(judge((struct host_facts){true, 10, 1000}, false), "");
 	JT_STR(judge((struct host_facts){true, 10, 0}, false), "");
 	JT_NOT_NULL(strstr(judge((struct host_facts){false, 10, 1000}, false),
-			   "run sysctl -w net.ipv4.ip_forward=1"));
+			   "run `sysctl -w net.ipv4.ip_forward=1"));
 	JT_NOT_NULL(strstr(judge((struct host_facts){true, 10, 1000, .stops_ipv6 = true}, false),
 			   "over IPv6, and other nodes cannot reach them: "
-			   "net.ipv6.conf.all.forwarding is 0; run sysctl -w "
+			   "net.ipv6.conf.all.forwarding is 0; run `sysctl -w "
 			   "net.ipv6.conf.all.forwarding=1"));
 	JT_NOT_NULL(strstr(judge((struct host_facts){true, 950, 1000}, false),
-			   "run sysctl -w net.netfilter.nf_conntrack_max=4000"));
+			   "run `sysctl -w net.netfilter.nf_conntrack_max=4000"));
 }
 
 JT_CASE(conntrack_alarm_clears_with_hysteresis)
