@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Advice cures, in the simulator: each case causes a fault, and runs a command of its remedy as status prints it.
 Then the condition has ended, and the containers are those of the files.  e2e/status has the real ones."""
+import pathlib
 import random
 from dataclasses import replace
 
 import pytest
 
-from generated_history import LOSS_S, SETTLE_S, cut_power, reinstall
+from generated_history import LOSS_S, NODES, SETTLE_S, cut_power, reinstall
 from generated_project import Project, Service
 from test_generated_fixed import DB, WEB, apply, life  # noqa: F401 - the fixture
 
@@ -41,6 +42,15 @@ def lose(life, service, seconds=LOSS_S):
     cut_power(life, node)
     life.settle(seconds, life.check_outage_is_reported)
     return node
+
+
+def constrain(life, constraint):
+    """Applies the files of the project with a constraint, which the generator does not write."""
+    path = pathlib.Path(life.cluster.directory, "compose.yaml")
+    deploy = '"deploy": {"placement": {"constraints": ["%s"]}}, ' % constraint
+    path.write_text(path.read_text().replace('"image"', deploy + '"image"'))
+    life.must("apply", "--no-wait")
+    life.cluster.settle(SETTLE_S, None)
 
 
 def pause_after_a_migration(life):
@@ -107,3 +117,46 @@ def test_remove_frees_the_data_from_before_a_takeover(life):
     life.cluster.power(lose(life, "db"), True)
     life.settle(SETTLE_S, life.check_well)
     follow(life, "volume remove")
+
+
+def test_cancel_dismisses_a_move_that_failed(life):
+    apply(life, DB)
+    target = min(set(NODES) - life.ledger.nodes_of("db"))
+    life.must("volume", "move", "gen/v1", target, "--yes", "--detach")
+    cut_power(life, target)
+    life.cluster.settle(4 * LOSS_S, None)
+    life.cluster.power(target, True)
+    life.cluster.settle(SETTLE_S, None)
+    follow(life, "volume move gen/v1 --cancel")
+
+
+def test_move_brings_the_data_to_a_node_where_its_service_may_run(life):
+    apply(life, DB)
+    home, = life.ledger.nodes_of("db")
+    constrain(life, "node.labels.old != yes")
+    life.must("stop", "gen", "--wait")
+    life.must("node", "label", home, "old=yes")
+    life.must("start", "gen")
+    life.cluster.settle(SETTLE_S, None)
+    fault, _ = list_advice(life, "volume move")[0]
+    for command in fault["commands"][:3]:       # the last one is the alternative, to start without the data
+        life.must(*[min(set(NODES) - {home}) if word == "HOST" else word for word in command["words"][1:]])
+
+
+def test_removing_a_label_lets_a_service_run(life):
+    for node in NODES:
+        life.must("node", "label", node, "old=yes")
+    life.save(Project((WEB,)))
+    life.use(Project((WEB,)))
+    constrain(life, "node.labels.old != yes")
+    follow(life, "node label")
+
+
+def test_stop_ends_the_wait_for_a_first_start(life):
+    routed = replace(WEB, port="route")
+    life.save(Project((replace(routed, fault="route"),)))
+    life.must("apply", "--no-wait")
+    life.cluster.settle(SETTLE_S, None)
+    follow(life, "stop")
+    life.must("start", "gen")
+    apply(life, routed)

@@ -13,7 +13,7 @@ import pytest
 
 import lab
 import lab_backup
-from conditions import commands
+from conditions import advised, commands
 from lab_backup import backups
 
 pytestmark = pytest.mark.newer_engine
@@ -252,7 +252,7 @@ def test_pruning_keeps_three_backups_and_pauses_after_the_data_shrinks(host, rec
         assert len(backups(host, "shop/uploads")) == n
         kept = host.condition("backup_shrank", "shop", name="shop/uploads")
         assert "the data shrank by " in kept["cause"] and commands(kept) == ["jaco backup prune shop/uploads"]
-    host.do("backup", "prune", "shop/uploads")
+    host.do(*advised(kept, "jaco backup prune")[1:])
     assert len(backups(host, "shop/uploads")) == 3
     assert not host.condition("backup_shrank", "shop")
     inside(host, "head -c 100000 /dev/urandom > /srv/big")

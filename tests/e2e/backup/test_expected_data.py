@@ -11,6 +11,7 @@ import tempfile
 import pytest
 
 import lab
+from conditions import advised
 from lab_backup import backups, running_host, set_up_storage
 
 pytestmark = pytest.mark.newer_engine
@@ -81,7 +82,8 @@ def test_removed_volume_blocks_start_until_restored_or_started_empty(host):
     assert status.returncode and re.search("`(.*?)`", status.stdout)[1] == "jaco backup restore --missing shop", status
     refused = host.jaco("backup", "run", "shop")
     assert refused.returncode and "its data is missing" in refused.stderr and len(backups(host, "shop")) == 1
-    assert "previous data" not in host.do("backup", "restore", "--missing", "shop", "--yes", "--wait")
+    restore = advised(host.condition("data_missing", name="shop/data"), "jaco backup restore")
+    assert "previous data" not in host.do(*restore[1:], "--yes", "--wait")
     assert volume not in [row["Name"] for row in host.api.call("GET", "/volumes")["Volumes"]]
     assert inside(host, "shop", "cat /data/rows") == "good\n"
     lab.wait_for("all to be well", lambda: host.jaco("status", "shop", "--exit-code").returncode == 0)
@@ -102,8 +104,11 @@ def test_a_database_does_not_start_on_its_missing_volume_when_it_is_restored(hos
         "volumes: []", "databases: [{service: db, dump: cat /data/dump, load: cat > /data/dump}]")
     compose = "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
     host.apply(lab.write_manifest(host, "books", compose, overlay))
+    assert host.jaco("backup", "run", "books").returncode, "there is nothing to dump yet"
+    failed = lab.wait_for("the alarm", lambda: host.condition("backup_missing", name="books/db"))
     inside(host, "books", "echo good > /data/dump")
-    host.do("backup", "run", "books")
+    host.do(*advised(failed, "jaco backup run")[1:])
+    lab.wait_for("the end of the alarm", lambda: not host.condition("backup_missing", name="books/db"))
     wait_until_expected(host, "books", "jaco_books_data", "db")
     volume = remove_volume(host, "books")
     host.do("start", "books")

@@ -6,6 +6,7 @@ import pytest
 
 import lab
 import lab_backup
+from conditions import advised
 from lab_cluster import Cluster
 
 pytestmark = pytest.mark.newer_engine
@@ -63,7 +64,8 @@ def test_copy_goes_to_a_node_with_room_or_ends_before_the_disk_is_full(tmp_path)
         skipped = by.jaco("backup", "drill", "shop")
         assert skipped.returncode != 0 and "no node has room" in skipped.stderr, skipped
         assert list_drills(by)[-2:] == [(other.name, "stopped"), (home.name, "skipped")]
-        assert " lacks 1" in by.condition("drill_skipped", name="shop/db", is_note=True)["cause"]
+        note = by.condition("drill_skipped", name="shop/db", is_note=True)
+        assert " lacks 1" in note["cause"]
         assert not by.condition("container_exited")
         refused = by.jaco("backup", "restore", "shop/db", "--yes")
         assert refused.returncode != 0 and "%s lacks " % home.name in refused.stderr, refused
@@ -76,5 +78,5 @@ def test_copy_goes_to_a_node_with_room_or_ends_before_the_disk_is_full(tmp_path)
         lab.wait_for("the end of all locks", lambda: not os.listdir(tmp_path / "storage/locks"))
 
         by.apply(lab.write_manifest(by, "shop", APP, OVERLAY % LOAD))
-        by.do("backup", "drill", "shop")
-        assert not by.condition("drill_skipped")
+        by.do(*advised(note, "jaco backup drill")[1:])
+        assert not by.condition("drill_skipped") and list_drills(by)[-1][1] == "succeeded"

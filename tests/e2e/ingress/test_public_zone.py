@@ -55,9 +55,11 @@ def world():
 
 def correct_delegation(world, code):
     node = world.nodes[0]
-    wait_for(code, lambda: conditions.find(node.get("status"), code))
-    world.provider.enter(node.jaco("cluster", "domain", ZONE))
-    wait_for("the delegation", lambda: node.get("cluster domain " + ZONE)["state"] == "delegated")
+    row = wait_for(code, lambda: conditions.find(node.get("status"), code))
+    check = conditions.advised(row, "jaco cluster domain")[1:]
+    world.provider.enter(node.jaco(*check))
+    wait_for("the delegation", lambda: node.get(" ".join(check))["state"] == "delegated")
+    wait_for("the end of " + code, lambda: not conditions.find(node.get("status"), code))
 
 
 def test_the_printed_records_delegate_the_name(world):

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from conditions import advised, find
 from lab import JACO, begin, wait_for
 from lab_machine import make_key, package, repackage, sign
 from test_server import Fleet
@@ -96,14 +97,24 @@ def test_a_failed_upgrade_is_undone_after_the_command_and_its_connection_are_gon
     assert versions(fleet) == ["1.0+1"] * 2
 
 
-def test_an_upgrade_fails_no_request(fleet, servers):
+def test_an_upgrade_fails_no_request(fleet, servers, monkeypatch, tmp_path):
+    """Until its next start, one raftd claims to lack the newest features, so that status advises the upgrade."""
+    def find_old():
+        return find(fleet.laptop.must("status", "-o", "json"), "old_version")
+    servers[1].run("systemctl set-environment JACO_FAULT=set15:abilities && systemctl restart jaco-raftd && "
+                   "systemctl unset-environment JACO_FAULT")
+    upgrade = advised(wait_for("the note", find_old), "jaco server upgrade")
+    wait_for("the servers", lambda: set(fleet.nodes().values()) == {"ready"})
+    (tmp_path / "dist").symlink_to(os.path.dirname(release(fleet, "1.0+5")))
+    monkeypatch.chdir(tmp_path)
     pids = "systemctl show --value -p MainPID jaco-raftd jaco-proxyd jaco-runtimed"
     before = [set(m.run(pids).split()) for m in servers]
     with under_load(fleet, servers):
-        said = fleet.laptop.must("server", "upgrade", release(fleet, "1.0+5"))
+        said = fleet.laptop.must(*upgrade[1:])
     print(said)
     assert said.count("is healthy") == said.count("is signed with the trusted key") == 2
     assert versions(fleet) == ["1.0+5"] * 2
+    wait_for("the end of the note", lambda: not find_old())
     for machine, old in zip(servers, before):
         assert not old & set(machine.run(pids).split())
         assert "TRIAL" not in machine.run("systemctl show -p Environment jaco-raftd")

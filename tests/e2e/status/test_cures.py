@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Every command that JACO suggests works: a fault, the advice of `jaco status` and `explain` as printed, and after
-running its command the fault is gone.  `pytest -s` prints the table.  Other rows of it are in test_cures_nodes.py,
-test_insight.py, test_settled_host.py, test_full_disks.py and test_server.py."""
+running its command the fault is gone.  `pytest -s` prints the table.  tests/remedies names the tests of the
+other commands."""
 import contextlib
 import os
 import pty
@@ -296,6 +296,18 @@ def test_advice_fixes_a_paused_container(host):
     wait_for("the container", lambda: host.running("closed/web", 1))
     docker(host, "pause", "closed-web-0")
     Advice(host, "closed", "paused", "docker pause").follow().has_helped()
+
+
+def test_advice_restarts_a_service_whose_cause_was_outside_its_files(host):
+    folder = host.dir + "/share"
+    os.mkdir(folder)
+    compose = WEB + ("    entrypoint: [sh, -c, 'test -e /x/here && exec /bin/kit http']\n    restart: on-failure:1\n"
+                     "    volumes: ['%s:/x']\n" % folder)
+    host.do("apply", manifest(host, "early", compose), "--no-wait")
+    advice = Advice(host, "early", what="a file is missing at the start", code="restart_exhausted")
+    make_directory(host, folder)
+    advice.follow(slice(2, 3)).has_helped()
+    assert advice.commands == ["jaco restart early/web"]
 
 
 def test_advice_clears_the_note_about_manual_scaling(host):

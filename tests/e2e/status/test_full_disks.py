@@ -4,8 +4,8 @@ goes on by itself when there is room."""
 import os
 
 import pytest
-from conditions import commands, is_shown
-from lab import DATA, STATE, Host, wait_for, write_manifest
+from conditions import advised, commands, is_shown
+from lab import DATA, STATE, Host, sh, wait_for, write_manifest
 from lab_cluster import SWIFT, Cluster
 from test_images import docker
 
@@ -79,6 +79,26 @@ def test_container_that_fills_the_disk_is_named_and_the_remedy_frees_it(host):
         docker(host, *words.split()[1:])
     wait_for("all to be well", lambda: host.running("first", 1) and is_well(host))
     assert host.exec("first-a-0", "cat", "/data/f") == (0, "precious\n")
+
+
+def test_volume_that_fills_the_disk_is_named_with_its_container(host):
+    host.exec("first-a-0", "sh", "-c", "cat /dev/zero >/data/large")
+    full = wait_full(host, "n9", "jaco_first_data")
+    assert "first-a-0" in docker(host, *advised(full, "docker ps")[1:])
+    assert host.exec("first-a-0", "rm", "/data/large") == (0, "")
+    wait_for("all to be well", lambda: is_well(host))
+
+
+def test_build_cache_that_fills_the_disk_is_named_and_the_remedy_frees_it(host, tmp_path):
+    """The cache outlasts the image.  Debian's docker has BuildKit without a plugin."""
+    (tmp_path / "large").write_bytes(os.urandom(40 << 20))
+    (tmp_path / "Dockerfile").write_text("FROM scratch\nCOPY large /\n")
+    sh("env", "DOCKER_BUILDKIT=1", "/usr/bin/docker", "-H", "unix://" + host.socket, "build", "-t", "old", tmp_path)
+    docker(host, "rmi", "old")
+    host.fill(DATA)
+    docker(host, *advised(wait_full(host, "n9", "build cache"), "docker builder prune")[1:])
+    wait_for("all to be well", lambda: is_well(host))
+    host.make_room(DATA)
 
 
 def refusal(host):

@@ -13,7 +13,7 @@ import time
 import msgpack
 import pytest
 
-from conditions import commands, find
+from conditions import advised, commands, find
 from lab_certs import COMPOSE, FRONT, Lab, Node
 from lab_daemon import BUILD
 from lab_raftds import wait
@@ -306,8 +306,8 @@ def test_forced_certificate_is_renewed_automatically(lab):
     lab.start_pebble(resolver="127.0.0.1:54", seconds=30)
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # nothing answers there
     lab.deploy(SHOP)
-    wait(lambda: "renew %s --force" % SHOP in lab.certs().get(SHOP, {}).get("message", ""))
-    assert jaco(node, "cert", "renew", SHOP, "--force").returncode == 0
+    renew = advised(wait(lambda: condition(node, "cert_waiting", name=SHOP)), "jaco cert renew")
+    assert renew[-1] == "--force" and jaco(node, *renew[1:]).returncode == 0
     forced = lab.wait_served(SHOP)
     lab.wait_served(SHOP, other_than=forced)
 
@@ -335,9 +335,10 @@ def test_cert_renew_and_import_replace_the_certificate(lab):
     wait(lambda: "only on their last day" in lab.certs()[SHOP].get("message", ""))
     soon = wait(lambda: (row := condition(node, "cert_waiting", name=SHOP)) and " on 20" in row["effect"] and row)
     assert jaco(node, "status").stdout.startswith("ALARM: " + soon["effect"])
-    done = jaco(node, "cert", "renew", SHOP)
+    done = jaco(node, *advised(soon, "jaco cert renew")[1:])
     assert done.returncode == 0, done.stderr
     new = lab.wait_served(SHOP, other_than=own)
+    wait(lambda: not condition(node, "cert_waiting"))
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # nothing answers there
     jaco(node, "cert", "renew", SHOP)
     wait(lambda: "port 80 is not responding" in lab.certs()[SHOP].get("message", ""))
@@ -533,8 +534,13 @@ def test_certificate_expiry_is_reported_when_acme_is_disabled(lab):
     assert done.returncode == 0, done.stderr
     lab.deploy(SHOP)
     expire_soon(node)
-    wait(lambda: commands(condition(node, "cert_waiting", name=SHOP) or {}) ==
-         ["jaco cert import %s --cert FILE --key FILE" % SHOP])
+    soon = wait(lambda: (row := condition(node, "cert_waiting", name=SHOP) or {}) and
+                commands(row) == ["jaco cert import %s --cert FILE --key FILE" % SHOP] and row)
+    lab.make_cert("new", "DNS:" + SHOP)
+    files = [lab.path("new.crt"), lab.path("new.key")]
+    done = jaco(node, *[files.pop(0) if word == "FILE" else word for word in advised(soon, "jaco cert import")[1:]])
+    assert done.returncode == 0, done.stderr
+    wait(lambda: not condition(node, "cert_waiting"))
 
 
 @lab_of(n=1)
@@ -543,7 +549,10 @@ def test_unusable_certificate_is_reported(lab):
     bad = {"domain": SHOP, "chain": "x", "key": b"x" * 64, "not_after": 1 << 42}
     node.call("kv.txn", role="certd", puts=[{"key": "/cert/" + SHOP, "value": msgpack.packb(bad)}])
     lab.deploy(SHOP)
-    wait(lambda: condition(node, "cert_refused", node="n1", name=SHOP))
+    refused = wait(lambda: condition(node, "cert_refused", node="n1", name=SHOP))
+    assert jaco(node, *advised(refused, "jaco cert renew")[1:]).returncode == 0
+    lab.wait_served(SHOP)
+    wait(lambda: not condition(node, "cert_refused"))
 
 
 @lab_of(n=1)

@@ -6,9 +6,10 @@ import signal
 import pytest
 
 from authority import Authority
+from conditions import advised
 from lab_certs import FRONT, Lab
 from lab_raftds import wait
-from test_certs import jaco, status_line
+from test_certs import condition, jaco, status_line
 
 WILD = "*.example.com"
 LINE = re.compile(r'(_validation-persist\.\S+)\. IN TXT "(.*)"\n')
@@ -73,13 +74,14 @@ def test_name_with_closed_port_80_is_validated_by_a_txt_record(lab):
     shop = "shop.example.com"
     lab.manage("set-default-ipv4", ip="127.0.0.77")  # nothing answers there
     lab.deploy(shop)
-    wait(lambda: "jaco cert dns " + shop in message_of(lab, shop))
+    closed = wait(lambda: condition(node, "cert_waiting", name=shop))
     assert not authority.accounts
-    done = jaco(node, "cert", "dns", shop)
+    done = jaco(node, *advised(closed, "jaco cert dns")[1:])
     assert done.returncode == 0, done
     set_txt(lab, *LINE.match(done.stdout).groups())
     jaco(node, "cert", "renew", shop)
     old = lab.wait_served(shop)
+    wait(lambda: not condition(node, "cert_waiting"))
     authority.hash_accounts()  # and refuses what people have set
     jaco(node, "cert", "renew", shop)
     wait(lambda: "the authority says: no TXT record" in message_of(lab, shop))

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """The domain of the team dashboard is state of the cluster: who may set it, and to what."""
-from lab_raftds import audit, fails, three, wait  # noqa: F401
+import signal
+
+from conditions import advised
+from lab_raftds import audit, condition, fails, jaco, three, wait  # noqa: F401
 from lab_remote import COMPOSE, Remote, issue
 
 DOMAIN = "jaco.example.com"
@@ -52,3 +55,15 @@ def test_limited_tokens_cannot_change_it(three):
         fails("permission_denied", name, far.call, "dashboard.unpublish")
         fails("permission_denied", name, far.call, "cert.remove", domain=DOMAIN)
     Remote(node, issue(node, "admin")).call("dashboard.publish", domain="other.example.com")
+
+
+def test_advice_serves_a_domain_that_only_a_follower_has(three):
+    leader = three.leader()
+    leader.rpc().call("dashboard.unpublish")
+    follower = next(node for node in three.nodes if node is not leader)
+    with open(follower.root + "/jacod.yaml", "a") as file:
+        file.write("dashboard: {domain: team.example.com}\n")
+    follower.process.send_signal(signal.SIGHUP)
+    off = wait(lambda: condition(leader, "dashboard", name="team.example.com"))
+    jaco(leader, *advised(off, "jaco dashboard publish")[1:])
+    wait(lambda: "/route/team.example.com/" in routes(leader) and not condition(leader, "dashboard"))

@@ -6,8 +6,10 @@ import time
 import msgpack
 import pytest
 
+from conditions import advised
 from jacorpc import Rpc
 from lab_raft import Cluster, wait
+from lab_raftds import condition, jaco
 
 
 def say(member, kind):
@@ -96,6 +98,12 @@ def test_leader_that_cannot_reach_a_member_hands_over_to_a_voter_that_can(cluste
             member.status().get("leader") == between.name for member in (between, cut_off)))
         wait("it receives changes", lambda: between.status()["revision"] ==
              cut_off.status()["revision"])
+        # It hands over only once in five minutes, so the second time the administrator has to.
+        wait("the end of the first alarm", lambda: not condition(leader, "node_behind"))
+        wait("the transfer", lambda: [between.call("cluster.leader_transfer", to=leader.name)])
+        behind = wait("the alarm", lambda: condition(leader, "node_behind", node=cut_off.name))
+        jaco(between, *advised(behind, "jaco cluster leader transfer")[1:])
+        wait("the end of the alarm", lambda: not condition(leader, "node_behind"))
     finally:
         cluster.heal()
     wait("the link is back", lambda: seen(leader, cut_off.name, "liveness")["state"] == "alive")

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """A member whose state is not the one that was agreed on is found, named by all, and copied by nobody."""
 import os
+import re
 import signal
 import subprocess
 
 import msgpack
 import pytest
 
+from conditions import advised
 from jacorpc import BUILD, RpcError
-from lab_raftds import cluster, commit, fails, get, hold_the_same, put, voters, wait  # noqa: F401
+from lab_raftds import cluster, commit, condition, fails, get, hold_the_same, jaco, put, voters, wait  # noqa: F401
 
 JACO = os.path.join(BUILD, "cli/jaco")
 OFTEN = {"JACO_FAULT": "set300:integrity_ms"}
@@ -151,6 +153,13 @@ def test_a_member_that_applies_another_thing_is_named_by_all(cluster, tmp_path):
     wait(lambda: refuses(bad))
     assert backup(bad, str(tmp_path / "bad")).returncode == 69
     assert backup(others[1], str(tmp_path / "good")).returncode == 0
+
+    doubted = condition(others[0], "state_doubted", node=bad.name)
+    jaco(others[0], *advised(doubted, "jaco node remove")[1:])
+    wait(lambda: bad.status().get("removed"))
+    said = jaco(others[0], *advised(doubted, "jaco node issue-join-token")[1:])
+    jaco(bad, *re.search(r"node join \S+", said)[0].split(), "--no-systemd-enable")
+    wait(lambda: hold_the_same(nodes) and not any(alarms(node) for node in nodes))
 
 
 def test_of_two_that_differ_neither_is_trusted(cluster):

@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""As test_cures.py, for advice that needs systemd or ssh: on packaged servers.  The tests build on each other."""
+import contextlib
+import os
+import shlex
+import subprocess
+import sys
+
+import pytest
+
+from conditions import advised, find
+from lab import IMAGES, begin, sh, wait_for
+from test_cures import SINK
+from test_ingress_restart import IMPORT, Network
+from test_server import Fleet
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root: machines in namespaces")
+
+CONFIG = "/etc/jaco/jacod.yaml"
+TWO = "services: {web: {image: 'jaco/test:1', deploy: {replicas: 2, placement: {max_replicas_per_node: 1}}}}\n"
+ROUTE = "deployment: two\nroutes: [{domain: two.localhost, service: web, port: 8080, tls: off}]\n"
+DATA = "services: {db: {image: 'jaco/test:1', volumes: ['data:/data']}}\nvolumes: {data: {}}\n"
+HOLD = """import socket, sys
+held = [socket.create_connection(("127.0.0.1", 80), timeout=30) for _ in range(300)]
+print("held", flush=True)
+sys.stdin.read()"""
+
+
+def boot(fleet, machine):
+    machine.boot()
+    machine.run("cat >/root/image.tar; " + IMPORT, fleet.where + "/test-1.tar")
+
+
+@pytest.fixture(scope="module")
+def fleet(tmp_path_factory):
+    with contextlib.closing(Fleet(str(tmp_path_factory.mktemp("dist")), "10.97.0.")) as made:
+        subprocess.run([IMAGES, "-o", made.where, "test"], check=True)
+        boot(made, made.machines[0])
+        made.laptop.must("server", "add", "--package", made.where, made.targets[0])
+        yield made
+
+
+def look(fleet, code, **fields):
+    return find(fleet.machines[0].run("jaco status -o json"), code, **fields)
+
+
+def expect(fleet, code, **fields):
+    return wait_for(code, lambda: look(fleet, code, **fields))
+
+
+def expect_end(fleet, row):
+    wait_for("the end of " + row["key"], lambda: not look(fleet, row["code"], key=row["key"]))
+
+
+def follow(fleet, row, start, machine):
+    machine.run(shlex.join(advised(row, start)))
+    expect_end(fleet, row)
+
+
+def configure(machine, line):
+    machine.run("sed -i '/^%s:/d' %s; echo %s >>%s" % (line.partition(":")[0], CONFIG, shlex.quote(line), CONFIG))
+
+
+def test_added_server_runs_the_replica_that_had_no_node(fleet, monkeypatch, tmp_path):
+    fleet.laptop.must("apply", fleet.write("two", TWO, ROUTE), "--no-wait")
+    boot(fleet, fleet.machines[1])
+    row = expect(fleet, "max_per_node")
+    (tmp_path / "dist").symlink_to(fleet.where)     # where it looks for the package
+    monkeypatch.chdir(tmp_path)
+    fleet.laptop.must(*[word.replace("HOST", fleet.targets[1]) for word in advised(row, "jaco server add")[1:]])
+    expect_end(fleet, row)
+
+
+def test_restart_ends_a_daemon_that_hangs(fleet):
+    second = fleet.machines[1]
+    pid = second.run("systemctl show -P MainPID jaco-hookd").strip()
+    second.run("kill -STOP " + pid)
+    follow(fleet, expect(fleet, "daemon_silent", key="daemon hookd of m2"), "systemctl restart", second)
+
+
+def test_reload_sends_telemetry_to_the_corrected_endpoint(fleet):
+    first = fleet.machines[0]
+    configure(first, "otlp_metrics: 5s")
+    configure(first, "otlp_endpoint: http://127.0.0.1:5004")
+    first.run("systemctl reload jaco-hookd")
+    row = expect(fleet, "daemon_fault", name="hookd")
+    sink = begin(*Network(first).enter(sys.executable, "-c", SINK), stdout=subprocess.PIPE, text=True)
+    assert sink.stdout.readline() == "up\n"
+    configure(first, "otlp_endpoint: http://127.0.0.1:5003")
+    follow(fleet, row, "systemctl reload", first)
+    configure(first, "otlp_metrics: off")
+    first.run("systemctl reload jaco-hookd")
+
+
+def test_higher_limit_lets_the_ingress_accept_its_clients(fleet):
+    """systemctl edit needs a terminal, which script(1) provides."""
+    first, folder = fleet.machines[0], "/etc/systemd/system/jaco-proxyd.service.d"
+    first.run("mkdir {0} && printf '[Service]\\nLimitNOFILE=200\\n' >{0}/override.conf && systemctl daemon-reload && "
+              "systemctl restart jaco-proxyd".format(folder))
+    clients = begin(*Network(first).enter(sys.executable, "-c", HOLD), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                    text=True)
+    assert clients.stdout.readline() == "held\n"
+    row = expect(fleet, "ingress_out_of_files")
+    first.run("SYSTEMD_EDITOR='sed -i s/=200$/=4000/' script -qec '%s' /dev/null"
+              % shlex.join(advised(row, "systemctl edit")))
+    limit = "awk '/open files/ {print $4}' /proc/$(systemctl show -P MainPID jaco-proxyd)/limits"
+    assert int(first.run(limit)) == 200, "the edit alone changes nothing"
+    follow(fleet, row, "systemctl restart", first)
+    assert int(first.run(limit)) == 4000
+
+
+def test_restart_of_docker_restores_its_rules_after_a_flush(fleet):
+    second = fleet.machines[1]
+    second.run("docker run -d --name theirs --restart always --stop-timeout 0 jaco/test:1 && nft flush ruleset")
+    follow(fleet, expect(fleet, "host_flushed", node="m2"), "systemctl restart docker", second)
+    assert "MASQUERADE" in second.run("iptables -t nat -S POSTROUTING | grep docker0; docker rm -f theirs")
+
+
+def test_started_docker_manages_containers_again(fleet):
+    second = fleet.machines[1]
+    second.run("systemctl stop docker.socket docker")
+    follow(fleet, expect(fleet, "engine_unavailable", node="m2"), "systemctl start docker", second)
+
+
+def test_start_ends_the_absence_of_a_node(fleet):
+    second = fleet.machines[1]
+    second.run("systemctl stop jaco.target")
+    follow(fleet, expect(fleet, "node_absent", node="m2"), "systemctl start jaco.target", second)
+    wait_for("m2", lambda: fleet.nodes()["m2"] == "ready")
+
+
+def test_disabled_clone_is_no_longer_reported(fleet):
+    _, second, clone = fleet.machines
+    clone.boot()
+    clone.run("cat >/root/jaco.deb; dpkg -i /root/jaco.deb", fleet.deb)
+    with open(fleet.where + "/state.tar", "wb") as file:
+        subprocess.run(second.enter("sh", "-c", "systemctl stop jaco-raftd; tar -C / -c var/lib/jaco/raftd; "
+                                    "systemctl start jaco-raftd"), stdout=file, check=True)
+    wait_for("m2", lambda: second.run("jaco node label m2 original=yes"))
+    configure(clone, "node_name: m2")
+    clone.run("tar -C / -x && systemctl enable --now jaco.target", fleet.where + "/state.tar")
+    follow(fleet, expect(fleet, "node_duplicate", node="m2"), "systemctl disable", clone)
+    assert fleet.nodes()["m2"] == "ready"
+
+
+def test_lost_server_is_removed_under_its_ssh_name(fleet):
+    """Only the laptop knows that name."""
+    overlay = "deployment: books\nservices: [{name: db, placement: hosts, hosts: [m2], rollout: {monitor: 0s}}]\n"
+    fleet.laptop.must("apply", fleet.write("books", DATA, overlay), "--wait")
+    sh("ip", "-n", fleet.machines[1].ns, "link", "set", "eth0", "down")
+    row = wait_for("the note", lambda: find(fleet.laptop.must("status", "-o", "json"), "data_unreachable"))
+    fleet.laptop.must(*advised(row, "jaco server remove")[1:], "--yes")
+    expect_end(fleet, row)
+    assert list(fleet.nodes()) == ["m1"]
+
+
+def test_reload_gives_the_public_zone_an_address(fleet):
+    first = fleet.machines[0]
+    fleet.laptop.jaco("cluster", "domain", "edge.example.com")
+    row = expect(fleet, "domain_no_address")
+    configure(first, "dns: {public_addresses: [%s]}" % first.address)
+    follow(fleet, row, "systemctl reload", first)
+
+
+def test_started_podman_manages_containers_again(fleet):
+    first = fleet.machines[0]
+    configure(first, "engine: podman")
+    first.run("systemctl stop podman.socket; systemctl restart jaco-runtimed")
+    follow(fleet, expect(fleet, "engine_unavailable", node="m1"), "systemctl start podman", first)
+    wait_for("m1", lambda: fleet.nodes()["m1"] == "ready")
