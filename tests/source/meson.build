@@ -19,6 +19,7 @@ foreach check, title : {
     'defs': 'released messages stay compatible',
     'documents': 'what a file refers to is there to be opened',
     'life': 'every command that changes something is a step of the life test',
+    'remedies': 'every remedy that changes something has a test',
     'durations': 'each run of the tests fits its budget of CPU time',
 }
     test(title, python, suite: 'source', env: source_env, args: files('check-' + check + '.py'),
