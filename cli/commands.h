@@ -111,6 +111,7 @@ CLI_RUN(volume_import);
 CLI_RUN(data_import);
 /* data/move.c */
 CLI_RUN(volume_move);
+CLI_RUN(protection_run);
 CLI_RUN(promote_run);
 CLI_RUN(volume_remove);
 /* forward.c */

@@ -9,7 +9,7 @@
 #include "libjaco/model/manifest/manifest.h"
 
 /* Warn if jaco.yaml has backup: but the cluster has no backup storage.  If there is storage but no
- * backup:, print the lines to add. */
+ * backup:, print the line to add. */
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest);
 
 /* For each service with data, the lines of jaco.yaml that back it up. */

@@ -22,6 +22,7 @@
 #include "cli/deploy/upgrade.h"
 #include "cli/follow/revision.h"
 #include "cli/volume/operation.h"
+#include "cli/volume/protection.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/status/changes.h"
 #include "libjaco/status/report.h"
@@ -439,8 +440,7 @@ static int deploy_keep_data(struct cli *cli, struct deploy_request *request,
 
 /* @traffic is measured from when the files are sent; NULL: only plan. */
 static int apply(struct cli *cli, struct deploy_request *request, struct traffic *traffic,
-		 struct wire_applied *out, const struct jaco_manifest **out_manifest,
-		 struct jaco_err *err)
+		 struct wire_applied *out, struct jaco_resolved *out_files, struct jaco_err *err)
 {
 	bool dry_run = !traffic;
 	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
@@ -471,7 +471,7 @@ static int apply(struct cli *cli, struct deploy_request *request, struct traffic
 	rc = deploy_keep_data(cli, request, &findings, &resolved, &req, err);
 	if (rc == 0)
 		adopt_print_leftovers(cli, &adoption, &req);
-	*out_manifest = resolved.manifest;
+	*out_files = resolved;
 	adopt_add_directories(cli, resolved.manifest, &adoption, &req);
 	if (rc == 0 && request->files.is_strict)
 		rc = check_strict(cli, req, &resolved, &findings, err);
@@ -527,19 +527,22 @@ static const char *deploy_describe_result(const struct wire_applied *got)
 
 int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
-	const struct jaco_manifest *manifest;
+	struct jaco_resolved files;
 	struct wire_applied got;
 
-	int rc = apply(cli, &request, NULL, &got, &manifest, err);
+	int rc = apply(cli, &request, NULL, &got, &files, err);
 
 	if (rc != 0)
 		return rc;
 	print_plan(cli, &got);
+	protection_print_plan(cli, &files);
 	upgrade_say_plan(cli, &got);
 	(void)out_message(cli, &wire_applied_desc, &got);
 	out_say(cli, "%s: %s; plan %.12s", got.deployment, deploy_describe_plan(&got),
 		got.plan ? got.plan : "-");
-	say_overrides(cli, &got, manifest);
+	say_overrides(cli, &got, files.manifest);
+	if (files.manifest->is_protected)
+		advise_backup(cli, files.manifest);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
 }
 
@@ -557,16 +560,26 @@ static int end(struct cli *cli, const struct wire_applied *got, int64_t wait_ms,
 	return rc;
 }
 
+/* Each piece of data has a job, so a release that only changes images repeats no table. */
+static bool deploy_changes_protection(const struct wire_applied *got)
+{
+	for (size_t i = 0; i < got->changes.n; i++)
+		if (got->changes.v[i].kind != JACO_DIFF_CHANGED ||
+		    wire_strs_has(&got->changes.v[i].fields, "standby"))
+			return true;
+	return false;
+}
+
 int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_err *err)
 {
 	struct traffic traffic = {.is_wanted = false};
-	const struct jaco_manifest *manifest;
+	struct jaco_resolved files;
 	struct wire_applied got;
 	int rc = request.is_build ? build(cli, &request.files, err) : 0;
 
 	traffic.is_wanted = request.wait_ms >= 0;
 	if (rc == 0)
-		rc = apply(cli, &request, &traffic, &got, &manifest, err);
+		rc = apply(cli, &request, &traffic, &got, &files, err);
 	if (rc == 0 && got.upgrade)
 		rc = upgrade_follow(cli, &got, request.wait_ms, err);
 	if (rc != 0) {
@@ -577,12 +590,14 @@ int deploy_submit(struct cli *cli, struct deploy_request request, struct jaco_er
 		return end(cli, &got, request.wait_ms, &traffic, err);
 	if (!got.upgrade)
 		print_plan(cli, &got);
+	if (deploy_changes_protection(&got))
+		protection_print_plan(cli, &files);
 	out_say(cli, "%s: revision %llu %s", got.deployment, (unsigned long long)got.revision,
 		deploy_describe_result(&got));
-	say_overrides(cli, &got, manifest);
+	say_overrides(cli, &got, files.manifest);
 	if (got.changed)
-		advise_backup(cli, manifest);
-	if (got.changed && manifest->has_backup)
+		advise_backup(cli, files.manifest);
+	if (got.changed && files.manifest->has_backup)
 		missing_offer(cli, got.deployment);
 	return end(cli, &got, request.wait_ms, &traffic, err);
 }

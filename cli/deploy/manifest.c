@@ -322,13 +322,10 @@ static int check_path(struct cli *cli, const char *path, struct jaco_findings *f
 /* Of the cluster of this machine; 0: there is none, or another one is meant. */
 static size_t count_nodes(struct cli *cli)
 {
-	struct wire_cluster_info info = {0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return target_choose(cli, &ignored) == 0 && !cli->is_remote &&
-			       cli_call(cli, &wire_raftd_cluster_status, NULL, &info, &ignored) == 0
-		       ? info.members.n
-		       : 0;
+	return target_choose(cli, &ignored) == 0 && !cli->is_remote ? mounted_count_servers(cli)
+								    : 0;
 }
 
 /* HEAD of the Git checkout that contains jaco.yaml; NULL if there is none. */
@@ -380,6 +377,8 @@ int manifest_resolve(struct cli *cli, const struct manifest_request *request,
 		.read_ctx = cli,
 		.mounted = mounted_at,
 		.deployed = mounted_deployed,
+		.count_servers = mounted_count_servers,
+		.is_shared = mounted_is_shared,
 		.pack = getenv("JACO_NO_FILES") ? NULL : manifest_pack,
 		.look = look,
 		.list = list,

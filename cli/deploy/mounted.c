@@ -252,8 +252,10 @@ void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct 
 
 	for (size_t i = 0; i < record->pieces.n && query.paths.n < LOOKED_MAX; i++) {
 		const struct wire_piece *piece = &record->pieces.v[i];
+		const struct jaco_directory *directory =
+			piece->name ? jaco_manifest_directory(manifest, piece->name) : NULL;
 
-		if (!piece->name &&
+		if ((!piece->name || (directory && *directory->source == '/')) &&
 		    !jaco_pieces_access_by_any(mounted_deployed(cli, record->name), piece->place))
 			paths[query.paths.n++] = piece->place;
 	}
@@ -263,10 +265,42 @@ void mounted_look(struct cli *cli, const struct jaco_manifest *manifest, struct 
 				 &(struct looking){cli, req}, &ignored);
 }
 
+static void mounted_on_shared(void *is_shared, const void *event)
+{
+	const struct wire_places_seen *row = event;
+
+	*(bool *)is_shared |= row->places.n > 0 && row->places.v[0].shared;
+}
+
+bool mounted_is_shared(void *ctx, const char *path)
+{
+	struct wire_places_query query = {.paths = {.v = &path, .n = 1}};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	bool is_shared = false;
+
+	if (mounted_count_servers(ctx))
+		(void)cli_stream(ctx, &wire_runtimed_volume_look, &query, mounted_on_shared,
+				 &is_shared, &ignored);
+	return is_shared;
+}
+
+size_t mounted_count_servers(void *ctx)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_cluster_info info;
+	struct cli *cli = ctx;
+
+	if (target_choose(cli, &ignored) < 0 || (cli->is_remote && !cli->is_connected) ||
+	    cli_call(cli, &wire_raftd_cluster_status, NULL, &info, &ignored) < 0)
+		return 0;
+	return info.members.n;
+}
+
 const char *mounted_find_data_node(struct cli *cli, const struct jaco_manifest *manifest)
 {
 	for (size_t i = 0; !cli->is_remote && i < manifest->n_directories; i++)
-		if (mounted_has_files(manifest->directories[i].path))
+		if (*manifest->directories[i].source != '/' &&
+		    mounted_has_files(manifest->directories[i].path))
 			return mounted_find_own_node(cli);
 	return NULL;
 }

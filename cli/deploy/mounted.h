@@ -41,3 +41,7 @@ enum jaco_mounted mounted_at(void *cli, const char *deployment, const char *serv
 			     const char *target);
 const struct jaco_manifest *mounted_deployed(void *cli, const char *deployment);
 bool mounted_is_tracked(void *cli, const char *path);
+
+/* For jaco_manifest_options; @ctx is the command. */
+size_t mounted_count_servers(void *ctx);
+bool mounted_is_shared(void *ctx, const char *path);

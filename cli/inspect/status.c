@@ -262,6 +262,8 @@ int status_run(struct cli *cli, struct jaco_err *err)
 	struct status status = {.cli = cli, .arena = JACO_ARENA_INIT};
 	int rc;
 
+	if (cli_opt(cli, "protection"))
+		return protection_run(cli, err);
 	if (cli_opt(cli, "without"))
 		return without_run(cli, cli_opt(cli, "without"), err);
 	status.screen = (struct screen){.keys = "", .on_key = status_on_key, .ctx = &status};

@@ -261,7 +261,11 @@ static bool promotion_owns_original(struct draft *txn, const struct wire_standby
 	for (size_t i = 0; i < standby->volumes.n; i++) {
 		const struct wire_operation_volume *one = &standby->volumes.v[i];
 		const struct jaco_volume *volume = jaco_manifest_volume(manifest, one->name);
+		const struct jaco_directory *directory =
+			jaco_manifest_directory(manifest, one->from);
 
+		if (directory && *directory->source == '/') /* programs of the host may use it */
+			return false;
 		if (one->from[0] != '/' &&
 		    (!volume || !jaco_str_starts(one->from, own) ||
 		     (!volume->is_kept && (volume->is_external || volume->driver_opts.n > 0))))

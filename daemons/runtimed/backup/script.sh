@@ -159,7 +159,7 @@ save_volume() {
 	[ $status = 3 ] || return "$status"
 	grep '^error: ' /tmp/errors | grep -qv 'no such file or directory$' || return 0
 	newest >/tmp/incomplete
-	[ -p /jaco/stop ] || remove_incomplete # else after the writers have restarted
+	[ "$limit" ] || remove_incomplete # else after the writers have restarted
 	grep '^error: ' /tmp/errors | tail -1 >&2
 	return 1
 }
@@ -188,6 +188,25 @@ save_stopped() {
 	[ -z "$saved" ] || restic forget "$wait" --quiet "$(newest)" >&2
 	cat /jaco/end >&2
 	return 1
+}
+
+# Has an SQLite database or its log been written since the file /tmp/began?
+has_changed_sqlite() {
+	find /data -type f -newer /tmp/began -name '*-wal' | grep -q . ||
+		find /data -type f -newer /tmp/began -exec head -q -c 15 {} + 2>/dev/null | grep -q 'SQLite format 3'
+}
+
+# Stop the writers only if a copy in use could be torn.  The first look spares a busy database that copy.
+save_auto() {
+	touch -d "@$(($(date +%s) - 2))" /tmp/began
+	if ! has_changed_sqlite; then
+		save_volume || return
+		has_changed_sqlite || return 0
+		newest >/tmp/incomplete
+		remove_incomplete
+		: >/tmp/incomplete
+	fi
+	save_stopped
 }
 
 # Save the data from the pipe $1.  It is complete if the file $2 exists and is empty.
@@ -493,7 +512,15 @@ act() {
 	case $action in
 	save)
 		unlock
-		if [ -p /jaco/dump ]; then save_pipe dump end --tag "$part"; elif [ -p /jaco/stop ]; then save_stopped; else save_volume; fi
+		if [ -p /jaco/dump ]; then
+			save_pipe dump end --tag "$part"
+		elif [ "${STOP:-}" = auto ]; then
+			save_auto
+		elif [ -p /jaco/stop ]; then
+			save_stopped
+		else
+			save_volume
+		fi
 		[ ! -p /jaco/images ] || save_images
 		remove_old "$@"
 		;;

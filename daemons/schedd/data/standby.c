@@ -200,16 +200,34 @@ static bool keeper_lacks_path(const struct keeper *keeper, const char *home, con
 	return false;
 }
 
+/* Would a promotion on @host have to set files aside? */
+static bool keeper_finds_files(const struct keeper *keeper, const char *host)
+{
+	const struct wire_dict *data = &keeper->owner->standby->data;
+	struct jaco_copies copies =
+		jaco_copies_read(keeper->view, keeper->deployment, keeper->arena);
+
+	for (size_t i = 0; i < data->n; i++)
+		if (data->v[i].value[0] == '/' &&
+		    jaco_sites_has(&copies,
+				   jaco_copies_list_reporters(&copies, data->v[i].value,
+							      JACO_CONTENT_FILLED, true),
+				   host))
+			return true;
+	return false;
+}
+
 /* PostgreSQL's files depend on the architecture. */
 static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 						   const struct world_node *home)
 {
 	bool needs_arch = keeper->owner->standby->kind == JACO_STANDBY_POSTGRES;
 	const struct world_node *best = NULL;
-	size_t least = JACO_LOSS_STANDBYS_MAX -
+	size_t limit = JACO_LOSS_STANDBYS_MAX -
 		       keeper->out->txn.puts.n; /* these are not in the view yet */
+	size_t least = SIZE_MAX;
 
-	if (keeper_count_on(keeper, home->name) >= least)
+	if (keeper_count_on(keeper, home->name) >= limit)
 		return NULL;
 	for (size_t i = 0; i < keeper->world->n_nodes; i++) {
 		const struct world_node *node = &keeper->world->nodes[i];
@@ -221,6 +239,9 @@ static const struct world_node *keeper_choose_node(const struct keeper *keeper,
 		    !keeper_allows(keeper, node) || keeper_has_rival(keeper, node->name))
 			continue;
 		n = keeper_count_on(keeper, node->name);
+		if (n >= limit)
+			continue;
+		n += keeper_finds_files(keeper, node->name) ? limit : 0;
 		if (n < least && !keeper_lacks_path(keeper, home->name, node->name)) {
 			least = n;
 			best = node;

@@ -342,7 +342,7 @@ static void add_backup(struct canon *canon, const struct jaco_backup *backup)
 		add(canon, "backup.point_in_time", jaco_arena_strdup(canon->arena, text));
 	}
 	if (backup->is_still && !backup->is_drill)
-		add_flag(canon, "backup.stop", true);
+		add(canon, "backup.stop", backup->is_auto ? "auto" : "true");
 	if (backup->is_drill) {
 		add_list(canon, "backup.omit", backup->omit.items, backup->omit.n);
 		add(canon, "backup.load", backup->recipe ? NULL : backup->load);

@@ -36,7 +36,7 @@ int jaco_load_trees(const struct jaco_yaml_node *jaco, const struct jaco_yaml_no
 	read->is_client = is_client;
 	read->find_home = jaco_misplaced_in_overlay;
 	if (jaco)
-		jaco_overlay_read(read, jaco, &overlay);
+		jaco_overlay_read(read, jaco_load_protect(read, jaco, compose), &overlay);
 	if (overlay.preview.of)
 		jaco_preview_reduce(&overlay);
 	if (compose)

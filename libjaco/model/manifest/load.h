@@ -6,7 +6,7 @@
 #pragma once
 
 #include "libjaco/model/manifest/manifest.h"
-#include "libjaco/model/manifest/yaml/yaml.h"
+#include "libjaco/model/manifest/yaml/read.h"
 
 /* @is_client: a person waits for the findings, and what cannot work is refused.
  * @jaco, @compose: NULL when the document did not parse (the finding is there already). */
@@ -16,3 +16,11 @@ int jaco_load_trees(const struct jaco_yaml_node *jaco, const struct jaco_yaml_no
 
 /* The name to put into engine names while the compose file is read; "" when it is not there. */
 const char *jaco_load_deployment(const struct jaco_yaml_node *jaco);
+
+/* @jaco with the keys that @compose has for its protect: (load_protect.c).  Its own keys win. */
+const struct jaco_yaml_node *jaco_load_protect(struct jaco_read *read,
+					       const struct jaco_yaml_node *jaco,
+					       const struct jaco_yaml_node *compose);
+
+/* The item of @list that is @name, or has it as its name: or service:.  @list may be one item. */
+struct jaco_yaml_node *jaco_load_find_item(struct jaco_yaml_node *list, const char *name);

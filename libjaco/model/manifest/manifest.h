@@ -29,6 +29,7 @@
 #define JACO_IMAGES_KEY       "x-jaco-platforms" /* images of a service, by platform */
 #define JACO_DIRECTORIES_KEY  "x-jaco-directories" /* struct jaco_directory, by name */
 #define JACO_PATHS_KEY        "x-jaco-paths"       /* struct jaco_node_path, by source */
+#define JACO_PROTECT_KEY      "x-jaco-protect"     /* the keys that protect: true stands for */
 #define JACO_STANDBY_NO_DATA  "the service writes to no data that a standby can cover"
 #define JACO_SENT_TYPE        "x-jaco-files"       /* of a mount whose files the client sent */
 #define JACO_ENCODING_KEY     "x-jaco-encoding" /* of content: base64, or */
@@ -190,6 +191,8 @@ struct jaco_manifest {
 	struct jaco_published *published; /* sorted by published port, protocol */
 	size_t n_published;
 	bool has_backup;    /* backup: is written, also as off */
+	bool is_protected;  /* protect: is on */
+	struct jaco_pairs protect_notes; /* why it leaves something out, by volume or path */
 	const char *preview_of; /* the deployment that it previews; NULL: it is none */
 	int64_t preview_ms;     /* it is deleted so long after its last apply */
 	enum jaco_feature since; /* the newest feature that its keys need, */
@@ -326,6 +329,10 @@ struct jaco_manifest_options {
 	bool (*is_tracked)(void *ctx, const char *path);
 	/* The deployed revision, or NULL.  The callback may be NULL too. */
 	const struct jaco_manifest *(*deployed)(void *ctx, const char *deployment);
+	/* For protect: the number of servers, 0 if unknown, and whether a node has @path on a
+	 * network file system.  Both may be NULL. */
+	size_t (*count_servers)(void *ctx);
+	bool (*is_shared)(void *ctx, const char *path);
 	/* NULL: only small files are sent, in the document.  Errors: LIMIT_EXCEEDED, and others. */
 	int (*pack)(void *ctx, const struct jaco_parcel *parcel, struct jaco_packed *out,
 		    struct jaco_err *err);

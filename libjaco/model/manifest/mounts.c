@@ -30,6 +30,16 @@ bool jaco_mounts_is_scratch(const char *target)
 	return mounts_is_below(target, scratch);
 }
 
+bool jaco_mounts_is_named_like_file(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash ? slash + 1 : path;
+	const char *dot = strrchr(name, '.');
+
+	return dot && dot > name && dot[1] && strcmp(dot, ".d") != 0 && strlen(dot) <= 9 &&
+	       !jaco_ascii_is_digit(dot[1]);
+}
+
 /* What the target alone says of a writable mount; DATA: it may hold the database. */
 static enum jaco_mounts_role mounts_target_role(const char *target)
 {

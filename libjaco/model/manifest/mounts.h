@@ -31,6 +31,9 @@ const char *jaco_mounts_backup_name(const struct jaco_mount *mount);
 /* Is @target, a path in a container, a place for logs, sockets or temporary files? */
 bool jaco_mounts_is_scratch(const char *target);
 
+/* "nginx.conf", but neither "data", ".cache" nor "conf.d". */
+bool jaco_mounts_is_named_like_file(const char *path);
+
 /* The type of the file server that the compose file names for @volume, such as "nfs"; or NULL. */
 const char *jaco_mounts_find_server(const struct jaco_volume *volume);
 

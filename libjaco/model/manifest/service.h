@@ -365,6 +365,7 @@ struct jaco_backup {
 	enum jaco_backup_kind kind;
 	bool is_drill; /* test the newest backup instead */
 	bool is_still; /* the containers that write to the volume stop while changes are copied */
+	bool is_auto;  /* with @is_still: only if an SQLite file changes during the copy */
 	bool is_relative;    /* @path is a directory next to the compose file */
 	const char *part;    /* name of the volume or service, unique in the deployment */
 	const char *path;    /* host directory instead of a volume; or NULL */

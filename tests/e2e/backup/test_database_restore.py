@@ -50,8 +50,7 @@ def test_database_recipes_support_backup_drill_and_restore(host, tmp_path):
     with open(os.path.dirname(path) + "/init.sql", "w") as f:
         f.write("create table orders(id serial primary key);\n")
     done = host.jaco("apply", path, "--wait")
-    advice = "backup:\n  databases: [db]\n  volumes: [{name: notes, stop: true}]\n"
-    assert done.returncode == 0 and advice in done.stdout + done.stderr, done
+    assert done.returncode == 0 and "\nprotect: true\n" in done.stdout + done.stderr, done
     parts = "backup: {schedule: '0 0 29 2 *', retries: 0, databases: [db, {service: notes, sqlite: /srv/notes.db}]}"
     host.apply(lab.write_manifest(host, "shop", SHOP, OVERLAY + parts))
     sql("insert into orders select generate_series(1, 1000)")

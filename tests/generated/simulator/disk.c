@@ -6,6 +6,8 @@
 #include "daemons/runtimed/operation/fill_node.h"
 #include "daemons/runtimed/operation/operation.h"
 #include "daemons/runtimed/standby/copy.h"
+#include "daemons/runtimed/standby/pg_cleanup.h"
+#include "daemons/runtimed/standby/postgres.h"
 #include "daemons/runtimed/volume/peek.h"
 #include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
@@ -82,6 +84,13 @@ struct copier *directories_begin(struct runtimed *rt, const struct wire_operatio
 		}
 	}
 	return NULL; /* there is nothing to wait for */
+}
+
+/* Nothing is measured. */
+int runtimed_on_volume_sizes(struct runtimed *rt, struct jaco_call *call,
+			     const struct wire_sizes_query *req, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_UNAVAILABLE, "the model has no sizes");
 }
 
 /* --- looks at paths; an anonymous volume is at /volumes/NAME/_data --- */
@@ -226,3 +235,31 @@ const struct standby_driver copy_driver = {.follow = standby_follow,
 					   .seal = standby_seal,
 					   .retire = standby_retire,
 					   .end = standby_end};
+
+/* --- PostgreSQL's replication: the same copy, which reports that commits wait for it --- */
+
+void pg_cleanup_check(struct slot *slot)
+{
+}
+
+static void replication_serve(struct standby *standby)
+{
+	uint32_t round = standby->record->complete ? standby->record->round : 0;
+
+	if (standby->report.in_sync != round)
+		standby_changed(standby);
+	standby->report.in_sync = round;
+}
+
+static void replication_follow(struct standby *standby)
+{
+	standby_follow(standby);
+	standby->report.streaming =
+		standby->report.complete && node_find(standby->record->from_node)->is_on;
+}
+
+const struct standby_driver postgres_driver = {.serve = replication_serve,
+					       .follow = replication_follow,
+					       .seal = standby_seal,
+					       .retire = standby_retire,
+					       .end = standby_end};

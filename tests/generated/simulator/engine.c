@@ -210,7 +210,7 @@ static void container_add_mount(struct sim_node *node, json_t *container, const 
 	const char *deployment =
 		model_text(json_object_get(container, "labels"), "jaco.deployment");
 
-	if (!jaco_str_starts(target, "/data/"))
+	if (!jaco_str_starts(target, "/data/") && !*program_variable(container, "ALL_IS_DATA"))
 		return;
 	(void)disk_ensure(node, source, *source == '/' ? NULL : deployment);
 	json_object_set_new(json_object_get(container, "mounts"), target,

@@ -158,6 +158,7 @@ foreach t : [
     '280-directories-in-backups', '281-sent-files-of-others', '282-sent-files-malformed',
     '283-paths-malformed', '284-paths-from-another-checkout',
     '290-standby', '291-standby-mistakes', '292-volumes-of-databases', '293-backup-below-home', '294-public-zone',
+    '295-protect', '296-protect-mistakes', '297-protect-on-server', '298-protect-without-data',
     '140-jobs', '141-job-mistakes', '142-jobs-as-mapping', '143-job-names',
 ]
     test('manifest ' + t, find_program('../compare'), suite: 'golden',

@@ -102,7 +102,11 @@ volumes: {a: {}, b: {}, keys: {}}
     node.rpc().call("deploy.apply", jaco=b"deployment: jaco-backup", compose=b"services: {a: {image: a}}")
     said = jaco(node, "apply", str(tmp_path), "--no-wait")
     assert re.search("service a .*standby by replication.*service b .*standby by a copy", said, re.S), said
-    assert "databases: [a]\n  volumes: [keys, {name: /srv/c, stop: true}, {name: b, stop: true}]" in said
+    with open(tmp_path / "jaco.yaml", "a") as f:
+        print("\n" + re.search("hide this message:\n(.*)", said)[1], file=f)
+    said = jaco(node, "apply", str(tmp_path), "--dry-run")
+    assert sorted(re.findall(r"ADDED +job backup-(\S+)", said)) == ["a", "b", "keys", "srv-c"], said
+    assert re.search("/srv/c .*no standby: that needs three servers", said), said
 
 
 def test_dry_runs_refuse_what_raftd_refuses_and_change_nothing(two):

@@ -378,7 +378,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	prepare_jaco(&client, &layers, jaco, &resolved);
 	set_domains(&client, &layers, jaco);
 	client.deployment = jaco_load_deployment(jaco);
-	root = load_documents(&client);
+	root = client.root = load_documents(&client);
 	if (root && root->kind == JACO_YAML_MAP) {
 		use_built(&client, root);
 		jaco_client_fold(&client, root);
@@ -391,6 +391,8 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 	}
 	resolved.env = jaco_client_tell_env(&client);
 	is_assumed = jaco_client_assume_backend(&client, jaco);
+	if (root && root->kind == JACO_YAML_MAP)
+		jaco_client_protect(&client);
 	rc = jaco_load_trees(jaco, root, findings, true, &resolved.manifest, err);
 	if (rc < 0) {
 		jaco_client_explain_profiles(&client);

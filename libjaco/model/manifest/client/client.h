@@ -38,6 +38,7 @@ struct jaco_client {
 	struct jaco_findings *findings;
 	const struct jaco_vars *vars;
 	const struct jaco_yaml_node *jaco; /* jaco.yaml; NULL: not readable */
+	struct jaco_yaml_node *root;       /* the merged compose document, once it is read */
 	const char *deployment;       /* "" while unknown */
 	struct jaco_strings profiles; /* chosen: --profile, else COMPOSE_PROFILES */
 	struct jaco_strings inactive; /* services left out for want of a profile */
@@ -194,6 +195,13 @@ bool jaco_client_is_data(const struct jaco_client *client, const char *path, boo
 
 /* Write them into the document, once all mounts have their places. */
 void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_node *root);
+
+/* Make the absolute path @path such a directory, and forget those of a stored revision. */
+void jaco_client_list_path(struct jaco_client *client, const char *path, struct jaco_pos pos);
+void jaco_client_drop_paths(struct jaco_client *client);
+
+/* Last: write the keys that protect: stands for into the document (client_protect.c). */
+void jaco_client_protect(struct jaco_client *client);
 
 /* Report that jaco_manifest_options.pack has failed with @err. */
 void jaco_client_refuse_parcel(struct jaco_client *client, struct jaco_pos pos, const char *service,

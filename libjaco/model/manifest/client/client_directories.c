@@ -289,3 +289,29 @@ void jaco_client_list_directories(struct jaco_client *client, struct jaco_yaml_n
 		directories_write(client, root, one);
 	}
 }
+
+void jaco_client_list_path(struct jaco_client *client, const char *path, struct jaco_pos pos)
+{
+	const struct jaco_yaml_node *all = jaco_yaml_get(client->root, JACO_DIRECTORIES_KEY);
+
+	for (size_t i = 0; all && i < all->n; i++)
+		if (jaco_str_eq(jaco_yaml_text(all->entries[i].value, "path"), path))
+			return;
+	if ((!all || all->n < COMPOSE_DIRECTORIES_MAX) &&
+	    strlen(path) <= COMPOSE_DIRECTORY_PATH_MAX)
+		directories_write(
+			client, client->root,
+			&(struct jaco_directory){.source = path, .path = path, .pos = pos});
+}
+
+void jaco_client_drop_paths(struct jaco_client *client)
+{
+	struct jaco_yaml_node *all = jaco_yaml_get(client->root, JACO_DIRECTORIES_KEY);
+
+	for (size_t i = all && all->kind == JACO_YAML_MAP ? all->n : 0; i-- > 0;) {
+		const char *source = jaco_yaml_text(all->entries[i].value, "source");
+
+		if (source && *source == '/')
+			(void)jaco_yaml_remove(all, all->entries[i].key);
+	}
+}

@@ -13,6 +13,7 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 #include "libjaco/model/manifest/compose/compose.h"
+#include "libjaco/model/manifest/mounts.h"
 #include "libjaco/model/manifest/yaml/read.h"
 
 #define SHIPPED_BYTES_MAX (128 * 1024)
@@ -269,17 +270,6 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_node *servic
 
 /* -- what is said ------------------------------------------------------------------------- */
 
-/* "nginx.conf", but neither "data", ".cache" nor "conf.d". */
-static bool is_named_like_file(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	const char *name = slash ? slash + 1 : path;
-	const char *dot = strrchr(name, '.');
-
-	return dot && dot > name && dot[1] && strcmp(dot, ".d") != 0 && strlen(dot) <= 9 &&
-	       !jaco_ascii_is_digit(dot[1]);
-}
-
 static const char *remedy_of(struct jaco_client *client, const struct source *source,
 			     bool is_beside)
 {
@@ -287,7 +277,7 @@ static const char *remedy_of(struct jaco_client *client, const struct source *so
 	struct jaco_file_info info;
 	struct parcel parcel = {0};
 	int found = options->look ? options->look(options->read_ctx, source->path, &info) : -1;
-	bool is_file = found < 0 ? is_named_like_file(source->path) : found;
+	bool is_file = found < 0 ? jaco_mounts_is_named_like_file(source->path) : found;
 
 	if (is_beside && is_file && !source->is_read_only && collect(client, source, &parcel))
 		return "if the container only reads the file, add :ro, and apply sends it to the "
@@ -304,7 +294,7 @@ static bool is_as_written(const struct jaco_client *client, const struct source 
 	struct jaco_file_info info;
 
 	return options->is_at_home &&
-	       (!is_named_like_file(source->path) ||
+	       (!jaco_mounts_is_named_like_file(source->path) ||
 		(options->look && options->look(options->read_ctx, source->path, &info) >= 0));
 }
 
@@ -388,7 +378,7 @@ static bool is_directory(const struct jaco_client *client, const char *path)
 	struct jaco_file_info info;
 	int found = options->look ? options->look(options->read_ctx, path, &info) : -1;
 
-	return found < 0 ? !is_named_like_file(path) : found == 0;
+	return found < 0 ? !jaco_mounts_is_named_like_file(path) : found == 0;
 }
 
 /* Directories beside the compose file that some service writes to: who only reads there wants what

@@ -396,6 +396,13 @@ static void fill_include(struct jaco_read *read, const struct jaco_yaml_node *no
 				"include must be resolved by the client");
 }
 
+static const struct jaco_key_row protect_rows[] = {
+	{"backup", JACO_SILENT, NULL}, /* read as a part of jaco.yaml */
+	{"notes", JACO_HONOURED, jaco_fill_pairs, offsetof(struct compose_doc, protect_notes)},
+	{"services", JACO_SILENT, NULL},
+	{NULL},
+};
+
 static const struct jaco_key_row document_rows[] = {
 	{"configs", JACO_HONOURED, fill_configs},
 	{"include", JACO_HONOURED, fill_include},
@@ -415,6 +422,7 @@ static const struct jaco_key_row document_rows[] = {
 	{JACO_PAGES_KEY, JACO_HONOURED, jaco_compose_fill_pages,
 	 offsetof(struct compose_doc, error_pages), NULL},
 	{JACO_PATHS_KEY, JACO_HONOURED, jaco_compose_fill_paths},
+	{JACO_PROTECT_KEY, JACO_HONOURED, .rows = protect_rows, .text = JACO_PROTECT_KEY},
 	{"x-jaco-volumes", JACO_HONOURED, fill_kept},
 	{NULL},
 };

@@ -91,6 +91,7 @@ struct compose_doc {
 	size_t n_paths;
 	struct compose_blob *blobs;
 	size_t n_blobs;
+	struct jaco_pairs protect_notes;
 	struct jaco_pairs error_pages;
 };
 

@@ -184,6 +184,17 @@ static void fill_idle(struct jaco_read *read, const struct jaco_yaml_node *node,
 				"idle is shorter than a minute");
 }
 
+static void fill_standby(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct overlay_service *service = out;
+
+	service->has_standby = service->is_copied = jaco_str_eq(node->text, "copy");
+	if (service->is_copied)
+		jaco_read_since(read, JACO_FEATURE_PROTECT, "standby: copy");
+	else
+		jaco_fill_bool(read, node, &service->has_standby);
+}
+
 const struct jaco_key_row jaco_overlay_service_rows[] = {
 	{"certificates", JACO_HONOURED, jaco_overlay_fill_certificates,
 	 .since = JACO_FEATURE_CERTIFICATES},
@@ -199,12 +210,13 @@ const struct jaco_key_row jaco_overlay_service_rows[] = {
 	{"placement", JACO_HONOURED, fill_placement},
 	{"proxy_protocol", JACO_HONOURED, jaco_fill_bool, O(proxy_protocol),
 	 .since = JACO_FEATURE_EARLY_KEYS},
+	{"publish", JACO_HONOURED, jaco_fill_pairs, O(publish), .since = JACO_FEATURE_PROTECT},
 	{"reload_signal", JACO_HONOURED, jaco_compose_fill_signal, O(reload_signal), NULL,
 	 .since = JACO_FEATURE_RELOAD_SIGNAL},
 	{"replicas", JACO_HONOURED, fill_replicas},
 	{"rollout", JACO_HONOURED, .rows = jaco_overlay_rollout_rows, .text = "rollout"},
 	{"single", JACO_HONOURED, jaco_fill_bool, O(is_single)},
-	{"standby", JACO_HONOURED, jaco_fill_bool, O(has_standby), .since = JACO_FEATURE_STANDBY},
+	{"standby", JACO_HONOURED, fill_standby, .since = JACO_FEATURE_STANDBY},
 	{NULL},
 };
 
@@ -295,6 +307,24 @@ static void fill_preview(struct jaco_read *read, const struct jaco_yaml_node *no
 		jaco_read_error(read, node->pos, NULL, "%s", err.text);
 }
 
+static const struct jaco_key_row protect_rows[] = {
+	{"exclude", JACO_HONOURED, jaco_fill_set},
+	{NULL},
+};
+
+/* The client has acted on it (client_protect.c). */
+static void fill_protect(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct overlay *overlay = out;
+	struct jaco_strings checked = {.n = 0};
+
+	overlay->is_protected = node->kind == JACO_YAML_MAP;
+	if (overlay->is_protected)
+		jaco_fill_rows(read, node, protect_rows, &checked, "protect");
+	else
+		jaco_fill_bool(read, node, &overlay->is_protected);
+}
+
 const struct jaco_key_row jaco_overlay_document_rows[] = {
 	{"acme", JACO_HONOURED, jaco_fill_bool, offsetof(struct overlay, acme)},
 	{"acme_email", JACO_HONOURED, fill_email},
@@ -306,6 +336,7 @@ const struct jaco_key_row jaco_overlay_document_rows[] = {
 	{"error_pages", JACO_HONOURED, fill_error_pages, .since = JACO_FEATURE_ERROR_PAGES},
 	{"jobs", JACO_HONOURED, jaco_overlay_fill_jobs, .since = JACO_FEATURE_EARLY_KEYS},
 	{"preview", JACO_HONOURED, fill_preview, .since = JACO_FEATURE_PREVIEW},
+	{"protect", JACO_HONOURED, fill_protect, .since = JACO_FEATURE_PROTECT},
 	{"routes", JACO_HONOURED, jaco_overlay_fill_routes},
 	{"services", JACO_HONOURED, fill_services},
 	{NULL},

@@ -30,6 +30,8 @@ struct overlay_service {
 	bool failover_stay;
 	bool is_single;
 	bool has_standby;
+	bool is_copied; /* standby: copy */
+	struct jaco_pairs publish;
 	bool proxy_protocol;
 	const char *reload_signal;
 	struct jaco_file *certificates; /* the target of each is its directory */
@@ -75,6 +77,7 @@ struct overlay {
 	bool acme;
 	const char *acme_email;
 	bool default_backend;
+	bool is_protected;
 	struct jaco_route *routes; /* in the order of the file */
 	bool *tls_is_set;          /* per route */
 	size_t n_routes;

@@ -68,9 +68,20 @@ static void backup_add_part(struct jaco_read *read, struct overlay_backup *backu
 	backup->parts[backup->n_parts++] = *part;
 }
 
+static void backup_fill_stop(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)
+{
+	struct jaco_backup *part = out;
+
+	part->is_still = part->is_auto = jaco_str_eq(node->text, "auto");
+	if (part->is_auto)
+		jaco_read_since(read, JACO_FEATURE_PROTECT, "stop: auto");
+	else
+		jaco_fill_bool(read, node, &part->is_still);
+}
+
 static const struct jaco_key_row volume_rows[] = {
 	{"name", JACO_HONOURED, jaco_fill_text, offsetof(struct jaco_backup, part)},
-	{"stop", JACO_HONOURED, jaco_fill_bool, offsetof(struct jaco_backup, is_still)},
+	{"stop", JACO_HONOURED, backup_fill_stop},
 	{NULL},
 };
 
@@ -196,8 +207,7 @@ static void backup_fill_drill(struct jaco_read *read, const struct jaco_yaml_nod
 {
 	struct overlay_job *drill = out;
 
-	if (node->kind == JACO_YAML_SCALAR &&
-	    (jaco_str_eq_nocase(node->text, "off") || jaco_str_eq_nocase(node->text, "false")))
+	if (jaco_read_is_off(node))
 		drill->job.schedule = NULL;
 	else
 		jaco_overlay_fill_schedule(read, node, drill);
@@ -209,8 +219,7 @@ static void backup_fill_point_in_time(struct jaco_read *read, const struct jaco_
 	struct overlay_backup *backup = out;
 	int64_t ms;
 
-	if (jaco_read_is_unset(node) || !jaco_read_is_scalar(read, node) ||
-	    jaco_str_eq_nocase(node->text, "off") || jaco_str_eq_nocase(node->text, "false"))
+	if (jaco_read_is_unset(node) || !jaco_read_is_scalar(read, node) || jaco_read_is_off(node))
 		return;
 	if (!jaco_read_parse_duration(node->text, false, &ms) || ms < DAY_MS || ms > 366 * DAY_MS) {
 		jaco_read_error(read, node->pos, "write how far back it reaches, such as 7d",

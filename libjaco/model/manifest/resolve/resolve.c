@@ -73,13 +73,17 @@ void jaco_resolve_run(struct resolve *resolve)
 		.acme = overlay->acme,
 		.acme_email = overlay->acme_email,
 		.has_backup = overlay->backup.is_written,
+		.is_protected = overlay->is_protected && !overlay->preview.of,
+		.protect_notes = resolve->compose->protect_notes,
 		.preview_of = overlay->preview.of,
 		.preview_ms = overlay->preview.keep.is_set ? overlay->preview.keep.value : WEEK_MS,
 	};
 	jaco_resolve_containers(resolve);
 	jaco_resolve_volumes_from(resolve);
-	for (size_t i = 0; i < resolve->compose->n_services; i++)
+	for (size_t i = 0; i < resolve->compose->n_services; i++) {
+		jaco_resolve_publish(resolve, &resolve->compose->services[i]->s, matched[i]);
 		jaco_resolve_service(resolve, resolve->compose->services[i], matched[i]);
+	}
 	jaco_resolve_volumes_from_place(resolve);
 	jaco_resolve_directories(resolve);
 	jaco_resolve_names(resolve);

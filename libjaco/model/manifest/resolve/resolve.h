@@ -102,6 +102,8 @@ void jaco_resolve_jobs(struct resolve *resolve);
 void jaco_resolve_idle(struct resolve *resolve);
 
 /* standby:, once all services and jobs are known (resolve_standby.c). */
+void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s,
+			  const struct overlay_service *overlay);
 void jaco_resolve_standbys(struct resolve *resolve);
 
 /* backup: becomes a job for each part (resolve_backup.c).  The first function adds the jobs to

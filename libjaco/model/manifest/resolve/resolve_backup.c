@@ -60,6 +60,10 @@ static struct jaco_yaml_node *backup_make_service(const struct backups *backups,
 	backup_set_text(backups, map, "image", JACO_BACKUP_IMAGE, part->pos);
 	backup_set_text(backups, map, "entrypoint", "/bin/sh " JACO_BACKUP_RUN, part->pos);
 	backup_set_list(backups, map, "command", &argv, part->pos);
+	if (part->is_auto && !part->is_drill)
+		backup_set_list(backups, map, "environment",
+				&(struct jaco_strings){(const char *[]){"STOP=auto"}, 1},
+				part->pos);
 	if (part->kind == JACO_BACKUP_VOLUME && !part->is_drill) {
 		jaco_strings_add(arena, &mounts,
 				 jaco_arena_printf(arena, "%s:" JACO_BACKUP_DATA ":ro",

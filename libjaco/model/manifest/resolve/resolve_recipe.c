@@ -144,11 +144,13 @@ static void recipe_keep_part(struct jaco_read *read, struct overlay_backup *back
 		if (strcmp(other->part, part->part) != 0)
 			continue;
 		if (other->kind == JACO_BACKUP_VOLUME && !other->path &&
-		    part->kind == JACO_BACKUP_VOLUME && !part->path)
+		    part->kind == JACO_BACKUP_VOLUME && !part->path) {
 			other->is_still = true;
-		else
+			other->is_auto = false;
+		} else {
 			jaco_read_error(read, part->pos, "rename the volume or the service",
 					"\"%.63s\" appears twice in backup", part->part);
+		}
 		return;
 	}
 	backup->parts[backup->n_parts++] = *part;

@@ -12,6 +12,7 @@ struct group {
 	struct resolve *resolve;
 	struct jaco_service *owner;
 	struct jaco_pos pos;
+	bool is_copied; /* even if it is PostgreSQL */
 	struct jaco_standby standby;
 };
 
@@ -84,7 +85,7 @@ static bool standby_choose_postgres(struct group *group)
 	if (obstacle) {
 		jaco_resolve_warn(group->resolve, group->pos, group->owner->name, "standby",
 				  "PostgreSQL's replication is not used, because %s. The files are "
-				  "copied every minute instead, so a failover can lose rows",
+				  "copied instead, so a failover can lose rows",
 				  obstacle);
 		return false;
 	}
@@ -163,7 +164,7 @@ static void standby_resolve(struct group *group)
 				   JACO_STANDBY_NO_DATA);
 		return;
 	}
-	if (!standby_choose_postgres(group))
+	if (group->is_copied || !standby_choose_postgres(group))
 		jaco_pieces_join(&standby->data, manifest, JACO_STANDBY_DATA_MAX,
 				 group->resolve->read->arena);
 	if (standby->data.n > JACO_STANDBY_DATA_MAX) {
@@ -192,8 +193,10 @@ void jaco_resolve_standbys(struct resolve *resolve)
 			struct jaco_service *s = &manifest->services[k];
 
 			if (jaco_str_eq(s->name, entry->name) && !s->standby_of)
-				standby_resolve(&(struct group){
-					.resolve = resolve, .owner = s, .pos = entry->pos});
+				standby_resolve(&(struct group){.resolve = resolve,
+								.owner = s,
+								.pos = entry->pos,
+								.is_copied = entry->is_copied});
 		}
 	}
 }

@@ -175,6 +175,14 @@ bool jaco_read_parse_bool(const char *text, bool *out)
 	return false;
 }
 
+bool jaco_read_is_off(const struct jaco_yaml_node *node)
+{
+	bool is_on;
+
+	return node && node->kind == JACO_YAML_SCALAR && jaco_read_parse_bool(node->text, &is_on) &&
+	       !is_on;
+}
+
 bool jaco_read_bool(struct jaco_read *read, const struct jaco_yaml_node *node, bool *out)
 {
 	if (!jaco_read_is_scalar(read, node))

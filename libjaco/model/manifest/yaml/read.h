@@ -62,6 +62,9 @@ void jaco_read_skip_empty(struct jaco_read *read, const struct jaco_yaml_node *n
 /* Null, or a variable that became empty: "not written" for everything but texts. */
 bool jaco_read_is_unset(const struct jaco_yaml_node *node);
 
+/* Is @node, which may be NULL, false or off? */
+bool jaco_read_is_off(const struct jaco_yaml_node *node);
+
 bool jaco_read_is_scalar(struct jaco_read *read, const struct jaco_yaml_node *node);
 bool jaco_read_is_map(struct jaco_read *read, const struct jaco_yaml_node *node);
 bool jaco_read_is_seq(struct jaco_read *read, const struct jaco_yaml_node *node);

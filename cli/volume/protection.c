@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/volume/protection.h"
+
+#include <stdio.h>
+
+#include "cli/command/deployment_view.h"
+#include "cli/commands.h"
+#include "cli/follow/revision.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
+#include "libjaco/daemon/keys.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/rules/sites.h"
+#include "libjaco/rules/standby.h"
+#include "libjaco/status/report.h"
+#include "libjaco/wire/records.h"
+
+/* With default timeouts; jaco-standby(7) has their parts. */
+#define REPLICATION_OUTAGE "30s"
+#define COPY_OUTAGE        "2m"
+
+static const struct out_column columns[] = {
+	{"DATA", "data"},       {"SIZE", "size"},     {"NODE", "node"},
+	{"STANDBY", "standby"}, {"BACKUP", "backup"}, {"MOST LOST", "loss"},
+	{"DOWN FOR", "outage"}, {"NOTE", "note"},     {NULL, NULL}};
+
+struct protection {
+	struct cli *cli;
+	const struct jaco_manifest *manifest;
+	struct jaco_copies copies; /* with the record of @manifest */
+	bool is_plan, has_storage;
+	struct wire_protection_row *v;
+	size_t n;
+};
+
+int protection_has_storage(struct cli *cli)
+{
+	struct wire_get req = {.key = jaco_keys_deployment(&cli->arena, JACO_BACKUP_DEPLOYMENT)};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct wire_got got;
+
+	return cli_call(cli, &wire_raftd_kv_get, &req, &got, &ignored) < 0 ? -1 : got.entry != NULL;
+}
+
+static struct wire_protection_row *protection_add(struct protection *p, const char *data,
+						  const char *place)
+{
+	struct wire_strs nodes =
+		jaco_sites_list(&p->copies, jaco_copies_locate(&p->copies, NULL, place));
+
+	p->v = jaco_arena_append(&p->cli->arena, p->v, p->n, sizeof(*p->v));
+	p->v[p->n] = (struct wire_protection_row){.data = data,
+						  .place = place,
+						  .node = nodes.n ? nodes.v[0] : NULL,
+						  .loss = "everything",
+						  .outage = "until its node returns"};
+	return &p->v[p->n++];
+}
+
+static void protection_add_backup(const struct protection *p, struct wire_protection_row *row)
+{
+	const struct wire_service *job = jaco_copies_find_backup(&p->copies, row->place);
+	const struct jaco_backup *backup =
+		job ? jaco_manifest_service(p->manifest, job->name)->backup : NULL;
+	const struct wire_cron *runs =
+		job ? jaco_keys_find_cron(p->copies.view,
+					  jaco_arena_printf(&p->cli->arena, "%s/%s",
+							    p->manifest->deployment, job->name))
+		    : NULL;
+
+	if (!backup)
+		return;
+	row->backup = !p->has_storage                    ? "no storage"
+		      : backup->log_ms                   ? "dump and log"
+		      : backup->kind == JACO_BACKUP_DUMP ? "dump"
+							 : "files";
+	if (!p->has_storage || (!p->is_plan && !(runs && runs->succeeded)))
+		return;
+	row->loss = backup->log_ms ? "1m" : "since the last backup";
+	row->outage = "until a restore";
+}
+
+/* The standby's node measures how old a copy gets before the next one is complete. */
+static void protection_add_age(const struct protection *p, const struct jaco_standby_seen *seen,
+			       struct wire_protection_row *row)
+{
+	int64_t age_ms = seen->copy.copied ? jaco_time_wall_ms() - (int64_t)seen->copy.copied : 0;
+	char *text = jaco_arena_alloc(&p->cli->arena, JACO_DURATION_TEXT_BYTES);
+
+	row->loss_ms = (uint64_t)JACO_MAX((int64_t)seen->copy.lag_ms, age_ms);
+	jaco_duration_render(text, (int64_t)(row->loss_ms + 999) / 1000 * 1000);
+	row->loss = row->loss_ms ? text : "the last changes";
+}
+
+static void protection_add_standby(const struct protection *p, const struct wire_service *owner,
+				   struct wire_protection_row *row)
+{
+	struct jaco_standby_seen seen =
+		jaco_standby_find(p->copies.view, p->copies.deployment, owner->name);
+	bool is_replicated = owner->standby->kind == JACO_STANDBY_POSTGRES;
+	bool is_ready = seen.record && seen.record->complete && !seen.is_copy_away &&
+			jaco_standby_matches(seen.record, owner->standby);
+
+	row->standby = is_ready ? seen.record->node : p->is_plan ? "planned" : "not ready";
+	if (!is_ready && !p->is_plan)
+		return;
+	if (is_replicated && (!is_ready || seen.record->synchronous)) {
+		row->loss = "nothing";
+		row->outage = REPLICATION_OUTAGE;
+		return;
+	}
+	row->loss = "10s; up to 2m if large";
+	row->outage = owner->standby->failover ? COPY_OUTAGE : "until jaco promote";
+	if (is_ready)
+		protection_add_age(p, &seen, row);
+}
+
+static void protection_add_piece(struct protection *p, const struct wire_piece *piece)
+{
+	const struct wire_deployment *record = p->copies.deployment;
+	const struct jaco_directory *directory = jaco_manifest_directory(p->manifest, piece->place);
+	bool is_path = *piece->place == '/';
+	struct wire_protection_row *row;
+
+	if (is_path && piece->name && !directory) /* a part of a directory, which has the row */
+		return;
+	row = protection_add(p,
+			     directory ? directory->source
+			     : is_path ? piece->place
+				       : piece->name,
+			     piece->place);
+	row->note =
+		jaco_pairs_get(&p->manifest->protect_notes, is_path ? piece->place : piece->name);
+	if (piece->disposable || piece->writers.n == 0) {
+		row->outage = piece->disposable ? NULL : "unless another node has it";
+		row->note = row->note || piece->disposable ? row->note : "it is only read";
+	}
+	protection_add_backup(p, row);
+	for (size_t i = 0; piece->name && i < record->services.n; i++)
+		if (record->services.v[i].standby &&
+		    jaco_str_eq(wire_dict_get(&record->services.v[i].standby->data, piece->name),
+				piece->place))
+			protection_add_standby(p, &record->services.v[i], row);
+	if (!row->note && is_path && !directory && p->manifest->is_protected)
+		row->note = "it is a file, or it belongs to the host or to a checkout";
+}
+
+/* Only the nodes know the volumes that images declare. */
+static void protection_add_anonymous(struct protection *p, const struct wire_copy *copy)
+{
+	const char *data =
+		jaco_arena_printf(&p->cli->arena, "anonymous volume of %s", copy->users.v[0]);
+
+	protection_add(p, data, copy->place)->note =
+		"mount a named volume there, which takes over its data";
+}
+
+static void protection_on_size(void *ctx, const void *event)
+{
+	const struct wire_volume_size *size = event;
+	struct protection *p = ctx;
+
+	for (struct wire_protection_row *row = p->v; row < p->v + p->n; row++) {
+		if (!jaco_str_eq(size->volume, row->place) ||
+		    (row->node && !jaco_str_eq(size->node, row->node)))
+			continue;
+		row->bytes = size->bytes;
+		row->size = jaco_arena_printf(&p->cli->arena, "%.1f MB", (double)size->bytes / 1e6);
+	}
+}
+
+static int protection_print(struct protection *p, struct jaco_err *err)
+{
+	const char *name = p->manifest->deployment;
+	struct wire_sizes_query sizes = {.deployments = {.v = &name, .n = 1}};
+	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
+	struct wire_deployment *record = jaco_records_deployment(p->manifest, &p->cli->arena);
+	const struct wire_deployment *deployed;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (deployment_view_open(p->cli, &view, name, NULL, NULL, err) < 0)
+		return jaco_err_pass(err);
+	deployed = jaco_keys_find_deployment(&view, name);
+	record->created = deployed ? deployed->created : 0;
+	p->copies = jaco_copies_read(&view, record, &p->cli->arena);
+	p->has_storage = protection_has_storage(p->cli) != 0;
+	for (size_t i = 0; i < record->pieces.n; i++)
+		protection_add_piece(p, &record->pieces.v[i]);
+	for (size_t i = 0; i < p->copies.n; i++)
+		if (p->copies.v[i].users.n && jaco_copies_is_anonymous(&p->copies, &p->copies.v[i]))
+			protection_add_anonymous(p, &p->copies.v[i]);
+	if (deployed && p->n)
+		(void)cli_stream(p->cli, &wire_runtimed_volume_sizes, &sizes, protection_on_size, p,
+				 &ignored);
+	if (p->is_plan && p->n)
+		puts("");
+	if (!p->is_plan || p->n)
+		out_rows(p->cli, &wire_protection_row_desc, p->v, p->n, columns);
+	return 0;
+}
+
+/* Volumes that were moved or restored have other names in the engine than the files give them. */
+void protection_print_plan(struct cli *cli, const struct jaco_resolved *resolved)
+{
+	struct protection p = {.cli = cli, .manifest = resolved->manifest, .is_plan = true};
+	struct jaco_findings findings = JACO_FINDINGS_INIT(&cli->arena);
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const struct jaco_manifest *deployed;
+	struct wire_deployment record;
+	struct wire_revision next;
+
+	if (!p.manifest->is_protected || cli->is_quiet || cli->format != CLI_TABLE)
+		return;
+	if (revision_current(cli, p.manifest->deployment, false, &record) &&
+	    revision_read(cli, record.name, record.revision, &next, &deployed, &ignored) == 0) {
+		next.jaco = (struct wire_bin){resolved->jaco.data, resolved->jaco.n};
+		next.compose = (struct wire_bin){resolved->compose.data, resolved->compose.n};
+		(void)jaco_records_manifest(&next, &findings, &p.manifest, &ignored);
+	}
+	(void)protection_print(&p, &ignored);
+}
+
+int protection_run(struct cli *cli, struct jaco_err *err)
+{
+	const char *deployment = cli_arg(cli, 0);
+	struct protection p = {.cli = cli};
+	struct wire_deployment record;
+	struct wire_revision revision;
+
+	if (!deployment || cli_opt(cli, "watch") || cli_opt(cli, "exit-code") ||
+	    cli_opt(cli, "without"))
+		return jaco_err_set(
+			err, JACO_VALIDATION_FAILED,
+			"--protection needs a deployment, and no other option of status");
+	if (!revision_current(cli, deployment, false, &record))
+		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
+				    deployment);
+	if (revision_read(cli, deployment, record.revision, &revision, &p.manifest, err) < 0)
+		return jaco_err_pass(err);
+	return protection_print(&p, err);
+}

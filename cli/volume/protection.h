@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * protection.h - shows each piece of a deployment's data, and what a lost server costs it. */
+#pragma once
+
+#include "cli/command/cli.h"
+#include "libjaco/model/manifest/manifest.h"
+
+/* 1 if the cluster has storage for backups, 0 if not, -1 if that is unknown. */
+int protection_has_storage(struct cli *cli);
+
+/* Print what the files will give once they are in effect, if they have protect: true. */
+void protection_print_plan(struct cli *cli, const struct jaco_resolved *resolved);

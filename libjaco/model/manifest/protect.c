@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "libjaco/model/manifest/protect.h"
+
+#include <string.h>
+
+#include "libjaco/base/path.h"
+#include "libjaco/base/str.h"
+#include "libjaco/model/manifest/mounts.h"
+#include "libjaco/model/manifest/pieces.h"
+#include "libjaco/model/manifest/yaml/read.h"
+#include "libjaco/model/recipe/recipe.h"
+
+/* A script or a configuration file may start a replica set, which no dump restores. */
+static bool protect_may_be_replica_set(const struct jaco_service *service)
+{
+	const struct jaco_argv *command = &service->command;
+	bool is_hidden =
+		service->entrypoint.n > 0 || (command->n > 0 && *command->items[0] != '-' &&
+					      !jaco_str_eq(command->items[0], "mongod"));
+
+	for (size_t i = 0; i < command->n; i++)
+		is_hidden |= jaco_str_eq(command->items[i], "-f") ||
+			     jaco_str_starts(command->items[i], "--config");
+	return is_hidden;
+}
+
+bool jaco_protect_is_cache(const struct jaco_service *service, bool by_default)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+	const struct jaco_argv *command = &service->command;
+	bool is_cache = by_default;
+
+	for (size_t i = 1; i < command->n; i++) {
+		const char *option = command->items[i - 1], *value = command->items[i];
+
+		if (strchr(value, '/') || strchr(value, ' ') || jaco_str_ends(value, ".conf") ||
+		    (jaco_str_eq(option, "--appendonly") && !jaco_str_eq(value, "no")))
+			return false; /* also for settings in a file or in a script */
+		if (jaco_str_eq(option, "--save"))
+			is_cache = !*value;
+	}
+	return is_cache && recipe && recipe->is_offline;
+}
+
+/* Why the database of @service gets no dump, or NULL. */
+static const char *protect_find_no_dump(const struct jaco_manifest *manifest,
+					const struct jaco_service *service,
+					const struct jaco_recipe *recipe)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *remedy;
+
+	if (!recipe->script || jaco_recipe_is_embedded(service, recipe))
+		return "JACO has no dump for this database";
+	if (recipe->find_obstacle && recipe->find_obstacle(service, &remedy))
+		return recipe->find_obstacle(service, &remedy);
+	if (jaco_str_eq(recipe->type, "mongo") && protect_may_be_replica_set(service))
+		return "it may be a replica set, which cannot be restored from a dump";
+	if (service->replicas > 1 || service->per_host || service->placement == JACO_PLACE_GLOBAL)
+		return "it has several replicas";
+	return jaco_mounts_check(manifest, service, &ignored) < 0
+		       ? "a dump could not be restored into its volume"
+		       : NULL;
+}
+
+/* The name of an image or a volume proves nothing: postgres may only write dumps to /backups. */
+enum jaco_protect_way jaco_protect_choose(const struct jaco_manifest *manifest,
+					  const struct jaco_service *service,
+					  const struct jaco_mount *mount, const char **out_why)
+{
+	const struct jaco_recipe *recipe = jaco_recipe_find(service);
+	const struct jaco_volume *volume = mount->type == JACO_MOUNT_VOLUME && mount->source
+						   ? jaco_manifest_volume(manifest, mount->source)
+						   : NULL;
+
+	if (mount->read_only || service->backup ||
+	    !(jaco_pieces_name(mount) || jaco_protect_is_path(service, mount)))
+		return JACO_PROTECT_NONE;
+	*out_why = "it is mounted where logs or sockets belong";
+	if (jaco_mounts_is_scratch(mount->target))
+		return JACO_PROTECT_SCRATCH;
+	*out_why = "it is only in memory";
+	if ((volume && jaco_str_eq(jaco_pairs_get(&volume->driver_opts, "type"), "tmpfs")) ||
+	    jaco_protect_is_cache(service, false))
+		return JACO_PROTECT_SCRATCH;
+	if (!recipe || recipe->is_sqlite || service->job || service->is_one_shot ||
+	    (recipe->script && !jaco_recipe_is_data_directory(service, mount)))
+		return JACO_PROTECT_FILES;
+	*out_why = mount->directory && !jaco_str_eq(mount->source, mount->directory->path)
+			   ? "its data is inside another directory"
+			   : protect_find_no_dump(manifest, service, recipe);
+	return *out_why ? JACO_PROTECT_STOPPED : JACO_PROTECT_DUMP;
+}
+
+/* Every server has its own, which a takeover must not set aside. */
+static bool protect_is_of_host(const char *path)
+{
+	static const char *const trees[] = {"/var/lib/containerd", "/var/lib/containers",
+					    "/var/lib/docker", "/var/lib/jaco"};
+	static const char *const tops[] = {"/home", "/media", "/mnt", "/opt",
+					   "/root", "/srv",   "/usr"};
+
+	for (size_t i = 0; i < JACO_ARRAY_SIZE(trees); i++)
+		if (jaco_path_is_below(path, trees[i]) || jaco_path_is_below(trees[i], path))
+			return true;
+	return jaco_pieces_is_system(path) || jaco_str_is_in(path, tops, JACO_ARRAY_SIZE(tops)) ||
+	       (jaco_str_starts(path, "/home/") && !strchr(path + strlen("/home/"), '/'));
+}
+
+bool jaco_protect_is_uncovered(const struct jaco_mount *mount)
+{
+	const char *path = mount->type == JACO_MOUNT_BIND ? mount->source : NULL;
+
+	if (!path || mount->read_only || mount->directory || jaco_mounts_is_scratch(mount->target))
+		return false;
+	return !jaco_pieces_is_system(path) ||
+	       (jaco_str_starts(path, "/etc/") && !jaco_str_eq(path, "/etc/localtime") &&
+		!jaco_str_eq(path, "/etc/timezone"));
+}
+
+bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount)
+{
+	return jaco_protect_is_uncovered(mount) && !service->job &&
+	       !protect_is_of_host(mount->source) && !strchr(mount->source, ':') &&
+	       !(jaco_mounts_is_named_like_file(mount->source) &&
+		 jaco_mounts_is_named_like_file(mount->target));
+}
+
+const char *jaco_protect_find_obstacle(const struct jaco_service *s, struct jaco_arena *arena)
+{
+	if (s->placement == JACO_PLACE_GLOBAL || s->replicas > 1 || s->per_host > 1 ||
+	    (s->per_host && s->hosts.n > 1))
+		return jaco_arena_printf(arena, "%s has several replicas", s->name);
+	if (s->placement == JACO_PLACE_HOSTS && s->hosts.n == 1)
+		return jaco_arena_printf(arena, "%s may run only on %s", s->name,
+					 s->hosts.items[0]);
+	for (size_t i = 0; i < s->n_constraints; i++)
+		if (s->constraints[i].subject == JACO_CONSTRAINT_HOSTNAME &&
+		    !s->constraints[i].is_negated)
+			return jaco_arena_printf(arena, "%s may run only on %s", s->name,
+						 s->constraints[i].value);
+	return NULL;
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * protect.h - chooses how to back up the data of a mount, and finds what prevents a standby.  Pure.
+ *
+ * The client turns these answers into the keys that protect: true stands for. */
+#pragma once
+
+#include "libjaco/model/manifest/manifest.h"
+
+/* Of two ways for one piece of data, the later one counts. */
+enum jaco_protect_way {
+	JACO_PROTECT_NONE,    /* it is no data of the service */
+	JACO_PROTECT_SCRATCH, /* its loss costs nothing */
+	JACO_PROTECT_DUMP,
+	JACO_PROTECT_FILES,   /* stop: auto */
+	JACO_PROTECT_STOPPED, /* stop: true */
+};
+
+/* *@out_why is the reason for SCRATCH and STOPPED. */
+enum jaco_protect_way jaco_protect_choose(const struct jaco_manifest *manifest,
+					  const struct jaco_service *service,
+					  const struct jaco_mount *mount, const char **out_why);
+
+/* Is @service a Redis that saves nothing?  @by_default is the answer if it has no such setting. */
+bool jaco_protect_is_cache(const struct jaco_service *service, bool by_default);
+
+/* Does a service write data to @mount that is neither a volume nor a directory? */
+bool jaco_protect_is_uncovered(const struct jaco_mount *mount);
+
+/* Is @mount an absolute path that can be covered as a directory? */
+bool jaco_protect_is_path(const struct jaco_service *service, const struct jaco_mount *mount);
+
+/* Why the data of @service can have no standby, or NULL. */
+const char *jaco_protect_find_obstacle(const struct jaco_service *service,
+				       struct jaco_arena *arena);

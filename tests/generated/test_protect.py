@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""protect: true in the simulator, which models no backups."""
+import collections
+import contextlib
+import json
+import pathlib
+
+import pytest
+
+from generated_history import LOSS_S, NODES, SETTLE_S
+from generated_shapes import SHAPES, app, postgres
+from generated_simulator import Simulated
+
+
+class Application:
+    def __init__(self, cluster):
+        self.cluster, self.running, self.marks = cluster, {}, collections.defaultdict(set)
+        self.shape, self.disposable = {}, set()
+
+    def jaco(self, *words):
+        status, output, errors = self.cluster.jaco(*words)
+        assert status == 0, output + errors
+        return output
+
+    def save(self, shape, more="protect: true"):
+        services, self.shape = {}, shape
+        for name, keys in shape.items():
+            keys = dict(keys)
+            role = "task" if keys.pop("task", False) else "server"
+            services[name] = {"depends_on": {
+                **dict.fromkeys(keys.pop("needs", ()), {"condition": "service_started"}),
+                **dict.fromkeys(keys.pop("after", ()), {"condition": "service_completed_successfully"})},
+                "environment": {"SERVICE": name, "ROLE": role, "PORT": 80, "ALL_IS_DATA": 1},
+                "restart": "no" if role == "task" else "always", **keys}
+        volumes = {mount.split(":")[0]: {} for keys in shape.values() for mount in keys["volumes"]
+                   if mount[0] not in "./"}
+        directory = pathlib.Path(self.cluster.directory)
+        (directory / "compose.yaml").write_text(json.dumps({"services": services, "volumes": volumes}))
+        (directory / "jaco.yaml").write_text(
+            "deployment: gen\nroutes: [{domain: gen.localhost, service: %s, port: 80}]\nbackup: off\n%s\n"
+            % (next(iter(shape)), more))
+
+    def apply(self, shape, more="protect: true"):
+        self.save(shape, more)
+        output = self.jaco("apply", "--wait")
+        self.wait(SETTLE_S)
+        return output
+
+    def rows(self):
+        return {row["data"]: row for row in json.loads(self.jaco("status", "gen", "--protection", "-o", "json"))}
+
+    def wait(self, seconds):
+        """Every container must find all that was written before."""
+        self.cluster.settle(seconds, None)
+        self.cluster.write()
+        for event in self.cluster.take_events():
+            name = event["env"]["SERVICE"]
+            if event["event"] == "exit":
+                self.running.pop(event["id"], None)
+                continue
+            self.running[event["id"]] = name, event["node"]
+            for source, target, *mode in (mount.split(":") for mount in self.shape[name]["volumes"]):
+                if source not in self.disposable and not source.startswith(("/var/", "/run/", "/etc/", "/tmp")):
+                    assert self.marks[source] <= set(event["found"][target]), "%s lacks data of %s" % (name, source)
+                    self.marks[source] |= set() if mode else {event["mark"]}
+
+    def lose(self, node):
+        self.cluster.settle(SETTLE_S, None)
+        self.cluster.power(node, False)
+        self.wait(LOSS_S)
+        return {name for name, keys in self.shape.items() if not keys.get("task")} - set(dict(self.running.values()))
+
+    def node_of(self, service):
+        return dict(self.running.values())[service]
+
+
+@pytest.fixture
+def application():
+    with contextlib.closing(Simulated()) as cluster:
+        yield Application(cluster)
+
+
+@pytest.mark.parametrize("name", SHAPES)
+def test_application_survives_the_loss_of_each_server(application, name):
+    application.apply(SHAPES[name])
+    for node in NODES:
+        assert not application.lose(node), application.cluster.jaco("status")[1]
+        application.cluster.power(node, True)
+        application.wait(LOSS_S)
+        application.jaco("status", "--exit-code")
+        assert all(row.get("standby") in NODES for row in application.rows().values()), application.rows()
+
+
+def test_data_of_a_later_release_is_protected_without_another_edit(application):
+    application.apply({"web": app("files:/data")})
+    plan = application.apply({"web": app("files:/data", "more:/more"), "db": postgres()})
+    assert [line.split()[0] for line in plan.splitlines() if "planned" in line] == ["files", "more", "pg"]
+    assert application.rows()["pg"]["loss"] == "nothing"
+    assert not application.lose(application.node_of("web"))
+
+
+def test_running_application_keeps_its_containers_when_the_line_comes_and_goes(application):
+    shape = {"web": app("files:/data", "/srv/uploads:/uploads"), "db": postgres()}
+    application.apply(shape, "")
+    containers = dict(application.running)
+    assert application.rows()["/srv/uploads"]["loss"] == "everything"
+    application.apply(shape)
+    assert application.rows()["/srv/uploads"]["standby"] in NODES
+    application.jaco("rollback", "gen", "--wait")
+    application.wait(SETTLE_S)
+    assert application.running == containers and "standby" not in application.rows()["/srv/uploads"]
+
+
+def test_path_follows_its_service_after_a_takeover_without_the_line(application):
+    shape = {"web": app("/srv/home:/config")}
+    application.apply(shape)
+    node = application.node_of("web")
+    assert not application.lose(node)
+    application.cluster.power(node, True)
+    application.apply(shape, "")
+    application.jaco("restart", "gen", "--wait")
+    application.wait(SETTLE_S)
+    assert application.node_of("web") != node
+
+
+@pytest.mark.parametrize("stranger", ["n1", "n3"])
+def test_standby_avoids_a_node_with_other_files_at_its_path(application, stranger):
+    shape = {"web": app("/srv/home:/config")}
+    application.cluster.put_files("n2", "/srv/home")
+    application.apply(shape, "")
+    application.cluster.put_files(stranger, "/srv/home")
+    application.wait(SETTLE_S)
+    application.apply(shape)
+    row = application.rows()["/srv/home"]
+    assert {row["node"], row["standby"]} == set(NODES) - {stranger} and row["node"] == "n2"
+
+
+@pytest.mark.parametrize("keys, more, note", [
+    ({}, "protect: {exclude: [/srv/films]}", "no standby: web also needs /srv/films, which is not covered"),
+    ({"deploy": {"placement": {"constraints": ["node.hostname == n2"]}}}, "protect: true",
+     "no standby: web may run only on n2"),
+    ({}, "protect: true\nservices: [{name: web, standby: false}]", "no standby: web has standby: false")])
+def test_plan_says_what_it_cannot_protect(application, keys, more, note):
+    assert note in application.apply({"web": app("files:/data", "/srv/films:/media", **keys)}, more)
+    assert application.rows()["files"]["loss"] == "everything"
+    assert application.lose(application.node_of("web")) == {"web"}
+
+
+def test_protection_needs_a_deployment(application):
+    for words in (), ("gen", "--watch"):
+        assert "--protection needs a deployment, and no other option of status" in application.cluster.jaco(
+            "status", "--protection", *words)[2]
