@@ -155,7 +155,7 @@ def use_after_loss(application, had_queue):
 
 @step_of_cluster
 def reboot_each_server(cluster, applications):
-    """Only the notes have a standby, so only their visitors may expect no outage."""
+    """Only the web server of the notes has no data, so only their visitors may expect no outage."""
     notes = [application for application in applications if isinstance(application, Notes)]
     servers, errors = cluster.servers, []
     for server in servers:
@@ -228,23 +228,59 @@ def reboot_with_one_command(cluster, applications):
     require(unused_volumes(cluster) <= unused, "a volume is left over")
 
 
-def lose_server(cluster, applications, server):
-    """For good.  The standby takes over by itself; the rest comes from the backups, as jaco-backup(1) says."""
-    def has(application, services):
-        return any(server in cluster.servers_of(application.name + "/" + service) for service in services)
+@contextlib.contextmanager
+def diarist(application):
+    """Adds entries over and over.  Yields the times at which each was acknowledged."""
+    times, done = {}, threading.Event()
 
-    for_each(applications, lambda application: application.jaco("backup run " + application.name))
+    def write():
+        while not done.wait(0.5):
+            with contextlib.suppress(Refused, KeyError):
+                application.add_entry()
+                times[application.entries[-1]] = time.monotonic()
+    thread = threading.Thread(target=write)
+    thread.start()
+    try:
+        yield times
+    finally:
+        done.set()
+        thread.join()
+
+
+def judge_loss(application, times, lost_at, rows):
+    """What was promised is in @rows.  The oldest entry that is missing tells how many seconds were lost."""
+    found = set.intersection(*wait_for("the entries", application.read).values())
+    missing = [entry for entry in application.entries if entry not in found]
+    loss = lost_at - min((times.get(entry, 0) for entry in missing), default=lost_at)
+    moments = sorted(times.values())
+    application.cluster.say("%s lost %d entries, of %.1f s; no write for %.0f s; promised: %s" % (
+        application.name, len(missing), loss, max(b - a for a, b in zip(moments, moments[1:])),
+        ", ".join("%(data)s %(loss)s, %(outage)s" % row for row in rows) or "it has no data there"))
+    require(loss <= max((row.get("loss_ms", 0) for row in rows), default=0) / 1000 * 2, "too much was lost")
+    application.unacknowledged |= set(missing)
+    application.entries = [entry for entry in application.entries if entry in found]
+
+
+def lose_server(cluster, applications, server):
+    """For good, and under writes.  The standbys take over without a command."""
+    def writes_again(application):
+        wait_for("a new entry", lambda: max(times[application].values()) > lost_at + 20, 300)
+
     cluster.wait_until_well()
-    lost = [application for application in applications if has(application, application.data)]
-    notes = [application for application in applications if isinstance(application, Notes)]
-    had_queue = any(has(application, ["redis", "worker"]) for application in notes)
-    cluster.say("power cut of " + server.name)
-    server.power_cut()
+    had_queue = any(server in cluster.servers_of("notes/" + service) for service in ("redis", "worker")
+                    if any(isinstance(application, Notes) for application in applications))
     cluster.use(cluster.without(server))
-    for_each(notes, lambda application: wait_for("the notes, without a command", application.check, 240))
+    with contextlib.ExitStack() as stack:
+        times = {application: stack.enter_context(diarist(application)) for application in applications}
+        time.sleep(30)
+        rows = {application: [row for row in cluster.get("status --protection " + application.name)
+                              if row.get("node") == server.name and "standby" in row] for application in applications}
+        cluster.say("power cut of " + server.name)
+        server.power_cut()
+        lost_at = time.monotonic()
+        for_each(applications, writes_again)
+    for_each(applications, lambda one: judge_loss(one, times[one], lost_at, rows[one]))
     cluster.jaco("server remove --force --yes " + server.target)
-    for_each([application for application in lost if not isinstance(application, Notes)],
-             lambda application: application.jaco("backup restore --missing --wait --yes " + application.name))
     cluster.add(cluster.world.rent(1))
     for_each(applications, lambda application: use_after_loss(application, had_queue))
     cluster.wait_until_well()
@@ -265,9 +301,6 @@ def lose_all_servers(application):
     """Two minutes after a release, under writes, and without a backup by hand.  Directly after install, that release
     has a migration."""
     cluster = application.cluster
-    with open(application.directory + "/jaco.yaml", "a") as f:
-        f.write("  point_in_time: 7d\n")
-    application.jaco("apply --wait")
     with author(application) as (_, times):
         before = len(application.entries) - len(times)
         application.edit(application.images[0], application.images[1])
