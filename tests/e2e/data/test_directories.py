@@ -247,7 +247,15 @@ def test_writable_directory_starts_with_tracked_files_and_moves_with_its_service
     assert "/data/conf/settings has changed on the node too" in laptop.apply()
     assert mounted(cluster, "wiki-app-0", "/data") == (home, data)
     assert read_tree(data) == {"conf/settings": "saved by the application", "conf/added": "new in Git"}
+    copy, restart = (command["words"][1:] for command in wait_for(
+        "the note", lambda: cluster.n1.condition("file_kept", "wiki"))["commands"])
+    cluster.n1.do(*[laptop.project + "/data/conf/settings" if word == "FILE" else word for word in copy])
+    cluster.n1.do(*restart)
+    wait_for("the end of the note", lambda: not cluster.n1.condition("file_kept", "wiki"))
+    assert read_tree(data) == {"conf/settings": "changed in Git", "conf/added": "new in Git"}
     cluster.n1.do("rollback", "wiki", "--wait")
+    assert read_tree(data) == {"conf/settings": "tracked"}, "the file follows Git again"
+    pathlib.Path(data, "conf/settings").write_text("saved by the application")
 
     target = next(host for host in cluster if host is not home)
     inode = os.stat(data).st_ino
