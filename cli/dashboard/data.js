@@ -35,8 +35,7 @@ function spanList(ref, spans) {
 }
 
 // The output says where the previous data is, and may have commands that the user must run.
-const nextSteps = (said) => h("details", {key : "steps", open : true}, h("summary", null, "Output"),
-			      h("pre", {class : "output"}, masked(said)));
+const nextSteps = (said) => h("details", { key: "steps", open: true }, h("summary", null, "Output"), h("pre", { class: "output" }, masked(said)));
 
 export function restore(ref) {
   const values = { where: "here", name: ref.split("/")[0] + "-old" };

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Folds events into one row for each thing that happened.  It uses neither the page nor the cluster.
 
-const FAULT =
-	/^(?:deployment )?(cluster|node \S+|\S+) fault$/; // the object of such an event (faults.h)
+const FAULT = /^(?:deployment )?(cluster|node \S+|\S+) fault$/; // the object of such an event (faults.h)
 const SAME_MS = 3000; // between the records of one change
 const SETTLE_MS = 120000; // for services to recover from planned work
 const ECHO_MS = 600000; // for the changes that follow a summary, and for its repetitions
@@ -21,16 +20,13 @@ export function rowsOf(events) {
     const object = FAULT.exec(one.object)?.[1];
     const row = { ...one, details: [], ...object && { object, kind: "fault" } };
     if (object && one.ends) {
-	    const ended = open.filter((fault) => fault.object === object &&
-						 fault.what.startsWith(one.ends));
-	    ended.forEach((fault) => { fault.until = one.time; });
-	    open = open.filter((fault) => !fault.until);
-	    if (!ended.length)
-		    rows.push({...row, kind : "recovery"});
+      const ended = open.filter((fault) => fault.object === object && fault.what.startsWith(one.ends));
+      ended.forEach((fault) => { fault.until = one.time; });
+      open = open.filter((fault) => !fault.until);
+      if (!ended.length) rows.push({ ...row, kind: "recovery" });
     } else if (row.kind) {
-	    rows.push(row);
-	    if (object)
-		    open.push(row);
+      rows.push(row);
+      if (object) open.push(row);
     }
   }
   return rows;
