@@ -149,9 +149,10 @@ static void domains_on_repeat(struct jaco_timer *timer, void *ctx)
 {
 	struct domains *domains = ctx;
 
-	if (domains->failure.n)
-		worker_post(domains->worker, domains_query_task,
-			    jaco_strdup(domains->failure.name));
+	if (!domains->failure.n)
+		return;
+	worker_post(domains->worker, domains_query_task, jaco_strdup(domains->failure.name));
+	jaco_timer_arm(timer, REPEAT_MS); /* no answer follows while the route is missing */
 }
 
 static void domains_on_review(struct jaco_timer *timer, void *ctx)

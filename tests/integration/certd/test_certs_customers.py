@@ -117,6 +117,21 @@ def test_failing_ask_url_is_a_fault_until_it_answers(lab):
     lab.wait_served(CUSTOMER)
 
 
+def test_fault_of_an_ask_url_ends_after_its_route_was_removed_and_added(lab):
+    def fault():
+        return lab.node.get("/obs/node/n1/ingress").get("fault", {}).get("code")
+
+    lab.app.failure = 500
+    lab.ask(lab.node.ip, CUSTOMER)
+    wait(lambda: fault() == "ask_fails")
+    apply(lab, [])
+    wait(lambda: not fault())
+    time.sleep(6)   # a repetition finds no route
+    lab.app.failure = None
+    apply(lab, [ROUTE])
+    wait(lambda: lab.node.get("/domain/%s/" % CUSTOMER, role="proxyd") and not fault())
+
+
 def test_http_request_is_served_and_triggers_issuance(lab):
     assert "hello " + CUSTOMER in lab.ask(lab.node.ip, CUSTOMER)
     lab.wait_served(CUSTOMER)
