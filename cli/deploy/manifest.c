@@ -597,16 +597,13 @@ static void manifest_print_valid(struct cli *cli, const struct jaco_manifest *ma
 /* Every file has some, so without --verbose they take one line. */
 static void manifest_print_notes(struct cli *cli, struct jaco_findings *notes)
 {
-	const char *names = "";
-
-	for (size_t i = 0; i < notes->n; i++) {
-		if (cli_opt(cli, "verbose"))
-			out_say(cli, "note: %s", jaco_finding_text(notes, &notes->items[i]));
-		names = jaco_arena_printf(&cli->arena, "%s%s%s", names, i ? ", " : "",
-					  notes->items[i].detail_value);
-	}
+	for (size_t i = 0; cli_opt(cli, "verbose") && i < notes->n; i++)
+		out_say(cli, "note: %s", jaco_finding_text(notes, &notes->items[i]));
 	if (notes->n > 0 && !cli_opt(cli, "verbose"))
-		out_say(cli, "note: differences from docker compose (jaco validate -v): %s", names);
+		out_say(cli,
+			"note: %zu differences from docker compose need no action; to read them, "
+			"run: jaco validate -v",
+			notes->n);
 }
 
 int deploy_validate(struct cli *cli, struct jaco_err *err)

@@ -404,5 +404,5 @@ def test_validate_notes_the_differences_that_affect_a_file(sides):
     plain = lab.write_manifest(host, "plain", "services: {a: {image: a, restart: always, network_mode: host}}\n",
                                "deployment: plain\n")
     assert notes(plain) == {"orphans", "restart"}
-    assert "differences from docker compose (jaco validate -v): orphans, restart\n" in host.do("validate", plain)
+    assert "note: 2 differences from docker compose" in host.do("validate", plain)
     assert "services.a: restart: jaco restart and jaco start create" in host.do("validate", "-v", plain)

@@ -143,12 +143,12 @@ static void mention_override(struct jaco_client *client, const char *dir, const 
 		struct jaco_document document;
 		struct jaco_err err = JACO_ERR_INIT;
 
-		if (jaco_client_fetch(client, path, &document, &err) >= 0)
-			jaco_findings_warn(client->findings, (struct jaco_pos){.file = path}, "",
-					   jaco_arena_printf(client->arena,
-							     "to merge it, add -f %s -f %s", base,
-							     path),
-					   "this override file is not merged");
+		if (jaco_client_fetch(client, path, &document, &err) < 0)
+			continue;
+		client->merge_advice = jaco_arena_printf(
+			client->arena, "to merge the override, add -f %s -f %s", base, path);
+		jaco_findings_warn(client->findings, (struct jaco_pos){.file = path}, "",
+				   client->merge_advice, "this override file is not merged");
 	}
 }
 
@@ -395,7 +395,7 @@ int jaco_manifest_resolve(const struct jaco_manifest_options *options,
 		jaco_client_protect(&client);
 	rc = jaco_load_trees(jaco, root, findings, true, &resolved.manifest, err);
 	if (rc < 0) {
-		jaco_client_explain_profiles(&client);
+		jaco_client_explain_missing(&client);
 		jaco_client_explain_places(&client);
 		if (root)
 			jaco_client_blame_variables(&client, root);

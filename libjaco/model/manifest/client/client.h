@@ -42,6 +42,7 @@ struct jaco_client {
 	const char *deployment;       /* "" while unknown */
 	struct jaco_strings profiles; /* chosen: --profile, else COMPOSE_PROFILES */
 	struct jaco_strings inactive; /* services left out for want of a profile */
+	const char *merge_advice;     /* if an override file is not merged; else NULL */
 	struct jaco_strings profiles_of; /* jaco_resolved.profiles */
 	struct jaco_pairs live_domains;  /* of the deployment that is previewed; else none */
 	struct jaco_vars warned;
@@ -215,8 +216,8 @@ void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *
 void jaco_client_tell_labels(struct jaco_client *client, const struct jaco_manifest *manifest,
 			     const struct jaco_yaml_node *compose);
 
-/* Say of services that are missed but only inactive which profile they wait for. */
-void jaco_client_explain_profiles(struct jaco_client *client);
+/* Correct the remedies for what is missing only because of a profile or an override file. */
+void jaco_client_explain_missing(struct jaco_client *client);
 
 /* Where no env file is named, the .env beside the compose file answers before the entries of @vars
  * (client->beside). */

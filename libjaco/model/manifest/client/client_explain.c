@@ -7,11 +7,13 @@
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/client/client.h"
 
-void jaco_client_explain_profiles(struct jaco_client *client)
+void jaco_client_explain_missing(struct jaco_client *client)
 {
 	for (size_t i = 0; i < client->findings->n; i++) {
 		struct jaco_finding *finding = &client->findings->items[i];
 
+		if (client->merge_advice && strstr(finding->message, "not among the top-level"))
+			finding->remedy = client->merge_advice;
 		for (size_t j = 0; finding->code == JACO_UNKNOWN_SERVICE && j < client->inactive.n;
 		     j++)
 			if (strstr(finding->message, jaco_arena_printf(client->arena, "\"%.63s\"",

@@ -317,18 +317,18 @@ static bool has_profile(const struct jaco_yaml_node *service, const char *name)
 	return false;
 }
 
-/* A misspelt profile chooses nothing, which looks like success. */
+/* A misspelt profile chooses nothing, which looks like success.  COMPOSE_PROFILES is exempt:
+ * published .env files list profiles for several compose files. */
 static void check_profile(struct jaco_client *client, const struct jaco_yaml_node *services,
 			  const char *name)
 {
-	if (strcmp(name, "*") == 0)
+	if (strcmp(name, "*") == 0 || client->options->n_profiles == 0)
 		return;
 	for (size_t i = 0; i < services->n; i++)
 		if (has_profile(services->entries[i].value, name))
 			return;
 	jaco_findings_warn(client->findings, services->pos, "services", NULL,
-			   "%s %.63s: no service has that profile",
-			   client->options->n_profiles ? "--profile" : "COMPOSE_PROFILES", name);
+			   "--profile %.63s: no service has that profile", name);
 }
 
 static void take_profiles(struct jaco_client *client, const struct jaco_yaml_entry *service)

@@ -200,12 +200,10 @@ static void read_ipam(struct jaco_read *read, const struct jaco_yaml_node *ipam,
 	}
 }
 
-#define EVERY_NETWORK "every network is a JACO network"
-
 static const struct jaco_key_row network_rows[] = {
 	{"attachable", JACO_IGNORED, NULL},
 	{"driver", JACO_HONOURED, fill_driver},
-	{"driver_opts", JACO_IGNORED, NULL, 0, "driver_opts are ignored: " EVERY_NETWORK},
+	{"driver_opts", JACO_IGNORED, NULL},
 	{"enable_ipv4", JACO_IGNORED, NULL},
 	{"enable_ipv6", JACO_HONOURED, jaco_fill_bool,
 	 offsetof(struct network_form, net.n) + offsetof(struct jaco_network, has_ipv6)},

@@ -391,6 +391,7 @@ void jaco_resolve_sockets(struct resolve *resolve)
 					resolve, s->mounts[k].pos, s->name, "volumes",
 					"the engine's socket shows only the containers of "
 					"one node, with other names and labels than docker "
-					"compose gives them");
+					"compose gives them; if the service manages containers, "
+					"keep them on its node with hosts: in jaco.yaml");
 	}
 }

@@ -34,11 +34,14 @@ static void refuse_image(struct resolve *resolve, const struct compose_service *
 static void tell_build(struct resolve *resolve, const struct compose_service *service)
 {
 	const struct jaco_service *s = &service->s;
+	bool is_pulled = jaco_yaml_text(service->map, "image") && s->pull_policy != JACO_PULL_NEVER;
 
 	jaco_findings_warn(resolve->read->findings, jaco_yaml_entry(service->map, "build")->pos,
 			   jaco_arena_printf(resolve->read->arena, "services.%s.build", s->name),
 			   "to build it and send it to the nodes, run: jaco apply --build",
-			   "apply does not build it, and one node needs the image \"%.120s\"",
+			   is_pulled ? "apply pulls the image \"%.120s\" instead of building it"
+				     : "apply does not build it, and one node needs the image "
+				       "\"%.120s\"",
 			   s->image);
 }
 
