@@ -98,6 +98,7 @@ CLI_RUN(net_create);
 CLI_RUN(net_remove);
 CLI_RUN(net_can);
 CLI_RUN(net_exposure);
+CLI_RUN(net_proxies);
 /* logs.c */
 CLI_RUN(logs_stream);
 /* exec.c */

@@ -140,6 +140,22 @@ int net_exposure(struct cli *cli, struct jaco_err *err)
 	return 0;
 }
 
+/* The ingress connects from a network's gateway or from a mesh address; both are in the pool. */
+int net_proxies(struct cli *cli, struct jaco_err *err)
+{
+	struct wire_cluster_info info;
+
+	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0)
+		return jaco_err_pass(err);
+	if (!info.ipam_pool)
+		return jaco_err_set(err, JACO_UNAVAILABLE, "upgrade JACO on %s first", info.host);
+	if (cli->format == CLI_TABLE)
+		puts(info.ipam_pool);
+	else
+		out_json(cli, json_pack("[s]", info.ipam_pool), false);
+	return 0;
+}
+
 /* --- can --- */
 
 /* "web:80", "[fd00::1]:80" without its port; 0 none.  Errors: VALIDATION_FAILED. */

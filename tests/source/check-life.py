@@ -10,7 +10,7 @@ READS = {
     "diff", "validate", "config", "status", "explain", "top", "logs", "history", "audit", "events", "daemons", "mesh",
     "net", "net can", "net exposure", "version", "describe", "complete", "completion", "job list", "job history",
     "cert list", "cluster status", "context list", "image list", "node list", "registry list", "server list",
-    "token list", "volume list", "backup list", "backup verify", "port-forward", "hooks test",
+    "net proxies", "token list", "volume list", "backup list", "backup verify", "port-forward", "hooks test",
 }
 NO_STEP = {
     "cluster init": "`server add` runs it when the company is set up",

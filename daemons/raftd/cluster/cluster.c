@@ -424,6 +424,7 @@ int raftd_on_cluster_status(struct raftd *raftd, struct jaco_call *call,
 		.initialised = raftd->node.is_initialised,
 		.host = raftd->node.host,
 		.version = jaco_version,
+		.ipam_pool = raftd->node.daemon->config.ipam_pool,
 		.peer_addr = raftd->node.peer_addr[0] ? raftd->node.peer_addr : NULL,
 		.removed = raftd->node.removed[0] ? raftd->node.removed : NULL};
 	const char *awaited;

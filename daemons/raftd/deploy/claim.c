@@ -18,25 +18,38 @@ static void take_key(struct draft *txn, struct raftd *raftd, const char *key)
 	draft_compare(txn, key, revision);
 }
 
-/* Deployments share no port, not even at different addresses, and each address has a key of its
- * own.  While one of them is ours nobody else gets the port; else there must be none. */
+/* The first deployment with a loopback port has the plain key; the others append their name. */
+static const char *claim_port_key(struct draft *txn, const struct jaco_port *port, const char *name)
+{
+	const char *key = jaco_records_tcproute_key(port, txn->arena);
+	struct jaco_err ignored = JACO_ERR_INIT; /* admission has just read the record */
+	struct wire_tcproute first;
+	int rc = store_get(&txn->raftd->node.store, key, &wire_tcproute_desc, txn->arena, &first,
+			   NULL, &ignored);
+
+	return rc > 0 && strcmp(first.deployment, name) != 0
+		       ? jaco_arena_printf(txn->arena, "%s/%s", key, name)
+		       : key;
+}
+
+/* Each address has a key of its own.  If the port has any, another deployment can add one, which
+ * changes the mark of guard_ranges(). */
 static int take_port(struct draft *txn, struct raftd *raftd, const struct jaco_port *port,
 		     struct jaco_err *err)
 {
 	const char *whole = jaco_records_tcproute_prefix(port, txn->arena);
 	const char *prefix = jaco_arena_printf(txn->arena, "%s/", whole);
 	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute own;
-	uint64_t revision;
-	int rc = store_next(&raftd->node.store, prefix, key, &wire_tcproute_desc, txn->arena, &own,
-			    &revision, err);
+	struct wire_tcproute any;
+	int rc = store_next(&raftd->node.store, prefix, key, &wire_tcproute_desc, txn->arena, &any,
+			    NULL, err);
 
 	if (rc < 0)
 		return rc;
 	if (port->host_ip)
 		take_key(txn, raftd, whole);
 	if (rc > 0)
-		draft_compare(txn, key, revision);
+		take_key(txn, raftd, jaco_keys_publishing(txn->arena, "ports"));
 	else
 		draft_compare_empty(txn, prefix);
 	return 0;
@@ -91,7 +104,7 @@ int claim_ingress(struct draft *txn, const struct apply *apply, uint64_t revisio
 		keys[n++] = jaco_records_route_key(manifest->routes[i].domain,
 						   manifest->routes[i].path, arena);
 	for (size_t i = 0; i < manifest->n_published; i++)
-		keys[n++] = jaco_records_tcproute_key(&manifest->published[i].port, arena);
+		keys[n++] = claim_port_key(txn, &manifest->published[i].port, manifest->deployment);
 	if (deploy_drop_ingress(txn, apply->raftd, manifest->deployment, keys, n, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < n; i++)

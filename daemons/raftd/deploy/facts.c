@@ -7,6 +7,7 @@
 
 #include "daemons/raftd/access/scope.h"
 #include "daemons/raftd/data/storage.h"
+#include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
@@ -40,7 +41,8 @@ struct facts {
 	uint16_t reserved[RESERVED_MAX];
 	struct jaco_cidr pool;
 	struct taken *taken;
-	size_t n_taken;
+	size_t n_taken, n_hosts;
+	bool shares_ports;
 	struct jaco_port *own; /* what this deployment has published */
 	size_t n_own;
 	struct sshd_fact *sshds;
@@ -52,17 +54,6 @@ struct facts {
 static const char *other(const struct facts *facts, const char *owner)
 {
 	return strcmp(owner, facts->deployment) == 0 ? NULL : owner;
-}
-
-/* Whoever has the port at any address has it: deployments do not share one. */
-static const char *port_owner(void *ctx, const struct jaco_port *port)
-{
-	const struct facts *facts = ctx;
-
-	for (size_t i = 0; i < facts->n_taken; i++)
-		if (jaco_port_shared(&facts->taken[i].port, port))
-			return facts->taken[i].owner;
-	return NULL;
 }
 
 static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_err *err)
@@ -108,17 +99,44 @@ static bool is_same_ip(const char *a, const char *b)
 	       memcmp(&left, &right, sizeof(left)) == 0;
 }
 
-static bool facts_is_published(const struct facts *facts, const char *host_ip, uint16_t number)
+static bool facts_is_published(const struct facts *facts, const struct jaco_port *port,
+			       uint16_t number)
 {
 	for (size_t i = 0; i < facts->n_own; i++) {
 		const struct jaco_port *own = &facts->own[i];
 
-		if (own->proto == JACO_PROTO_TCP && number >= own->published &&
+		if (own->proto == port->proto && number >= own->published &&
 		    number - own->published <= own->more &&
-		    (!own->host_ip || is_same_ip(own->host_ip, host_ip)))
+		    (!own->host_ip || (port->host_ip && is_same_ip(own->host_ip, port->host_ip))))
 			return true;
 	}
 	return false;
+}
+
+/* Deployments can share a single port at different addresses, or at one loopback address on
+ * different nodes.  schedd keeps only new replicas apart, so a running deployment cannot join. */
+static const char *port_owner(void *ctx, const struct jaco_port *port)
+{
+	const struct facts *facts = ctx;
+	size_t n_nodes = 1;
+
+	for (size_t i = 0; i < facts->n_taken; i++) {
+		const struct jaco_port *taken = &facts->taken[i].port;
+
+		if (!jaco_port_shared(taken, port))
+			continue;
+		if (!facts->shares_ports || !port->host_ip || !taken->host_ip || port->more ||
+		    taken->more)
+			return facts->taken[i].owner;
+		if (!is_same_ip(taken->host_ip, port->host_ip) ||
+		    facts_is_published(facts, port, port->published))
+			continue;
+		if (!jaco_port_is_loopback(port) || !jaco_port_is_loopback(taken) ||
+		    ++n_nodes > facts->n_hosts ||
+		    jaco_keys_find_deployment(facts->census, facts->deployment))
+			return facts->taken[i].owner;
+	}
+	return NULL;
 }
 
 /* If sshd has the port at some addresses only, proxyd serves it at the others.  A deployment keeps
@@ -131,7 +149,7 @@ static const char *sshd_host(void *ctx, const struct jaco_port *port, uint16_t *
 		const struct sshd_fact *sshd = &facts->sshds[i];
 
 		if (sshd->port < port->published || sshd->port - port->published > port->more ||
-		    facts_is_published(facts, port->host_ip, sshd->port))
+		    facts_is_published(facts, port, sshd->port))
 			continue;
 		if (jaco_str_eq(sshd->ip, "0.0.0.0") || is_same_ip(port->host_ip, sshd->ip)) {
 			*out_number = sshd->port;
@@ -520,6 +538,9 @@ int facts_gather(struct raftd *raftd, struct jaco_call *call, const char *deploy
 	if (!facts->census || gather_hosts(raftd, call->arena, out_facts, err) < 0 ||
 	    gather_ports(raftd, facts, err) < 0 || facts_gather_zone(facts, out_facts, err) < 0)
 		return -(int)err->code;
+	facts->n_hosts = out_facts->n_hosts;
+	facts->shares_ports =
+		feature_gate_is_open(raftd, call->arena, JACO_FEATURE_PROTECT, err) > 0;
 	gather_others(facts, out_facts);
 	gather_engines(raftd, call->arena, out_facts);
 	if (call->role & ROLE_ADMIN) /* automatic rollbacks and updates publish no new port */

@@ -119,6 +119,8 @@ static const char *effect_of(const struct plan *plan, const struct jaco_change_i
 		return "updated on its node, except files that have changed there";
 	if (item->kind == JACO_CHANGE_NETWORK)
 		return effect_on_network(plan, item->name);
+	if (item->kind == JACO_CHANGE_PORT && item->change == JACO_CHANGE_ADDED)
+		return strstr(item->name, " at ") ? NULL : "opens on every node";
 	if (item->kind != JACO_CHANGE_SERVICE)
 		return NULL;
 	if (item->change == JACO_CHANGE_REMOVED)

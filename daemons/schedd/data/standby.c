@@ -129,6 +129,7 @@ static const struct world_node *keeper_find_source(const struct keeper *keeper)
 static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
 {
 	const struct wire_strs *names = &keeper->owner->standby->services;
+	const struct jaco_view_entry *entry;
 
 	for (size_t i = 0; i < names->n; i++) {
 		const struct world_service *service =
@@ -136,6 +137,19 @@ static bool keeper_allows(const struct keeper *keeper, const struct world_node *
 
 		if (service && !service->job && !constraint_allows(service, node))
 			return false;
+		for (size_t k = 0; service && k < service->n_host_ports; k++)
+			JACO_VIEW_FOREACH(keeper->view, "/replica/", entry) {
+				const struct wire_replica *other = entry->msg;
+				const struct wire_service *rival = jaco_records_service(
+					jaco_keys_find_deployment(keeper->view, other->deployment),
+					other->service);
+
+				if (rival && other->generations.n &&
+				    jaco_str_eq(other->generations.v[0].host, node->name) &&
+				    !jaco_str_eq(other->deployment, service->deployment) &&
+				    wire_strs_has(&rival->host_ports, service->host_ports[k]))
+					return false;
+			}
 	}
 	return true;
 }

@@ -18,6 +18,7 @@ struct admit {
 	const struct jaco_manifest *manifest;
 	const struct jaco_cluster_facts *facts;
 	struct jaco_findings *findings;
+	unsigned refused, offered; /* the last port in conflict, and its replacement */
 };
 
 static const char *path_of(struct admit *admit, const char *service, const char *key)
@@ -220,9 +221,6 @@ static void check_engines(struct admit *admit, const struct jaco_service *s)
 		}
 	if (s->annotations.n > 0)
 		check_engine(admit, s, "annotations", JACO_API_ANNOTATIONS, true);
-	if (s->healthcheck.start_interval_ms.is_set)
-		check_engine(admit, s, "healthcheck.start_interval", JACO_API_START_INTERVAL,
-			     false);
 	for (size_t i = 1; i < s->n_attachments; i++)
 		if (s->attachments[i].mac_address) {
 			check_engine(admit, s, "networks.mac_address", JACO_API_CONNECT_MAC, false);
@@ -316,6 +314,41 @@ static void check_sshd(struct admit *admit, const struct jaco_published *p)
 		       NULL, NULL);
 }
 
+/* publish: moves both protocols of a port, so both must be free. */
+static bool is_port_free(const struct admit *admit, uint16_t number)
+{
+	const struct jaco_cluster_facts *facts = admit->facts;
+	struct jaco_port tcp = {.proto = JACO_PROTO_TCP, .published = number};
+	struct jaco_port udp = {.proto = JACO_PROTO_UDP, .published = number};
+	bool is_used = facts->port_owner(facts->ctx, &tcp) || facts->port_owner(facts->ctx, &udp);
+
+	for (size_t i = 0; i < facts->n_reserved_ports; i++)
+		is_used |= facts->reserved_ports[i] == number;
+	for (size_t i = 0; i < facts->n_node_ports; i++)
+		is_used |= facts->node_ports[i] == number;
+	for (size_t i = 0; i < admit->manifest->n_published; i++)
+		is_used |= jaco_port_shared(&admit->manifest->published[i].port, &tcp) ||
+			   jaco_port_shared(&admit->manifest->published[i].port, &udp);
+	return !is_used && !(facts->sshd_host && facts->sshd_host(facts->ctx, &tcp, &number));
+}
+
+/* The ports come in ascending order, so no replacement is offered for two numbers. */
+static const char *offer_port(struct admit *admit, const struct jaco_published *p)
+{
+	struct jaco_arena *arena = admit->findings->arena;
+	unsigned first = p->port.published + (p->port.published < 1024 ? 8000u : 1u);
+
+	if (p->port.published != admit->refused)
+		admit->offered = JACO_MAX(first, admit->offered + 1);
+	admit->refused = p->port.published;
+	while (admit->offered <= UINT16_MAX && !is_port_free(admit, (uint16_t)admit->offered))
+		admit->offered++;
+	if (p->port.more || admit->offered > UINT16_MAX)
+		return "choose another port";
+	return jaco_arena_printf(arena, JACO_PORT_ADVICE, p->service, p->port.written,
+				 jaco_arena_printf(arena, "%u", admit->offered));
+}
+
 static void check_ports(struct admit *admit)
 {
 	const struct jaco_cluster_facts *facts = admit->facts;
@@ -347,6 +380,7 @@ static void check_ports(struct admit *admit)
 		if (!facts->port_owner)
 			continue;
 		owner = facts->port_owner(facts->ctx, &p->port);
+		owner = owner ? jaco_arena_strdup(admit->findings->arena, owner) : NULL;
 		if (owner && strcmp(owner, admit->manifest->deployment) != 0)
 			report(admit, JACO_PORT_CONFLICT, p->port.pos, path,
 			       jaco_arena_printf(
@@ -359,8 +393,8 @@ static void check_ports(struct admit *admit)
 			       jaco_port_is_of_ingress(&p->port)
 				       ? "give the service a name of its own in jaco.yaml: "
 					 "routes: [{domain: ..., service: ..., port: ...}]"
-				       : "choose another port",
-			       "owner", jaco_arena_strdup(admit->findings->arena, owner));
+				       : offer_port(admit, p),
+			       "owner", owner);
 	}
 }
 

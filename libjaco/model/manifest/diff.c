@@ -271,24 +271,21 @@ static struct named *ports_of(struct differ *differ, const struct jaco_manifest 
 
 	for (size_t i = 0; i < manifest->n_published; i++) {
 		const struct jaco_published *p = &manifest->published[i];
+		const char *at = p->port.host_ip ? p->port.host_ip : "its node";
+		bool is_local = p->port.mode == JACO_PORT_HOST;
 
 		list[i].name = jaco_arena_printf(
 			differ->arena, "%05u%s/%s%s%s", p->port.published,
 			p->port.more ? jaco_arena_printf(differ->arena, "-%u",
 							 p->port.published + p->port.more)
 				     : "",
-			jaco_proto_name(p->port.proto), p->port.host_ip ? " at " : "",
-			p->port.host_ip ? p->port.host_ip : "");
+			jaco_proto_name(p->port.proto), is_local ? " at " : "", is_local ? at : "");
 		set_one(differ->arena, &list[i].pairs, 2, "service", p->service);
 		set_one(differ->arena, &list[i].pairs, 2, "target",
-			jaco_arena_printf(differ->arena, "%s%s%s%s",
-					  jaco_port_text(p->port.target, p->port.more,
-							 differ->arena),
-					  p->port.mode == JACO_PORT_HOST ? " on " : "",
-					  p->port.mode != JACO_PORT_HOST ? ""
-					  : p->port.host_ip              ? p->port.host_ip
-									 : "its node",
-					  p->port.is_ipv4_only ? ", IPv4 only" : ""));
+			jaco_arena_printf(
+				differ->arena, "%s%s",
+				jaco_port_text(p->port.target, p->port.more, differ->arena),
+				p->port.is_ipv4_only ? ", IPv4 only" : ""));
 	}
 	return list;
 }

@@ -64,6 +64,7 @@ struct jaco_port {
 	uint16_t published;  /* on nodes; 0 for JACO_PORT_EXPOSED */
 	uint16_t more;       /* of a range: so many follow, published and target; else 0 */
 	uint16_t last;       /* "8000-8005:80": until resolved, any up to this one; else 0 */
+	uint16_t written;    /* @published as in the compose file, before publish: */
 	const char *host_ip; /* JACO_PORT_HOST only: address to bind, NULL = all */
 	bool is_ipv4_only;   /* written with 0.0.0.0: all IPv4 addresses, and no IPv6 */
 	bool is_unpublished; /* of ports:, without a host port: compose would choose one */
@@ -72,6 +73,12 @@ struct jaco_port {
 
 /* The first number that two published ports or ranges share; 0: none. */
 uint16_t jaco_port_shared(const struct jaco_port *a, const struct jaco_port *b);
+
+/* Is @port published at a loopback address, which every node has for itself? */
+bool jaco_port_is_loopback(const struct jaco_port *port);
+
+/* Format of a remedy: the service, the written port, and its new number or "off". */
+#define JACO_PORT_ADVICE "add to jaco.yaml: services: [{name: %s, publish: {%u: %s}}]"
 
 /* "8080", "10000-20000": @more ports follow @first. */
 const char *jaco_port_text(uint16_t first, uint16_t more, struct jaco_arena *arena);

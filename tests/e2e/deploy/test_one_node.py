@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """One node, a real engine, both examples: what issue "One node runs a real application" promises."""
+import ipaddress
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -175,6 +177,22 @@ def test_a_rejected_apply_changes_nothing(host):
     r = host.jaco("apply", path)
     assert r.returncode == 65 and "port_conflict" in r.stderr and "shop" in r.stderr, r.stderr
     assert "thief" not in host.do("get", "deployments")
+
+
+def test_the_refusal_offers_a_port_that_works_and_requests_come_from_a_listed_proxy(host):
+    path = write_manifest(host, "second", "services: {web: {image: jaco/hello:1, ports: ['16379:8080']}}\n",
+                          "deployment: second\nacme: off\n"
+                          "routes: [{domain: second.localhost, service: web, port: 8080}]\n")
+    advice = re.search(r"services: \[.*16379: (\d+)}}]", " ".join(host.jaco("apply", path).stderr.split()))
+    with open(path, "a") as file:
+        file.write(advice[0] + "\n")
+    host.apply(path)
+    wait_for("the new port", lambda: talk(host, int(advice[1]), "GET / HTTP/1.0\r\n\r").startswith("HTTP/"))
+    wait_for("the old port", lambda: talk(host, 16379, "PING").startswith("+"))
+    wait_for("the route", lambda: host.http("second.localhost", "/echo")[0] == 200)
+    peer = json.loads(host.http("second.localhost", "/echo")[1])["peer"].split(":")[0]
+    assert ipaddress.ip_address(peer) in ipaddress.ip_network(host.do("net", "proxies").strip())
+    host.delete("second")
 
 
 # --- daemons come and go ---

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Containers of three hosts: who reaches whom, while everything around them is restarted
 and changed or the wire fails, and what their names and `jaco mesh` say meanwhile.  The last test drains n3."""
+import ipaddress
 import json
 import os
 import signal
@@ -10,7 +11,7 @@ import time
 
 import pytest
 
-from lab import sh, wait_for, write_manifest
+from lab import sh, talk, wait_for, write_manifest
 from lab_net import (BETA, BETA_JACO, LATE_S, Disturbed, Follow, Inside, Places, Seen, Watch, boxes, expect_matrix,
                      first, gateway, iface, load_own, make, on, own_table, public_key, rules_of_others, verdicts,
                      wait_mesh)
@@ -446,6 +447,25 @@ def test_a_replica_elsewhere_is_told_of_its_client(cluster):
             assert heard.startswith(PROXY) and socket.inet_aton(host.address) in heard, (host.name, heard)
     finally:
         cluster.n1.delete("told")
+
+
+def test_two_deployments_share_a_loopback_port_and_see_listed_proxies(cluster):
+    names = "left", "right"
+    proxies = ipaddress.ip_network(cluster.n1.do("net", "proxies").strip())
+    for name in names:
+        cluster.n1.apply(write_manifest(
+            cluster.n1, name, "services: {web: {image: 'jaco/test:1', command: [http], "
+            "ports: ['127.0.0.1:9010:8080']}}", "deployment: %s\nacme: off\n"
+            "routes: [{domain: %s.test, service: web, port: 8080}]\n" % (name, name)))
+    homes = {cluster.where(name + "/web")[name + "-web-0"] for name in names}
+    assert len(homes) == 2
+    for host in cluster:
+        if host.name in homes:
+            wait_for("the port", lambda: talk(host, 9010, "GET / HTTP/1.0\r\n\r").startswith("HTTP/"))
+        answer = wait_for("the route", lambda: (got := host.http("left.test"))[0] == 200 and json.loads(got[1]))
+        assert ipaddress.ip_address(answer["peer"].split(":")[0]) in proxies
+    for name in names:
+        cluster.n1.delete(name)
 
 
 def test_restarts_of_dnsd_lose_no_query(cluster):

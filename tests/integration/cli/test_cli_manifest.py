@@ -585,8 +585,18 @@ def test_an_override_that_is_not_read_is_said_first(work):
                        ("services: {web: {image: x, dns: 127.0.0.1}}\n", "warning: ")):
         (work / "compose.yaml").write_text(base)
         said = jaco(work, "validate").stderr.splitlines()
-        assert said[0].endswith("to merge it, add -f compose.yaml -f compose.override.yaml"), said
+        assert said[0].endswith("add -f compose.yaml -f compose.override.yaml"), said
+        assert last != "Error: " or said[1].endswith("add -f compose.yaml -f compose.override.yaml"), said
         assert len(said) > 1 and said[-1].startswith(last), said
+
+
+def test_the_advice_closes_a_published_database(work):
+    (work / "jaco.yaml").write_text("deployment: shop\n")
+    (work / "compose.yaml").write_text("services: {cache: {image: 'redis:7', ports: ['6379:6379']}}\n")
+    warned = jaco(work, "validate", "--strict")  # which such files passed before
+    assert warned.returncode == 0, warned
+    (work / "jaco.yaml").write_text("deployment: shop\n" + warned.stderr.split("add to jaco.yaml: ")[1])
+    assert jaco(work, "validate").stderr == ""
 
 
 def test_one_warning_of_each_kind_stands_for_all(work):

@@ -74,6 +74,40 @@ def test_new_features_are_refused_until_older_members_are_upgraded(cluster):  # 
     apply(b"new", NAMED, volumes={"data": "jaco_new_data.1"})
 
 
+def test_deployments_share_a_loopback_port_while_a_node_is_left(cluster):  # noqa: F811
+    one = cluster.add()
+    one.rpc().call("cluster.init", name="test")
+    rpc = one.rpc()
+
+    def publish(name, *ports):
+        rpc.call("deploy.apply", jaco=b"deployment: %s\n" % name.encode(),
+                 compose=("services: {web: {image: x, ports: %r}}" % list(ports)).encode())
+
+    def owners():
+        return {e["key"][len("/tcproute/7070/tcp/"):]: msgpack.unpackb(e["value"])["deployment"]
+                for e in rpc.call("kv.range", prefix="/tcproute/7070/")["entries"]}
+
+    publish("a", "127.0.0.1:7070:1", "192.0.2.1:7070:1")
+    publish("other", "127.0.0.2:7070:1")
+    fails("port_conflict", "publish: {7070: 7071}", publish, "b", "127.0.0.1:7070:1")
+    two = cluster.add(env={"JACO_FAULT": "set0:abilities"})
+    two.join(one.token())
+    fails("port_conflict", '"a"', publish, "b", "127.0.0.1:7070:1")
+    two.stop()
+    two.start()
+    wait(lambda: knows(one, "n2") == knows(one, "n1") > 0)
+    fails("port_conflict", '"a"', publish, "b", "192.0.2.1:7070:1")  # only one node has that address
+    fails("port_conflict", '"a"', publish, "other", "127.0.0.1:7070:1")  # it may run on the node of a
+    publish("b", "127.0.0.1:7070:1")
+    fails("port_conflict", '"b"', publish, "c", "127.0.0.1:7070:1")
+    publish("a", "127.0.0.1:7070:2")
+    publish("b", "127.0.0.1:7070:2")
+    assert owners() == {"127.0.0.1": "a", "127.0.0.1/b": "b", "127.0.0.2": "other"}
+    rpc.call("deploy.delete", deployment="a")
+    publish("b", "127.0.0.1:7070:3")
+    assert owners() == {"127.0.0.1": "b", "127.0.0.2": "other"}
+
+
 def test_recipe_is_refused_until_all_members_support_recipes(cluster):  # noqa: F811
     one = cluster.add()
     one.rpc().call("cluster.init", name="test")

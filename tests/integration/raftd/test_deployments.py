@@ -418,12 +418,19 @@ def test_addresses_of_one_port_are_published_each(node):
     rpc.call("deploy.apply", jaco=b"deployment: a\n", compose=compose(b"127.0.0.1", b"127.0.0.2", b"[::1]"))
     assert published() == {"/tcproute/7070/tcp/127.0.0.1": "s0", "/tcproute/7070/tcp/127.0.0.2": "s1",
                            "/tcproute/7070/tcp/::1": "s2"}
-    for other in (compose(b"127.0.0.9"), b"services: {s: {image: 'x:1', ports: ['7070:70']}}"):
+    for other in (compose(b"127.0.0.1"), b"services: {s: {image: 'x:1', ports: ['7070:70']}}"):
         fails("port_conflict", '"a"', rpc.call, "deploy.apply", jaco=b"deployment: b\n", compose=other)
     rpc.call("deploy.apply", jaco=b"deployment: a\n", compose=compose(b"127.0.0.1"))
     assert published() == {"/tcproute/7070/tcp/127.0.0.1": "s0"}
     rpc.call("deploy.delete", deployment="a")
     assert published() == {}
+
+
+def test_the_plan_says_which_ports_open_on_every_node(node):
+    plan = node.rpc().call("deploy.apply", jaco=b"deployment: a\n", dry_run=True, compose=b"""
+services: {web: {image: x, ports: ['7070:1', '127.0.0.1:7071:1', {target: 1, published: 7072, mode: host}]}}""")
+    assert {c["object"]: c.get("effect") for c in plan["changes"] if c["object"].startswith("port")} == {
+        "port 7070/tcp": "opens on every node", "port 7071/tcp at 127.0.0.1": None, "port 7072/tcp at its node": None}
 
 
 def test_a_rejected_apply_changes_nothing_and_names_every_finding(node):
@@ -466,7 +473,7 @@ def test_two_applies_that_race_for_a_port_cannot_both_win(node):
                                    ("10000-20000:10000-20000", "127.0.0.1:20000-30000:20000-30000"),
                                    ("127.0.0.1:10000-20000:10000-20000", "15000:1"),
                                    ("127.0.0.1:7070:1", "7070:1"), ("7070:1", "127.0.0.1:7070:1"),
-                                   ("127.0.0.1:7070:1", "127.0.0.2:7070:1")])
+                                   ("127.0.0.1:7070:1", "127.0.0.1:7070:1")])
 def test_what_shares_a_port_cannot_both_win(node, ports):
     """The second is looked at before the first is committed."""
     calls = [(rpc, rpc.request("deploy.apply", jaco=b"deployment: d%d\n" % i,

@@ -32,7 +32,7 @@ COMMANDS = {
     "cert dns": ["example.com"], "cluster init": None, "cluster status": [],
     "cluster leader transfer": ["nobody"], "cluster domain": [],
     "cluster recover": [], "mesh": [], "net": [], "net can": ["10.0.0.1", "10.0.0.2"],
-    "net create": ["host"], "net remove": ["nowhere"],
+    "net proxies": [], "net create": ["host"], "net remove": ["nowhere"],
     "net exposure": [], "node issue-join-token": ["--ttl", "0"], "node join": None,
     "node remove": ["nobody"], "node list": [], "node cordon": ["n1"], "node uncordon": ["n1"],
     "node drain": ["nobody"], "node rotate-key": ["nobody"], "node label": ["n1", "a=b"],

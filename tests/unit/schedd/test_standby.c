@@ -209,6 +209,40 @@ JT_CASE(a_standby_goes_to_a_node_that_the_service_may_use)
 	end();
 }
 
+JT_CASE(a_standby_leaves_a_node_where_its_port_is_taken)
+{
+	const char *port = "5432/tcp@127.0.0.1";
+	struct wire_replica_gen gen = {
+		.generation = 1, .host = "n2", .revision = 1, .spec_hash = "a"};
+	struct wire_deployment record;
+	struct wire_service service;
+
+	begin("app", "");
+	record = *(const struct wire_deployment *)jaco_view_get(&the.view, "/deployment/shop");
+	service = record.services.v[0];
+	service.host_ports = (struct wire_strs){&port, 1};
+	record.services.v = &service;
+	put("/deployment/shop", &wire_deployment_desc, &record);
+	settle();
+	JT_STR(current()->node, "n2");
+
+	record = *(const struct wire_deployment *)jaco_view_get(&the.view, "/deployment/shop");
+	service = record.services.v[0];
+	service.standby = NULL;
+	record.services.v = &service;
+	record.name = "blog";
+	put("/deployment/blog", &wire_deployment_desc, &record);
+	put("/replica/blog/db/0", &wire_replica_desc,
+	    &(struct wire_replica){.id = "blog-db-0",
+				   .deployment = "blog",
+				   .service = "db",
+				   .phase = "settled",
+				   .generations = {&gen, 1}});
+	settle();
+	JT_STR(current()->node, "n3");
+	end();
+}
+
 JT_CASE(a_report_of_an_earlier_round_does_not_make_it_synchronous)
 {
 	begin(POSTGRES, "");
@@ -718,6 +752,7 @@ JT_MAIN(JT_RUN(an_old_primary_is_waited_for_longer_if_it_was_drained),
 	JT_RUN(status_does_not_advise_waiting_for_the_old_node_after_the_switch),
 	JT_RUN(a_dead_engine_promotes_a_synchronous_standby_and_status_offers_a_copy),
 	JT_RUN(a_standby_goes_to_a_node_that_the_service_may_use),
+	JT_RUN(a_standby_leaves_a_node_where_its_port_is_taken),
 	JT_RUN(a_report_of_an_earlier_round_does_not_make_it_synchronous),
 	JT_RUN(a_standby_that_lost_its_copy_is_not_promoted),
 	JT_RUN(a_synchronous_standby_takes_over_after_ten_seconds),

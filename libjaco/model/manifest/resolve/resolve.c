@@ -80,10 +80,8 @@ void jaco_resolve_run(struct resolve *resolve)
 	};
 	jaco_resolve_containers(resolve);
 	jaco_resolve_volumes_from(resolve);
-	for (size_t i = 0; i < resolve->compose->n_services; i++) {
-		jaco_resolve_publish(resolve, &resolve->compose->services[i]->s, matched[i]);
+	for (size_t i = 0; i < resolve->compose->n_services; i++)
 		jaco_resolve_service(resolve, resolve->compose->services[i], matched[i]);
-	}
 	jaco_resolve_volumes_from_place(resolve);
 	jaco_resolve_directories(resolve);
 	jaco_resolve_names(resolve);

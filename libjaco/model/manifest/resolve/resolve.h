@@ -92,6 +92,11 @@ void jaco_resolve_networks(struct resolve *resolve);
 void jaco_resolve_routes(struct resolve *resolve);
 void jaco_resolve_ports(struct resolve *resolve);
 
+/* publish:, once ranges are joined; and a warning for a risky open port (resolve_publish.c). */
+void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s);
+void jaco_resolve_warn_published(struct resolve *resolve, const struct jaco_service *s,
+				 const struct jaco_port *port);
+
 /* error_pages:, once the routes are known (error_pages.c). */
 void jaco_resolve_pages(struct resolve *resolve);
 
@@ -102,8 +107,6 @@ void jaco_resolve_jobs(struct resolve *resolve);
 void jaco_resolve_idle(struct resolve *resolve);
 
 /* standby:, once all services and jobs are known (resolve_standby.c). */
-void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s,
-			  const struct overlay_service *overlay);
 void jaco_resolve_standbys(struct resolve *resolve);
 
 /* backup: becomes a job for each part (resolve_backup.c).  The first function adds the jobs to

@@ -1,48 +1,85 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * resolve_publish.c - applies publish: of jaco.yaml, which changes or closes published ports. */
+ * resolve_publish.c - applies publish: of jaco.yaml, and warns about risky open ports. */
 #include "libjaco/base/str.h"
 #include "libjaco/model/manifest/resolve/resolve.h"
+#include "libjaco/model/recipe/recipe.h"
 
-/* Returns false if @port is not the one that @pair names. */
-static bool publish_change(struct jaco_port *port, const struct jaco_pair *pair, uint16_t to)
+/* A pair names the port as it is written, so two ports can be exchanged. */
+static void publish_apply(struct resolve *resolve, struct jaco_service *s, struct jaco_pos pos,
+			  const struct jaco_pair *pair)
 {
-	uint64_t from;
+	uint64_t from, to = 0;
+	bool is_valid = jaco_str_to_u64(pair->key, UINT16_MAX, &from) && pair->value &&
+			(jaco_str_eq(pair->value, "off") ||
+			 (jaco_str_to_u64(pair->value, UINT16_MAX, &to) && to > 0));
+	bool is_found = false;
 
-	if (port->mode == JACO_PORT_EXPOSED || port->more ||
-	    !jaco_str_to_u64(pair->key, UINT16_MAX, &from) || from != port->published)
-		return false;
-	port->published = to;
-	port->last = 0;
-	if (!to) {
-		port->mode = JACO_PORT_EXPOSED;
-		port->host_ip = NULL;
+	for (size_t i = 0; is_valid && i < s->n_ports; i++) {
+		struct jaco_port *port = &s->ports[i];
+
+		if (port->mode == JACO_PORT_EXPOSED || port->more || port->written != from)
+			continue;
+		is_found = true;
+		port->published = (uint16_t)to;
+		port->last = 0;
+		port->mode = to ? port->mode : JACO_PORT_EXPOSED;
+		port->host_ip = to ? port->host_ip : NULL;
 	}
-	return true;
+	if (!is_found)
+		jaco_resolve_error(resolve, JACO_VALIDATION_FAILED, pos, s->name, "publish",
+				   "write {3000: 3001} or {3000: off}",
+				   is_valid ? "the service publishes no single port %.20s"
+					    : "\"%.20s\" does not map a port to a port or off",
+				   pair->key);
 }
 
-/* All pairs refer to the ports as written, so two can be exchanged. */
-void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s,
-			  const struct overlay_service *overlay)
+void jaco_resolve_publish(struct resolve *resolve, struct jaco_service *s)
 {
-	bool *is_changed = jaco_arena_alloc_n(resolve->read->arena, s->n_ports + 1, sizeof(bool));
+	for (size_t i = 0; i < s->n_ports; i++)
+		s->ports[i].written = s->ports[i].published;
+	for (size_t i = 0; !resolve->overlay->preview.of && i < resolve->overlay->n_services; i++) {
+		const struct overlay_service *entry = &resolve->overlay->services[i];
 
-	for (size_t i = 0; overlay && !resolve->overlay->preview.of && i < overlay->publish.n;
-	     i++) {
-		const struct jaco_pair *pair = &overlay->publish.items[i];
-		uint64_t to = 0;
-		bool is_valid = jaco_str_eq(pair->value, "off") ||
-				(jaco_str_to_u64(pair->value, UINT16_MAX, &to) && to > 0);
-		bool is_found = false;
-
-		for (size_t k = 0; is_valid && k < s->n_ports; k++)
-			if (!is_changed[k] && publish_change(&s->ports[k], pair, (uint16_t)to))
-				is_found = is_changed[k] = true;
-		if (!is_found)
-			jaco_resolve_error(resolve, JACO_VALIDATION_FAILED, overlay->pos, s->name,
-					   "publish", "write {3000: 3001} or {3000: off}",
-					   is_valid ? "the service does not publish port %.20s"
-						    : "\"%.20s\" is neither a port nor off",
-					   is_valid ? pair->key : pair->value);
+		for (size_t k = 0; jaco_str_eq(entry->name, s->name) && k < entry->publish.n; k++)
+			publish_apply(resolve, s, entry->pos, &entry->publish.items[k]);
 	}
+}
+
+/* Why @port should probably be closed; or NULL. */
+static const char *publish_find_risk(const struct jaco_manifest *manifest,
+				     const struct jaco_service *s, const struct jaco_port *port)
+{
+	const struct jaco_recipe *recipe = port->host_ip ? NULL : jaco_recipe_find(s);
+
+	for (size_t i = 0; port->proto == JACO_PROTO_TCP && i < manifest->n_routes; i++) {
+		const struct jaco_route *route = &manifest->routes[i];
+
+		if ((route->n_basic_auth || route->forward_auth.host) &&
+		    jaco_route_has(route, s->name) &&
+		    (route->port == port->target || route->canary_port == port->target))
+			return "this port bypasses the login of the service's route";
+	}
+	if (recipe && !recipe->is_sqlite && !jaco_recipe_is_embedded(s, recipe))
+		return "this port opens a database to other machines";
+	return NULL;
+}
+
+/* The port may be meant to be open, so --strict accepts the warning. */
+void jaco_resolve_warn_published(struct resolve *resolve, const struct jaco_service *s,
+				 const struct jaco_port *port)
+{
+	struct jaco_arena *arena = resolve->read->arena;
+	struct jaco_finding finding = {
+		.severity = JACO_SEVERITY_WARNING,
+		.pos = port->pos,
+		.path = jaco_arena_printf(arena, "services.%s.ports", s->name),
+		.message = publish_find_risk(resolve->manifest, s, port),
+		.remedy = jaco_arena_printf(arena, "to close it, " JACO_PORT_ADVICE, s->name,
+					    port->written, "off"),
+		.detail_key = JACO_DETAIL_IDLE,
+		.detail_value = "ports"};
+
+	if (finding.message && !jaco_port_is_loopback(port))
+		jaco_findings_add(resolve->read->findings, &finding);
 }

@@ -550,6 +550,8 @@ void jaco_resolve_ports(struct resolve *resolve)
 	size_t n = 0;
 
 	join_ranges(resolve);
+	for (size_t i = 0; i < doc->n_services; i++)
+		jaco_resolve_publish(resolve, &doc->services[i]->s);
 	choose_ports(resolve);
 	yield_ports(resolve);
 	for (size_t i = 0; i < doc->n_services; i++) {
@@ -578,11 +580,13 @@ void jaco_resolve_ports(struct resolve *resolve)
 	for (size_t i = 0; i < doc->n_services; i++) {
 		const struct jaco_service *s = &doc->services[i]->s;
 
-		for (size_t j = 0; j < s->n_ports; j++)
-			if (s->ports[j].mode != JACO_PORT_EXPOSED)
-				manifest->published[manifest->n_published++] =
-					(struct jaco_published){s->name, s->ports[j],
-								s->proxy_protocol};
+		for (size_t j = 0; j < s->n_ports; j++) {
+			if (s->ports[j].mode == JACO_PORT_EXPOSED)
+				continue;
+			jaco_resolve_warn_published(resolve, s, &s->ports[j]);
+			manifest->published[manifest->n_published++] =
+				(struct jaco_published){s->name, s->ports[j], s->proxy_protocol};
+		}
 	}
 	if (manifest->n_published > 1)
 		qsort(manifest->published, manifest->n_published, sizeof(*manifest->published),
