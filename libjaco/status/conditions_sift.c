@@ -25,6 +25,13 @@ static bool conditions_sift_report(struct jaco_changes *changes,
 			jaco_changes_add(changes, report->quiet.v[i].deployment);
 		return !report->problems.n && !report->refused.n && !report->files.n;
 	}
+	if (desc == &wire_obs_standbys_desc) {
+		const struct wire_obs_standbys *report = entry->msg;
+
+		for (size_t i = 0; i < report->standbys.n; i++)
+			jaco_changes_add(changes, report->standbys.v[i].deployment);
+		return true;
+	}
 	if (desc == &wire_obs_dns_desc)
 		return !((const struct wire_obs_dns *)entry->msg)->unknown.n;
 	if (desc == &wire_obs_firewall_desc)

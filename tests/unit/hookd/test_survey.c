@@ -99,7 +99,26 @@ JT_CASE(deployment_in_a_report_of_requests_is_always_examined)
 	end(&world);
 }
 
+JT_CASE(report_of_standbys_concerns_only_their_deployments)
+{
+	struct wire_obs_standby copy = {.deployment = "blog", .id = 1};
+	struct wire_obs_standbys report = {.standbys = {&copy, 1}};
+	struct survey survey;
+	struct world world;
+
+	open_cluster(&world, &survey);
+	stop_unnoticed(&world, &survey);
+	put(&world, "/obs/node/n1/standbys", &wire_obs_standbys_desc, &report);
+	JT_EQ(count(&world, &survey, start), 1);
+	copy.deployment = "shop";
+	put(&world, "/obs/node/n1/standbys", &wire_obs_standbys_desc, &report);
+	JT_EQ(count(&world, &survey, start), 2);
+	survey_fini(&survey);
+	end(&world);
+}
+
 JT_MAIN(JT_RUN(changed_deployments_and_those_with_conditions_are_examined),
 	JT_RUN(other_deployments_are_examined_when_the_complete_list_is_due),
 	JT_RUN(deployment_in_a_report_of_requests_is_always_examined),
+	JT_RUN(report_of_standbys_concerns_only_their_deployments),
 	JT_RUN(change_of_a_node_makes_the_list_complete))
