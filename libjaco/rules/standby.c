@@ -11,8 +11,11 @@
 #include "libjaco/rules/liveness.h"
 #include "libjaco/wire/records.h"
 
-#define FAILURES_MIN 4      /* exits in a row, until a service keeps failing */
-#define PROVEN_MS    600000 /* a release that fails later has worked */
+#define INTERVAL_MIN_MS 7000 /* with the pass itself, a copy gets at most 10 s old */
+#define PASS_RATIO      5
+#define LATE_MIN_MS     180000
+#define FAILURES_MIN    4      /* exits in a row, until a service keeps failing */
+#define PROVEN_MS       600000 /* a release that fails later has worked */
 
 const char *jaco_standby_key(const char *deployment, uint64_t id, struct jaco_arena *arena)
 {
@@ -106,6 +109,21 @@ struct jaco_takeover_facts jaco_standby_facts(const struct wire_standby *record,
 		.is_detached = copy->foreign,
 		.is_broken = copy->broken,
 		.copied = copy->copied};
+}
+
+int64_t jaco_standby_pace(int64_t took_ms, int64_t frozen_ms, int64_t *credit_ms)
+{
+	int64_t for_pass_ms = JACO_MIN(PASS_RATIO * took_ms, JACO_STANDBY_SLOW_MS);
+	int64_t for_freeze_ms = JACO_STANDBY_RATIO * frozen_ms - *credit_ms;
+	int64_t interval_ms = JACO_MAX(INTERVAL_MIN_MS, JACO_MAX(for_pass_ms, for_freeze_ms));
+
+	*credit_ms = JACO_MIN(interval_ms - for_freeze_ms, JACO_STANDBY_SLOW_MS);
+	return interval_ms;
+}
+
+int64_t jaco_standby_late_ms(const struct jaco_standby_seen *seen)
+{
+	return JACO_MAX(LATE_MIN_MS, 2 * (int64_t)JACO_MIN(seen->copy.lag_ms, UINT32_MAX));
 }
 
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,

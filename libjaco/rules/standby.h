@@ -37,7 +37,12 @@ bool jaco_standby_is_missed_by(const struct wire_standby *standby,
 const struct wire_obs_standby *jaco_standby_find_report(const struct wire_standby *standby,
 							const struct wire_obs_standbys *seen);
 
-#define JACO_STANDBY_LATE_MS 180000 /* an older copy has missed two passes */
+#define JACO_STANDBY_RATIO   100 /* on average, writers are frozen for at most 1 ms in this many */
+#define JACO_STANDBY_SLOW_MS 60000
+
+/* The time from the start of a pass of a copy to the start of the next.  Short freezes save up
+ * @credit_ms, which starts at 0, so that a single long one does not delay the next pass. */
+int64_t jaco_standby_pace(int64_t took_ms, int64_t frozen_ms, int64_t *credit_ms);
 
 /* The records about a node; each may be NULL. */
 struct jaco_standby_node {
@@ -75,6 +80,9 @@ struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
 const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view *view,
 							 const char *deployment,
 							 const char *service);
+
+/* The age at which the copy is behind. */
+int64_t jaco_standby_late_ms(const struct jaco_standby_seen *seen);
 
 /* Is the copy all that is left of the data, as far as anyone can tell? */
 bool jaco_standby_is_last(const struct jaco_standby_seen *seen);

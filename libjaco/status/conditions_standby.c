@@ -157,7 +157,8 @@ static void standby_add_lag(const struct standby_check *check)
 						    jaco_standby_loss(seen->takeover.is_synchronous,
 								      seen->copy.copied, arena)));
 	} else if (is_late && !record->synchronous && !seen->copy.streaming &&
-		   standby_is_older(JACO_MAX(seen->copy.copied, started), JACO_STANDBY_LATE_MS)) {
+		   standby_is_older(JACO_MAX(seen->copy.copied, started),
+				    jaco_standby_late_ms(seen))) {
 		standby_add_late(
 			check,
 			jaco_arena_printf(arena, "it lacks %s%s%s",

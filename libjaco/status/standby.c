@@ -19,6 +19,7 @@ const char *jaco_standby_loss(bool is_lossless, uint64_t copied, struct jaco_are
 static const char *standby_state(const struct jaco_standby_seen *seen)
 {
 	const struct wire_standby *record = seen->record;
+	int64_t age_ms = jaco_time_wall_ms() - (int64_t)seen->copy.copied;
 
 	if (record->operation)
 		return "promoting";
@@ -30,10 +31,7 @@ static const char *standby_state(const struct jaco_standby_seen *seen)
 		return "detached";
 	if (record->synchronous)
 		return "synchronous";
-	return seen->copy.streaming || jaco_time_wall_ms() <
-					       (int64_t)seen->copy.copied + JACO_STANDBY_LATE_MS
-		       ? "current"
-		       : "behind";
+	return seen->copy.streaming || age_ms < jaco_standby_late_ms(seen) ? "current" : "behind";
 }
 
 static struct wire_standby_row standby_row(const struct jaco_view *view,

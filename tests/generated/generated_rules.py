@@ -7,7 +7,7 @@ import collections
 
 from generated_project import SHARED
 
-COPY_AGE_S = 130    # a standby of files is copied once a minute
+COPY_AGE_S = 130    # a standby of files is copied once a minute in the simulator
 
 
 class Violation(Exception):

@@ -191,7 +191,7 @@ static const char *plan_add_standby(const struct plan *plan, const struct jaco_c
 	return jaco_arena_printf(plan->arena, "%s; standby by %s", effect,
 				 service->standby->kind == JACO_STANDBY_POSTGRES
 					 ? "replication"
-					 : "a copy every minute");
+					 : "a copy of its files");
 }
 
 /* Bytes @n of the answer's message, if there is still room. */

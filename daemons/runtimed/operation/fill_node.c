@@ -65,7 +65,7 @@ static void fill_node_fail(struct fill_node *node, const struct jaco_err *err)
 
 /* --- the stream --- */
 
-static void fill_node_on_data(void *ctx, size_t n)
+static void fill_node_on_data(void *ctx, const struct wire_volume_piece *piece)
 {
 	struct fill_node *node = ctx;
 

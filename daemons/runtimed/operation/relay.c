@@ -37,6 +37,7 @@ int relay_out_send(struct relay_out *out, const void *data, size_t n, struct jac
 {
 	struct wire_volume_piece piece = {.data = {data, n}};
 
+	JACO_SET(&piece, volume_piece, frozen_ms, (uint32_t)out->frozen_ms);
 	if (jaco_call_event(out->call, runtimed_volume_send, &piece, err) < 0)
 		return jaco_err_pass(err);
 	if (jaco_call_queued(out->call) > WATER_HIGH) {
@@ -101,7 +102,7 @@ static void relay_in_on_piece(void *ctx, const void *event)
 		jaco_timer_arm_if_idle(&in->poll, IN_POLL_MS);
 	}
 	if (in->ops->on_data)
-		in->ops->on_data(in->ctx, piece->data.n);
+		in->ops->on_data(in->ctx, piece);
 }
 
 static void relay_in_on_end(void *ctx, const void *reply, const struct jaco_err *err)

@@ -13,6 +13,7 @@
 struct relay_out {
 	struct jaco_call *call;
 	struct copier *copier;
+	int64_t frozen_ms;      /* sent with each piece */
 	struct jaco_timer poll; /* armed while the copier is paused */
 };
 
@@ -32,7 +33,7 @@ void relay_out_finish(struct relay_out *out, const struct jaco_err *err);
 struct relay_in;
 
 struct relay_in_ops {
-	void (*on_data)(void *ctx, size_t n); /* @n bytes went to the copier; may be NULL */
+	void (*on_data)(void *ctx, const struct wire_volume_piece *piece); /* may be NULL */
 	/* @err is NULL if the other node has ended the stream.  Call relay_in_end() then. */
 	void (*on_end)(void *ctx, const struct jaco_err *err);
 };

@@ -13,9 +13,12 @@
 #include "libjaco/base/random.h"
 #include "libjaco/base/str.h"
 #include "libjaco/io/fs.h"
+#include "libjaco/rules/standby.h"
 
-#define INTERVAL_MS CHAOS_NUMBER(standby_interval_ms, 60000)
-#define RETRY_MS    2000 /* while the other node is not available */
+#define INTERVAL(ms) CHAOS_NUMBER(standby_interval_ms, ms)
+#define SLOW_MS      INTERVAL(JACO_STANDBY_SLOW_MS)
+#define GUESS_MS     600  /* the freeze of a sender that reports none: one pass a minute */
+#define RETRY_MS     2000 /* while the other node is not available */
 /* After so many passes without a commit, the journal is dropped: it grows with each of them. */
 #define FAILURES_MAX 10
 /* The file with "IDENTITY ORIGIN COPIED FOREIGN"; it exists once the copy is complete. */
@@ -36,6 +39,8 @@ struct copy_follow {
 	uint64_t session, offset;
 	struct relay_out description;
 	unsigned n_failures;
+	bool has_passed;   /* the first pass, which reads all data, is done */
+	int64_t credit_ms; /* for jaco_standby_pace() */
 
 	/* the pass */
 	bool is_passing; /* until the receiver has committed it, or it has failed */
@@ -43,6 +48,7 @@ struct copy_follow {
 	uint64_t promotion; /* that asked for it; 0: none */
 	uint64_t begun_wall_ms;
 	int64_t begun_ms, due_ms; /* monotonic */
+	int64_t frozen_ms;
 
 	uint64_t sealing, abandoning; /* the promotions for which these have begun */
 };
@@ -107,7 +113,7 @@ static void follow_stop_session(struct copy_follow *follow)
 	follow_stop_pass(follow);
 	copier_end(follow->receiver);
 	follow->receiver = NULL;
-	follow->is_ready = false;
+	follow->is_ready = follow->has_passed = false;
 }
 
 static void follow_set_problem(struct copy_follow *follow, const char *text)
@@ -128,19 +134,19 @@ static void follow_fail(struct copy_follow *follow, const struct jaco_err *err)
 {
 	int64_t now = runtimed_now(follow->standby->rt);
 	int64_t took_ms = follow->is_passing ? now - follow->begun_ms : 0;
+	int64_t rest_ms = INTERVAL(JACO_MAX(SLOW_MS, JACO_STANDBY_RATIO * follow->frozen_ms));
 
 	follow_stop_pass(follow);
 	follow_set_problem(follow, err->text);
 	if (err->code == JACO_UNAVAILABLE) {
-		follow->due_ms = now + JACO_MIN(RETRY_MS, INTERVAL_MS);
+		follow->due_ms = now + JACO_MIN(RETRY_MS, SLOW_MS);
 		return;
 	}
 	if (follow->sealing && follow->is_ready && follow->promotion != follow->sealing)
 		return; /* the writers have stopped, and wait for the last pass */
 	if (follow->sealing)
 		follow->standby->report.failed = follow->sealing;
-	follow->due_ms =
-		now + (follow->n_failures++ ? JACO_MAX(took_ms, INTERVAL_MS) : INTERVAL_MS / 6);
+	follow->due_ms = now + (follow->n_failures++ ? JACO_MAX(took_ms, rest_ms) : SLOW_MS / 6);
 	if (follow->origin[0] && follow->n_failures % FAILURES_MAX == 0)
 		follow_stop_session(follow);
 }
@@ -190,9 +196,25 @@ static void follow_on_receiver_failure(void *ctx, const struct jaco_err *err)
 	follow_stop_session(follow);
 }
 
+/* The first pass of a session says nothing about the cost of the next one. */
+static void follow_schedule(struct copy_follow *follow)
+{
+	int64_t took_ms = runtimed_now(follow->standby->rt) - follow->begun_ms;
+	int64_t next_ms = follow->has_passed ? took_ms : 0;
+	int64_t frozen_ms = follow->has_passed ? follow->frozen_ms : 0;
+	int64_t interval_ms = INTERVAL(jaco_standby_pace(next_ms, frozen_ms, &follow->credit_ms));
+
+	follow->has_passed = true;
+	follow->due_ms = follow->sealing ? 0 : follow->begun_ms + interval_ms;
+	follow->standby->report.lag_ms = (uint64_t)(JACO_MAX(interval_ms, took_ms) + next_ms);
+}
+
+/* The time of an idle volume's copy is saved only once a minute, since that flushes the disk. */
 static void follow_on_done(struct copy_follow *follow, const char *origin)
 {
 	struct wire_obs_standby *report = &follow->standby->report;
+	bool is_idle = follow->has_passed && !follow->frozen_ms && !follow->promotion;
+	bool is_same_minute = report->copied / 60000 == follow->begun_wall_ms / 60000;
 	struct jaco_err err = JACO_ERR_INIT;
 
 	follow_stop_pass(follow);
@@ -200,13 +222,13 @@ static void follow_on_done(struct copy_follow *follow, const char *origin)
 	report->copied = follow->begun_wall_ms;
 	report->foreign = false;
 	report->bytes = report->total = 0;
-	if (follow_save(follow, &err) < 0) {
+	if (!(is_idle && is_same_minute) && follow_save(follow, &err) < 0) {
 		follow_on_receiver_failure(follow, &err);
 		return;
 	}
 	report->complete = follow->is_saved = true;
 	follow->n_failures = 0;
-	follow->due_ms = follow->sealing ? 0 : follow->begun_ms + INTERVAL_MS;
+	follow_schedule(follow);
 	follow_set_problem(follow, "");
 	jaco_log_debug("standby updated", KV_STR(deployment, follow->standby->record->deployment),
 		       KV_INT(bytes, (int64_t)follow->offset));
@@ -272,11 +294,12 @@ static void follow_begin_session(struct copy_follow *follow)
 
 /* --- the stream --- */
 
-static void follow_on_data(void *ctx, size_t n)
+static void follow_on_data(void *ctx, const struct wire_volume_piece *piece)
 {
 	struct copy_follow *follow = ctx;
 
-	follow->offset += n;
+	follow->offset += piece->data.n;
+	follow->frozen_ms = JACO_HAS(piece, volume_piece, frozen_ms) ? piece->frozen_ms : GUESS_MS;
 }
 
 static void follow_on_stream_end(void *ctx, const struct jaco_err *err)

@@ -57,7 +57,7 @@ struct copy_serve {
 	unsigned n_tries, n_checks;
 	uint64_t runs; /* of the writers, when the snapshot began */
 	bool is_frozen;
-	int64_t frozen_ms;
+	int64_t frozen_since_ms;
 	struct jaco_err flaw; /* why the snapshot is useless; JACO_OK: none so far */
 	bool may_retry;       /* another snapshot may not have that flaw */
 };
@@ -172,8 +172,9 @@ static void serve_on_freezer_line(void *ctx, char *line)
 		return;
 	}
 	serve->is_frozen = false;
+	serve->out.frozen_ms += runtimed_now(serve->standby->rt) - serve->frozen_since_ms;
 	jaco_log_debug("writers resumed", KV_STR(deployment, serve->standby->record->deployment),
-		       KV_INT(ms, runtimed_now(serve->standby->rt) - serve->frozen_ms));
+		       KV_INT(ms, serve->out.frozen_ms));
 	if (jaco_str_starts(line, "failed ")) {
 		jaco_err_set(&serve->flaw, JACO_INTERNAL, "cannot freeze the writers: %s",
 			     line + strlen("failed "));
@@ -220,7 +221,7 @@ static void serve_begin_snapshot(struct copy_serve *serve)
 			&(struct copier_spec){.task = "freeze", .is_freezer = true}, &ops, serve);
 	} else {
 		serve->is_frozen = true;
-		serve->frozen_ms = runtimed_now(serve->standby->rt);
+		serve->frozen_since_ms = runtimed_now(serve->standby->rt);
 		jaco_buf_add_char(&writers.ids, '\n');
 		copier_write(serve->freezer, writers.ids.data, writers.ids.n);
 	}
@@ -463,6 +464,7 @@ int copy_serve_open(struct standby *standby, struct jaco_call *call,
 	serve->out.call = call;
 	serve->promotion = req->promotion;
 	serve->n_tries = serve->n_checks = 0;
+	serve->out.frozen_ms = 0;
 	serve->flaw = JACO_ERR_INIT;
 	if (continues)
 		serve_walk(serve);

@@ -9,6 +9,7 @@ import sqlite3
 import subprocess
 import time
 
+import msgpack
 import pytest
 
 import lab_databases
@@ -240,6 +241,24 @@ def test_power_cut_of_the_primary_in_a_pass_leaves_the_previous_copy(cluster):
     assert all(upload_time(uploads(cluster), n) < cut_ns for n in range(acknowledged))
     assert set(os.listdir(uploads(cluster))) >= {str(n) for n in range(int(rows))}
     wait_for("the note", lambda: "jaco volume remove jaco_shop_data" in other.jaco("status", "shop").stdout)
+
+
+def test_interval_follows_the_freeze(cluster, monkeypatch):
+    """Load only lengthens a freeze and the interval, so this has no upper bound."""
+    _, other = await_pass(cluster)
+
+    def lag_ms():
+        entry = other.call("kv.get", key="/obs/node/%s/standbys" % other.name).get("entry")
+        reports = msgpack.unpackb(entry["value"])["standbys"] if entry else []
+        return max([report.get("lag_ms", 0) for report in reports], default=0)
+    monkeypatch.delenv("JACO_FAULT")
+    other.stop()
+    other.start()
+    # Each freeze lasts 100 ms or more.  Passes that fail under load are minutes apart.
+    wait_for("an interval of 100 freezes", lambda: lag_ms() >= 10000, seconds=600)
+    monkeypatch.undo()
+    other.stop()
+    other.start()
 
 
 def test_copy_that_has_lost_a_volume_is_not_complete(cluster):
