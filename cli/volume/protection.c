@@ -110,7 +110,7 @@ static void protection_add_standby(const struct protection *p, const struct wire
 		row->outage = REPLICATION_OUTAGE;
 		return;
 	}
-	row->loss = "10s; up to 2m if large";
+	row->loss = "10s; more if large or busy";
 	row->outage = owner->standby->failover ? COPY_OUTAGE : "until jaco promote";
 	if (is_ready)
 		protection_add_age(p, &seen, row);
