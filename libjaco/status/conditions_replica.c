@@ -106,6 +106,14 @@ void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deplo
 	}
 }
 
+/* An apply that changes a port or a health path replaces no container, and so has no rollout. */
+static bool replica_has_new_check(const struct wire_deployment *record,
+				  const struct wire_obs_gen *seen)
+{
+	return seen->started && seen->started < record->updated &&
+	       seen->since >= record->updated && seen->since - record->updated < 60000;
+}
+
 static void replica_add_slow(struct jaco_conditions *list, const struct wire_deployment *record,
 			     const struct wire_replica *replica, const struct wire_obs_gen *seen)
 {
@@ -117,6 +125,7 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 	const char *rollback = jaco_report_rollback(record, list->arena);
 	char limit[JACO_DURATION_TEXT_BYTES] = "";
 	struct jaco_conditions_item *one;
+	bool is_new;
 
 	if (!service || service->job || (rollout && rollout->overdue) ||
 	    (seen->spec_hash && !jaco_str_eq(seen->spec_hash, service->spec_hash)))
@@ -129,9 +138,9 @@ static void replica_add_slow(struct jaco_conditions *list, const struct wire_dep
 		remedy = jaco_arena_printf(
 			list->arena, "%s; it has %s (rollout.timeout in jaco.yaml)", remedy, limit);
 	}
-	remedy = jaco_arena_printf(
-		list->arena, "%s; to end the wait, run `%s`", remedy,
-		rollback && *limit && rollout->from_revision ? rollback : "jaco stop {deployment}");
+	is_new = *limit ? rollout->from_revision != 0 : replica_has_new_check(record, seen);
+	remedy = jaco_arena_printf(list->arena, "%s; to end the wait, run `%s`", remedy,
+				   rollback && is_new ? rollback : "jaco stop {deployment}");
 	one = jaco_conditions_item_add(list, JACO_CONDITIONS_SLOW_START, NULL, replica->id,
 				       seen->message       ? seen->message
 				       : service->one_shot ? "it has not completed yet"

@@ -15,6 +15,7 @@
 #include "libjaco/status/planned.h"
 
 #define MOVES_WITHIN_MS (5 * 60 * 1000)
+#define WRONG_PORT_MS   30000 /* until a program that listens elsewhere is not just starting */
 #define RETURN_MS       (60 * 1000) /* for a node that is back to start its containers */
 #define MIGRATION_MS    600000      /* as long as a slow start may take */
 #define RESTART_MS      30000       /* to be healthy again after a single exit */
@@ -176,10 +177,13 @@ static bool chain_never_listens(const struct chain *chain, const struct wire_rep
 	const struct wire_rollout *rollout = jaco_keys_find_rollout(
 		chain->view,
 		jaco_arena_printf(chain->arena, "%s/%s", row->deployment, row->service));
+	bool is_elsewhere =
+		row->fault && jaco_faults_find(row->fault->code) == JACO_FAULTS_WRONG_PORT;
 
 	return row->state == JACO_REPLICA_STARTING && !row->code && row->message &&
 	       !(rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS) &&
-	       jaco_time_wall_ms() - (int64_t)row->since > 2 * jaco_report_patience(service);
+	       jaco_time_wall_ms() - (int64_t)row->since >
+		       (is_elsewhere ? WRONG_PORT_MS : 2 * jaco_report_patience(service));
 }
 
 /* A shutdown stops the containers that have stayed, and they start again after it. */
