@@ -18,7 +18,7 @@
 
 /* With default timeouts; jaco-standby(7) has their parts. */
 #define REPLICATION_OUTAGE "30s"
-#define COPY_OUTAGE        "2m"
+#define COPY_OUTAGE        "3m"
 
 static const struct out_column columns[] = {
 	{"DATA", "data"},       {"SIZE", "size"},     {"NODE", "node"},

@@ -228,8 +228,9 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 		if (name ? protect_lists(p->exclude, mount)
 			 : jaco_protect_is_uncovered(mount) && !protect_is_shared(p, mount))
 			group->obstacle =
-				jaco_arena_printf(arena, "%s also needs %s, which is not covered",
-						  s->name, jaco_mounts_backup_name(mount));
+				jaco_arena_printf(arena, "%s also needs %s, which is not covered%s",
+						  s->name, jaco_mounts_backup_name(mount),
+						  name ? "" : "; add :ro if it only reads that");
 		else if (volume && volume->driver_opts.n > 0)
 			group->obstacle = jaco_arena_printf(
 				arena, "%s mounts %s, which has driver_opts", s->name, name);
