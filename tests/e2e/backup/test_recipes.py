@@ -70,9 +70,14 @@ class Server:
     def remove(self):
         self.docker("rm", "--force", "--volumes", self.name)
 
+    def execute(self, script, stdin):
+        """The input ends by its length: under load, a reader has waited forever for the end of an empty one."""
+        return self.docker("exec", "-i", self.name, "/bin/sh", "-c", 'head -c %d | /bin/sh -c "$0"' % len(stdin),
+                           script, stdin=stdin)
+
     def attempt(self, action, stdin=b""):
         command = lab.sh(lab.BUILD + "/tests/tools/recipe-command", action, self.overlay, self.compose)
-        return self.docker("exec", "-i", self.name, "/bin/sh", "-c", command, stdin=stdin)
+        return self.execute(command, stdin)
 
     def output(self, done):
         assert done.returncode == 0, (done.stderr, self.docker("logs", "--tail=10", self.name))
@@ -87,7 +92,7 @@ class Server:
         return done.stderr.decode()
 
     def sh(self, script, stdin=""):
-        return self.output(self.docker("exec", "-i", self.name, "sh", "-c", script, stdin=stdin.encode()))
+        return self.output(self.execute(script, stdin.encode()))
 
     def wait(self):
         self.sh("until %s; do sleep 0.2; done" % self.probe)    # one exec costs more than many probes
