@@ -164,6 +164,9 @@ def test_reload_gives_the_public_zone_an_address(fleet):
 
 def test_started_podman_manages_containers_again(fleet):
     first = fleet.machines[0]
+    first.run("mkdir -p /var/lib/containers && mount -t tmpfs none /var/lib/containers")    # the root is an overlay
+    first.run("""printf '[storage]\\ndriver = "vfs"\\nrunroot = "/run/containers/storage"\\n'"""
+              """'graphroot = "/var/lib/containers/storage"\\n' >/etc/containers/storage.conf""")
     configure(first, "engine: podman")
     first.run("systemctl stop podman.socket; systemctl restart jaco-runtimed")
     follow(fleet, expect(fleet, "engine_unavailable", node="m1"), "systemctl start podman", first)
