@@ -135,7 +135,7 @@ def test_pushed_directory_and_sent_files_are_backed_up_and_restored():
         services = {"app": ["./data:/data", "./src:/src"]}
         laptop.write({"src/main": "code"})
         laptop.describe(services)
-        assert "volumes: [./data]" in laptop.push()
+        assert "protect: true" in laptop.push()
         data = laptop.repository + "/tree/data"
         pathlib.Path(data, "post").write_text("hello")
         container, = host.containers(jaco__replica_id="blog-app-0")
