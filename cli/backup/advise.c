@@ -17,8 +17,8 @@ static const char *advise_format_parts(struct jaco_arena *arena,
 	const char *dump = "", *volumes = "", *why;
 	struct jaco_strings names = {.n = 0};
 
-	for (const struct jaco_mount *mount = service->mounts;
-	     mount < service->mounts + service->n_mounts; mount++) {
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
 		enum jaco_protect_way way = jaco_protect_choose(manifest, service, mount, &why);
 		const char *name = jaco_mounts_backup_name(mount);
 
@@ -67,22 +67,29 @@ static void advise_about_hidden(struct cli *cli, const struct jaco_manifest *man
 	}
 }
 
+bool advise_storage(struct cli *cli, const struct jaco_manifest *manifest)
+{
+	bool has_parts = false;
+
+	for (size_t i = 0; i < manifest->n_services; i++)
+		has_parts |= manifest->services[i].backup != NULL;
+	if (has_parts && protection_has_storage(cli) == 0)
+		out_say(cli,
+			"the data of %s is not backed up, because the cluster has no storage for "
+			"backups. Run: jaco backup setup REPOSITORY",
+			manifest->deployment);
+	return has_parts;
+}
+
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 {
-	bool has_parts = false, has_data = false;
+	bool has_data = false;
 
-	for (size_t i = 0; i < manifest->n_services; i++) {
-		has_parts |= manifest->services[i].backup != NULL;
+	for (size_t i = 0; i < manifest->n_services; i++)
 		has_data |=
 			*advise_format_parts(&cli->arena, manifest, &manifest->services[i]) != 0;
-	}
-	if (has_parts) {
+	if (advise_storage(cli, manifest)) {
 		advise_about_hidden(cli, manifest);
-		if (protection_has_storage(cli) == 0)
-			out_say(cli,
-				"the data of %s is not backed up, because the cluster has no "
-				"storage for backups. Run: jaco backup setup REPOSITORY",
-				manifest->deployment);
 	} else if (has_data && !manifest->has_backup && !manifest->is_protected &&
 		   protection_has_storage(cli) > 0) {
 		out_say(cli,

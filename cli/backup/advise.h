@@ -8,8 +8,10 @@
 #include "cli/command/cli.h"
 #include "libjaco/model/manifest/manifest.h"
 
-/* Warn if jaco.yaml has backup: but the cluster has no backup storage.  If there is storage but no
- * backup:, print the line to add. */
+/* Does @manifest have backups?  Then warn if the cluster has no storage for them. */
+bool advise_storage(struct cli *cli, const struct jaco_manifest *manifest);
+
+/* The same; and if there is storage but no backup:, print the line to add. */
 void advise_backup(struct cli *cli, const struct jaco_manifest *manifest);
 
 /* For each service with data, the lines of jaco.yaml that back it up. */

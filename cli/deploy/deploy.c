@@ -542,7 +542,7 @@ int deploy_plan(struct cli *cli, struct deploy_request request, struct jaco_err 
 		got.plan ? got.plan : "-");
 	say_overrides(cli, &got, files.manifest);
 	if (files.manifest->is_protected)
-		advise_backup(cli, files.manifest);
+		(void)advise_storage(cli, files.manifest);
 	return got.changed && request.has_exit_code ? EXIT_CHANGES : 0;
 }
 

@@ -218,7 +218,8 @@ static void protect_add_member(const struct protect *p, struct protect_group *gr
 		group->obstacle = jaco_arena_printf(arena, "%s has standby: false", s->name);
 	if (access == JACO_ACCESS_WRITE && protect_rank(p, s) > protect_rank(p, group->owner))
 		group->owner = s;
-	for (const struct jaco_mount *mount = s->mounts; mount < s->mounts + s->n_mounts; mount++) {
+	for (size_t i = 0; i < s->n_mounts; i++) {
+		const struct jaco_mount *mount = &s->mounts[i];
 		const char *name = jaco_pieces_name(mount), *why;
 		const struct jaco_volume *volume =
 			name ? jaco_manifest_volume(p->manifest, name) : NULL;
@@ -313,8 +314,8 @@ static void protect_explain(const struct protect *p, const struct jaco_service *
 	bool is_free = (jaco_protect_is_cache(service, true) || service->is_stateful) &&
 		       !service->job && !service->is_one_shot;
 
-	for (const struct jaco_mount *mount = service->mounts;
-	     mount < service->mounts + service->n_mounts; mount++) {
+	for (size_t i = 0; i < service->n_mounts; i++) {
+		const struct jaco_mount *mount = &service->mounts[i];
 		const char *why;
 		enum jaco_protect_way way = jaco_protect_choose(p->manifest, service, mount, &why);
 
