@@ -9,10 +9,11 @@
 #include "libjaco/model/manifest/yaml/read.h"
 #include "libjaco/wire/records.h"
 
-/* The lines below backup: for the data of @service, or "". */
+/* The lines below backup: for the data of @service, or "".  In a stored revision, an absolute path
+ * may be a part of a checkout, so it counts only @with_paths, or for a database. */
 static const char *advise_format_parts(struct jaco_arena *arena,
 				       const struct jaco_manifest *manifest,
-				       const struct jaco_service *service)
+				       const struct jaco_service *service, bool with_paths)
 {
 	const char *dump = "", *volumes = "", *why;
 	struct jaco_strings names = {.n = 0};
@@ -24,7 +25,8 @@ static const char *advise_format_parts(struct jaco_arena *arena,
 
 		if (way == JACO_PROTECT_DUMP)
 			dump = jaco_arena_printf(arena, "\n  databases: [%s]", service->name);
-		if (way <= JACO_PROTECT_DUMP || jaco_strings_has(&names, name))
+		if (way <= JACO_PROTECT_DUMP || jaco_strings_has(&names, name) ||
+		    (way == JACO_PROTECT_FILES && !jaco_pieces_name(mount) && !with_paths))
 			continue;
 		volumes = jaco_arena_printf(arena, "%s%s{name: %s, stop: %s}", volumes,
 					    names.n ? ", " : "", name,
@@ -40,7 +42,7 @@ json_t *advise_list_settings(struct jaco_arena *arena, const struct jaco_manifes
 
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
-		const char *parts = advise_format_parts(arena, manifest, service);
+		const char *parts = advise_format_parts(arena, manifest, service, false);
 
 		if (*parts)
 			json_object_set_new(out, service->name, json_sprintf("backup:%s", parts));
@@ -86,8 +88,8 @@ void advise_backup(struct cli *cli, const struct jaco_manifest *manifest)
 	bool has_data = false;
 
 	for (size_t i = 0; i < manifest->n_services; i++)
-		has_data |=
-			*advise_format_parts(&cli->arena, manifest, &manifest->services[i]) != 0;
+		has_data |= *advise_format_parts(&cli->arena, manifest, &manifest->services[i],
+						 true) != 0;
 	if (advise_storage(cli, manifest)) {
 		advise_about_hidden(cli, manifest);
 	} else if (has_data && !manifest->has_backup && !manifest->is_protected &&
