@@ -81,7 +81,7 @@ static void textfile_fix_line_ends(struct jaco_arena *arena, const char **data, 
 
 	if (!memchr(*data, '\r', n) || memchr(*data, '\n', n))
 		return;
-	copy = jaco_arena_strndup(arena, *data, n);
+	copy = memcpy(jaco_arena_alloc(arena, n + 1), *data, n); /* it may contain a NUL */
 	for (char *at = copy; (at = memchr(at, '\r', n - (size_t)(at - copy))) != NULL;)
 		*at = '\n';
 	*data = copy;
