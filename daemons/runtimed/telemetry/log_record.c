@@ -69,7 +69,7 @@ uint64_t log_record_time(const char *text, size_t n)
 	if (!jaco_rfc3339_parse(time, &ms) || ms < 0 || ms > INT64_MAX / JACO_MS)
 		return 0;
 	digit = strchr(time, '.');
-	for (digit += digit != NULL; digit && jaco_ascii_is_digit(*digit); digit++, unit /= 10)
+	for (; digit && jaco_ascii_is_digit(*++digit); unit /= 10)
 		ns += (uint64_t)(*digit - '0') * unit;
 	return (uint64_t)ms / 1000 * second + ns;
 }
