@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fuzz_compose.c - any bytes as a compose file, through the whole client side and then the
- * server's: both must agree, and every finding must have a place. */
+ * server's: both must agree, and every finding must have a place.
+ * Half of the inputs get protect: true. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,13 +18,14 @@ struct input {
 static int read_input(void *ctx, const char *path, struct jaco_arena *arena,
 		      struct jaco_document *out, struct jaco_err *err)
 {
-	static const char jaco[] = "deployment: fuzz\n";
 	static const char env[] = "A=1\nB='x'\n";
 	const struct input *input = ctx;
+	const char *jaco =
+		input->size % 2 ? "deployment: fuzz\nprotect: true\n" : "deployment: fuzz\n";
 
 	(void)arena;
 	if (strcmp(path, "jaco.yaml") == 0)
-		*out = (struct jaco_document){path, jaco, sizeof(jaco) - 1};
+		*out = (struct jaco_document){path, jaco, strlen(jaco)};
 	else if (strcmp(path, "compose.yaml") == 0)
 		*out = (struct jaco_document){path, (const char *)input->data, input->size};
 	else if (strstr(path, "env"))
