@@ -595,7 +595,7 @@ def test_the_advice_closes_a_published_database(work):
     (work / "compose.yaml").write_text("services: {cache: {image: 'redis:7', ports: ['6379:6379']}}\n")
     warned = jaco(work, "validate", "--strict")  # which such files passed before
     assert warned.returncode == 0, warned
-    (work / "jaco.yaml").write_text("deployment: shop\n" + warned.stderr.split("add to jaco.yaml: ")[1])
+    (work / "jaco.yaml").write_text("deployment: shop\n" + warned.stderr.split("merge into jaco.yaml: ")[1])
     assert jaco(work, "validate").stderr == ""
 
 
