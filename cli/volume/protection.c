@@ -151,9 +151,14 @@ static void protection_add_anonymous(struct protection *p, const struct wire_cop
 {
 	const char *data =
 		jaco_arena_printf(&p->cli->arena, "anonymous volume of %s", copy->users.v[0]);
+	const struct jaco_service *user = jaco_manifest_service(p->manifest, copy->users.v[0]);
+	struct wire_protection_row *row = protection_add(p, data, copy->place);
 
-	protection_add(p, data, copy->place)->note =
-		"mount a named volume there, which takes over its data";
+	row->note = "mount a named volume there, which takes over its data";
+	if (user && user->standby_of) {
+		row->outage = NULL;
+		row->note = "a takeover starts without it; mount a named volume there";
+	}
 }
 
 static void protection_on_size(void *ctx, const void *event)

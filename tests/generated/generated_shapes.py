@@ -7,8 +7,8 @@ def service(image, *volumes, **keys):
     return {"image": image, "volumes": list(volumes), **keys}
 
 
-def app(*volumes, **keys):
-    return service("example/app", *volumes, **keys)
+def app(*volumes, image="example/app", **keys):
+    return service(image, *volumes, **keys)
 
 
 def postgres(source="pg", *more, image="postgres:17"):

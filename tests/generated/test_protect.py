@@ -146,6 +146,13 @@ def test_plan_says_what_it_cannot_protect(application, keys, more, note):
     assert application.lose(application.node_of("web")) == {"web"}
 
 
+def test_status_says_that_a_takeover_leaves_an_anonymous_volume_behind(application):
+    application.apply({"web": app("files:/files", image="example/volume")})
+    application.wait(SETTLE_S)
+    row = application.rows()["anonymous volume of web"]
+    assert "a takeover starts without it" in row["note"] and "outage" not in row
+
+
 def test_protection_needs_a_deployment(application):
     for words in (), ("gen", "--watch"):
         assert "--protection needs a deployment, and no other option of status" in application.cluster.jaco(

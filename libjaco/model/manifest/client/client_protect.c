@@ -3,7 +3,7 @@
  * client_protect.c - writes the keys that protect: true stands for into the compose document.
  *
  * So a revision keeps its meaning in later versions, jaco.yaml is stored as it was written, and
- * each apply covers the data of its own release.  load.c adds the keys to those of jaco.yaml. */
+ * each apply covers the data of its own release.  load_protect.c adds the keys to jaco.yaml. */
 #include <string.h>
 
 #include "libjaco/base/path.h"
