@@ -40,6 +40,7 @@ struct export_source {
 	size_t late_bytes;  /* consecutive bytes of old lines */
 	bool is_late;       /* read to the end before following */
 	bool is_followed;   /* by @call */
+	bool was_up;        /* the container, when @call began */
 	bool has_slot;
 };
 
@@ -247,6 +248,14 @@ static void export_on_linger(struct jaco_timer *timer, void *ctx)
 
 /* --- reading --- */
 
+/* The next source_follow() opens the log again, at the last line that was read. */
+static void source_close(struct export_source *source)
+{
+	engine_cancel(source->call);
+	source->call = NULL;
+	source->run_ms = 0;
+}
+
 /* False: @source fell too far behind to follow its log, and is reopened at the last line. */
 static bool source_keeps_up(struct export_source *source, uint64_t now_ns)
 {
@@ -255,10 +264,8 @@ static bool source_keeps_up(struct export_source *source, uint64_t now_ns)
 	/* the log of a container that was removed cannot be opened again */
 	if (!source->is_followed || source->late_bytes < LATE_BYTES || !source->has_slot)
 		return true;
-	engine_cancel(source->call);
-	source->call = NULL;
+	source_close(source);
 	source->is_late = true;
-	source->run_ms = 0;
 	jaco_timer_arm(&source->export->poll, 0);
 	return false;
 }
@@ -381,9 +388,7 @@ static void source_check_clock(struct export_source *source)
 
 	if (source->read_ns <= now_ns + LATE_MS * JACO_MS)
 		return;
-	engine_cancel(source->call);
-	source->call = NULL;
-	source->run_ms = 0;
+	source_close(source);
 	source_read_to(source, now_ns);
 }
 
@@ -398,6 +403,10 @@ static void source_follow(struct export_source *source, const struct slot *slot)
 
 	source->has_slot = true;
 	source_check_clock(source);
+	/* Without follow, a call misses the lines written since it began.  Open the log again now:
+	 * the container may be removed before the call ends. */
+	if (!is_up && source->was_up && !source->is_followed)
+		source_close(source);
 	if (source->call || runtimed_now(rt) < source->again_ms ||
 	    (!is_up && source->run_ms == slot->c.started_ms))
 		return;
@@ -405,6 +414,7 @@ static void source_follow(struct export_source *source, const struct slot *slot)
 	source->skip_ns = source->read_ns;
 	options.since_s = (int64_t)(source->read_ns / JACO_S);
 	source->is_followed = options.follow;
+	source->was_up = is_up;
 	source->late_bytes = 0;
 	source->call = engine_logs(rt->engine, source->container, &options, on_export_line,
 				   on_export_end, source);

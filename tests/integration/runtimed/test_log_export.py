@@ -211,16 +211,28 @@ def test_intermittent_rejections_are_logged_once(lab):
 
 
 def test_a_removed_container_is_read_to_its_end(lab):
+    """runtimed is late, so it reads the log without following it.  The last lines are written after that began."""
+    rid = lab.run("until [ -e /tmp/go ]; do sleep 0.1; done; seq 20000 | sed 's,^,line ,'; "
+                  "until [ -e /tmp/end ]; do sleep 0.1; done; echo line 20001; sleep 1000")
+    container = lab.seen(rid)["container_id"]
+
+    def write(name, last):
+        lab.docker("exec", container, "touch", "/tmp/" + name)
+        lab.wait(lambda: lab.docker("logs", "--tail=1", container) == "line %d\n" % last, "it is written")
+    lab.wait(lambda: re.search(r'"logged_ns": ?[1-9]', lab.remembered()), "its log is followed")
+    lab.runtimed.stop()
+    write("go", 20000)
+    written = time.monotonic()
     lab.answer("503 1")
-    rid = lab.run(COUNT % (20000, ""))
+    lab.wait(lambda: time.monotonic() > written + 1, "the lines are old")
+    lab.runtimed.start()
     lab.wait(lambda: "logs" in lab.store.get("/obs/node/n1/engine"), "the lines wait")
-    lab.wait(lambda: lab.docker("logs", "--tail=1", lab.seen(rid)["container_id"]) == "line 20000\n", "all are written")
-    lab.want("app", generations=((1, "remove"),))
+    write("end", 20001)
     lab.unwant("app")
     lab.wait(lambda: not lab.api.containers(jaco__replica_id=rid), "its container is removed")
     lab.answer("200")
-    lab.wait(lambda: "line 20000" in lab.texts(), "all arrive", 60)
-    assert lab.texts() == numbered(20000)
+    lab.wait(lambda: "line 20001" in lab.texts(), "all arrive", 60)
+    assert lab.texts() == numbered(20001)
 
 
 @pytest.mark.parametrize("end", ["exit", "sleep 1000"])
