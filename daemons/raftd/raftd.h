@@ -70,6 +70,7 @@ struct raftd {
 	struct integrity integrity;
 	struct submits submits;
 	struct jaco_timer member;
+	char settings[JACO_SETTINGS_MAX + 1]; /* of jacod.yaml, when it was last valid YAML */
 	bool was_member;        /* /node/ had us */
 	bool is_refused;        /* this node was put out, and nobody talks to it any more */
 	struct jaco_timer cut;

@@ -15,8 +15,6 @@
 #include "libjaco/model/manifest/yaml/yaml.h"
 #include "libjaco/model/name.h"
 
-#define CONFIG_BYTES_MAX 65536
-
 #define AT(member)   offsetof(struct jaco_config, member)
 #define SECONDS(n)   ((int64_t)(n)*1000)
 #define MINUTES(n)   SECONDS((n)*60)
@@ -316,7 +314,7 @@ int jaco_config_load(struct jaco_config *config, const char *path, bool is_named
 	int rc;
 
 	jaco_config_init(config);
-	rc = jaco_fs_read(path, CONFIG_BYTES_MAX, &text, err);
+	rc = jaco_fs_read(path, JACO_CONFIG_FILE_MAX, &text, err);
 	if (rc < 0 && (err->sys_errno == ENOENT || err->sys_errno == ENOTDIR)) {
 		if (is_named)
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,

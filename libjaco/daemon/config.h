@@ -15,6 +15,7 @@
 
 struct jaco_addr;
 
+#define JACO_CONFIG_FILE_MAX 65536
 #define JACO_CONFIG_TEXT  256
 #define JACO_CONFIG_LIST  16
 #define JACO_CONFIG_OFF   (-1) /* a duration given as `off` */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "libjaco/daemon/config.h"
+#include "libjaco/daemon/settings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -21,7 +22,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct jaco_config config;
 	static struct jaco_config again;
 	struct jaco_err err = JACO_ERR_INIT;
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	const char *settings = jaco_settings_list((const char *)data, size, &arena);
 
+	(void)jaco_settings_split(settings ? settings : "", true, &arena);
 	jaco_config_init(&fresh);
 	config = again = fresh;
 	if (jaco_config_parse(&config, "f", (const char *)data, size, &err) < 0) {

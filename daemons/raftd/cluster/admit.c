@@ -349,6 +349,7 @@ static int propose(struct admission *admission, const struct wire_raft_join *msg
 				 .joined = now,
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .version = msg->version,
+				 .settings = msg->settings,
 				 .knows = msg->knows};
 
 	if (admission->joined.peers.n >= JACO_NODES_MAX - 1)

@@ -17,6 +17,7 @@
 #include "daemons/raftd/follow.h"
 #include "daemons/raftd/forward/daemon_health.h"
 #include "daemons/raftd/link/identity.h"
+#include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/suspect.h"
 #include "daemons/raftd/request/api.h"
 #include "libjaco/base/digest.h"
@@ -107,6 +108,7 @@ static void put_node(struct init *init, struct draft *txn, uint64_t now)
 				 .joined = now,
 				 .intent = JACO_NODE_INTENT_ACTIVE,
 				 .version = jaco_version,
+				 .settings = member_read_settings(raftd),
 				 .knows = feature_gate_level()};
 
 	if (identity_get_life(init->node.cert, &life, &txn->err) >= 0)
@@ -398,6 +400,8 @@ static int add_members(struct raftd *raftd, struct jaco_call *call, struct wire_
 					    .api_addr = node.api_addr,
 					    .version = node.version,
 					    .labels = node.labels,
+					    .ssh = node.ssh,
+					    .settings = node.settings,
 					    .mesh_addr = node.mesh_addr};
 		out->replicas = census_count_replicas(&raftd->node.store.census,
 						      &raftd->node.store.machine, node.host);

@@ -16,6 +16,7 @@
 #include "daemons/raftd/cluster/join_token.h"
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/follow.h"
+#include "daemons/raftd/member/member.h"
 #include "daemons/raftd/member/removed.h"
 #include "daemons/raftd/member/selfcheck.h"
 #include "daemons/raftd/request/api.h"
@@ -253,6 +254,7 @@ static void fill_request(struct joining *joining)
 					.secret = joining->token.secret,
 					.request = raftd->joining_key->cert,
 					.version = jaco_version,
+					.settings = member_read_settings(raftd),
 					.knows = feature_gate_level(),
 					.peer_addr = raftd->node.peer_addr,
 					.api_addr = raftd->api_addr[0] ? raftd->api_addr : NULL,

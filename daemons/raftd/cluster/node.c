@@ -12,6 +12,7 @@
 #include "daemons/raftd/request/deployment.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/limits.h"
+#include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/rules/sites.h"
@@ -180,6 +181,24 @@ int raftd_on_node_drain(struct raftd *raftd, struct jaco_call *call,
 	return set_intent(raftd, call, req, JACO_NODE_INTENT_DRAINING, err);
 }
 
+/* The compares in @txn let only one of two nodes that ask at the same time go down. */
+static int node_check_alone(struct raftd *raftd, struct draft *txn, struct jaco_err *err)
+{
+	char key[JACO_KEY_MAX + 1] = "";
+	struct wire_node other;
+	uint64_t revision;
+	int rc;
+
+	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, txn->arena,
+				&other, &revision, err)) > 0) {
+		if (other.absent &&
+		    jaco_time_wall_ms() < (int64_t)other.drain_started + JACO_ABSENCE_MS)
+			return jaco_err_set(err, JACO_CONFLICT, "%s is absent", other.host);
+		draft_compare(txn, key, revision);
+	}
+	return rc;
+}
+
 /* The end is written by member.c, which also does so after a reboot. */
 int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
 			   const struct wire_handover *req, struct jaco_err *err)
@@ -197,13 +216,35 @@ int raftd_on_node_handover(struct raftd *raftd, struct jaco_call *call,
 		api_reply_changed(raftd, call, revision, NULL);
 		return 0;
 	}
-	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0)
+	if (feature_gate_require(raftd, call->arena, JACO_FEATURE_ABSENCE, err) < 0 ||
+	    (req->alone && !node.absent && node_check_alone(raftd, &txn, err) < 0))
 		return jaco_err_pass(err);
 	raftd->is_going_down = true;
 	absence_begin(&node);
 	draft_replace(&txn, jaco_keys_node(call->arena, host), revision, &wire_node_desc, &node);
 	draft_audit(&txn, JACO_AUDIT_NODE_DRAIN, call->identity,
 		    (const char *const[]){"host", host, "intent", "absent", NULL});
+	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
+}
+
+int raftd_on_node_address(struct raftd *raftd, struct jaco_call *call,
+			  const struct wire_node_address *req, struct jaco_err *err)
+{
+	struct draft txn = api_begin(raftd, call);
+	const char *host = raftd->node.host;
+	struct wire_node node;
+	uint64_t revision;
+
+	if (read_node(raftd, call, host, &node, &revision, err) < 0)
+		return jaco_err_pass(err);
+	if (jaco_str_eq(node.ssh, req->ssh)) {
+		api_reply_changed(raftd, call, revision, NULL);
+		return 0;
+	}
+	node.ssh = req->ssh;
+	draft_replace(&txn, jaco_keys_node(call->arena, host), revision, &wire_node_desc, &node);
+	draft_audit(&txn, JACO_AUDIT_NODE_LABEL, call->identity,
+		    (const char *const[]){"host", host, "ssh", req->ssh, NULL});
 	return api_commit(&txn, call, req, api_reply_changed, NULL, err);
 }
 

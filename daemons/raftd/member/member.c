@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * member.c - collects the facts for member_plan() and executes its plan; also keeps this node's
- * address, version and absence in /node/ up to date. */
+ * address, version, settings and absence in /node/ up to date. */
 #include "daemons/raftd/member/member.h"
 
 #include <string.h>
@@ -18,9 +18,12 @@
 #include "libjaco/base/time.h"
 #include "libjaco/base/version.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/daemon/settings.h"
+#include "libjaco/io/fs.h"
 
 #define CAUGHT_UP_LAG    64   /* a peer that lags by at most this many entries ... */
 #define CAUGHT_UP_FOR_MS 3000 /* ... for this long is caught up */
+#define SETTINGS_MS      60000 /* raftd may get no signal after an edit of jacod.yaml */
 #define SILENCE_MS       2500 /* heartbeats arrive every second */
 
 static void member_note_lag(struct raftd *raftd, struct link_peer *peer, struct member_fact *fact)
@@ -135,9 +138,23 @@ static void member_publish(struct draft *txn, const char *key, uint64_t revision
 		raftd->is_publishing = false;
 }
 
+const char *member_read_settings(struct raftd *raftd)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
+	const char *settings = NULL;
+
+	if (jaco_fs_read(raftd->node.daemon->config_path, JACO_CONFIG_FILE_MAX, &text, NULL) >= 0)
+		settings = jaco_settings_list(jaco_buf_str(&text), text.n, &arena);
+	if (settings)
+		(void)jaco_str_copy(raftd->settings, sizeof(raftd->settings), settings);
+	return *raftd->settings ? raftd->settings : NULL;
+}
+
 static bool member_is_record_current(struct raftd *raftd, const struct wire_node *node)
 {
 	return jaco_str_eq(node->version, jaco_version) && node->knows == raftd->node.knows &&
+	       jaco_str_eq(node->settings ? node->settings : "", raftd->settings) &&
 	       (!raftd->node.peer_addr[0] || jaco_str_eq(node->peer_addr, raftd->node.peer_addr)) &&
 	       (!raftd->api_addr[0] || jaco_str_eq(node->api_addr, raftd->api_addr)) &&
 	       (!raftd->cert_not_after || node->cert_not_after == raftd->cert_not_after);
@@ -152,10 +169,12 @@ static bool member_publish_self(struct raftd *raftd)
 	struct jaco_err err = JACO_ERR_INIT;
 	struct wire_node node;
 	char when[JACO_RFC3339_BYTES];
+	const char *settings;
 	uint64_t revision;
 
 	if (raftd->is_publishing)
 		return false;
+	settings = member_read_settings(raftd);
 	if (store_get(&raftd->node.store, key, &wire_node_desc, &arena, &node, &revision, &err) <=
 		    0 ||
 	    member_is_record_current(raftd, &node))
@@ -163,6 +182,7 @@ static bool member_publish_self(struct raftd *raftd)
 	if (selfcheck_awaits_address(raftd, node.peer_addr))
 		return false;
 	node.version = jaco_version;
+	node.settings = settings;
 	JACO_SET(&node, node, knows, raftd->node.knows);
 	if (raftd->node.peer_addr[0])
 		node.peer_addr = raftd->node.peer_addr;
@@ -261,7 +281,6 @@ static bool member_reconcile(struct raftd *raftd)
 	return member_is_settled(facts, n);
 }
 
-/* Once everything has settled, the timer stays off until member_poke(). */
 static void member_on_timer(struct jaco_timer *timer, void *ctx)
 {
 	struct raftd *raftd = ctx;
@@ -273,8 +292,7 @@ static void member_on_timer(struct jaco_timer *timer, void *ctx)
 	is_settled &= member_publish_return(raftd);
 	if (store_is_leader(&raftd->node.store))
 		is_settled &= member_reconcile(raftd);
-	if (!is_settled)
-		jaco_timer_arm(timer, MEMBER_MS);
+	jaco_timer_arm(timer, is_settled ? SETTINGS_MS : MEMBER_MS);
 }
 
 void member_poke(struct raftd *raftd)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Who is a member and who is not: recovery, removal, addresses, on real raftd."""
+import concurrent.futures
 import json
 import os
 import ssl
@@ -9,6 +10,7 @@ import msgpack
 import pytest
 
 from conditions import commands
+from jacorpc import RpcError
 from lab_remote import Person, Remote, api, is_over, issue
 from lab_raftds import (JACO, Peer, audit, cluster, condition, fails, get, hold_the_same, jaco,  # noqa: F401
                         put, refused, three_voters, voters, wait)
@@ -361,3 +363,21 @@ def test_members_that_all_moved_are_together_again_when_one_can_name_the_others(
                 {m.get("peer_addr") for m in members} == {n.address for n in nodes})
     wait(lambda: all(is_whole(node) for node in nodes))
     put(nodes[2], "after", 1)
+
+
+# --- taking turns ----------------------------------------------------------------------------
+
+
+def test_only_one_of_three_nodes_goes_down_at_the_same_time(cluster):
+    def ask(node):
+        try:
+            node.rpc().call("node.handover", alone=True)
+        except RpcError as refusal:
+            assert refusal.code == "conflict"
+            return False
+        return True
+    nodes = three_voters(cluster)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        granted = list(pool.map(ask, nodes))
+    assert sorted(granted) == [False, False, True]
+    assert ask(nodes[granted.index(True)]), "its own absence is no obstacle"

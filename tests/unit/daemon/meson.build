@@ -1,4 +1,4 @@
-foreach t : ['accounts', 'authority', 'config', 'httpd', 'metrics', 'otlp', 'pace', 'sshd', 'tidy', 'view']
+foreach t : ['accounts', 'authority', 'config', 'httpd', 'metrics', 'otlp', 'pace', 'settings', 'sshd', 'tidy', 'view']
     test('daemon ' + t, executable('test_daemon_' + t, 'test_' + t + '.c',
          dependencies: [dep_otlp, dep_cmocka]), suite: 'unit')
 endforeach
