@@ -51,7 +51,7 @@ static int add_context(struct cli *cli, struct context context, struct wire_toke
 	context.name = meta.name;
 	context.token = issued->token;
 	context.ca = meta.ca_cert;
-	for (size_t i = 0; i < info.members.n && context.n_servers < CONTEXT_SERVERS_MAX; i++)
+	for (size_t i = 0; i < info.members.n && context.n_servers < CONTEXT_LINE_SERVERS; i++)
 		if (info.members.v[i].api_addr && !is_known)
 			context.servers[context.n_servers++] = info.members.v[i].api_addr;
 	if (context_check(&context, err) < 0)

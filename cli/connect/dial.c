@@ -15,6 +15,7 @@
 
 #include "cli/command/program.h"
 #include "cli/commands.h"
+#include "cli/connect/contexts.h"
 #include "cli/connect/ssh.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -76,14 +77,17 @@ static bool dial_take_switch(const sigset_t *signals)
 /* The lost host comes last: its shared ssh(1) connection may take a minute to time out. */
 static bool dial_find_next_host(struct dial_acceptor *acceptor)
 {
-	(void)poll(NULL, 0, (int)acceptor->pause_ms);
-	for (size_t i = 1; i <= acceptor->n_hosts; i++) {
-		size_t at = (acceptor->at + i) % acceptor->n_hosts;
-		struct jaco_err ignored = JACO_ERR_INIT;
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *hosts[CONTEXT_SERVERS_MAX];
+	size_t n = acceptor->n_hosts;
+	int found;
 
-		if (ssh_try(acceptor->hosts[at], probe_command, false, &ignored) < 0)
-			continue;
-		acceptor->at = at;
+	(void)poll(NULL, 0, (int)acceptor->pause_ms);
+	for (size_t i = 0; i < n; i++)
+		hosts[i] = acceptor->hosts[(acceptor->at + 1 + i) % n];
+	found = ssh_first(hosts, n, probe_command, 0, NULL, &ignored);
+	if (found >= 0) {
+		acceptor->at = (acceptor->at + 1 + (size_t)found) % n;
 		acceptor->pause_ms = 0;
 		return true;
 	}
@@ -138,19 +142,13 @@ JACO_NORETURN static void dial_accept_loop(int listener, struct dial_acceptor ac
 static const char *dial_choose_host(const char *const *hosts, size_t n, struct jaco_err *err)
 {
 	bool may_ask = isatty(STDIN_FILENO);
-	const char *outsider = NULL;
+	int found = ssh_first(hosts, n, probe_command, 0, NULL, err);
 
-	for (size_t i = 0; i < n; i++) {
-		*err = JACO_ERR_INIT;
-		if (ssh_try(hosts[i], probe_command, false, err) >= 0)
-			return hosts[i];
-		if (!outsider && strstr(err->text, NO_MEMBER))
-			outsider = hosts[i];
-	}
-	if (outsider) { /* its own errors say how to join */
-		*err = JACO_ERR_INIT;
-		return outsider;
-	}
+	/* the errors of a host that is no member say how to join */
+	if (found < 0 && err->code != JACO_UNAVAILABLE)
+		found = ssh_first(hosts, n, remote_command, 0, NULL, err);
+	if (found >= 0)
+		return hosts[found];
 	/* a host may only need a prompt, such as for a passphrase */
 	for (size_t i = 0; may_ask && i < n; i++) {
 		*err = JACO_ERR_INIT;

@@ -5,21 +5,26 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "libjaco/base/mem.h"
 #include "libjaco/base/str.h"
+#include "libjaco/base/time.h"
 #include "libjaco/io/proc.h"
 #include "libjaco/io/sock.h"
 
 #define SSH_FAILED   255 /* ssh's own status; others are the command's */
 #define NOT_STARTED  127 /* from jaco_proc_run(); a shell would also print an error */
 #define SUDO_REFUSED 77  /* from ssh_wrap_as_root() */
-#define OUTPUT_MAX   (4 * 1024 * 1024)
+#define HEAD_START_MS 1500 /* for a host, before ssh_first() also tries the next one */
 #define STDERR_MAX   600
 
 bool ssh_is_host(const char *text)
@@ -52,7 +57,7 @@ static int ssh_find_control_dir(char out[static 64], struct jaco_err *err)
 	return 0;
 }
 
-static const char *ssh_strip_user(const char *host)
+const char *ssh_strip_user(const char *host)
 {
 	const char *at = strrchr(host, '@');
 
@@ -84,6 +89,15 @@ static bool ssh_has_port(const char *host)
 	const char *name = ssh_strip_user(host), *colon = strchr(name, ':');
 
 	return *name == '[' ? strstr(name, "]:") != NULL : colon && !strchr(colon + 1, ':');
+}
+
+const char *ssh_name(const char *host, struct jaco_arena *arena)
+{
+	const char *name = ssh_strip_user(host);
+
+	if (*name == '[')
+		return jaco_arena_strndup(arena, name + 1, strcspn(name + 1, "]"));
+	return ssh_has_port(name) ? jaco_arena_strndup(arena, name, strcspn(name, ":")) : name;
 }
 
 /* The kernel sends to one of its own addresses from that address.  connect() sends nothing. */
@@ -168,7 +182,7 @@ void ssh_add_quoted(struct jaco_buf *buf, const char *text)
 }
 
 /* sudo(8) drops SSH_CONNECTION, which tells the script the address that ssh(1) connected to. */
-static void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
+void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
 {
 	jaco_auto(jaco_buf) struct jaco_buf inner = JACO_BUF_INIT;
 
@@ -186,18 +200,30 @@ static void ssh_wrap_as_root(struct jaco_buf *command, const char *script)
 struct failure {
 	char text[400]; /* what failed and why, in one line */
 	char hint[160]; /* the hint that a remote jaco(1) printed */
+	char known_hosts[96]; /* the file that has another key for the host */
 };
 
 static void ssh_stderr_add_line(struct failure *failure, const char *line)
 {
 	size_t n = strlen(failure->text);
+	char file[96], name[48];
 
-	if (jaco_str_starts(line, "Hint: "))
+	if (sscanf(line, "Offending %*s key in %95[^:]", file) == 1)
+		(void)jaco_str_copy(failure->known_hosts, sizeof(failure->known_hosts), file);
+	if (jaco_str_starts(line, "Hint: ")) {
 		(void)jaco_str_copy(failure->hint, sizeof(failure->hint), line + 6);
-	else
+	} else if (*failure->known_hosts &&
+		   sscanf(line, "Host key for %47s has changed", name) == 1) {
+		(void)jaco_str_copy(failure->text, sizeof(failure->text),
+				    "its SSH host key has changed");
+		(void)jaco_str_format(failure->hint, sizeof(failure->hint),
+				      "if it was reinstalled, run: ssh-keygen -f '%s' -R '%s'",
+				      failure->known_hosts, name);
+	} else {
 		(void)jaco_str_format(failure->text + n, sizeof(failure->text) - n, "%s%s",
 				      n ? "; " : "",
 				      line + (jaco_str_starts(line, "Error: ") ? 7 : 0));
+	}
 }
 
 /* Read the last lines written to @fd, as many as fit in an error message. */
@@ -262,10 +288,132 @@ static int ssh_execute(const struct ssh_args *args, int in_fd, struct jaco_buf *
 	int status;
 
 	if (out)
-		out->max = OUTPUT_MAX;
+		out->max = SSH_OUTPUT_MAX;
 	status = jaco_proc_run(&options, out, err);
 	ssh_stderr_read(&failure, stderr_fd);
 	return status < 0 ? status : ssh_status_to_err(status, &failure, err);
+}
+
+static const char *ssh_find_setting(const char *text, const char *key, struct jaco_arena *arena)
+{
+	const char *at = strstr(text, key);
+
+	return at ? jaco_arena_strndup(arena, at + strlen(key), strcspn(at + strlen(key), "\n"))
+		  : "";
+}
+
+const char *ssh_resolve(const char *host, struct jaco_arena *arena)
+{
+	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
+	struct ssh_args args = {.argv = {"ssh", "-G", "--", args.destination, NULL}};
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *user, *name, *port, *address;
+
+	ssh_set_destination(&args, host);
+	jaco_buf_add_char(&text, '\n');
+	if (ssh_execute(&args, -1, &text, false, &ignored) < 0)
+		return host;
+	user = ssh_find_setting(text.data, "\nuser ", arena);
+	name = ssh_find_setting(text.data, "\nhostname ", arena);
+	port = ssh_find_setting(text.data, "\nport ", arena);
+	if (jaco_str_eq(port, "22"))
+		address = jaco_arena_printf(arena, "%s@%s", user, name);
+	else
+		address = jaco_arena_printf(arena, strchr(name, ':') ? "%s@[%s]:%s" : "%s@%s:%s",
+					    user, name, port);
+	return ssh_is_host(address) ? address : host;
+}
+
+/* One host of ssh_first(). */
+struct ssh_attempt {
+	pid_t pid; /* 0: it has ended */
+	int out_fd, err_fd;
+};
+
+static int ssh_attempt_start(struct ssh_attempt *attempt, const char *host, const char *command,
+			     struct jaco_err *err)
+{
+	jaco_auto(jaco_fd) int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	struct ssh_args args;
+	pid_t pid;
+
+	*attempt = (struct ssh_attempt){.out_fd = memfd_create("ssh", MFD_CLOEXEC),
+					.err_fd = memfd_create("ssh", MFD_CLOEXEC)};
+	if (ssh_build_args(&args, host, command, false, err) < 0)
+		return jaco_err_pass(err);
+	pid = jaco_proc_spawn(&(struct jaco_proc_options){.argv = args.argv,
+							  .in_fd = nothing,
+							  .out_fd = attempt->out_fd,
+							  .err_fd = attempt->err_fd},
+			      NULL, err);
+	attempt->pid = JACO_MAX(pid, 0);
+	return pid;
+}
+
+/* True if @attempt has just succeeded.  A failure to connect replaces no other error in @err. */
+static bool ssh_attempt_check(struct ssh_attempt *attempt, struct jaco_err *err)
+{
+	struct jaco_err why = JACO_ERR_INIT;
+	struct failure failure;
+	int status;
+
+	if (!attempt->pid || waitpid(attempt->pid, &status, WNOHANG) != attempt->pid)
+		return false;
+	attempt->pid = 0;
+	ssh_stderr_read(&failure, attempt->err_fd);
+	if (ssh_status_to_err(status, &failure, &why) >= 0)
+		return true;
+	if (why.code != JACO_UNAVAILABLE || err->code == JACO_UNAVAILABLE)
+		*err = why;
+	return false;
+}
+
+static void ssh_attempt_end(struct ssh_attempt *attempt, struct jaco_buf *out)
+{
+	char chunk[4096];
+	ssize_t n;
+
+	if (attempt->pid && kill(attempt->pid, SIGKILL) == 0)
+		(void)jaco_proc_wait(attempt->pid);
+	for (off_t at = 0; out && at < SSH_OUTPUT_MAX &&
+			   (n = pread(attempt->out_fd, chunk, sizeof(chunk), at)) > 0;
+	     at += n)
+		jaco_buf_add(out, chunk, (size_t)n);
+	jaco_fd_close(&attempt->out_fd);
+	jaco_fd_close(&attempt->err_fd);
+}
+
+int ssh_first(const char *const *hosts, size_t n, const char *command, int64_t limit_ms,
+	      struct jaco_buf *out, struct jaco_err *err)
+{
+	jaco_auto(jaco_ptr) struct ssh_attempt *attempts = jaco_alloc((n + 1) * sizeof(*attempts));
+	struct jaco_time began = jaco_time_now(), last = began;
+	size_t n_started = 0, n_running = 1;
+	int found = -1;
+
+	jaco_err_set(err, JACO_UNAVAILABLE, "ssh: no answer");
+	while (found < 0 && (n_running || n_started < n) &&
+	       (!limit_ms || jaco_time_diff_ms(jaco_time_now(), began) < limit_ms)) {
+		if (n_started < n && (!n_started || !attempts[n_started - 1].pid ||
+				      jaco_time_diff_ms(jaco_time_now(), last) >= HEAD_START_MS)) {
+			(void)ssh_attempt_start(&attempts[n_started], hosts[n_started], command,
+						err);
+			n_started++;
+			last = jaco_time_now();
+		}
+		(void)poll(NULL, 0, 2);
+		n_running = 0;
+		for (size_t i = 0; i < n_started && found < 0; i++) {
+			found = ssh_attempt_check(&attempts[i], err) ? (int)i : -1;
+			n_running += attempts[i].pid > 0;
+		}
+	}
+	for (size_t i = 0; i < n_started; i++)
+		ssh_attempt_end(&attempts[i], (int)i == found ? out : NULL);
+	if (found < 0)
+		return jaco_err_pass(err);
+	jaco_err_clear(err);
+	return found;
 }
 
 int ssh_try(const char *host, const char *command, bool may_ask, struct jaco_err *err)

@@ -7,15 +7,24 @@
 
 #include <stdbool.h>
 
+#include "libjaco/base/arena.h"
 #include "libjaco/base/buf.h"
 #include "libjaco/base/err.h"
 
 #define SSH_HOST_MAX 255
 #define SSH_SCHEME   "ssh://"
 #define SSH_ARGS_MAX 24
+#define SSH_OUTPUT_MAX (4 * 1024 * 1024)
 
 /* True for [USER@]HOST[:PORT] without anything that ssh(1) or a shell would interpret. */
 bool ssh_is_host(const char *text);
+
+/* @host without its user; and without its port and brackets too. */
+const char *ssh_strip_user(const char *host);
+const char *ssh_name(const char *host, struct jaco_arena *arena);
+
+/* USER@HOST[:PORT] for @host, which may be an alias of ~/.ssh/config that only this machine has. */
+const char *ssh_resolve(const char *host, struct jaco_arena *arena);
 
 /* Do both texts name one server?  An IPv6 address needs brackets only before a port. */
 bool ssh_is_same(const char *a, const char *b);
@@ -35,6 +44,16 @@ int ssh_build_args(struct ssh_args *args, const char *host, const char *command,
 
 /* Append @text, quoted as a single shell word. */
 void ssh_add_quoted(struct jaco_buf *buf, const char *text);
+
+/* Append the shell command that runs the sh script @script as root. */
+void ssh_wrap_as_root(struct jaco_buf *command, const char *script);
+
+/* Run the shell command @command, which only reads, on one of @hosts after the other until it
+ * succeeds.  A slow host does not delay the next one.  Returns the index of that host, and appends
+ * its output to @out, unless that is NULL.  With @limit_ms, it gives up after that time.
+ * Errors: as ssh_run(), of a host that was reached if there is one. */
+int ssh_first(const char *const *hosts, size_t n, const char *command, int64_t limit_ms,
+	      struct jaco_buf *out, struct jaco_err *err);
 
 /* Run the shell command @command as the login user and check that it succeeds.  With @may_ask, it
  * inherits standard input.  Errors: as ssh_run(). */
