@@ -143,6 +143,8 @@ CLI_RUN(server_remove);
 CLI_RUN(server_exec);
 CLI_RUN(server_push);
 CLI_RUN(server_reboot);
+CLI_RUN(server_replace);
+CLI_RUN(server_update);
 /* fleet/trust.c */
 CLI_RUN(server_trust);
 /* fleet/upgrade.c */

@@ -11,11 +11,13 @@
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
 #include "libjaco/daemon/keys.h"
+#include "libjaco/model/ids.h"
 #include "libjaco/rules/liveness.h"
+#include "libjaco/status/planned.h"
 #include "libjaco/status/report.h"
 #include "libjaco/status/standby.h"
 
-#define FORCED_MS     90000   /* less than TimeoutStopSec of the unit */
+#define FORCED_MS     90000   /* with --turn, less than TimeoutStopSec of the unit */
 #define NO_QUORUM_MS  5000    /* longer than an election */
 #define REQUESTS_MS   10000   /* for those of replicas that stay */
 #define SETTLE_MS     2000    /* until every node has acted on the last change */
@@ -139,8 +141,8 @@ static const char *handover_find_standby(const struct jaco_view *view, struct ja
 	return found;
 }
 
-/* A replica that has yet to run on @host, or NULL.  @out_is_doubtful: it has not begun to move
- * back, and never does if the node has no room for it. */
+/* A replica that has yet to run on @host, or NULL.  @out_is_doubtful: it may never run, because it
+ * reports an obstacle, or because it has not begun to move back and the node may have no room. */
 static const char *handover_find_replica(const struct jaco_view *view, const char *host,
 					 struct jaco_arena *arena, bool *out_is_doubtful)
 {
@@ -149,12 +151,18 @@ static const char *handover_find_replica(const struct jaco_view *view, const cha
 	const struct wire_replica_row *rows = jaco_report_replicas(view, NULL, NULL, arena, &n);
 	const char *away = NULL;
 
-	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(rows[i].node, host) && (rows[i].state == JACO_REPLICA_PENDING ||
-							rows[i].state == JACO_REPLICA_PULLING ||
-							rows[i].state == JACO_REPLICA_STARTING ||
-							rows[i].state == JACO_REPLICA_UPDATING))
-			return rows[i].id;
+	for (size_t i = 0; i < n; i++) {
+		const struct wire_replica_row *row = &rows[i];
+
+		if (!jaco_str_eq(row->node, host) ||
+		    jaco_str_eq(row->code, JACO_REPLICA_DATA_MISSING))
+			continue; /* the latter waits for the user */
+		if (row->state == JACO_REPLICA_PENDING && row->code && *row->code)
+			away = row->id;
+		else if (row->state == JACO_REPLICA_PENDING || row->state == JACO_REPLICA_PULLING ||
+			 row->state == JACO_REPLICA_STARTING || row->state == JACO_REPLICA_UPDATING)
+			return row->id;
+	}
 	JACO_VIEW_FOREACH(view, "/replica/", entry) {
 		const struct wire_replica *replica = entry->msg;
 		size_t n_gens = replica->generations.n;
@@ -220,7 +228,7 @@ static int handover_check_return(const struct jaco_view *view, void *ctx, struct
 	if (handover_age_ms(handover->busy) > DOUBTFUL_MS) {
 		handover_say(handover,
 			     jaco_arena_printf(&arena,
-					       "continuing without %s, which cannot move back yet",
+					       "continuing without %s, which cannot run there yet",
 					       replica));
 		return 1;
 	}
@@ -362,6 +370,56 @@ static int handover_check_done(const struct jaco_view *view, void *ctx, struct j
 	return 1;
 }
 
+/* Returns 1 once this node has announced its absence as the only one.  After the reboot of another
+ * node, the standbys catch up first. */
+static int handover_check_turn(const struct jaco_view *view, void *ctx, struct jaco_err *err)
+{
+	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
+	struct handover *handover = ctx;
+	const struct wire_node *self = jaco_keys_find_node(view, handover->host);
+	struct wire_handover req = {.alone = true};
+	const struct jaco_view_entry *entry;
+	struct wire_cluster_info info;
+	bool is_next = false;
+
+	if (!self || self->absent)
+		return 1;
+	JACO_VIEW_FOREACH(view, "/node/", entry) {
+		const struct wire_node *node = entry->msg;
+
+		if (jaco_planned_is_absent(node)) {
+			handover->busy = jaco_time_now();
+			handover_say(handover, jaco_arena_printf(&arena, "waiting for %s to return",
+								 node->host));
+			return 0;
+		}
+		is_next |= node != self && jaco_planned_is_rebooting(view, node->host);
+	}
+	if (is_next && (handover_age_ms(handover->busy) < SETTLE_MS ||
+			!handover_check_protection(view, ctx, err)))
+		return 0;
+	if (cli_call(handover->cli, &wire_raftd_cluster_status, NULL, &info, err) < 0 ||
+	    !info.quorum)
+		return handover_age_ms(handover->busy) > NO_QUORUM_MS;
+	return cli_call(handover->cli, &wire_raftd_node_handover, &req, NULL, err) !=
+	       -JACO_CONFLICT;
+}
+
+/* The node goes down whatever happens here. */
+static int handover_await_turn(struct handover *handover, struct await *await,
+			       struct wire_cluster_info *info, struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	uint64_t turn_ms = 0;
+
+	if (cli_duration(handover->cli, "turn", "8m", &turn_ms, err) < 0)
+		return jaco_err_pass(err);
+	if (!turn_ms)
+		return 0;
+	(void)await_until(await, (int64_t)turn_ms, handover_check_turn, handover, &ignored);
+	return cli_call(handover->cli, &wire_raftd_cluster_status, NULL, info, err);
+}
+
 static int handover_announce(struct handover *handover, struct await *await,
 			     const struct wire_cluster_info *info, struct jaco_err *err)
 {
@@ -396,6 +454,8 @@ static int handover_begin(struct handover *handover, struct wire_cluster_info *i
 	struct cli *cli = handover->cli;
 	jaco_auto(await) struct await await = {.cli = cli};
 
+	if (handover_await_turn(handover, &await, info, err) < 0)
+		return jaco_err_pass(err);
 	if (!info->quorum)
 		return jaco_err_set(err, JACO_UNAVAILABLE,
 				    "%s cannot hand over: the cluster has no majority", info->host);
@@ -426,6 +486,8 @@ int node_handover(struct cli *cli, struct jaco_err *err)
 				: cli_opt(cli, "no-wait") != NULL)
 		return jaco_err_set(err, JACO_VALIDATION_FAILED,
 				    "--no-wait needs --end, which takes no other option");
+	if (cli_opt(cli, "turn") && !handover.is_forced)
+		return jaco_err_set(err, JACO_VALIDATION_FAILED, "--turn needs --force");
 	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &info, err) < 0)
 		return jaco_err_pass(err);
 	handover.host = info.host;

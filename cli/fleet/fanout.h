@@ -10,6 +10,8 @@
 
 struct fanout_host {
 	const char *host;
+	const char *node;   /* NULL: unknown */
+	bool is_lost;       /* the cluster does not reach that node */
 	const char *result; /* set by fanout_set_result(), or NULL */
 	bool has_failed;    /* the reason has been printed */
 	enum jaco_code code; /* of that failure */

@@ -1,171 +1,300 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fleet.c - finds, updates and saves the context that lists the servers. */
+ * fleet.c - finds the servers of the current cluster, and saves them in its context. */
 #include "cli/fleet/fleet.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/connect/ssh.h"
 #include "cli/connect/target.h"
-#include "cli/fleet/member.h"
 #include "libjaco/base/str.h"
-#include "libjaco/model/name.h"
 
-/* A context that does not use SSH is an error, so that it is not mistaken for having no cluster. */
-static int fleet_use_context(struct fleet *fleet, const char *name, struct jaco_err *err)
-{
-	const struct context *found = contexts_find(&fleet->contexts, name);
+#define STRANGER_MS 5000 /* for a server whose node is unknown */
 
-	if (!found)
-		return jaco_err_set(err, JACO_VALIDATION_FAILED,
-				    "no context %.64s: see jaco context list", name);
-	if (context_is_ssh(found)) {
-		fleet->context = *found;
-		return 0;
-	}
-	jaco_err_set(err, JACO_VALIDATION_FAILED, "the current cluster %s is not reached over SSH",
-		     name);
-	jaco_err_detail(err, "hint",
-			"to change that, run jaco context add %s --force --server ssh://HOST; for "
-			"a new cluster, add --context local",
-			name);
-	return -JACO_VALIDATION_FAILED;
-}
-
-int fleet_load(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
-{
-	const char *name = cli_opt_of(cli, "context", false);
-
-	*fleet = (struct fleet){.context.name = NULL};
-	if (target_refuse_token(cli, "SSH", err) < 0 ||
-	    contexts_load(cli, &fleet->contexts, err) < 0)
-		return -(int)err->code;
-	if (!name)
-		name = getenv("JACO_CONTEXT") ? getenv("JACO_CONTEXT") : fleet->contexts.current;
-	return name && strcmp(name, CONTEXT_LOCAL) != 0 ? fleet_use_context(fleet, name, err) : 0;
-}
-
-int fleet_require(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
-{
-	if (fleet_load(cli, fleet, err) < 0)
-		return -(int)err->code;
-	if (fleet->context.name)
-		return 0;
-	jaco_err_set(err, JACO_VALIDATION_FAILED, "no cluster is selected");
-	jaco_err_detail(
-		err, "hint",
-		"run jaco server add with all servers: it creates a cluster, or only saves the one "
-		"that they form. To select a saved one, run jaco context use NAME");
-	return -JACO_VALIDATION_FAILED;
-}
+/* --- the list --- */
 
 const char *fleet_host(const struct fleet *fleet, size_t i)
 {
 	return fleet->context.servers[i] + strlen(SSH_SCHEME);
 }
 
-size_t fleet_find(const struct fleet *fleet, const char *host)
+bool fleet_is_lost(const struct fleet *fleet, size_t i)
 {
-	size_t i = 0;
-
-	while (i < fleet->context.n_servers && !ssh_is_same(fleet_host(fleet, i), host))
-		i++;
-	return i;
+	return fleet->nodes[i] && fleet->nodes[i]->is_lost;
 }
 
-/* True if the cluster of the server @via has the node @name, which is a valid name. */
-static bool fleet_has_node(struct cli *cli, const char *via, const char *name)
+size_t fleet_find(const struct fleet *fleet, const char *name)
+{
+	size_t n = fleet->context.n_servers, found = n;
+
+	for (size_t i = 0; i < n; i++) {
+		if (ssh_is_same(fleet_host(fleet, i), name))
+			return i;
+		if (fleet->nodes[i] && jaco_str_eq(fleet->nodes[i]->name, name))
+			found = i;
+		else if (found == n && ssh_is_same(ssh_strip_user(fleet_host(fleet, i)), name))
+			found = i;
+	}
+	return found;
+}
+
+int fleet_refuse_name(const char *name, struct jaco_err *err)
+{
+	return jaco_err_set(err, JACO_VALIDATION_FAILED,
+			    "there is no server %.64s. To list the servers, run: jaco server list",
+			    name);
+}
+
+void fleet_add(struct cli *cli, struct fleet *fleet, const char *host,
+	       const struct member_node *node)
+{
+	struct context *context = &fleet->context;
+
+	if (context->n_servers == CONTEXT_SERVERS_MAX)
+		return;
+	fleet->nodes[context->n_servers] = node;
+	context->servers[context->n_servers++] =
+		jaco_arena_printf(&cli->arena, SSH_SCHEME "%s", host);
+}
+
+void fleet_drop(struct fleet *fleet, size_t i)
+{
+	for (fleet->context.n_servers--; i < fleet->context.n_servers; i++) {
+		fleet->context.servers[i] = fleet->context.servers[i + 1];
+		fleet->nodes[i] = fleet->nodes[i + 1];
+	}
+}
+
+/* --- what the cluster says --- */
+
+void fleet_publish(struct cli *cli, const char *host)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	return ssh_run(via,
-		       jaco_arena_printf(&cli->arena, "jaco get nodes -o name | grep -qxF %s",
-					 name),
-		       -1, NULL, &ignored) >= 0;
+	(void)ssh_run(host,
+		      jaco_arena_printf(&cli->arena,
+					"jaco --context local rpc node.address '{\"ssh\": \"%s\"}' "
+					">/dev/null",
+					ssh_resolve(host, &cli->arena)),
+		      -1, NULL, &ignored);
 }
 
-/* A server that does not respond cannot report its name.  It is the node @name if it is the only
- * such server, and the context lists every member.  Fails if no server responds. */
-static int fleet_find_node(struct cli *cli, const struct fleet *fleet, const char *name,
-			   struct jaco_err *err)
+/* The index of the last server of @node, or n_servers. */
+static size_t fleet_find_node(const struct fleet *fleet, const struct member_node *node)
 {
-	size_t n = fleet->context.n_servers, silent = n, n_silent = 0, n_others = 0;
-	const char *via = NULL;
-
-	for (size_t i = 0; i < n; i++) {
-		const struct fanout_host server = {.host = fleet_host(fleet, i)};
-		struct jaco_err why = JACO_ERR_INIT;
-		struct member member = {.host = NULL};
-
-		fleet_open(&server, 1);
-		if (member_peek(server.host, &cli->arena, &member, &why) < 0) {
-			silent = i;
-			if (++n_silent == n) {
-				*err = why;
-				return jaco_err_wrap(err, "cannot find the server of %s", name);
-			}
-		} else if (jaco_str_eq(member.host, name)) {
-			return (int)i;
-		} else if (member.cluster && member.n_members == n) {
-			via = server.host;
-			n_others++;
-		}
-	}
-	return (int)(via && n_others + 1 == n && fleet_has_node(cli, via, name) ? silent : n);
-}
-
-static size_t fleet_find_without_user(const struct fleet *fleet, const char *address)
-{
-	for (size_t i = 0; i < fleet->context.n_servers; i++) {
-		const char *user_end = strrchr(fleet_host(fleet, i), '@');
-
-		if (user_end && ssh_is_same(user_end + 1, address))
+	for (size_t i = fleet->context.n_servers; i-- > 0;)
+		if (fleet->nodes[i] == node)
 			return i;
-	}
 	return fleet->context.n_servers;
 }
 
-int fleet_resolve(struct cli *cli, const struct fleet *fleet, const char *name,
-		  struct jaco_err *err)
+/* Find the node of server @i by its address, or else ask the server.  @out_user: the user of this
+ * machine, if the cluster has another one for that node. */
+static int fleet_identify(struct cli *cli, struct fleet *fleet, size_t i, const char **out_user,
+			  struct jaco_err *err)
 {
-	struct jaco_err ignored = JACO_ERR_INIT;
-	int n = (int)fleet->context.n_servers, at = (int)fleet_find(fleet, name);
+	const char *host = fleet_host(fleet, i), *address = ssh_resolve(host, &cli->arena);
+	const struct member_node *node = member_match_node(&fleet->cluster, address);
+	struct member member;
 
-	if (at == n)
-		at = (int)fleet_find_without_user(fleet, name);
-	if (at == n && jaco_name_check_host(name, &ignored) == 0)
-		at = fleet_find_node(cli, fleet, name, err);
-	return at < n
-		       ? at
-		       : jaco_err_set(err, JACO_VALIDATION_FAILED,
-				      "there is no server %.64s. To list the servers, run: jaco "
-				      "server list",
-				      name);
+	if (!node && member_ask_first(&host, 1, STRANGER_MS, &cli->arena, &member)) {
+		if (!jaco_str_eq(member.cluster, fleet->cluster.cluster)) {
+			jaco_err_set(err, JACO_CONFLICT,
+				     "%s and node %s belong to different clusters", host,
+				     fleet->cluster.host);
+			jaco_err_detail(
+				err, "hint",
+				"name a server of the right one: jaco context add %s --force "
+				"--server ssh://HOST",
+				fleet->context.name);
+			return -JACO_CONFLICT;
+		}
+		node = member_find_node(&fleet->cluster, member.host);
+	}
+	fleet->nodes[i] = node;
+	if (node && !node->ssh && !node->is_lost && fleet->cluster.has_quorum)
+		fleet_publish(cli, host);
+	if (node && node->ssh && strncmp(node->ssh, address, strcspn(address, "@") + 1) != 0)
+		*out_user = jaco_arena_strndup(&cli->arena, address,
+					       (size_t)(ssh_strip_user(address) - address));
+	return 0;
+}
+
+/* Add the members that have no server.  Returns the number of those without an address.  Only a
+ * machine without a list guesses one: a node that joined by hand may be behind NAT. */
+static size_t fleet_add_members(struct cli *cli, struct fleet *fleet, const char *user,
+				const struct member_node **out_unlisted)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < fleet->cluster.n_nodes; i++) {
+		const struct member_node *node = &fleet->cluster.nodes[i];
+		const char *host = node->ssh;
+
+		if (fleet_find_node(fleet, node) < fleet->context.n_servers)
+			continue;
+		if (!host && fleet->is_unsaved)
+			host = jaco_arena_printf(&cli->arena, "root@%s", node->address);
+		if (host && user)
+			host = jaco_arena_printf(&cli->arena, "%s%s", user, ssh_strip_user(host));
+		if (host && ssh_is_host(host)) {
+			fleet_add(cli, fleet, host, node);
+			continue;
+		}
+		*out_unlisted = node;
+		n++;
+	}
+	return n;
+}
+
+/* Make the list that of the members.  A server without a node may be that of a member without an
+ * address, or one that a minority does not know yet; otherwise it has left. */
+static int fleet_correct(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
+{
+	const struct member_node *unlisted = NULL;
+	size_t n_unlisted, n_strangers = 0;
+	const char *user = NULL;
+
+	for (size_t i = 0; i < fleet->context.n_servers; i++) {
+		if (fleet_identify(cli, fleet, i, &user, err) < 0)
+			return jaco_err_pass(err);
+		n_strangers += !fleet->nodes[i];
+	}
+	n_unlisted = fleet_add_members(cli, fleet, user, &unlisted);
+	if (n_unlisted == 1 && n_strangers == 1 && unlisted->is_lost)
+		fleet->nodes[fleet_find_node(fleet, NULL)] = unlisted;
+	for (size_t i = fleet->context.n_servers; i-- > 0;)
+		if (fleet->nodes[i] ? fleet_find_node(fleet, fleet->nodes[i]) != i
+				    : !n_unlisted && fleet->cluster.has_quorum)
+			fleet_drop(fleet, i);
+	return 0;
+}
+
+static bool fleet_ask_servers(struct cli *cli, struct fleet *fleet)
+{
+	const char *hosts[CONTEXT_SERVERS_MAX];
+	size_t n = fleet->context.n_servers;
+
+	for (size_t i = 0; i < n; i++)
+		hosts[i] = fleet_host(fleet, i);
+	if (member_ask_first(hosts, n, 0, &cli->arena, &fleet->cluster))
+		return true;
+	for (size_t i = 0; i < n && isatty(STDIN_FILENO); i++) { /* ssh may need to prompt */
+		fleet_open(&(struct fanout_host){.host = hosts[i]}, 1);
+		if (member_ask_first(&hosts[i], 1, STRANGER_MS, &cli->arena, &fleet->cluster))
+			return true;
+	}
+	return false;
+}
+
+int fleet_load(struct cli *cli, bool may_create, struct fleet *fleet, struct jaco_err *err)
+{
+	const char *name = cli_opt_of(cli, "context", false);
+	const struct context *found;
+
+	*fleet = (struct fleet){.context.name = NULL};
+	if (target_refuse_token(cli, "SSH", err) < 0 ||
+	    contexts_load(cli, &fleet->contexts, err) < 0)
+		return jaco_err_pass(err);
+	if (!name)
+		name = getenv("JACO_CONTEXT") ? getenv("JACO_CONTEXT") : fleet->contexts.current;
+	if (may_create && jaco_str_eq(name, CONTEXT_LOCAL))
+		return 0;
+	found = name ? contexts_find(&fleet->contexts, name) : NULL;
+	if (name && !found && !jaco_str_eq(name, CONTEXT_LOCAL))
+		return jaco_err_set(err, JACO_VALIDATION_FAILED,
+				    "no context %.64s: see jaco context list", name);
+	if (found && context_is_ssh(found)) {
+		fleet->context = *found;
+		return fleet_ask_servers(cli, fleet) ? fleet_correct(cli, fleet, err) : 0;
+	}
+	if (!member_ask_here(found ? name : CONTEXT_LOCAL, &cli->arena, &fleet->cluster))
+		return found ? jaco_err_set(err, JACO_UNAVAILABLE,
+					    "cluster %s does not name its servers. For the cause, "
+					    "run: jaco cluster status",
+					    name)
+			     : 0;
+	fleet->context.name = found ? name : fleet->cluster.name;
+	fleet->is_unsaved = true;
+	return fleet_correct(cli, fleet, err);
+}
+
+int fleet_require(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
+{
+	if (fleet_load(cli, false, fleet, err) < 0)
+		return jaco_err_pass(err);
+	if (fleet->context.name)
+		return 0;
+	jaco_err_set(err, JACO_VALIDATION_FAILED,
+		     "no cluster is selected, and none responds on this machine");
+	jaco_err_detail(err, "hint",
+			"to use an existing one, run: jaco context add NAME --server "
+			"ssh://root@HOST. To create one, run: jaco server add");
+	return -JACO_VALIDATION_FAILED;
+}
+
+static bool fleet_is_stored(struct fleet *fleet)
+{
+	const struct context *stored = contexts_find(&fleet->contexts, fleet->context.name);
+
+	return stored && stored->n_servers == fleet->context.n_servers &&
+	       memcmp(stored->servers, fleet->context.servers,
+		      stored->n_servers * sizeof(*stored->servers)) == 0;
+}
+
+static struct fanout_host fleet_member(const struct fleet *fleet, size_t i)
+{
+	return (struct fanout_host){.host = fleet_host(fleet, i),
+				    .node = fleet->nodes[i] ? fleet->nodes[i]->name : NULL,
+				    .is_lost = fleet_is_lost(fleet, i)};
+}
+
+int fleet_choose(struct cli *cli, struct fleet *fleet, struct fanout_host *members,
+		 struct jaco_err *err)
+{
+	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
+	struct jaco_err ignored = JACO_ERR_INIT; /* the next command corrects the list again */
+	int n = 0;
+
+	for (size_t i = 0; !cli_opt(cli, "on") && i < fleet->context.n_servers; i++)
+		members[n++] = fleet_member(fleet, i);
+	for (size_t i = 0; !cli_opt(cli, "on") && i < fleet->cluster.n_nodes; i++)
+		if (fleet_find_node(fleet, &fleet->cluster.nodes[i]) == fleet->context.n_servers)
+			fprintf(stderr,
+				"Warning: %s is left out, because its SSH address is unknown. To "
+				"set it, run: jaco server add root@HOST\n",
+				fleet->cluster.nodes[i].name);
+	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
+		size_t at = fleet_find(fleet, cli_opt_nth(cli, "on", i));
+
+		if (at == fleet->context.n_servers && !fleet->cluster.n_nodes)
+			return jaco_err_set(err, JACO_UNAVAILABLE,
+					    "cannot find %.64s: JACO responds on no server. Use an "
+					    "address that jaco server list shows",
+					    cli_opt_nth(cli, "on", i));
+		if (at == fleet->context.n_servers)
+			return fleet_refuse_name(cli_opt_nth(cli, "on", i), err);
+		if (!is_chosen[at])
+			members[n++] = fleet_member(fleet, at);
+		is_chosen[at] = true;
+	}
+	if (!fleet_is_stored(fleet))
+		(void)fleet_store(cli, fleet, &ignored);
+	return n;
 }
 
 int fleet_members(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
 {
-	bool is_chosen[CONTEXT_SERVERS_MAX] = {false};
 	struct fleet fleet;
-	int n = 0;
 
-	if (fleet_require(cli, &fleet, err) < 0)
-		return jaco_err_pass(err);
-	for (size_t i = 0; !cli_opt(cli, "on") && i < fleet.context.n_servers; i++)
-		members[n++] = (struct fanout_host){.host = fleet_host(&fleet, i)};
-	for (size_t i = 0; cli_opt_nth(cli, "on", i); i++) {
-		int at = fleet_resolve(cli, &fleet, cli_opt_nth(cli, "on", i), err);
-
-		if (at < 0)
-			return at;
-		if (!is_chosen[at])
-			members[n++] = (struct fanout_host){.host = fleet_host(&fleet, (size_t)at)};
-		is_chosen[at] = true;
-	}
-	return n;
+	return fleet_require(cli, &fleet, err) < 0 ? jaco_err_pass(err)
+						   : fleet_choose(cli, &fleet, members, err);
 }
+
+/* --- the context --- */
 
 static bool fleet_has(const struct context *context, const char *server)
 {
@@ -192,21 +321,24 @@ int fleet_store(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
 {
 	const char *name = fleet->context.name;
 	const struct context *before = contexts_find(&fleet->contexts, name);
+	struct context merged;
 	struct contexts now;
 
+	if (fleet->is_unsaved)
+		return 0;
 	if (contexts_open(cli, &now, err) < 0)
 		return -(int)err->code;
-	if (!fleet->is_new && contexts_find(&now, name))
-		fleet_merge(&fleet->context, before, contexts_find(&now, name));
 	/* do not overwrite another cluster's context */
 	for (unsigned i = 2; fleet->is_new && contexts_find(&now, fleet->context.name); i++)
 		fleet->context.name = jaco_arena_printf(&cli->arena, "%s-%u", name, i);
-	if (!fleet->context.n_servers)
+	merged = fleet->context;
+	if (!fleet->is_new && contexts_find(&now, name))
+		fleet_merge(&merged, before, contexts_find(&now, name));
+	if (!merged.n_servers)
 		contexts_remove(&now, name);
-	else if (context_check(&fleet->context, err) < 0 ||
-		 contexts_put(&now, &fleet->context, err) < 0)
+	else if (context_check(&merged, err) < 0 || contexts_put(&now, &merged, err) < 0)
 		return -(int)err->code;
-	if (!now.current && fleet->context.n_servers)
+	if (!now.current && merged.n_servers && fleet->may_select)
 		now.current = fleet->context.name;
 	fleet->contexts = now;
 	return contexts_save(cli, &now, err);
@@ -217,6 +349,6 @@ void fleet_open(const struct fanout_host *members, size_t n)
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < n && isatty(STDIN_FILENO); i++)
-		if (ssh_open(members[i].host, false, &err) < 0)
+		if (!members[i].is_lost && ssh_open(members[i].host, false, &err) < 0)
 			(void)ssh_open(members[i].host, true, &err);
 }

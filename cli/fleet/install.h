@@ -16,6 +16,8 @@ struct install_package {
 
 /* embedded by contrib/embed */
 extern const char install_repack_sh[];
+extern const char install_replace_sh[];
+extern const char install_update_sh[];
 extern const char install_upgrade_sh[];
 
 /* Read the package @path and verify it.  Release @package->content afterwards, also on failure.

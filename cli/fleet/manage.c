@@ -5,10 +5,12 @@
 
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
-#include "cli/fleet/fleet.h"
-#include "cli/fleet/member.h"
+#include "cli/fleet/server.h"
 #include "cli/image/ship.h"
 #include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+
+#define LOST_MS 1200 /* to list a server that the cluster does not reach */
 
 static const struct out_column server_columns[] = {
 	{"SERVER", "server"},   {"NODE", "node"},       {"SYSTEM", "system"},
@@ -22,12 +24,16 @@ static const char list_script[] =
 	"systemctl is-active jaco-raftd 2>/dev/null || true\n"
 	"jaco cluster status -o json 2>/dev/null | sed -n 's/^  \"host\": \"\\(.*\\)\",*$/\\1/p'";
 
-/* A fanout_fn: joins the script's four lines with tabs. */
+/* A fanout_fn: joins the script's four lines with tabs.  @ctx: the fanout_hosts. */
 static int manage_list_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	const struct fanout_host *member = ctx;
 
-	if (ssh_run(host, list_script, -1, &output, err) < 0)
+	while (member->host != host)
+		member++;
+	if ((member->is_lost && ssh_first(&host, 1, "exit 0", LOST_MS, NULL, err) < 0) ||
+	    ssh_run(host, list_script, -1, &output, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < output.n; i++)
 		if (output.data[i] == '\n')
@@ -55,7 +61,7 @@ int server_list(struct cli *cli, struct jaco_err *err)
 	if (n < 0)
 		return n;
 	fleet_open(members, (size_t)n);
-	n_failed = fanout_run(cli, members, (size_t)n, manage_list_one, NULL, err);
+	n_failed = fanout_run(cli, members, (size_t)n, manage_list_one, members, err);
 	for (int i = 0; i < n; i++) {
 		const char *at = members[i].result;
 
@@ -64,7 +70,7 @@ int server_list(struct cli *cli, struct jaco_err *err)
 		rows[i].package = manage_next_field(cli, &at);
 		rows[i].daemons =
 			members[i].has_failed ? "unreachable" : manage_next_field(cli, &at);
-		rows[i].node = manage_next_field(cli, &at);
+		rows[i].node = members[i].node ? members[i].node : manage_next_field(cli, &at);
 	}
 	out_rows(cli, &wire_server_row_desc, rows, (size_t)n, server_columns);
 	return n_failed > 0 ? 1 : n_failed;
@@ -149,7 +155,8 @@ static const char *manage_find_other_member(const struct fleet *fleet, size_t ex
 	struct jaco_err err = JACO_ERR_INIT;
 
 	for (size_t i = 0; i < fleet->context.n_servers; i++)
-		if (i != except && ssh_open(fleet_host(fleet, i), false, &err) >= 0)
+		if (i != except && !fleet_is_lost(fleet, i) &&
+		    ssh_open(fleet_host(fleet, i), false, &err) >= 0)
 			return fleet_host(fleet, i);
 	return fleet_host(fleet, except);
 }
@@ -195,25 +202,11 @@ static int manage_leave_cluster(struct cli *cli, const struct fleet *fleet, size
 	return ssh_run(host, await_removal_script, -1, NULL, err);
 }
 
-/* An unreachable server cannot report its node name, so find the one member not in "$known".
- * If it has only just died, the others need unreachable_after to notice, by default 10 s. */
-static const char force_remove_script[] =
-	"known=' %s '; all=$(jaco get nodes -o name) || exit 1; left=; "
-	"for n in $all; do case \"$known\" in *\" $n \"*) ;; *) left=\"$left $n\" ;; esac; done; "
-	"set -- $left; [ $# = 0 ] && exit 0; "
-	"[ $# = 1 ] || { echo \"it is one of$left: jaco node remove NODE --force\" >&2; exit 1; }; "
-	"i=0; until jaco get node \"$1\" -o json | grep -q unreachable; do [ $i != 0 ] || "
-	"echo \"waiting up to 30 s until the other members count $1 as unreachable\"; "
-	"[ $i -lt 30 ] || "
-	"{ echo \"$1 answers the other members: jaco node remove $1\" >&2; exit 1; }; "
-	"i=$((i + 1)); sleep 1; done; "
-	"exec jaco node remove \"$1\" --force";
-
 /* Remove an unreachable server by force, through one of the other members. */
 static int manage_force_remove(struct cli *cli, const struct fleet *fleet, size_t at,
 			       struct jaco_err *err)
 {
-	const char *host = fleet_host(fleet, at), *known = "", *via = NULL;
+	const char *host = fleet_host(fleet, at);
 	struct jaco_err why = *err;
 	int yes = cli_confirm(
 		cli,
@@ -225,21 +218,15 @@ static int manage_force_remove(struct cli *cli, const struct fleet *fleet, size_
 		jaco_err_detail(err, "hint", "if it is gone for good, add --force");
 		return -(int)err->code;
 	}
-	for (size_t i = 0; i < fleet->context.n_servers; i++) {
-		struct member member = {.host = NULL};
-
-		if (i == at || member_query(fleet_host(fleet, i), &cli->arena, &member, err) < 0 ||
-		    !member.cluster)
-			continue;
-		via = fleet_host(fleet, i);
-		known = jaco_arena_printf(&cli->arena, "%s%s%s", known, *known ? " " : "",
-					  member.host);
-	}
-	if (!via)
+	if (!fleet->cluster.host)
 		return jaco_err_set(err, JACO_UNAVAILABLE, "no server of %s is responding",
 				    fleet->context.name);
-	if (ssh_run(via, jaco_arena_printf(&cli->arena, force_remove_script, known), -1, NULL,
-		    err) < 0)
+	if (!fleet->nodes[at] && fleet->context.n_servers <= fleet->cluster.n_nodes)
+		return jaco_err_set(err, JACO_CONFLICT,
+				    "the node of %s is unknown. Run: jaco node remove NODE --force",
+				    host);
+	if (fleet->nodes[at] && server_remove_lost(manage_find_other_member(fleet, at),
+						   fleet->nodes[at]->name, false, err) < 0)
 		return -(int)err->code;
 	out_say(cli,
 		"%s is unreachable and still has JACO, its containers and data. If it starts "
@@ -266,6 +253,28 @@ static int manage_stop_jaco(const char *host, bool is_purge, struct jaco_err *er
 		       -1, NULL, err);
 }
 
+/* A server that an interrupted run has removed from the cluster is only in the context. */
+static int manage_find_server(struct cli *cli, struct fleet *fleet, const char *name,
+			      struct jaco_err *err)
+{
+	const struct context *stored = contexts_find(&fleet->contexts, fleet->context.name);
+	size_t at = fleet_find(fleet, name);
+
+	for (size_t i = 0; stored && context_is_ssh(stored) && i < stored->n_servers; i++) {
+		const char *host = stored->servers[i] + strlen(SSH_SCHEME);
+		struct jaco_err ignored = JACO_ERR_INIT;
+		struct member member = {.host = NULL};
+
+		if (at < fleet->context.n_servers || fleet_find(fleet, host) < at)
+			continue;
+		if (ssh_is_same(host, name) || ssh_is_same(ssh_strip_user(host), name) ||
+		    (member_peek(host, &cli->arena, &member, &ignored) >= 0 &&
+		     jaco_str_eq(member.host, name)))
+			fleet_add(cli, fleet, host, NULL);
+	}
+	return at < fleet->context.n_servers ? (int)at : fleet_refuse_name(name, err);
+}
+
 int server_remove(struct cli *cli, struct jaco_err *err)
 {
 	const char *host;
@@ -277,7 +286,7 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 
 	if (fleet_require(cli, &fleet, err) < 0)
 		return -(int)err->code;
-	rc = fleet_resolve(cli, &fleet, cli_arg(cli, 0), err);
+	rc = manage_find_server(cli, &fleet, cli_arg(cli, 0), err);
 	if (rc < 0)
 		return rc;
 	at = (size_t)rc;
@@ -299,7 +308,7 @@ int server_remove(struct cli *cli, struct jaco_err *err)
 		rc = manage_force_remove(cli, &fleet, at, err);
 	if (rc < 0)
 		return rc;
-	fleet.context.servers[at] = fleet.context.servers[--fleet.context.n_servers];
+	fleet_drop(&fleet, at);
 	if (fleet_store(cli, &fleet, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "%s has left", host);

@@ -475,8 +475,10 @@ int prepare_host(struct cli *cli, const char *host, void *ctx, struct jaco_err *
 		    -1, &output, err) < 0)
 		return -(int)err->code;
 	is_member = output.n > 0;
-	if (!is_member && (prepare_install_new(host, prepare, &facts, err) < 0 ||
-			   prepare_choose_address(host, prepare, &facts, err) < 0 ||
+	if ((!is_member && prepare_install_new(host, prepare, &facts, err) < 0) ||
+	    (prepare->configure && ssh_run(host, prepare->configure, -1, NULL, err) < 0))
+		return jaco_err_pass(err);
+	if (!is_member && (prepare_choose_address(host, prepare, &facts, err) < 0 ||
 			   prepare_run_doctor(host, prepare, err) < 0))
 		return -(int)err->code;
 	if (trust_share(&prepare->trust, host, err) < 0 ||

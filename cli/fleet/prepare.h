@@ -13,6 +13,7 @@ struct prepare {
 	const char *packages[PACKAGES_MAX]; /* packages built by contrib/package */
 	size_t n_packages;
 	const char *named_by; /* for hints: the option or command that takes a package */
+	const char *configure; /* a script to run after the installation; or NULL */
 	struct trust trust;
 	bool is_public;     /* members use the addresses that ssh connects to */
 	bool may_open;      /* the host's firewall may be changed */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * reboot.c - jaco server reboot: reboots servers one at a time, around jaco node handover.
+ * reboot.c - jaco server reboot and update: take servers down one at a time, around jaco node
+ * handover.  update.sh installs the packages.
  *
  * The servers keep the progress, so that any machine can continue.  Before its reboot, a server
  * gets two marks, of which only one survives the reboot.  The end of the run removes that one. */
@@ -10,7 +11,8 @@
 
 #include "cli/commands.h"
 #include "cli/connect/ssh.h"
-#include "cli/fleet/fleet.h"
+#include "cli/fleet/install.h"
+#include "cli/fleet/lock.h"
 #include "libjaco/base/hash.h"
 #include "libjaco/base/str.h"
 #include "libjaco/base/time.h"
@@ -27,6 +29,7 @@ struct reboot {
 	unsigned long long id; /* of a run with that command */
 	uint64_t timeout_ms;
 	bool only_if_needed;
+	bool is_update;
 	enum reboot_state state; /* of the server at hand */
 };
 
@@ -39,11 +42,20 @@ static const char state_script[] =
 	"if [ -e " VOLATILE_MARK " ]; then echo 1; else echo 0; fi\n"
 	"elif echo \"$status\" | grep -q '\"is_leader\": true'; then echo 3; else echo 2; fi";
 
-/* Without unattended-upgrades, Debian does not announce a new kernel. */
-static const char needed_script[] =
-	"new=$(ls /boot/vmlinuz-* 2>/dev/null | sort -V | tail -n 1)\n"
-	"if [ -e /run/reboot-required ] || { [ -n \"$new\" ] && "
-	"[ \"$new\" != \"/boot/vmlinuz-$(uname -r)\" ]; }; then echo yes; fi";
+/* Run @action of update.sh.  Its word goes to @out_word; with NULL, its output is shown. */
+static int reboot_run_action(struct cli *cli, const char *host, const char *action,
+			     const char **out_word, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
+	int rc = ssh_run(host,
+			 jaco_arena_printf(&cli->arena, "set -- %s\n%s", action, install_update_sh),
+			 -1, out_word ? &output : NULL, err);
+
+	if (out_word)
+		*out_word = jaco_arena_strndup(&cli->arena, jaco_buf_str(&output),
+					       strcspn(jaco_buf_str(&output), "\n"));
+	return rc;
+}
 
 /* Returns the state of @host once it responds; with @must_be_done, once it has rebooted. */
 static int reboot_await_state(struct cli *cli, const struct reboot *reboot, const char *host,
@@ -78,8 +90,13 @@ static int reboot_await_state(struct cli *cli, const struct reboot *reboot, cons
 /* A fanout_fn: the result is the server's state.  It prints what its reboot will take down. */
 static int reboot_survey_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
-	int state = reboot_await_state(cli, ctx, host, false, err);
+	const struct reboot *reboot = ctx;
+	int state = reboot_await_state(cli, reboot, host, false, err);
 
+	if (state >= 0 && reboot->is_update &&
+	    (reboot_run_action(cli, host, "plan", NULL, err) < 0 ||
+	     (!cli_opt(cli, "dry-run") && reboot_run_action(cli, host, "download", NULL, err) < 0)))
+		return jaco_err_pass(err);
 	if (state < 0 || (state != REBOOT_DONE &&
 			  ssh_run(host, "jaco node handover --dry-run", -1, NULL, err) < 0))
 		return jaco_err_pass(err);
@@ -88,30 +105,57 @@ static int reboot_survey_one(struct cli *cli, const char *host, void *ctx, struc
 	return 0;
 }
 
-/* Runs the user's command.  Returns 1 if @host is to reboot, else 0. */
-static int reboot_prepare(const struct reboot *reboot, const char *host, struct jaco_err *err)
-{
-	jaco_auto(jaco_buf) struct jaco_buf output = JACO_BUF_INIT;
-
-	if (reboot->state == REBOOT_BEGUN)
-		return 1;
-	if (reboot->command && ssh_run(host, reboot->command, -1, NULL, err) < 0)
-		return jaco_err_wrap(err, "the command of --run failed");
-	if (!reboot->only_if_needed)
-		return 1;
-	return ssh_run(host, needed_script, -1, &output, err) < 0 ? jaco_err_pass(err)
-								  : output.n > 0;
-}
-
-static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const char *host,
+static int reboot_hand_over(struct cli *cli, const struct reboot *reboot, const char *host,
 			    struct jaco_err *err)
 {
 	const char *mark = jaco_arena_printf(
 		&cli->arena, "touch " VOLATILE_MARK " && echo %llx >" MARK, reboot->id);
 
-	if ((reboot->state != REBOOT_SELF && ssh_run(host, mark, -1, NULL, err) < 0) ||
-	    ssh_run(host, "jaco node handover", -1, NULL, err) < 0)
+	return reboot->state != REBOOT_SELF && ssh_run(host, mark, -1, NULL, err) < 0
+		       ? jaco_err_pass(err)
+		       : ssh_run(host, "jaco node handover", -1, NULL, err);
+}
+
+/* Install the new packages.  Returns 1 if @host has handed over for that, else 0. */
+static int reboot_install(struct cli *cli, const struct reboot *reboot, const char *host,
+			  struct jaco_err *err)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	const char *needs;
+
+	if (reboot_run_action(cli, host, "needs", &needs, err) < 0 ||
+	    (jaco_str_eq(needs, "handover") && reboot_hand_over(cli, reboot, host, err) < 0))
 		return jaco_err_pass(err);
+	fanout_print(*needs ? "installing" : "is up to date");
+	if (!*needs || reboot_run_action(cli, host, "install", NULL, err) >= 0)
+		return jaco_str_eq(needs, "handover");
+	(void)ssh_run(host, "jaco node handover --end --no-wait", -1, NULL, &ignored);
+	return jaco_err_wrap(err, "cannot install the packages");
+}
+
+/* Runs the user's command.  Returns 1 if @host is to reboot, else 0. */
+static int reboot_prepare(struct cli *cli, const struct reboot *reboot, const char *host,
+			  struct jaco_err *err)
+{
+	const char *needed = "yes";
+
+	if (reboot->state == REBOOT_BEGUN && !reboot->is_update)
+		return 1;
+	if (reboot->command && ssh_run(host, reboot->command, -1, NULL, err) < 0)
+		return jaco_err_wrap(err, "the command of --run failed");
+	if (reboot->only_if_needed && reboot_run_action(cli, host, "reboot", &needed, err) < 0)
+		return jaco_err_pass(err);
+	if (jaco_str_eq(needed, "yes"))
+		return 1;
+	fanout_print("needs no reboot%s",
+		     *needed ? ", but has a new kernel to install. Run: jaco server update" : "");
+	return 0;
+}
+
+/* @host has handed over. */
+static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const char *host,
+			    struct jaco_err *err)
+{
 	if (reboot->state == REBOOT_SELF) {
 		fanout_print("this machine reboots in 5 seconds. Afterwards, check: jaco status");
 		return ssh_run(host,
@@ -129,22 +173,28 @@ static int reboot_shut_down(struct cli *cli, const struct reboot *reboot, const 
 static int reboot_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
 {
 	const struct reboot *reboot = ctx;
+	int is_absent = 0, must_reboot;
 
-	if (reboot->state == REBOOT_DONE) {
+	if (reboot->state == REBOOT_DONE && !reboot->is_update) {
 		fanout_print("was rebooted by an earlier run, which this one continues");
-	} else {
-		int rc = reboot_prepare(reboot, host, err);
-
-		if (rc == 0)
-			fanout_print("needs no reboot");
-		if (rc <= 0)
-			return rc;
-		if (reboot_shut_down(cli, reboot, host, err) < 0)
-			return jaco_err_pass(err);
+		return ssh_run(host, "jaco node handover --end", -1, NULL, err);
 	}
-	return reboot->state == REBOOT_SELF
-		       ? 0
-		       : ssh_run(host, "jaco node handover --end", -1, NULL, err);
+	if (reboot->is_update && (is_absent = reboot_install(cli, reboot, host, err)) < 0)
+		return is_absent;
+	must_reboot = reboot_prepare(cli, reboot, host, err);
+	if (must_reboot < 0 || (!must_reboot && !reboot->is_update))
+		return must_reboot;
+	if (must_reboot && ((!is_absent && reboot_hand_over(cli, reboot, host, err) < 0) ||
+			    reboot_shut_down(cli, reboot, host, err) < 0))
+		return jaco_err_pass(err);
+	if (must_reboot && reboot->state == REBOOT_SELF)
+		return 0;
+	/* also without a handover: an earlier run may have made one */
+	return ssh_run(host,
+		       must_reboot || is_absent || reboot->state <= REBOOT_BEGUN
+			       ? "jaco node handover --end"
+			       : "jaco node handover --end --no-wait",
+		       -1, NULL, err);
 }
 
 static int reboot_unmark_one(struct cli *cli, const char *host, void *ctx, struct jaco_err *err)
@@ -155,6 +205,7 @@ static int reboot_unmark_one(struct cli *cli, const char *host, void *ctx, struc
 static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host *servers, size_t n,
 		      struct jaco_err *err)
 {
+	struct jaco_err ignored = JACO_ERR_INIT;
 	size_t turn = 0;
 
 	for (reboot->state = REBOOT_DONE; reboot->state < REBOOT_END; reboot->state++)
@@ -168,33 +219,54 @@ static int reboot_all(struct cli *cli, struct reboot *reboot, struct fanout_host
 				return jaco_err_pass(err);
 			if (one.has_failed)
 				return jaco_err_set(err, JACO_UNAVAILABLE,
-						    "the reboot stopped at %s, server %zu of %zu. "
+						    "the %s stopped at %s, server %zu of %zu. "
 						    "Fix this, then run the same command to "
 						    "continue",
+						    reboot->is_update ? "update" : "reboot",
 						    one.host, turn, n);
+			/* a reboot removes the lock */
+			if (turn < n &&
+			    ssh_run(one.host, "[ ! -e " LOCK_PATH " ]", -1, NULL, &ignored) >= 0 &&
+			    lock_server(cli, one.host, err) < 0)
+				return jaco_err_pass(err);
 		}
 	return JACO_MIN(fanout_run(cli, servers, n, reboot_unmark_one, NULL, err), 1);
 }
 
-int server_reboot(struct cli *cli, struct jaco_err *err)
+static int reboot_run(struct cli *cli, struct reboot *reboot, struct jaco_err *err)
 {
 	struct fanout_host servers[CONTEXT_SERVERS_MAX] = {{.host = NULL}};
-	struct reboot reboot = {.command = cli_opt(cli, "run"),
-				.timeout_ms = JACO_ABSENCE_MS,
-				.only_if_needed = cli_opt(cli, "if-needed") != NULL};
+	struct fleet fleet;
 	int n, n_failed;
 
-	if (cli_duration(cli, "timeout", "10m", &reboot.timeout_ms, err) < 0)
+	reboot->timeout_ms = JACO_ABSENCE_MS;
+	if (cli_duration(cli, "timeout", "10m", &reboot->timeout_ms, err) < 0 ||
+	    fleet_require(cli, &fleet, err) < 0 ||
+	    (n = fleet_choose(cli, &fleet, servers, err)) < 0)
 		return jaco_err_pass(err);
-	reboot.id = jaco_hash_text(JACO_HASH_START, reboot.command ? reboot.command : "");
-	n = fleet_members(cli, servers, err);
-	if (n < 0)
-		return n;
 	fleet_open(servers, (size_t)n);
-	n_failed = fanout_run(cli, servers, (size_t)n, reboot_survey_one, &reboot, err);
+	if (!cli_opt(cli, "dry-run") && lock_fleet(cli, &fleet, err) < 0)
+		return jaco_err_pass(err);
+	n_failed = fanout_run(cli, servers, (size_t)n, reboot_survey_one, reboot, err);
 	if (n_failed > 0)
-		return jaco_err_set(err, JACO_UNAVAILABLE, "no server was rebooted");
+		return jaco_err_set(err, JACO_UNAVAILABLE, "no server was %s",
+				    reboot->is_update ? "updated" : "rebooted");
 	if (n_failed < 0 || cli_opt(cli, "dry-run"))
 		return n_failed;
-	return reboot_all(cli, &reboot, servers, (size_t)n, err);
+	return reboot_all(cli, reboot, servers, (size_t)n, err);
+}
+
+int server_reboot(struct cli *cli, struct jaco_err *err)
+{
+	struct reboot reboot = {.command = cli_opt(cli, "run"),
+				.only_if_needed = cli_opt(cli, "if-needed") != NULL};
+
+	reboot.id = jaco_hash_text(JACO_HASH_START, reboot.command ? reboot.command : "");
+	return reboot_run(cli, &reboot, err);
+}
+
+int server_update(struct cli *cli, struct jaco_err *err)
+{
+	return reboot_run(cli, &(struct reboot){.id = 1, .only_if_needed = true, .is_update = true},
+			  err);
 }

@@ -19,25 +19,18 @@
 #include "libjaco/base/str.h"
 #include "libjaco/io/sock.h"
 
-/* Where the cluster comes from. */
-struct server_origin {
-	fanout_fn *create; /* on the first server, if none is in a cluster */
-	/* may the others join the cluster of @host?  NULL: yes */
-	int (*check)(const char *host, void *ctx, struct jaco_err *err);
-	void *ctx;
-};
-
-static int server_parse_hosts(struct cli *cli, struct fanout_host *members, struct jaco_err *err)
+static int server_parse_hosts(const char *const *hosts, size_t n, struct fanout_host *members,
+			      struct jaco_err *err)
 {
-	for (size_t i = 0; i < cli->n_args; i++) {
-		if (!ssh_is_host(cli->args[i]))
+	for (size_t i = 0; i < n; i++) {
+		if (!ssh_is_host(hosts[i]))
 			return jaco_err_set(err, JACO_VALIDATION_FAILED,
-					    "\"%.64s\" is not [USER@]HOST[:PORT]", cli->args[i]);
+					    "\"%.64s\" is not [USER@]HOST[:PORT]", hosts[i]);
 		for (size_t j = 0; j < i; j++)
-			if (ssh_is_same(cli->args[i], cli->args[j]))
+			if (ssh_is_same(hosts[i], hosts[j]))
 				return jaco_err_set(err, JACO_VALIDATION_FAILED,
-						    "%s is named twice", cli->args[i]);
-		members[i] = (struct fanout_host){.host = cli->args[i]};
+						    "%s is named twice", hosts[i]);
+		members[i] = (struct fanout_host){.host = hosts[i]};
 	}
 	return 0;
 }
@@ -46,6 +39,13 @@ static const char *server_cluster_id(const struct fanout_host *member)
 {
 	return member->has_failed || !member->result || *member->result == '-' ? NULL
 									       : member->result;
+}
+
+static bool server_is_listed(const struct fleet *fleet, const char *host)
+{
+	size_t at = fleet_find(fleet, host);
+
+	return at < fleet->context.n_servers && ssh_is_same(fleet_host(fleet, at), host);
 }
 
 /* Append the context's other servers, which are queried too: the new servers join their cluster. */
@@ -97,7 +97,7 @@ static int server_find_key(struct cli *cli, const struct fleet *fleet,
 	if (trust_gather(cli, asked, n_all, out_trust, err) < 0)
 		return -(int)err->code;
 	for (size_t i = 0; i < n_all; i++) {
-		if (fleet_find(fleet, asked[i].host) == fleet->context.n_servers)
+		if (!server_is_listed(fleet, asked[i].host))
 			continue;
 		if (asked[i].result)
 			has_answer = true;
@@ -263,8 +263,7 @@ static int server_choose_context(struct cli *cli, struct fleet *fleet, const cha
 		return 0;
 	for (size_t i = 0; i < contexts->n; i++) {
 		fleet->context = contexts->items[i];
-		if (context_is_ssh(&fleet->context) &&
-		    fleet_find(fleet, seed) < fleet->context.n_servers)
+		if (context_is_ssh(&fleet->context) && server_is_listed(fleet, seed))
 			return 0;
 	}
 	if (member_query(seed, &cli->arena, &member, err) < 0)
@@ -304,11 +303,11 @@ static size_t server_add_to_context(struct cli *cli, struct fleet *fleet,
 			continue;
 		}
 		members[n_own++] = members[i];
-		if (!members[i].has_failed &&
-		    fleet_find(fleet, members[i].host) == fleet->context.n_servers &&
-		    fleet->context.n_servers < CONTEXT_SERVERS_MAX)
-			fleet->context.servers[fleet->context.n_servers++] =
-				jaco_arena_printf(&cli->arena, SSH_SCHEME "%s", members[i].host);
+		if (members[i].has_failed)
+			continue;
+		fleet_publish(cli, members[i].host);
+		if (!server_is_listed(fleet, members[i].host))
+			fleet_add(cli, fleet, members[i].host, NULL);
 	}
 	return n_own;
 }
@@ -354,6 +353,8 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 	const char *seed = server_find_member(members, n_all);
 	int rc, n_unfit;
 
+	if (!seed && !origin->create)
+		return server_refuse_unreachable(fleet, err);
 	if (server_check_one_cluster(members, n_all, err) < 0 ||
 	    (!seed && server_check_reachable(fleet, members + n, n_all - n, err) < 0))
 		return -(int)err->code;
@@ -378,12 +379,17 @@ static int server_form_cluster(struct cli *cli, struct fleet *fleet, struct fano
 	return rc + n_unfit;
 }
 
-static int server_check_name(struct cli *cli, const struct fleet *fleet, struct jaco_err *err)
+static int server_check_name(struct cli *cli, struct fleet *fleet, struct jaco_err *err)
 {
 	const char *name = cli_opt(cli, "name");
 
 	if (!name || !fleet->context.name || strcmp(name, fleet->context.name) == 0)
 		return 0;
+	if (fleet->is_unsaved && !contexts_find(&fleet->contexts, fleet->context.name)) {
+		*fleet = (struct fleet){.contexts =
+						fleet->contexts}; /* not this machine's cluster */
+		return 0;
+	}
 	jaco_err_set(err, JACO_VALIDATION_FAILED,
 		     "--name %.64s: the current cluster already has the name %s", name,
 		     fleet->context.name);
@@ -396,7 +402,9 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 	const char *name = fleet->context.name;
 	const char *servers = n == 1 ? " is" : "s are";
 
-	if (jaco_str_eq(fleet->contexts.current, name))
+	if (fleet->is_unsaved)
+		out_say(cli, "\n%zu server%s ready", n, servers);
+	else if (jaco_str_eq(fleet->contexts.current, name))
 		out_say(cli,
 			"\n%zu server%s ready. On this machine, jaco commands now use cluster %s",
 			n, servers, name);
@@ -410,19 +418,19 @@ static void server_print_ready(struct cli *cli, const struct fleet *fleet, size_
 		     "lines that use a token.");
 }
 
-/* Install JACO on the servers, let them join, and store them in the context of @fleet.  Running it
- * again completes an interrupted run. */
-static int server_gather(struct cli *cli, struct fleet *fleet, const struct server_origin *origin,
-			 struct jaco_err *err)
+int server_gather(struct cli *cli, struct fleet *fleet, const char *const *hosts, size_t n,
+		  const struct server_origin *origin, struct jaco_err *err)
 {
 	struct fanout_host members[CLI_ARGS_MAX + CONTEXT_SERVERS_MAX] = {{.host = NULL}};
 	struct prepare prepare = {.named_by = "--package",
-				  .is_public = cli_opt(cli, "public") != NULL,
+				  .configure = origin->configure,
+				  .is_public = origin->is_public || cli_opt(cli, "public"),
 				  .may_open = cli_opt(cli, "open-firewall") != NULL};
-	size_t n = cli->n_args, n_all, n_own = n;
+	size_t n_all, n_own = n;
 	int n_failed, rc = 0;
 
-	if (server_parse_hosts(cli, members, err) < 0 ||
+	fleet->may_select = true;
+	if (server_parse_hosts(hosts, n, members, err) < 0 ||
 	    prepare_find_packages(cli, cli_opt(cli, "package"), &prepare, err) < 0)
 		return -(int)err->code;
 	n_all = server_append_known(fleet, members, n);
@@ -456,10 +464,28 @@ int server_add(struct cli *cli, struct jaco_err *err)
 {
 	struct fleet fleet;
 
-	if (fleet_load(cli, &fleet, err) < 0 || server_check_name(cli, &fleet, err) < 0)
+	if (fleet_load(cli, true, &fleet, err) < 0 || server_check_name(cli, &fleet, err) < 0)
 		return -(int)err->code;
-	return server_gather(cli, &fleet, &(struct server_origin){.create = server_create_cluster},
-			     err);
+	return server_gather(cli, &fleet, cli->args, cli->n_args,
+			     &(struct server_origin){.create = server_create_cluster}, err);
+}
+
+/* If it has only just died, the others need unreachable_after to notice, by default 10 s. */
+static const char remove_lost_script[] =
+	"n=%s; i=0; until jaco get node $n -o json | grep -q '\"state\": \"unreachable'; do "
+	"[ $i != 0 ] || "
+	"echo \"waiting up to 30 s until the other members count $n as unreachable\"; "
+	"[ $i -lt 30 ] || "
+	"{ echo \"$n answers the other members: jaco node remove $n\" >&2; exit 1; }; "
+	"i=$((i + 1)); sleep 1; done; "
+	"exec jaco node remove $n --force %s";
+
+int server_remove_lost(const char *via, const char *node, bool is_quiet, struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf script = JACO_BUF_INIT;
+
+	jaco_buf_printf(&script, remove_lost_script, node, is_quiet ? "--quiet" : "");
+	return ssh_run(via, script.data, -1, NULL, err);
 }
 
 /* --- bringing a lost cluster back --- */
@@ -518,13 +544,14 @@ static int rebuild_check_cluster(const char *host, void *ctx, struct jaco_err *e
 int server_rebuild(struct cli *cli, const char *recovery, struct jaco_err *err)
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_SECRET(0);
-	const struct server_origin origin = {rebuild_restore_state, rebuild_check_cluster, &text};
+	const struct server_origin origin = {
+		.create = rebuild_restore_state, .check = rebuild_check_cluster, .ctx = &text};
 	struct fleet fleet = {.context.name = NULL}; /* not the context of the lost servers */
 	const char *repository;
 
 	if (storage_read_recovery(cli, recovery, &text, &repository, err) < 0 ||
 	    contexts_load(cli, &fleet.contexts, err) < 0 ||
-	    server_gather(cli, &fleet, &origin, err) < 0)
+	    server_gather(cli, &fleet, cli->args, cli->n_args, &origin, err) < 0)
 		return -(int)err->code;
 	out_say(cli, "\nrestoring images and data");
 	if (ssh_run(cli_arg(cli, 0), data_script, -1, NULL, err) < 0) {

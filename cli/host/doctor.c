@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/command/program.h"
 #include "cli/commands.h"
 #include "cli/connect/target.h"
 #include "cli/host/firewall.h"
@@ -637,6 +638,28 @@ static struct wire_doctor_row check_keys(struct doctor *doctor)
 		"remove them from jacod.yaml");
 }
 
+/* Without a time, the timer of unattended-upgrades spreads the reboots over an hour. */
+static struct wire_doctor_row check_reboots(struct doctor *doctor)
+{
+	static const char *const argv[] = {
+		"sh", "-c",
+		"eval \"$(apt-config shell on Unattended-Upgrade::Automatic-Reboot/b "
+		"at Unattended-Upgrade::Automatic-Reboot-Time)\"; "
+		"[ \"$on\" = true ] && [ \"${at:-now}\" != now ] && echo \"$at\"",
+		NULL};
+	char time[16];
+
+	if (!program_first_line(argv, time, sizeof(time)))
+		return row("ok", "no automatic reboot at a fixed time", NULL);
+	return row("warning",
+		   jaco_arena_printf(&doctor->cli->arena,
+				     "unattended-upgrades reboots at %s; servers that share this "
+				     "time take turns for only 8 minutes",
+				     time),
+		   "remove Automatic-Reboot-Time from /etc/apt/apt.conf.d, or Automatic-Reboot "
+		   "too and use jaco server update");
+}
+
 static struct wire_doctor_row check_root(struct doctor *doctor)
 {
 	return geteuid() == 0
@@ -660,6 +683,7 @@ static const struct {
 	{"pool", check_pool},
 	{"forwarding", check_forwarding},
 	{"clock", check_clock},
+	{"reboots", check_reboots},
 	{"disk", check_disk},
 	{"dns", check_dns},
 	{"configuration", check_keys},

@@ -10,7 +10,6 @@
 #include "libjaco/status/report.h"
 #include "libjaco/status/explain.h"
 #include "cli/terminal/out.h"
-#include "cli/inspect/dead_server.h"
 #include "cli/inspect/top.h"
 
 #define TOP_MS 3000
@@ -61,11 +60,8 @@ static void explain_read_facts(struct cli *cli, bool needs_certs, struct gathere
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &gathered->cluster, &ignored) >= 0) {
+	if (cli_call(cli, &wire_raftd_cluster_status, NULL, &gathered->cluster, &ignored) >= 0)
 		gathered->facts.cluster = &gathered->cluster;
-		gathered->facts.servers = dead_server_list(cli->ssh_hosts, cli->n_ssh_hosts,
-							   &gathered->cluster, &cli->arena);
-	}
 	if (needs_certs &&
 	    cli_call(cli, &wire_raftd_cert_list, NULL, &gathered->certs, &ignored) >= 0)
 		gathered->facts.certs = &gathered->certs;

@@ -9,7 +9,6 @@
 
 #include "cli/command/deployment_view.h"
 #include "cli/commands.h"
-#include "cli/inspect/dead_server.h"
 #include "cli/inspect/get.h"
 #include "cli/terminal/out.h"
 #include "cli/terminal/screen.h"
@@ -60,12 +59,11 @@ static int status_open_view(struct status *status, struct jaco_err *err)
 	return 0;
 }
 
-static int status_compute(struct status *status, struct wire_dict servers, struct jaco_err *err)
+static int status_compute(struct status *status, struct jaco_err *err)
 {
 	const struct wire_status_query *query = &status->query;
 	const struct jaco_facts facts = {.cluster = &status->cluster,
 					 .removed = status->cluster.removed,
-					 .servers = servers,
 					 .is_overview = query->overview};
 
 	if (status_open_view(status, err) < 0)
@@ -80,18 +78,15 @@ static int status_fetch(struct status *status, struct jaco_err *err)
 {
 	struct cli *cli = status->cli;
 	struct jaco_client *client = &cli->client;
-	/* hookd has no record of these servers, so its remedies would leave them in the context */
-	struct wire_dict servers = dead_server_list(cli->ssh_hosts, cli->n_ssh_hosts,
-						    &status->cluster, &status->arena);
 	struct jaco_err ignored = JACO_ERR_INIT;
 
 	status->is_outdated = false;
-	if (!status->is_local && !servers.n &&
+	if (!status->is_local &&
 	    jaco_client_sync(client, &wire_hookd_status_report, &status->query, HOOKD_MS,
 			     &status->arena, &status->report, &ignored) >= 0)
 		return 0;
 	status->is_local = true;
-	return status_compute(status, servers, err);
+	return status_compute(status, err);
 }
 
 /* --- printing it --- */

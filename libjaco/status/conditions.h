@@ -51,7 +51,6 @@ struct jaco_conditions_item {
 struct jaco_facts {
 	const struct wire_cluster_info *cluster; /* for its alarms; NULL: unknown */
 	const char *removed;                /* why this node is no member; replaces its alarms */
-	struct wire_dict servers;           /* see struct jaco_remedy_scope */
 	const struct wire_cert_list *certs; /* NULL: unknown */
 	const struct wire_top_report *top;  /* lists unresponsive daemons; NULL: unknown */
 	struct wire_strs scope;             /* deployments that the reader may see; empty: all */

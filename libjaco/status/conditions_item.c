@@ -54,8 +54,6 @@ struct jaco_remedy jaco_conditions_item_remedy(const struct jaco_conditions *lis
 
 	if (list->deployment)
 		scope.deployment = jaco_keys_find_deployment(list->view, list->deployment);
-	if (list->facts)
-		scope.servers = list->facts->servers;
 	if (template)
 		jaco_remedy_add(&remedy, &scope, template, values);
 	return remedy;

@@ -86,13 +86,12 @@ void jaco_remedy_add(struct jaco_remedy *remedy, const struct jaco_remedy_scope 
 {
 	jaco_auto(jaco_buf) struct jaco_buf text = JACO_BUF_INIT;
 	struct jaco_arena *arena = scope->arena;
-	bool has_directory = false, lacks_server = false;
+	bool has_directory = false;
 
 	jaco_buf_add_str(&text, remedy->text ? remedy->text : "");
 	for (const char *at = template; *at;) {
 		size_t n = strcspn(at, "`");
 		struct wire_strs words;
-		const char *server = NULL;
 		bool is_apply;
 
 		jaco_buf_add_str(&text, jaco_faults_fill(at, n, values, arena));
@@ -102,15 +101,8 @@ void jaco_remedy_add(struct jaco_remedy *remedy, const struct jaco_remedy_scope 
 		n = strcspn(at, "`");
 		words = remedy_split(at, n, values, arena);
 		is_apply = scope->deployment && remedy_is(&words, JACO_VALUES("jaco", "apply"));
-		if (remedy_is(&words, JACO_VALUES("jaco", "node", "remove", "", "--force")))
-			server = wire_dict_get(&scope->servers, words.v[3]);
-		lacks_server |= server && !*server;
 		if (is_apply) {
 			remedy_name_deployment(&words, scope->deployment);
-			remedy_print(&text, &words);
-		} else if (server && *server) {
-			words.v[1] = "server";
-			words.v[3] = server;
 			remedy_print(&text, &words);
 		} else {
 			jaco_buf_printf(&text, "`%s`", jaco_faults_fill(at, n, values, arena));
@@ -126,9 +118,6 @@ void jaco_remedy_add(struct jaco_remedy *remedy, const struct jaco_remedy_scope 
 			has_directory = true;
 		}
 	}
-	if (lacks_server)
-		jaco_buf_add_str(&text, "; then use jaco server remove for the server that `jaco "
-					"server list` shows as unreachable");
 	remedy->text = jaco_arena_strdup(arena, jaco_buf_str(&text));
 }
 

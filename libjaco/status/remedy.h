@@ -16,9 +16,6 @@ struct jaco_remedy_scope {
 	/* `jaco apply` is for this one; may be NULL.  The files of a copy name the original, which
 	 * the command would replace without --preview or --name. */
 	const struct wire_deployment *deployment;
-	/* The unreachable nodes that the reader manages over SSH, each with its server, or with ""
-	 * if that is not known.  Such a node is removed with `jaco server remove`. */
-	struct wire_dict servers;
 	struct jaco_arena *arena;
 };
 

@@ -74,8 +74,8 @@ class Cluster:
 
     # --- servers ---
 
-    def add(self, servers):
-        self.jaco("server add --package dist " + shlex.join(server.target for server in servers))
+    def add(self, servers, command="add"):
+        self.jaco("server %s --package dist " % command + shlex.join(server.target for server in servers))
         wait_for("three voters", lambda: all(node.get("voter") for node in self.get("get nodes")))
         self.use(sorted({*self.servers, *servers}, key=lambda server: server.name))
 

@@ -196,8 +196,7 @@ def unused_volumes(cluster):
             if not {"used_by", "data_of", "standby_of"} & set(row)}
 
 
-@step_of_cluster
-def reboot_with_one_command(cluster, applications):
+def take_servers_down(cluster, applications, command):
     @contextlib.contextmanager
     def outage(server):
         cluster.use(cluster.without(server))
@@ -217,7 +216,7 @@ def reboot_with_one_command(cluster, applications):
     with contextlib.ExitStack() as stack:
         clients = [(stack.enter_context(visitor(one)), *stack.enter_context(author(one))) for one in notes]
         with firmware(servers, outage) as rebooted:
-            cluster.jaco("server reboot")
+            cluster.jaco(command)
     require(len(rebooted) == len(servers), "%d servers rebooted" % len(rebooted))
     for application, (reads, writes, times) in zip(notes, clients):
         cluster.say("%d notes; %d failed; pauses: %s" % (len(times), len(writes), ", ".join(
@@ -226,6 +225,17 @@ def reboot_with_one_command(cluster, applications):
     cluster.wait_until_well()
     for_each(applications, lambda application: application.use())
     require(unused_volumes(cluster) <= unused, "a volume is left over")
+
+
+@step_of_cluster
+def reboot_with_one_command(cluster, applications):
+    take_servers_down(cluster, applications, "server reboot")
+
+
+@step_of_cluster
+def update_servers(cluster, applications):
+    each(lambda server: server.offer_updates("engine", "kernel"), cluster.servers)
+    take_servers_down(cluster, applications, "server update")
 
 
 @contextlib.contextmanager
@@ -280,8 +290,13 @@ def lose_server(cluster, applications, server):
         lost_at = time.monotonic()
         for_each(applications, writes_again)
     for_each(applications, lambda one: judge_loss(one, times[one], lost_at, rows[one]))
-    cluster.jaco("server remove --force --yes " + server.target)
-    cluster.add(cluster.world.rent(1))
+    with contextlib.ExitStack() as stack:
+        clients = [(stack.enter_context(visitor(one)), stack.enter_context(diarist(one))) for one in applications]
+        cluster.add(cluster.world.rent(1), "replace --yes " + server.name)
+    for application, (errors, written) in zip(applications, clients):
+        moments = sorted(written.values())
+        cluster.say("%s during the replacement: %d failed reads; no write for %.1f s" % (
+            application.name, len(errors), max((b - a for a, b in zip(moments, moments[1:])), default=0)))
     for_each(applications, lambda application: use_after_loss(application, had_queue))
     cluster.wait_until_well()
 

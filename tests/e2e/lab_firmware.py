@@ -5,10 +5,17 @@ import threading
 
 from lab import NOT_YET, wait_for
 
+STOPPING = """systemctl is-system-running | grep -q stopping || exit 0
+run=$(systemctl show -P InvocationID jaco.handover)
+[ "$(systemctl show -P SubState jaco.handover)" != stop ] ||
+    journalctl -o cat _SYSTEMD_INVOCATION_ID=$run | grep -q 'hands over' || exit 0
+echo yes"""
+
 
 def is_stopping(server):
+    """A server that waits for its turn still serves."""
     try:
-        return "stopping" in server.run("systemctl is-system-running; true")
+        return server.run(STOPPING) == "yes\n"
     except (*NOT_YET, OSError, IndexError):
         return server.process.poll() is not None
 

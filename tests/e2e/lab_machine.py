@@ -94,6 +94,10 @@ class Machine(Place):
             raise Refused("%s on %s: %s%s" % (command, self.name, r.stdout, r.stderr))
         return r.stdout
 
+    def offer_updates(self, *parts):
+        """@parts: engine, kernel."""
+        self.run("sh -s " + " ".join(parts), HERE + "/offer-updates")
+
     def close(self):
         if self.process:
             kill(int(self.pid()))

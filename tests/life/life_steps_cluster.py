@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import time
 
 import life_shop
 from lab import sh, wait_for
@@ -12,6 +13,7 @@ from life_server import Server
 from life_step import ALONE, SERVERS, is_running, step
 from life_steps_app import WAIT
 from life_steps_data import SERVICE, VOLUME, latest_contents, replace_data
+from life_steps_reboot import report_cost
 
 
 def node(company, server):
@@ -81,18 +83,23 @@ def remove_isolated_server(act):
 
 @step(ALONE, applies=has_room, has_choice=True)
 def replace_server(act):
-    """It is gone for good, with its data.  The administrator removes it, and rents another one."""
+    """It is gone for good, with its data.  The administrator rents another one."""
     company, server = act.company, act.server()
     act.execute("jaco delete shop-pr-1 --volumes --yes --wait")
     lost = {part: content for part, content in latest_contents(act).items()
             if company.server_of(SERVICE[part]) is server}
+    labels, start = node(company, server).get("labels"), time.monotonic()
     act.hit(server)
     company.discard(server)
     watch(company, 0)
     wait_for("the loss to be noticed", lambda: node(company, server)["state"] == "unreachable")
-    act.insist("jaco server remove --force --yes " + server.target, act.finds_nothing)
-    act.expect("the removal", lambda: not node(company, server))
-    add_servers(act, company.rent())
+    new, = company.rent()
+    act.insist("jaco server replace --yes --package %s %s %s" % (company.packages, server.name, new.target),
+               lambda: "there is no server" in act.output)
+    act.expect("the replacement", lambda: not node(company, server) and node(company, new).get("labels") == labels)
+    act.expect("its settings", lambda: new.run("grep ^reschedule_after: /etc/jaco/jacod.yaml"))
+    company.away.discard(new)
+    report_cost(company, company.clients.outcomes(start))
     if lost:
         replace_data(act, lost, "jaco backup restore --missing --yes" + WAIT, until_done=True)
 

@@ -4,6 +4,7 @@ import time
 
 from lab_firmware import firmware
 from life_clients import is_good, summarize
+from life_company import each
 from life_judge import must_hold
 from life_step import ALONE, Violation, is_running, step
 from life_steps_standby import ready_standbys
@@ -48,6 +49,37 @@ def reboot_servers(act):
     act.expect("no new unused volume", lambda: unused_volumes(company) <= unused)
 
 
+def engine_of(server):
+    return server.run("systemctl show -P InvocationID docker")
+
+
+@step(ALONE, applies=is_running, weight=0.5, has_choice=True)
+def update_servers(act):
+    """The server of the database gets a new engine, and one server a new kernel.  All have edited a configuration file
+    that the update changes too."""
+    company, servers = act.company, act.company.connected()
+    with_engine, with_kernel = company.server_of("shop/db"), act.server()
+    each(lambda server: server.offer_updates(*["engine"] * (server is with_engine), *["kernel"] * (server is with_kernel)),
+         servers)
+    engines, start = {server: engine_of(server) for server in servers}, time.monotonic()
+    has_room = len(company.uncordoned()) == len(servers) > 2
+    act.hit(with_engine)
+    with firmware(servers, act.outage) as rebooted:
+        act.insist("jaco server update")
+    outcomes = company.clients.outcomes(start)
+    report_cost(company, outcomes)
+    restarted = {server for server in servers if engine_of(server) != engines[server]}
+    if rebooted != [with_kernel] or restarted != {with_engine, with_kernel}:
+        raise Violation(5, "rebooted: %s; new engines: %s" % ([s.name for s in rebooted], [s.name for s in restarted]))
+    for server in servers:
+        left = server.run("dpkg --audit; apt-get -s dist-upgrade | grep ^Inst; grep -vx mine /etc/settings.conf; true")
+        if left:
+            raise Violation(5, "after the update, %s has: %s" % (server.name, left))
+    failed = [a for a in outcomes if a.kind == "blog" and not is_good(a)]
+    if has_room and failed:
+        raise Violation(7, "the update failed requests: " + summarize(failed))
+
+
 @step(ALONE, applies=lambda company: is_running(company) and len(company.uncordoned()) > 2, weight=0.5)
 def stop_jaco_on_primary(act):
     """A restart moves nothing.  A stop hands over, and the node is no fault while it is down."""
@@ -76,9 +108,15 @@ def stop_jaco_on_primary(act):
 
 @step(ALONE, weight=0.5, has_command=False)
 def reboot_all_at_once(act):
-    """No server finds another one to take over, and none may wait for that."""
-    with firmware(act.company.connected(), act.outage) as rebooted:
-        servers = act.company.connected()
+    """As unattended upgrades do it.  The servers take turns, so the blog stays up."""
+    company, servers, start = act.company, act.company.connected(), time.monotonic()
+    has_room = len(company.uncordoned()) == len(servers) > 2
+    with firmware(servers, act.outage) as rebooted:
         for server in servers:
             server.run("systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot")
-        must_hold(5, "the shutdown of all servers", lambda: len(rebooted) == len(servers))
+        must_hold(5, "the reboot of all servers", lambda: len(rebooted) == len(servers), 500)
+    outcomes = company.clients.outcomes(start)
+    report_cost(company, outcomes)
+    failed = [a for a in outcomes if a.kind == "blog" and not is_good(a)]
+    if has_room and failed:
+        raise Violation(7, "the reboots failed requests: " + summarize(failed))

@@ -26,10 +26,11 @@ FIXED = {
     "standbys_are_promoted_after_a_stop": "release_standbys stop start promote_db promote_uploads",
     "standby_takes_over_after_a_power_cut": "release_persistent_worker power_loss_of_primary",
     "rolling_reboot_continues_after_a_kill": "reboot_servers!12",
+    "update_of_the_servers_continues_after_a_kill": "update_servers:1!14",
     "upgrade_of_the_database_continues_after_a_kill": "upgrade_db!4",
 }
 # They change the shop for good or take minutes, so the seed leaves them out.
-LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary", "reboot_servers",
+LAST_STEPS = ["migrate_while_stopped", "release_standbys", "power_loss_of_primary", "reboot_servers", "update_servers",
               "stop_jaco_on_primary", "reboot_all_at_once", "upgrade_db", "restore_db_to_a_time"]
 SEED, SEED_STEPS = 55, 3
 

@@ -10,8 +10,6 @@ TABLE = "tests/remedies"
 READS = re.compile(r"(df|journalctl|ss|timedatectl|ebtables -L|iptables-legacy -S|nft( -a)? list"
                    r"|docker (diff|ps|network ls|system df)"
                    r"|jaco (daemons|doctor$|exec|explain|get|logs|mesh|status|top|\w+ (list|status|history)))( |$)")
-# remedy.c turns `jaco node remove` into this command if it knows the server's SSH name.
-REWRITTEN = {"jaco server remove {server} --force": "libjaco/status/remedy.c"}
 # A comment, a character, or adjacent strings, which may have the name of a daemon between them.
 TOKEN = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\\n])*"(?:[\s\\]|name\b)*)+)""", re.S)
 UNMARKED = re.compile(r"\b[Rr]un:? (jaco|docker|systemctl|sysctl) [^`]")
@@ -27,7 +25,7 @@ def list_strings(name: str) -> Iterator[str]:
 
 def find_commands(verdict: source.Verdict) -> dict[str, str]:
     """The changing commands, each with a file that has it.  A string that is a command fills a `%s` elsewhere."""
-    found = dict(REWRITTEN)
+    found = {}
     for name in (source.tracked(".c", ".def", under="libjaco/status/")
                  + source.tracked(".def", ".h", under="libjaco/model/faults")):
         for text in list_strings(name):

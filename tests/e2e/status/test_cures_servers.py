@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """As test_cures.py, for advice that needs systemd or ssh: on packaged servers.  The tests build on each other."""
 import contextlib
+import json
 import os
+import re
 import shlex
+import struct
 import subprocess
 import sys
 
 import pytest
 
 from conditions import advised, find
-from lab import IMAGES, begin, sh, wait_for
+from lab import BUILD, IMAGES, JACO, begin, sh, wait_for
+from lab_machine import Machine
 from test_cures import SINK
 from test_ingress_restart import IMPORT, Network
 from test_server import Fleet
@@ -143,15 +147,84 @@ def test_disabled_clone_is_no_longer_reported(fleet):
     assert fleet.nodes()["m2"] == "ready"
 
 
-def test_lost_server_is_removed_under_its_ssh_name(fleet):
-    """Only the laptop knows that name."""
+def listed(rows):
+    return {row["node"]: (row["server"], row["daemons"]) for row in json.loads(rows)}
+
+
+def test_another_administrator_finds_all_servers(fleet, tmp_path):
+    other = fleet.laptop.enter("HOME=%s" % tmp_path, JACO)
+    sh(*other, "context", "add", "prod", "--server", "ssh://" + fleet.targets[1])
+    assert listed(sh(*other, "server", "list", "-o", "json")) == {
+        "m1": (fleet.targets[0], "active"), "m2": (fleet.targets[1], "active")}
+    assert len(json.loads(sh(*other, "context", "list", "-o", "json"))[0]["servers"]) == 2
+
+
+def test_member_without_a_context_finds_all_servers(fleet):
+    second = fleet.machines[1]
+    second.run("cat >/root/.ssh/id_ed25519; chmod 600 /root/.ssh/id_ed25519; "
+               "echo StrictHostKeyChecking accept-new >/root/.ssh/config", fleet.laptop.dir + "/key")
+    assert sorted(second.run("jaco server exec -- hostname").split()[1::2]) == ["m1", "m2"]
+
+
+def test_second_reboot_is_refused_until_the_first_one_is_killed(fleet):
+    first = begin(*fleet.laptop.enter(JACO, "server", "reboot", "--on", "m2", "--run", "echo busy; sleep 600"),
+                  stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+    assert any(line.endswith("busy\n") for line in first.stdout)
+    for command in (["reboot", "--on", "m1", "--if-needed"], ["update"]):
+        status, said = fleet.laptop.jaco("server", *command)
+        assert status != 0 and "jaco server reboot is running, from 10.97.0.100" in said, said
+    first.kill()
+    first.wait()
+    wait_for("the release", lambda: "needs no reboot" in fleet.laptop.must("server", "reboot", "--if-needed"))
+
+
+def advice_for_lost_node(fleet, start):
+    """It comes after five minutes.  Without hookd, the command makes the report, by its own clock."""
+    first, shift = fleet.machines[0], fleet.where + "/shift"
+    expect(fleet, "node_unreachable")
+    with open(shift, "wb") as file:
+        file.write(struct.pack("l", 360))
+    first.run("systemctl stop jaco-hookd")
+    report = sh(*fleet.laptop.enter("LD_PRELOAD=%s/tests/tools/libclock-shift.so" % BUILD, "SHIFT=" + shift, JACO,
+                                    "status", "-o", "json"))
+    first.run("systemctl start jaco-hookd")
+    return advised(find(report, "node_unreachable"), start)[1:]
+
+
+def test_lost_server_is_replaced(fleet):
+    """By a machine with its name and address, but another host key."""
+    old = fleet.machines[1]
     overlay = "deployment: books\nservices: [{name: db, placement: hosts, hosts: [m2], rollout: {monitor: 0s}}]\n"
     fleet.laptop.must("apply", fleet.write("books", DATA, overlay), "--wait")
+    configure(old, "revision_history: 7")
+    configure(old, "otlp_endpoint: http://user:secret@127.0.0.1:5003")
+    old.run("systemctl restart jaco-raftd")
+    wait_for("its settings", lambda: "revision_history" in fleet.laptop.must("cluster", "status", "-o", "json"))
+    status, said = fleet.laptop.jaco("server", "replace", "--yes", "m2", fleet.targets[1])
+    assert status != 0 and "it still runs" in said, said
+    sh("ip", "-n", fleet.wire.ns, "link", "del", old.name)
+    old.close()
+    advice = advice_for_lost_node(fleet, "jaco server replace")
+    new = fleet.machines[1] = Machine(fleet.wire, old.name, old.address, fleet.laptop.key)
+    boot(fleet, new)
+    new.run("rm /etc/ssh/ssh_host_*; ssh-keygen -A; systemctl restart ssh")
+    command = [word.replace("root@HOST", fleet.targets[1]) for word in advice] + ["--yes", "--package", fleet.where]
+    hint = wait_for("the hint", lambda: re.findall("run: (ssh-keygen .*)", fleet.laptop.jaco(*command)[1]))
+    sh("sh", "-c", hint[0])
+    said = fleet.laptop.must(*command)
+    assert "\notlp_endpoint:\n" in said and "secret@" not in said and "DNS records" not in said, said
+    assert "jaco start books/" in said, said
+    assert new.run("grep '^revision_history\\|^otlp' " + CONFIG) == 'revision_history: "7"\n'
+    nodes = json.loads(fleet.laptop.must("get", "nodes", "-o", "json"))
+    assert [(row["state"], row.get("labels")) for row in nodes] == [("ready", None), ("ready", {"original": "yes"})]
+    assert listed(fleet.laptop.must("server", "list", "-o", "json"))["m2"] == (fleet.targets[1], "active")
+
+
+def test_removed_node_leaves_the_list_of_servers(fleet):
     sh("ip", "-n", fleet.machines[1].ns, "link", "set", "eth0", "down")
-    row = wait_for("the note", lambda: find(fleet.laptop.must("status", "-o", "json"), "data_unreachable"))
-    fleet.laptop.must(*advised(row, "jaco server remove")[1:], "--yes")
-    expect_end(fleet, row)
+    fleet.laptop.must(*advice_for_lost_node(fleet, "jaco node remove"))
     assert list(fleet.nodes()) == ["m1"]
+    assert list(listed(fleet.laptop.must("server", "list", "-o", "json"))) == ["m1"]
 
 
 def test_reload_gives_the_public_zone_an_address(fleet):

@@ -52,6 +52,15 @@ def test_doctor_reports_failing_docker_info_in_the_disk_check(tmp_path):
     assert rows["engine"]["result"] == "ok" and "docker info" in rows["disk"]["message"]
 
 
+@pytest.mark.parametrize("on, time, result", [("true", "02:00", "warning"), ("true", "now", "ok"),
+                                              ("false", "02:00", "ok")])
+def test_doctor_warns_about_automatic_reboots_at_a_fixed_time(tmp_path, monkeypatch, on, time, result):
+    (tmp_path / "apt.conf").write_text('Unattended-Upgrade {Automatic-Reboot "%s"; Automatic-Reboot-Time "%s";};'
+                                       % (on, time))
+    monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
+    assert doctor(tmp_path, lambda path: None)["reboots"]["result"] == result
+
+
 def test_doctor_names_the_snap(tmp_path):
     info = {"Version": "28.1", "DockerRootDir": "/var/snap/docker/common/var-lib-docker"}
     found = doctor(tmp_path, lambda path: info)

@@ -17,6 +17,9 @@ SSH = """#!/usr/bin/python3
 import json, os, shlex, sys
 with open(os.environ["MACHINES"]) as f:
     machines = json.load(f)
+if sys.argv[1] == "-G":
+    print(machines.get("~/.ssh/config", {}).get(sys.argv[-1], ""))
+    sys.exit(0)
 host, script = sys.argv[-2], shlex.split(sys.argv[-1])[-1]
 with open(os.environ["MACHINES"] + ".log", "a") as f:
     f.write(json.dumps([host, script]) + "\\n")
@@ -39,6 +42,13 @@ for part, said in machines[host].items():
 def member(host, members=1, **more):
     """What `jaco cluster status -o json` says there."""
     info = {"initialised": True, "host": host, "cluster_id": "0c-1", "name": "prod", "members": [{}] * members}
+    return {"cluster status": {"out": json.dumps(dict(info, **more))}}
+
+
+def cluster(host, *nodes, **more):
+    """The same with the members n1, n2 ...; @nodes: more fields of each."""
+    info = json.loads(member(host, quorum=True)["cluster status"]["out"])
+    info["members"] = [dict({"host": "n%d" % i, "state": "ready"}, **node) for i, node in enumerate(nodes, 1)]
     return {"cluster status": {"out": json.dumps(dict(info, **more))}}
 
 
@@ -368,7 +378,57 @@ def test_a_server_is_found_by_its_address_and_a_failed_login_is_not_called_an_un
     assert fleet.asked("uptime") == ["root@10.0.0.2"]
     fleet.machines = {}
     done = fleet.jaco("server", "exec", "--on", "n1", "--", "uptime")
-    assert done.returncode == 69 and "ssh: connect" in done.stderr, done
+    assert done.returncode == 69 and "responds on no server" in done.stderr, done
+
+
+def test_the_list_of_servers_follows_the_cluster(fleet):
+    """Someone else has removed the server old, and added n3 under another user."""
+    fleet.use("prod", "bob@old", "bob@a", "web")
+    answer = cluster("n1", {"ssh": "root@a"}, {"ssh": "root@10.0.0.2"}, {"ssh": "root@c"})
+    fleet.machines = {"bob@a": answer, "web": {}, "bob@c": {},
+                      "~/.ssh/config": {"web": "user bob\nhostname 10.0.0.2\nport 22"}}
+    assert fleet.jaco("server", "exec", "--", "uptime").returncode == 0
+    assert sorted(fleet.asked("uptime")) == ["bob@a", "bob@c", "web"]
+    assert fleet.contexts() == {"prod": ["ssh://bob@a", "ssh://web", "ssh://bob@c"]}
+
+
+def test_a_cluster_of_an_older_version_learns_its_addresses(fleet):
+    """The node n3 has joined by hand."""
+    fleet.use("prod", "web1", "web2")
+    fleet.machines = {"web%d" % i: cluster("n%d" % i, {}, {}, {}) for i in (1, 2)}
+    done = fleet.jaco("server", "exec", "--", "uptime")
+    assert done.returncode == 0 and "n3 is left out" in done.stderr, done
+    assert fleet.asked('{"ssh": "web1"}') == ["web1"] and fleet.asked('{"ssh": "web2"}') == ["web2"]
+
+
+@pytest.mark.parametrize("answer", [cluster("n1", {"ssh": "a"}, quorum=False), cluster("n1", {"ssh": "a"}, {})])
+def test_a_silent_server_stays_listed_while_it_may_be_a_member(fleet, answer):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": answer}
+    assert fleet.jaco("server", "list").returncode == 1
+    assert fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+def test_a_server_that_has_joined_another_cluster_does_not_take_over_the_context(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": cluster("n1", {"ssh": "a"}, {"ssh": "x"}, cluster_id="0c-2"), "b": cluster("n1", {"ssh": "b"})}
+    assert "different clusters" in fleet.jaco("server", "exec", "--", "uptime").stderr
+    assert not fleet.asked("uptime") and fleet.contexts() == {"prod": ["ssh://a", "ssh://b"]}
+
+
+def test_a_server_that_hangs_does_not_hold_up_the_next_one(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"a": {"": {"run": ["/bin/sleep", "600"]}},
+                      "b": cluster("n2", {"ssh": "a", "state": "unreachable"}, {"ssh": "b"})}
+    rows = json.loads(fleet.jaco("server", "list", "-o", "json").stdout)
+    assert [(row["node"], row.get("daemons")) for row in rows][0] == ("n1", "unreachable")
+
+
+def test_replacement_without_a_majority_changes_nothing(fleet):
+    fleet.use("prod", "a", "b")
+    fleet.machines = {"b": cluster("n2", {"ssh": "a", "state": "unreachable"}, {"ssh": "b"}, quorum=False), "c": {}}
+    assert "jaco cluster recover" in fleet.jaco("server", "replace", "--yes", "n1", "c").stderr
+    assert "c" not in fleet.asked("")
 
 
 def test_a_repository_stays_on_its_server(fleet):
@@ -478,20 +538,20 @@ def test_cluster_init_enables_the_node_at_boot(fleet):
 
 def test_server_that_dies_during_its_removal_counts_as_unreachable(fleet):
     fleet.use("prod", "a", "b")
-    fleet.machines = {"a": dict(member("n1", 2), **{"": {"status": 255}}),      # it answers only the first query
-                      "b": dict(member("n2", 2), **{"known=": {}, "node remove": {"status": 69, "err": "no answer"}})}
+    fleet.machines = {"a": {"systemctl start": member("n1", 2)["cluster status"], "": {"status": 255}},
+                      "b": dict(cluster("n2", {"ssh": "a"}, {"ssh": "b"}),
+                                **{"until jaco get node": {}, "node remove": {"status": 69, "err": "no answer"}})}
     asked = fleet.jaco("server", "remove", "--yes", "a")
     assert asked.returncode and "if it is gone for good, add --force" in asked.stderr, asked.stderr
     done = fleet.jaco("server", "remove", "--yes", "--force", "a")
-    assert done.returncode == 0 and fleet.asked("known=") == ["b"], done.stderr
+    assert done.returncode == 0 and fleet.asked("until jaco get node") == ["b"], done.stderr
 
 
 def test_unreachable_server_is_removed_through_the_others(fleet):
-    """The script runs at b, where jaco(1) is a table too."""
+    """The script runs at a, where jaco(1) is a table too."""
     jaco = fleet.path / "jaco"
     jaco.write_text("""#!/bin/sh
 case "$*" in
-"get nodes"*) echo n1; echo n2; echo n3 ;;
 "get node "*) echo '{"state": "'$(cat %s)'"}' ;;
 *) echo "$*" >>%s ;;
 esac
@@ -504,7 +564,8 @@ esac
     run = {"run": ["/bin/sh", "-c", "/usr/bin/tail -1 %s/machines.log | /usr/bin/python3 -c "
                    "'import json, sys; print(json.load(sys.stdin)[1])' | PATH=%s:/usr/bin:/bin /bin/sh"
                    % (fleet.path, fleet.path)]}
-    fleet.machines = {"a": member("n1", 3), "b": dict(member("n2", 3), **{"known=": run})}
+    nodes = {"ssh": "a"}, {"ssh": "b"}, {"ssh": "c"}
+    fleet.machines = {"a": dict(cluster("n1", *nodes), **{"until jaco get node": run}), "b": cluster("n2", *nodes)}
     asked = fleet.jaco("server", "remove", "--yes", "c")
     assert asked.returncode and "--force" in asked.stderr and len(fleet.contexts()["prod"]) == 3, asked.stderr
     alive = fleet.jaco("server", "remove", "--yes", "--force", "c")

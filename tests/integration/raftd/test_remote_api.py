@@ -55,7 +55,8 @@ COMMANDS = {
     "promote": ["shop/web"], "rebalance": ["--plan"], "job list": [], "job history": ["shop/nobody"],
     "image list": [], "image push": None, "image prune": None,
     "server add": None, "server list": None, "server push": None, "server git": None, "server exec": None,
-    "server trust": None, "server reboot": None, "node handover": None, "self-upgrade": None,
+    "server trust": None, "server reboot": None, "server update": None, "server replace": None,
+    "node handover": None, "self-upgrade": None,
     "server upgrade": None, "server remove": None, "routes": None, "stop": None, "start": None,
 }
 TIMES = re.compile(r'"?(revision|created|updated|time|uptime|cpu_ms|rss_bytes|fds|started|skew_ms|lag)"?'

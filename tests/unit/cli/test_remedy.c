@@ -40,47 +40,29 @@ JT_CASE(apply_for_a_renamed_copy_names_the_copy)
 	      "run `jaco apply --name stage --preview a` in the directory of stage-a");
 }
 
-#define REMOVE "if it is gone, run `jaco node remove {node} --force`"
-
-static struct jaco_remedy make(const char *template, const char *node, const char *server,
-			       struct jaco_arena *arena)
+static struct jaco_remedy make(const char *template, const char *node, struct jaco_arena *arena)
 {
-	const struct jaco_remedy_scope scope = {.servers = {&(struct wire_pair){"n3", server}, 1},
-						.arena = arena};
 	struct jaco_remedy remedy = {.text = NULL};
 
-	jaco_remedy_add(&remedy, &scope, template, JACO_VALUES("node", node, "script", node));
+	jaco_remedy_add(&remedy, &(struct jaco_remedy_scope){.arena = arena}, template,
+			JACO_VALUES("node", node, "script", node));
 	return remedy;
-}
-
-JT_CASE(a_lost_node_is_removed_with_its_server)
-{
-	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_remedy remedy = make(REMOVE, "n3", "root@a", &arena);
-
-	JT_STR(remedy.text, "if it is gone, run `jaco server remove root@a --force`");
-	JT_STR(remedy.commands[0].words.v[3], "root@a");
-	JT_TRUE(strstr(make(REMOVE, "n3", "", &arena).text, "n3 --force`; then use jaco server"));
-	JT_STR(make(REMOVE, "n2", "root@a", &arena).commands[0].words.v[1], "node");
-	JT_STR(make("`jaco node remove n3`", "n3", "a", &arena).text, "`jaco node remove n3`");
 }
 
 JT_CASE(a_value_is_one_word_and_no_command)
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
-	struct jaco_remedy remedy =
-		make("on {node}: `ss 'a = {node}' {node}`", "`x y`", "", &arena);
+	struct jaco_remedy remedy = make("on {node}: `ss 'a = {node}' {node}`", "`x y`", &arena);
 
 	JT_EQ(remedy.n_commands, 1);
 	JT_EQ(remedy.commands[0].words.n, 3);
 	JT_STR(remedy.commands[0].words.v[1], "a = `x y`");
-	remedy = make("run `{script}`", "a && b", "", &arena);
+	remedy = make("run `{script}`", "a && b", &arena);
 	JT_STR(remedy.text, "run `a && b`");
 	JT_STR(remedy.commands[0].words.v[0], "sh");
 	JT_STR(remedy.commands[0].words.v[2], "a && b");
 }
 
-JT_MAIN(JT_RUN(a_lost_node_is_removed_with_its_server), JT_RUN(a_value_is_one_word_and_no_command),
-	JT_RUN(apply_for_an_original_has_no_options),
+JT_MAIN(JT_RUN(a_value_is_one_word_and_no_command), JT_RUN(apply_for_an_original_has_no_options),
 	JT_RUN(every_apply_for_a_preview_names_the_preview),
 	JT_RUN(apply_for_a_renamed_copy_names_the_copy))

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * replace.c - jaco server replace: puts a new server in the place of a dead one.
+ *
+ * The cluster forgets the labels and settings of a node when it removes it.  So the new server gets
+ * them first, and keeps the labels in a file until the end.  That file marks an unfinished run. */
+#include <string.h>
+
+#include "cli/commands.h"
+#include "cli/connect/ssh.h"
+#include "cli/fleet/install.h"
+#include "cli/fleet/server.h"
+#include "cli/terminal/out.h"
+#include "libjaco/base/str.h"
+#include "libjaco/daemon/settings.h"
+
+#define CONFIG "/etc/jaco/jacod.yaml"
+
+struct replace {
+	struct cli *cli;
+	const char *host;              /* the new server */
+	const char *mark;              /* the path of that file */
+	const struct member_node *old; /* NULL: an earlier run has removed it */
+};
+
+/* A key that the file already sets stays as it is. */
+static const char configure_script[] =
+	" | while read -r line; do grep -q \"^${line%%:*}:\" " CONFIG " || "
+	"{ [ -z \"$(tail -c 1 " CONFIG ")\" ] || echo; printf '%s\\n' \"$line\"; } >>" CONFIG
+	"; done\n"
+	"systemctl try-restart 'jaco-*.service'";
+
+static void replace_add_variables(struct jaco_buf *text, const struct member_node *old,
+				  const char *was)
+{
+	jaco_buf_printf(text, "old=%s was=", old->name);
+	ssh_add_quoted(text, was);
+	jaco_buf_add_str(text, "\nset --");
+	for (size_t i = 0; i < old->n_labels; i++) {
+		jaco_buf_add_char(text, ' ');
+		ssh_add_quoted(text, old->labels[i]);
+	}
+}
+
+/* Decide what the new server takes over from @replace->old, whose server was @old_host. */
+static void replace_inherit(const struct replace *replace, const char *old_host,
+			    struct server_origin *origin)
+{
+	jaco_auto(jaco_buf) struct jaco_buf variables = JACO_BUF_INIT, script = JACO_BUF_INIT;
+	const struct member_node *old = replace->old;
+	struct cli *cli = replace->cli;
+	const char *before = ssh_name(ssh_resolve(old_host, &cli->arena), &cli->arena);
+	bool is_same =
+		jaco_str_eq(before, ssh_name(ssh_resolve(replace->host, &cli->arena), &cli->arena));
+	struct jaco_settings_parts settings =
+		jaco_settings_split(old->settings, is_same, &cli->arena);
+
+	if (*settings.portable)
+		out_say(cli, "The new server gets these settings of %s:\n%s", old->name,
+			settings.portable);
+	if (*settings.bound)
+		out_say(cli,
+			"These are secret or belong to the old machine. If you need them, add "
+			"them to " CONFIG ":\n%s",
+			settings.bound);
+	replace_add_variables(
+		&variables, old,
+		is_same ? "" : jaco_arena_printf(&cli->arena, "%s %s", before, old->address));
+	jaco_buf_add_str(&script, "set -e; mkdir -p /var/lib/jaco; printf '%s\\n' ");
+	ssh_add_quoted(&script, variables.data);
+	jaco_buf_printf(&script, " >'%s'\nprintf %%s ", replace->mark);
+	ssh_add_quoted(&script, settings.portable);
+	jaco_buf_add_str(&script, configure_script);
+	origin->configure = jaco_arena_strdup(&cli->arena, script.data);
+	origin->is_public =
+		strstr(old->settings, "cluster_addr:") && jaco_str_eq(before, old->address);
+}
+
+/* Is @host the node @old of a cluster? */
+static bool replace_is_node(struct cli *cli, const char *host, const struct member_node *old)
+{
+	struct jaco_err ignored = JACO_ERR_INIT;
+	struct member member = {.host = NULL};
+
+	return member_peek(host, &cli->arena, &member, &ignored) >= 0 && member.cluster &&
+	       jaco_str_eq(member.host, old->name);
+}
+
+/* The new server is ready to join through @via. */
+static int replace_remove_old(const char *via, void *ctx, struct jaco_err *err)
+{
+	const struct replace *replace = ctx;
+	struct jaco_err ignored = JACO_ERR_INIT;
+
+	if (!replace->old)
+		return 0;
+	if (!replace_is_node(replace->cli, replace->host, replace->old)) {
+		out_say(replace->cli, "removing %s from the cluster", replace->old->name);
+		return server_remove_lost(via, replace->old->name, true, err);
+	}
+	(void)ssh_run(replace->host,
+		      jaco_arena_printf(&replace->cli->arena, "rm '%s'", replace->mark), -1, NULL,
+		      &ignored);
+	return jaco_err_set(
+		err, JACO_CONFLICT,
+		"%s is still the old server, and JACO runs on it again. See: jaco status",
+		replace->host);
+}
+
+/* Sets @replace->old.  Returns the index of its server, or n_servers. */
+static int replace_find_old(struct replace *replace, const struct fleet *fleet,
+			    struct jaco_err *err)
+{
+	jaco_auto(jaco_buf) struct jaco_buf mark = JACO_BUF_INIT;
+	struct cli *cli = replace->cli;
+	size_t at = fleet_find(fleet, cli_arg(cli, 0));
+	const struct member_node *old =
+		at < fleet->context.n_servers ? fleet->nodes[at]
+					      : member_find_node(&fleet->cluster, cli_arg(cli, 0));
+
+	if (!fleet->cluster.has_quorum)
+		return jaco_err_set(err, JACO_UNAVAILABLE,
+				    "no server that responds has a majority. If most are gone for "
+				    "good, first run on another one: jaco cluster recover");
+	fleet_open(&(struct fanout_host){.host = replace->host}, 1);
+	if (ssh_run(replace->host,
+		    jaco_arena_printf(&cli->arena, "cat '%s' 2>/dev/null; true", replace->mark), -1,
+		    &mark, err) < 0)
+		return jaco_err_wrap(err, "%s", replace->host);
+	if (mark.n && (!old || replace_is_node(cli, replace->host, old)))
+		return (int)fleet->context.n_servers;
+	if (!old)
+		return fleet_refuse_name(cli_arg(cli, 0), err);
+	if (!old->is_lost || replace_is_node(cli, replace->host, old)) {
+		jaco_err_set(err, JACO_CONFLICT, "%s is not replaced: it still runs", old->name);
+		jaco_err_detail(
+			err, "hint",
+			"if it has just died, try again. To retire it, run jaco server add, "
+			"then jaco server remove");
+		return -JACO_CONFLICT;
+	}
+	replace->old = old;
+	return (int)at;
+}
+
+static int replace_finish(const struct replace *replace, struct jaco_err *err)
+{
+	struct cli *cli = replace->cli;
+	struct member member = {.host = NULL};
+
+	if (member_query(replace->host, &cli->arena, &member, err) < 0 ||
+	    ssh_run(replace->host,
+		    jaco_arena_printf(&cli->arena, "set -- '%s' %s\n%s", replace->mark, member.host,
+				      install_replace_sh),
+		    -1, NULL, err) < 0)
+		return jaco_err_wrap(err, "%s has joined. To continue, run this again",
+				     replace->host);
+	return 0;
+}
+
+int server_replace(struct cli *cli, struct jaco_err *err)
+{
+	struct replace replace = {.cli = cli, .host = cli_arg(cli, 1)};
+	struct server_origin origin = {.check = replace_remove_old, .ctx = &replace};
+	struct fleet fleet;
+	int at, yes;
+
+	if (!ssh_is_host(cli_arg(cli, 0)))
+		return fleet_refuse_name(cli_arg(cli, 0), err);
+	replace.mark = jaco_arena_printf(&cli->arena, "/var/lib/jaco/replaces-%s", cli_arg(cli, 0));
+	if (fleet_require(cli, &fleet, err) < 0 ||
+	    (at = replace_find_old(&replace, &fleet, err)) < 0)
+		return jaco_err_pass(err);
+	if (replace.old) {
+		bool is_listed = (size_t)at < fleet.context.n_servers;
+
+		replace_inherit(&replace,
+				is_listed ? fleet_host(&fleet, (size_t)at) : replace.old->address,
+				&origin);
+		yes = cli_confirm(cli,
+				  jaco_arena_printf(&cli->arena,
+						    "is %s gone for good? Data without a standby "
+						    "must then be restored from a backup.",
+						    replace.old->name),
+				  "yes", err);
+		if (yes <= 0)
+			return yes < 0 ? yes : 1;
+		if (is_listed)
+			fleet_drop(&fleet, (size_t)at);
+	}
+	if (server_gather(cli, &fleet, &replace.host, 1, &origin, err) < 0)
+		return jaco_err_pass(err);
+	return replace_finish(&replace, err);
+}

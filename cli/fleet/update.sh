@@ -1,0 +1,88 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+# usage: update.sh plan | download | needs | install | reboot
+#
+# The part of jaco server update that runs on a server.  "needs" and "reboot" print one word, or nothing.
+set -u
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+log=/var/log/jaco-update.log
+lock=/run/jaco-update.lock
+# A new kernel is a new package.  Nothing is removed, and a changed configuration file stays.
+keep="--force-confdef --force-confold"
+get="apt-get -y -q --with-new-pkgs -o DPkg::Lock::Timeout=300"
+for option in $keep; do get="$get -o Dpkg::Options::=$option"; done
+
+fail() {
+	grep -E '^(E|dpkg): ' $log | head -n 3 >&2
+	echo "Hint: for the output of apt, run on that server: cat $log" >&2
+	exit 1
+}
+
+# The timers of apt take locks for which apt-get does not wait.
+patiently() {
+	for _ in $(seq 150); do
+		"$@" >$log 2>&1 && return
+		grep -q '^E: Could not get lock' $log || break
+		sleep 2
+	done
+	fail
+}
+
+# Those that an interrupted run has left unconfigured are among them.
+pending() { $get -s upgrade 2>/dev/null | awk '$1 == "Conf" {sub(/:.*/, "", $2); print $2}'; }
+
+has_new_kernel() { pending | grep -qE '^(linux-image|proxmox-kernel|raspberrypi-kernel)'; }
+
+has_new_engine() {
+	owners=$(dpkg-query -S '*bin/dockerd' '*bin/containerd' '*bin/runc' '*bin/podman' '*bin/crun' '*bin/conmon' \
+		2>/dev/null | cut -d : -f 1)
+	[ -n "$owners" ] && pending | grep -qxF -e "$owners"
+}
+
+# Prints the units that run a program which was replaced.  Debian's docker.io does not restart itself.
+outdated_engine() {
+	for unit in containerd docker; do
+		case $(readlink "/proc/$(systemctl show --value -p MainPID $unit)/exe") in *' (deleted)') echo $unit ;; esac
+	done
+}
+
+# Without unattended-upgrades, Debian does not announce a new kernel.
+needs_reboot() {
+	booted=$(TZ=UTC systemctl show --value -p UserspaceTimestamp)
+	[ -e /run/reboot-required ] || find /boot -maxdepth 1 -name 'vmlinuz-*' -newerct "$booted" 2>/dev/null | grep -q .
+}
+
+case $1 in
+plan)
+	command -v apt-get >/dev/null || {
+		echo "it has no apt-get" >&2
+		echo "Hint: name its command instead: jaco server reboot --run 'dnf -y upgrade' --if-needed" >&2
+		exit 1
+	}
+	flock -n $lock true || { echo "waiting for the installation that an earlier run began"; flock $lock true; }
+	patiently apt-get -q -o APT::Update::Error-Mode=any update
+	$get -s upgrade >$log 2>&1 || fail
+	pending | xargs -r echo "will install:" | fold -sw 100
+	awk '!/^ / {is_listed = /kept back/; next} is_listed' $log | xargs -r echo "apt keeps back:" | fold -sw 100
+	;;
+download)
+	# shellcheck disable=SC2086
+	dpkg --audit | grep -q . || patiently $get --download-only upgrade
+	;;
+needs)
+	if has_new_kernel || has_new_engine || [ -n "$(outdated_engine)" ]; then
+		echo handover
+	elif [ -n "$(pending)" ]; then
+		echo install
+	fi
+	;;
+install)
+	# It has no terminal and writes to a file, so it continues if the connection breaks.
+	patiently setsid -w flock -o $lock sh -c "dpkg $keep --configure -a; $get upgrade"
+	sed -n "s/^Configuration file '\(.*\)'$/kept your \1; the new one is \1.dpkg-dist/p" $log
+	needs_reboot || outdated_engine | xargs -r systemctl restart
+	;;
+reboot)
+	if needs_reboot; then echo yes; elif has_new_kernel; then echo kernel; fi
+	;;
+esac
