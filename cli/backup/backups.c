@@ -29,10 +29,7 @@ static const char *const prefixes[] = {"/deployment/", "/node/", "/obs/node/", N
 /* The first reachable node; with @needs_engine, only one whose engine responds. */
 static const char *backups_pick_node(const struct jaco_view *view, bool needs_engine)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		const struct wire_obs_engine *engine =
 			jaco_view_getf(view, "/obs/node/%s/engine", node->host);
 
@@ -110,7 +107,6 @@ int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *ou
 		       struct jaco_err *err)
 {
 	const char *deployment = NULL, *only = NULL, *node;
-	const struct jaco_view_entry *entry;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
 	*out = (struct backup_parts){.n = 0};
@@ -120,12 +116,9 @@ int backups_find_parts(struct cli *cli, const char *ref, struct backup_parts *ou
 	node = backups_pick_node(&view, true);
 	node = node ? node : backups_pick_node(&view, false);
 	out->node = node ? jaco_arena_strdup(&cli->arena, node) : "";
-	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, record)
 		if (!deployment || jaco_str_eq(record->name, deployment))
 			backups_add_parts(cli, record, only, out);
-	}
 	return out->n > 0 || !ref ? 0 : backups_refuse(cli, &view, ref, deployment, err);
 }
 

@@ -20,14 +20,11 @@ static void list_add_deleted(struct cli *cli, const char *ref, struct backup_par
 	const char *deployment = NULL, *only = NULL;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
 
 	if ((ref && cli_split_ref(cli, ref, &deployment, &only, &ignored) < 0) ||
 	    deployment_view_load(cli, &view, records, deployment, &ignored) < 0)
 		return;
-	JACO_VIEW_FOREACH(&view, "/expected/", entry) {
-		const struct wire_expected *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, "/expected/", wire_expected, record) {
 		if (jaco_keys_find_deployment(&view, record->deployment) ||
 		    jaco_str_eq(record->part, JACO_COPIES_PART) ||
 		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||

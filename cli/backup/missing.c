@@ -264,20 +264,16 @@ void missing_offer(struct cli *cli, const char *deployment)
 					NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
 
 	if (cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
 		return;
-	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
-		const struct wire_expected *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, prefixes[0], wire_expected, record)
 		if (record->saved && record->saved <= record->deleted)
 			out_say(cli,
 				"%s/%s starts empty, because its volumes were deleted. To restore "
 				"its backup of %s, run: jaco backup restore --missing %s",
 				deployment, record->part, missing_format_time(cli, record->saved),
 				deployment);
-	}
 }
 
 /* --- images that no registry has --- */

@@ -112,14 +112,11 @@ uint32_t spans_find_other_major(struct cli *cli, const struct backup_part *part,
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	uint64_t before = 0, after = UINT64_MAX, current = 0;
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
 	uint32_t then, now;
 
 	if (cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
 		return 0;
-	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
-		const struct wire_revision *revision = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, prefixes[0], wire_revision, revision) {
 		if (revision->time <= ms)
 			before = JACO_MAX(before, revision->number);
 		else
@@ -139,13 +136,10 @@ void spans_add_releases(struct cli *cli, const struct backup_part *part, struct 
 	const char *const prefixes[] = {spans_name_revisions(cli, part), NULL};
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
 
 	if (rows->n == 0 || cli_view(cli, &view, prefixes, NULL, NULL, &ignored) < 0)
 		return;
-	JACO_VIEW_FOREACH(&view, prefixes[0], entry) {
-		const struct wire_revision *revision = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, prefixes[0], wire_revision, revision) {
 		for (struct wire_saved_row *row = rows->items; row < rows->items + rows->n; row++) {
 			if (revision->time < row->time || revision->time > row->until ||
 			    row->releases.n == RELEASES_MAX)

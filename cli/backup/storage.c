@@ -475,19 +475,15 @@ static int storage_probe_node(struct cli *cli, const char *node, bool create, st
 /* The first node creates the repository; every node must reach it. */
 static int storage_probe_nodes(struct cli *cli, struct jaco_err *err)
 {
-	const struct jaco_view_entry *entry;
 	const char *nodes[JACO_NODES_MAX];
 	struct jaco_view view;
 	size_t n = 0;
 
 	if (cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return -(int)err->code;
-	JACO_VIEW_FOREACH(&view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, "/node/", wire_node, node)
 		if (n < JACO_NODES_MAX && !jaco_liveness_is_lost(&view, node->host))
 			nodes[n++] = jaco_arena_strdup(&cli->arena, node->host);
-	}
 	jaco_view_close(&view);
 	for (size_t i = 0; i < n; i++)
 		if (storage_probe_node(cli, nodes[i], i == 0, err) < 0)

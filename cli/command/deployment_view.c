@@ -58,18 +58,13 @@ int deployment_view_load(struct cli *cli, struct jaco_view *view, const char *co
 
 static bool deployment_view_needs_others(const struct jaco_view *view, const char *deployment)
 {
-	const struct jaco_view_entry *entry;
-
 	if (jaco_view_is_shared(jaco_keys_find_deployment(view, deployment)))
 		return true;
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (jaco_str_eq(route->deployment, deployment) && route->forward_auth &&
 		    route->forward_auth->deployment &&
 		    !jaco_str_eq(route->forward_auth->deployment, deployment))
 			return true;
-	}
 	return false;
 }
 

@@ -174,10 +174,8 @@ static void on_line(void *ctx, const void *msg)
 
 static bool is_past_run(const struct jaco_view *view, const char *id)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/replica/", entry)
-		if (jaco_str_eq(((const struct wire_replica *)entry->msg)->id, id))
+	JACO_VIEW_FOREACH_RECORD(view, "/replica/", wire_replica, replica)
+		if (jaco_str_eq(replica->id, id))
 			return true;
 	return false;
 }

@@ -72,10 +72,8 @@ static void state_add_text(json_t *object, const char *name, const char *text)
 static json_t *state_nodes(const struct jaco_view *view)
 {
 	json_t *out = json_array();
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		const struct wire_obs_liveness *seen =
 			jaco_view_getf(view, "/obs/node/%s/liveness", node->host);
 		json_t *one = json_object();
@@ -95,15 +93,11 @@ static json_t *state_nodes(const struct jaco_view *view)
 static json_t *state_rollouts(const struct jaco_view *view, const struct jaco_facts *facts)
 {
 	json_t *out = json_array();
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/rollout/", entry) {
-		const struct wire_rollout *rollout = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/rollout/", wire_rollout, rollout)
 		if (rollout->state != JACO_ROLLOUT_COMPLETED &&
 		    jaco_conditions_item_is_visible(facts, rollout->deployment))
 			json_array_append_new(out, jaco_json_from_msg(&wire_rollout_desc, rollout));
-	}
 	return out;
 }
 
@@ -183,11 +177,8 @@ static json_t *state_services(const struct jaco_view *view, const struct jaco_fa
 			      struct jaco_arena *arena)
 {
 	json_t *out = json_array();
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record) {
 		if (!jaco_conditions_item_is_visible(facts, record->name))
 			continue;
 		for (size_t i = 0; i < record->services.n; i++)

@@ -38,15 +38,11 @@ static void users_warn_networks(const struct jaco_view *view, const struct wire_
 static void users_warn_logins(const struct jaco_view *view, const char *deployment,
 			      struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
 	struct wire_strs users = {.n = 0};
 
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (jaco_neighbours_find_login(route, deployment))
 			jaco_neighbours_add(&users, route->deployment, arena);
-	}
 	if (users.n > 0)
 		fprintf(stderr,
 			"warning: the routes of %s that use %s for logins will refuse all "

@@ -15,10 +15,8 @@ struct gone {
 /* The standby of a deleted deployment has containers until its reachable nodes have removed it. */
 static bool gone_has_standby(const struct jaco_view *view, const char *deployment)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/standby/", entry) {
-		struct jaco_standby_seen seen = jaco_standby_see(view, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(view, "/standby/", wire_standby, standby) {
+		struct jaco_standby_seen seen = jaco_standby_see(view, standby);
 
 		if (jaco_str_eq(seen.record->deployment, deployment) &&
 		    ((!seen.is_primary_away && !seen.primary.cleaned) ||
@@ -30,7 +28,6 @@ static bool gone_has_standby(const struct jaco_view *view, const char *deploymen
 
 static int gone_check(const struct jaco_view *view, void *ctx, struct jaco_err *err)
 {
-	const struct jaco_view_entry *entry;
 	struct gone *gone = ctx;
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(view, gone->deployment);
@@ -38,14 +35,10 @@ static int gone_check(const struct jaco_view *view, void *ctx, struct jaco_err *
 		(deployment ? deployment->deleting : gone_has_standby(view, gone->deployment)) ||
 		jaco_view_below(view, jaco_view_lower(view, gone->prefix), gone->prefix);
 
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *seen = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen)
 		found = found || jaco_str_eq(seen->deployment, gone->deployment);
-	}
-	JACO_VIEW_FOREACH(view, "/operation/", entry) { /* it has containers, too */
-		const struct wire_operation *operation = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/operation/", wire_operation,
+				 operation) { /* it has containers, too */
 		found = found || (jaco_str_eq(operation->deployment, gone->deployment) &&
 				  jaco_report_operation_work(view, operation));
 	}

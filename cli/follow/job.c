@@ -58,7 +58,6 @@ int job_list(struct cli *cli, struct jaco_err *err)
 {
 	const char *only = cli_arg(cli, 0);
 	struct wire_job_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	size_t n = 0;
 
@@ -67,9 +66,7 @@ int job_list(struct cli *cli, struct jaco_err *err)
 	if (only && !jaco_keys_find_deployment(&view, only))
 		return jaco_err_set(err, JACO_DEPLOYMENT_NOT_FOUND, "there is no deployment %s",
 				    only);
-	JACO_VIEW_FOREACH(&view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&view, "/deployment/", wire_deployment, record) {
 		for (size_t i = 0; i < record->services.n; i++) {
 			if (!record->services.v[i].job ||
 			    (only && !jaco_str_eq(only, record->name)))

@@ -51,12 +51,10 @@ bool rebuilt_may_retry(const struct jaco_view *view, const struct wire_deploymen
 	const struct wire_rollout *rollout =
 		jaco_view_getf(view, "/rollout/%s/%s", deployment->name, row->service);
 	bool may_retry = rollout && rollout->state == JACO_ROLLOUT_IN_PROGRESS;
-	const struct jaco_view_entry *entry;
 
 	if (row->state != JACO_REPLICA_FAILED)
 		return false;
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		bool is_pending =
 			rebuilt_is_pending(view, deployment, replica) &&
 			!jaco_liveness_is_lost(view, rebuilt_last_generation(replica)->host);

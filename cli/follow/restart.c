@@ -53,16 +53,14 @@ static void look_at(const struct jaco_view *view, const char *deployment,
 		    const struct wire_service *service, uint64_t revision,
 		    struct restart_progress *progress)
 {
-	const struct jaco_view_entry *entry, *rollout;
+	const struct jaco_view_entry *rollout;
 	char key[JACO_KEY_MAX];
 	size_t n = 0, n_new = 0, n_wanted;
 
 	(void)jaco_str_format(key, sizeof(key), "/rollout/%s/%s", deployment, service->name);
 	rollout = jaco_view_entry(view, key);
 	(void)jaco_str_format(key, sizeof(key), "/replica/%s/%s/", deployment, service->name);
-	JACO_VIEW_FOREACH(view, key, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, key, wire_replica, replica) {
 		n++;
 		if (!is_new(replica, service))
 			progress->next = replica;

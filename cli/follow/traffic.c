@@ -43,13 +43,11 @@ static struct jaco_strings traffic_list_routes(struct cli *cli, const char *depl
 	static const char *const prefixes[] = {"/route/", NULL};
 	struct jaco_strings names = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
-	const struct jaco_view_entry *entry;
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 
 	if (cli_view_routes_of(cli, &view, prefixes, deployment, &ignored) < 0)
 		return names;
-	JACO_VIEW_FOREACH(&view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(&view, "/route/", wire_route, route) {
 		size_t n = strlen(route->path);
 
 		if (jaco_str_eq(route->deployment, deployment))

@@ -159,12 +159,10 @@ static bool wait_is_blocked(enum jaco_replica_state state, const char *code)
 static void wait_note_progress(struct waiter *waiter, const struct jaco_view *view,
 			       const struct wire_deployment *deployment)
 {
-	const struct jaco_view_entry *entry;
 	bool is_failing = false, is_working = false;
 
 	waiter->has_unchecked = false;
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *seen = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen) {
 		const struct wire_service *service =
 			jaco_records_service(deployment, seen->service);
 
@@ -370,11 +368,8 @@ static bool are_images_known(struct waiter *waiter, const struct jaco_view *view
 	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s%s", waiter->deployment,
 					       waiter->service ? waiter->service : "",
 					       waiter->service ? "/" : "");
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		if (!is_awaited(waiter, replica->service) ||
 		    !rebuilt_is_pending(view, deployment, replica))
 			continue;
@@ -391,11 +386,8 @@ static void watch_unchecked(struct waiter *waiter, const struct jaco_view *view,
 			    const struct wire_service *service, struct jaco_arena *arena)
 {
 	int64_t monitor_ms = service->rollout ? service->rollout->monitor_ms : 0;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *seen = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen) {
 		if (!jaco_str_eq(seen->deployment, waiter->deployment) ||
 		    !jaco_str_eq(seen->service, service->name))
 			continue;
@@ -443,10 +435,7 @@ static void tell_delays(struct waiter *waiter, const struct jaco_view *view,
 /* As with docker compose, the image of a tag is not pulled again: a surprise for a pipeline. */
 static void tell_tags(struct waiter *waiter, const struct jaco_view *view, struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *seen = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen) {
 		size_t n = seen->generations.n;
 		const struct wire_obs_gen *gen = n ? &seen->generations.v[n - 1] : NULL;
 

@@ -97,13 +97,12 @@ int image_list(struct cli *cli, struct jaco_err *err)
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct wire_image_query all = {.image = NULL};
 	struct places places = {.cli = cli};
-	const struct jaco_view_entry *entry;
 
 	if (cli_stream(cli, &wire_runtimed_image_list, &all, image_list_on_row, &places, err) < 0 ||
 	    cli_view(cli, &view, prefixes, NULL, NULL, err) < 0)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(&view, "/replica/", entry)
-		image_list_add_users(&places, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(&view, "/replica/", wire_replica, replica)
+		image_list_add_users(&places, replica);
 	jaco_sort_by_text(places.v, places.n, sizeof(*places.v),
 			  offsetof(struct wire_image_place, image));
 	out_rows(cli, &wire_image_place_desc, places.v, places.n, columns);

@@ -162,12 +162,11 @@ static void anonymous_add(struct cli *cli, const struct import_project *project,
 static int anonymous_find_node(struct cli *cli, struct adopt_anonymous *out, struct jaco_err *err)
 {
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
-	const struct jaco_view_entry *entry;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(&view, "/node/", entry) {
-		const char *node = ((const struct wire_node *)entry->msg)->host;
+	JACO_VIEW_FOREACH_RECORD(&view, "/node/", wire_node, record) {
+		const char *node = record->host;
 		struct jaco_err ignored = JACO_ERR_INIT; /* another node may be down */
 		struct inventory_users users;
 

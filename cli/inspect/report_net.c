@@ -123,12 +123,10 @@ static struct wire_scope_row *list_subnets(const struct jaco_view *view, struct 
 					   size_t *out_n)
 {
 	struct wire_scope_row *rows = NULL, *row;
-	const struct jaco_view_entry *entry;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, "/subnet/", entry) { /* /subnet/<deployment>/<network>/<host> */
-		const struct wire_subnet *subnet = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet,
+				 subnet) { /* /subnet/<deployment>/<network>/<host> */
 		row = *out_n ? &rows[*out_n - 1] : NULL;
 		if (!row || !jaco_str_eq(row->deployment, subnet->deployment) ||
 		    !jaco_str_eq(row->network, subnet->network)) {
@@ -196,16 +194,13 @@ struct wire_scope_row *report_scopes(const struct jaco_view *view, const struct 
 				     struct jaco_arena *arena, size_t *out_n)
 {
 	struct wire_scope_row *rows = list_subnets(view, arena, out_n);
-	const struct jaco_view_entry *entry;
 
 	for (size_t i = 0; i < *out_n; i++) {
 		const char *shared = find_shared(view, rows[i].deployment, rows[i].network);
 
 		rows[i].shared = shared && is_in_use(view, &rows[i], arena) ? shared : NULL;
 	}
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, deployment) {
 		for (size_t i = 0; i < deployment->networks.n; i++) {
 			const struct wire_network *network = &deployment->networks.v[i];
 			struct wire_scope_row row = {.deployment = deployment->name,
@@ -263,10 +258,7 @@ static const char *allowed_clients(const struct wire_route *route, struct jaco_a
 
 static void expose_routes(struct exposure *e, const char *node)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(e->view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(e->view, "/route/", wire_route, route) {
 		const char *what = jaco_arena_printf(e->arena, "%s://%s%s",
 						     route->tls == JACO_TLS_OFF ? "http" : "https",
 						     route->domain, route->path);
@@ -312,10 +304,7 @@ static void expose_port(struct exposure *e, const char *node, const struct wire_
 
 static void expose_ports(struct exposure *e, const char *node)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(e->view, "/tcproute/", entry) {
-		const struct wire_tcproute *route = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(e->view, "/tcproute/", wire_tcproute, route) {
 		struct jaco_port port;
 
 		if (!jaco_records_ports(route, &port) ||
@@ -372,11 +361,7 @@ static void expose_subnet(struct exposure *e, const struct wire_subnet *subnet, 
 
 static void expose_bridges(struct exposure *e, const char *node)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(e->view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(e->view, "/subnet/", wire_subnet, subnet) {
 		if (!jaco_str_eq(subnet->host, node))
 			continue;
 		expose_subnet(e, subnet, subnet->cidr);
@@ -389,11 +374,8 @@ struct wire_exposure_row *report_exposure(const struct jaco_view *view, struct j
 					  size_t *out_n)
 {
 	struct exposure e = {.view = view, .arena = arena};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		expose_ingress(&e, node->host);
 		expose_routes(&e, node->host);
 		expose_ports(&e, node->host);

@@ -36,13 +36,11 @@ static int without_add_fenced(struct cli *cli, const char *host, struct jaco_los
 	struct jaco_arena *arena = &cli->arena;
 	const char *prefix = jaco_keys_replica(arena, "");
 	struct wire_without_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 	size_t n = 0, n_fenced;
 
 	if (cli_view_report(cli, &view, err) < 0)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(&view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(&view, prefix, wire_replica, replica) {
 		const struct wire_replica_gen *last;
 
 		if (!replica->generations.n || replica->done)

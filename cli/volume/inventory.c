@@ -126,11 +126,9 @@ static bool inventory_moves_on_drain(struct cli *cli, const struct jaco_view *vi
 const char *inventory_anonymous_users(struct cli *cli, const struct jaco_view *view,
 				      const char *node)
 {
-	const struct jaco_view_entry *entry;
 	const char *names = "";
 
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *seen = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen) {
 		size_t n = seen->generations.n;
 
 		if (n > 0 && seen->generations.v[n - 1].keeps_data &&

@@ -37,14 +37,9 @@ static bool leftover_can_move(const struct jaco_view *view, const struct wire_de
 static const char *leftover_find_target(struct cli *cli, const struct jaco_view *view,
 					const char *node)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *other = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, other)
 		if (other->intent == JACO_NODE_INTENT_ACTIVE && !jaco_str_eq(other->host, node))
 			return jaco_arena_strdup(&cli->arena, other->host);
-	}
 	return "HOST";
 }
 

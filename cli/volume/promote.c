@@ -45,12 +45,11 @@ static bool promote_is_reversed(struct cli *cli, const struct wire_operation *pr
 	jaco_auto(jaco_view) struct jaco_view view = {.n = 0};
 	struct jaco_err ignored = JACO_ERR_INIT;
 	const char *prefix = jaco_keys_standby(&cli->arena, "");
-	const struct jaco_view_entry *entry;
 
 	if (deployment_view_open(cli, &view, promotion->deployment, NULL, NULL, &ignored) < 0)
 		return false;
-	JACO_VIEW_FOREACH(&view, prefix, entry)
-		if (((const struct wire_standby *)entry->msg)->reuses == promotion->id)
+	JACO_VIEW_FOREACH_RECORD(&view, prefix, wire_standby, standby)
+		if (standby->reuses == promotion->id)
 			return true;
 	return false;
 }

@@ -262,15 +262,11 @@ static void look_at_host(struct fwd *fwd)
 /* Only where ports are published: who has none keeps his rules as they are. */
 static void keep_clients(struct fwd *fwd)
 {
-	const struct jaco_view_entry *entry;
 	struct jaco_err err = JACO_ERR_INIT;
 	bool is_wanted = jaco_view_count(&fwd->daemon->view, "/tcproute/") > 0, has_ipv6 = false;
 
-	JACO_VIEW_FOREACH(&fwd->daemon->view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&fwd->daemon->view, "/subnet/", wire_subnet, subnet)
 		has_ipv6 |= subnet->cidr6 && strcmp(subnet->host, fwd->daemon->host) == 0;
-	}
 	if (clients_assert(&fwd->nft.nl, is_wanted, has_ipv6, &err) == 0) {
 		fwd->serves_clients = is_wanted;
 		return;

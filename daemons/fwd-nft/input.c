@@ -150,10 +150,8 @@ static void collect_nodes(struct input *out, const struct jaco_view *view, struc
 {
 	uint32_t *nodes =
 		jaco_arena_alloc_n(arena, jaco_view_count(view, "/node/") + 1, sizeof(*nodes));
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		uint32_t address;
 
 		if (parse_mesh_addr(node->mesh_addr, &address) &&
@@ -186,13 +184,10 @@ static int ip_cmp(const void *a, const void *b)
 static void collect_containers(struct input *out, const struct jaco_view *view, const char *host,
 			       struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
 	struct ruleset_home *homes = NULL;
 	size_t cap = 0, homes_cap = 0, n = 0, kept = 0;
 
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, replica) {
 		for (size_t g = 0; jaco_str_eq(replica->host, host) && g < replica->generations.n;
 		     g++) {
 			const struct wire_obs_gen *gen = &replica->generations.v[g];

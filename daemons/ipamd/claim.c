@@ -90,20 +90,16 @@ static bool pick_bridge(const struct ipamd *ipamd, const struct builder *b, cons
 			const char *network, char out[static JACO_BRIDGE_NAME_BYTES])
 {
 	const struct jaco_view *view = &ipamd->daemon->view;
-	const struct jaco_view_entry *entry;
 
 	for (unsigned extra = 0; extra < BRIDGE_TRIES; extra++) {
 		bool is_taken = false;
 
 		jaco_bridge_name_render(out, deployment, network, extra);
-		JACO_VIEW_FOREACH(view, "/subnet/", entry) {
-			const struct wire_subnet *other = entry->msg;
-
+		JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet, other)
 			is_taken |= strcmp(other->host, ipamd->daemon->host) == 0 &&
 				    strcmp(other->bridge, out) == 0 &&
 				    (strcmp(other->deployment, deployment) != 0 ||
 				     strcmp(other->network, network) != 0);
-		}
 		for (size_t i = 0; i < b->txn.puts.n; i++) /* packed records hold the bytes */
 			is_taken |= memmem(b->txn.puts.v[i].value.data, b->txn.puts.v[i].value.n,
 					   out, strlen(out)) != NULL;
@@ -130,13 +126,11 @@ static uint32_t scope_of(struct ipamd *ipamd, struct builder *b, const char *dep
 static size_t demand_count_placed(const struct jaco_view *view, const char *deployment,
 				  const char *service, const char *host)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 	size_t n = 0;
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", deployment, service);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		size_t n_gens = replica->generations.n;
 
 		n += n_gens && jaco_str_eq(replica->generations.v[n_gens - 1].host, host);
@@ -344,17 +338,13 @@ void claim_wanted(struct ipamd *ipamd)
 static bool is_used_here(const struct ipamd *ipamd, const struct wire_subnet *subnet)
 {
 	const struct jaco_view *view = &ipamd->daemon->view;
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_DEPLOYMENT_MAX + 16];
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", subnet->deployment);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (strcmp(replica->generations.v[i].host, subnet->host) == 0)
 				return true;
-	}
 	return false;
 }
 

@@ -15,14 +15,10 @@ static const struct wire_service *compose_find_service(const struct jaco_view *v
 						       struct jaco_arena *arena)
 {
 	const char *prefix = jaco_arena_printf(arena, "/replica/%s/", deployment->name);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, record)
 		if (strcmp(record->id, replica) == 0)
 			return jaco_records_service(deployment, record->service);
-	}
 	return NULL;
 }
 

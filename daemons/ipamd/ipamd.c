@@ -35,11 +35,8 @@ static struct lease_avoided remembered_list(const struct jaco_view *view, const 
 	const char *prefix = deployment ? jaco_arena_printf(arena, "/remembered/%s/", deployment)
 					: "/remembered/";
 	struct lease_avoided all = {.n = 0};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_remembered *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_remembered, record) {
 		for (size_t i = 0; i < record->addresses.n; i++) {
 			struct lease_avoid avoid = {.is_needed = record->addresses.v[i].needed};
 
@@ -55,13 +52,10 @@ static struct lease_avoided remembered_list(const struct jaco_view *view, const 
 /* Fill the pool from the view. */
 static void ipamd_refill(struct ipamd *ipamd)
 {
-	const struct jaco_view_entry *entry;
-
 	pool_reset(&ipamd->pool);
 	jaco_arena_reset(&ipamd->avoided);
 	ipamd->pool.avoided = remembered_list(&ipamd->daemon->view, NULL, &ipamd->avoided);
-	JACO_VIEW_FOREACH(&ipamd->daemon->view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(&ipamd->daemon->view, "/subnet/", wire_subnet, subnet) {
 		struct jaco_err ignored = JACO_ERR_INIT;
 		struct pool_claim claim = {.scope = subnet->scope};
 

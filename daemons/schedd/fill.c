@@ -131,12 +131,10 @@ static void find_data(const struct jaco_view *view, const char *deployment,
 		      struct world_service *service, struct jaco_arena *arena)
 {
 	const char *prefix = jaco_arena_printf(arena, "/volume/%s/", deployment);
-	const struct jaco_view_entry *entry;
 
 	if (service->n_volumes == 0)
 		return;
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_kept_volume *kept = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_kept_volume, kept) {
 		uint64_t since = kept->revision <= service->revision ? kept->revision : 0;
 
 		for (size_t i = 0; i < service->n_volumes; i++) {
@@ -236,21 +234,16 @@ static int64_t find_use(const struct world *world, const struct jaco_view *view,
 static bool has_neighbours(const struct jaco_view *view, const struct wire_deployment *deployment,
 			   const struct wire_service *service)
 {
-	const struct jaco_view_entry *entry;
-
 	for (size_t i = 0; i < service->networks.n; i++) {
 		const struct wire_network *own =
 			jaco_records_membership(deployment, service->networks.v[i].name);
 
 		if (!own)
 			continue;
-		JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-			const struct wire_deployment *other = entry->msg;
-
+		JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, other)
 			for (size_t k = 0; other != deployment && k < other->networks.n; k++)
 				if (jaco_str_eq(other->networks.v[k].shared, own->shared))
 					return true;
-		}
 	}
 	return false;
 }
@@ -293,9 +286,8 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(view, "/deployment/", entry)
-		n += ((const struct wire_deployment *)entry->msg)->services.n +
-		     ((const struct wire_deployment *)entry->msg)->retired.n;
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record)
+		n += record->services.n + record->retired.n;
 	world->services = jaco_arena_alloc_n(arena, n + 1, sizeof(*world->services));
 	world->previews = jaco_arena_alloc_n(arena, count_below(view, "/deployment/") + 1,
 					     sizeof(*world->previews));
@@ -333,11 +325,7 @@ static void fill_services(struct world *world, const struct jaco_view *view,
 
 static bool is_routed(const struct jaco_view *view, const struct world_replica *replica)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route) {
 		if (jaco_str_eq(route->deployment, replica->deployment) &&
 		    (jaco_str_eq(route->service, replica->service) ||
 		     jaco_str_eq(route->canary_service, replica->service)))
@@ -347,13 +335,10 @@ static bool is_routed(const struct jaco_view *view, const struct world_replica *
 		    jaco_str_eq(route->forward_auth->service, replica->service))
 			return true;
 	}
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
-		const struct wire_tcproute *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
 		if (jaco_str_eq(route->deployment, replica->deployment) &&
 		    jaco_str_eq(route->service, replica->service))
 			return true;
-	}
 	return false;
 }
 
@@ -443,15 +428,12 @@ static bool is_outdated(const struct jaco_view *view, const struct wire_obs_repl
 static void fill_observed(struct world *world, const struct jaco_view *view,
 			  struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry)
-		n += ((const struct wire_obs_replica *)entry->msg)->generations.n;
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, seen)
+		n += seen->generations.n;
 	world->observed = jaco_arena_alloc_n(arena, n + 1, sizeof(*world->observed));
-	JACO_VIEW_FOREACH(view, "/obs/replica/", entry) {
-		const struct wire_obs_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/obs/replica/", wire_obs_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++) {
 			const struct wire_obs_gen *gen = &replica->generations.v[i];
 			struct world_observed *out = &world->observed[world->n_observed++];

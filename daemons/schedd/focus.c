@@ -133,10 +133,7 @@ static void focus_fill(const struct focus *focus, const struct jaco_view *view,
 static void focus_count_unplanned(const struct focus *focus, const struct jaco_view *view,
 				  struct world *world)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/replica/", entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/replica/", wire_replica, replica) {
 		struct world_node *node = world_node(world, record_replica(replica, 0).now.host);
 
 		if (node && !jaco_changes_has(&focus->due, replica->deployment))

@@ -143,6 +143,15 @@ size_t jaco_view_count(const struct jaco_view *view, const char *prefix);
 	     jaco_view_below(view, view_i_, prefix) && ((entry) = (view)->v[view_i_], true);       \
 	     view_i_++)
 
+/* The same for the records alone: declares `const struct @type *@record`.  The outer loop runs
+ * once, and only holds the index. */
+#define JACO_VIEW_FOREACH_RECORD(view, prefix, type, record)                                       \
+	for (size_t record##_i_ = jaco_view_lower(view, prefix); record##_i_ != SIZE_MAX;          \
+	     record##_i_ = SIZE_MAX)                                                               \
+		for (const struct type *record; jaco_view_below(view, record##_i_, prefix) &&      \
+						((record) = (view)->v[record##_i_]->msg, true);    \
+		     record##_i_++)
+
 /* The prefixes below which a key names a deployment, sorted and NULL-terminated. */
 extern const char *const jaco_view_owned_spaces[];
 

@@ -20,10 +20,8 @@ static const struct wire_obs_archive *archive_find_on(const struct jaco_view *vi
 const struct wire_obs_archive *jaco_archive_find(const struct jaco_view *view,
 						 const char *deployment, const char *service)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const char *host = ((const struct wire_node *)entry->msg)->host;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const char *host = node->host;
 		const struct wire_obs_archive *seen =
 			archive_find_on(view, host, deployment, service);
 
@@ -36,12 +34,11 @@ const struct wire_obs_archive *jaco_archive_find(const struct jaco_view *view,
 uint64_t jaco_archive_saved(const struct jaco_view *view, const char *deployment,
 			    const char *service)
 {
-	const struct jaco_view_entry *entry;
 	uint64_t saved = 0;
 
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_obs_archive *seen = archive_find_on(
-			view, ((const struct wire_node *)entry->msg)->host, deployment, service);
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
+		const struct wire_obs_archive *seen =
+			archive_find_on(view, node->host, deployment, service);
 
 		if (seen)
 			saved = JACO_MAX(saved, seen->saved);

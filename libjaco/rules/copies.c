@@ -18,21 +18,17 @@
 void jaco_copies_read_members(struct jaco_copies *copies)
 {
 	const struct jaco_view *view = copies->view;
-	const struct jaco_view_entry *entry;
 
 	if (copies->members)
 		return;
 	copies->members =
 		jaco_arena_alloc_n(copies->arena, JACO_NODES_MAX, sizeof(*copies->members));
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
 		if (copies->n_members < JACO_NODES_MAX)
 			copies->members[copies->n_members++] = (struct jaco_copies_member){
 				node, jaco_liveness_is_lost(view, node->host),
 				jaco_view_getf(view, "/obs/node/%s/volumes", node->host),
 				jaco_view_getf(view, "/obs/node/%s/places", node->host)};
-	}
 }
 
 const struct jaco_copies_member *jaco_copies_member(const struct jaco_copies *copies,
@@ -402,11 +398,9 @@ static const char *copies_find_refusal(const struct jaco_copies *copies,
 				       const struct wire_copy *copy)
 {
 	const char *prefix = jaco_copies_replicas(copies, NULL);
-	const struct jaco_view_entry *entry;
 	const char *host = NULL;
 
-	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		const struct wire_service *user =
 			wire_strs_has(&copy->users, replica->service)
 				? jaco_records_service(copies->deployment, replica->service)

@@ -30,10 +30,8 @@ static struct user update_read_user(struct jaco_copies *copies, const struct wir
 {
 	const char *prefix = jaco_copies_replicas(copies, service->name);
 	struct user user = {.service = service};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen;
 		const struct wire_replica_gen *gen =
 			jaco_copies_find_container(copies->view, replica, &seen);
@@ -206,17 +204,13 @@ static const char *update_find_kept(const struct jaco_copies *copies, const char
 	const char *prefix =
 		jaco_arena_printf(copies->arena, "/volume/%s/", copies->deployment->name);
 	const struct wire_kept_volume *last = NULL;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
-		const struct wire_kept_volume *kept = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_kept_volume, kept)
 		if (kept->node && jaco_str_eq(kept->engine_name, place) &&
 		    (kept->revision > 0) == is_switched &&
 		    (!last || kept->revision > last->revision ||
 		     (!is_switched && kept->volume[0] == JACO_DIRECTORY_MARK[0])))
 			last = kept;
-	}
 	return last ? last->node : NULL;
 }
 

@@ -12,11 +12,8 @@ enum { EDGE_LEAVING = 1, EDGE_NO_HTTP = 2, EDGE_NO_HTTPS = 4, EDGE_DOWN = 8, EDG
 
 void jaco_edge_read(const struct jaco_view *view, struct jaco_edge *out)
 {
-	const struct jaco_view_entry *entry;
-
 	out->n = 0;
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		struct jaco_edge_node one = {
 			.node = node,
 			.report = jaco_view_getf(view, "/obs/node/%s/edge", node->host),

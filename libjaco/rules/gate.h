@@ -12,13 +12,8 @@
 static inline const char *jaco_gate_find_old_node(const struct jaco_view *view,
 						  enum jaco_feature feature)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
 		if (!jaco_feature_is_supported(feature, node->knows))
 			return node->host;
-	}
 	return NULL;
 }

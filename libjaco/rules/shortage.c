@@ -35,15 +35,11 @@ const struct wire_obs_pressure *jaco_shortage_diverts(const struct jaco_view *vi
 						      const char *host)
 {
 	const struct wire_obs_pressure *shortage = jaco_shortage_find(view, host);
-	const struct jaco_view_entry *entry;
 
 	if (!shortage || !shortage_is_schedulable(view, jaco_keys_find_node(view, host)))
 		return NULL;
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
 		if (shortage_is_schedulable(view, node) && !jaco_shortage_find(view, node->host))
 			return shortage;
-	}
 	return NULL;
 }

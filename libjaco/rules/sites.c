@@ -261,10 +261,8 @@ static uint64_t sites_find_anchor(const struct sites *sites, const struct wire_s
 {
 	const struct jaco_copies *copies = sites->copies;
 	const char *prefix = jaco_copies_replicas(copies, writer->name);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen;
 		const struct wire_replica_gen *gen =
 			jaco_copies_find_container(copies->view, replica, &seen);

@@ -152,13 +152,12 @@ static bool standby_is_away(const struct jaco_view *view, const char *host)
 
 static bool standby_lacks_data(const struct jaco_view *view, const struct wire_standby *record)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/obs/replica/%s-%s-", record->deployment,
 			      record->service);
-	JACO_VIEW_FOREACH(view, prefix, entry)
-		if (jaco_standby_is_missed_by(record, entry->msg))
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_obs_replica, seen)
+		if (jaco_standby_is_missed_by(record, seen))
 			return true;
 	return false;
 }
@@ -247,15 +246,14 @@ struct jaco_standby_seen jaco_standby_find(const struct jaco_view *view,
 					   const char *service)
 {
 	const struct wire_service *user = jaco_records_service(deployment, service);
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	if (!user || !user->standby_of)
 		return jaco_standby_see(view, NULL);
 	(void)jaco_str_format(prefix, sizeof(prefix), "/standby/%s/", deployment->name);
-	JACO_VIEW_FOREACH(view, prefix, entry)
-		if (jaco_standby_is_of(entry->msg, deployment, user->standby_of))
-			return jaco_standby_see(view, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_standby, standby)
+		if (jaco_standby_is_of(standby, deployment, user->standby_of))
+			return jaco_standby_see(view, standby);
 	return jaco_standby_see(view, NULL);
 }
 
@@ -263,17 +261,13 @@ const struct wire_operation *jaco_standby_find_promotion(const struct jaco_view 
 							 const char *deployment,
 							 const char *service)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/operation/%s/", deployment);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_operation *one = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_operation, one)
 		if (one->source == JACO_SOURCE_STANDBY && one->phase == JACO_PHASE_WATCH &&
 		    wire_strs_has(&one->services, service) && !standby_is_away(view, one->node))
 			return one;
-	}
 	return NULL;
 }
 

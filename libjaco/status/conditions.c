@@ -12,17 +12,13 @@
 static void conditions_check_versions(struct jaco_conditions *list)
 {
 	jaco_auto(jaco_buf) struct jaco_buf old = JACO_BUF_INIT;
-	const struct jaco_view_entry *entry;
 	uint32_t newest = 0;
 
-	JACO_VIEW_FOREACH(list->view, "/node/", entry)
-		newest = JACO_MAX(newest, ((const struct wire_node *)entry->msg)->knows);
-	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, record)
+		newest = JACO_MAX(newest, record->knows);
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node)
 		if (node->knows < newest)
 			jaco_buf_printf(&old, "%s%s", old.n ? ", " : "", node->host);
-	}
 	if (old.n)
 		(void)jaco_conditions_item_add(list, JACO_CONDITIONS_OLD_VERSION, NULL,
 					       jaco_arena_strdup(list->arena, jaco_buf_str(&old)),

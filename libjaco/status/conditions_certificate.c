@@ -18,15 +18,11 @@ static const struct wire_route *certificate_find_route(const struct jaco_conditi
 						       const char *domain, const char *deployment)
 {
 	const char *prefix = jaco_arena_printf(list->arena, "/route/%s/", domain);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_route, route)
 		if ((!deployment || jaco_str_eq(route->deployment, deployment)) &&
 		    jaco_conditions_item_is_visible(list->facts, route->deployment))
 			return route;
-	}
 	return NULL;
 }
 
@@ -35,16 +31,12 @@ static bool certificate_is_wanted(const struct jaco_conditions *list, const char
 				  const char *deployment)
 {
 	const char *prefix = jaco_keys_deployment(list->arena, deployment ? deployment : "");
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_deployment *one = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_deployment, one)
 		if (jaco_records_cert_use(one, domain) &&
 		    (!deployment || jaco_str_eq(one->name, deployment)) &&
 		    jaco_conditions_item_is_visible(list->facts, one->name))
 			return true;
-	}
 	return certificate_find_route(list, domain, deployment);
 }
 

@@ -19,42 +19,30 @@ static const char *dashboard_setting(const struct jaco_view *view, const char *h
  * A published dashboard depends on no node's setting, so that is NULL too. */
 static const char *dashboard_find_domain(const struct jaco_view *view, bool *out_is_served)
 {
-	const struct jaco_view_entry *entry;
 	const char *domain = NULL;
 
 	*out_is_served = true;
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
 			return route->published ? NULL : route->domain;
-	}
 	*out_is_served = false;
-	JACO_VIEW_FOREACH(view, "/node/", entry)
-		domain = domain ? domain
-				: dashboard_setting(view,
-						    ((const struct wire_node *)entry->msg)->host);
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
+		domain = domain ? domain : dashboard_setting(view, node->host);
 	return domain;
 }
 
 /* Returns the deployment that has a route for @domain, or NULL. */
 static const char *dashboard_find_owner(const struct jaco_view *view, const char *domain)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (jaco_str_eq(route->domain, domain))
 			return route->deployment;
-	}
 	return NULL;
 }
 
 void jaco_conditions_dashboard_add(struct jaco_conditions *list)
 {
 	jaco_auto(jaco_buf) struct jaco_buf others = JACO_BUF_INIT;
-	const struct jaco_view_entry *entry;
 	bool is_served;
 	const char *domain = dashboard_find_domain(list->view, &is_served);
 	const char *owner = domain && !is_served ? dashboard_find_owner(list->view, domain) : NULL;
@@ -66,8 +54,8 @@ void jaco_conditions_dashboard_add(struct jaco_conditions *list)
 					       owner, 0);
 		return;
 	}
-	JACO_VIEW_FOREACH(list->view, "/node/", entry) {
-		const char *host = ((const struct wire_node *)entry->msg)->host;
+	JACO_VIEW_FOREACH_RECORD(list->view, "/node/", wire_node, node) {
+		const char *host = node->host;
 
 		if (!jaco_liveness_is_lost(list->view, host) &&
 		    !jaco_str_eq(dashboard_setting(list->view, host), domain))

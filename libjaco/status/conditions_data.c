@@ -179,14 +179,11 @@ static const char *data_find_lost_home(const struct jaco_conditions *list,
 	const char *prefix =
 		jaco_arena_printf(list->arena, "/replica/%s/%s/", record->name, service->name);
 	struct jaco_copies copies;
-	const struct jaco_view_entry *entry;
 	const char *host = NULL;
 
 	if (service->job || service->placement == JACO_PLACE_GLOBAL)
 		return NULL;
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
 		host = replica->generations.n ? replica->generations.v[0].host : NULL;
 		if (!host || !jaco_liveness_is_lost(list->view, host))
 			return NULL;

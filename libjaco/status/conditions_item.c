@@ -63,17 +63,13 @@ bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char 
 				       const char *deployment)
 {
 	char prefix[JACO_KEY_MAX];
-	const struct jaco_view_entry *entry;
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s%s", deployment,
 			      *deployment ? "/" : "");
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (jaco_str_eq(replica->generations.v[i].host, host))
 				return true;
-	}
 	return false;
 }
 

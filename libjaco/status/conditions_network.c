@@ -123,17 +123,13 @@ static void network_check_mesh(struct jaco_conditions *list, const char *host)
 
 static bool network_is_published(const struct jaco_view *view, const struct wire_port_problem *port)
 {
-	const struct jaco_view_entry *entry;
 	struct jaco_port published;
 
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
-		const struct wire_tcproute *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
 		if (jaco_records_ports(route, &published) && route->protocol == port->protocol &&
 		    port->port >= published.published &&
 		    port->port <= (uint32_t)published.published + published.more)
 			return true;
-	}
 	return false;
 }
 

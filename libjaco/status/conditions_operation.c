@@ -44,13 +44,9 @@ void jaco_conditions_operation_add(struct jaco_conditions *list,
 				   const struct wire_deployment *record)
 {
 	const char *prefix = jaco_arena_printf(list->arena, "/operation/%s/", record->name);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_operation *operation = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_operation, operation)
 		if (operation->phase != JACO_PHASE_DONE && !operation->dismissed &&
 		    operation->created == record->created)
 			conditions_add_operation(list, operation);
-	}
 }

@@ -92,11 +92,9 @@ void jaco_conditions_replica_add(struct jaco_conditions *list, const char *deplo
 {
 	const char *prefix =
 		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
-	const struct jaco_view_entry *entry;
 
 	list->deployment = deployment;
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
 
 		if (seen && seen->state == JACO_REPLICA_RUNNING)
@@ -176,7 +174,6 @@ void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployme
 	const struct wire_deployment *record = jaco_keys_find_deployment(list->view, deployment);
 	const char *prefix =
 		jaco_keys_replica(list->arena, jaco_arena_printf(list->arena, "%s/", deployment));
-	const struct jaco_view_entry *entry;
 
 	list->deployment = deployment;
 	for (size_t i = 0; record && i < record->services.n; i++) {
@@ -187,8 +184,7 @@ void jaco_conditions_slow_add(struct jaco_conditions *list, const char *deployme
 		if (rollout)
 			replica_add_doubted(list, rollout);
 	}
-	JACO_VIEW_FOREACH(list->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(list->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen = replica_find_seen(list->view, replica);
 
 		if (record && seen && !seen->code &&

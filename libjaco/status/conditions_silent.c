@@ -61,17 +61,12 @@ static struct chain silent_begin(const struct silent *s)
 static const struct wire_tcproute *silent_find_published(const struct silent *s,
 							 const struct wire_opened_port *port)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(s->list->view, "/tcproute/", entry) {
-		const struct wire_tcproute *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(s->list->view, "/tcproute/", wire_tcproute, route)
 		if (jaco_str_eq(route->deployment, s->record->name) &&
 		    jaco_str_eq(route->service, s->service->name) &&
 		    (!port ||
 		     (route->target_port == port->port && route->protocol == port->protocol)))
 			return route;
-	}
 	return NULL;
 }
 
@@ -163,15 +158,10 @@ static void silent_check_port(const struct silent *s, const struct wire_opened_p
  * requests show that. */
 static bool silent_is_worker(const struct silent *s)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(s->list->view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(s->list->view, "/route/", wire_route, route)
 		if (jaco_str_eq(route->deployment, s->record->name) &&
 		    jaco_str_eq(route->service, s->service->name))
 			return false;
-	}
 	return !s->service->expose.n && !s->seen->image_port && !silent_find_published(s, NULL);
 }
 

@@ -234,12 +234,9 @@ static void standby_add_previous(const struct standby_check *check)
 	const char *prefix =
 		jaco_keys_operation(check->list->arena, jaco_arena_printf(check->list->arena, "%s/",
 									  check->deployment->name));
-	const struct jaco_view_entry *entry;
 	const char *without_slots = NULL;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_operation *one = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_operation, one) {
 		if (!one->switched || one->created != check->deployment->created ||
 		    !jaco_str_eq(one->part, check->service->name))
 			continue;

@@ -81,14 +81,10 @@ static bool deadline_is_copying(const struct jaco_view *view, const char *deploy
 				struct jaco_arena *arena)
 {
 	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", deployment);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_operation *operation = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_operation, operation)
 		if (operation->phase != JACO_PHASE_DONE && operation->phase != JACO_PHASE_FAILED)
 			return true;
-	}
 	return false;
 }
 

@@ -180,12 +180,10 @@ static const struct wire_route *explain_find_route(const struct query *q)
 	const char *domain = jaco_arena_strndup(q->arena, q->name, n);
 	const char *path = q->name[n] ? q->name + n : "/";
 	const struct wire_route *found = NULL;
-	const struct jaco_view_entry *entry;
 
 	/* try the exact name, then wildcards for ever shorter suffixes, and finally "*" */
 	for (const char *at = domain; at && !found; at = *at ? strchrnul(at + 1, '.') : NULL) {
-		JACO_VIEW_FOREACH(q->view, "/route/", entry) {
-			const struct wire_route *route = entry->msg;
+		JACO_VIEW_FOREACH_RECORD(q->view, "/route/", wire_route, route) {
 			bool is_match = at == domain
 						? jaco_str_eq_nocase(route->domain, domain)
 						: route->domain[0] == '*' &&
@@ -214,11 +212,8 @@ static bool explain_as_cert(const struct query *q, struct jaco_err *err)
 	struct chain chain = chain_begin(q->view, q->facts, q->arena);
 	const struct wire_route *route = explain_find_route(q);
 	struct wire_route mounted = {.domain = q->name, .tls = JACO_TLS_AUTO};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(q->view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(q->view, "/deployment/", wire_deployment, deployment) {
 		if (!jaco_records_cert_use(deployment, q->name))
 			continue;
 		mounted.deployment = deployment->name;

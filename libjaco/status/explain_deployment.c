@@ -89,10 +89,9 @@ static bool chain_mixed_images(struct chain *chain, const char *deployment,
 	const char *prefix =
 		jaco_arena_printf(chain->arena, "/replica/%s/%s/", deployment, service->name);
 	const char *first = NULL, *first_host = NULL, *host = NULL;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(chain->view, prefix, entry) {
-		const struct wire_obs_gen *gen = chain_running_gen(chain->view, entry->msg, &host);
+	JACO_VIEW_FOREACH_RECORD(chain->view, prefix, wire_replica, replica) {
+		const struct wire_obs_gen *gen = chain_running_gen(chain->view, replica, &host);
 
 		if (!gen || !gen->content)
 			continue;
@@ -117,18 +116,14 @@ static bool chain_mixed_images(struct chain *chain, const char *deployment,
 static bool chain_route_certs(struct chain *chain, const struct wire_deployment *deployment)
 {
 	struct jaco_conditions certificates = chain_conditions(chain);
-	const struct jaco_view_entry *entry;
 
 	jaco_conditions_certificate_add(&certificates, deployment->name);
 	if (certificates.n == 0) /* spare each deployment a search of all routes */
 		return false;
-	JACO_VIEW_FOREACH(chain->view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(chain->view, "/route/", wire_route, route)
 		if (jaco_str_eq(route->deployment, deployment->name) &&
 		    chain_cert(chain, route->domain))
 			return true;
-	}
 	return false;
 }
 

@@ -155,18 +155,17 @@ static const struct wire_deployment *outside_find_provider(const struct jaco_vie
 							   const struct wire_network *joined)
 {
 	const struct wire_deployment *only = NULL;
-	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, deployment) {
 		const struct wire_network *other =
-			jaco_neighbours_find_membership(entry->msg, joined->shared);
+			jaco_neighbours_find_membership(deployment, joined->shared);
 
 		if (!other || other == joined || other->copy)
 			continue;
 		if (!other->external)
-			return entry->msg;
-		only = n++ ? NULL : entry->msg;
+			return deployment;
+		only = n++ ? NULL : deployment;
 	}
 	return only;
 }

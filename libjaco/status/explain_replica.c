@@ -128,11 +128,10 @@ static const struct wire_replica *chain_find_replica(struct chain *chain,
 {
 	const char *prefix =
 		jaco_arena_printf(chain->arena, "/replica/%s/%s/", row->deployment, row->service);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(chain->view, prefix, entry)
-		if (jaco_str_eq(((const struct wire_replica *)entry->msg)->id, row->id))
-			return entry->msg;
+	JACO_VIEW_FOREACH_RECORD(chain->view, prefix, wire_replica, replica)
+		if (jaco_str_eq(replica->id, row->id))
+			return replica;
 	return NULL;
 }
 

@@ -41,11 +41,9 @@ static struct jaco_need needs_find_neighbour(const struct chain *chain, const ch
 {
 	struct jaco_neighbours rivals = {.n = 0};
 	struct jaco_need former = {.owner = NULL};
-	const struct jaco_view_entry *entry;
 	const char *owner;
 
-	JACO_VIEW_FOREACH(chain->view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(chain->view, "/deployment/", wire_deployment, record) {
 		struct jaco_need need = needs_find_in(record, network, name);
 
 		if (jaco_str_eq(record->name, deployment))

@@ -47,12 +47,9 @@ const char *jaco_planned_find_delay(const struct jaco_view *view,
 /* A container that was placed after the return has missed the reboot. */
 static const char *planned_find_host(const struct jaco_view *view, const char *prefix)
 {
-	const struct jaco_view_entry *entry;
 	const char *host = NULL;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n && !replica->done; i++) {
 			const struct wire_replica_gen *gen = &replica->generations.v[i];
 			const struct wire_node *node = jaco_keys_find_node(view, gen->host);
@@ -90,12 +87,10 @@ static bool planned_backup_stops(const struct jaco_view *view, const char *deplo
 	const struct wire_job_run *run =
 		cron && cron->runs.n ? &cron->runs.v[cron->runs.n - 1] : NULL;
 	const char *prefix = jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/", deployment));
-	const struct jaco_view_entry *entry;
 
 	if (!run || (run->ended && jaco_time_wall_ms() - (int64_t)run->ended >= RETURN_MS))
 		return false;
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		const struct wire_service *service = jaco_records_service(
 			jaco_keys_find_deployment(view, deployment), replica->service);
 
@@ -138,12 +133,11 @@ const char *jaco_planned_find_outage(const struct jaco_view *view,
 				     struct jaco_arena *arena)
 {
 	const char *what = planned_find_own(view, deployment, arena);
-	const struct jaco_view_entry *entry;
 
 	if (!jaco_view_is_shared(deployment))
 		return what;
-	JACO_VIEW_FOREACH(view, "/deployment/", entry)
-		if (!what && planned_are_neighbours(deployment, entry->msg))
-			what = planned_find_own(view, entry->msg, arena);
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, other)
+		if (!what && planned_are_neighbours(deployment, other))
+			what = planned_find_own(view, other, arena);
 	return what;
 }

@@ -179,14 +179,11 @@ struct wire_replica_row *jaco_report_replicas(const struct jaco_view *view, cons
 					      size_t *out_n)
 {
 	struct wire_replica_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	*out_n = 0;
 	report_key_prefix(prefix, "/replica/", deployment, service);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		if (report_is_past_run(replica))
 			continue;
 		for (size_t g = 0; g < replica->generations.n; g++) {

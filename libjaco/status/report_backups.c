@@ -17,12 +17,9 @@ struct wire_backup_row *jaco_report_backups(const struct jaco_view *view, const 
 					    struct jaco_arena *arena, size_t *out_n)
 {
 	struct wire_backup_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record) {
 		for (size_t i = 0; i < record->services.n; i++) {
 			const struct wire_service *service = &record->services.v[i];
 			const struct wire_cron *cron =

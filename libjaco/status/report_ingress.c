@@ -43,11 +43,9 @@ struct wire_route_row *jaco_report_routes(const struct jaco_view *view, const ch
 					  struct jaco_arena *arena, size_t *out_n)
 {
 	struct wire_route_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route) {
 		struct wire_route_row *row;
 
 		if (deployment && !jaco_str_eq(route->deployment, deployment))
@@ -82,18 +80,14 @@ static bool port_has_replica(const struct jaco_view *view, const struct wire_tcp
 static const char *port_find_hosts(const struct jaco_view *view, const struct wire_tcproute *port,
 				   struct jaco_arena *arena)
 {
-	const struct jaco_view_entry *entry;
 	const char *hosts = NULL;
 
 	if (!port->host_mode)
 		return NULL;
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node)
 		if (port_has_replica(view, port, node->host, arena))
 			hosts = hosts ? jaco_arena_printf(arena, "%s, %s", hosts, node->host)
 				      : node->host;
-	}
 	return hosts ? hosts : "no node yet";
 }
 
@@ -169,11 +163,9 @@ struct wire_port_row *jaco_report_ports(const struct jaco_view *view, const char
 					struct jaco_arena *arena, size_t *out_n)
 {
 	struct wire_port_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
-		const struct wire_tcproute *route = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route) {
 		struct wire_port_row *row;
 		struct jaco_port port;
 		uint32_t total = 0;

@@ -110,12 +110,9 @@ static struct wire_deployment_row *status_list_deployments(const struct jaco_con
 							   const char *deployment, size_t *out_n)
 {
 	struct wire_deployment_row *rows = NULL;
-	const struct jaco_view_entry *entry;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(list->view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(list->view, "/deployment/", wire_deployment, record) {
 		if ((deployment && !jaco_str_eq(record->name, deployment)) ||
 		    !jaco_conditions_item_is_visible(list->facts, record->name))
 			continue;

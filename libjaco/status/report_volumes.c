@@ -51,11 +51,8 @@ static const char *volume_find_user(const struct jaco_view *view, const struct w
 {
 	const char *prefix = jaco_arena_printf(arena, "/replica/%s/", row->deployment);
 	const struct wire_replica *user = NULL;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (jaco_str_eq(replica->generations.v[i].host, row->node) &&
 			    volume_is_written_by(view, replica, &replica->generations.v[i],
@@ -169,10 +166,8 @@ static void volume_add_directories(struct volume_rows *rows, const struct wire_d
 	const char *prefix = jaco_arena_printf(rows->arena, "/replica/%s/", record->name);
 	struct jaco_copies copies = jaco_copies_read(rows->view, record, rows->arena);
 	struct wire_volume_row row = {.deployment = record->name};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(rows->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(rows->view, prefix, wire_replica, replica) {
 		const struct wire_service *service = jaco_records_service(record, replica->service);
 		size_t n = service && !service->job && !replica->done ? replica->generations.n : 0;
 
@@ -198,14 +193,10 @@ struct wire_volume_row *jaco_report_directories(const struct jaco_view *view,
 						size_t *out_n)
 {
 	struct volume_rows rows = {.view = view, .arena = arena};
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record)
 		if (!deployment || jaco_str_eq(record->name, deployment))
 			volume_add_directories(&rows, record);
-	}
 	*out_n = rows.n;
 	return rows.v;
 }

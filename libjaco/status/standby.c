@@ -62,13 +62,10 @@ struct wire_standby_row *jaco_standby_rows(const struct jaco_view *view, const c
 					   struct jaco_arena *arena, size_t *out_n)
 {
 	const char *prefix = jaco_keys_deployment(arena, deployment ? deployment : "");
-	const struct jaco_view_entry *entry;
 	struct wire_standby_row *rows = NULL;
 
 	*out_n = 0;
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_deployment, record) {
 		if (record->deleting || (deployment && !jaco_str_eq(record->name, deployment)))
 			continue;
 		for (size_t i = 0; i < record->services.n; i++) {

@@ -169,10 +169,8 @@ static const char *symptoms_describe(enum jaco_symptoms_kind kind, const struct 
 /* Then the certificate has a condition of its own, or is being ordered. */
 static bool symptoms_is_certificate_awaited(const struct jaco_view *view, const char *domain)
 {
-	const struct jaco_view_entry *node;
-
-	JACO_VIEW_FOREACH(view, "/node/", node) {
-		const char *host = ((const struct wire_node *)node->msg)->host;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, record) {
+		const char *host = record->host;
 		const struct wire_obs_certs *certs = jaco_liveness_topic(view, host, "certs");
 		const struct wire_obs_ingress *ingress = jaco_liveness_topic(view, host, "ingress");
 

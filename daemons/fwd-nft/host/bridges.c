@@ -114,7 +114,6 @@ static void bridges_on_due(struct jaco_timer *timer, void *ctx)
 	struct bridges_links links = {.arena = &arena};
 	struct jaco_addresses have = {.arena = &arena};
 	const struct ifinfomsg all = {.ifi_family = AF_UNSPEC};
-	const struct jaco_view_entry *entry;
 	struct bridges *bridges = ctx;
 
 	/* Links first: the engine adds the address before it attaches a container. */
@@ -126,8 +125,7 @@ static void bridges_on_due(struct jaco_timer *timer, void *ctx)
 		return;
 	}
 	jaco_err_clear(&bridges->fault);
-	JACO_VIEW_FOREACH(&bridges->daemon->view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(&bridges->daemon->view, "/subnet/", wire_subnet, subnet) {
 		const struct bridges_link *bridge =
 			jaco_str_eq(subnet->host, bridges->daemon->host)
 				? bridges_find_used(&links, subnet->bridge)

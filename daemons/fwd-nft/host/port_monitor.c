@@ -41,7 +41,6 @@ static void port_monitor_add_address(struct port_monitor *monitor, const char *t
 static void port_monitor_collect(struct port_monitor *monitor, const struct jaco_view *view)
 {
 	const struct jaco_config *config = &monitor->daemon->config;
-	const struct jaco_view_entry *entry;
 	size_t n_routes = jaco_view_count(view, "/route/");
 
 	monitor->n_ports = 0;
@@ -57,11 +56,11 @@ static void port_monitor_collect(struct port_monitor *monitor, const struct jaco
 		port_monitor_add(monitor, IPPROTO_UDP, JACO_DOMAIN_PORT, 0);
 		port_monitor_add(monitor, IPPROTO_TCP, JACO_DOMAIN_PORT, 0);
 	}
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry) {
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route) {
 		struct jaco_port port;
 
 		/* skip ports that are deliberately bound to one address */
-		if (jaco_records_ports(entry->msg, &port) && !port.host_ip)
+		if (jaco_records_ports(route, &port) && !port.host_ip)
 			port_monitor_add(monitor,
 					 port.proto == JACO_PROTO_UDP ? IPPROTO_UDP : IPPROTO_TCP,
 					 port.published, port.more);

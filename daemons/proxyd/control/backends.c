@@ -390,14 +390,10 @@ static void backends_update_one(struct backends *backends, const char *deploymen
 /* Also removes the deployments that have no replicas left. */
 static void backends_update_all(struct backends *backends, const struct backends_input *in)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(in->view, "/replica/", entry)
-		backends_update_one(backends, ((const struct wire_replica *)entry->msg)->deployment,
-				    in);
-	JACO_VIEW_FOREACH(in->view, "/obs/replica/", entry)
-		backends_update_one(backends,
-				    ((const struct wire_obs_replica *)entry->msg)->deployment, in);
+	JACO_VIEW_FOREACH_RECORD(in->view, "/replica/", wire_replica, replica)
+		backends_update_one(backends, replica->deployment, in);
+	JACO_VIEW_FOREACH_RECORD(in->view, "/obs/replica/", wire_obs_replica, seen)
+		backends_update_one(backends, seen->deployment, in);
 	for (size_t i = backends->n; i > 0; i--)
 		if (backends->v[i - 1]->round != backends->round)
 			backends_remove(backends, i - 1);

@@ -33,12 +33,10 @@ static bool domains_is_recent(uint64_t past_ms, uint64_t period_ms, uint64_t now
 
 static size_t domains_count_new(const struct jaco_view *view, uint64_t now_ms)
 {
-	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(view, DOMAINS, entry)
-		n += domains_is_recent(((const struct wire_customer_domain *)entry->msg)->added,
-				       HOUR_MS, now_ms);
+	JACO_VIEW_FOREACH_RECORD(view, DOMAINS, wire_customer_domain, domain)
+		n += domains_is_recent(domain->added, HOUR_MS, now_ms);
 	return n;
 }
 
@@ -158,18 +156,14 @@ static void domains_on_repeat(struct jaco_timer *timer, void *ctx)
 static void domains_on_review(struct jaco_timer *timer, void *ctx)
 {
 	struct domains *domains = ctx;
-	const struct jaco_view_entry *entry;
 	uint64_t now_ms = (uint64_t)jaco_time_wall_ms();
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(&domains->daemon->view, DOMAINS, entry) {
-		const struct wire_customer_domain *domain = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&domains->daemon->view, DOMAINS, wire_customer_domain, domain)
 		if (!domains_is_recent(domain->confirmed, CONFIRMED_MS, now_ms) &&
 		    n++ < REVIEWED_MAX)
 			worker_post(domains->worker, domains_query_task,
 				    jaco_strdup(domain->domain));
-	}
 	jaco_timer_arm(timer, HOUR_MS);
 }
 

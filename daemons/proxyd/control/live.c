@@ -593,12 +593,9 @@ void live_metrics(void *self, struct jaco_buf *out)
 void live_route_metrics(void *self, const char *deployment, struct jaco_buf *out)
 {
 	struct live *live = self;
-	const struct jaco_view_entry *entry;
 	const char *last = NULL;
 
-	JACO_VIEW_FOREACH(&live->daemon->view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(&live->daemon->view, "/route/", wire_route, route) {
 		if (!live->is_started || !jaco_str_eq(route->deployment, deployment) ||
 		    jaco_str_eq(route->domain, last))
 			continue;

@@ -180,16 +180,15 @@ void published_read(const struct jaco_view *view, const struct jaco_config *conf
 		    const char *host, struct jaco_arena *arena, struct tables *out)
 {
 	struct reader reader = {.config = config, .host = host, .arena = arena, .out = out};
-	const struct jaco_view_entry *entry;
 	struct jaco_port port;
 
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry)
-		if (jaco_records_ports(entry->msg, &port) && !port.more &&
-		    published_is_here(&reader, entry->msg) &&
-		    !published_share_ingress(&reader, entry->msg, &port))
-			published_add(&reader, entry->msg, &port);
-	JACO_VIEW_FOREACH(view, "/tcproute/", entry)
-		if (jaco_records_ports(entry->msg, &port) && port.more &&
-		    published_is_here(&reader, entry->msg))
-			published_add_range(&reader, entry->msg, &port);
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
+		if (jaco_records_ports(route, &port) && !port.more &&
+		    published_is_here(&reader, route) &&
+		    !published_share_ingress(&reader, route, &port))
+			published_add(&reader, route, &port);
+	JACO_VIEW_FOREACH_RECORD(view, "/tcproute/", wire_tcproute, route)
+		if (jaco_records_ports(route, &port) && port.more &&
+		    published_is_here(&reader, route))
+			published_add_range(&reader, route, &port);
 }

@@ -57,10 +57,9 @@ static int64_t routing_pause_end_ms(struct builder *b, const char *deployment, u
 	const char *prefix =
 		jaco_keys_operation(&b->arena, jaco_arena_printf(&b->arena, "%s/", deployment));
 	int64_t most_ms = JACO_MIN(hold_ms / 2, (uint32_t)ROUTE_PAUSE_MS), left_ms = 0;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(b->view, prefix, entry) { /* tables_trim() has dropped all others */
-		const struct wire_operation *operation = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(b->view, prefix, wire_operation,
+				 operation) { /* tables_trim() has dropped all others */
 		int64_t age_ms = jaco_time_wall_ms() - (int64_t)operation->started;
 
 		if (age_ms > -most_ms) /* else a clock is wrong */
@@ -508,8 +507,8 @@ struct route_table *routing_build(const struct jaco_view *view, const struct tab
 			    .err = err};
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/route/", entry)
-		if (routing_add_route(&b, entry->msg, err) < 0)
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
+		if (routing_add_route(&b, route, err) < 0)
 			b.n_rejected++;
 	JACO_VIEW_FOREACH(view, TABLES_CHALLENGES, entry)
 		route_table_challenge(b.table, entry->key + sizeof(TABLES_CHALLENGES) - 1,

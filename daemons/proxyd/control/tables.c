@@ -92,7 +92,6 @@ static void tables_read_inside(const struct backends_input *in, const struct jac
 	const struct jaco_view *view = in->view;
 	const struct wire_cluster_meta *meta = jaco_view_get(view, "/cluster/meta");
 	struct inside inside = {arena, out};
-	const struct jaco_view_entry *entry;
 
 	tables_add_inside_text(&inside, "127.0.0.0/8", NULL);
 	tables_add_inside_text(&inside, "::1", NULL);
@@ -107,9 +106,7 @@ static void tables_read_inside(const struct backends_input *in, const struct jac
 	tables_add_inside_text(&inside, config->ipam_pool, NULL);
 	if (meta)
 		tables_add_inside(&inside, jaco_ip6_net(meta->id, out->range));
-	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet, subnet) {
 		if (strcmp(subnet->host, in->host) != 0)
 			continue;
 		tables_add_inside_text(&inside, subnet->cidr, subnet->deployment);
@@ -142,13 +139,10 @@ static size_t tables_get_certificate(struct jaco_arena *arena, struct tables *ou
 static void tables_read_certificates(const struct jaco_view *view, struct jaco_arena *arena,
 				     struct tables *out)
 {
-	const struct jaco_view_entry *entry;
 	struct slots index = {.n = 0};
 	const char *domain = "";
 
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *r = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, r) {
 		if (r->tls != JACO_TLS_CERT || !r->cert || r->cert[0] != '/' || !r->key ||
 		    r->key[0] != '/' || strcmp(r->domain, domain) == 0)
 			continue;
@@ -176,34 +170,26 @@ static void tables_add_stored(const struct jaco_view *view, struct jaco_arena *a
 static void tables_read_stored(const struct jaco_view *view, const struct jaco_config *config,
 			       struct jaco_arena *arena, struct tables *out)
 {
-	const struct jaco_view_entry *entry;
 	const char *domain = "";
 
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *r = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, r) {
 		if (r->tls == JACO_TLS_AUTO && strcmp(r->domain, domain) != 0)
 			tables_add_stored(view, arena, out, r->domain);
 		domain = r->domain;
 		out->has_ask |=
 			r->ask_service && r->tls == JACO_TLS_AUTO && config->acme_enabled;
 	}
-	JACO_VIEW_FOREACH(view, "/domain/", entry)
+	JACO_VIEW_FOREACH_RECORD(view, "/domain/", wire_customer_domain, record)
 		if (out->has_ask)
-			tables_add_stored(
-				view, arena, out,
-				((const struct wire_customer_domain *)entry->msg)->domain);
+			tables_add_stored(view, arena, out, record->domain);
 }
 
 static void tables_read_gateways(const struct jaco_view *view, const char *host,
 				 struct jaco_arena *arena, struct tables *out)
 {
-	const struct jaco_view_entry *entry;
 	uint32_t ip;
 
-	JACO_VIEW_FOREACH(view, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet, subnet) {
 		if (strcmp(subnet->host, host) != 0 || !jaco_ipv4_parse(subnet->gateway, &ip))
 			continue;
 		out->gateways =

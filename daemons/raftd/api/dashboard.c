@@ -60,23 +60,17 @@ static int dashboard_check_domain(struct draft *txn, const char *domain, struct 
 	struct store *store = &txn->raftd->node.store;
 	const struct jaco_view *census = store_census(store, err);
 	const char *below = jaco_arena_printf(txn->arena, "%s/", domain), *owner = NULL;
-	const struct jaco_view_entry *entry;
 	struct wire_customer_domain customer;
 
 	if (!census)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(census, jaco_keys_route(txn->arena, below), entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(census, jaco_keys_route(txn->arena, below), wire_route, route)
 		if (!jaco_str_eq(route->deployment, JACO_RECORDS_DASHBOARD))
 			owner = route->deployment;
-	}
-	JACO_VIEW_FOREACH(census, jaco_keys_deployment(txn->arena, ""), entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(census, jaco_keys_deployment(txn->arena, ""), wire_deployment,
+				 deployment)
 		if (!deployment->deleting && jaco_records_cert_use(deployment, domain))
 			owner = deployment->name;
-	}
 	if (store_get(store, jaco_keys_domain(txn->arena, below), &wire_customer_domain_desc,
 		      txn->arena, &customer, NULL, err) > 0)
 		owner = customer.deployment;

@@ -81,13 +81,10 @@ static int certificate_check_uses(const struct admission *admission,
 				  const struct wire_deployment *old, struct jaco_err *err)
 {
 	const struct jaco_view *census = store_census(admission->store, err);
-	const struct jaco_view_entry *entry;
 
 	if (!census)
 		return jaco_err_pass(err);
-	JACO_VIEW_FOREACH(census, "/deployment/", entry) {
-		const struct wire_deployment *other = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(census, "/deployment/", wire_deployment, other) {
 		if (other->deleting || jaco_str_eq(other->name, admission->manifest->deployment))
 			continue;
 		for (size_t i = 0; i < other->certificates.n; i++) {

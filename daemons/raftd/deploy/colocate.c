@@ -38,7 +38,6 @@ struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *
 	const struct jaco_copies *copies = &apply->copies;
 	const struct wire_service *record = jaco_records_service(&apply->old, service);
 	char name[JACO_REPLICA_VOLUME_BYTES];
-	const struct jaco_view_entry *entry;
 	const char *prefix;
 
 	if (!apply->old_manifest || !record || record->job || record->replicas > 1 ||
@@ -52,8 +51,7 @@ struct wire_copy colocate_find_anonymous(const struct apply *apply, const char *
 		    jaco_str_ends(copies->v[i].place, name + strlen(JACO_REPLICA_VOLUME_PREFIX)))
 			return copies->v[i];
 	prefix = jaco_copies_replicas(copies, service);
-	JACO_VIEW_FOREACH(copies->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(copies->view, prefix, wire_replica, replica) {
 		const struct wire_obs_gen *seen;
 		const struct wire_replica_gen *gen =
 			jaco_copies_find_container(copies->view, replica, &seen);
@@ -140,10 +138,8 @@ static bool colocate_is_outside(const struct apply *apply, const char *service,
 				const struct jaco_site *site)
 {
 	const char *prefix = jaco_copies_replicas(&apply->copies, service);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(apply->copies.view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(apply->copies.view, prefix, wire_replica, replica) {
 		size_t n = replica->done ? 0 : replica->generations.n;
 
 		if (n > 0 && !jaco_sites_has(&apply->copies, site->nodes,

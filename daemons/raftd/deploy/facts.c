@@ -231,15 +231,11 @@ static const enum jaco_tls_mode *domain_tls(void *ctx, const char *domain)
 static const char *domain_owner(void *ctx, const char *domain)
 {
 	const struct facts *facts = ctx;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(facts->census, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(facts->census, "/route/", wire_route, route)
 		if (other(facts, route->deployment) &&
 		    jaco_name_domains_overlap(route->domain, domain))
 			return jaco_arena_strdup(facts->arena, route->deployment);
-	}
 	return NULL;
 }
 
@@ -481,12 +477,9 @@ static void gather_engines(struct raftd *raftd, struct jaco_arena *arena,
 static void gather_others(const struct facts *facts, struct jaco_cluster_facts *out)
 {
 	struct jaco_replica_names *others = NULL;
-	const struct jaco_view_entry *entry;
 	size_t cap = 0;
 
-	JACO_VIEW_FOREACH(facts->census, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(facts->census, "/deployment/", wire_deployment, deployment) {
 		if (!other(facts, deployment->name))
 			continue;
 		others = jaco_arena_grow(facts->arena, others, &cap,

@@ -194,14 +194,9 @@ static int foresee_count_members(struct store *store, struct jaco_arena *arena,
 
 static void foresee_count_replicas(const struct jaco_view *census, struct foresee *foresee)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(census, "/deployment/", entry) {
-		const struct wire_deployment *other = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(census, "/deployment/", wire_deployment, other)
 		if (strcmp(other->name, foresee->deployment) != 0)
 			foresee->other_replicas += foresee_all_replicas(other, foresee->n_members);
-	}
 }
 
 /* Ports of others in host mode may be on other nodes. */
@@ -229,10 +224,7 @@ static int foresee_count_ports(struct store *store, struct jaco_arena *arena,
 static void foresee_count_subnets(const struct jaco_view *census, struct foresee *foresee,
 				  bool is_running)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(census, "/subnet/", entry) {
-		const struct wire_subnet *subnet = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(census, "/subnet/", wire_subnet, subnet) {
 		struct jaco_err ignored = JACO_ERR_INIT;
 		struct foresee_network *network =
 			strcmp(subnet->deployment, foresee->deployment) == 0

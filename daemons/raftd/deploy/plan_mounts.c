@@ -41,14 +41,10 @@ static const char *mounts_find_recorded(const struct mount_plan *plan, const cha
 	const char *prefix = jaco_keys_volume(
 		plan->arena,
 		jaco_arena_printf(plan->arena, "%s/" JACO_DIRECTORY_MARK, plan->now->deployment));
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(plan->copies->view, prefix, entry) {
-		const struct wire_kept_volume *kept = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(plan->copies->view, prefix, wire_kept_volume, kept)
 		if (!node && jaco_str_eq(kept->engine_name, place))
 			node = kept->node;
-	}
 	return node;
 }
 

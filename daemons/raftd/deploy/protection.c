@@ -63,12 +63,9 @@ static int protection_count_members(struct apply *apply, size_t *out, struct jac
 static size_t protection_count_others(const struct apply *apply, const struct jaco_view *census)
 {
 	const char *prefix = jaco_keys_deployment(apply->call->arena, "");
-	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(census, prefix, entry) {
-		const struct wire_deployment *other = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(census, prefix, wire_deployment, other) {
 		if (other->deleting || jaco_str_eq(other->name, apply->manifest->deployment))
 			continue;
 		for (size_t i = 0; i < other->services.n; i++)

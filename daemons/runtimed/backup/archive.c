@@ -338,11 +338,7 @@ static void archive_on_kept(void *ctx, const char *problem, const char *output)
 /* A restore should find the log up to its start. */
 static void archive_follow_operations(struct archive *archive)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(archive->rt->view, "/operation/", entry) {
-		const struct wire_operation *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(archive->rt->view, "/operation/", wire_operation, record) {
 		if (!jaco_operation_is_pending(record) ||
 		    !jaco_str_eq(record->backup_of ? record->backup_of : record->deployment,
 				 archive->deployment))
@@ -465,16 +461,11 @@ void archive_check(struct slot *slot)
 /* The new primary saves the rest of the log, and writes may be paused already. */
 static bool archive_is_handed_over(const struct archive *archive)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(archive->rt->view, "/operation/", entry) {
-		const struct wire_operation *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(archive->rt->view, "/operation/", wire_operation, record)
 		if (record->kind == JACO_OPERATION_PROMOTE && record->phase < JACO_PHASE_DONE &&
 		    jaco_str_eq(record->deployment, archive->deployment) &&
 		    wire_strs_has(&record->services, archive->service))
 			return true;
-	}
 	return false;
 }
 

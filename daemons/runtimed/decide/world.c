@@ -100,15 +100,14 @@ static bool world_blocks(const struct jaco_view *view, const struct jaco_manifes
 	uint64_t born = now && now->born <= revision ? now->born : 0;
 	bool is_strict = !skips_down || d->condition == JACO_CONDITION_COMPLETED;
 	bool blocks = is_strict && d->required;
-	const struct jaco_view_entry *entry;
 	char prefix[PREFIX_BYTES];
 
 	jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", manifest->deployment,
 			d->service);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		if (world_replica_meets(view, entry->msg, d->condition, spec_hash, born, revision))
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
+		if (world_replica_meets(view, replica, d->condition, spec_hash, born, revision))
 			return false;
-		blocks |= is_strict || world_is_starting(view, entry->msg);
+		blocks |= is_strict || world_is_starting(view, replica);
 	}
 	return blocks;
 }
@@ -156,20 +155,16 @@ bool world_unmet(const struct jaco_view *view, const struct jaco_manifest *manif
 bool world_is_dependency_changing(const struct jaco_view *view, const struct wire_deployment *now,
 				  const struct wire_service *service)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[PREFIX_BYTES];
 
 	for (size_t i = 0; i < service->depends_on.n; i++) {
 		jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", now->name,
 				service->depends_on.v[i].service);
-		JACO_VIEW_FOREACH(view, prefix, entry) {
-			const struct wire_replica *replica = entry->msg;
-
+		JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
 			if (replica->generations.n != 1 ||
 			    replica->generations.v[0].revision != now->revision ||
 			    (replica->phase && !jaco_str_eq(replica->phase, "settled")))
 				return true;
-		}
 	}
 	return false;
 }
@@ -214,10 +209,7 @@ static bool world_ingress_is_drained(const struct wire_obs_ingress *ingress, con
 
 bool world_is_drained(const struct jaco_view *view, const char *replica, uint32_t generation)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/node/", entry) {
-		const struct wire_node *node = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(view, "/node/", wire_node, node) {
 		const struct wire_obs_ingress *ingress =
 			jaco_liveness_topic(view, node->host, "ingress");
 		const struct wire_obs_dns *dns = jaco_liveness_topic(view, node->host, "dns");
@@ -299,16 +291,13 @@ struct turn world_turn(const struct jaco_view *view, const char *deployment,
 {
 	jaco_auto(jaco_arena) struct jaco_arena arena = JACO_ARENA_INIT;
 	struct turn_replica *replicas = NULL;
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 	size_t n = 0, cap = 0;
 
 	replicas = jaco_arena_grow(&arena, replicas, &cap, 1, sizeof(*replicas));
 	replicas[n++] = (struct turn_replica){id, TURN_UNHEALTHY, since_ms};
 	world_observed_prefix(prefix, deployment, service->name);
-	JACO_VIEW_FOREACH(view, prefix, entry) {
-		const struct wire_obs_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_obs_replica, replica) {
 		if (!jaco_str_eq(replica->deployment, deployment) ||
 		    !jaco_str_eq(replica->service, service->name) || jaco_str_eq(replica->id, id))
 			continue;

@@ -23,7 +23,6 @@
 static bool follow_is_responsible(const struct slot *slot)
 {
 	const struct jaco_view *view = slot->rt->view;
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	if (!slot->service || !slot->service->follow_ms || slot->intent != PLAN_RUN ||
@@ -31,8 +30,8 @@ static bool follow_is_responsible(const struct slot *slot)
 		return false;
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/%s/", slot->deployment,
 			      slot->service_name);
-	JACO_VIEW_FOREACH(view, prefix, entry)
-		return jaco_str_eq(((const struct wire_replica *)entry->msg)->id, slot->id);
+	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
+		return jaco_str_eq(replica->id, slot->id);
 	return false;
 }
 
@@ -96,12 +95,9 @@ static bool follow_uses_node(const struct slot *slot, const char *service, const
 			     struct jaco_arena *arena)
 {
 	const char *prefix = jaco_arena_printf(arena, "/replica/%s/%s/", slot->deployment, service);
-	const struct jaco_view_entry *entry;
 	bool is_placed = false;
 
-	JACO_VIEW_FOREACH(slot->rt->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, prefix, wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (jaco_str_eq(replica->generations.v[i].host, host))
 				return true;
@@ -124,7 +120,6 @@ static const char *follow_platforms(const struct slot *slot, struct jaco_arena *
 {
 	const struct wire_deployment *deployment =
 		jaco_keys_find_deployment(slot->rt->view, slot->deployment);
-	const struct jaco_view_entry *entry;
 	const char *list = "";
 
 	for (size_t i = 0; deployment && i < deployment->services.n; i++) {
@@ -133,8 +128,7 @@ static const char *follow_platforms(const struct slot *slot, struct jaco_arena *
 		if (!service->image ||
 		    !jaco_imageref_is_same_tag(service->image, slot->service->image))
 			continue;
-		JACO_VIEW_FOREACH(slot->rt->view, "/node/", entry) {
-			const struct wire_node *node = entry->msg;
+		JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/node/", wire_node, node) {
 			const char *platform = service->platform ? service->platform : node->arch;
 
 			if (platform && follow_uses_node(slot, service->name, node->host, arena))

@@ -69,11 +69,10 @@ static const struct jaco_service *prefetch_find_service(struct runtimed *rt,
 int prefetch_for_move(struct runtimed *rt, const struct wire_operation *move,
 		      const char **out_image, struct jaco_err *err)
 {
-	const struct jaco_view_entry *entry;
 	int is_complete = 1;
 
-	JACO_VIEW_FOREACH(rt->view, "/obs/replica/", entry) {
-		const struct jaco_service *service = prefetch_find_service(rt, move, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/obs/replica/", wire_obs_replica, seen) {
+		const struct jaco_service *service = prefetch_find_service(rt, move, seen);
 		int rc = service ? prefetch_image(rt, service, err) : 1;
 
 		if (service && rc > 0)

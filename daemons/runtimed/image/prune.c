@@ -179,11 +179,7 @@ static void prune_load(struct prune *prune)
 
 static bool prune_is_used_by_replica(const struct runtimed *rt, const char *image)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(rt->view, "/replica/", entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/replica/", wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (jaco_str_eq(replica->generations.v[i].image, image) ||
 			    jaco_str_eq(replica->generations.v[i].content, image))
@@ -209,10 +205,7 @@ static bool prune_is_old_revision(const struct runtimed *rt, const struct wire_r
  * contains.  A false match only keeps an image longer. */
 static bool prune_is_used_by_revision(const struct runtimed *rt, const char *image)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(rt->view, "/revision/", entry) {
-		const struct wire_revision *revision = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/revision/", wire_revision, revision) {
 		size_t n = strlen(revision->deployment);
 
 		if (rt->prune->is_aggressive && prune_is_old_revision(rt, revision))

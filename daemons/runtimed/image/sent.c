@@ -40,11 +40,10 @@ static uint64_t sent_rank(const char *deployment, const char *host)
 static bool sent_is_keeper(const struct runtimed *rt, const char *deployment)
 {
 	uint64_t own = sent_rank(deployment, rt->daemon->host);
-	const struct jaco_view_entry *entry;
 	size_t n_before = 0;
 
-	JACO_VIEW_FOREACH(rt->view, "/node/", entry) {
-		const char *host = ((const struct wire_node *)entry->msg)->host;
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/node/", wire_node, node) {
+		const char *host = node->host;
 
 		n_before += sent_rank(deployment, host) < own &&
 			    !jaco_liveness_is_lost(rt->view, host);
@@ -67,16 +66,13 @@ static int64_t sent_keep_files(struct runtimed *rt, const struct wire_strs *file
 
 int64_t sent_keep_copies(struct runtimed *rt, bool has_changed)
 {
-	const struct jaco_view_entry *entry;
 	int64_t wake_ms = INT64_MAX;
 
 	rt->may_have_sent_files |= has_changed;
 	if (!rt->is_engine_up || rt->is_evicted || !rt->may_have_sent_files)
 		return wake_ms;
 	rt->may_have_sent_files = false;
-	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment) {
 		for (size_t i = 0; !deployment->deleting && i < deployment->services.n; i++) {
 			const struct wire_strs *files = &deployment->services.v[i].files;
 			int64_t due_ms = files->n > 0 && sent_is_keeper(rt, deployment->name)

@@ -236,7 +236,6 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	const struct wire_service *service = jaco_records_service(record, name);
 	const char *prefix =
 		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, name));
-	const struct jaco_view_entry *entry;
 	struct slot *slot;
 
 	if (!record || !service)
@@ -252,9 +251,7 @@ const struct slot *once_find_service(struct runtimed *rt, const char *deployment
 	if (service->job)
 		return slot;
 	/* its tag may have moved to another version */
-	JACO_VIEW_FOREACH(rt->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, prefix, wire_replica, replica) {
 		for (size_t i = 0; i < replica->generations.n; i++) {
 			const struct wire_replica_gen *gen = &replica->generations.v[i];
 

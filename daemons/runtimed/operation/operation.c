@@ -66,13 +66,11 @@ struct operations {
 
 bool operation_blocks(const struct slot *slot)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(slot->rt->view, "/operation/", entry)
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/operation/", wire_operation, operation)
 		if (slot->service &&
-		    (jaco_operation_holds(entry->msg, slot->rt->daemon->host) ||
-		     upgrade_blocks(entry->msg, slot)) &&
-		    operation_is_used_by(entry->msg, slot))
+		    (jaco_operation_holds(operation, slot->rt->daemon->host) ||
+		     upgrade_blocks(operation, slot)) &&
+		    operation_is_used_by(operation, slot))
 			return true;
 	return false;
 }

@@ -135,18 +135,13 @@ bool expected_is_absent(const char *path)
 /* Does a restore still fill the directory that @slot has missed?  It has files before the end. */
 static bool expected_is_half_restored(const struct slot *slot)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(slot->rt->view, "/operation/", entry) {
-		const struct wire_operation *operation = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, "/operation/", wire_operation, operation)
 		if (jaco_str_eq(slot->expected.missing, slot->expected.place) &&
 		    jaco_operation_is_pending(operation) &&
 		    jaco_operation_is_directory(operation) &&
 		    jaco_str_eq(operation->node, slot->rt->daemon->host) &&
 		    operation_is_used_by(operation, slot))
 			return true;
-	}
 	return false;
 }
 

@@ -122,15 +122,10 @@ static bool is_evicted(const struct runtimed *rt)
 
 static void read_replicas(struct runtimed *rt, const char *prefix)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(rt->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, prefix, wire_replica, replica)
 		for (size_t i = 0; i < replica->generations.n; i++)
 			if (jaco_str_eq(replica->generations.v[i].host, rt->daemon->host))
 				want(rt, replica, &replica->generations.v[i]);
-	}
 }
 
 /* The slots of the deployments in @changes are awake, and so are one-off containers. */

@@ -488,10 +488,7 @@ static bool feed_saves_images_of(const struct feed *feed, const struct wire_depl
 
 static const char *feed_next_image(struct feed *feed)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(feed->slot->rt->view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(feed->slot->rt->view, "/deployment/", wire_deployment, record) {
 		const char *image;
 
 		if (strcmp(record->name, feed->owner) < 0 || !feed_saves_images_of(feed, record))

@@ -43,20 +43,16 @@ static void exposed_add_replica(const struct slot *slot, const struct wire_obs_r
 
 void exposed_inherit(struct slot *slot)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	slot->has_inherited = true;
 	if (slot->service->default_probe_port)
 		return;
 	world_observed_prefix(prefix, slot->deployment, slot->service_name);
-	JACO_VIEW_FOREACH(slot->rt->view, prefix, entry) {
-		const struct wire_obs_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, prefix, wire_obs_replica, replica)
 		if (jaco_str_eq(replica->deployment, slot->deployment) &&
 		    jaco_str_eq(replica->service, slot->service_name))
 			exposed_add_replica(slot, replica, &slot->inherited);
-	}
 }
 
 struct health_image_port exposed_recall(struct slot *slot)

@@ -85,13 +85,10 @@ static void port_watch_expect(struct port_watch *watch, const struct wire_obs_ge
 /* The records include the predecessor's, and this container's from before a restart of runtimed. */
 static void port_watch_inherit(struct slot *slot)
 {
-	const struct jaco_view_entry *entry;
 	char prefix[JACO_KEY_MAX];
 
 	world_observed_prefix(prefix, slot->deployment, slot->service_name);
-	JACO_VIEW_FOREACH(slot->rt->view, prefix, entry) {
-		const struct wire_obs_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(slot->rt->view, prefix, wire_obs_replica, replica) {
 		if (!jaco_str_eq(replica->deployment, slot->deployment) ||
 		    !jaco_str_eq(replica->service, slot->service_name))
 			continue;

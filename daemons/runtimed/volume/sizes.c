@@ -47,16 +47,11 @@ static bool sizes_is_in_scope(const struct wire_strs *scope, const char *deploym
 static bool sizes_is_mounted(const struct jaco_view *view, const struct wire_strs *scope,
 			     const char *volume)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, record)
 		for (size_t i = 0; i < record->services.n; i++)
 			if (wire_strs_has(&record->services.v[i].volumes, volume) &&
 			    sizes_is_in_scope(scope, record->name))
 				return true;
-	}
 	return false;
 }
 

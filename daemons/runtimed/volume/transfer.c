@@ -350,16 +350,11 @@ void transfer_end(struct transfer *transfer, bool is_whole, void (*gone)(void *c
 /* If a revision uses the volume, its transfer completed and only the cleanup was slow. */
 static bool transfer_is_volume_used(const struct runtimed *rt, const char *volume)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(rt->view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment)
 		for (size_t i = 0; i < deployment->services.n; i++)
 			for (size_t k = 0; k < deployment->services.v[i].volumes.n; k++)
 				if (jaco_str_eq(deployment->services.v[i].volumes.v[k], volume))
 					return true;
-	}
 	return false;
 }
 

@@ -67,12 +67,10 @@ static void volumes_add_named(struct volumes *volumes, const char *name)
 /* A host may have thousands of anonymous volumes; only those that were imported matter. */
 static bool volumes_is_reported(const struct runtimed *rt, const char *name)
 {
-	const struct jaco_view_entry *entry;
-
 	if (!jaco_volume_is_anonymous(name))
 		return true;
-	JACO_VIEW_FOREACH(rt->view, "/volume/", entry)
-		if (jaco_str_eq(((const struct wire_kept_volume *)entry->msg)->engine_name, name))
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/volume/", wire_kept_volume, volume)
+		if (jaco_str_eq(volume->engine_name, name))
 			return true;
 	return false;
 }
@@ -318,11 +316,7 @@ static void on_removal_cancel(struct jaco_call *call, void *ctx)
 static const char *removal_find_owner(const struct removal *removal, const char *volume,
 				      const char **out_service)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(removal->rt->view, "/deployment/", entry) {
-		const struct wire_deployment *other = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(removal->rt->view, "/deployment/", wire_deployment, other) {
 		for (size_t i = 0; !other->deleting && i < other->services.n; i++)
 			for (size_t k = 0; k < other->services.v[i].volumes.n; k++)
 				if (jaco_str_eq(other->services.v[i].volumes.v[k], volume) &&
@@ -483,16 +477,13 @@ int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
 			      const struct wire_volume_remove *req, struct jaco_err *err)
 {
 	const struct wire_standby *standby = removal_find_standby(rt, req->volume);
-	const struct jaco_view_entry *entry;
 
 	if (standby && !standby->retired)
 		return jaco_err_set(err, JACO_CONFLICT,
 				    "volume %.200s is the standby of %s/%s. To remove it, delete "
 				    "standby: from jaco.yaml and run jaco apply",
 				    req->volume, standby->deployment, standby->service);
-	JACO_VIEW_FOREACH(rt->view, "/operation/", entry) {
-		const struct wire_operation *operation = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(rt->view, "/operation/", wire_operation, operation)
 		for (size_t i = 0; i < operation->volumes.n; i++)
 			if (jaco_operation_is_pending(operation) &&
 			    jaco_str_eq(operation->volumes.v[i].to, req->volume))
@@ -500,7 +491,6 @@ int runtimed_on_volume_remove(struct runtimed *rt, struct jaco_call *call,
 						    "volume %.200s is being filled for %s/%s",
 						    req->volume, operation->deployment,
 						    operation->part);
-	}
 	return removal_begin(rt, call, req->deployment, req->volume, err);
 }
 

@@ -110,12 +110,10 @@ static const struct world_node *keeper_find_source(const struct keeper *keeper)
 	const struct wire_standby_policy *policy = keeper->owner->standby;
 	const char *prefix = jaco_keys_volume(
 		keeper->arena, jaco_arena_printf(keeper->arena, "%s/", keeper->deployment->name));
-	const struct jaco_view_entry *entry;
 
 	if (policy->kind != JACO_STANDBY_COPY || !policy->data.n || !keeper_is_idle(keeper))
 		return keeper_find_home(keeper);
-	JACO_VIEW_FOREACH(keeper->view, prefix, entry) {
-		const struct wire_kept_volume *kept = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_kept_volume, kept) {
 		const struct world_node *node =
 			kept->node ? world_node(keeper->world, kept->node) : NULL;
 
@@ -129,7 +127,6 @@ static const struct world_node *keeper_find_source(const struct keeper *keeper)
 static bool keeper_allows(const struct keeper *keeper, const struct world_node *node)
 {
 	const struct wire_strs *names = &keeper->owner->standby->services;
-	const struct jaco_view_entry *entry;
 
 	for (size_t i = 0; i < names->n; i++) {
 		const struct world_service *service =
@@ -138,8 +135,7 @@ static bool keeper_allows(const struct keeper *keeper, const struct world_node *
 		if (service && !service->job && !constraint_allows(service, node))
 			return false;
 		for (size_t k = 0; service && k < service->n_host_ports; k++)
-			JACO_VIEW_FOREACH(keeper->view, "/replica/", entry) {
-				const struct wire_replica *other = entry->msg;
+			JACO_VIEW_FOREACH_RECORD(keeper->view, "/replica/", wire_replica, other) {
 				const struct wire_service *rival = jaco_records_service(
 					jaco_keys_find_deployment(keeper->view, other->deployment),
 					other->service);
@@ -156,14 +152,10 @@ static bool keeper_allows(const struct keeper *keeper, const struct world_node *
 
 static size_t keeper_count_on(const struct keeper *keeper, const char *host)
 {
-	const struct jaco_view_entry *entry;
 	size_t n = 0;
 
-	JACO_VIEW_FOREACH(keeper->view, "/standby/", entry) {
-		const struct wire_standby *record = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(keeper->view, "/standby/", wire_standby, record)
 		n += jaco_str_eq(record->node, host) || jaco_str_eq(record->from_node, host);
-	}
 	return n;
 }
 
@@ -171,12 +163,10 @@ static size_t keeper_count_on(const struct keeper *keeper, const char *host)
 static bool keeper_has_rival(const struct keeper *keeper, const char *host)
 {
 	const struct wire_dict *data = &keeper->owner->standby->data;
-	const struct jaco_view_entry *entry;
 
 	if (data->n == 0 || data->v[data->n - 1].value[0] != '/')
 		return false;
-	JACO_VIEW_FOREACH(keeper->view, "/replica/", entry) {
-		const struct wire_replica *replica = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(keeper->view, "/replica/", wire_replica, replica) {
 		const struct wire_service *service = NULL;
 
 		if (replica->generations.n && jaco_str_eq(replica->generations.v[0].host, host) &&
@@ -273,15 +263,11 @@ keeper_find_operation(const struct keeper *keeper, const struct wire_standby *re
 {
 	const char *prefix = jaco_arena_printf(keeper->arena, "/operation/%s/", record->deployment);
 	const struct wire_operation *found = NULL;
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(keeper->view, prefix, entry) {
-		const struct wire_operation *one = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(keeper->view, prefix, wire_operation, one)
 		if (wire_strs_has(&one->services, record->service) && is_wanted(one, record) &&
 		    (!found || one->id > found->id))
 			found = one;
-	}
 	return found;
 }
 
@@ -581,8 +567,8 @@ bool standby_plan(struct standby_plan *out, const struct jaco_view *view,
 	const struct jaco_view_entry *entry;
 
 	*out = (struct standby_plan){.next_ms = INT64_MAX};
-	JACO_VIEW_FOREACH(planned, "/standby/", entry)
-		keeper_check(&keeper, entry->msg);
+	JACO_VIEW_FOREACH_RECORD(planned, "/standby/", wire_standby, standby)
+		keeper_check(&keeper, standby);
 	JACO_VIEW_FOREACH(planned, "/deployment/", entry) {
 		const struct wire_deployment *deployment = keeper.deployment = entry->msg;
 

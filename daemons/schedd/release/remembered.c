@@ -55,10 +55,8 @@ static void remembered_list_containers(struct update *u)
 {
 	const char *prefix = jaco_arena_printf(u->arena, "/obs/replica/%s-%s-", u->deployment->name,
 					       u->service->name);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(u->view, prefix, entry) {
-		const struct wire_obs_replica *seen = entry->msg;
+	JACO_VIEW_FOREACH_RECORD(u->view, prefix, wire_obs_replica, seen) {
 		bool is_reachable = jaco_keys_find_node(u->view, seen->host) &&
 				    !jaco_liveness_is_lost(u->view, seen->host);
 
@@ -140,11 +138,8 @@ static bool remembered_check_loss(const struct update *u, struct wire_remembered
 static bool remembered_is_reused(const struct update *u, const struct wire_remembered_address *old)
 {
 	const char *prefix = jaco_arena_printf(u->arena, "/obs/replica/%s-", u->deployment->name);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(u->view, prefix, entry) {
-		const struct wire_obs_replica *seen = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(u->view, prefix, wire_obs_replica, seen) {
 		if (jaco_str_eq(seen->service, u->service->name))
 			continue;
 		for (size_t i = 0; i < seen->generations.n; i++) {
@@ -201,11 +196,8 @@ static void remembered_add_clients(const struct update *u, struct clients *clien
 				   const char *deployment, const char *service)
 {
 	const char *prefix = jaco_arena_printf(u->arena, "/replica/%s/%s/", deployment, service);
-	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(u->view, prefix, entry) {
-		const struct wire_replica *replica = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(u->view, prefix, wire_replica, replica) {
 		for (size_t i = 0; !replica->done && i < replica->generations.n; i++) {
 			const struct wire_replica_gen *gen = &replica->generations.v[i];
 			const struct wire_obs_gen *seen = jaco_view_seen(u->view, replica->id, gen);
@@ -235,20 +227,16 @@ static struct clients remembered_list_clients(const struct update *u, const char
 {
 	struct clients clients = {.oldest_ms = UINT64_MAX};
 	const struct wire_network *own = jaco_records_membership(u->deployment, network);
-	const struct jaco_view_entry *entry;
 
 	if (!own) {
 		remembered_add_members(u, &clients, u->deployment, network);
 		return clients;
 	}
-	JACO_VIEW_FOREACH(u->view, "/deployment/", entry) {
-		const struct wire_deployment *member = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(u->view, "/deployment/", wire_deployment, member)
 		for (size_t i = 0; i < member->networks.n; i++)
 			if (jaco_str_eq(member->networks.v[i].shared, own->shared))
 				remembered_add_members(u, &clients, member,
 						       member->networks.v[i].name);
-	}
 	return clients;
 }
 
@@ -417,13 +405,10 @@ bool remembered_build(struct wire_txn *out, const struct jaco_view *view, int64_
 		      struct jaco_arena *arena)
 {
 	bool is_supported = remembered_is_supported(view);
-	const struct jaco_view_entry *entry;
 
 	*out = (struct wire_txn){.has = 0};
 	remembered_drop_orphans(out, view, arena);
-	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
-		const struct wire_deployment *deployment = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, deployment) {
 		for (size_t i = 0; i < deployment->services.n && !remembered_is_full(out); i++) {
 			struct update u = {view, arena, deployment, &deployment->services.v[i],
 					   (uint64_t)now_ms};

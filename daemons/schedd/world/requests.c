@@ -127,15 +127,10 @@ static const bool *requests_fill_checks(struct world *world, const struct jaco_v
 
 static bool requests_has_route(const struct jaco_view *view, const struct world_replica *replica)
 {
-	const struct jaco_view_entry *entry;
-
-	JACO_VIEW_FOREACH(view, "/route/", entry) {
-		const struct wire_route *route = entry->msg;
-
+	JACO_VIEW_FOREACH_RECORD(view, "/route/", wire_route, route)
 		if (!route->maintenance && jaco_str_eq(route->deployment, replica->deployment) &&
 		    jaco_str_eq(route->service, replica->service))
 			return true;
-	}
 	return false;
 }
 
