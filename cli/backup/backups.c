@@ -67,9 +67,7 @@ static void backups_add_parts(struct cli *cli, const struct wire_deployment *rec
 		drill = jaco_records_service(record,
 					     jaco_arena_printf(&cli->arena, JACO_DRILL_JOB "%s",
 							       name + strlen(JACO_BACKUP_JOB)));
-		out->items =
-			jaco_arena_append(&cli->arena, out->items, out->n, sizeof(*out->items));
-		out->items[out->n++] = (struct backup_part){
+		*JACO_ARENA_APPEND(&cli->arena, out->items, out->n) = (struct backup_part){
 			jaco_arena_strdup(&cli->arena, record->name),
 			jaco_arena_strdup(&cli->arena, name + strlen(JACO_BACKUP_JOB)),
 			record->services.v[i].volumes.n > 0, drill && drill->job};
@@ -294,11 +292,9 @@ int backups_read_rows(struct cli *cli, const char *node, const struct backup_par
 
 	if (!list)
 		return -(int)err->code;
-	for (size_t k = json_array_size(list); k-- > 0;) {
-		rows->items =
-			jaco_arena_append(&cli->arena, rows->items, rows->n, sizeof(*rows->items));
-		backups_fill_row(cli, part, json_array_get(list, k), &rows->items[rows->n++]);
-	}
+	for (size_t k = json_array_size(list); k-- > 0;)
+		backups_fill_row(cli, part, json_array_get(list, k),
+				 JACO_ARENA_APPEND(&cli->arena, rows->items, rows->n));
 	json_decref(list);
 	return 0;
 }

@@ -30,9 +30,7 @@ static void list_add_deleted(struct cli *cli, const char *ref, struct backup_par
 		    (deployment && !jaco_str_eq(record->deployment, deployment)) ||
 		    (only && !jaco_str_eq(record->part, only)))
 			continue;
-		parts->items = jaco_arena_append(&cli->arena, parts->items, parts->n,
-						 sizeof(*parts->items));
-		parts->items[parts->n++] = (struct backup_part){
+		*JACO_ARENA_APPEND(&cli->arena, parts->items, parts->n) = (struct backup_part){
 			.deployment = jaco_arena_strdup(&cli->arena, record->deployment),
 			.name = jaco_arena_strdup(&cli->arena, record->part)};
 	}
@@ -41,11 +39,8 @@ static void list_add_deleted(struct cli *cli, const char *ref, struct backup_par
 static void list_append_rows(struct cli *cli, struct backup_rows *rows,
 			     const struct backup_rows *more)
 {
-	for (size_t i = 0; i < more->n; i++) {
-		rows->items =
-			jaco_arena_append(&cli->arena, rows->items, rows->n, sizeof(*rows->items));
-		rows->items[rows->n++] = more->items[i];
-	}
+	for (size_t i = 0; i < more->n; i++)
+		*JACO_ARENA_APPEND(&cli->arena, rows->items, rows->n) = more->items[i];
 }
 
 static int list_read_spans(struct cli *cli, const char *node, const struct backup_part *part,

@@ -144,10 +144,8 @@ void spans_add_releases(struct cli *cli, const struct backup_part *part, struct 
 			if (revision->time < row->time || revision->time > row->until ||
 			    row->releases.n == RELEASES_MAX)
 				continue;
-			row->releases.v =
-				jaco_arena_append(&cli->arena, row->releases.v, row->releases.n,
-						  sizeof(*row->releases.v));
-			row->releases.v[row->releases.n++] = (struct wire_saved_release){
+			*JACO_ARENA_APPEND(&cli->arena, row->releases.v,
+					   row->releases.n) = (struct wire_saved_release){
 				.revision = revision->number,
 				.time = revision->time,
 				.message = revision->message ? jaco_arena_strdup(&cli->arena,

@@ -197,9 +197,7 @@ static void left_add_volume(struct cli *cli, const struct left *left, struct wir
 static void left_add_path(struct cli *cli, const char *source, const char *path,
 			  struct jaco_pairs *paths)
 {
-	paths->items =
-		jaco_arena_append(&cli->arena, paths->items, paths->n, sizeof(*paths->items));
-	paths->items[paths->n++] = (struct jaco_pair){source, path};
+	*JACO_ARENA_APPEND(&cli->arena, paths->items, paths->n) = (struct jaco_pair){source, path};
 	jaco_pairs_sort(paths);
 }
 

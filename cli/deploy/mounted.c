@@ -169,9 +169,7 @@ static void mounted_add_source(struct cli *cli, struct wire_apply *req, size_t *
 	if (req->sources.n == SOURCES_MAX || *bytes > SOURCES_BYTES ||
 	    strlen(source.target) > JACO_PATH_MAX || strlen(source.source) > JACO_PATH_MAX)
 		return;
-	req->sources.v =
-		jaco_arena_append(&cli->arena, req->sources.v, req->sources.n, sizeof(source));
-	req->sources.v[req->sources.n++] = source;
+	*JACO_ARENA_APPEND(&cli->arena, req->sources.v, req->sources.n) = source;
 }
 
 /* @node if it has files in the data of @use. */

@@ -129,9 +129,7 @@ static void pushed_read_places(struct cli *cli, char *text, const char *host,
 		if (!tab || line[is_device] != '.')
 			continue;
 		*tab = '\0';
-		out->items =
-			jaco_arena_append(&cli->arena, out->items, out->n, sizeof(*out->items));
-		out->items[out->n++] = (struct jaco_place){
+		*JACO_ARENA_APPEND(&cli->arena, out->items, out->n) = (struct jaco_place){
 			.path = jaco_arena_printf(&cli->arena, "%s%s", pushed_checkout(cli),
 						  line + is_device + 1),
 			.source = tab + 1,

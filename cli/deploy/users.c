@@ -16,9 +16,7 @@ static void users_warn_networks(const struct jaco_view *view, const struct wire_
 	JACO_VIEW_FOREACH(view, "/deployment/", entry) {
 		if (entry->msg == own)
 			continue;
-		others.v = jaco_arena_append(arena, others.v, others.n,
-					     sizeof(const struct wire_deployment *));
-		others.v[others.n++] = entry->msg;
+		*JACO_ARENA_APPEND(arena, others.v, others.n) = entry->msg;
 	}
 	for (size_t i = 0; i < own->networks.n; i++) {
 		const char *network = own->networks.v[i].shared;

@@ -71,9 +71,8 @@ int job_list(struct cli *cli, struct jaco_err *err)
 			if (!record->services.v[i].job ||
 			    (only && !jaco_str_eq(only, record->name)))
 				continue;
-			rows = jaco_arena_append(&cli->arena, rows, n, sizeof(*rows));
-			rows[n++] = job_make_row(&view, record->name, &record->services.v[i],
-						 &cli->arena);
+			*JACO_ARENA_APPEND(&cli->arena, rows, n) = job_make_row(
+				&view, record->name, &record->services.v[i], &cli->arena);
 		}
 	}
 	out_rows(cli, &wire_job_row_desc, rows, n, job_columns);

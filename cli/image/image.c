@@ -52,8 +52,7 @@ static void image_list_add(struct places *places, const struct wire_image_row *r
 		if (jaco_str_eq(places->v[i].image, name) && jaco_str_eq(places->v[i].id, row->id))
 			place = &places->v[i];
 	if (!place) {
-		places->v = jaco_arena_append(arena, places->v, places->n, sizeof(*places->v));
-		place = &places->v[places->n++];
+		place = JACO_ARENA_APPEND(arena, places->v, places->n);
 		*place = (struct wire_image_place){.image = jaco_arena_strdup(arena, name),
 						   .id = jaco_arena_strdup(arena, row->id),
 						   .size_bytes = row->bytes};

@@ -148,8 +148,7 @@ static void anonymous_add(struct cli *cli, const struct import_project *project,
 				path, name, project->engine, name, path);
 		return;
 	}
-	out->v = jaco_arena_append(&cli->arena, out->v, out->n, sizeof(*out->v));
-	volume = &out->v[out->n++];
+	volume = JACO_ARENA_APPEND(&cli->arena, out->v, out->n);
 	volume->mount = jaco_arena_printf(&cli->arena, "%s:%s", service, path);
 	volume->name = anonymous_name(&cli->arena, service, volume->mount);
 	volume->engine_name = jaco_arena_strdup(&cli->arena, import_text(mount, "Name"));

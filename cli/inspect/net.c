@@ -83,8 +83,8 @@ static int read_created(struct cli *cli, struct wire_strs *out, struct jaco_err 
 		}
 		for (size_t i = 0; i < got.entries.n; i++) {
 			req.after = got.entries.v[i].key;
-			out->v = jaco_arena_append(&cli->arena, out->v, out->n, sizeof(*out->v));
-			out->v[out->n++] = req.after + strlen(req.prefix);
+			*JACO_ARENA_APPEND(&cli->arena, out->v, out->n) =
+				req.after + strlen(req.prefix);
 		}
 	}
 	return 0;

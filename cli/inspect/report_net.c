@@ -99,8 +99,7 @@ struct wire_mesh_row *report_mesh(const struct jaco_view *view, struct jaco_aren
 			to = view->v[i];
 			if (to == from)
 				continue;
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			rows[(*out_n)++] =
+			*JACO_ARENA_APPEND(arena, rows, *out_n) =
 				make_path(view, ((const struct wire_node *)from->msg)->host,
 					  ((const struct wire_node *)to->msg)->host, arena);
 		}
@@ -115,8 +114,7 @@ static void add_subnet(struct jaco_arena *arena, struct wire_dict *subnets, cons
 {
 	if (!cidr)
 		return;
-	subnets->v = jaco_arena_append(arena, subnets->v, subnets->n, sizeof(*subnets->v));
-	subnets->v[subnets->n++] = (struct wire_pair){host, cidr};
+	*JACO_ARENA_APPEND(arena, subnets->v, subnets->n) = (struct wire_pair){host, cidr};
 }
 
 static struct wire_scope_row *list_subnets(const struct jaco_view *view, struct jaco_arena *arena,
@@ -130,8 +128,7 @@ static struct wire_scope_row *list_subnets(const struct jaco_view *view, struct 
 		row = *out_n ? &rows[*out_n - 1] : NULL;
 		if (!row || !jaco_str_eq(row->deployment, subnet->deployment) ||
 		    !jaco_str_eq(row->network, subnet->network)) {
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			row = &rows[(*out_n)++];
+			row = JACO_ARENA_APPEND(arena, rows, *out_n);
 			*row = (struct wire_scope_row){.scope = subnet->scope,
 						       .deployment = subnet->deployment,
 						       .network = subnet->network};
@@ -178,8 +175,7 @@ static void add_missing(struct wire_scope_row **rows, size_t *n, struct wire_sco
 		if (jaco_str_eq((*rows)[i].shared, row.shared) &&
 		    (!*row.deployment || jaco_str_eq((*rows)[i].deployment, row.deployment)))
 			return;
-	*rows = jaco_arena_append(arena, *rows, *n, sizeof(**rows));
-	(*rows)[(*n)++] = row;
+	*JACO_ARENA_APPEND(arena, *rows, *n) = row;
 }
 
 static void list_members(struct wire_scope_row *row, const struct wire_scope_row *rows, size_t n,
@@ -235,8 +231,7 @@ struct exposure {
 static void expose(struct exposure *e, const char *node, const char *kind, const char *what,
 		   const char *to, const char *from)
 {
-	e->rows = jaco_arena_append(e->arena, e->rows, e->n, sizeof(*e->rows));
-	e->rows[e->n++] = (struct wire_exposure_row){
+	*JACO_ARENA_APPEND(e->arena, e->rows, e->n) = (struct wire_exposure_row){
 		.node = node, .kind = kind, .what = what, .to = to, .from = from};
 }
 
@@ -406,8 +401,7 @@ static void add_replica(const struct jaco_view *view, const struct wire_replica_
 	for (size_t i = 0; i < row->addresses.n; i++) {
 		const struct wire_replica_address *at = &row->addresses.v[i];
 
-		*ends = jaco_arena_append(arena, *ends, *n, sizeof(**ends));
-		(*ends)[(*n)++] = (struct report_end){
+		*JACO_ARENA_APPEND(arena, *ends, *n) = (struct report_end){
 			.replica = row->id,
 			.address = at->address,
 			.address6 = at->address6,

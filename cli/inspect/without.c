@@ -50,8 +50,7 @@ static int without_add_fenced(struct cli *cli, const char *host, struct jaco_los
 		facts.is_fenced = last->fence_ms > 0;
 		if (jaco_loss_decide(&facts).outcome != JACO_LOSS_FENCED)
 			continue;
-		rows = jaco_arena_append(arena, rows, n, sizeof(*rows));
-		rows[n++] = (struct wire_without_row){
+		*JACO_ARENA_APPEND(arena, rows, n) = (struct wire_without_row){
 			.id = jaco_arena_strdup(arena, replica->id),
 			.deployment = jaco_arena_strdup(arena, replica->deployment),
 			.service = jaco_arena_strdup(arena, replica->service),
@@ -63,10 +62,8 @@ static int without_add_fenced(struct cli *cli, const char *host, struct jaco_los
 	n_fenced = n;
 	if (!n_fenced)
 		return 0;
-	for (size_t i = 0; i < report->replicas.n; i++) {
-		rows = jaco_arena_append(arena, rows, n, sizeof(*rows));
-		rows[n++] = report->replicas.v[i];
-	}
+	for (size_t i = 0; i < report->replicas.n; i++)
+		*JACO_ARENA_APPEND(arena, rows, n) = report->replicas.v[i];
 	report->summary = jaco_arena_printf(
 		arena, "without %s, the cluster has no majority: %zu replica%s would be missing",
 		host, n + report->omitted, OUT_S(n + report->omitted));

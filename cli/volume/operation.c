@@ -428,8 +428,7 @@ int operation_cancel(struct cli *cli, enum jaco_operation_kind kind, const char 
 		if (!operation_matches(record, kind, deployment, part) || record->dismissed ||
 		    (record->switched && record->phase != JACO_PHASE_FAILED))
 			continue;
-		found = jaco_arena_append(&cli->arena, found, n, sizeof(*found));
-		operation_copy(cli, entry, &found[n++]);
+		operation_copy(cli, entry, JACO_ARENA_APPEND(&cli->arena, found, n));
 	}
 	for (size_t i = 0; i < n; i++) {
 		struct wire_operation_ref req = {.deployment = found[i].deployment,

@@ -234,12 +234,10 @@ static void add_redirect(struct input *out, struct ruleset_redirect **all, const
 	/* a local container still has the address, for example after a partition */
 	if (is_gone && input_has(out->addresses, out->n_addresses, &one.from))
 		return;
-	*all = jaco_arena_append(arena, *all, out->ruleset.n_redirects, sizeof(one));
-	(*all)[out->ruleset.n_redirects++] = one;
+	*JACO_ARENA_APPEND(arena, *all, out->ruleset.n_redirects) = one;
 	if (!is_gone)
 		return;
-	out->gone = jaco_arena_append(arena, out->gone, out->n_gone, sizeof(one.from));
-	out->gone[out->n_gone++] = one.from;
+	*JACO_ARENA_APPEND(arena, out->gone, out->n_gone) = one.from;
 }
 
 /* When the pool is short, a released subnet may go to another network after all. */
@@ -268,8 +266,7 @@ static void input_add_lost(struct input *out, const char *text, struct jaco_aren
 	subnet = input_find(&out->ruleset, &address);
 	if ((subnet && subnet->bridge) || input_has(out->addresses, out->n_addresses, &address))
 		return;
-	out->lost = jaco_arena_append(arena, out->lost, out->n_lost, sizeof(address));
-	out->lost[out->n_lost++] = address;
+	*JACO_ARENA_APPEND(arena, out->lost, out->n_lost) = address;
 }
 
 static void collect_redirects(struct input *out, const struct jaco_view *view,

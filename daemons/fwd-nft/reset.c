@@ -111,9 +111,8 @@ static void reset_on_flow(void *ctx, const struct segment_flow *flow)
 {
 	struct reset *reset = ctx;
 
-	reset->sockets = jaco_grow(reset->sockets, &reset->cap, reset->n_sockets + 1,
-				   sizeof(*reset->sockets));
-	reset->sockets[reset->n_sockets++] = (struct reset_socket){.flow = *flow, .tries = TRIES};
+	*JACO_APPEND(reset->sockets, reset->n_sockets, reset->cap) =
+		(struct reset_socket){.flow = *flow, .tries = TRIES};
 }
 
 /* The list may have a socket already, since its own packets bring it back into conntrack. */

@@ -376,9 +376,7 @@ static int64_t idle_ms(struct ipamd *ipamd, const char *key)
 			ipamd->idle[i].is_seen = true;
 			return jaco_time_diff_ms(now, ipamd->idle[i].since);
 		}
-	ipamd->idle = jaco_grow(ipamd->idle, &ipamd->cap_idle, ipamd->n_idle + 1,
-				sizeof(*ipamd->idle));
-	idle = &ipamd->idle[ipamd->n_idle++];
+	idle = JACO_APPEND(ipamd->idle, ipamd->n_idle, ipamd->cap_idle);
 	*idle = (struct ipamd_idle){.since = now, .is_seen = true};
 	(void)jaco_str_copy(idle->key, sizeof(idle->key), key);
 	return 0;

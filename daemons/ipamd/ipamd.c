@@ -42,8 +42,7 @@ static struct lease_avoided remembered_list(const struct jaco_view *view, const 
 
 			if (!jaco_ipv4_parse(record->addresses.v[i].address, &avoid.addr))
 				continue;
-			all.v = jaco_arena_append(arena, all.v, all.n, sizeof(avoid));
-			all.v[all.n++] = avoid;
+			*JACO_ARENA_APPEND(arena, all.v, all.n) = avoid;
 		}
 	}
 	return all;

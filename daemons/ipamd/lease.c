@@ -20,9 +20,7 @@ void lease_fini(struct lease_table *table)
 
 void lease_restore(struct lease_table *table, const struct lease *lease)
 {
-	table->leases =
-		jaco_grow(table->leases, &table->cap, table->n + 1, sizeof(*table->leases));
-	table->leases[table->n++] = *lease;
+	*JACO_APPEND(table->leases, table->n, table->cap) = *lease;
 }
 
 static bool is_of(const struct lease *lease, const char *replica, uint64_t generation)

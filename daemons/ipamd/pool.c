@@ -56,8 +56,7 @@ void pool_reset(struct pool *pool)
 
 void pool_add(struct pool *pool, const struct pool_claim *claim)
 {
-	pool->claims = jaco_grow(pool->claims, &pool->cap, pool->n + 1, sizeof(*pool->claims));
-	pool->claims[pool->n++] = *claim;
+	*JACO_APPEND(pool->claims, pool->n, pool->cap) = *claim;
 	pool->is_sorted = false;
 }
 

@@ -153,9 +153,7 @@ static void end_service(struct plan_pass *pass)
 
 static void plan_add_contender(struct plan *plan, const char *deployment)
 {
-	plan->contenders = jaco_arena_append(plan->arena, plan->contenders, plan->n_contenders,
-					     sizeof(*plan->contenders));
-	plan->contenders[plan->n_contenders++] = deployment;
+	*JACO_ARENA_APPEND(plan->arena, plan->contenders, plan->n_contenders) = deployment;
 }
 
 static void plan_service(struct plan *plan, struct placement *placement, const struct world *world,

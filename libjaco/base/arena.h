@@ -35,6 +35,11 @@ void *jaco_arena_grow(struct jaco_arena *arena, void *old, size_t *cap, size_t n
 /* The array @items, of which @n are in use, with room for one more.  All of them came by this. */
 void *jaco_arena_append(struct jaco_arena *arena, void *items, size_t n, size_t bytes);
 
+/* Add an element to such an array, count it in @n, and return its address.  A value that is
+ * assigned in the same expression must not depend on @items or @n. */
+#define JACO_ARENA_APPEND(arena, items, n)                                                         \
+	((items) = jaco_arena_append(arena, items, n, sizeof(*(items))), &(items)[(n)++])
+
 /* Forget everything; keeps one block for the next unit of work. */
 void jaco_arena_reset(struct jaco_arena *arena);
 

@@ -25,6 +25,11 @@ void *jaco_realloc(void *take_ptr, size_t bytes) __attribute__((returns_nonnull)
 /* Grow an array to hold at least @need elements; *@cap is updated, doubling from 8. */
 void *jaco_grow(void *take_ptr, size_t *cap, size_t need, size_t bytes);
 
+/* Add an element of any content to such an array, count it in @n, and return its address.  A value
+ * that is assigned in the same expression must not depend on @items or @n. */
+#define JACO_APPEND(items, n, cap)                                                                 \
+	((items) = jaco_grow(items, &(cap), (n) + 1, sizeof(*(items))), &(items)[(n)++])
+
 char *jaco_strdup(const char *text) __attribute__((malloc, returns_nonnull));
 char *jaco_strndup(const char *text, size_t n) __attribute__((malloc, returns_nonnull));
 void *jaco_memdup(const void *data, size_t bytes) __attribute__((malloc, returns_nonnull));

@@ -55,8 +55,7 @@ void jaco_uplink_read(struct jaco_arena *arena, struct jaco_uplink *out)
 		/* only kernel-learned routes have these flags; a network manager's routes stay */
 		route.is_at_risk = !route.net.bits && flags & (RTF_DEFAULT | RTF_ADDRCONF) &&
 				   uplink_setting(route.iface, "accept_ra") != '2';
-		out->routes = jaco_arena_append(arena, out->routes, out->n, sizeof(route));
-		out->routes[out->n++] = route;
+		*JACO_ARENA_APPEND(arena, out->routes, out->n) = route;
 	}
 	for (size_t i = 0; i < out->n; i++)
 		if (out->routes[i].is_at_risk)

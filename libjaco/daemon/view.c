@@ -126,9 +126,8 @@ static void view_note_change(struct jaco_view *view, const struct jaco_view_entr
 		after->is_unsaved = true;
 	if (before && before->is_unsaved)
 		return;
-	view->unsaved = jaco_grow(view->unsaved, &view->cap_unsaved, view->n_unsaved + 1,
-				  sizeof(*view->unsaved));
-	view->unsaved[view->n_unsaved++] = jaco_strdup(before ? before->key : after->key);
+	*JACO_APPEND(view->unsaved, view->n_unsaved, view->cap_unsaved) =
+		jaco_strdup(before ? before->key : after->key);
 }
 
 /* --- the table --- */

@@ -31,11 +31,9 @@ static bool address_take_listed(struct nlmsghdr *answer, void *ctx)
 	struct jaco_netmatch net;
 
 	if (addr && all->n < JACO_ADDRESSES_MAX && address_is_selected(listing, addr) &&
-	    jaco_nl_read_addr(rtnl_addr_get_local(addr), &net)) {
-		all->v = jaco_arena_append(all->arena, all->v, all->n, sizeof(*all->v));
-		all->v[all->n++] =
+	    jaco_nl_read_addr(rtnl_addr_get_local(addr), &net))
+		*JACO_ARENA_APPEND(all->arena, all->v, all->n) =
 			(struct jaco_address){net, (unsigned)rtnl_addr_get_ifindex(addr)};
-	}
 	rtnl_addr_put(addr);
 	return true;
 }

@@ -72,8 +72,7 @@ static bool route_take_listed(struct nlmsghdr *answer, void *ctx)
 	    (listing->table && head->rtm_protocol != JACO_ROUTE_PROTOCOL) ||
 	    !route_take_one(answer, &route) || (listing->table && route.table != listing->table))
 		return true;
-	routes->v = jaco_arena_append(routes->arena, routes->v, routes->n, sizeof(route));
-	routes->v[routes->n++] = route;
+	*JACO_ARENA_APPEND(routes->arena, routes->v, routes->n) = route;
 	return true;
 }
 

@@ -50,8 +50,7 @@ static struct user update_read_user(struct jaco_copies *copies, const struct wir
 			jaco_copies_read_members(copies);
 		user.is_done |= replica->done;
 		one.member = jaco_copies_member(copies, gen->host);
-		user.v = jaco_arena_append(copies->arena, user.v, user.n, sizeof(one));
-		user.v[user.n++] = one;
+		*JACO_ARENA_APPEND(copies->arena, user.v, user.n) = one;
 	}
 	return user;
 }

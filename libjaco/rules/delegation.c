@@ -10,8 +10,7 @@
 static void delegation_add(struct jaco_delegation_records *list, struct wire_dns_record record,
 			   struct jaco_arena *arena)
 {
-	list->v = jaco_arena_append(arena, list->v, list->n, sizeof(*list->v));
-	list->v[list->n++] = record;
+	*JACO_ARENA_APPEND(arena, list->v, list->n) = record;
 }
 
 static bool delegation_has(struct jaco_delegation_records list,

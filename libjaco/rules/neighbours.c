@@ -12,8 +12,7 @@ void jaco_neighbours_add(struct wire_strs *names, const char *name, struct jaco_
 {
 	if (wire_strs_has(names, name))
 		return;
-	names->v = jaco_arena_append(arena, names->v, names->n, sizeof(*names->v));
-	names->v[names->n++] = jaco_arena_strdup(arena, name);
+	*JACO_ARENA_APPEND(arena, names->v, names->n) = jaco_arena_strdup(arena, name);
 }
 
 const char *jaco_neighbours_join(const struct wire_strs *names, struct jaco_arena *arena)

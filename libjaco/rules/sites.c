@@ -24,8 +24,7 @@ struct wire_strs jaco_sites_list(const struct jaco_copies *copies, uint64_t node
 	for (size_t i = 0; nodes != JACO_SITES_ANYWHERE && i < copies->n_members; i++) {
 		if (!(nodes >> i & 1))
 			continue;
-		names.v = jaco_arena_append(copies->arena, names.v, names.n, sizeof(*names.v));
-		names.v[names.n++] = copies->members[i].node->host;
+		*JACO_ARENA_APPEND(copies->arena, names.v, names.n) = copies->members[i].node->host;
 	}
 	return names;
 }

@@ -285,8 +285,7 @@ struct wire_explanation *jaco_explain_all(const struct jaco_view *view,
 
 			if (!explain[i](&q, NULL) || one.well)
 				continue;
-			all = jaco_arena_append(arena, all, *out_n, sizeof(*all));
-			all[(*out_n)++] = one;
+			*JACO_ARENA_APPEND(arena, all, *out_n) = one;
 		}
 	}
 	return all;

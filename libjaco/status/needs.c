@@ -52,9 +52,7 @@ static struct jaco_need needs_find_neighbour(const struct chain *chain, const ch
 			former = need;
 		if (!need.service || deployment)
 			continue;
-		rivals.v = jaco_arena_append(chain->arena, rivals.v, rivals.n,
-					     sizeof(const struct wire_deployment *));
-		rivals.v[rivals.n++] = record;
+		*JACO_ARENA_APPEND(chain->arena, rivals.v, rivals.n) = record;
 	}
 	owner = jaco_neighbours_find_owner(&rivals, NULL, network, name);
 	return owner ? needs_find_in(jaco_keys_find_deployment(chain->view, owner), network, name)

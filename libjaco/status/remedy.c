@@ -76,9 +76,8 @@ static void remedy_add_command(struct jaco_remedy *remedy, struct wire_strs word
 {
 	if (!words.n || remedy->n_commands == COMMANDS_MAX)
 		return;
-	remedy->commands = jaco_arena_append(arena, remedy->commands, remedy->n_commands,
-					     sizeof(*remedy->commands));
-	remedy->commands[remedy->n_commands++] = (struct wire_remedy_command){.words = words};
+	*JACO_ARENA_APPEND(arena, remedy->commands, remedy->n_commands) =
+		(struct wire_remedy_command){.words = words};
 }
 
 void jaco_remedy_add(struct jaco_remedy *remedy, const struct jaco_remedy_scope *scope,

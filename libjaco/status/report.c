@@ -186,15 +186,11 @@ struct wire_replica_row *jaco_report_replicas(const struct jaco_view *view, cons
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica) {
 		if (report_is_past_run(replica))
 			continue;
-		for (size_t g = 0; g < replica->generations.n; g++) {
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			rows[(*out_n)++] = report_replica_row(view, replica,
-							      &replica->generations.v[g], arena);
-		}
-		if (replica->generations.n == 0) {
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			rows[(*out_n)++] = report_unplaced_row(replica);
-		}
+		for (size_t g = 0; g < replica->generations.n; g++)
+			*JACO_ARENA_APPEND(arena, rows, *out_n) = report_replica_row(
+				view, replica, &replica->generations.v[g], arena);
+		if (replica->generations.n == 0)
+			*JACO_ARENA_APPEND(arena, rows, *out_n) = report_unplaced_row(replica);
 	}
 	return rows;
 }

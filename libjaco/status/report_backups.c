@@ -28,8 +28,7 @@ struct wire_backup_row *jaco_report_backups(const struct jaco_view *view, const 
 			if (!service->job || !service->job->backup ||
 			    (deployment && !jaco_str_eq(record->name, deployment)))
 				continue;
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			rows[(*out_n)++] = (struct wire_backup_row){
+			*JACO_ARENA_APPEND(arena, rows, *out_n) = (struct wire_backup_row){
 				.part = jaco_report_backup_part(record->name, service->name, arena),
 				.complete = cron ? cron->succeeded : 0,
 				.next = cron ? cron->next : 0};

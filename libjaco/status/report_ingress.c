@@ -50,8 +50,7 @@ struct wire_route_row *jaco_report_routes(const struct jaco_view *view, const ch
 
 		if (deployment && !jaco_str_eq(route->deployment, deployment))
 			continue;
-		rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-		row = &rows[(*out_n)++];
+		row = JACO_ARENA_APPEND(arena, rows, *out_n);
 		*row = (struct wire_route_row){.domain = route->domain,
 					       .path = route->path,
 					       .deployment = route->deployment,
@@ -173,8 +172,7 @@ struct wire_port_row *jaco_report_ports(const struct jaco_view *view, const char
 		if ((deployment && !jaco_str_eq(route->deployment, deployment)) ||
 		    !jaco_records_ports(route, &port))
 			continue;
-		rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-		row = &rows[(*out_n)++];
+		row = JACO_ARENA_APPEND(arena, rows, *out_n);
 		*row = (struct wire_port_row){.port = port.published,
 					      .protocol = route->protocol,
 					      .deployment = route->deployment,

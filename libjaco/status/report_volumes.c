@@ -147,8 +147,7 @@ static void volume_add_directory(struct volume_rows *rows, struct wire_volume_ro
 		    jaco_str_eq(rows->v[i].node, row.node))
 			return;
 	volume_describe(rows->view, &row, rows->arena);
-	rows->v = jaco_arena_append(rows->arena, rows->v, rows->n, sizeof(*rows->v));
-	rows->v[rows->n++] = row;
+	*JACO_ARENA_APPEND(rows->arena, rows->v, rows->n) = row;
 }
 
 /* Is @path a whole relative directory, and not a part of one? */
@@ -223,8 +222,7 @@ struct wire_volume_row *jaco_report_volumes(const struct jaco_view *view, const 
 
 			if (!owner || (deployment && !jaco_str_eq(owner, deployment)))
 				continue;
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			row = &rows[(*out_n)++];
+			row = JACO_ARENA_APPEND(arena, rows, *out_n);
 			*row = (struct wire_volume_row){
 				.volume = name,
 				.deployment = owner,

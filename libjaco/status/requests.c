@@ -204,9 +204,7 @@ static void requests_add_to_total(struct total *total, const struct wire_request
 static void requests_add_report(struct jaco_symptoms_reports *reports,
 				const struct wire_route_requests *route, struct jaco_arena *arena)
 {
-	reports->v = jaco_arena_append(arena, reports->v, reports->n,
-				       sizeof(const struct wire_route_requests *));
-	reports->v[reports->n++] = route;
+	*JACO_ARENA_APPEND(arena, reports->v, reports->n) = route;
 }
 
 static struct total *requests_sum_routes(const struct faults *faults, size_t *out_n)

@@ -71,8 +71,8 @@ struct wire_standby_row *jaco_standby_rows(const struct jaco_view *view, const c
 		for (size_t i = 0; i < record->services.n; i++) {
 			if (!record->services.v[i].standby)
 				continue;
-			rows = jaco_arena_append(arena, rows, *out_n, sizeof(*rows));
-			rows[(*out_n)++] = standby_row(view, record, &record->services.v[i]);
+			*JACO_ARENA_APPEND(arena, rows, *out_n) =
+				standby_row(view, record, &record->services.v[i]);
 		}
 	}
 	return rows;

@@ -47,8 +47,7 @@ static void piece_add_use(struct piece_uses *uses, struct piece_use use, struct 
 {
 	if (strlen(use.place) > JACO_PLACE_MAX)
 		return;
-	uses->v = jaco_arena_append(arena, uses->v, uses->n, sizeof(use));
-	uses->v[uses->n++] = use;
+	*JACO_ARENA_APPEND(arena, uses->v, uses->n) = use;
 }
 
 static int piece_compare_uses(const void *a, const void *b)

@@ -38,8 +38,7 @@ static bool bridges_take_link(struct nlmsghdr *answer, void *ctx)
 
 	if (!link)
 		return true;
-	links->v = jaco_arena_append(links->arena, links->v, links->n, sizeof(*links->v));
-	one = &links->v[links->n++];
+	one = JACO_ARENA_APPEND(links->arena, links->v, links->n);
 	*one = (struct bridges_link){.index = (unsigned)rtnl_link_get_ifindex(link),
 				     .master = (unsigned)rtnl_link_get_master(link),
 				     .is_up = rtnl_link_get_flags(link) & IFF_UP};

@@ -9,9 +9,8 @@
 static void add_change(struct plan *plan, const struct ruleset_set *set,
 		       const struct ruleset_elem *elem, bool is_removal)
 {
-	plan->changes = jaco_grow(plan->changes, &plan->cap, plan->n_changes + 1,
-				  sizeof(plan->changes[0]));
-	plan->changes[plan->n_changes++] = (struct plan_change){set, elem, is_removal};
+	*JACO_APPEND(plan->changes, plan->n_changes, plan->cap) =
+		(struct plan_change){set, elem, is_removal};
 }
 
 struct gather {

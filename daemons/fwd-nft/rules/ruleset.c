@@ -46,9 +46,7 @@ struct ruleset_set *ruleset_add_set(struct ruleset *ruleset, const char *name)
 {
 	struct ruleset_set *set;
 
-	ruleset->sets = jaco_grow(ruleset->sets, &ruleset->sets_cap, ruleset->n_sets + 1,
-				  sizeof(*set));
-	set = &ruleset->sets[ruleset->n_sets++];
+	set = JACO_APPEND(ruleset->sets, ruleset->n_sets, ruleset->sets_cap);
 	*set = (struct ruleset_set){.elems = NULL};
 	(void)jaco_str_copy(set->name, sizeof(set->name),
 			    name); /* cut names differ from ours too */
@@ -59,9 +57,7 @@ struct ruleset_chain *ruleset_add_chain(struct ruleset *ruleset, const char *nam
 {
 	struct ruleset_chain *chain;
 
-	ruleset->chains = jaco_grow(ruleset->chains, &ruleset->chains_cap, ruleset->n_chains + 1,
-				    sizeof(*chain));
-	chain = &ruleset->chains[ruleset->n_chains++];
+	chain = JACO_APPEND(ruleset->chains, ruleset->n_chains, ruleset->chains_cap);
 	*chain = (struct ruleset_chain){.rules = NULL};
 	(void)jaco_str_copy(chain->name, sizeof(chain->name), name);
 	return chain;

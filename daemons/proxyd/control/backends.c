@@ -189,23 +189,17 @@ static void backends_add_replica(const struct backends_input *in, struct backend
 		struct backend r = backends_make(in, obs, gen);
 
 		if (!want) {
-			part->undesired =
-				jaco_arena_append(&part->arena, part->undesired, part->n_undesired,
-						  sizeof(*part->undesired));
-			part->undesired[part->n_undesired++] = (struct wire_drain_ack){
-				.replica = r.id, .generation = r.generation};
+			*JACO_ARENA_APPEND(&part->arena, part->undesired, part->n_undesired) =
+				(struct wire_drain_ack){.replica = r.id,
+							.generation = r.generation};
 		} else if (want->intent == JACO_INTENT_DRAIN || desired->withheld) {
 			r.has_own_drain =
 				!desired->withheld && backends_has_own_drain(desired, want);
-			part->draining = jaco_arena_append(&part->arena, part->draining,
-							   part->n_draining, sizeof(r));
-			part->draining[part->n_draining++] = r;
+			*JACO_ARENA_APPEND(&part->arena, part->draining, part->n_draining) = r;
 		} else if (r.has_ip && backends_is_running(gen)) {
 			r.is_unsettled = backends_is_unsettled(desired);
 			backends_mark_transparent(in->view, in->host, gen, &r);
-			part->serving = jaco_arena_append(&part->arena, part->serving,
-							  part->n_serving, sizeof(r));
-			part->serving[part->n_serving++] = r;
+			*JACO_ARENA_APPEND(&part->arena, part->serving, part->n_serving) = r;
 		}
 	}
 }
@@ -445,9 +439,7 @@ static void backends_list_part(const struct backends_part *part, bool is_unsettl
 
 		if (!r->is_healthy || r->is_unsettled != is_unsettled)
 			continue;
-		out->serving.v = jaco_arena_append(arena, out->serving.v, out->serving.n,
-						   sizeof(*out->serving.v));
-		out->serving.v[out->serving.n++] =
+		*JACO_ARENA_APPEND(arena, out->serving.v, out->serving.n) =
 			(struct wire_drain_ack){.replica = r->id, .generation = r->generation};
 	}
 }

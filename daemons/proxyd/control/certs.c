@@ -184,8 +184,7 @@ static void certs_list_file(struct certs_build *f, const char *domain, int numbe
 		return;
 	file.domain = jaco_arena_strdup(&certs->arena, domain);
 	tls_store_validity(f->store, number, &file.since, &file.ends);
-	certs->files = jaco_arena_append(&certs->arena, certs->files, certs->n_files, sizeof(file));
-	certs->files[certs->n_files++] = file;
+	*JACO_ARENA_APPEND(&certs->arena, certs->files, certs->n_files) = file;
 }
 
 static void certs_add_files(struct certs_build *f)

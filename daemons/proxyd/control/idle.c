@@ -71,8 +71,7 @@ static struct idle_row *idle_get_row(struct idle *idle, const char *name)
 
 	if (row)
 		return row;
-	idle->rows = jaco_grow(idle->rows, &idle->cap, idle->n + 1, sizeof(*idle->rows));
-	row = &idle->rows[idle->n++];
+	row = JACO_APPEND(idle->rows, idle->n, idle->cap);
 	*row = (struct idle_row){.used_ms = jaco_time_wall_ms()};
 	memcpy(row->deployment, name, n);
 	(void)jaco_str_copy(row->service, sizeof(row->service), slash + 1);

@@ -141,9 +141,7 @@ static struct ledger_entry *ledger_get(struct attach *a, enum ledger_kind kind, 
 	(void)pthread_mutex_init(&entry->outcome->lock, NULL);
 	if (kind == LEDGER_ROUTE)
 		entry->outcome->pages = jaco_alloc(sizeof(struct sample_pages));
-	ledger->v =
-		jaco_grow(ledger->v, &ledger->cap, ledger->n + 1, sizeof(struct ledger_entry *));
-	ledger->v[ledger->n++] = entry;
+	*JACO_APPEND(ledger->v, ledger->n, ledger->cap) = entry;
 	jaco_strmap_put(&a->by_key, entry->key, entry);
 	return entry;
 }

@@ -449,9 +449,7 @@ static uint32_t live_count_in_flight(struct live *live, const struct backend *r)
 
 static void live_add_ack(struct live *live, struct wire_drain_ack ack, struct wire_obs_ingress *out)
 {
-	out->draining.v =
-		jaco_arena_append(&live->arena, out->draining.v, out->draining.n, sizeof(ack));
-	out->draining.v[out->draining.n++] = ack;
+	*JACO_ARENA_APPEND(&live->arena, out->draining.v, out->draining.n) = ack;
 }
 
 /* Returns true if requests are still in flight. */

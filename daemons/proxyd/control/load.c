@@ -27,13 +27,12 @@ static void load_add_route(void *ctx, const struct stats_load *load)
 
 	if (out->samples.n == SAMPLES_MAX)
 		return;
-	out->samples.v = jaco_arena_append(reply->arena, out->samples.v, out->samples.n,
-					   sizeof(*out->samples.v));
-	out->samples.v[out->samples.n++] = (struct wire_load_sample){.service = load->service,
-								     .requests = load->requests,
-								     .errors = load->errors,
-								     .median_us = load->median_us,
-								     .slow_us = load->slow_us};
+	*JACO_ARENA_APPEND(reply->arena, out->samples.v, out->samples.n) =
+		(struct wire_load_sample){.service = load->service,
+					  .requests = load->requests,
+					  .errors = load->errors,
+					  .median_us = load->median_us,
+					  .slow_us = load->slow_us};
 }
 
 int proxyd_on_load_requests(struct live *live, struct jaco_call *call,

@@ -293,9 +293,7 @@ static struct listen_spec *new_task(const struct ports_entry *entry, const struc
 
 static void add_place(struct ports_entry *entry, const struct place *place)
 {
-	entry->places = jaco_grow(entry->places, &entry->cap_places, entry->n_places + 1,
-				  sizeof(*entry->places));
-	entry->places[entry->n_places++] = *place;
+	*JACO_APPEND(entry->places, entry->n_places, entry->cap_places) = *place;
 }
 
 /* Where an older process listens still, clients go to this one only, so that the older one can
@@ -502,9 +500,7 @@ static void ports_add(struct ports *ports, const struct ports_spec *spec)
 {
 	struct ports_entry *entry;
 
-	ports->entries = jaco_grow(ports->entries, &ports->cap_entries, ports->n_entries + 1,
-				   sizeof(*ports->entries));
-	entry = &ports->entries[ports->n_entries++];
+	entry = JACO_APPEND(ports->entries, ports->n_entries, ports->cap_entries);
 	*entry = (struct ports_entry){.spec = *spec, .is_wanted = true};
 	read_address(entry);
 }
@@ -560,9 +556,7 @@ static void ports_complain(struct ports *ports, struct ports_entry *entry,
 {
 	struct ports_problem *problem;
 
-	ports->problems = jaco_grow(ports->problems, &ports->cap_problems, ports->n_problems + 1,
-				    sizeof(*ports->problems));
-	problem = &ports->problems[ports->n_problems++];
+	problem = JACO_APPEND(ports->problems, ports->n_problems, ports->cap_problems);
 	*problem = (struct ports_problem){.spec = entry->spec,
 					  .port = jaco_addr_port(&entry->addr),
 					  .sys_errno = err->sys_errno};

@@ -154,8 +154,7 @@ static void task_list_held(struct worker *worker, void *arg)
 	struct hold *hold;
 
 	LIST_FOREACH(hold, &worker->holds, link) {
-		held->v = jaco_grow(held->v, &held->cap, held->n + 1, sizeof(*held->v));
-		held->v[held->n++] = hold->table->generation;
+		*JACO_APPEND(held->v, held->n, held->cap) = hold->table->generation;
 	}
 }
 

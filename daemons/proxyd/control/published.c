@@ -29,9 +29,7 @@ static struct tables_port *published_append(struct reader *reader,
 	struct tables *out = reader->out;
 	struct tables_port *added;
 
-	out->ports =
-		jaco_arena_append(reader->arena, out->ports, out->n_ports, sizeof(*out->ports));
-	added = &out->ports[out->n_ports++];
+	added = JACO_ARENA_APPEND(reader->arena, out->ports, out->n_ports);
 	*added = (struct tables_port){
 		.protocol = protocol,
 		.port = port->published,

@@ -53,10 +53,8 @@ static void symptom_report_add_paths(const struct paths *paths, int64_t now_ms,
 
 		if (!path->count || now_ms - path->last_ms > SYMPTOMS_WINDOW_MS)
 			continue;
-		out->paths.v =
-			jaco_arena_append(arena, out->paths.v, out->paths.n, sizeof(*out->paths.v));
 		/* A whole hash would confirm guesses at a hidden word. */
-		out->paths.v[out->paths.n++] = (struct wire_failing_path){
+		*JACO_ARENA_APPEND(arena, out->paths.v, out->paths.n) = (struct wire_failing_path){
 			.name = jaco_arena_strdup(arena, path->pattern.name),
 			.id = path->pattern.id % 1024,
 			.count = path->count,

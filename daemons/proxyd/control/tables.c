@@ -62,8 +62,7 @@ static void tables_add_inside(struct inside *inside, struct jaco_netmatch net)
 
 	if (jaco_netmatch_any(out->inside, out->n_inside, &net.ip))
 		return;
-	out->inside = jaco_arena_append(inside->arena, out->inside, out->n_inside, sizeof(net));
-	out->inside[out->n_inside++] = net;
+	*JACO_ARENA_APPEND(inside->arena, out->inside, out->n_inside) = net;
 }
 
 /* @deployment owns the network; NULL: none does. */
@@ -78,9 +77,8 @@ static void tables_add_inside_text(struct inside *inside, const char *text, cons
 	tables_add_inside(inside, net);
 	if (!deployment)
 		return;
-	out->subnets = jaco_arena_append(inside->arena, out->subnets, out->n_subnets,
-					 sizeof(*out->subnets));
-	out->subnets[out->n_subnets++] = (struct route_subnet){net, deployment};
+	*JACO_ARENA_APPEND(inside->arena, out->subnets, out->n_subnets) =
+		(struct route_subnet){net, deployment};
 }
 
 /* Replicas cannot see loopback, link-local or container clients, because responses to them would
@@ -147,9 +145,7 @@ static void tables_read_certificates(const struct jaco_view *view, struct jaco_a
 		    r->key[0] != '/' || strcmp(r->domain, domain) == 0)
 			continue;
 		domain = r->domain;
-		out->domains = jaco_arena_append(arena, out->domains, out->n_domains,
-						 sizeof(*out->domains));
-		out->domains[out->n_domains++] = (struct tables_domain){
+		*JACO_ARENA_APPEND(arena, out->domains, out->n_domains) = (struct tables_domain){
 			domain, tables_get_certificate(arena, out, &index, r)};
 	}
 	slots_fini(&index);
@@ -162,8 +158,7 @@ static void tables_add_stored(const struct jaco_view *view, struct jaco_arena *a
 
 	if (!cert)
 		return;
-	out->stored = jaco_arena_append(arena, out->stored, out->n_stored, sizeof(*out->stored));
-	out->stored[out->n_stored++] = cert;
+	*JACO_ARENA_APPEND(arena, out->stored, out->n_stored) = cert;
 }
 
 /* Collect the certificates that certd obtained for domains with `tls: auto`. */
@@ -192,9 +187,7 @@ static void tables_read_gateways(const struct jaco_view *view, const char *host,
 	JACO_VIEW_FOREACH_RECORD(view, "/subnet/", wire_subnet, subnet) {
 		if (strcmp(subnet->host, host) != 0 || !jaco_ipv4_parse(subnet->gateway, &ip))
 			continue;
-		out->gateways =
-			jaco_arena_append(arena, out->gateways, out->n_gateways, sizeof(ip));
-		out->gateways[out->n_gateways++] = ip;
+		*JACO_ARENA_APPEND(arena, out->gateways, out->n_gateways) = ip;
 	}
 }
 

@@ -82,9 +82,7 @@ void route_table_unref(struct route_table *take_table)
 
 void route_table_challenge(struct route_table *table, const char *token, const char *answer)
 {
-	table->challenges = jaco_grow(table->challenges, &table->cap_challenges,
-				      table->n_challenges + 1, sizeof(*table->challenges));
-	table->challenges[table->n_challenges++] =
+	*JACO_APPEND(table->challenges, table->n_challenges, table->cap_challenges) =
 		(struct route_challenge){jaco_arena_strdup(&table->arena, token),
 					 jaco_arena_strdup(&table->arena, answer)};
 }
@@ -544,8 +542,7 @@ void route_table_add_l4(struct route_table *table, const struct route_l4 *spec)
 {
 	struct route_l4 *l4;
 
-	table->l4 = jaco_grow(table->l4, &table->cap_l4, table->n_l4 + 1, sizeof(*table->l4));
-	l4 = &table->l4[table->n_l4++];
+	l4 = JACO_APPEND(table->l4, table->n_l4, table->cap_l4);
 	*l4 = *spec;
 	l4->service = copy(table, spec->service);
 	if (spec->n_targets)

@@ -42,9 +42,7 @@ static struct wire_cert_row *cert_add_row(struct cert_lister *l, const char *dom
 {
 	struct wire_cert_row *row;
 
-	l->list.items.v = jaco_arena_append(l->arena, l->list.items.v, l->list.items.n,
-					    sizeof(*l->list.items.v));
-	row = &l->list.items.v[l->list.items.n++];
+	row = JACO_ARENA_APPEND(l->arena, l->list.items.v, l->list.items.n);
 	*row = (struct wire_cert_row){.domain = jaco_arena_strdup(l->arena, domain)};
 	return row;
 }
@@ -473,9 +471,7 @@ static void cert_add_txt_record(struct txt_query *r, const struct wire_acme_acco
 	}
 	if (!*account->uri || !account->issuer)
 		return;
-	r->out.items.v = jaco_arena_append(r->arena, r->out.items.v, r->out.items.n,
-					   sizeof(*r->out.items.v));
-	r->out.items.v[r->out.items.n++] = (struct wire_cert_record){
+	*JACO_ARENA_APPEND(r->arena, r->out.items.v, r->out.items.n) = (struct wire_cert_record){
 		.authority = account->directory,
 		.name = jaco_txtproof_name(r->domain, r->arena),
 		.value = jaco_txtproof_value(r->domain, account->issuer, account->uri, r->arena)};

@@ -30,8 +30,7 @@ static void move_add(struct jaco_arena *arena, struct wire_strs *list, const cha
 {
 	if (wire_strs_has(list, text))
 		return;
-	list->v = jaco_arena_append(arena, list->v, list->n, sizeof(*list->v));
-	list->v[list->n++] = text;
+	*JACO_ARENA_APPEND(arena, list->v, list->n) = text;
 }
 
 static void move_ask(const struct move *move, const char *question)

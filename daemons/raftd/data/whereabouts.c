@@ -24,8 +24,7 @@ static void whereabouts_add(const struct whereabouts *all, const char *key, uint
 					  .revision = revision,
 					  .desc = desc,
 					  .msg = msg};
-	view->v = jaco_arena_append(all->arena, view->v, view->n, sizeof(entry));
-	view->v[view->n++] = entry;
+	*JACO_ARENA_APPEND(all->arena, view->v, view->n) = entry;
 }
 
 static int whereabouts_add_stored(const struct whereabouts *all, const char *prefix,

@@ -68,14 +68,11 @@ static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_er
 		if (!jaco_records_ports(&route, &port))
 			continue;
 		if (!other(facts, route.deployment)) {
-			facts->own = jaco_arena_append(facts->arena, facts->own, facts->n_own,
-						       sizeof(*facts->own));
-			facts->own[facts->n_own++] = port;
+			*JACO_ARENA_APPEND(facts->arena, facts->own, facts->n_own) = port;
 			continue;
 		}
-		facts->taken = jaco_arena_append(facts->arena, facts->taken, facts->n_taken,
-						 sizeof(*facts->taken));
-		facts->taken[facts->n_taken++] = (struct taken){port, route.deployment};
+		*JACO_ARENA_APPEND(facts->arena, facts->taken, facts->n_taken) =
+			(struct taken){port, route.deployment};
 	}
 	return rc;
 }
@@ -165,9 +162,8 @@ static void add_sshd(struct facts *facts, const char *host, const struct jaco_ad
 	char *text = jaco_arena_alloc(facts->arena, JACO_NETMATCH_TEXT_BYTES);
 
 	(void)jaco_netmatch_ip_render(text, &ip);
-	facts->sshds = jaco_arena_append(facts->arena, facts->sshds, facts->n_sshds,
-					 sizeof(*facts->sshds));
-	facts->sshds[facts->n_sshds++] = (struct sshd_fact){host, text, jaco_addr_port(addr)};
+	*JACO_ARENA_APPEND(facts->arena, facts->sshds, facts->n_sshds) =
+		(struct sshd_fact){host, text, jaco_addr_port(addr)};
 }
 
 /* Other nodes report theirs through proxyd. */
@@ -398,9 +394,8 @@ static void add_node_port(struct facts *facts, const char *text)
 
 	if (jaco_addr_parse(&addr, text, 0, NULL) < 0)
 		return; /* "off" */
-	facts->node_ports = jaco_arena_append(facts->arena, facts->node_ports, facts->n_node_ports,
-					      sizeof(*facts->node_ports));
-	facts->node_ports[facts->n_node_ports++] = jaco_addr_port(&addr);
+	*JACO_ARENA_APPEND(facts->arena, facts->node_ports, facts->n_node_ports) =
+		jaco_addr_port(&addr);
 }
 
 static void gather_node_ports(struct facts *facts, const struct jaco_config *config,

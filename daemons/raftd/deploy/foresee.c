@@ -152,10 +152,7 @@ static void foresee_list_networks(struct foresee *foresee, const struct wire_dep
 
 			if (foresee_find(foresee, name))
 				continue;
-			foresee->networks =
-				jaco_arena_append(arena, foresee->networks, foresee->n_networks,
-						  sizeof(*foresee->networks));
-			foresee->networks[foresee->n_networks++] =
+			*JACO_ARENA_APPEND(arena, foresee->networks, foresee->n_networks) =
 				(struct foresee_network){.name = name};
 		}
 }

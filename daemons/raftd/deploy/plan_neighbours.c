@@ -33,9 +33,8 @@ static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct j
 		if (one.deleting || jaco_str_eq(one.name, plan->now->name) ||
 		    !neighbours_is_member(&one))
 			continue;
-		others->v = jaco_arena_append(plan->arena, others->v, others->n,
-					      sizeof(const struct wire_deployment *));
-		others->v[others->n++] = jaco_arena_memdup(plan->arena, &one, sizeof(one));
+		*JACO_ARENA_APPEND(plan->arena, others->v, others->n) =
+			jaco_arena_memdup(plan->arena, &one, sizeof(one));
 	}
 	return rc;
 }

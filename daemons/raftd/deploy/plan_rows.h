@@ -23,8 +23,8 @@ static inline const struct wire_change *plan_rows_find(const struct plan_rows *r
 static inline void plan_rows_add(struct plan_rows *rows, struct jaco_arena *arena,
 				 enum jaco_difference kind, const char *object, const char *effect)
 {
-	rows->v = jaco_arena_append(arena, rows->v, rows->n, sizeof(*rows->v));
-	rows->v[rows->n++] = (struct wire_change){.kind = kind, .object = object, .effect = effect};
+	*JACO_ARENA_APPEND(arena, rows->v, rows->n) =
+		(struct wire_change){.kind = kind, .object = object, .effect = effect};
 }
 
 /* plan_mounts.c: a row for each new or changed volume and mount; @out gets left and kept_data. */

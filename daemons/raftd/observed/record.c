@@ -71,9 +71,7 @@ static struct records_owner *get_owner(struct records *records, const char *host
 
 	if (owner)
 		return owner;
-	records->owners = jaco_grow(records->owners, &records->owners_cap, records->n_owners + 1,
-				    sizeof(*owner));
-	owner = &records->owners[records->n_owners++];
+	owner = JACO_APPEND(records->owners, records->n_owners, records->owners_cap);
 	*owner = (struct records_owner){.incarnation = 0};
 	(void)jaco_str_copy(owner->owner, sizeof(owner->owner), host);
 	return owner;

@@ -372,9 +372,7 @@ int promotion_list_for_drain(struct raftd *raftd, struct jaco_arena *arena, cons
 		if (one.retired || !jaco_str_eq(one.from_node, host) ||
 		    !promotion_decide(raftd, arena, &one, false).serves_drain)
 			continue;
-		out->standbys.v =
-			jaco_arena_append(arena, out->standbys.v, out->standbys.n, sizeof(one));
-		out->standbys.v[out->standbys.n++] = one;
+		*JACO_ARENA_APPEND(arena, out->standbys.v, out->standbys.n) = one;
 	}
 	return rc;
 }

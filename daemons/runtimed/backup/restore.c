@@ -298,9 +298,8 @@ static void restore_add_place(struct restore *restore, const char *name, const c
 {
 	struct jaco_pairs *places = &restore->places;
 
-	places->items = jaco_arena_append(&restore->arena, places->items, places->n,
-					  sizeof(*places->items));
-	places->items[places->n++] = (struct jaco_pair){name, place};
+	*JACO_ARENA_APPEND(&restore->arena, places->items, places->n) =
+		(struct jaco_pair){name, place};
 }
 
 /* One of several directories may stay, as long as the load does not write to it. */

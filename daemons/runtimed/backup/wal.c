@@ -9,8 +9,7 @@
 
 static void wal_add(struct wal_list *list, const struct snapshot *one, struct jaco_arena *arena)
 {
-	list->v = jaco_arena_append(arena, list->v, list->n, sizeof(*list->v));
-	list->v[list->n++] = one;
+	*JACO_ARENA_APPEND(arena, list->v, list->n) = one;
 }
 
 /* A later timeline comes last, so it wins over a primary that was cut off and kept writing. */

@@ -73,9 +73,7 @@ static int freeze_attach(struct freeze *freeze, pid_t thread, struct jaco_err *e
 
 		return err->sys_errno == ESRCH || freeze_has_ended(thread) ? 0 : rc;
 	}
-	freeze->pending = jaco_grow(freeze->pending, &freeze->cap_pending, freeze->n_pending + 1,
-				    sizeof(*freeze->pending));
-	freeze->pending[freeze->n_pending++] = thread;
+	*JACO_APPEND(freeze->pending, freeze->n_pending, freeze->cap_pending) = thread;
 	return 0;
 }
 

@@ -22,8 +22,7 @@ int names_read(struct names *names, int fd, struct jaco_err *err)
 	for (errno = 0; (entry = readdir(dir)); errno = 0) {
 		if (jaco_str_eq(entry->d_name, ".") || jaco_str_eq(entry->d_name, ".."))
 			continue;
-		names->items = jaco_grow(names->items, &cap, names->n + 1, sizeof(char *));
-		names->items[names->n++] = jaco_strdup(entry->d_name);
+		*JACO_APPEND(names->items, names->n, cap) = jaco_strdup(entry->d_name);
 	}
 	rc = errno && errno != ENOENT ? jaco_err_errno(err, "cannot read the directory") : 0;
 	(void)closedir(dir);

@@ -93,8 +93,7 @@ static void prune_append(struct prune *prune, const char *image, int64_t idle_ms
 
 	if (prune->n >= ITEMS_MAX || !jaco_str_copy(item.name, sizeof(item.name), image))
 		return;
-	prune->items = jaco_grow(prune->items, &prune->cap, prune->n + 1, sizeof(*prune->items));
-	prune->items[prune->n++] = item;
+	*JACO_APPEND(prune->items, prune->n, prune->cap) = item;
 }
 
 void prune_track(struct runtimed *rt, const char *image)

@@ -75,8 +75,7 @@ static void memory_add(struct memory *memory, const struct memory_item *item)
 {
 	if (memory->n >= ENGINE_CONTAINERS_MAX)
 		return;
-	memory->items = jaco_grow(memory->items, &memory->cap, memory->n + 1, sizeof(*item));
-	memory->items[memory->n++] = *item;
+	*JACO_APPEND(memory->items, memory->n, memory->cap) = *item;
 }
 
 static void memory_render_head(char out[static HEAD_BYTES], const struct jaco_buf *list)

@@ -57,8 +57,7 @@ static bool sizes_is_mounted(const struct jaco_view *view, const struct wire_str
 
 static void sizes_add(struct sizes *sizes, const char *name, const char *deployment, uint64_t bytes)
 {
-	sizes->v = jaco_arena_append(&sizes->arena, sizes->v, sizes->n, sizeof(*sizes->v));
-	sizes->v[sizes->n++] = (struct sizes_result){
+	*JACO_ARENA_APPEND(&sizes->arena, sizes->v, sizes->n) = (struct sizes_result){
 		.name = jaco_arena_strdup(&sizes->arena, name),
 		.deployment = deployment ? jaco_arena_strdup(&sizes->arena, deployment) : NULL,
 		.bytes = bytes};

@@ -40,14 +40,12 @@ static void volumes_on_volume(void *ctx, const char *name, const char *deploymen
 
 	if (volumes->found.volumes.n == REPORTED_MAX)
 		return;
-	volumes->found.volumes.v =
-		jaco_arena_append(&volumes->arena, volumes->found.volumes.v,
-				  volumes->found.volumes.n, sizeof(*volumes->found.volumes.v));
-	volumes->found.volumes.v[volumes->found.volumes.n++] = (struct wire_obs_volume){
-		.name = jaco_arena_strdup(&volumes->arena, name),
-		.deployment = jaco_arena_strdup(&volumes->arena, deployment),
-		.created = (uint64_t)created_ms,
-		.preview = is_preview};
+	*JACO_ARENA_APPEND(&volumes->arena, volumes->found.volumes.v, volumes->found.volumes.n) =
+		(struct wire_obs_volume){.name = jaco_arena_strdup(&volumes->arena, name),
+					 .deployment =
+						 jaco_arena_strdup(&volumes->arena, deployment),
+					 .created = (uint64_t)created_ms,
+					 .preview = is_preview};
 }
 
 static void volumes_add_named(struct volumes *volumes, const char *name)
@@ -59,9 +57,8 @@ static void volumes_add_named(struct volumes *volumes, const char *name)
 			return;
 	if (found->named.n == REPORTED_MAX)
 		return;
-	found->named.v = jaco_arena_append(&volumes->arena, found->named.v, found->named.n,
-					   sizeof(*found->named.v));
-	found->named.v[found->named.n++] = jaco_arena_strdup(&volumes->arena, name);
+	*JACO_ARENA_APPEND(&volumes->arena, found->named.v, found->named.n) =
+		jaco_arena_strdup(&volumes->arena, name);
 }
 
 /* A host may have thousands of anonymous volumes; only those that were imported matter. */
@@ -92,13 +89,11 @@ static void volumes_on_compose_volume(void *ctx, const char *name, const char *p
 	}
 	if (found->others.n == REPORTED_MAX)
 		return;
-	found->others.v = jaco_arena_append(&volumes->arena, found->others.v, found->others.n,
-					    sizeof(*found->others.v));
-	found->others.v[found->others.n++] = (struct wire_compose_volume){
-		.name = jaco_arena_strdup(&volumes->arena, name),
-		.project = jaco_arena_strdup(&volumes->arena, project),
-		.volume = jaco_arena_strdup(&volumes->arena, volume),
-		.stack = is_stack};
+	*JACO_ARENA_APPEND(&volumes->arena, found->others.v, found->others.n) =
+		(struct wire_compose_volume){.name = jaco_arena_strdup(&volumes->arena, name),
+					     .project = jaco_arena_strdup(&volumes->arena, project),
+					     .volume = jaco_arena_strdup(&volumes->arena, volume),
+					     .stack = is_stack};
 }
 
 static void volumes_clear_busy(struct volumes *volumes)
@@ -111,9 +106,7 @@ static void volumes_on_user(void *ctx, const char *volume, const char *container
 {
 	struct volumes *volumes = ((struct runtimed *)ctx)->volumes;
 
-	volumes->busy = jaco_grow(volumes->busy, &volumes->cap_busy, volumes->n_busy + 1,
-				  sizeof(*volumes->busy));
-	volumes->busy[volumes->n_busy++] = jaco_strdup(volume);
+	*JACO_APPEND(volumes->busy, volumes->n_busy, volumes->cap_busy) = jaco_strdup(volume);
 }
 
 static int volumes_compare(const void *a, const void *b)
@@ -424,9 +417,7 @@ static void removal_on_volume(void *ctx, const char *name, const char *deploymen
 	    (removal->only ? !jaco_str_eq(name, removal->only)
 			   : removal_find_standby(removal->rt, name) != NULL))
 		return;
-	removal->names =
-		jaco_grow(removal->names, &removal->cap, removal->n + 1, sizeof(*removal->names));
-	removal->names[removal->n++] = jaco_strdup(name);
+	*JACO_APPEND(removal->names, removal->n, removal->cap) = jaco_strdup(name);
 }
 
 static void removal_on_listed(void *ctx, const struct jaco_err *err)

@@ -492,9 +492,7 @@ static void keeper_check_takeover(const struct keeper *keeper, struct jaco_stand
 		last = NULL; /* it failed with its primary, so this is no repetition */
 	if (last && !keeper_is_due(keeper, record_ms(last->since), STANDBY_RETRY_MS))
 		return;
-	out->promotions = jaco_arena_append(keeper->arena, out->promotions, out->n_promotions,
-					    sizeof(*out->promotions));
-	out->promotions[out->n_promotions++] =
+	*JACO_ARENA_APPEND(keeper->arena, out->promotions, out->n_promotions) =
 		(struct wire_operation_submit){.deployment = record->deployment,
 					       .kind = JACO_OPERATION_PROMOTE,
 					       .part = record->service,

@@ -68,11 +68,10 @@ static void remembered_list_containers(struct update *u)
 			const struct wire_replica_gen *desired =
 				remembered_find_desired(u, seen->id, gen->generation);
 
-			u->containers = jaco_arena_append(u->arena, u->containers, u->n_containers,
-							  sizeof(*u->containers));
-			u->containers[u->n_containers++] = (struct container){
-				seen->id, gen, is_reachable,
-				is_reachable && desired && desired->intent != JACO_INTENT_DRAIN};
+			*JACO_ARENA_APPEND(u->arena, u->containers, u->n_containers) =
+				(struct container){seen->id, gen, is_reachable,
+						   is_reachable && desired &&
+							   desired->intent != JACO_INTENT_DRAIN};
 		}
 	}
 }
@@ -159,8 +158,7 @@ static void remembered_append(struct update *u, const struct wire_remembered_add
 	for (size_t i = 0; i < u->n; i++)
 		if (jaco_str_eq(u->v[i].address, old->address))
 			return;
-	u->v = jaco_arena_append(u->arena, u->v, u->n, sizeof(*u->v));
-	u->v[u->n++] = *old;
+	*JACO_ARENA_APPEND(u->arena, u->v, u->n) = *old;
 }
 
 static void remembered_add_leaving(struct update *u)
@@ -203,9 +201,7 @@ static void remembered_add_clients(const struct update *u, struct clients *clien
 			const struct wire_obs_gen *seen = jaco_view_seen(u->view, replica->id, gen);
 
 			clients->oldest_ms = JACO_MIN(clients->oldest_ms, gen->placed);
-			clients->started_ms = jaco_arena_append(u->arena, clients->started_ms,
-								clients->n, sizeof(uint64_t));
-			clients->started_ms[clients->n++] =
+			*JACO_ARENA_APPEND(u->arena, clients->started_ms, clients->n) =
 				seen && seen->started ? seen->started : gen->placed;
 		}
 	}

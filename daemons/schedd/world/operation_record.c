@@ -103,12 +103,9 @@ void operation_record_fill(struct world *world, const struct jaco_view *view,
 {
 	const struct jaco_view_entry *entry;
 
-	JACO_VIEW_FOREACH(view, "/operation/", entry) {
-		world->operations = jaco_arena_append(arena, world->operations, world->n_operations,
-						      sizeof(*world->operations));
-		world->operations[world->n_operations++] =
+	JACO_VIEW_FOREACH(view, "/operation/", entry)
+		*JACO_ARENA_APPEND(arena, world->operations, world->n_operations) =
 			operation_record_read(view, entry, arena);
-	}
 }
 
 struct wire_operation operation_record_update(const struct wire_operation *stored,

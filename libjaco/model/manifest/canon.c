@@ -28,9 +28,8 @@ static void add(struct canon *canon, const char *key, const char *value)
 {
 	if (!value)
 		return;
-	canon->pairs.items = jaco_arena_append(canon->arena, canon->pairs.items, canon->pairs.n,
-					       sizeof(*canon->pairs.items));
-	canon->pairs.items[canon->pairs.n++] = (struct jaco_pair){.key = key, .value = value};
+	*JACO_ARENA_APPEND(canon->arena, canon->pairs.items, canon->pairs.n) =
+		(struct jaco_pair){.key = key, .value = value};
 }
 
 static void add_number(struct canon *canon, const char *key, int64_t value)

@@ -20,9 +20,7 @@ static struct jaco_change_item *add(struct differ *differ, enum jaco_change_kind
 {
 	struct jaco_change_item *item;
 
-	differ->diff.items = jaco_arena_append(differ->arena, differ->diff.items, differ->diff.n,
-					       sizeof(*differ->diff.items));
-	item = &differ->diff.items[differ->diff.n++];
+	item = JACO_ARENA_APPEND(differ->arena, differ->diff.items, differ->diff.n);
 	*item = (struct jaco_change_item){.kind = kind, .change = change, .name = name};
 	return item;
 }
@@ -83,9 +81,7 @@ static void add_field(struct jaco_arena *arena, struct jaco_change_item *item, c
 	key = written_key(arena, key);
 	if (item->n_fields && strcmp(item->fields[item->n_fields - 1].key, key) == 0)
 		return;
-	item->fields =
-		jaco_arena_append(arena, item->fields, item->n_fields, sizeof(*item->fields));
-	item->fields[item->n_fields++] =
+	*JACO_ARENA_APPEND(arena, item->fields, item->n_fields) =
 		(struct jaco_field_change){.key = key, .before = before, .after = after};
 }
 

@@ -29,9 +29,7 @@ void jaco_findings_add(struct jaco_findings *findings, const struct jaco_finding
 		findings->n_dropped++;
 		return;
 	}
-	findings->items = jaco_arena_append(findings->arena, findings->items, findings->n,
-					    sizeof(*findings->items));
-	findings->items[findings->n++] = *finding;
+	*JACO_ARENA_APPEND(findings->arena, findings->items, findings->n) = *finding;
 }
 
 JACO_PRINTF(2, 0)

@@ -68,15 +68,12 @@ static void rerun_note(struct jaco_diff *diff, const char *service, const char *
 	struct jaco_change_item *item = jaco_rerun_find(diff, service);
 
 	if (!item) {
-		diff->items = jaco_arena_append(arena, diff->items, diff->n, sizeof(*item));
-		item = &diff->items[diff->n++];
+		item = JACO_ARENA_APPEND(arena, diff->items, diff->n);
 		*item = (struct jaco_change_item){JACO_CHANGE_SERVICE, JACO_CHANGE_CHANGED,
 						  service};
 	}
 	item->recreates = true;
-	item->fields =
-		jaco_arena_append(arena, item->fields, item->n_fields, sizeof(*item->fields));
-	item->fields[item->n_fields++] =
+	*JACO_ARENA_APPEND(arena, item->fields, item->n_fields) =
 		(struct jaco_field_change){.key = jaco_arena_printf(arena, "because of %s", cause)};
 }
 

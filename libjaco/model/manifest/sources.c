@@ -216,8 +216,7 @@ static struct uses sources_list_lost(const struct jaco_manifest *before,
 			if (!sources_is_precious(&old) ||
 			    sources_find(after, jaco_pieces_place(old.mount), true))
 				continue;
-			lost.v = jaco_arena_append(arena, lost.v, lost.n, sizeof(old));
-			lost.v[lost.n++] = old;
+			*JACO_ARENA_APPEND(arena, lost.v, lost.n) = old;
 		}
 	return lost;
 }
@@ -314,8 +313,7 @@ struct jaco_replacement *jaco_sources_list_replaced(const struct jaco_manifest *
 
 			if (!one.before.kind || sources_is_listed(list, *out_n, &one.after))
 				continue;
-			list = jaco_arena_append(arena, list, *out_n, sizeof(*list));
-			list[(*out_n)++] = one;
+			*JACO_ARENA_APPEND(arena, list, *out_n) = one;
 		}
 	return list;
 }

@@ -9,9 +9,7 @@
 void jaco_compose_add_file(struct jaco_read *read, struct jaco_service *service,
 			   const struct jaco_file *file)
 {
-	service->files =
-		jaco_arena_append(read->arena, service->files, service->n_files, sizeof(*file));
-	service->files[service->n_files++] = *file;
+	*JACO_ARENA_APPEND(read->arena, service->files, service->n_files) = *file;
 }
 
 struct file_use {

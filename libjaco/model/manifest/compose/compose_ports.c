@@ -67,9 +67,7 @@ static bool add_port(struct jaco_read *read, struct jaco_service *service, struc
 	struct jaco_port *place;
 
 	if (service->n_ports < JACO_PORTS_PER_SERVICE) {
-		service->ports = jaco_arena_append(read->arena, service->ports, service->n_ports,
-						   sizeof(port));
-		place = &service->ports[service->n_ports++];
+		place = JACO_ARENA_APPEND(read->arena, service->ports, service->n_ports);
 	} else {
 		place = make_room(service, &port);
 	}
@@ -153,8 +151,7 @@ static bool expand(struct jaco_read *read, struct jaco_service *service, struct 
 	base.target = target.first;
 	base.more = (uint16_t)(target.last - target.first);
 	base.published = base.mode == JACO_PORT_EXPOSED ? 0 : published.first;
-	of->written = jaco_arena_append(read->arena, of->written, of->n_written, sizeof(base));
-	of->written[of->n_written++] = base;
+	*JACO_ARENA_APPEND(read->arena, of->written, of->n_written) = base;
 	add_each(read, service, base);
 	return true;
 }

@@ -19,9 +19,7 @@ static bool is_path(const char *source)
 static void add_mount(struct jaco_read *read, struct jaco_service *service, struct jaco_mount mount)
 {
 	mount.order = (uint32_t)service->n_mounts;
-	service->mounts =
-		jaco_arena_append(read->arena, service->mounts, service->n_mounts, sizeof(mount));
-	service->mounts[service->n_mounts++] = mount;
+	*JACO_ARENA_APPEND(read->arena, service->mounts, service->n_mounts) = mount;
 }
 
 /* Paths that begin with "." or "~" are made absolute by the client.  A server that still sees one

@@ -63,9 +63,7 @@ static void backup_add_part(struct jaco_read *read, struct overlay_backup *backu
 					"\"%.63s\" appears twice in backup", part->part);
 			return;
 		}
-	backup->parts = jaco_arena_append(read->arena, backup->parts, backup->n_parts,
-					  sizeof(*backup->parts));
-	backup->parts[backup->n_parts++] = *part;
+	*JACO_ARENA_APPEND(read->arena, backup->parts, backup->n_parts) = *part;
 }
 
 static void backup_fill_stop(struct jaco_read *read, const struct jaco_yaml_node *node, void *out)

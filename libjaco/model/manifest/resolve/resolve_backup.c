@@ -130,9 +130,7 @@ static void backup_add_drills(struct jaco_read *read, struct overlay_backup *bac
 			continue;
 		part.is_drill = true;
 		part.dump = NULL;
-		backup->parts = jaco_arena_append(read->arena, backup->parts, backup->n_parts,
-						  sizeof(*backup->parts));
-		backup->parts[backup->n_parts++] = part;
+		*JACO_ARENA_APPEND(read->arena, backup->parts, backup->n_parts) = part;
 	}
 }
 

@@ -30,9 +30,7 @@ bool jaco_gate_is_shut(const struct jaco_gate *gate, const struct jaco_strings *
 static void add_gate(struct resolve *resolve, struct jaco_service *service,
 		     const struct jaco_gate *gate)
 {
-	service->gates = jaco_arena_append(resolve->read->arena, service->gates, service->n_gates,
-					   sizeof(*gate));
-	service->gates[service->n_gates++] = *gate;
+	*JACO_ARENA_APPEND(resolve->read->arena, service->gates, service->n_gates) = *gate;
 	service->is_privileged |= !gate->is_of_scope;
 }
 

@@ -32,8 +32,7 @@ static void add_mount(struct resolve *resolve, struct jaco_service *s, struct ja
 {
 	mount.order = (uint32_t)s->n_mounts;
 	mount.read_only |= is_read_only;
-	s->mounts = jaco_arena_append(resolve->read->arena, s->mounts, s->n_mounts, sizeof(mount));
-	s->mounts[s->n_mounts++] = mount;
+	*JACO_ARENA_APPEND(resolve->read->arena, s->mounts, s->n_mounts) = mount;
 }
 
 /* What volumes: has as a file sent along, and no configs or secrets. */

@@ -114,9 +114,7 @@ static void note_line(struct jaco_yaml_lines *lines, const struct jaco_yaml_entr
 {
 	if (!lines)
 		return;
-	lines->items = jaco_arena_append(lines->arena, lines->items, lines->n,
-					 sizeof(const struct jaco_yaml_entry *));
-	lines->items[lines->n++] = entry;
+	*JACO_ARENA_APPEND(lines->arena, lines->items, lines->n) = entry;
 }
 
 /* --- variables that services share --- */
