@@ -107,6 +107,15 @@ struct raftd {
 	unsigned tries; /* of the call whose handler runs again after a conflict */
 };
 
+/* Declare `struct @type @record`, and read each stored record below @prefix into it, in key order.
+ * Afterwards @rc is 0 at the end, 1 if the loop was left early, or the error of store_next().  The
+ * outer loop runs once, and only holds the key. */
+#define RAFTD_FOREACH(raftd, prefix, type, record, arena, rc, err)                                 \
+	for (char key_[JACO_KEY_MAX + 1] = "", *once_ = key_; once_; once_ = NULL)                 \
+		for (struct type record;                                                           \
+		     ((rc) = store_next(&(raftd)->node.store, prefix, key_, &type##_desc, arena,   \
+					&(record), NULL, err)) > 0;)
+
 /* Open what is on disk; make sockets.  @raftd is zeroed but for its lock_fd, which is -1.
  * Errors: INTERNAL - damaged store, INVALID configuration, CONFLICT - another raftd runs on this
  * directory. */

@@ -185,12 +185,9 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 static int cert_find_user(struct raftd *raftd, const char *domain, struct jaco_arena *arena,
 			  struct wire_deployment *out, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment deployment;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/deployment/", key, &wire_deployment_desc,
-				arena, &deployment, NULL, err)) > 0)
+	RAFTD_FOREACH(raftd, "/deployment/", wire_deployment, deployment, arena, rc, err)
 		if (jaco_records_cert_use(&deployment, domain)) {
 			*out = deployment;
 			break;

@@ -12,13 +12,11 @@
 
 static int domain_check_ports(struct draft *txn, const char *name, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute route;
 	struct jaco_port port;
 	int rc;
 
-	while ((rc = store_next(&txn->raftd->node.store, jaco_keys_tcproute(txn->arena, ""), key,
-				&wire_tcproute_desc, txn->arena, &route, NULL, err)) > 0)
+	RAFTD_FOREACH(txn->raftd, jaco_keys_tcproute(txn->arena, ""), wire_tcproute, route,
+		      txn->arena, rc, err)
 		if (jaco_records_ports(&route, &port) && jaco_domain_conflicts(&port))
 			return jaco_err_set(err, JACO_PORT_CONFLICT,
 					    "cannot serve %s: %s/%s publishes port 53, which the "

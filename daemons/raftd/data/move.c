@@ -189,15 +189,12 @@ static int move_check_absent(const struct move *move, const struct jaco_volume *
 			     struct jaco_err *err)
 {
 	const struct wire_operation *asked = move->asked;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
 	int rc;
 
 	if (jaco_str_eq(volume->name, asked->part))
 		return jaco_err_set(err, JACO_PATH_NOT_FOUND, "%s has no data of %s/%s",
 				    asked->from_node, asked->deployment, asked->part);
-	while ((rc = store_next(&move->raftd->node.store, "/node/", key, &wire_node_desc,
-				move->arena, &node, NULL, err)) > 0)
+	RAFTD_FOREACH(move->raftd, "/node/", wire_node, node, move->arena, rc, err)
 		if (volume_is_on_node(move->raftd, move->arena, node.host, volume->engine_name))
 			return jaco_err_set(err, JACO_CONFLICT, "%s is on %s, and %s on %s",
 					    asked->part, asked->from_node, volume->name, node.host);
@@ -233,12 +230,9 @@ static void move_ask_about_deployment(const struct move *move, const struct wire
 static int move_ask_about_others(const struct move *move, const struct jaco_volume *volume,
 				 struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment other;
 	int rc;
 
-	while ((rc = store_next(&move->raftd->node.store, "/deployment/", key,
-				&wire_deployment_desc, move->arena, &other, NULL, err)) > 0)
+	RAFTD_FOREACH(move->raftd, "/deployment/", wire_deployment, other, move->arena, rc, err)
 		if (!jaco_str_eq(other.name, move->deployment->name))
 			move_ask_about_deployment(move, &other, volume->engine_name);
 	if (volume->is_external && !volume->is_kept)
@@ -271,12 +265,9 @@ static int move_check_directory_users(const struct move *move, const struct wire
 static int move_check_directory(const struct move *move, const struct jaco_directory *directory,
 				struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment other;
 	int rc;
 
-	while ((rc = store_next(&move->raftd->node.store, "/deployment/", key,
-				&wire_deployment_desc, move->arena, &other, NULL, err)) > 0) {
+	RAFTD_FOREACH(move->raftd, "/deployment/", wire_deployment, other, move->arena, rc, err) {
 		if (jaco_str_eq(other.name, move->deployment->name))
 			continue;
 		if (move_check_directory_users(move, &other, directory->path, err) < 0)

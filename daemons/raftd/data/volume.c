@@ -209,8 +209,6 @@ int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
 {
 	jaco_auto(jaco_buf) struct jaco_buf list = JACO_BUF_INIT, text = JACO_BUF_INIT;
 	const char *prefix = jaco_arena_printf(arena, KEY, manifest->deployment, "");
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
 	int rc;
 
 	for (size_t i = 0; i < req->anonymous.n; i++) {
@@ -222,8 +220,7 @@ int volume_append_anonymous(struct raftd *raftd, struct jaco_arena *arena,
 					    "anonymous: cannot import %.63s", pair->key);
 		volume_append_mount(&list, pair->key, pair->value);
 	}
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_kept_volume_desc, arena,
-				&kept, NULL, err)) > 0)
+	RAFTD_FOREACH(raftd, prefix, wire_kept_volume, kept, arena, rc, err)
 		if (kept.mount && !volume_is_mount_requested(req, &kept) &&
 		    !volume_is_mounted(manifest, kept.volume))
 			volume_append_mount(&list, kept.volume, kept.mount);
@@ -270,12 +267,9 @@ int volume_choose(struct raftd *raftd, const struct jaco_call *call,
 
 int volume_is_any_recorded(struct raftd *raftd, struct jaco_arena *arena, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_revision revision;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/revision/", key, &wire_revision_desc, arena,
-				&revision, NULL, err)) > 0)
+	RAFTD_FOREACH(raftd, "/revision/", wire_revision, revision, arena, rc, err)
 		if (revision.volumes.n > 0)
 			return 1;
 	return rc;
@@ -312,12 +306,9 @@ static int volume_follow_switch(struct draft *txn, const struct jaco_manifest *m
 				struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(txn->arena, KEY, now->deployment, "");
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_kept_volume kept;
 	int rc;
 
-	while ((rc = store_next(&txn->raftd->node.store, prefix, key, &wire_kept_volume_desc,
-				txn->arena, &kept, NULL, err)) > 0) {
+	RAFTD_FOREACH(txn->raftd, prefix, wire_kept_volume, kept, txn->arena, rc, err) {
 		if (!jaco_str_eq(kept.engine_name, before) ||
 		    jaco_manifest_volume(manifest, kept.volume))
 			continue;

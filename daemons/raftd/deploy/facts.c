@@ -58,13 +58,10 @@ static const char *other(const struct facts *facts, const char *owner)
 
 static int gather_ports(struct raftd *raftd, struct facts *facts, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_tcproute route;
 	struct jaco_port port;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/tcproute/", key, &wire_tcproute_desc,
-				facts->arena, &route, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, "/tcproute/", wire_tcproute, route, facts->arena, rc, err) {
 		if (!jaco_records_ports(&route, &port))
 			continue;
 		if (!other(facts, route.deployment)) {

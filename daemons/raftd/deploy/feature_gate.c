@@ -111,12 +111,9 @@ static int gate_list_lacking(struct raftd *raftd, struct jaco_arena *arena,
 			     enum jaco_feature feature, struct jaco_buf *names,
 			     struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
 	int rc, n = 0;
 
-	while ((rc = store_next(&raftd->node.store, "/node/", key, &wire_node_desc, arena, &node,
-				NULL, err)) > 0)
+	RAFTD_FOREACH(raftd, "/node/", wire_node, node, arena, rc, err)
 		if (!jaco_feature_is_supported(feature, gate_find_level(raftd, &node)))
 			jaco_buf_printf(names, "%s%s", n++ ? ", " : "", node.host);
 	return rc < 0 ? rc : n;

@@ -24,12 +24,10 @@ static bool neighbours_is_member(const struct wire_deployment *deployment)
 static int neighbours_read(struct raftd *raftd, struct name_plan *plan, struct jaco_err *err)
 {
 	struct jaco_neighbours *others = &plan->others;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment one;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, jaco_keys_deployment(plan->arena, ""), key,
-				&wire_deployment_desc, plan->arena, &one, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, jaco_keys_deployment(plan->arena, ""), wire_deployment, one,
+		      plan->arena, rc, err) {
 		if (one.deleting || jaco_str_eq(one.name, plan->now->name) ||
 		    !neighbours_is_member(&one))
 			continue;
@@ -88,12 +86,9 @@ static int neighbours_add_login(struct raftd *raftd, const struct name_plan *pla
 {
 	jaco_auto(jaco_arena) struct jaco_arena scratch = JACO_ARENA_INIT;
 	struct wire_strs users = {.n = 0};
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_route route;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, "/route/", key, &wire_route_desc, &scratch,
-				&route, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, "/route/", wire_route, route, &scratch, rc, err) {
 		if (jaco_str_eq(jaco_neighbours_find_login(&route, plan->now->name), service))
 			jaco_neighbours_add(&users, route.deployment, plan->arena);
 		jaco_arena_reset(&scratch);

@@ -50,12 +50,9 @@ static bool protection_decodes_wal(const struct jaco_service *service)
 static int protection_count_members(struct apply *apply, size_t *out, struct jaco_err *err)
 {
 	struct jaco_arena *arena = apply->call->arena;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
 	int rc;
 
-	while ((rc = store_next(&apply->raftd->node.store, jaco_keys_node(arena, ""), key,
-				&wire_node_desc, arena, &node, NULL, err)) > 0)
+	RAFTD_FOREACH(apply->raftd, jaco_keys_node(arena, ""), wire_node, node, arena, rc, err)
 		(*out)++;
 	return rc;
 }

@@ -125,12 +125,9 @@ static int redeploy_check_no_rollout(struct raftd *raftd, struct jaco_call *call
 				     const char *deployment, struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(call->arena, "/rollout/%s/", deployment);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_rollout rollout;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_rollout_desc, call->arena,
-				&rollout, NULL, err)) > 0)
+	RAFTD_FOREACH(raftd, prefix, wire_rollout, rollout, call->arena, rc, err)
 		if (rollout.state == JACO_ROLLOUT_IN_PROGRESS || rollout.overdue)
 			return jaco_err_set(err, JACO_CONFLICT, "%s/%s is being rolled out",
 					    deployment, rollout.service);

@@ -101,14 +101,11 @@ static int find_flaw(struct raftd *raftd, struct jaco_call *call, const struct w
 {
 	const char *prefix = jaco_arena_printf(call->arena, "/replica/%s/", old->name);
 	const struct wire_service *last = NULL; /* replicas come service by service */
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
 	bool has_run = true;
 	int rc;
 
 	*out = NULL;
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, call->arena,
-				&replica, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, prefix, wire_replica, replica, call->arena, rc, err) {
 		const struct wire_service *service = deploy_service(old, replica.service);
 		const struct wire_replica_gen *gen = settled_gen(&replica);
 

@@ -215,16 +215,14 @@ static int sharing_find_compose_name(const struct sharing *sharing, struct jaco_
 {
 	struct jaco_arena *arena = sharing->call->arena;
 	const struct wire_strs *asked = &sharing->req->networks;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_shared_network record;
 	int rc;
 
 	for (size_t i = 0; i < asked->n; i++)
 		if (sharing_is_requested(sharing, asked->v[i]) &&
 		    sharing_is_compose_name(asked->v[i], sharing, network))
 			network->public_name = asked->v[i];
-	while ((rc = store_next(&sharing->raftd->node.store, jaco_keys_network(arena, ""), key,
-				&wire_shared_network_desc, arena, &record, NULL, err)) > 0)
+	RAFTD_FOREACH(sharing->raftd, jaco_keys_network(arena, ""), wire_shared_network, record,
+		      arena, rc, err)
 		if (record.imported && sharing_is_compose_name(record.name, sharing, network))
 			network->public_name = record.name;
 	return rc;

@@ -84,12 +84,9 @@ static int together_count_placed(struct raftd *raftd, struct jaco_arena *arena,
 	const char *prefix =
 		jaco_keys_replica(arena, jaco_arena_printf(arena, "%s/%s/", deployment, service));
 	const char *first = NULL;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_replica replica;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_replica_desc, arena,
-				&replica, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, prefix, wire_replica, replica, arena, rc, err) {
 		const char *host = replica.generations.n > 0
 					   ? replica.generations.v[replica.generations.n - 1].host
 					   : first;
@@ -106,12 +103,9 @@ static int together_count_reported(struct raftd *raftd, struct jaco_arena *arena
 				   const struct wire_service *service, struct jaco_err *err)
 {
 	const char *prefix = jaco_keys_node(arena, "");
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_node node;
 	int rc, n = 0;
 
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_node_desc, arena, &node,
-				NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, prefix, wire_node, node, arena, rc, err) {
 		bool has_any = false;
 
 		for (size_t i = 0; i < service->volumes.n && !has_any; i++)

@@ -75,12 +75,9 @@ static int operation_find_running(struct raftd *raftd, struct jaco_arena *arena,
 				  struct wire_operation_submitted *out, struct jaco_err *err)
 {
 	const char *prefix = jaco_arena_printf(arena, "/operation/%s/", asked->deployment);
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_operation other;
 	int rc, n = 0;
 
-	while ((rc = store_next(&raftd->node.store, prefix, key, &wire_operation_desc, arena,
-				&other, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, prefix, wire_operation, other, arena, rc, err) {
 		n++;
 		if (!jaco_operation_is_pending(&other) || !operation_conflicts(&other, asked))
 			continue;

@@ -240,12 +240,10 @@ int promotion_claim(struct draft *txn, const struct wire_operation *operation, s
 static bool promotion_is_shared(struct draft *txn, const char *own, const char *data)
 {
 	struct jaco_err ignored = JACO_ERR_INIT;
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_deployment other;
 	int rc;
 
-	while ((rc = store_next(&txn->raftd->node.store, jaco_keys_deployment(txn->arena, ""), key,
-				&wire_deployment_desc, txn->arena, &other, NULL, &ignored)) > 0)
+	RAFTD_FOREACH(txn->raftd, jaco_keys_deployment(txn->arena, ""), wire_deployment, other,
+		      txn->arena, rc, &ignored)
 		if (!jaco_str_eq(other.name, own) &&
 		    jaco_holder_of(&wire_deployment_desc, &other, data).kind != JACO_HOLDER_NONE)
 			return true;
@@ -363,12 +361,9 @@ const char *promotion_why_stays(struct raftd *raftd, struct jaco_arena *arena,
 int promotion_list_for_drain(struct raftd *raftd, struct jaco_arena *arena, const char *host,
 			     struct wire_drain_plan *out, struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_standby one;
 	int rc;
 
-	while ((rc = store_next(&raftd->node.store, jaco_keys_standby(arena, ""), key,
-				&wire_standby_desc, arena, &one, NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, jaco_keys_standby(arena, ""), wire_standby, one, arena, rc, err) {
 		if (one.retired || !jaco_str_eq(one.from_node, host) ||
 		    !promotion_decide(raftd, arena, &one, false).serves_drain)
 			continue;

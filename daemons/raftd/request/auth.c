@@ -42,15 +42,12 @@ int auth_find_token(struct raftd *raftd, const char *plaintext, struct jaco_aren
 		    struct wire_token *out_token, char out_hash[static JACO_SHA256_TEXT_BYTES],
 		    struct jaco_err *err)
 {
-	char key[JACO_KEY_MAX + 1] = "";
-	struct wire_token token;
 	bool is_found = false;
 	int rc;
 
 	jaco_sha256_text(plaintext, strlen(plaintext), out_hash);
 	/* compare all tokens, so that timing does not reveal which one matched */
-	while ((rc = store_next(&raftd->node.store, "/token/", key, &wire_token_desc, arena, &token,
-				NULL, err)) > 0) {
+	RAFTD_FOREACH(raftd, "/token/", wire_token, token, arena, rc, err) {
 		bool is_session = auth_find_session(&token, out_hash) != NULL;
 
 		if (auth_hash_eq(token.hash, out_hash) || is_session) {
