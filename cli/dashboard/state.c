@@ -201,14 +201,6 @@ static json_t *state_replicas(const struct jaco_view *view, const char *deployme
 	return out;
 }
 
-static bool state_has_condition(const struct wire_status_report *status, const char *deployment)
-{
-	for (size_t i = 0; i < status->conditions.n; i++)
-		if (jaco_str_eq(status->conditions.v[i].deployment, deployment))
-			return true;
-	return false;
-}
-
 /* One list would make each state touch the rows of all deployments. */
 static json_t *state_groups(const struct jaco_view *view, const struct wire_status_report *status,
 			    struct calm *calm)
@@ -221,7 +213,8 @@ static json_t *state_groups(const struct jaco_view *view, const struct wire_stat
 
 		if (!replicas) {
 			replicas = state_replicas(view, row->name);
-			if (!state_has_condition(status, row->name))
+			if (!JACO_FIND(status->conditions.v, status->conditions.n, .deployment,
+				       row->name))
 				calm_add(calm, row, replicas);
 		}
 		json_object_set_new(out, row->name, replicas);

@@ -427,14 +427,6 @@ static void built_assign(const struct jaco_manifest *manifest, const char *image
 	}
 }
 
-static bool built_has_service(const struct jaco_builts *done, const char *service)
-{
-	for (size_t i = 0; i < done->n; i++)
-		if (jaco_str_eq(done->items[i].service, service))
-			return true;
-	return false;
-}
-
 static void built_init(struct cli *cli, const struct jaco_manifest *manifest,
 		       struct jaco_builts *out)
 {
@@ -460,7 +452,7 @@ int build_images(struct cli *cli, const struct jaco_resolved *resolved, struct j
 
 		/* A job inherits build:, and gets the image of its service. */
 		if (!service->build.is_set || !build_section(resolved, service) ||
-		    built_has_service(out, service->name))
+		    JACO_FIND(out->items, out->n, .service, service->name))
 			continue;
 		if (!engine) {
 			engine = ship_engine(err);
@@ -514,7 +506,8 @@ bool build_reuse_last(struct cli *cli, const struct jaco_manifest *manifest,
 		const struct jaco_service *service = &manifest->services[i];
 		const struct wire_service *last = built_find_deployed(deployed, service->name);
 
-		if (!service->build.is_set || !last || built_has_service(out, service->name) ||
+		if (!service->build.is_set || !last ||
+		    JACO_FIND(out->items, out->n, .service, service->name) ||
 		    image_has_registry(service->image) ||
 		    ship_is_newer(cli, service->image, last->image))
 			continue;

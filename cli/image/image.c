@@ -102,8 +102,7 @@ int image_list(struct cli *cli, struct jaco_err *err)
 		return jaco_err_pass(err);
 	JACO_VIEW_FOREACH_RECORD(&view, "/replica/", wire_replica, replica)
 		image_list_add_users(&places, replica);
-	jaco_sort_by_text(places.v, places.n, sizeof(*places.v),
-			  offsetof(struct wire_image_place, image));
+	JACO_SORT(places.v, places.n, image);
 	out_rows(cli, &wire_image_place_desc, places.v, places.n, columns);
 	return 0;
 }

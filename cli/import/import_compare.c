@@ -122,14 +122,6 @@ static const char *compare_env_value(const json_t *list, const char *name)
 	return NULL;
 }
 
-static bool compare_is_declared(const struct jaco_service *service, const char *name)
-{
-	for (size_t i = 0; i < service->environment.n; i++)
-		if (strcmp(service->environment.items[i].key, name) == 0)
-			return true;
-	return false;
-}
-
 /* The engine sets these in every container. */
 static bool compare_is_engine_variable(const char *name)
 {
@@ -174,7 +166,9 @@ static void compare_environment(const struct comparison *all)
 		const char *text = json_string_value(item) ? json_string_value(item) : "";
 		const char *name = jaco_arena_strndup(arena, text, strcspn(text, "="));
 
-		if (!compare_is_declared(all->service, name) && !compare_is_engine_variable(name) &&
+		if (!JACO_FIND(all->service->environment.items, all->service->environment.n, .key,
+			       name) &&
+		    !compare_is_engine_variable(name) &&
 		    !jaco_str_eq(compare_env_value(of_image, name), compare_env_value(env, name)))
 			names = jaco_arena_printf(arena, "%s%s%s", names, *names ? ", " : "", name);
 	}
@@ -249,9 +243,8 @@ static void compare_mount(const struct comparison *all, const struct jaco_mount 
 /* Files that apply sends with the deployment are not mounts in its manifest. */
 static bool compare_is_mount_target(const struct jaco_service *service, const char *path)
 {
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (strcmp(service->mounts[i].target, path) == 0)
-			return true;
+	if (JACO_FIND(service->mounts, service->n_mounts, .target, path))
+		return true;
 	for (size_t i = 0; i < service->n_files; i++)
 		if (jaco_str_starts(service->files[i].target, path))
 			return true;

@@ -16,10 +16,7 @@
 
 static const struct wire_obs_peer *find_peer(const struct wire_obs_mesh *mesh, const char *host)
 {
-	for (size_t i = 0; mesh && i < mesh->peers.n; i++)
-		if (jaco_str_eq(mesh->peers.v[i].host, host))
-			return &mesh->peers.v[i];
-	return NULL;
+	return mesh ? JACO_FIND(mesh->peers.v, mesh->peers.n, .host, host) : NULL;
 }
 
 /* Why @host cannot say what it hears, or NULL. */
@@ -160,9 +157,9 @@ static bool is_in_use(const struct jaco_view *view, const struct wire_scope_row 
 		return true;
 	replicas = jaco_report_replicas(view, row->deployment, NULL, arena, &n);
 	for (size_t i = 0; i < n; i++)
-		for (size_t k = 0; k < replicas[i].addresses.n; k++)
-			if (jaco_str_eq(replicas[i].addresses.v[k].network, row->network))
-				return true;
+		if (JACO_FIND(replicas[i].addresses.v, replicas[i].addresses.n, .network,
+			      row->network))
+			return true;
 	return false;
 }
 
@@ -279,10 +276,7 @@ static bool has_replica(const struct jaco_view *view, const char *deployment, co
 	size_t n;
 	struct wire_replica_row *rows = jaco_report_replicas(view, deployment, service, arena, &n);
 
-	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(rows[i].node, node))
-			return true;
-	return false;
+	return JACO_FIND(rows, n, .node, node);
 }
 
 static void expose_port(struct exposure *e, const char *node, const struct wire_tcproute *route,

@@ -422,8 +422,7 @@ struct wire_top_report top_report(const struct top_scrape *before, const struct 
 	for (size_t i = 0; i < sums.n_slots; i++)
 		if (sums.slots[i].key)
 			out.routes.v[out.routes.n++] = top_route_row(sums.slots[i].value, seconds);
-	jaco_sort_by_text(out.nodes.v, out.nodes.n, sizeof(*out.nodes.v),
-			  offsetof(struct wire_top_node, node));
+	JACO_SORT(out.nodes.v, out.nodes.n, node);
 	top_sort(&out, TOP_BY_CPU);
 	qsort(out.routes.v, out.routes.n, sizeof(*out.routes.v), top_compare_routes);
 	return out;

@@ -15,14 +15,6 @@ struct scan {
 	struct inventory list;
 };
 
-static bool inventory_has_node(const struct inventory *list, const char *node)
-{
-	for (size_t i = 0; i < list->n; i++)
-		if (jaco_str_eq(list->v[i].node, node))
-			return true;
-	return false;
-}
-
 /* Deep-copy @volumes, which is valid only during the callback. */
 static void inventory_add(struct scan *scan, const char *node,
 			  const struct wire_obs_volumes *volumes)
@@ -31,7 +23,7 @@ static void inventory_add(struct scan *scan, const char *node,
 	jaco_auto(jaco_buf) struct jaco_buf packed = JACO_BUF_INIT;
 	struct jaco_err ignored = JACO_ERR_INIT;
 
-	if (scan->list.n == JACO_NODES_MAX || inventory_has_node(&scan->list, node) ||
+	if (scan->list.n == JACO_NODES_MAX || JACO_FIND(scan->list.v, scan->list.n, .node, node) ||
 	    jaco_pack(&packed, &wire_obs_volumes_desc, volumes, &ignored) < 0 ||
 	    jaco_unpack(&wire_obs_volumes_desc, packed.data, packed.n, &scan->cli->arena, copy,
 			&ignored) < 0)
@@ -86,8 +78,7 @@ struct inventory inventory_query(struct cli *cli, const struct jaco_view *view)
 
 	(void)cli_stream(cli, &wire_runtimed_volume_list, NULL, inventory_on_row, &scan, &ignored);
 	inventory_add_published(&scan, view);
-	jaco_sort_by_text(scan.list.v, scan.list.n, sizeof(*scan.list.v),
-			  offsetof(struct inventory_node, node)); /* replies arrive in any order */
+	JACO_SORT(scan.list.v, scan.list.n, node); /* replies arrive in any order */
 	return scan.list;
 }
 

@@ -342,9 +342,8 @@ static bool is_used_here(const struct ipamd *ipamd, const struct wire_subnet *su
 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s/", subnet->deployment);
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
-		for (size_t i = 0; i < replica->generations.n; i++)
-			if (strcmp(replica->generations.v[i].host, subnet->host) == 0)
-				return true;
+		if (JACO_FIND(replica->generations.v, replica->generations.n, .host, subnet->host))
+			return true;
 	return false;
 }
 
@@ -358,10 +357,9 @@ static bool is_network_known(const struct ipamd *ipamd, const struct wire_subnet
 	if (jaco_records_network(deployment, subnet->network))
 		return true;
 	for (size_t i = 0; i < deployment->services.n; i++)
-		for (size_t j = 0; j < deployment->services.v[i].networks.n; j++)
-			if (strcmp(deployment->services.v[i].networks.v[j].name,
-				   subnet->network) == 0)
-				return true;
+		if (JACO_FIND(deployment->services.v[i].networks.v,
+			      deployment->services.v[i].networks.n, .name, subnet->network))
+			return true;
 	return false;
 }
 

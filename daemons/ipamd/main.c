@@ -25,9 +25,8 @@ static enum jaco_view_need ipamd_trim(const struct jaco_desc *desc, void *msg, c
 		return jaco_trim_deployment(msg);
 	if (desc != &wire_replica_desc)
 		return JACO_VIEW_WHOLE;
-	for (size_t i = 0; i < replica->generations.n; i++)
-		if (jaco_str_eq(replica->generations.v[i].host, host))
-			return jaco_trim_replica(msg);
+	if (JACO_FIND(replica->generations.v, replica->generations.n, .host, host))
+		return jaco_trim_replica(msg);
 	return JACO_VIEW_NOTHING;
 }
 

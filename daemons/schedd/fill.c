@@ -241,9 +241,9 @@ static bool has_neighbours(const struct jaco_view *view, const struct wire_deplo
 		if (!own)
 			continue;
 		JACO_VIEW_FOREACH_RECORD(view, "/deployment/", wire_deployment, other)
-			for (size_t k = 0; other != deployment && k < other->networks.n; k++)
-				if (jaco_str_eq(other->networks.v[k].shared, own->shared))
-					return true;
+			if (other != deployment &&
+			    JACO_FIND(other->networks.v, other->networks.n, .shared, own->shared))
+				return true;
 	}
 	return false;
 }

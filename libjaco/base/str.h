@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "libjaco/base/auto.h"
 
@@ -65,6 +66,36 @@ long jaco_base64url_decode(const char *text, uint8_t *out, size_t cap);
 
 /* Sort @n structs of @bytes each by the text to which a member at @offset points. */
 void jaco_sort_by_text(void *items, size_t n, size_t bytes, size_t offset);
+
+/* The same for the text pointer @member of the structs in @items. */
+#define JACO_SORT(items, n, member)                                                                \
+	jaco_sort_by_text(items, n, sizeof(*(items)), offsetof(__typeof__(*(items)), member))
+
+/* In these macros, @member leads from one of the @n @items to its text: `.name`, `->name`, or
+ * nothing.  The arguments are evaluated repeatedly. */
+
+/* The address of the first item whose text equals @text, as for jaco_str_eq(); or NULL. */
+#define JACO_FIND(items, n, member, text)                                                          \
+	__extension__({                                                                            \
+		size_t find_i_ = 0;                                                                \
+		while (find_i_ < (n) && !jaco_str_eq((items)[find_i_] member, text))               \
+			find_i_++;                                                                 \
+		find_i_ < (n) ? &(items)[find_i_] : NULL;                                          \
+	})
+
+/* For sorted items: the index of the first whose text is not before @text; or @n. */
+#define JACO_LOWER_BOUND(items, n, member, text)                                                   \
+	__extension__({                                                                            \
+		size_t low_ = 0, high_ = (n);                                                      \
+		while (low_ < high_) {                                                             \
+			size_t middle_ = low_ + (high_ - low_) / 2;                                \
+			if (strcmp((items)[middle_] member, text) < 0)                             \
+				low_ = middle_ + 1;                                                \
+			else                                                                       \
+				high_ = middle_;                                                   \
+		}                                                                                  \
+		low_;                                                                              \
+	})
 
 /* Compare secrets in time that depends on @n only. */
 bool jaco_secret_eq(const void *a, const void *b, size_t n);

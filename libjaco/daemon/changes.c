@@ -4,22 +4,13 @@
 #include <string.h>
 
 #include "libjaco/base/mem.h"
+#include "libjaco/base/str.h"
 
 /* Is @deployment at *@out_at?  If not, that is its place. */
 static bool changes_find(const struct jaco_changes *changes, const char *deployment, size_t *out_at)
 {
-	size_t low = 0, high = changes->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (strcmp(changes->v[middle], deployment) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*out_at = low;
-	return low < changes->n && strcmp(changes->v[low], deployment) == 0;
+	*out_at = JACO_LOWER_BOUND(changes->v, changes->n, , deployment);
+	return *out_at < changes->n && strcmp(changes->v[*out_at], deployment) == 0;
 }
 
 void jaco_changes_add(struct jaco_changes *changes, const char *deployment)

@@ -154,18 +154,7 @@ static void clear(struct jaco_view *view)
 
 size_t jaco_view_lower(const struct jaco_view *view, const char *prefix)
 {
-	size_t low = 0;
-	size_t high = view->n;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (strcmp(view->v[mid]->key, prefix) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return JACO_LOWER_BOUND(view->v, view->n, ->key, prefix);
 }
 
 bool jaco_view_below(const struct jaco_view *view, size_t i, const char *prefix)

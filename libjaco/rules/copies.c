@@ -34,10 +34,7 @@ void jaco_copies_read_members(struct jaco_copies *copies)
 const struct jaco_copies_member *jaco_copies_member(const struct jaco_copies *copies,
 						    const char *host)
 {
-	for (size_t i = 0; i < copies->n_members; i++)
-		if (jaco_str_eq(copies->members[i].node->host, host))
-			return &copies->members[i];
-	return NULL;
+	return JACO_FIND(copies->members, copies->n_members, .node->host, host);
 }
 
 const struct jaco_copies_member *jaco_copies_home(const struct jaco_copies *copies,
@@ -195,9 +192,8 @@ static void copies_add_older(struct jaco_copies *copies, const struct wire_servi
 				 .id = entry->created,
 				 .written = true};
 
-	for (size_t i = 0; i < copies->n; i++)
-		if (jaco_str_eq(copies->v[i].place, entry->name))
-			return;
+	if (JACO_FIND(copies->v, copies->n, .place, entry->name))
+		return;
 	copy.users.v = jaco_arena_alloc_n(copies->arena, deployment->services.n, sizeof(char *));
 	for (size_t i = 0; i < deployment->services.n; i++) {
 		const struct wire_service *service = &deployment->services.v[i];

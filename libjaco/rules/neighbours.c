@@ -30,19 +30,17 @@ const char *jaco_neighbours_join(const struct wire_strs *names, struct jaco_aren
 const struct wire_network *jaco_neighbours_find_membership(const struct wire_deployment *deployment,
 							   const char *network)
 {
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (jaco_str_eq(deployment->networks.v[i].shared, network))
-			return &deployment->networks.v[i];
-	return NULL;
+	return deployment
+		       ? JACO_FIND(deployment->networks.v, deployment->networks.n, .shared, network)
+		       : NULL;
 }
 
 static const struct wire_service_network *
 neighbours_find_link(const struct wire_service *service, const struct wire_network *membership)
 {
-	for (size_t i = 0; !service->job && i < service->networks.n; i++)
-		if (jaco_str_eq(service->networks.v[i].name, membership->name))
-			return &service->networks.v[i];
-	return NULL;
+	return !service->job ? JACO_FIND(service->networks.v, service->networks.n, .name,
+					 membership->name)
+			     : NULL;
 }
 
 struct wire_strs jaco_neighbours_list_names(const struct wire_deployment *deployment,

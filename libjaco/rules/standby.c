@@ -65,12 +65,11 @@ bool jaco_standby_has_directory(const struct wire_standby *standby)
 bool jaco_standby_is_missed_by(const struct wire_standby *standby,
 			       const struct wire_obs_replica *seen)
 {
-	for (size_t i = 0; i < seen->generations.n; i++)
-		if (jaco_str_eq(seen->generations.v[i].code, JACO_REPLICA_DATA_MISSING))
-			return jaco_str_eq(seen->deployment, standby->deployment) &&
-			       jaco_str_eq(seen->service, standby->service) &&
-			       jaco_str_eq(seen->host, standby->from_node);
-	return false;
+	return JACO_FIND(seen->generations.v, seen->generations.n, .code,
+			 JACO_REPLICA_DATA_MISSING) &&
+	       jaco_str_eq(seen->deployment, standby->deployment) &&
+	       jaco_str_eq(seen->service, standby->service) &&
+	       jaco_str_eq(seen->host, standby->from_node);
 }
 
 static bool standby_is_full(struct jaco_standby_node node)

@@ -67,9 +67,8 @@ bool jaco_conditions_item_has_replicas(const struct jaco_view *view, const char 
 	(void)jaco_str_format(prefix, sizeof(prefix), "/replica/%s%s", deployment,
 			      *deployment ? "/" : "");
 	JACO_VIEW_FOREACH_RECORD(view, prefix, wire_replica, replica)
-		for (size_t i = 0; i < replica->generations.n; i++)
-			if (jaco_str_eq(replica->generations.v[i].host, host))
-				return true;
+		if (JACO_FIND(replica->generations.v, replica->generations.n, .host, host))
+			return true;
 	return false;
 }
 

@@ -203,9 +203,8 @@ static bool standby_is_kept(const struct standby_check *check,
 
 	if (data[0] == '/')
 		return !promotion->lossless && !standby_is_older(promotion->started, KEPT_MS);
-	for (size_t i = 0; seen && i < seen->volumes.n; i++)
-		if (jaco_str_eq(seen->volumes.v[i].name, data))
-			return jaco_holder_find(view, data).kind == JACO_HOLDER_NONE;
+	if (seen && JACO_FIND(seen->volumes.v, seen->volumes.n, .name, data))
+		return jaco_holder_find(view, data).kind == JACO_HOLDER_NONE;
 	return false;
 }
 

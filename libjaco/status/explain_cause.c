@@ -156,9 +156,9 @@ static bool cause_shares_network(const struct wire_replica_row *row,
 				 const struct wire_service *other)
 {
 	for (size_t i = 0; i < row->addresses.n; i++)
-		for (size_t k = 0; k < other->networks.n; k++)
-			if (jaco_str_eq(row->addresses.v[i].network, other->networks.v[k].name))
-				return true;
+		if (JACO_FIND(other->networks.v, other->networks.n, .name,
+			      row->addresses.v[i].network))
+			return true;
 	return false;
 }
 

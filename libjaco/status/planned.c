@@ -122,9 +122,9 @@ static const char *planned_find_own(const struct jaco_view *view,
 static bool planned_are_neighbours(const struct wire_deployment *a, const struct wire_deployment *b)
 {
 	for (size_t i = 0; i < a->networks.n; i++)
-		for (size_t k = 0; a->networks.v[i].shared && k < b->networks.n; k++)
-			if (jaco_str_eq(a->networks.v[i].shared, b->networks.v[k].shared))
-				return true;
+		if (a->networks.v[i].shared &&
+		    JACO_FIND(b->networks.v, b->networks.n, .shared, a->networks.v[i].shared))
+			return true;
 	return false;
 }
 

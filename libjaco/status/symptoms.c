@@ -174,12 +174,10 @@ static bool symptoms_is_certificate_awaited(const struct jaco_view *view, const 
 		const struct wire_obs_certs *certs = jaco_liveness_topic(view, host, "certs");
 		const struct wire_obs_ingress *ingress = jaco_liveness_topic(view, host, "ingress");
 
-		for (size_t i = 0; certs && i < certs->waiting.n; i++)
-			if (jaco_str_eq(certs->waiting.v[i].domain, domain))
-				return true;
-		for (size_t i = 0; ingress && i < ingress->refused.n; i++)
-			if (jaco_str_eq(ingress->refused.v[i].domain, domain))
-				return true;
+		if (certs && JACO_FIND(certs->waiting.v, certs->waiting.n, .domain, domain))
+			return true;
+		if (ingress && JACO_FIND(ingress->refused.v, ingress->refused.n, .domain, domain))
+			return true;
 	}
 	return false;
 }

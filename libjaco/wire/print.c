@@ -267,14 +267,6 @@ static int take_field(const struct jaco_desc *desc, const struct jaco_field *fie
 	return 0;
 }
 
-static const struct jaco_field *find_field(const struct jaco_desc *desc, const char *key)
-{
-	for (size_t i = 0; i < desc->n_fields; i++)
-		if (strcmp(desc->fields[i].name, key) == 0)
-			return &desc->fields[i];
-	return NULL;
-}
-
 static int unknown(const struct jaco_desc *desc, const char *key, struct jaco_err *err)
 {
 	const char *names[65] = {NULL}, *near;
@@ -299,7 +291,8 @@ int jaco_json_to_msg(const struct jaco_desc *desc, const json_t *json, struct ja
 		return jaco_err_set(err, JACO_VALIDATION_FAILED, "%s: expected an object",
 				    desc->name);
 	json_object_foreach((json_t *)json, key, value) {
-		const struct jaco_field *field = find_field(desc, key);
+		const struct jaco_field *field =
+			JACO_FIND(desc->fields, desc->n_fields, .name, key);
 
 		if (!field)
 			return unknown(desc, key, err);

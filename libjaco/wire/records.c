@@ -542,10 +542,8 @@ static const char *records_image(const struct wire_deployment *deployment, size_
 const struct wire_service *jaco_records_service(const struct wire_deployment *deployment,
 						const char *name)
 {
-	for (size_t i = 0; deployment && i < deployment->services.n; i++)
-		if (jaco_str_eq(deployment->services.v[i].name, name))
-			return &deployment->services.v[i];
-	return NULL;
+	return deployment ? JACO_FIND(deployment->services.v, deployment->services.n, .name, name)
+			  : NULL;
 }
 
 const struct wire_service *jaco_records_get_user(const struct wire_deployment *deployment,
@@ -561,10 +559,8 @@ const struct wire_service *jaco_records_get_user(const struct wire_deployment *d
 const struct wire_network *jaco_records_network(const struct wire_deployment *deployment,
 						const char *name)
 {
-	for (size_t i = 0; deployment && i < deployment->networks.n; i++)
-		if (jaco_str_eq(deployment->networks.v[i].name, name))
-			return &deployment->networks.v[i];
-	return NULL;
+	return deployment ? JACO_FIND(deployment->networks.v, deployment->networks.n, .name, name)
+			  : NULL;
 }
 
 const struct wire_network *jaco_records_membership(const struct wire_deployment *deployment,

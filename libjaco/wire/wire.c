@@ -71,10 +71,7 @@ static const struct jaco_keyspace *find_topic(const char *key)
 
 	if (!topic)
 		return NULL;
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(topics); i++)
-		if (strcmp(topics[i].prefix, topic + 1) == 0)
-			return &topics[i];
-	return NULL;
+	return JACO_FIND(topics, JACO_ARRAY_SIZE(topics), .prefix, topic + 1);
 }
 
 const struct jaco_keyspace *jaco_keyspace_find(const char *key)

@@ -18,18 +18,12 @@ struct jaco_netmatch ruleset_net(const struct ruleset_subnet *subnet, bool is_v4
 
 struct ruleset_set *ruleset_find_set(const struct ruleset *ruleset, const char *name)
 {
-	for (size_t i = 0; i < ruleset->n_sets; i++)
-		if (jaco_str_eq(ruleset->sets[i].name, name))
-			return &ruleset->sets[i];
-	return NULL;
+	return JACO_FIND(ruleset->sets, ruleset->n_sets, .name, name);
 }
 
 struct ruleset_chain *ruleset_find_chain(const struct ruleset *ruleset, const char *name)
 {
-	for (size_t i = 0; i < ruleset->n_chains; i++)
-		if (jaco_str_eq(ruleset->chains[i].name, name))
-			return &ruleset->chains[i];
-	return NULL;
+	return JACO_FIND(ruleset->chains, ruleset->n_chains, .name, name);
 }
 
 uint8_t ruleset_data_bytes(const struct ruleset_set *map)

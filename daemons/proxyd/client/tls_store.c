@@ -176,20 +176,10 @@ int tls_store_add(struct tls_store *store, const uint8_t id[JACO_SHA256_BYTES],
 /* The index of @name, or where to insert it. */
 static size_t tls_store_seek_name(const struct tls_store *store, const char *name, bool *out_found)
 {
-	size_t lo = 0, hi = store->n_names;
+	size_t at = JACO_LOWER_BOUND(store->names, store->n_names, .name, name);
 
-	*out_found = false;
-	while (lo < hi) {
-		size_t mid = (lo + hi) / 2;
-		int order = strcmp(name, store->names[mid].name);
-
-		*out_found |= order == 0;
-		if (order <= 0)
-			hi = mid;
-		else
-			lo = mid + 1;
-	}
-	return lo;
+	*out_found = at < store->n_names && strcmp(store->names[at].name, name) == 0;
+	return at;
 }
 
 static struct tls_certificate *tls_store_find_exact(const struct tls_store *store, const char *name)

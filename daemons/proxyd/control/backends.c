@@ -331,18 +331,8 @@ static void backends_read(const struct backends_input *in, struct backends_part 
 /* Is @deployment at *@out_at?  If not, that is its place. */
 static bool backends_locate(const struct backends *backends, const char *deployment, size_t *out_at)
 {
-	size_t low = 0, high = backends->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (strcmp(backends->v[middle]->deployment, deployment) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*out_at = low;
-	return low < backends->n && strcmp(backends->v[low]->deployment, deployment) == 0;
+	*out_at = JACO_LOWER_BOUND(backends->v, backends->n, ->deployment, deployment);
+	return *out_at < backends->n && strcmp(backends->v[*out_at]->deployment, deployment) == 0;
 }
 
 static void backends_remove(struct backends *backends, size_t at)

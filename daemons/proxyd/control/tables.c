@@ -22,9 +22,8 @@
 
 static enum jaco_view_need tables_trim_deployment(struct wire_deployment *deployment)
 {
-	for (size_t i = 0; i < deployment->services.n; i++)
-		if (jaco_str_eq(deployment->services.v[i].network_mode, "host"))
-			return jaco_trim_deployment(deployment);
+	if (JACO_FIND(deployment->services.v, deployment->services.n, .network_mode, "host"))
+		return jaco_trim_deployment(deployment);
 	return JACO_VIEW_NOTHING;
 }
 

@@ -173,8 +173,7 @@ int raftd_on_cert_list(struct raftd *raftd, struct jaco_call *call, const struct
 		return -(int)err->code;
 	cert_list_pending(raftd, &l);
 	cert_list_files(raftd, &l);
-	jaco_sort_by_text(l.list.items.v, l.list.items.n, sizeof(*l.list.items.v),
-			  offsetof(struct wire_cert_row, domain));
+	JACO_SORT(l.list.items.v, l.list.items.n, domain);
 	jaco_call_reply(call, raftd_cert_list, &l.list);
 	return 0;
 }

@@ -76,7 +76,7 @@ static void whereabouts_overlay(struct wire_obs_places *report, const struct wir
 		if (k == seen->places.n)
 			all[n++] = report->places.v[i];
 	}
-	jaco_sort_by_text(all, n, sizeof(*all), offsetof(struct wire_obs_place, place));
+	JACO_SORT(all, n, place);
 	report->places.v = all;
 	report->places.n = n;
 }

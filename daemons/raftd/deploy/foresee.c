@@ -7,6 +7,7 @@
 
 #include "daemons/raftd/deploy/feature_gate.h"
 #include "daemons/raftd/store/read.h"
+#include "libjaco/base/str.h"
 #include "libjaco/daemon/keys.h"
 #include "libjaco/model/cidr.h"
 #include "libjaco/wire/records.h"
@@ -135,14 +136,6 @@ static uint64_t foresee_hosts(const struct wire_service *service, size_t n_membe
 	return JACO_MIN(n, foresee_replicas(service, n_members));
 }
 
-static struct foresee_network *foresee_find(const struct foresee *foresee, const char *name)
-{
-	for (size_t i = 0; i < foresee->n_networks; i++)
-		if (strcmp(foresee->networks[i].name, name) == 0)
-			return &foresee->networks[i];
-	return NULL;
-}
-
 static void foresee_list_networks(struct foresee *foresee, const struct wire_deployment *after,
 				  struct jaco_arena *arena)
 {
@@ -150,7 +143,7 @@ static void foresee_list_networks(struct foresee *foresee, const struct wire_dep
 		for (size_t k = 0; k < after->services.v[i].networks.n; k++) {
 			const char *name = after->services.v[i].networks.v[k].name;
 
-			if (foresee_find(foresee, name))
+			if (JACO_FIND(foresee->networks, foresee->n_networks, .name, name))
 				continue;
 			*JACO_ARENA_APPEND(arena, foresee->networks, foresee->n_networks) =
 				(struct foresee_network){.name = name};
@@ -161,8 +154,8 @@ static void foresee_add_service(struct foresee *foresee, const struct wire_servi
 				bool is_after)
 {
 	for (size_t i = 0; i < service->networks.n; i++) {
-		struct foresee_network *network =
-			foresee_find(foresee, service->networks.v[i].name);
+		struct foresee_network *network = JACO_FIND(foresee->networks, foresee->n_networks,
+							    .name, service->networks.v[i].name);
 		uint64_t *hosts;
 
 		if (!network)
@@ -225,7 +218,8 @@ static void foresee_count_subnets(const struct jaco_view *census, struct foresee
 		struct jaco_err ignored = JACO_ERR_INIT;
 		struct foresee_network *network =
 			strcmp(subnet->deployment, foresee->deployment) == 0
-				? foresee_find(foresee, subnet->network)
+				? JACO_FIND(foresee->networks, foresee->n_networks, .name,
+					    subnet->network)
 				: NULL;
 		struct jaco_cidr cidr;
 

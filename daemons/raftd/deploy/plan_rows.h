@@ -14,10 +14,7 @@ struct plan_rows {
 static inline const struct wire_change *plan_rows_find(const struct plan_rows *rows,
 						       const char *object)
 {
-	for (size_t i = 0; i < rows->n; i++)
-		if (jaco_str_eq(rows->v[i].object, object))
-			return &rows->v[i];
-	return NULL;
+	return JACO_FIND(rows->v, rows->n, .object, object);
 }
 
 static inline void plan_rows_add(struct plan_rows *rows, struct jaco_arena *arena,

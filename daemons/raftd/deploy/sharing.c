@@ -153,14 +153,6 @@ static void sharing_inherit_ipv6(const struct candidate *c)
 		c->network->has_ipv6 = true;
 }
 
-static bool sharing_is_attached(const struct jaco_service *service, const char *network)
-{
-	for (size_t i = 0; i < service->n_attachments; i++)
-		if (jaco_str_eq(service->attachments[i].network, network))
-			return true;
-	return false;
-}
-
 /* Where a member behaves differently than its author may expect. */
 static void sharing_warn_services(const struct candidate *c)
 {
@@ -169,7 +161,8 @@ static void sharing_warn_services(const struct candidate *c)
 	for (size_t i = 0; i < manifest->n_services; i++) {
 		const struct jaco_service *service = &manifest->services[i];
 
-		if (service->job || !sharing_is_attached(service, c->network->name))
+		if (service->job || !JACO_FIND(service->attachments, service->n_attachments,
+					       .network, c->network->name))
 			continue;
 		if (c->others.is_internal && !c->network->is_internal &&
 		    service->n_attachments == 1)

@@ -268,9 +268,8 @@ static bool has_one(struct node *node, struct jaco_arena *arena,
 					     (query->service &&
 					      !jaco_str_eq(replica.service, query->service)))
 			continue;
-		for (size_t i = 0; i < replica.generations.n; i++)
-			if (strcmp(replica.generations.v[i].host, host) == 0)
-				return true;
+		if (JACO_FIND(replica.generations.v, replica.generations.n, .host, host))
+			return true;
 	}
 	return false;
 }

@@ -34,17 +34,7 @@ void records_fini(struct records *records)
 
 static size_t lower_bound(const struct records *records, const char *key)
 {
-	size_t low = 0, high = records->n;
-
-	while (low < high) {
-		size_t mid = low + (high - low) / 2;
-
-		if (strcmp(records->items[mid]->key, key) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low;
+	return JACO_LOWER_BOUND(records->items, records->n, ->key, key);
 }
 
 static struct record *find_any(const struct records *records, const char *key)
@@ -59,10 +49,7 @@ static struct record *find_any(const struct records *records, const char *key)
 
 static struct records_owner *find_owner(const struct records *records, const char *host)
 {
-	for (size_t i = 0; i < records->n_owners; i++)
-		if (strcmp(records->owners[i].owner, host) == 0)
-			return &records->owners[i];
-	return NULL;
+	return JACO_FIND(records->owners, records->n_owners, .owner, host);
 }
 
 static struct records_owner *get_owner(struct records *records, const char *host)

@@ -32,20 +32,12 @@ struct operation_draft {
 	struct wire_strs *questions;
 };
 
-static bool draft_has(const struct wire_operation *operation, const char *name)
-{
-	for (size_t i = 0; i < operation->volumes.n; i++)
-		if (jaco_str_eq(operation->volumes.v[i].name, name))
-			return true;
-	return false;
-}
-
 static int draft_add(const struct operation_draft *draft, const char *name, const char *from,
 		     const char *to, struct jaco_err *err)
 {
 	struct wire_operation *out = draft->out;
 
-	if (draft_has(out, name))
+	if (JACO_FIND(out->volumes.v, out->volumes.n, .name, name))
 		return 0;
 	if (out->volumes.n == VOLUMES_MAX)
 		return jaco_err_set(err, JACO_LIMIT_EXCEEDED, "at most %d volumes can be replaced",
@@ -328,7 +320,8 @@ static bool draft_is_used_by(const struct operation_draft *draft,
 	if (!backup)
 		return draft_is_mounted_by(draft->out, service);
 	if (backup->kind == JACO_BACKUP_VOLUME)
-		return draft_has(draft->out, backup->path ? backup->path : backup->part) ||
+		return JACO_FIND(draft->out->volumes.v, draft->out->volumes.n, .name,
+				 backup->path ? backup->path : backup->part) ||
 		       draft_is_mounted_by(draft->out, service);
 	return backup->kind == JACO_BACKUP_DUMP &&
 	       draft_is_mounted_by(draft->out,

@@ -68,10 +68,7 @@ const struct jaco_manifest *deploy_read_manifest(struct raftd *raftd, struct jac
 
 struct wire_service *deploy_service(const struct wire_deployment *deployment, const char *name)
 {
-	for (size_t i = 0; i < deployment->services.n; i++)
-		if (strcmp(deployment->services.v[i].name, name) == 0)
-			return &deployment->services.v[i];
-	return NULL;
+	return JACO_FIND(deployment->services.v, deployment->services.n, .name, name);
 }
 
 int deploy_drop_ingress(struct draft *txn, struct raftd *raftd, const char *deployment,

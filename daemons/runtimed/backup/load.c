@@ -457,9 +457,8 @@ static void load_add_image_volume(struct load *load, const struct jaco_service *
 	while (n > 1 && path[n - 1] == '/')
 		n--;
 	mount.target = jaco_arena_strndup(&load->arena, path, n);
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (jaco_str_eq(service->mounts[i].target, mount.target))
-			return;
+	if (JACO_FIND(service->mounts, service->n_mounts, .target, mount.target))
+		return;
 	load_add_mount(load, service, &mount);
 }
 

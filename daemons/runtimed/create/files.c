@@ -130,13 +130,8 @@ static void bind_file(const struct create_out *o, size_t index, json_t *binds, j
 
 static bool is_mounted(const struct jaco_service *service, const char *path)
 {
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (strcmp(service->mounts[i].target, path) == 0)
-			return true;
-	for (size_t i = 0; i < service->n_tmpfs; i++)
-		if (strcmp(service->tmpfs[i].target, path) == 0)
-			return true;
-	return false;
+	return JACO_FIND(service->mounts, service->n_mounts, .target, path) ||
+	       JACO_FIND(service->tmpfs, service->n_tmpfs, .target, path);
 }
 
 /* Many files mount the time zone, and not every distribution has both of its files.  The engine

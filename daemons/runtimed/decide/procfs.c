@@ -173,10 +173,7 @@ static bool procfs_is_local(const char *type)
 	static const char *const local[] = {"ext2",  "ext3", "ext4", "xfs",
 					    "btrfs", "zfs",  "f2fs", "tmpfs"};
 
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(local); i++)
-		if (jaco_str_eq(type, local[i]))
-			return true;
-	return false;
+	return jaco_str_is_in(type, local, JACO_ARRAY_SIZE(local));
 }
 
 bool procfs_find_mount(const char *mountinfo, const char *target, struct procfs_mount *out)

@@ -98,9 +98,8 @@ static bool follow_uses_node(const struct slot *slot, const char *service, const
 	bool is_placed = false;
 
 	JACO_VIEW_FOREACH_RECORD(slot->rt->view, prefix, wire_replica, replica) {
-		for (size_t i = 0; i < replica->generations.n; i++)
-			if (jaco_str_eq(replica->generations.v[i].host, host))
-				return true;
+		if (JACO_FIND(replica->generations.v, replica->generations.n, .host, host))
+			return true;
 		is_placed |= replica->generations.n > 0;
 	}
 	return !is_placed;

@@ -81,10 +81,7 @@ static void prune_save(struct runtimed *rt)
 
 static struct prune_item *prune_find(const struct runtimed *rt, const char *image)
 {
-	for (size_t i = 0; i < rt->prune->n; i++)
-		if (jaco_str_eq(rt->prune->items[i].name, image))
-			return &rt->prune->items[i];
-	return NULL;
+	return JACO_FIND(rt->prune->items, rt->prune->n, .name, image);
 }
 
 static void prune_append(struct prune *prune, const char *image, int64_t idle_ms)

@@ -85,13 +85,8 @@ static uint32_t files_host_id(const struct slot *slot, uint32_t id, bool is_grou
 /* False if the service provides its own resolv.conf. */
 static bool files_manages_resolv(const struct jaco_service *service)
 {
-	for (size_t i = 0; i < service->n_mounts; i++)
-		if (jaco_str_eq(service->mounts[i].target, RESOLV_CONF))
-			return false;
-	for (size_t i = 0; i < service->n_files; i++)
-		if (jaco_str_eq(service->files[i].target, RESOLV_CONF))
-			return false;
-	return true;
+	return !JACO_FIND(service->mounts, service->n_mounts, .target, RESOLV_CONF) &&
+	       !JACO_FIND(service->files, service->n_files, .target, RESOLV_CONF);
 }
 
 static void files_path(const struct slot *slot, const char *name, char out[static FILES_PATH_BYTES])

@@ -132,8 +132,7 @@ static void survey_publish(struct runtimed *rt)
 	TAILQ_FOREACH(look, &rt->survey->looks, entry)
 		if (look->seen_ms)
 			report.places.v[report.places.n++] = look->seen;
-	jaco_sort_by_text(report.places.v, report.places.n, sizeof(*report.places.v),
-			  offsetof(struct wire_obs_place, place));
+	JACO_SORT(report.places.v, report.places.n, place);
 	if (jaco_daemon_publish_topic(rt->daemon, "places", &wire_obs_places_desc, &report, &err) <
 	    0)
 		JACO_LOG_FAILURE(JACO_LOG_ERR, "cannot publish record", &err);
@@ -164,8 +163,7 @@ static void survey_answer(struct survey_request *request)
 	}
 	if (is_pending)
 		return;
-	jaco_sort_by_text(places, row.places.n, sizeof(*places),
-			  offsetof(struct wire_obs_place, place));
+	JACO_SORT(places, row.places.n, place);
 	survey_end_request(request);
 	if (jaco_call_event(request->call, runtimed_volume_look, &row, &err) < 0)
 		jaco_call_fail(request->call, &err);

@@ -352,9 +352,8 @@ static bool transfer_is_volume_used(const struct runtimed *rt, const char *volum
 {
 	JACO_VIEW_FOREACH_RECORD(rt->view, "/deployment/", wire_deployment, deployment)
 		for (size_t i = 0; i < deployment->services.n; i++)
-			for (size_t k = 0; k < deployment->services.v[i].volumes.n; k++)
-				if (jaco_str_eq(deployment->services.v[i].volumes.v[k], volume))
-					return true;
+			if (wire_strs_has(&deployment->services.v[i].volumes, volume))
+				return true;
 	return false;
 }
 

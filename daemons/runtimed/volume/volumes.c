@@ -52,9 +52,8 @@ static void volumes_add_named(struct volumes *volumes, const char *name)
 {
 	struct wire_obs_volumes *found = &volumes->found;
 
-	for (size_t i = 0; i < found->volumes.n; i++)
-		if (jaco_str_eq(found->volumes.v[i].name, name))
-			return;
+	if (JACO_FIND(found->volumes.v, found->volumes.n, .name, name))
+		return;
 	if (found->named.n == REPORTED_MAX)
 		return;
 	*JACO_ARENA_APPEND(&volumes->arena, found->named.v, found->named.n) =
@@ -109,25 +108,6 @@ static void volumes_on_user(void *ctx, const char *volume, const char *container
 	*JACO_APPEND(volumes->busy, volumes->n_busy, volumes->cap_busy) = jaco_strdup(volume);
 }
 
-static int volumes_compare(const void *a, const void *b)
-{
-	const struct wire_obs_volume *x = a, *y = b;
-
-	return strcmp(x->name, y->name);
-}
-
-static int volumes_compare_names(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static int volumes_compare_compose(const void *a, const void *b)
-{
-	const struct wire_compose_volume *x = a, *y = b;
-
-	return strcmp(x->name, y->name);
-}
-
 /* A pending volume.list call; allocated in the call's arena. */
 struct volumes_request {
 	TAILQ_ENTRY(volumes_request) entry;
@@ -165,15 +145,9 @@ static void volumes_on_users_listed(void *ctx, const struct jaco_err *err)
 
 	rt->volumes->call = NULL;
 	rt->volumes->is_known |= !err;
-	if (found->volumes.n > 1)
-		qsort(found->volumes.v, found->volumes.n, sizeof(*found->volumes.v),
-		      volumes_compare);
-	if (found->others.n > 1)
-		qsort(found->others.v, found->others.n, sizeof(*found->others.v),
-		      volumes_compare_compose);
-	if (found->named.n > 1)
-		qsort(found->named.v, found->named.n, sizeof(*found->named.v),
-		      volumes_compare_names);
+	JACO_SORT(found->volumes.v, found->volumes.n, name);
+	JACO_SORT(found->others.v, found->others.n, name);
+	jaco_sort_by_text(found->named.v, found->named.n, sizeof(*found->named.v), 0);
 	runtimed_poke_awake(rt); /* a replica may be waiting for a volume */
 	if (err)
 		JACO_LOG_FAILURE(JACO_LOG_WARNING, "cannot list volumes", err);
@@ -523,10 +497,7 @@ bool volumes_may_be_used(const struct runtimed *rt, const char *name)
 {
 	const struct volumes *volumes = rt->volumes;
 
-	for (size_t i = 0; i < volumes->n_busy; i++)
-		if (jaco_str_eq(volumes->busy[i], name))
-			return true;
-	return !volumes->is_known;
+	return !volumes->is_known || JACO_FIND(volumes->busy, volumes->n_busy, , name);
 }
 
 void volumes_open(struct runtimed *rt)

@@ -49,14 +49,6 @@ static bool constraint_platform_fits(const char *platforms, const char *arch)
 	return false;
 }
 
-static bool constraint_lists_host(const struct world_service *service, const char *host)
-{
-	for (size_t i = 0; i < service->n_hosts; i++)
-		if (strcmp(service->hosts[i], host) == 0)
-			return true;
-	return false;
-}
-
 const char *constraint_unmet(const struct world_service *service, const struct world_node *node)
 {
 	for (size_t i = 0; i < service->n_constraints; i++)
@@ -68,7 +60,8 @@ const char *constraint_unmet(const struct world_service *service, const struct w
 enum placement_rule constraint_check(const struct world_service *service,
 				     const struct world_node *node)
 {
-	if (service->placement == JACO_PLACE_HOSTS && !constraint_lists_host(service, node->name))
+	if (service->placement == JACO_PLACE_HOSTS &&
+	    !jaco_str_is_in(node->name, service->hosts, service->n_hosts))
 		return PLACEMENT_HOSTS;
 	if (constraint_unmet(service, node))
 		return PLACEMENT_CONSTRAINT;

@@ -12,14 +12,6 @@ static bool data_may_move(const struct world_service *service)
 	return !service->is_stateful || service->is_rescheduled;
 }
 
-static bool data_is_mounted(const struct world_service *service, const char *volume)
-{
-	for (size_t i = 0; i < service->n_volumes; i++)
-		if (strcmp(service->volumes[i], volume) == 0)
-			return true;
-	return false;
-}
-
 /* The move is committed with the revision, so it is known before any node reports the volumes. */
 static const struct world_node *data_move_target(const struct world *world,
 						 const struct world_service *service)
@@ -108,7 +100,7 @@ static bool data_mark_shared(struct placement *p, const struct world_service *us
 		const struct placement_volume *volume = &p->shared[i];
 
 		if (volume->is_pinned != pinned || (volume->is_done && p->service->is_stateful) ||
-		    !data_is_mounted(user, volume->name) ||
+		    !jaco_str_is_in(volume->name, user->volumes, user->n_volumes) ||
 		    !constraint_allows(p->service, &p->world->nodes[volume->node]))
 			continue;
 		p->has_data[volume->node] = is_any = true;
@@ -121,7 +113,7 @@ static bool data_is_shared(const struct world_service *service, const struct wor
 	if (other->job || other->is_retired || other->placement == JACO_PLACE_GLOBAL)
 		return false;
 	for (size_t i = 0; i < service->n_volumes; i++)
-		if (data_is_mounted(other, service->volumes[i]))
+		if (jaco_str_is_in(service->volumes[i], other->volumes, other->n_volumes))
 			return true;
 	return false;
 }
@@ -170,7 +162,7 @@ static bool data_is_on_node(const struct placement *p, size_t i)
 	if (service->is_stateful && service->n_volumes == 0)
 		return p->home && strcmp(p->home, node->name) == 0;
 	for (size_t v = 0; v < node->n_volumes; v++)
-		if (data_is_mounted(service, node->volumes[v]))
+		if (jaco_str_is_in(node->volumes[v], service->volumes, service->n_volumes))
 			return true;
 	return false;
 }

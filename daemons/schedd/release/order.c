@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "daemons/schedd/pass.h"
+#include "libjaco/base/str.h"
 
 /* How long a drain waits for dependents to move first while no replica leaves the node. */
 #define DEPENDENTS_WAIT_MS 30000
@@ -181,10 +182,7 @@ static bool order_is_stopping(const struct world_service *service,
 
 bool order_needs(const struct world_service *service, const char *name)
 {
-	for (size_t i = 0; i < service->n_depends; i++)
-		if (strcmp(service->depends[i].service, name) == 0)
-			return true;
-	return false;
+	return JACO_FIND(service->depends, service->n_depends, .service, name);
 }
 
 const struct world_service *order_first_service(const struct plan_pass *pass)

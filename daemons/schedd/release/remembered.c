@@ -79,10 +79,8 @@ static void remembered_list_containers(struct update *u)
 static const struct wire_replica_address *remembered_address_in(const struct container *container,
 								const char *network)
 {
-	for (size_t i = 0; i < container->seen->addresses.n; i++)
-		if (jaco_str_eq(container->seen->addresses.v[i].network, network))
-			return &container->seen->addresses.v[i];
-	return NULL;
+	return JACO_FIND(container->seen->addresses.v, container->seen->addresses.n, .network,
+			 network);
 }
 
 /* A reachable container that has the address of @old; a wanted one if there is one. */
@@ -155,9 +153,8 @@ static bool remembered_is_reused(const struct update *u, const struct wire_remem
 
 static void remembered_append(struct update *u, const struct wire_remembered_address *old)
 {
-	for (size_t i = 0; i < u->n; i++)
-		if (jaco_str_eq(u->v[i].address, old->address))
-			return;
+	if (JACO_FIND(u->v, u->n, .address, old->address))
+		return;
 	*JACO_ARENA_APPEND(u->arena, u->v, u->n) = *old;
 }
 

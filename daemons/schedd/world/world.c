@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "libjaco/base/auto.h"
+#include "libjaco/base/str.h"
 
 static int by_pair(const char *a1, const char *a2, const char *b1, const char *b2)
 {
@@ -16,13 +17,6 @@ static int by_pair(const char *a1, const char *a2, const char *b1, const char *b
 static int by_number(uint64_t a, uint64_t b)
 {
 	return (a > b) - (a < b);
-}
-
-static int cmp_node(const void *a, const void *b)
-{
-	const struct world_node *x = a, *y = b;
-
-	return strcmp(x->name, y->name);
 }
 
 /* What services, rollouts, counters, crons and sleeps begin with. */
@@ -103,7 +97,7 @@ static void index_nodes(struct world *world, struct jaco_arena *arena)
 
 void world_sort(struct world *world, struct jaco_arena *arena)
 {
-	SORT(world->nodes, world->n_nodes, cmp_node);
+	JACO_SORT(world->nodes, world->n_nodes, name);
 	SORT(world->services, world->n_services, cmp_owner);
 	SORT(world->replicas, world->n_replicas, cmp_replica);
 	SORT(world->observed, world->n_observed, cmp_observed);

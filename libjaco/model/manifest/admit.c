@@ -54,15 +54,6 @@ static void check_hosts(struct admit *admit, const struct jaco_service *s)
 			       s->hosts.items[i]);
 }
 
-static const struct jaco_node_fact *find_node(const struct jaco_cluster_facts *facts,
-					      const char *host)
-{
-	for (size_t i = 0; i < facts->n_nodes; i++)
-		if (strcmp(facts->nodes[i].host, host) == 0)
-			return &facts->nodes[i];
-	return NULL;
-}
-
 static bool has_label(const struct jaco_node_fact *node, const char *name, const char *value)
 {
 	for (size_t i = 0; i < node->labels.n; i++)
@@ -99,7 +90,8 @@ static bool holds(const struct jaco_constraint *constraint, const char *host,
 static bool is_met(const struct jaco_cluster_facts *facts, const struct jaco_service *s, size_t n)
 {
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const struct jaco_node_fact *node = find_node(facts, facts->hosts[i]);
+		const struct jaco_node_fact *node =
+			JACO_FIND(facts->nodes, facts->n_nodes, .host, facts->hosts[i]);
 		size_t met = 0;
 
 		while (met < n && holds(&s->constraints[met], facts->hosts[i], node))

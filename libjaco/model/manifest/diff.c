@@ -215,8 +215,8 @@ static void compare_named(struct differ *differ, enum jaco_change_kind kind, str
 	size_t j = 0;
 
 	/* "a.b/x" and "a.b-c/x" sort differently as one text than by domain, then path */
-	jaco_sort_by_text(before, n_before, sizeof(*before), offsetof(struct named, name));
-	jaco_sort_by_text(after, n_after, sizeof(*after), offsetof(struct named, name));
+	JACO_SORT(before, n_before, name);
+	JACO_SORT(after, n_after, name);
 	while (i < n_before || j < n_after) {
 		int order = compare_next(i < n_before ? before[i].name : NULL,
 					 j < n_after ? after[j].name : NULL);

@@ -9,19 +9,13 @@
 const struct jaco_network *jaco_manifest_network(const struct jaco_manifest *manifest,
 						 const char *name)
 {
-	for (size_t i = 0; i < manifest->n_networks; i++)
-		if (strcmp(manifest->networks[i].name, name) == 0)
-			return &manifest->networks[i];
-	return NULL;
+	return JACO_FIND(manifest->networks, manifest->n_networks, .name, name);
 }
 
 const struct jaco_volume *jaco_manifest_volume(const struct jaco_manifest *manifest,
 					       const char *name)
 {
-	for (size_t i = 0; i < manifest->n_volumes; i++)
-		if (strcmp(manifest->volumes[i].name, name) == 0)
-			return &manifest->volumes[i];
-	return NULL;
+	return JACO_FIND(manifest->volumes, manifest->n_volumes, .name, name);
 }
 
 const struct jaco_directory *jaco_manifest_directory(const struct jaco_manifest *manifest,

@@ -102,10 +102,7 @@ static bool recipe_is_storage(const struct jaco_mount *mount)
 
 const struct jaco_recipe *jaco_recipe_find_type(const char *type)
 {
-	for (size_t i = 0; i < JACO_ARRAY_SIZE(recipes); i++)
-		if (jaco_str_eq(recipes[i].type, type))
-			return &recipes[i];
-	return NULL;
+	return JACO_FIND(recipes, JACO_ARRAY_SIZE(recipes), .type, type);
 }
 
 static bool recipe_has_image(const struct jaco_service *service, const char *names)

@@ -107,9 +107,8 @@ void jaco_client_pin(struct jaco_arena *arena, struct jaco_yaml_node *service, c
 
 	node = places_ensure(arena, node, "placement", JACO_YAML_MAP);
 	node = places_ensure(arena, node, "constraints", JACO_YAML_SEQ);
-	for (size_t i = 0; node && i < node->n; i++)
-		if (jaco_str_eq(node->entries[i].value->text, constraint))
-			return;
+	if (node && JACO_FIND(node->entries, node->n, .value->text, constraint))
+		return;
 	if (node)
 		jaco_yaml_append(arena, node, NULL, node->pos,
 				 jaco_yaml_new_text(arena, constraint, node->pos));

@@ -120,9 +120,9 @@ const char *jaco_client_keep_imported(struct jaco_client *client, struct jaco_cl
 static bool sources_is_mounted(const struct jaco_manifest *manifest, const char *path)
 {
 	for (size_t i = 0; manifest && i < manifest->n_services; i++)
-		for (size_t k = 0; k < manifest->services[i].n_mounts; k++)
-			if (jaco_str_eq(manifest->services[i].mounts[k].source, path))
-				return true;
+		if (JACO_FIND(manifest->services[i].mounts, manifest->services[i].n_mounts, .source,
+			      path))
+			return true;
 	return false;
 }
 

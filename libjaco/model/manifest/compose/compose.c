@@ -348,8 +348,7 @@ static void fill_volumes(struct jaco_read *read, const struct jaco_yaml_node *no
 		form.v.has_name = form.literal_name || form.external_name;
 		doc->volumes[doc->n_volumes++] = form.v;
 	}
-	jaco_sort_by_text(doc->volumes, doc->n_volumes, sizeof(*doc->volumes),
-			  offsetof(struct jaco_volume, name));
+	JACO_SORT(doc->volumes, doc->n_volumes, name);
 }
 
 /* Behind the volumes, where the cluster has put it: that is their name, whatever people said. */

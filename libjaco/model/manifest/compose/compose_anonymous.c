@@ -23,9 +23,8 @@ static struct jaco_mount *anonymous_take_mount(struct jaco_arena *arena, struct 
 {
 	struct jaco_mount *found = NULL;
 
-	for (size_t i = 0; i < s->n_tmpfs; i++)
-		if (jaco_str_eq(s->tmpfs[i].target, target))
-			return NULL;
+	if (JACO_FIND(s->tmpfs, s->n_tmpfs, .target, target))
+		return NULL;
 	for (size_t i = 0; i < s->n_mounts; i++) {
 		if (!jaco_str_eq(s->mounts[i].target, target))
 			continue;
@@ -101,6 +100,5 @@ void jaco_compose_fill_anonymous(struct jaco_read *read, const struct jaco_yaml_
 		return;
 	for (size_t i = 0; i < node->n; i++)
 		anonymous_read_entry(read, doc, &node->entries[i]);
-	jaco_sort_by_text(doc->volumes, doc->n_volumes, sizeof(*doc->volumes),
-			  offsetof(struct jaco_volume, name));
+	JACO_SORT(doc->volumes, doc->n_volumes, name);
 }

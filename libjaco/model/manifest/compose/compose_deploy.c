@@ -443,8 +443,7 @@ void jaco_compose_fill_ulimits(struct jaco_read *read, const struct jaco_yaml_no
 									  .soft = form.soft.value,
 									  .hard = form.hard.value};
 	}
-	jaco_sort_by_text(s->ulimits, s->n_ulimits, sizeof(*s->ulimits),
-			  offsetof(struct jaco_ulimit, name));
+	JACO_SORT(s->ulimits, s->n_ulimits, name);
 }
 
 struct blkio_form {

@@ -118,8 +118,7 @@ void jaco_compose_fill_networks(struct jaco_read *read, const struct jaco_yaml_n
 	s->attachments = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*s->attachments));
 	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
 		kept += read_attachment(read, entry, &s->attachments[kept]);
-	jaco_sort_by_text(s->attachments, kept, sizeof(*s->attachments),
-			  offsetof(struct jaco_attachment, network));
+	JACO_SORT(s->attachments, kept, network);
 	s->n_attachments = 0;
 	for (size_t i = 0; i < kept; i++)
 		if (s->n_attachments == 0 || strcmp(s->attachments[s->n_attachments - 1].network,

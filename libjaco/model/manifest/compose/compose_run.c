@@ -79,7 +79,7 @@ void jaco_compose_fill_depends_on(struct jaco_read *read, const struct jaco_yaml
 	list = jaco_arena_alloc_n(read->arena, node->n + 1, sizeof(*list));
 	for (const struct jaco_yaml_entry *entry = NULL; jaco_read_next(read, node, &entry);)
 		kept += read_dependency(read, entry, &list[kept]);
-	jaco_sort_by_text(list, kept, sizeof(*list), offsetof(struct jaco_dependency, service));
+	JACO_SORT(list, kept, service);
 	service->s.depends_on = list;
 	for (size_t i = 0; i < kept; i++)
 		if (service->s.n_depends_on == 0 ||

@@ -270,9 +270,8 @@ static void traefik_report_default_rule(const struct traefik *all, const struct 
 {
 	const struct label_reader *reader = all->reader;
 
-	for (size_t i = 0; i < all->n; i++)
-		if (strcmp(all->matches[i].router->target, enable->service) == 0)
-			return;
+	if (JACO_FIND(all->matches, all->n, .router->target, enable->service))
+		return;
 	for (size_t i = 0; i < reader->n_labels; i++)
 		if (strcmp(reader->labels[i].service, enable->service) == 0 &&
 		    jaco_str_ends(reader->labels[i].key, ".rule"))

@@ -6,13 +6,8 @@
 
 static bool certificate_is_target_used(const struct jaco_service *s, const char *target)
 {
-	for (size_t i = 0; i < s->n_files; i++)
-		if (jaco_str_eq(s->files[i].target, target))
-			return true;
-	for (size_t i = 0; i < s->n_mounts; i++)
-		if (jaco_str_eq(s->mounts[i].target, target))
-			return true;
-	return false;
+	return JACO_FIND(s->files, s->n_files, .target, target) ||
+	       JACO_FIND(s->mounts, s->n_mounts, .target, target);
 }
 
 static void certificate_add_file(struct resolve *resolve, struct jaco_service *s,
@@ -53,6 +48,5 @@ void jaco_resolve_certificates(struct resolve *resolve, struct jaco_service *s,
 					   "a deployment may mount the certificates of %d domains",
 					   JACO_CERTIFICATES_MAX);
 	}
-	jaco_sort_by_text(s->files, s->n_files, sizeof(*s->files),
-			  offsetof(struct jaco_file, target));
+	JACO_SORT(s->files, s->n_files, target);
 }

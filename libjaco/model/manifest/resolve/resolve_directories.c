@@ -42,8 +42,7 @@ static void directories_resolve_paths(struct resolve *resolve)
 		if (directories_is_mounted(doc, doc->paths[i].path,
 					   doc->paths[i].type != JACO_PATH_IMPORTED))
 			manifest->paths[manifest->n_paths++] = doc->paths[i];
-	jaco_sort_by_text(manifest->paths, manifest->n_paths, sizeof(*manifest->paths),
-			  offsetof(struct jaco_node_path, path));
+	JACO_SORT(manifest->paths, manifest->n_paths, path);
 }
 
 void jaco_resolve_directories(struct resolve *resolve)

@@ -26,10 +26,7 @@ static bool idle_depends_on(const struct jaco_service *s, const char *name)
 	const struct jaco_dependency *all = s->job ? s->job->needs : s->depends_on;
 	size_t n = s->job ? s->job->n_needs : s->n_depends_on;
 
-	for (size_t i = 0; i < n; i++)
-		if (jaco_str_eq(all[i].service, name))
-			return true;
-	return false;
+	return JACO_FIND(all, n, .service, name);
 }
 
 static void idle_check_dependents(struct resolve *resolve, struct jaco_service *s,
@@ -62,10 +59,9 @@ static void idle_check_dependents(struct resolve *resolve, struct jaco_service *
 static struct jaco_service *idle_find_service(const struct resolve *resolve,
 					      const struct overlay_service *entry)
 {
-	for (size_t i = 0; entry->sleep_ms && i < resolve->manifest->n_services; i++)
-		if (jaco_str_eq(resolve->manifest->services[i].name, entry->name))
-			return &resolve->manifest->services[i];
-	return NULL;
+	return entry->sleep_ms ? JACO_FIND(resolve->manifest->services,
+					   resolve->manifest->n_services, .name, entry->name)
+			       : NULL;
 }
 
 void jaco_resolve_idle(struct resolve *resolve)

@@ -23,14 +23,6 @@ static void job_error(struct jobs *jobs, size_t index, struct jaco_pos pos, enum
 			    message);
 }
 
-static struct jaco_service *job_find_service(const struct jobs *jobs, const char *name, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(jobs->manifest->services[i].name, name) == 0)
-			return &jobs->manifest->services[i];
-	return NULL;
-}
-
 /* A job joins the service's networks, but without its DNS names and fixed addresses. */
 static void job_clear_names(struct jobs *jobs, struct jaco_service *s)
 {
@@ -82,16 +74,13 @@ static bool job_is_service_needed(const struct jobs *jobs, const char *name)
 	const struct jaco_manifest *manifest = jobs->manifest;
 
 	for (size_t i = 0; i < jobs->n_compose; i++)
-		for (size_t k = 0; k < manifest->services[i].n_depends_on; k++)
-			if (strcmp(manifest->services[i].depends_on[k].service, name) == 0)
-				return true;
+		if (JACO_FIND(manifest->services[i].depends_on, manifest->services[i].n_depends_on,
+			      .service, name))
+			return true;
 	for (size_t i = 0; i < manifest->n_routes; i++)
 		if (jaco_route_has(&manifest->routes[i], name))
 			return true;
-	for (size_t i = 0; i < manifest->n_published; i++)
-		if (strcmp(manifest->published[i].service, name) == 0)
-			return true;
-	return false;
+	return JACO_FIND(manifest->published, manifest->n_published, .service, name);
 }
 
 /* Turn the compose service with the job's name into the job, so that it runs only on schedule. */
@@ -125,13 +114,16 @@ static void job_adopt_service(struct jobs *jobs, size_t index, const struct over
 static void job_add_service(struct jobs *jobs, size_t index, const struct overlay_job *job)
 {
 	struct jaco_manifest *manifest = jobs->manifest;
-	struct jaco_service *own = job_find_service(jobs, job->name, manifest->n_services), *of, *s;
+	struct jaco_service *own =
+		JACO_FIND(manifest->services, manifest->n_services, .name, job->name);
+	struct jaco_service *of, *s;
 
 	if (own) {
 		job_adopt_service(jobs, index, job, own);
 		return;
 	}
-	of = job->service ? job_find_service(jobs, job->service, jobs->n_compose) : NULL;
+	of = job->service ? JACO_FIND(manifest->services, jobs->n_compose, .name, job->service)
+			  : NULL;
 	if (!of) {
 		job_error(jobs, index, job->service ? job->service_pos : job->pos,
 			  JACO_UNKNOWN_SERVICE, "name a service of the compose file",
@@ -161,6 +153,5 @@ void jaco_resolve_jobs(struct resolve *resolve)
 
 	for (size_t i = 0; i < overlay->n_jobs; i++)
 		job_add_service(&jobs, i, &overlay->jobs[i]);
-	jaco_sort_by_text(manifest->services, manifest->n_services, sizeof(*manifest->services),
-			  offsetof(struct jaco_service, name));
+	JACO_SORT(manifest->services, manifest->n_services, name);
 }

@@ -55,21 +55,9 @@ void jaco_resolve_names(struct resolve *resolve)
 
 static size_t index_of(const struct resolve *resolve, const char *name)
 {
-	size_t low = 0;
-	size_t high = resolve->compose->n_services;
+	struct compose_service **found = jaco_resolve_place(resolve, name);
 
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-		int order = strcmp(resolve->compose->services[middle]->s.name, name);
-
-		if (order == 0)
-			return middle;
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return SIZE_MAX;
+	return found ? (size_t)(found - resolve->compose->services) : SIZE_MAX;
 }
 
 /* Remove services whose dependencies are all removed until nothing changes; what is left sits on a
@@ -136,9 +124,8 @@ static void imply(struct resolve *resolve, struct jaco_service *s, const char *o
 	if (strcmp(on, s->name) == 0 || !jaco_resolve_find(resolve, on) ||
 	    s->n_depends_on >= IMPLIED_MAX)
 		return;
-	for (size_t i = 0; i < s->n_depends_on; i++)
-		if (strcmp(s->depends_on[i].service, on) == 0)
-			return;
+	if (JACO_FIND(s->depends_on, s->n_depends_on, .service, on))
+		return;
 	s->depends_on[s->n_depends_on++] = dependency;
 }
 
@@ -161,8 +148,7 @@ static void imply_all(struct resolve *resolve, struct compose_service *service)
 		imply(resolve, s, s->network_service, service->network_mode_pos);
 	if (s->beside)
 		imply(resolve, s, s->beside, s->pos);
-	jaco_sort_by_text(s->depends_on, s->n_depends_on, sizeof(*s->depends_on),
-			  offsetof(struct jaco_dependency, service));
+	JACO_SORT(s->depends_on, s->n_depends_on, service);
 }
 
 /* Links in a circle are no mistake: their services then start in any order. */
@@ -234,18 +220,12 @@ void jaco_resolve_dependencies(struct resolve *resolve)
 
 static const struct compose_network *find_declared(const struct compose_doc *doc, const char *name)
 {
-	for (size_t i = 0; i < doc->n_networks; i++)
-		if (strcmp(doc->networks[i].n.name, name) == 0)
-			return &doc->networks[i];
-	return NULL;
+	return JACO_FIND(doc->networks, doc->n_networks, .n.name, name);
 }
 
 static struct jaco_network *find_used(struct jaco_manifest *manifest, const char *name)
 {
-	for (size_t i = 0; i < manifest->n_networks; i++)
-		if (strcmp(manifest->networks[i].name, name) == 0)
-			return &manifest->networks[i];
-	return NULL;
+	return JACO_FIND(manifest->networks, manifest->n_networks, .name, name);
 }
 
 static void use_network(struct resolve *resolve, const struct jaco_service *s,
@@ -285,9 +265,8 @@ static bool is_known_network(const struct resolve *resolve, const char *name)
 	for (size_t i = 0; i < resolve->compose->n_services; i++) {
 		const struct jaco_service *s = &resolve->compose->services[i]->s;
 
-		for (size_t j = 0; j < s->n_attachments; j++)
-			if (strcmp(s->attachments[j].network, name) == 0)
-				return true;
+		if (JACO_FIND(s->attachments, s->n_attachments, .network, name))
+			return true;
 	}
 	return false;
 }
@@ -374,8 +353,7 @@ void jaco_resolve_networks(struct resolve *resolve)
 			use_network(resolve, s, &s->attachments[j]);
 		}
 	}
-	jaco_sort_by_text(manifest->networks, manifest->n_networks, sizeof(*manifest->networks),
-			  offsetof(struct jaco_network, name));
+	JACO_SORT(manifest->networks, manifest->n_networks, name);
 }
 
 void jaco_resolve_sockets(struct resolve *resolve)

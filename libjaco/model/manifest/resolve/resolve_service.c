@@ -446,8 +446,7 @@ static void resolve_files(struct resolve *resolve, struct jaco_service *s)
 		file->sealed = blob->sealed;
 		file->host_path = blob->host_path;
 	}
-	jaco_sort_by_text(s->files, s->n_files, sizeof(*s->files),
-			  offsetof(struct jaco_file, target));
+	JACO_SORT(s->files, s->n_files, target);
 }
 
 uint32_t jaco_service_restart_budget(const struct jaco_service *service)
