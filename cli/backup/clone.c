@@ -97,8 +97,7 @@ static void clone_add_imported(struct cli *cli, const struct jaco_service *servi
 						 mount->target);
 		}
 		if (!is_listed)
-			jaco_yaml_append(&cli->arena, list, NULL, own->pos,
-					 jaco_yaml_new_text(&cli->arena, mount->target, own->pos));
+			jaco_yaml_append_text(&cli->arena, list, NULL, own->pos, mount->target);
 	}
 }
 
@@ -172,7 +171,7 @@ static int clone_write_compose(struct cli *cli, const struct jaco_service *servi
 	clone_stop_archiving(cli, own);
 	clone_add_imported(cli, service, old, own);
 	clone_replace_volumes(cli, service, own, volumes);
-	jaco_yaml_set(arena, own, "image", pos, jaco_yaml_new_text(arena, service->image, pos));
+	jaco_yaml_set_text(arena, own, "image", pos, service->image);
 	jaco_yaml_append(arena, services, service->name, pos, own);
 	jaco_yaml_append(arena, root, "services", pos, services);
 	jaco_yaml_append(arena, root, "volumes", pos, volumes);

@@ -52,11 +52,8 @@ static void pages_add_file(struct jaco_client *client, struct jaco_yaml_node *pa
 		 memchr(document.data, '\0', document.n))
 		pages_error(client, pages->pos, path, "is not UTF-8 text", "save it as UTF-8");
 	else
-		jaco_yaml_append(client->arena, pages, name, pages->pos,
-				 jaco_yaml_new_text(client->arena,
-						    jaco_arena_strndup(client->arena, document.data,
-								       document.n),
-						    pages->pos));
+		jaco_yaml_append_text(client->arena, pages, name, pages->pos,
+				      jaco_arena_strndup(client->arena, document.data, document.n));
 }
 
 void jaco_client_fold_pages(struct jaco_client *client, struct jaco_yaml_node *root)

@@ -70,8 +70,8 @@ static void load_set_volumes(struct jaco_yaml_node *compose, struct jaco_pairs v
 	for (size_t i = 0; i < volumes.n; i++) {
 		const char *name = jaco_arena_strdup(arena, volumes.items[i].value);
 
-		jaco_yaml_append(arena, map, jaco_arena_strdup(arena, volumes.items[i].key),
-				 map->pos, jaco_yaml_new_text(arena, name, map->pos));
+		jaco_yaml_append_text(arena, map, jaco_arena_strdup(arena, volumes.items[i].key),
+				      map->pos, name);
 	}
 	jaco_yaml_set(arena, compose, "x-jaco-volumes", map->pos, map);
 }

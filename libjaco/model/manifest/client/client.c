@@ -292,9 +292,8 @@ static void use_platforms(struct jaco_client *client, struct jaco_yaml_entry *se
 	struct jaco_yaml_node *map = jaco_yaml_new(client->arena, JACO_YAML_MAP, service->pos);
 
 	for (size_t i = 0; i < images->n; i++)
-		jaco_yaml_set(
-			client->arena, map, images->items[i].key, service->pos,
-			jaco_yaml_new_text(client->arena, images->items[i].value, service->pos));
+		jaco_yaml_set_text(client->arena, map, images->items[i].key, service->pos,
+				   images->items[i].value);
 	if (images->n > 0)
 		jaco_yaml_set(client->arena, service->value, JACO_IMAGES_KEY, service->pos, map);
 }
@@ -314,15 +313,13 @@ static void use_built(struct jaco_client *client, const struct jaco_yaml_node *r
 			continue;
 		pos = service->pos;
 		(void)jaco_yaml_remove(service->value, "build");
-		jaco_yaml_set(client->arena, service->value, "image", pos,
-			      jaco_yaml_new_text(client->arena, built->items[i].image, pos));
-		jaco_yaml_set(client->arena, service->value, "pull_policy", pos,
-			      jaco_yaml_new_text(client->arena, "never", pos));
+		jaco_yaml_set_text(client->arena, service->value, "image", pos,
+				   built->items[i].image);
+		jaco_yaml_set_text(client->arena, service->value, "pull_policy", pos, "never");
 		use_platforms(client, service, &built->items[i].images);
 		if (built->items[i].platform && !jaco_yaml_get(service->value, "platform"))
-			jaco_yaml_set(
-				client->arena, service->value, "platform", pos,
-				jaco_yaml_new_text(client->arena, built->items[i].platform, pos));
+			jaco_yaml_set_text(client->arena, service->value, "platform", pos,
+					   built->items[i].platform);
 	}
 }
 

@@ -23,8 +23,7 @@ bool jaco_client_assume_backend(struct jaco_client *client, struct jaco_yaml_nod
 {
 	if (!jaco || jaco->kind != JACO_YAML_MAP || jaco_yaml_get(jaco, KEY) || has_routes(jaco))
 		return false;
-	jaco_yaml_append(client->arena, jaco, KEY, jaco->pos,
-			 jaco_yaml_new_text(client->arena, "on", jaco->pos));
+	jaco_yaml_append_text(client->arena, jaco, KEY, jaco->pos, "on");
 	return true;
 }
 

@@ -271,8 +271,7 @@ static void directories_write(struct jaco_client *client, struct jaco_yaml_node 
 	}
 	for (size_t i = 0; i < JACO_ARRAY_SIZE(keys); i++)
 		if (keys[i].value && *keys[i].value)
-			jaco_yaml_append(arena, map, keys[i].key, one->pos,
-					 jaco_yaml_new_text(arena, keys[i].value, one->pos));
+			jaco_yaml_append_text(arena, map, keys[i].key, one->pos, keys[i].value);
 	jaco_yaml_append(arena, all, name, one->pos, map);
 }
 

@@ -90,8 +90,8 @@ static struct jaco_yaml_node *combine(struct jaco_client *client,
 	struct jaco_pairs from_files = jaco_vars_list(vars, client->arena);
 
 	for (size_t i = 0; i < from_files.n; i++)
-		jaco_yaml_append(client->arena, map, from_files.items[i].key, pos,
-				 jaco_yaml_new_text(client->arena, from_files.items[i].value, pos));
+		jaco_yaml_append_text(client->arena, map, from_files.items[i].key, pos,
+				      from_files.items[i].value);
 	for (size_t i = 0; explicit_map && i < explicit_map->n; i++) {
 		const struct jaco_yaml_entry *entry = &explicit_map->entries[i];
 		const char *known =
@@ -254,9 +254,8 @@ static void fold_build_secrets(struct jaco_client *client, const struct jaco_yam
 		one->key = target ? target : name;
 		one->value = jaco_yaml_new(client->arena, JACO_YAML_MAP, one->pos);
 		if (file || variable)
-			jaco_yaml_append(
-				client->arena, one->value, file ? "file" : "content", one->pos,
-				jaco_yaml_new_text(client->arena, value ? value : "", one->pos));
+			jaco_yaml_append_text(client->arena, one->value, file ? "file" : "content",
+					      one->pos, value ? value : "");
 	}
 }
 
@@ -399,8 +398,7 @@ static void join_network(struct jaco_client *client, const struct jaco_yaml_node
 	if (!network || !jaco_yaml_is_null(jaco_yaml_get(service, "networks")))
 		return; /* both exclude each other: the reader reports it */
 	list = jaco_yaml_new(client->arena, JACO_YAML_SEQ, mode->pos);
-	jaco_yaml_append(client->arena, list, NULL, mode->pos,
-			 jaco_yaml_new_text(client->arena, network, mode->pos));
+	jaco_yaml_append_text(client->arena, list, NULL, mode->pos, network);
 	jaco_yaml_set(client->arena, service, "networks", mode->pos, list);
 	(void)jaco_yaml_remove(service, "network_mode");
 }
@@ -444,8 +442,7 @@ static void name_external_networks(struct jaco_client *client, struct jaco_yaml_
 				"the deployment gets its own network \"%.63s\", not the host's",
 				entry->key);
 		external->value = jaco_yaml_new_text(arena, "true", pos);
-		jaco_yaml_set(arena, entry->value, "name", pos,
-			      jaco_yaml_new_text(arena, name, pos));
+		jaco_yaml_set_text(arena, entry->value, "name", pos, name);
 	}
 }
 

@@ -50,8 +50,8 @@ static void step_add_dependency(struct jaco_client *client, struct jaco_yaml_nod
 				client->arena, all, entry->value->text, entry->value->pos,
 				jaco_yaml_new(client->arena, JACO_YAML_MAP, entry->value->pos));
 	}
-	jaco_yaml_set(client->arena, condition, "condition", pos,
-		      jaco_yaml_new_text(client->arena, "service_completed_successfully", pos));
+	jaco_yaml_set_text(client->arena, condition, "condition", pos,
+			   "service_completed_successfully");
 	jaco_yaml_set(client->arena, all, on, pos, condition);
 	jaco_yaml_set(client->arena, service, "depends_on", pos, all);
 }
@@ -63,11 +63,9 @@ static void step_set_image(struct jaco_client *client, struct jaco_yaml_node *st
 	struct jaco_pos pos = step->pos;
 
 	if (!jaco_yaml_get(step, "image"))
-		jaco_yaml_set(client->arena, step, "image", pos,
-			      jaco_yaml_new_text(client->arena,
-						 jaco_arena_printf(client->arena, "%s-%s",
-								   client->deployment, service),
-						 pos));
+		jaco_yaml_set_text(
+			client->arena, step, "image", pos,
+			jaco_arena_printf(client->arena, "%s-%s", client->deployment, service));
 	(void)jaco_yaml_remove(step, "build");
 }
 
@@ -140,8 +138,7 @@ static void step_add_services(struct jaco_client *client, struct jaco_yaml_node 
 		}
 		if (!step_apply_keys(client, step, written, path))
 			return;
-		jaco_yaml_set(client->arena, step, "restart", written->pos,
-			      jaco_yaml_new_text(client->arena, "no", written->pos));
+		jaco_yaml_set_text(client->arena, step, "restart", written->pos, "no");
 		if (before)
 			step_add_dependency(client, step, before, written->pos);
 		jaco_yaml_append(client->arena, services, step_name, written->pos, step);

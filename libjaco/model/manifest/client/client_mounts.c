@@ -37,11 +37,9 @@ void jaco_client_set_content(struct jaco_client *client, struct jaco_yaml_node *
 	} else {
 		text = jaco_arena_alloc(client->arena, JACO_BASE64_BYTES(document->n));
 		jaco_base64_encode(text, (const uint8_t *)document->data, document->n);
-		jaco_yaml_set(client->arena, blob, JACO_ENCODING_KEY, blob->pos,
-			      jaco_yaml_new_text(client->arena, "base64", blob->pos));
+		jaco_yaml_set_text(client->arena, blob, JACO_ENCODING_KEY, blob->pos, "base64");
 	}
-	jaco_yaml_set(client->arena, blob, "content", blob->pos,
-		      jaco_yaml_new_text(client->arena, text, blob->pos));
+	jaco_yaml_set_text(client->arena, blob, "content", blob->pos, text);
 }
 
 /* -- files that travel -------------------------------------------------------------------- */
@@ -92,13 +90,6 @@ static struct source read_source(struct jaco_client *client, const struct jaco_y
 
 	out.is_script = jaco_path_is_below(out.target, "/docker-entrypoint-initdb.d");
 	return out;
-}
-
-static void set_text(struct jaco_client *client, struct jaco_yaml_node *map, const char *key,
-		     const char *text)
-{
-	jaco_yaml_set(client->arena, map, key, map->pos,
-		      jaco_yaml_new_text(client->arena, text, map->pos));
 }
 
 /* What a container would see of one source. */
@@ -158,8 +149,8 @@ static struct jaco_yaml_node *mount(struct jaco_client *client, struct jaco_pos 
 {
 	struct jaco_yaml_node *map = jaco_yaml_new(client->arena, JACO_YAML_MAP, pos);
 
-	set_text(client, map, "type", type);
-	set_text(client, map, "target", target);
+	jaco_yaml_set_text(client->arena, map, "type", map->pos, type);
+	jaco_yaml_set_text(client->arena, map, "target", map->pos, target);
 	return map;
 }
 
@@ -256,10 +247,10 @@ static bool ship(struct jaco_client *client, const struct jaco_yaml_node *servic
 		if (!is_file && is_hidden(client, volumes, source.target, parcel.files[i].target))
 			continue;
 		file = mount(client, item->pos, "bind", parcel.files[i].target);
-		set_text(client, file, "source", parcel.files[i].path);
+		jaco_yaml_set_text(client->arena, file, "source", file->pos, parcel.files[i].path);
 		jaco_client_set_content(client, file, &documents[i]);
-		set_text(client, file, "x-jaco-mode",
-			 jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
+		jaco_yaml_set_text(client->arena, file, "x-jaco-mode", file->pos,
+				   jaco_arena_printf(client->arena, "%04o", parcel.files[i].mode));
 		if (is_file)
 			*item = *file;
 		else
@@ -509,7 +500,7 @@ static void send_as_image(struct folding *folding, const struct jaco_yaml_entry 
 	if (!packed.image)
 		return;
 	*item = *mount(client, item->pos, JACO_SENT_TYPE, source.target);
-	set_text(client, item, "source", packed.image);
+	jaco_yaml_set_text(client->arena, item, "source", item->pos, packed.image);
 }
 
 /* -- one mount after another ---------------------------------------------------------------- */

@@ -51,9 +51,8 @@ static void pasted_mount(struct jaco_client *client, struct jaco_yaml_node *item
 		item->path = JACO_YAML_PATH_WRITTEN;
 		return;
 	}
-	jaco_yaml_set(arena, item, "type", item->pos,
-		      jaco_yaml_new_text(arena, "volume", item->pos));
-	jaco_yaml_set(arena, item, "source", item->pos, jaco_yaml_new_text(arena, name, item->pos));
+	jaco_yaml_set_text(arena, item, "type", item->pos, "volume");
+	jaco_yaml_set_text(arena, item, "source", item->pos, name);
 	(void)jaco_yaml_remove(item, "bind");
 }
 

@@ -59,11 +59,9 @@ static struct jaco_yaml_node *places_new_bind(struct jaco_arena *arena,
 			jaco_arena_printf(arena, "%s:%s%s", bind.source, bind.target, bind.rest);
 		return item;
 	}
-	jaco_yaml_set(arena, item, "source", item->pos,
-		      jaco_yaml_new_text(arena, bind.source, item->pos));
+	jaco_yaml_set_text(arena, item, "source", item->pos, bind.source);
 	jaco_yaml_get(item, "source")->path = jaco_yaml_get(like, "source")->path;
-	jaco_yaml_set(arena, item, "target", item->pos,
-		      jaco_yaml_new_text(arena, bind.target, item->pos));
+	jaco_yaml_set_text(arena, item, "target", item->pos, bind.target);
 	return item;
 }
 
@@ -110,8 +108,7 @@ void jaco_client_pin(struct jaco_arena *arena, struct jaco_yaml_node *service, c
 	if (node && JACO_FIND(node->entries, node->n, .value->text, constraint))
 		return;
 	if (node)
-		jaco_yaml_append(arena, node, NULL, node->pos,
-				 jaco_yaml_new_text(arena, constraint, node->pos));
+		jaco_yaml_append_text(arena, node, NULL, node->pos, constraint);
 }
 
 static void places_rewrite_service(struct jaco_arena *arena, struct jaco_yaml_node *service,

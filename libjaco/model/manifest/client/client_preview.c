@@ -17,12 +17,6 @@ static const char *preview_get(const struct jaco_yaml_node *map, const char *key
 	return text && *text ? text : NULL;
 }
 
-static void preview_set(struct jaco_arena *arena, struct jaco_yaml_node *map, const char *key,
-			const char *text)
-{
-	jaco_yaml_set(arena, map, key, map->pos, jaco_yaml_new_text(arena, text, map->pos));
-}
-
 static const char *preview_route_domain(const struct jaco_yaml_node *route)
 {
 	const char *domain = jaco_yaml_get(route, "redirect") ? NULL : preview_get(route, "domain");
@@ -75,7 +69,7 @@ static struct jaco_yaml_node *preview_rename_routes(struct jaco_arena *arena,
 			olds[i] = NULL;
 			continue;
 		}
-		preview_set(arena, route, "domain", moved);
+		jaco_yaml_set_text(arena, route, "domain", route->pos, moved);
 		if (!preview_get(route, "tls")) /* its certificate is for the old domain */
 			(void)jaco_yaml_remove(route, "tls");
 		jaco_yaml_append(arena, kept, NULL, route->pos, route);
@@ -125,8 +119,8 @@ void jaco_client_preview(struct jaco_client *client, struct jaco_yaml_node *jaco
 		jaco_findings_warn(client->findings, jaco->pos, "routes", "add routes with domains",
 				   "the preview has no domain");
 	client->live_domains = jaco_client_list_domains(arena, jaco);
-	preview_set(arena, jaco, "deployment", name);
-	preview_set(arena, preview, "of", of);
+	jaco_yaml_set_text(arena, jaco, "deployment", jaco->pos, name);
+	jaco_yaml_set_text(arena, preview, "of", preview->pos, of);
 	if (routes && routes->kind == JACO_YAML_SEQ)
 		jaco_yaml_set(arena, jaco, "routes", routes->pos,
 			      preview_rename_routes(arena, routes, first, name, domain));

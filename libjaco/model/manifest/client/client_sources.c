@@ -216,12 +216,6 @@ static bool sources_describe(struct jaco_client *client, const struct jaco_clien
 
 /* --- the document --- */
 
-static void sources_set(struct jaco_arena *arena, struct jaco_yaml_node *map, const char *key,
-			const char *text)
-{
-	jaco_yaml_set(arena, map, key, map->pos, jaco_yaml_new_text(arena, text, map->pos));
-}
-
 static void sources_write(struct jaco_arena *arena, struct jaco_yaml_node *root,
 			  const struct jaco_node_path *one, struct jaco_pos pos)
 {
@@ -232,14 +226,17 @@ static void sources_write(struct jaco_arena *arena, struct jaco_yaml_node *root,
 		all = jaco_yaml_new(arena, JACO_YAML_MAP, pos);
 		jaco_yaml_set(arena, root, JACO_PATHS_KEY, pos, all);
 	}
-	sources_set(arena, map, "path", one->path);
-	sources_set(arena, map, "type", jaco_compose_path_type(one->type));
+	jaco_yaml_set_text(arena, map, "path", map->pos, one->path);
+	jaco_yaml_set_text(arena, map, "type", map->pos, jaco_compose_path_type(one->type));
 	if (one->type == JACO_PATH_IMPORTED) {
-		sources_set(arena, map, "node", one->node);
+		jaco_yaml_set_text(arena, map, "node", map->pos, one->node);
 	} else {
-		sources_set(arena, map, "uid", jaco_arena_printf(arena, "%u", one->uid));
-		sources_set(arena, map, "gid", jaco_arena_printf(arena, "%u", one->gid));
-		sources_set(arena, map, "mode", jaco_arena_printf(arena, "%04o", one->mode));
+		jaco_yaml_set_text(arena, map, "uid", map->pos,
+				   jaco_arena_printf(arena, "%u", one->uid));
+		jaco_yaml_set_text(arena, map, "gid", map->pos,
+				   jaco_arena_printf(arena, "%u", one->gid));
+		jaco_yaml_set_text(arena, map, "mode", map->pos,
+				   jaco_arena_printf(arena, "%04o", one->mode));
 	}
 	if (all->n < COMPOSE_PATHS_MAX)
 		jaco_yaml_set(arena, all, one->source, pos, map);

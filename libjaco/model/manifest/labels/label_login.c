@@ -71,8 +71,7 @@ void label_login_add_headers(struct label_reader *reader, struct jaco_yaml_node 
 		while (i < headers->n && !jaco_str_eq(headers->entries[i].value->text, name))
 			i++;
 		if (i == headers->n)
-			jaco_yaml_append(reader->arena, headers, NULL, route->pos,
-					 jaco_yaml_new_text(reader->arena, name, route->pos));
+			jaco_yaml_append_text(reader->arena, headers, NULL, route->pos, name);
 	}
 }
 
@@ -85,8 +84,8 @@ bool label_login_add_exempt(struct label_reader *reader, struct jaco_yaml_node *
 
 	if (!auth || jaco_netmatch_parse(client, &network, &ignored) < 0)
 		return false;
-	jaco_yaml_append(reader->arena, label_child(reader, auth, "exempt", JACO_YAML_SEQ), NULL,
-			 route->pos, jaco_yaml_new_text(reader->arena, client, route->pos));
+	jaco_yaml_append_text(reader->arena, label_child(reader, auth, "exempt", JACO_YAML_SEQ),
+			      NULL, route->pos, client);
 	return true;
 }
 

@@ -52,9 +52,9 @@ static void middleware_add_header(struct label_reader *reader, struct jaco_yaml_
 	if (*value)
 		label_set(reader, label_child(reader, edit, "set", JACO_YAML_MAP), name, value);
 	else
-		jaco_yaml_append(reader->arena, label_child(reader, edit, "remove", JACO_YAML_SEQ),
-				 NULL, route->pos,
-				 jaco_yaml_new_text(reader->arena, name, route->pos));
+		jaco_yaml_append_text(reader->arena,
+				      label_child(reader, edit, "remove", JACO_YAML_SEQ), NULL,
+				      route->pos, name);
 }
 
 static const char *middleware_add_users(struct label_reader *reader, struct jaco_yaml_node *route,
@@ -96,8 +96,7 @@ static const char *middleware_add_networks(struct label_reader *reader,
 		if (jaco_netmatch_parse(item, &network, &ignored) < 0)
 			why = "allow: takes addresses and networks only";
 		else
-			jaco_yaml_append(reader->arena, allow, NULL, route->pos,
-					 jaco_yaml_new_text(reader->arena, item, route->pos));
+			jaco_yaml_append_text(reader->arena, allow, NULL, route->pos, item);
 	}
 	if (why || allow->n == 0)
 		label_shut(reader, route);

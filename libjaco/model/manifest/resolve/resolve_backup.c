@@ -29,7 +29,7 @@ static void backup_set_text(const struct backups *backups, struct jaco_yaml_node
 {
 	struct jaco_arena *arena = backups->read->arena;
 
-	jaco_yaml_append(arena, map, key, pos, jaco_yaml_new_text(arena, text, pos));
+	jaco_yaml_append_text(arena, map, key, pos, text);
 }
 
 static void backup_set_list(const struct backups *backups, struct jaco_yaml_node *map,

@@ -76,6 +76,12 @@ void jaco_yaml_append(struct jaco_arena *arena, struct jaco_yaml_node *parent, c
 void jaco_yaml_set(struct jaco_arena *arena, struct jaco_yaml_node *map, const char *key,
 		   struct jaco_pos key_pos, struct jaco_yaml_node *value);
 
+/* The same two for a new scalar, which is at @pos like its key. */
+void jaco_yaml_append_text(struct jaco_arena *arena, struct jaco_yaml_node *parent, const char *key,
+			   struct jaco_pos pos, const char *text);
+void jaco_yaml_set_text(struct jaco_arena *arena, struct jaco_yaml_node *parent, const char *key,
+			struct jaco_pos pos, const char *text);
+
 /* Remove @key; false when it was not there. */
 bool jaco_yaml_remove(struct jaco_yaml_node *map, const char *key);
 

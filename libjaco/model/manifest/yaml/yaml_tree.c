@@ -81,6 +81,18 @@ void jaco_yaml_set(struct jaco_arena *arena, struct jaco_yaml_node *map, const c
 		jaco_yaml_append(arena, map, key, key_pos, value);
 }
 
+void jaco_yaml_append_text(struct jaco_arena *arena, struct jaco_yaml_node *parent, const char *key,
+			   struct jaco_pos pos, const char *text)
+{
+	jaco_yaml_append(arena, parent, key, pos, jaco_yaml_new_text(arena, text, pos));
+}
+
+void jaco_yaml_set_text(struct jaco_arena *arena, struct jaco_yaml_node *parent, const char *key,
+			struct jaco_pos pos, const char *text)
+{
+	jaco_yaml_set(arena, parent, key, pos, jaco_yaml_new_text(arena, text, pos));
+}
+
 bool jaco_yaml_remove(struct jaco_yaml_node *map, const char *key)
 {
 	struct jaco_yaml_entry *entry = jaco_yaml_entry(map, key);
